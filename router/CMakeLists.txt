@@ -84,6 +84,7 @@ troupe_library(NAME router
     data/replica_choice.cpp
     data/session_closings.cpp
     data/sessions.cpp
+    data/slot_mover_actor.cpp
     data_part.cpp
     description_wire.cpp
     entities_part.cpp
@@ -138,6 +139,8 @@ troupe_library(NAME router
     service_http.cpp
     service_http_door.cpp
     service_router_actor.cpp
+    slots_command_part.cpp
+    slots_part.cpp
     service_wire.cpp
     resp/command_rights.cpp
     authorizer_wire.cpp

@@ -88,6 +88,8 @@ std::function<void(const courier_state::event&)> courier_state::reporter(shard_i
   };
 }
 
+// When slots have moved, the outbox is read anew. Messages may arrive twice then, as after a
+// failover.
 void courier_state::on(const storage::outbox_owned& x) {
   shards_.erase(x.shard);
   count_messages();

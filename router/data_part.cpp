@@ -346,40 +346,6 @@ view_data(const v1::DataCommand::Reply& x, const parts::invocation&) {
   return parts::shown{json_of(scalar), std::move(text)};
 }
 
-parts::shown
-view_slots(const storage::v1::ShardsQuery::Reply& x, const parts::invocation& call) {
-  auto only = std::optional<std::uint32_t>{};
-  if (!call.arguments.empty())
-    only = key_slot(call.first_argument()).value();
-  auto rows = std::vector<v1::SlotsRow>{};
-  for (const auto& shard : x.shards())
-    for (const auto& slots : shard.slots()) {
-      if (only && (*only < slots.first() || *only > slots.last()))
-        continue;
-      auto& row = rows.emplace_back();
-      row.set_first(slots.first());
-      row.set_last(slots.last());
-      row.set_shard(shard.shard());
-      if (shard.has_master())
-        row.set_master(shard.master());
-      if (only)
-        row.set_slot(*only);
-    }
-  std::ranges::sort(rows, {}, &v1::SlotsRow::first);
-  auto text = parts::text_table{
-    {{only ? "SLOT" : "", true}, {"SLOTS"}, {"SHARD", true}, {"MASTER"}},
-    {},
-    only ? "no shard owns slot " + std::to_string(*only) : "no shard owns a slot yet"};
-  for (const auto& row : rows)
-    text.rows.push_back(
-      {{only ? std::to_string(*only) : ""},
-       {std::to_string(row.first()) + "-" + std::to_string(row.last())},
-       {std::to_string(row.shard())},
-       row.has_master() ? parts::table_cell{row.master()}
-                        : parts::table_cell{"none", tone::bad}});
-  return {parts::to_json_array(rows), std::move(text)};
-}
-
 constexpr char get_word[] = "get";
 constexpr char set_word[] = "set";
 constexpr char del_word[] = "del";
@@ -387,12 +353,6 @@ constexpr char del_word[] = "del";
 std::vector<parts::command> commands() {
   using parts::command_effect;
   return {
-    {.name = "slots",
-     .parameters = {{"KEY", "data"}},
-     .about = "list which shard and master own which slots, or the slot of a key",
-     .details = "The slot of a key is the CRC16 of the text between its first { and the "
-                "next }, or of the whole key.",
-     .run = parts::showing<storage::v1::ShardsQuery>(view_slots)},
     {.name = get_word,
      .parameters = {{"KEY", "data", true}},
      .about = "read a key",

@@ -15,6 +15,10 @@ namespace troupe::router {
 /// Delivers the messages that entities have stored. Publishes `courier_actor`.
 [[nodiscard]] parts::part entities_part();
 
+/// Moves slots between shards, and adds shards.
+[[nodiscard]] parts::part slots_part();
+[[nodiscard]] parts::command slots_command();
+
 /// Lists the lost records of shards, and writes their content again.
 [[nodiscard]] parts::part lost_records_part();
 

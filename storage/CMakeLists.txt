@@ -108,6 +108,12 @@ troupe_library(NAME storage
     replica/row_table.cpp
     replica/shipping.cpp
     replica/slave_reads.cpp
+    replica/slot_moves.cpp
     replica/writes.cpp
+    slots/mover_config.cpp
+    slots/slot_book.cpp
+    slots/slot_mover.cpp
+    slots/slot_plan.cpp
+    slots/slot_request.cpp
   PROTOS admin.proto catalog/catalog.proto checkpoint/copy.proto data.proto replica.proto storage.proto
   DEPS troupe::registry RocksDB::rocksdb tsl::robin_map)

@@ -5,6 +5,7 @@
 
 #include "actors/base/bytes.hpp"
 #include "actors/base/ids.hpp"
+#include "storage/record.hpp"
 
 #include <algorithm>
 #include <bit>
@@ -12,6 +13,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
+#include <string>
 #include <string_view>
 
 namespace troupe::storage {
@@ -126,5 +128,43 @@ private:
   byte_view rest_;
   bool failed_ = false;
 };
+
+/// Returns the bytes that `put` writes. It is called with both writers.
+template <class Put>
+[[nodiscard]] std::string written_by(const Put& put) {
+  auto counter = byte_counter{};
+  put(counter);
+  auto result = std::string(counter.size(), '\0');
+  auto out = byte_writer{std::as_writable_bytes(std::span{result}).data()};
+  put(out);
+  return result;
+}
+
+// -- values that several formats contain
+
+template <class Out>
+void put_client(Out& out, const client_id& x) {
+  out.id(x.node.value());
+  out.number(x.incarnation.value());
+  out.number(x.connection);
+}
+
+[[nodiscard]] inline client_id get_client(byte_reader& in) {
+  return {
+    node_id{in.id()}, incarnation{in.number<std::uint64_t>()}, in.number<std::uint64_t>()};
+}
+
+template <class Out>
+void put_range(Out& out, const slot_range& x) {
+  out.number(x.first.value());
+  out.number(x.last.value());
+}
+
+/// Returns false if there are no such slots.
+[[nodiscard]] inline bool get_range(byte_reader& in, slot_range& out) {
+  out.first = slot{in.number<std::uint16_t>()};
+  out.last = slot{in.number<std::uint16_t>()};
+  return out.first <= out.last && out.last < slot{slot_count};
+}
 
 } // namespace troupe::storage

@@ -47,7 +47,7 @@ struct data_request {
   /// The asker's number for the request, unique among those under way.
   std::uint64_t id = 0;
   slot in;
-  std::variant<data_write, data_read, data_wait, dedup_trim_record> what;
+  std::variant<data_write, data_read, data_wait, dedup_trim_record, slot_request> what;
 
   /// How long the asker will wait. A duration, because the clocks of two nodes differ.
   duration time_left{};
@@ -62,6 +62,7 @@ struct data_answer {
   std::optional<node_id> master;
   bool of_read = false; ///< Set for reads; not sent. A read may be repeated without harm.
   position at_most{};   ///< As in `answer`.
+  std::uint64_t version_base = 0; ///< As in `answer`.
 
   friend bool operator==(const data_answer&, const data_answer&) = default;
 };

@@ -89,6 +89,7 @@ struct request_writer {
   void operator()(const dedup_trim_record& x) const {
     storage::put(x, *request.mutable_closed());
   }
+  void operator()(const slot_request& x) const { request.set_slot_request(encode(x)); }
 };
 
 // -- from Protobuf; false on values that are never sent
@@ -204,6 +205,12 @@ bool get(v1::DataRequest& in, data_request& out) {
       return true;
     case v1::DataRequest::kClosed:
       return storage::get(in.closed(), out.what.emplace<dedup_trim_record>());
+    case v1::DataRequest::kSlotRequest: {
+      auto decoded = decode_slot_request(in.slot_request());
+      if (decoded)
+        out.what = std::move(*decoded);
+      return static_cast<bool>(decoded);
+    }
     case v1::DataRequest::WHAT_NOT_SET:
       return false;
   }
@@ -218,6 +225,7 @@ bool get(v1::DataAnswer& in, data_answer& out) {
   out.reply = std::move(*in.mutable_reply());
   out.at = storage::get(in.at());
   out.at_most = storage::get(in.at_most());
+  out.version_base = in.version_base();
   return in.master().empty() || storage::get(in.master(), out.master.emplace());
 }
 
@@ -247,6 +255,7 @@ std::string encode(const remote_answers& x) {
     storage::put(from.at, *to.mutable_at());
     if (from.at_most != position{})
       storage::put(from.at_most, *to.mutable_at_most());
+    to.set_version_base(from.version_base);
     if (from.master)
       to.set_master(to_bytes(from.master->value()));
   }

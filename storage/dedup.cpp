@@ -14,6 +14,10 @@ bool fits(std::uint64_t used, std::uint64_t more, std::uint64_t bytes_max) {
 
 kept_reply no_reply(slot in) { return {{}, {}, true, in}; }
 
+kept_reply reply_of(const std::string& bytes, lsn at, slot in) {
+  return {bytes, bytes.size() > short_reply_bytes ? at : lsn{0}, false, in};
+}
+
 } // namespace
 
 bool node_row::is_closed(const client_id& client) const {
@@ -49,6 +53,29 @@ void dedup_table::restore(const client_id& client, client_row row) {
     count(entry, number, reply);
 }
 
+// -- moves of slots
+
+void dedup_table::export_clients(
+  const slot_range& slots, const client_id& first, const client_visitor& visit) const {
+  for (auto i = clients_.lower_bound(first); i != clients_.end(); ++i) {
+    const auto& row = i->second.row;
+    auto client = moved_client{i->first, row.answered_below, {}};
+    for (const auto& [number, reply] : row.replies)
+      if (slots.contains(reply.in))
+        client.replies.push_back(
+          {number, reply.in, reply.dropped ? std::nullopt : std::optional{reply.bytes}});
+    if (!visit(std::move(client)))
+      return;
+  }
+}
+
+std::vector<dedup_trim_record> dedup_table::export_closed() const {
+  auto result = std::vector<dedup_trim_record>{};
+  for (const auto& [node, x] : nodes_)
+    result.push_back({node, x.incarnation, x.closed_below, {x.open.begin(), x.open.end()}});
+  return result;
+}
+
 // -- records
 
 // Copies each row once for the whole batch. Copying it for each record would take
@@ -80,28 +107,46 @@ void dedup_table::apply(const record& x, touched_rows& touched) {
     touched.limits = touched.limits || start->replies != limits_;
     limits_ = start->replies;
     drop_oldest(touched);
+  } else if (const auto* move = std::get_if<slot_move_record>(&x.payload)) {
+    for (const auto& each : move->data.closed)
+      apply_trim(each, touched);
+    for (const auto& each : move->data.clients)
+      apply_moved(each, x.at.seq, touched);
   }
 }
 
-// If the client's incarnation has ended meanwhile, the write keeps its effects but gets
-// no row. A retry is refused, which also prevents a second execution.
-void dedup_table::apply_write(const write_record& x, lsn at, touched_rows& touched) {
-  const auto& id = x.request.client;
+dedup_table::client_entry* dedup_table::enter_client(
+  const client_id& id, std::uint64_t answered_below, touched_rows& touched) {
   if (touched.last == nullptr || touched.last->first != id) {
     if (enter_incarnation(id.node, id.incarnation, touched).is_closed(id))
-      return;
+      return nullptr;
     touched.clients.insert(id);
     touched.last = &*clients_.try_emplace(id).first;
   }
   auto& entry = *touched.last;
   auto& row = entry.second.row;
-  row.answered_below = std::max(row.answered_below, x.answered_below);
+  row.answered_below = std::max(row.answered_below, answered_below);
   forget_answered(entry);
-  if (x.request.number < row.answered_below)
+  return &entry;
+}
+
+// If the client's incarnation has ended meanwhile, the write keeps its effects but gets
+// no row. A retry is refused, which also prevents a second execution.
+void dedup_table::apply_write(const write_record& x, lsn at, touched_rows& touched) {
+  auto* entry = enter_client(x.request.client, x.answered_below, touched);
+  if (entry == nullptr || x.request.number < entry->second.row.answered_below)
     return;
-  keep(
-    entry, x.request.number,
-    {x.reply, x.reply.size() > short_reply_bytes ? at : lsn{0}, false, x.in});
+  keep(*entry, x.request.number, reply_of(x.reply, at, x.in));
+  drop_oldest(touched);
+}
+
+void dedup_table::apply_moved(const moved_client& x, lsn at, touched_rows& touched) {
+  auto* entry = enter_client(x.id, x.answered_below, touched);
+  if (entry == nullptr)
+    return;
+  for (const auto& [number, in, bytes] : x.replies)
+    if (number >= entry->second.row.answered_below)
+      keep(*entry, number, bytes ? reply_of(*bytes, at, in) : no_reply(in));
   drop_oldest(touched);
 }
 

@@ -19,12 +19,14 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
 #include <span>
 #include <string>
 #include <utility>
+#include <vector>
 
 namespace troupe::storage {
 
@@ -104,6 +106,17 @@ public:
   /// Applies records in their order, and returns the rows that they have changed.
   [[nodiscard]] dedup_changes apply(std::span<const record_ptr> records);
 
+  /// Receives a client with its replies. Returns whether to continue.
+  using client_visitor = std::function<bool(moved_client)>;
+
+  /// Visits all clients from `first` on, with their replies to writes to `slots`. Clients
+  /// without such replies matter too: a late copy of an answered write must not be executed.
+  void export_clients(
+    const slot_range& slots, const client_id& first, const client_visitor& visit) const;
+
+  /// Returns which connections are closed.
+  [[nodiscard]] std::vector<dedup_trim_record> export_closed() const;
+
   /// Restore rows from the store.
   void restore(const client_id& client, client_row row);
   void restore(const node_id& node, node_row row) { nodes_[node] = std::move(row); }
@@ -137,6 +150,10 @@ private:
   void apply(const record& x, touched_rows& touched);
   void apply_write(const write_record& x, lsn at, touched_rows& touched);
   void apply_trim(const dedup_trim_record& x, touched_rows& touched);
+  void apply_moved(const moved_client& x, lsn at, touched_rows& touched);
+  /// Returns the row of the client, or null if its connection is closed.
+  client_entry*
+  enter_client(const client_id& id, std::uint64_t answered_below, touched_rows& touched);
   node_row& enter_incarnation(
     const node_id& node, troupe::incarnation incarnation, touched_rows& touched);
   client_map::iterator erase(client_map::iterator which, touched_rows& touched);

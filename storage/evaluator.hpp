@@ -89,7 +89,7 @@ public:
 struct is_absent {
   friend bool operator==(const is_absent&, const is_absent&) = default;
 };
-/// The row must have been written by the record of this LSN.
+/// The row must have this version.
 struct has_version {
   std::uint64_t version = 0;
 

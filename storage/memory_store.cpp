@@ -66,26 +66,24 @@ void memory_store::apply_one(const record& x) {
     epochs.push_back({x.at.at, x.at.seq});
   if (const auto* config = std::get_if<shard_config>(&x.payload))
     now_.applied.config = *config;
-  if (const auto* own = std::get_if<slot_own_record>(&x.payload))
-    now_.applied.slots.insert(
-      now_.applied.slots.end(), own->slots.begin(), own->slots.end());
-  const auto* write = std::get_if<write_record>(&x.payload);
-  if (write == nullptr)
-    return;
-  for (const auto& e : write->effects) {
-    const auto in = slot_space{write->in, e.space};
-    if (e.value && e.value->expire_at_ms != 0)
-      now_.expiries.insert({e.value->expire_at_ms, {in, e.key}});
-    auto key = key_of_row{in, e.key};
-    if (e.value)
-      now_.rows.insert_or_assign(std::move(key), *e.value);
-    else if (ends_family(e))
-      now_.rows.erase(
-        now_.rows.lower_bound(key),
-        now_.rows.lower_bound(key_of_row{in, family_after(e.key)}));
-    else
-      now_.rows.erase(key);
-  }
+  now_.applied.slots.apply(x);
+  if (const auto* dropped = dropped_by(x))
+    std::erase_if(
+      now_.rows, [&](const auto& each) { return dropped->contains(each.first.first.slot); });
+  for_each_effect(x, [this](slot in, const effect& e) { change({in, e.space}, e); });
+}
+
+void memory_store::change(slot_space in, const effect& x) {
+  if (x.value && x.value->expire_at_ms != 0)
+    now_.expiries.insert({x.value->expire_at_ms, {in, x.key}});
+  auto key = key_of_row{in, x.key};
+  if (x.value)
+    now_.rows.insert_or_assign(std::move(key), *x.value);
+  else if (ends_family(x))
+    now_.rows.erase(
+      now_.rows.lower_bound(key), now_.rows.lower_bound(key_of_row{in, family_after(x.key)}));
+  else
+    now_.rows.erase(key);
 }
 
 std::uint64_t memory_store::next_expiry_ms() const {

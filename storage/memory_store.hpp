@@ -63,6 +63,7 @@ private:
   };
 
   void apply_one(const record& x);
+  void change(slot_space in, const effect& x);
 
   contents now_;
   contents flushed_;

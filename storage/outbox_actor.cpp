@@ -51,17 +51,19 @@ outbox_actor::behavior_type make_outbox(
   const actors::actor_context* context) {
   actors::install_defaults(self, context);
   auto* state = &self->state;
-  const auto tell = [self, state](shard_id shard, bool owned) {
+  using slot_list = std::optional<std::vector<slot_range>>;
+  const auto tell = [self, state](shard_id shard, bool owned, slot_list slots = {}) {
     if (state->listener)
       self->send(
         state->listener,
-        outbox_owned{shard, owned, caf::actor_cast<outbox_reader>(self)});
+        outbox_owned{shard, owned, caf::actor_cast<outbox_reader>(self), std::move(slots)});
   };
   return {
     [=](outbox_opened& x) {
       const auto shard = x.shard;
+      auto slots = state->shards.contains(shard) ? slot_list{x.slots} : std::nullopt;
       state->shards.insert_or_assign(shard, std::move(x));
-      tell(shard, true);
+      tell(shard, true, std::move(slots));
     },
     [=](const outbox_closed& x) {
       state->shards.erase(x.shard);

@@ -35,7 +35,7 @@ struct outbox_row {
 };
 
 /// This node has become the master of a shard, and `rows` has everything that the masters
-/// before it have committed.
+/// before it have committed. Sent again when slots have moved.
 struct outbox_opened {
   shard_id shard;
   std::shared_ptr<const store> rows;
@@ -77,11 +77,14 @@ struct outbox_page {
 
 using outbox_reader = caf::typed_actor<caf::replies_to<read_outbox>::with<outbox_page>>;
 
-/// This node has become the master of a shard, or is no longer the master.
+/// This node has become the master of a shard, or is no longer the master, or slots have
+/// moved.
 struct outbox_owned {
   shard_id shard;
   bool owned = false;
   outbox_reader reader;
+  /// If set, the node has been the master before, and the shard has these slots now.
+  std::optional<std::vector<slot_range>> slots_now{};
 };
 
 using outbox_listener

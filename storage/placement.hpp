@@ -7,6 +7,7 @@
 #include "storage/log/replica_files.hpp"
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -17,7 +18,7 @@ namespace troupe::storage {
 /// Settings of all shards, from the first founder's configuration. Fixed at founding, as
 /// part of the charter.
 struct storage_genesis {
-  std::uint32_t shard_count = 4;   ///< Shards with slots; the catalog is one more.
+  std::uint32_t shard_count = 4;   ///< Shards at founding; the catalog is one more.
   std::uint32_t replica_count = 3; ///< Of each shard.
   shard_timing timing;
 
@@ -62,11 +63,18 @@ struct slot_map {
   };
   std::vector<range> ranges; ///< Ascending; no slot twice.
 
+  /// For each shard that has received slots: a record from the latest such move. A slave that
+  /// lacks it may show rows from before the slots were in another shard.
+  std::map<shard_id, position> arrivals{};
+
   friend bool operator==(const slot_map&, const slot_map&) = default;
 };
 
 inline constexpr auto placement_prefix = "placement/";
 inline constexpr auto slot_map_key = "slots";
+
+/// The key of the `slot_map` that people have asked for. Absent: the present one.
+inline constexpr auto wanted_slots_key = "slots-wanted";
 
 [[nodiscard]] std::string placement_key(shard_id shard);
 

@@ -296,10 +296,25 @@ view_transfer(const v1::TransferMastership::Reply& x, const parts::invocation&) 
   return {parts::to_json(x), {{{}}, {{{text}}}, {}}};
 }
 
+expected<v1::AddShard> ask_add(const parts::invocation& call) {
+  if (call.arguments.size() > 1)
+    return fail(ec::invalid_argument, "write 'shard add'; the shard gets the next number");
+  auto result = v1::AddShard{};
+  result.set_author(call.user);
+  return result;
+}
+
+parts::shown view_add(const v1::AddShard::Reply& x, const parts::invocation&) {
+  const auto text = "shard " + std::to_string(x.shard())
+                    + " is being created. It has no slots; 'slots rebalance' gives it its share";
+  return {parts::to_json(x), {{{}}, {{{text}}}, {}}};
+}
+
 const std::vector<shard_action>& shard_actions() {
   static const auto result = std::vector<shard_action>{
     {"transfer", "shard transfer SHARD [NODE]",
      parts::showing(ask_transfer, view_transfer)},
+    {"add", "shard add", parts::showing(ask_add, view_add)},
     rejoin_action(),
     digest_action(),
     lost_action(),
@@ -349,6 +364,7 @@ parts::part placement_part() {
         .details
         = "shard transfer SHARD [NODE]   makes the replica on NODE the master, or the best "
           "one. Writes wait for some milliseconds.\n"
+          "shard add                     creates one more shard, without slots.\n"
           "shard rejoin SHARD NODE       lets a former master give up the records that only "
           "it has (storage.rejoin).\n"
           "shard digest [SHARD]          compares the rows of all replicas.\n"

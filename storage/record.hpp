@@ -104,8 +104,12 @@ struct slot_range {
   slot last;
 
   [[nodiscard]] bool contains(slot x) const { return first <= x && x <= last; }
+  [[nodiscard]] std::size_t size() const { return last.value() + 1U - first.value(); }
   friend bool operator==(const slot_range&, const slot_range&) = default;
 };
+
+/// Returns "5" or "0-999".
+[[nodiscard]] std::string to_string(const slot_range& x);
 
 /// Slots that a shard owns.
 ///
@@ -165,8 +169,67 @@ struct dedup_trim_record {
   friend bool operator==(const dedup_trim_record&, const dedup_trim_record&) = default;
 };
 
+/// Changes of the rows of one slot, in their order.
+struct slot_effects {
+  slot in;
+  std::vector<effect> effects;
+
+  friend bool operator==(const slot_effects&, const slot_effects&) = default;
+};
+
+/// The reply to a write that another shard has executed.
+struct moved_reply {
+  std::uint64_t request = 0;
+  slot in;
+  std::optional<std::string> bytes; ///< None: it was dropped.
+
+  friend bool operator==(const moved_reply&, const moved_reply&) = default;
+};
+
+/// What another shard knows of a client.
+struct moved_client {
+  client_id id;
+  std::uint64_t answered_below = 0;
+  std::vector<moved_reply> replies;
+
+  friend bool operator==(const moved_client&, const moved_client&) = default;
+};
+
+/// A part of what moves with slots: their rows, and what prevents that a write to them is
+/// executed again.
+struct slot_data {
+  std::vector<slot_effects> rows;
+  std::vector<moved_client> clients;
+  std::vector<dedup_trim_record> closed;
+
+  friend bool operator==(const slot_data&, const slot_data&) = default;
+};
+
+/// The numbers are on disk and in messages. `slots/slot_book.hpp` has their order.
+enum class move_step : std::uint8_t {
+  none = 0,    ///< In no record: the shard has never taken part in a move.
+  receive = 1, ///< The target stores a page of data.
+  freeze = 2,  ///< The source stops serving the slots.
+  own = 3,     ///< The target serves them.
+  thaw = 4,    ///< The source serves them again, because the move was aborted.
+  drop = 5,    ///< The shard that does not get them deletes their rows.
+};
+
+/// One step of moving slots from one shard to another. Needs format level 2.
+struct slot_move_record {
+  std::uint64_t move = 0; ///< The catalog numbers the moves, from 1.
+  move_step step = move_step::receive;
+  slot_range slots{};
+  std::uint64_t page = 0;         ///< Of `receive`, from 0.
+  std::uint64_t version_base = 0; ///< Of `own`.
+  slot_data data{};               ///< Of `receive`.
+
+  friend bool operator==(const slot_move_record&, const slot_move_record&) = default;
+};
+
 using record_payload = std::variant<
-  write_record, epoch_start_record, shard_config, slot_own_record, dedup_trim_record>;
+  write_record, epoch_start_record, shard_config, slot_own_record, dedup_trim_record,
+  slot_move_record>;
 
 struct record {
   /// Encodes the record.
@@ -191,7 +254,7 @@ using record_ptr = std::shared_ptr<const record>;
 /// much. All limits on records use it.
 [[nodiscard]] inline std::size_t bytes_of(const record& x) { return x.bytes.size(); }
 
-/// Returns "write", "epoch_start", "config", "slot_own" or "dedup_trim".
+/// Returns "write", "epoch_start", "config", "slot_own", "dedup_trim" or "slot_move".
 [[nodiscard]] std::string kind_of(const record& x);
 
 } // namespace troupe::storage

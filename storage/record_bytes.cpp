@@ -38,9 +38,7 @@ void put_fields(Out& out, const effect& x) {
 
 template <class Out>
 void put_fields(Out& out, const write_record& x) {
-  out.id(x.request.client.node.value());
-  out.number(x.request.client.incarnation.value());
-  out.number(x.request.client.connection);
+  put_client(out, x.request.client);
   out.number(x.request.number);
   out.number(x.answered_below);
   out.number(x.in.value());
@@ -76,8 +74,7 @@ template <class Out>
 void put_fields(Out& out, const slot_own_record& x) {
   out.number(static_cast<std::uint32_t>(x.slots.size()));
   for (const auto& each : x.slots) {
-    out.number(each.first.value());
-    out.number(each.last.value());
+    put_range(out, each);
     out.number(each.version_base);
   }
 }
@@ -90,6 +87,41 @@ void put_fields(Out& out, const dedup_trim_record& x) {
   out.number(static_cast<std::uint32_t>(x.open.size()));
   for (const auto each : x.open)
     out.number(each);
+}
+
+template <class Out>
+void put_fields(Out& out, const moved_client& x) {
+  put_client(out, x.id);
+  out.number(x.answered_below);
+  out.number(static_cast<std::uint32_t>(x.replies.size()));
+  for (const auto& each : x.replies) {
+    out.number(each.request);
+    out.number(each.in.value());
+    out.number(std::uint8_t{each.bytes.has_value()});
+    if (each.bytes)
+      out.text(*each.bytes);
+  }
+}
+
+template <class Out>
+void put_fields(Out& out, const slot_move_record& x) {
+  const auto put_all = [&out](const auto& all) {
+    out.number(static_cast<std::uint32_t>(all.size()));
+    for (const auto& each : all)
+      put_fields(out, each);
+  };
+  out.number(x.move);
+  out.number(static_cast<std::uint8_t>(x.step));
+  put_range(out, x.slots);
+  out.number(x.page);
+  out.number(x.version_base);
+  out.number(static_cast<std::uint32_t>(x.data.rows.size()));
+  for (const auto& each : x.data.rows) {
+    out.number(each.in.value());
+    put_all(each.effects);
+  }
+  put_all(x.data.clients);
+  put_all(x.data.closed);
 }
 
 /// Writes everything that the checksum covers.
@@ -106,6 +138,8 @@ void put_checked(
 }
 
 // -- from bytes. They return false on values that no encoder writes.
+
+constexpr auto effect_bytes_min = std::size_t{6};
 
 bool get_fields(byte_reader& in, effect& out) {
   out.space = static_cast<space>(in.number<std::uint8_t>());
@@ -124,10 +158,7 @@ bool get_fields(byte_reader& in, effect& out) {
 }
 
 bool get_fields(byte_reader& in, write_record& out) {
-  constexpr auto effect_bytes_min = std::size_t{6};
-  out.request.client.node = node_id{in.id()};
-  out.request.client.incarnation = incarnation{in.number<std::uint64_t>()};
-  out.request.client.connection = in.number<std::uint64_t>();
+  out.request.client = get_client(in);
   out.request.number = in.number<std::uint64_t>();
   out.answered_below = in.number<std::uint64_t>();
   out.in = slot{in.number<std::uint16_t>()};
@@ -168,13 +199,10 @@ bool get_fields(byte_reader& in, shard_config& out) {
 bool get_fields(byte_reader& in, slot_own_record& out) {
   constexpr auto range_bytes = std::size_t{12};
   out.slots.resize(in.count(range_bytes));
-  for (auto& each : out.slots) {
-    each.first = slot{in.number<std::uint16_t>()};
-    each.last = slot{in.number<std::uint16_t>()};
-    each.version_base = in.number<std::uint64_t>();
-  }
-  return std::ranges::all_of(out.slots, [](const owned_range& x) {
-    return x.first <= x.last && x.last < slot{slot_count};
+  return std::ranges::all_of(out.slots, [&in](owned_range& x) {
+    const auto is_valid = get_range(in, x);
+    x.version_base = in.number<std::uint64_t>();
+    return is_valid;
   });
 }
 
@@ -186,6 +214,46 @@ bool get_fields(byte_reader& in, dedup_trim_record& out) {
   for (auto& each : out.open)
     each = in.number<std::uint64_t>();
   return std::ranges::is_sorted(out.open);
+}
+
+bool get_fields(byte_reader& in, moved_client& out) {
+  constexpr auto reply_bytes_min = std::size_t{11};
+  out.id = get_client(in);
+  out.answered_below = in.number<std::uint64_t>();
+  out.replies.resize(in.count(reply_bytes_min));
+  return std::ranges::all_of(out.replies, [&in](moved_reply& x) {
+    x.request = in.number<std::uint64_t>();
+    x.in = slot{in.number<std::uint16_t>()};
+    const auto has_bytes = in.number<std::uint8_t>();
+    if (has_bytes == 1)
+      x.bytes = in.text();
+    return has_bytes <= 1 && x.in < slot{slot_count};
+  });
+}
+
+bool get_fields(byte_reader& in, slot_move_record& out) {
+  constexpr auto slot_bytes_min = std::size_t{6};
+  constexpr auto client_bytes_min = std::size_t{44};
+  constexpr auto trim_bytes_min = std::size_t{36};
+  const auto get_all = [&in](auto& all, std::size_t bytes_min) {
+    all.resize(in.count(bytes_min));
+    return std::ranges::all_of(all, [&in](auto& x) { return get_fields(in, x); });
+  };
+  out.move = in.number<std::uint64_t>();
+  out.step = static_cast<move_step>(in.number<std::uint8_t>());
+  if (!get_range(in, out.slots) || out.step < move_step::receive || out.step > move_step::drop)
+    return false;
+  out.page = in.number<std::uint64_t>();
+  out.version_base = in.number<std::uint64_t>();
+  out.data.rows.resize(in.count(slot_bytes_min));
+  for (auto& each : out.data.rows) {
+    each.in = slot{in.number<std::uint16_t>()};
+    if (!out.slots.contains(each.in) || !get_all(each.effects, effect_bytes_min))
+      return false;
+  }
+  return get_all(out.data.clients, client_bytes_min)
+         && get_all(out.data.closed, trim_bytes_min)
+         && (out.step == move_step::receive || out.data == slot_data{});
 }
 
 template <class Payload>
@@ -208,6 +276,8 @@ std::optional<record_payload> get_payload(byte_reader& in, std::uint8_t kind) {
       return get_as<slot_own_record>(in);
     case 5:
       return get_as<dedup_trim_record>(in);
+    case 6:
+      return get_as<slot_move_record>(in);
     default:
       return std::nullopt;
   }
@@ -251,6 +321,15 @@ byte_buffer encode(const position& at, const record_payload& payload) {
   put_checked(out, static_cast<std::uint32_t>(result.size()), at, payload);
   store_u32(result.data(), crc32c(byte_view{result}.subspan(at_record_size)));
   return result;
+}
+
+std::string encode_body(const slot_move_record& x) {
+  return written_by([&x](auto& out) { put_fields(out, x); });
+}
+
+bool decode_body(byte_view bytes, slot_move_record& out) {
+  auto in = byte_reader{bytes};
+  return get_fields(in, out) && in.done();
 }
 
 std::size_t record_bytes(byte_view header) {

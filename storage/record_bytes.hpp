@@ -12,6 +12,7 @@
 #include <cstddef>
 #include <limits>
 #include <span>
+#include <string>
 #include <vector>
 
 namespace troupe::storage {
@@ -35,6 +36,11 @@ inline constexpr std::size_t record_header_bytes = 28;
 /// `ec::corrupt` if it is damaged, and with `ec::version_mismatch` if a later version of this
 /// program has written it.
 [[nodiscard]] expected<record_ptr> decode_record(byte_view bytes);
+
+/// A step of a move is sent to a master as the body of its record. Decoding returns false if
+/// the bytes are malformed.
+[[nodiscard]] std::string encode_body(const slot_move_record& x);
+[[nodiscard]] bool decode_body(byte_view bytes, slot_move_record& out);
 
 /// Appends the bytes of the records.
 void append_records(byte_buffer& out, std::span<const record_ptr> records);

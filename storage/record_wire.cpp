@@ -152,6 +152,18 @@ reply_limits get(const v1::EpochStart& in) {
   return {in.client_reply_bytes_max(), in.reply_bytes_max()};
 }
 
+void put(const slot_range& x, v1::SlotRange& out) {
+  out.set_first(x.first.value());
+  out.set_last(x.last.value());
+}
+
+bool get(const v1::SlotRange& in, slot_range& out) {
+  out = {
+    slot{static_cast<std::uint16_t>(in.first())},
+    slot{static_cast<std::uint16_t>(in.last())}};
+  return in.first() <= in.last() && in.last() < slot_count;
+}
+
 void put(const std::vector<owned_range>& x, v1::SlotOwn& out) {
   for (const auto& from : x) {
     auto& to = *out.add_slots();

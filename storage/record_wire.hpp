@@ -47,6 +47,9 @@ void put(const shard_config& x, v1::Config& out);
 void put(const reply_limits& x, v1::EpochStart& out);
 [[nodiscard]] reply_limits get(const v1::EpochStart& in);
 
+void put(const slot_range& x, v1::SlotRange& out);
+[[nodiscard]] bool get(const v1::SlotRange& in, slot_range& out);
+
 void put(const std::vector<owned_range>& x, v1::SlotOwn& out);
 [[nodiscard]] bool get(const v1::SlotOwn& in, std::vector<owned_range>& out);
 

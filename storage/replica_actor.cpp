@@ -226,13 +226,15 @@ void replica_shell::tell_whom_it_follows() {
 void replica_shell::tell_outbox() {
   const auto& s = core_->state();
   const auto open = s.master && s.applied >= s.master->start;
-  if (!environment_.outbox || open == outbox_open_)
+  if (!environment_.outbox)
+    return;
+  const auto has_moved = s.slots.last != outbox_move_ && !s.slots.last.is_open();
+  if (open == outbox_open_ && !(open && has_moved))
     return;
   outbox_open_ = open;
+  outbox_move_ = s.slots.last;
   if (open)
-    self_->send(
-      environment_.outbox,
-      outbox_opened{who_.shard, rows_, {s.slots.begin(), s.slots.end()}});
+    self_->send(environment_.outbox, outbox_opened{who_.shard, rows_, s.slots.ranges()});
   else
     self_->send(environment_.outbox, outbox_closed{who_.shard});
 }

@@ -33,6 +33,8 @@ void replica_shell::take(
       take_read(std::move(from), x, *read);
     else if (const auto* wait = std::get_if<data_wait>(&x.what))
       take_wait(from, *wait);
+    else if (auto* move = std::get_if<slot_request>(&x.what))
+      enqueue(core_->move_slots({clients_.add(from), std::move(*move)}, now()));
     else
       take_closings(from, std::get<dedup_trim_record>(x.what));
   }
@@ -109,6 +111,7 @@ void replica_shell::settle(answer& x) {
   auto out = data_answer{client->id, x.status,     std::move(x.reply),
                          x.at,       std::nullopt, client->is_read};
   out.at_most = x.at_most;
+  out.version_base = x.version_base;
   if (x.status == answer_status::not_master)
     out.master = node_of(x.hint);
   // Readers do not care whether the expired row has been deleted yet.

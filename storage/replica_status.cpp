@@ -41,7 +41,7 @@ replica_status status_of(const replica& x) {
     .durable = s.durable,
     .commit = s.commit,
     .applied = s.applied,
-    .slots = {s.slots.begin(), s.slots.end()},
+    .slots = s.slots.ranges(),
     .format = s.config().format,
     .members = s.log.config_at(s.commit).members,
     .joining = !s.quarantined && !s.config().is_voter(s.id()),

@@ -30,10 +30,11 @@ struct row_change {
 /// RocksDB's keys, because an ascending batch takes a third less time to write.
 std::vector<row_change> last_changes(const std::vector<record_ptr>& records) {
   auto result = std::vector<row_change>{};
-  for (const auto& x : records)
-    if (const auto* write = std::get_if<write_record>(&x->payload))
-      for (const auto& e : write->effects)
-        result.push_back({write->in, &e});
+  for (const auto& x : records) {
+    if (const auto* dropped = dropped_by(*x))
+      std::erase_if(result, [&](const row_change& y) { return dropped->contains(y.in); });
+    for_each_effect(*x, [&](slot in, const effect& e) { result.push_back({in, &e}); });
+  }
   const auto place = [](const row_change& x) {
     return std::pair<slot_space, std::string_view>{{x.in, x.what->space}, x.what->key};
   };
@@ -47,6 +48,11 @@ std::vector<row_change> last_changes(const std::vector<record_ptr>& records) {
 } // namespace
 
 rocksdb::Status rocksdb_changes::take(const apply_batch& batch, rocksdb::DB& rows) {
+  // First, because `last_changes` has only the changes behind it.
+  for (const auto& x : batch.records)
+    if (const auto* dropped = dropped_by(*x))
+      must(batch_.DeleteRange(
+        row_prefix({dropped->first, space::keys}), row_end({dropped->last, space::fields})));
   auto ended = row_place{};
   for (const auto& x : last_changes(batch.records)) {
     const auto in = slot_space{x.in, x.what->space};

@@ -36,6 +36,14 @@ expected<position> position_of(rocksdb::DB& copy, const std::string& path) {
   return found ? expected<position>{found->at} : found.error();
 }
 
+expected<slot_book> slots_in(rocksdb::DB& copy, const std::string& path) {
+  auto bytes = std::string{};
+  const auto status = copy.Get({}, own_key(own_row::slots), &bytes);
+  if (auto trouble = status.IsNotFound() ? error{} : to_error(status, path))
+    return trouble;
+  return decode_slots(bytes);
+}
+
 } // namespace
 
 expected<store_copy> rocksdb_store::copy_to(const std::string& name) {
@@ -71,10 +79,18 @@ expected<position> check_copy(const std::string& path) {
   return position_of(**copy, path);
 }
 
+expected<slot_book> slots_of_copy(const std::string& path) {
+  const auto copy = open_copy(path);
+  return copy ? slots_in(**copy, path) : copy.error();
+}
+
 error read_copy(const std::string& path, const copied_row_visitor& visit) {
   const auto copy = open_copy(path);
   if (!copy)
     return copy.error();
+  const auto slots = slots_in(**copy, path);
+  if (!slots)
+    return slots.error();
   const auto end = own_key(own_row::epochs);
   const auto i = std::unique_ptr<rocksdb::Iterator>{(*copy)->NewIterator({})};
   for (i->SeekToFirst(); i->Valid() && i->key().ToString() < end; i->Next()) {
@@ -83,6 +99,8 @@ error read_copy(const std::string& path, const copied_row_visitor& visit) {
     const auto in = place_of(key);
     if (!in || !read_row({i->value().data(), i->value().size()}, value))
       return fail(ec::corrupt, path + ": a row is malformed");
+    if (!slots->serves(in->slot))
+      continue;
     if (auto why = visit(*in, key_in_slot(key), std::move(value)))
       return why;
   }

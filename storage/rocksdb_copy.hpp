@@ -6,6 +6,7 @@
 #include "actors/base/error.hpp"
 #include "storage/position.hpp"
 #include "storage/record.hpp"
+#include "storage/slots/slot_book.hpp"
 
 #include <functional>
 #include <string>
@@ -17,11 +18,15 @@ namespace troupe::storage {
 /// with `ec::corrupt` if it is damaged or incomplete. Changes none of its files.
 [[nodiscard]] expected<position> check_copy(const std::string& path);
 
+/// Returns the slots of the shard at the moment of the copy.
+[[nodiscard]] expected<slot_book> slots_of_copy(const std::string& path);
+
 /// Called for a row of a copy. An error ends the reading.
 using copied_row_visitor
   = std::function<error(slot_space in, std::string_view key, row value)>;
 
-/// Visits all rows of the copy in `path`, in the order of slots, spaces and keys.
+/// Visits the rows of all slots that the copy in `path` serves, in the order of slots, spaces
+/// and keys.
 [[nodiscard]] error read_copy(const std::string& path, const copied_row_visitor& visit);
 
 } // namespace troupe::storage

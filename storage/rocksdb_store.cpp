@@ -267,8 +267,7 @@ error rocksdb_store::apply(const apply_batch& batch) {
     if (const auto* config = std::get_if<shard_config>(&x->payload)) {
       config_ = *config;
       all.put_own(own_key(own_row::config), encode_config(config_));
-    } else if (const auto* own = std::get_if<slot_own_record>(&x->payload)) {
-      slots_.insert(slots_.end(), own->slots.begin(), own->slots.end());
+    } else if (slots_.apply(*x)) {
       all.put_own(own_key(own_row::slots), encode_slots(slots_));
     }
   }

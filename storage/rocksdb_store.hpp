@@ -87,7 +87,7 @@ private:
   mutable std::mutex mutex_;
   position applied_;
   shard_config config_;
-  std::vector<owned_range> slots_;
+  slot_book slots_;
   std::vector<epoch_start> epochs_;
 
   // Only the applying thread uses it. No row of kind `expiry` is before this time. A

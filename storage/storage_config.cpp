@@ -98,6 +98,11 @@ const std::vector<config_key>& storage_config::keys() {
       "Largest amount of records that are not yet on a majority of the replicas. Beyond "
       "it, clients are asked to retry their writes. At least storage.batch_bytes."),
     key.bytes(
+      "move_tail_bytes", &c::move_tail_bytes, {kib(4), gib(4)},
+      "While slots are copied to another shard, their master keeps this amount of records "
+      "in memory, to send their changes afterwards. If the copy falls further behind, it "
+      "begins again."),
+    key.bytes(
       "unapplied_bytes_max", &c::unapplied_bytes_max, {kib(4), gib(4)},
       "Largest amount of committed records of a shard that its store has not applied yet. "
       "Beyond it, clients are asked to retry their writes, and a slave makes its master "

@@ -11,6 +11,7 @@
 #include "storage/epoch_history.hpp"
 #include "storage/evaluator.hpp"
 #include "storage/families.hpp"
+#include "storage/slots/slot_book.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -47,7 +48,7 @@ struct apply_batch {
 struct applied_state {
   position at;         ///< {0, 0} if nothing was applied.
   shard_config config; ///< The last CONFIG up to `at`.
-  std::vector<owned_range> slots;
+  slot_book slots;
   dedup_table dedup;
 
   /// The first record of each epoch up to `at`, ascending. The oldest ones may be missing.

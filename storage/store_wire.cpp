@@ -75,17 +75,30 @@ expected<shard_config> decode_config(std::string_view bytes) {
   return result;
 }
 
-std::string encode_slots(const std::vector<owned_range>& x) {
+std::string encode_slots(const slot_book& x) {
   auto message = v1::SlotOwn{};
-  put(x, message);
+  put(x.owned, message);
+  if (x.last.step != move_step::none) {
+    auto& last = *message.mutable_last_move();
+    last.set_move(x.last.move);
+    last.set_step(static_cast<std::uint32_t>(x.last.step));
+    put(x.last.slots, *last.mutable_slots());
+    last.set_page(x.last.page);
+  }
   return message.SerializeAsString();
 }
 
-expected<std::vector<owned_range>> decode_slots(std::string_view bytes) {
+expected<slot_book> decode_slots(std::string_view bytes) {
   auto message = v1::SlotOwn{};
-  auto result = std::vector<owned_range>{};
-  if (!parse(as_bytes(bytes), message) || !get(message, result))
+  auto result = slot_book{};
+  if (!parse(as_bytes(bytes), message) || !get(message, result.owned))
     return corrupt("the slots");
+  const auto& last = message.last_move();
+  result.last = {last.move(), static_cast<move_step>(last.step()), {}, last.page()};
+  if (
+    last.step() > static_cast<std::uint32_t>(move_step::drop)
+    || !get(last.slots(), result.last.slots))
+    return corrupt("the last move of slots");
   return result;
 }
 

@@ -34,8 +34,8 @@ struct applied_row {
 [[nodiscard]] std::string encode_config(const shard_config& x);
 [[nodiscard]] expected<shard_config> decode_config(std::string_view bytes);
 
-[[nodiscard]] std::string encode_slots(const std::vector<owned_range>& x);
-[[nodiscard]] expected<std::vector<owned_range>> decode_slots(std::string_view bytes);
+[[nodiscard]] std::string encode_slots(const slot_book& x);
+[[nodiscard]] expected<slot_book> decode_slots(std::string_view bytes);
 
 [[nodiscard]] std::string encode_client(const client_row& x);
 [[nodiscard]] expected<client_row> decode_client(std::string_view bytes);

@@ -112,7 +112,22 @@ void jobs_state::on(const router::data_changed& x) {
   }
 }
 
+// Runs in the other slots go on.
+void jobs_state::slots_moved(shard_id shard, const std::vector<storage::slot_range>& slots) {
+  auto& owned = shards_.at(shard);
+  owned.jobs.keep_only([&](const std::string& job_name) {
+    const auto in = router::key_slot(job_name);
+    const auto found = std::ranges::lower_bound(slots, in, {}, &storage::slot_range::last);
+    return found != slots.end() && found->contains(in);
+  });
+  owned.unread.reset();
+  owned.read_again_at = time_point::max();
+  read_page(shard, {}, ++owned.reading);
+}
+
 void jobs_state::on(const storage::outbox_owned& x) {
+  if (x.slots_now && shards_.contains(x.shard))
+    return slots_moved(x.shard, *x.slots_now);
   const auto was_owned = shards_.erase(x.shard) > 0;
   if (was_owned)
     vacant_since_[x.shard] = now().now;
@@ -127,28 +142,33 @@ void jobs_state::on(const storage::outbox_owned& x) {
     owned_shard{master.id, x.reader, shard_jobs{master, [this](const job_order& order) {
                                                   return schedule_of(order, zones_);
                                                 }}});
-  read_page(x.shard, {});
+  read_page(x.shard, {}, 0);
 }
 
-void jobs_state::read_page(shard_id shard, const storage::outbox_place& from) {
+void jobs_state::read_page(shard_id shard, const storage::outbox_place& from, std::uint64_t reading) {
   const auto report = report_to(shard);
-  const auto mastership = shards_.at(shard).mastership;
+  const auto is_wanted = [this, shard, reading, mastership = shards_.at(shard).mastership] {
+    const auto found = shards_.find(shard);
+    return found != shards_.end() && found->second.mastership == mastership
+           && found->second.reading == reading;
+  };
   self_
     ->request(
       shards_.at(shard).reader, patience,
       storage::read_outbox{shard, from, page_count, page_bytes})
     .then(
-      [this, report, shard, mastership](storage::outbox_page& x) {
+      [this, report, shard, reading, is_wanted](storage::outbox_page& x) {
+        if (!is_wanted())
+          return;
         report(
           [&](shard_jobs& jobs, moment at) { return jobs.read(jobs_of(x.rows), at); });
-        const auto found = shards_.find(shard);
-        if (x.next && found != shards_.end() && found->second.mastership == mastership)
-          read_page(shard, *x.next);
+        if (x.next)
+          read_page(shard, *x.next, reading);
       },
-      [this, shard, mastership, from](const error& why) {
-        const auto found = shards_.find(shard);
-        if (found == shards_.end() || found->second.mastership != mastership)
+      [this, shard, from, is_wanted](const error& why) {
+        if (!is_wanted())
           return;
+        const auto found = shards_.find(shard);
         environment_->context->log.warn(
           "jobs cannot be read; it is tried again", "shard", shard, "why", why);
         found->second.unread = from;
@@ -180,7 +200,7 @@ void jobs_state::tick(std::uint64_t number) {
   for (auto& [shard, x] : shards_) {
     if (x.unread && x.read_again_at <= now().now) {
       x.read_again_at = time_point::max();
-      read_page(shard, *std::exchange(x.unread, std::nullopt));
+      read_page(shard, *std::exchange(x.unread, std::nullopt), x.reading);
     }
     perform(shard, x.jobs.tick(now()));
   }
@@ -232,7 +252,7 @@ void jobs_state::write(shard_id shard, const shard_jobs::write& x) {
         if (!reply)
           return jobs.write_failed(which, at);
         return reply->reply == router::write_done
-                 ? jobs.written(which, reply->at.seq.value(), at)
+                 ? jobs.written(which, reply->version, at)
                  : jobs.refused(which, at);
       });
     });

@@ -43,6 +43,12 @@ shard_jobs::output shard_jobs::changed(std::vector<job_row> all, moment at) {
   return out;
 }
 
+void shard_jobs::keep_only(const std::function<bool(const std::string& name)>& is_here) {
+  for (auto next = jobs_.begin(); next != jobs_.end();)
+    if (const auto x = next++; !is_here(x->first))
+      forget(x);
+}
+
 void shard_jobs::take(jobs::iterator to, job_row x, moment at, output& out) {
   auto& entry = to->second;
   if (entry.running && entry.running->is_changing())

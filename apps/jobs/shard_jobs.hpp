@@ -67,6 +67,9 @@ public:
   /// All changes since the mastership began, also those by this object, in their order.
   [[nodiscard]] output changed(std::vector<job_row> all, moment at);
 
+  /// Forgets the jobs whose slots have moved to another shard. Its master takes their runs over.
+  void keep_only(const std::function<bool(const std::string& name)>& is_here);
+
   [[nodiscard]] output written(const std::string& name, std::uint64_t version, moment at);
   [[nodiscard]] output refused(const std::string& name, moment at);
   [[nodiscard]] output write_failed(const std::string& name, moment at);

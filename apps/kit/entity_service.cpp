@@ -293,7 +293,7 @@ void entity_service::write(const std::string& key, activation::write what) {
           return to.failed(x.error(), runtime_.now());
         if (x->reply != router::write_done)
           return to.refused(runtime_.now());
-        const auto version = x->at.seq.value(); // 0 if the shard had executed it before.
+        const auto version = x->version; // 0 if the shard had executed it before.
         return to.written(
           version > 0 ? std::optional{version} : std::nullopt, runtime_.now());
       });

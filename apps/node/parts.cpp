@@ -26,6 +26,7 @@ const std::vector<parts::part>& node_parts() {
     storage::shards_part(),
     storage::placement_part(),
     router::data_part(),
+    router::slots_part(),
     router::lost_records_part(),
     router::backups_part(),
     router::calls_part(),

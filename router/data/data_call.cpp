@@ -106,6 +106,9 @@ struct payload_size {
 
   std::size_t operator()(const storage::data_wait&) const { return 0; }
 
+  // A cluster has one at a time. It must not be refused, even with the largest row.
+  std::size_t operator()(const storage::slot_request&) const { return 0; }
+
   std::size_t operator()(const storage::dedup_trim_record& x) const {
     return x.open.size() * sizeof(x.open.front());
   }

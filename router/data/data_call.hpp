@@ -22,7 +22,7 @@ struct data_call {
   /// None: the shard that owns the slot. The catalog's rows are in slots of its own.
   std::optional<shard_id> shard;
   slot in;
-  std::variant<storage::data_write, storage::data_read, storage::data_wait> what;
+  std::variant<storage::data_write, storage::data_read, storage::data_wait, storage::slot_request> what;
   time_point deadline;
 
   // Of reads that slaves may answer:
@@ -51,6 +51,8 @@ struct data_outcome {
   storage::position at{};
   std::string why{};           ///< When not done: a sentence that names the shard.
   storage::position at_most{}; ///< As in `storage::answer`.
+  /// Of the rows that a write has changed; 0 if an earlier request has executed it.
+  std::uint64_t version = 0;
 
   /// Returns the newest record that the client has seen by this outcome.
   /// @pre it is done.

@@ -120,8 +120,15 @@ void data_calls::finish(pending& x, data_refusal why, output& out) {
 
 // -- where they go
 
-void data_calls::place(pending& x) {
-  x.shard = x.asked ? x.asked : map_->shard_of(x.request.in);
+/// Returns whether the call belongs to another shard now.
+bool data_calls::place(pending& x) {
+  const auto owner = x.asked ? x.asked : map_->shard_of(x.request.in);
+  if (std::exchange(x.shard, owner) == owner)
+    return false;
+  x.attempts_elsewhere = x.attempt;
+  if (x.by_slaves)
+    x.by_slaves->tried.clear();
+  return true;
 }
 
 std::optional<node_id> data_calls::target_of(const pending& x) const {
@@ -219,6 +226,9 @@ void data_calls::answered(
 // latest one decides what to do next, and only if the call still waits for it.
 void data_calls::take(
   pending& x, storage::data_answer& answer, time_point now, output& out) {
+  // Its position would be taken for one of the new owner, which knows the reply, too.
+  if (x.attempts_elsewhere > 0 && static_cast<std::uint16_t>(answer.id) <= x.attempts_elsewhere)
+    return;
   if (answer.status == answer_status::ok) {
     if (x.shard) {
       auto& shard = shards_[*x.shard];
@@ -229,6 +239,7 @@ void data_calls::take(
     auto outcome = data_outcome{data_status::done, x.shard, std::move(answer.reply)};
     outcome.at = answer.at;
     outcome.at_most = answer.at_most;
+    outcome.version = answer.version_base + answer.at.seq.value();
     end(x, std::move(outcome), out);
     return;
   }
@@ -357,14 +368,12 @@ void data_calls::map_is(data_map_ptr map, time_point now, output& out) {
         place(x);
         route(x, now, out);
         break;
-      case stage::backing_off: {
-        auto was = x.shard;
-        if (place(x); x.shard != was)
+      case stage::backing_off:
+        if (place(x))
           route(x, now, out);
         break;
-      }
       case stage::in_flight:
-        if (superseded(x, *before))
+        if (place(x) || superseded(x, *before))
           route(x, now, out);
         break;
     }

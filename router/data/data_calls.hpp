@@ -13,8 +13,8 @@
 /// Pure: the caller performs the output. Each thread of a door and each actor owns one.
 /// Not thread-safe.
 /// Order: calls to one shard leave in the order in which they were made, and held calls
-/// leave before later ones. Only a call that the shard refuses by itself, as busy or
-/// moved, may be overtaken.
+/// leave before later ones. When a slot moves, its calls go to the new owner in that
+/// order, too. Only a call that the shard refuses as busy may be overtaken.
 /// Cost: a call and an answer O(log shards), without allocating more than a copy of the
 /// request; a new map or a lost node O(calls).
 /// Source: design section 4 (a write, a failover); replication sections 7, 8, 11.
@@ -153,6 +153,7 @@ private:
     data_calls::stage stage = stage::held;
     storage::answer_status refusal = storage::answer_status::not_master; // The last one.
     std::uint16_t attempt = 0;
+    std::uint16_t attempts_elsewhere = 0; // They went to an earlier owner of the slot.
     std::uint16_t refusal_count = 0; // As busy or moved.
     bool unresolved = false;         // The latest attempt was not refused.
     bool may_be_done = false;        // An earlier attempt was not refused.
@@ -191,7 +192,7 @@ private:
   obstacle(const data_call& x, std::size_t bytes, time_point now) const;
   [[nodiscard]] std::optional<node_id> target_of(const pending& x) const;
   [[nodiscard]] bool reachable(const node_id& node) const;
-  void place(pending& x);
+  bool place(pending& x);
   void route(pending& x, time_point now, output& out);
   void send(pending& x, const node_id& to, time_point now, output& out);
   void hold(pending& x);

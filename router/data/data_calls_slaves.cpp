@@ -15,8 +15,9 @@ void data_calls::route_read(pending& x, time_point now, output& out) {
   auto& terms = *x.by_slaves;
   auto& read = std::get<storage::data_read>(x.request.what);
   read.level = terms.level;
-  read.seen
-    = terms.seen && terms.seen->shard == *x.shard ? terms.seen->at : storage::position{};
+  read.seen = map_->needed_of(
+    *x.shard,
+    terms.seen && terms.seen->shard == *x.shard ? terms.seen->at : storage::position{});
   // The slot has moved. Only the master of its new shard surely has what the client saw.
   const auto has_moved = terms.seen && terms.seen->shard != *x.shard
                          && terms.seen->at != storage::position{};

@@ -100,6 +100,11 @@ void data_client::read(data_read_request x, callback done) {
     {std::move(done), std::nullopt});
 }
 
+void data_client::move_slots(
+  shard_id shard, storage::slot_request x, duration time_left, callback done) {
+  begin({shard, slot{0}, std::move(x), now() + time_left}, {std::move(done), std::nullopt});
+}
+
 std::optional<seen_record> data_client::needed_by(const data_read_request& x) const {
   if (!is_for_slaves(x.level) || x.level == storage::read_level::any)
     return std::nullopt;
@@ -218,7 +223,7 @@ data_client::callback answer_by(caf::typed_response_promise<data_reply> promise)
   return [promise](data_outcome x) mutable {
     if (x.status == data_status::done)
       promise.deliver(
-        data_reply{*x.shard, std::move(x.reply), x.at, {*x.shard, x.shows()}});
+        data_reply{*x.shard, std::move(x.reply), x.at, {*x.shard, x.shows()}, x.version});
     else
       promise.deliver(error_of(x));
   };

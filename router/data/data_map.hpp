@@ -11,6 +11,7 @@
 #include "cluster/member.hpp"
 #include "storage/placement.hpp"
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -72,6 +73,15 @@ public:
   [[nodiscard]] std::span<const storage::slot_map::range> ranges() const {
     return slots_.ranges;
   }
+
+  /// Returns the record that a slave must have applied to show what a client has seen: `seen`,
+  /// or a later one if slots have moved to the shard.
+  [[nodiscard]] storage::position needed_of(shard_id shard, storage::position seen) const {
+    const auto found = slots_.arrivals.find(shard);
+    return found == slots_.arrivals.end() ? seen : std::max(seen, found->second);
+  }
+
+  [[nodiscard]] const storage::slot_map& slots() const { return slots_; }
 
   /// The slots of one shard, ascending.
   [[nodiscard]] std::vector<storage::slot_range> slots_of(shard_id shard) const;

@@ -123,7 +123,7 @@ void lost_records_state::read_versions() {
 
 void lost_records_state::write() {
   const auto& record = std::get<write_record>(now_->records.back()->payload);
-  auto what = now_->core.again(record, now_->versions);
+  auto what = now_->core.again(record, now_->records.back()->at.seq, now_->versions);
   if (!what) {
     ++now_->result.changed;
     return finish_record(false, {});
@@ -138,11 +138,11 @@ void lost_records_state::write() {
       return end(std::move(reply.error()));
     const auto is_written = reply->reply != refusal;
     ++(is_written ? now_->result.written : now_->result.changed);
-    finish_record(is_written, reply->at.seq);
+    finish_record(is_written, reply->version);
   });
 }
 
-void lost_records_state::finish_record(bool written, lsn at) {
+void lost_records_state::finish_record(bool written, std::uint64_t version) {
   const auto record = now_->records.back();
   now_->records.pop_back();
   if (written) {

@@ -83,7 +83,7 @@ private:
   [[nodiscard]] error read_more();
   void read_versions();
   void write();
-  void finish_record(bool written, lsn at);
+  void finish_record(bool written, std::uint64_t version);
   void end(error why);
 
   pointer self_;

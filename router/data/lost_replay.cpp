@@ -17,16 +17,21 @@ std::vector<row_place> lost_replay::rows_of(const write_record& x) {
 }
 
 std::optional<conditional_write> lost_replay::again(
-  const write_record& x,
+  const write_record& x, lsn at,
   const std::vector<std::optional<std::uint64_t>>& versions) const {
   auto result = conditional_write{};
   const auto rows = rows_of(x);
+  // The rows that it wrote tell the slot's version base. Without it, more counts as changed.
+  auto unchanged_max = common_.value();
+  for (const auto& e : x.effects)
+    if (e.value && e.value->version >= at.value())
+      unchanged_max = e.value->version - at.value() + common_.value();
   for (std::size_t i = 0; i < rows.size(); ++i) {
     auto condition = precondition{rows[i].key, is_absent{}, rows[i].in.space};
     if (versions[i]) {
       const auto own = own_.find(rows[i]);
       const auto is_own = own != own_.end() && own->second == *versions[i];
-      if (*versions[i] > common_.value() && !is_own)
+      if (*versions[i] > unchanged_max && !is_own)
         return std::nullopt;
       condition.what = has_version{*versions[i]};
     }
@@ -38,10 +43,10 @@ std::optional<conditional_write> lost_replay::again(
   return result;
 }
 
-void lost_replay::written(const write_record& x, lsn at) {
+void lost_replay::written(const write_record& x, std::uint64_t version) {
   for (const auto& e : x.effects)
     if (e.value)
-      own_.insert_or_assign({{x.in, e.space}, e.key}, at.value());
+      own_.insert_or_assign({{x.in, e.space}, e.key}, version);
 }
 
 } // namespace troupe::router

@@ -28,14 +28,14 @@ public:
   [[nodiscard]] static std::vector<storage::row_place>
   rows_of(const storage::write_record& x);
 
-  /// Returns the write; none if a row has changed. `versions` are the present ones of
-  /// `rows_of(x)`, none for rows that do not exist.
+  /// Returns the write; none if a row has changed. `at` is the LSN that it had. `versions` are
+  /// the present ones of `rows_of(x)`, none for rows that do not exist.
   [[nodiscard]] std::optional<storage::conditional_write> again(
-    const storage::write_record& x,
+    const storage::write_record& x, lsn at,
     const std::vector<std::optional<std::uint64_t>>& versions) const;
 
-  /// The record was written again, as record `at`. Later ones may change the same rows.
-  void written(const storage::write_record& x, lsn at);
+  /// The record was written again, with this version. Later ones may change the same rows.
+  void written(const storage::write_record& x, std::uint64_t version);
 
 private:
   lsn common_;

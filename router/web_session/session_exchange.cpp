@@ -232,7 +232,7 @@ void session_exchange::replace_attribute(const storage::row& present) {
       else if (reply->reply == integer_reply(0))
         self->begin_again();
       else
-        self->in_.respond(response_with_version(reply->at.seq.value(), false));
+        self->in_.respond(response_with_version(reply->version, false));
     });
 }
 
@@ -345,7 +345,7 @@ void session_exchange::run(
       const auto* scalar = value ? std::get_if<resp_scalar>(&*value) : nullptr;
       const auto* count = scalar ? std::get_if<std::int64_t>(scalar) : nullptr;
       if (count != nullptr)
-        then(*count, reply->at.seq.value());
+        then(*count, reply->version);
       else
         self->in_.respond(refused(409, "the key of this session holds something else"));
     });

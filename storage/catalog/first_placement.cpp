@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <span>
 #include <tuple>
+#include <utility>
 
 namespace troupe::storage {
 
@@ -60,8 +61,9 @@ private:
 };
 
 founding founding_on(
-  const std::vector<node_id>& nodes, const shard_timing& timing, slot_range slots) {
-  auto result = founding{{{}, timing}, {slots}};
+  const std::vector<node_id>& nodes, const shard_timing& timing,
+  std::vector<slot_range> slots) {
+  auto result = founding{{{}, timing}, std::move(slots)};
   for (const auto& node : nodes) {
     auto number = std::uint64_t{result.config.members.size() + 1};
     result.config.members.push_back({replica_id{number}, node, member_role::voter});
@@ -92,8 +94,16 @@ std::vector<placement> first_placements(
     if (!placed.contains(range.shard))
       result.push_back(new_placement(
         range.shard,
-        founding_on(loads.take(genesis.replica_count), genesis.timing, range.slots)));
+        founding_on(loads.take(genesis.replica_count), genesis.timing, {range.slots})));
   return result;
+}
+
+placement additional_placement(
+  const storage_genesis& genesis, const std::vector<node_id>& nodes,
+  const std::map<shard_id, placement>& placed) {
+  const auto chosen = node_loads{nodes, placed}.take(genesis.replica_count);
+  return new_placement(
+    placed.rbegin()->first.next(), founding_on(chosen, genesis.timing, {}));
 }
 
 } // namespace troupe::storage

@@ -1,4 +1,4 @@
-/// Where the shards of a new cluster are placed.
+/// Where new shards are placed.
 #pragma once
 
 #include "storage/placement.hpp"
@@ -14,6 +14,12 @@ namespace troupe::storage {
 /// @pre if a placement is missing, `nodes` has at least `genesis.replica_count` different
 /// nodes.
 [[nodiscard]] std::vector<placement> first_placements(
+  const storage_genesis& genesis, const std::vector<node_id>& nodes,
+  const std::map<shard_id, placement>& placed);
+
+/// Returns the placement of one more shard, which owns no slots.
+/// @pre `placed` is not empty, and `nodes` has at least `genesis.replica_count` nodes.
+[[nodiscard]] placement additional_placement(
   const storage_genesis& genesis, const std::vector<node_id>& nodes,
   const std::map<shard_id, placement>& placed);
 

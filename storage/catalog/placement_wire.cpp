@@ -21,18 +21,28 @@ bool from_wire(const std::string& in, node_id& out) {
   return true;
 }
 
-void to_wire(const slot_range& x, v1::SlotRange& out) {
-  out.set_first(x.first.value());
-  out.set_last(x.last.value());
+bool from_wire(const v1::SlotMap& in, slot_map& out) {
+  for (const auto& from : in.ranges()) {
+    auto to = slot_map::range{{}, shard_id{from.shard()}};
+    // No client's keys are in the catalog.
+    if (
+      !get(from.slots(), to.slots) || to.shard == catalog_shard
+      || (!out.ranges.empty() && to.slots.first <= out.ranges.back().slots.last))
+      return false;
+    out.ranges.push_back(to);
+  }
+  for (const auto& from : in.arrivals())
+    out.arrivals[shard_id{from.shard()}] = get(from.at());
+  return true;
 }
 
-bool from_wire(const v1::SlotRange& in, slot_range& out) {
-  if (in.first() > in.last() || in.last() >= slot_count)
-    return false;
-  out = {
-    slot{static_cast<std::uint16_t>(in.first())},
-    slot{static_cast<std::uint16_t>(in.last())}};
-  return true;
+bool from_wire(const v1::SlotMap::Move& in, slot_move& out) {
+  out.what.from = shard_id{in.from()};
+  out.what.to = shard_id{in.to()};
+  out.stage = static_cast<move_stage>(in.stage());
+  out.version_base = in.version_base();
+  return get(in.slots(), out.what.slots) && in.stage() >= 1
+         && in.stage() <= static_cast<std::uint32_t>(move_stage::aborted);
 }
 
 /// Ascending by replica.
@@ -58,7 +68,7 @@ bool from_wire(const v1::Placement& in, placement& out) {
     return false;
   out.shard = shard_id{in.shard()};
   for (const auto& from : in.founding().slots())
-    if (!from_wire(from, out.with.slots.emplace_back()))
+    if (!get(from, out.with.slots.emplace_back()))
       return false;
   out.next_replica = replica_id{in.next_replica()};
   return from_wire(in.members(), out.members) && !out.members.empty()
@@ -103,7 +113,7 @@ std::string encode(const placement& x) {
   out.set_shard(x.shard.value());
   put(x.with.config, *out.mutable_founding()->mutable_config());
   for (const auto& from : x.with.slots)
-    to_wire(from, *out.mutable_founding()->add_slots());
+    put(from, *out.mutable_founding()->add_slots());
   for (const auto& from : x.members)
     put(from, *out.add_members());
   out.set_next_replica(x.next_replica.value());
@@ -120,34 +130,50 @@ expected<placement> decode_placement(byte_view bytes) {
 
 // -- slot map
 
-std::string encode(const slot_map& x) {
+std::string encode(const slot_plan& x) {
   auto out = v1::SlotMap{};
-  for (const auto& from : x.ranges) {
+  for (const auto& from : x.owners.ranges) {
     auto& to = *out.add_ranges();
-    to_wire(from.slots, *to.mutable_slots());
+    put(from.slots, *to.mutable_slots());
     to.set_shard(from.shard.value());
   }
+  for (const auto& [shard, at] : x.owners.arrivals) {
+    auto& to = *out.add_arrivals();
+    to.set_shard(shard.value());
+    put(at, *to.mutable_at());
+  }
+  out.set_move_count(x.move_count);
+  if (x.move) {
+    auto& to = *out.mutable_move();
+    put(x.move->what.slots, *to.mutable_slots());
+    to.set_from(x.move->what.from.value());
+    to.set_to(x.move->what.to.value());
+    to.set_stage(static_cast<std::uint32_t>(x.move->stage));
+    to.set_version_base(x.move->version_base);
+  }
+  out.set_trouble(x.trouble);
   return out.SerializeAsString();
 }
 
-expected<slot_map> decode_slot_map(byte_view bytes) {
+expected<slot_plan> decode_slot_plan(byte_view bytes) {
   auto in = v1::SlotMap{};
-  if (!parse(bytes, in))
+  auto result = slot_plan{};
+  if (
+    !parse(bytes, in) || !from_wire(in, result.owners)
+    || (in.has_move() && !from_wire(in.move(), result.move.emplace())))
     return unparsed("a slot map");
-  auto result = slot_map{};
-  for (const auto& from : in.ranges()) {
-    auto to = slot_map::range{};
-    if (
-      !from_wire(from.slots(), to.slots)
-      || (!result.ranges.empty() && to.slots.first <= result.ranges.back().slots.last))
-      return unparsed("a slot map");
-    to.shard = shard_id{from.shard()};
-    // No client's keys are in the catalog.
-    if (to.shard == catalog_shard)
-      return unparsed("a slot map");
-    result.ranges.push_back(to);
-  }
+  result.move_count = in.move_count();
+  result.trouble = in.trouble();
   return result;
+}
+
+std::string encode(const slot_map& x) { return encode(slot_plan{x}); }
+
+expected<slot_map> decode_slot_map(byte_view bytes) {
+  auto plan = decode_slot_plan(bytes);
+  if (!plan)
+    return std::move(plan.error());
+  return std::move(plan->owners);
 }
 
 // -- orders for nodes

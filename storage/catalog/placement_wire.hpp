@@ -7,6 +7,7 @@
 #include "actors/base/error.hpp"
 #include "storage/catalog/node_orders.hpp"
 #include "storage/placement.hpp"
+#include "storage/slots/slot_plan.hpp"
 
 #include <string>
 
@@ -20,7 +21,12 @@ namespace troupe::storage {
 [[nodiscard]] std::string encode(const placement& x);
 [[nodiscard]] expected<placement> decode_placement(byte_view bytes);
 
-/// The value of "slots" in the catalog. Its ranges ascend and do not overlap.
+/// The value of "slots" in the catalog.
+[[nodiscard]] std::string encode(const slot_plan& x);
+[[nodiscard]] expected<slot_plan> decode_slot_plan(byte_view bytes);
+
+/// The value of "slots-wanted", and the map in that of "slots". Its ranges ascend and do not
+/// overlap.
 [[nodiscard]] std::string encode(const slot_map& x);
 [[nodiscard]] expected<slot_map> decode_slot_map(byte_view bytes);
 

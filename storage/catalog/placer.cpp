@@ -273,6 +273,27 @@ placing_report placer::report(
   return result;
 }
 
+expected<placement> placer::additional_shard(time_point now) const {
+  if (!all_placed())
+    return fail(ec::wrong_state, "the first shards are not placed yet; see 'status'");
+  const auto placed = facts_.placements();
+  if (placed.rbegin()->first >= shard_id{shard_count_max})
+    return fail(
+      ec::wrong_state, "a cluster has at most " + std::to_string(shard_count_max) + " shards");
+  const auto nodes = placement_facts{facts_}.input(now).nodes;
+  auto usable = candidates();
+  std::erase_if(usable, [&](const node_id& x) {
+    const auto& node = nodes.at(x);
+    return node.data.use != node_use::full || node.in_maintenance;
+  });
+  if (usable.size() < genesis_.replica_count)
+    return fail(
+      ec::wrong_state, "a shard needs " + std::to_string(genesis_.replica_count)
+                         + " nodes, and only " + std::to_string(usable.size())
+                         + " can take a replica; start another one");
+  return additional_placement(genesis_, usable, placed);
+}
+
 std::size_t placer::replicas_on(const node_id& node, time_point now) const {
   auto facts = facts_;
   const auto in = facts.input(now);

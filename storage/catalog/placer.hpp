@@ -79,6 +79,9 @@ public:
   [[nodiscard]] placing_report
   report(const std::optional<node_orders>& orders, time_point now, wall_point wall) const;
 
+  /// Returns where one more shard should be. Fails with ec::wrong_state if there is no room.
+  [[nodiscard]] expected<placement> additional_shard(time_point now) const;
+
   [[nodiscard]] const placement_facts& facts() const { return facts_; }
 
   /// The number of replicas that a node has or should get.

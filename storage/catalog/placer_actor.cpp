@@ -228,6 +228,7 @@ placer_actor::behavior_type make_placer(
     [state](const replica_opened& x) { state->on(x); },
     [state](const replica_news& x) { state->on(x); },
     [state](const placing_query& x) { return state->on(x); },
+    [state](plan_shard x) -> caf::result<placement> { return state->on(x); },
     [state](const await_emptied& x) { return state->on(x); },
     [state](const await_master& x) { return state->on(x); },
     [state](const placer_answers& x) { state->on(x); },

@@ -44,6 +44,9 @@ struct await_master {
   duration within{};
 };
 
+/// Asks where one more shard should be.
+struct plan_shard {};
+
 struct placer_answers {
   std::vector<data_answer> what;
 };
@@ -57,6 +60,7 @@ using placer_actor = caf::typed_actor<
   caf::reacts_to<replica_opened>, caf::reacts_to<replica_news>,
   // Any node can answer.
   caf::replies_to<placing_query>::with<placing_report>,
+  caf::replies_to<plan_shard>::with<placement>,
   // Answers how many replicas the node still has: usually none.
   caf::replies_to<await_emptied>::with<std::size_t>,
   // Fails with ec::not_found if there is no such shard, and with ec::unreachable if it has no
@@ -103,6 +107,7 @@ public:
   void on(const replica_opened& x);
   void on(const replica_news& x);
   [[nodiscard]] placing_report on(const placing_query& x) const;
+  [[nodiscard]] expected<placement> on(plan_shard) const { return core_->additional_shard(now()); }
   caf::result<std::size_t> on(const await_emptied& x);
   caf::result<shard_role_entry> on(const await_master& x);
   void on(const placer_answers& x);
@@ -150,6 +155,8 @@ placer_actor::behavior_type make_placer(
 
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::placing_query)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::placing_report)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::plan_shard)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::placement)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::await_emptied)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::await_master)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::shard_role_entry)

@@ -6,6 +6,7 @@
 #include "storage/replica/majority.hpp"
 #include "storage/replica/reads.hpp"
 #include "storage/replica/resync.hpp"
+#include "storage/replica/slot_moves.hpp"
 #include "storage/replica/writes.hpp"
 
 #include <algorithm>
@@ -71,8 +72,8 @@ void announce(turn& t) {
 /// Whether the store should get the committed records up to `last` now.
 bool apply_is_due(const turn& t, lsn last) {
   // A new master serves nobody before the store has the records of earlier masters.
-  auto awaited
-    = (t.s.master && t.s.applied < t.s.master->start) || !t.s.late.waiting.empty();
+  auto awaited = (t.s.master && (t.s.applied < t.s.master->start || t.s.master->moving))
+                 || !t.s.late.waiting.empty();
   auto bytes = t.s.log.bytes_after(t.s.applied) - t.s.log.bytes_after(last);
   return awaited || t.s.apply_until || t.now >= t.s.apply_at
          || bytes >= t.s.self.apply_bytes_max;
@@ -125,17 +126,18 @@ void on_applied(turn& t, lsn seq) {
   TROUPE_ASSERT(seq == t.s.applying);
   for (auto next = t.s.applied.next(); next <= seq; next = next.next()) {
     const auto& x = **t.s.log.find(next);
-    if (const auto* own = std::get_if<slot_own_record>(&x.payload))
-      t.s.slots.insert(t.s.slots.end(), own->slots.begin(), own->slots.end());
+    t.s.slots.apply(x);
     if (t.s.master)
       t.s.master->rows.stored(x);
   }
   t.s.applied = seq;
-  t.s.log.evict(seq, t.s.self.tail_bytes);
-  if (t.s.master)
+  evict_records(t);
+  if (t.s.master) {
+    step_may_end(t);
     early_requests_may_go(t);
-  else
+  } else {
     reopen_stream(t);
+  }
   install_if_idle(t);
 }
 

@@ -39,6 +39,19 @@ void raise_format(turn& t) {
   change_config(t, std::move(next));
 }
 
+bool demand_format(turn& t, std::uint32_t level) {
+  if (t.s.config().format >= level)
+    return true;
+  if (common_format(t.s) < level)
+    return false;
+  if (may_change_config(t)) {
+    auto next = t.s.config();
+    next.format = level;
+    change_config(t, std::move(next));
+  }
+  return true;
+}
+
 std::optional<std::string> unsupported_format(const replica_state& s, const record& x) {
   const auto* config = std::get_if<shard_config>(&x.payload);
   return config != nullptr ? unsupported_format(s, *config) : std::nullopt;

@@ -18,6 +18,11 @@ namespace troupe::storage {
 /// @pre this replica is the master.
 void raise_format(turn& t);
 
+/// Raises the level without waiting for `format_after`, because somebody needs a feature of it.
+/// Returns false if not all members are known to support the level.
+/// @pre this replica is the master.
+[[nodiscard]] bool demand_format(turn& t, std::uint32_t level);
+
 /// Returns why this replica must not use a log with this record, or none. That is the case
 /// if an earlier version of the program runs again after the level was raised.
 [[nodiscard]] std::optional<std::string>

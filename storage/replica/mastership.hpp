@@ -86,6 +86,22 @@ struct transfer {
   std::set<replica_id> failed; ///< Slaves that were too late.
 };
 
+/// A step of a move of slots that is appended, and not applied yet.
+struct pending_step {
+  ticket from;
+  record_ptr what;
+
+  [[nodiscard]] const slot_move_record& step() const {
+    return std::get<slot_move_record>(what->payload);
+  }
+};
+
+/// The mover of slots will soon ask for the changes behind `after`.
+struct awaited_export {
+  lsn after;
+  time_point until = time_point::min();
+};
+
 struct mastership {
   mastership(const row_view& store, std::size_t row_bytes_max)
       : rows{store, row_bytes_max} {}
@@ -109,10 +125,14 @@ struct mastership {
 
   row_table rows;
   std::multimap<lsn, write_waiter> waiters; ///< By their record.
-  std::deque<client_request> early; ///< Requests that came before `start` was applied.
+  /// Requests that came before `start` was applied, or while their slot moves.
+  std::deque<client_request> early;
   std::map<slot, waiting_slot> loads;
   std::list<pending_read> reads; ///< In the order of their arrival.
   std::size_t read_bytes = 0;    ///< Bytes of their replies.
+
+  std::optional<pending_step> moving;
+  awaited_export exporting;
 
   /// No client's deadline is earlier. May itself be too early.
   time_point deadline = time_point::max();

@@ -41,6 +41,7 @@ struct answer {
   std::optional<replica_id> hint; ///< The master, if this replica knows it.
   position
     at_most{}; ///< Without `at`: the write was executed before, here at the latest.
+  std::uint64_t version_base = 0; ///< Of a write: its rows have this version plus `at.seq`.
 };
 
 /// Records that a stream needs and that are only on disk.
@@ -59,12 +60,15 @@ struct row_load {
 };
 
 struct read_request;
+struct move_request;
 
-/// A read at a slave that needs rows which are only on disk. `read_as_of` answers it.
+/// A read that needs rows which are only on disk: that of a client at a slave, or an export of
+/// rows. `read_as_of` answers it.
 struct cold_read {
-  std::shared_ptr<const read_request> what;
+  std::shared_ptr<const read_request> what; ///< Null for an export.
   position at;                      ///< What the store shows now.
   std::optional<replica_id> master; ///< To be asked if a row has expired; none: nobody.
+  std::shared_ptr<const move_request> exported{};
 };
 
 /// A copy of the store of another replica, for a slave that needs records which the log of

@@ -4,6 +4,7 @@
 #include "storage/replica/beats.hpp"
 #include "storage/replica/row_loads.hpp"
 #include "storage/replica/slave_reads.hpp"
+#include "storage/replica/slot_moves.hpp"
 #include "storage/replica/writes.hpp"
 
 #include <algorithm>

@@ -12,6 +12,7 @@
 #include "storage/replica/row_loads.hpp"
 #include "storage/replica/shipping.hpp"
 #include "storage/replica/slave_reads.hpp"
+#include "storage/replica/slot_moves.hpp"
 #include "storage/replica/writes.hpp"
 
 #include <algorithm>
@@ -161,6 +162,10 @@ replica_output replica::read(read_request request, time_point now) {
 
 replica_output replica::sessions_closed(dedup_trim_record closed, time_point now) {
   return handle(now, [&](turn& t) { on_sessions_closed(t, std::move(closed)); });
+}
+
+replica_output replica::move_slots(move_request request, time_point now) {
+  return handle(now, [&](turn& t) { on_move_request(t, std::move(request)); });
 }
 
 replica_output replica::rows_expired(const expired_rows& found, time_point now) {

@@ -64,6 +64,9 @@ public:
   /// A node says which of its connections are closed.
   [[nodiscard]] replica_output sessions_closed(dedup_trim_record closed, time_point now);
 
+  /// A request of the mover of slots. The reply of its answer is a `slot_reply`.
+  [[nodiscard]] replica_output move_slots(move_request request, time_point now);
+
   /// Hands the mastership over to `to`, or to the best slave.
   [[nodiscard]] replica_output transfer_to(std::optional<replica_id> to, time_point now);
 

@@ -50,6 +50,9 @@ struct replica_config {
   /// Bytes of applied records that stay in memory for slaves that are slightly behind.
   std::size_t tail_bytes = std::size_t{8} << 20;
 
+  /// The same while slots are copied to another shard, which needs their changes.
+  std::size_t move_tail_bytes = std::size_t{64} << 20;
+
   /// Maximum bytes of records that the store applies in one batch. The store gets a batch
   /// as soon as so many bytes are committed. Larger saves work; smaller blocks the replica
   /// for shorter times. At most `unapplied_bytes_max`.

@@ -87,7 +87,7 @@ struct replica_state {
   lsn flushed;  ///< Would survive a crash up to here.
   time_point apply_at = time_point::max(); ///< When committed records have waited enough.
   std::optional<lsn> apply_until;          ///< Hands nothing behind it to the store.
-  std::vector<owned_range> slots;
+  slot_book slots;
   dedup_table dedup;
 
   // The state of the protocol. At most one of `candidate` and `master` is set.

@@ -4,6 +4,7 @@
 #include "storage/evaluator.hpp"
 #include "storage/replica/output.hpp"
 #include "storage/row_fetch.hpp"
+#include "storage/slots/slot_request.hpp"
 
 #include <array>
 #include <cstddef>
@@ -66,6 +67,12 @@ struct read_request {
   duration lag_max{}; ///< As in `read_terms`.
 
   [[nodiscard]] read_terms terms() const { return {level, seen, lag_max}; }
+};
+
+/// What the mover of slots asks.
+struct move_request {
+  ticket from;
+  slot_request what;
 };
 
 using client_request = std::variant<write_request, read_request>;

@@ -53,6 +53,12 @@ void row_table::stored(const record& x) {
   shrink();
 }
 
+void row_table::forget(const slot_range& slots) {
+  for (auto& [in, rows] : rows_)
+    while (slots.contains(in.slot) && !rows.empty())
+      drop(*rows.begin());
+}
+
 row_table::row_of_table* row_table::row_at(slot_space in, std::string_view key) const {
   const auto found = index_.find(row_place_view{in, key});
   return found == index_.end() ? nullptr : *found;

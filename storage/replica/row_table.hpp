@@ -57,6 +57,10 @@ public:
   /// The store has the changes of a record, and of all before it.
   void stored(const record& x);
 
+  /// The store has deleted all rows of these slots.
+  /// @pre it has all their changes.
+  void forget(const slot_range& slots);
+
   /// Returns null if the row is not in memory.
   [[nodiscard]] const known_row* find(slot_space in, std::string_view key) const;
 

@@ -1,6 +1,7 @@
 #include "storage/replica/slave_reads.hpp"
 
 #include "storage/replica/following.hpp"
+#include "storage/replica/slot_moves.hpp"
 #include "storage/replica/writes.hpp"
 
 #include <algorithm>
@@ -209,6 +210,8 @@ std::optional<direct_reply> read_here(
 }
 
 answer read_as_of(const cold_read& x, const evaluator* commands, const row_view& rows) {
+  if (x.exported)
+    return export_rows(*x.exported, x.at, rows);
   auto reply = read_old_rows(*x.what, commands, rows, x.master.has_value());
   if (reply)
     return {x.what->from, answer_status::ok, std::move(*reply), x.at, {}};

@@ -6,6 +6,7 @@
 #include "storage/replica/reads.hpp"
 #include "storage/replica/row_loads.hpp"
 #include "storage/replica/slave_reads.hpp"
+#include "storage/replica/slot_moves.hpp"
 
 #include <algorithm>
 #include <limits>
@@ -59,19 +60,10 @@ evaluate_now(const turn& t, const write_request& request, const row_view& rows) 
     std::get<command>(request.what), request.in, rows, request.wall_ms);
 }
 
-/// Returns the latest ownership of a slot, or null.
-const owned_range* find_owned(const replica_state& s, slot x) {
-  const auto found
-    = std::find_if(s.slots.rbegin(), s.slots.rend(), [x](const auto& range) {
-        return range.contains(x);
-      });
-  return found == s.slots.rend() ? nullptr : &*found;
-}
-
 /// Returns the version of the rows that the next record writes.
 /// @pre the shard owns the slot.
 std::uint64_t next_version(const replica_state& s, slot in) {
-  return find_owned(s, in)->version_base + s.log.end().seq.next().value();
+  return s.slots.find(in)->version_base + s.log.end().seq.next().value();
 }
 
 void execute(turn& t, const write_request& request, const row_view& rows) {
@@ -129,8 +121,20 @@ void execute_once(turn& t, const write_request& request, const row_view& rows) {
     execute(t, request, rows);
 }
 
+void postpone(turn& t, client_request&& request) {
+  auto& m = *t.s.master;
+  if (m.early.size() >= t.s.self.waiting_count_max) {
+    refuse(t, ticket_of(request), answer_status::busy);
+    return;
+  }
+  m.deadline = std::min(m.deadline, deadline_of(request));
+  m.early.push_back(std::move(request));
+}
+
 void handle(turn& t, client_request&& request) {
-  if (is_loading(*t.s.master, slot_of(request)))
+  if (is_moving(t.s, slot_of(request)))
+    postpone(t, std::move(request));
+  else if (is_loading(*t.s.master, slot_of(request)))
     wait_for_load(t, std::move(request));
   else if (!attempt(t, request, nullptr))
     load_rows_for(t, std::move(request));
@@ -205,8 +209,6 @@ void pretend(const turn& t, const client_request& request, const row_view& rows)
       t.s.commands->evaluate(std::get<command>(read.what), read.in, rows, read.wall_ms));
 }
 
-bool owns(const replica_state& s, slot x) { return find_owned(s, x) != nullptr; }
-
 void on_request(turn& t, client_request&& request) {
   if (!t.s.master) {
     auto* read = std::get_if<read_request>(&request);
@@ -216,18 +218,11 @@ void on_request(turn& t, client_request&& request) {
       refuse(t, ticket_of(request), answer_status::not_master);
     return;
   }
-  auto& m = *t.s.master;
-  if (t.s.applied >= m.start) {
-    handle(t, std::move(request));
-    return;
-  }
   // Until then the store lacks committed records and the replies of the previous master.
-  if (m.early.size() >= t.s.self.waiting_count_max) {
-    refuse(t, ticket_of(request), answer_status::busy);
-    return;
-  }
-  m.deadline = std::min(m.deadline, deadline_of(request));
-  m.early.push_back(std::move(request));
+  if (t.s.applied < t.s.master->start)
+    postpone(t, std::move(request));
+  else
+    handle(t, std::move(request));
 }
 
 void delete_expired(turn& t, const read_request& read, const row_view& rows) {
@@ -300,8 +295,10 @@ void early_requests_may_go(turn& t) {
 
 void answer_with_record(turn& t, ticket to, lsn seq) {
   const auto& x = **t.s.log.find(seq);
-  t.out.answers.push_back(
-    {to, answer_status::ok, std::get<write_record>(x.payload).reply, x.at, {}});
+  const auto& write = std::get<write_record>(x.payload);
+  // Slots are dropped only after all writes to them are applied, and so answered.
+  const auto version_base = t.s.slots.find(write.in)->version_base;
+  t.out.answers.push_back({to, answer_status::ok, write.reply, x.at, {}, {}, version_base});
 }
 
 void expire_clients(turn& t) {
@@ -327,6 +324,8 @@ void fail_waiting_clients(turn& t) {
   }
   for (const auto& x : m.reads)
     t.out.answers.push_back({x.from, answer_status::not_master, {}, {}, hint});
+  if (m.moving)
+    t.out.answers.push_back({m.moving->from, answer_status::not_master, {}, {}, hint});
 }
 
 } // namespace troupe::storage

@@ -34,8 +34,8 @@ void on_sessions_closed(turn& t, dedup_trim_record closed);
 /// @pre this replica is the master.
 record_ptr append_own(turn& t, record_payload payload);
 
-/// Handles the requests that have waited for the first record of the epoch, if that
-/// record is applied.
+/// Handles the requests that have waited for the first record of the epoch or for a move of
+/// their slot, if that has ended.
 /// @pre this replica is the master.
 void early_requests_may_go(turn& t);
 
@@ -48,9 +48,6 @@ void delete_expired(turn& t, const read_request& read, const row_view& rows);
 /// Deletes rows that the store has found to be expired. Only a master does something
 /// about it.
 void delete_expired(turn& t, const expired_rows& found);
-
-/// Whether the shard owns the slot.
-[[nodiscard]] bool owns(const replica_state& s, slot x);
 
 /// Answers a write with the reply in its record.
 /// @pre this replica is the master, and the record is in memory.

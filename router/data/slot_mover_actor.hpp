@@ -1,0 +1,81 @@
+/// Runs the `slot_mover` of a node. It acts while the node has the master of the catalog, and
+/// reaches the shards as any client does.
+#pragma once
+
+#include "actors/behavior.hpp"
+#include "actors/wake_timer.hpp"
+#include "registry/registry_actor.hpp"
+#include "router/data/data_client_actor.hpp"
+#include "storage/slots/slot_mover.hpp"
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+
+#include <caf/stateful_actor.hpp>
+#include <caf/typed_event_based_actor.hpp>
+
+namespace troupe::router {
+
+/// Lists the entries of the catalog about slots, as of one moment.
+[[nodiscard]] storage::catalog_list list_slot_entries();
+
+/// Reads the reply to that. Fails with ec::wrong_state if there is no slot map yet.
+[[nodiscard]] expected<storage::slot_entries>
+slot_entries_of(const storage::catalog_reply& x);
+
+using slot_mover_actor = caf::typed_actor<
+  // From the registry: the wanted slots have changed. Answered with the number of the push.
+  caf::replies_to<registry::push>::with<std::uint64_t>,
+  // See data_client_parts.
+  caf::reacts_to<data_changed>, caf::reacts_to<data_answers>,
+  caf::reacts_to<data_node_lost>,
+  // Private: the actor's timer.
+  caf::reacts_to<caf::tick_atom, std::uint64_t>>;
+
+struct slot_mover_environment {
+  const data_client_environment* data = nullptr; ///< Outlives the actor.
+  registry::registry_actor registry;
+  storage::mover_config config;
+
+  /// Writes in the journal of the cluster.
+  std::function<void(const std::string& text)> note;
+};
+
+class slot_mover_state {
+public:
+  static inline constexpr const char* name = "slot-mover";
+  using pointer = slot_mover_actor::stateful_pointer<slot_mover_state>;
+
+  explicit slot_mover_state(pointer self) : self_{self} {}
+
+  void start(slot_mover_environment environment, random_source random);
+
+  std::uint64_t on(const registry::push& x);
+  void on(const data_changed& x);
+  void on(data_answers& x) { client_->on(x); }
+  void on(const data_node_lost& x) { client_->on(x); }
+  void tick(std::uint64_t number);
+
+private:
+  void perform(storage::slot_mover::output out);
+  void read();
+  void write(const storage::slot_mover::plan_write& x);
+  void ask(storage::slot_mover::question x);
+  void failed(const error& why);
+  [[nodiscard]] time_point now() const { return in_.data->context->clock->now(); }
+
+  pointer self_;
+  slot_mover_environment in_;
+  std::optional<storage::slot_mover> core_;
+  std::optional<data_client> client_;
+  std::string trouble_; // The last one in the log.
+  actors::wake_timer alarm_;
+};
+
+/// Spawn function.
+slot_mover_actor::behavior_type make_slot_mover(
+  slot_mover_state::pointer self, slot_mover_environment environment, random_source random);
+
+} // namespace troupe::router

@@ -1,0 +1,211 @@
+#include "storage/replica/slot_moves.hpp"
+
+#include "storage/replica/beats.hpp"
+#include "storage/replica/format_level.hpp"
+#include "storage/replica/writes.hpp"
+
+#include <algorithm>
+#include <iterator>
+#include <memory>
+#include <utility>
+
+namespace troupe::storage {
+
+namespace {
+
+/// For how many election timeouts records are kept for a mover that has stopped asking.
+constexpr auto export_patience = 10;
+
+/// Collects one page of an export.
+class export_page {
+public:
+  explicit export_page(const slot_export& of) : bytes_max_{of.bytes_max} {
+    reply.next = of.from;
+    reply.page.slots = of.slots;
+  }
+
+  /// Counts the bytes if they fit. The first item always does.
+  [[nodiscard]] bool has_room_for(std::size_t bytes) {
+    reply.more = bytes_ > 0 && bytes_ + bytes > bytes_max_;
+    bytes_ += bytes;
+    return !reply.more;
+  }
+
+  [[nodiscard]] std::vector<effect>& effects_of(slot in) {
+    auto& rows = reply.page.data.rows;
+    if (rows.empty() || rows.back().in != in)
+      rows.push_back({in, {}});
+    return rows.back().effects;
+  }
+
+  slot_reply reply;
+
+private:
+  std::uint64_t bytes_max_;
+  std::uint64_t bytes_ = 0;
+};
+
+slot_reply export_changes(const replica_state& s, const slot_export& x) {
+  auto page = export_page{x};
+  for (auto& at = page.reply.next.after; at < s.applied; at = at.next()) {
+    const auto* found = s.log.find(at.next());
+    if (found == nullptr)
+      return {.status = slot_status::overtaken};
+    const auto* write = std::get_if<write_record>(&(*found)->payload);
+    if (write == nullptr || !x.slots.contains(write->in) || write->effects.empty())
+      continue;
+    if (!page.has_room_for(page_bytes_of(write->effects)))
+      break;
+    std::ranges::copy(write->effects, std::back_inserter(page.effects_of(write->in)));
+  }
+  return std::move(page.reply);
+}
+
+// Each page says which connections are closed, because their clients are missing in it.
+slot_reply export_clients(const replica_state& s, const slot_export& x) {
+  auto page = export_page{x};
+  auto& data = page.reply.page.data;
+  s.dedup.export_clients(x.slots, x.from.client, [&](moved_client client) {
+    page.reply.next.client = client.id;
+    if (!page.has_room_for(page_bytes_of(client)))
+      return false;
+    data.clients.push_back(std::move(client));
+    return true;
+  });
+  data.closed = s.dedup.export_closed();
+  return std::move(page.reply);
+}
+
+slot_space space_after(slot_space x) {
+  if (x.space == space::fields)
+    return {x.slot.next(), space::keys};
+  return {x.slot, static_cast<space>(static_cast<std::uint8_t>(x.space) + 1)};
+}
+
+void reply_to(turn& t, ticket to, const slot_reply& x) {
+  t.out.answers.push_back(
+    {to, answer_status::ok, encode(x), t.s.log.position_of(t.s.applied), {}});
+}
+
+void keep_changes(turn& t, lsn after) {
+  t.s.master->exporting = {after, t.now + export_patience * t.s.timing().election_timeout};
+}
+
+void take_export(turn& t, move_request&& request) {
+  const auto& x = std::get<slot_export>(request.what);
+  if (x.from.after > t.s.applied) // Another master has answered before.
+    return refuse(t, request.from, answer_status::busy);
+  if (t.s.slots.count_of(x.slots) != x.slots.size())
+    return reply_to(t, request.from, {.status = slot_status::refused});
+  keep_changes(t, x.from.after);
+  if (x.what == export_kind::changes)
+    reply_to(t, request.from, export_changes(t.s, x));
+  else if (x.what == export_kind::clients)
+    reply_to(t, request.from, export_clients(t.s, x));
+  else
+    t.out.cold_reads.push_back(
+      {nullptr, t.s.log.position_of(t.s.applied), std::nullopt,
+       std::make_shared<const move_request>(std::move(request))});
+}
+
+void confirm_step(turn& t, ticket to, const slot_range& slots) {
+  reply_to(
+    t, to,
+    {.next = {.after = t.s.applied},
+     .version_max = t.s.slots.version_max(slots, t.s.applied)});
+}
+
+/// Rows that are being loaded may be outdated when the slots are served again. So their
+/// requests begin anew then.
+void forget_loads(mastership& m, const slot_range& slots) {
+  auto i = m.loads.lower_bound(slots.first);
+  for (; i != m.loads.end() && i->first <= slots.last; i = m.loads.erase(i))
+    std::ranges::move(i->second.requests, std::back_inserter(m.early));
+}
+
+void take_step(turn& t, ticket from, slot_move_record&& x) {
+  switch (t.s.slots.judge(x)) {
+    case slot_book::verdict::refused:
+      return reply_to(t, from, {.status = slot_status::refused});
+    case slot_book::verdict::repeated:
+      return confirm_step(t, from, x.slots);
+    case slot_book::verdict::next:
+      forget_loads(*t.s.master, x.slots);
+      t.s.master->moving = pending_step{from, append_own(t, std::move(x))};
+  }
+}
+
+/// Returns why the master cannot handle a request of the mover now; `ok` when it can.
+answer_status obstacle_to_move(const turn& t) {
+  if (!t.s.master)
+    return answer_status::not_master;
+  if (!is_fresh(t.s, t.now))
+    return answer_status::no_quorum;
+  // The book must have all steps of the log.
+  const auto& m = *t.s.master;
+  return t.s.applied < m.start || m.moving || m.handover ? answer_status::busy
+                                                         : answer_status::ok;
+}
+
+} // namespace
+
+void on_move_request(turn& t, move_request&& request) {
+  if (const auto why = obstacle_to_move(t); why != answer_status::ok)
+    return refuse(t, request.from, why);
+  if (t.s.log.config_at(t.s.commit).format < slot_moves_format) {
+    if (demand_format(t, slot_moves_format))
+      return refuse(t, request.from, answer_status::busy);
+    return reply_to(t, request.from, {.status = slot_status::old_format});
+  }
+  if (auto* step = std::get_if<slot_move_record>(&request.what))
+    return take_step(t, request.from, std::move(*step));
+  if (std::holds_alternative<slot_export>(request.what))
+    return take_export(t, std::move(request));
+  keep_changes(t, t.s.applied);
+  reply_to(t, request.from, {.next = {.after = t.s.applied}});
+}
+
+bool is_moving(const replica_state& s, slot x) {
+  return s.slots.is_moving(x)
+         || (s.master && s.master->moving && s.master->moving->step().slots.contains(x));
+}
+
+bool owns(const replica_state& s, slot x) {
+  return s.slots.find(x) != nullptr && !is_moving(s, x);
+}
+
+void step_may_end(turn& t) {
+  auto& m = *t.s.master;
+  if (!m.moving || t.s.applied < m.moving->what->at.seq)
+    return;
+  if (const auto* dropped = dropped_by(*m.moving->what))
+    m.rows.forget(*dropped);
+  confirm_step(t, m.moving->from, m.moving->step().slots);
+  m.moving.reset();
+}
+
+void evict_records(turn& t) {
+  auto unneeded = t.s.applied;
+  if (t.s.master && t.now < t.s.master->exporting.until)
+    unneeded = std::min(unneeded, t.s.master->exporting.after);
+  t.s.log.evict(unneeded, t.s.self.tail_bytes);
+  t.s.log.evict(t.s.applied, std::max(t.s.self.tail_bytes, t.s.self.move_tail_bytes));
+}
+
+answer export_rows(const move_request& request, const position& at, const row_view& rows) {
+  const auto& x = std::get<slot_export>(request.what);
+  auto page = export_page{x};
+  auto from = std::max(x.from.row, row_place{x.slots.first, {}});
+  for (; from.in.slot <= x.slots.last && !page.reply.more; from = {space_after(from.in), {}})
+    rows.scan(from.in, from.key, [&](std::string_view key, const row& value) {
+      auto copy = effect{std::string{key}, value, from.in.space};
+      if (page.has_room_for(page_bytes_of(copy)))
+        page.effects_of(from.in.slot).push_back(std::move(copy));
+      else
+        page.reply.next.row = {from.in, std::move(copy.key)};
+      return !page.reply.more;
+    });
+  return {request.from, answer_status::ok, encode(page.reply), at, {}};
+}
+
+} // namespace troupe::storage

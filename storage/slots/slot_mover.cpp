@@ -1,0 +1,250 @@
+#include "storage/slots/slot_mover.hpp"
+
+#include "actors/base/assert.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+namespace troupe::storage {
+
+namespace {
+
+slot_transfer first_part(slot_transfer x, std::size_t slot_count_max) {
+  const auto count = std::min(x.slots.size(), slot_count_max);
+  x.slots.last = slot{static_cast<std::uint16_t>(x.slots.first.value() + count - 1)};
+  return x;
+}
+
+duration time_to_copy(const slot_data& x, byte_size per_second) {
+  auto bytes = std::uint64_t{0};
+  for (const auto& each : x.rows)
+    bytes += page_bytes_of(each.effects);
+  return std::chrono::microseconds{bytes * 1'000'000 / per_second.bytes};
+}
+
+std::string reason_of(slot_status x, shard_id of) {
+  const auto shard = "shard " + to_string(of);
+  if (x == slot_status::old_format)
+    return "a replica of " + shard
+           + " does not answer, or runs a version that cannot move slots";
+  if (x == slot_status::overtaken)
+    return "the slots change faster than they are copied (storage.move_tail_bytes), or the "
+           "master of their shard has changed";
+  return "a shard has refused a step, because another node has taken the move over";
+}
+
+} // namespace
+
+// -- events
+
+slot_mover::output slot_mover::mastership(bool held) {
+  return std::exchange(is_master_, held) == held ? output{.wake_at = wake_at_}
+                                                 : entries_changed();
+}
+
+slot_mover::output slot_mover::entries_changed() {
+  may_have_changed_ = true;
+  return stage_ == stage::idle ? read() : output{.wake_at = wake_at_};
+}
+
+slot_mover::output slot_mover::entries_read(slot_entries x) {
+  known_ = std::move(x);
+  if (auto next = known_.plan; next.move) {
+    moving_ = next.move->what;
+    if (next.move->stage != move_stage::copying)
+      return release();
+    next.move->stage = move_stage::aborted; // Nobody knows how far it has come.
+    return write(std::move(next), stage::releasing);
+  }
+  const auto all = transfers(known_.plan.owners, known_.wanted.value_or(slot_map{}));
+  if (!all.empty()) {
+    moving_ = first_part(all.front(), config_.slots_at_once);
+    return ask(stage::preparing_target, moving_.to, prepare_move{});
+  }
+  if (!known_.plan.trouble.empty())
+    return write({known_.plan.owners, known_.plan.move_count}, stage::reading);
+  stage_ = stage::idle;
+  auto out = may_have_changed_ ? read() : output{};
+  if (std::exchange(has_moved_, false))
+    out.done = "the slots have moved";
+  return out;
+}
+
+slot_mover::output slot_mover::written(std::uint64_t version, time_point now) {
+  known_.plan = *std::exchange(writing_, std::nullopt);
+  known_.version = version;
+  switch (stage_) {
+    case stage::exporting:
+      return export_page(export_kind::rows);
+    case stage::releasing:
+      return release();
+    case stage::reading:
+      return read();
+    default:
+      return rest(now);
+  }
+}
+
+slot_mover::output slot_mover::answered(slot_reply x, const position& at, time_point now) {
+  if (x.status != slot_status::done) {
+    const auto asked = stage_ == stage::preparing_target ? moving_.to : moving_.from;
+    return give_up(reason_of(x.status, asked), now);
+  }
+  switch (stage_) {
+    case stage::preparing_target:
+      return ask(stage::preparing_source, moving_.from, prepare_move{});
+    case stage::preparing_source:
+      copied_ = {.cursor = {.after = x.next.after}};
+      return begin();
+    case stage::exporting:
+      return exported(std::move(x), now);
+    case stage::receiving:
+      ++copied_.page_count;
+      copied_.received_at = at;
+      return copy_more(now);
+    case stage::freezing:
+      copied_.frozen_at = x.next.after;
+      copied_.version_max = x.version_max;
+      return export_page(export_kind::changes);
+    case stage::releasing: {
+      const auto is_committed = known_.plan.move->stage == move_stage::committed;
+      return log(stage::dropping, is_committed ? moving_.from : moving_.to, move_step::drop);
+    }
+    default:
+      TROUPE_ASSERT(stage_ == stage::dropping);
+      return close();
+  }
+}
+
+slot_mover::output slot_mover::failed(const std::string& why, time_point now) {
+  if (!std::exchange(writing_, std::nullopt) && stage_ != stage::reading)
+    return give_up(why, now);
+  // The catalog may or may not have the write. Clients may be waiting for frozen slots.
+  return copied_.frozen_at ? read() : rest(now);
+}
+
+slot_mover::output slot_mover::tick(time_point now) {
+  if (now < wake_at_)
+    return {.wake_at = wake_at_};
+  wake_at_ = time_point::max();
+  return stage_ == stage::throttled ? export_page(export_kind::rows) : read();
+}
+
+// -- requests
+
+slot_mover::output slot_mover::read() {
+  copied_ = {};
+  may_have_changed_ = false;
+  stage_ = is_master_ ? stage::reading : stage::idle;
+  return {.read = is_master_};
+}
+
+slot_mover::output slot_mover::rest(time_point now) {
+  stage_ = stage::resting;
+  wake_at_ = now + config_.retry_after;
+  return {.wake_at = wake_at_};
+}
+
+slot_mover::output slot_mover::write(slot_plan next, stage then) {
+  stage_ = then;
+  writing_ = next;
+  return {.write = plan_write{std::move(next), known_.version}};
+}
+
+slot_mover::output slot_mover::ask(stage next, shard_id to, slot_request what) {
+  stage_ = next;
+  return {.ask = question{to, std::move(what)}};
+}
+
+slot_mover::output slot_mover::log(stage next, shard_id to, move_step step) {
+  auto what = slot_move_record{known_.plan.move_count, step, moving_.slots};
+  if (step == move_step::own)
+    what.version_base = known_.plan.move->version_base;
+  return ask(next, to, std::move(what));
+}
+
+// -- copying
+
+slot_mover::output slot_mover::begin() {
+  auto next = known_.plan;
+  ++next.move_count;
+  next.move = slot_move{moving_};
+  return write(std::move(next), stage::exporting);
+}
+
+slot_mover::output slot_mover::export_page(export_kind what) {
+  copied_.kind = what;
+  return ask(
+    stage::exporting, moving_.from,
+    slot_export{what, moving_.slots, copied_.cursor, config_.page_bytes.bytes});
+}
+
+slot_mover::output slot_mover::exported(slot_reply x, time_point now) {
+  copied_.cursor = std::move(x.next);
+  copied_.more = x.more;
+  if (copied_.kind == export_kind::rows) {
+    copied_.has_all_rows = !x.more;
+    copied_.rows_at = now + time_to_copy(x.page.data, config_.rate);
+  }
+  // The target gets at least one page, because it owns only what it has received.
+  if (x.page.data.rows.empty() && copied_.kind != export_kind::clients)
+    return copy_more(now);
+  x.page.move = known_.plan.move_count;
+  x.page.page = copied_.page_count;
+  return ask(stage::receiving, moving_.to, std::move(x.page));
+}
+
+slot_mover::output slot_mover::copy_more(time_point now) {
+  if (copied_.kind == export_kind::clients)
+    return copied_.more ? export_page(export_kind::clients) : commit();
+  // A deposed master may have answered, which has not applied `freeze`.
+  const auto lacks_changes = copied_.kind == export_kind::rows || copied_.more
+                             || copied_.cursor.after < copied_.frozen_at.value_or(lsn{0});
+  if (lacks_changes)
+    return export_page(export_kind::changes);
+  if (copied_.frozen_at)
+    return export_page(export_kind::clients);
+  if (copied_.has_all_rows)
+    return log(stage::freezing, moving_.from, move_step::freeze);
+  stage_ = stage::throttled;
+  wake_at_ = copied_.rows_at;
+  return tick(now);
+}
+
+// -- deciding
+
+slot_mover::output slot_mover::commit() {
+  auto next = known_.plan;
+  next.owners = with_owner(std::move(next.owners), moving_.slots, moving_.to);
+  next.owners.arrivals[moving_.to] = copied_.received_at;
+  next.move = slot_move{moving_, move_stage::committed, copied_.version_max};
+  next.trouble.clear();
+  return write(std::move(next), stage::releasing);
+}
+
+slot_mover::output slot_mover::release() {
+  if (known_.plan.move->stage == move_stage::committed)
+    return log(stage::releasing, moving_.to, move_step::own);
+  return log(stage::releasing, moving_.from, move_step::thaw);
+}
+
+slot_mover::output slot_mover::close() {
+  auto next = known_.plan;
+  const auto is_committed = next.move->stage == move_stage::committed;
+  has_moved_ = has_moved_ || is_committed;
+  next.move.reset();
+  return write(std::move(next), is_committed ? stage::reading : stage::resting);
+}
+
+slot_mover::output slot_mover::give_up(const std::string& why, time_point now) {
+  auto next = known_.plan;
+  next.trouble = to_string(moving_) + ": " + why;
+  if (next.move && next.move->stage == move_stage::copying) {
+    next.move->stage = move_stage::aborted;
+    return write(std::move(next), stage::releasing);
+  }
+  return next == known_.plan ? rest(now) : write(std::move(next), stage::resting);
+}
+
+} // namespace troupe::storage

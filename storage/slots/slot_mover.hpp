@@ -1,0 +1,135 @@
+/// Moves slots between shards until the slot map is the wanted one, while clients go on.
+///
+/// One move takes a few slots through these steps:
+///
+/// 1. The catalog gets the move, with a new number.
+/// 2. Their rows are copied page by page. After each page, the changes that clients have made
+///    meanwhile are copied from the source's log. Changes are effects, so applying one to a
+///    row that already has it does no harm.
+/// 3. The source freezes the slots. The last changes and the kept replies are copied.
+/// 4. One write to the catalog commits the move and changes the map.
+/// 5. The target takes the slots, the source drops them, and the catalog forgets the move.
+///
+/// This is a two-phase commit with the catalog as its log. A mover that finds an undecided
+/// move there, or whose step fails, aborts the move. Each write to the catalog names the
+/// version that it replaces, so a move is decided once, however many movers there are.
+///
+/// Does no I/O and is not thread-safe. It has one request under way at most, and the caller
+/// reports the outcome of each exactly once. Source: docs/decisions/0017.
+#pragma once
+
+#include "actors/base/time.hpp"
+#include "storage/slots/mover_config.hpp"
+#include "storage/slots/slot_plan.hpp"
+#include "storage/slots/slot_request.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+namespace troupe::storage {
+
+/// What the catalog says about slots.
+struct slot_entries {
+  slot_plan plan;
+  std::uint64_t version = 0; ///< Of the plan.
+  std::optional<slot_map> wanted{};
+  std::uint64_t wanted_version = 0;
+};
+
+class slot_mover {
+public:
+  struct plan_write {
+    slot_plan what;
+    std::uint64_t replaces = 0; ///< The version that the entry must have.
+  };
+
+  struct question {
+    shard_id to;
+    slot_request what;
+  };
+
+  /// At most one of the first three is set. Report `failed` if it has no answer.
+  struct output {
+    bool read = false;                 ///< Read the catalog. Report with `entries_read`.
+    std::optional<plan_write> write{}; ///< Report with `written`.
+    std::optional<question> ask{};     ///< Ask the master. Report with `answered`.
+    std::string done{};                ///< For people: all wanted slots have moved.
+    time_point wake_at = time_point::max(); ///< Call `tick` then.
+  };
+
+  explicit slot_mover(const mover_config& config) : config_{config} {}
+
+  /// Only the mover on the node with the catalog's master begins moves or takes them over.
+  [[nodiscard]] output mastership(bool held);
+
+  /// The catalog may have other entries than were read last.
+  [[nodiscard]] output entries_changed();
+
+  [[nodiscard]] output entries_read(slot_entries x);
+  [[nodiscard]] output written(std::uint64_t version, time_point now);
+
+  /// `at` is the position in the answer.
+  [[nodiscard]] output answered(slot_reply x, const position& at, time_point now);
+
+  /// The request was refused, or it is unknown whether it was executed.
+  [[nodiscard]] output failed(const std::string& why, time_point now);
+
+  [[nodiscard]] output tick(time_point now);
+
+private:
+  /// What it waits for, or does next.
+  enum class stage : std::uint8_t {
+    idle,
+    resting,
+    reading,
+    preparing_target,
+    preparing_source,
+    throttled,
+    exporting,
+    receiving,
+    freezing,
+    releasing, // The shard that keeps or gets the slots serves them.
+    dropping,
+  };
+
+  /// How far the data of the move is copied.
+  struct progress {
+    export_kind kind = export_kind::rows; // Of the last export.
+    export_cursor cursor{};
+    bool more = false; // Of that kind.
+    bool has_all_rows = false;
+    time_point rows_at = time_point::min(); // When the rate allows the next page of rows.
+    std::uint64_t page_count = 0;
+    position received_at{}; // Of the last page, in the target's log.
+    std::optional<lsn> frozen_at{};
+    std::uint64_t version_max = 0;
+  };
+
+  output read();
+  output rest(time_point now);
+  output write(slot_plan next, stage then);
+  output ask(stage next, shard_id to, slot_request what);
+  output log(stage next, shard_id to, move_step step);
+  output begin();
+  output export_page(export_kind what);
+  output exported(slot_reply x, time_point now);
+  output copy_more(time_point now);
+  output commit();
+  output release();
+  output close();
+  output give_up(const std::string& why, time_point now);
+
+  mover_config config_;
+  bool is_master_ = false;
+  bool may_have_changed_ = false; // The entries, since the last read began.
+  bool has_moved_ = false;        // Slots, since all wanted ones were in place.
+  stage stage_ = stage::idle;
+  time_point wake_at_ = time_point::max();
+  slot_entries known_;
+  std::optional<slot_plan> writing_; // Then `stage_` is what follows.
+  slot_transfer moving_;
+  progress copied_;
+};
+
+} // namespace troupe::storage
