@@ -19,10 +19,12 @@ std::optional<lsn> common_in(const replica_state& s, const message& x) {
   if (!s.stream.open || x.from != s.known_master || x.at != s.at)
     return std::nullopt;
   if (const auto* m = std::get_if<diverged>(&x.body); m && m->stream == s.stream.id)
-    return m->common.seq;
+    // If committed records differ, the core quarantines the replica.
+    return m->common.seq < s.commit ? std::nullopt : std::optional{m->common.seq};
+  // A master may not know the common record any more. It has all that are committed.
   if (const auto* m = std::get_if<needs_checkpoint>(&x.body);
       m && m->stream == s.stream.id)
-    return m->common.seq;
+    return std::max({m->common.seq, s.commit, s.verified});
   return std::nullopt;
 }
 
