@@ -189,7 +189,7 @@ void replica_shell::tell(const news& x) {
   }
   if (const auto* slow = std::get_if<fell_behind>(&x)) {
     if (fell_behind_.insert(slow->who).second)
-      log_.error(
+      log_.info(
         "a slave needs records that the log no longer has", "shard", who_.shard,
         "replica", slow->who);
     return; // The slave repeats its request, so report this only once.

@@ -61,6 +61,8 @@ void replica_shell::on(copy_arrived& x) {
 // The core has waited until the applier had nothing to do, and it gives the applier nothing
 // before this.
 void replica_shell::on(log_installed) {
+  if (const auto& s = core_->state(); s.log.end().seq > s.copying.value().common)
+    tell(lost_records{s.copying->common});
   auto copy = std::move(arrived_).value();
   arrived_.reset();
   retire(std::exchange(rows_, std::move(copy.rows)), std::exchange(store_, copy.store));
