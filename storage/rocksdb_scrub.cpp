@@ -3,6 +3,9 @@
 #include "storage/rocksdb_store.hpp"
 
 #include <algorithm>
+#include <array>
+#include <cerrno>
+#include <system_error>
 #include <utility>
 
 #include <rocksdb/metadata.h>
@@ -31,6 +34,15 @@ rocksdb::Status check(const std::string& path, const rocksdb::Options& options) 
   return reader.VerifyChecksum(rocksdb::ReadOptions{});
 }
 
+/// Whether the process lacked descriptors or memory, which says nothing about the file.
+/// RocksDB keeps only the text of `errno`.
+bool lacks_resources(const rocksdb::Status& x) {
+  const auto text = x.ToString();
+  return std::ranges::any_of(std::array{EMFILE, ENFILE, ENOMEM}, [&](int number) {
+    return text.ends_with(std::generic_category().message(number));
+  });
+}
+
 } // namespace
 
 std::vector<store_file> rocksdb_store::files() const {
@@ -46,12 +58,14 @@ error rocksdb_store::check_file(const store_file& x) const {
   // Past the cache of the operating system, which may have what the disk has lost. Not all
   // file systems can do that.
   auto status = check(x.path, options_for(rows_->GetEnv(), true));
-  if (!status.ok())
+  if (!status.ok() && !status.IsCorruption())
     status = check(x.path, options_for(rows_->GetEnv(), false));
   if (status.ok() || std::ranges::count(files(), x) == 0)
     return {}; // RocksDB has merged and removed the file.
   // A sector that cannot be read is damage as well.
-  return fail(ec::corrupt, x.path + ": " + status.ToString());
+  return fail(
+    lacks_resources(status) ? ec::system : ec::corrupt,
+    x.path + ": " + status.ToString());
 }
 
 } // namespace troupe::storage
