@@ -13,6 +13,7 @@
 #include "storage/record_wire.hpp"
 #include "storage/rocksdb_copy.hpp"
 
+#include <algorithm>
 #include <cerrno>
 #include <chrono>
 #include <cstdlib>
@@ -22,10 +23,13 @@
 #include <memory>
 #include <random>
 #include <string>
+#include <thread>
 #include <utility>
 #include <vector>
 
+#include <fcntl.h>
 #include <nlohmann/json.hpp>
+#include <unistd.h>
 
 namespace troupe::apps {
 
@@ -35,6 +39,9 @@ using storage::copy_answer;
 using storage::copy_question;
 
 constexpr auto backup_format = 1;
+
+/// Between two copies of a shard. Each one makes the master write a file.
+constexpr auto copy_pause = std::chrono::milliseconds{250};
 
 struct backup_request {
   actors::address node{"127.0.0.1", 7400};
@@ -56,6 +63,7 @@ struct copy_source {
   shard_id shard;
   std::uint64_t copy = std::random_device{}();
   duration deadline{};
+  lsn committed; ///< When the backup began.
 
   /// Fails if the copy is refused or gone.
   template <class Answer>
@@ -95,10 +103,25 @@ error fetch_file(
   return out ? error{} : system_error("cannot write " + path, errno);
 }
 
+/// Lets the master make a copy that has all committed records. A store gets them only some
+/// time after they were acknowledged.
+expected<storage::copy_list> make_copy(copy_source& from) {
+  const auto until = std::chrono::steady_clock::now() + from.deadline;
+  for (;; ++from.copy) {
+    auto list = from.ask<storage::copy_list>(storage::copy_wanted{});
+    if (!list || list->at.seq >= from.committed)
+      return list;
+    if (std::chrono::steady_clock::now() >= until)
+      return fail(
+        ec::deadline_exceeded, "the master has not stored record "
+                                 + to_string(from.committed) + " yet; try again later");
+    std::this_thread::sleep_for(copy_pause);
+  }
+}
+
 /// Returns the position of the copy.
-expected<storage::position>
-fetch_shard(const copy_source& from, const std::string& path) {
-  const auto list = from.ask<storage::copy_list>(storage::copy_wanted{});
+expected<storage::position> fetch_shard(copy_source& from, const std::string& path) {
+  const auto list = make_copy(from);
   if (!list)
     return list.error();
   auto trouble = std::error_code{};
@@ -129,7 +152,19 @@ expected<copy_source> master_of(
   result.client = std::move(*master);
   result.shard = shard_id{shard.shard()};
   result.deadline = deadline;
+  for (const auto& replica : shard.replicas())
+    result.committed = std::max(result.committed, lsn{replica.commit()});
   return result;
+}
+
+/// Makes all files of the backup durable.
+error sync_files(const std::string& directory) {
+  const auto descriptor = ::open(directory.c_str(), O_RDONLY | O_CLOEXEC);
+  if (descriptor < 0)
+    return system_error("cannot open " + directory, errno);
+  const auto number = ::syncfs(descriptor) == 0 ? 0 : errno;
+  ::close(descriptor);
+  return number == 0 ? error{} : system_error("cannot write " + directory, number);
 }
 
 expected<int> back_up(const backup_request& x) {
@@ -151,7 +186,7 @@ expected<int> back_up(const backup_request& x) {
   auto list
     = nlohmann::json{{"format", backup_format}, {"shards", nlohmann::json::array()}};
   for (const auto& shard : shards->shards()) {
-    const auto source = master_of(shard, *all, client, x.deadline);
+    auto source = master_of(shard, *all, client, x.deadline);
     if (!source)
       return source.error();
     const auto at = fetch_shard(*source, shard_path(x.directory, shard.shard()));
@@ -163,12 +198,17 @@ expected<int> back_up(const backup_request& x) {
       {{"shard", shard.shard()}, {"epoch", at->at.value()}, {"lsn", at->seq.value()}});
     std::cout << "shard " << shard.shard() << " as of record " << at->seq << std::endl;
   }
+  if (auto why = sync_files(x.directory))
+    return why;
   // Only a complete backup has this file.
   auto out = std::ofstream{list_path(x.directory)};
   out << list.dump(2) << '\n';
   out.close();
-  return out ? expected<int>{EXIT_SUCCESS}
-             : system_error("cannot write " + list_path(x.directory), errno);
+  if (!out)
+    return system_error("cannot write " + list_path(x.directory), errno);
+  if (auto why = sync_files(x.directory))
+    return why;
+  return EXIT_SUCCESS;
 }
 
 // -- restore
@@ -304,8 +344,8 @@ app_command restore_command() {
     .flags = backup_flags(*x, "--from", "the directory of the backup"),
     .run = [x] { return restore(*x); },
     .details
-    = "Use a new cluster. It may have other nodes and another number of shards. Keys\n"
-      "that exist are replaced, and others stay."};
+    = "Use a new cluster without data, and let clients write only afterwards. It may\n"
+      "have other nodes and another number of shards."};
 }
 
 } // namespace troupe::apps

@@ -3,7 +3,7 @@
 import sys
 import threading
 
-from local_cluster import LocalClusterTest, free_base_port, main, troupe
+from local_cluster import LocalClusterTest, environment, free_base_port, main, troupe
 from resp_client import Connection
 
 KEYS = 500
@@ -21,7 +21,8 @@ class BackupTest(LocalClusterTest):
         return nodes
 
     def test_a_backup_is_restored_to_another_cluster(self):
-        self.first_up(3, "--shards", 2)
+        # The stores do not have the acknowledged writes yet when the backup begins.
+        self.first_up(3, "--shards", 2, env=environment(TROUPE_STORAGE_APPLY_INTERVAL="3s"))
         node = self.nodes()[0]
         backup = self.folder / "backup"
         with Connection(node["resp"]) as client:
