@@ -24,6 +24,26 @@ std::uint64_t extend(std::uint64_t chain, const record& x) {
 
 std::string named(replica_id who) { return "replica " + to_string(who); }
 
+/// Returns how many voters of `x` are no voters of `other`.
+std::ptrdiff_t voters_only_in(const shard_config& x, const shard_config& other) {
+  return std::ranges::count_if(x.members, [&](const member& each) {
+    return each.role == member_role::voter && !other.is_voter(each.replica);
+  });
+}
+
+/// Checks a CONFIG that a master has just appended. A wrong step leads to two masters only
+/// with rare faults, so the rules themselves are checked.
+void check_step(const replica_state& s, const position& at, const shard_config& next) {
+  const auto& last = s.log.config_at(before(at.seq));
+  const auto what = "members: the CONFIG " + to_string(at);
+  must(
+    voters_only_in(last, next) + voters_only_in(next, last) <= 1,
+    what + " changes more than one voter");
+  must(&last == &s.log.config_at(s.commit), what + " follows one that is not committed");
+  must(
+    s.log.epoch_at(s.commit) == s.at, what + " precedes the first commit of its epoch");
+}
+
 } // namespace
 
 void replication_checker::append(follower& f, const record_ptr& x) {
@@ -115,8 +135,11 @@ void replication_checker::handled(const replica& core, const replica_output& out
       "I3: " + named(s.id()) + " cuts off committed records");
     f.log.resize(out.truncate_after->value());
   }
-  for (const auto& x : out.append)
+  for (const auto& x : out.append) {
     append(f, x);
+    if (const auto* next = std::get_if<shard_config>(&x->payload); next && s.master)
+      check_step(s, x->at, *next);
+  }
   if (auto broken = check_invariants(s))
     throw property_violated{*broken + " (" + named(s.id()) + ")"};
   if (s.quarantined)
