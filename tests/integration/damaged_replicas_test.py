@@ -1,6 +1,7 @@
 """Replicas that have lost or damaged files are replaced, and nobody has to do anything.
 
 One fault at a time, each after the cluster has recovered from the one before.
+DAMAGE=full in the environment scrubs once a minute, and allows two minutes for each repair.
 """
 
 import json
@@ -14,9 +15,10 @@ from pathlib import Path
 from local_cluster import LocalClusterTest, environment, main, troupe, wait_until
 from resp_client import Connection, RespError
 
+FULL = os.environ.get("DAMAGE") == "full"
 KEYS = 400
 SETTINGS = environment(
-    TROUPE_STORAGE_SCRUB_INTERVAL="3s", TROUPE_STORAGE_FLUSH_AFTER="500ms")
+    TROUPE_STORAGE_SCRUB_INTERVAL="1 min" if FULL else "3s", TROUPE_STORAGE_FLUSH_AFTER="500ms")
 VALUE = "a value that can be found in the files " * 8
 
 
@@ -65,10 +67,13 @@ class DamagedReplicasTest(LocalClusterTest):
                     and not x.get("progress") for x in shard["replicas"])
             for shard in shards)
 
-    def recovers(self, asked, what):
-        begin = time.monotonic()
+    def recovers(self, asked, what, fault_at=None):
+        begin = fault_at or time.monotonic()
         wait_until(lambda: self.is_whole(asked), what)
-        print(f"{what}: {time.monotonic() - begin:.1f} s", flush=True)
+        took = time.monotonic() - begin
+        print(f"{what}: {took:.1f} s", flush=True)
+        if FULL:
+            self.assertLess(took, 120)
         self.check("first")
 
     def start_again(self, node, timeout="20s"):
@@ -84,24 +89,27 @@ class DamagedReplicasTest(LocalClusterTest):
 
         self.end(victim["pid"])
         shutil.rmtree(victim["data_dir"])
+        fault_at = time.monotonic()
         victim = self.start_again(victim)
-        self.recovers(asked, "a node without its data directory has all replicas again")
+        self.recovers(asked, "a node without its data directory has all replicas again", fault_at)
 
         before = self.ids(victim)
         segment, offset = self.record_in_the_log(victim)
         flip(segment, offset)
+        fault_at = time.monotonic()
         wait_until(lambda: "damage was found in the log" in self.log_of(victim),
                    "the damage of the log is found")
         wait_until(lambda: self.ids(victim) != before, "the damaged replica is replaced")
-        self.recovers(asked, "a flipped bit in the log is repaired")
+        self.recovers(asked, "a flipped bit in the log is repaired", fault_at)
 
         before = self.ids(victim)
         table = max(Path(victim["data_dir"], "shards").glob("shard-*/db-*/*.sst"),
                     key=lambda x: x.stat().st_size)
         flip(table, table.stat().st_size // 3)
+        fault_at = time.monotonic()
         wait_until(lambda: table.name in self.log_of(victim), "the damaged file is found")
         wait_until(lambda: self.ids(victim) != before, "the damaged replica is replaced")
-        self.recovers(asked, "a flipped bit in a database is repaired")
+        self.recovers(asked, "a flipped bit in a database is repaired", fault_at)
 
     def record_in_the_log(self, node):
         """A segment with a record of a shard, and the place of its value."""

@@ -1,7 +1,9 @@
 """A node that was away for too long gets copies of its shards, whenever it is killed meanwhile.
 
-RESYNC=full in the environment runs it with a million keys, and takes some minutes."""
+RESYNC=full in the environment runs it with a million keys, and takes some minutes.
+RESYNC_KILLS says how often the node is killed while it gets the copies."""
 
+import contextlib
 import json
 import os
 import random
@@ -16,27 +18,28 @@ FULL = os.environ.get("RESYNC") == "full"
 MIB = 1 << 20
 
 KEEP = "32 MiB" if FULL else "1 MiB"       # storage.log_keep_bytes
-LOG_MAX = 100 * MIB if FULL else 28 * MIB  # On disk, with the files that are prepared.
+LOG_MAX = 100_000_000 if FULL else 28 * MIB  # On disk, with the files that are prepared.
 KEYS = 1_000_000 if FULL else 6_000
 VALUE = 200 if FULL else 2_000
-KILLS = 10 if FULL else 4
+KILLS = int(os.environ.get("RESYNC_KILLS", 10 if FULL else 4))
 RATE = "64 MiB" if FULL else "4 MiB"       # storage.resync_rate
 BATCH = 500
 
 
-def settings():
-    return environment(TROUPE_STORAGE_LOG_KEEP_BYTES=KEEP, TROUPE_STORAGE_RESYNC_RATE=RATE)
+def settings(rate=RATE):
+    return environment(TROUPE_STORAGE_LOG_KEEP_BYTES=KEEP, TROUPE_STORAGE_RESYNC_RATE=rate)
 
 
 def value_of(i):
     return (f"{i}:" + f"{i * 2654435761:016x}" * (VALUE // 16 + 1))[:VALUE]
 
 
-def write_all(address, keys):
-    """SETs the keys in pipelines."""
+def write_all(address, keys, after_batch=lambda: None):
+    """SETs the keys in pipelines. Keys that are refused are written again."""
     with Connection(address, timeout=60) as connection:
-        for begin in range(0, len(keys), BATCH):
-            batch = keys[begin:begin + BATCH]
+        begin = 0
+        while batch := keys[begin:begin + BATCH]:
+            begin += len(batch)
             connection.socket.sendall(b"".join(
                 f"*3\r\n$3\r\nSET\r\n${len(f'k{i}')}\r\nk{i}\r\n${VALUE}\r\n{value_of(i)}\r\n"
                 .encode() for i in batch))
@@ -48,6 +51,7 @@ def write_all(address, keys):
                         raise
                     time.sleep(0.05)
                     keys.append(i)
+            after_batch()
 
 
 class ResyncTest(LocalClusterTest):
@@ -55,8 +59,8 @@ class ResyncTest(LocalClusterTest):
         super().setUp()
         self.first_up(3, "--shards", 1, env=settings())
 
-    def start_again(self):
-        self.succeeds(self.up(env=settings()))
+    def start_again(self, rate=RATE):
+        self.succeeds(self.up(env=settings(rate)))
 
     def ask(self, command):
         node = self.nodes()[0]
@@ -70,7 +74,9 @@ class ResyncTest(LocalClusterTest):
     def log_bytes(self, node):
         """The disk space of a node's log."""
         folder = Path(node["data_dir"], "shards", "log")
-        return sum(x.stat().st_size for x in folder.iterdir())
+        while True:
+            with contextlib.suppress(FileNotFoundError):  # A file was removed meanwhile.
+                return sum(x.stat().st_size for x in folder.iterdir())
 
     def is_whole(self, name):
         replicas = self.replicas_of(name)
@@ -88,13 +94,19 @@ class ResyncTest(LocalClusterTest):
     def test_a_node_that_was_away_for_too_long_gets_copies(self):
         first, other, away = self.nodes()
         self.end(away["pid"])
-        write_all(first["resp"], list(range(KEYS)))
+        sizes = []
+        write_all(first["resp"], list(range(KEYS)),
+                  lambda: sizes.extend(map(self.log_bytes, (first, other))))
+        print(f"largest log: {max(sizes) / 1e6:.0f} MB", flush=True)
+        if FULL:
+            self.assertLess(max(sizes), LOG_MAX)
         for node in (first, other):
             wait_until(lambda node=node: self.log_bytes(node) < LOG_MAX, "the log is shortened")
         print("logs, MiB:", [self.log_bytes(x) // MIB for x in (first, other)], flush=True)
 
-        for _ in range(KILLS):
-            self.start_again()
+        for left in range(KILLS, 0, -1):
+            # At the full rate the copy would be complete after the first few kills.
+            self.start_again("1 MiB" if FULL and left > 3 else RATE)
             time.sleep(random.uniform(0, 3 if FULL else 1))
             away = self.nodes()[2]
             self.assertNotIn("quarantined", [x["role"] for x in self.replicas_of(away["name"])])
