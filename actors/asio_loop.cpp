@@ -363,16 +363,20 @@ bool event_loop::end_visit(bool has_more, bool was_long) {
 
 // -- all loops
 
-event_loops::event_loops(std::size_t count) {
-  TROUPE_ASSERT(count > 0);
+event_loops::event_loops(std::size_t count, std::size_t data_count)
+    : data_count_{data_count} {
+  TROUPE_ASSERT(count > 0 && data_count > 0 && (data_count == 1 || data_count < count));
   for (std::size_t i = 0; i < count; ++i)
-    all_.push_back(std::make_unique<event_loop>(i == 0 ? nullptr : all_.front().get()));
-  for (const auto& loop : all_)
-    threads_.emplace_back([first = loop.get()] {
-      begin_thread("troupe-loop");
+    all_.push_back(std::make_unique<event_loop>(i < data_count ? nullptr : &of_node()));
+  for (std::size_t i = 0; i < count; ++i) {
+    // The threads of the node and of the app swap their loops, so they share a name.
+    const auto* name = i > 0 && i < data_count ? "troupe-data" : "troupe-loop";
+    threads_.emplace_back([name, first = all_[i].get()] {
+      begin_thread(name);
       for (auto* next = first; next != nullptr;)
         next = next->run_turns();
     });
+  }
 }
 
 event_loops::~event_loops() {
@@ -386,11 +390,15 @@ event_loops::~event_loops() {
 event_loop& event_loops::next_of_app() {
   if (all_.size() == 1)
     return of_node();
-  return *all_[1 + next_of_app_++ % (all_.size() - 1)];
+  return *all_[data_count_ + next_of_app_++ % (all_.size() - data_count_)];
 }
 
 caf::execution_unit* home_for_app(event_loops* loops) {
   return loops != nullptr ? &loops->next_of_app() : nullptr;
+}
+
+caf::execution_unit* home_for_data(const event_loops* loops, std::size_t number) {
+  return loops != nullptr ? &loops->of_data(number) : nullptr;
 }
 
 } // namespace troupe::actors

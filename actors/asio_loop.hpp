@@ -52,7 +52,7 @@ public:
   [[nodiscard]] static event_loop* current();
 
   /// For the sockets of this loop, which runs their handlers.
-  /// @pre this is the node's loop. Those of the app have no sockets.
+  /// @pre this is a data loop. Those of the app have no sockets.
   [[nodiscard]] boost::asio::io_context& sockets();
 
   /// Runs `what` on the loop, soon. Any thread may call this.
@@ -134,7 +134,7 @@ private:
   template <class Put>
   void notify(Put put);
 
-  event_loop* const host_;             // Null for the node's loop.
+  event_loop* const host_;             // Null for a data loop.
   boost::asio::io_context sockets_{1}; // Run by one thread at a time.
   boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work_{
     sockets_.get_executor()};
@@ -168,15 +168,20 @@ private:
   int wakes_until_visit_ = 0;     // Its thread runs the next turns itself.
 };
 
-/// The loops of a process, and a thread for each. The first one runs the node: its links,
-/// shards and ports. The others run the code of the app, which may keep a thread busy for
-/// longer than the node can wait.
+/// The loops of a process, and a thread for each.
+///
+/// The *data loops* run replicas and the connections of Redis clients. The first of them is
+/// the node's loop, which also runs links, timers and the rest of the node. The remaining
+/// loops run the code of the app, which may keep a thread busy for longer than a replica can
+/// wait (docs/decisions/0016-data-loops.md).
 ///
 /// Create it before everything that uses a loop, and destroy it after that.
 class event_loops {
 public:
-  /// @pre `count` is not 0. With a single loop, the app shares it with the node.
-  explicit event_loops(std::size_t count = 1);
+  /// Creates `count` loops, of which `data_count` are data loops. With a single loop, the app
+  /// shares it with the node.
+  /// @pre 0 < `data_count` < `count`, or both are 1.
+  explicit event_loops(std::size_t count = 1, std::size_t data_count = 1);
   event_loops(const event_loops&) = delete;
   event_loops& operator=(const event_loops&) = delete;
 
@@ -184,6 +189,13 @@ public:
   ~event_loops();
 
   [[nodiscard]] event_loop& of_node() const { return *all_.front(); }
+
+  [[nodiscard]] std::size_t data_count() const { return data_count_; }
+
+  /// Returns the data loop `number` modulo `data_count()`. Number 0 is the node's loop.
+  [[nodiscard]] event_loop& of_data(std::size_t number) const {
+    return *all_[number % data_count_];
+  }
 
   /// Returns the loops of the app in turn. Any thread may call this.
   [[nodiscard]] event_loop& next_of_app();
@@ -193,7 +205,8 @@ public:
   }
 
 private:
-  std::vector<std::unique_ptr<event_loop>> all_;
+  const std::size_t data_count_;
+  std::vector<std::unique_ptr<event_loop>> all_; // The data loops come first.
   std::atomic<std::size_t> next_of_app_ = 0;
   std::vector<std::thread> threads_;
 };

@@ -13,10 +13,14 @@ namespace troupe::actors {
 
 struct engine_config {
   std::uint32_t loop_count = 0;
+  std::uint32_t data_loop_count = 0;
   std::chrono::milliseconds turn_max{250};
 
   /// The number of loops on a machine with so many cores.
   [[nodiscard]] std::size_t loops_for(std::size_t core_count) const;
+
+  /// How many of these loops are data loops.
+  [[nodiscard]] std::size_t data_loops_for(std::size_t core_count) const;
 
   /// The settings with their descriptions and ranges.
   [[nodiscard]] static const std::vector<config_key>& keys();

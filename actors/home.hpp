@@ -5,6 +5,7 @@
 /// Other actors live on the loop of the node, unless they are spawned by `spawn_at`.
 #pragma once
 
+#include <cstddef>
 #include <type_traits>
 #include <utility>
 
@@ -19,6 +20,11 @@ class event_loops;
 /// Returns a home for another actor that runs code of the app. Returns null if `loops` is
 /// null, as in simulations.
 [[nodiscard]] caf::execution_unit* home_for_app(event_loops* loops);
+
+/// Returns one of the data loops, always the same one for the same `number`. Returns null if
+/// `loops` is null.
+[[nodiscard]] caf::execution_unit*
+home_for_data(const event_loops* loops, std::size_t number);
 
 /// Spawns an actor whose home is `home`; null for the default.
 template <class Function, class... Arguments>

@@ -194,9 +194,10 @@ int run(
   auto codecs = actors::message_codecs{};
   register_all_codecs(codecs);
   const auto& threads = config.of<actors::engine_config>();
+  const auto core_count = std::thread::hardware_concurrency();
   // Actors, sockets and ports use the loops until they end. So the loops end last.
-  auto loops
-    = actors::event_loops{threads.loops_for(std::thread::hardware_concurrency())};
+  auto loops = actors::event_loops{
+    threads.loops_for(core_count), threads.data_loops_for(core_count)};
   auto* known_keys = keys.get();
   if (known_keys != nullptr)
     if (auto why = load_revocations(disk, known_keys->revoked()))

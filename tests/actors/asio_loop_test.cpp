@@ -1,5 +1,6 @@
 #include "actors/asio_loop.hpp"
 #include "actors/asio_watchdog.hpp"
+#include "actors/engine_config.hpp"
 #include "actors/home.hpp"
 #include "actors/system_config.hpp"
 
@@ -102,6 +103,53 @@ TEST_CASE_FIXTURE(loops_fixture, "event_loops: actors of the app avoid the node'
   for (auto i = 0; i < 3; ++i)
     CHECK(home_for_app(&loops) == &second());
   CHECK(home_for_app(nullptr) == nullptr);
+}
+
+TEST_CASE("event_loops: data and the app have different loops") {
+  auto loops = event_loops{4, 2};
+  const auto& all = loops.all();
+  for (std::size_t i = 0; i < 4; ++i) {
+    CHECK(home_for_data(&loops, i) == all[i % 2].get());
+    CHECK(home_for_app(&loops) == all[2 + i % 2].get());
+  }
+  CHECK(home_for_data(nullptr, 1) == nullptr);
+}
+
+TEST_CASE(
+  "event_loops: a data loop goes on while an actor of the app that it woke computes") {
+  auto loops = event_loops{3, 2};
+  auto config = system_config{loops};
+  auto system = caf::actor_system{config};
+  const auto replica = spawn_at(home_for_data(&loops, 1), system, tell_home);
+  auto begun = std::promise<void>{};
+  auto may_end = std::promise<void>{};
+  const auto begin = begun.get_future();
+  const auto end = may_end.get_future();
+  loops.of_data(1).post([&] {
+    loops.next_of_app().post([&] {
+      begun.set_value();
+      end.wait();
+    });
+  });
+  begin.wait();
+  CHECK(home_of(system, replica) == &loops.of_data(1));
+  may_end.set_value();
+  loops.next_of_app().run_and_settle([] {});
+}
+
+TEST_CASE("engine_config: half of the loops are for data, and the app keeps one") {
+  const auto data_loops = [](std::uint32_t all, std::uint32_t data, std::size_t cores) {
+    return engine_config{.loop_count = all, .data_loop_count = data}.data_loops_for(
+      cores);
+  };
+  CHECK(data_loops(0, 0, 1) == 1);
+  CHECK(data_loops(0, 0, 2) == 1);
+  CHECK(data_loops(0, 0, 64) == 4);
+  CHECK(data_loops(1, 0, 2) == 1);
+  CHECK(data_loops(4, 0, 2) == 2);
+  CHECK(data_loops(0, 8, 64) == 8);
+  CHECK(data_loops(4, 8, 2) == 3);
+  CHECK(data_loops(1, 8, 2) == 1);
 }
 
 TEST_CASE_FIXTURE(
