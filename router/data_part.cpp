@@ -171,6 +171,13 @@ std::uint64_t version_of_keys(const parts::board& board) {
          + board.get<std::shared_ptr<actors::rights_book>>()->version();
 }
 
+std::vector<actors::event_loop*> further_data_loops(const actors::event_loops& loops) {
+  auto result = std::vector<actors::event_loop*>{};
+  for (std::size_t i = 1; i < loops.data_count(); ++i)
+    result.push_back(&loops.of_data(i));
+  return result;
+}
+
 expected<std::unique_ptr<parts::port>> open_port(parts::environment& in) {
   if (in.board->get<cluster::member>().endpoints.resp.empty())
     return {nullptr}; // The node does not have the role `access`.
@@ -184,6 +191,7 @@ expected<std::unique_ptr<parts::port>> open_port(parts::environment& in) {
   auto opened = resp_door::open(
     door.listen, {door, pipeline, in.config_of<data_calls_config>()},
     {.loop = &in.loops->of_node(),
+     .more_loops = further_data_loops(*in.loops),
      .clock = in.context.clock,
      .board = &tools->board,
      .sessions = &tools->sessions,

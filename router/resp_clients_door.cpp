@@ -35,12 +35,13 @@ std::string peer_of(const tcp::socket& socket) {
 
 } // namespace
 
-resp_clients::resp_clients(resp_shared& shared)
-    : shared_{shared}, loop_{*shared.environment.loop}, timer_{loop_.sockets()},
+resp_clients::resp_clients(
+  resp_shared& shared, actors::event_loop& loop, std::uint64_t seed)
+    : shared_{shared}, loop_{loop}, timer_{loop_.sockets()},
       mailbox_{
         std::make_shared<resp_mailbox>([this] { loop_.post([this] { take_mail(); }); })},
-      calls_{shared.settings.calls, random_source{shared.environment.seed}},
-      facts_{shared}, drain_timer_{loop_.sockets()} {}
+      calls_{shared.settings.calls, random_source{seed}}, facts_{shared},
+      drain_timer_{loop_.sockets()} {}
 
 void resp_clients::start() {
   shared_.environment.board->watch(mailbox_);
@@ -91,12 +92,13 @@ void resp_clients::serve(tcp::socket socket, bool readonly) {
   metrics.accepted.add();
   if (ending_)
     return;
-  if (shared_.client_count >= shared_.settings.door.clients_max) {
+  // One step, because other loops count their connections at the same time.
+  if (shared_.client_count++ >= shared_.settings.door.clients_max) {
+    --shared_.client_count;
     metrics.refused.add();
     refuse(std::move(socket));
     return;
   }
-  ++shared_.client_count;
   metrics.connections.add(1);
   const auto peer = peer_of(socket);
   auto connection = std::make_shared<resp_connection>(
@@ -212,7 +214,9 @@ resp_clients::read(const data_command& what, slot in, const seen_records* seen) 
   const auto& door = shared_.settings.door;
   const auto shard = snapshot_->map->shard_of(in);
   const auto found = shard ? snapshot_->readers.find(*shard) : snapshot_->readers.end();
-  if (found == snapshot_->readers.end() || !found->second)
+  if (
+    found == snapshot_->readers.end() || !found->second
+    || !found->second->lives_on(loop_))
     return std::nullopt;
   auto terms = storage::read_terms{door.reads};
   if (seen != nullptr) {

@@ -1,8 +1,8 @@
-/// The connections of the RESP door, and their calls to shards.
+/// The connections of the RESP door that live on one loop, and their calls to shards.
 ///
-/// They live on a loop. At the end of each of its turns, one message goes to each shard
-/// that was asked, and one system call sends the replies of each connection.
-/// Everything but the constructor and the mailbox runs on the loop's thread.
+/// At the end of each turn of the loop, one message goes to each shard that was asked, and
+/// one system call sends the replies of each connection.
+/// Everything but the constructor, `loop` and the mailbox runs on the loop's thread.
 #pragma once
 
 #include "actors/asio_loop.hpp"
@@ -36,12 +36,14 @@ struct resp_call {
 
 class resp_clients final : near_rows {
 public:
-  explicit resp_clients(resp_shared& shared);
+  resp_clients(resp_shared& shared, actors::event_loop& loop, std::uint64_t seed);
   resp_clients(const resp_clients&) = delete;
   resp_clients& operator=(const resp_clients&) = delete;
 
   /// @pre `close` was called, and the loop has settled since.
   ~resp_clients() = default;
+
+  [[nodiscard]] actors::event_loop& loop() const { return loop_; }
 
   void start();
 
@@ -53,6 +55,7 @@ public:
   void close();
 
   /// Takes over an accepted connection. With `readonly`, it begins as after READONLY.
+  /// @pre `socket` belongs to the sockets of `loop()`.
   void serve(boost::asio::ip::tcp::socket socket, bool readonly);
 
   // For the connections:

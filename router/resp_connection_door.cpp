@@ -146,7 +146,7 @@ void resp_connection::ask(const pipeline_wait& x, time_point now) {
 
 void resp_connection::ask(pipeline_call x) {
   const auto& environment = clients_.shared().environment;
-  const auto done = [loop = environment.loop, weak = weak_from_this(),
+  const auto done = [loop = &clients_.loop(), weak = weak_from_this(),
                      ticket = x.ticket](std::string reply) {
     loop->post([weak, ticket, reply = std::move(reply)] {
       if (const auto self = weak.lock())

@@ -1,9 +1,10 @@
 /// The node's RESP port: serves Redis clients and sends their commands to the shards.
 ///
-/// The sockets live on a loop. In each turn of it, the door collects all complete commands
-/// that have arrived. It then sends one message to each shard concerned, and for shards on
-/// other nodes one to the data router. Replies that are ready in the same turn leave with
-/// one system call for each connection.
+/// New connections are assigned to the door's loops in turn, and stay there.
+/// In each turn of a loop, the door collects all complete commands that have arrived. It
+/// then sends one message to each shard concerned, and for shards on other nodes one to the
+/// data router. Replies that are ready in the same turn leave with one system call for each
+/// connection.
 ///
 /// For each connection there are limits on unanswered commands, on their size, and on
 /// replies that the client has not read. Beyond them the door stops reading from the
@@ -27,6 +28,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 namespace troupe::actors {
 class event_loop;
@@ -42,19 +44,20 @@ struct resp_door_settings {
   data_calls_config calls;
 };
 
-/// What a door needs of its node. Everything pointed to must outlive the door.
+/// What a door needs of its node. Everything pointed to must outlive the door. All its loops
+/// call the functions, so these must be thread-safe and must not block.
 struct resp_environment {
-  actors::event_loop* loop = nullptr;
+  actors::event_loop* loop = nullptr; ///< Accepts connections, and serves its share.
+  std::vector<actors::event_loop*> more_loops{}; ///< Serve the other connections.
   const actors::node_clock* clock = nullptr;
   data_board* board = nullptr;
   session_book* sessions = nullptr;
   const string_evaluator* evaluator = nullptr; ///< For rows that are read directly.
   metrics_registry* metrics = nullptr;
-  /// Sends requests to replicas of other nodes. Called on the loop's thread; must not
-  /// block.
+  /// Sends requests to replicas of other nodes.
   std::function<void(forward)> forward_to;
-  /// Calls a service. `done` takes the reply in RESP2, once, on any thread. Called on the
-  /// loop's thread; must not block. Null: the door calls no services.
+  /// Calls a service. `done` takes the reply in RESP2, once, on any thread.
+  /// Null: the door calls no services.
   std::function<void(pipeline_call, std::function<void(std::string)> done)> call{};
   /// Checks the keys of clients. Empty: they need none.
   key_check keys{};
@@ -79,13 +82,13 @@ public:
   resp_door(const resp_door&) = delete;
   resp_door& operator=(const resp_door&) = delete;
 
-  /// @pre not called on the loop's thread.
+  /// @pre not called on one of its loops.
   virtual ~resp_door() = default;
 
   /// Closes the door without losing commands. Refuses new connections, executes all
   /// commands that have arrived, even in part, and closes each connection after its last
-  /// reply. Closes the remaining ones after `within`. Then calls `done` on the loop's
-  /// thread, unless the door is destroyed before. Call it once, on any thread.
+  /// reply. Closes the remaining ones after `within`. Then calls `done` on one of its
+  /// loops, unless the door is destroyed before. Call it once, on any thread.
   virtual void drain(duration within, std::function<void()> done) = 0;
 
   /// The address in use, with the real port if 0 was asked for.

@@ -6,13 +6,14 @@
 #include "router/resp_door.hpp"
 #include "router/resp_metrics.hpp"
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
 
 namespace troupe::router {
 
-/// What all parts of a door use.
+/// What all parts of a door use, on all its loops.
 struct resp_shared {
   resp_shared(const resp_door_settings& given, resp_environment below)
       : settings{given}, environment{std::move(below)}, metrics{*environment.metrics},
@@ -22,9 +23,9 @@ struct resp_shared {
   const resp_environment environment;
   resp_metrics metrics;
   const time_point started;
-  std::uint16_t port = 0;
-  std::size_t client_count = 0;
-  std::uint64_t last_client_id = 0;
+  std::uint16_t port = 0; ///< Set before the door starts.
+  std::atomic<std::size_t> client_count = 0;
+  std::atomic<std::uint64_t> last_client_id = 0;
 };
 
 /// The facts; refreshed when they are read.

@@ -1,7 +1,7 @@
 /// Runs the core of one replica. It passes messages, requests, timers and completions of
 /// I/O to the core, and performs the core's output in order.
 ///
-/// The actor lives on the node's loop, and the RESP port reads through it directly
+/// The actor lives on a data loop, and RESP connections of that loop read through it directly
 /// (`replica_reader.hpp`).
 /// The actor must not be started twice in one incarnation of its node, because the other
 /// replicas could not tell the two apart. So a replica whose actor ends by a bug is

@@ -2,7 +2,7 @@
 /// loop.
 ///
 /// The replica's actor opens it when it starts and closes it when it ends.
-/// All functions run on the thread of that actor, so there are no locks.
+/// Only the loop of that actor may open, close and read, so there are no locks.
 #pragma once
 
 #include "storage/replica/slave_reads.hpp"
@@ -11,12 +11,24 @@
 #include <optional>
 #include <utility>
 
+namespace caf {
+class execution_unit;
+} // namespace caf
+
 namespace troupe::storage {
 
 class replica_reader {
 public:
   using function = std::function<std::optional<direct_reply>(
     slot in, const read_terms& terms, const row_query& query)>;
+
+  /// `home` is the loop of the replica; null in simulations.
+  explicit replica_reader(const caf::execution_unit* home) : home_{home} {}
+
+  /// Any thread may call this.
+  [[nodiscard]] bool lives_on(const caf::execution_unit& loop) const {
+    return home_ == &loop;
+  }
 
   void open(function read) { read_ = std::move(read); }
   void close() { read_ = nullptr; }
@@ -29,6 +41,7 @@ public:
   }
 
 private:
+  const caf::execution_unit* const home_;
   function read_;
 };
 

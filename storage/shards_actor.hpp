@@ -18,6 +18,7 @@
 
 #include "actors/behavior.hpp"
 #include "actors/directory.hpp"
+#include "actors/home.hpp"
 #include "cluster/founding.hpp"
 #include "cluster/links_actor.hpp"
 #include "cluster/membership_actor.hpp"
@@ -90,6 +91,7 @@ struct shards_environment {
   node_id self;
   troupe::incarnation incarnation;
   cluster::charter charter;
+  const actors::event_loops* loops = nullptr; ///< For the replicas; may be null.
   bool threads = true; ///< Whether to spawn actors that block as detached.
   replica_observer* observer = nullptr; ///< Of all replicas; may be null.
 };

@@ -37,6 +37,7 @@ std::vector<actors::child_spec> children(parts::environment& in) {
     environment.self = self.id;
     environment.incarnation = self.incarnation;
     environment.charter = in.board->get<cluster::charter>();
+    environment.loops = in.loops;
     environment.threads = in.loops != nullptr;
     environment.observer = tools.observer;
     const auto actor = in.spawn_blocking(

@@ -135,13 +135,15 @@ void shards_state::start_replica(const identity& who, opened_replica opened) {
     environment.feed = caf::actor_cast<apply_listener>(feed);
     feed_ = caf::actor_cast<caf::strong_actor_ptr>(feed);
   }
-  const auto reader = std::make_shared<replica_reader>();
+  auto* home = actors::home_for_data(in_.loops, shard.value());
+  const auto reader = std::make_shared<replica_reader>(home);
   environment.reader = reader;
   reconciler_->opened({shard, who.replica}, opened.found.damage.has_value());
   auto limits = replica_limits{};
   limits.rejoin_by_hand = config_.rejoin == rejoin_mode::manual;
-  const auto actor = watched(self_->system().spawn(
-    make_replica, std::move(environment), limits, config_of(who), std::move(opened)));
+  const auto actor = watched(actors::spawn_at(
+    home, self_->system(), make_replica, std::move(environment), limits, config_of(who),
+    std::move(opened)));
   in_.directory->put(shard_name(shard), caf::actor_cast<caf::strong_actor_ptr>(actor));
   here.replica = who.replica;
   here.actor = actor;

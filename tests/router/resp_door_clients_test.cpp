@@ -2,6 +2,7 @@
 
 #include <atomic>
 #include <chrono>
+#include <deque>
 #include <string>
 #include <string_view>
 #include <thread>
@@ -149,6 +150,55 @@ TEST_CASE("resp_door: its end closes connections, also those with calls under wa
   CHECK(t.comes_true([&] { return !t.here->batches().empty(); }));
   t.door.reset();
   CHECK(client.peer().receive_all().empty());
+}
+
+/// Returns connections that the door has accepted, one after the other.
+std::deque<resp_client> served_clients(const resp_door_fixture& t, int count) {
+  auto result = std::deque<resp_client>{};
+  for (auto i = 0; i < count; ++i) {
+    const auto& client = result.emplace_back(t.door->where().port);
+    CHECK(client.ask("PING\r\n", "+PONG\r\n") == "+PONG\r\n");
+  }
+  return result;
+}
+
+TEST_CASE("resp_door: connections are spread over its loops, and reach all shards") {
+  auto t = resp_door_fixture{{}, 3};
+  const auto expected = std::string_view{"+OK\r\n+OK\r\n$1\r\n1\r\n$1\r\n2\r\n"};
+  for (const auto& client : served_clients(t, 3))
+    CHECK(client.ask("SET a 1\r\nSET b 2\r\nGET a\r\nGET b\r\n", expected) == expected);
+  CHECK(t.forwarding_loop_count() == 3);
+}
+
+TEST_CASE("resp_door: the limit of clients counts those of all loops") {
+  auto settings = resp_door_settings{};
+  settings.door.clients_max = 2;
+  auto t = resp_door_fixture{settings, 3};
+  const auto clients = served_clients(t, 2);
+  CHECK(t.connect().peer().receive_all() == "-ERR max number of clients reached\r\n");
+}
+
+TEST_CASE("resp_door: a drain ends once, when all loops have closed their connections") {
+  auto done_count = std::atomic<int>{0};
+  auto t = resp_door_fixture{{}, 3};
+  auto clients = served_clients(t, 2); // The third loop has none.
+  t.here->fall_silent();
+  clients.back().send("SET b 1\r\n");
+  CHECK(t.comes_true([&] { return !t.here->batches().empty(); }));
+  const auto begun = std::chrono::steady_clock::now();
+  t.door->drain(200ms, [&] { ++done_count; });
+  CHECK(t.comes_true([&] { return done_count > 0; }));
+  CHECK(std::chrono::steady_clock::now() - begun >= 200ms);
+  t.door.reset();
+  CHECK(done_count == 1);
+}
+
+TEST_CASE("resp_door: its end closes the connections of all loops") {
+  auto t = resp_door_fixture{{}, 3};
+  const auto clients = served_clients(t, 3);
+  t.door.reset();
+  for (const auto& client : clients)
+    CHECK(client.peer().receive_all().empty());
 }
 
 TEST_CASE("resp_door: a port in use is refused, naming it and the remedy") {

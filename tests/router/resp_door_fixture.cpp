@@ -15,11 +15,16 @@ data_node node_called(std::string name, std::string resp) {
 
 } // namespace
 
-resp_door_fixture::resp_door_fixture(resp_door_settings settings) {
+resp_door_fixture::resp_door_fixture(resp_door_settings settings, std::size_t loop_count)
+    : loops{loop_count + 1, loop_count} {
   publish(self, other);
+  auto more_loops = std::vector<actors::event_loop*>{};
+  for (std::size_t i = 1; i < loop_count; ++i)
+    more_loops.push_back(&loops.of_data(i));
   auto opened = resp_door::open(
     {"127.0.0.1", 0}, settings,
     {.loop = &loops.of_node(),
+     .more_loops = more_loops,
      .clock = &clock,
      .board = &board,
      .sessions = &sessions,
@@ -57,13 +62,15 @@ void resp_door_fixture::publish(
   next->map = std::make_shared<data_map>(
     version_, std::move(slots), std::move(shards), std::move(nodes));
   board.publish(std::move(next));
-  loops.of_node().run_and_settle([] {}); // Behind the function that takes the map.
+  for (std::size_t i = 0; i < loops.data_count(); ++i)
+    loops.of_data(i).run_and_settle([] {}); // Behind the function that takes the map.
 }
 
 void resp_door_fixture::forward_to(forward x) {
   {
     auto lock = std::lock_guard{mutex_};
     forwards_.push_back(x.requests.size());
+    forwarding_loops_.insert(actors::event_loop::current());
   }
   auto answers = std::vector<storage::data_answer>{};
   for (auto& request : x.requests)
@@ -82,6 +89,11 @@ double resp_door_fixture::metrics_of(std::string_view name) const {
     }
   FAIL("no such metric");
   return 0;
+}
+
+std::size_t resp_door_fixture::forwarding_loop_count() const {
+  auto lock = std::lock_guard{mutex_};
+  return forwarding_loops_.size();
 }
 
 std::vector<std::size_t> resp_door_fixture::forwards() const {

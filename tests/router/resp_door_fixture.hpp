@@ -14,6 +14,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <thread>
@@ -57,7 +58,8 @@ private:
 
 class resp_door_fixture {
 public:
-  explicit resp_door_fixture(resp_door_settings settings = {});
+  explicit resp_door_fixture(
+    resp_door_settings settings = {}, std::size_t loop_count = 1);
   ~resp_door_fixture();
   resp_door_fixture(const resp_door_fixture&) = delete;
   resp_door_fixture& operator=(const resp_door_fixture&) = delete;
@@ -73,6 +75,9 @@ public:
 
   /// What was forwarded, in requests per message.
   [[nodiscard]] std::vector<std::size_t> forwards() const;
+
+  /// How many different loops have forwarded something.
+  [[nodiscard]] std::size_t forwarding_loop_count() const;
 
   /// Whether this comes true, soon.
   template <class Condition>
@@ -105,6 +110,7 @@ private:
 
   mutable std::mutex mutex_;
   std::vector<std::size_t> forwards_;
+  std::set<const actors::event_loop*> forwarding_loops_;
   std::uint64_t version_ = 0;
 };
 
