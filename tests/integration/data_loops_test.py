@@ -1,0 +1,75 @@
+"""Nodes with several data loops: clients get right answers, and the loops share the work."""
+
+from collections import Counter
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+from local_cluster import TIMEOUT, LocalClusterTest, environment, main
+from resp_client import Connection
+
+CLIENTS = 12  # With three nodes, two on each data loop of each node.
+COUNTERS = [f"counter{i}" for i in range(20)]  # Of all shards.
+
+
+def processor_ticks(pid):
+    """The processor time of the threads of a process, by their names."""
+    result = Counter()
+    for task in Path(f"/proc/{pid}/task").iterdir():
+        try:
+            head, rest = (task / "stat").read_text(encoding="utf-8").rsplit(")", 1)
+        except (FileNotFoundError, ProcessLookupError):
+            continue  # The thread has ended.
+        user, system = rest.split()[11:13]
+        result[head.split("(", 1)[1]] += int(user) + int(system)
+    return result
+
+
+class DataLoopsTest(LocalClusterTest):
+    def run_client(self, number, address, rounds):
+        """Increments each counter in turn. Returns the values that it got."""
+        result = []
+        with Connection(address, TIMEOUT) as connection:
+            if number % 4 == 3:
+                connection.command("READONLY")
+            for i in range(rounds):
+                key = COUNTERS[(number + i) % len(COUNTERS)]
+                value = connection.command("INCR", key)
+                result.append((key, value))
+                for _ in range(3):
+                    self.assertGreaterEqual(int(connection.command("GET", key)), value)
+        return result
+
+    def check_clients(self, rounds):
+        """Each increment counts once, and each client sees its own."""
+        addresses = [node["resp"] for node in self.nodes()]
+        with ThreadPoolExecutor(CLIENTS) as pool:
+            runs = [pool.submit(self.run_client, i, addresses[i % len(addresses)], rounds)
+                    for i in range(CLIENTS)]
+        count = CLIENTS * rounds // len(COUNTERS)
+        self.assertEqual(sorted(x for run in runs for x in run.result()),
+                         sorted((key, i + 1) for key in COUNTERS for i in range(count)))
+
+    def test_two_of_four_loops_work_on_data(self):
+        self.first_up(3, env=environment(TROUPE_ENGINE_LOOPS="4"))
+        before = {pid: processor_ticks(pid) for pid in self.pids()}
+        self.check_clients(rounds=300)
+        for pid, earlier in before.items():
+            used = processor_ticks(pid) - earlier
+            self.assertGreater(used["troupe-loop"], 0, used)
+            self.assertGreater(used["troupe-data"], 0, used)
+        self.succeeds(self.down())
+
+    def check_one_data_loop(self, loops):
+        self.first_up(1, env=environment(TROUPE_ENGINE_LOOPS=loops))
+        self.check_clients(rounds=20)
+        self.assertNotIn("troupe-data", processor_ticks(self.pids()[0]))
+
+    def test_one_loop_does_all(self):
+        self.check_one_data_loop("1")
+
+    def test_one_of_two_loops_works_on_data(self):
+        self.check_one_data_loop("2")
+
+
+if __name__ == "__main__":
+    main()
