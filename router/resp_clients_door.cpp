@@ -224,7 +224,9 @@ resp_clients::read(const data_command& what, slot in, const seen_records* seen) 
     const auto& members = snapshot_->map->find(*shard)->replicas;
     if (std::ranges::find(members, snapshot_->self) == members.end())
       return std::nullopt;
-    terms = {storage::read_level::slave, snapshot_->map->needed_of(*shard, seen->of(*shard)), door.read_lag_max};
+    terms = {
+      storage::read_level::slave, snapshot_->map->needed_of(*shard, seen->of(*shard)),
+      door.read_lag_max};
   }
   const auto& with = shared_.environment;
   const auto query = [&](const storage::row_view& rows) {

@@ -1,4 +1,4 @@
-#include "actors/base/config.hpp"
+#include "actors/base/config_value.hpp"
 #include "actors/parts/part.hpp"
 #include "router/admin.pb.h"
 #include "router/parts.hpp"
@@ -112,7 +112,8 @@ expected<storage::v1::OrderSlots> ask_order(const parts::invocation& call) {
 }
 
 error run_slots(
-  const parts::asked& in, const parts::invocation& call, parts::receiver<parts::shown> done) {
+  const parts::asked& in, const parts::invocation& call,
+  parts::receiver<parts::shown> done) {
   using namespace storage::v1;
   const auto first = call.first_argument();
   const auto orders = call.arguments.size() > 1 || first == "move" || first == "rebalance"

@@ -33,7 +33,8 @@ expected<actors::child_handle> start_slot_mover(parts::environment& in) {
     make_slot_mover,
     slot_mover_environment{
       in.board->get<const data_client_environment*>(),
-      in.board->get<registry::registry_actor>(), in.config_of<storage::mover_config>(), note},
+      in.board->get<registry::registry_actor>(), in.config_of<storage::mover_config>(),
+      note},
     in.random.fork())};
 }
 
@@ -57,10 +58,13 @@ void ask_about_slots(
     return done(cannot_order_yet());
   ask_data(
     in.self, client, std::move(request),
-    [done = std::move(done)](const expected<data_reply>& x) { done(catalog_reply_of(x)); });
+    [done = std::move(done)](const expected<data_reply>& x) {
+      done(catalog_reply_of(x));
+    });
 }
 
-void read_slot_entries(const parts::asked& in, parts::receiver<storage::slot_entries> done) {
+void read_slot_entries(
+  const parts::asked& in, parts::receiver<storage::slot_entries> done) {
   ask_about_slots(
     in, read_catalog(list_slot_entries(), in.deadline / 2),
     [done = std::move(done)](const expected<storage::catalog_reply>& x) {
@@ -89,7 +93,8 @@ moves_left(const storage::slot_plan& plan, const storage::slot_map& wanted) {
 }
 
 void list_slot_moves(
-  const parts::asked& in, const SlotMovesQuery&, const parts::answer<SlotMovesQuery>& to) {
+  const parts::asked& in, const SlotMovesQuery&,
+  const parts::answer<SlotMovesQuery>& to) {
   read_slot_entries(in, [to](const expected<storage::slot_entries>& x) {
     if (!x)
       return to.fail(x.error());
@@ -101,7 +106,7 @@ void list_slot_moves(
 
 /// The shards that can own slots, ascending.
 std::vector<shard_id> shards_for_slots(const parts::asked& in) {
-  const auto snapshot = in.node->board->get<const data_board*>()->get();
+  const auto snapshot = in.node->board->get<const data_board*>()->read();
   auto result = std::vector<shard_id>{};
   for (const auto& [shard, route] : snapshot->map->shards())
     if (shard != storage::catalog_shard)
@@ -111,7 +116,8 @@ std::vector<shard_id> shards_for_slots(const parts::asked& in) {
 
 /// Returns the wanted map after the order. An empty one wants nothing to move.
 expected<storage::slot_map> wanted_after(
-  const OrderSlots& x, const storage::slot_entries& now, const std::vector<shard_id>& shards) {
+  const OrderSlots& x, const storage::slot_entries& now,
+  const std::vector<shard_id>& shards) {
   if (x.has_cancel())
     return storage::slot_map{};
   auto result = storage::slot_map{now.plan.owners.ranges};
@@ -123,7 +129,8 @@ expected<storage::slot_map> wanted_after(
   }
   auto slots = storage::slot_range{};
   if (!x.has_move() || !storage::get(x.move().slots(), slots))
-    return fail(ec::invalid_argument, "slots have the numbers 0 to 16383, the smaller first");
+    return fail(
+      ec::invalid_argument, "slots have the numbers 0 to 16383, the smaller first");
   const auto to = shard_id{x.move().shard()};
   if (!is_known(to))
     return fail(
@@ -138,7 +145,8 @@ expected<storage::slot_map> wanted_after(
 
 std::string journal_text_of(const OrderSlots& x) {
   if (!x.has_move())
-    return x.has_cancel() ? "the moves of slots are cancelled" : "the slots are rebalanced";
+    return x.has_cancel() ? "the moves of slots are cancelled"
+                          : "the slots are rebalanced";
   return "slots " + std::to_string(x.move().slots().first()) + "-"
          + std::to_string(x.move().slots().last()) + " move to shard "
          + std::to_string(x.move().shard());
@@ -159,14 +167,17 @@ void write_wanted(
   *reply.mutable_left() = moves_left(now.plan, *wanted);
   if (x.dry_run())
     return to(std::move(reply));
-  auto put = storage::catalog_put{storage::wanted_slots_key, encode(*wanted), storage::is_absent{}};
+  auto put = storage::catalog_put{
+    storage::wanted_slots_key, encode(*wanted), storage::is_absent{}};
   if (now.wanted)
     put.expected = storage::has_version{now.wanted_version};
   ask_about_slots(
-    in, write_catalog(put, in.deadline / 2), [=](const expected<storage::catalog_reply>& y) {
+    in, write_catalog(put, in.deadline / 2),
+    [=](const expected<storage::catalog_reply>& y) {
       if (!y)
         return to.fail(y.error());
-      parts::note(in, {"placement", journal_text_of(x), parts::author_of(in, x.author())});
+      parts::note(
+        in, {"placement", journal_text_of(x), parts::author_of(in, x.author())});
       to(reply);
     });
 }
@@ -200,13 +211,15 @@ void write_new_shard(
     });
 }
 
-void add_shard(const parts::asked& in, const AddShard& x, const parts::answer<AddShard>& to) {
+void add_shard(
+  const parts::asked& in, const AddShard& x, const parts::answer<AddShard>& to) {
   const auto placer = in.node->board->get<storage::placer_actor>();
   if (!placer)
     return to.fail(cannot_order_yet());
   in.self->request(placer, in.deadline, storage::plan_shard{})
     .then(
-      [=](const storage::placement& where) { write_new_shard(in, x, where, to); }, to.failed());
+      [=](const storage::placement& where) { write_new_shard(in, x, where, to); },
+      to.failed());
 }
 
 } // namespace
@@ -219,8 +232,7 @@ parts::part slots_part() {
     .config = {schema_of<storage::mover_config>()},
     .children = slots_children,
     .questions
-    = {parts::seeing(parts::answering(list_slot_moves)), parts::answering(order_slots),
-       parts::answering(add_shard)},
+    = {parts::seeing(parts::answering(list_slot_moves)), parts::answering(order_slots), parts::answering(add_shard)},
     .commands = {slots_command()}};
 }
 

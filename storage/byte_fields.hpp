@@ -151,7 +151,8 @@ void put_client(Out& out, const client_id& x) {
 
 [[nodiscard]] inline client_id get_client(byte_reader& in) {
   return {
-    node_id{in.id()}, incarnation{in.number<std::uint64_t>()}, in.number<std::uint64_t>()};
+    node_id{in.id()}, incarnation{in.number<std::uint64_t>()},
+    in.number<std::uint64_t>()};
 }
 
 template <class Out>

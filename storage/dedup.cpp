@@ -72,7 +72,8 @@ void dedup_table::export_clients(
 std::vector<dedup_trim_record> dedup_table::export_closed() const {
   auto result = std::vector<dedup_trim_record>{};
   for (const auto& [node, x] : nodes_)
-    result.push_back({node, x.incarnation, x.closed_below, {x.open.begin(), x.open.end()}});
+    result.push_back(
+      {node, x.incarnation, x.closed_below, {x.open.begin(), x.open.end()}});
   return result;
 }
 

@@ -68,8 +68,9 @@ void memory_store::apply_one(const record& x) {
     now_.applied.config = *config;
   now_.applied.slots.apply(x);
   if (const auto* dropped = dropped_by(x))
-    std::erase_if(
-      now_.rows, [&](const auto& each) { return dropped->contains(each.first.first.slot); });
+    std::erase_if(now_.rows, [&](const auto& each) {
+      return dropped->contains(each.first.first.slot);
+    });
   for_each_effect(x, [this](slot in, const effect& e) { change({in, e.space}, e); });
 }
 
@@ -81,7 +82,8 @@ void memory_store::change(slot_space in, const effect& x) {
     now_.rows.insert_or_assign(std::move(key), *x.value);
   else if (ends_family(x))
     now_.rows.erase(
-      now_.rows.lower_bound(key), now_.rows.lower_bound(key_of_row{in, family_after(x.key)}));
+      now_.rows.lower_bound(key),
+      now_.rows.lower_bound(key_of_row{in, family_after(x.key)}));
   else
     now_.rows.erase(key);
 }

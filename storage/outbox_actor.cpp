@@ -56,7 +56,8 @@ outbox_actor::behavior_type make_outbox(
     if (state->listener)
       self->send(
         state->listener,
-        outbox_owned{shard, owned, caf::actor_cast<outbox_reader>(self), std::move(slots)});
+        outbox_owned{
+          shard, owned, caf::actor_cast<outbox_reader>(self), std::move(slots)});
   };
   return {
     [=](outbox_opened& x) {

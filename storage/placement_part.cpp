@@ -298,15 +298,17 @@ view_transfer(const v1::TransferMastership::Reply& x, const parts::invocation&) 
 
 expected<v1::AddShard> ask_add(const parts::invocation& call) {
   if (call.arguments.size() > 1)
-    return fail(ec::invalid_argument, "write 'shard add'; the shard gets the next number");
+    return fail(
+      ec::invalid_argument, "write 'shard add'; the shard gets the next number");
   auto result = v1::AddShard{};
   result.set_author(call.user);
   return result;
 }
 
 parts::shown view_add(const v1::AddShard::Reply& x, const parts::invocation&) {
-  const auto text = "shard " + std::to_string(x.shard())
-                    + " is being created. It has no slots; 'slots rebalance' gives it its share";
+  const auto text
+    = "shard " + std::to_string(x.shard())
+      + " is being created. It has no slots; 'slots rebalance' gives it its share";
   return {parts::to_json(x), {{{}}, {{{text}}}, {}}};
 }
 

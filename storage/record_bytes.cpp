@@ -241,7 +241,9 @@ bool get_fields(byte_reader& in, slot_move_record& out) {
   };
   out.move = in.number<std::uint64_t>();
   out.step = static_cast<move_step>(in.number<std::uint8_t>());
-  if (!get_range(in, out.slots) || out.step < move_step::receive || out.step > move_step::drop)
+  if (
+    !get_range(in, out.slots) || out.step < move_step::receive
+    || out.step > move_step::drop)
     return false;
   out.page = in.number<std::uint64_t>();
   out.version_base = in.number<std::uint64_t>();

@@ -52,7 +52,8 @@ rocksdb::Status rocksdb_changes::take(const apply_batch& batch, rocksdb::DB& row
   for (const auto& x : batch.records)
     if (const auto* dropped = dropped_by(*x))
       must(batch_.DeleteRange(
-        row_prefix({dropped->first, space::keys}), row_end({dropped->last, space::fields})));
+        row_prefix({dropped->first, space::keys}),
+        row_end({dropped->last, space::fields})));
   auto ended = row_place{};
   for (const auto& x : last_changes(batch.records)) {
     const auto in = slot_space{x.in, x.what->space};

@@ -60,9 +60,10 @@ constexpr auto faults = [] {
     {hear_again, "hear_again", "", "A candidate hears from the old master again."},
     {leave, "leave", "", "The node leaves the cluster, and comes back."},
     {lost_reply, "lost_reply", "", "Connections break just as a reply is under way."},
-    {members, "members", "", "The members of the shard change."},
+    {members, "members", "", "The members of shards change."},
     {short_log, "short_log", "",
      "The log deletes records that slaves still need, so they get a copy of the data."},
+    {move_slots, "move_slots", "", "Slots move to another shard."},
   });
 }();
 

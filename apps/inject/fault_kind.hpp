@@ -60,6 +60,7 @@ enum class fault_kind : std::uint8_t {
   lost_reply,
   members,
   short_log,
+  move_slots,
 };
 
 using fault_kinds = std::vector<fault_kind>;

@@ -113,11 +113,13 @@ void jobs_state::on(const router::data_changed& x) {
 }
 
 // Runs in the other slots go on.
-void jobs_state::slots_moved(shard_id shard, const std::vector<storage::slot_range>& slots) {
+void jobs_state::slots_moved(
+  shard_id shard, const std::vector<storage::slot_range>& slots) {
   auto& owned = shards_.at(shard);
   owned.jobs.keep_only([&](const std::string& job_name) {
     const auto in = router::key_slot(job_name);
-    const auto found = std::ranges::lower_bound(slots, in, {}, &storage::slot_range::last);
+    const auto found
+      = std::ranges::lower_bound(slots, in, {}, &storage::slot_range::last);
     return found != slots.end() && found->contains(in);
   });
   owned.unread.reset();
@@ -145,13 +147,15 @@ void jobs_state::on(const storage::outbox_owned& x) {
   read_page(x.shard, {}, 0);
 }
 
-void jobs_state::read_page(shard_id shard, const storage::outbox_place& from, std::uint64_t reading) {
+void jobs_state::read_page(
+  shard_id shard, const storage::outbox_place& from, std::uint64_t reading) {
   const auto report = report_to(shard);
-  const auto is_wanted = [this, shard, reading, mastership = shards_.at(shard).mastership] {
-    const auto found = shards_.find(shard);
-    return found != shards_.end() && found->second.mastership == mastership
-           && found->second.reading == reading;
-  };
+  const auto is_wanted
+    = [this, shard, reading, mastership = shards_.at(shard).mastership] {
+        const auto found = shards_.find(shard);
+        return found != shards_.end() && found->second.mastership == mastership
+               && found->second.reading == reading;
+      };
   self_
     ->request(
       shards_.at(shard).reader, patience,

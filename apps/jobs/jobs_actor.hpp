@@ -148,7 +148,8 @@ private:
   [[nodiscard]] reporter report_to(shard_id shard);
   void perform(shard_id shard, const shard_jobs::output& out);
   void slots_moved(shard_id shard, const std::vector<storage::slot_range>& slots);
-  void read_page(shard_id shard, const storage::outbox_place& from, std::uint64_t reading);
+  void
+  read_page(shard_id shard, const storage::outbox_place& from, std::uint64_t reading);
   void write(shard_id shard, const shard_jobs::write& x);
   void request(shard_id shard, const shard_jobs::request& x);
   void ask_service(const shard_jobs::request& x, std::function<void(const error&)> done);

@@ -30,10 +30,12 @@ troupe_library(NAME lab
     check/registers.cpp
     check/replication_checker.cpp
     check/run_checks.cpp
+    check/slot_checker.cpp
     check/violation.cpp
     cores/append_evaluator.cpp
     cores/cores.cpp
     cores/key_histories.cpp
+    cores/partner_shard.cpp
     cores/replication_clients.cpp
     cores/replication_host.cpp
     cores/replication_host_output.cpp
@@ -45,6 +47,7 @@ troupe_library(NAME lab
     cores/replication_options.cpp
     cores/replication_world.cpp
     cores/slave_readers.cpp
+    cores/slot_movers.cpp
     fault_plan.cpp
     fault_table.cpp
     flip_log_bit.cpp
@@ -87,6 +90,7 @@ troupe_library(NAME lab
     world/world_knobs.cpp
     world/world_nemesis.cpp
     world/world_nemesis_links.cpp
+    world/world_nemesis_orders.cpp
     world/world_options.cpp
     world/world_stage.cpp
   DEPS troupe::local troupe::sim Boost::context OpenSSL::Crypto

@@ -8,6 +8,7 @@
 #include "apps/inject/members.hpp"
 #include "storage/admin.pb.h"
 #include "storage/catalog/catalog_rows.hpp"
+#include "storage/catalog/node_orders.hpp"
 #include "storage/checkpoint/copy_wire.hpp"
 #include "storage/placement.hpp"
 #include "storage/record_wire.hpp"
@@ -167,6 +168,27 @@ error sync_files(const std::string& directory) {
   return number == 0 ? error{} : system_error("cannot write " + directory, number);
 }
 
+/// The shards are copied one after the other. A slot that moves meanwhile is in two copies, or
+/// in none.
+error check_slots(
+  const std::string& directory, const storage::v1::ShardsQuery::Reply& of) {
+  auto copy_counts = std::vector<int>(storage::slot_count);
+  for (const auto& shard : of.shards()) {
+    if (shard_id{shard.shard()} == storage::catalog_shard)
+      continue;
+    const auto slots = storage::slots_of_copy(shard_path(directory, shard.shard()));
+    if (!slots)
+      return slots.error();
+    for (auto x = slot{0}; x < slot{storage::slot_count}; x = x.next())
+      copy_counts[x.value()] += slots->serves(x) ? 1 : 0;
+  }
+  if (std::ranges::all_of(copy_counts, [](int x) { return x == 1; }))
+    return {};
+  return fail(
+    ec::wrong_state, "slots have moved during the backup; delete " + directory
+                       + ", and begin again when 'slots moves' shows none");
+}
+
 expected<int> back_up(const backup_request& x) {
   if (x.directory.empty())
     return fail(ec::invalid_argument, "name a new directory with --to");
@@ -198,6 +220,8 @@ expected<int> back_up(const backup_request& x) {
       {{"shard", shard.shard()}, {"epoch", at->at.value()}, {"lsn", at->seq.value()}});
     std::cout << "shard " << shard.shard() << " as of record " << at->seq << std::endl;
   }
+  if (auto why = check_slots(x.directory, *shards))
+    return why;
   if (auto why = sync_files(x.directory))
     return why;
   // Only a complete backup has this file.
@@ -271,7 +295,7 @@ private:
 /// Whether the entry of the catalog describes the old cluster, and not what people have set.
 bool is_of_old_cluster(std::string_view key) {
   return key.starts_with(storage::placement_prefix) || key == storage::slot_map_key
-         || key == "nodes";
+         || key == storage::wanted_slots_key || key == storage::node_orders_key;
 }
 
 error restore_shard(std::uint32_t shard, const std::string& path, row_writer& to) {

@@ -22,7 +22,9 @@ struct data_call {
   /// None: the shard that owns the slot. The catalog's rows are in slots of its own.
   std::optional<shard_id> shard;
   slot in;
-  std::variant<storage::data_write, storage::data_read, storage::data_wait, storage::slot_request> what;
+  std::variant<
+    storage::data_write, storage::data_read, storage::data_wait, storage::slot_request>
+    what;
   time_point deadline;
 
   // Of reads that slaves may answer:

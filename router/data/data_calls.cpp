@@ -227,7 +227,9 @@ void data_calls::answered(
 void data_calls::take(
   pending& x, storage::data_answer& answer, time_point now, output& out) {
   // Its position would be taken for one of the new owner, which knows the reply, too.
-  if (x.attempts_elsewhere > 0 && static_cast<std::uint16_t>(answer.id) <= x.attempts_elsewhere)
+  if (
+    x.attempts_elsewhere > 0
+    && static_cast<std::uint16_t>(answer.id) <= x.attempts_elsewhere)
     return;
   if (answer.status == answer_status::ok) {
     if (x.shard) {

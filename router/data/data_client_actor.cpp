@@ -102,7 +102,8 @@ void data_client::read(data_read_request x, callback done) {
 
 void data_client::move_slots(
   shard_id shard, storage::slot_request x, duration time_left, callback done) {
-  begin({shard, slot{0}, std::move(x), now() + time_left}, {std::move(done), std::nullopt});
+  begin(
+    {shard, slot{0}, std::move(x), now() + time_left}, {std::move(done), std::nullopt});
 }
 
 std::optional<seen_record> data_client::needed_by(const data_read_request& x) const {

@@ -68,7 +68,8 @@ public:
   /// `data_read_request::level`.
   void write(data_write_request x, callback done);
   void read(data_read_request x, callback done);
-  void move_slots(shard_id shard, storage::slot_request x, duration time_left, callback done);
+  void
+  move_slots(shard_id shard, storage::slot_request x, duration time_left, callback done);
 
   void on(const data_changed& x);
   void on(data_answers& x);

@@ -76,7 +76,8 @@ public:
 
   /// Returns the record that a slave must have applied to show what a client has seen: `seen`,
   /// or a later one if slots have moved to the shard.
-  [[nodiscard]] storage::position needed_of(shard_id shard, storage::position seen) const {
+  [[nodiscard]] storage::position
+  needed_of(shard_id shard, storage::position seen) const {
     const auto found = slots_.arrivals.find(shard);
     return found == slots_.arrivals.end() ? seen : std::max(seen, found->second);
   }

@@ -190,7 +190,8 @@ data_map_ptr data_map_builder::build() {
     route.master = master_of(roles);
   }
   auto nodes = listed_nodes(shards);
-  auto unchanged = shards == last_->shards() && nodes == last_->nodes() && slots_ == last_->slots();
+  auto unchanged
+    = shards == last_->shards() && nodes == last_->nodes() && slots_ == last_->slots();
   if (!unchanged)
     last_ = std::make_shared<data_map>(
       last_->version() + 1, slots_, std::move(shards), std::move(nodes));

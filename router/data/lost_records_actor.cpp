@@ -146,7 +146,7 @@ void lost_records_state::finish_record(bool written, std::uint64_t version) {
   const auto record = now_->records.back();
   now_->records.pop_back();
   if (written) {
-    now_->core.written(std::get<write_record>(record->payload), at);
+    now_->core.written(std::get<write_record>(record->payload), version);
     if (
       auto why
       = remove_lost_record(*files_, shards_directory_, now_->left.back().of, record->at))

@@ -107,7 +107,7 @@ struct data_reply {
   std::string reply;
   /// The record of a write; {0, 0} if an earlier request has executed it.
   storage::position at;
-  seen_record seen{}; ///< For `data_read_request::seen` of later reads.
+  seen_record seen{};        ///< For `data_read_request::seen` of later reads.
   std::uint64_t version = 0; ///< Of the rows that a write has changed; 0 without `at`.
 };
 

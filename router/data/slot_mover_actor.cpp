@@ -132,8 +132,8 @@ void slot_mover_state::write(const storage::slot_mover::plan_write& x) {
 void slot_mover_state::ask(storage::slot_mover::question x) {
   client_->move_slots(
     x.to, std::move(x.what), in_.config.step_max, [this](const data_outcome& y) {
-      auto reply
-        = y.status == data_status::done ? storage::decode_slot_reply(y.reply) : error_of(y);
+      auto reply = y.status == data_status::done ? storage::decode_slot_reply(y.reply)
+                                                 : error_of(y);
       if (reply)
         perform(core_->answered(std::move(*reply), y.at, now()));
       else
@@ -142,7 +142,8 @@ void slot_mover_state::ask(storage::slot_mover::question x) {
 }
 
 slot_mover_actor::behavior_type make_slot_mover(
-  slot_mover_state::pointer self, slot_mover_environment environment, random_source random) {
+  slot_mover_state::pointer self, slot_mover_environment environment,
+  random_source random) {
   actors::install_defaults(self, environment.data->context);
   auto* state = &self->state;
   state->start(std::move(environment), random);

@@ -76,6 +76,7 @@ private:
 
 /// Spawn function.
 slot_mover_actor::behavior_type make_slot_mover(
-  slot_mover_state::pointer self, slot_mover_environment environment, random_source random);
+  slot_mover_state::pointer self, slot_mover_environment environment,
+  random_source random);
 
 } // namespace troupe::router

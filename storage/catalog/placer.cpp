@@ -279,7 +279,8 @@ expected<placement> placer::additional_shard(time_point now) const {
   const auto placed = facts_.placements();
   if (placed.rbegin()->first >= shard_id{shard_count_max})
     return fail(
-      ec::wrong_state, "a cluster has at most " + std::to_string(shard_count_max) + " shards");
+      ec::wrong_state,
+      "a cluster has at most " + std::to_string(shard_count_max) + " shards");
   const auto nodes = placement_facts{facts_}.input(now).nodes;
   auto usable = candidates();
   std::erase_if(usable, [&](const node_id& x) {

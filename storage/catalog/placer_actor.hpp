@@ -107,7 +107,9 @@ public:
   void on(const replica_opened& x);
   void on(const replica_news& x);
   [[nodiscard]] placing_report on(const placing_query& x) const;
-  [[nodiscard]] expected<placement> on(plan_shard) const { return core_->additional_shard(now()); }
+  [[nodiscard]] expected<placement> on(plan_shard) const {
+    return core_->additional_shard(now());
+  }
   caf::result<std::size_t> on(const await_emptied& x);
   caf::result<shard_role_entry> on(const await_master& x);
   void on(const placer_answers& x);

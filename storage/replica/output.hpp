@@ -41,7 +41,8 @@ struct answer {
   std::optional<replica_id> hint; ///< The master, if this replica knows it.
   position
     at_most{}; ///< Without `at`: the write was executed before, here at the latest.
-  std::uint64_t version_base = 0; ///< Of a write: its rows have this version plus `at.seq`.
+  std::uint64_t version_base
+    = 0; ///< Of a write: its rows have this version plus `at.seq`.
 };
 
 /// Records that a stream needs and that are only on disk.
@@ -66,7 +67,7 @@ struct move_request;
 /// rows. `read_as_of` answers it.
 struct cold_read {
   std::shared_ptr<const read_request> what; ///< Null for an export.
-  position at;                      ///< What the store shows now.
+  position at;                              ///< What the store shows now.
   std::optional<replica_id> master; ///< To be asked if a row has expired; none: nobody.
   std::shared_ptr<const move_request> exported{};
 };

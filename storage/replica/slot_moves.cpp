@@ -88,7 +88,8 @@ void reply_to(turn& t, ticket to, const slot_reply& x) {
 }
 
 void keep_changes(turn& t, lsn after) {
-  t.s.master->exporting = {after, t.now + export_patience * t.s.timing().election_timeout};
+  t.s.master->exporting
+    = {after, t.now + export_patience * t.s.timing().election_timeout};
 }
 
 void take_export(turn& t, move_request&& request) {
@@ -192,11 +193,13 @@ void evict_records(turn& t) {
   t.s.log.evict(t.s.applied, std::max(t.s.self.tail_bytes, t.s.self.move_tail_bytes));
 }
 
-answer export_rows(const move_request& request, const position& at, const row_view& rows) {
+answer
+export_rows(const move_request& request, const position& at, const row_view& rows) {
   const auto& x = std::get<slot_export>(request.what);
   auto page = export_page{x};
   auto from = std::max(x.from.row, row_place{x.slots.first, {}});
-  for (; from.in.slot <= x.slots.last && !page.reply.more; from = {space_after(from.in), {}})
+  for (; from.in.slot <= x.slots.last && !page.reply.more;
+       from = {space_after(from.in), {}})
     rows.scan(from.in, from.key, [&](std::string_view key, const row& value) {
       auto copy = effect{std::string{key}, value, from.in.space};
       if (page.has_room_for(page_bytes_of(copy)))

@@ -298,7 +298,8 @@ void answer_with_record(turn& t, ticket to, lsn seq) {
   const auto& write = std::get<write_record>(x.payload);
   // Slots are dropped only after all writes to them are applied, and so answered.
   const auto version_base = t.s.slots.find(write.in)->version_base;
-  t.out.answers.push_back({to, answer_status::ok, write.reply, x.at, {}, {}, version_base});
+  t.out.answers.push_back(
+    {to, answer_status::ok, write.reply, x.at, {}, {}, version_base});
 }
 
 void expire_clients(turn& t) {

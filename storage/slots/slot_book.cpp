@@ -17,7 +17,8 @@ void remove_slots(std::vector<owned_range>& from, const slot_range& x) {
     if (each.first < x.first)
       from.push_back({{each.first, std::min(each.last, before)}, each.version_base});
     if (each.last > x.last)
-      from.push_back({{std::max(each.first, x.last.next()), each.last}, each.version_base});
+      from.push_back(
+        {{std::max(each.first, x.last.next()), each.last}, each.version_base});
   }
 }
 
@@ -38,8 +39,7 @@ bool may_follow(const move_mark& last, const slot_move_record& x) {
   if (last.step == move_step::freeze)
     return x.step == move_step::thaw || x.step == move_step::drop;
   return last.step == move_step::receive
-         && (x.step == move_step::own || x.step == move_step::drop
-             || (x.step == move_step::receive && x.page == last.page + 1));
+         && (x.step == move_step::own || x.step == move_step::drop || (x.step == move_step::receive && x.page == last.page + 1));
 }
 
 } // namespace

@@ -86,7 +86,8 @@ slot_mover::output slot_mover::written(std::uint64_t version, time_point now) {
   }
 }
 
-slot_mover::output slot_mover::answered(slot_reply x, const position& at, time_point now) {
+slot_mover::output
+slot_mover::answered(slot_reply x, const position& at, time_point now) {
   if (x.status != slot_status::done) {
     const auto asked = stage_ == stage::preparing_target ? moving_.to : moving_.from;
     return give_up(reason_of(x.status, asked), now);
@@ -109,7 +110,8 @@ slot_mover::output slot_mover::answered(slot_reply x, const position& at, time_p
       return export_page(export_kind::changes);
     case stage::releasing: {
       const auto is_committed = known_.plan.move->stage == move_stage::committed;
-      return log(stage::dropping, is_committed ? moving_.from : moving_.to, move_step::drop);
+      return log(
+        stage::dropping, is_committed ? moving_.from : moving_.to, move_step::drop);
     }
     default:
       TROUPE_ASSERT(stage_ == stage::dropping);

@@ -57,7 +57,8 @@ expected<slot_request> decode_slot_request(std::string_view bytes) {
   const auto kind = in.number<std::uint8_t>();
   auto result = slot_request{};
   if (
-    (kind == 1 && in.done()) || (kind == 2 && get_export(in, result.emplace<slot_export>()))
+    (kind == 1 && in.done())
+    || (kind == 2 && get_export(in, result.emplace<slot_export>()))
     || (kind == 3 && decode_body(in.rest(), result.emplace<slot_move_record>())))
     return result;
   return fail(ec::malformed, "not a valid request for a move of slots");

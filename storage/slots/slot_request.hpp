@@ -60,9 +60,10 @@ struct slot_reply {
   slot_status status = slot_status::done;
   /// Of an export: where to continue. Otherwise `after` is the last applied record.
   export_cursor next{};
-  bool more = false;             ///< Of an export: the page was too small for all.
-  std::uint64_t version_max = 0; ///< Of a record: no row of its slots has a higher version.
-  slot_move_record page{};       ///< Of an export. It lacks the numbers of move and page.
+  bool more = false; ///< Of an export: the page was too small for all.
+  std::uint64_t version_max
+    = 0;                   ///< Of a record: no row of its slots has a higher version.
+  slot_move_record page{}; ///< Of an export. It lacks the numbers of move and page.
 
   friend bool operator==(const slot_reply&, const slot_reply&) = default;
 };

@@ -180,6 +180,26 @@ TEST_CASE("data_calls: what has moved follows the map, at once when it is there"
   CHECK(a.out.dispatches[0].shard == s2);
 }
 
+TEST_CASE(
+  "data_calls: calls under way go to the new owner of their slot, in their order") {
+  auto map = two_masters();
+  auto a = asker{map};
+  CHECK(a.call(write_call(1)).value() > 0);
+  const auto at_old_owner = a.only(n1);
+  CHECK(a.call(write_call(2)).value() > 0);
+  a.answer(a.only(n1), answer_status::moved, 1ms);
+  map.version = 2;
+  map.border = 1;
+  a.map(map, 2ms);
+  REQUIRE(a.out.dispatches.size() == 1);
+  CHECK(numbers_in(a.out.dispatches[0]) == std::vector<std::uint64_t>{1, 2});
+  const auto at_new_owner = a.out.dispatches[0].requests[0];
+  a.answer(at_old_owner, answer_status::ok, 3ms); // Its position is of another shard.
+  CHECK(a.quiet());
+  a.answer(at_new_owner, answer_status::ok, 4ms);
+  CHECK(a.ending().shard == s2);
+}
+
 TEST_CASE("data_calls: an unknown fate is settled by the same request, sent again") {
   auto a = asker{};
   CHECK(a.call(write_call(1)).value() > 0);

@@ -149,6 +149,17 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(
+  caller_on_slave,
+  "data_calls: a slave must know of the slots that its shard has received") {
+  auto moved = two_masters();
+  moved.version = 2;
+  moved.arrivals[s1] = {epoch{9}, lsn{900}};
+  map(moved);
+  call(slave_call());
+  CHECK(read_in(only(n2)).seen == moved.arrivals[s1]);
+}
+
+TEST_CASE_FIXTURE(
   caller_on_slave, "data_calls: a new master does not disturb reads at slaves") {
   call(slave_call());
   auto map = two_masters();

@@ -34,6 +34,7 @@ struct map_words {
   std::map<shard_id, std::pair<std::uint64_t, std::optional<node_id>>> masters;
   std::set<node_id> dead;
   std::uint16_t border = 8'192; ///< The first slot of shard 2.
+  std::map<shard_id, storage::position> arrivals{};
 
   [[nodiscard]] router::data_map_ptr build() const {
     auto shards = std::map<shard_id, router::shard_route>{};
@@ -44,7 +45,8 @@ struct map_words {
       nodes[id] = {node_name{"n"}, incarnation{1}, {}, !dead.contains(id)};
     auto slots = storage::slot_map{
       {{{slot{0}, slot{static_cast<std::uint16_t>(border - 1)}}, s1},
-       {{slot{border}, slot{16'383}}, s2}}};
+       {{slot{border}, slot{16'383}}, s2}},
+      arrivals};
     return std::make_shared<router::data_map>(
       version, std::move(slots), std::move(shards), std::move(nodes));
   }

@@ -51,6 +51,9 @@ troupe_test(NAME storage_unit RING unit
     checkpoint/copy_transfer_test.cpp
     checkpoint/copy_wire_test.cpp
     checkpoint/incoming_copy_test.cpp
+    slots/replica_moves_test.cpp
+    slots/slot_book_test.cpp
+    slots/slot_plan_test.cpp
   DEPS troupe::storage troupe::sim)
 
 troupe_test(NAME storage_actor RING actor

@@ -30,7 +30,20 @@ inline record_ptr make_write(
   return make_record(at, seq, std::move(write));
 }
 
-/// Returns a record of every kind, with all fields and with extreme values: LSN 5 to 9.
+/// Returns a page of a move with all fields.
+inline slot_move_record some_page() {
+  const auto client = client_id{node_id{uuid{9, 9}}, incarnation{2}, 3};
+  return {
+    .move = 4,
+    .slots = {slot{5}, slot{9}},
+    .page = 2,
+    .data = {
+      {{slot{5}, {{"a", row{1, 7, 8, "v"}}, {"b", std::nullopt, space::app}}}},
+      {{client, 10, {{10, slot{5}, "+OK\r\n"}, {11, slot{6}, std::nullopt}}}},
+      {{client.node, client.incarnation, 9, {2, 3}}}}};
+}
+
+/// Returns a record of every kind, with all fields and with extreme values: LSN 5 to 10.
 inline std::vector<record_ptr> one_of_each() {
   constexpr auto largest = std::numeric_limits<std::uint64_t>::max();
   auto write = write_record{};
@@ -50,11 +63,13 @@ inline std::vector<record_ptr> one_of_each() {
   config.timing.lease = duration::zero();
   config.format = 7;
   return {
-    make_record(2, 5, write), make_record(2, 6, epoch_start_record{{5, largest}}),
+    make_record(2, 5, write),
+    make_record(2, 6, epoch_start_record{{5, largest}}),
     make_record(2, 7, config),
     make_record(
       3, 8, slot_own_record{{{{slot{0}, slot{99}}, 7}, {{slot{16383}, slot{16383}}}}}),
-    make_record(3, 9, dedup_trim_record{node_id{uuid{3, 4}}, incarnation{5}, 9, {2, 4}})};
+    make_record(3, 9, dedup_trim_record{node_id{uuid{3, 4}}, incarnation{5}, 9, {2, 4}}),
+    make_record(3, 10, some_page())};
 }
 
 } // namespace troupe::storage::test

@@ -18,7 +18,7 @@ applied_state copy_at(const replica_fixture& f, const position& last) {
   auto result = applied_state{};
   result.at = last;
   result.config = f.core.state().config();
-  result.slots = {{{slot{0}, slot{16383}}, 0}};
+  result.slots.owned = {{{slot{0}, slot{16383}}, 0}};
   result.epochs = {{epoch{1}, lsn{1}}, {epoch{2}, lsn{50}}};
   return result;
 }

@@ -131,7 +131,7 @@ TEST_CASE_TEMPLATE_DEFINE(
   REQUIRE(found);
   CHECK(found->at == position{});
   CHECK(found->config == shard_config{});
-  CHECK(found->slots.empty());
+  CHECK(found->slots.owned.empty());
   CHECK(found->dedup == dedup_table{});
   CHECK(!t.rows().get(here, "k"));
   CHECK(scanned(t.rows(), here).empty());
@@ -255,6 +255,37 @@ TEST_CASE_TEMPLATE_DEFINE(
 }
 
 TEST_CASE_TEMPLATE_DEFINE(
+  "store: received rows are stored, and dropped slots lose all earlier ones", World,
+  contract_moves) {
+  const auto slots = slot_range{slot{20}, slot{21}};
+  const auto receive = [&](std::uint64_t move, slot in, const std::string& key) {
+    return slot_move_record{
+      .move = move,
+      .slots = slots,
+      .data = {{{in, {{key, row{1, 5, 0, "v"}, space::fields}}}}, {}, {}}};
+  };
+  const auto has = [](store& rows, slot in, const std::string& key) {
+    return rows.get({in, space::fields}, key).has_value();
+  };
+  auto t = store_contract<World>{};
+  t.log.add(write_of(slot{22}, {put("neighbour", "1")}));
+  t.log.add(receive(1, slot{21}, "stored before"));
+  t.log.apply_rest(t.rows());
+  CHECK(has(t.rows(), slot{21}, "stored before"));
+  t.log.add(receive(1, slot{20}, "in the same batch"));
+  t.log.add(slot_move_record{1, move_step::drop, slots});
+  t.log.add(receive(2, slot{20}, "after the drop"));
+  t.log.apply_rest(t.rows());
+  REQUIRE(t.rows().flush());
+  t.crash();
+  CHECK(!has(t.rows(), slot{21}, "stored before"));
+  CHECK(!has(t.rows(), slot{20}, "in the same batch"));
+  CHECK(has(t.rows(), slot{20}, "after the drop"));
+  CHECK(t.rows().get(slot{22}, "neighbour"));
+  CHECK(t.rows().load()->slots.last == move_mark{2, move_step::receive, slots, 0});
+}
+
+TEST_CASE_TEMPLATE_DEFINE(
   "store: configuration, slots and replies come back after a crash", World,
   contract_load) {
   auto t = store_contract<World>{};
@@ -276,7 +307,7 @@ TEST_CASE_TEMPLATE_DEFINE(
   CHECK(found->at == t.log.end());
   CHECK(found->config == config);
   CHECK(
-    found->slots
+    found->slots.owned
     == std::vector<owned_range>{{{slot{0}, slot{99}}}, {{slot{200}, slot{200}}, 9}});
   CHECK(found->dedup.client_count() == 1);
 }
@@ -398,6 +429,7 @@ TEST_CASE_TEMPLATE_DEFINE(
   TEST_CASE_TEMPLATE_INVOKE(contract_last_slot, World);                                  \
   TEST_CASE_TEMPLATE_INVOKE(contract_snapshot, World);                                   \
   TEST_CASE_TEMPLATE_INVOKE(contract_load, World);                                       \
+  TEST_CASE_TEMPLATE_INVOKE(contract_moves, World);                                      \
   TEST_CASE_TEMPLATE_INVOKE(contract_epochs, World);                                     \
   TEST_CASE_TEMPLATE_INVOKE(contract_expiry, World);                                     \
   TEST_CASE_TEMPLATE_INVOKE(contract_new_expiry, World);                                 \

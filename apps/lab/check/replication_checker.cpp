@@ -63,10 +63,6 @@ void replication_checker::note_write(const record& x) {
   if (write == nullptr)
     return;
   writes_.emplace(x.at, write->request);
-  for (const auto& e : write->effects)
-    must(
-      !e.value || e.value->version == x.at.seq.value(),
-      "a row's version is not the LSN of its record " + to_string(x.at));
 }
 
 void replication_checker::started(

@@ -226,7 +226,10 @@ void replication_clients::answered(const answer& x) {
     case answer_status::session_expired:
       throw property_violated{"dedup: an open connection was taken for closed"};
     case answer_status::moved:
-      throw property_violated{"the group forgot that it owns its slots"};
+      if (!options_.has_fault(fault_kind::move_slots))
+        throw property_violated{"the group forgot that it owns its slots"};
+      retry(c, number, x.to);
+      return;
     case answer_status::behind:
     case answer_status::record_lost:
       throw property_violated{"answers: a master answered like a slave"};

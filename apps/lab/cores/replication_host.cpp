@@ -33,6 +33,7 @@ replica_config config_of(const identity& who, const replication_options& options
     result.batch_bytes = 300;
     result.credit_bytes = 600;
     result.tail_bytes = 1'000;
+    result.move_tail_bytes = 20'000;
     result.apply_bytes_max = 400;
     result.unapplied_bytes_max = 800;
     result.row_bytes_max = 500;
@@ -48,7 +49,9 @@ replica_config config_of(const identity& who, const replication_options& options
     const auto master_count = options.has_fault(fault_kind::members)
                                 ? replication_members::host_count_max
                                 : options.replica_count;
-    result.dedup.client_count_max = 2 * options.client_count + master_count + 1;
+    const auto partner_count = options.has_fault(fault_kind::move_slots) ? 1U : 0U;
+    result.dedup.client_count_max
+      = 2 * options.client_count + master_count + partner_count + 1;
   }
   if (options.one_by_one)
     result.batch_bytes = result.credit_bytes = 1;
@@ -331,6 +334,7 @@ void replication_host::handle(const cause& why, event what) {
   }
   auto out = what(*core_, local_now());
   in_.checker->handled(*core_, out);
+  in_.slots->handled(self_.who.shard, out);
   note(why);
   plan_wake(out.wake_at);
   held_.push_back(std::move(out));

@@ -5,6 +5,7 @@
 #include "actors/base/random.hpp"
 #include "actors/sim/disk.hpp"
 #include "apps/lab/check/replication_checker.hpp"
+#include "apps/lab/check/slot_checker.hpp"
 #include "apps/lab/cores/replication_options.hpp"
 #include "apps/lab/event_queue.hpp"
 #include "apps/lab/run_trace.hpp"
@@ -32,6 +33,7 @@ public:
     event_queue* events = nullptr;
     random_source* random = nullptr;
     replication_checker* checker = nullptr;
+    slot_checker* slots = nullptr;
     run_trace* trace = nullptr;
     std::function<void(storage::message)> send;
     std::function<void(const storage::answer&)> answer;

@@ -56,6 +56,7 @@ const std::vector<replication_nemesis::known_kind>& replication_nemesis::table()
     {hear_again, &self::hear_again},
     {members, &self::members},
     {short_log, &self::short_log, true},
+    {move_slots, &self::move_slots},
   };
   return result;
 }
@@ -292,6 +293,11 @@ void replication_nemesis::short_log(const blow& x) {
 void replication_nemesis::members(const blow& x) {
   struck(x);
   in_.change_members(x.random);
+}
+
+void replication_nemesis::move_slots(const blow& x) {
+  struck(x);
+  in_.move_slots(x.random);
 }
 
 void replication_nemesis::slow_apply(const blow& x) {

@@ -25,6 +25,7 @@ public:
     const std::vector<std::unique_ptr<replication_host>>* hosts = nullptr;
     std::function<void(fault_kind)> struck;
     std::function<void(random_source&)> change_members;
+    std::function<void(random_source&)> move_slots;
     bool leases = false; ///< Clocks must stay within the drift that leases allow.
   };
 
@@ -122,6 +123,7 @@ private:
   void slow_apply(const blow& x);
   void short_log(const blow& x);
   void members(const blow& x);
+  void move_slots(const blow& x);
 
   // Masters.
   void

@@ -25,6 +25,7 @@ replication_world::replication_world(
   make_network();
   make_hosts();
   make_members();
+  make_movers();
   make_nemesis();
   make_clients();
   make_readers();
@@ -71,6 +72,7 @@ replication_host& replication_world::add_host(std::optional<founding> with) {
   in.random = &random_;
   in.checker = &checker_;
   in.trace = &trace_;
+  in.slots = &slots_;
   in.send = [this](const message& m) { network_->send(m); };
   in.answer = [this, i](const storage::answer& x) { answer(x, *hosts_[i]); };
   in.died = [this](replication_host& host, replication_host::crash_kind how) {
@@ -107,6 +109,28 @@ void replication_world::make_members() {
     std::move(in), make_founding().config.members);
 }
 
+void replication_world::make_movers() {
+  if (!options_.has_fault(fault_kind::move_slots))
+    return;
+  const auto answer = [this](storage::answer x) {
+    if (x.to.value() < slot_movers::first_ticket)
+      x.at = x.at_most = {}; // Clients would take it for a record of the simulated shard.
+    deliver(x);
+  };
+  partner_ = std::make_unique<partner_shard>(
+    partner_shard::environment{&events_, &random_, &slots_, answer});
+  auto in = slot_movers::environment{};
+  in.events = &events_;
+  in.random = &random_;
+  in.own = the_shard;
+  in.partner = partner_shard::id;
+  in.ask = [this](shard_id shard, std::size_t to, move_request request) {
+    mover_asks(shard, to, std::move(request));
+  };
+  in.replica_count = [this] { return hosts_.size(); };
+  movers_ = std::make_unique<slot_movers>(std::move(in));
+}
+
 void replication_world::make_nemesis() {
   auto in = replication_nemesis::environment{};
   in.events = &events_;
@@ -114,6 +138,7 @@ void replication_world::make_nemesis() {
   in.hosts = &hosts_;
   in.struck = [this](fault_kind kind) { ++faults_[kind]; };
   in.change_members = [this](random_source& random) { members_->change(random); };
+  in.move_slots = [this](random_source& random) { movers_->change(random); };
   in.leases = options_.timing.lease_on();
   nemesis_ = std::make_unique<replication_nemesis>(std::move(in));
 }
@@ -134,9 +159,12 @@ void replication_world::make_clients() {
   };
   in.close_sessions = [this](std::size_t to, dedup_trim_record closed) {
     events_.after(network_->client_delay(), [this, to, closed = std::move(closed)] {
-      hosts_[to]->handle({"sessions_closed"}, [closed](replica& core, time_point now) {
+      const auto close = [closed](replica& core, time_point now) {
         return core.sessions_closed(closed, now);
-      });
+      };
+      hosts_[to]->handle({"sessions_closed"}, close);
+      if (partner_)
+        partner_->handle(close);
     });
   };
   clients_ = std::make_unique<replication_clients>(std::move(in), options_);
@@ -190,10 +218,40 @@ void replication_world::tell(sim_result& result) const {
   result.counters = counters_;
   result.counters["promised records"] = checker_.promised_count();
   result.counters["truncations"] = checker_.truncation_count();
+  result.counters["slot moves"] = slots_.move_count();
   result.simulated = events_.now().time_since_epoch();
 }
 
+bool replication_world::goes_to_partner(slot in) {
+  if (!movers_ || !slot_movers::moved_slots.contains(in))
+    return false;
+  return (movers_->owner_of(in) == partner_shard::id) != random_.chance(0.1);
+}
+
+void replication_world::mover_asks(shard_id shard, std::size_t to, move_request request) {
+  events_.after(network_->client_delay(), [=, this, request = std::move(request)] {
+    const auto ask = [=, this](replica& core, time_point now) {
+      if (shard == the_shard)
+        checker_.asked(core.state().id(), request.from);
+      return core.move_slots(request, now);
+    };
+    if (shard == the_shard)
+      hosts_[to]->handle({"move_slots", {}, request.from.value()}, ask);
+    else
+      partner_->handle(ask);
+  });
+}
+
 void replication_world::client_write(std::size_t to, write_request request) {
+  if (goes_to_partner(request.in)) {
+    events_.after(
+      network_->client_delay(), [this, request = std::move(request)]() mutable {
+        request.deadline = events_.now() + 3s;
+        partner_->handle(
+          [&](replica& core, time_point now) { return core.write(request, now); });
+      });
+    return;
+  }
   events_.after(
     network_->client_delay(), [this, to, request = std::move(request)]() mutable {
       const auto ticket = request.from.value();
@@ -209,6 +267,15 @@ void replication_world::client_write(std::size_t to, write_request request) {
 }
 
 void replication_world::client_read(std::size_t to, read_request request) {
+  if (goes_to_partner(request.in)) {
+    events_.after(
+      network_->client_delay(), [this, request = std::move(request)]() mutable {
+        request.deadline = events_.now() + 3s;
+        partner_->handle(
+          [&](replica& core, time_point now) { return core.read(request, now); });
+      });
+    return;
+  }
   events_.after(network_->client_delay(), [this, to, request = std::move(request)] {
     arrived(to, request);
   });
@@ -240,7 +307,13 @@ void replication_world::answer(const storage::answer& x, const replication_host&
     events_.now().time_since_epoch(), from.name(), "answer",
     to_string(x.to) + " " + to_string(x.status) + " " + x.reply);
   checker_.answered(from.id(), x.to);
+  deliver(x);
+}
+
+void replication_world::deliver(const storage::answer& x) {
   events_.after(network_->client_delay(), [this, x] {
+    if (movers_ && movers_->answered(x))
+      return;
     if (!readers_->answered(x))
       clients_->answered(x);
   });
@@ -254,6 +327,8 @@ void replication_world::check_leases() {
 
 void replication_world::heal() {
   nemesis_->stop();
+  if (movers_)
+    movers_->heal();
   for (auto& host : hosts_) {
     host->heal();
     if (!host->up() && !host->gone())
@@ -315,6 +390,8 @@ std::string replication_world::describe_hosts() const {
 
 bool replication_world::converged() {
   if (members_ && !members_->settled())
+    return false;
+  if (!slots_.is_settled() || (movers_ && !movers_->is_idle()))
     return false;
   auto end = std::optional<position>{};
   auto dedup = std::optional<dedup_table>{};

@@ -5,6 +5,7 @@
 /// faults end, and the group must recover.
 #pragma once
 
+#include "apps/lab/cores/partner_shard.hpp"
 #include "apps/lab/cores/replication_clients.hpp"
 #include "apps/lab/cores/replication_host.hpp"
 #include "apps/lab/cores/replication_members.hpp"
@@ -12,6 +13,7 @@
 #include "apps/lab/cores/replication_network.hpp"
 #include "apps/lab/cores/replication_options.hpp"
 #include "apps/lab/cores/slave_readers.hpp"
+#include "apps/lab/cores/slot_movers.hpp"
 #include "apps/lab/simulation.hpp"
 
 #include <functional>
@@ -42,6 +44,7 @@ private:
   /// Without a founding, the replica joins the group.
   replication_host& add_host(std::optional<storage::founding> with);
   void make_members();
+  void make_movers();
   void make_network();
   void make_nemesis();
   void make_clients();
@@ -51,6 +54,10 @@ private:
   void client_write(std::size_t to, storage::write_request request);
   void client_read(std::size_t to, storage::read_request request);
   void arrived(std::size_t to, const storage::read_request& request);
+  void mover_asks(shard_id shard, std::size_t to, storage::move_request request);
+  /// Whether a client sends its request to the partner. Some clients have an old slot map.
+  [[nodiscard]] bool goes_to_partner(slot in);
+  void deliver(const storage::answer& x);
   void answer(const storage::answer& x, const replication_host& from);
   void count(const std::string& what) { ++counters_[what]; }
 
@@ -70,10 +77,13 @@ private:
   std::map<std::string, std::uint64_t> counters_;
   fault_counts faults_;
   replication_checker checker_;
+  slot_checker slots_;
   std::vector<std::unique_ptr<replication_host>> hosts_;
   std::unique_ptr<replication_network> network_;
   std::unique_ptr<replication_nemesis> nemesis_;
   std::unique_ptr<replication_members> members_; ///< Null if they do not change.
+  std::unique_ptr<partner_shard> partner_;       ///< Both null if no slots move.
+  std::unique_ptr<slot_movers> movers_;
   std::unique_ptr<replication_clients> clients_;
   std::unique_ptr<slave_readers> readers_;
 };

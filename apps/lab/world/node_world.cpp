@@ -9,6 +9,7 @@
 #include "cluster/link_config.hpp"
 #include "monitor/http_door_config.hpp"
 #include "router/resp_door_config.hpp"
+#include "storage/slots/mover_config.hpp"
 #include "storage/storage_config.hpp"
 
 #include <algorithm>
@@ -129,6 +130,9 @@ config_set node_world::config_of(std::size_t index) const {
   auto& storage = result.of<storage::storage_config>();
   storage.shard_count = static_cast<std::uint32_t>(options_.shard_count);
   storage.replica_count = static_cast<std::uint32_t>(options_.replica_count);
+  // Clients use few slots, so that only large moves concern them.
+  result.of<storage::mover_config>().slots_at_once = storage::slot_count / 2;
+  result.of<storage::mover_config>().page_bytes = kib(1);
   turn_knobs(options_.knobs, result);
   apps::complete(result, "simulated");
   const auto wrong = apps::validate(result);
@@ -234,6 +238,7 @@ sim_result node_world::run() {
   counters_["unknown"] = clients_.unknown_count();
   counters_["repeated"] = clients_.repeat_count();
   counters_["truncations"] = groups_.truncation_count();
+  counters_["slot moves"] = groups_.slots().move_count();
   counters_["calls answered"] = calls_.answered_count();
   counters_["calls executed"] = calls_.executed_count();
   counters_["calls late"] = calls_.late_count();
@@ -303,16 +308,17 @@ bool node_world::must_rest() {
   const auto app_idle = [this] { return !workload_ || workload_->idle(); };
   const auto rested = run_until(engine_.now() + rest_within, [&] {
     return clients_.idle() && calls_.idle() && catalog_.idle() && app_idle()
-           && groups_.converged();
+           && groups_.converged() && groups_.slots().is_settled();
   });
   if (!rested && violations_.empty())
     violated(
       !groups_.converged()
         ? "I14: the replicas of an idle cluster do not become equal" + describe()
-      : !clients_.idle() ? "liveness: an operation on data is never answered"
-      : !calls_.idle()   ? "liveness: a call is never answered"
-      : !catalog_.idle() ? "liveness: the catalog cannot be read"
-                         : "liveness: the calls of the app do not end");
+      : !groups_.slots().is_settled() ? "I12: a move of slots does not end" + describe()
+      : !clients_.idle()              ? "liveness: an operation on data is never answered"
+      : !calls_.idle()                ? "liveness: a call is never answered"
+      : !catalog_.idle()              ? "liveness: the catalog cannot be read"
+                                      : "liveness: the calls of the app do not end");
   return violations_.empty();
 }
 

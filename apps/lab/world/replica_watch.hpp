@@ -4,6 +4,7 @@
 
 #include "actors/node_clock.hpp"
 #include "apps/lab/check/replication_checker.hpp"
+#include "apps/lab/check/slot_checker.hpp"
 #include "apps/lab/world/life_gate.hpp"
 #include "storage/replica_observer.hpp"
 
@@ -38,6 +39,7 @@ public:
 
   [[nodiscard]] std::size_t election_count() const;
   [[nodiscard]] std::size_t truncation_count() const;
+  [[nodiscard]] const slot_checker& slots() const { return slots_; }
 
   /// The watch of the node that is master of `shard` in the newest epoch; null while
   /// there is none.
@@ -69,6 +71,7 @@ private:
   violated_hook violated_;
   bool leases_checked_ = true;
   std::map<shard_id, replication_checker> groups_;
+  slot_checker slots_;
   std::vector<const replica_watch*> watches_; // In order of their lives.
 };
 

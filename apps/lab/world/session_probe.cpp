@@ -117,7 +117,7 @@ void session_probe::take(
 }
 
 void session_probe::saw(const router::data_reply& x) {
-  if (!seen_ || seen_->at < x.seen.at)
+  if (!seen_ || seen_->shard != x.seen.shard || seen_->at < x.seen.at)
     seen_ = x.seen;
 }
 

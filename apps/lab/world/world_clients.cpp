@@ -337,7 +337,9 @@ void world_clients::answered(const operation_ptr& x, const router::data_reply& r
   if (x->seen.call != register_call::read) {
     if (reply.at.seq > lsn{0}) // Else the write has no record, or an old one.
       in_.groups->acknowledged(reply.shard, reply.at);
-    auto& last = last_begun_[reply.shard];
+    // By the shard that the key was in at first. Another one may have no keys left.
+    auto& last = last_begun_[shard_id{
+      static_cast<std::uint32_t>(x->key % config_.shard_count + 1)}];
     last = std::max(last, x->begun);
   }
   ++acked_count_;

@@ -54,6 +54,8 @@ const std::vector<world_nemesis::known_kind>& world_nemesis::table() {
     {write_crash, &self::write_crash},
     {leave, &self::leave},
     {lost_reply, &self::lost_reply},
+    {members, &self::members},
+    {move_slots, &self::move_slots},
   };
   return result;
 }

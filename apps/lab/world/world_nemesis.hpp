@@ -104,6 +104,8 @@ private:
   bool wipe(blow& x);
   bool clock_rate(blow& x);
   bool wall_jump(blow& x);
+  bool members(blow& x);
+  bool move_slots(blow& x);
 
   [[nodiscard]] machine& pick(blow& x);
   [[nodiscard]] machine& other_than(const machine& x, random_source& random);
@@ -115,6 +117,8 @@ private:
   void end(machine& x, crash_kind how, duration back_after);
   void boot_later(machine& x, duration delay);
   [[nodiscard]] bool may_damage(const machine& x) const;
+  /// Writes an entry of the catalog, as an operator's command would. It may fail.
+  bool order(const std::string& key, std::string value, random_source& random);
 
   environment in_;
   fault_plan plan_;

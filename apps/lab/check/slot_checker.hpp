@@ -1,0 +1,39 @@
+/// Checks the slots of all shards together: no slot is served by two shards (I12), and the
+/// versions of its rows grow wherever it moves.
+///
+/// It sees each committed record of a shard once, when the first replica applies it.
+#pragma once
+
+#include "storage/replica/output.hpp"
+
+#include <cstdint>
+#include <map>
+
+namespace troupe::lab {
+
+class slot_checker {
+public:
+  /// Call it with each output of each replica. Throws `property_violated`.
+  void handled(shard_id shard, const storage::replica_output& out);
+
+  /// Whether every slot is served.
+  [[nodiscard]] bool is_settled() const;
+
+  /// How often slots have got a new owner.
+  [[nodiscard]] std::uint64_t move_count() const { return move_count_; }
+
+private:
+  struct known_shard {
+    lsn applied;
+    storage::slot_book slots;
+  };
+
+  void check_versions(const storage::record& x);
+  void check_owners(shard_id changed) const;
+
+  std::map<shard_id, known_shard> shards_;
+  std::map<slot, std::uint64_t> versions_; // The highest of each slot.
+  std::uint64_t move_count_ = 0;
+};
+
+} // namespace troupe::lab

@@ -1,0 +1,142 @@
+#include "apps/lab/cores/slot_movers.hpp"
+
+#include "actors/base/assert.hpp"
+
+#include <algorithm>
+
+namespace troupe::lab {
+
+using namespace storage;
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr auto mover_patience = duration{1s};
+
+/// Small pages, so that clients write while a move goes on.
+mover_config draw_mover_config(random_source& random) {
+  auto result = mover_config{};
+  result.slots_at_once = random.chance(0.5) ? 2 : 3;
+  result.page_bytes = byte_size{random.between(50, 2'000)};
+  result.rate = byte_size{random.chance(0.5) ? 20'000U : 1'000'000U};
+  result.retry_after = 100ms;
+  return result;
+}
+
+} // namespace
+
+slot_movers::slot_movers(environment in)
+    : in_{std::move(in)}, movers_{
+                            mover{slot_mover{draw_mover_config(*in_.random)}},
+                            mover{slot_mover{draw_mover_config(*in_.random)}}} {
+  catalog_.plan.owners = with_owner({}, {slot{0}, slot{slot_count - 1}}, in_.own);
+  catalog_.version = 1;
+}
+
+shard_id slot_movers::owner_of(slot x) const {
+  return std::ranges::find_if(
+           catalog_.plan.owners.ranges,
+           [x](const auto& range) { return range.slots.contains(x); })
+    ->shard;
+}
+
+void slot_movers::soon(std::function<void()> what) {
+  const auto delay_max = fails() ? duration{2s} : duration{3ms};
+  in_.events->after(in_.random->between(duration{100us}, delay_max), std::move(what));
+}
+
+void slot_movers::change(random_source& random) {
+  const auto to = owner_of(moved_slots.last) == in_.own ? in_.partner : in_.own;
+  catalog_.wanted = with_owner(catalog_.plan.owners, moved_slots, to);
+  tell_all();
+  in_.events->after(random.between(duration{0}, duration{300ms}), [this] {
+    active_ = in_.random->below(movers_.size());
+    tell_all();
+  });
+}
+
+void slot_movers::tell_all() {
+  for (auto& x : movers_)
+    soon([this, &x] {
+      perform(x, x.core.mastership(&x == &movers_[active_]));
+      perform(x, x.core.entries_changed());
+    });
+}
+
+void slot_movers::perform(mover& x, slot_mover::output out) {
+  if (out.read)
+    soon([this, &x, found = catalog_] { perform(x, x.core.entries_read(found)); });
+  if (out.write)
+    soon([this, &x, what = std::move(*out.write)] { write(x, what); });
+  if (out.ask) {
+    x.asking = std::move(out.ask);
+    attempt(x, ++x.question);
+    in_.events->after(mover_patience, [this, &x, question = x.question] {
+      if (x.question == question && std::exchange(x.asking, std::nullopt))
+        perform(x, x.core.failed("no answer", now()));
+    });
+  }
+  if (out.wake_at != time_point::max())
+    in_.events->at(
+      std::max(out.wake_at, now()), [this, &x] { perform(x, x.core.tick(now())); });
+}
+
+void slot_movers::write(mover& x, const slot_mover::plan_write& what) {
+  const auto is_written = what.replaces == catalog_.version && !fails();
+  if (is_written) {
+    catalog_.plan = what.what;
+    ++catalog_.version;
+    tell_all();
+  }
+  soon([this, &x, version = is_written && !fails() ? catalog_.version : 0] {
+    perform(
+      x, version > 0 ? x.core.written(version, now()) : x.core.failed("unknown", now()));
+  });
+}
+
+void slot_movers::attempt(mover& x, std::uint64_t question) {
+  if (x.question != question || !x.asking)
+    return;
+  const auto send = [&](std::size_t replica, duration delay) {
+    const auto from = ticket{++last_ticket_};
+    tickets_[from] = {&x, question};
+    in_.events->after(delay, [this, replica, from, asked = *x.asking] {
+      in_.ask(asked.to, replica, {from, asked.what});
+    });
+  };
+  send(x.replica, {});
+  if (!is_healed_ && in_.random->chance(0.1))
+    send(
+      in_.random->chance(0.5) ? x.replica : in_.random->below(in_.replica_count()),
+      in_.random->between(
+        duration{0}, in_.random->chance(0.5) ? duration{20ms} : duration{3s}));
+  in_.events->after(
+    in_.random->between(duration{30ms}, duration{200ms}), [this, &x, question] {
+      if (x.question == question && x.asking && x.asking->to == in_.own)
+        x.replica = in_.random->below(in_.replica_count());
+      attempt(x, question);
+    });
+}
+
+bool slot_movers::answered(const answer& reply) {
+  if (reply.to.value() < first_ticket)
+    return false;
+  const auto [of, question] = tickets_.extract(reply.to).mapped();
+  auto& x = *of;
+  if (x.question != question || !x.asking)
+    return true;
+  if (reply.status == answer_status::ok) {
+    auto decoded = decode_slot_reply(reply.reply);
+    TROUPE_ASSERT(decoded);
+    x.asking.reset();
+    perform(x, x.core.answered(std::move(*decoded), reply.at, now()));
+  } else if (
+    reply.status == answer_status::not_master && reply.hint && x.asking->to == in_.own) {
+    x.replica = static_cast<std::size_t>(reply.hint->value() - 1);
+    in_.ask(in_.own, x.replica, {ticket{++last_ticket_}, x.asking->what});
+    tickets_[ticket{last_ticket_}] = {&x, question};
+  }
+  return true;
+}
+
+} // namespace troupe::lab

@@ -1,0 +1,83 @@
+/// Plays the catalog and the nodes that move slots between the simulated shard and its partner.
+///
+/// There are two movers, and the catalog's mastership passes from one to the other at random
+/// moments. Writes to the catalog may be executed although they are reported as failed. The
+/// movers' requests to shards may arrive twice, and seconds late.
+#pragma once
+
+#include "actors/base/random.hpp"
+#include "apps/lab/event_queue.hpp"
+#include "storage/replica/requests.hpp"
+#include "storage/slots/slot_mover.hpp"
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <utility>
+
+namespace troupe::lab {
+
+class slot_movers {
+public:
+  struct environment {
+    event_queue* events = nullptr;
+    random_source* random = nullptr;
+    shard_id own;     ///< It has all slots at first.
+    shard_id partner; ///< It has one replica.
+    std::function<void(shard_id to, std::size_t replica, storage::move_request)> ask;
+    std::function<std::size_t()> replica_count; ///< Of `own`.
+  };
+
+  /// That of the clients, and two unused ones. The readers at slaves use the next one.
+  static constexpr auto moved_slots = storage::slot_range{slot{40}, slot{42}};
+
+  /// Clients have smaller tickets.
+  static constexpr auto first_ticket = std::uint64_t{1} << 42;
+
+  explicit slot_movers(environment in);
+
+  /// Wants the slots of the clients at the shard that does not have them now.
+  void change(random_source& random);
+
+  /// The catalog no longer fails.
+  void heal() { is_healed_ = true; }
+
+  /// Returns false if the answer is not for a mover.
+  bool answered(const storage::answer& x);
+
+  /// The owner of a slot in the catalog's map.
+  [[nodiscard]] shard_id owner_of(slot x) const;
+
+  /// Whether no move is under way.
+  [[nodiscard]] bool is_idle() const { return !catalog_.plan.move; }
+
+private:
+  struct mover {
+    storage::slot_mover core;
+    std::optional<storage::slot_mover::question> asking{};
+    std::uint64_t question = 0; // Counts them.
+    std::size_t replica = 0;    // Believed to be the master of `own`.
+  };
+
+  void perform(mover& x, storage::slot_mover::output out);
+  void write(mover& x, const storage::slot_mover::plan_write& what);
+  void attempt(mover& x, std::uint64_t question);
+  void tell_all();
+  void soon(std::function<void()> what);
+  [[nodiscard]] bool fails() { return !is_healed_ && in_.random->chance(0.03); }
+  [[nodiscard]] time_point now() const { return in_.events->now(); }
+
+  environment in_;
+  storage::slot_entries catalog_;
+  std::array<mover, 2> movers_;
+  std::size_t active_ = 0;
+  std::map<storage::ticket, std::pair<mover*, std::uint64_t>>
+    tickets_; // With the question.
+  std::uint64_t last_ticket_ = first_ticket;
+  bool is_healed_ = false;
+};
+
+} // namespace troupe::lab
