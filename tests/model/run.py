@@ -1,13 +1,13 @@
 #!/usr/bin/env python3
-"""Checks the model of the replication protocol with spin, and the model's own checks.
+"""Checks the models of replication and of slot moves with spin, and the models' own checks.
 
-The model as it is must keep its properties in every state. With any one of its rules
+A model as it is must keep its properties in every state. With any one of its rules
 broken (`-DBREAK_x`) one must fail: a line for each. docs/models/README.md is about it.
 
     run.py [--jobs N] [--if-changed] [--show BREAK] [--run FLAGS]
 
-When all is as it should be, `proved` beside this keeps a digest of the model and of the
-code that it is about; with --if-changed nothing runs while that is still true.
+When all is as it should be, `proved` beside this keeps a digest of the models;
+with --if-changed nothing runs while that is still true.
 """
 
 import argparse
@@ -26,8 +26,10 @@ HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent))
 from proof import ROOT, Proof
 
-MODEL = ROOT / "docs" / "models" / "shard_replication.pml"
-FOLDERS = ("storage", "docs/models", "tests/model")
+REPLICATION = ROOT / "docs" / "models" / "shard_replication.pml"
+SLOT_MOVES = ROOT / "docs" / "models" / "slot_moves.pml"
+# The search reads nothing else, so changes of the C++ code cannot change its result.
+FOLDERS = ("docs/models", "tests/model")
 
 WHOLE = ("-DMAXE=2 -DMAXL=2", "-DMAXE=4 -DMAXL=2 -DNARROW=2")
 
@@ -63,11 +65,11 @@ def run(command, directory):
     return done.stdout
 
 
-def search(flags, shortest):
+def search(model, flags, shortest):
     """Searches all states; or until a property fails, by the shortest way."""
     with tempfile.TemporaryDirectory(prefix="troupe-model-") as directory:
-        shutil.copy(MODEL, directory)
-        run(["spin", "-a", *flags, MODEL.name], directory)
+        shutil.copy(model, directory)
+        run(["spin", "-a", *flags, model.name], directory)
         # -w: what it complains of is in the generated code.
         compiler = ["gcc", "-O2", "-w", "-DSAFETY", "-DNOREDUCE", f"-DMEMLIM={MEMORY_MIB}"]
         run([*compiler, *(["-DBFS"] if shortest else []), "-o", "pan", "pan.c"], directory)
@@ -76,21 +78,23 @@ def search(flags, shortest):
         output = run(["./pan", "-E", f"-w{bits}", f"-m{DEPTH_MAX}"], directory)
         verdict = Verdict(output, time.monotonic() - began)
         if "assertion violated" in output:
-            replay = run(["spin", "-t", *flags, MODEL.name], directory)
-            verdict.property = failed_property(replay)
-            verdict.steps = re.findall(r"^ {6}(\d .*)$", replay, re.MULTILINE)
+            replay = run(["spin", "-t", *flags, model.name], directory)
+            verdict.property = failed_property(model, replay)
+            verdict.steps = re.findall(r"^ {6,}(\d:? .*)$", replay, re.MULTILINE)
         elif "Search not completed" in output or "max search depth" in output:
             raise Failure("not all states were searched:\n" + output)
     return verdict
 
 
-def failed_property(replay):
+def failed_property(model, replay):
     line = int(re.search(r"\.pml:(\d+), Error: assertion violated", replay)[1])
-    return re.search(r"/\* (I\d+) \*/", MODEL.read_text().splitlines()[line - 1])[1]
+    return re.search(r"/\* (I\d+) \*/", model.read_text().splitlines()[line - 1])[1]
 
 
 def breaks():
-    return sorted(set(re.findall(r"\bBREAK_(\w+)", MODEL.read_text())) - {"x"})
+    """The rules that can be broken, and the model of each."""
+    return {name: model for model in (REPLICATION, SLOT_MOVES)
+            for name in sorted(re.findall(r"\bBREAK_([A-Z_]+)", model.read_text()))}
 
 
 def flags_to_break(name):
@@ -106,21 +110,21 @@ def show(verdict):
         print(f"  {number:3} {step}")
 
 
-def check_whole(flags):
+def check_whole(model, flags):
     """Whether no property can fail."""
-    verdict = search(shlex.split(flags), shortest=False)
+    verdict = search(model, shlex.split(flags), shortest=False)
     if verdict.property:
-        print(f"model {flags}: {verdict.property} fails after {len(verdict.steps)} steps")
+        print(f"{model.stem} {flags}: {verdict.property} fails after {len(verdict.steps)} steps")
         show(verdict)
         return False
-    print(f"model {flags}: holds; {verdict.states:,} states, {verdict.mib:,.0f} MiB, "
+    print(f"{model.stem} {flags}: holds; {verdict.states:,} states, {verdict.mib:,.0f} MiB, "
           f"{verdict.seconds:.0f} s", flush=True)
     return True
 
 
 def check_broken(name):
     """Whether the broken rule is missed."""
-    verdict = search(flags_to_break(name), shortest=True)
+    verdict = search(breaks()[name], flags_to_break(name), shortest=True)
     if not verdict.property:
         print(f"broken {words(name)}: survived", flush=True)
         return False
@@ -132,7 +136,8 @@ def check_broken(name):
 def check_all(jobs):
     """How many of the checks fail. Threads wait for spin's processes."""
     with concurrent.futures.ThreadPoolExecutor(jobs) as pool:
-        waiting = [pool.submit(check_whole, flags) for flags in WHOLE]
+        waiting = [pool.submit(check_whole, REPLICATION, flags) for flags in WHOLE]
+        waiting.append(pool.submit(check_whole, SLOT_MOVES, ""))
         waiting += [pool.submit(check_broken, name) for name in breaks()]
         failed = 0
         for each in waiting:
@@ -151,7 +156,7 @@ def show_broken(name):
         print(f"run.py: no such rule to break: {name}; there are "
               + ", ".join(words(x) for x in breaks()), file=sys.stderr)
         return 2
-    verdict = search(flags_to_break(name), shortest=True)
+    verdict = search(breaks()[name], flags_to_break(name), shortest=True)
     print(f"broken {words(name)}: {verdict.property} fails")
     show(verdict)
     return 0
@@ -162,12 +167,12 @@ def main():
     parser.add_argument("--jobs", type=int, default=os.cpu_count())
     parser.add_argument("--if-changed", action="store_true")
     parser.add_argument("--show", metavar="BREAK", help="how breaking that rule ends")
-    parser.add_argument("--run", metavar="FLAGS", help="search the model with these flags")
+    parser.add_argument("--run", metavar="FLAGS", help="search the model of replication with these flags")
     options = parser.parse_args()
     if options.show:
         return show_broken(options.show)
     if options.run:
-        return 0 if check_whole(options.run) else 1
+        return 0 if check_whole(REPLICATION, options.run) else 1
     proof = Proof(HERE / "proved", FOLDERS)
     if options.if_changed and proof.holds():
         print("model: holds, with these sources")
