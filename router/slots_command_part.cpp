@@ -103,7 +103,7 @@ expected<storage::v1::OrderSlots> ask_order(const parts::invocation& call) {
   if (!read_slots(words[1], *result.mutable_move()->mutable_slots()))
     return fail(
       ec::invalid_argument,
-      "'" + words[1] + "' are no slots; write a number or a range within 0-16383");
+      "'" + words[1] + "' is not a slot or a range of slots; choose within 0-16383");
   const auto shard = storage::shard_number(words[2]);
   if (!shard)
     return shard.error();

@@ -2,7 +2,6 @@
 #include "actors/parts/part.hpp"
 #include "router/data/ask_data.hpp"
 #include "router/data/catalog_request.hpp"
-#include "router/data/data_board.hpp"
 #include "router/data/slot_mover_actor.hpp"
 #include "router/parts.hpp"
 #include "storage/admin.pb.h"
@@ -104,13 +103,14 @@ void list_slot_moves(
   });
 }
 
-/// The shards that can own slots, ascending.
-std::vector<shard_id> shards_for_slots(const parts::asked& in) {
-  const auto snapshot = in.node->board->get<const data_board*>()->read();
+/// Returns the shards that can own slots, ascending.
+std::vector<shard_id> shards_in(const storage::catalog_reply& placements) {
   auto result = std::vector<shard_id>{};
-  for (const auto& [shard, route] : snapshot->map->shards())
-    if (shard != storage::catalog_shard)
-      result.push_back(shard);
+  for (const auto& entry : placements.entries)
+    if (const auto shard = storage::shard_of_placement_key(entry.key);
+        shard && *shard != storage::catalog_shard)
+      result.push_back(*shard);
+  std::ranges::sort(result);
   return result;
 }
 
@@ -121,18 +121,14 @@ expected<storage::slot_map> wanted_after(
   if (x.has_cancel())
     return storage::slot_map{};
   auto result = storage::slot_map{now.plan.owners.ranges};
-  const auto is_known = [&](shard_id y) { return std::ranges::binary_search(shards, y); };
-  if (x.has_rebalance()) {
-    if (!std::ranges::all_of(result.ranges, is_known, &storage::slot_map::range::shard))
-      return fail(ec::wrong_state, "this node does not know all shards yet; try again");
+  if (x.has_rebalance())
     return balanced(std::move(result), shards);
-  }
   auto slots = storage::slot_range{};
   if (!x.has_move() || !storage::get(x.move().slots(), slots))
     return fail(
       ec::invalid_argument, "slots have the numbers 0 to 16383, the smaller first");
   const auto to = shard_id{x.move().shard()};
-  if (!is_known(to))
+  if (!std::ranges::binary_search(shards, to))
     return fail(
       ec::not_found,
       to == storage::catalog_shard
@@ -147,18 +143,21 @@ std::string journal_text_of(const OrderSlots& x) {
   if (!x.has_move())
     return x.has_cancel() ? "the moves of slots are cancelled"
                           : "the slots are rebalanced";
-  return "slots " + std::to_string(x.move().slots().first()) + "-"
-         + std::to_string(x.move().slots().last()) + " move to shard "
+  auto slots = storage::slot_range{};
+  static_cast<void>(storage::get(x.move().slots(), slots)); // It was checked.
+  return "slots " + to_string(slots) + " move to shard "
          + std::to_string(x.move().shard());
 }
 
 void write_wanted(
   const parts::asked& in, const OrderSlots& x, const storage::slot_entries& now,
-  const parts::answer<OrderSlots>& to) {
-  const auto wanted = wanted_after(x, now, shards_for_slots(in));
+  const std::vector<shard_id>& shards, const parts::answer<OrderSlots>& to) {
+  const auto wanted = wanted_after(x, now, shards);
   if (!wanted)
     return to.fail(wanted.error());
-  if (wanted->ranges.size() > storage::slot_ranges_max)
+  if (
+    wanted->ranges.size()
+    > std::max(storage::slot_ranges_max, now.plan.owners.ranges.size()))
     return to.fail(fail(
       ec::too_large, "the slot map would have more than "
                        + std::to_string(storage::slot_ranges_max)
@@ -185,10 +184,19 @@ void write_wanted(
 void order_slots(
   const parts::asked& in, const OrderSlots& x, const parts::answer<OrderSlots>& to) {
   read_slot_entries(in, [=](const expected<storage::slot_entries>& now) {
-    if (now)
-      write_wanted(in, x, *now, to);
-    else
-      to.fail(now.error());
+    if (!now)
+      return to.fail(now.error());
+    // This node's own map may lack a shard that was just added.
+    ask_about_slots(
+      in,
+      read_catalog(
+        storage::catalog_list{storage::placement_prefix, {}, 0}, in.deadline / 2),
+      [=](const expected<storage::catalog_reply>& placed) {
+        if (placed)
+          write_wanted(in, x, *now, shards_in(*placed), to);
+        else
+          to.fail(placed.error());
+      });
   });
 }
 

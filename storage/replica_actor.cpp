@@ -226,15 +226,14 @@ void replica_shell::tell_whom_it_follows() {
 void replica_shell::tell_outbox() {
   const auto& s = core_->state();
   const auto open = s.master && s.applied >= s.master->start;
-  if (!environment_.outbox)
-    return;
-  const auto has_moved = s.slots.last != outbox_move_ && !s.slots.last.is_open();
-  if (open == outbox_open_ && !(open && has_moved))
+  const auto has_stepped = std::exchange(outbox_move_, s.slots.last) != s.slots.last;
+  const auto has_moved = open && has_stepped && s.slots.ranges() != outbox_slots_;
+  if (!environment_.outbox || (open == outbox_open_ && !has_moved))
     return;
   outbox_open_ = open;
-  outbox_move_ = s.slots.last;
+  outbox_slots_ = s.slots.ranges();
   if (open)
-    self_->send(environment_.outbox, outbox_opened{who_.shard, rows_, s.slots.ranges()});
+    self_->send(environment_.outbox, outbox_opened{who_.shard, rows_, outbox_slots_});
   else
     self_->send(environment_.outbox, outbox_closed{who_.shard});
 }

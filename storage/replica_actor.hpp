@@ -213,9 +213,10 @@ private:
   replica_role shown_role_ = replica_role::slave;
   std::optional<shard_master> shown_master_; // What the listener was told last.
   bool outbox_open_ = false;
-  move_mark outbox_move_;            // The outbox knows the slots as of this step.
-  std::set<replica_id> fell_behind_; // Slaves already reported in this mastership.
-  std::string damage_;               // Why it is quarantined.
+  std::vector<slot_range> outbox_slots_; // What the outbox was told last.
+  move_mark outbox_move_;                // Only after another step can the slots differ.
+  std::set<replica_id> fell_behind_;     // Slaves already reported in this mastership.
+  std::string damage_;                   // Why it is quarantined.
 
   /// Changes when CONFIG changes, or is committed.
   struct config_mark {

@@ -44,6 +44,7 @@ shard_jobs::output shard_jobs::changed(std::vector<job_row> all, moment at) {
 }
 
 void shard_jobs::keep_only(const std::function<bool(const std::string& name)>& is_here) {
+  master_.vacancy.reset(); // It says nothing about the runs of another shard.
   for (auto next = jobs_.begin(); next != jobs_.end();)
     if (const auto x = next++; !is_here(x->first))
       forget(x);

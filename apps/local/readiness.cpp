@@ -39,6 +39,8 @@ error missing_in_shards(
   const storage::v1::ShardsQuery::Reply& x, std::uint32_t shard_count) {
   if (!x.waiting().empty())
     return fail(ec::wrong_state, x.waiting());
+  for (const auto& row : x.shards()) // Some may have been added.
+    shard_count = std::max(shard_count, row.shard());
   for (std::uint32_t i = 0; i <= shard_count; ++i) {
     const auto found = std::ranges::find(x.shards(), i, &storage::v1::ShardRow::shard);
     if (found == x.shards().end() || !found->has_master())

@@ -123,8 +123,10 @@ void data_calls::finish(pending& x, data_refusal why, output& out) {
 /// Returns whether the call belongs to another shard now.
 bool data_calls::place(pending& x) {
   const auto owner = x.asked ? x.asked : map_->shard_of(x.request.in);
-  if (std::exchange(x.shard, owner) == owner)
+  if (x.shard == owner)
     return false;
+  x.earlier_shard = x.attempts_elsewhere == 0 ? x.shard : std::nullopt;
+  x.shard = owner;
   x.attempts_elsewhere = x.attempt;
   if (x.by_slaves)
     x.by_slaves->tried.clear();
@@ -226,19 +228,22 @@ void data_calls::answered(
 // latest one decides what to do next, and only if the call still waits for it.
 void data_calls::take(
   pending& x, storage::data_answer& answer, time_point now, output& out) {
-  // Its position would be taken for one of the new owner, which knows the reply, too.
-  if (
-    x.attempts_elsewhere > 0
-    && static_cast<std::uint16_t>(answer.id) <= x.attempts_elsewhere)
+  // The position in an answer means nothing without its shard.
+  const auto is_from_before
+    = x.attempts_elsewhere > 0
+      && static_cast<std::uint16_t>(answer.id) <= x.attempts_elsewhere;
+  if (is_from_before && !x.earlier_shard)
     return;
   if (answer.status == answer_status::ok) {
-    if (x.shard) {
+    if (x.shard && !is_from_before) {
       auto& shard = shards_[*x.shard];
       shard.hop_count = 0;
       shard.refusal_count = 0;
       note_speed(x, answer, now);
     }
-    auto outcome = data_outcome{data_status::done, x.shard, std::move(answer.reply)};
+    auto outcome = data_outcome{
+      data_status::done, is_from_before ? x.earlier_shard : x.shard,
+      std::move(answer.reply)};
     outcome.at = answer.at;
     outcome.at_most = answer.at_most;
     outcome.version = answer.version_base + answer.at.seq.value();

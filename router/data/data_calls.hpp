@@ -153,10 +153,11 @@ private:
     data_calls::stage stage = stage::held;
     storage::answer_status refusal = storage::answer_status::not_master; // The last one.
     std::uint16_t attempt = 0;
-    std::uint16_t attempts_elsewhere = 0; // They went to an earlier owner of the slot.
-    std::uint16_t refusal_count = 0;      // As busy or moved.
-    bool unresolved = false;              // The latest attempt was not refused.
-    bool may_be_done = false;             // An earlier attempt was not refused.
+    std::uint16_t attempts_elsewhere = 0;  // They went to an earlier owner of the slot.
+    std::optional<shard_id> earlier_shard; // That owner; none if there were several.
+    std::uint16_t refusal_count = 0;       // As busy or moved.
+    bool unresolved = false;               // The latest attempt was not refused.
+    bool may_be_done = false;              // An earlier attempt was not refused.
     std::size_t bytes = 0;
     time_point sent_at;
     std::optional<slave_read> by_slaves; // None: only the master may answer.

@@ -2,6 +2,7 @@
 
 #include "actors/base/assert.hpp"
 
+#include <set>
 #include <utility>
 
 namespace troupe::router {
@@ -13,13 +14,16 @@ data_map::data_map(
       by_slot_(storage::slot_count), shards_{std::move(shards)}, nodes_{
                                                                    std::move(nodes)} {
   auto next = std::size_t{0}; // The lowest first slot that the next range may have.
+  auto owners = std::set<shard_id>{};
   for (const auto& [range, shard] : slots_.ranges) {
+    owners.insert(shard);
     TROUPE_ASSERT(next <= range.first.value() && range.first <= range.last);
     next = std::size_t{range.last.value()} + 1;
     TROUPE_ASSERT(next <= storage::slot_count);
     for (auto i = std::size_t{range.first.value()}; i < next; ++i)
       by_slot_[i] = shard.value();
   }
+  owner_count_ = owners.size();
 }
 
 std::optional<shard_id> data_map::shard_of(slot in) const {

@@ -12,6 +12,7 @@
 #include "storage/placement.hpp"
 
 #include <algorithm>
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -84,12 +85,16 @@ public:
 
   [[nodiscard]] const storage::slot_map& slots() const { return slots_; }
 
+  /// The number of shards that own slots.
+  [[nodiscard]] std::size_t owner_count() const { return owner_count_; }
+
   /// The slots of one shard, ascending.
   [[nodiscard]] std::vector<storage::slot_range> slots_of(shard_id shard) const;
 
 private:
   std::uint64_t version_ = 0;
   storage::slot_map slots_;
+  std::size_t owner_count_ = 0;
   std::vector<std::uint32_t> by_slot_; // Shard of each slot; 0, the catalog, owns none.
   std::map<shard_id, shard_route> shards_;
   std::map<node_id, data_node> nodes_;

@@ -1,14 +1,12 @@
 #include "router/data/entity_master.hpp"
 
 #include "router/resp/key_slot.hpp"
-#include "storage/catalog/catalog.hpp"
 
 namespace troupe::router {
 
 std::string
 entity_master(const data_map& map, std::string_view key, std::size_t provider_count) {
-  const auto shard_count
-    = map.shards().size() - map.shards().count(storage::catalog_shard);
+  const auto shard_count = map.owner_count();
   const auto shard = map.shard_of(key_slot(key));
   const auto master = shard ? map.master_of(*shard) : std::nullopt;
   if (!master || provider_count > shard_count)

@@ -21,7 +21,8 @@ std::optional<conditional_write> lost_replay::again(
   const std::vector<std::optional<std::uint64_t>>& versions) const {
   auto result = conditional_write{};
   const auto rows = rows_of(x);
-  // The rows that it wrote tell the slot's version base. Without it, more counts as changed.
+  // The versions in the record show the version base of its slot. A record that only deletes
+  // has none; then rows of a slot that has moved count as changed.
   auto unchanged_max = common_.value();
   for (const auto& e : x.effects)
     if (e.value && e.value->version >= at.value())

@@ -61,7 +61,8 @@ slot_reply export_changes(const replica_state& s, const slot_export& x) {
   return std::move(page.reply);
 }
 
-// Each page says which connections are closed, because their clients are missing in it.
+// Closed connections have no client. So the last page lists them, and is not older than any
+// page before it.
 slot_reply export_clients(const replica_state& s, const slot_export& x) {
   auto page = export_page{x};
   auto& data = page.reply.page.data;
@@ -72,7 +73,9 @@ slot_reply export_clients(const replica_state& s, const slot_export& x) {
     data.clients.push_back(std::move(client));
     return true;
   });
-  data.closed = s.dedup.export_closed();
+  if (!page.reply.more)
+    data.closed = s.dedup.export_closed();
+  page.reply.next.after = s.applying;
   return std::move(page.reply);
 }
 

@@ -31,7 +31,7 @@ std::string reason_of(slot_status x, shard_id of) {
   if (x == slot_status::overtaken)
     return "the slots change faster than they are copied (storage.move_tail_bytes), or the "
            "master of their shard has changed";
-  return "a shard has refused a step, because another node has taken the move over";
+  return shard + " has refused a step, because another node has taken the move over";
 }
 
 } // namespace
@@ -59,8 +59,9 @@ slot_mover::output slot_mover::entries_read(slot_entries x) {
   }
   const auto all = transfers(known_.plan.owners, known_.wanted.value_or(slot_map{}));
   if (!all.empty()) {
-    moving_ = first_part(all.front(), config_.slots_at_once);
-    return ask(stage::preparing_target, moving_.to, prepare_move{});
+    // A shard that does not answer must not keep other slots from moving.
+    moving_ = first_part(all[failure_count_ % all.size()], config_.slots_at_once);
+    return ask(stage::preparing_catalog, catalog_shard, prepare_move{});
   }
   if (!known_.plan.trouble.empty())
     return write({known_.plan.owners, known_.plan.move_count}, stage::reading);
@@ -76,7 +77,7 @@ slot_mover::output slot_mover::written(std::uint64_t version, time_point now) {
   known_.version = version;
   switch (stage_) {
     case stage::exporting:
-      return export_page(export_kind::rows);
+      return ask_page(export_kind::rows);
     case stage::releasing:
       return release();
     case stage::reading:
@@ -88,11 +89,11 @@ slot_mover::output slot_mover::written(std::uint64_t version, time_point now) {
 
 slot_mover::output
 slot_mover::answered(slot_reply x, const position& at, time_point now) {
-  if (x.status != slot_status::done) {
-    const auto asked = stage_ == stage::preparing_target ? moving_.to : moving_.from;
-    return give_up(reason_of(x.status, asked), now);
-  }
+  if (x.status != slot_status::done)
+    return give_up(reason_of(x.status, asked_), now);
   switch (stage_) {
+    case stage::preparing_catalog:
+      return ask(stage::preparing_target, moving_.to, prepare_move{});
     case stage::preparing_target:
       return ask(stage::preparing_source, moving_.from, prepare_move{});
     case stage::preparing_source:
@@ -107,10 +108,10 @@ slot_mover::answered(slot_reply x, const position& at, time_point now) {
     case stage::freezing:
       copied_.frozen_at = x.next.after;
       copied_.version_max = x.version_max;
-      return export_page(export_kind::changes);
+      return ask_page(export_kind::changes);
     case stage::releasing: {
       const auto is_committed = known_.plan.move->stage == move_stage::committed;
-      return log(
+      return ask_step(
         stage::dropping, is_committed ? moving_.from : moving_.to, move_step::drop);
     }
     default:
@@ -130,7 +131,7 @@ slot_mover::output slot_mover::tick(time_point now) {
   if (now < wake_at_)
     return {.wake_at = wake_at_};
   wake_at_ = time_point::max();
-  return stage_ == stage::throttled ? export_page(export_kind::rows) : read();
+  return stage_ == stage::throttled ? ask_page(export_kind::rows) : read();
 }
 
 // -- requests
@@ -156,10 +157,11 @@ slot_mover::output slot_mover::write(slot_plan next, stage then) {
 
 slot_mover::output slot_mover::ask(stage next, shard_id to, slot_request what) {
   stage_ = next;
+  asked_ = to;
   return {.ask = question{to, std::move(what)}};
 }
 
-slot_mover::output slot_mover::log(stage next, shard_id to, move_step step) {
+slot_mover::output slot_mover::ask_step(stage next, shard_id to, move_step step) {
   auto what = slot_move_record{known_.plan.move_count, step, moving_.slots};
   if (step == move_step::own)
     what.version_base = known_.plan.move->version_base;
@@ -175,7 +177,7 @@ slot_mover::output slot_mover::begin() {
   return write(std::move(next), stage::exporting);
 }
 
-slot_mover::output slot_mover::export_page(export_kind what) {
+slot_mover::output slot_mover::ask_page(export_kind what) {
   copied_.kind = what;
   return ask(
     stage::exporting, moving_.from,
@@ -189,7 +191,7 @@ slot_mover::output slot_mover::exported(slot_reply x, time_point now) {
     copied_.has_all_rows = !x.more;
     copied_.rows_at = now + time_to_copy(x.page.data, config_.rate);
   }
-  // The target gets at least one page, because it owns only what it has received.
+  // Pages of clients are sent even if they are empty: `own` must follow a `receive`.
   if (x.page.data.rows.empty() && copied_.kind != export_kind::clients)
     return copy_more(now);
   x.page.move = known_.plan.move_count;
@@ -199,16 +201,16 @@ slot_mover::output slot_mover::exported(slot_reply x, time_point now) {
 
 slot_mover::output slot_mover::copy_more(time_point now) {
   if (copied_.kind == export_kind::clients)
-    return copied_.more ? export_page(export_kind::clients) : commit();
-  // A deposed master may have answered, which has not applied `freeze`.
+    return copied_.more ? ask_page(export_kind::clients) : commit();
+  // The page may come from a deposed master, and end before `freeze`.
   const auto lacks_changes = copied_.kind == export_kind::rows || copied_.more
                              || copied_.cursor.after < copied_.frozen_at.value_or(lsn{0});
   if (lacks_changes)
-    return export_page(export_kind::changes);
+    return ask_page(export_kind::changes);
   if (copied_.frozen_at)
-    return export_page(export_kind::clients);
+    return ask_page(export_kind::clients);
   if (copied_.has_all_rows)
-    return log(stage::freezing, moving_.from, move_step::freeze);
+    return ask_step(stage::freezing, moving_.from, move_step::freeze);
   stage_ = stage::throttled;
   wake_at_ = copied_.rows_at;
   return tick(now);
@@ -227,8 +229,8 @@ slot_mover::output slot_mover::commit() {
 
 slot_mover::output slot_mover::release() {
   if (known_.plan.move->stage == move_stage::committed)
-    return log(stage::releasing, moving_.to, move_step::own);
-  return log(stage::releasing, moving_.from, move_step::thaw);
+    return ask_step(stage::releasing, moving_.to, move_step::own);
+  return ask_step(stage::releasing, moving_.from, move_step::thaw);
 }
 
 slot_mover::output slot_mover::close() {
@@ -240,6 +242,7 @@ slot_mover::output slot_mover::close() {
 }
 
 slot_mover::output slot_mover::give_up(const std::string& why, time_point now) {
+  ++failure_count_;
   auto next = known_.plan;
   next.trouble = to_string(moving_) + ": " + why;
   if (next.move && next.move->stage == move_stage::copying) {

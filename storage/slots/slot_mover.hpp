@@ -83,6 +83,7 @@ private:
     idle,
     resting,
     reading,
+    preparing_catalog, // So that each of its replicas can take the move over.
     preparing_target,
     preparing_source,
     throttled,
@@ -110,9 +111,9 @@ private:
   output rest(time_point now);
   output write(slot_plan next, stage then);
   output ask(stage next, shard_id to, slot_request what);
-  output log(stage next, shard_id to, move_step step);
+  output ask_step(stage next, shard_id to, move_step step);
   output begin();
-  output export_page(export_kind what);
+  output ask_page(export_kind what);
   output exported(slot_reply x, time_point now);
   output copy_more(time_point now);
   output commit();
@@ -127,7 +128,10 @@ private:
   stage stage_ = stage::idle;
   time_point wake_at_ = time_point::max();
   slot_entries known_;
-  std::optional<slot_plan> writing_; // Then `stage_` is what follows.
+  std::optional<slot_plan>
+    writing_; // While it is set, `stage_` is the stage after the write.
+  shard_id asked_;
+  std::size_t failure_count_ = 0;
   slot_transfer moving_;
   progress copied_;
 };

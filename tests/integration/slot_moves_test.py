@@ -103,8 +103,7 @@ class SlotMoves(LocalClusterTest):
             with Connection(self.nodes()[0]["resp"]) as client:
                 client.command("DEL", KEYS[0])
                 self.assertEqual(self.ask("shard add"), {"shard": 5})
-                wait_until(lambda: self.ask("slots rebalance --dry-run")["moves"][-1]["to"] == 5,
-                           "the node knows shard 5")
+                self.assertEqual(self.ask("slots rebalance --dry-run")["moves"][-1]["to"], 5)
                 self.ask("slots rebalance")
                 self.await_moves()
                 # The slot is back in shard 1, which had the key when the slot left.

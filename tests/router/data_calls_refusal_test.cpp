@@ -193,9 +193,9 @@ TEST_CASE(
   a.map(map, 2ms);
   REQUIRE(a.out.dispatches.size() == 1);
   CHECK(numbers_in(a.out.dispatches[0]) == std::vector<std::uint64_t>{1, 2});
-  const auto at_new_owner = a.out.dispatches[0].requests[0];
-  a.answer(at_old_owner, answer_status::ok, 3ms); // Its position is of another shard.
-  CHECK(a.quiet());
+  const auto at_new_owner = a.out.dispatches[0].requests[1];
+  a.answer(at_old_owner, answer_status::ok, 3ms);
+  CHECK(a.ending().shard == s1);
   a.answer(at_new_owner, answer_status::ok, 4ms);
   CHECK(a.ending().shard == s2);
 }
