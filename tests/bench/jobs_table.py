@@ -24,7 +24,7 @@ def figures(cluster, name):
 def run_jobs(cluster, count, first):
     """Seconds from their due time to the end of the last run."""
     before = sum(row["value"] for row in figures(cluster, "troupe_app_runs_total"))
-    due = time.monotonic() + max(5, count / 1_000)
+    due = time.monotonic() + max(5, count / 4_000)
     for begin in range(first, first + count, AT_ONCE):
         left = int(1_000 * max(1, due - time.monotonic()))
         cluster.shell(1, f'call counting.Planner Plan {{"first": {begin}, "count": '
@@ -53,7 +53,7 @@ def bench_jobs(build, rounds):
     with Cluster(program, NODES, env=PATIENT) as cluster:
         others = Others(Side("troupe", None, [cluster]))
         sets, jobs = [], []
-        for i in range(min(rounds, 3)):
+        for i in range(rounds):
             sets.append(redis_benchmark(cluster, "set", 1)(2 * count)[0])
             jobs.append(run_jobs(cluster, count, i * count))
         late = figures(cluster, "troupe_jobs_lateness_seconds")

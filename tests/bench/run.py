@@ -49,6 +49,7 @@ def compare(name, build, rounds):
     if name == "http":
         return with_conditions(*bench_http(build, rounds), rounds)
     if name == "jobs":
+        rounds = min(rounds, 3)  # Each takes a minute.
         return with_conditions(*bench_jobs(build, rounds), rounds)
     if name == "choices":
         return with_conditions(*bench_choices(build, rounds), rounds)
