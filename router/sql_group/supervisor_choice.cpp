@@ -22,16 +22,16 @@ using state = sql_record::state;
 void sql_supervisor::replace_master(sql_record& next, time_point now) const {
   auto missing = sql_server_ids{};
   auto is_known = true;
-  auto reaches_any = false;
   for (const auto id : next.holders) {
     if (is_missing(id, now))
       missing.insert(id);
     else if (facts_of(id) == nullptr)
       is_known = false;
-    else
-      reaches_any = true;
   }
-  if (!reaches_any)
+  // Not only holders: an operator may want a server that lacks writes.
+  const auto reaches_any = std::ranges::any_of(
+    next.members, [this](const sql_member& x) { return facts_of(x.id) != nullptr; });
+  if (!reaches_any || next.holders.empty())
     return; // Perhaps it is this node that is isolated.
   if (!missing.empty())
     return report_missing(next, missing);

@@ -74,6 +74,21 @@ TEST_CASE_FIXTURE(
   CHECK(world.record().master == 3);
 }
 
+TEST_CASE_FIXTURE(
+  three_servers, "sql supervisor: an operator may choose a server that was long gone") {
+  world.server(3).is_isolated = true;
+  world.run(15s);
+  REQUIRE_FALSE(world.record().holders.contains(3));
+  world.server(1).is_isolated = world.server(2).is_isolated = true;
+  world.run(5s);
+  world.server(3).is_isolated = false;
+  world.run(5s);
+  CHECK(world.record().what == state::lost);
+  CHECK(world.record().trouble.find("10.0.0.3:3306 has 0-1-") != std::string::npos);
+  CHECK_FALSE(world.ask({.server = 3, .accepts_loss = true}, 10s).trouble);
+  CHECK(world.record().master == 3);
+}
+
 TEST_CASE_FIXTURE(three_servers, "sql supervisor: an operator chooses the master") {
   const auto answer = world.ask({.server = 3}, 10s);
   CHECK_FALSE(answer.trouble);
