@@ -11,4 +11,4 @@ troupe_library(NAME alerts
     webhook_door.cpp
     webhook_url.cpp
   PROTOS alerts.proto
-  DEPS troupe::journal troupe_monitor_proto OpenSSL::SSL)
+  DEPS troupe::journal troupe_monitor_proto troupe_sql_proto OpenSSL::SSL)

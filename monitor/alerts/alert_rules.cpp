@@ -126,6 +126,28 @@ void find_in_node(
            + ". Replace the file; the node reads it again by itself."});
 }
 
+/// Nodes with the same master raise one alert.
+void find_in_databases(const cluster_facts& x, std::vector<finding>& out) {
+  auto unused = std::map<std::string, std::vector<std::string>>{}; // By master.
+  for (const auto& node : x.nodes) {
+    const auto& all = node.databases;
+    const auto master = std::ranges::find(all, "master", &database_facts::state);
+    if (
+      master == all.end() || all.size() == 1 || unused.contains(master->server)
+      || std::ranges::find(all, "slave", &database_facts::state) != all.end())
+      continue;
+    for (const auto& each : all)
+      if (each.server != master->server)
+        unused[master->server].push_back(each.server + " is " + each.state);
+  }
+  for (const auto& [master, slaves] : unused)
+    out.push_back(
+      {alert_condition::slaves_behind, "database " + master,
+       "no slave of the database " + master
+         + " answers reads, so the master answers all of them: " + list_of(slaves)
+         + ". 'sql status' shows what to do."});
+}
+
 void find_jobs(const cluster_facts& x, std::vector<finding>& out) {
   auto others = std::uint64_t{0};
   for (const auto& node : x.nodes) {
@@ -160,6 +182,7 @@ find_conditions(const cluster_facts& x, const alerts_config& config) {
   find_errors(x, config, result);
   for (const auto& node : x.nodes)
     find_in_node(node, config, result);
+  find_in_databases(x, result);
   find_jobs(x, result);
   return result;
 }

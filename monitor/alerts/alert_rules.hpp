@@ -51,12 +51,19 @@ struct job_facts {
   std::map<std::string, std::string> reasons; ///< By job.
 };
 
+/// A server behind the SQL port of a node.
+struct database_facts {
+  std::string server;
+  std::string state; ///< "master", "slave", or why it is not used.
+};
+
 struct node_facts {
   std::string node;
   std::vector<traffic_facts> traffic;
   std::optional<disk_facts> disk;
   std::vector<certificate_facts> certificates;
   job_facts failing_jobs{};
+  std::vector<database_facts> databases{};
 };
 
 struct cluster_facts {

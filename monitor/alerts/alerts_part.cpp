@@ -15,6 +15,7 @@
 #include "router/data/data_router_actor.hpp"
 #include "router/front/down_servers.hpp"
 #include "router/resp_door_config.hpp"
+#include "router/sql/admin.pb.h"
 #include "storage/admin.pb.h"
 
 #include <algorithm>
@@ -120,6 +121,14 @@ void add_traffic(const v1::StatsQuery::Reply& x, NodeFactsQuery::Reply& out) {
   }
 }
 
+void add_databases(const sql::v1::StatusQuery::Reply& x, NodeFactsQuery::Reply& out) {
+  for (const auto& row : x.servers()) {
+    auto& to = *out.add_databases();
+    to.set_server(row.server());
+    to.set_state(row.state());
+  }
+}
+
 void check_node(
   const parts::asked& in, const NodeFactsQuery&,
   const parts::answer<NodeFactsQuery>& to) {
@@ -142,7 +151,7 @@ void check_node(
       }
   }
   const auto all = parts::gathering<NodeFactsQuery::Reply>::make(
-    2, [to](NodeFactsQuery::Reply& x) { to(std::move(x)); });
+    3, [to](NodeFactsQuery::Reply& x) { to(std::move(x)); });
   all->state = std::move(reply);
   auto traffic = v1::StatsQuery{};
   traffic.set_minutes(1);
@@ -154,6 +163,11 @@ void check_node(
   in.ask(FailingJobsQuery{}, [all](expected<FailingJobsQuery::Reply> x) {
     if (x)
       all->state.mutable_failing_jobs()->Swap(&*x);
+    all->one_less();
+  });
+  in.ask(sql::v1::StatusQuery{}, [all](const expected<sql::v1::StatusQuery::Reply>& x) {
+    if (x)
+      add_databases(*x, all->state);
     all->one_less();
   });
 }
@@ -171,6 +185,8 @@ node_facts facts_of(const std::string& name, const NodeFactsQuery::Reply& x) {
   result.failing_jobs.count = x.failing_jobs().count();
   for (const auto& each : x.failing_jobs().jobs())
     result.failing_jobs.reasons.emplace(each.name(), each.why());
+  for (const auto& each : x.databases())
+    result.databases.push_back({each.server(), each.state()});
   return result;
 }
 

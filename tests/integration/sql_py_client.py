@@ -146,7 +146,7 @@ def check_kill():
 def check_own_writes():
     """No read is stale, although the slaves are late."""
     with connect() as client:
-        for number in range(100):
+        for number in range(1_000):
             run(client, "insert into t(v) values (%s)", number)
             assert value(client, "select v from t order by id desc limit 1") == number
 

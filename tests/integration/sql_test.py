@@ -35,13 +35,17 @@ class Sql(LocalClusterTest):
         super().setUp()
         self.group = self.enterContext(MariadbGroup(free_base_port()))
         self.port = free_base_port()
-        self.first_up(1, env=environment(**self.group.settings(self.port)))
+        self.first_up(1, env=environment(
+            **self.group.settings(self.port), TROUPE_ALERTS_INTERVAL="200ms",
+            TROUPE_ALERTS_SLAVES_AFTER="200ms"))
         wait_until(lambda: self.states() == ["master", "slave", "slave"], "roles of the servers")
 
+    def ask(self, command):
+        shown = troupe("shell", "--connect", self.nodes()[0]["link"], "--json", "-c", command)
+        return json.loads(self.succeeds(shown).stdout)
+
     def states(self):
-        shown = self.succeeds(troupe("shell", "--connect", self.nodes()[0]["link"], "--json",
-                                     "-c", "sql status"))
-        return [row["state"] for row in json.loads(shown.stdout)]
+        return [row["state"] for row in self.ask("sql status")]
 
     def pymysql(self, *checks):
         self.succeeds(run(python_with_pymysql(), HERE / "sql_py_client.py", self.port, *checks))
@@ -56,6 +60,7 @@ class Sql(LocalClusterTest):
         self.check_sysbench()
         self.check_killed_slave()
         self.check_late_slave()
+        self.check_alert_without_slaves()
 
     def check_mariadb_client(self):
         shown = self.succeeds(run(
@@ -71,6 +76,7 @@ class Sql(LocalClusterTest):
         self.succeeds(sysbench(self.port, "oltp_read_only", "run", "--threads=4", "--time=1",
                                "--skip-trx=on"))
         master, *slaves = (after - count for after, count in zip(self.reads(), before))
+        print(f"reads: {master} at the master, {slaves} at the slaves")
         self.assertGreater(min(slaves), 0)
         self.assertGreater(sum(slaves), 0.95 * (master + sum(slaves)))
 
@@ -90,10 +96,17 @@ class Sql(LocalClusterTest):
 
     def check_late_slave(self):
         for slave in (1, 2):
-            self.group.follow(slave, ", master_delay=5")
+            self.group.follow(slave, ", master_delay=10")
         began = time.monotonic()
         self.pymysql("own_writes")
         self.assertLess(time.monotonic() - began, TIMEOUT / 2)
+
+    def check_alert_without_slaves(self):
+        for slave in (1, 2):
+            self.group.kill(slave)
+        subject = f"database 127.0.0.1:{self.group.ports[0]}"
+        wait_until(lambda: any((x["condition"], x["subject"]) == ("slaves_behind", subject)
+                               for x in self.ask("alerts")), "an alert")
 
 
 if __name__ == "__main__":

@@ -156,6 +156,22 @@ TEST_CASE("alert_rules: finds each condition") {
   CHECK(found[0].text.ends_with("Start these nodes again: n2."));
 }
 
+TEST_CASE("alert_rules: a database without a slave for reads raises one alert") {
+  const auto found_with = [](const std::vector<database_facts>& servers) {
+    auto facts = cluster_facts{};
+    for (const auto* name : {"n1", "n2"})
+      facts.nodes.push_back({name, {}, {}, {}, {}, servers});
+    return find_conditions(facts, {});
+  };
+  CHECK(found_with({{"a:1", "master"}}).empty());
+  CHECK(found_with({{"a:1", "master"}, {"b:1", "late"}, {"c:1", "slave"}}).empty());
+  const auto found = found_with({{"a:1", "master"}, {"b:1", "late"}, {"c:1", "down"}});
+  REQUIRE(found.size() == 1);
+  CHECK(found[0].condition == alert_condition::slaves_behind);
+  CHECK(found[0].subject == "database a:1");
+  CHECK(found[0].text.find(": b:1 is late, c:1 is down.") != std::string::npos);
+}
+
 TEST_CASE("alert_rules: the last slave that can answer reads is missed") {
   const auto master = replica_facts{"n1", false, 0, true};
   const auto recent = replica_facts{"n2", false, 0, false, 900ms};
