@@ -311,6 +311,17 @@ std::string text_for_removed(const router::sql_member& x) {
          + (place ? place->file : "the options of troupe") + " there and restart it";
 }
 
+/// What an operator gives up by choosing `next` while servers are missing.
+std::string text_for_loss(const router::sql_group_view& x, router::sql_server_id next) {
+  auto kept = router::sql_position{};
+  for (const auto& [id, server] : x.servers)
+    if (server.facts && (id == next || x.record.holders.contains(id)))
+      kept.add(server.facts->received);
+  return ". Writes after " + to_string(kept)
+         + " are lost; the newest acknowledged write that was seen is "
+         + to_string(x.record.newest);
+}
+
 void ask_group(
   const parts::asked& in, const ChangeGroup& x, const router::sql_group_view& group,
   const parts::answer<ChangeGroup>& to) {
@@ -331,14 +342,16 @@ void ask_group(
     if (x.action() == ChangeGroup::REMOVE)
       done = text_for_removed(*group.record.find(request.server));
   }
+  const auto loss
+    = x.accept_loss() ? text_for_loss(group, request.server) : std::string{};
   in.self
     ->request(
       in.node->board->get<router::sql_groups_actor>(), in.deadline,
       router::sql_group_request{x.group(), std::move(request)})
     .then(
-      [to, done](const std::string& text) {
+      [to, done, loss](const std::string& text) {
         auto reply = ChangeGroup::Reply{};
-        reply.set_text(text.empty() ? done : text);
+        reply.set_text(text.empty() ? done : text + loss);
         to(std::move(reply));
       },
       to.failed());

@@ -1,8 +1,10 @@
 """The master of a supervised group is killed, paused or isolated under load.
 
-With `--rounds N`, each of these happens N times, and pauses last 30 s.
+With `--rounds N`, each of these happens N times, and pauses and isolations last 30 s. In the
+end, an operator accepts a loss. With `--fault NAME`, only one of the three happens.
 """
 
+import argparse
 import json
 import os
 import signal
@@ -18,7 +20,9 @@ from sql_test import python_with_pymysql
 from supervised_servers import SupervisedGroupTest
 
 HERE = Path(__file__).parent
-ROUNDS = 0  # 0: the short version.
+FAULTS = ("killed", "paused", "isolated")
+PAUSE_AFTER_KILL_MAX = 3  # The median, in seconds.
+options = argparse.Namespace(rounds=0, fault=None)  # 0 rounds: the short version.
 
 
 class SqlFailover(SupervisedGroupTest):
@@ -28,23 +32,27 @@ class SqlFailover(SupervisedGroupTest):
         self.start_group(1, TROUPE_SQL_LISTEN=f"127.0.0.1:{self.port}")
 
     def test_no_acknowledged_write_is_lost(self):
-        seconds = 30 if ROUNDS else 3
+        seconds = 30 if options.rounds else 3
         faults = {"killed": self.kill_master,
                   "paused": lambda: self.pause_master(seconds),
                   "isolated": lambda: self.isolate_master(seconds)}
-        pauses = {fault: [] for fault in faults}
+        pauses = {fault: [] for fault in FAULTS if options.fault in (None, fault)}
         self.succeeds(sysbench(self.port, "oltp_read_write", "prepare"))
         with Load(self.port), Writer(self.port, self.folder / "written") as writer:
-            for _ in range(ROUNDS or 1):
-                for fault, cause in faults.items():
-                    pauses[fault].append(self.disturb(writer, cause))
-                    print(f"{fault}: no write for {pauses[fault][-1]:.2f} s, "
+            for _ in range(options.rounds or 1):
+                for fault, each in pauses.items():
+                    each.append(self.disturb(writer, faults[fault]))
+                    print(f"{fault}: no write for {each[-1]:.2f} s, "
                           f"load {os.getloadavg()[0]:.1f}", flush=True)
             self.check_switchover()
         for fault, each in pauses.items():
             print(f"{fault}, {len(each)} times: median {statistics.median(each):.2f} s")
         self.check_result(writer.result())
+        if options.rounds and "killed" in pauses:
+            self.assertLess(statistics.median(pauses["killed"]), PAUSE_AFTER_KILL_MAX)
         self.check_missing_servers()
+        if options.rounds:
+            self.check_accepted_loss()
 
     def disturb(self, writer, cause):
         """Returns how long nobody could write."""
@@ -54,7 +62,7 @@ class SqlFailover(SupervisedGroupTest):
         cause()
         wait_until(lambda: self.master() not in (None, former), "another master")
         self.wait_until_whole()
-        time.sleep(0.5)
+        time.sleep(0.5)  # The supervisor checks the slaves again.
         return writer.longest_pause_since(began)
 
     def kill_master(self):
@@ -78,11 +86,13 @@ class SqlFailover(SupervisedGroupTest):
 
     def refuses_writes(self, master):
         """Who reaches an isolated master gets no acknowledgement."""
-        ran = subprocess.run(
-            ["timeout", "1", "mariadb", "--no-defaults", "-uapp", "-pa", "-h127.0.0.1",
-             f"-P{self.servers.ports[master]}", "app", "-e", "insert into written values (-1)"],
-            capture_output=True, check=False, timeout=60)
-        self.assertNotEqual(ran.returncode, 0)
+        self.assertNotEqual(self.insert(self.servers.ports[master], -1, seconds=1).returncode, 0)
+
+    def insert(self, port, number, seconds=30):
+        return subprocess.run(
+            ["timeout", str(seconds), "mariadb", "--no-defaults", "-uapp", "-pa", "-h127.0.0.1",
+             f"-P{port}", "app", "-e", f"insert into written values ({number})"],
+            capture_output=True, text=True, check=False, timeout=60)
 
     def check_switchover(self):
         former = self.master()
@@ -116,6 +126,48 @@ class SqlFailover(SupervisedGroupTest):
         for server in (other, master):
             self.servers.signal(server, signal.SIGCONT)
         self.wait_until_whole()
+
+    def check_accepted_loss(self):
+        """The two servers with the newest write are gone, and an operator gives it up."""
+        master = self.master()
+        other, left = (master + 1) % 3, (master + 2) % 3
+        name = self.servers.addresses()[left]
+        self.servers.isolate(left, True)
+        self.servers.sql(left, "stop slave")
+        kept = self.servers.sql(left, "select @@gtid_current_pos")
+        self.succeeds(self.insert(self.port, -2))
+        newest = self.servers.sql(master, "select @@gtid_current_pos")
+        wait_until(lambda: [row.get("position") for row in self.rows()].count(newest) == 2,
+                   "a check after the write")
+        for server in (other, master):
+            self.servers.signal(server, signal.SIGSTOP)
+        self.servers.isolate(left, False)
+        wait_until(lambda: any(row["state"] == "lost" for row in self.rows()), "a refusal")
+        refused = self.fails(
+            self.shell(f"sql switchover shop {name}"), 1, f"{name} has {kept}.",
+            f"The newest acknowledged write that was seen is {newest}.", "--accept-loss")
+        print(refused.stderr)
+        accepted = self.succeeds(self.shell(f"sql switchover shop {name} --accept-loss"))
+        self.assertEqual(self.master(), left)
+        self.assertIn(f"Writes after {kept} are lost", accepted.stdout)
+        self.assertIn(newest, accepted.stdout)
+        print(accepted.stdout)
+        self.check_return_with_own_writes(other, master)
+
+    def check_return_with_own_writes(self, *servers):
+        """They have the write that was given up."""
+        for server in servers:
+            if self.servers.pid(server):
+                self.servers.signal(server, signal.SIGCONT)
+        self.succeeds(self.insert(self.port, -3))
+        for server in servers:
+            name = self.servers.addresses()[server]
+            wait_until(lambda x=server: self.state(x) == "waits", f"the refusal of {name}")
+            remedy = next(row["remedy"] for row in self.rows() if row["server"] == name)
+            self.assertIn("it has writes of its own", remedy)
+            self.succeeds(self.shell(f"sql rejoin shop {name}"))
+        self.wait_until_whole()
+        self.assertNotIn(-2, self.check_writes([-3]))
 
 
 class Load:
@@ -153,7 +205,6 @@ class Writer:
         self.process.communicate(timeout=60)
 
     def longest_pause_since(self, began):
-        """The writer prints each pause when it has ended."""
         self.process.stdin.write("pauses\n")
         self.process.stdin.flush()
         pauses = json.loads(self.process.stdout.readline())
@@ -164,7 +215,8 @@ class Writer:
 
 
 if __name__ == "__main__":
-    if "--rounds" in sys.argv:
-        ROUNDS = int(sys.argv.pop())
-        sys.argv.remove("--rounds")
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--rounds", type=int)
+    parser.add_argument("--fault", choices=FAULTS)
+    _, sys.argv[1:] = parser.parse_known_args(namespace=options)
     main()

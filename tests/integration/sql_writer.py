@@ -14,12 +14,13 @@ import time
 import pymysql
 
 THREADS = 4
-PAUSE_MIN = 0.3
+PAUSE_MIN = 0.03  # Each thread writes every 10 ms.
 
 port, path = int(sys.argv[1]), sys.argv[2]
 acknowledged, unsure, pauses = [], [], []
 last = [time.time()]
 ended = threading.Event()
+written = threading.Event()
 lock = threading.Lock()
 
 
@@ -30,6 +31,7 @@ def note(number):
             pauses.append([now - last[0], now])
         last[0] = now
         acknowledged.append(number)
+    written.set()
 
 
 def write(thread):
@@ -55,6 +57,10 @@ threads = [threading.Thread(target=write, args=(i,)) for i in range(THREADS)]
 for thread in threads:
     thread.start()
 for _ in sys.stdin:
+    written.clear()
+    if not written.wait(60):  # A pause is known when it has ended.
+        print("no write is acknowledged any more", file=sys.stderr)
+        break
     with lock:
         print(json.dumps(pauses), flush=True)
 ended.set()
