@@ -118,6 +118,9 @@ void sql_checker::take_replication(const std::optional<std::vector<sql_row>>& ro
   facts_.trouble = "it has no master";
   if (facts_.is_slave)
     facts_.lag = duration{0};
+  for (const auto& row : *rows)
+    if (const auto id = number_of<std::uint32_t>(row, "Master_Server_Id").value_or(0))
+      facts_.sources.push_back(id); // 0: it has not connected yet.
   for (const auto& row : *rows) {
     const auto seconds = number_of<std::int64_t>(row, "Seconds_Behind_Master");
     if (!seconds) {

@@ -23,6 +23,8 @@ std::string_view to_string(sql_server_state x) {
       return "late";
     case sql_server_state::alone:
       return "alone";
+    case sql_server_state::foreign:
+      return "foreign";
     case sql_server_state::writable:
       return "writable";
     case sql_server_state::second_master:
@@ -98,6 +100,16 @@ bool sql_group::is_duplicate(std::size_t i) const {
     [id = servers_[i].facts.id](const entry& x) { return x.is_up && x.facts.id == id; });
 }
 
+// Without a master, the source may be a master that has never answered this node.
+bool sql_group::is_foreign(const entry& x) const {
+  if (!roles_.master && x.row.state != sql_server_state::foreign)
+    return false;
+  const auto is_source = [&x](const entry& other) {
+    return std::ranges::find(x.facts.sources, other.facts.id) != x.facts.sources.end();
+  };
+  return !x.facts.sources.empty() && std::ranges::none_of(servers_, is_source);
+}
+
 // The present master stays while it accepts writes. Of two others, none is chosen: one of
 // them may be a former master that lacks writes.
 void sql_group::choose_master() {
@@ -154,6 +166,11 @@ void sql_group::judge(std::size_t i, time_point now) {
       sql_server_state::writable,
       "it is a slave and accepts writes; set read_only=1, or use RESET SLAVE ALL if it is "
       "the new master");
+  else if (is_foreign(x))
+    set(
+      sql_server_state::foreign,
+      "it replicates from a server that is not in sql.servers or has never answered; "
+      "correct the list, or use CHANGE MASTER TO");
   else
     judge_slave(x, now);
 }

@@ -43,6 +43,7 @@ struct sql_server_facts {
   std::optional<duration> lag{}; ///< None: it does not replicate now.
   std::string trouble{};         ///< Why not.
   sql_position position{};
+  std::vector<std::uint32_t> sources{}; ///< The server_id of its masters, if known.
 };
 
 /// Ordered by how bad it is.
@@ -51,6 +52,7 @@ enum class sql_server_state : std::uint8_t {
   slave,
   late,          ///< A slave that is too far behind.
   alone,         ///< Read-only, but not a slave.
+  foreign,       ///< A slave of a server that is not in the group.
   writable,      ///< A slave that would accept writes.
   second_master, ///< It accepts writes, and so does another one.
   duplicate,     ///< It has the server_id of another one.
@@ -139,6 +141,7 @@ private:
   void judge(std::size_t server, time_point now);
   void judge_slave(entry& x, time_point now) const;
   [[nodiscard]] bool is_duplicate(std::size_t server) const;
+  [[nodiscard]] bool is_foreign(const entry& x) const;
   [[nodiscard]] bool accepts_writes(std::size_t server) const;
 
   duration lag_max_;

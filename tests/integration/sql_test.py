@@ -59,6 +59,7 @@ class Sql(LocalClusterTest):
         self.succeeds(run("java", "-cp", CONNECTOR, HERE / "SqlClient.java", self.port))
         self.check_sysbench()
         self.check_killed_slave()
+        self.check_foreign_slave()
         self.check_late_slave()
         self.check_alert_without_slaves()
 
@@ -92,6 +93,16 @@ class Sql(LocalClusterTest):
         self.group.start(1)
         self.group.wait_for(1)
         self.group.sql(1, "start slave")
+        wait_until(lambda: self.states() == ["master", "slave", "slave"], "return of the slave")
+
+    def check_foreign_slave(self):
+        """Server 2 keeps the id that its master had when it connected. No server has it now."""
+        self.group.sql(1, "set global server_id = 9")
+        self.group.follow(2, master=1)
+        wait_until(lambda: "\t9\t" in self.group.sql(2, "show slave status"), "its connection")
+        self.group.sql(1, "set global server_id = 2")
+        wait_until(lambda: self.states() == ["master", "slave", "foreign"], "a foreign slave")
+        self.group.follow(2)
         wait_until(lambda: self.states() == ["master", "slave", "slave"], "return of the slave")
 
     def check_late_slave(self):

@@ -137,6 +137,18 @@ TEST_CASE_FIXTURE(three_servers, "sql group: slaves that accept writes are not u
   CHECK(group.row(2).state == sql_server_state::duplicate);
 }
 
+TEST_CASE_FIXTURE(three_servers, "sql group: a slave of another group is not used") {
+  auto facts = slave(2);
+  facts.sources = {9};
+  group.checked(1, facts, now);
+  CHECK(group.row(1).state == sql_server_state::foreign);
+  group.failed(0, "refused", now);
+  CHECK(group.roles().readers == numbers{2});
+  facts.sources = {3}; // A slave of a slave.
+  group.checked(1, facts, now);
+  CHECK(group.roles().readers == numbers{1, 2});
+}
+
 TEST_CASE_FIXTURE(three_servers, "sql group: reads go to the least used slave that may") {
   const auto used = std::array<std::size_t, 3>{0, 5, 4};
   const auto own = sql_position{"0-1-7"};
