@@ -71,6 +71,7 @@ troupe_library(NAME router
     data/data_board.cpp
     data/data_call.cpp
     data/data_calls.cpp
+    data/data_calls_config.cpp
     data/data_calls_slaves.cpp
     data/data_client_actor.cpp
     data/data_map.cpp
