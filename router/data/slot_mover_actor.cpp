@@ -83,7 +83,7 @@ void slot_mover_state::tick(std::uint64_t number) {
 }
 
 void slot_mover_state::failed(const error& why) {
-  perform(core_->failed(sentence_of(why), now()));
+  perform(core_->failed(troupe::sentence_of(why), now()));
 }
 
 // -- output
