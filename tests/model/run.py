@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Checks the models of replication and of slot moves with spin, and the models' own checks.
+"""Checks the models of replication, members and slot moves with spin, and their own checks.
 
 A model as it is must keep its properties in every state. With any one of its rules
 broken (`-DBREAK_x`) one must fail: a line for each. docs/models/README.md is about it.
@@ -27,15 +27,20 @@ sys.path.insert(0, str(HERE.parent))
 from proof import ROOT, Proof
 
 REPLICATION = ROOT / "docs" / "models" / "shard_replication.pml"
+MEMBERS = ROOT / "docs" / "models" / "shard_members.pml"
 SLOT_MOVES = ROOT / "docs" / "models" / "slot_moves.pml"
 # The search reads nothing else, so changes of the C++ code cannot change its result.
 FOLDERS = ("docs/models", "tests/model")
 
 WHOLE = ("-DMAXE=2 -DMAXL=2", "-DMAXE=4 -DMAXL=2 -DNARROW=2")
+WHOLE_MEMBERS = ("", "-DCOPIES -DEPOCHS=3")
 
 # Those that take more epochs than the others; deeper, and therefore narrower.
 DEEP = {"ACK_OF_THE_WHOLE_LOG": "-DMAXE=3 -DMAXL=2 -DNARROW=1",
         "OLD_EPOCH_COUNTED": "-DMAXE=4 -DMAXL=2 -DNARROW=2"}
+# Those that need copies of a store.
+COPIES = dict.fromkeys(
+    ("OLD_COPY_INSTALLED", "ACKS_FORGOTTEN_WHILE_COPYING", "SOURCE_EPOCH_IGNORED"), "-DCOPIES")
 
 MEMORY_MIB = 4096
 DEPTH_MAX = 10_000
@@ -93,12 +98,12 @@ def failed_property(model, replay):
 
 def breaks():
     """The rules that can be broken, and the model of each."""
-    return {name: model for model in (REPLICATION, SLOT_MOVES)
+    return {name: model for model in (REPLICATION, MEMBERS, SLOT_MOVES)
             for name in sorted(re.findall(r"\bBREAK_([A-Z_]+)", model.read_text()))}
 
 
 def flags_to_break(name):
-    return [*shlex.split(DEEP.get(name, WHOLE[0])), f"-DBREAK_{name}"]
+    return [*shlex.split((DEEP | COPIES).get(name, WHOLE[0])), f"-DBREAK_{name}"]
 
 
 def words(name):
@@ -137,6 +142,7 @@ def check_all(jobs):
     """How many of the checks fail. Threads wait for spin's processes."""
     with concurrent.futures.ThreadPoolExecutor(jobs) as pool:
         waiting = [pool.submit(check_whole, REPLICATION, flags) for flags in WHOLE]
+        waiting += [pool.submit(check_whole, MEMBERS, flags) for flags in WHOLE_MEMBERS]
         waiting.append(pool.submit(check_whole, SLOT_MOVES, ""))
         waiting += [pool.submit(check_broken, name) for name in breaks()]
         failed = 0
