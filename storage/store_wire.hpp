@@ -7,6 +7,7 @@
 #include "storage/dedup.hpp"
 #include "storage/epoch_history.hpp"
 #include "storage/record.hpp"
+#include "storage/slots/slot_book.hpp"
 
 #include <cstddef>
 #include <string>

@@ -99,8 +99,12 @@ void apply_more(turn& t) {
   auto last = std::min({t.s.commit, t.s.durable, t.s.apply_until.value_or(t.s.commit)});
   const auto is_replaced = t.s.copying && t.s.copying->next;
   if (
-    t.s.applying != t.s.applied || t.s.applied >= last || t.s.quarantined || is_replaced)
+    t.s.applying != t.s.applied || t.s.applied >= last || t.s.quarantined
+    || is_replaced) {
+    t.s.apply_at
+      = time_point::max(); // A time that has passed would wake the replica forever.
     return;
+  }
   t.s.apply_at = std::min(t.s.apply_at, t.now + t.s.self.apply_after);
   if (!apply_is_due(t, last))
     return;
@@ -145,6 +149,8 @@ void on_synced(turn& t, std::uint64_t cut, lsn seq) {
   // The sync began before a truncation. Its LSN may name another record by now.
   if (cut != t.s.cut)
     return;
+  if (t.s.copying && t.s.copying->installing)
+    return; // The LSN may be one of the new log, which this replica does not know yet.
   t.s.durable = std::max(t.s.durable, seq);
   if (!t.s.master) {
     acknowledge(t);

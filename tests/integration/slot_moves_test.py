@@ -119,7 +119,7 @@ class SlotMoves(LocalClusterTest):
             self.assertAlmostEqual(size, 16384 / 5, delta=2)
         self.fails(self.shell("slots move 0-9 6"), 1, "there is no shard 6", "shard add")
         self.fails(self.shell("slots move 0-9 0"), 1, "shard 0 is the catalog")
-        self.fails(self.shell("slots move 9-16384 1"), 1, "within 0-16383")
+        self.fails(self.shell("slots move 9-16384 1"), 2, "within 0-16383")
 
     def test_the_master_of_source_target_or_catalog_dies(self):
         slow = environment(TROUPE_SLOTS_AT_ONCE="16", TROUPE_SLOTS_PAGE_BYTES="1 KiB",

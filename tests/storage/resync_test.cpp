@@ -100,6 +100,28 @@ TEST_CASE_FIXTURE(behind_fixture, "replica: a copy that is not newer is dropped"
   CHECK(sent<subscribe>().size() == 1);
 }
 
+TEST_CASE_FIXTURE(
+  behind_fixture, "replica: a sync of the new log may be reported first") {
+  out = core.checkpoint_arrived({record_at(2, 100), epoch{2}}, now);
+  out = core.synced_to(out.cut, lsn{100}, now);
+  CHECK(!check_invariants(core.state()));
+}
+
+TEST_CASE("replica: records that a copy replaces do not keep it awake") {
+  auto patient = replica_fixture::self();
+  patient.apply_after = 100ms;
+  auto f = replica_fixture{10, patient};
+  f.now += 5s;
+  f.hear(2, 2, beat{1, lsn{0}, lsn{0}});
+  const auto stream = f.sent<subscribe>().at(0).stream;
+  f.hear(2, 2, ship{stream, record_at(1, 12), {}, lsn{12}});
+  f.hear(2, 2, needs_checkpoint{stream, {}});
+  f.out = f.core.checkpoint_arrived({record_at(2, 100), epoch{2}}, f.now);
+  f.now += 200ms;
+  f.tick();
+  CHECK(f.out.wake_at > f.now);
+}
+
 TEST_CASE("replica: a copy waits until the store applies nothing any more") {
   auto f = replica_fixture{10};
   f.now += 5s;

@@ -350,7 +350,13 @@ void replication_host::plan_wake(time_point local) {
     if (wake_at_ != local)
       return;
     wake_at_ = time_point::max();
-    handle({"tick"}, [](replica& core, time_point now) { return core.tick(now); });
+    handle({"tick"}, [](replica& core, time_point now) {
+      auto out = core.tick(now);
+      if (out.wake_at < now)
+        throw property_violated{
+          "timers: a replica wants another tick at once, without end"};
+      return out;
+    });
   });
 }
 
