@@ -352,7 +352,7 @@ void replication_host::plan_wake(time_point local) {
     wake_at_ = time_point::max();
     handle({"tick"}, [](replica& core, time_point now) {
       auto out = core.tick(now);
-      if (out.wake_at < now)
+      if (out.wake_at < now && out.messages.empty())
         throw property_violated{
           "timers: a replica wants another tick at once, without end"};
       return out;
