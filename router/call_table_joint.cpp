@@ -39,8 +39,10 @@ void call_table::end_part(
     const auto at
       = part.request_at.target() ? part.request_at.target() : part.tried.back();
     for (const auto& x : routes_->providers())
-      if (x.load == at)
+      if (x.load == at) {
         result = fail(code_of(why), x.name + ": " + sentence_of(why), subject_of(why));
+        break;
+      }
   }
   part.request_at.end(result ? request_result::answered : result_of(result.error()), now);
   calls_.erase(number);

@@ -1,8 +1,8 @@
 // The command `shard digest`: compares the rows of the replicas of a shard.
 //
-// Two stores can only be compared if both have applied the same records. So the replicas first
-// hold for a moment and say how far they are. Each of them then applies up to the furthest of
-// these records, takes a snapshot, and goes on.
+// Two stores can only be compared if both have applied the same records. So each replica first
+// pauses applying and reports its last LSN. Then each applies up to the highest of these LSNs,
+// takes a snapshot and resumes.
 #include "actors/parts/view.hpp"
 #include "cluster/ask_peer_actor.hpp"
 #include "storage/admin.pb.h"
@@ -69,7 +69,7 @@ std::string hex_text(std::uint64_t x) {
 struct comparison {
   parts::asked in;
   parts::answer<v1::DigestQuery> to;
-  std::vector<v1::ShardRow> left; ///< The next one is the last.
+  std::vector<v1::ShardRow> left; ///< Shards still to compare, in reverse order.
   v1::DigestQuery::Reply reply;
 };
 
@@ -87,6 +87,12 @@ void finish(const std::shared_ptr<comparison>& all, digests_of_nodes& found) {
   auto& result = *all->reply.add_shards();
   result.set_shard(row.shard());
   result.set_lsn(found.lsn);
+  // A node without a replica may have failed to answer.
+  std::erase_if(found.by_node, [&](const auto& x) {
+    return x.second.digest().empty()
+           && std::ranges::find(row.replicas(), x.first, &v1::ReplicaRow::node)
+                == row.replicas().end();
+  });
   for (const auto& replica : row.replicas())
     if (auto& answer = found.by_node[replica.node()]; answer.node().empty()) {
       answer.set_node(replica.node());

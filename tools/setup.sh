@@ -6,7 +6,7 @@
 set -euo pipefail
 
 packages=(
-  g++ cmake ninja-build ccache pkg-config git python3
+  g++ cmake ninja-build ccache mold pkg-config git python3
   libcaf-dev protobuf-compiler libprotobuf-dev libprotoc-dev librocksdb-dev libspdlog-dev
   libboost-dev libboost-context-dev libedit-dev libcli11-dev libtomlplusplus-dev nlohmann-json3-dev
   liblua5.4-dev libssl-dev libisal-dev libmimalloc-dev libre2-dev robin-map-dev

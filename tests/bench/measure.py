@@ -43,6 +43,14 @@ def cpu_seconds(processes):
     return ticks / os.sysconf("SC_CLK_TCK")
 
 
+def context_switches(process):
+    """How often its threads have left a processor so far, willingly or not."""
+    return sum(int(line.split()[1]) for pid in process.pids()
+               for status in Path(f"/proc/{pid}/task").glob("*/status")
+               for line in status.read_text(encoding="utf-8").splitlines()
+               if "ctxt_switches" in line)
+
+
 def machine_seconds():
     """CPU time of the whole machine so far, with what its host took away."""
     user, nice, system, _, _, irq, softirq, steal = map(
@@ -75,6 +83,7 @@ class Comparison:
     def __init__(self, rounds):
         self.rounds = rounds
         self.rows = []
+        self.notes = []  # Paragraphs below the table.
         self.busy = 0  # The highest share of others in any row.
 
     def count_for(self, side):
@@ -104,4 +113,4 @@ class Comparison:
                          f"| {min(ratios):.2f} to {max(ratios):.2f} |")
 
     def table(self):
-        return "\n".join([HEAD, *self.rows])
+        return "\n\n".join(["\n".join([HEAD, *self.rows]), *self.notes])

@@ -5,7 +5,7 @@ import json
 import re
 from pathlib import Path
 
-from measure import Side, tell
+from measure import Side, context_switches, tell
 from processes import Cluster, Program, Redis, fail, free_base_port, run
 
 KEYS = 100_000
@@ -72,6 +72,7 @@ def bench_set(programs, comparison):
                 compare_data(comparison, "set", cluster, redis, "redis-server, appendfsync always")
                 if nodes > 1:
                     compare_replicated(comparison, programs / "tests-bin", cluster, redis)
+                    count_switches(comparison, cluster)
 
 
 def bench_hashes(programs, comparison):
@@ -97,11 +98,24 @@ def compare_replicated(comparison, programs, cluster, redis):
         for depth in (1, 16):
             with (Program(programs / "resp_load", cluster.port, depth) as to_cluster,
                   Program(programs / "resp_load", redis.port, depth, "wait") as to_redis):
+                replicated = Side("redis-server with a replica, WAIT 1",
+                                  batches_of(depth, to_redis), [redis, replica], (to_redis,))
+                comparison.add(f"SET, {nodes_of(cluster)}, depth {depth}",
+                               Side("troupe", redis_benchmark(cluster, "set", depth), [cluster]),
+                               replicated)
                 comparison.add(
                     f"SET, {nodes_of(cluster)}, all through one, depth {depth}",
                     Side("troupe", batches_of(depth, to_cluster), [cluster], (to_cluster,)),
-                    Side("redis-server with a replica, WAIT 1", batches_of(depth, to_redis),
-                         [redis, replica], (to_redis,)))
+                    replicated)
+
+
+def count_switches(comparison, cluster):
+    count = 50_000
+    before = context_switches(cluster)
+    redis_benchmark(cluster, "set", 1)(count)
+    comparison.notes.append(
+        f"For each SET at depth 1, the threads of all {cluster.count} nodes together make "
+        f"{(context_switches(cluster) - before) / count:.2f} context switches.")
 
 
 def batches_of(depth, load):

@@ -2,10 +2,11 @@ find_package(Python3 REQUIRED COMPONENTS Interpreter)
 
 # troupe_script_test(NAME [ALONE]): the cases of NAME.py, which run bin/troupe as processes.
 #
-# Most of these mostly wait, so one of them runs beside simulations, first of all tests. ALONE
-# is for what compares times with each other: it runs when nothing else does.
+# Most of these mostly wait, so one of them runs beside simulations, first of all tests. LONG is
+# for the few that take minutes: one of them runs in addition. ALONE is for what compares times
+# with each other: it runs when nothing else does.
 function(troupe_script_test NAME)
-  cmake_parse_arguments(PARSE_ARGV 1 arg "ALONE" "" "")
+  cmake_parse_arguments(PARSE_ARGV 1 arg "ALONE;LONG" "" "")
   add_test(NAME "integration: ${NAME}"
     COMMAND Python3::Interpreter "${CMAKE_CURRENT_SOURCE_DIR}/${NAME}.py"
     WORKING_DIRECTORY "${PROJECT_BINARY_DIR}")
@@ -14,6 +15,8 @@ function(troupe_script_test NAME)
     ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
   if(arg_ALONE)
     set_tests_properties("integration: ${NAME}" PROPERTIES RUN_SERIAL ON)
+  elseif(arg_LONG)
+    set_tests_properties("integration: ${NAME}" PROPERTIES RESOURCE_LOCK long COST 1000)
   else()
     set_tests_properties("integration: ${NAME}" PROPERTIES RESOURCE_LOCK cluster COST 1000)
   endif()
@@ -59,10 +62,10 @@ troupe_script_test(resync_test)
 troupe_script_test(slot_moves_test)
 troupe_script_test(kill_all_test ALONE)
 troupe_script_test(large_reads_test ALONE)
-troupe_script_test(chaos_test)
+troupe_script_test(chaos_test LONG)
 troupe_script_test(sim_scenario_test)
-troupe_script_test(examples_test)
-troupe_script_test(tutorial_test)
+troupe_script_test(examples_test LONG)
+troupe_script_test(tutorial_test LONG)
 
 # A program with a service and a command that loads it, for tests of calls.
 troupe_protos(troupe_counter_proto counter.proto)

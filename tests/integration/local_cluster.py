@@ -21,9 +21,9 @@ TIMEOUT = 120
 
 
 def environment(**more):
-    """Ours without settings that would change the nodes."""
+    """Ours without settings that would change the nodes, except for the number of threads."""
     return {**{name: value for name, value in os.environ.items()
-               if not name.startswith("TROUPE_")}, **more}
+               if not name.startswith("TROUPE_") or name == "TROUPE_ENGINE_LOOPS"}, **more}
 
 
 def troupe(*arguments, **options):
@@ -44,7 +44,22 @@ def port_is_free(port):
     return True
 
 
-bases = set()  # That this process has, whether it uses their ports yet or not.
+claims = []  # For the latest bases of this process, whether it uses their ports now or not.
+CLAIMS_MAX = 24  # More than one test needs, and a third of all.
+
+
+def claim(base):
+    """Whether no test has this base yet, also in other processes."""
+    mark = socket.socket(socket.AF_UNIX)
+    try:
+        mark.bind(f"\0troupe-test-ports-{base}")
+    except OSError:
+        mark.close()
+        return False
+    claims.append(mark)
+    if len(claims) > CLAIMS_MAX:
+        claims.pop(0).close()
+    return True
 
 
 def free_base_port(nodes=10):
@@ -52,8 +67,7 @@ def free_base_port(nodes=10):
     while True:
         base = random.randrange(10_000, 31_000, 300)
         ports = [base + offset + i for offset in (0, 100, 200) for i in range(1, nodes + 1)]
-        if base not in bases and all(map(port_is_free, ports)):
-            bases.add(base)
+        if all(map(port_is_free, ports)) and claim(base):
             return base
 
 

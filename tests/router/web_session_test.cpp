@@ -209,7 +209,7 @@ struct exchange_fixture : session_fixture {
           ? commands.evaluate(*command, in, rows, now)
           : storage::evaluate(std::get<storage::conditional_write>(x.what), in, rows);
     apply(std::move(done.effects));
-    return {{}, done.reply, {{}, lsn{version}}};
+    return {{}, done.reply, {{}, lsn{version}}, {}, version};
   }
 
   /// Executes a Redis command. Its rows get a new version, too.

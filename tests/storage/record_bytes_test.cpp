@@ -63,7 +63,7 @@ TEST_CASE("records: they come back together, and only without a gap") {
   CHECK(decode_records({})->empty());
   bytes.pop_back();
   CHECK(!decode_records(bytes));
-  for (const auto& wrong : {make_write(3, 11), make_write(2, 10), make_write(3, 9)}) {
+  for (const auto& wrong : {make_write(3, 12), make_write(2, 11), make_write(3, 10)}) {
     append_records(bytes = {}, all);
     append_records(bytes, std::vector{wrong});
     CHECK(!decode_records(bytes));

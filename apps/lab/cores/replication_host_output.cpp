@@ -1,4 +1,4 @@
-// How the output of a replica becomes true: on disk, in the store, and on its way.
+// Performs a replica's output on the simulated disk, store and network.
 
 #include "actors/base/assert.hpp"
 #include "apps/lab/cores/replication_host.hpp"
@@ -67,7 +67,7 @@ bool replication_host::release_log(lsn last) {
   return sync_log();
 }
 
-// A node makes and removes segments in another thread. So here they sometimes come late.
+// A real node creates and removes segments on another thread, so these jobs are sometimes late.
 bool replication_host::sync_log() {
   if (!survives(log_->clean()) || !survives(log_->sync()))
     return false;
@@ -98,7 +98,7 @@ bool replication_host::change_log(const replica_output& out) {
     return false;
   if (!out.append.empty()) {
     files_->append(out.append);
-    // So a crash may leave changes that were written, and not synced.
+    // Sometimes writes without a sync, so that a crash can leave unsynced changes.
     if (in_.random->chance(0.5) && !survives(log_->write()))
       return false;
   }

@@ -41,7 +41,7 @@ public:
       else
         rows_.erase(place);
     }
-    return {shard_id{1}, std::move(done.reply), {epoch{1}, lsn{end_}}};
+    return {shard_id{1}, std::move(done.reply), {epoch{1}, lsn{end_}}, {}, end_};
   }
 
   [[nodiscard]] router::data_reply execute(const router::data_read_request& x) const {
