@@ -19,8 +19,8 @@ std::size_t engine_config::loops_for(std::size_t core_count) const {
 
 std::size_t engine_config::data_loops_for(std::size_t core_count) const {
   const auto all = loops_for(core_count);
-  const auto wanted = data_loop_count > 0 ? std::size_t{data_loop_count}
-                                          : std::min(all / 2, default_data_loops_max);
+  const auto half = loop_count > 0 ? std::min(all / 2, default_data_loops_max) : 1;
+  const auto wanted = data_loop_count > 0 ? std::size_t{data_loop_count} : half;
   return std::max<std::size_t>(std::min(wanted, all - 1), 1);
 }
 
@@ -39,7 +39,8 @@ const std::vector<config_key>& engine_config::keys() {
       "How many of engine.loops run replicas and the connections of Redis clients. The "
       "first one also runs the rest of the node. Larger uses more cores for data, but more "
       "commands pass from one thread to another, and fewer loops remain for the app. The "
-      "app keeps at least one. 0 means half of the loops, and at most 4."),
+      "app keeps at least one. 0 means one; but if engine.loops is set, half of them, and "
+      "at most 4."),
     key(
       "turn_max", &c::turn_max, {10ms, 1min},
       "An actor that computes for longer than this without a pause is named in the log, "

@@ -4,7 +4,13 @@
 #include "apps/node/data_directory.hpp"
 
 #include <algorithm>
+#include <chrono>
+#include <csignal>
+#include <fstream>
 #include <optional>
+#include <string>
+#include <string_view>
+#include <thread>
 #include <utility>
 
 namespace troupe::apps {
@@ -48,14 +54,33 @@ pid_t runner_of(const local_node& node, const std::vector<running_process>& runn
   return locked ? last_holder(lock_file_of(node.data_dir)).value_or(0) : 0;
 }
 
+/// Whether the process has received SIGKILL. It keeps its locks until the system has ended it.
+bool is_killed(pid_t number) {
+  constexpr auto label = std::string_view{"ShdPnd:"};
+  auto status = std::ifstream{"/proc/" + std::to_string(number) + "/status"};
+  for (auto line = std::string{}; std::getline(status, line);)
+    if (line.starts_with(label))
+      return (std::stoull(line.substr(label.size()), nullptr, 16) >> (SIGKILL - 1) & 1)
+             != 0;
+  return false;
+}
+
 } // namespace
 
 std::vector<pid_t> runners_of(const std::vector<local_node>& nodes) {
-  const auto running = running_processes();
-  auto result = std::vector<pid_t>{};
-  for (const auto& node : nodes)
-    result.push_back(runner_of(node, running));
-  return result;
+  using namespace std::chrono_literals;
+  const auto deadline = std::chrono::steady_clock::now() + 10s; // It may wait for a disk.
+  for (;;) {
+    const auto running = running_processes();
+    auto result = std::vector<pid_t>{};
+    for (const auto& node : nodes)
+      result.push_back(runner_of(node, running));
+    if (
+      std::ranges::none_of(result, is_killed)
+      || std::chrono::steady_clock::now() >= deadline)
+      return result;
+    std::this_thread::sleep_for(10ms);
+  }
 }
 
 std::vector<node_process> processes_of(const std::vector<local_node>& nodes) {

@@ -13,7 +13,7 @@ namespace troupe::apps {
 
 /// The process id of each node, or 0 when the node is not running. A node is running when
 /// its data directory is locked, or when a process was started for it that has not taken
-/// the lock yet.
+/// the lock yet. Waits for processes that were just killed.
 [[nodiscard]] std::vector<pid_t> runners_of(const std::vector<local_node>& nodes);
 
 struct node_process {

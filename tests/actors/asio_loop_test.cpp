@@ -137,14 +137,15 @@ TEST_CASE(
   loops.next_of_app().run_and_settle([] {});
 }
 
-TEST_CASE("engine_config: half of the loops are for data, and the app keeps one") {
+TEST_CASE("engine_config: half of the chosen loops are for data, and the app keeps one") {
   const auto data_loops = [](std::uint32_t all, std::uint32_t data, std::size_t cores) {
     return engine_config{.loop_count = all, .data_loop_count = data}.data_loops_for(
       cores);
   };
   CHECK(data_loops(0, 0, 1) == 1);
   CHECK(data_loops(0, 0, 2) == 1);
-  CHECK(data_loops(0, 0, 64) == 4);
+  CHECK(data_loops(0, 0, 64) == 1);
+  CHECK(data_loops(64, 0, 64) == 4);
   CHECK(data_loops(1, 0, 2) == 1);
   CHECK(data_loops(4, 0, 2) == 2);
   CHECK(data_loops(0, 8, 64) == 8);

@@ -53,6 +53,7 @@ troupe_test(NAME storage_unit RING unit
     checkpoint/incoming_copy_test.cpp
     slots/replica_moves_test.cpp
     slots/slot_book_test.cpp
+    slots/slot_mover_test.cpp
     slots/slot_plan_test.cpp
   DEPS troupe::storage troupe::sim)
 

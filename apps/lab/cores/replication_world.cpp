@@ -162,9 +162,12 @@ void replication_world::make_clients() {
       const auto close = [closed](replica& core, time_point now) {
         return core.sessions_closed(closed, now);
       };
-      hosts_[to]->handle({"sessions_closed"}, close);
-      if (partner_)
+      // Mostly only the shard with the clients' slot hears of it.
+      const auto at_partner = goes_to_partner(slot_movers::moved_slots.last);
+      if (partner_ && (at_partner || random_.chance(0.1)))
         partner_->handle(close);
+      if (!at_partner || random_.chance(0.1))
+        hosts_[to]->handle({"sessions_closed"}, close);
     });
   };
   clients_ = std::make_unique<replication_clients>(std::move(in), options_);

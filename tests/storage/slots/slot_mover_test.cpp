@@ -1,0 +1,106 @@
+#include "storage/catalog/first_placement.hpp"
+#include "storage/slots/slot_mover.hpp"
+
+#include <array>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include <doctest/doctest.h>
+
+namespace troupe::storage::test {
+namespace {
+
+/// A mover with a catalog, and two shards without rows that do all that they are asked.
+struct mover_fixture {
+  slot_entries catalog{{initial_slots(2)}, 1};
+  slot_mover core{mover_config{}};
+  time_point now;
+  std::uint64_t answer_count = 0;
+  std::string steps;                   ///< "2 receive, 1 freeze, "
+  std::optional<move_step> unanswered; ///< The shard fails at this step, once.
+
+  void want(std::uint16_t last, std::uint32_t shard) {
+    catalog.wanted
+      = with_owner(catalog.plan.owners, {slot{0}, slot{last}}, shard_id{shard});
+  }
+
+  slot_mover::output answer(const slot_mover::question& x) {
+    constexpr auto names = std::array{"", "receive", "freeze", "own", "thaw", "drop"};
+    if (const auto* step = std::get_if<slot_move_record>(&x.what)) {
+      steps
+        += to_string(x.to) + " " + names.at(static_cast<std::size_t>(step->step)) + ", ";
+      if (unanswered == step->step && std::exchange(unanswered, std::nullopt))
+        return core.failed("no master", now);
+    }
+    return core.answered({}, {epoch{1}, lsn{++answer_count}}, now);
+  }
+
+  /// Goes on until the mover is idle or rests.
+  void run(slot_mover::output out) {
+    while (out.read || out.write || out.ask) {
+      if (out.read) {
+        out = core.entries_read(catalog);
+      } else if (out.ask) {
+        out = answer(*out.ask);
+      } else {
+        REQUIRE(out.write->replaces == catalog.version);
+        catalog.plan = out.write->what;
+        out = core.written(++catalog.version, now);
+      }
+    }
+  }
+};
+
+} // namespace
+
+TEST_CASE_FIXTURE(mover_fixture, "slot_mover: wanted slots move, a few at a time") {
+  want(199, 2);
+  run(core.entries_changed());
+  CHECK(steps.empty()); // Another node has the master of the catalog.
+  run(core.mastership(true));
+  const auto one_move = std::string{"1 freeze, 2 receive, 2 own, 1 drop, "};
+  CHECK(steps == one_move + one_move);
+  CHECK(catalog.plan.owners.ranges == catalog.wanted->ranges);
+  CHECK(!catalog.plan.move);
+}
+
+TEST_CASE_FIXTURE(
+  mover_fixture, "slot_mover: the map names a record of the latest arrival") {
+  want(9, 2);
+  run(core.mastership(true));
+  const auto first = catalog.plan.owners.arrivals.at(shard_id{2});
+  want(19, 2);
+  run(core.entries_changed());
+  CHECK(catalog.plan.owners.arrivals.at(shard_id{2}) > first);
+}
+
+TEST_CASE_FIXTURE(
+  mover_fixture, "slot_mover: a failure aborts the move, until the next try") {
+  want(9, 2);
+  unanswered = move_step::receive;
+  run(core.mastership(true));
+  CHECK(steps == "1 freeze, 2 receive, 1 thaw, 2 drop, ");
+  CHECK(catalog.plan.trouble == "slots 0-9 from shard 1 to shard 2: no master");
+  now += mover_config{}.retry_after;
+  run(core.tick(now));
+  CHECK(catalog.plan.owners.ranges == catalog.wanted->ranges);
+  CHECK(catalog.plan.trouble.empty());
+}
+
+TEST_CASE_FIXTURE(mover_fixture, "slot_mover: it ends the move of its predecessor") {
+  catalog.plan.move = slot_move{{{slot{0}, slot{9}}, shard_id{1}, shard_id{2}}};
+  SUBCASE("by aborting it if it is not decided") {
+    run(core.mastership(true));
+    CHECK(steps == "1 thaw, 2 drop, ");
+  }
+  SUBCASE("by completing it if it is committed") {
+    catalog.plan.move->stage = move_stage::committed;
+    run(core.mastership(true));
+    CHECK(steps == "2 own, 1 drop, ");
+  }
+  CHECK(!catalog.plan.move);
+}
+
+} // namespace troupe::storage::test
