@@ -110,8 +110,9 @@ def first_failure(program, mutant, seeds, jobs):
     done = subprocess.run([program], capture_output=True, text=True, check=False)
     if done.returncode == 0:
         return None
-    case = re.search(r"^TEST CASE:\s+(.*)$", done.stdout, re.MULTILINE)
-    return f"'{case[1]}'" if case else f"exit code {done.returncode}", 1
+    # Cases that pass may print something, too.
+    cases = re.findall(r"^TEST CASE:\s+(.*)$", done.stdout.split("ERROR")[0], re.MULTILINE)
+    return f"'{cases[-1]}'" if cases else f"exit code {done.returncode}", 1
 
 
 def first_violation(program, flags, seeds, jobs):
