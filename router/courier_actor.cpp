@@ -88,13 +88,15 @@ std::function<void(const courier_state::event&)> courier_state::reporter(shard_i
   };
 }
 
-// When slots have moved, the outbox is read anew. Messages may arrive twice then, as after a
-// failover.
 void courier_state::on(const storage::outbox_owned& x) {
-  shards_.erase(x.shard);
-  count_messages();
   if (jobs_)
     self_->send(jobs_, x);
+  // Messages of slots that have left are still delivered and deleted from here. They may
+  // arrive twice then, as after a failover.
+  if (x.slots_now)
+    return;
+  shards_.erase(x.shard);
+  count_messages();
   if (!x.owned)
     return;
   const auto& clock = *environment_->calls->context->clock;
@@ -249,8 +251,7 @@ void courier_state::deliver(shard_id shard, const outbox_queue::delivery& x) {
 void courier_state::write(
   shard_id shard, const outbox_queue::place& x, storage::conditional_write what) {
   auto request = data_write_request{};
-  request.shard = shard;
-  request.in = x.in;
+  request.in = x.in; // Another shard may own the slot by now.
   request.what = std::move(what);
   request.time_left = environment_->config.deadline;
   ask_data(

@@ -1,4 +1,5 @@
 #include "actors/base/config_value.hpp"
+#include "actors/base/nearest.hpp"
 #include "actors/parts/part.hpp"
 #include "router/admin.pb.h"
 #include "router/parts.hpp"
@@ -53,19 +54,36 @@ view_slots(const storage::v1::ShardsQuery::Reply& x, const parts::invocation& ca
   return {parts::to_json_array(rows), std::move(text)};
 }
 
+/// Says what the moves in the answer are.
+std::string heading_of(const parts::invocation& call, bool has_moves) {
+  const auto is_dry = call.has_flag(slots_dry_run);
+  if (call.first_argument() == "cancel" && !is_dry)
+    return has_moves ? "cancelled; only this move is still being ended:"
+                     : "cancelled; the slots stay where they are";
+  if (!has_moves)
+    return "no slots have to move";
+  if (call.first_argument() == "moves")
+    return "left to move:";
+  return is_dry ? "these would move:"
+                : "these begin to move; 'slots moves' shows what is left:";
+}
+
 template <class Reply>
-parts::shown view_moves(const Reply& x, const parts::invocation&) {
-  auto text = parts::text_table{
-    {{"SLOTS"}, {"FROM", true}, {"TO", true}, {""}}, {}, "no slots have to move"};
-  for (const auto& move : x.left().moves()) {
-    const auto slots = std::to_string(move.first()) + "-" + std::to_string(move.last());
-    text.rows.push_back(
-      {{slots},
-       {std::to_string(move.from())},
-       {std::to_string(move.to())},
-       {text.rows.empty() ? x.left().trouble() : "", parts::tone::warning}});
+parts::shown view_moves(const Reply& x, const parts::invocation& call) {
+  const auto& left = x.left();
+  auto text = parts::text_table{{{}}, {{{heading_of(call, !left.moves().empty())}}}, {}};
+  for (const auto& move : left.moves()) {
+    const auto slots = storage::slot_range{
+      slot{static_cast<std::uint16_t>(move.first())},
+      slot{static_cast<std::uint16_t>(move.last())}};
+    const auto what
+      = storage::slot_transfer{slots, shard_id{move.from()}, shard_id{move.to()}};
+    text.rows.push_back({{to_string(what)}});
   }
-  return {parts::to_json(x.left()), std::move(text)};
+  if (!left.trouble().empty())
+    text.rows.push_back(
+      {{"the last attempt has failed: " + left.trouble(), parts::tone::warning}});
+  return {parts::to_json(left), std::move(text)};
 }
 
 /// Reads "5" or "0-999".
@@ -117,7 +135,12 @@ error run_slots(
   using namespace storage::v1;
   const auto first = call.first_argument();
   const auto orders = call.arguments.size() > 1 || first == "move" || first == "rebalance"
-                      || first == "cancel";
+                      || first == "cancel" || call.has_flag(slots_dry_run);
+  const auto meant = nearest(first, std::vector<std::string>{"rebalance", "cancel"});
+  if (!orders && !meant.empty())
+    return fail(
+      ec::invalid_argument, "did you mean 'slots " + meant
+                              + "'? For the slot of this key, write {" + first + "}");
   const auto run = orders ? parts::showing(ask_order, view_moves<OrderSlots::Reply>)
                    : first == "moves"
                      ? parts::showing<SlotMovesQuery>(view_moves<SlotMovesQuery::Reply>)
@@ -130,7 +153,7 @@ error run_slots(
 parts::command slots_command() {
   return {
     .name = "slots",
-    .parameters = {{"KEY", "data"}, {"SLOTS"}, {"SHARD", "shard"}},
+    .parameters = {{"KEY", "data"}, {"WORD", "", false, true}},
     .flags = {{slots_dry_run}},
     .about = "list which shard and master own which slots, or move slots",
     .details

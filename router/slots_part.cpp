@@ -142,7 +142,7 @@ expected<storage::slot_map> wanted_after(
 std::string journal_text_of(const OrderSlots& x) {
   if (!x.has_move())
     return x.has_cancel() ? "the moves of slots are cancelled"
-                          : "the slots are rebalanced";
+                          : "slots move to balance the shards";
   auto slots = storage::slot_range{};
   static_cast<void>(storage::get(x.move().slots(), slots)); // It was checked.
   return "slots " + to_string(slots) + " move to shard "
@@ -168,6 +168,7 @@ void write_wanted(
     return to(std::move(reply));
   auto put = storage::catalog_put{
     storage::wanted_slots_key, encode(*wanted), storage::is_absent{}};
+  const auto was_moving = now.wanted && !transfers(now.plan.owners, *now.wanted).empty();
   if (now.wanted)
     put.expected = storage::has_version{now.wanted_version};
   ask_about_slots(
@@ -175,9 +176,18 @@ void write_wanted(
     [=](const expected<storage::catalog_reply>& y) {
       if (!y)
         return to.fail(y.error());
-      parts::note(
-        in, {"placement", journal_text_of(x), parts::author_of(in, x.author())});
-      to(reply);
+      if (x.has_cancel() ? was_moving : !reply.left().moves().empty())
+        parts::note(
+          in, {"placement", journal_text_of(x), parts::author_of(in, x.author())});
+      if (!x.has_cancel() || !was_moving)
+        return to(reply);
+      // With a new version of the plan, the mover can neither begin nor commit what it has
+      // prepared. If the write fails, these few slots may still move.
+      const auto same = storage::catalog_put{
+        storage::slot_map_key, encode(now.plan), storage::has_version{now.version}};
+      ask_about_slots(in, write_catalog(same, in.deadline / 2), [to, reply](const auto&) {
+        to(reply);
+      });
     });
 }
 

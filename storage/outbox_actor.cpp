@@ -33,6 +33,44 @@ outbox_page read_page(const outbox_opened& of, const read_outbox& what) {
   return result;
 }
 
+/// Returns no rows if the store is damaged. Its replica ends as soon as it applies something.
+outbox_page read_page_if_whole(const outbox_opened& of, const read_outbox& what) {
+  try {
+    return read_page(of, what);
+  } catch (const unreadable_row& failure) {
+    if (failure.why() != ec::corrupt)
+      throw;
+    return {};
+  }
+}
+
+/// Returns the slots of `now` that `before` lacks.
+std::vector<slot_range>
+arrived_slots(const std::vector<slot_range>& before, const std::vector<slot_range>& now) {
+  auto result = std::vector<slot_range>{};
+  for (const auto& range : now)
+    for (auto x = range.first; x <= range.last; x = x.next())
+      if (const auto had = std::ranges::lower_bound(before, x, {}, &slot_range::last);
+          had == before.end() || !had->contains(x))
+        result.push_back({x, x});
+  return result;
+}
+
+/// Announces the rows of slots that have arrived, as if they were just written. To read all
+/// slots again would take longer than the next move.
+void announce_rows(
+  outbox_actor::stateful_pointer<outbox_state> self, const outbox_opened& arrived) {
+  constexpr auto page_count = std::size_t{1'000};
+  constexpr auto page_bytes = std::size_t{1} << 20;
+  for (auto from = std::optional{outbox_place{}}; from && self->state.listener;) {
+    auto page
+      = read_page_if_whole(arrived, {arrived.shard, *from, page_count, page_bytes});
+    from = std::move(page.next);
+    if (!page.rows.empty())
+      self->send(self->state.listener, outbox_grew{arrived.shard, std::move(page.rows)});
+  }
+}
+
 } // namespace
 
 std::vector<outbox_row> messages_in(const apply_batch& x) {
@@ -61,10 +99,10 @@ outbox_actor::behavior_type make_outbox(
   };
   return {
     [=](outbox_opened& x) {
-      const auto shard = x.shard;
-      auto slots = state->shards.contains(shard) ? slot_list{x.slots} : std::nullopt;
-      state->shards.insert_or_assign(shard, std::move(x));
-      tell(shard, true, std::move(slots));
+      const auto [known, is_new] = state->shards.try_emplace(x.shard, x);
+      tell(x.shard, true, is_new ? std::nullopt : slot_list{x.slots});
+      announce_rows(self, {x.shard, x.rows, arrived_slots(known->second.slots, x.slots)});
+      known->second = std::move(x);
     },
     [=](const outbox_closed& x) {
       state->shards.erase(x.shard);
@@ -81,15 +119,8 @@ outbox_actor::behavior_type make_outbox(
     },
     [=](const read_outbox& x) {
       const auto found = state->shards.find(x.shard);
-      if (found == state->shards.end())
-        return outbox_page{};
-      try {
-        return read_page(found->second, x);
-      } catch (const unreadable_row& failure) {
-        if (failure.why() != ec::corrupt)
-          throw;
-        return outbox_page{}; // The replica ends as soon as it applies something.
-      }
+      return found == state->shards.end() ? outbox_page{}
+                                          : read_page_if_whole(found->second, x);
     },
   };
 }

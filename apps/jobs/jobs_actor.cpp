@@ -39,6 +39,12 @@ std::vector<job_row> jobs_of(std::vector<storage::outbox_row>& rows) {
   return result;
 }
 
+bool is_in(const std::vector<storage::slot_range>& slots, const std::string& job_name) {
+  const auto in = router::key_slot(job_name);
+  const auto found = std::ranges::lower_bound(slots, in, {}, &storage::slot_range::last);
+  return found != slots.end() && found->contains(in);
+}
+
 /// Tells a service which run it executes.
 router::attachments run_attachment(const std::string& name, const job_run& run) {
   return {{"job-run", run_id(name, run.due, 1)}};
@@ -112,24 +118,12 @@ void jobs_state::on(const router::data_changed& x) {
   }
 }
 
-// Runs in the other slots go on.
-void jobs_state::slots_moved(
-  shard_id shard, const std::vector<storage::slot_range>& slots) {
-  auto& owned = shards_.at(shard);
-  owned.jobs.keep_only([&](const std::string& job_name) {
-    const auto in = router::key_slot(job_name);
-    const auto found
-      = std::ranges::lower_bound(slots, in, {}, &storage::slot_range::last);
-    return found != slots.end() && found->contains(in);
-  });
-  owned.unread.reset();
-  owned.read_again_at = time_point::max();
-  read_page(shard, {}, ++owned.reading);
-}
-
 void jobs_state::on(const storage::outbox_owned& x) {
-  if (x.slots_now && shards_.contains(x.shard))
-    return slots_moved(x.shard, *x.slots_now);
+  if (x.slots_now && shards_.contains(x.shard)) { // Runs in the other slots go on.
+    shards_.at(x.shard).jobs.keep_only(
+      [&](const std::string& job_name) { return is_in(*x.slots_now, job_name); });
+    return;
+  }
   const auto was_owned = shards_.erase(x.shard) > 0;
   if (was_owned)
     vacant_since_[x.shard] = now().now;
@@ -144,35 +138,28 @@ void jobs_state::on(const storage::outbox_owned& x) {
     owned_shard{master.id, x.reader, shard_jobs{master, [this](const job_order& order) {
                                                   return schedule_of(order, zones_);
                                                 }}});
-  read_page(x.shard, {}, 0);
+  read_page(x.shard, {});
 }
 
-void jobs_state::read_page(
-  shard_id shard, const storage::outbox_place& from, std::uint64_t reading) {
+void jobs_state::read_page(shard_id shard, const storage::outbox_place& from) {
   const auto report = report_to(shard);
-  const auto is_wanted
-    = [this, shard, reading, mastership = shards_.at(shard).mastership] {
-        const auto found = shards_.find(shard);
-        return found != shards_.end() && found->second.mastership == mastership
-               && found->second.reading == reading;
-      };
+  const auto mastership = shards_.at(shard).mastership;
   self_
     ->request(
       shards_.at(shard).reader, patience,
       storage::read_outbox{shard, from, page_count, page_bytes})
     .then(
-      [this, report, shard, reading, is_wanted](storage::outbox_page& x) {
-        if (!is_wanted())
-          return;
+      [this, report, shard, mastership](storage::outbox_page& x) {
         report(
           [&](shard_jobs& jobs, moment at) { return jobs.read(jobs_of(x.rows), at); });
-        if (x.next)
-          read_page(shard, *x.next, reading);
-      },
-      [this, shard, from, is_wanted](const error& why) {
-        if (!is_wanted())
-          return;
         const auto found = shards_.find(shard);
+        if (x.next && found != shards_.end() && found->second.mastership == mastership)
+          read_page(shard, *x.next);
+      },
+      [this, shard, mastership, from](const error& why) {
+        const auto found = shards_.find(shard);
+        if (found == shards_.end() || found->second.mastership != mastership)
+          return;
         environment_->context->log.warn(
           "jobs cannot be read; it is tried again", "shard", shard, "why", why);
         found->second.unread = from;
@@ -204,7 +191,7 @@ void jobs_state::tick(std::uint64_t number) {
   for (auto& [shard, x] : shards_) {
     if (x.unread && x.read_again_at <= now().now) {
       x.read_again_at = time_point::max();
-      read_page(shard, *std::exchange(x.unread, std::nullopt), x.reading);
+      read_page(shard, *std::exchange(x.unread, std::nullopt));
     }
     perform(shard, x.jobs.tick(now()));
   }

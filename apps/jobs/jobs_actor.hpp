@@ -129,7 +129,6 @@ private:
     /// Where to go on reading the jobs, after an attempt that has failed.
     std::optional<storage::outbox_place> unread{};
     time_point read_again_at = time_point::max();
-    std::uint64_t reading = 0; // The jobs are read anew when slots have moved.
   };
   struct counters {
     counter& done;
@@ -147,9 +146,7 @@ private:
   /// master.
   [[nodiscard]] reporter report_to(shard_id shard);
   void perform(shard_id shard, const shard_jobs::output& out);
-  void slots_moved(shard_id shard, const std::vector<storage::slot_range>& slots);
-  void
-  read_page(shard_id shard, const storage::outbox_place& from, std::uint64_t reading);
+  void read_page(shard_id shard, const storage::outbox_place& from);
   void write(shard_id shard, const shard_jobs::write& x);
   void request(shard_id shard, const shard_jobs::request& x);
   void ask_service(const shard_jobs::request& x, std::function<void(const error&)> done);

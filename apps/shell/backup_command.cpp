@@ -201,6 +201,11 @@ expected<int> back_up(const backup_request& x) {
   const auto shards = client.ask(storage::v1::ShardsQuery{}, x.deadline);
   if (!shards)
     return shards.error();
+  // A failure is ignored, because `check_slots` decides.
+  if (const auto moves = client.ask(storage::v1::SlotMovesQuery{}, x.deadline);
+      moves && !moves->left().moves().empty())
+    return fail(
+      ec::wrong_state, "slots are moving; try again when 'slots moves' shows none");
   auto trouble = std::error_code{};
   if (!std::filesystem::create_directory(x.directory, trouble))
     return trouble ? system_error("cannot create " + x.directory, trouble.value())

@@ -121,6 +121,25 @@ class SlotMoves(LocalClusterTest):
         self.fails(self.shell("slots move 0-9 0"), 1, "shard 0 is the catalog")
         self.fails(self.shell("slots move 9-16384 1"), 2, "within 0-16383")
 
+    def test_jobs_go_on_in_their_new_shard_and_moves_can_be_cancelled(self):
+        self.first_up(3)
+        names = sorted(f"job{i}" for i in range(6))
+        url = f"http://{self.nodes()[0]['http']}/health"
+        for name in names:
+            self.ask("jobs add", name, '"every 1 s" get', url)
+        self.ask("slots move 0-16383 2")
+        self.await_moves()
+        begin = time.monotonic()
+        wait_until(lambda: sorted(x["name"] for x in self.ask("jobs")) == names, "all jobs, once")
+        before = {name: self.ask("jobs history", name) for name in names}
+        wait_until(lambda: all(self.ask("jobs history", x) != before[x] for x in names), "runs")
+        print(f"all jobs have run {time.monotonic() - begin:.1f} s after the moves", flush=True)
+        self.ask("slots rebalance")
+        self.ask("slots cancel")
+        self.await_moves()
+        self.assertGreater(len(self.ask("slots rebalance --dry-run")["moves"]), 0)
+        self.fails(self.shell("slots rebalnce"), 2, "did you mean 'slots rebalance'?")
+
     def test_the_master_of_source_target_or_catalog_dies(self):
         slow = environment(TROUPE_SLOTS_AT_ONCE="16", TROUPE_SLOTS_PAGE_BYTES="1 KiB",
                            TROUPE_SLOTS_RATE="128 KiB")
