@@ -65,7 +65,7 @@ troupe_script_test(large_reads_test ALONE)
 troupe_script_test(chaos_test LONG)
 troupe_script_test(sim_scenario_test)
 troupe_script_test(examples_test LONG)
-troupe_script_test(tutorial_test LONG)
+troupe_script_test(tutorial_test)
 
 # A program with a service and a command that loads it, for tests of calls.
 troupe_protos(troupe_counter_proto counter.proto)
