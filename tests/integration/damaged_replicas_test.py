@@ -69,7 +69,11 @@ class DamagedReplicasTest(LocalClusterTest):
 
     def recovers(self, asked, what, fault_at=None):
         begin = fault_at or time.monotonic()
-        wait_until(lambda: self.is_whole(asked), what)
+        try:
+            wait_until(lambda: self.is_whole(asked), what)
+        except TimeoutError:
+            logs = "".join(f"\n{x['name']}:\n{self.log_of(x)[-4000:]}" for x in self.nodes())
+            self.fail(f"timed out: {what}\n{self.shards(asked)}{logs}")
         took = time.monotonic() - begin
         print(f"{what}: {took:.1f} s", flush=True)
         if FULL:
