@@ -81,6 +81,9 @@ placer::output placer::written(
       facts_.placed(*put.what, *versions[i]);
     else if (versions[i])
       facts_.slot_map_written();
+    // A repair that was not written must not make the next attempt pause.
+    if (versions[i] && put.is_repair)
+      note_repair(put.what->shard, now);
     if (versions[i] && !put.move.empty())
       begun.push_back(std::move(put.move));
   }
@@ -186,9 +189,8 @@ void placer::improve(output& out, time_point now) {
     auto next = with_move(shard.wanted, move);
     out.puts.push_back(
       {placement_key(move.shard), encode(next), has_version{shard.version}});
-    writing_.push_back({std::move(next), describe(move, in)});
-    if (move.leaving && shard.damaged.contains(move.leaving->replica))
-      note_repair(move.shard, now);
+    const auto is_repair = move.leaving && shard.damaged.contains(move.leaving->replica);
+    writing_.push_back({std::move(next), describe(move, in), is_repair});
   }
   if (!plan.masterships.empty() && !is_handing_over_ && now >= handover_at_) {
     is_handing_over_ = true;

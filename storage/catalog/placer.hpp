@@ -110,6 +110,7 @@ private:
   struct pending_put {
     std::optional<placement> what; ///< None: the slot map.
     std::string move{};            ///< For people; or empty.
+    bool is_repair = false;
   };
   std::vector<pending_put> writing_; ///< The puts under way, in their order.
   bool is_handing_over_ = false;

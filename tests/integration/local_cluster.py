@@ -83,9 +83,10 @@ def is_gone(pid):
     """Whether the process has ended; a zombie that nobody reaped has."""
     try:
         state = Path(f"/proc/{pid}/stat").read_text(encoding="utf-8").rsplit(")", 1)[1].split()[0]
+        # The first thread is a zombie while the others still hold the files and ports.
+        return state in "ZX" and len(os.listdir(f"/proc/{pid}/task")) <= 1
     except (FileNotFoundError, ProcessLookupError):
         return True
-    return state in "ZX"
 
 
 def is_locked(data_dir):

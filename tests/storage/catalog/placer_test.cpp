@@ -252,4 +252,29 @@ TEST_CASE_FIXTURE(
   CHECK(repairs[3] - repairs[2] >= 4min);
 }
 
+TEST_CASE_FIXTURE(
+  placer_fixture, "placer: a repair that was not written is tried again") {
+  place(4);
+  const auto replica = placed.at(shard_id{1}).members.back().replica;
+  const auto repairs = [&](const placer::output& out) {
+    return std::ranges::any_of(out.puts, [&](const auto& x) {
+      return x.key == placement_key(shard_id{1})
+             && std::ranges::count(placement_in(x).members, replica, &member::replica)
+                  == 0;
+    });
+  };
+  const auto is_repaired_soon = [&](placer::output out) {
+    for (auto i = 0; i < 10 && out.puts.empty(); ++i)
+      out = wait(1s);
+    return repairs(out);
+  };
+  auto entry = registry::view_entry{};
+  entry.key.name = damage_prefix + std::string{"1"};
+  entry.owner = registry::owner_id{test::node_of(9)};
+  entry.value = encode(damage_entry{shard_id{1}, replica, "a bit has changed"});
+  REQUIRE(is_repaired_soon(
+    push(test::push_of(registry::entry_kind::shard_role, std::move(entry)))));
+  CHECK(is_repaired_soon(core.failed(now)));
+}
+
 } // namespace troupe::storage
