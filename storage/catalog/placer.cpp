@@ -81,7 +81,7 @@ placer::output placer::written(
       facts_.placed(*put.what, *versions[i]);
     else if (versions[i])
       facts_.slot_map_written();
-    // A repair that was not written must not make the next attempt pause.
+    // Only a written repair starts the pause between repairs; a failed one is retried.
     if (versions[i] && put.is_repair)
       note_repair(put.what->shard, now);
     if (versions[i] && !put.move.empty())
