@@ -88,7 +88,7 @@ public:
   /// Closes the door without losing commands. Refuses new connections, executes all
   /// commands that have arrived, even in part, and closes each connection after its last
   /// reply. Closes the remaining ones after `within`. Then calls `done` on one of its
-  /// loops, unless the door is destroyed before. Call it once, on any thread.
+  /// loops, unless the door is destroyed first. Call it once, on any thread.
   virtual void drain(duration within, std::function<void()> done) = 0;
 
   /// The address in use, with the real port if 0 was asked for.

@@ -28,7 +28,8 @@ public:
   [[nodiscard]] static std::vector<storage::row_place>
   rows_of(const storage::write_record& x);
 
-  /// Returns the write; none if a row has changed. `at` is the LSN that it had. `versions` are
+  /// Returns the lost write `x`, ready to be sent again, or none if one of its rows has
+  /// changed since. `at` is the LSN of the lost write. `versions` are
   /// the present ones of `rows_of(x)`, none for rows that do not exist.
   [[nodiscard]] std::optional<storage::conditional_write> again(
     const storage::write_record& x, lsn at,

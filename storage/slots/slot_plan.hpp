@@ -58,7 +58,7 @@ struct slot_plan {
 
 /// Returns the map in which all `shards` own equally many slots, give or take one, and for
 /// which the fewest slots move.
-/// @pre `shards` is not empty, and has all owners of `x`.
+/// @pre `shards` is not empty, and lists every shard that owns a slot in `x`.
 [[nodiscard]] slot_map balanced(slot_map x, const std::vector<shard_id>& shards);
 
 /// Returns what must move to make `present` equal to `wanted`, ascending.

@@ -130,7 +130,7 @@ config_set node_world::config_of(std::size_t index) const {
   auto& storage = result.of<storage::storage_config>();
   storage.shard_count = static_cast<std::uint32_t>(options_.shard_count);
   storage.replica_count = static_cast<std::uint32_t>(options_.replica_count);
-  // Clients use few slots, so that only large moves concern them.
+  // Simulated clients use few slots. Move half of all at once, so that moves hit theirs.
   result.of<storage::mover_config>().slots_at_once = storage::slot_count / 2;
   result.of<storage::mover_config>().page_bytes = kib(1);
   turn_knobs(options_.knobs, result);

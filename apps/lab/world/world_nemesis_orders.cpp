@@ -1,4 +1,4 @@
-// What operators order: replicas and slots move. Part of `world_nemesis`.
+// The part of `world_nemesis` that acts as an operator: it moves replicas and slots.
 #include "apps/lab/world/ask.hpp"
 #include "apps/lab/world/world_nemesis.hpp"
 #include "cluster/identity_store.hpp"
