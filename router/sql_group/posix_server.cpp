@@ -3,9 +3,13 @@
 #include "router/sql_group/posix_program.hpp"
 
 #include <algorithm>
+#include <cerrno>
 #include <charconv>
 #include <chrono>
 #include <csignal>
+#include <cstdio>
+#include <cstdlib>
+#include <cstring>
 #include <filesystem>
 #include <fstream>
 #include <optional>
@@ -14,6 +18,7 @@
 #include <utility>
 #include <vector>
 
+#include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -36,14 +41,63 @@ std::string read_file(const fs::path& path) {
   return {std::istreambuf_iterator<char>{file}, {}};
 }
 
+/// Writes `text` durably, with the owner and mode of `original` if that file exists.
+/// Returns 0 or an errno.
+int fill_file(int file, std::string_view text, const fs::path& original) {
+  struct stat before {};
+  const auto exists = ::stat(original.c_str(), &before) == 0;
+  if (exists && ::fchown(file, before.st_uid, before.st_gid) != 0)
+    return errno;
+  // The server must be able to read a new file, whatever the umask of the node is.
+  if (::fchmod(file, exists ? before.st_mode & 07777U : 0644U) != 0)
+    return errno;
+  while (!text.empty()) {
+    const auto count = ::write(file, text.data(), text.size());
+    if (count >= 0)
+      text.remove_prefix(static_cast<std::size_t>(count));
+    else if (errno != EINTR)
+      return errno;
+  }
+  return ::fsync(file) == 0 ? 0 : errno;
+}
+
+/// Returns 0 or an errno.
+int sync_folder(const fs::path& path) {
+  const auto folder = ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  if (folder < 0)
+    return errno;
+  const auto result = ::fsync(folder) == 0 ? 0 : errno;
+  ::close(folder);
+  return result;
+}
+
+error cannot_write(const fs::path& path, int reason) {
+  auto text = "cannot write " + path.string() + ": " + std::strerror(reason);
+  if (reason == EACCES || reason == EPERM)
+    text += "; the node must run as root, or own the file and its folder";
+  return fail(ec::system, std::move(text));
+}
+
+/// Replaces the file, or the target of a symlink, atomically and durably.
 error write_file(const fs::path& path, const std::string& text) {
-  auto file = std::ofstream{path, std::ios::binary | std::ios::trunc};
-  file << text;
-  file.close();
-  return file ? error{}
-              : fail(
-                ec::system, "cannot write " + path.string()
-                              + "; the node must run as root, or own the file");
+  auto trouble = std::error_code{};
+  const auto target = fs::weakly_canonical(path, trouble);
+  if (trouble)
+    return cannot_write(path, trouble.value());
+  // MariaDB does not read this file, because its name does not end with ".cnf".
+  auto temporary = target.string() + ".new-XXXXXX";
+  const auto file = ::mkostemp(temporary.data(), O_CLOEXEC);
+  if (file < 0)
+    return cannot_write(path, errno);
+  auto reason = fill_file(file, text, target);
+  ::close(file);
+  if (reason == 0 && ::rename(temporary.c_str(), target.c_str()) != 0)
+    reason = errno;
+  if (reason == 0)
+    reason = sync_folder(target.parent_path());
+  else
+    ::unlink(temporary.c_str());
+  return reason == 0 ? error{} : cannot_write(path, reason);
 }
 
 void sleep_for(duration x) {
@@ -295,6 +349,9 @@ error write_sql_options(const sql_process& x, const sql_options& options) {
       return why;
   if (place->including.empty())
     return {};
+  // A file that cannot be read would count as empty, and lose the operator's options.
+  if (!std::ifstream{place->including}.is_open())
+    return fail(ec::system, "cannot read " + place->including);
   const auto main = read_file(place->including);
   const auto with = with_include(main, *place);
   return main == with ? error{} : write_file(place->including, with);
