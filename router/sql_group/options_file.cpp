@@ -26,6 +26,12 @@ expected<sql_options_place> options_place_of(const std::vector<std::string>& com
                        "--defaults-file=FILE, so that troupe can configure it");
   const auto suffix = option_in(command, "--defaults-group-suffix");
   const auto file = option_in(command, "--defaults-file");
+  // MariaDB changes to its data directory when it starts, so `sql_process::folder` does not
+  // tell what the path was relative to.
+  if (!file.empty() && !file.starts_with('/'))
+    return fail(
+      ec::wrong_state, "it was started with a relative path in --defaults-file; start it "
+                       "with an absolute path, so that troupe can configure it");
   const auto section = "mariadbd" + suffix;
   if (!file.empty())
     return sql_options_place{file + ".troupe", file, section};

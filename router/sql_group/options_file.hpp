@@ -24,7 +24,7 @@ struct sql_options_place {
 };
 
 /// Finds the place for a server that was started by `command`. Fails with ec::wrong_state
-/// if it reads no files.
+/// if it reads no files, or if its `--defaults-file` is a relative path.
 [[nodiscard]] expected<sql_options_place>
 options_place_of(const std::vector<std::string>& command);
 

@@ -139,5 +139,10 @@ TEST_CASE("sql options: they are where the server reads them last") {
   CHECK(options_place_of(command{"mariadbd", "--no-defaults"}) == ec::wrong_state);
 }
 
+TEST_CASE("sql options: a relative defaults file is refused") {
+  const auto command = std::vector<std::string>{"mariadbd", "--defaults-file=my.cnf"};
+  CHECK(options_place_of(command) == ec::wrong_state);
+}
+
 } // namespace
 } // namespace troupe::router
