@@ -35,8 +35,11 @@ expected<sql_options_place> options_place_of(const std::vector<std::string>& com
   const auto section = "mariadbd" + suffix;
   if (!file.empty())
     return sql_options_place{file + ".troupe", file, section};
+  // A server with a suffix also reads [mariadbd] in the file of a server without one. MariaDB
+  // reads the files in alphabetical order, and the last value of an option applies.
+  const auto* const name = suffix.empty() ? "90-troupe" : "91-troupe";
   return sql_options_place{
-    std::string{debian_folder} + "90-troupe" + suffix + ".cnf", {}, section};
+    std::string{debian_folder} + name + suffix + ".cnf", {}, section};
 }
 
 std::string options_text(const sql_options_place& place, const sql_options& x) {

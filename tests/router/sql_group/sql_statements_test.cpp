@@ -130,7 +130,7 @@ TEST_CASE("sql options: they are where the server reads them last") {
     == sql_options_place{"/etc/mysql/mariadb.conf.d/90-troupe.cnf", "", "mariadbd"});
   CHECK(
     *options_place_of(command{"mariadbd", "--defaults-group-suffix=.b"})
-    == sql_options_place{"/etc/mysql/mariadb.conf.d/90-troupe.b.cnf", "", "mariadbd.b"});
+    == sql_options_place{"/etc/mysql/mariadb.conf.d/91-troupe.b.cnf", "", "mariadbd.b"});
   const auto own = options_place_of(command{"mariadbd", "--defaults-file=/x/my.cnf"});
   CHECK(*own == sql_options_place{"/x/my.cnf.troupe", "/x/my.cnf", "mariadbd"});
   const auto once = with_include("[mariadbd]", *own);
@@ -142,6 +142,16 @@ TEST_CASE("sql options: they are where the server reads them last") {
 TEST_CASE("sql options: a relative defaults file is refused") {
   const auto command = std::vector<std::string>{"mariadbd", "--defaults-file=my.cnf"};
   CHECK(options_place_of(command) == ec::wrong_state);
+}
+
+TEST_CASE("sql options: the file of a server with a suffix sorts after the plain one") {
+  using command = std::vector<std::string>;
+  const auto plain = options_place_of(command{"mariadbd"});
+  const auto suffixed
+    = options_place_of(command{"mariadbd", "--defaults-group-suffix=.b"});
+  REQUIRE(plain);
+  REQUIRE(suffixed);
+  CHECK(plain->file < suffixed->file);
 }
 
 } // namespace
