@@ -73,7 +73,7 @@ std::string options_text(const sql_options_place& place, const sql_options& x) {
 
 std::string with_include(std::string text, const sql_options_place& place) {
   const auto line = "!include " + place.file + "\n";
-  if (text.find(line) != std::string::npos)
+  if (text.starts_with(line) || text.find('\n' + line) != std::string::npos)
     return text;
   if (!text.empty() && !text.ends_with('\n'))
     text += '\n';

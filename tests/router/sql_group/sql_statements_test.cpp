@@ -154,5 +154,13 @@ TEST_CASE("sql options: the file of a server with a suffix sorts after the plain
   CHECK(plain->file < suffixed->file);
 }
 
+TEST_CASE("sql options: an include that is commented out does not count") {
+  const auto place = sql_options_place{"/x/my.cnf.troupe", "/x/my.cnf", "mariadbd"};
+  const auto line = std::string{"!include /x/my.cnf.troupe\n"};
+  const auto comment = "# " + line;
+  CHECK(with_include(comment, place) == comment + line);
+  CHECK(with_include(line, place) == line);
+}
+
 } // namespace
 } // namespace troupe::router
