@@ -128,7 +128,10 @@ error chaos_run::work(nemesis& faults, client_pool& clients, app_load* app) {
     app->stop();
   if (auto trouble = read_back(clients))
     return trouble;
-  return app != nullptr ? read_back(*app) : error{};
+  if (auto trouble = app != nullptr ? read_back(*app) : error{})
+    return trouble;
+  note_deaths(faults);
+  return {};
 }
 
 error chaos_run::read_back(client_pool& clients) {
