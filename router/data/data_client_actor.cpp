@@ -138,9 +138,11 @@ void data_client::on(const data_changed& x) {
   auto before = std::exchange(snapshot_, x.now);
   calls_.home_is(snapshot_->self);
   auto out = data_calls::output{};
-  for (const auto& [shard, replica] : before->local)
-    if (!snapshot_->local.contains(shard))
+  for (const auto& [shard, replica] : before->local) {
+    const auto found = snapshot_->local.find(shard);
+    if (found == snapshot_->local.end() || found->second != replica)
       calls_.lost(shard, snapshot_->self, now(), out);
+  }
   calls_.map_is(snapshot_->map, now(), out);
   perform(std::move(out));
 }

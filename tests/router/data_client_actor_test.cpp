@@ -215,6 +215,19 @@ TEST_CASE("data_client: a replica of this node that ended is asked no more") {
   CHECK(x.log_of(n2, s1).remote.size() == 1);
 }
 
+TEST_CASE("data_client: a write is sent again when the local replica is replaced") {
+  auto x = data_client_fixture{};
+  x.tell_map({{s1, {3, n1}}});
+  x.tell(write_request());
+  REQUIRE(x.log_of(n1, s1).local.size() == 1);
+  auto next = x.add_replica(n1, s1); // It writes to the same log.
+  x.system.self()->send(
+    x.router, storage::replica_opened{s1, caf::actor_cast<storage::replica_actor>(next)});
+  x.system.settle();
+  x.system.advance(50ms); // Less than `resend_after`.
+  CHECK(x.log_of(n1, s1).local.size() == 2);
+}
+
 TEST_CASE("data_client: its session opens with its first write and closes with it") {
   auto x = data_client_fixture{};
   CHECK(x.sessions.open_count() == 0);
