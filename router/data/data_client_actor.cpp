@@ -37,8 +37,8 @@ private:
   caf::actor_addr owner_; // Weak: the owner holds this.
 };
 
-} // namespace
-
+/// Sends requests to the replica on this node, or to the data router. `sink` gets the
+/// answers.
 void hand_over(
   data_calls::dispatch x, const data_snapshot& snapshot, const data_router_actor& router,
   const std::shared_ptr<data_sink>& sink) {
@@ -48,6 +48,8 @@ void hand_over(
   else
     caf::anon_send(router, forward{x.shard, x.node, std::move(x.requests), sink});
 }
+
+} // namespace
 
 // -- data_client
 

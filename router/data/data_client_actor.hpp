@@ -26,12 +26,6 @@
 
 namespace troupe::router {
 
-/// Sends requests to the replica on this node, or to the data router. `sink` gets the
-/// answers. Call it from any thread.
-void hand_over(
-  data_calls::dispatch x, const data_snapshot& snapshot, const data_router_actor& router,
-  const std::shared_ptr<data_sink>& sink);
-
 /// The messages that an actor with a `data_client` must accept and pass to it.
 using data_client_parts = caf::typed_actor<
   caf::reacts_to<data_changed>, caf::reacts_to<data_answers>,
