@@ -8,8 +8,11 @@ namespace troupe::lab {
 
 std::string join(const std::vector<std::string>& words, std::string_view between) {
   auto result = std::string{};
-  for (const auto& word : words)
-    result.append(result.empty() ? "" : between).append(word);
+  auto separator = std::string_view{""};
+  for (const auto& word : words) {
+    result.append(separator).append(word);
+    separator = between;
+  }
   return result;
 }
 
