@@ -32,12 +32,13 @@ error check(const sim_request& request) {
       "--cores-only simulates the replicas of one shard; leave --shards out");
   const auto replica_count
     = request.replica_count.value_or(request.node_count.value_or(3));
+  const auto flag = std::string{request.replica_count ? "--replicas" : "--nodes"};
   if (replica_count > 9)
     return fail(
       ec::invalid_argument,
-      "--nodes is " + std::to_string(replica_count)
-        + ", but with --cores-only each holds a replica of one shard, which has at most "
-          "9");
+      flag + " is " + std::to_string(replica_count)
+        + ", but with --cores-only each node holds a replica of one shard, which has at "
+          "most 9");
   return {};
 }
 
