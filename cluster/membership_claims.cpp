@@ -74,7 +74,7 @@ member membership::moderated(const member& claim, time_point now) const {
     return result;
   auto suspected
     = known->state == member_state::suspect && same_refutation(claim, *known);
-  if (!suspected || !suspicions_.at(claim.node.id).ripe(now)) {
+  if (!suspected || !suspicions_.at(claim.node.id).min_elapsed(now)) {
     result.state = member_state::suspect;
     result.gone_for = {};
   }

@@ -37,7 +37,9 @@ public:
   void defer(duration lost) { start_ += lost; }
 
   /// Returns true if the suspicion has lasted for at least `min`.
-  [[nodiscard]] bool ripe(time_point now) const { return now >= start_ + limits_.min; }
+  [[nodiscard]] bool min_elapsed(time_point now) const {
+    return now >= start_ + limits_.min;
+  }
 
   /// When the member is declared dead unless it refutes.
   [[nodiscard]] time_point deadline() const;

@@ -40,11 +40,11 @@ TEST_CASE("suspicion: further accusers than expected are not passed on") {
   CHECK(!open.confirm(numbered(3)));
 }
 
-TEST_CASE("suspicion: it is ripe after the minimum time") {
+TEST_CASE("suspicion: min_elapsed is true after the minimum time") {
   auto t0 = time_point{};
   auto open = suspicion{numbered(1), {.expected = 1, .min = 2s, .max = 30s}, t0};
-  CHECK(!open.ripe(t0 + 1'999ms));
-  CHECK(open.ripe(t0 + 2s));
+  CHECK(!open.min_elapsed(t0 + 1'999ms));
+  CHECK(open.min_elapsed(t0 + 2s));
 }
 
 TEST_CASE("suspicion: defer extends the time-out") {
@@ -52,5 +52,5 @@ TEST_CASE("suspicion: defer extends the time-out") {
   auto open = suspicion{numbered(1), {.expected = 0, .min = 2s, .max = 30s}, t0};
   open.defer(5s);
   CHECK(open.deadline() == t0 + 7s);
-  CHECK(!open.ripe(t0 + 6s));
+  CHECK(!open.min_elapsed(t0 + 6s));
 }
