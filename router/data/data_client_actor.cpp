@@ -118,7 +118,7 @@ std::optional<seen_record> data_client::needed_by(const data_read_request& x) co
   if (x.seen && x.seen->shard == *shard)
     result.at = std::max(result.at, x.seen->at);
   else if (x.seen)
-    return x.seen; // The slot has moved since, and `data_calls` knows what to do.
+    return x.seen; // The slot has moved, so `data_calls` sends the read to the master.
   return result;
 }
 

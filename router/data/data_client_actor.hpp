@@ -45,7 +45,8 @@ public:
   /// Called once with the outcome, in the actor that owns the client.
   using callback = std::function<void(data_outcome)>;
 
-  /// Limit for the sessions of one client, and so for its writes under way.
+  /// Limit for the sessions of one client. Each has up to `session_writes_max` writes
+  /// under way.
   static constexpr std::size_t sessions_max = 32;
 
   /// @pre `owner` is the actor whose state this is in.
@@ -58,7 +59,7 @@ public:
   /// Closes the sessions. The callbacks of requests under way are not called.
   ~data_client();
 
-  /// `done` may run before these return. Each client is a session: see
+  /// `done` may run before these return. For which earlier writes a read sees, see
   /// `data_read_request::level`.
   void write(data_write_request x, callback done);
   void read(data_read_request x, callback done);
@@ -86,10 +87,10 @@ private:
     std::optional<write_under_way> write;
   };
 
-  /// Notes what the caller sees of a shard.
+  /// Records the shard position in `x`, so that later reads return nothing older.
   void note(const data_outcome& x);
 
-  /// Returns what the reply to `x` must show at least.
+  /// Returns the record that a slave must have applied before it answers `x`.
   [[nodiscard]] std::optional<seen_record> needed_by(const data_read_request& x) const;
 
   /// A session that accepts another write; null if there is none.

@@ -29,8 +29,8 @@ public:
   rows_of(const storage::write_record& x);
 
   /// Returns the lost write `x`, ready to be sent again, or none if one of its rows has
-  /// changed since. `at` is the LSN of the lost write. `versions` are
-  /// the present ones of `rows_of(x)`, none for rows that do not exist.
+  /// changed since. `at` is the LSN of the lost write. `versions` are the present ones of
+  /// `rows_of(x)`, none for rows that do not exist.
   [[nodiscard]] std::optional<storage::conditional_write> again(
     const storage::write_record& x, lsn at,
     const std::vector<std::optional<std::uint64_t>>& versions) const;

@@ -64,7 +64,7 @@ std::string options_text(const sql_options_place& place, const sql_options& x) {
            "rpl-semi-sync-slave-kill-conn-timeout = 1\n"
            "rpl-semi-sync-master-wait-point = AFTER_SYNC\n"
            "rpl-semi-sync-master-timeout = 100000000000\n"
-           "# Only troupe starts replication, and opens a master.\n"
+           "# Only troupe starts replication and makes a master writable.\n"
            "skip-slave-start = 1\n"
            "read-only = 1\n"
            "init-rpl-role = "

@@ -16,8 +16,8 @@ namespace troupe::router {
 struct sql_options_place {
   std::string file; ///< For the options of troupe alone.
 
-  /// The server reads only this file, which therefore has to include the other one. Empty:
-  /// it reads both.
+  /// The server's `--defaults-file`, which must include `file`. Empty if the server reads
+  /// `file` by default.
   std::string including{};
   std::string section; ///< "mariadbd", or with the suffix of one of several servers.
   bool operator==(const sql_options_place&) const = default;

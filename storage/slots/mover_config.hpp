@@ -1,5 +1,5 @@
-/// The settings for moving slots. `keys()` describes them. Only the settings of one node
-/// apply: the one with the master of the catalog.
+/// The settings for moving slots. `keys()` describes them. The cluster uses the values of
+/// the node that hosts the catalog's master.
 #pragma once
 
 #include "actors/base/config.hpp"

@@ -145,7 +145,7 @@ error chaos_run::read_back(client_pool& clients) {
   return {};
 }
 
-/// Its data can only be checked when no call is left that could change it.
+/// Waits for the app's calls to end first, because they could still change the data.
 error chaos_run::read_back(app_load& app) {
   tell_("waiting for the calls of the app");
   const auto rested = happens_within(rest_deadline, [&app] { return app.idle(); });
@@ -328,7 +328,7 @@ void chaos_run::check_effect() {
 }
 
 void chaos_run::add(violation x) {
-  // The app's are always wanted.
+  // A scenario can switch off only these properties; all others are always reported.
   const auto optional = x.property == alive || x.property == live || x.property == bounded
                         || x.property == property::nothing_lost;
   const auto wanted

@@ -33,7 +33,8 @@ class chaos_run {
 public:
   using listener = std::function<void(const std::string&)>;
 
-  /// Refers to all arguments. `make_workload` is empty when there is no app.
+  /// The reference arguments must outlive the run. `make_workload` is empty when there is
+  /// no app.
   chaos_run(
     const scenario& what, std::uint64_t seed, const fault_plan& plan,
     const workload_maker& make_workload, node_processes& nodes, const run_folder& folder,
@@ -75,7 +76,7 @@ private:
   listener tell_;
   apps::process_signals& signals_;
   run_record record_;
-  violations own_; // Of the properties in `run_properties`.
+  violations own_; // Found by this class and by the app, not by `run_checks`.
   std::uint64_t seed_;
   run_clock clock_; // Restarted when the cluster is ready.
 };
