@@ -26,8 +26,8 @@ expected<sql_options_place> options_place_of(const std::vector<std::string>& com
                        "--defaults-file=FILE, so that troupe can configure it");
   const auto suffix = option_in(command, "--defaults-group-suffix");
   const auto file = option_in(command, "--defaults-file");
-  // MariaDB changes to its data directory when it starts, so `sql_process::folder` does not
-  // tell what the path was relative to.
+  // MariaDB changes to its data directory when it starts, so `sql_process::folder` does
+  // not tell what the path was relative to.
   if (!file.empty() && !file.starts_with('/'))
     return fail(
       ec::wrong_state, "it was started with a relative path in --defaults-file; start it "
@@ -35,8 +35,8 @@ expected<sql_options_place> options_place_of(const std::vector<std::string>& com
   const auto section = "mariadbd" + suffix;
   if (!file.empty())
     return sql_options_place{file + ".troupe", file, section};
-  // A server with a suffix also reads [mariadbd] in the file of a server without one. MariaDB
-  // reads the files in alphabetical order, and the last value of an option applies.
+  // A server with a suffix also reads [mariadbd] in the file of a server without one.
+  // MariaDB reads the files in alphabetical order, and the last value applies.
   const auto* const name = suffix.empty() ? "90-troupe" : "91-troupe";
   return sql_options_place{
     std::string{debian_folder} + name + suffix + ".cnf", {}, section};
