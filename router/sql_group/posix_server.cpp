@@ -41,16 +41,8 @@ std::string read_file(const fs::path& path) {
   return {std::istreambuf_iterator<char>{file}, {}};
 }
 
-/// Writes `text` durably, with the owner and mode of `original` if that file exists.
 /// Returns 0 or an errno.
-int fill_file(int file, std::string_view text, const fs::path& original) {
-  struct stat before {};
-  const auto exists = ::stat(original.c_str(), &before) == 0;
-  if (exists && ::fchown(file, before.st_uid, before.st_gid) != 0)
-    return errno;
-  // The server must be able to read a new file, whatever the umask of the node is.
-  if (::fchmod(file, exists ? before.st_mode & 07777U : 0644U) != 0)
-    return errno;
+int write_durably(int file, std::string_view text) {
   while (!text.empty()) {
     const auto count = ::write(file, text.data(), text.size());
     if (count >= 0)
@@ -59,6 +51,16 @@ int fill_file(int file, std::string_view text, const fs::path& original) {
       return errno;
   }
   return ::fsync(file) == 0 ? 0 : errno;
+}
+
+/// Gives `file` the owner and mode of `original` if that exists. Returns 0 or an errno.
+int copy_rights(int file, const fs::path& original) {
+  struct stat before {};
+  const auto exists = ::stat(original.c_str(), &before) == 0;
+  if (exists && ::fchown(file, before.st_uid, before.st_gid) != 0)
+    return errno;
+  // The server must be able to read a new file, whatever the umask of the node is.
+  return ::fchmod(file, exists ? before.st_mode & 07777U : 0644U) == 0 ? 0 : errno;
 }
 
 /// Returns 0 or an errno.
@@ -71,33 +73,46 @@ int sync_folder(const fs::path& path) {
   return result;
 }
 
-error cannot_write(const fs::path& path, int reason) {
-  auto text = "cannot write " + path.string() + ": " + std::strerror(reason);
-  if (reason == EACCES || reason == EPERM)
-    text += "; the node must run as root, or own the file and its folder";
-  return fail(ec::system, std::move(text));
+/// Replaces the file atomically and durably. Returns 0 or an errno.
+int replace_file(const fs::path& path, std::string_view text) {
+  // MariaDB does not read this file, because its name does not end with ".cnf".
+  auto temporary = path.string() + ".new-XXXXXX";
+  const auto file = ::mkostemp(temporary.data(), O_CLOEXEC);
+  if (file < 0)
+    return errno;
+  auto result = copy_rights(file, path);
+  if (result == 0)
+    result = write_durably(file, text);
+  ::close(file);
+  if (result == 0 && ::rename(temporary.c_str(), path.c_str()) != 0)
+    result = errno;
+  if (result == 0)
+    return sync_folder(path.parent_path());
+  ::unlink(temporary.c_str());
+  return result;
 }
 
-/// Replaces the file, or the target of a symlink, atomically and durably.
+/// Durable, but not atomic. Returns 0 or an errno.
+int overwrite_file(const fs::path& path, std::string_view text) {
+  const auto file = ::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
+  if (file < 0)
+    return errno;
+  const auto result = write_durably(file, text);
+  ::close(file);
+  return result;
+}
+
+/// Writes the file, or the target of a symlink.
 error write_file(const fs::path& path, const std::string& text) {
   auto trouble = std::error_code{};
   const auto target = fs::weakly_canonical(path, trouble);
-  if (trouble)
-    return cannot_write(path, trouble.value());
-  // MariaDB does not read this file, because its name does not end with ".cnf".
-  auto temporary = target.string() + ".new-XXXXXX";
-  const auto file = ::mkostemp(temporary.data(), O_CLOEXEC);
-  if (file < 0)
-    return cannot_write(path, errno);
-  auto reason = fill_file(file, text, target);
-  ::close(file);
-  if (reason == 0 && ::rename(temporary.c_str(), target.c_str()) != 0)
-    reason = errno;
+  auto reason = trouble ? trouble.value() : replace_file(target, text);
+  // The file is mounted into a container, or the node does not own it or its folder.
+  if (reason == EBUSY || reason == EACCES || reason == EPERM)
+    reason = overwrite_file(path, text);
   if (reason == 0)
-    reason = sync_folder(target.parent_path());
-  else
-    ::unlink(temporary.c_str());
-  return reason == 0 ? error{} : cannot_write(path, reason);
+    return {};
+  return fail(ec::system, "cannot write " + path.string() + ": " + std::strerror(reason));
 }
 
 void sleep_for(duration x) {
