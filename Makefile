@@ -56,7 +56,8 @@ chaos: build ## Run every scenario of tests/chaos on real processes
 	done
 
 mutants: build/build.ninja ## Break the code in known ways; the simulation must notice each
-	cmake --build build -j $(JOBS) --target troupe mall crash_simulation storage_unit
+	cmake --build build -j $(JOBS) --target troupe mall crash_simulation storage_unit \
+	  storage_integration
 	python3 tests/mutants/run.py build --jobs $(JOBS)
 
 model: setup-tests ## Search the model of the replication protocol; each broken rule must show

@@ -25,15 +25,24 @@ find_package(doctest 2.4 REQUIRED)
 find_package(mimalloc 2.0 REQUIRED)
 find_package(tsl-robin-map 1.2 REQUIRED)
 
-# Makes an imported target NAME of the pkg-config module MODULE. RocksDB has a CMake package
-# too, but Debian's names find modules that only its own build tree has.
+# RocksDB is linked statically. It counts each comparison of keys in a thread-local variable,
+# and in a shared library that makes writes a third slower. Debian's CMake package for RocksDB
+# is unusable: it needs Find modules that are not installed.
+find_library(TROUPE_ROCKSDB_LIBRARY NAMES librocksdb.a REQUIRED)
+find_path(TROUPE_ROCKSDB_HEADERS rocksdb/db.h REQUIRED)
+add_library(RocksDB::rocksdb STATIC IMPORTED GLOBAL)
+set_target_properties(RocksDB::rocksdb PROPERTIES
+  IMPORTED_LOCATION "${TROUPE_ROCKSDB_LIBRARY}"
+  INTERFACE_INCLUDE_DIRECTORIES "${TROUPE_ROCKSDB_HEADERS}"
+  INTERFACE_LINK_LIBRARIES "snappy;z;bz2;lz4;zstd")
+
+# Makes an imported target NAME of the pkg-config module MODULE.
 function(troupe_pkg_config NAME MODULE)
   string(MAKE_C_IDENTIFIER "${MODULE}" prefix)
   pkg_check_modules(${prefix} REQUIRED QUIET IMPORTED_TARGET GLOBAL ${MODULE})
   add_library(${NAME} ALIAS PkgConfig::${prefix})
 endfunction()
 
-troupe_pkg_config(RocksDB::rocksdb rocksdb)
 troupe_pkg_config(LibEdit::libedit libedit)
 troupe_pkg_config(ISAL::isal libisal)
 troupe_pkg_config(RE2::re2 re2)

@@ -7,11 +7,13 @@
 #include <array>
 #include <memory>
 #include <string_view>
+#include <tuple>
 #include <utility>
 #include <variant>
 #include <vector>
 
 #include <rocksdb/iterator.h>
+#include <rocksdb/slice_transform.h>
 
 namespace troupe::storage {
 
@@ -21,23 +23,45 @@ rocksdb::Slice to_slice(std::string_view x) { return {x.data(), x.size()}; }
 
 void must(const rocksdb::Status& status) { TROUPE_ASSERT(status.ok()); }
 
+/// Whether a deleted range may begin with this key: it names a space or a family.
+bool may_begin_range(const rocksdb::Slice& key) {
+  return key.size() == row_key_prefix_bytes
+         || key.size() == row_key_prefix_bytes + family_id_bytes;
+}
+
+/// Gives all keys the same insert hint, except those of deleted ranges. RocksDB 7.8 keeps
+/// ranges in another skip list, and a shared hint corrupts both lists (its issue 5118).
+class one_hint final : public rocksdb::SliceTransform {
+public:
+  [[nodiscard]] const char* Name() const override { return "troupe.one_hint"; }
+  [[nodiscard]] rocksdb::Slice Transform(const rocksdb::Slice&) const override {
+    return {};
+  }
+  [[nodiscard]] bool InDomain(const rocksdb::Slice& key) const override {
+    return !may_begin_range(key);
+  }
+};
+
 struct row_change {
-  slot in;
+  slot_space in;
+  std::string_view key; // Views `what->key`, so that sorting need not read `what`.
   const effect* what = nullptr;
 };
 
 /// Returns the last change of each row that the records change. They are in the order of
-/// RocksDB's keys, because an ascending batch takes a third less time to write.
+/// RocksDB's keys, because an ascending batch takes half the time to write.
 std::vector<row_change> last_changes(const std::vector<record_ptr>& records) {
   auto result = std::vector<row_change>{};
+  result.reserve(records.size());
   for (const auto& x : records) {
     if (const auto* dropped = dropped_by(*x))
-      std::erase_if(result, [&](const row_change& y) { return dropped->contains(y.in); });
-    for_each_effect(*x, [&](slot in, const effect& e) { result.push_back({in, &e}); });
+      std::erase_if(
+        result, [&](const row_change& y) { return dropped->contains(y.in.slot); });
+    for_each_effect(*x, [&](slot in, const effect& e) {
+      result.push_back({{in, e.space}, e.key, &e});
+    });
   }
-  const auto place = [](const row_change& x) {
-    return std::pair<slot_space, std::string_view>{{x.in, x.what->space}, x.what->key};
-  };
+  const auto place = [](const row_change& x) { return std::tie(x.in, x.key); };
   std::ranges::reverse(result);
   std::ranges::stable_sort(result, {}, place);
   const auto older = std::ranges::unique(result, {}, place);
@@ -47,24 +71,30 @@ std::vector<row_change> last_changes(const std::vector<record_ptr>& records) {
 
 } // namespace
 
+// The rows of a batch ascend. With a hint, the search for the place of a row begins at the
+// previous row, and not at the top of the skip list. That saves a third of the time.
+void rocksdb_changes::speed_up(rocksdb::Options& out) {
+  out.allow_concurrent_memtable_write = false; // One thread writes to a store.
+  out.memtable_insert_with_hint_prefix_extractor = std::make_shared<one_hint>();
+}
+
 rocksdb::Status rocksdb_changes::take(const apply_batch& batch, rocksdb::DB& rows) {
   // First, because `last_changes` has only the changes behind it.
   for (const auto& x : batch.records)
     if (const auto* dropped = dropped_by(*x))
-      must(batch_.DeleteRange(
+      remove_range(
         row_prefix({dropped->first, space::keys}),
-        row_end({dropped->last, space::fields})));
+        row_end({dropped->last, space::fields}));
   auto ended = row_place{};
   for (const auto& x : last_changes(batch.records)) {
-    const auto in = slot_space{x.in, x.what->space};
-    if (!ended.key.empty() && in == ended.in && x.what->key.starts_with(ended.key))
+    if (!ended.key.empty() && x.in == ended.in && x.key.starts_with(ended.key))
       continue; // An earlier change: no family is used again after its end.
     if (ends_family(*x.what)) {
-      ended = {in, x.what->key};
+      ended = {x.in, x.what->key};
       if (auto status = remove_family(ended, rows); !status.ok())
         return status;
     } else {
-      take(in, *x.what);
+      take(x.in, *x.what);
     }
   }
   take(batch.dedup);
@@ -76,6 +106,11 @@ void rocksdb_changes::put_own(const std::string& key, const std::string& value) 
 }
 
 void rocksdb_changes::remove(const std::string& key) { must(batch_.Delete(key)); }
+
+void rocksdb_changes::remove_range(const std::string& begin, const std::string& end) {
+  TROUPE_ASSERT(may_begin_range(begin));
+  must(batch_.DeleteRange(begin, end));
+}
 
 /// Deletes the rows of a small family one by one. RocksDB can delete a range at once, but
 /// every such range slows down all reads until it is compacted away.
@@ -91,8 +126,10 @@ rocksdb::Status rocksdb_changes::remove_family(const row_place& id, rocksdb::DB&
   auto found = std::vector<std::string>{};
   for (i->Seek(begin); i->Valid() && found.size() <= single_rows_max; i->Next())
     found.push_back(i->key().ToString());
-  if (i->status().IsIncomplete() || found.size() > single_rows_max)
-    return batch_.DeleteRange(begin, end);
+  if (i->status().IsIncomplete() || found.size() > single_rows_max) {
+    remove_range(begin, end);
+    return rocksdb::Status::OK();
+  }
   for (const auto& key : found)
     remove(key);
   return i->status();

@@ -16,6 +16,9 @@ namespace troupe::storage {
 
 class rocksdb_changes {
 public:
+  /// Sets the options with which RocksDB writes these batches fastest.
+  static void speed_up(rocksdb::Options& out);
+
   /// `bytes`: the expected size.
   explicit rocksdb_changes(std::size_t bytes) : batch_{bytes} {}
 
@@ -37,6 +40,7 @@ private:
   void take(const dedup_changes& x);
   void put(const std::string& prefix, const effect& x);
   void remove(const std::string& key);
+  void remove_range(const std::string& begin, const std::string& end);
   [[nodiscard]] rocksdb::Status remove_family(const row_place& id, rocksdb::DB& rows);
 
   rocksdb::WriteBatch batch_;

@@ -59,7 +59,7 @@ expected<store_copy> rocksdb_store::copy_to(const std::string& name) {
   // log is off.
   if (auto trouble = to_error(checkpoint->CreateCheckpoint(path, 0), path))
     return trouble;
-  // Records are applied meanwhile, so only the copy knows what it has.
+  // Records are applied during the checkpoint, so read the position from the copy.
   const auto copy = open_copy(path);
   if (!copy)
     return copy.error();

@@ -1,6 +1,7 @@
 /// Copies of a RocksDB database: its files as of one moment.
 ///
-/// RocksDB links the files with rows, which never change, and copies the small ones.
+/// A copy is a RocksDB checkpoint: the immutable SST files are hard-linked, the other files
+/// are copied.
 #pragma once
 
 #include "actors/base/error.hpp"

@@ -1,6 +1,7 @@
 #include "storage/rocksdb_engine.hpp"
 
 #include "storage/posix_disk.hpp"
+#include "storage/rocksdb_changes.hpp"
 #include "storage/rocksdb_store.hpp"
 #include "storage/store_directory.hpp"
 
@@ -68,6 +69,7 @@ rocksdb_engine::rocksdb_engine(const store_config& config, rocksdb::Env* env)
   if (env != nullptr)
     options_->env = env;
   share_memory(*options_, config);
+  rocksdb_changes::speed_up(*options_);
   share_threads(*options_, config);
   leave_durability_to_us(*options_);
   bound_files(*options_);
