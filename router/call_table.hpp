@@ -16,13 +16,13 @@
 #pragma once
 
 #include "actors/base/error.hpp"
+#include "actors/base/numbered_table.hpp"
 #include "actors/base/random.hpp"
 #include "actors/base/time.hpp"
 #include "router/call.hpp"
 #include "router/call_config.hpp"
 #include "router/choice/app_mode.hpp"
 #include "router/choice/choose.hpp"
-#include "router/data/numbered_table.hpp"
 #include "router/joint_call.hpp"
 
 #include <cstddef>

@@ -107,7 +107,7 @@ void resp_clients::serve(tcp::socket socket, bool readonly) {
   connection->start();
 }
 
-// A new socket accepts these few bytes at once, or is not worth waiting for.
+// Best effort: one non-blocking write, then the socket closes.
 void resp_clients::refuse(tcp::socket socket) {
   auto ignored = boost::system::error_code{};
   socket.non_blocking(true, ignored);
@@ -176,8 +176,9 @@ void resp_clients::perform() {
     auto out = std::exchange(out_, {});
     for (auto& each : out.dispatches)
       send(each);
+    const auto at = now();
     for (auto& each : out.endings)
-      settle(each);
+      settle(each, at);
     for (auto* x : std::exchange(settled_, {}))
       x->resume();
   }
@@ -204,8 +205,11 @@ void resp_clients::send(data_calls::dispatch& what) {
 }
 
 void resp_clients::call(resp_connection& asker, const resp_call& call, data_call what) {
-  const auto id = calls_.call(std::move(what), call.since, out_);
-  callers_.emplace(id.value(), caller{&asker, call});
+  auto [tag, added] = callers_.add();
+  added = {&asker, call};
+  what.tag = tag;
+  static_cast<void>(
+    calls_.call(std::move(what), call.since, out_)); // The tag replaces the id.
   need_turn_end();
 }
 
@@ -220,7 +224,7 @@ resp_clients::read(const data_command& what, slot in, const seen_records* seen) 
     return std::nullopt;
   auto terms = storage::read_terms{door.reads};
   if (seen != nullptr) {
-    // Nobody tells a replica that is no member any more how old its rows are.
+    // A replica that was removed from the shard cannot measure its lag.
     const auto& members = snapshot_->map->find(*shard)->replicas;
     if (std::ranges::find(members, snapshot_->self) == members.end())
       return std::nullopt;
@@ -241,12 +245,12 @@ resp_clients::read(const data_command& what, slot in, const seen_records* seen) 
   return near_reply{std::move(reply->reply), {*shard, reply->at}};
 }
 
-void resp_clients::settle(data_calls::ending& x) {
-  const auto found = callers_.find(x.id.value());
-  TROUPE_ASSERT(found != callers_.end());
-  const auto [asker, call] = found->second;
-  callers_.erase(found);
-  asker->settled(call, std::move(x.outcome));
+void resp_clients::settle(data_calls::ending& x, time_point now) {
+  const auto* found = callers_.find(x.tag);
+  TROUPE_ASSERT(found != nullptr);
+  const auto [asker, call] = *found;
+  callers_.erase(x.tag);
+  asker->settled(call, std::move(x.outcome), now);
   if (asker->enter_settled())
     settled_.push_back(asker);
 }
@@ -259,6 +263,10 @@ void resp_clients::take_mail() {
   // The map comes first, so that requests that are sent again go to the present master.
   if (mail_.changed)
     take_snapshot(at);
+  auto answer_count = out_.endings.size();
+  for (const auto& answers : mail_.answers)
+    answer_count += answers.size();
+  out_.endings.reserve(answer_count);
   for (auto& answers : mail_.answers)
     calls_.answered(std::move(answers), at, out_);
   for (const auto& node : mail_.lost)

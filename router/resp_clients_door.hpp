@@ -29,7 +29,7 @@ class resp_connection;
 
 /// What a connection needs to know when its call has ended.
 struct resp_call {
-  std::uint64_t ticket = 0;       ///< Of the pipeline.
+  std::uint64_t ticket = 0; ///< Identifies the command in the connection's pipeline.
   std::uint64_t write_number = 0; ///< In the write session; 0 for reads and waits.
   time_point since;
 };
@@ -65,7 +65,8 @@ public:
   [[nodiscard]] resp_shared& shared() const { return shared_; }
   [[nodiscard]] time_point now() const { return shared_.environment.clock->now(); }
 
-  /// What commands need. Valid until the next event.
+  /// Returns the environment for executing commands, valid until the next event. Also starts
+  /// the latency measurement of local reads.
   [[nodiscard]] door_environment facts() {
     began_ = now();
     auto result = facts_.at(began_);
@@ -115,7 +116,7 @@ private:
   void end_turn();
   void perform();
   void send(data_calls::dispatch& what);
-  void settle(data_calls::ending& x);
+  void settle(data_calls::ending& x, time_point now);
   void arm_timer();
   void close_connections();
 
@@ -129,7 +130,7 @@ private:
   data_snapshot_ptr snapshot_ = std::make_shared<data_snapshot>();
   data_calls calls_;
   data_calls::output out_;
-  std::unordered_map<std::uint64_t, caller> callers_; // By data_call_id.
+  numbered_table<caller> callers_; // By the tags of their calls.
 
   resp_facts facts_;
   time_point began_; // When the commands arrived that are being executed.

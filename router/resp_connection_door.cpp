@@ -170,7 +170,8 @@ void resp_connection::called(std::uint64_t ticket, std::string reply) {
   resume();
 }
 
-void resp_connection::settled(const resp_call& call, data_outcome outcome) {
+void resp_connection::settled(
+  const resp_call& call, data_outcome outcome, time_point now) {
   --call_count_;
   auto& metrics = clients_.shared().metrics;
   if (outcome.status != data_status::done)
@@ -178,7 +179,7 @@ void resp_connection::settled(const resp_call& call, data_outcome outcome) {
   const auto wait = waits_.find(call.ticket);
   if (wait != waits_.end())
     return settled_wait(wait, std::move(outcome));
-  const auto took = clients_.now() - call.since;
+  const auto took = now - call.since;
   if (call.write_number != 0)
     writes_->ended(call.write_number);
   (call.write_number != 0 ? metrics.write_latency : metrics.read_latency).record(took);

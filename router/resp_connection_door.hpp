@@ -43,7 +43,7 @@ public:
   void start();
 
   /// Reports the outcome of a call. Call `resume` after the last of several.
-  void settled(const resp_call& call, data_outcome outcome);
+  void settled(const resp_call& call, data_outcome outcome, time_point now);
   void resume();
 
   /// Sends the replies that are ready, and reads from the socket if the pipeline allows

@@ -5,6 +5,7 @@
 #pragma once
 
 #include "actors/base/line_limit.hpp"
+#include "actors/base/numbered_table.hpp"
 #include "actors/behavior.hpp"
 #include "cluster/peer.hpp"
 #include "registry/registry_actor.hpp"
@@ -13,7 +14,6 @@
 #include "router/choice/call_statistics.hpp"
 #include "router/consumer_nodes.hpp"
 #include "router/data/data_client_actor.hpp"
-#include "router/data/numbered_table.hpp"
 #include "router/keyed_calls.hpp"
 #include "router/messages.hpp"
 #include "router/service.hpp"

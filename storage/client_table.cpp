@@ -5,16 +5,18 @@
 namespace troupe::storage {
 
 ticket client_table::add(waiting_client x) {
-  auto result = ticket{++last_};
-  clients_.emplace(result, std::move(x));
-  return result;
+  auto [number, client] = clients_.add();
+  client = std::move(x);
+  return ticket{number};
 }
 
 std::optional<waiting_client> client_table::take(ticket x) {
-  auto found = clients_.extract(x);
-  if (found.empty())
+  auto* found = clients_.find(x.value());
+  if (found == nullptr)
     return std::nullopt;
-  return std::move(found.mapped());
+  auto result = std::move(*found);
+  clients_.erase(x.value());
+  return result;
 }
 
 void answer_batches::add(const std::shared_ptr<answer_sink>& to, data_answer x) {

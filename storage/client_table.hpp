@@ -5,11 +5,11 @@
 /// event is handled, and delivered at its end in one batch per asker.
 #pragma once
 
+#include "actors/base/numbered_table.hpp"
 #include "storage/data.hpp"
 
 #include <cstddef>
 #include <cstdint>
-#include <map>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -33,8 +33,7 @@ public:
   [[nodiscard]] std::size_t size() const { return clients_.size(); }
 
 private:
-  std::map<ticket, waiting_client> clients_;
-  std::uint64_t last_ = 0;
+  numbered_table<waiting_client, 16> clients_; // By ticket.
 };
 
 class answer_batches {

@@ -29,13 +29,14 @@ bool node_row::is_closed(const client_id& client) const {
 dedup_table::answer
 dedup_table::look_up(const request_id& request, const dedup_limits& limits) const {
   const auto& client = request.client;
-  if (auto node = nodes_.find(client.node);
-      node != nodes_.end() && node->second.is_closed(client))
-    return {verdict::expired, {}};
   auto found = clients_.find(client);
-  if (found == clients_.end())
+  if (found == clients_.end()) { // Closed clients have no row.
+    if (auto node = nodes_.find(client.node);
+        node != nodes_.end() && node->second.is_closed(client))
+      return {verdict::expired, {}};
     return {
       clients_.size() < limits.client_count_max ? verdict::fresh : verdict::full, {}};
+  }
   const auto& row = found->second.row;
   if (request.number < row.answered_below)
     return {verdict::answered, {}};

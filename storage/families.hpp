@@ -24,6 +24,10 @@ inline constexpr std::uint8_t owner_row = 2;
 
 inline constexpr std::size_t family_id_bytes = 8;
 
+/// The key of the row with the last id that was given to a family of the slot. It is in
+/// `space::fields`, and shorter than any id.
+inline constexpr auto last_family_key = std::string_view{"last"};
+
 /// Returns the id of the family that the row owns; empty if it owns none.
 [[nodiscard]] inline std::string_view family_of(const row& x) {
   if (x.type != owner_row || x.bytes.size() < family_id_bytes)

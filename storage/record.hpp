@@ -32,7 +32,13 @@ struct client_id {
   troupe::incarnation incarnation;
   std::uint64_t connection = 0; ///< Numbered from 1 in each incarnation.
 
-  friend auto operator<=>(const client_id&, const client_id&) = default;
+  friend bool operator==(const client_id&, const client_id&) = default;
+  friend std::strong_ordering operator<=>(const client_id& a, const client_id& b) {
+    if (a.node != b.node) // Much faster than to order them, and most are equal.
+      return a.node <=> b.node;
+    return std::pair{a.incarnation, a.connection}
+           <=> std::pair{b.incarnation, b.connection};
+  }
 };
 
 /// Identifies a request, so that it is executed only once.

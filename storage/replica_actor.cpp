@@ -164,8 +164,11 @@ void replica_shell::perform(replica_output& out) {
   }
   if (out.reads_taken)
     enqueue(core_->confirm_reads(now()));
-  for (auto& x : out.answers)
-    settle(x);
+  if (!out.answers.empty()) {
+    const auto at = now();
+    for (auto& x : out.answers)
+      settle(x, at);
+  }
   for (const auto& x : out.told)
     tell(x);
 }

@@ -143,8 +143,8 @@ private:
 
   // Requests.
   void take(std::vector<data_request>& requests, const std::shared_ptr<answer_sink>& to);
-  void take_write(const waiting_client& from, const data_request& x, data_write& what);
-  void take_read(waiting_client from, const data_request& x, data_read& what);
+  void take_write(waiting_client from, data_request& x, std::uint64_t wall_ms);
+  void take_read(waiting_client from, data_request& x, std::uint64_t wall_ms);
   void take_wait(const waiting_client& from, const data_wait& what);
   void take_closings(const waiting_client& from, dedup_trim_record& what);
   [[nodiscard]] std::optional<direct_reply>
@@ -160,7 +160,7 @@ private:
   void begin_digest();
   void perform(replica_output& out);
   void use_store(const position& at);
-  void settle(answer& x);
+  void settle(answer& x, time_point now);
   void tell(const news& x);
   void tell_listener();
   void answer_now(const waiting_client& to, data_answer x);
@@ -172,10 +172,7 @@ private:
   void answer_transfers();
 
   [[nodiscard]] bool overloaded() const;
-  [[nodiscard]] time_point deadline_of(const data_request& x) const;
-  [[nodiscard]] std::uint64_t wall_ms() const {
-    return to_wall_ms(environment_.context->clock->wall_time());
-  }
+  [[nodiscard]] time_point deadline_of(const data_request& x, time_point since) const;
   [[nodiscard]] time_point now() const { return environment_.context->clock->now(); }
 
   pointer self_;

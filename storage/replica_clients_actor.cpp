@@ -21,16 +21,19 @@ void replica_shell::on(remote_requests& x) {
 /// Passes reads and writes to the core together, in their order.
 void replica_shell::take(
   std::vector<data_request>& requests, const std::shared_ptr<answer_sink>& to) {
+  const auto since = now();
+  const auto wall_ms = to_wall_ms(environment_.context->clock->wall_time());
+  asked_.reserve(requests.size());
   for (auto& x : requests) {
-    auto from = waiting_client{to, x.id, now(), false};
+    auto from = waiting_client{to, x.id, since, false};
     if (overloaded() || clients_.size() >= limits_.clients_max)
       answer_now(
         from,
         {.id = x.id, .status = answer_status::busy, .reply = {}, .at = {}, .master = {}});
-    else if (auto* write = std::get_if<data_write>(&x.what))
-      take_write(from, x, *write);
-    else if (auto* read = std::get_if<data_read>(&x.what))
-      take_read(std::move(from), x, *read);
+    else if (std::holds_alternative<data_write>(x.what))
+      take_write(std::move(from), x, wall_ms);
+    else if (std::holds_alternative<data_read>(x.what))
+      take_read(std::move(from), x, wall_ms);
     else if (const auto* wait = std::get_if<data_wait>(&x.what))
       take_wait(from, *wait);
     else if (auto* move = std::get_if<slot_request>(&x.what))
@@ -44,18 +47,22 @@ void replica_shell::take(
 }
 
 void replica_shell::take_write(
-  const waiting_client& from, const data_request& x, data_write& what) {
+  waiting_client from, data_request& x, std::uint64_t wall_ms) {
+  auto& what = std::get<data_write>(x.what);
+  const auto deadline = deadline_of(x, from.since);
   asked_.emplace_back(write_request{
-    clients_.add(from), what.request, what.answered_below, x.in, std::move(what.what),
-    wall_ms(), what.mode, deadline_of(x)});
+    clients_.add(std::move(from)), what.request, what.answered_below, x.in,
+    std::move(what.what), wall_ms, what.mode, deadline});
 }
 
 void replica_shell::take_read(
-  waiting_client from, const data_request& x, data_read& what) {
+  waiting_client from, data_request& x, std::uint64_t wall_ms) {
+  auto& what = std::get<data_read>(x.what);
+  const auto deadline = deadline_of(x, from.since);
   from.is_read = true;
   asked_.emplace_back(read_request{
     clients_.add(std::move(from)), what.level, x.in, std::move(what.keys),
-    std::move(what.what), wall_ms(), deadline_of(x), what.seen, what.lag_max});
+    std::move(what.what), wall_ms, deadline, what.seen, what.lag_max});
 }
 
 void replica_shell::take_wait(const waiting_client& from, const data_wait& what) {
@@ -93,18 +100,18 @@ replica_shell::read_directly(slot in, const read_terms& terms, const row_query& 
   }
 }
 
-time_point replica_shell::deadline_of(const data_request& x) const {
-  return now() + std::clamp(x.time_left, duration{0}, limits_.deadline_max);
+time_point replica_shell::deadline_of(const data_request& x, time_point since) const {
+  return since + std::clamp(x.time_left, duration{0}, limits_.deadline_max);
 }
 
 // -- answers
 
 void replica_shell::on(read_answered& x) {
-  settle(x.what);
+  settle(x.what, now());
   finish();
 }
 
-void replica_shell::settle(answer& x) {
+void replica_shell::settle(answer& x, time_point now) {
   auto client = clients_.take(x.to);
   if (!client)
     return;
@@ -120,7 +127,7 @@ void replica_shell::settle(answer& x) {
   if (out.status == answer_status::ok) {
     (client->is_read ? metrics_->reads : metrics_->writes).add();
     (client->is_read ? metrics_->read_time : metrics_->commit_time)
-      .record(now() - client->since);
+      .record(now - client->since);
   }
   answer_now(*client, std::move(out));
 }

@@ -110,10 +110,11 @@ const std::vector<config_key>& storage_config::keys() {
       "storage.batch_bytes."),
     key(
       "apply_interval", &c::apply_interval, {0ms, 10s},
-      "Longest time that committed writes wait in memory until they are written to RocksDB "
-      "together. They are in the log and visible to readers before that. Longer saves "
-      "writes of keys that change often. It also makes failovers longer, because the new "
-      "master writes the waiting changes first."),
+      "Time that committed writes wait in memory until they are written to RocksDB together. "
+      "They are in the log and visible to readers before that. A busy shard waits up to "
+      "five times as long, unless messages or jobs are waiting. Longer saves CPU time. It "
+      "also makes failovers longer, because the new master writes the waiting changes "
+      "first."),
     key.bytes(
       "row_table_bytes", &c::row_table_bytes, {kib(0), gib(1'024)},
       "Memory for recently read and written keys that are in RocksDB, too. Each shard that "

@@ -31,6 +31,8 @@ struct data_call {
   std::optional<seen_record> seen{}; ///< The newest one of its shard; none: nothing.
   /// If no master can be reached, rows that are older than `lag_max` will do.
   bool older_without_master = false;
+
+  std::uint64_t tag = 0; ///< Chosen by the caller, and returned in its ending.
 };
 
 /// How a call ended.

@@ -46,11 +46,12 @@ data_call_id data_calls::call(data_call x, time_point now, output& out) {
   auto bytes = bytes_of(x);
   if (auto why = obstacle(x, bytes, now)) {
     auto id = data_call_id{calls_.skip()};
-    out.endings.push_back({id, outcome_of(*why, x.shard, x.in)});
+    out.endings.push_back({id, outcome_of(*why, x.shard, x.in), x.tag});
     return id;
   }
   auto [number, call] = calls_.add();
   call.number = number;
+  call.tag = x.tag;
   call.asked = x.shard;
   auto& request = call.request;
   request.in = x.in;
@@ -69,7 +70,7 @@ data_call_id data_calls::call(data_call x, time_point now, output& out) {
 void data_calls::end(pending& x, data_outcome outcome, output& out) {
   if (x.stage == stage::held)
     leave_hold(x);
-  out.endings.push_back({data_call_id{x.number}, std::move(outcome)});
+  out.endings.push_back({data_call_id{x.number}, std::move(outcome), x.tag});
   bytes_ -= x.bytes;
   calls_.erase(x.number);
 }

@@ -23,11 +23,11 @@
 #include "actors/base/config.hpp"
 #include "actors/base/config_key.hpp"
 #include "actors/base/error.hpp"
+#include "actors/base/numbered_table.hpp"
 #include "actors/base/random.hpp"
 #include "actors/base/time.hpp"
 #include "router/data/data_call.hpp"
 #include "router/data/data_map.hpp"
-#include "router/data/numbered_table.hpp"
 #include "router/data/replica_choice.hpp"
 
 #include <chrono>
@@ -85,6 +85,7 @@ public:
   struct ending {
     data_call_id id;
     data_outcome outcome;
+    std::uint64_t tag = 0; ///< Of the call.
   };
 
   /// What the caller must do, in this order. Events append to it, so that several can
@@ -144,6 +145,7 @@ private:
 
   struct pending {
     std::uint64_t number = 0;
+    std::uint64_t tag = 0;
     std::optional<shard_id> asked;
     std::optional<shard_id> shard; // None while the owner of the slot is unknown.
     storage::data_request request;

@@ -2,6 +2,7 @@
 
 #include "actors/base/assert.hpp"
 
+#include <algorithm>
 #include <set>
 #include <utility>
 
@@ -10,9 +11,8 @@ namespace troupe::router {
 data_map::data_map(
   std::uint64_t version, storage::slot_map slots, std::map<shard_id, shard_route> shards,
   std::map<node_id, data_node> nodes)
-    : version_{version}, slots_{std::move(slots)},
-      by_slot_(storage::slot_count), shards_{std::move(shards)}, nodes_{
-                                                                   std::move(nodes)} {
+    : version_{version}, slots_{std::move(slots)}, shards_{std::move(shards)},
+      nodes_{std::move(nodes)} {
   auto next = std::size_t{0}; // The lowest first slot that the next range may have.
   auto owners = std::set<shard_id>{};
   for (const auto& [range, shard] : slots_.ranges) {
@@ -20,17 +20,18 @@ data_map::data_map(
     TROUPE_ASSERT(next <= range.first.value() && range.first <= range.last);
     next = std::size_t{range.last.value()} + 1;
     TROUPE_ASSERT(next <= storage::slot_count);
-    for (auto i = std::size_t{range.first.value()}; i < next; ++i)
-      by_slot_[i] = shard.value();
   }
   owner_count_ = owners.size();
 }
 
 std::optional<shard_id> data_map::shard_of(slot in) const {
   TROUPE_ASSERT(in.value() < storage::slot_count);
-  if (by_slot_.empty() || by_slot_[in.value()] == storage::catalog_shard.value())
+  // Faster than a table of all slots, which seldom stays in the CPU's caches.
+  const auto found = std::ranges::partition_point(
+    slots_.ranges, [in](const auto& x) { return x.slots.last < in; });
+  if (found == slots_.ranges.end() || !found->slots.contains(in))
     return std::nullopt;
-  return shard_id{by_slot_[in.value()]};
+  return found->shard;
 }
 
 const shard_route* data_map::find(shard_id shard) const {

@@ -95,7 +95,6 @@ private:
   std::uint64_t version_ = 0;
   storage::slot_map slots_;
   std::size_t owner_count_ = 0;
-  std::vector<std::uint32_t> by_slot_; // Shard of each slot; 0, the catalog, owns none.
   std::map<shard_id, shard_route> shards_;
   std::map<node_id, data_node> nodes_;
 };

@@ -13,7 +13,8 @@
 #include <string>
 #include <string_view>
 #include <variant>
-#include <vector>
+
+#include <boost/container/small_vector.hpp>
 
 namespace troupe::router {
 
@@ -38,8 +39,12 @@ struct data_command {
   /// An expiry in milliseconds, an increment, or a seed. 0 for commands that have none.
   std::int64_t number = 0;
   /// Keys and values, and other arguments that are sent verbatim.
-  std::vector<std::string_view> arguments;
+  boost::container::small_vector<std::string_view, 4> arguments;
 
+  /// Returns the arguments from the one at `first` on.
+  [[nodiscard]] request_arguments from(std::size_t first) const {
+    return {arguments.data() + first, arguments.size() - first};
+  }
   [[nodiscard]] bool has(data_flag x) const {
     return (flags & static_cast<std::uint16_t>(x)) != 0;
   }
@@ -53,7 +58,7 @@ struct data_command {
   /// Calls `visit(key)` for each key, in order.
   template <class Visit>
   void for_each_key(Visit visit) const {
-    router::for_each_key(*spec, arguments, visit);
+    router::for_each_key(*spec, from(0), visit);
   }
 
   friend bool operator==(const data_command&, const data_command&) = default;

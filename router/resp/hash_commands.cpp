@@ -41,7 +41,7 @@ std::string hmget(const data_command& x, live_rows& rows, const limits& most) {
     return error_reply(wrong_type);
   auto result = std::string{};
   put_array(result, x.arguments.size() - 1);
-  for (const auto& field : request_arguments{x.arguments}.subspan(1)) {
+  for (const auto& field : x.from(1)) {
     if (const auto found = hash.find(field))
       put_bulk(result, *found);
     else
@@ -142,7 +142,7 @@ std::string hdel(const data_command& x, live_rows& rows, const limits&) {
   if (hash.is_other())
     return error_reply(wrong_type);
   auto count = std::int64_t{0};
-  for (const auto& field : request_arguments{x.arguments}.subspan(1))
+  for (const auto& field : x.from(1))
     count += hash.remove(field) ? 1 : 0;
   return integer_reply(count);
 }

@@ -144,7 +144,7 @@ std::string hscan(const data_command& x, live_rows& rows, const limits& most) {
   auto names = std::vector<std::string>{};
   auto position = std::uint32_t{0};
   if (hash.size() > 0) {
-    const auto words = request_arguments{x.arguments}.subspan(2);
+    const auto words = x.from(2);
     if (auto trouble = read_scan_options(words, options); !trouble.empty())
       return error_reply(trouble);
     position = static_cast<std::uint32_t>(parse_cursor(x.arguments[1]).value_or(0));

@@ -6,12 +6,7 @@
 
 namespace troupe::router {
 
-namespace {
-
-/// The part with the last id that was given to a family of the slot. Shorter than any id.
-constexpr auto last_id_key = std::string_view{"last"};
-
-} // namespace
+using storage::last_family_key;
 
 std::optional<storage::row> live_rows::find(std::string_view key) {
   if (!changes_.empty()) {
@@ -40,10 +35,10 @@ void live_rows::put(std::string_view key, storage::row value) {
 }
 
 std::string live_rows::add_family() {
-  const auto last = find_part(last_id_key);
+  const auto last = find_part(last_family_key);
   added_family_
     = storage::family_after(last.value_or(std::string(storage::family_id_bytes, '\0')));
-  put_part(std::string{last_id_key}, added_family_);
+  put_part(std::string{last_family_key}, added_family_);
   return added_family_;
 }
 
@@ -74,20 +69,22 @@ std::string live_rows::stored_family(std::string_view key) const {
     return found->second;
   // A plain SET has not read the row: that would be most of its cost. So it reads the row
   // only if the slot has had families.
-  if (key == last_other_ || !stored_->get({in_, storage::space::fields}, last_id_key))
+  if (key == last_other_ || !stored_->get({in_, storage::space::fields}, last_family_key))
     return {};
   const auto old = stored_->get(in_, key);
   return old ? std::string{storage::family_of(*old)} : std::string{};
 }
 
 live_rows::family_ids live_rows::ended_families() const {
-  auto result = family_ids{added_family_};
+  auto result = family_ids{};
+  if (!added_family_.empty())
+    result.insert(added_family_);
   for (const auto& [key, value] : changes_)
-    result.insert(stored_family(key));
+    if (auto id = stored_family(key); !id.empty())
+      result.insert(std::move(id));
   for (const auto& [key, value] : changes_)
-    if (value)
+    if (value && !result.empty())
       result.erase(std::string{storage::family_of(*value)});
-  result.erase(std::string{});
   return result;
 }
 

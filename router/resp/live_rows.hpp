@@ -8,9 +8,12 @@
 
 #include "storage/evaluator.hpp"
 
+#include <array>
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory_resource>
 #include <optional>
 #include <set>
 #include <string>
@@ -64,7 +67,9 @@ private:
   const storage::row_view* stored_;
   slot in_;
   std::uint64_t wall_ms_;
-  std::map<std::string_view, std::optional<storage::row>> changes_;
+  std::array<std::byte, 256> buffer_; // Most commands change one row, without allocating.
+  std::pmr::monotonic_buffer_resource memory_{buffer_.data(), buffer_.size()};
+  std::pmr::map<std::string_view, std::optional<storage::row>> changes_{&memory_};
 
   std::map<std::string, std::optional<std::string>, std::less<>> parts_; // Changed ones.
   std::string added_family_;

@@ -303,7 +303,7 @@ void resp_pipeline::send(pipeline_request request, output& out) {
   auto kind = request.writes ? request_kind::write : request_kind::read;
   waiting_.push_back({kind, request.in, bytes, {}, {}, {}, {}});
   if (request.for_slaves)
-    waiting_.back().repeat = request;
+    waiting_.back().repeat = std::make_unique<pipeline_request>(request);
   (request.writes ? write_replies_ : read_replies_).asked();
   in_flight_bytes_ += bytes;
   out.requests.push_back(std::move(request));

@@ -35,12 +35,15 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
+
+#include <boost/container/small_vector.hpp>
 
 namespace troupe::router {
 
@@ -112,9 +115,9 @@ class resp_pipeline {
 public:
   /// What the caller must do. Events add to it.
   struct output {
-    std::vector<pipeline_request> requests; ///< In this order.
-    std::vector<pipeline_wait> waits;       ///< After them.
-    std::vector<pipeline_call> calls;       ///< After all others are answered.
+    boost::container::small_vector<pipeline_request, 16> requests; ///< In this order.
+    std::vector<pipeline_wait> waits;                              ///< After them.
+    std::vector<pipeline_call> calls; ///< After all others are answered.
     // For statistics:
     std::size_t command_count = 0;
     std::size_t rejected_count = 0; ///< Unknown or malformed commands.
@@ -188,7 +191,7 @@ private:
     std::optional<std::string> reply;
     std::string after;                // Replies to later commands that needed no shard.
     std::optional<seen_record> shows; // What the reply may show at most.
-    std::optional<pipeline_request> repeat; // If the reply is too old; for slaves only.
+    std::unique_ptr<pipeline_request> repeat; // If the reply is too old; for slaves only.
   };
 
   struct held_wait {

@@ -50,15 +50,15 @@ void answer_writes(turn& t) {
   auto& waiters = t.s.master->waiters;
   auto now = reached_now(t);
   auto furthest = std::max(now.async, now.semi);
-  for (auto i = waiters.begin(); i != waiters.end() && i->first <= furthest;) {
-    const auto& [seq, x] = *i;
-    if (seq > now.by(x.mode)) {
-      ++i;
-      continue;
-    }
-    answer_with_record(t, x.from, seq);
-    i = waiters.erase(i);
+  const auto end = std::ranges::upper_bound(waiters, furthest, {}, &write_waiter::seq);
+  auto kept = waiters.begin();
+  for (auto i = waiters.begin(); i != end; ++i) {
+    if (i->seq > now.by(i->mode))
+      *kept++ = *i;
+    else
+      answer_with_record(t, i->from, i->seq);
   }
+  waiters.erase(kept, end);
 }
 
 void announce(turn& t) {
@@ -69,14 +69,34 @@ void announce(turn& t) {
   t.out.told.emplace_back(became_master{t.s.at});
 }
 
+/// Returns the bytes of the records up to `last` that the store lacks.
+std::size_t waiting_bytes(const replica_state& s, lsn last) {
+  return s.log.bytes_after(s.applied) - s.log.bytes_after(last);
+}
+
+/// Whether the records up to `last` should wait for another interval.
+bool batch_may_grow(const replica_state& s, lsn last) {
+  return s.apply_intervals < s.self.apply_intervals_max
+         && waiting_bytes(s, last) >= s.apply_intervals * s.self.apply_growth_bytes
+         && (!s.master || s.master->last_urgent <= s.applied);
+}
+
+void plan_apply(turn& t, lsn last) {
+  if (t.s.apply_at == time_point::max())
+    t.s.apply_intervals = 0;
+  else if (t.now < t.s.apply_at || !batch_may_grow(t.s, last))
+    return;
+  t.s.apply_at = t.now + t.s.self.apply_after;
+  ++t.s.apply_intervals;
+}
+
 /// Whether the store should get the committed records up to `last` now.
 bool apply_is_due(const turn& t, lsn last) {
   // A new master serves nobody before the store has the records of earlier masters.
   auto awaited = (t.s.master && (t.s.applied < t.s.master->start || t.s.master->moving))
                  || !t.s.late.waiting.empty();
-  auto bytes = t.s.log.bytes_after(t.s.applied) - t.s.log.bytes_after(last);
   return awaited || t.s.apply_until || t.now >= t.s.apply_at
-         || bytes >= t.s.self.apply_bytes_max;
+         || waiting_bytes(t.s, last) >= t.s.self.apply_bytes_max;
 }
 
 } // namespace
@@ -105,7 +125,7 @@ void apply_more(turn& t) {
       = time_point::max(); // A time that has passed would wake the replica forever.
     return;
   }
-  t.s.apply_at = std::min(t.s.apply_at, t.now + t.s.self.apply_after);
+  plan_apply(t, last);
   if (!apply_is_due(t, last))
     return;
   t.s.apply_at = time_point::max();
@@ -122,9 +142,7 @@ void apply_more(turn& t) {
   t.out.apply = std::move(batch);
 }
 
-std::size_t unapplied_bytes(const replica_state& s) {
-  return s.log.bytes_after(s.applied) - s.log.bytes_after(s.commit);
-}
+std::size_t unapplied_bytes(const replica_state& s) { return waiting_bytes(s, s.commit); }
 
 void on_applied(turn& t, lsn seq) {
   TROUPE_ASSERT(seq == t.s.applying);

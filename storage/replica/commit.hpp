@@ -1,6 +1,7 @@
 /// Committing records, answering the writes that are committed, and applying them.
 ///
-/// This file owns `commit`, `applying`, `applied` and `apply_at` of `replica_state`.
+/// This file owns `commit`, `applying`, `applied`, `apply_at` and `apply_intervals` of
+/// `replica_state`.
 ///
 /// A master commits a record when a majority of the configured voters has it on disk and
 /// the record is of the master's own epoch. A majority is not enough for a record of an

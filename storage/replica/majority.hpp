@@ -6,7 +6,8 @@
 
 #include <algorithm>
 #include <functional>
-#include <vector>
+
+#include <boost/container/small_vector.hpp>
 
 namespace troupe::storage {
 
@@ -16,7 +17,7 @@ namespace troupe::storage {
 /// @pre this replica is the master.
 template <class Value, class Projection>
 [[nodiscard]] Value majority_value(const replica_state& s, Value own, Projection of) {
-  auto values = std::vector<Value>{};
+  auto values = boost::container::small_vector<Value, 7>{};
   for (const auto& x : s.config().members) {
     if (x.role != member_role::voter)
       continue;
@@ -25,7 +26,7 @@ template <class Value, class Projection>
   auto majority = s.config().majority();
   TROUPE_ASSERT(values.size() >= majority);
   auto nth = values.begin() + static_cast<std::ptrdiff_t>(majority - 1);
-  std::ranges::nth_element(values, nth, std::greater{});
+  std::nth_element(values.begin(), nth, values.end(), std::greater{});
   return *nth;
 }
 

@@ -50,6 +50,7 @@ struct peer {
 
 /// A client that waits for its write to be acknowledged.
 struct write_waiter {
+  lsn seq; ///< Its record.
   ticket from;
   ack_mode mode{};
   time_point deadline;
@@ -124,7 +125,10 @@ struct mastership {
   time_point handover_after; ///< When a master that must go may try again to hand over.
 
   row_table rows;
-  std::multimap<lsn, write_waiter> waiters; ///< By their record.
+  /// The newest record that the store should get soon. Messages and jobs are only sent then,
+  /// and further expired rows only found then.
+  lsn last_urgent;
+  std::deque<write_waiter> waiters; ///< In the order of their records.
   /// Requests that came before `start` was applied, or while their slot moves.
   std::deque<client_request> early;
   std::map<slot, waiting_slot> loads;

@@ -47,20 +47,29 @@ struct replica_config {
   /// the memory use when the store is slow.
   std::size_t unapplied_bytes_max = std::size_t{64} << 20;
 
-  /// Bytes of applied records that stay in memory for slaves that are slightly behind.
+  /// Bytes of applied records that a master keeps in memory for slaves that lack them.
   std::size_t tail_bytes = std::size_t{8} << 20;
 
   /// The same while slots are copied to another shard, which needs their changes.
   std::size_t move_tail_bytes = std::size_t{64} << 20;
 
+  /// Bytes of applied records that stay in memory when no slave or slot move needs them. A
+  /// lagging slave may need them after a failover. Larger slows writes by more cache misses.
+  std::size_t spare_tail_bytes = std::size_t{64} << 10;
+
   /// Maximum bytes of records that the store applies in one batch. The store gets a batch
   /// as soon as so many bytes are committed. Larger saves work; smaller blocks the replica
   /// for shorter times. At most `unapplied_bytes_max`.
-  std::size_t apply_bytes_max = std::size_t{256} << 10;
+  std::size_t apply_bytes_max = std::size_t{1} << 20;
 
-  /// Longest time that committed records wait for a larger batch. Longer saves work,
-  /// because a row that changes several times is written once.
+  /// Time that committed records wait for a larger batch. Longer saves work: RocksDB
+  /// inserts many ascending rows faster, and a row that changes several times only once.
   duration apply_after = std::chrono::milliseconds{100};
+
+  /// A batch waits up to this many intervals of `apply_after`, as long as it has grown by
+  /// `apply_growth_bytes` per interval on average.
+  std::uint32_t apply_intervals_max = 5;
+  std::size_t apply_growth_bytes = std::size_t{32} << 10;
 
   /// Maximum bytes of rows that a master keeps in memory although the store has them.
   std::size_t row_bytes_max = std::size_t{16} << 20;

@@ -51,7 +51,7 @@ std::optional<std::string> check_invariants(const replica_state& s) {
     "a master's epoch lacks its first record");
   must(m.start > s.commit || m.announced, "a first commit was not announced");
   must(
-    m.waiters.empty() || m.waiters.rbegin()->first <= end.seq,
+    m.waiters.empty() || m.waiters.back().seq <= end.seq,
     "a client waits for a record that is not in the log");
   for (const auto& [id, p] : m.peers) {
     must(p.match <= end.seq, "a slave acknowledged more than the log has");

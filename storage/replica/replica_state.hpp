@@ -86,6 +86,7 @@ struct replica_state {
   lsn applying; ///< Handed to the store up to here.
   lsn flushed;  ///< Would survive a crash up to here.
   time_point apply_at = time_point::max(); ///< When committed records have waited enough.
+  std::uint32_t apply_intervals = 0;       ///< How many will have passed at `apply_at`.
   std::optional<lsn> apply_until;          ///< Hands nothing behind it to the store.
   slot_book slots;
   dedup_table dedup;

@@ -8,14 +8,18 @@ namespace troupe::storage {
 
 namespace {
 
-// About 170 for the node of the tree, 30 for that of the clock, and 25 to 50 for the index.
-constexpr auto container_bytes = std::size_t{240};
+// About 190 for the node of the tree, 30 for that of the clock, and 25 to 50 for the index.
+constexpr auto container_bytes = std::size_t{256};
 
 // A drop must not take long, even if all rows were used.
 constexpr auto looks_max = 16;
 
 std::size_t bytes_of(std::string_view key, const std::optional<row>& value) {
   return container_bytes + key.size() + (value ? value->bytes.size() : 0);
+}
+
+bool is_last_family(slot_space in, std::string_view key) {
+  return in.space == space::fields && key == last_family_key;
 }
 
 } // namespace
@@ -30,9 +34,11 @@ void row_table::add(const record& x) {
     if (ends_family(e)) {
       auto& rows = rows_[in];
       for (auto i = rows.upper_bound(e.key);
-           i != rows.end() && i->first.starts_with(e.key); ++i)
+           i != rows.end() && std::string_view{i->first}.starts_with(e.key); ++i)
         set(*i, std::nullopt, x.at.seq);
     }
+    if (is_last_family(in, e.key))
+      without_families_.reset(in.slot.value());
     auto* which = row_at(in, e.key);
     if (which != nullptr)
       which->second.used = true;
@@ -45,15 +51,12 @@ void row_table::add(const record& x) {
 void row_table::stored(const record& x) {
   if (const auto* write = std::get_if<write_record>(&x.payload))
     requests_.erase(write->request);
-  for (; !pending_.empty() && pending_.front().at <= x.at.seq; pending_.pop_front()) {
-    const auto [at, which] = pending_.front();
-    if (which->second.pending == at) // Otherwise the row has changed again.
-      which->second.pending = lsn{0};
-  }
+  stored_ = x.at.seq;
   shrink();
 }
 
 void row_table::forget(const slot_range& slots) {
+  without_families_.reset();
   for (auto& [in, rows] : rows_)
     while (slots.contains(in.slot) && !rows.empty())
       drop(*rows.begin());
@@ -65,7 +68,7 @@ row_table::row_of_table* row_table::row_at(slot_space in, std::string_view key) 
 }
 
 row_table::row_of_table& row_table::add_row(slot_space in, std::string_view key) const {
-  auto& added = *rows_[in].try_emplace(std::string{key}).first;
+  auto& added = *rows_[in].emplace(key, entry{}).first;
   added.second.in = in;
   added.second.place = clock_.insert(clock_.end(), &added);
   index_.insert(&added);
@@ -79,7 +82,13 @@ void row_table::set(row_of_table& which, const std::optional<row>& value, lsn at
   x.value = value;
   bytes_ += bytes_of(key, x.value);
   x.pending = at;
-  pending_.push_back({at, &which});
+}
+
+/// Clears `pending` if the store has the change. In `stored`, that would cost a cache miss.
+row_table::entry& row_table::up_to_date(entry& x) const {
+  if (x.pending <= stored_)
+    x.pending = lsn{0};
+  return x;
 }
 
 void row_table::shrink() const {
@@ -94,7 +103,7 @@ bool row_table::drop_one() const {
   auto* oldest = static_cast<row_of_table*>(nullptr);
   for (auto i = 0; i < looks_max && !clock_.empty(); ++i) {
     auto* which = clock_.front();
-    if (which->second.pending == lsn{0}) {
+    if (up_to_date(which->second).pending == lsn{0}) {
       oldest = which;
       if (!std::exchange(which->second.used, false))
         break;
@@ -116,6 +125,9 @@ void row_table::drop(row_of_table& which) const {
 }
 
 const row_table::known_row* row_table::find(slot_space in, std::string_view key) const {
+  static const auto absent = known_row{};
+  if (is_last_family(in, key) && without_families_.test(in.slot.value()))
+    return &absent;
   auto* found = row_at(in, key);
   // The end of a family deletes its rows, but the store may still have them. A late
   // conditional write must not bring them back.
@@ -124,12 +136,12 @@ const row_table::known_row* row_table::find(slot_space in, std::string_view key)
   if (found == nullptr)
     return nullptr;
   found->second.used = true;
-  return &found->second;
+  return &up_to_date(found->second);
 }
 
 lsn row_table::pending(slot_space in, std::string_view key) const {
-  const auto* found = row_at(in, key);
-  return found == nullptr ? lsn{0} : found->second.pending;
+  auto* found = row_at(in, key);
+  return found == nullptr ? lsn{0} : up_to_date(found->second).pending;
 }
 
 lsn row_table::pending(const request_id& request) const {
@@ -141,6 +153,10 @@ std::optional<row> row_table::get(slot_space in, std::string_view key) const {
   if (const auto* found = find(in, key))
     return found->value;
   auto result = store_->get(in, key);
+  if (!result && is_last_family(in, key)) {
+    without_families_.set(in.slot.value());
+    return result;
+  }
   auto& added = add_row(in, key);
   added.second.value = result;
   bytes_ += result ? result->bytes.size() : 0;
@@ -159,9 +175,9 @@ void row_table::scan(
     ++next;
   };
   store_->scan(in, from, [&](std::string_view key, const row& value) {
-    while (go_on && next != rows.end() && next->first < key)
+    while (go_on && next != rows.end() && std::string_view{next->first} < key)
       visit_own();
-    if (go_on && next != rows.end() && next->first == key)
+    if (go_on && next != rows.end() && key == next->first)
       visit_own();
     else if (go_on)
       go_on = visit(key, value);

@@ -12,8 +12,8 @@
 
 #include "storage/evaluator.hpp"
 
+#include <bitset>
 #include <cstddef>
-#include <deque>
 #include <functional>
 #include <list>
 #include <map>
@@ -24,6 +24,7 @@
 #include <unordered_map>
 #include <utility>
 
+#include <boost/container/small_vector.hpp>
 #include <tsl/robin_map.h>
 #include <tsl/robin_set.h>
 
@@ -77,9 +78,22 @@ public:
   scan(slot_space in, std::string_view from, const row_visitor& visit) const override;
 
 private:
+  /// Stores keys of up to 32 bytes inline (a string: 15), which saves a cache miss.
+  class row_key {
+  public:
+    explicit row_key(std::string_view x) : bytes_{x.begin(), x.end()} {}
+    operator std::string_view() const { return {bytes_.data(), bytes_.size()}; }
+
+  private:
+    boost::container::small_vector<char, 32> bytes_;
+  };
+  struct key_order : std::less<std::string_view> {
+    using is_transparent = void;
+  };
+
   struct entry;
-  using rows_by_key = std::map<std::string, entry, std::less<>>;
-  using row_of_table = std::pair<const std::string, entry>;
+  using rows_by_key = std::map<row_key, entry, key_order>;
+  using row_of_table = std::pair<const row_key, entry>;
   struct entry : known_row {
     slot_space in;
     bool used = false;                          // Since the last look of `drop_one`.
@@ -117,24 +131,19 @@ private:
     }
   };
 
-  /// A change that the store lacks.
-  struct pending_change {
-    lsn at;
-    row_of_table* which;
-  };
-
   [[nodiscard]] row_of_table* row_at(slot_space in, std::string_view key) const;
   [[nodiscard]] row_of_table& add_row(slot_space in, std::string_view key) const;
   void set(row_of_table& which, const std::optional<row>& value, lsn at);
+  [[nodiscard]] entry& up_to_date(entry& x) const;
   void shrink() const;
   [[nodiscard]] bool drop_one() const;
   void drop(row_of_table& which) const;
 
   const row_view* store_;
   std::size_t bytes_max_;
-  tsl::robin_map<request_id, lsn, request_hash>
-    requests_;                         // Whose records the store lacks.
-  std::deque<pending_change> pending_; // In the order of the log.
+  lsn stored_; // The store has the records up to here.
+  // The requests whose records the store lacks.
+  tsl::robin_map<request_id, lsn, request_hash> requests_;
 
   // Reading adds rows and drops others.
   mutable std::unordered_map<slot_space, rows_by_key, place_hash> rows_;
@@ -145,6 +154,8 @@ private:
     index_;
   mutable std::list<row_of_table*> clock_; // All rows; `drop_one` looks at the first.
   mutable std::size_t bytes_ = 0;          // Of all rows.
+  // Slots that are known to lack the row `last_family_key`. Each SET looks for that row.
+  mutable std::bitset<slot_count> without_families_;
 };
 
 } // namespace troupe::storage

@@ -194,6 +194,10 @@ void evict_records(turn& t) {
     unneeded = std::min(unneeded, t.s.master->exporting.after);
   t.s.log.evict(unneeded, t.s.self.tail_bytes);
   t.s.log.evict(t.s.applied, std::max(t.s.self.tail_bytes, t.s.self.move_tail_bytes));
+  if (t.s.master)
+    for (const auto& [id, p] : t.s.master->peers)
+      unneeded = std::min(unneeded, p.match);
+  t.s.log.evict(unneeded, t.s.self.spare_tail_bytes);
 }
 
 answer

@@ -47,7 +47,10 @@ request_id next_own_request(replica_state& s) {
 void wait_for(turn& t, const write_request& request, lsn seq) {
   auto mode = request.mode.value_or(t.s.timing().ack);
   auto& m = *t.s.master;
-  m.waiters.emplace(seq, write_waiter{request.from, mode, request.deadline});
+  auto place = m.waiters.end();
+  if (!m.waiters.empty() && seq < m.waiters.back().seq) // The request is repeated.
+    place = std::ranges::upper_bound(m.waiters, seq, {}, &write_waiter::seq);
+  m.waiters.insert(place, {seq, request.from, mode, request.deadline});
   m.deadline = std::min(m.deadline, request.deadline);
 }
 
@@ -72,6 +75,8 @@ void execute(turn& t, const write_request& request, const row_view& rows) {
   for (auto& e : done.effects) {
     if (e.value)
       e.value->version = version;
+    if (e.space == space::outbox)
+      t.s.master->last_urgent = t.s.log.end().seq.next();
   }
   auto appended = append_own(
     t, write_record{
@@ -151,12 +156,11 @@ void expire(turn& t, std::deque<client_request>& waiting) {
 
 void expire_writes(turn& t) {
   auto& m = *t.s.master;
-  std::erase_if(m.waiters, [&](const auto& each) {
-    const auto& [seq, x] = each;
+  std::erase_if(m.waiters, [&](const write_waiter& x) {
     if (t.now < x.deadline)
       return false;
     t.out.answers.push_back(
-      {x.from, answer_status::unknown, {}, t.s.log.position_of(seq), t.s.known_master});
+      {x.from, answer_status::unknown, {}, t.s.log.position_of(x.seq), t.s.known_master});
     return true;
   });
   expire(t, m.early);
@@ -166,7 +170,7 @@ void expire_writes(turn& t) {
 
 time_point earliest_deadline(const mastership& m) {
   auto result = time_point::max();
-  for (const auto& [seq, x] : m.waiters)
+  for (const auto& x : m.waiters)
     result = std::min(result, x.deadline);
   for (const auto& x : m.early)
     result = std::min(result, deadline_of(x));
@@ -263,6 +267,7 @@ void delete_expired(turn& t, const expired_rows& found) {
       continue;
     auto request = next_own_request(t.s);
     append_own(t, write_record{request, request.number, in, std::move(deletes), {}});
+    t.s.master->last_urgent = t.s.log.end().seq;
   }
 }
 
@@ -314,9 +319,9 @@ void expire_clients(turn& t) {
 void fail_waiting_clients(turn& t) {
   auto& m = *t.s.master;
   auto hint = t.s.known_master == t.s.id() ? std::nullopt : t.s.known_master;
-  for (const auto& [seq, x] : m.waiters)
+  for (const auto& x : m.waiters)
     t.out.answers.push_back(
-      {x.from, answer_status::unknown, {}, t.s.log.position_of(seq), hint});
+      {x.from, answer_status::unknown, {}, t.s.log.position_of(x.seq), hint});
   for (const auto& x : m.early)
     t.out.answers.push_back({ticket_of(x), answer_status::not_master, {}, {}, hint});
   for (const auto& [in, waiting] : m.loads) {

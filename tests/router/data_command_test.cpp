@@ -103,7 +103,7 @@ TEST_CASE("data_command: SET's options become flags and a time in milliseconds")
   CHECK(x.has(flag::from_now));
   CHECK(x.has(flag::if_absent));
   CHECK(x.has(flag::reply_old));
-  CHECK(x.arguments == words{"k", "v"});
+  CHECK(std::ranges::equal(x.from(0), words{"k", "v"}));
   auto at = understood({"SET", "k", "v", "PXAT", "7"});
   CHECK(at.number == 7);
   CHECK_FALSE(at.has(flag::from_now));

@@ -42,6 +42,22 @@ TEST_CASE_FIXTURE(fixture, "replica: no more is under way than a slave gave cred
   CHECK(stream.sent == end_of(*this).seq);
 }
 
+TEST_CASE("replica: applied records stay in memory only while a slave lacks them") {
+  auto self = fixture::self();
+  self.spare_tail_bytes = 0;
+  auto f = fixture{0, self};
+  f.rule();
+  const auto& log = f.core.state().log;
+  CHECK(log.find(lsn{3}) != nullptr);
+  f.acked(3, 3);
+  f.out = f.core.write(f.some_write(1), f.now);
+  f.sync();
+  f.acked(2, 4);
+  f.out = f.core.applied_to(lsn{4}, f.now);
+  CHECK(log.find(lsn{3}) == nullptr);
+  CHECK(log.find(lsn{4}) != nullptr);
+}
+
 TEST_CASE_FIXTURE(
   fixture, "replica: the log is let go when all hold it and it is flushed") {
   rule();

@@ -196,6 +196,43 @@ TEST_CASE("replica: committed records wait for others, and reach the store toget
   CHECK(f.out.apply);
 }
 
+TEST_CASE("replica: a batch waits longer only while it grows fast") {
+  auto self = replica_fixture::self();
+  self.apply_after = 100ms;
+  self.apply_intervals_max = 3;
+  self.apply_growth_bytes = 100; // One write.
+  auto f = fixture{0, self};
+  f.rule();
+  auto number = std::uint64_t{0};
+  const auto write = [&](space to) {
+    auto request = f.some_write(++number);
+    std::get<conditional_write>(request.what).effects.at(0).space = to;
+    f.out = f.core.write(request, f.now);
+    f.sync();
+    f.acked(2, number + 3);
+  };
+  const auto is_applied_after_interval = [&f] {
+    f.now += 100ms;
+    f.tick();
+    return f.out.apply.has_value();
+  };
+  write(space::keys);
+  CHECK(!is_applied_after_interval());
+  SUBCASE("the writes end") {}
+  SUBCASE("the writes go on") {
+    write(space::keys);
+    CHECK(!is_applied_after_interval());
+    write(space::keys);
+  }
+  SUBCASE("a message waits") { write(space::outbox); }
+  SUBCASE("expired rows wait") {
+    f.out = f.core.rows_expired({lsn{3}, {{slot{0}, "old"}}}, f.now);
+    write(space::keys);
+    f.acked(2, 6);
+  }
+  CHECK(is_applied_after_interval());
+}
+
 TEST_CASE("replica: many committed bytes reach the store at once") {
   auto self = replica_fixture::self();
   self.apply_after = 100ms;

@@ -120,6 +120,24 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(
+  row_table_fixture, "row_table: remembers that a slot has no families, until it has") {
+  const auto fields = slot_space{rows_slot, space::fields};
+  CHECK(!rows.get(fields, last_family_key));
+  CHECK(!rows.get(fields, last_family_key));
+  CHECK(view.count == 1);
+  auto write = write_record{};
+  write.in = rows_slot;
+  write.effects
+    = {{std::string{last_family_key}, row{0, 1, 0, "familyid"}, space::fields}};
+  SUBCASE("by a write") { add(make_record(1, 1, write)); }
+  SUBCASE("when it returns from another shard") {
+    rows.forget({rows_slot, rows_slot});
+    apply(make_record(1, 1, write));
+  }
+  CHECK(rows.get(fields, last_family_key));
+}
+
+TEST_CASE_FIXTURE(
   row_table_fixture, "row_table: the end of a family hides its rows at once") {
   const auto fields = slot_space{rows_slot, space::fields};
   auto write = write_record{};

@@ -16,7 +16,7 @@ LIBRARIES = [
     ("Protobuf", r"google/protobuf/|.*\.pb\.h$",
      ["*_wire.hpp", "*_wire.cpp", "*_part.cpp", "apps/*"]),
     ("Boost.Context", r"boost/context/", ["apps/lab/*"]),
-    ("Boost", r"boost/(?!context/)|asio",
+    ("Boost", r"boost/(?!context/|container/)|asio",
      ["*asio*", "*_door.hpp", "*_door.cpp"]),
     ("RocksDB", r"rocksdb/", ["*/rocksdb_*"]),
     ("Lua", r"lua.*\.hp*$", ["*/lua_*"]),

@@ -34,7 +34,9 @@ replica_config config_of(const identity& who, const replication_options& options
     result.credit_bytes = 600;
     result.tail_bytes = 1'000;
     result.move_tail_bytes = 20'000;
+    result.spare_tail_bytes = 200;
     result.apply_bytes_max = 400;
+    result.apply_growth_bytes = 60;
     result.unapplied_bytes_max = 800;
     result.row_bytes_max = 500;
     result.dedup.replies = {.client_bytes_max = 300, .bytes_max = 500};

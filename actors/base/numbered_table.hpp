@@ -12,10 +12,11 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <utility>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe {
 
 /// @param PlacesMin Number of places at first; a power of two.
 template <class T, std::size_t PlacesMin = 256>
@@ -34,7 +35,7 @@ public:
     ++size_;
     auto& place = place_of(last_);
     place.number = last_;
-    return {last_, place.value};
+    return {last_, place.value.emplace()};
   }
 
   /// Returns a new number without a value.
@@ -46,14 +47,14 @@ public:
   }
   [[nodiscard]] const T* find(std::uint64_t number) const {
     const auto& found = places_[number & (places_.size() - 1)];
-    return number != 0 && found.number == number ? &found.value : nullptr;
+    return number != 0 && found.number == number ? &*found.value : nullptr;
   }
 
   /// Returns the number of a value for which `matches` is true, or 0. Cost: O(places).
   template <class Predicate>
   [[nodiscard]] std::uint64_t find_if(const Predicate& matches) const {
     for (const auto& x : places_)
-      if (x.number != 0 && matches(x.value))
+      if (x.number != 0 && matches(*x.value))
         return x.number;
     return 0;
   }
@@ -62,7 +63,8 @@ public:
   void erase(std::uint64_t number) {
     auto& place = place_of(number);
     TROUPE_ASSERT(number != 0 && place.number == number);
-    place = {};
+    place.number = 0;
+    place.value.reset();
     --size_;
     if (size_ == 0 && places_.size() > places_kept)
       places_ = std::vector<numbered>(PlacesMin); // Frees the memory of a burst.
@@ -86,7 +88,7 @@ private:
 
   struct numbered {
     std::uint64_t number = 0; // 0: the place is free.
-    T value{};
+    std::optional<T> value;
   };
 
   numbered& place_of(std::uint64_t number) {
@@ -105,4 +107,4 @@ private:
   std::size_t size_ = 0;
 };
 
-} // namespace troupe::router
+} // namespace troupe
