@@ -37,7 +37,10 @@ std::optional<forwards::batch_id> forwards::add(
   auto too_many = load.requests + requests.size() > config_.requests_max;
   auto too_large
     = load.transit_bytes > 0 && load.transit_bytes + bytes > config_.transit_max.bytes;
-  if (too_many || too_large)
+  // The requests that fill the limits may be waiting for this step of a slot move.
+  const auto moves_slots
+    = std::holds_alternative<storage::slot_request>(requests[0].what);
+  if ((too_many || too_large) && !moves_slots)
     return std::nullopt;
   auto id = last_ + 1;
   auto& made = batches_[id];

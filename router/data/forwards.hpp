@@ -54,7 +54,7 @@ public:
   explicit forwards(const forwards_config& config) : config_{config} {}
 
   /// Records requests that are about to leave, and replaces their ids. Returns none, and
-  /// changes nothing, if too much is under way to `node`.
+  /// changes nothing, if too much is under way to `node`. Steps of slot moves always pass.
   /// @pre `requests` is not empty.
   [[nodiscard]] std::optional<batch_id> add(
     const node_id& node, shard_id shard, std::shared_ptr<data_sink> sink,

@@ -70,6 +70,18 @@ TEST_CASE("forwards: two askers' requests of one id are told apart on the way") 
   CHECK(x.table.size() == 0);
 }
 
+// Found by the simulator, seed 60 with the fault move_slots: requests for frozen slots
+// filled the limit, and the step that would have released them was refused for seconds.
+TEST_CASE("forwards: a step of a slot move passes a full table") {
+  auto x = forwards_fixture{};
+  auto waiting = requests({1, 2, 3, 4, 5});
+  REQUIRE(x.table.add(n2, s1, x.a, waiting, t0));
+  auto next = requests({6});
+  CHECK(!x.table.add(n2, s1, x.b, next, t0));
+  next[0].what = storage::slot_request{storage::slot_move_record{}};
+  CHECK(x.table.add(n2, s1, x.b, next, t0));
+}
+
 TEST_CASE("forwards: an answer counts once, and one to nothing is ignored") {
   auto x = forwards_fixture{};
   auto sent = requests({1, 2});
