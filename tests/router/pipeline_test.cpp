@@ -62,7 +62,7 @@ TEST_CASE_FIXTURE(
   CHECK(out.requests[0].keys.empty());
   auto command = decode_data_command(out.requests[0].what.bytes);
   CHECK(command->spec->name == "set");
-  CHECK(command->arguments == std::vector<std::string_view>{"b", "1"});
+  CHECK(std::ranges::equal(command->from(0), std::vector<std::string_view>{"b", "1"}));
   CHECK_FALSE(out.requests[1].writes);
   CHECK(out.requests[1].keys == std::vector<std::string>{"b"});
   CHECK(out.requests[1].ticket == out.requests[0].ticket + 1);

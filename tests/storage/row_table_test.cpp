@@ -131,7 +131,7 @@ TEST_CASE_FIXTURE(
     = {{std::string{last_family_key}, row{0, 1, 0, "familyid"}, space::fields}};
   SUBCASE("by a write") { add(make_record(1, 1, write)); }
   SUBCASE("when it returns from another shard") {
-    rows.forget({rows_slot, rows_slot});
+    rows.forget({slot{0}, rows_slot});
     apply(make_record(1, 1, write));
   }
   CHECK(rows.get(fields, last_family_key));
