@@ -144,6 +144,10 @@ void ship_all(turn& t) {
 
 void resend_if_stuck(turn& t, replica_id to) {
   auto& p = t.s.master->peers[to];
+  // A replica that was removed and added again may believe that it still has a stream. It
+  // subscribes when it gets a Ship that does not continue its log.
+  if (!p.stream && !t.s.config().is_voter(to))
+    send(t, to, ship{0, t.s.log.end(), {}, t.s.commit});
   if (!p.stream || t.now < p.stream->progress_at + 3 * t.s.timing().beat)
     return;
   auto& stream = *p.stream;

@@ -112,6 +112,14 @@ TEST_CASE_FIXTURE(members_fixture, "replica: a master replaces a member step by 
   CHECK(!core.state().master->peers.contains(replica_id{3}));
 }
 
+// Found by the simulator: a paused learner missed that it was removed and added again. It
+// waited for records, and the master waited for its subscription.
+TEST_CASE_FIXTURE(members_fixture, "replica: a learner without a stream gets a Ship") {
+  want({voter(1), voter(2), voter(4)});
+  REQUIRE(next_beat(4) == members{voter(1), voter(2), voter(3), learner(4)});
+  CHECK(sent<ship>().at(0).prev == end_of(*this));
+}
+
 TEST_CASE_FIXTURE(members_fixture, "replica: a master that must go hands over first") {
   want({voter(2), voter(3)});
   commit();
