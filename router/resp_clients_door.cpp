@@ -208,8 +208,8 @@ void resp_clients::call(resp_connection& asker, const resp_call& call, data_call
   auto [tag, added] = callers_.add();
   added = {&asker, call};
   what.tag = tag;
-  static_cast<void>(
-    calls_.call(std::move(what), call.since, out_)); // The tag replaces the id.
+  // The id is not needed: `settle` finds the caller by the tag.
+  static_cast<void>(calls_.call(std::move(what), call.since, out_));
   need_turn_end();
 }
 

@@ -65,8 +65,8 @@ public:
   [[nodiscard]] resp_shared& shared() const { return shared_; }
   [[nodiscard]] time_point now() const { return shared_.environment.clock->now(); }
 
-  /// Returns the environment for executing commands, valid until the next event. Also starts
-  /// the latency measurement of local reads.
+  /// Returns what a pipeline needs to execute commands. The result is valid until the next
+  /// event. The latency of direct reads is measured from this call.
   [[nodiscard]] door_environment facts() {
     began_ = now();
     auto result = facts_.at(began_);

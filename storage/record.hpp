@@ -34,7 +34,7 @@ struct client_id {
 
   friend bool operator==(const client_id&, const client_id&) = default;
   friend std::strong_ordering operator<=>(const client_id& a, const client_id& b) {
-    if (a.node != b.node) // Much faster than to order them, and most are equal.
+    if (a.node != b.node) // Most are equal, and that test needs no call of memcmp.
       return a.node <=> b.node;
     return std::pair{a.incarnation, a.connection}
            <=> std::pair{b.incarnation, b.connection};

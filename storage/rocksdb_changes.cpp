@@ -49,7 +49,7 @@ struct row_change {
 };
 
 /// Returns the last change of each row that the records change. They are in the order of
-/// RocksDB's keys, because an ascending batch takes half the time to write.
+/// RocksDB's keys, because RocksDB writes a sorted batch faster (see `speed_up`).
 std::vector<row_change> last_changes(const std::vector<record_ptr>& records) {
   auto result = std::vector<row_change>{};
   result.reserve(records.size());
@@ -71,8 +71,8 @@ std::vector<row_change> last_changes(const std::vector<record_ptr>& records) {
 
 } // namespace
 
-// The rows of a batch ascend. With a hint, the search for the place of a row begins at the
-// previous row, and not at the top of the skip list. That saves a third of the time.
+// A batch is sorted by key. With an insert hint, RocksDB searches its skip list from the
+// previous row instead of from the top. That saves a third of the time to insert.
 void rocksdb_changes::speed_up(rocksdb::Options& out) {
   out.allow_concurrent_memtable_write = false; // One thread writes to a store.
   out.memtable_insert_with_hint_prefix_extractor = std::make_shared<one_hint>();

@@ -26,7 +26,7 @@ data_map::data_map(
 
 std::optional<shard_id> data_map::shard_of(slot in) const {
   TROUPE_ASSERT(in.value() < storage::slot_count);
-  // Faster than a table of all slots, which seldom stays in the CPU's caches.
+  // A binary search, because an array with an entry for each slot caused cache misses.
   const auto found = std::ranges::partition_point(
     slots_.ranges, [in](const auto& x) { return x.slots.last < in; });
   if (found == slots_.ranges.end() || !found->slots.contains(in))

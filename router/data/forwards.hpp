@@ -54,7 +54,8 @@ public:
   explicit forwards(const forwards_config& config) : config_{config} {}
 
   /// Records requests that are about to leave, and replaces their ids. Returns none, and
-  /// changes nothing, if too much is under way to `node`. Steps of slot moves always pass.
+  /// changes nothing, if too much is under way to `node`. That limit does not apply to the
+  /// requests of the slot mover.
   /// @pre `requests` is not empty.
   [[nodiscard]] std::optional<batch_id> add(
     const node_id& node, shard_id shard, std::shared_ptr<data_sink> sink,

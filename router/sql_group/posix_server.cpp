@@ -75,7 +75,8 @@ int sync_folder(const fs::path& path) {
 
 /// Replaces the file atomically and durably. Returns 0 or an errno.
 int replace_file(const fs::path& path, std::string_view text) {
-  // MariaDB does not read this file, because its name does not end with ".cnf".
+  // `mkostemp` replaces the Xs. MariaDB ignores the temporary file, because its name does
+  // not end with ".cnf".
   auto temporary = path.string() + ".new-XXXXXX";
   const auto file = ::mkostemp(temporary.data(), O_CLOEXEC);
   if (file < 0)
@@ -112,7 +113,10 @@ error write_file(const fs::path& path, const std::string& text) {
     reason = overwrite_file(path, text);
   if (reason == 0)
     return {};
-  return fail(ec::system, "cannot write " + path.string() + ": " + std::strerror(reason));
+  auto why = "cannot write " + path.string() + ": " + std::strerror(reason);
+  if (reason == EACCES || reason == EPERM)
+    why += "; the node must run as root, or own the file";
+  return fail(ec::system, std::move(why));
 }
 
 void sleep_for(duration x) {

@@ -1,8 +1,8 @@
 /// What the core knows about its log without reading it from disk: which epoch wrote
 /// which part, the current CONFIG, and the newest records.
 ///
-/// Records that are not applied yet are always in memory. Applied records stay as long as
-/// there is room, so that slaves that lag a little are served from memory.
+/// Records that are not applied yet are always in memory. Applied records stay until the
+/// replica evicts them, so that slaves that lag a little are served from memory.
 #pragma once
 
 #include "storage/epoch_history.hpp"

@@ -125,8 +125,9 @@ struct mastership {
   time_point handover_after; ///< When a master that must go may try again to hand over.
 
   row_table rows;
-  /// The newest record that the store should get soon. Messages and jobs are only sent then,
-  /// and further expired rows only found then.
+  /// The newest record that changes the outbox or deletes expired rows. A batch with such a
+  /// record waits for one interval only: the outbox sends messages and jobs after they are
+  /// stored, and the search for expired rows continues after the deletions are stored.
   lsn last_urgent;
   std::deque<write_waiter> waiters; ///< In the order of their records.
   /// Requests that came before `start` was applied, or while their slot moves.

@@ -18,7 +18,8 @@ void ship_all(turn& t);
 
 /// Sends again what a slave has not acknowledged for 3 beats although it answers Beats:
 /// the records or the acknowledgement were lost. A slave that has stopped its stream gets
-/// an empty Ship instead. Its answer has the current credit.
+/// an empty Ship instead. Its answer has the current credit. A learner without a stream
+/// also gets an empty Ship, which makes it subscribe.
 /// @pre this replica is the master.
 void resend_if_stuck(turn& t, replica_id to);
 

@@ -24,7 +24,8 @@ void on_move_request(turn& t, move_request&& request);
 /// @pre this replica is the master.
 void step_may_end(turn& t);
 
-/// Drops applied records from memory, except for those that an export will need.
+/// Drops applied records from memory. Keeps those that an export or a slave still needs,
+/// within the limits of `replica_config`.
 void evict_records(turn& t);
 
 /// Answers an export of rows. `rows` is a snapshot with at least the records up to `at`.

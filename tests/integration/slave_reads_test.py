@@ -114,8 +114,10 @@ class SlaveReadsTest(LocalClusterTest):
             for key in KEYS:
                 self.assertEqual(connection.command("GET", key), values[key])
         print(f"all keys read twice {time.monotonic() - begin:.2f} s after the kill", flush=True)
+        # A master on this node still appends writes until it steps down.
+        with self.assertRaisesRegex(RespError, "^(CLUSTERDOWN|UNKNOWN) "):
+            self.readonly(last).command("SET", KEYS[0], 1)
         wait_until(lambda: time.monotonic() > begin + 3, "the data is older than LAG_MAX")
-        # Not earlier: until a master on this node steps down, it appends the write.
         with self.assertRaisesRegex(RespError, "^CLUSTERDOWN "):
             self.readonly(last).command("SET", KEYS[0], 1)
         for key in KEYS:

@@ -70,8 +70,8 @@ TEST_CASE("forwards: two askers' requests of one id are told apart on the way") 
   CHECK(x.table.size() == 0);
 }
 
-// Found by the simulator, seed 60 with the fault move_slots: requests for frozen slots
-// filled the limit, and the step that would have released them was refused for seconds.
+// Found by the simulator, seed 60 with the fault move_slots: requests that waited for frozen
+// slots filled the table. So the request that ends the freeze was refused for seconds.
 TEST_CASE("forwards: a step of a slot move passes a full table") {
   auto x = forwards_fixture{};
   auto waiting = requests({1, 2, 3, 4, 5});

@@ -16,6 +16,9 @@ LIBRARIES = [
     ("Protobuf", r"google/protobuf/|.*\.pb\.h$",
      ["*_wire.hpp", "*_wire.cpp", "*_part.cpp", "apps/*"]),
     ("Boost.Context", r"boost/context/", ["apps/lab/*"]),
+    ("Boost.Container", r"boost/container/",  # Small vectors, on the path of each write.
+     ["router/resp/data_command.hpp", "router/resp/pipeline.hpp",
+      "storage/replica/majority.hpp", "storage/replica/row_table.hpp"]),
     ("Boost", r"boost/(?!context/|container/)|asio",
      ["*asio*", "*_door.hpp", "*_door.cpp"]),
     ("RocksDB", r"rocksdb/", ["*/rocksdb_*"]),
