@@ -151,7 +151,7 @@ void resend_if_stuck(turn& t, replica_id to) {
   if (!p.stream || t.now < p.stream->progress_at + 3 * t.s.timing().beat)
     return;
   auto& stream = *p.stream;
-  auto is_complete = stream.sent == t.s.log.end().seq;
+  auto is_complete = p.match == t.s.log.end().seq;
   if (stream.in_flight.empty() && (is_complete || stream.reading))
     return;
   stream.in_flight.clear();
@@ -163,11 +163,10 @@ void resend_if_stuck(turn& t, replica_id to) {
     refer_to_copy(t, to, stream.id, {});
     return;
   }
-  // The message that gave credit again may be lost. The slave answers an empty Ship with
-  // its credit.
-  if (has_credit(stream))
-    fill(t, to, stream);
-  else
+  fill(t, to, stream);
+  // If there is nothing to send, a ShipAck may be lost: one that gave credit again, or the
+  // first one of a slave that had the whole log. The slave answers an empty Ship.
+  if (stream.in_flight.empty() && !stream.reading)
     ship_batch(t, to, stream, {});
 }
 

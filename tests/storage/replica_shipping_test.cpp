@@ -31,6 +31,22 @@ TEST_CASE_FIXTURE(fixture, "replica: a late subscription does not end a live str
   CHECK(core.state().master->peers.at(replica_id{3}).stream->id == 8);
 }
 
+// Found by the simulator, seed 1000054: the master never learned that a majority had its
+// log. It committed nothing, and so had no room for a write that would have told it.
+TEST_CASE_FIXTURE(
+  fixture, "replica: a slave whose first ShipAck is lost is asked again") {
+  rule();
+  hear(3, 2, subscribe{8, end_of(*this), {{epoch{1}, lsn{1}}, {epoch{2}, lsn{3}}}, 100});
+  const auto is_asked = [this] {
+    now += 300ms;
+    hear(3, 2, beat_ack{core.state().master->round, lsn{3}, lsn{3}});
+    return !sent<ship>().empty();
+  };
+  CHECK(is_asked());
+  acked(3, 3);
+  CHECK(!is_asked());
+}
+
 TEST_CASE_FIXTURE(fixture, "replica: no more is under way than a slave gave credit for") {
   rule();
   hear(3, 2, subscribe{8, end_of(*this), {{epoch{1}, lsn{1}}, {epoch{2}, lsn{3}}}, 100});
