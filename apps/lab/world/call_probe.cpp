@@ -216,6 +216,8 @@ bool call_probe::undisturbed(const call_under_way& x) const {
     const auto& each = *(*in_.machines)[i];
     if (!each.up() || each.paused() || (i == x.through && !each.ready()))
       return false;
+    if (each.disk_failed()) // Its node is ending, but still counts as ready.
+      return false;
     leaving_count += each.ready() ? 0 : 1;
     const auto calm
       = std::max(each.undisturbed_since(), in_.calm->calm_since(x.through, i));

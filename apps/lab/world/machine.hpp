@@ -89,6 +89,8 @@ public:
     if (!disk_.has_failed())
       disk_.recover();
   }
+  /// Whether the disk has failed in this life. The node is still up while its actors end.
+  [[nodiscard]] bool disk_failed() const { return disk_.has_failed(); }
   /// Whether that was the reason for the end of the last life.
   [[nodiscard]] bool ended_of_its_disk() const { return disk_had_failed_; }
   [[nodiscard]] disk_pace& pace() { return pace_; }

@@ -33,6 +33,10 @@ constexpr auto rest_within = duration{30s};
 constexpr auto agree_within = duration{60s};
 constexpr auto check_within = duration{600s};
 
+// A link holds up to `data.transit_max` of repeated writes: 200 large ones. A small
+// window lets one pass in each round trip, which takes up to 40 ms.
+constexpr auto drained_after = duration{10s};
+
 constexpr auto caller_count = std::size_t{4};
 
 sim::network_config network_of(const world_options& x) {
@@ -355,6 +359,12 @@ bool node_world::must_serve() {
   if (served) {
     clients_.write_large_values();
     served = served_in_time();
+  }
+  // The writes are answered, but their repetitions still wait in the links. Reads would
+  // wait behind them.
+  if (served && std::ranges::count(options_.knobs, hasty_resends_knob) > 0) {
+    run_until(engine_.now() + drained_after, [] { return false; });
+    served = violations_.empty();
   }
   if (served) {
     clients_.check_large_answers();

@@ -127,7 +127,7 @@ const auto knobs = std::array{
     }},
   // Most writes are repeated while they are executed, or just after.
   knob{
-    "hasty_resends",
+    hasty_resends_knob,
     [](config_set& x) { x.of<router::data_calls_config>().resend_after = 10ms; }},
   knob{
     busy_providers_knob,

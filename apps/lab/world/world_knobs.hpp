@@ -18,6 +18,9 @@ namespace troupe::lab {
 /// With this one, providers of services refuse some calls as busy.
 inline constexpr auto busy_providers_knob = std::string_view{"few_requests"};
 
+/// With this one, nodes send a write again every few milliseconds until it is answered.
+inline constexpr auto hasty_resends_knob = std::string_view{"hasty_resends"};
+
 /// Chooses the extremes of a run, each with a probability of one in four. Returns their
 /// names, such as "small_windows".
 [[nodiscard]] std::vector<std::string> draw_knobs(random_source& random);
