@@ -230,6 +230,11 @@ void transfer_from(
         return to.fail(x.error());
       with_master(
         in, master.shard, master.at, to, [=](const shard_role_entry& now) mutable {
+          if (now.node == master.node)
+            return to.fail(fail(
+              ec::unreachable, result.from()
+                                 + " is the master again, because its successor was not "
+                                 + "elected; 'shards' shows the replicas"));
           result.set_to(name_among(all, now.node));
           to(std::move(result));
         });

@@ -272,9 +272,10 @@ void delete_expired(turn& t, const expired_rows& found) {
 }
 
 void on_sessions_closed(turn& t, dedup_trim_record closed) {
+  // A successor that lacks a record of this log would lose its election.
   if (
     t.s.master && t.s.applied >= t.s.master->start && is_fresh(t.s, t.now)
-    && !is_full(t.s))
+    && !t.s.master->handover && !is_full(t.s))
     append_own(t, std::move(closed));
 }
 

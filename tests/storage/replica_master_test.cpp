@@ -53,6 +53,16 @@ TEST_CASE_FIXTURE(fixture, "replica: a master whose disk stalls hands over") {
   CHECK(sent<transfer_now>().size() == 1);
 }
 
+TEST_CASE_FIXTURE(fixture, "replica: the log does not grow during a handover") {
+  rule();
+  acked(3, 3);
+  out = core.transfer_to(replica_id{3}, now);
+  REQUIRE(sent<transfer_now>().size() == 1);
+  CHECK(core.write(some_write(1), now).append.empty());
+  const auto closed = dedup_trim_record{node_id{uuid{0, 8}}, incarnation{1}, 9, {}};
+  CHECK(core.sessions_closed(closed, now).append.empty());
+}
+
 TEST_CASE_FIXTURE(fixture, "replica: when a successor fails, the next best may have it") {
   rule();
   acked(3, 3);
