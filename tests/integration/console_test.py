@@ -16,6 +16,7 @@ try:
     from selenium.common.exceptions import StaleElementReferenceException
     from selenium.webdriver.chrome.service import Service
     from selenium.webdriver.common.by import By
+    from selenium.webdriver.common.keys import Keys
 except ImportError:  # Debian's interpreter has Debian's python3-selenium.
     if sys.executable == "/usr/bin/python3":
         sys.exit("python3-selenium is not there; run tools/setup.sh")
@@ -83,7 +84,10 @@ class ConsoleTest(LocalClusterTest):
             return ""
 
     def sees(self, text, css="main"):
-        wait_until(lambda: text in self.text(css), f"'{text}' on the page")
+        try:
+            wait_until(lambda: text in self.text(css), f"'{text}' on the page")
+        except TimeoutError:
+            self.fail(f"'{text}' is not on the page, which says:\n{self.text(css)}")
 
     def click(self, label, within="//main"):
         """Clicks a button as soon as it can be clicked."""
@@ -98,8 +102,8 @@ class ConsoleTest(LocalClusterTest):
 
     def write(self, text):
         area = self.page.find_element(By.CSS_SELECTOR, "textarea")
-        area.clear()
-        area.send_keys(text)
+        # `clear` tells the page nothing, so its next update would bring the text back.
+        area.send_keys(Keys.CONTROL, "a", Keys.NULL, text)
 
     def picture(self, name):
         self.page.save_screenshot(str(PICTURES / f"{name}.png"))

@@ -1,6 +1,6 @@
 // Rules that apply to the whole cluster: edit them, check them, see what would change, set
 // them, and go back.
-import { useEffect, useState } from "preact/hooks";
+import { useState } from "preact/hooks";
 import { ActionButton, type Action } from "./action";
 import { get, run } from "./api";
 import { count, many } from "./format";
@@ -48,12 +48,14 @@ export function Document({ kind }: { kind: DocumentKind }) {
   const { text, failure, versions, absent } = useDocument(name);
   const [draft, setDraft] = useState<string>();
   const [origin, setOrigin] = useState<string>();
-  const [verdict, setVerdict] = useState<{
+  const [checked, setChecked] = useState<{
+    draft: string | undefined;
     text: string;
     fine: boolean;
     diff?: string[];
   }>();
-  useEffect(() => setVerdict(undefined), [draft]);
+  // The answer may come when the draft has changed already.
+  const verdict = checked?.draft === draft ? checked : undefined;
   if (text === undefined)
     return (
       <Section title={title}>
@@ -69,13 +71,14 @@ export function Document({ kind }: { kind: DocumentKind }) {
       const diff = absent
         ? undefined
         : await run<string[]>({ name, args: ["diff", ...args] });
-      setVerdict({
+      setChecked({
+        draft,
         text: "No mistakes." + (diff ? " This would change:" : ""),
         fine: true,
         diff,
       });
     } catch (why) {
-      setVerdict({ text: (why as Error).message, fine: false });
+      setChecked({ draft, text: (why as Error).message, fine: false });
     }
   };
   const set = (): Action => ({
