@@ -22,13 +22,19 @@ class SlaveReadsTest(LocalClusterTest):
     def setUp(self):
         super().setUp()
         self.first_up(3, env=environment(TROUPE_RESP_SLAVE_PORT_OFFSET=str(PORT_OFFSET),
-                                         TROUPE_DOOR_READ_LAG_MAX=LAG_MAX))
+                                         TROUPE_DOOR_READ_LAG_MAX=LAG_MAX,
+                                         TROUPE_STORAGE_BALANCE_AFTER="1h"))
+        # One node may have won all first elections, and would have no slave to read from.
+        for shard, node in enumerate(self.nodes(), start=1):
+            self.ask(f"shard transfer {shard} {node['name']}")
+
+    def ask(self, command):
+        return json.loads(self.succeeds(troupe("shell", "--connect", self.nodes()[0]["link"],
+                                               "--json", "-c", command)).stdout)
 
     def masters(self):
         """Key -> the name of the node that is master of its shard."""
-        shown = self.succeeds(troupe("shell", "--connect", self.nodes()[0]["link"], "--json",
-                                     "-c", "shards"))
-        return {key: shard["master"] for shard in json.loads(shown.stdout) for key in KEYS
+        return {key: shard["master"] for shard in self.ask("shards") for key in KEYS
                 if any(x["first"] <= slot_of(key) <= x["last"] for x in shard["slots"])}
 
     def readonly(self, node):
@@ -89,10 +95,13 @@ class SlaveReadsTest(LocalClusterTest):
                 self.assertEqual(len(slaves), 2)
                 self.assertLess({port for _, port, *_ in slaves}, ports)
             self.assertEqual(connection.command("CLUSTER", "NODES").count(" slave "), 8)
-        for port in ports:
-            got = subprocess.run(["redis-cli", "-c", "-p", str(port), "get", KEYS[0]],
-                                 capture_output=True, text=True, timeout=TIMEOUT, check=True)
-            self.assertRegex(got.stdout, r"^n\d-4$")
+
+        def has_last_writes(port):  # A new client may get rows that are LAG_MAX old.
+            got = subprocess.run(["redis-cli", "-c", "-p", str(port)], text=True, check=True,
+                                 input="".join(f"get {key}\n" for key in KEYS),
+                                 capture_output=True, timeout=TIMEOUT)
+            return got.stdout.split().count("n3-4") == len(KEYS)
+        wait_until(lambda: all(map(has_last_writes, ports)), "the last writes on all ports")
         if has_ioredis():
             port = self.nodes()[0]["resp"].rsplit(":", 1)[1]
             ran = subprocess.run(["node", HERE / "ioredis" / "slave_reads.js", "127.0.0.1", port],
