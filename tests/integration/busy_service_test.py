@@ -2,12 +2,23 @@
 
 import subprocess
 import sys
+import unittest
 from pathlib import Path
 
-from local_cluster import PROGRAMS, LocalClusterTest, environment, main
-from resp_client import Connection
+from local_cluster import (ONE_LOOP, PROGRAMS, TIMEOUT, LocalClusterTest, environment, main,
+                           wait_until)
+from resp_client import Connection, RespError
 
 COMMANDS_MIN = 100  # Far below what a busy machine serves in that time.
+
+
+def value_at(node, key):
+    """None while the shard of the key has no master."""
+    with Connection(node["resp"], TIMEOUT) as client:
+        try:
+            return client.command("GET", key)
+        except RespError:
+            return None
 
 
 class BusyService(LocalClusterTest):
@@ -21,6 +32,14 @@ class BusyService(LocalClusterTest):
         return {node["name"]: Path(node["data_dir"], "masterships").read_text("utf-8")
                 for node in self.nodes()}
 
+    def logs(self):
+        return "".join(file.read_text("utf-8") for file in self.directory.glob("*/log"))
+
+    def compute_once(self):
+        return [str(PROGRAMS / "counter_app"), "load", "--connect", self.nodes()[0]["link"],
+                "--method", "Compute", "--calls", "1"]
+
+    @unittest.skipIf(ONE_LOOP, "with one loop, a service that computes delays the node")
     def test_the_node_goes_on_while_a_method_computes(self):
         clients = [Connection(node["resp"]) for node in self.nodes()]
         for client in clients:
@@ -29,10 +48,8 @@ class BusyService(LocalClusterTest):
         for key in keys:
             clients[0].command("SET", key, 0)
         before = self.masterships()
-        load = [str(PROGRAMS / "counter_app"), "load", "--connect", self.nodes()[0]["link"],
-                "--method", "Compute", "--calls", "1"]
         count = 0
-        with subprocess.Popen(load, stdout=subprocess.PIPE, text=True) as run:
+        with subprocess.Popen(self.compute_once(), stdout=subprocess.PIPE, text=True) as run:
             while run.poll() is None:
                 for key in keys:
                     client = clients[count % len(clients)]
@@ -44,8 +61,16 @@ class BusyService(LocalClusterTest):
         self.assertGreaterEqual(int(took), 5000)
         self.assertGreater(count, COMMANDS_MIN)
         self.assertEqual(self.masterships(), before)
-        logs = "".join(file.read_text("utf-8") for file in self.directory.glob("*/log"))
-        self.assertIn("an actor holds its thread", logs)
+        self.assertIn("an actor holds its thread", self.logs())
+
+    @unittest.skipUnless(ONE_LOOP, "with more loops, the node does not stop")
+    def test_a_node_with_one_loop_logs_the_delay_and_recovers(self):
+        with Connection(self.nodes()[0]["resp"]) as client:
+            self.assertEqual(client.command("SET", "key", "kept"), "OK")
+        subprocess.run(self.compute_once(), capture_output=True, timeout=TIMEOUT, check=False)
+        self.assertIn("an actor holds its thread", self.logs())
+        for node in self.nodes():
+            wait_until(lambda node=node: value_at(node, "key") == "kept", node["name"])
 
 
 if __name__ == "__main__":

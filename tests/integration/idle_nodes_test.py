@@ -4,7 +4,7 @@ import sys
 import time
 from pathlib import Path
 
-from local_cluster import LocalClusterTest, main
+from local_cluster import LocalClusterTest, environment, main
 
 SETTLING = 10  # Seconds after which a new cluster has nothing left to do.
 SECONDS = 5
@@ -12,6 +12,10 @@ SECONDS = 5
 # Nodes write their metrics once a minute, in the first seconds of it.
 MINUTE = 60
 QUIET = range(20, MINUTE - SECONDS)
+
+# Stores flush each write once. With the default of 30 s, the flushes after the start and after
+# the metrics would fall into the measurement.
+FLUSH_AFTER = "1 s"
 
 
 def wakeups(pid):
@@ -25,8 +29,10 @@ def wakeups(pid):
 
 
 class IdleNodes(LocalClusterTest):
-    def check(self, nodes, wakeups_max):
-        self.first_up(nodes)
+    def check(self, nodes, wakeups_max, per_data_thread):
+        """Timers and links are on the node's loop. So each tick and each Beat of a replica on a
+        further data loop wakes that thread, and its answer may wake the node's loop again."""
+        self.first_up(nodes, env=environment(TROUPE_STORAGE_FLUSH_AFTER=FLUSH_AFTER))
         time.sleep(SETTLING)
         second = int(time.time()) % MINUTE
         if second not in QUIET:
@@ -39,13 +45,14 @@ class IdleNodes(LocalClusterTest):
             rates = {thread: (count - old.get(thread, 0)) / seconds
                      for thread, count in wakeups(pid).items()}
             busy = {thread: rate for thread, rate in rates.items() if rate > 0}
-            self.assertLess(sum(rates.values()), wakeups_max, busy)
+            data_threads = sum(name == "troupe-data" for _, name in rates)
+            self.assertLess(sum(rates.values()), wakeups_max + data_threads * per_data_thread, busy)
 
     def test_one(self):
-        self.check(1, 20)
+        self.check(1, wakeups_max=20, per_data_thread=10)
 
     def test_three(self):
-        self.check(3, 100)
+        self.check(3, wakeups_max=100, per_data_thread=100)
 
 
 if __name__ == "__main__":

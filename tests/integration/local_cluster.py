@@ -18,6 +18,8 @@ TROUPE = os.environ.get("TROUPE_PROGRAM") or str(Path.cwd() / "bin" / "troupe")
 # Programs that only tests have.
 PROGRAMS = Path(os.environ.get("TROUPE_TEST_PROGRAMS") or Path.cwd() / "tests-bin")
 TIMEOUT = 120
+# Whether services share the only loop with their node. One that computes then stops the node.
+ONE_LOOP = os.environ.get("TROUPE_ENGINE_LOOPS") == "1"
 
 
 def environment(**more):

@@ -3,7 +3,8 @@
 
 import json
 
-from local_cluster import PROGRAMS, LocalClusterTest, environment, main, troupe, wait_until
+from local_cluster import (ONE_LOOP, PROGRAMS, LocalClusterTest, environment, main, troupe,
+                           wait_until)
 
 SERVICE = "test.Counter"
 
@@ -56,11 +57,14 @@ class ServiceSettingsTest(LocalClusterTest):
         self.assertEqual(self.ask("service show"),
                          f"{SERVICE} balancer=p2c cluster=failfast\n"
                          f"{SERVICE}.Count deadline=300ms retries=1\n")
-        # Computes for 5 s.
-        self.succeeds(self.shell(f"service set {SERVICE}.Compute deadline=200ms"))
+        # Compute holds its loop for 5 s. A node without another loop cannot report the deadline
+        # meanwhile. CountSlowly answers the id 0 after 3 s, and does not hold the loop.
+        slow = "CountSlowly" if ONE_LOOP else "Compute"
+        self.succeeds(self.shell(f"service set {SERVICE}.{slow} deadline=200ms"))
         wait_until(lambda: "200 ms" in self.succeeds(
-            self.shell(f"explain {SERVICE} Compute", 3)).stdout, "the deadline on n3")
-        self.fails(self.shell(f"call {SERVICE} Compute", 3), 1, "deadline_exceeded")
+            self.shell(f"explain {SERVICE} {slow}", 3)).stdout, "the deadline on n3")
+        self.fails(self.shell(f"call {SERVICE} {slow} " + '{"id":"0"}', 3), 1,
+                   "deadline_exceeded")
         self.succeeds(self.shell(f"service unset {SERVICE}"))
         self.succeeds(self.shell(f"service unset {SERVICE}.Count retries"))
         wait_until(lambda: "deadline 300 ms, failover with 2 retries" in self.explain(),
