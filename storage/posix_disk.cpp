@@ -1,5 +1,7 @@
 #include "storage/posix_disk.hpp"
 
+#include "actors/base/posix_folder.hpp"
+
 #include <algorithm>
 #include <cerrno>
 #include <cstdio>
@@ -136,13 +138,8 @@ expected<std::vector<std::string>> posix_disk::list(const std::string& path) {
 }
 
 error posix_disk::sync_directory(const std::string& path) {
-  auto descriptor = ::open(path_of(path).c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  if (descriptor < 0)
-    return failed("open", path_of(path), errno);
-  auto trouble
-    = ::fsync(descriptor) == 0 ? error{} : failed("fsync", path_of(path), errno);
-  static_cast<void>(::close(descriptor)); // Opened for reading: nothing is lost.
-  return trouble;
+  const auto reason = sync_folder(path_of(path));
+  return reason == 0 ? error{} : failed("fsync", path_of(path), reason);
 }
 
 } // namespace troupe::storage

@@ -13,6 +13,7 @@ troupe_library(NAME base
     log_queue.cpp
     metrics.cpp
     nearest.cpp
+    posix_folder.cpp
     posix_thread.cpp
     random.cpp
     glob.cpp

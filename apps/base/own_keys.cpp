@@ -1,5 +1,6 @@
 #include "apps/base/own_keys.hpp"
 
+#include "actors/base/posix_folder.hpp"
 #include "apps/base/read_text.hpp"
 #include "apps/base/system_error.hpp"
 
@@ -102,13 +103,8 @@ error replace_key_file(const std::string& link, const std::string& text) {
   const auto folder = std::filesystem::path{path}.parent_path();
   if (::rename(next.c_str(), path.c_str()) != 0)
     return system_error("cannot replace " + path, errno);
-  const auto handle
-    = ::open(folder.empty() ? "." : folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  const auto synced = handle >= 0 && ::fsync(handle) == 0;
-  const auto why = errno;
-  if (handle >= 0)
-    ::close(handle);
-  return synced ? error{} : system_error("cannot sync the folder of " + path, why);
+  const auto why = sync_folder(folder.empty() ? "." : folder.string());
+  return why == 0 ? error{} : system_error("cannot sync the folder of " + path, why);
 }
 
 } // namespace troupe::apps

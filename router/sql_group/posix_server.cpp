@@ -1,5 +1,6 @@
 #include "router/sql_group/posix_server.hpp"
 
+#include "actors/base/posix_folder.hpp"
 #include "router/sql_group/posix_program.hpp"
 
 #include <algorithm>
@@ -61,16 +62,6 @@ int copy_rights(int file, const fs::path& original) {
     return errno;
   // The server must be able to read a new file, whatever the umask of the node is.
   return ::fchmod(file, exists ? before.st_mode & 07777U : 0644U) == 0 ? 0 : errno;
-}
-
-/// Returns 0 or an errno.
-int sync_folder(const fs::path& path) {
-  const auto folder = ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  if (folder < 0)
-    return errno;
-  const auto result = ::fsync(folder) == 0 ? 0 : errno;
-  ::close(folder);
-  return result;
 }
 
 /// Replaces the file atomically and durably. Returns 0 or an errno.
