@@ -99,6 +99,7 @@ replica_config shards_state::config_of(const identity& who) {
     = std::min(result.apply_bytes_max, config_.unapplied_bytes_max / 2);
   // Nodes hear of the catalog's changes when they are applied.
   result.apply_after = who.shard == catalog_shard ? 0ms : config_.apply_interval;
+  result.apply_intervals_max = config_.apply_intervals_max;
   result.format_after = config_.format_after;
   result.move_tail_bytes = config_.move_tail_bytes;
   result.row_bytes_max = config_.row_table_bytes / genesis_.shard_count;

@@ -111,10 +111,14 @@ const std::vector<config_key>& storage_config::keys() {
     key(
       "apply_interval", &c::apply_interval, {0ms, 10s},
       "Time that committed writes wait in memory until they are written to RocksDB together. "
-      "They are in the log and visible to readers before that. A busy shard waits up to "
-      "five times as long, unless messages or jobs are waiting. Longer saves CPU time. It "
+      "They are in the log and visible to readers before that. Longer saves CPU time. It "
       "also makes failovers longer, because the new master writes the waiting changes "
       "first."),
+    key(
+      "apply_intervals_max", &c::apply_intervals_max, {1, 100},
+      "A busy shard waits up to this many times storage.apply_interval, unless messages or "
+      "jobs are waiting. Larger saves CPU time; with smaller, reads from slaves and lists "
+      "of sessions are more recent."),
     key.bytes(
       "row_table_bytes", &c::row_table_bytes, {kib(0), gib(1'024)},
       "Memory for recently read and written keys that are in RocksDB, too. Each shard that "
