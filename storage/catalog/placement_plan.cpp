@@ -19,6 +19,17 @@ bool is_on(const std::vector<member>& members, const node_id& node) {
   return std::ranges::find(members, node, &member::node) != members.end();
 }
 
+/// Returns the replica that `to` gets in place of `leaving`. If an earlier change has not
+/// removed the node's old replica yet, that one stays: a new one could not begin beside it,
+/// and the old one would wait for the new one forever.
+member replica_on(
+  const planned_shard& x, const std::optional<member>& leaving, const node_id& to) {
+  const auto& all = x.master->members; // Of two on one node, the later one exists.
+  const auto old = std::ranges::find(all.rbegin(), all.rend(), to, &member::node);
+  const auto stays = old != all.rend() && leaving && leaving->node != to;
+  return {stays ? old->replica : x.wanted.next_replica, to, member_role::voter};
+}
+
 /// Only the catalog can have fewer replicas than it should: a single founder has begun it.
 std::size_t replica_target(const planned_shard& x, std::uint32_t replica_count) {
   const auto founded = x.wanted.with.config.members.size();
@@ -216,10 +227,7 @@ private:
     const planned_shard& x, const std::optional<member>& leaving, const node_id& to,
     std::string why) {
     result_.replicas.push_back(
-      {x.wanted.shard,
-       leaving,
-       {x.wanted.next_replica, to, member_role::voter},
-       std::move(why)});
+      {x.wanted.shard, leaving, replica_on(x, leaving, to), std::move(why)});
     changing_.insert(x.wanted.shard);
     ++replica_counts_[to];
     if (leaving)
@@ -395,7 +403,8 @@ placement with_move(placement x, const replica_move& move) {
   if (move.leaving)
     std::erase(x.members, *move.leaving);
   x.members.push_back(move.joining);
-  x.next_replica = move.joining.replica.next();
+  std::ranges::sort(x.members, {}, &member::replica);
+  x.next_replica = std::max(x.next_replica, move.joining.replica.next());
   return x;
 }
 

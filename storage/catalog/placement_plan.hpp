@@ -72,7 +72,7 @@ struct plan_limits {
 struct replica_move {
   shard_id shard;
   std::optional<member> leaving; ///< None: the shard gets one replica more.
-  member joining;                ///< A new replica.
+  member joining;                ///< A new replica, or one that was about to leave.
   std::string why;
 
   friend bool operator==(const replica_move&, const replica_move&) = default;

@@ -77,11 +77,13 @@ std::optional<shard_config> next_config(
     }
     complete = false;
   }
-  if (!complete)
-    return std::nullopt;
   for (auto& x : next.members) {
     const auto* found = wanted.find(x.replica);
     if (x.replica == self || (found != nullptr && found->role == x.role))
+      continue;
+    // Voters stay until their successors vote. Learners do not wait, because a successor on
+    // the same node begins only when they are gone.
+    if (!complete && (x.role == member_role::voter || found != nullptr))
       continue;
     if (found != nullptr)
       x.role = member_role::learner;

@@ -20,7 +20,7 @@
 namespace troupe::storage {
 
 /// Returns the CONFIG after the next step; none if nothing is to be done, or if it must wait.
-/// Members are only removed when all wanted voters are voters. `self` is never removed.
+/// Voters are only removed when all wanted voters are voters. `self` is never removed.
 [[nodiscard]] std::optional<shard_config> next_config(
   const shard_config& now, const wanted_members& wanted, replica_id self,
   const std::function<bool(replica_id)>& has_caught_up);

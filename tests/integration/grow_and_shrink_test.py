@@ -16,8 +16,10 @@ QUIET = {"TROUPE_STORAGE_BALANCE_AFTER": "1h"}
 
 
 class GrowAndShrink(LocalClusterTest):
-    def shell(self, *words, asked=-1):
-        return troupe("shell", "--connect", self.nodes()[asked]["link"], "--json", "-c",
+    asked = -1  # The node that the shell connects to.
+
+    def shell(self, *words):
+        return troupe("shell", "--connect", self.nodes()[self.asked]["link"], "--json", "-c",
                       " ".join(map(str, words)))
 
     def ask(self, *words):
@@ -69,6 +71,14 @@ class GrowAndShrink(LocalClusterTest):
         with Connection(f"127.0.0.1:{self.base + 106}") as client:
             key, value = next(iter(load.writers[0].acknowledged.items()))
             self.assertEqual(client.command("GET", key), value)
+
+    def test_a_node_leaves_while_it_receives_replicas(self):
+        self.first_up(3, env=environment(**QUIET))
+        self.succeeds(self.up("--nodes", 4, env=environment(**QUIET)))
+        wait_until(lambda: "n4" in self.holders()[0], "a replica moves to n4")
+        self.asked = 0
+        self.ask("leave", "n4")
+        self.await_holders({"n1", "n2", "n3"})
 
     def test_masterships_move_without_errors(self):
         self.first_up(3, env=environment(**QUIET))

@@ -82,6 +82,13 @@ TEST_CASE("membership: the next step adds, then promotes, then removes") {
   CHECK(!next_members(wanted, wanted));
 }
 
+TEST_CASE("membership: a learner that is not wanted does not wait for its successor") {
+  const auto now = members{voter(1), voter(2), voter(3), learner(4), learner(5)};
+  CHECK(
+    next_members(now, {voter(1), voter(2), voter(5)}, false)
+    == members{voter(1), voter(2), voter(3), learner(5)});
+}
+
 TEST_CASE("membership: a master never removes itself") {
   const auto wanted = members{voter(2), voter(3), voter(4)};
   CHECK(!next_members({voter(1), voter(2), voter(3), voter(4)}, wanted));

@@ -301,6 +301,23 @@ TEST_CASE("placement_plan: a new replica whose node fails is exchanged at once")
   CHECK(second.joining.replica > first.joining.replica);
 }
 
+// A second replica on the old node could never begin, and the shard was stuck.
+TEST_CASE("placement_plan: a move that turns back keeps the old replica") {
+  auto x = planned_cluster::of_three(4, 1);
+  auto& shard = x.shard(1);
+  const auto before = shard.wanted.members;
+  const auto joining
+    = member{shard.wanted.next_replica, plan_node(4), member_role::voter};
+  shard.wanted = with_move(shard.wanted, {shard_id{1}, before[1], joining, {}});
+  SUBCASE("its node leaves") { x.empties(4, "n4 leaves"); }
+  SUBCASE("its node fails") { x.dies(4, node_use::keeps); }
+  shard.wanted = with_move(shard.wanted, next_steps(x.in).replicas.at(0));
+  CHECK(shard.wanted.members == before);
+  CHECK(shard.wanted.next_replica > joining.replica);
+  shard.master->members.push_back({joining.replica, joining.node, member_role::learner});
+  CHECK(moves_under_way(x.in).empty());
+}
+
 TEST_CASE("placement_plan: replicas are spread over the zones first") {
   auto x = planned_cluster{};
   x.add_node(1, "a");
