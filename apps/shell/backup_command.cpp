@@ -6,6 +6,7 @@
 #include "apps/base/read_text.hpp"
 #include "apps/base/system_error.hpp"
 #include "apps/inject/members.hpp"
+#include "monitor/series/series_rows.hpp"
 #include "storage/admin.pb.h"
 #include "storage/catalog/catalog_rows.hpp"
 #include "storage/catalog/node_orders.hpp"
@@ -48,6 +49,7 @@ struct backup_request {
   actors::address node{"127.0.0.1", 7400};
   std::string directory;
   std::chrono::milliseconds deadline{60'000};
+  bool force = false; ///< Restores to a cluster that has data.
 };
 
 std::string list_path(const std::string& directory) { return directory + "/backup.json"; }
@@ -121,19 +123,22 @@ expected<storage::copy_list> make_copy(copy_source& from) {
 }
 
 /// Returns the position of the copy.
-expected<storage::position> fetch_shard(copy_source& from, const std::string& path) {
-  const auto list = make_copy(from);
-  if (!list)
-    return list.error();
+expected<storage::position> fetch_copy(
+  const copy_source& from, const storage::copy_list& list, const std::string& path) {
   auto trouble = std::error_code{};
   if (!std::filesystem::create_directory(path, trouble))
     return system_error("cannot create " + path, trouble.value());
-  for (std::uint32_t i = 0; i < list->files.size(); ++i)
-    if (auto why = fetch_file(from, i, list->files[i], path + "/" + list->files[i].name))
+  for (std::uint32_t i = 0; i < list.files.size(); ++i)
+    if (auto why = fetch_file(from, i, list.files[i], path + "/" + list.files[i].name))
       return why;
   // Frees the disk space of the node.
   static_cast<void>(from.ask<storage::copy_gone>(storage::copy_done{}));
   return storage::check_copy(path);
+}
+
+expected<storage::position> fetch_shard(copy_source& from, const std::string& path) {
+  const auto list = make_copy(from);
+  return list ? fetch_copy(from, *list, path) : list.error();
 }
 
 expected<copy_source> master_of(
@@ -315,6 +320,64 @@ error restore_shard(std::uint32_t shard, const std::string& path, row_writer& to
     });
 }
 
+/// Whether the shard has rows that clients or services have written. A new cluster has
+/// metrics and scheduled jobs already.
+expected<bool> has_data(copy_source& from) {
+  constexpr auto new_shard_bytes_max = std::uint64_t{64} << 20;
+  const auto list = make_copy(from);
+  if (!list)
+    return list.error();
+  auto bytes = std::uint64_t{0};
+  for (const auto& file : list->files)
+    bytes += file.bytes;
+  if (bytes > new_shard_bytes_max) {
+    static_cast<void>(from.ask<storage::copy_gone>(storage::copy_done{}));
+    return true;
+  }
+  auto trouble = std::error_code{};
+  auto folder
+    = (std::filesystem::temp_directory_path(trouble) / "troupe-XXXXXX").string();
+  if (::mkdtemp(folder.data()) == nullptr)
+    return system_error("cannot create " + folder, errno);
+  auto result = false;
+  const auto look
+    = [&](storage::slot_space in, std::string_view key, const storage::row&) {
+        result
+          |= in.space != storage::space::outbox && !monitor::is_of_series(in.space, key);
+        return error{};
+      };
+  const auto path = folder + "/shard";
+  const auto at = fetch_copy(from, *list, path);
+  const auto why = at ? storage::read_copy(path, look) : at.error();
+  std::filesystem::remove_all(folder, trouble);
+  return why ? expected<bool>{why} : result;
+}
+
+/// One wrong --connect must not overwrite the data of a cluster that is in use.
+error check_unused(admin_client& client, const backup_request& x) {
+  const auto all = members::of(client, x.deadline);
+  if (!all)
+    return all.error();
+  const auto shards = client.ask(storage::v1::ShardsQuery{}, x.deadline);
+  if (!shards)
+    return shards.error();
+  for (const auto& shard : shards->shards()) {
+    if (shard_id{shard.shard()} == storage::catalog_shard)
+      continue;
+    auto source = master_of(shard, *all, client, x.deadline);
+    const auto is_used = source ? has_data(*source) : source.error();
+    if (!is_used)
+      return is_used.error();
+    if (*is_used)
+      return fail(
+        ec::wrong_state,
+        "the cluster of " + to_string(x.node)
+          + " has data; nothing was written. Restore to a new cluster, or add --force to "
+            "overwrite keys, or to repeat a restore that was interrupted");
+  }
+  return {};
+}
+
 expected<int> restore(const backup_request& x) {
   if (x.directory.empty())
     return fail(ec::invalid_argument, "name the directory of the backup with --from");
@@ -328,6 +391,8 @@ expected<int> restore(const backup_request& x) {
       list_path(x.directory) + " is not of a backup that this version can read");
   auto client = connection{};
   if (auto why = client.connect(to_string(x.node), x.deadline))
+    return why;
+  if (auto why = x.force ? error{} : check_unused(client, x))
     return why;
   auto to = row_writer{client, x.deadline};
   for (const auto& each : list["shards"]) {
@@ -367,10 +432,12 @@ app_command backup_command() {
 
 app_command restore_command() {
   const auto x = std::make_shared<backup_request>();
+  auto flags = backup_flags(*x, "--from", "the directory of the backup");
+  flags.push_back({"--force", "", "write to a cluster that has data", &x->force});
   return {
     .name = "restore",
     .about = "write the data of a backup to a cluster",
-    .flags = backup_flags(*x, "--from", "the directory of the backup"),
+    .flags = std::move(flags),
     .run = [x] { return restore(*x); },
     .details
     = "Use a new cluster without data, and let clients write only afterwards. It may\n"

@@ -40,6 +40,10 @@ std::string directory_key(std::uint32_t day) {
   return result;
 }
 
+bool is_of_series(storage::space in, std::string_view key) {
+  return in == storage::space::app && key.starts_with('m');
+}
+
 std::size_t unwritten_minute::bytes() const {
   auto result = std::size_t{0};
   for (const auto& [name, x] : groups)

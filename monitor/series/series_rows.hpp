@@ -47,6 +47,7 @@ struct series_run {
   series_step step, const node_id& node, incarnation at, std::uint32_t number,
   std::string_view service);
 [[nodiscard]] std::string directory_key(std::uint32_t day);
+[[nodiscard]] bool is_of_series(storage::space in, std::string_view key);
 
 /// The row of the node in its last minute has this `storage::row::type`, if the node has ended
 /// cleanly; all others have 0.

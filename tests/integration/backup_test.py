@@ -48,6 +48,14 @@ class BackupTest(LocalClusterTest):
         self.succeeds(run)
         self.fails(troupe("backup", "--connect", node["link"], "--to", backup), 2, "exists")
 
+        restore = ("restore", "--connect", node["link"], "--from", backup)
+        with Connection(node["resp"]) as client:
+            client.command("SET", "k0", "newer")
+            self.fails(troupe(*restore), 1, "has data; nothing was written")
+            self.assertEqual(client.command("GET", "k0"), "newer")
+            self.succeeds(troupe(*restore, "--force"))
+            self.assertEqual(client.command("GET", "k0"), "0" * 100)
+
         new = self.another_cluster()[0]
         run = self.succeeds(troupe("restore", "--connect", new["link"], "--from", backup))
         print(run.stdout, flush=True)
