@@ -38,7 +38,7 @@ struct link_config {
   std::chrono::milliseconds redial_min{50};
   std::chrono::milliseconds redial_max{1'000};
 
-  std::chrono::milliseconds call_age_max{60'000};
+  std::chrono::milliseconds call_age_max{180'000}; ///< `leave` may take two minutes.
   std::chrono::milliseconds renewal_max{10'000};
 
   /// A peer can occupy at most the window and one frame of memory per lane.

@@ -196,7 +196,9 @@ void leave_for_good(
     query.set_within_ms(static_cast<std::uint64_t>(
       std::chrono::floor<std::chrono::milliseconds>(patience).count()));
     in.ask(query, [=](const expected<storage::v1::AwaitEmptied::Reply>& left) {
-      if (!left || left->replicas() == 0)
+      if (!left)
+        return to.fail(left.error());
+      if (left->replicas() == 0)
         return leave_now(in, name, author, to);
       to.fail(fail(
         ec::deadline_exceeded,
@@ -206,6 +208,12 @@ void leave_for_good(
           + " --undo' to keep it"));
     });
   });
+}
+
+error dead_node_cannot_leave(const std::string& name) {
+  return fail(
+    ec::unreachable,
+    name + " is dead; 'drain " + name + "' moves its replicas to other nodes");
 }
 
 /// Asks another node to leave. Its answer is usually lost, because links to nodes that have
@@ -222,13 +230,14 @@ void let_leave(
     in.ask(
       cluster::v1::MembersQuery{},
       [=, why = reply.error()](const expected<cluster::v1::MembersQuery::Reply>& all) {
-        const auto has_left = [&](const cluster::v1::MemberRow& x) {
-          return x.name() == name && x.state() == "left";
+        const auto is_in = [&](std::string_view state) {
+          return all && std::ranges::any_of(all->members(), [&](const auto& x) {
+                   return x.name() == name && x.state() == state;
+                 });
         };
-        if (!all || std::ranges::none_of(all->members(), has_left)) {
-          to.fail(why);
-          return;
-        }
+        if (!is_in("left"))
+          return to.fail(
+            why == ec::unreachable && is_in("dead") ? dead_node_cannot_leave(name) : why);
         auto result = v1::LeaveCommand::Reply{};
         result.set_node(name);
         to(std::move(result));
