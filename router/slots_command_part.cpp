@@ -25,6 +25,7 @@ view_slots(const storage::v1::ShardsQuery::Reply& x, const parts::invocation& ca
   auto only = std::optional<std::uint32_t>{};
   if (!call.arguments.empty())
     only = key_slot(call.first_argument()).value();
+  const auto key = only ? call.first_argument() : std::string{};
   auto rows = std::vector<v1::SlotsRow>{};
   for (const auto& shard : x.shards())
     for (const auto& slots : shard.slots()) {
@@ -41,12 +42,17 @@ view_slots(const storage::v1::ShardsQuery::Reply& x, const parts::invocation& ca
     }
   std::ranges::sort(rows, {}, &v1::SlotsRow::first);
   auto text = parts::text_table{
-    {{only ? "SLOT" : "", true}, {"SLOTS"}, {"SHARD", true}, {"MASTER"}},
+    {{only ? "KEY" : ""},
+     {only ? "SLOT" : "", true},
+     {"SLOTS"},
+     {"SHARD", true},
+     {"MASTER"}},
     {},
     only ? "no shard owns slot " + std::to_string(*only) : "no shard owns a slot yet"};
   for (const auto& row : rows)
     text.rows.push_back(
-      {{only ? std::to_string(*only) : ""},
+      {{key},
+       {only ? std::to_string(*only) : ""},
        {std::to_string(row.first()) + "-" + std::to_string(row.last())},
        {std::to_string(row.shard())},
        row.has_master() ? parts::table_cell{row.master()}
@@ -137,7 +143,7 @@ error run_slots(
   const auto orders = call.arguments.size() > 1 || first == "move" || first == "rebalance"
                       || first == "cancel" || call.has_flag(slots_dry_run);
   const auto meant = nearest(first, std::vector<std::string>{"rebalance", "cancel"});
-  if (!orders && !meant.empty())
+  if (!orders && !meant.empty() && !first.starts_with('{'))
     return fail(
       ec::invalid_argument, "did you mean 'slots " + meant
                               + "'? For the slot of this key, write {" + first + "}");

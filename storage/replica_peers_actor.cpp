@@ -140,7 +140,7 @@ caf::result<caf::ok_atom> replica_shell::rejoin() {
   if (!waits())
     return fail(
       ec::wrong_state, "the replica of shard " + to_string(who_.shard)
-                         + " on this node does not wait for a permission to rejoin");
+                         + " on that node does not wait for a permission to rejoin");
   agreed_ = core_->state().log.end();
   tell_listener();
   return caf::ok_atom_v;

@@ -1,5 +1,6 @@
 #include "actors/parts/admin_actor.hpp"
 
+#include "actors/behavior.hpp"
 #include "actors/parts/rights_of.hpp"
 
 #include <algorithm>
@@ -51,7 +52,7 @@ caf::result<admin_reply> admin_state::on(const admin_request& x) {
       if (body)
         promise.deliver(admin_reply{std::move(*body)});
       else
-        promise.deliver(std::move(body.error()));
+        promise.deliver(actors::ours(body.error()));
     });
   return promise;
 }

@@ -176,9 +176,8 @@ find_conditions(const cluster_facts& x, const alerts_config& config) {
   for (const auto& node : x.dead_nodes)
     result.push_back(
       {alert_condition::node_dead, node,
-       node
-         + " is dead. Start it again. If it will not come back, the cluster forgets it "
-           "after membership.reclaim_after."});
+       node + " is dead. Start it again. If it will not come back, 'drain " + node
+         + "' moves its replicas to other nodes."});
   find_errors(x, config, result);
   for (const auto& node : x.nodes)
     find_in_node(node, config, result);
