@@ -11,6 +11,8 @@ import http.server, sys
 
 class Handler(http.server.BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
+    # Head and body leave together. A response that a kill cuts in two cannot be repeated.
+    wbufsize = -1
 
     def do_GET(self):
         if self.headers["Upgrade"]:  # Then it repeats what it receives.
@@ -18,8 +20,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
             self.send_header("Connection", "upgrade")
             self.send_header("Upgrade", "websocket")
             self.end_headers()
+            self.wfile.flush()
             while data := self.rfile.read1():
-                self.wfile.write(data)
+                self.connection.sendall(data)
             return
         body = (sys.argv[1] + " " + self.path + "\\n" + str(self.headers)).encode()
         self.send_response(200)
