@@ -19,9 +19,9 @@ bool is_on(const std::vector<member>& members, const node_id& node) {
   return std::ranges::find(members, node, &member::node) != members.end();
 }
 
-/// Returns the replica that `to` gets in place of `leaving`. If an earlier change has not
-/// removed the node's old replica yet, that one stays: a new one could not begin beside it,
-/// and the old one would wait for the new one forever.
+/// Returns the replica on node `to` that replaces `leaving`. Usually it is a new one. But if
+/// an unfinished move is taking a replica away from `to`, that replica is kept instead. A node
+/// holds only one replica of a shard, so the old and a new one would wait for each other.
 member replica_on(
   const planned_shard& x, const std::optional<member>& leaving, const node_id& to) {
   const auto& all = x.master->members; // Of two on one node, the later one exists.

@@ -42,7 +42,7 @@ std::vector<replica_move> moves_under_way(const plan_input& in) {
     for (const auto& present : x.master->members)
       if (std::ranges::count(x.wanted.members, present.replica, &member::replica) == 0)
         move.leaving = present;
-    // The move has turned back: only its learner is left to be removed.
+    // The move was cancelled. Nothing is copied; the master only removes the new replica.
     if (
       move.leaving && move.leaving->role == member_role::learner
       && std::ranges::count(x.master->members, move.joining) > 0)

@@ -164,8 +164,8 @@ void resend_if_stuck(turn& t, replica_id to) {
     return;
   }
   fill(t, to, stream);
-  // If there is nothing to send, a ShipAck may be lost: one that gave credit again, or the
-  // first one of a slave that had the whole log. The slave answers an empty Ship.
+  // No records can be sent, perhaps because the slave's last ShipAck was lost. An empty Ship
+  // makes the slave state its position and its credit again.
   if (stream.in_flight.empty() && !stream.reading)
     ship_batch(t, to, stream, {});
 }

@@ -272,7 +272,8 @@ void delete_expired(turn& t, const expired_rows& found) {
 }
 
 void on_sessions_closed(turn& t, dedup_trim_record closed) {
-  // A successor that lacks a record of this log would lose its election.
+  // During a handover the log must not grow: the next master is elected only if it has all
+  // records.
   if (
     t.s.master && t.s.applied >= t.s.master->start && is_fresh(t.s, t.now)
     && !t.s.master->handover && !is_full(t.s))

@@ -33,8 +33,8 @@ constexpr auto rest_within = duration{30s};
 constexpr auto agree_within = duration{60s};
 constexpr auto check_within = duration{600s};
 
-// A link holds up to `data.transit_max` of repeated writes: 200 large ones. A small
-// window lets one pass in each round trip, which takes up to 40 ms.
+// Time in which links send all resent writes. `data.transit_max` allows 200 large ones in a
+// link. With a small window, each needs a round trip of up to 40 ms.
 constexpr auto drained_after = duration{10s};
 
 constexpr auto caller_count = std::size_t{4};

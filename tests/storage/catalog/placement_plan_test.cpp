@@ -301,7 +301,8 @@ TEST_CASE("placement_plan: a new replica whose node fails is exchanged at once")
   CHECK(second.joining.replica > first.joining.replica);
 }
 
-// A second replica on the old node could never begin, and the shard was stuck.
+// The planner once gave the old node a second replica of the shard. A node holds only one, so
+// that move never ended.
 TEST_CASE("placement_plan: a move that turns back keeps the old replica") {
   auto x = planned_cluster::of_three(4, 1);
   auto& shard = x.shard(1);
