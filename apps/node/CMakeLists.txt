@@ -2,6 +2,7 @@ troupe_library(NAME node
   SOURCES
     address_actor.cpp
     authored_text.cpp
+    cluster_notes.cpp
     config_environment.cpp
     config_file.cpp
     config_keys.cpp

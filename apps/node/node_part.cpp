@@ -2,6 +2,7 @@
 #include "actors/parts/journal_note.hpp"
 #include "actors/parts/view.hpp"
 #include "apps/node/admin.pb.h"
+#include "apps/node/cluster_notes.hpp"
 #include "apps/node/leave_event.hpp"
 #include "apps/node/messages.hpp"
 #include "apps/node/node_config.hpp"
@@ -298,19 +299,6 @@ parts::shown view_status(const v1::StatusQuery::Reply& x, const parts::invocatio
   return {parts::to_json(x), std::move(text)};
 }
 
-/// Adds what moves in the cluster and what is in the way.
-void add_placement(const storage::v1::PlanQuery::Reply& x, parts::text_table& out) {
-  for (const auto& move : x.moving())
-    out.rows.push_back(
-      {{"moving"},
-       {"shard " + std::to_string(move.shard()) + " to " + move.to() + ", because "
-        + move.why()}});
-  if (!x.waiting().empty())
-    out.rows.push_back({{"waiting"}, {x.waiting(), tone::warning}});
-  for (const auto& obstacle : x.obstacles())
-    out.rows.push_back({{"waiting"}, {obstacle, tone::warning}});
-}
-
 /// Runs `status` on the node that the shell is connected to.
 error run_status(
   const parts::asked& in, const parts::invocation& typed,
@@ -328,13 +316,7 @@ error run_status(
          {"half replaced; run 'troupe key rotate' again to finish, or with --undo to go "
           "back",
           tone::warning}});
-    in.ask(
-      storage::v1::PlanQuery{},
-      [done, result](const expected<storage::v1::PlanQuery::Reply>& plan) mutable {
-        if (plan) // Without it, the node has not joined yet.
-          add_placement(*plan, result.text);
-        done(std::move(result));
-      });
+    show_with_cluster(in, std::move(result), done);
   });
   return {};
 }
@@ -392,7 +374,9 @@ std::vector<parts::command> commands() {
   return {
     {.name = "status",
      .about = "show the node that the shell is connected to",
-     .details = "PHASE is founding, joining, ready or leaving.",
+     .details
+     = "PHASE is founding, joining, ready or leaving.\n"
+       "Further lines say what does not work in the cluster, what moves, and what waits.",
      .run = run_status},
     {.name = "tree",
      .parameters = {{"NODE", "member"}},

@@ -126,7 +126,8 @@ TEST_CASE_FIXTURE(
     out.str()
     == "status\n"
        "  show the node that the shell is connected to.\n"
-       "  PHASE is founding, joining, ready or leaving.\n");
+       "  PHASE is founding, joining, ready or leaving.\n"
+       "  Further lines say what does not work in the cluster, what moves, and what waits.\n");
 }
 
 TEST_CASE_FIXTURE(

@@ -265,6 +265,21 @@ class ShellTest(LocalClusterTest):
         self.assertEqual(replicas["n1"]["state"], "alive")
         self.assertIsNotNone(replicas["n1"]["durable"])
 
+    def test_status_says_what_does_not_work_without_a_majority(self):
+        self.first_up(3, "--shards", 2)
+        status = lambda: self.succeeds(self.shell(1, "-c", "status")).stdout
+        self.assertNotIn("problem", status())
+        for pid in self.pids()[1:]:
+            self.end(pid)
+        wait_until(lambda: list(self.states(1).values()).count("dead") == 2, "two dead nodes")
+        wait_until(lambda: not any(x["master"] for x in self.ask(1, "shards")), "no masters")
+        self.assertRegex(status(), "problem +the catalog has no master.*\n"
+                                   "problem +shards 1, 2 have no master: their keys cannot.*\n"
+                                   "problem +.*majority.*start n2, n3 again")
+        self.assertEqual(len(self.ask(1, "status")["problems"]), 3)
+        self.succeeds(self.up())
+        wait_until(lambda: self.ask(1, "status")["problems"] == [], "the problems to end")
+
     def test_the_tree_has_the_replicas_and_the_links(self):
         self.first_up(2, "--shards", 2)
         tree = {x["name"]: x for x in self.ask(1, "tree")["children"]}
