@@ -96,9 +96,10 @@ void fill_lost(const lost_records& x, const std::string& node, wire::LostRange& 
 
 // -- questions
 
-void list_own_lost(
-  const parts::asked& in, const wire::OwnLostQuery& x,
-  const parts::answer<wire::OwnLostQuery>& to) {
+template <class Query>
+void find_own_lost(
+  const parts::asked& in, const Query& x, bool with_rows,
+  const parts::answer<Query>& to) {
   const auto actor = in.node->board->get<lost_records_actor>();
   if (!actor) {
     to.fail(fail(ec::wrong_state, "this node has not joined its cluster yet"));
@@ -107,12 +108,12 @@ void list_own_lost(
   auto wanted = list_lost{};
   if (x.has_shard())
     wanted.shard = shard_id{x.shard()};
-  wanted.read_max = x.with_rows() ? rows_max : 0;
+  wanted.read_max = with_rows ? rows_max : 0;
   const auto node = in.node->board->get<cluster::stored_identity>().name.value();
   in.self->request(actor, in.deadline, std::move(wanted))
     .then(
       [to, node](const lost_found& found) {
-        auto reply = wire::OwnLostQuery::Reply{};
+        auto reply = typename Query::Reply{};
         for (const auto& each : found.ranges)
           fill_lost(each, node, *reply.add_ranges());
         to(std::move(reply));
@@ -120,17 +121,29 @@ void list_own_lost(
       to.failed());
 }
 
-void list_all_lost(
-  const parts::asked& in, const wire::LostQuery& x,
-  const parts::answer<wire::LostQuery>& to) {
-  auto query = wire::OwnLostQuery{};
+void list_own_lost(
+  const parts::asked& in, const wire::OwnLostQuery& x,
+  const parts::answer<wire::OwnLostQuery>& to) {
+  find_own_lost(in, x, x.with_rows(), to);
+}
+
+void list_own_lost_ranges(
+  const parts::asked& in, const wire::OwnLostRangesQuery& x,
+  const parts::answer<wire::OwnLostRangesQuery>& to) {
+  find_own_lost(in, x, false, to);
+}
+
+/// Sends `query` to all nodes, for the shard that `x` names.
+template <class Query, class OwnQuery>
+void collect_lost(
+  const parts::asked& in, const Query& x, OwnQuery query,
+  const parts::answer<Query>& to) {
   if (x.has_shard())
     query.set_shard(x.shard());
-  query.set_with_rows(x.with_rows());
-  const auto all = std::make_shared<wire::LostQuery::Reply>();
-  cluster::ask_all<wire::OwnLostQuery>(
+  const auto all = std::make_shared<typename Query::Reply>();
+  cluster::ask_all<OwnQuery>(
     in, query, in.deadline * 3 / 4,
-    [all](const std::string& node, const expected<wire::OwnLostQuery::Reply>& y) {
+    [all](const std::string& node, const expected<typename OwnQuery::Reply>& y) {
       if (y)
         all->mutable_ranges()->MergeFrom(y->ranges());
       else
@@ -142,6 +155,20 @@ void list_all_lost(
       else
         to(std::move(*all));
     });
+}
+
+void list_all_lost(
+  const parts::asked& in, const wire::LostQuery& x,
+  const parts::answer<wire::LostQuery>& to) {
+  auto query = wire::OwnLostQuery{};
+  query.set_with_rows(x.with_rows());
+  collect_lost(in, x, query, to);
+}
+
+void list_all_lost_ranges(
+  const parts::asked& in, const wire::LostRangesQuery& x,
+  const parts::answer<wire::LostRangesQuery>& to) {
+  collect_lost(in, x, wire::OwnLostRangesQuery{}, to);
 }
 
 void replay_own(
@@ -211,7 +238,9 @@ parts::part lost_records_part() {
     .children = lost_records_children,
     .questions = {
       parts::answering(list_own_lost), parts::answering(list_all_lost),
-      parts::answering(replay_own), parts::answering(replay_all)}};
+      parts::seeing(parts::answering(list_own_lost_ranges)),
+      parts::seeing(parts::answering(list_all_lost_ranges)), parts::answering(replay_own),
+      parts::answering(replay_all)}};
 }
 
 } // namespace troupe::router

@@ -110,7 +110,6 @@ expected<storage::v1::OrderSlots> ask_order(const parts::invocation& call) {
   const auto& words = call.arguments;
   auto result = storage::v1::OrderSlots{};
   result.set_author(call.user);
-  result.set_dry_run(call.has_flag(slots_dry_run));
   if (words.size() == 1 && words[0] == "rebalance") {
     result.set_rebalance(true);
     return result;
@@ -135,13 +134,25 @@ expected<storage::v1::OrderSlots> ask_order(const parts::invocation& call) {
   return result;
 }
 
+expected<storage::v1::PreviewSlots> ask_preview(const parts::invocation& call) {
+  auto order = ask_order(call);
+  if (!order)
+    return order.error();
+  auto result = storage::v1::PreviewSlots{};
+  *result.mutable_order() = std::move(*order);
+  return result;
+}
+
 error run_slots(
   const parts::asked& in, const parts::invocation& call,
   parts::receiver<parts::shown> done) {
   using namespace storage::v1;
+  if (call.has_flag(slots_dry_run))
+    return parts::showing(ask_preview, view_moves<PreviewSlots::Reply>)(
+      in, call, std::move(done));
   const auto first = call.first_argument();
   const auto orders = call.arguments.size() > 1 || first == "move" || first == "rebalance"
-                      || first == "cancel" || call.has_flag(slots_dry_run);
+                      || first == "cancel";
   const auto meant = nearest(first, std::vector<std::string>{"rebalance", "cancel"});
   if (!orders && !meant.empty() && !first.starts_with('{'))
     return fail(

@@ -21,6 +21,7 @@ namespace {
 
 using storage::v1::AddShard;
 using storage::v1::OrderSlots;
+using storage::v1::PreviewSlots;
 using storage::v1::SlotMovesQuery;
 
 expected<actors::child_handle> start_slot_mover(parts::environment& in) {
@@ -210,6 +211,20 @@ void order_slots(
   });
 }
 
+void preview_slots(
+  const parts::asked& in, const PreviewSlots& x, const parts::answer<PreviewSlots>& to) {
+  auto order = x.order();
+  order.set_dry_run(true); // Viewers may ask, so the request must not decide this.
+  const auto pass_on = [to](const expected<OrderSlots::Reply>& y) {
+    if (!y)
+      return to.fail(y.error());
+    auto reply = PreviewSlots::Reply{};
+    *reply.mutable_left() = y->left();
+    to(std::move(reply));
+  };
+  order_slots(in, order, parts::answer<OrderSlots>{pass_on});
+}
+
 void write_new_shard(
   const parts::asked& in, const AddShard& x, const storage::placement& where,
   const parts::answer<AddShard>& to) {
@@ -240,6 +255,13 @@ void add_shard(
       to.failed());
 }
 
+std::vector<parts::question> slots_questions() {
+  return {
+    parts::seeing(parts::answering(list_slot_moves)),
+    parts::seeing(parts::answering(preview_slots)), parts::answering(order_slots),
+    parts::answering(add_shard)};
+}
+
 } // namespace
 
 parts::part slots_part() {
@@ -249,8 +271,7 @@ parts::part slots_part() {
     .needs = {"placement", "data"},
     .config = {schema_of<storage::mover_config>()},
     .children = slots_children,
-    .questions
-    = {parts::seeing(parts::answering(list_slot_moves)), parts::answering(order_slots), parts::answering(add_shard)},
+    .questions = slots_questions(),
     .commands = {slots_command()}};
 }
 

@@ -36,7 +36,7 @@ std::string time_text(const v1::LostRange& x) {
          + two(since.minutes().count()) + ":" + two(since.seconds().count());
 }
 
-parts::shown view_lost(const v1::LostQuery::Reply& x) {
+parts::shown view_lost(const v1::LostRangesQuery::Reply& x) {
   auto text = parts::text_table{
     {{"SHARD", true},
      {"NODE"},
@@ -110,8 +110,7 @@ error run_lost(
     return fail(
       ec::invalid_argument,
       "say 'shard lost list', 'shard lost show SHARD' or 'shard lost replay SHARD'");
-  auto query = v1::LostQuery{};
-  query.set_with_rows(action == "show");
+  auto query = v1::LostRangesQuery{};
   if (words.size() > 2) {
     const auto shard = shard_number(words[2]);
     if (!shard)
@@ -125,9 +124,13 @@ error run_lost(
     order.set_shard(query.shard());
     order.set_author(call.user);
     ask_and_show(in, order, view_replay, std::move(done));
+  } else if (action == "show") {
+    auto rows = v1::LostQuery{};
+    rows.set_shard(query.shard());
+    rows.set_with_rows(true);
+    ask_and_show(in, rows, view_lost_rows, std::move(done));
   } else {
-    ask_and_show(
-      in, query, action == "show" ? view_lost_rows : view_lost, std::move(done));
+    ask_and_show(in, query, view_lost, std::move(done));
   }
   return {};
 }

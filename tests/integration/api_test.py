@@ -62,6 +62,7 @@ class Api(LocalClusterTest):
         self.first_up(3)
         self.check_page()
         self.check_other_sites()
+        self.check_get_changes_nothing()
         self.check_console()
         self.check_silent_connections()
         self.check_killed_node()
@@ -95,6 +96,25 @@ class Api(LocalClusterTest):
         self.assertEqual(curl(*change, *JSON, *DELIBERATE)[0], 200)
         self.assertEqual(curl(self.url("/api/set/a/c"))[0], 405)
         self.assertEqual(curl(self.url("/api/get/a"))[2], b'"b"\n')
+
+    def get(self, path, *arguments):
+        status, _, body = curl(self.url(path), *arguments)
+        self.assertEqual(status, 200, body)
+        return json.loads(body)
+
+    def check_get_changes_nothing(self):
+        slots = self.get("/api/slots")
+        self.assertEqual(self.get("/api/shard/lost/list"), {"ranges": [], "silent_nodes": []})
+        self.assertEqual(self.get("/api/slots/move/0-9/2?dry-run")["moves"],
+                         [{"first": 0, "last": 9, "from": 1, "to": 2}])
+        for dry_run in ("slots/rebalance", "slots/cancel", "rebalance"):
+            self.get(f"/api/{dry_run}?dry-run")
+        for change in ("slots/move/0-9/2", "slots/rebalance", "slots/cancel",
+                       "shard/lost/replay/1", "shard/add"):
+            self.assertEqual(curl(self.url(f"/api/{change}"))[0], 405, change)
+        self.assertEqual(self.get("/api/slots/moves")["moves"], [])
+        owners = lambda rows: [(x["first"], x["last"], x["shard"]) for x in rows]
+        self.assertEqual(owners(self.get("/api/slots")), owners(slots))
 
     def check_console(self):
         status, head, page = curl(self.url("/"))
@@ -152,6 +172,8 @@ class Api(LocalClusterTest):
         self.assertEqual(curl(*change, *viewer)[0], 403)
         self.assertEqual(curl(*change, *app)[0], 200)
         self.assertEqual(curl(self.url("/api/shards"), *app)[0], 403)
+        self.assertEqual(self.get("/api/shard/lost/list", *viewer)["silent_nodes"], [])
+        self.assertEqual(curl(self.url("/api/shard/lost/show/1"), *viewer)[0], 403)  # It is data.
         self.check_early_refusal()
 
         cookies = self.folder / "cookies"

@@ -55,6 +55,8 @@ class LostRecordsTest(LocalClusterTest):
         self.start(master)
         wait_until(lambda: (self.ask(others[0], "shard lost list") or {}).get("ranges"),
                    "the lost records are listed")
+        listed = self.ask(others[0], "shard lost list 1")["ranges"]
+        self.assertEqual([(x["node"], x["rows"]) for x in listed], [(name, [])])
         shown = self.ask(others[0], "shard lost show 1")["ranges"]
         self.assertEqual([(x["node"], len(x["rows"])) for x in shown], [(name, 6)], shown)
 
