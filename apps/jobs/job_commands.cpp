@@ -190,10 +190,15 @@ error run_jobs(
 }
 
 constexpr auto details = std::string_view{
-  "jobs                        lists all jobs; 'jobs list PART' those with PART in the name\n"
+  "jobs                        lists all jobs\n"
+  "jobs list PART              lists those with PART in the name\n"
   "jobs add NAME TIME ACTION   adds one\n"
-  "jobs show NAME              its options and next runs; 'jobs history NAME' the last ones\n"
-  "jobs run NAME               runs it now; also pause, resume, remove\n"
+  "jobs show NAME              shows its options and next runs\n"
+  "jobs history NAME           shows its last runs\n"
+  "jobs run NAME               runs it now\n"
+  "jobs pause NAME             keeps it from running\n"
+  "jobs resume NAME            lets it run again\n"
+  "jobs remove NAME            removes it\n"
   "TIME is a cron expression such as \"0 6 * * mon-fri\", \"every 10 min\", \"in 30 s\" or "
   "\"2027-01-01 00:00\", in UTC or the --zone, such as Europe/Berlin.\n"
   "ACTION is 'call SERVICE METHOD [JSON]', 'message SERVICE METHOD [JSON]', 'get URL...' or "

@@ -84,9 +84,9 @@ parts::command rights_command() {
     .flags = {document_version_flag()},
     .about = "show or change what single people and programs may do",
     .details
-    = "rights set shop read=cart:*,order:* write=cart:* call=mall.*\n"
-      "                       changes rights of the key 'shop'; other rights of it stay\n"
-      "rights unset shop      removes its line: it has all rights of its role again\n"
+    = "rights set NAME read=cart:*,order:* write=cart:* call=mall.*\n"
+      "                       changes rights of the key NAME; other rights of it stay\n"
+      "rights unset NAME      removes its line: it has all rights of its role again\n"
       "rights show            shows all lines\n"
       "rights history         lists the versions\n"
       "rights diff            shows the last change\n"

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <iterator>
 #include <span>
+#include <sstream>
 #include <utility>
 
 namespace troupe::apps::shell {
@@ -48,6 +49,68 @@ std::vector<std::string> names_of(
   return kind.empty() || kind == "data" ? std::vector<std::string>{} : names(kind, typed);
 }
 
+/// Whether a word of a form is typed as it is, unlike SHARD or [NODE].
+bool is_action(std::string_view word) {
+  return std::ranges::all_of(word, [](char x) { return x >= 'a' && x <= 'z'; });
+}
+
+/// Returns the forms that the help of a command lists, without the command's name. The
+/// help is the source, so that nobody has to maintain a second list of actions.
+std::vector<std::vector<std::string>> forms_of(const description& what) {
+  auto result = std::vector<std::vector<std::string>>{};
+  auto lines = std::istringstream{what.details()};
+  for (auto line = std::string{}; std::getline(lines, line);) {
+    auto form = std::istringstream{line.substr(0, line.find("  "))};
+    if (auto name = std::string{}; form >> name && name == what.name())
+      result.emplace_back(
+        std::istream_iterator<std::string>{form}, std::istream_iterator<std::string>{});
+  }
+  return result;
+}
+
+/// Returns the next word of each form that begins with `arguments`.
+std::vector<std::string>
+next_in_forms(const description& what, const std::vector<std::string>& arguments) {
+  const auto fits = [](const std::string& argument, const std::string& word) {
+    return argument == word || !is_action(word);
+  };
+  auto result = std::vector<std::string>{};
+  for (const auto& form : forms_of(what))
+    if (
+      form.size() > arguments.size()
+      && std::equal(arguments.begin(), arguments.end(), form.begin(), fits))
+      result.push_back(form[arguments.size()]);
+  return result;
+}
+
+/// Returns the parameter that one of `words` names, or null. An action of two words
+/// shifts the parameters, so their position is not enough.
+const parts::v1::Parameter*
+parameter_among(const description& what, const std::vector<std::string>& words) {
+  for (const auto& x : what.parameters())
+    for (const auto& word : words)
+      if (word == x.name() || word == "[" + x.name() + "]")
+        return &x;
+  return nullptr;
+}
+
+/// The actions, or else the names, that may follow `arguments`.
+std::vector<std::string> next_arguments(
+  const command_list& commands, const description& what,
+  const std::vector<std::string>& arguments, std::string_view typed,
+  const cluster_names& names) {
+  const auto next = next_in_forms(what, arguments);
+  auto actions = std::vector<std::string>{};
+  std::ranges::copy_if(next, std::back_inserter(actions), is_action);
+  if (!actions.empty())
+    return actions;
+  const auto* parameter = parameter_among(what, next);
+  if (parameter == nullptr)
+    parameter = find_parameter(what, arguments.size());
+  return parameter == nullptr ? std::vector<std::string>{}
+                              : names_of(commands, parameter->kind(), typed, names);
+}
+
 /// The words that begin with `typed` and may follow `before`, a command with arguments.
 /// The result can also contain other words.
 std::vector<std::string> words_after(
@@ -58,20 +121,19 @@ std::vector<std::string> words_after(
   const auto* what = commands.find(before.front());
   if (what == nullptr)
     return {};
-  auto argument_count = std::size_t{0};
+  auto arguments = std::vector<std::string>{};
   auto is_flag_value = false; // The next word is the value of a flag.
   for (const auto& word : before.subspan(1)) {
     const auto* flag = is_flag_value ? nullptr : find_flag(*what, word);
-    argument_count += !is_flag_value && !word.starts_with("-") ? 1 : 0;
+    if (!is_flag_value && !word.starts_with("-"))
+      arguments.push_back(word);
     is_flag_value = flag != nullptr && !flag->value().empty();
   }
   if (is_flag_value)
     return {};
   if (typed.starts_with("-"))
     return flag_names(*what);
-  const auto* parameter = find_parameter(*what, argument_count);
-  return parameter == nullptr ? std::vector<std::string>{}
-                              : names_of(commands, parameter->kind(), typed, names);
+  return next_arguments(commands, *what, arguments, typed, names);
 }
 
 } // namespace

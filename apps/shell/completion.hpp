@@ -1,4 +1,8 @@
-/// Completes commands, their flags, and the names that they take as arguments.
+/// Completes commands, their actions and flags, and the names that they take as arguments.
+///
+/// The actions come from the details of a command. A line that begins with the command's
+/// name is a form, up to the first two blanks: "shard lost show SHARD   shows ...". Its
+/// words in lower case are actions.
 #pragma once
 
 #include "apps/shell/command.hpp"

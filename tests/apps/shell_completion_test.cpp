@@ -64,6 +64,21 @@ TEST_CASE("completion: each place in a line has its candidates") {
   }
 }
 
+TEST_CASE("completion: actions are completed, and the names that follow them") {
+  const auto after = [](std::string_view line) {
+    return complete(known_commands, line, known_names).candidates;
+  };
+  CHECK(after("slots ") == words{"cancel", "move", "moves", "rebalance"});
+  CHECK(after("slots re") == words{"rebalance"});
+  CHECK(after("shard ") == words{"add", "digest", "lost", "rejoin", "transfer"});
+  CHECK(after("shard transfer ") == words{"0", "1"});
+  CHECK(after("shard transfer 1 n") == words{"n2", "n10"});
+  CHECK(after("shard lost ") == words{"list", "replay", "show"});
+  CHECK(after("shard lost list ") == words{"0", "1"});
+  CHECK(after("jobs re") == words{"remove", "resume"});
+  CHECK(after("rights unset ").empty());
+}
+
 TEST_CASE("completion: an empty line offers all commands, the cluster is not asked") {
   const auto result
     = complete(known_commands, "", [](std::string_view, std::string_view) -> words {
