@@ -1,9 +1,11 @@
+#include "actors/behavior.hpp"
 #include "actors/home.hpp"
 #include "actors/parts/rights_of.hpp"
 #include "actors/parts/view.hpp"
 #include "cluster/identity_store.hpp"
 #include "cluster/link_config.hpp"
 #include "cluster/uuid_wire.hpp"
+#include "registry/admin.pb.h"
 #include "router/admin.pb.h"
 #include "router/call_wire.hpp"
 #include "router/description_wire.hpp"
@@ -139,6 +141,34 @@ void call_for(
     to.fail(not_joined());
 }
 
+/// Returns the end of an error message for a service without providers, else nothing.
+std::string
+service_hint(const std::string& service, const registry::v1::ServicesQuery::Reply& all) {
+  auto names = std::vector<std::string>{};
+  for (const auto& x : all.providers())
+    names.push_back(x.service());
+  const auto guess = nearest(service, names);
+  if (guess == service)
+    return {};
+  return guess.empty() ? "; 'services' lists all" : "; did you mean " + guess + "?";
+}
+
+/// Fails with `why`, followed by `note`. Suggests a name if `service` may be misspelled.
+template <class Query>
+void fail_with_hint(
+  const parts::asked& in, const std::string& service, const error& why,
+  const std::string& note, const parts::answer<Query>& to) {
+  using registry::v1::ServicesQuery;
+  const auto end = [=](const std::string& hint) {
+    to.fail(fail(code_of(why), troupe::sentence_of(why) + hint + note, subject_of(why)));
+  };
+  if (why != ec::unreachable)
+    return end({});
+  in.ask(ServicesQuery{}, [=](const expected<ServicesQuery::Reply>& all) {
+    end(all ? service_hint(service, *all) : std::string{});
+  });
+}
+
 void call(
   const parts::asked& in, const v1::CallCommand& x,
   const parts::answer<v1::CallCommand>& to) {
@@ -147,22 +177,20 @@ void call(
     .method = x.method(),
     .content = x.json(),
     .idempotent = x.idempotent()};
-  call_for(in, std::move(what), to, [to](const external_answer& answer) {
-    const auto trace = to_string(answer.trace);
-    if (const auto& why = answer.why) {
-      to.fail(fail(
-        code_of(why), troupe::sentence_of(why) + " (trace " + trace + ")",
-        subject_of(why)));
-      return;
-    }
-    auto reply = v1::CallCommand::Reply{};
-    reply.set_json(answer.content);
-    reply.set_attempts(answer.attempts);
-    reply.set_took_seconds(std::chrono::duration<double>{answer.took}.count());
-    reply.set_trace(trace);
-    reply.set_stored(answer.stored);
-    to(std::move(reply));
-  });
+  call_for(
+    in, std::move(what), to,
+    [in, to, service = x.service()](const external_answer& answer) {
+      const auto trace = to_string(answer.trace);
+      if (answer.why)
+        return fail_with_hint(in, service, answer.why, " (trace " + trace + ")", to);
+      auto reply = v1::CallCommand::Reply{};
+      reply.set_json(answer.content);
+      reply.set_attempts(answer.attempts);
+      reply.set_took_seconds(std::chrono::duration<double>{answer.took}.count());
+      reply.set_trace(trace);
+      reply.set_stored(answer.stored);
+      to(std::move(reply));
+    });
 }
 
 void invoke(
@@ -220,7 +248,9 @@ void describe(
                              + " offers no description: its program does not "
                                "declare it in a .proto file"));
       },
-      to.failed());
+      [in, to, service = x.service()](const error& why) {
+        fail_with_hint(in, service, actors::ours(why), {}, to);
+      });
 }
 
 const auto stored_note = std::string{

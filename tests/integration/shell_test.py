@@ -165,7 +165,9 @@ class ShellTest(LocalClusterTest):
         trace = re.search(r"\(trace ([0-9a-f]{32})\)", run.stderr).group(1)
         wait_until(lambda: len(self.logged(f"trace={trace} ")) == 2, "what the logs say of it")
         self.fails(self.shell(1, "-c", 'call test.Counter Count {"idd": "1"}'), 1, "idd")
-        self.fails(self.shell(1, "-c", "call test.Cuonter Count"), 1, "test.Cuonter")
+        for command in ("call test.Cuonter Count", "describe test.Cuonter"):
+            self.fails(self.shell(1, "-c", command), 1, "test.Cuonter", "did you mean test.Counter?")
+        self.fails(self.shell(1, "-c", "call other.Thing Count"), 1, "'services' lists all")
         self.fails(self.shell(1, "-c", "call test.Counter Count {id}"), 2, "is not JSON")
 
     def test_stdin_is_read_line_by_line_without_a_prompt(self):
