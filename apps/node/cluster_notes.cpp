@@ -89,12 +89,47 @@ void add_notes(const storage::v1::ShardsQuery::Reply& x, parts::text_table& out)
     out.rows.push_back({{"waiting"}, {obstacle, tone::warning}});
 }
 
+void add_notes(const storage::v1::SlotMoves& x, parts::text_table& out) {
+  if (x.moves().empty())
+    return;
+  // A rebalance can have hundreds of moves, so only the first one is shown.
+  const auto& next = x.moves(0);
+  const auto more = x.moves_size() - 1;
+  out.rows.push_back(
+    {{"moving"},
+     {"slots " + std::to_string(next.first()) + "-" + std::to_string(next.last())
+      + " from shard " + std::to_string(next.from()) + " to shard "
+      + std::to_string(next.to())
+      + (more == 0 ? "" : ", and " + std::to_string(more) + " more; see 'slots moves'")}});
+  if (!x.trouble().empty())
+    out.rows.push_back(
+      {{"waiting"},
+       {"the last attempt to move slots has failed: " + x.trouble(), tone::warning}});
+}
+
 /// Adds the field `problems` to a JSON object that has other fields.
 void add_problems(const std::vector<std::string>& problems, std::string& json) {
   auto list = std::string{};
   for (const auto& x : problems)
     list += (list.empty() ? "" : ",") + parts::json_text(x);
   json.insert(json.rfind('}'), R"(,"problems":[)" + list + "]");
+}
+
+bool catalog_has_master(const storage::v1::ShardsQuery::Reply& x) {
+  return std::ranges::any_of(x.shards(), [](const auto& shard) {
+    return shard_id{shard.shard()} == storage::catalog_shard && shard.has_master();
+  });
+}
+
+void show_with_slot_moves(
+  const parts::asked& in, parts::shown result,
+  const parts::receiver<parts::shown>& done) {
+  using storage::v1::SlotMovesQuery;
+  in.ask(SlotMovesQuery{}, [=](const expected<SlotMovesQuery::Reply>& x) mutable {
+    if (x)
+      add_notes(x->left(), result.text);
+    done(std::move(result));
+  });
 }
 
 } // namespace
@@ -108,7 +143,11 @@ void show_with_cluster(
     const auto shards = x ? *x : ShardsQuery::Reply{};
     add_notes(shards, result.text);
     add_problems(problems_of(shards), result.json);
-    done(std::move(result));
+    // Without a master, reading the catalog would only delay the answer.
+    if (catalog_has_master(shards))
+      show_with_slot_moves(in, std::move(result), done);
+    else
+      done(std::move(result));
   });
 }
 

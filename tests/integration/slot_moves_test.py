@@ -140,6 +140,17 @@ class SlotMoves(LocalClusterTest):
         self.assertGreater(len(self.ask("slots rebalance --dry-run")["moves"]), 0)
         self.fails(self.shell("slots rebalnce"), 2, "did you mean 'slots rebalance'?")
 
+    def test_status_shows_a_move_until_it_ends(self):
+        self.first_up(1, env=environment(TROUPE_SLOTS_AT_ONCE="1", TROUPE_SLOTS_RATE="128 KiB"))
+        self.fill()
+        status = lambda: self.succeeds(
+            troupe("shell", "--connect", self.nodes()[0]["link"], "-c", "status")).stdout
+        self.ask("slots move 0-3999 2")
+        self.assertRegex(status(), r"moving +slots \d+-\d+ from shard 1 to shard 2")
+        self.ask("slots cancel")
+        self.await_moves()
+        self.assertNotIn("slots", status())
+
     def test_the_master_of_source_target_or_catalog_dies(self):
         slow = environment(TROUPE_SLOTS_AT_ONCE="16", TROUPE_SLOTS_PAGE_BYTES="1 KiB",
                            TROUPE_SLOTS_RATE="128 KiB")
