@@ -6,6 +6,7 @@
 #include "apps/base/read_text.hpp"
 #include "apps/base/system_error.hpp"
 #include "apps/inject/members.hpp"
+#include "apps/shell/shard_places.hpp"
 #include "monitor/series/series_rows.hpp"
 #include "storage/admin.pb.h"
 #include "storage/catalog/catalog_rows.hpp"
@@ -200,12 +201,9 @@ expected<int> back_up(const backup_request& x) {
   auto client = connection{};
   if (auto why = client.connect(to_string(x.node), x.deadline))
     return why;
-  const auto all = members::of(client, x.deadline);
-  if (!all)
-    return all.error();
-  const auto shards = client.ask(storage::v1::ShardsQuery{}, x.deadline);
-  if (!shards)
-    return shards.error();
+  const auto cluster = find_shards(client, x.deadline);
+  if (!cluster)
+    return cluster.error();
   // A failure is ignored, because `check_slots` decides.
   if (const auto moves = client.ask(storage::v1::SlotMovesQuery{}, x.deadline);
       moves && !moves->left().moves().empty())
@@ -217,8 +215,8 @@ expected<int> back_up(const backup_request& x) {
                    : fail(ec::invalid_argument, x.directory + " exists; name a new one");
   auto list
     = nlohmann::json{{"format", backup_format}, {"shards", nlohmann::json::array()}};
-  for (const auto& shard : shards->shards()) {
-    auto source = master_of(shard, *all, client, x.deadline);
+  for (const auto& shard : cluster->shards.shards()) {
+    auto source = master_of(shard, cluster->nodes, client, x.deadline);
     if (!source)
       return source.error();
     const auto at = fetch_shard(*source, shard_path(x.directory, shard.shard()));
@@ -230,7 +228,7 @@ expected<int> back_up(const backup_request& x) {
       {{"shard", shard.shard()}, {"epoch", at->at.value()}, {"lsn", at->seq.value()}});
     std::cout << "shard " << shard.shard() << " as of record " << at->seq << std::endl;
   }
-  if (auto why = check_slots(x.directory, *shards))
+  if (auto why = check_slots(x.directory, cluster->shards))
     return why;
   if (auto why = sync_files(x.directory))
     return why;
@@ -355,16 +353,13 @@ expected<bool> has_data(copy_source& from) {
 
 /// One wrong --connect must not overwrite the data of a cluster that is in use.
 error check_unused(admin_client& client, const backup_request& x) {
-  const auto all = members::of(client, x.deadline);
-  if (!all)
-    return all.error();
-  const auto shards = client.ask(storage::v1::ShardsQuery{}, x.deadline);
-  if (!shards)
-    return shards.error();
-  for (const auto& shard : shards->shards()) {
+  const auto cluster = find_shards(client, x.deadline);
+  if (!cluster)
+    return cluster.error();
+  for (const auto& shard : cluster->shards.shards()) {
     if (shard_id{shard.shard()} == storage::catalog_shard)
       continue;
-    auto source = master_of(shard, *all, client, x.deadline);
+    auto source = master_of(shard, cluster->nodes, client, x.deadline);
     const auto is_used = source ? has_data(*source) : source.error();
     if (!is_used)
       return is_used.error();
