@@ -16,5 +16,6 @@ troupe_library(NAME base
     posix_folder.cpp
     posix_thread.cpp
     random.cpp
+    text.cpp
     glob.cpp
   DEPS CAF::core ISAL::isal spdlog::spdlog)

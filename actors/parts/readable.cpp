@@ -1,10 +1,11 @@
 #include "actors/parts/readable.hpp"
 
+#include "actors/base/text.hpp"
+
 #include <algorithm>
 #include <array>
 #include <cmath>
 #include <cstdint>
-#include <cstdio>
 #include <span>
 #include <tuple>
 
@@ -31,12 +32,6 @@ struct long_unit {
 
 constexpr auto long_units = std::array{
   long_unit{86'400, "d"}, long_unit{3'600, "h"}, long_unit{60, "min"}, long_unit{1, "s"}};
-
-std::string fixed(double x, int decimals) {
-  auto buffer = std::array<char, 400>{}; // The largest double has 309 digits.
-  const auto size = std::snprintf(buffer.data(), buffer.size(), "%.*f", decimals, x);
-  return {buffer.data(), static_cast<std::size_t>(size)};
-}
 
 /// Removes zeros at the end of the fraction.
 std::string trimmed(std::string text) {

@@ -3,6 +3,7 @@
 #include "actors/base/config.hpp"
 #include "actors/base/config_value.hpp"
 #include "actors/base/nearest.hpp"
+#include "actors/base/text.hpp"
 
 #include <algorithm>
 #include <string_view>
@@ -14,16 +15,6 @@ namespace {
 
 error wrong_order(std::string what) {
   return fail(ec::invalid_argument, std::move(what));
-}
-
-std::vector<std::string> split(const std::string& text, char separator) {
-  auto result = std::vector<std::string>{""};
-  for (const auto x : text)
-    if (x == separator)
-      result.emplace_back();
-    else
-      result.back() += x;
-  return result;
 }
 
 expected<std::vector<node_name>> read_names(const std::string& text) {

@@ -1,6 +1,7 @@
 #include "apps/lab/seed_process.hpp"
 
 #include "actors/base/assertion_handler.hpp"
+#include "actors/base/text.hpp"
 #include "apps/base/system_error.hpp"
 #include "apps/lab/sim_result_json.hpp"
 #include "apps/lab/words.hpp"

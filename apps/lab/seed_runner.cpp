@@ -1,5 +1,6 @@
 #include "apps/lab/seed_runner.hpp"
 
+#include "actors/base/text.hpp"
 #include "apps/base/system_error.hpp"
 #include "apps/lab/run_trace.hpp"
 #include "apps/lab/seed_process.hpp"

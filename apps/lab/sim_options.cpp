@@ -2,6 +2,7 @@
 
 #include "actors/base/config_value.hpp"
 #include "actors/base/nearest.hpp"
+#include "actors/base/text.hpp"
 #include "apps/lab/words.hpp"
 
 #include <algorithm>

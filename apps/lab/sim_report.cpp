@@ -1,5 +1,6 @@
 #include "apps/lab/sim_report.hpp"
 
+#include "actors/base/text.hpp"
 #include "apps/base/build_words.hpp"
 #include "apps/lab/words.hpp"
 

@@ -1,8 +1,7 @@
 #include "apps/lab/words.hpp"
 
 #include "actors/base/nearest.hpp"
-
-#include <cstdio>
+#include "actors/base/text.hpp"
 
 namespace troupe::lab {
 
@@ -14,17 +13,6 @@ std::string join(const std::vector<std::string>& words, std::string_view between
     separator = between;
   }
   return result;
-}
-
-std::vector<std::string> split(std::string_view text, char separator) {
-  auto result = std::vector<std::string>{};
-  while (true) {
-    const auto end = text.find(separator);
-    result.emplace_back(text.substr(0, end));
-    if (end == std::string_view::npos)
-      return result;
-    text.remove_prefix(end + 1);
-  }
 }
 
 std::string shell_quoted(std::string_view word) {
@@ -45,12 +33,6 @@ std::string unknown_word(
   return "unknown " + sort + " '" + word + "'"
          + (guess.empty() ? "." : "; did you mean " + guess + "?")
          + " Known: " + join(known, ", ");
-}
-
-std::string fixed(double x, int digits) {
-  char text[64]; // NOLINT(*-avoid-c-arrays): for snprintf
-  static_cast<void>(std::snprintf(text, sizeof text, "%.*f", digits, x));
-  return text;
 }
 
 std::string seconds_text(duration x) {

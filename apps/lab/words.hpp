@@ -16,9 +16,6 @@ using apps::fault_kinds;
 [[nodiscard]] std::string
 join(const std::vector<std::string>& words, std::string_view between);
 
-/// The parts between the separators, empty ones too: at least one.
-[[nodiscard]] std::vector<std::string> split(std::string_view text, char separator);
-
 /// The word as a POSIX shell reads it: in quotes where it needs them.
 [[nodiscard]] std::string shell_quoted(std::string_view word);
 
@@ -26,9 +23,6 @@ join(const std::vector<std::string>& words, std::string_view between);
 [[nodiscard]] std::string unknown_word(
   const std::string& sort, const std::string& word,
   const std::vector<std::string>& known);
-
-/// `x` with this many digits behind the point.
-[[nodiscard]] std::string fixed(double x, int digits);
 
 /// "1.250 s"
 [[nodiscard]] std::string seconds_text(duration x);

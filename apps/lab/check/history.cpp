@@ -1,5 +1,6 @@
 #include "apps/lab/check/history.hpp"
 
+#include "actors/base/text.hpp"
 #include "apps/lab/words.hpp"
 
 #include <algorithm>
