@@ -41,7 +41,7 @@ troupe_library(NAME node
     tree_view.cpp
     access_commands.cpp
     issuer_file.cpp
-  PROTOS admin.proto
+  PROTOS admin.proto operations.proto
   DEPS troupe::alerts troupe::capacity troupe::inject troupe::jobs troupe::monitor
     troupe::sql_group
      tomlplusplus::tomlplusplus)

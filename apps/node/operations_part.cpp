@@ -1,6 +1,7 @@
 #include "actors/base/config.hpp"
 #include "actors/parts/journal_note.hpp"
 #include "actors/parts/view.hpp"
+#include "apps/node/operations.pb.h"
 #include "apps/node/order_nodes.hpp"
 #include "apps/node/parts.hpp"
 
@@ -64,11 +65,32 @@ std::string names_of(const order_result& x) {
   return result + (x.nodes.size() == 1 ? " is" : " are");
 }
 
+/// The admin actor has checked the rights, and logged who asks.
+void permit_order(
+  const parts::asked&, const v1::PermitOrder&, const parts::answer<v1::PermitOrder>& to) {
+  to({});
+}
+
+/// Carries out the change, unless it comes from a viewer, an app or an HTTP GET.
+void order_if_permitted(
+  const parts::asked& in, const order_change& change, const std::string& what,
+  const parts::receiver<order_result>& done) {
+  auto query = v1::PermitOrder{};
+  query.set_nodes(change.nodes);
+  query.set_what(what);
+  in.ask(query, [=](const expected<v1::PermitOrder::Reply>& x) {
+    if (x)
+      order_nodes(in, change, done);
+    else
+      done(x.error());
+  });
+}
+
 /// Carries out the change, notes it in the journal, and shows `state` of the nodes.
 void order(
   const parts::asked& in, const parts::invocation& call, const order_change& change,
   const std::string& state, const receiver& to) {
-  order_nodes(in, change, [=](const expected<order_result>& x) {
+  order_if_permitted(in, change, state, [=](const expected<order_result>& x) {
     if (!x)
       return to(x.error());
     const auto text = names_of(*x) + " " + state;
@@ -139,12 +161,13 @@ error run_rebalance(
   auto change = order_change{};
   const auto now = storage::to_wall_ms(in.node->context.clock->wall_time());
   change.of_all = [now](storage::node_orders& x) { x.balance_asked_ms = now; };
-  order_nodes(in, change, [to, text_of](const expected<order_result>& x) {
-    if (x)
-      to(view_plan(text_of(x->plan), x->plan));
-    else
-      to(x.error());
-  });
+  order_if_permitted(
+    in, change, "balanced", [to, text_of](const expected<order_result>& x) {
+      if (x)
+        to(view_plan(text_of(x->plan), x->plan));
+      else
+        to(x.error());
+    });
   return {};
 }
 
@@ -156,6 +179,7 @@ parts::part operations_part() {
     .name = "operations",
     .stage = parts::part_stage::member,
     .needs = {"placement", "data"},
+    .questions = {parts::answering(permit_order)},
     .commands
     = {{.name = "drain",
         .parameters = {{"NODE", "member", true}},

@@ -110,7 +110,8 @@ class Api(LocalClusterTest):
         for dry_run in ("slots/rebalance", "slots/cancel", "rebalance"):
             self.get(f"/api/{dry_run}?dry-run")
         for change in ("slots/move/0-9/2", "slots/rebalance", "slots/cancel",
-                       "shard/lost/replay/1", "shard/add"):
+                       "shard/lost/replay/1", "shard/add", "rebalance", "maint/n3",
+                       "drain/n3?undo"):
             self.assertEqual(curl(self.url(f"/api/{change}"))[0], 405, change)
         self.assertEqual(self.get("/api/slots/moves")["moves"], [])
         owners = lambda rows: [(x["first"], x["last"], x["shard"]) for x in rows]
@@ -174,6 +175,10 @@ class Api(LocalClusterTest):
         self.assertEqual(curl(self.url("/api/shards"), *app)[0], 403)
         self.assertEqual(self.get("/api/shard/lost/list", *viewer)["silent_nodes"], [])
         self.assertEqual(curl(self.url("/api/shard/lost/show/1"), *viewer)[0], 403)  # It is data.
+        for order in ("drain/n1?undo", "maint/n1?end", "rebalance"):
+            post = self.url(f"/api/{order}"), *JSON, *DELIBERATE, "-d", ""
+            self.assertEqual([curl(*post, *key)[0] for key in (viewer, app, operator)],
+                             [403, 403, 200], order)
         self.check_early_refusal()
 
         cookies = self.folder / "cookies"
