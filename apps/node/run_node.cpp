@@ -37,8 +37,12 @@
 #include <utility>
 #include <vector>
 
+#include <mimalloc.h>
 #include <sys/resource.h>
 #include <unistd.h>
+
+// Builds with a sanitizer use its allocator.
+#pragma weak mi_option_set_default
 
 namespace troupe::apps {
 
@@ -177,6 +181,15 @@ void raise_descriptor_limit() {
   }
 }
 
+// mimalloc returns free memory to the system after 25 ms. But a node soon needs it for the
+// next batch of records, and would pay with a fault for each page. jemalloc waits 10 s, too.
+// The variable MIMALLOC_DECOMMIT_DELAY still overrides it.
+void keep_free_memory_longer() {
+  constexpr auto delay_ms = 10'000L;
+  if (mi_option_set_default != nullptr)
+    mi_option_set_default(mi_option_decommit_delay, delay_ms);
+}
+
 int run(
   const config_set& config, service_maker services,
   std::shared_ptr<cluster::tls_keys> keys, storage::posix_disk& disk,
@@ -276,6 +289,7 @@ error check_keys(const cluster::tls_keys* keys, const config_set& config) {
 
 int run_node(const config_set& config, service_maker services) {
   raise_descriptor_limit();
+  keep_free_memory_longer();
   auto signals = process_signals{};
   if (signals.trouble())
     return complain(signals.trouble());

@@ -27,6 +27,7 @@ LIBRARIES = [
     ("RE2", r"re2/", ["*/re2_*"]),
     ("OpenSSL", r"openssl/",
      ["*/tls_*", "cluster/keys.cpp", "cluster/token.cpp", "router/sql/password.cpp", "apps/*"]),
+    ("mimalloc", r"mimalloc", ["apps/node/run_node.cpp"]),
     ("isa-l", r"isa-l", ["actors/base/bytes.cpp"]),
     ("toml++", r"toml\+\+/", ["apps/*"]),
     ("CLI11", r"CLI/", ["apps/*"]),
