@@ -21,8 +21,11 @@ std::optional<waiting_client> client_table::take(ticket x) {
 
 void answer_batches::add(const std::shared_ptr<answer_sink>& to, data_answer x) {
   auto found = std::ranges::find(batches_, to, &batch::to);
-  if (found == batches_.end())
+  if (found == batches_.end()) {
+    constexpr auto usual_count = std::size_t{8};
     found = batches_.insert(found, batch{to, {}});
+    found->answers.reserve(usual_count);
+  }
   found->answers.push_back(std::move(x));
 }
 

@@ -136,8 +136,11 @@ void data_calls::send(pending& x, const node_id& to, time_point now, output& out
   auto group = std::ranges::find_if(out.dispatches, [&](const dispatch& each) {
     return each.shard == *x.shard && each.node == to;
   });
-  if (group == out.dispatches.end())
+  if (group == out.dispatches.end()) {
+    constexpr auto usual_count = std::size_t{8};
     group = out.dispatches.insert(group, dispatch{*x.shard, to, {}});
+    group->requests.reserve(usual_count);
+  }
   group->requests.push_back(x.request);
 }
 

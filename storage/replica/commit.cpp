@@ -51,6 +51,7 @@ void answer_writes(turn& t) {
   auto now = reached_now(t);
   auto furthest = std::max(now.async, now.semi);
   const auto end = std::ranges::upper_bound(waiters, furthest, {}, &write_waiter::seq);
+  t.out.answers.reserve(static_cast<std::size_t>(end - waiters.begin()));
   auto kept = waiters.begin();
   for (auto i = waiters.begin(); i != end; ++i) {
     if (i->seq > now.by(i->mode))

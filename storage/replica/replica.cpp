@@ -147,6 +147,7 @@ replica_output replica::write(write_request request, time_point now) {
 
 replica_output replica::ask(std::vector<client_request> requests, time_point now) {
   return handle(now, [&](turn& t) {
+    t.out.append.reserve(requests.size());
     for (auto& x : requests)
       on_request(t, std::move(x));
   });
