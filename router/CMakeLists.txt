@@ -46,11 +46,11 @@ troupe_library(NAME http
     http_connection_door.cpp
     http_door.cpp
     http_handler_door.cpp
-    http_stream_door.cpp
     port_listener_door.cpp
     proxy_header_door.cpp
     resp/letter_case.cpp
     socket_poller_door.cpp
+    socket_stream_door.cpp
     tls_door.cpp
   DEPS troupe::actors troupe::balance Boost::headers OpenSSL::SSL
     RE2::re2)
@@ -131,7 +131,6 @@ troupe_library(NAME router
     resp_facts_door.cpp
     resp_mailbox_door.cpp
     resp_metrics.cpp
-    resp_stream_door.cpp
     routing_config.cpp
     service.cpp
     service_client.cpp

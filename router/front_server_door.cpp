@@ -70,9 +70,9 @@ void front_connection::readable() {
   if (paused_)
     return;
   const auto in = stream_.read();
-  if (in.end == http_stream::ending::broken)
+  if (in.end == socket_stream::ending::broken)
     return fail(server_trouble::broken);
-  if (in.end == http_stream::ending::orderly)
+  if (in.end == socket_stream::ending::orderly)
     return user_->server_ended();
   set_deadline();
   user_->received(in.bytes);

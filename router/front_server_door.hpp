@@ -11,7 +11,7 @@
 #include "router/front/sticky_clients.hpp"
 #include "router/front/waiting_requests.hpp"
 #include "router/front_metrics.hpp"
-#include "router/http_stream_door.hpp"
+#include "router/socket_stream_door.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -59,7 +59,7 @@ protected:
   ~front_server_user() = default;
 };
 
-class front_connection final : public http_stream_owner,
+class front_connection final : public socket_stream_owner,
                                public std::enable_shared_from_this<front_connection> {
 public:
   front_connection(front_servers& all, std::size_t server);
@@ -106,7 +106,7 @@ private:
   front_servers& all_;
   std::size_t server_;
   boost::asio::ip::tcp::socket socket_; // Until it is connected.
-  http_stream stream_;
+  socket_stream stream_;
   front_server_user* user_ = nullptr;
   time_point deadline_ = time_point::max();
   bool is_used_ = false;

@@ -50,7 +50,7 @@ void http_connection::start(boost::asio::ip::tcp::socket socket) {
 void http_connection::take_preface() {
   const auto in = stream_.peek();
   const auto header = parse_proxy_header(in.bytes);
-  if (in.end != http_stream::ending::none || header.is == proxy_header::state::rejected)
+  if (in.end != socket_stream::ending::none || header.is == proxy_header::state::rejected)
     return close();
   if (header.is == proxy_header::state::partial)
     return stream_.await_input();
@@ -74,7 +74,7 @@ void http_connection::readable() {
   if (phase_ == phase::preface)
     return take_preface();
   const auto in = stream_.read();
-  if (in.end != http_stream::ending::none)
+  if (in.end != socket_stream::ending::none)
     return input_ended(in.end);
   if (phase_ == phase::leaving)
     return stream_.await_input();
@@ -191,9 +191,10 @@ void http_connection::read_on() {
   stream_.await_input();
 }
 
-void http_connection::input_ended(http_stream::ending how) {
+void http_connection::input_ended(socket_stream::ending how) {
   if (
-    how == http_stream::ending::broken || (exchange_ != nullptr && !body_.until_close()))
+    how == socket_stream::ending::broken
+    || (exchange_ != nullptr && !body_.until_close()))
     return close();
   if (exchange_ != nullptr) {
     body_ = {};

@@ -14,7 +14,7 @@
 #include "router/http/exchange.hpp"
 #include "router/http/limits.hpp"
 #include "router/http_preface.hpp"
-#include "router/http_stream_door.hpp"
+#include "router/socket_stream_door.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -34,7 +34,7 @@ class http_connections;
 
 using http_connection_list = std::list<std::shared_ptr<http_connection>>;
 
-class http_connection final : public http_stream_owner,
+class http_connection final : public socket_stream_owner,
                               public http_client,
                               public std::enable_shared_from_this<http_connection> {
 public:
@@ -98,7 +98,7 @@ private:
   void begin_exchange(const request_head& head, bool has_more);
   void end_exchange();
 
-  void input_ended(http_stream::ending how);
+  void input_ended(socket_stream::ending how);
   void refuse(unsigned status, std::string_view reason, bool with_body);
   void leave();
   void say_farewell();
@@ -106,7 +106,7 @@ private:
   void read_on();
 
   http_connections& all_;
-  http_stream stream_;
+  socket_stream stream_;
   std::string address_;
   std::string input_;    // Has arrived, but has to wait.
   std::size_t seen_ = 0; // Bytes of `input_` that are known to be no whole head.

@@ -37,7 +37,7 @@ std::string peer_of(const tcp::socket& socket) {
 
 resp_clients::resp_clients(
   resp_shared& shared, actors::event_loop& loop, std::uint64_t seed)
-    : shared_{shared}, loop_{loop}, timer_{loop_.sockets()},
+    : shared_{shared}, loop_{loop}, poller_{loop_.sockets()}, timer_{loop_.sockets()},
       mailbox_{
         std::make_shared<resp_mailbox>([this] { loop_.post([this] { take_mail(); }); })},
       calls_{shared.settings.calls, random_source{seed}}, facts_{shared},
@@ -55,6 +55,7 @@ void resp_clients::close() {
   ending_ = true;
   closed_ = true;
   close_connections();
+  poller_.close();
   timer_.cancel();
   drain_timer_.cancel();
 }
@@ -101,10 +102,10 @@ void resp_clients::serve(tcp::socket socket, bool readonly) {
   }
   metrics.connections.add(1);
   const auto peer = peer_of(socket);
-  auto connection = std::make_shared<resp_connection>(
-    *this, std::move(socket), ++shared_.last_client_id, peer, readonly);
+  auto connection
+    = std::make_shared<resp_connection>(*this, ++shared_.last_client_id, peer, readonly);
   connections_.emplace(connection.get(), connection);
-  connection->start();
+  connection->start(std::move(socket));
 }
 
 // Best effort: one non-blocking write, then the socket closes.

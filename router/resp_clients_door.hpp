@@ -10,6 +10,7 @@
 #include "router/data/messages.hpp"
 #include "router/resp_facts_door.hpp"
 #include "router/resp_mailbox_door.hpp"
+#include "router/socket_poller_door.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -61,6 +62,7 @@ public:
   // For the connections:
 
   [[nodiscard]] boost::asio::io_context& context() { return loop_.sockets(); }
+  [[nodiscard]] socket_poller& poller() { return poller_; }
 
   [[nodiscard]] resp_shared& shared() const { return shared_; }
   [[nodiscard]] time_point now() const { return shared_.environment.clock->now(); }
@@ -122,6 +124,7 @@ private:
 
   resp_shared& shared_;
   actors::event_loop& loop_;
+  socket_poller poller_;
   boost::asio::steady_timer timer_;
   time_point armed_ = time_point::max();
 

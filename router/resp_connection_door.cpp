@@ -6,11 +6,14 @@
 #include "router/resp_clients_door.hpp"
 
 #include <algorithm>
-#include <array>
 #include <charconv>
 #include <chrono>
 #include <limits>
 #include <utility>
+
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <sys/socket.h>
 
 namespace troupe::router {
 
@@ -21,8 +24,23 @@ using namespace std::chrono_literals;
 // How long input is discarded after the last reply.
 constexpr auto goodbye = 2s;
 
-// Buffer for input that is discarded.
-constexpr std::size_t scratch_bytes = std::size_t{16} << 10;
+// Fits most pipelines, so that the input buffer seldom changes its size. Each idle client
+// holds that much.
+constexpr auto input_bytes_min = std::size_t{2} << 10;
+
+// Memory that the buffer for replies keeps while it is empty.
+constexpr auto kept_output_bytes = std::size_t{64} << 10;
+
+/// Lets the kernel probe a silent client, and close the connection after three probes without
+/// an answer. Returns false if the connection is broken.
+bool probe_after(int descriptor, std::chrono::milliseconds silence) {
+  const auto set = [descriptor](int name, int value) {
+    return ::setsockopt(descriptor, IPPROTO_TCP, name, &value, sizeof(value)) == 0;
+  };
+  const auto seconds = static_cast<int>(
+    std::max(std::chrono::duration_cast<std::chrono::seconds>(silence).count(), 1L));
+  return set(TCP_KEEPIDLE, seconds) && set(TCP_KEEPINTVL, seconds) && set(TCP_KEEPCNT, 3);
+}
 
 /// The number of slaves that hold the write, from a master's reply.
 std::uint32_t replica_count(const data_outcome& x) {
@@ -35,36 +53,50 @@ std::uint32_t replica_count(const data_outcome& x) {
 } // namespace
 
 resp_connection::resp_connection(
-  resp_clients& clients, boost::asio::ip::tcp::socket socket, std::uint64_t id,
-  std::string peer, bool readonly)
-    : clients_{clients}, stream_{std::move(socket), clients.certificates(), *this},
+  resp_clients& clients, std::uint64_t id, std::string peer, bool readonly)
+    : clients_{clients}, stream_{clients.poller(), *this},
       pipeline_{clients.shared().settings.pipeline, id, std::move(peer)},
       watch_{clients.shared().settings.door.command_deadline}, timer_{clients.context()} {
   if (readonly)
     pipeline_.begin_readonly();
 }
 
-void resp_connection::start() {
-  if (!stream_.open(clients_.shared().settings.door.keepalive))
+void resp_connection::start(boost::asio::ip::tcp::socket socket) {
+  if (
+    !probe_after(socket.native_handle(), clients_.shared().settings.door.keepalive)
+    || !stream_.open(std::move(socket)))
     return close();
+  if (auto certificates = clients_.certificates())
+    stream_.encrypt(std::move(certificates));
   resume(); // The time for the login begins.
 }
 
 // -- input
 
-std::span<char> resp_connection::space(std::size_t bytes) {
-  if (phase_ == phase::open)
-    return pipeline_.space(bytes);
-  thread_local auto scratch = std::array<char, scratch_bytes>{};
-  return std::span{scratch}.first(std::min(bytes, scratch_bytes));
+bool resp_connection::wants_input() const {
+  return phase_ == phase::leaving || (phase_ == phase::open && pipeline_.wants_input());
 }
 
-void resp_connection::received(std::size_t bytes) {
-  if (phase_ != phase::open)
-    return read_on();
-  clients_.shared().metrics.received_bytes.add(bytes);
+void resp_connection::readable() {
+  if (!wants_input())
+    return; // `flush` reads on when the pipeline has room again.
+  const auto input = stream_.read();
+  if (input.end == socket_stream::ending::broken)
+    close();
+  else if (input.end == socket_stream::ending::orderly)
+    input_ended();
+  else if (phase_ == phase::open && !input.bytes.empty())
+    received(input.bytes);
+  else
+    read_on();
+}
+
+void resp_connection::received(std::string_view bytes) {
+  clients_.shared().metrics.received_bytes.add(bytes.size());
+  std::ranges::copy(
+    bytes, pipeline_.space(std::max(bytes.size(), input_bytes_min)).begin());
   auto out = resp_pipeline::output{};
-  pipeline_.received(bytes, clients_.facts(), out);
+  pipeline_.received(bytes.size(), clients_.facts(), out);
   perform(out);
   clients_.wants_turn_end(*this);
 }
@@ -72,17 +104,13 @@ void resp_connection::received(std::size_t bytes) {
 void resp_connection::input_ended() {
   if (phase_ == phase::leaving)
     return close();
-  if (phase_ == phase::closed)
-    return;
   phase_ = phase::half_closed;
   clients_.wants_turn_end(*this);
 }
 
 void resp_connection::read_on() {
-  if (stream_.reading())
-    return;
-  if (phase_ == phase::leaving || (phase_ == phase::open && pipeline_.wants_input()))
-    stream_.read(shared_from_this());
+  if (wants_input() && !stream_.awaits_input())
+    stream_.await_input();
 }
 
 // -- calls
@@ -251,17 +279,16 @@ void resp_connection::flush() {
 }
 
 // Takes replies from the pipeline only when the socket has accepted all earlier ones:
-// what stays in the pipeline counts towards its limit. Flushes first, because no event
-// follows if the socket accepts everything at once.
+// what stays in the pipeline counts towards its limit. They leave with one system call.
 void resp_connection::send_replies() {
-  stream_.flush(shared_from_this());
-  while (phase_ != phase::closed && pipeline_.has_replies()
-         && stream_.unsent_bytes() == 0) {
-    pipeline_.take_replies(stream_.output());
-    clients_.shared().metrics.sent_bytes.add(stream_.unsent_bytes());
-    stream_.flush(shared_from_this());
-    if (phase_ == phase::closed)
-      return;
+  while (pipeline_.has_replies() && stream_.unsent_bytes() == 0) {
+    pipeline_.take_replies(output_);
+    clients_.shared().metrics.sent_bytes.add(output_.size());
+    if (!stream_.send(output_, {}))
+      return close();
+    output_.clear();
+    if (output_.capacity() > kept_output_bytes)
+      output_.shrink_to_fit();
     auto out = resp_pipeline::output{};
     pipeline_.resume(clients_.facts(), out);
     perform(out);

@@ -13,15 +13,15 @@
 #include "router/data/sessions.hpp"
 #include "router/resp/command_watch.hpp"
 #include "router/resp/pipeline.hpp"
-#include "router/resp_stream_door.hpp"
+#include "router/socket_stream_door.hpp"
 
 #include <cstddef>
 #include <cstdint>
 #include <map>
 #include <memory>
 #include <optional>
-#include <span>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include <boost/asio/ip/tcp.hpp>
@@ -32,15 +32,14 @@ namespace troupe::router {
 class resp_clients;
 struct resp_call;
 
-class resp_connection final : public resp_stream_owner,
+class resp_connection final : public socket_stream_owner,
                               public std::enable_shared_from_this<resp_connection> {
 public:
   resp_connection(
-    resp_clients& clients, boost::asio::ip::tcp::socket socket, std::uint64_t id,
-    std::string peer, bool readonly);
+    resp_clients& clients, std::uint64_t id, std::string peer, bool readonly);
 
-  /// Starts reading. Call it once.
-  void start();
+  /// Takes over the socket, and starts reading. Call it once.
+  void start(boost::asio::ip::tcp::socket socket);
 
   /// Reports the outcome of a call. Call `resume` after the last of several.
   void settled(const resp_call& call, data_outcome outcome, time_point now);
@@ -69,11 +68,13 @@ private:
     std::optional<data_outcome> failure;
   };
 
-  [[nodiscard]] std::span<char> space(std::size_t bytes) override;
-  void received(std::size_t bytes) override;
-  void input_ended() override;
+  void readable() override;
   void output_moved() override { flush(); }
   void broken() override { close(); }
+
+  [[nodiscard]] bool wants_input() const;
+  void received(std::string_view bytes);
+  void input_ended();
 
   void perform(resp_pipeline::output& out);
   void ask(pipeline_request& x, time_point now);
@@ -103,8 +104,9 @@ private:
   void leave_if_idle();
 
   resp_clients& clients_;
-  resp_stream stream_;
+  socket_stream stream_;
   resp_pipeline pipeline_;
+  std::string output_; // For `send_replies`; a member to reuse its memory.
   std::optional<write_session> writes_;             // None before the first write.
   std::map<std::uint64_t, replication_wait> waits_; // By ticket.
   std::size_t call_count_ = 0;                      // Under way.

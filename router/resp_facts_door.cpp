@@ -15,6 +15,9 @@ using namespace std::chrono_literals;
 // be a little old.
 constexpr auto refresh_interval = 20ms;
 
+// To read the memory from /proc takes as long as several commands.
+constexpr auto memory_interval = 1s;
+
 /// Resident memory of the process; 0 if the system does not tell.
 std::uint64_t resident_bytes() {
   auto file = std::ifstream{"/proc/self/statm"};
@@ -54,7 +57,10 @@ void resp_facts::refresh(time_point now) {
   facts_.connection_count = shared_.client_count;
   facts_.connections_total = shared_.metrics.accepted.value();
   facts_.commands_total = shared_.metrics.commands.value();
-  facts_.memory_bytes = resident_bytes();
+  if (now >= memory_due_) {
+    memory_due_ = now + memory_interval;
+    facts_.memory_bytes = resident_bytes();
+  }
 }
 
 } // namespace troupe::router

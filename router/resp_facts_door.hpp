@@ -46,6 +46,7 @@ private:
   std::optional<cluster_view> view_; // Of the snapshot.
   door_facts facts_;
   time_point refreshed_ = time_point::min();
+  time_point memory_due_ = time_point::min();
 };
 
 } // namespace troupe::router

@@ -2,6 +2,7 @@
 
 #include "actors/base/assert.hpp"
 
+#include <algorithm>
 #include <array>
 #include <utility>
 
@@ -12,7 +13,8 @@ namespace troupe::router {
 
 namespace {
 
-constexpr std::size_t events_max = 256; // For one system call.
+// Sockets that are served before the loop can do anything else. Each may bring much work.
+constexpr std::size_t sockets_at_once = 32;
 
 } // namespace
 
@@ -46,6 +48,7 @@ void socket_poller::remove(int descriptor) {
 void socket_poller::close() {
   auto ignored = boost::system::error_code{}; // The descriptor is closed in any case.
   events_.close(ignored);
+  reports_.clear();
 }
 
 void socket_poller::watch() {
@@ -67,7 +70,7 @@ socket_owner* socket_poller::owner_of(ticket x) const {
 
 void socket_poller::handle_events() {
   constexpr auto endings = std::uint32_t{EPOLLRDHUP | EPOLLHUP | EPOLLERR};
-  auto events = std::array<epoll_event, events_max>{};
+  auto events = std::array<epoll_event, sockets_at_once>{};
   const auto count = ::epoll_wait(
     events_.native_handle(), events.data(), static_cast<int>(events.size()), 0);
   for (auto i = 0; i < count; ++i) {
@@ -87,15 +90,26 @@ void socket_poller::handle_events() {
 
 void socket_poller::report_soon(int descriptor) {
   const auto index = static_cast<std::uint32_t>(descriptor);
-  if (reports_.empty())
-    boost::asio::post(events_.get_executor(), [this] { handle_reports(); });
   reports_.push_back({index, entries_[index].generation});
+  plan_reports();
 }
 
+void socket_poller::plan_reports() {
+  if (!reports_.empty() && !std::exchange(has_planned_, true))
+    boost::asio::post(events_.get_executor(), [this] { handle_reports(); });
+}
+
+// An owner may ask for another report, or close the poller.
 void socket_poller::handle_reports() {
-  for (const auto about : std::exchange(reports_, {}))
-    if (auto* owner = owner_of(about))
+  has_planned_ = false;
+  auto count = std::min(reports_.size(), sockets_at_once);
+  for (; count > 0 && !reports_.empty(); --count) {
+    auto* owner = owner_of(reports_.front());
+    reports_.pop_front();
+    if (owner != nullptr)
       owner->input_arrived(false);
+  }
+  plan_reports();
 }
 
 } // namespace troupe::router

@@ -2,13 +2,14 @@
 ///
 /// Asio needs a system call for each time that somebody waits. Here a socket is registered
 /// once. All sockets of a poller share an epoll instance, and Asio watches that one. A proxy
-/// saves a third of its system calls so.
+/// saves a third of its system calls so, and so does the RESP door.
 ///
 /// Runs on the loop of the context.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <vector>
 
 #include <boost/asio/io_context.hpp>
@@ -67,11 +68,13 @@ private:
 
   void watch();
   void handle_events();
+  void plan_reports();
   void handle_reports();
   [[nodiscard]] socket_owner* owner_of(ticket x) const;
 
-  std::vector<entry> entries_;  // By descriptor.
-  std::vector<ticket> reports_; // For `report_soon`.
+  std::vector<entry> entries_; // By descriptor.
+  std::deque<ticket> reports_; // For `report_soon`.
+  bool has_planned_ = false;   // `handle_reports` will run.
   boost::asio::posix::stream_descriptor events_;
 };
 

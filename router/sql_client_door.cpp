@@ -84,7 +84,7 @@ void sql_client::refuse(boost::asio::ip::tcp::socket socket, const sql_error& wh
 /// both must not be read together. Returns false if it logs in without TLS.
 bool sql_client::look_for_tls() {
   const auto in = stream_.peek();
-  if (in.end != http_stream::ending::none) {
+  if (in.end != socket_stream::ending::none) {
     close();
     return true;
   }
@@ -105,7 +105,7 @@ void sql_client::readable() {
   if (may_ask_for_tls_ && look_for_tls())
     return;
   const auto in = stream_.read();
-  if (in.end != http_stream::ending::none)
+  if (in.end != socket_stream::ending::none)
     return close();
   if (phase_ != phase::login) // A slow login must not extend its time limit.
     moved_at_ = all_.servers().now();

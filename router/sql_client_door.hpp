@@ -3,7 +3,7 @@
 #pragma once
 
 #include "actors/base/time.hpp"
-#include "router/http_stream_door.hpp"
+#include "router/socket_stream_door.hpp"
 #include "router/sql/account.hpp"
 #include "router/sql/upload.hpp"
 #include "router/sql_executor_door.hpp"
@@ -20,7 +20,7 @@ namespace troupe::router {
 
 class sql_clients;
 
-class sql_client final : public http_stream_owner,
+class sql_client final : public socket_stream_owner,
                          public sql_executor_owner,
                          public std::enable_shared_from_this<sql_client> {
 public:
@@ -80,7 +80,7 @@ private:
   sql_clients& all_;
   std::uint32_t number_;
   std::string address_;
-  http_stream stream_;
+  socket_stream stream_;
   phase phase_ = phase::login;
   sql_input input_;
   sql_client_login login_;

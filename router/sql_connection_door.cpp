@@ -133,7 +133,7 @@ void sql_connection::readable() {
   if (paused_)
     return;
   const auto in = stream_.read();
-  if (in.end != http_stream::ending::none)
+  if (in.end != socket_stream::ending::none)
     return fail("the server has closed the connection");
   if (phase_ != phase::ready) {
     take_login_packets(in.bytes);

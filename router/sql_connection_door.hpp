@@ -3,7 +3,7 @@
 #pragma once
 
 #include "actors/base/time.hpp"
-#include "router/http_stream_door.hpp"
+#include "router/socket_stream_door.hpp"
 #include "router/sql/account.hpp"
 #include "router/sql/answer.hpp"
 #include "router/sql/packet.hpp"
@@ -50,7 +50,7 @@ protected:
   ~sql_connection_user() = default;
 };
 
-class sql_connection final : public http_stream_owner,
+class sql_connection final : public socket_stream_owner,
                              public std::enable_shared_from_this<sql_connection> {
 public:
   /// Called when the connection is closed, for whatever reason.
@@ -136,7 +136,7 @@ private:
   std::uint64_t number_;
   closed_callback closed_;
   boost::asio::ip::tcp::socket socket_; // Until it is connected.
-  http_stream stream_;
+  socket_stream stream_;
   phase phase_ = phase::connecting;
   time_point deadline_ = time_point::max();
   std::string deadline_reason_;

@@ -98,6 +98,7 @@ troupe_test(NAME router_integration RING integration
     resp_door_clients_test.cpp
     resp_door_fixture.cpp
     resp_door_test.cpp
+    socket_poller_test.cpp
   DEPS troupe::router)
 
 troupe_test(NAME router_actor RING actor

@@ -1,4 +1,4 @@
-#include "router/http_stream_door.hpp"
+#include "router/socket_stream_door.hpp"
 
 #include <algorithm>
 #include <array>
@@ -31,14 +31,17 @@ ssize_t send_plain(int descriptor, std::string_view first, std::string_view seco
   auto texts = std::array{vector_of(first), vector_of(second)};
   auto message = msghdr{};
   message.msg_iov = texts.data();
-  message.msg_iovlen = second.empty() ? 1 : 2;
-  const auto count = ::sendmsg(descriptor, &message, MSG_NOSIGNAL);
+  message.msg_iovlen = texts.size();
+  // `send` is cheaper, because the kernel need not copy the message and its vectors.
+  const auto count = second.empty()
+                       ? ::send(descriptor, first.data(), first.size(), MSG_NOSIGNAL)
+                       : ::sendmsg(descriptor, &message, MSG_NOSIGNAL);
   return count < 0 && would_block() ? 0 : count;
 }
 
 } // namespace
 
-bool http_stream::open(tcp::socket socket) {
+bool socket_stream::open(tcp::socket socket) {
   auto trouble = boost::system::error_code{};
   socket.non_blocking(true, trouble);
   if (!trouble)
@@ -51,13 +54,13 @@ bool http_stream::open(tcp::socket socket) {
   return !trouble && poller_.add(descriptor_, *this);
 }
 
-void http_stream::await_input() {
+void socket_stream::await_input() {
   awaits_input_ = true;
   if (has_input_)
     poller_.report_soon(descriptor_);
 }
 
-void http_stream::input_arrived(bool ended) {
+void socket_stream::input_arrived(bool ended) {
   has_input_ = true;
   input_ends_ = input_ends_ || ended;
   if (std::exchange(awaits_input_, false))
@@ -66,7 +69,7 @@ void http_stream::input_arrived(bool ended) {
     owner_.end_arrived();
 }
 
-http_stream::input http_stream::read() {
+socket_stream::input socket_stream::read() {
   thread_local auto buffer = std::array<char, read_bytes_max>{};
   if (tls_)
     return read_encrypted(buffer.data(), buffer.size());
@@ -84,7 +87,7 @@ http_stream::input http_stream::read() {
 }
 
 // The end of the input is reported by the next read.
-http_stream::input http_stream::read_encrypted(char* to, std::size_t size) {
+socket_stream::input socket_stream::read_encrypted(char* to, std::size_t size) {
   const auto done = tls_->read(to, size);
   has_input_ = done.bytes == size || done.ended || done.broken || input_ends_;
   if (done.bytes > 0)
@@ -94,7 +97,7 @@ http_stream::input http_stream::read_encrypted(char* to, std::size_t size) {
   return {{}, done.broken ? ending::broken : ending::none};
 }
 
-http_stream::input http_stream::peek() {
+socket_stream::input socket_stream::peek() {
   thread_local auto buffer = std::array<char, peek_bytes_max>{};
   const auto count = ::recv(descriptor_, buffer.data(), buffer.size(), MSG_PEEK);
   if (count == 0)
@@ -105,13 +108,13 @@ http_stream::input http_stream::peek() {
   return {{buffer.data(), static_cast<std::size_t>(count)}, ending::none};
 }
 
-void http_stream::skip(std::size_t count) {
+void socket_stream::skip(std::size_t count) {
   auto buffer = std::array<char, peek_bytes_max>{};
   has_input_ = ::recv(descriptor_, buffer.data(), count, 0) >= 0;
 }
 
 std::optional<std::size_t>
-http_stream::send_now(std::string_view first, std::string_view second) {
+socket_stream::send_now(std::string_view first, std::string_view second) {
   if (!tls_) {
     const auto count = send_plain(descriptor_, first, second);
     return count < 0 ? std::nullopt : std::optional{static_cast<std::size_t>(count)};
@@ -125,7 +128,7 @@ http_stream::send_now(std::string_view first, std::string_view second) {
   return done.broken ? std::nullopt : std::optional{done.bytes};
 }
 
-bool http_stream::send(std::string_view first, std::string_view second) {
+bool socket_stream::send(std::string_view first, std::string_view second) {
   auto sent = std::size_t{0};
   if (unsent_bytes() == 0) {
     const auto count = send_now(first, second);
@@ -139,13 +142,13 @@ bool http_stream::send(std::string_view first, std::string_view second) {
 }
 
 /// Appends what is not sent yet. `sent` counts the bytes that are, from `text` on.
-void http_stream::keep(std::string_view text, std::size_t& sent) {
+void socket_stream::keep(std::string_view text, std::size_t& sent) {
   const auto count = std::min(text.size(), sent);
   unsent_.append(text.substr(count));
   sent -= count;
 }
 
-void http_stream::output_possible() {
+void socket_stream::output_possible() {
   if (tls_ && tls_->reading_needs_output())
     return input_arrived(false);
   if (unsent_bytes() == 0)
@@ -165,7 +168,7 @@ void http_stream::output_possible() {
   owner_.output_moved();
 }
 
-void http_stream::end_output() {
+void socket_stream::end_output() {
   ends_output_ = unsent_bytes() > 0;
   if (ends_output_)
     return;
@@ -174,7 +177,7 @@ void http_stream::end_output() {
   ::shutdown(descriptor_, SHUT_WR); // If the peer is gone, the next read fails.
 }
 
-void http_stream::close() {
+void socket_stream::close() {
   if (descriptor_ < 0)
     return;
   poller_.remove(descriptor_);
@@ -182,7 +185,7 @@ void http_stream::close() {
   ::close(std::exchange(descriptor_, -1));
 }
 
-bool http_stream::is_alive() const {
+bool socket_stream::is_alive() const {
   auto byte = char{};
   return ::recv(descriptor_, &byte, 1, MSG_PEEK) < 0 && would_block();
 }

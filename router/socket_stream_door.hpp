@@ -1,4 +1,4 @@
-/// The socket of one HTTP connection, to a client or to a server.
+/// The socket of one connection, to a client or to a server.
 ///
 /// An idle connection holds no buffer: it waits until there is input, and then reads into
 /// a buffer that all connections of the thread share. Output goes to the socket at once.
@@ -19,12 +19,12 @@
 
 namespace troupe::router {
 
-/// Receives the events of an `http_stream`.
-class http_stream_owner {
+/// Receives the events of a `socket_stream`.
+class socket_stream_owner {
 public:
-  http_stream_owner() = default;
-  http_stream_owner(const http_stream_owner&) = delete;
-  http_stream_owner& operator=(const http_stream_owner&) = delete;
+  socket_stream_owner() = default;
+  socket_stream_owner(const socket_stream_owner&) = delete;
+  socket_stream_owner& operator=(const socket_stream_owner&) = delete;
 
   /// There is input, or the end of it: call `read`.
   virtual void readable() = 0;
@@ -39,15 +39,15 @@ public:
   virtual void broken() = 0;
 
 protected:
-  ~http_stream_owner() = default;
+  ~socket_stream_owner() = default;
 };
 
-class http_stream final : public socket_owner {
+class socket_stream final : public socket_owner {
 public:
   /// @pre `poller` and `owner` outlive it.
-  http_stream(socket_poller& poller, http_stream_owner& owner)
+  socket_stream(socket_poller& poller, socket_stream_owner& owner)
       : poller_{poller}, owner_{owner} {}
-  ~http_stream() { close(); }
+  ~socket_stream() { close(); }
 
   /// Takes over a connected socket. Returns false if the connection is broken.
   [[nodiscard]] bool open(boost::asio::ip::tcp::socket socket);
@@ -61,6 +61,7 @@ public:
 
   /// Calls `readable` once, when there is input, but not before this returns.
   void await_input();
+  [[nodiscard]] bool awaits_input() const { return awaits_input_; }
 
   enum class ending { none, orderly, broken };
   struct input {
@@ -106,7 +107,7 @@ private:
   send_now(std::string_view first, std::string_view second);
 
   socket_poller& poller_;
-  http_stream_owner& owner_;
+  socket_stream_owner& owner_;
   int descriptor_ = -1;
   std::optional<tls_session> tls_;
   bool has_input_ = false;  // There may be input that `read` has not returned.
