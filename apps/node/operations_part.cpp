@@ -4,6 +4,7 @@
 #include "apps/node/operations.pb.h"
 #include "apps/node/order_nodes.hpp"
 #include "apps/node/parts.hpp"
+#include "storage/record.hpp"
 
 #include <algorithm>
 #include <chrono>
