@@ -217,7 +217,8 @@ parts::shown view_digests(const v1::DigestQuery::Reply& x, const parts::invocati
 std::vector<parts::question> digest_questions() {
   return {
     parts::seeing(parts::answering(compare)),
-    parts::seeing(parts::answering(own_digest))};
+    // It stops a replica from applying records, until the digest is taken.
+    parts::among_nodes(parts::answering(own_digest))};
 }
 
 expected<std::uint32_t> shard_number(const std::string& text) {

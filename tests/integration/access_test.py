@@ -108,6 +108,13 @@ class Access(LocalClusterTest):
         signature = run("openssl", "pkeyutl", "-sign", "-rawin", "-inkey", key, "-in", file)
         return content + "." + base64url(signature.stdout)
 
+    def test_the_node_of_the_shell_takes_part_like_the_others(self):
+        viewer = self.make_key("vera", "viewer")
+        self.assertNotIn("permit", self.succeeds(self.shell("shard digest", viewer)).stdout)
+        for shard in range(1, 5):  # The first node is the master of some.
+            done = self.shell(f"shard transfer {shard}", self.keys["olga"])
+            self.assertNotIn("permit", done.stdout + done.stderr)
+
     def test_services_know_their_callers(self):
         shop, other = self.keys["shop"], self.keys["other"]
         self.set_callers('["shop"]')
