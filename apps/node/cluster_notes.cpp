@@ -140,11 +140,12 @@ void show_with_cluster(
   using storage::v1::ShardsQuery;
   in.ask(ShardsQuery{}, [=](const expected<ShardsQuery::Reply>& x) mutable {
     // The question fails if the node has not joined yet, and for the keys of apps.
-    const auto shards = x ? *x : ShardsQuery::Reply{};
-    add_notes(shards, result.text);
-    add_problems(problems_of(shards), result.json);
+    if (!x)
+      return done(std::move(result));
+    add_notes(*x, result.text);
+    add_problems(problems_of(*x), result.json);
     // Without a master, reading the catalog would only delay the answer.
-    if (catalog_has_master(shards))
+    if (catalog_has_master(*x))
       show_with_slot_moves(in, std::move(result), done);
     else
       done(std::move(result));
