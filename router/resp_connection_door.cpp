@@ -24,8 +24,7 @@ using namespace std::chrono_literals;
 // How long input is discarded after the last reply.
 constexpr auto goodbye = 2s;
 
-// Fits most pipelines, so that the input buffer seldom changes its size. Each idle client
-// holds that much.
+// Fits most pipelines, so that the input buffer seldom changes its size.
 constexpr auto input_bytes_min = std::size_t{2} << 10;
 
 // Memory that the buffer for replies keeps while it is empty.

@@ -150,7 +150,7 @@ void socket_stream::keep(std::string_view text, std::size_t& sent) {
 
 void socket_stream::output_possible() {
   if (tls_ && tls_->reading_needs_output())
-    return input_arrived(false);
+    poller_.report_soon(descriptor_);
   if (unsent_bytes() == 0)
     return;
   const auto count = send_now(std::string_view{unsent_}.substr(sent_), {});

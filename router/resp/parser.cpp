@@ -110,8 +110,13 @@ resp_parser::outcome resp_parser::next(std::vector<std::string_view>& arguments)
 
 std::optional<resp_parser::outcome>
 resp_parser::begin_request(std::vector<std::string_view>& arguments) {
-  if (unread().empty())
+  // The client may stay idle for long. Smaller buffers are likely to be needed again.
+  constexpr auto kept_bytes_max = std::size_t{256} << 10;
+  if (unread().empty()) {
+    if (capacity_ > kept_bytes_max)
+      reallocate(0);
     return outcome::more;
+  }
   return unread().front() == '*' ? read_count() : read_inline(arguments);
 }
 

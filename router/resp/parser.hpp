@@ -80,7 +80,7 @@ public:
   void received(std::size_t bytes);
 
   /// Finds the next request, which has at least one argument. `arguments` point into the
-  /// parser's buffer. After `broken`, every call returns `broken`.
+  /// parser's buffer, until the next call. After `broken`, every call returns `broken`.
   [[nodiscard]] outcome next(std::vector<std::string_view>& arguments);
 
   /// "ERR Protocol error: ...".

@@ -228,8 +228,9 @@ TEST_CASE("resp_parser: a large request's memory is given back") {
   auto parser = resp_parser{};
   auto found = parsed{};
   feed(parser, "*1\r\n$1000000\r\n" + std::string(1'000'000, 'x') + "\r\n");
-  CHECK(drain(parser, found));
   CHECK(parser.capacity_bytes() > 1'000'000);
+  CHECK(drain(parser, found));
+  CHECK(parser.capacity_bytes() < 1'000); // Although nothing else has arrived.
   feed(parser, "PING\r\n");
   CHECK(drain(parser, found));
   CHECK(parser.capacity_bytes() < 1'000);

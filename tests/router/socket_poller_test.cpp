@@ -62,22 +62,21 @@ struct many_sockets {
 
 } // namespace
 
-TEST_CASE_FIXTURE(
-  many_sockets, "a poller reports the input of many sockets in portions") {
+TEST_CASE_FIXTURE(many_sockets, "socket_poller: reports input in portions") {
   for (const auto& x : sockets)
     REQUIRE(::write(x.ends[1], "x", 1) == 1);
   CHECK(largest_portion() < socket_count / 4);
   CHECK(input_count() == socket_count);
 }
 
-TEST_CASE_FIXTURE(many_sockets, "a poller repeats many reports in portions") {
+TEST_CASE_FIXTURE(many_sockets, "socket_poller: repeats reports in portions") {
   for (const auto& x : sockets)
     poller.report_soon(x.ends[0]);
   CHECK(largest_portion() < socket_count / 4);
   CHECK(input_count() == socket_count);
 }
 
-TEST_CASE_FIXTURE(many_sockets, "a closed poller reports nothing") {
+TEST_CASE_FIXTURE(many_sockets, "socket_poller: reports nothing once it is closed") {
   for (const auto& x : sockets)
     poller.report_soon(x.ends[0]);
   poller.close();
