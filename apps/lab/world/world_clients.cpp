@@ -422,8 +422,10 @@ std::set<shard_id> world_clients::shards_written_since(duration since) const {
 
 world_clients::judgement world_clients::judge() const {
   auto result = judgement{};
+  // One history in some thousands needs more than the default.
+  constexpr auto search_steps_max = std::size_t{100'000'000};
   for (const auto& [key, history] : histories_) {
-    const auto found = check_linearizable(history);
+    const auto found = check_linearizable(history, search_steps_max);
     ++result.judged;
     if (found.what == verdict::undecided)
       ++result.undecided;
