@@ -278,7 +278,7 @@ void resp_connection::flush() {
 }
 
 // Takes replies from the pipeline only when the socket has accepted all earlier ones:
-// what stays in the pipeline counts towards its limit. They leave with one system call.
+// what stays in the pipeline counts towards its limit. One system call sends many replies.
 void resp_connection::send_replies() {
   while (pipeline_.has_replies() && stream_.unsent_bytes() == 0) {
     pipeline_.take_replies(output_);

@@ -15,7 +15,7 @@ using namespace std::chrono_literals;
 // be a little old.
 constexpr auto refresh_interval = 20ms;
 
-// To read the memory from /proc takes as long as several commands.
+// The memory usage is refreshed less often, because reading it from /proc is slow.
 constexpr auto memory_interval = 1s;
 
 /// Resident memory of the process; 0 if the system does not tell.

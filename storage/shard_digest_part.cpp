@@ -217,7 +217,7 @@ parts::shown view_digests(const v1::DigestQuery::Reply& x, const parts::invocati
 std::vector<parts::question> digest_questions() {
   return {
     parts::seeing(parts::answering(compare)),
-    // It stops a replica from applying records, until the digest is taken.
+    // Only nodes may ask this, because the replica stops applying records meanwhile.
     parts::among_nodes(parts::answering(own_digest))};
 }
 

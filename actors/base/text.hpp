@@ -7,7 +7,7 @@
 
 namespace troupe {
 
-/// Returns the parts between the separators, also empty ones. There is at least one.
+/// Splits `text` at each separator. Keeps empty parts, so an empty text has one part.
 [[nodiscard]] std::vector<std::string> split(std::string_view text, char separator);
 
 /// Formats `x` with this many digits after the point.

@@ -139,7 +139,7 @@ void show_with_cluster(
   const parts::receiver<parts::shown>& done) {
   using storage::v1::ShardsQuery;
   in.ask(ShardsQuery{}, [=](const expected<ShardsQuery::Reply>& x) mutable {
-    // The question fails if the node has not joined yet, and for the keys of apps.
+    // This node has not joined yet, or the asker is an app and may not see the shards.
     if (!x)
       return done(std::move(result));
     add_notes(*x, result.text);

@@ -49,13 +49,13 @@ std::vector<std::string> names_of(
   return kind.empty() || kind == "data" ? std::vector<std::string>{} : names(kind, typed);
 }
 
-/// Whether a word of a form is typed as it is, unlike SHARD or [NODE].
+/// Whether a word of a usage line is typed as it is, unlike SHARD or [NODE].
 bool is_action(std::string_view word) {
   return std::ranges::all_of(word, [](char x) { return x >= 'a' && x <= 'z'; });
 }
 
-/// Returns the forms that the help of a command lists, without the command's name. The
-/// help is the source, so that nobody has to maintain a second list of actions.
+/// Returns the words of each usage line in a command's help, such as "lost show SHARD".
+/// Reading the help saves a second list of actions.
 std::vector<std::vector<std::string>> forms_of(const description& what) {
   auto result = std::vector<std::vector<std::string>>{};
   auto lines = std::istringstream{what.details()};
@@ -68,7 +68,7 @@ std::vector<std::vector<std::string>> forms_of(const description& what) {
   return result;
 }
 
-/// Returns the next word of each form that begins with `arguments`.
+/// Returns the words that follow `arguments` in the usage lines of the command's help.
 std::vector<std::string>
 next_in_forms(const description& what, const std::vector<std::string>& arguments) {
   const auto fits = [](const std::string& argument, const std::string& word) {

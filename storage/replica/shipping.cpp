@@ -165,7 +165,7 @@ void resend_if_stuck(turn& t, replica_id to) {
   }
   fill(t, to, stream);
   // No records can be sent, perhaps because the slave's last ShipAck was lost. An empty Ship
-  // makes the slave state its position and its credit again.
+  // makes the slave send a new ShipAck, with its position and its credit.
   if (stream.in_flight.empty() && !stream.reading)
     ship_batch(t, to, stream, {});
 }

@@ -33,8 +33,8 @@ constexpr auto rest_within = duration{30s};
 constexpr auto agree_within = duration{60s};
 constexpr auto check_within = duration{600s};
 
-// Time in which links send all resent writes. `data.transit_max` allows 200 large ones in a
-// link. With a small window, each needs a round trip of up to 40 ms.
+// Time for a link to empty its queue. Up to 200 large writes can wait there
+// (`data.transit_max`), and a slow link needs up to 40 ms for each of them.
 constexpr auto drained_after = duration{10s};
 
 constexpr auto caller_count = std::size_t{4};
