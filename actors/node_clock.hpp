@@ -58,8 +58,8 @@ public:
 };
 
 /// The clock of a node in production. It reads CLOCK_BOOTTIME, which includes the time
-/// that the machine was suspended, so that leases expire during suspension. CAF's clock
-/// thread runs the timers.
+/// that the machine was suspended, so that leases expire during suspension. Timers go to
+/// the clock of the actor system, so in a node its event loop runs them.
 class boottime_clock final : public node_clock {
 public:
   /// @pre `system` outlives the clock.

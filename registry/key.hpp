@@ -1,6 +1,6 @@
 /// The key, the owner and the version of a registry entry.
 ///
-/// Source: design decisions 4 and 10.
+/// Only the owner writes an entry, and the highest version of an owner wins.
 #pragma once
 
 #include "actors/base/ids.hpp"

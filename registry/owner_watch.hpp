@@ -8,7 +8,7 @@
 /// ends this state (a probe, membership, a deregistration), never time.
 ///
 /// Pure. Not thread-safe. Cost: O(log owners); O(providers) for a death.
-/// Source: design section 5 and decision 6; Eureka's self-preservation.
+/// Source: Eureka's self-preservation.
 #pragma once
 
 #include "actors/base/ids.hpp"

@@ -1,8 +1,7 @@
 /// The registry of one node: entries, their replication, and subscriptions to them.
 ///
 /// Each node and the catalog write their own entries. Every node has a copy of all entries;
-/// the highest version of an owner wins (design decision 4). A change reaches other nodes in
-/// two ways:
+/// the highest version of an owner wins. A change reaches other nodes in two ways:
 /// - Push: the writer sends it directly to the nodes that want it. Each node has an entry of
 ///   kind `consumer` for each pattern that a local subscriber wants; `subscribe` and
 ///   `unsubscribe` write and remove it. Consumer entries themselves are pushed only to the
@@ -25,7 +24,7 @@
 ///
 /// Pure. Not thread-safe. Invariants: registry_invariants.cpp. Cost: O(log entries +
 /// consumers) for a write, O(owners) for a digest, O(providers) for an owner's death.
-/// Source: design sections 4 and 5; Scuttlebutt (van Renesse et al., 2008).
+/// Source: Scuttlebutt (van Renesse et al., 2008).
 #pragma once
 
 #include "actors/base/error.hpp"

@@ -2,7 +2,7 @@
 ///
 /// Merging is commutative, associative and idempotent, and the version of an owner never
 /// decreases. Liveness and subscribers are handled elsewhere. Not thread-safe.
-/// Source: design section 5; Scuttlebutt.
+/// Source: Scuttlebutt (van Renesse et al., 2008).
 #pragma once
 
 #include "actors/base/error.hpp"

@@ -12,7 +12,7 @@
 /// Pure: the caller performs the output. Not thread-safe.
 /// Cost: a call and an answer O(1); losing a provider, and a deadline that has passed,
 /// O(calls).
-/// Source: Dubbo's cluster modes; design section 4.
+/// Source: Dubbo's cluster modes.
 #pragma once
 
 #include "actors/base/error.hpp"

@@ -3,7 +3,6 @@
 /// What is not valid HTTP/1.1 is answered with 400, a head above its limits with 431, and
 /// the connection is closed. A client that takes too long is disconnected without an
 /// answer. Clients above `connections_max` wait until others leave.
-/// Source: design decisions 8 and 13.
 #pragma once
 
 #include "actors/address.hpp"

@@ -2,11 +2,10 @@
 ///
 /// Every core has a config struct whose `validate()` returns the first error found:
 ///
-///     error failure_detector_config::validate() const {
+///     error link_config::validate() const {
 ///       return first_error({
-///         check_range("cluster.heartbeat_interval", heartbeat_interval, 10ms, 1min),
-///         check_range(
-///           "cluster.suspect_after", suspect_after, 2 * heartbeat_interval, 1h),
+///         check_ranges(keys(), *this),
+///         check_range("link.silence_max", silence_max, 4 * heartbeat_interval, 10min),
 ///       });
 ///     }
 #pragma once

@@ -17,7 +17,7 @@
 /// order, too. Only a call that the shard refuses as busy may be overtaken.
 /// Cost: a call and an answer O(log shards), without allocating more than a copy of the
 /// request; a new map or a lost node O(calls).
-/// Source: design section 4 (a write, a failover); replication sections 7, 8, 11.
+/// Source: docs/decisions/0007-data-requests.md.
 #pragma once
 
 #include "actors/base/config.hpp"

@@ -4,7 +4,6 @@
 /// Use it to find the master, never as proof: ownership and mastership are recorded in
 /// the logs of the shards, and a replica refuses requests that it must not serve.
 /// Immutable, and shared by all threads of the node. Made by `data_map_builder`.
-/// Source: replication section 11; design decision 4.
 #pragma once
 
 #include "actors/base/ids.hpp"

@@ -5,7 +5,7 @@
 /// assigns ids to the sessions of a node, and knows which are closed, so that the masters
 /// can delete their replies. Open a session at the first write of a client: until it is
 /// closed, it costs a row in each shard that it writes to.
-/// Source: replication section 7.
+/// Source: the client sessions of Ongaro's thesis on Raft, section 6.3.
 #pragma once
 
 #include "storage/record.hpp"
