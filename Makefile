@@ -87,7 +87,7 @@ install: build/build.ninja ## Install what apps are built with into PREFIX
 
 docs: build ## Generate the pages that follow from the sources
 	build/bin/troupe node --example-config > troupe.toml.example
-	build/bin/troupe node --reference > docs/settings.md
+	build/bin/troupe node --reference > docs/reference/settings.md
 
 form: setup-tests ## Check format, layering and the other rules of form
 	@failed=0; \

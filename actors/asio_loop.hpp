@@ -16,7 +16,8 @@
 /// socket belongs to one loop for its whole life, so it needs no locks against others of
 /// that loop.
 ///
-/// A loop knows no protocol. Simulations do without it (docs/decisions/0011-one-loop.md).
+/// A loop knows no protocol. Simulations do without it
+/// (docs/internals/decisions/0011-one-loop.md).
 #pragma once
 
 #include <atomic>
@@ -173,7 +174,7 @@ private:
 /// The *data loops* run replicas and the connections of Redis clients. The first of them is
 /// the node's loop, which also runs links, timers and the rest of the node. The remaining
 /// loops run the code of the app, which may keep a thread busy for longer than a replica can
-/// wait (docs/decisions/0016-data-loops.md).
+/// wait (docs/internals/decisions/0011-one-loop.md).
 ///
 /// Create it before everything that uses a loop, and destroy it after that.
 class event_loops {

@@ -6,7 +6,7 @@
 /// A reference is bound to one incarnation of the remote node. Messages sent through it
 /// are never delivered to a later incarnation. When the remote actor ends or its node is
 /// gone, the reference ends, and actors that monitor it get a DOWN message
-/// (docs/decisions/0001).
+/// (docs/internals/decisions/0001).
 ///
 /// Messages to a slow peer wait in a bounded queue. When the queue is full, requests fail
 /// with ec::busy, and other messages are dropped. A sender that produces large amounts of

@@ -1,8 +1,8 @@
 /// The interface of the network: listeners, dials, and connections that carry ordered
 /// bytes.
 ///
-/// Links (docs/decisions/0001) use this interface, so frames, lanes and heartbeats work
-/// the same over TCP (`cluster/asio_transport.hpp`) and in the simulator
+/// Links (docs/internals/decisions/0001) use this interface, so frames, lanes and
+/// heartbeats work the same over TCP (`cluster/asio_transport.hpp`) and in the simulator
 /// (`actors/sim/transport.hpp`).
 ///
 /// Thread-safe. No call blocks, except `listen` while it resolves a host name. Later

@@ -16,7 +16,7 @@
 /// charter lose their disks, they cannot be distinguished from founders of a new cluster.
 ///
 /// Pure. One instance per node and incarnation. Not thread-safe.
-/// Source: docs/decisions/0004.
+/// Source: docs/internals/decisions/0004.
 #pragma once
 
 #include "actors/base/error.hpp"

@@ -14,7 +14,7 @@ namespace troupe::cluster {
 void register_founding_codec(actors::message_codecs& codecs);
 
 /// The content of the file NODE, which identifies a data directory
-/// (docs/formats/node.md).
+/// (docs/internals/formats/node.md).
 struct node_file {
   node_id id;
   node_name name;

@@ -2,7 +2,7 @@
 ///
 /// The checksum covers the body. The reader checks the length before it allocates memory,
 /// and the checksum before the body is parsed, so an unauthenticated peer cannot exhaust
-/// memory. docs/formats/link.md has the grammar.
+/// memory. docs/internals/formats/link.md has the grammar.
 #pragma once
 
 #include "actors/base/bytes.hpp"

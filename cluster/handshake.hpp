@@ -2,7 +2,7 @@
 /// handshake.
 ///
 /// They need the same cluster name, the same cluster id if both have one, and a common
-/// protocol version. Sources: docs/decisions/0001 and 0004.
+/// protocol version. Sources: docs/internals/decisions/0001 and 0004.
 #pragma once
 
 #include "actors/base/error.hpp"

@@ -1,8 +1,8 @@
 /// Stores the identity of a node: its id, name, incarnation and cluster.
 ///
 /// The identity is kept in two files at the root of the node's disk, with a checksum.
-/// They are replaced atomically. docs/formats/node.md describes the format. All functions
-/// block.
+/// They are replaced atomically. docs/internals/formats/node.md describes the format. All
+/// functions block.
 #pragma once
 
 #include "actors/base/disk.hpp"

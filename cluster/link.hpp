@@ -35,7 +35,8 @@
 ///   the smaller node id has dialled.
 ///
 /// Pure. One instance per peer. Not thread-safe. Cost: O(log calls) per message.
-/// Source: docs/decisions/0001. docs/formats/link.md describes the protocol.
+/// Source: docs/internals/decisions/0001. docs/internals/formats/link.md describes the
+/// protocol.
 #pragma once
 
 #include "actors/base/error.hpp"

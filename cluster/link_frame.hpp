@@ -1,4 +1,4 @@
-/// The frames of the link protocol as structs. docs/formats/link.md describes the
+/// The frames of the link protocol as structs. docs/internals/formats/link.md describes the
 /// protocol and its format.
 #pragma once
 

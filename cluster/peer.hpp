@@ -15,7 +15,7 @@ enum class link_role : std::uint8_t { node = 1, client = 2 };
 
 [[nodiscard]] std::string_view to_string(link_role x);
 
-/// Identifies one incarnation of a process (docs/decisions/0006).
+/// Identifies one incarnation of a process (docs/internals/decisions/0006).
 struct peer_identity {
   node_id id;
   node_name name;

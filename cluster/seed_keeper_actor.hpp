@@ -2,7 +2,7 @@
 /// the configured seeds. So it finds its cluster even if all nodes that its configuration
 /// names have left for good.
 ///
-/// The actor blocks on the disk. docs/formats/node.md describes the file.
+/// The actor blocks on the disk. docs/internals/formats/node.md describes the file.
 #pragma once
 
 #include "actors/base/disk.hpp"

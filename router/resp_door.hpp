@@ -9,7 +9,7 @@
 /// For each connection there are limits on unanswered commands, on their size, and on
 /// replies that the client has not read. Beyond them the door stops reading from the
 /// client, so that TCP slows it down.
-/// Source: docs/decisions/0011-one-loop.md.
+/// Source: docs/internals/decisions/0011-one-loop.md.
 #pragma once
 
 #include "actors/address.hpp"

@@ -1,5 +1,5 @@
-/// Converts clients' requests and answers to Protobuf and back. docs/formats/shard.md
-/// describes the format.
+/// Converts clients' requests and answers to Protobuf and back.
+/// docs/internals/formats/shard.md describes the format.
 #pragma once
 
 #include "actors/base/error.hpp"

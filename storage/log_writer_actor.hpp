@@ -3,7 +3,7 @@
 /// A round takes all jobs that are waiting, of all replicas. It collects their changes,
 /// writes them at once, and makes them durable with one sync. Jobs that arrive meanwhile
 /// wait for the next round. So the slower the disk is, the more records share a sync
-/// (docs/decisions/0002).
+/// (docs/internals/decisions/0002).
 ///
 /// New files for the log are made by another actor, so that no round waits for them.
 ///

@@ -3,7 +3,7 @@
 /// A write is logged as the changes that it makes and the reply to its client, never as a
 /// command. So applying a record needs no clock and no random numbers, and may be
 /// repeated. A record never changes once it exists. It is encoded when it is made, and the
-/// same bytes go to the logs of all replicas (docs/formats/record.md).
+/// same bytes go to the logs of all replicas (docs/internals/formats/record.md).
 #pragma once
 
 #include "actors/base/bytes.hpp"

@@ -1,5 +1,5 @@
 /// The flat form of records: what the logs and the messages between replicas contain.
-/// docs/formats/record.md describes it.
+/// docs/internals/formats/record.md describes it.
 ///
 /// A record is encoded once, when it is made, and keeps its bytes. A replica that receives it
 /// checks them, and writes the same bytes to its log.

@@ -5,7 +5,7 @@
 /// (`replica_reader.hpp`).
 /// The actor must not be started twice in one incarnation of its node, because the other
 /// replicas could not tell the two apart. So a replica whose actor ends by a bug is
-/// quarantined until the node starts again (docs/decisions/0008).
+/// quarantined until the node starts again (docs/internals/decisions/0008).
 ///
 /// Everything that the actor holds is bounded:
 ///

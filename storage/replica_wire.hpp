@@ -1,5 +1,5 @@
 /// Converts the messages between replicas to Protobuf and back, except those with records
-/// (`shipment_bytes.hpp`). docs/formats/shard.md describes the format.
+/// (`shipment_bytes.hpp`). docs/internals/formats/shard.md describes the format.
 #pragma once
 
 #include "actors/base/error.hpp"

@@ -3,8 +3,8 @@
 /// A batch of records is written as one RocksDB batch, together with the position of its
 /// last record. RocksDB's own log is switched off. After a crash the store has the state
 /// after some batch, and the shard's log has the records behind it
-/// (docs/formats/store.md, docs/decisions/0002-log-as-durability.md). There is only one
-/// column family, so that a flush writes all rows of the same moment.
+/// (docs/internals/formats/store.md, docs/internals/decisions/0002-log-as-durability.md).
+/// There is only one column family, so that a flush writes all rows of the same moment.
 ///
 /// After the first failed change, all later changes and flushes fail with the same error.
 /// The caller must end the process. A read that fails throws `unreadable_row`.

@@ -4,9 +4,9 @@
 ///
 /// A damaged replica is started in quarantine: it takes part in nothing, and its status
 /// says why. The same happens when a replica's actor ends by a bug, because it must not
-/// be started again in the same incarnation (docs/decisions/0008). The registry tells the
-/// master of the catalog, which replaces the replica by one with another id. The node's
-/// other replicas continue.
+/// be started again in the same incarnation (docs/internals/decisions/0008). The registry
+/// tells the master of the catalog, which replaces the replica by one with another id.
+/// The node's other replicas continue.
 ///
 /// This actor ends, and with it the node, when replicas end too often, or when a part
 /// ends that all replicas share, for example after a disk error.

@@ -1,6 +1,6 @@
 /// Converts the small files of replicas to Protobuf and back. Decoding fails with
 /// `ec::malformed` on bytes that are not Protobuf, and on ids of a wrong length.
-/// docs/formats/node-log.md describes the files.
+/// docs/internals/formats/node-log.md describes the files.
 #pragma once
 
 #include "actors/base/bytes.hpp"

@@ -8,7 +8,7 @@
 ///
 /// The file DAMAGED says that the store was found damaged while it was in use. The damage
 /// may not show at the next start, so the file prevents the store from being used.
-/// docs/formats/store.md has the details.
+/// docs/internals/formats/store.md has the details.
 #pragma once
 
 #include "actors/base/disk.hpp"

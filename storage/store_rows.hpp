@@ -1,4 +1,5 @@
-/// The keys and values of a store's rows, as bytes. docs/formats/store.md describes them.
+/// The keys and values of a store's rows, as bytes. docs/internals/formats/store.md
+/// describes them.
 ///
 ///     data  [u16 slot BE][u8 space][key]            = [u8 type][u64 version LE]
 ///                                                     [u64 expire_at_ms LE][bytes]

@@ -1,6 +1,6 @@
-/// Converts the values of a store's own rows to Protobuf and back. docs/formats/store.md
-/// describes them. Decoding fails with `ec::corrupt`, because the store was valid when it
-/// was written.
+/// Converts the values of a store's own rows to Protobuf and back.
+/// docs/internals/formats/store.md describes them. Decoding fails with `ec::corrupt`,
+/// because the store was valid when it was written.
 #pragma once
 
 #include "actors/base/error.hpp"

@@ -2,7 +2,7 @@
 ///
 /// The rows stand in the struct's own source file. From them follow the sections of
 /// troupe.toml, environment variables, flags, the range check, and the documentation
-/// (`--help-keys`, troupe.toml.example, docs/settings.md).
+/// (`--help-keys`, troupe.toml.example, docs/reference/settings.md).
 ///
 ///     const std::vector<config_key>& link_config::keys() {
 ///       using c = link_config;

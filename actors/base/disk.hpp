@@ -10,7 +10,7 @@
 ///
 /// After a failed write or sync, even because the disk is full, the file's content is
 /// unknown: the kernel may have dropped the unwritten pages. The caller must end the
-/// process and must not retry (docs/decisions/0002-log-as-durability.md).
+/// process and must not retry (docs/internals/decisions/0002-log-as-durability.md).
 #pragma once
 
 #include "actors/base/bytes.hpp"

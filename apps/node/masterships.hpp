@@ -2,7 +2,7 @@
 /// master, in which epochs, and when.
 ///
 /// It serves to analyse incidents. `troupe chaos` uses it to check that no shard had two
-/// masters in one epoch. docs/formats/node.md describes the format.
+/// masters in one epoch. docs/internals/formats/node.md describes the format.
 #pragma once
 
 #include "actors/base/error.hpp"

@@ -95,7 +95,7 @@ app_command node_command(service_maker services) {
     {"-c,--config", "FILE", "settings as in troupe.toml.example", &x->config_file},
     {"--help-keys", "", "list all settings with their defaults", &x->wants_keys},
     {"--example-config", "", "print a config file with all settings", &x->wants_example},
-    {"--reference", "", "print docs/settings.md", &x->wants_reference, true}};
+    {"--reference", "", "print docs/reference/settings.md", &x->wants_reference, true}};
   for (const auto& key : config_keys())
     flags.push_back(flag_of(key, x));
   return {
@@ -158,7 +158,7 @@ void print_reference(std::ostream& out) {
   const auto defaults = config_set{};
   out
     << "# Settings\n\n"
-       "All settings of a node. [troupe.toml.example](../troupe.toml.example) is a config "
+       "All settings of a node. [troupe.toml.example](../../troupe.toml.example) is a config "
        "file with all of them and says where settings come from. This page is generated; "
        "`make docs` updates it.\n";
   auto section = std::string_view{};

@@ -17,7 +17,7 @@ void print_keys(std::ostream& out);
 /// Prints a config file that contains all settings with their defaults and descriptions.
 void print_example(std::ostream& out);
 
-/// Prints docs/settings.md, with all settings in tables.
+/// Prints docs/reference/settings.md, with all settings in tables.
 void print_reference(std::ostream& out);
 
 } // namespace troupe::apps

@@ -22,7 +22,7 @@
 
 namespace troupe::apps {
 
-/// One of the nodes that create the cluster (docs/decisions/0004-founding.md).
+/// One of the nodes that create the cluster (docs/internals/decisions/0004-founding.md).
 struct founder {
   node_name name;
   actors::address link; ///< Link port, as other nodes reach it.

@@ -1,5 +1,5 @@
-/// What the master of the catalog stores about the cluster; docs/formats/catalog.md
-/// describes it.
+/// What the master of the catalog stores about the cluster;
+/// docs/internals/formats/catalog.md describes it.
 #pragma once
 
 #include "actors/base/error.hpp"

@@ -1,4 +1,4 @@
-/// Runs shell commands over HTTP (docs/api.md).
+/// Runs shell commands over HTTP (docs/reference/api.md).
 #pragma once
 
 #include "actors/parts/part.hpp"

@@ -1,5 +1,5 @@
 /// Sends clients the results of commands whenever they change, as server-sent events:
-/// /api/events?watch=members&watch=status (docs/api.md).
+/// /api/events?watch=members&watch=status (docs/reference/api.md).
 ///
 /// Runs on the node's loop.
 #pragma once

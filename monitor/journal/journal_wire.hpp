@@ -1,4 +1,4 @@
-/// The stored form of the journal; docs/formats/catalog.md describes it.
+/// The stored form of the journal; docs/internals/formats/catalog.md describes it.
 #pragma once
 
 #include "actors/base/error.hpp"

@@ -17,7 +17,7 @@
 /// order, too. Only a call that the shard refuses as busy may be overtaken.
 /// Cost: a call and an answer O(log shards), without allocating more than a copy of the
 /// request; a new map or a lost node O(calls).
-/// Source: docs/decisions/0007-data-requests.md.
+/// Source: docs/internals/decisions/0007-data-requests.md.
 #pragma once
 
 #include "actors/base/config.hpp"

@@ -1,7 +1,7 @@
 /// Commands on data, as a door sends them to the master of a shard.
 ///
 /// The door checks all that can be checked without a row, so that a mistyped command
-/// costs no record of the log. docs/formats/command.md describes the encoding.
+/// costs no record of the log. docs/internals/formats/command.md describes the encoding.
 #pragma once
 
 #include "router/resp/command_table.hpp"

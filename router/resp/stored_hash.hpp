@@ -3,7 +3,7 @@
 /// Each field is a row of its own, so a change of one field does not touch the others. The
 /// names of the fields are in further rows, the pages, so that all fields can be found
 /// without a scan: a scan would have to read the disk, and a master must not wait for it.
-/// docs/formats/store.md has the rows.
+/// docs/internals/formats/store.md has the rows.
 ///
 /// With each 16 new fields, one page is split in two. So a new field costs a page of
 /// about 16 names, whatever the size of the hash.

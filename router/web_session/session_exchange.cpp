@@ -279,7 +279,7 @@ void session_exchange::write(
 }
 
 std::string session_exchange::part_of(std::string_view field) const {
-  // As stored_hash does; docs/formats/store.md.
+  // As stored_hash does; docs/internals/formats/store.md.
   return std::string{storage::family_of(*owner_)}.append("f").append(field);
 }
 

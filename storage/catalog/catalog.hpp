@@ -9,7 +9,7 @@
 /// subscriber first receives the present state, with the version of each entry.
 ///
 /// `catalog_wire.hpp` converts commands to requests for shard 0. Source:
-/// docs/decisions/0003.
+/// docs/internals/decisions/0003.
 #pragma once
 
 #include "storage/evaluator.hpp"

@@ -4,7 +4,7 @@
 /// change nothing.
 ///
 /// Cost: a put or delete O(history of the key), a list O(entries listed). Source:
-/// docs/decisions/0003; `catalog_rows.hpp` describes the rows.
+/// docs/internals/decisions/0003; `catalog_rows.hpp` describes the rows.
 #pragma once
 
 #include "actors/base/error.hpp"

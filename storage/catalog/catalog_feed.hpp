@@ -16,7 +16,7 @@
 /// published with the epoch of the position at which the feed has started.
 ///
 /// Does no I/O and is not thread-safe. Cost: a change O(log entries), a message
-/// O(entries). Source: docs/decisions/0003.
+/// O(entries). Source: docs/internals/decisions/0003.
 #pragma once
 
 #include "actors/base/error.hpp"

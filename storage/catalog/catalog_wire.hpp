@@ -1,6 +1,6 @@
 /// Converts commands and replies of the catalog to bytes and back, and commands to
-/// requests for shard 0. Decoding fails with ec::malformed. docs/formats/catalog.md
-/// describes the format.
+/// requests for shard 0. Decoding fails with ec::malformed.
+/// docs/internals/formats/catalog.md describes the format.
 #pragma once
 
 #include "actors/base/error.hpp"

@@ -1,5 +1,5 @@
 /// How the catalog (shard 0) begins. Everything follows from the charter, so it is the
-/// same on every founder. Source: docs/decisions/0004.
+/// same on every founder. Source: docs/internals/decisions/0004.
 #pragma once
 
 #include "actors/base/error.hpp"

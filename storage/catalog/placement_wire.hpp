@@ -1,6 +1,6 @@
 /// Converts what the charter, the catalog and the registry say of shards to bytes and
 /// back. Decoding fails with ec::malformed, also on values that `validate` refuses.
-/// docs/formats/catalog.md describes the formats.
+/// docs/internals/formats/catalog.md describes the formats.
 #pragma once
 
 #include "actors/base/bytes.hpp"

@@ -10,7 +10,7 @@
 /// so the first one wins.
 ///
 /// Does no I/O and is not thread-safe. The caller passes in events with the time, and
-/// performs the output. Source: docs/decisions/0004 and 0015.
+/// performs the output. Source: docs/internals/decisions/0004 and 0015.
 #pragma once
 
 #include "actors/base/time.hpp"

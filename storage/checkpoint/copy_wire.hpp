@@ -1,5 +1,5 @@
-/// Converts the messages for copies of stores to Protobuf and back. docs/formats/copy.md
-/// describes them.
+/// Converts the messages for copies of stores to Protobuf and back.
+/// docs/internals/formats/copy.md describes them.
 #pragma once
 
 #include "storage/checkpoint/copy.pb.h"

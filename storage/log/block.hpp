@@ -1,6 +1,6 @@
 /// Small checked blocks: `[u32 length LE][u32 crc32c][bytes]`, the crc over length and
 /// bytes. HARD, IDENT, REPLICAS and lost+found are made of them
-/// (docs/formats/node-log.md).
+/// (docs/internals/formats/node-log.md).
 #pragma once
 
 #include "actors/base/bytes.hpp"

@@ -1,4 +1,5 @@
-/// Frames: what the log of a node consists of. docs/formats/node-log.md has the grammar.
+/// Frames: what the log of a node consists of. docs/internals/formats/node-log.md has the
+/// grammar.
 ///
 /// Each frame belongs to one replica. All frames of the log are numbered without gaps, so
 /// a missing one is noticed. Each frame contains the checksum of the previous frame of

@@ -10,8 +10,8 @@
 /// of the previous one. A later state replaces all earlier ones. So what counts in the end
 /// is whether each record from base to end is there.
 ///
-/// docs/formats/node-log.md describes the rules. Memory: the index of the log, and the
-/// headers of one round.
+/// docs/internals/formats/node-log.md describes the rules. Memory: the index of the log,
+/// and the headers of one round.
 #pragma once
 
 #include "storage/log/log_index.hpp"

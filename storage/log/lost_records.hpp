@@ -2,7 +2,8 @@
 ///
 /// With `storage.ack` "async" or "semi", clients may have been told that they were written. So
 /// they are saved in `lost+found/` of the replica first, each in a file of its own. People can
-/// read them, and write their content again. docs/formats/node-log.md describes the files.
+/// read them, and write their content again. docs/internals/formats/node-log.md describes
+/// the files.
 #pragma once
 
 #include "actors/base/disk.hpp"

@@ -15,8 +15,9 @@
 /// Not thread-safe. Every error of a change is final: the process must end
 /// (`actors/base/disk.hpp`), and the next start finds what was durable.
 ///
-/// Source: TiKV's Raft Engine works in a similar way. docs/decisions/0012-node-log.md
-/// explains the choice, docs/formats/node-log.md the files.
+/// Source: TiKV's Raft Engine works in a similar way.
+/// docs/internals/decisions/0002-log-as-durability.md explains the choice,
+/// docs/internals/formats/node-log.md the files.
 #pragma once
 
 #include "actors/base/disk.hpp"

@@ -11,7 +11,7 @@
 ///
 /// The records, the epoch and the vote are in the node's log. The directory
 /// `shard-<shard>-<replica>/` contains `IDENT`, `lost+found/` and the database.
-/// docs/formats/node-log.md describes the files.
+/// docs/internals/formats/node-log.md describes the files.
 #pragma once
 
 #include "actors/base/disk.hpp"

@@ -1,5 +1,6 @@
 // What must hold for one replica after every event. The numbers are those of the
-// invariants in docs/architecture.md. The simulation also checks them over all replicas.
+// invariants in docs/internals/architecture.md. The simulation also checks them over all
+// replicas.
 
 #include "storage/replica/replica.hpp"
 

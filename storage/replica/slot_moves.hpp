@@ -4,7 +4,8 @@
 /// applied. In between, their requests wait at the master. So they keep their order, which
 /// they would not if each were refused and repeated by itself.
 ///
-/// This file owns `moving` and `exporting` of `mastership`. Source: docs/decisions/0017.
+/// This file owns `moving` and `exporting` of `mastership`. Source:
+/// docs/internals/decisions/0017.
 #pragma once
 
 #include "storage/replica/replica_state.hpp"

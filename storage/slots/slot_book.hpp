@@ -9,7 +9,7 @@
 /// A step may be asked for any number of times and arbitrarily late. The book accepts it
 /// once, and never after a later one.
 ///
-/// Cost: a slot O(log ranges), a record O(ranges). Source: docs/decisions/0017.
+/// Cost: a slot O(log ranges), a record O(ranges). Source: docs/internals/decisions/0017.
 #pragma once
 
 #include "storage/record.hpp"

@@ -15,7 +15,7 @@
 /// version that it replaces, so a move is decided once, however many movers there are.
 ///
 /// Does no I/O and is not thread-safe. It has one request under way at most, and the caller
-/// reports the outcome of each exactly once. Source: docs/decisions/0017.
+/// reports the outcome of each exactly once. Source: docs/internals/decisions/0017.
 #pragma once
 
 #include "actors/base/time.hpp"

@@ -1,7 +1,8 @@
 /// What the mover of slots asks of the master of a shard, and the replies.
 ///
 /// Every request may be repeated, also at another master. A master remembers nothing about an
-/// export: each request says where to continue. docs/formats/shard.md describes the bytes.
+/// export: each request says where to continue. docs/internals/formats/shard.md describes
+/// the bytes.
 #pragma once
 
 #include "actors/base/error.hpp"

@@ -59,7 +59,7 @@ TEST_CASE("config_keys: the generated files are those that make docs makes") {
   CHECK(example.str() == text_of("troupe.toml.example"));
   auto reference = std::ostringstream{};
   print_reference(reference);
-  CHECK(reference.str() == text_of("docs/settings.md"));
+  CHECK(reference.str() == text_of("docs/reference/settings.md"));
 }
 
 TEST_CASE("config_file: the example shows every key with its default") {

@@ -11,7 +11,7 @@ from pathlib import Path
 from local_cluster import TROUPE, LocalClusterTest, environment, main, troupe, wait_until
 from tutorial_test import examples, pattern_of
 
-PAGE = Path(__file__).resolve().parents[2] / "docs" / "api.md"
+PAGE = Path(__file__).resolve().parents[2] / "docs" / "reference" / "api.md"
 JSON = "-H", "Content-Type: application/json"
 DELIBERATE = "-H", "X-Troupe: test"
 
@@ -68,7 +68,7 @@ class Api(LocalClusterTest):
         self.check_killed_node()
 
     def check_page(self):
-        """The examples of docs/api.md work as they are written there."""
+        """The examples of docs/reference/api.md work as they are written there."""
         page = PAGE.read_text(encoding="utf-8")
         page = re.sub(r"127.0.0.1:7([46])01", lambda port: f"127.0.0.1:{self.base + 1}"
                       if port[1] == "4" else f"127.0.0.1:{self.base + 201}", page)

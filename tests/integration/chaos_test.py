@@ -15,7 +15,7 @@ from local_cluster import TIMEOUT, TROUPE, environment, free_base_port, is_gone,
 MALL = str(Path(TROUPE).with_name("mall"))
 HERE = Path(__file__).resolve().parent
 SCENARIOS = HERE.parent / "chaos"
-DOCS = HERE.parents[1] / "docs" / "chaos.md"
+DOCS = HERE.parents[1] / "docs" / "internals" / "testing.md"
 
 LOSSY = """
 [cluster]

@@ -20,7 +20,8 @@ using violations = std::vector<violation>;
 /// "PROPERTY: SENTENCE", and the operations on lines of their own.
 [[nodiscard]] std::string to_string(const violation& x);
 
-/// The properties of histories, as scenarios and reports name them (docs/chaos.md).
+/// The properties of histories, as scenarios and reports name them
+/// (docs/internals/testing.md).
 namespace property {
 inline constexpr auto linearizable = "linearizable";
 inline constexpr auto nothing_lost = "nothing_lost";

@@ -1,4 +1,4 @@
-// What the rules for calls say, for people. See docs/rules.md.
+// What the rules for calls say, for people. See docs/calls.md.
 import { list } from "./format";
 import { readToml, type Table } from "./toml";
 

@@ -1,5 +1,5 @@
 // A node that writes its logs crashes after every single change of its disk. What it has
-// promised before must hold afterwards. docs/simulation.md lists the promises.
+// promised before must hold afterwards. docs/internals/testing.md lists the promises.
 
 #include "tests/simulation/crashes/node_logs.hpp"
 #include "tests/storage/records.hpp"
