@@ -12,7 +12,7 @@ const std::vector<config_key>& client_tls_config::keys() {
   static const auto result = std::vector{
     key(
       "certificates", &c::certificates,
-      "Certificates for the ports of Redis, HTTP and MySQL clients (door.listen, http.listen, "
+      "Certificates for the ports of Redis, HTTP and MySQL clients (resp.listen, http.listen, "
       "sql.listen). If there are any, these ports accept TLS only. Each path is a PEM file with a "
       "certificate, its chain and its key, or a folder with fullchain.pem and privkey.pem."),
     key(

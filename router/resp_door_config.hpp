@@ -31,7 +31,7 @@ struct resp_door_config {
 
   std::size_t clients_max = 10'000;
 
-  /// Above `door.output_max`, a client's further commands are not executed. This limit
+  /// Above `resp.output_max`, a client's further commands are not executed. This limit
   /// concerns the replies to commands that were in progress by then.
   byte_size unread_max = mib(64);
 

@@ -11,7 +11,7 @@ resp_metrics::resp_metrics(metrics_registry& registry)
         "troupe_router_resp_accepted_total", "Connections that were accepted.")},
       refused{registry.make_counter(
         "troupe_router_resp_refused_total",
-        "Connections refused because of door.clients_max.")},
+        "Connections refused because of resp.clients_max.")},
       overflows{registry.make_counter(
         "troupe_router_resp_overflows_total",
         "Connections closed because the client did not read its replies.")},

@@ -1,5 +1,7 @@
 #include "actors/base/config_key.hpp"
 
+#include "actors/base/assert.hpp"
+
 #include <algorithm>
 #include <cctype>
 
@@ -27,6 +29,26 @@ config_key config_key::with_flag(std::string_view short_flag) const {
   result.flag = short_flag;
   return result;
 }
+
+config_key config_key::with_alias(std::string_view other_name) const {
+  auto result = *this;
+  result.alias = other_name;
+  return result;
+}
+
+config_key config_key::as_alias() const {
+  const auto dot = alias.find('.');
+  TROUPE_ASSERT(dot != std::string_view::npos);
+  auto result = *this;
+  result.section = alias.substr(0, dot);
+  result.name = alias.substr(dot + 1);
+  result.flag = {};
+  result.alias = {};
+  result.alias_of = full();
+  return result;
+}
+
+std::string config_key::main_name() const { return alias_of.empty() ? full() : alias_of; }
 
 error check_ranges(const std::vector<config_key>& keys, const config_set& all) {
   for (const auto& x : keys)

@@ -60,12 +60,28 @@ struct config_key {
   /// None, or ec::invalid_config when the value is outside of the range.
   std::function<error(const config_set&)> check;
 
+  /// Another section.name that sets it, also as a flag and as a variable; or empty.
+  std::string_view alias{};
+
+  /// In a key that `as_alias` has made, the `full()` of the original. Otherwise empty.
+  std::string alias_of{};
+
   [[nodiscard]] std::string full() const;         ///< section.name
   [[nodiscard]] std::string variable() const;     ///< TROUPE_SECTION_NAME
   [[nodiscard]] std::string_view summary() const; ///< The first sentence of `about`.
 
   /// The same key with a short flag.
   [[nodiscard]] config_key with_flag(std::string_view short_flag) const;
+
+  /// The same key with an alias. @pre `other_name` has the form section.name.
+  [[nodiscard]] config_key with_alias(std::string_view other_name) const;
+
+  /// The key whose section and name are those of `alias`. It sets the same value.
+  /// @pre The key has an alias.
+  [[nodiscard]] config_key as_alias() const;
+
+  /// The section.name that the key and its alias have in common.
+  [[nodiscard]] std::string main_name() const;
 };
 
 /// Smallest and largest allowed value.

@@ -20,8 +20,8 @@ std::vector<std::string> environment_without(const config_settings& settings) {
   auto result = process_environment();
   std::erase_if(result, [&settings](const std::string& entry) {
     const auto name = std::string_view{entry}.substr(0, entry.find('='));
-    return std::ranges::any_of(settings.all(), [name](const auto& x) {
-      return find_key(x.first)->variable() == name;
+    return std::ranges::any_of(keys_and_aliases(), [&](const config_key& x) {
+      return settings.find(x.main_name()) != nullptr && x.variable() == name;
     });
   });
   return result;

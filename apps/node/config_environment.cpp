@@ -16,12 +16,12 @@ constexpr auto variable_prefix = std::string_view{"TROUPE_"};
 
 const config_key* find_variable(std::string_view name) {
   const auto found = std::ranges::find_if(
-    config_keys(), [name](const config_key& x) { return x.variable() == name; });
-  return found == config_keys().end() ? nullptr : &*found;
+    keys_and_aliases(), [name](const config_key& x) { return x.variable() == name; });
+  return found == keys_and_aliases().end() ? nullptr : &*found;
 }
 
 bool begins_with_section(std::string_view name) {
-  return std::ranges::any_of(config_keys(), [name](const config_key& x) {
+  return std::ranges::any_of(keys_and_aliases(), [name](const config_key& x) {
     const auto variable = x.variable();
     return name.starts_with(
       variable.substr(0, variable_prefix.size() + x.section.size() + 1));
@@ -30,7 +30,7 @@ bool begins_with_section(std::string_view name) {
 
 error check_unknown(const std::string& name) {
   auto names = std::vector<std::string>{};
-  for (const auto& x : config_keys())
+  for (const auto& x : keys_and_aliases())
     names.push_back(x.variable());
   const auto guess = nearest(name, names);
   constexpr auto slips_max = std::size_t{2};

@@ -35,21 +35,31 @@ const std::vector<config_key>& config_keys() {
   return keys;
 }
 
+const std::vector<config_key>& keys_and_aliases() {
+  static const auto keys = [] {
+    auto result = config_keys();
+    for (const auto& x : config_keys())
+      if (!x.alias.empty())
+        result.push_back(x.as_alias());
+    return result;
+  }();
+  return keys;
+}
+
 const config_key* find_key(std::string_view full) {
-  const auto found = std::ranges::find_if(
-    config_keys(), [full](const config_key& x) { return x.full() == full; });
-  return found == config_keys().end() ? nullptr : &*found;
+  const auto found = std::ranges::find(keys_and_aliases(), full, &config_key::full);
+  return found == keys_and_aliases().end() ? nullptr : &*found;
 }
 
 bool is_section(std::string_view section) {
   return std::ranges::any_of(
-    config_keys(), [section](const config_key& x) { return x.section == section; });
+    keys_and_aliases(), [section](const config_key& x) { return x.section == section; });
 }
 
 std::string hint_for_key(std::string_view full) {
   const auto name = full.substr(full.find('.') + 1);
   auto names = std::vector<std::string>{};
-  for (const auto& x : config_keys()) {
+  for (const auto& x : keys_and_aliases()) {
     if (x.name == name)
       return "; did you mean " + x.full() + "?";
     names.push_back(x.full());

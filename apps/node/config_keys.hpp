@@ -12,10 +12,13 @@ namespace troupe::apps {
 
 [[nodiscard]] const std::vector<config_key>& config_keys();
 
-/// Returns the key whose full name, section.name, is `full`, or null.
+/// `config_keys()`, followed by a key for each alias: all names that a user may write.
+[[nodiscard]] const std::vector<config_key>& keys_and_aliases();
+
+/// Returns the one of `keys_and_aliases()` whose section.name is `full`, or null.
 [[nodiscard]] const config_key* find_key(std::string_view full);
 
-/// Whether `section` has any keys.
+/// Whether `section` has any keys or aliases.
 [[nodiscard]] bool is_section(std::string_view section);
 
 /// A hint for an unknown key: "; did you mean link.listen?" when a known key is similar

@@ -2,13 +2,29 @@
 
 #include <utility>
 
+#include <fmt/format.h>
+
 namespace troupe::apps {
 
 void config_settings::put(const config_key& key, std::string value, std::string origin) {
-  settings_.insert_or_assign(key.full(), setting{std::move(value), std::move(origin)});
+  const auto name = key.main_name();
+  const auto by_alias = !key.alias_of.empty();
+  const auto* earlier = find(name);
+  if (earlier != nullptr && earlier->by_alias != by_alias && !conflict_)
+    conflict_ = fail(
+      ec::invalid_config,
+      fmt::format(
+        "{}: {} is another name of {}, which is set too ({}); keep only {}",
+        by_alias ? origin : earlier->origin,
+        by_alias ? key.full() : std::string{key.alias}, name,
+        by_alias ? earlier->origin : origin, name));
+  settings_.insert_or_assign(
+    name, setting{std::move(value), std::move(origin), by_alias});
 }
 
 void config_settings::override_with(const config_settings& others) {
+  if (!conflict_)
+    conflict_ = others.conflict_;
   for (const auto& [full, x] : others.settings_)
     settings_.insert_or_assign(full, x);
   for (const auto& [app, values] : others.apps_.apps)
@@ -22,6 +38,8 @@ const setting* config_settings::find(std::string_view full) const {
 }
 
 error config_settings::apply_to(config_set& config) const {
+  if (conflict_)
+    return conflict_;
   for (const auto& key : config_keys())
     if (const auto* x = find(key.full()))
       if (const auto trouble = key.read(config, x->value))

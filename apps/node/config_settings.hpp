@@ -16,11 +16,13 @@ namespace troupe::apps {
 struct setting {
   std::string value;  ///< In the form that `read_value` parses.
   std::string origin; ///< Where it was set: "troupe.toml:12", "flag --link.listen".
+  bool by_alias = false;
 };
 
 class config_settings {
 public:
-  /// Sets `key`. Replaces an earlier value.
+  /// Sets `key`, which may be an alias. Replaces an earlier value. If that was set by the
+  /// key's other name, `apply_to` will fail: nobody can tell which one was meant.
   void put(const config_key& key, std::string value, std::string origin);
 
   /// Sets a setting of an app. Replaces an earlier value.
@@ -29,10 +31,11 @@ public:
   }
   [[nodiscard]] const app_settings& apps() const { return apps_; }
 
-  /// Copies all settings of `others`. They replace settings with the same key.
+  /// Copies all settings of `others`. They replace settings with the same key, by
+  /// whichever name.
   void override_with(const config_settings& others);
 
-  /// Returns the setting whose key is `full` (section.name), or null.
+  /// Returns the setting whose key is `full` (section.name, not an alias), or null.
   [[nodiscard]] const setting* find(std::string_view full) const;
 
   /// All settings, ordered by section.name.
@@ -50,6 +53,7 @@ public:
 private:
   std::map<std::string, setting, std::less<>> settings_;
   app_settings apps_;
+  error conflict_; // The first setting that one source has set by both names.
 };
 
 } // namespace troupe::apps

@@ -13,6 +13,8 @@
 #include <memory>
 #include <utility>
 
+#include <fmt/format.h>
+
 namespace troupe::apps {
 
 namespace {
@@ -74,7 +76,7 @@ expected<int> run(const node_flags& x, const service_maker& services) {
 app_flag flag_of(const config_key& key, const std::shared_ptr<node_flags>& flags) {
   const auto full = "--" + key.full();
   const auto read = [&key, flags, full](const std::string& text) {
-    const auto* before = flags->settings.find(key.full());
+    const auto* before = flags->settings.find(key.main_name());
     const auto joined = before != nullptr && key.kind == key_kind::list;
     flags->settings.put(key, joined ? before->value + "," + text : text, "flag " + full);
     return error{};
@@ -96,7 +98,7 @@ app_command node_command(service_maker services) {
     {"--help-keys", "", "list all settings with their defaults", &x->wants_keys},
     {"--example-config", "", "print a config file with all settings", &x->wants_example},
     {"--reference", "", "print docs/reference/settings.md", &x->wants_reference, true}};
-  for (const auto& key : config_keys())
+  for (const auto& key : keys_and_aliases())
     flags.push_back(flag_of(key, x));
   return {
     .name = "node",
@@ -112,12 +114,14 @@ app_command node_command(service_maker services) {
 void print_keys(std::ostream& out) {
   const auto defaults = config_set{};
   auto width = std::size_t{0};
-  for (const auto& key : config_keys())
+  for (const auto& key : keys_and_aliases())
     width = std::max(width, key.full().size());
-  for (const auto& key : config_keys()) {
+  for (const auto& key : keys_and_aliases()) {
     const auto name = key.full();
     const auto value = key.print(defaults);
     out << name << std::string(width + 2 - name.size(), ' ') << key.summary();
+    if (!key.alias_of.empty())
+      out << " Alias of " << key.alias_of << '.';
     if (!value.empty())
       out << " [" << value << "]";
     out << '\n';
@@ -160,7 +164,9 @@ void print_reference(std::ostream& out) {
     << "# Settings\n\n"
        "All settings of a node. [troupe.toml.example](../../troupe.toml.example) is a config "
        "file with all of them and says where settings come from. This page is generated; "
-       "`make docs` updates it.\n";
+       "`make docs` updates it.\n\n"
+       "An alias works like the name of its setting, in the file, as a flag and as an "
+       "environment variable. Giving both names in one of these sources is an error.\n";
   auto section = std::string_view{};
   for (const auto& key : config_keys()) {
     if (key.section != section)
@@ -168,7 +174,8 @@ void print_reference(std::ostream& out) {
     section = key.section;
     const auto value = key.print(defaults);
     out << "| `" << key.name << "` | " << (value.empty() ? "" : "`" + value + "`")
-        << " | " << description_of(key) << " |\n";
+        << " | " << description_of(key)
+        << (key.alias.empty() ? "" : fmt::format(" Alias: `{}`.", key.alias)) << " |\n";
   }
 }
 

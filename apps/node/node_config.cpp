@@ -147,7 +147,7 @@ error check_sizes(const config_set& config) {
   const auto command = config.of<router::resp_limits>().request_max;
   if (command.bytes + overhead.bytes > request.bytes)
     return invalid_setting(
-      "door.request_max",
+      "resp.request_max",
       "is " + to_text(command) + ", and data.request_max " + to_text(request)
         + "; a command must fit into a request, with " + to_text(overhead) + " to spare");
   return {};

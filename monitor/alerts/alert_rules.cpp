@@ -66,7 +66,7 @@ void find_in_shards(
       out.push_back(
         {alert_condition::slaves_behind, "shard " + number,
          "no slave of shard " + number
-           + " is recent enough to answer reads (door.read_lag_max), so the master answers "
+           + " is recent enough to answer reads (resp.read_lag_max), so the master answers "
              "all of them. "
            + remedy});
   }

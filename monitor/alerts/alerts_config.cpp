@@ -32,7 +32,7 @@ std::vector<config_key> condition_keys() {
     key(
       "slaves_after", &c::slaves_after, {0ms, 24h},
       "Raises an alert when no slave of a shard has answered reads for this long, because the "
-      "data of all of them is older than door.read_lag_max, and likewise for the slaves behind "
+      "data of all of them is older than resp.read_lag_max, and likewise for the slaves behind "
       "the SQL port. Longer ignores short overloads."),
     key(
       "errors_after", &c::errors_after, {0ms, 24h},

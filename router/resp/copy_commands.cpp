@@ -68,7 +68,7 @@ std::string dump_key(const data_command& x, live_rows& rows, const limits& most)
   }
   if (result.empty() || result.size() > most.value_max.bytes)
     return error_reply(
-      "ERR the value is too large for RESTORE (door.bulk_max or door.hash_fields_max)");
+      "ERR the value is too large for RESTORE (resp.bulk_max or resp.hash_fields_max)");
   return bulk_reply(result);
 }
 
@@ -146,7 +146,7 @@ std::string restore(const data_command& x, live_rows& rows, const limits& most) 
   if (!put_value(rows, key, *value, most))
     return error_reply(
       "ERR the hash has more than " + std::to_string(most.hash_fields_max)
-      + " fields (door.hash_fields_max), or names above 64 KiB");
+      + " fields (resp.hash_fields_max), or names above 64 KiB");
   if (x.has(flag::expires))
     put_until(rows, key, rows.find(key).value(), *expiry);
   return simple_reply("OK");

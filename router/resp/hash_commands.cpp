@@ -49,7 +49,7 @@ std::string hmget(const data_command& x, live_rows& rows, const limits& most) {
     if (result.size() > most.reply_max.bytes)
       return error_reply(
         "ERR the values exceed " + to_text(most.reply_max)
-        + " together (door.request_max); ask for fewer at a time");
+        + " together (resp.request_max); ask for fewer at a time");
   }
   return result;
 }

@@ -28,9 +28,9 @@ enum class field_parts : std::uint8_t { names, values, both };
 
 std::string too_large(const std::string& what, const limits& most) {
   return error_reply(
-    "ERR " + what + " exceeds " + to_text(most.reply_max) + " (door.request_max) or "
+    "ERR " + what + " exceeds " + to_text(most.reply_max) + " (resp.request_max) or "
     + std::to_string(most.hash_fields_max)
-    + " fields (door.hash_fields_max); read it in parts with HSCAN and a small COUNT");
+    + " fields (resp.hash_fields_max); read it in parts with HSCAN and a small COUNT");
 }
 
 /// Returns an array with the fields of these names.

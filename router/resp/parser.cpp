@@ -30,29 +30,34 @@ std::string_view text_of(std::span<const char> bytes) {
 
 const std::vector<config_key>& resp_limits::keys() {
   using c = resp_limits;
-  constexpr auto key = config_section<c>{"door"};
+  constexpr auto key = config_section<c>{"resp"};
   static const auto result = std::vector{
     key(
       "argument_count_max", &c::argument_count_max, {1, 1'048'576},
       "Largest number of arguments of a command, including its name. A shard's master "
       "executes a command in one piece. The longest MSET takes some 20 ms with this limit, "
-      "in which all other clients wait."),
+      "in which all other clients wait.")
+      .with_alias("door.argument_count_max"),
     key(
       "bulk_max", &c::bulk_max, {byte_size{1}, mib(512)},
-      "Largest argument, and therefore largest value."),
+      "Largest argument, and therefore largest value.")
+      .with_alias("door.bulk_max"),
     key(
       "hash_fields_max", &c::hash_fields_max, {1, 1'000'000},
       "Largest hash, in fields, that HGETALL, HKEYS, HVALS, DUMP and RESTORE accept. A "
       "shard's master executes a command in one piece, so larger hashes delay all other "
-      "clients. HSCAN reads hashes of any size."),
+      "clients. HSCAN reads hashes of any size.")
+      .with_alias("door.hash_fields_max"),
     key(
       "inline_max", &c::inline_max, {byte_size{64}, mib(1)},
-      "Longest line of the protocol, which limits inline commands."),
+      "Longest line of the protocol, which limits inline commands.")
+      .with_alias("door.inline_max"),
     key(
       "request_max", &c::request_max, {kib(1), gib(1)},
       "Largest command including all its arguments. A client that sends a larger one is "
-      "disconnected. It must be larger than door.bulk_max and smaller than "
-      "data.request_max.")};
+      "disconnected. It must be larger than resp.bulk_max and smaller than "
+      "data.request_max.")
+      .with_alias("door.request_max")};
   return result;
 }
 
@@ -60,7 +65,7 @@ error resp_limits::validate() const {
   return first_error({
     check_ranges(keys(), *this),
     check_range(
-      "door.request_max", request_max, byte_size{bulk_max.bytes + 1'024}, gib(1)),
+      "resp.request_max", request_max, byte_size{bulk_max.bytes + 1'024}, gib(1)),
   });
 }
 
@@ -158,7 +163,7 @@ std::optional<resp_parser::outcome> resp_parser::read_count() {
   if (*count > static_cast<std::int64_t>(limits_.argument_count_max))
     return fail_with(
       "a command has at most " + std::to_string(limits_.argument_count_max)
-      + " arguments (door.argument_count_max); send several commands");
+      + " arguments (resp.argument_count_max); send several commands");
   advance(found.bytes);
   if (*count > 0)
     missing_ = static_cast<std::size_t>(*count);

@@ -51,27 +51,32 @@ std::string_view to_string(redirect_mode x) {
 
 const std::vector<config_key>& resp_pipeline_config::keys() {
   using c = resp_pipeline_config;
-  constexpr auto key = config_section<c>{"door"};
+  constexpr auto key = config_section<c>{"resp"};
   static const auto result = std::vector{
-    key.choice(
-      "redirect", &c::redirect,
-      {redirect_mode::automatic, redirect_mode::always, redirect_mode::never},
-      "What a client receives when the master of its key is on another node. always: a "
-      "-MOVED redirection. never: the node forwards the command and returns the reply. "
-      "auto: -MOVED on connections that have asked for the slot map (CLUSTER SLOTS, "
-      "SHARDS or NODES), forwarding on all others."),
+    key
+      .choice(
+        "redirect", &c::redirect,
+        {redirect_mode::automatic, redirect_mode::always, redirect_mode::never},
+        "What a client receives when the master of its key is on another node. always: a "
+        "-MOVED redirection. never: the node forwards the command and returns the reply. "
+        "auto: -MOVED on connections that have asked for the slot map (CLUSTER SLOTS, "
+        "SHARDS or NODES), forwarding on all others.")
+      .with_alias("door.redirect"),
     key(
       "in_flight_max", &c::in_flight_max, {1, session_writes_max},
       "Largest number of unanswered commands of one connection. The node reads no further "
       "commands from it until one is answered. More raises the throughput of deep "
-      "pipelines, and lets one client take a larger share of a shard."),
+      "pipelines, and lets one client take a larger share of a shard.")
+      .with_alias("door.in_flight_max"),
     key(
       "in_flight_bytes_max", &c::in_flight_bytes_max, {kib(1), gib(1)},
-      "The same limit in bytes."),
+      "The same limit in bytes.")
+      .with_alias("door.in_flight_bytes_max"),
     key(
       "output_max", &c::output_max, {kib(1), gib(1)},
       "Size of the unread and expected replies beyond which the node reads no further "
-      "commands from a client.")};
+      "commands from a client.")
+      .with_alias("door.output_max")};
   return result;
 }
 
@@ -131,7 +136,7 @@ std::optional<std::uint64_t> resp_pipeline::unfinished_command() const {
 
 void resp_pipeline::give_up_command() {
   answer_now(error_reply("ERR Protocol error: the command or login was not "
-                         "complete within door.command_deadline"));
+                         "complete within resp.command_deadline"));
   closing_ = true;
 }
 

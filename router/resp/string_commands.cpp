@@ -46,7 +46,7 @@ std::string mget(const data_command& x, live_rows& rows, const limits& most) {
     if (result.size() > most.reply_max.bytes)
       return error_reply(
         "ERR the values exceed " + to_text(most.reply_max)
-        + " together (door.request_max); ask for fewer at a time");
+        + " together (resp.request_max); ask for fewer at a time");
   }
   return result;
 }
@@ -253,7 +253,7 @@ std::string append(const data_command& x, live_rows& rows, const limits& most) {
     return error_reply(wrong_type);
   auto value = found ? *std::move(found) : string_of({});
   if (value.bytes.size() + x.arguments[1].size() > most.value_max.bytes)
-    return error_reply("ERR string exceeds maximum allowed size (door.bulk_max)");
+    return error_reply("ERR string exceeds maximum allowed size (resp.bulk_max)");
   value.bytes += x.arguments[1];
   const auto length = static_cast<std::int64_t>(value.bytes.size());
   rows.put(x.arguments[0], std::move(value));

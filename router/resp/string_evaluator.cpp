@@ -40,7 +40,7 @@ std::size_t bytes_of(const storage::evaluation& x) {
 std::string too_many_changes(const string_evaluator_config& x) {
   return error_reply(
     "ERR the command would change more than " + to_text(most_changed(x))
-    + " (door.request_max); nothing was changed, so try with fewer keys or fields");
+    + " (resp.request_max); nothing was changed, so try with fewer keys or fields");
 }
 
 std::string not_understood() {
@@ -52,8 +52,8 @@ std::string not_understood() {
 
 error string_evaluator_config::validate() const {
   return first_error({
-    check_range("door.bulk_max", value_max, byte_size{1}, mib(512)),
-    check_range("door.request_max", reply_max, kib(1), gib(1)),
+    check_range("resp.bulk_max", value_max, byte_size{1}, mib(512)),
+    check_range("resp.request_max", reply_max, kib(1), gib(1)),
   });
 }
 

@@ -28,14 +28,14 @@ inline constexpr auto wrong_type
   = "WRONGTYPE Operation against a key holding the wrong kind of value";
 
 struct string_evaluator_config {
-  /// Size of a value that APPEND may make; `door.bulk_max`. A record of the log may hold
+  /// Size of a value that APPEND may make; `resp.bulk_max`. A record of the log may hold
   /// two such values (SET with GET), and must fit into a frame of a link.
   byte_size value_max = mib(6);
 
-  /// Size of a reply to MGET; `door.request_max`.
+  /// Size of a reply to MGET; `resp.request_max`.
   byte_size reply_max = mib(12);
 
-  /// `door.hash_fields_max`.
+  /// `resp.hash_fields_max`.
   std::uint64_t hash_fields_max = 16'384;
 
   /// For the hashes that this node creates; see `stored_hash`. Clients must not know it.

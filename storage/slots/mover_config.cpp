@@ -24,7 +24,7 @@ const std::vector<config_key>& mover_config::keys() {
     key(
       "step_max", &c::step_max, {100ms, 1min},
       "If a shard does not answer for this long, the move is aborted and begun again later. "
-      "Clients of the moving slots may wait for as long, so keep it below door.deadline."),
+      "Clients of the moving slots may wait for as long, so keep it below resp.deadline."),
     key(
       "retry_after", &c::retry_after, {10ms, 1min},
       "Pause before a move that has failed is tried again.")};

@@ -76,7 +76,7 @@ TEST_CASE("config_file: the example shows every key with its default") {
 
 TEST_CASE("config_keys: names, variables and flags are unique and well formed") {
   auto seen = std::set<std::string>{};
-  for (const auto& key : config_keys()) {
+  for (const auto& key : keys_and_aliases()) {
     CAPTURE(key.full());
     CHECK(seen.insert(key.full()).second);
     CHECK(seen.insert(key.variable()).second);

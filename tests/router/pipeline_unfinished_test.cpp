@@ -46,7 +46,7 @@ TEST_CASE_FIXTURE(
   CHECK(
     pipeline.take_replies()
     == ":1\r\n-ERR Protocol error: the command or login was not complete within "
-       "door.command_deadline\r\n");
+       "resp.command_deadline\r\n");
   CHECK(pipeline.finished());
 }
 

@@ -52,7 +52,7 @@ TEST_CASE("resp_door: who does not end a command in time is told so, and closed"
   CHECK(
     half.peer().receive_all()
     == "+PONG\r\n-ERR Protocol error: the command or login was not complete within "
-       "door.command_deadline\r\n");
+       "resp.command_deadline\r\n");
   CHECK(t.metrics_of("troupe_router_resp_unfinished_total") == 1);
   // Dripping does not help; silence between commands is no fault.
   const auto drip = t.connect();

@@ -20,12 +20,12 @@ TEST_CASE("resp_door_config: the defaults are valid") {
 TEST_CASE("resp_door_config: names the key whose value is out of range") {
   using change = std::function<void(resp_door_config&)>;
   const auto changes = std::vector<std::pair<std::string, change>>{
-    {"door.deadline", [](auto& x) { x.deadline = 99ms; }},
-    {"door.command_deadline", [](auto& x) { x.command_deadline = 99ms; }},
-    {"door.clients_max", [](auto& x) { x.clients_max = 0; }},
-    {"door.unread_max", [](auto& x) { x.unread_max = kib(63); }},
-    {"door.keepalive", [](auto& x) { x.keepalive = 0ms; }},
-    {"door.read_lag_max", [](auto& x) { x.read_lag_max = 25h; }},
+    {"resp.deadline", [](auto& x) { x.deadline = 99ms; }},
+    {"resp.command_deadline", [](auto& x) { x.command_deadline = 99ms; }},
+    {"resp.clients_max", [](auto& x) { x.clients_max = 0; }},
+    {"resp.unread_max", [](auto& x) { x.unread_max = kib(63); }},
+    {"resp.keepalive", [](auto& x) { x.keepalive = 0ms; }},
+    {"resp.read_lag_max", [](auto& x) { x.read_lag_max = 25h; }},
     {"resp.slave_port_offset", [](auto& x) { x.slave_port_offset = 60'000; }},
   };
   for (const auto& [key, apply] : changes) {

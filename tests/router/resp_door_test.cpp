@@ -144,7 +144,7 @@ TEST_CASE("resp_door: always redirects everybody, never nobody") {
   CHECK(client.peer().receive_all().ends_with("$-1\r\n+OK\r\n"));
 }
 
-TEST_CASE("resp_door: reads are made sure of as door.reads says, here and elsewhere") {
+TEST_CASE("resp_door: reads are made sure of as resp.reads says, here and elsewhere") {
   for (const auto level : {storage::read_level::lease, storage::read_level::master}) {
     auto settings = resp_door_settings{};
     settings.door.reads = level;

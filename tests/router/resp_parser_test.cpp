@@ -158,7 +158,7 @@ TEST_CASE("resp_parser: each limit holds exactly") {
   CHECK(
     trouble_of("*3\r\n", limits)
     == "ERR Protocol error: a command has at most 2 arguments "
-       "(door.argument_count_max); send several commands");
+       "(resp.argument_count_max); send several commands");
   CHECK(trouble_of("*1\r\n$6\r\n", limits) == "ERR Protocol error: invalid bulk length");
   CHECK(parse("12345678\r\n", limits).requests.size() == 1);
   CHECK(parse("12345678\n", limits).requests.size() == 1);

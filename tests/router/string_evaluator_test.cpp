@@ -160,7 +160,7 @@ TEST_CASE_FIXTURE(
   CHECK(write("APPEND {k}a y") == ":100\r\n");
   CHECK(
     write("APPEND {k}a z")
-    == "-ERR string exceeds maximum allowed size (door.bulk_max)\r\n");
+    == "-ERR string exceeds maximum allowed size (resp.bulk_max)\r\n");
   CHECK(effects.empty());
   CHECK(write("STRLEN {k}a") == ":100\r\n");
 }
