@@ -127,6 +127,8 @@ TEST_CASE("config_alias: up writes only names that release 0c2b9207 knows") {
   const auto released = read_config_file(released_example);
   REQUIRE(released);
   auto options = cluster_options{};
+  options.node_count = 3;
+  options.replica_count = 3;
   options.allow_inject = true;
   options.key_file = "key";
   const auto nodes = layout_of("/cluster", options);
