@@ -24,7 +24,8 @@ const std::vector<config_key>& call_config::keys() {
     key(
       "balancer", &c::balancer,
       "How a provider is chosen: random, round_robin, least_active, weighted_least_conn, "
-      "shortest_response, p2c or consistent_hash. All of them respect weights."),
+      "shortest_response, p2c or consistent_hash. All of them respect weights. The "
+      "names of strategies in routes, such as two_choices, are accepted too."),
     key(
       "calls_max", &c::calls_max, {1, 10'000'000},
       "Largest number of calls that one caller may have in progress. Further calls fail "

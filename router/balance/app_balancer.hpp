@@ -31,8 +31,8 @@ using app_balancer
 
 /// Lets settings use `pick` by this name. Replaces an app's balancer with the same name.
 /// Thread-safe, but nodes that run already may still use the former one.
-/// @pre `find_balancer` knows no balancer of troupe with this name, and there are not more than
-/// `app_balancers_max`.
+/// @pre No balancer of troupe has this name, except as its `name_in_routes`, and there are not
+/// more than `app_balancers_max`.
 void add_balancer(const std::string& name, app_balancer pick);
 
 inline constexpr auto app_balancers_max = std::size_t{16};

@@ -24,16 +24,18 @@ using namespace std::chrono_literals;
 struct named_balancer {
   std::string_view name;
   balancer pick;
+  std::string_view alias; // Its name in routes.
 };
 
 constexpr auto balancers = std::array{
-  named_balancer{"consistent_hash", pick_consistent_hash},
-  named_balancer{"least_active", pick_least_active},
-  named_balancer{"p2c", pick_p2c},
-  named_balancer{"random", pick_random},
-  named_balancer{"round_robin", pick_round_robin},
-  named_balancer{"shortest_response", pick_shortest_response},
-  named_balancer{"weighted_least_conn", pick_weighted_least_conn}};
+  named_balancer{"consistent_hash", pick_consistent_hash, "hash"},
+  named_balancer{"least_active", pick_least_active, "least_connections"},
+  named_balancer{"p2c", pick_p2c, "two_choices"},
+  named_balancer{"random", pick_random, "random"},
+  named_balancer{"round_robin", pick_round_robin, "round_robin"},
+  named_balancer{"shortest_response", pick_shortest_response, "fair"},
+  named_balancer{
+    "weighted_least_conn", pick_weighted_least_conn, "weighted_least_connections"}};
 
 // A search for targets that are due for a trial looks at all of them, so it must be rare.
 constexpr auto trial_search_interval = 10ms;
@@ -93,9 +95,18 @@ expected<balancer> find_balancer(std::string_view name) {
   }
   if (const auto found = find_app_balancer(name))
     return *found;
+  // Last, because an app may have given one of these names to a balancer of its own.
+  const auto* aliased = std::ranges::find(balancers, name, &named_balancer::alias);
+  if (aliased != balancers.end())
+    return aliased->pick;
   return fail(
     ec::invalid_config,
     "there is no balancer '" + std::string{name} + "'; use one of " + names);
+}
+
+std::string_view name_in_routes(std::string_view name) {
+  const auto* found = std::ranges::find(balancers, name, &named_balancer::name);
+  return found == balancers.end() ? name : found->alias;
 }
 
 target_list::target_list(const std::vector<target>& all, const balance_config& config)

@@ -55,8 +55,13 @@ struct pick_request {
 /// @pre The set is not empty.
 using balancer = std::optional<std::size_t> (*)(const target_set& from, pick_request& x);
 
-/// Fails with ec::invalid_config for an unknown name.
+/// Also knows the balancers of apps, and the names that `name_in_routes` returns. Fails with
+/// ec::invalid_config for an unknown name.
 [[nodiscard]] expected<balancer> find_balancer(std::string_view name);
+
+/// The other name of a balancer, which the load balancer shows: "two_choices" for "p2c".
+/// Returns `name` itself if there is none.
+[[nodiscard]] std::string_view name_in_routes(std::string_view name);
 
 /// Targets, and those that replace them when none can be used.
 struct target_list {

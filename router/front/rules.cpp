@@ -1,5 +1,7 @@
 #include "router/front/rules.hpp"
 
+#include "router/balance/balancer.hpp"
+
 #include <limits>
 
 namespace troupe::router {
@@ -10,6 +12,14 @@ namespace {
 
 // A call is kept in memory as a whole.
 constexpr auto service_body_max = mib(1);
+
+/// Lets a choice of strategies accept the names that the balancers have for calls.
+config_key with_names_of_calls(config_key key) {
+  key.read = [read = key.read](config_set& all, std::string_view text) {
+    return read(all, name_in_routes(text));
+  };
+  return key;
+}
 
 } // namespace
 
@@ -62,12 +72,12 @@ const std::vector<config_key>& front_group::keys() {
   using strategy = front_strategy;
   constexpr auto key = config_section<c>{"group"};
   static const auto result = std::vector{
-    key.choice(
+    with_names_of_calls(key.choice(
       "strategy", &c::strategy,
       {strategy::round_robin, strategy::random, strategy::least_connections,
        strategy::weighted_least_connections, strategy::fair, strategy::two_choices,
        strategy::hash},
-      "How a server is chosen for a request."),
+      "How a server is chosen for a request.")),
     key("hash_key", &c::hash_key, "The part of a request that decides, for hash."),
     key(
       "sticky_cookie", &c::sticky_cookie,
