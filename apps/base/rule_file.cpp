@@ -1,16 +1,13 @@
 #include "apps/base/rule_file.hpp"
 
-#include "actors/base/nearest.hpp"
+#include "actors/toml/reader.hpp"
 #include "router/choice/authorizer.hpp"
 #include "router/choice/lua_script.hpp"
 #include "router/choice/rule_check.hpp"
 
 #include <algorithm>
 #include <cstdint>
-#include <limits>
 #include <utility>
-
-#include <toml++/toml.h>
 
 namespace troupe::apps {
 
@@ -26,191 +23,119 @@ std::string at_place(const std::string& path, router::text_place at) {
   return path + ':' + std::to_string(at.line) + ':' + std::to_string(at.column) + ": ";
 }
 
-router::text_place place_of(const toml::source_region& x) {
-  return {x.begin.line, x.begin.column};
+router::text_place place_of(toml_place x) { return {x.line, x.column}; }
+
+void take_text(const toml_entry& rule, std::string_view key, std::string& result) {
+  if (const auto x = rule.find(key))
+    result = x->text();
 }
 
-/// Reads one file, up to the first mistake.
-class rule_file_reader {
-public:
-  rule_file_reader(std::string_view text, const std::string& path)
-      : text_{text}, path_{path} {}
+router::access_rule read_access(const toml_entry& rule) {
+  auto result = router::access_rule{};
+  const auto callers = rule.need("callers");
+  result.callers = callers.texts();
+  for (const auto& each : result.callers)
+    if (each == router::authorizer_mark || each.find_first_of(" ,") != each.npos)
+      callers.reject(
+        "'" + each + "' names no caller; write a service, the name of a key, "
+        + "user@issuer or ask:SERVICE, with * for any text");
+  if (const auto methods = rule.find("methods"))
+    result.methods = methods->texts();
+  return result;
+}
 
-  expected<std::vector<routing_rule>> read(const toml::table& root) {
-    auto result = std::vector<routing_rule>{};
-    for (const auto& [key, node] : root)
-      if (key != "rule" || !node.is_array_of_tables())
-        wrong(key.source(), "only rules can be here; each begins with [[rule]]");
-    if (const auto* rules = root["rule"].as_array(); rules && !trouble_)
-      for (const auto& each : *rules) {
-        result.push_back(read_rule(*each.as_table()));
-        const auto& name = result.back().name;
-        const auto same = [&](const routing_rule& x) { return x.name == name; };
-        if (std::count_if(result.begin(), result.end(), same) > 1)
-          wrong(each.source(), "there is another rule '" + name + "'; names are unique");
-      }
-    if (trouble_)
-      return std::move(trouble_);
-    return result;
+router::script_rule read_script(const toml_entry& x) {
+  auto result = router::script_rule{};
+  result.source = x.text();
+  result.at = place_of(x.content_place());
+  if (const auto loaded = router::lua_script::load(result, {}); !loaded)
+    x.reject_content(loaded.error());
+  return result;
+}
+
+void read_decision(const toml_entry& x, routing_rule& result) {
+  if (const auto tag = x.find("tag"); tag && !tag->text().empty())
+    result.what = router::tag_rule{tag->text()};
+  if (x.has("type")) {
+    auto rule = router::app_rule{};
+    take_text(x, "type", rule.type);
+    take_text(x, "argument", rule.argument);
+    result.what = std::move(rule);
   }
-
-private:
-  routing_rule read_rule(const toml::table& x) {
-    auto result = routing_rule{};
-    result.at = place_of(x.source());
-    for (const auto& [key, node] : x) {
-      const auto name = std::string{key.str()};
-      if (std::find(rule_keys.begin(), rule_keys.end(), name) == rule_keys.end())
-        wrong(key.source(), unknown_key(name));
-    }
-    read_value(x, "name", "a text in quotes", result.name);
-    read_value(x, "service", "a text in quotes", result.service);
-    read_value(x, "instance", "the name of a node, in quotes", result.instance);
-    read_value(x, "force", "true or false", result.force);
-    read_value(x, "enabled", "true or false", result.enabled);
-    auto priority = std::int64_t{0};
-    read_value(x, "priority", "a whole number", priority);
-    result.priority = static_cast<std::int32_t>(std::clamp<std::int64_t>(
-      priority, std::numeric_limits<std::int32_t>::min(),
-      std::numeric_limits<std::int32_t>::max()));
-    if (result.priority != priority)
-      wrong(x["priority"].node()->source(), "priority is too large");
-    if (result.name.empty())
-      wrong(x.source(), "the rule needs a name: name = \"...\"");
-    if (
-      x.contains("condition") + x.contains("tag") + x.contains("script")
-        + x.contains("type") + x.contains("callers")
-      != 1)
-      wrong(x.source(), "the rule needs one of condition, tag, script, type and callers");
-    for (const auto* name : {"instance", "priority", "force"})
-      if (x.contains("callers") && x.contains(name))
-        wrong(
-          x[name].node()->source(),
-          std::string{name} + " has no effect on a rule with callers; remove it");
-    if (x.contains("methods") && !x.contains("callers"))
-      wrong(x.source(), "methods belongs to callers; a condition says method=...");
-    if (x.contains("argument") && !x.contains("type"))
-      wrong(x.source(), "argument belongs to type, which names a function of the app");
-    read_decision(x, result);
-    return result;
+  if (const auto script = x.find("script"))
+    result.what = read_script(*script);
+  if (x.has("callers"))
+    result.what = read_access(x);
+  if (const auto condition = x.find("condition")) {
+    const auto text = condition->text();
+    auto parsed = router::parse_condition(text, place_of(condition->content_place()));
+    if (!parsed)
+      condition->reject_content(parsed.error());
+    result.what = std::move(*parsed);
   }
+}
 
-  void read_decision(const toml::table& x, routing_rule& result) {
-    auto text = std::string{};
-    read_value(x, "tag", "a text in quotes", text);
-    if (!text.empty())
-      result.what = router::tag_rule{text};
-    if (x.contains("type")) {
-      auto rule = router::app_rule{};
-      read_value(x, "type", "a text in quotes", rule.type);
-      read_value(x, "argument", "a text in quotes", rule.argument);
-      result.what = std::move(rule);
-    }
-    if (x.contains("script"))
-      read_script(x, result);
-    if (x.contains("callers")) {
-      auto access = router::access_rule{};
-      read_list(x, "callers", access.callers);
-      for (const auto& each : access.callers)
-        if (each == router::authorizer_mark || each.find_first_of(" ,") != each.npos)
-          wrong(
-            x["callers"].node()->source(),
-            "'" + each + "' names no caller; write a service, the name of a key, "
-              + "user@issuer or ask:SERVICE, with * for any text");
-      read_list(x, "methods", access.methods);
-      result.what = std::move(access);
-    }
-    read_value(x, "condition", "a text in quotes", text);
-    if (trouble_ || !x.contains("condition"))
-      return;
-    auto parsed = router::parse_condition(text, inside(*x.get("condition")));
-    if (parsed)
-      result.what = std::move(*parsed);
-    else
-      trouble_ = fail(ec::invalid_argument, path_ + ':' + sentence_of(parsed.error()));
+void check_combination(const toml_entry& x) {
+  if (
+    x.has("condition") + x.has("tag") + x.has("script") + x.has("type") + x.has("callers")
+    != 1)
+    x.reject("the rule needs one of condition, tag, script, type and callers");
+  for (const auto* name : {"instance", "priority", "force"})
+    x.check(
+      name, !x.has("callers") || !x.has(name),
+      "has no effect on a rule with callers; remove it");
+  if (x.has("methods") && !x.has("callers"))
+    x.reject("methods belongs to callers; a condition says method=...");
+  if (x.has("argument") && !x.has("type"))
+    x.reject("argument belongs to type, which names a function of the app");
+}
+
+routing_rule read_rule(const toml_entry& x) {
+  x.allow_only(rule_keys);
+  auto result = routing_rule{};
+  result.at = place_of(x.place());
+  take_text(x, "name", result.name);
+  take_text(x, "service", result.service);
+  take_text(x, "instance", result.instance);
+  if (const auto force = x.find("force"))
+    result.force = force->truth();
+  if (const auto enabled = x.find("enabled"))
+    result.enabled = enabled->truth();
+  if (const auto priority = x.find("priority")) {
+    const auto number = priority->whole_number();
+    x.check("priority", std::in_range<std::int32_t>(number), "is too large");
+    result.priority = static_cast<std::int32_t>(number);
   }
+  if (result.name.empty())
+    x.reject("the rule needs a name: name = \"...\"");
+  check_combination(x);
+  read_decision(x, result);
+  return result;
+}
 
-  void read_script(const toml::table& x, routing_rule& result) {
-    auto script = router::script_rule{};
-    read_value(x, "script", "a text in quotes", script.source);
-    if (trouble_)
-      return;
-    script.at = inside(*x.get("script"));
-    if (const auto loaded = router::lua_script::load(script, {}); !loaded)
-      trouble_ = fail(ec::invalid_argument, path_ + ':' + sentence_of(loaded.error()));
-    result.what = std::move(script);
+std::vector<routing_rule> read_routing_rules(const toml_entry& root) {
+  auto result = std::vector<routing_rule>{};
+  for (const auto& x :
+       root.only_tables("rule", "only rules can be here; each begins with [[rule]]")) {
+    auto rule = read_rule(x);
+    if (std::ranges::find(result, rule.name, &routing_rule::name) != result.end())
+      x.reject("there is another rule '" + rule.name + "'; names are unique");
+    result.push_back(std::move(rule));
   }
-
-  // Returns where the content of a quoted text begins in the file. A line break directly
-  // after three quotes does not belong to the content.
-  [[nodiscard]] router::text_place inside(const toml::node& x) const {
-    auto result = place_of(x.source());
-    auto line = text_;
-    for (auto i = result.line; i > 1; --i)
-      line.remove_prefix(line.find('\n') + 1);
-    const auto begin = line.substr(result.column - 1);
-    const auto is_long = begin.starts_with(R"(""")") || begin.starts_with("'''");
-    if (is_long && begin.substr(3).starts_with('\n'))
-      return {result.line + 1, 1};
-    result.column += is_long ? 3 : 1;
-    return result;
-  }
-
-  void read_list(
-    const toml::table& x, std::string_view key, std::vector<std::string>& result) {
-    const auto* node = x.get(key);
-    if (node == nullptr)
-      return;
-    const auto* items = node->as_array();
-    if (items == nullptr || !items->is_homogeneous(toml::node_type::string))
-      return wrong(
-        node->source(), std::string{key} + " must be a list: [\"hello.Lobby\"]");
-    for (const auto& each : *items)
-      result.push_back(each.as_string()->get());
-  }
-
-  template <class T>
-  void read_value(
-    const toml::table& x, std::string_view key, const std::string& form, T& result) {
-    const auto* node = x.get(key);
-    if (node == nullptr)
-      return;
-    if (auto value = node->value_exact<T>())
-      result = std::move(*value);
-    else
-      wrong(node->source(), std::string{key} + " must be " + form);
-  }
-
-  static std::string unknown_key(const std::string& name) {
-    const auto guess = nearest(name, rule_keys);
-    auto all = std::string{};
-    for (const auto& x : rule_keys)
-      all += (all.empty() ? "" : ", ") + x;
-    return "unknown key '" + name + "'; "
-           + (guess.empty() ? "use one of " + all : "did you mean '" + guess + "'?");
-  }
-
-  void wrong(const toml::source_region& where, const std::string& what) {
-    if (!trouble_)
-      trouble_ = fail(ec::invalid_argument, at_place(path_, place_of(where)) + what);
-  }
-
-  std::string_view text_;
-  const std::string& path_;
-  error trouble_;
-};
+  return result;
+}
 
 } // namespace
 
 expected<std::vector<routing_rule>>
 parse_rule_file(std::string_view text, const std::string& path) {
-  try {
-    return rule_file_reader{text, path}.read(toml::parse(text, path));
-  } catch (const toml::parse_error& x) {
-    return fail(
-      ec::invalid_argument,
-      at_place(path, place_of(x.source())) + std::string{x.description()});
-  }
+  auto result = std::vector<routing_rule>{};
+  const auto report
+    = toml_report{.path = path, .code = ec::invalid_argument, .with_column = true};
+  const auto read = [&](const toml_entry& root) { result = read_routing_rules(root); };
+  if (auto trouble = read_toml(text, report, read))
+    return trouble;
+  return result;
 }
 
 std::string

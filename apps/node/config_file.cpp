@@ -3,26 +3,16 @@
 #include "actors/base/assert.hpp"
 #include "actors/base/config.hpp"
 #include "actors/base/nearest.hpp"
+#include "actors/toml/reader.hpp"
 #include "apps/base/read_text.hpp"
 #include "apps/node/config_keys.hpp"
-#include "apps/node/toml_node.hpp"
 
 #include <sstream>
 #include <vector>
 
-#include <toml++/toml.h>
-
 namespace troupe::apps {
 
 namespace {
-
-std::string place(const std::string& path, const toml::source_region& where) {
-  return path + ":" + std::to_string(where.begin.line);
-}
-
-error wrong(const std::string& where, const std::string& what) {
-  return fail(ec::invalid_config, where + ": " + what);
-}
 
 std::string unknown_section(const std::string& name) {
   auto names = std::vector<std::string>{};
@@ -34,70 +24,49 @@ std::string unknown_section(const std::string& name) {
   return "unknown section [" + name + "]; " + hint;
 }
 
-error take_section(
-  const std::string& section, const toml::table& keys, const std::string& path,
-  config_settings& result) {
-  for (const auto& [name, node] : keys) {
-    const auto full = section + "." + std::string{name.str()};
-    const auto where = place(path, name.source());
+void take_section(const toml_entry& section, config_settings& result) {
+  for (const auto& x : section.entries()) {
+    const auto full = section.key() + "." + x.key();
     const auto* key = find_key(full);
     if (key == nullptr)
-      return wrong(where, "unknown key " + full + hint_for_key(full));
-    auto text = text_of(node, key->kind);
-    if (!text)
-      return wrong(where, full + " must be " + form_of(key->kind));
-    result.put(*key, std::move(*text), where);
+      x.reject_key("unknown key " + full + hint_for_key(full));
+    result.put(*key, x.setting(key->kind, full), x.origin());
   }
-  return {};
+}
+
+std::string app_setting(const toml_entry& x, const std::string& section) {
+  for (const auto kind :
+       {key_kind::text, key_kind::truth, key_kind::ratio, key_kind::list})
+    if (auto result = x.as_setting(kind))
+      return std::move(*result);
+  x.reject_key(
+    section + "." + x.key() + " must be a text, a number, true, false or a list of them");
 }
 
 // [app.NAME]
-error take_apps(
-  const toml::table& apps, const std::string& path, config_settings& result) {
-  for (const auto& [app, node] : apps) {
-    const auto full = "app." + std::string{app.str()};
-    const auto* keys = node.as_table();
-    if (keys == nullptr)
-      return wrong(
-        place(path, app.source()),
+void take_apps(const toml_entry& apps, config_settings& result) {
+  for (const auto& app : apps.entries()) {
+    const auto full = "app." + app.key();
+    if (!app.is_table())
+      app.reject_key(
         "the settings of an app belong to a section [app.NAME]; " + full + " is none");
-    for (const auto& [name, value] : *keys) {
-      auto text = std::optional<std::string>{};
-      for (const auto kind :
-           {key_kind::text, key_kind::truth, key_kind::number, key_kind::ratio,
-            key_kind::list})
-        if (!text)
-          text = text_of(value, kind);
-      if (!text)
-        return wrong(
-          place(path, name.source()),
-          full + "." + std::string{name.str()}
-            + " must be a text, a number, true, false or a list of them");
-      result.put_app(std::string{app.str()}, std::string{name.str()}, std::move(*text));
-    }
+    for (const auto& x : app.entries())
+      result.put_app(app.key(), x.key(), app_setting(x, full));
   }
-  return {};
 }
 
-error take(const toml::table& root, const std::string& path, config_settings& result) {
-  for (const auto& [name, node] : root) {
-    const auto section = std::string{name.str()};
-    const auto where = place(path, name.source());
-    const auto* keys = node.as_table();
-    if (keys == nullptr)
-      return wrong(
-        where, "key " + section + " is in no section" + hint_for_key("." + section));
-    if (section == "app") {
-      if (auto trouble = take_apps(*keys, path, result))
-        return trouble;
-      continue;
-    }
-    if (!is_section(section))
-      return wrong(where, unknown_section(section));
-    if (auto trouble = take_section(section, *keys, path, result))
-      return trouble;
+void take_sections(const toml_entry& root, config_settings& result) {
+  for (const auto& x : root.entries()) {
+    const auto section = x.key();
+    if (!x.is_table())
+      x.reject_key("key " + section + " is in no section" + hint_for_key("." + section));
+    if (section == "app")
+      take_apps(x, result);
+    else if (is_section(section))
+      take_section(x, result);
+    else
+      x.reject_key(unknown_section(section));
   }
-  return {};
 }
 
 std::string toml_text(std::string_view text) {
@@ -136,12 +105,9 @@ expected<config_settings> read_config_file(const std::string& path) {
 
 expected<config_settings> parse_config(std::string_view text, const std::string& path) {
   auto result = config_settings{};
-  try {
-    if (auto trouble = take(toml::parse(text, path), path, result))
-      return trouble;
-  } catch (const toml::parse_error& x) {
-    return wrong(place(path, x.source()), std::string{x.description()});
-  }
+  const auto read = [&](const toml_entry& root) { take_sections(root, result); };
+  if (auto trouble = read_toml(text, {.path = path}, read))
+    return trouble;
   return result;
 }
 

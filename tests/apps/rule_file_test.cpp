@@ -122,6 +122,12 @@ TEST_CASE("rule_file: a mistake is reported with its place") {
     == "a.toml:4:9: force has no effect on a rule with callers; remove it");
 }
 
+TEST_CASE("rule_file: a mistake in a script has the same place with CRLF") {
+  CHECK(
+    mistake("[[rule]]\r\nname = 'a'\r\nscript = '''\r\nlocal x = 1\r\nreturn x +'''")
+    == "a.toml:5:1: unexpected symbol near <eof>");
+}
+
 TEST_CASE("rule_file: all keys are read") {
   const auto rules = parse_rule_file(
     "[[rule]]\nname = 'a'\nservice = 's'\ninstance = 'n1'\npriority = -3\nforce = true\n"
