@@ -10,6 +10,8 @@ from pathlib import Path
 from local_cluster import LocalClusterTest, environment, main, wait_until
 
 EXAMPLES = Path(__file__).resolve().parents[2] / "examples"
+# The names of its files end with .copy, so that no tool takes them for sources, and changes them.
+RELEASED = Path(__file__).resolve().parents[1] / "data" / "0c2b9207" / "examples"
 
 VISITS = 1_000
 ORDERS = 300
@@ -36,21 +38,28 @@ int main(int, char** argv) {
 """
 
 
+def files_of(folder):
+    return {path.relative_to(folder): path.read_bytes()
+            for path in folder.rglob("*") if path.is_file()}
+
+
 class Examples(LocalClusterTest):
     def run_tool(self, *command):
         return self.succeeds(subprocess.run(
             list(map(str, command)), capture_output=True, text=True, timeout=600, check=False))
 
-    def build(self, name, more_files=None, more_targets=""):
+    def build(self, name, more_files=None, more_targets="", origin=EXAMPLES):
         """Builds an example, runs its own tests, and returns the folder of its programs."""
-        package, source, built = (self.folder / x for x in ("package", name, "build"))
+        package, source, built = (self.folder / x for x in ("package", name, f"{name}-build"))
         self.run_tool("cmake", "--install", Path.cwd(), "--prefix", package)
-        shutil.copytree(EXAMPLES / name, source)
+        shutil.copytree(origin / name, source)
         for file, text in (more_files or {}).items():
             (source / file).write_text(text, encoding="utf-8")
         with open(source / "CMakeLists.txt", "a", encoding="utf-8") as file:
             file.write(more_targets)
-        self.run_tool("cmake", "-S", source, "-B", built, f"-DCMAKE_PREFIX_PATH={package}")
+        # Apps are compiled with g++, whatever has compiled the package.
+        self.run_tool("cmake", "-S", source, "-B", built, f"-DCMAKE_PREFIX_PATH={package}",
+                      "-DCMAKE_CXX_COMPILER=g++")
         self.run_tool("cmake", "--build", built)
         self.run_tool("ctest", "--test-dir", built, "--no-tests=error", "--output-on-failure")
         return built
@@ -191,6 +200,17 @@ class Examples(LocalClusterTest):
         wait_until(lambda: entered() >= ORDERS, "all sales are in the ledger")
         wait_until(lambda: self.ask(program, node, "outbox") == [], "no message waits")
         self.assertEqual(entered(), ORDERS)
+
+    def test_the_examples_of_a_release_still_build(self):
+        """Those that have not changed since are built by the other cases."""
+        released = shutil.copytree(RELEASED, self.folder / "released")
+        for file in list(released.rglob("*.copy")):
+            file.rename(file.with_suffix(""))
+        self.assertEqual(sorted(x.name for x in released.iterdir()), ["hello", "orders", "visits"])
+        for old in released.iterdir():
+            with self.subTest(old.name):
+                if files_of(old) != files_of(EXAMPLES / old.name):
+                    self.build(old.name, origin=released)
 
     def test_services_that_cannot_be_generated(self):
         for method, why in (

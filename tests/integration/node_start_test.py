@@ -1,12 +1,17 @@
-"""A node that is told to end while it starts, or that cannot start, ends by itself."""
+"""A node that is told to end while it starts, or that cannot start, ends by itself. One
+with the settings of a release starts."""
 
 import signal
 import socket
 import subprocess
 import sys
 import time
+from pathlib import Path
 
-from local_cluster import TIMEOUT, TROUPE, LocalClusterTest, environment, main
+from local_cluster import TIMEOUT, TROUPE, LocalClusterTest, environment, main, wait_until
+from resp_client import Connection, RespError
+
+RELEASED = Path(__file__).resolve().parents[1] / "data" / "0c2b9207" / "troupe.toml.example"
 
 FIRST_STEPS_MS = 600  # A start takes less on an idle machine.
 STARTS = 24
@@ -40,6 +45,28 @@ class NodeStart(LocalClusterTest):
                     _, log = node.communicate(timeout=TIMEOUT)
                 self.assertEqual(node.returncode, 1, log)
                 self.assertIn(f"127.0.0.1:{self.base + offset}", log)
+
+    def test_it_serves_with_every_setting_of_a_release(self):
+        log, resp = self.folder / "log", f"127.0.0.1:{self.base + 2}"
+        with log.open("wb") as output:
+            node = subprocess.Popen(
+                [TROUPE, "node", "--config", RELEASED, "--name", "n1",
+                 "--listen", f"127.0.0.1:{self.base + 1}", "--resp", resp,
+                 "--http", f"127.0.0.1:{self.base + 3}"],
+                cwd=self.folder, stderr=output, env=environment())
+        self.addCleanup(node.wait, TIMEOUT)
+        self.addCleanup(node.kill)
+
+        def stores():
+            self.assertIsNone(node.poll(), log.read_text("utf-8"))
+            try:
+                with Connection(resp) as client:
+                    return client.command("SET", "a", "b") == "OK"
+            except (OSError, RespError):
+                return False
+
+        wait_until(stores, "a write")
+        self.assertTrue((self.folder / "troupe-data" / "LOCK").exists())  # As the file says.
 
 
 if __name__ == "__main__":
