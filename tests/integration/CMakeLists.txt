@@ -1,71 +1,39 @@
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 
-# troupe_script_test(NAME [ALONE]): the cases of NAME.py, which run bin/troupe as processes.
+# troupe_script_test(NAME WEIGHT|ALONE SECONDS FOLDERS folder... [NEEDS target...])
 #
-# Most of these mostly wait, so one of them runs beside simulations, first of all tests. LONG is
-# for the few that take minutes: one of them runs in addition. ALONE is for what compares times
-# with each other: it runs when nothing else does.
-function(troupe_script_test NAME)
-  cmake_parse_arguments(PARSE_ARGV 1 arg "ALONE;LONG" "" "")
-  add_test(NAME "integration: ${NAME}"
+# The cases of NAME.py, which run bin/troupe as processes. Scripts run side by side: each case
+# has its own folder and ports (local_cluster.py).
+#
+# WEIGHT is the share of the processor that the script needs, in quarters of a core: 1 if it
+# mostly waits, 4 if it computes or keeps a cluster under load. ALONE is for what compares times
+# or counts wake-ups: it runs when nothing else does. SECONDS is roughly how long it takes. The
+# scripts with the most work start first, and the small ones fill the gaps.
+#
+# FOLDERS are those whose code it tests. NEEDS are the targets that it needs beside `programs`.
+function(troupe_script_test NAME WEIGHT SECONDS)
+  cmake_parse_arguments(PARSE_ARGV 3 arg "" "" "FOLDERS;NEEDS")
+  if(arg_UNPARSED_ARGUMENTS OR NOT arg_FOLDERS)
+    message(FATAL_ERROR
+      "troupe_script_test(${NAME}): FOLDERS missing, or unknown: ${arg_UNPARSED_ARGUMENTS}")
+  endif()
+  set(test "integration: ${NAME}")
+  add_test(NAME "${test}"
     COMMAND Python3::Interpreter "${CMAKE_CURRENT_SOURCE_DIR}/${NAME}.py"
     WORKING_DIRECTORY "${PROJECT_BINARY_DIR}")
-  set_tests_properties("integration: ${NAME}" PROPERTIES LABELS integration
+  set_tests_properties("${test}" PROPERTIES
     TIMEOUT ${TROUPE_TIMEOUT_integration} SKIP_RETURN_CODE 77
     ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
-  if(arg_ALONE)
-    set_tests_properties("integration: ${NAME}" PROPERTIES RUN_SERIAL ON)
-  elseif(arg_LONG)
-    set_tests_properties("integration: ${NAME}" PROPERTIES RESOURCE_LOCK long COST 1000)
+  if(WEIGHT STREQUAL "ALONE")
+    # Before all others, so that it need not wait until they have ended.
+    math(EXPR cost "100000 + ${SECONDS}")
+    set_tests_properties("${test}" PROPERTIES RUN_SERIAL ON COST ${cost})
   else()
-    set_tests_properties("integration: ${NAME}" PROPERTIES RESOURCE_LOCK cluster COST 1000)
+    math(EXPR cost "${WEIGHT} * ${SECONDS}")
+    set_tests_properties("${test}" PROPERTIES PROCESSORS ${WEIGHT} COST ${cost})
   endif()
+  troupe_label_test("${test}" RING integration FOLDERS ${arg_FOLDERS} NEEDS programs ${arg_NEEDS})
 endfunction()
-
-troupe_script_test(up_down_test)
-troupe_script_test(shell_test)
-troupe_script_test(rules_test)
-troupe_script_test(service_settings_test)
-troupe_script_test(calls_memory_test)
-troupe_script_test(node_start_test)
-troupe_script_test(keys_test)
-troupe_script_test(access_test)
-troupe_script_test(idle_nodes_test ALONE)
-troupe_script_test(resp_door_test)
-troupe_script_test(data_loops_test)
-troupe_script_test(redis_clients_test)
-troupe_script_test(redis_comparison_test)
-troupe_script_test(slave_reads_test)
-troupe_script_test(http_test)
-troupe_script_test(api_test)
-troupe_script_test(front_test)
-troupe_script_test(tomcat_sessions_test)
-troupe_script_test(session_clients_test)
-troupe_script_test(sql_test)
-troupe_script_test(sql_switch_test)
-troupe_script_test(sql_failover_test ALONE)
-troupe_script_test(sql_group_test)
-troupe_script_test(sql_disk_test)
-troupe_script_test(front_upstreams_test)
-troupe_script_test(front_address_test ALONE)
-troupe_script_test(front_memory_test ALONE)
-troupe_script_test(shard_failover_test ALONE)
-troupe_script_test(grow_and_shrink_test ALONE)
-troupe_script_test(inject_test)
-troupe_script_test(alerts_test)
-troupe_script_test(jobs_test)
-troupe_script_test(durable_write_test)
-troupe_script_test(backup_test)
-troupe_script_test(damaged_replicas_test)
-troupe_script_test(lost_records_test)
-troupe_script_test(resync_test)
-troupe_script_test(slot_moves_test)
-troupe_script_test(kill_all_test ALONE)
-troupe_script_test(large_reads_test ALONE)
-troupe_script_test(chaos_test LONG)
-troupe_script_test(sim_scenario_test)
-troupe_script_test(examples_test LONG)
-troupe_script_test(tutorial_test)
 
 # A program with a service and a command that loads it, for tests of calls.
 troupe_protos(troupe_counter_proto counter.proto)
@@ -73,8 +41,74 @@ add_executable(counter_app counter_app.cpp counter_load.cpp)
 target_link_libraries(counter_app PRIVATE troupe::entry troupe_counter_proto troupe_warnings)
 set_target_properties(counter_app PROPERTIES
   RUNTIME_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}/tests-bin")
-troupe_script_test(busy_service_test ALONE)
-troupe_script_test(call_failover_test ALONE)
-troupe_script_test(leave_under_load_test ALONE)
-troupe_script_test(rolling_test ALONE)
-troupe_script_test(console_test ALONE)
+
+# Nodes, the shell and access.
+troupe_script_test(helpers_test 1 2 FOLDERS apps/local)
+troupe_script_test(up_down_test 2 75 FOLDERS apps/local apps/node cluster)
+troupe_script_test(node_start_test 1 45 FOLDERS apps/node)
+troupe_script_test(idle_nodes_test ALONE 22 FOLDERS apps/node actors/engine cluster storage)
+troupe_script_test(shell_test 1 85 FOLDERS apps/shell cluster registry NEEDS counter_app)
+troupe_script_test(keys_test 2 20 FOLDERS router/access cluster/keys)
+troupe_script_test(access_test 1 12 FOLDERS router/access actors/access cluster/keys
+  NEEDS counter_app)
+
+# Calls and apps.
+troupe_script_test(rules_test 1 8 FOLDERS router/rules router/documents NEEDS counter_app)
+troupe_script_test(service_settings_test 1 25 FOLDERS router/calls router/documents registry
+  NEEDS counter_app)
+troupe_script_test(calls_memory_test 4 5 FOLDERS router/calls NEEDS service_bench)
+troupe_script_test(busy_service_test 4 17 FOLDERS router/calls actors/engine NEEDS counter_app)
+troupe_script_test(call_failover_test ALONE 5 FOLDERS router/calls registry NEEDS counter_app)
+troupe_script_test(leave_under_load_test 2 22 FOLDERS router/calls apps/node NEEDS counter_app)
+troupe_script_test(rolling_test 2 39 FOLDERS router/calls apps/local NEEDS counter_app)
+troupe_script_test(jobs_test 2 20 FOLDERS router/jobs)
+troupe_script_test(examples_test 4 145 FOLDERS apps/kit apps/entry router/entities NEEDS package)
+troupe_script_test(tutorial_test 4 35 FOLDERS apps/local apps/shell apps/kit NEEDS package)
+
+# Redis and sessions.
+troupe_script_test(resp_door_test 1 20 FOLDERS router/redis)
+troupe_script_test(redis_clients_test 3 25 FOLDERS router/redis)
+troupe_script_test(redis_comparison_test 2 8 FOLDERS router/redis)
+troupe_script_test(slave_reads_test 1 15 FOLDERS router/redis router/data storage)
+troupe_script_test(data_loops_test 3 8 FOLDERS router/redis router/data storage)
+troupe_script_test(large_reads_test ALONE 20 FOLDERS router/redis router/data cluster/link)
+troupe_script_test(session_clients_test 2 15 FOLDERS router/sessions router/redis)
+if(TARGET tomcat_sessions) # Without it, the script says what is missing.
+  set(session_manager tomcat_sessions)
+endif()
+troupe_script_test(tomcat_sessions_test 2 25 FOLDERS router/sessions router/front
+  NEEDS ${session_manager})
+
+# HTTP and the load balancer.
+troupe_script_test(http_test 2 5 FOLDERS router/front router/http monitor/http)
+troupe_script_test(front_test 1 15 FOLDERS router/front router/http router/documents
+  NEEDS counter_app)
+troupe_script_test(front_upstreams_test 3 12 FOLDERS router/front)
+troupe_script_test(front_address_test 2 12 FOLDERS router/front)
+troupe_script_test(front_memory_test 3 10 FOLDERS router/front router/http)
+
+# SQL.
+troupe_script_test(sql_test 2 20 FOLDERS router/sql)
+troupe_script_test(sql_switch_test 2 15 FOLDERS router/sql)
+troupe_script_test(sql_failover_test 2 30 FOLDERS router/sql)
+troupe_script_test(sql_group_test 2 35 FOLDERS router/sql)
+troupe_script_test(sql_disk_test 1 20 FOLDERS router/sql)
+
+# Storage.
+troupe_script_test(shard_failover_test 3 45 FOLDERS storage router/data)
+troupe_script_test(grow_and_shrink_test 4 30 FOLDERS storage router/data)
+troupe_script_test(slot_moves_test 3 30 FOLDERS storage router/data router/jobs)
+troupe_script_test(kill_all_test 3 12 FOLDERS storage)
+troupe_script_test(durable_write_test 2 6 FOLDERS storage)
+troupe_script_test(backup_test 1 10 FOLDERS storage router/data)
+troupe_script_test(damaged_replicas_test 1 35 FOLDERS storage)
+troupe_script_test(lost_records_test 1 6 FOLDERS storage router/data)
+troupe_script_test(resync_test 2 18 FOLDERS storage)
+
+# Monitoring and faults.
+troupe_script_test(api_test 1 12 FOLDERS monitor/http monitor/console router/http)
+troupe_script_test(alerts_test 1 15 FOLDERS monitor/alerts monitor/journal)
+troupe_script_test(console_test 4 35 FOLDERS monitor/console monitor/http NEEDS counter_app)
+troupe_script_test(inject_test 3 28 FOLDERS apps/inject)
+troupe_script_test(chaos_test 3 230 FOLDERS apps/lab apps/inject apps/mall storage)
+troupe_script_test(sim_scenario_test 4 15 FOLDERS apps/lab)

@@ -2,7 +2,6 @@
 
 import subprocess
 import sys
-import unittest
 from pathlib import Path
 
 from local_cluster import (ONE_LOOP, PROGRAMS, TIMEOUT, LocalClusterTest, environment, main,
@@ -22,11 +21,9 @@ def value_at(node, key):
 
 
 class BusyService(LocalClusterTest):
-    def setUp(self):
-        super().setUp()
-        self.succeeds(self.up(
-            "--nodes", 3, "--base-port", self.base, "--program", PROGRAMS / "counter_app",
-            env=environment(TROUPE_CALL_DEADLINE="20 s")))
+    def start(self, **settings):
+        self.first_up(3, "--program", PROGRAMS / "counter_app",
+                      env=environment(TROUPE_CALL_DEADLINE="20 s", **settings))
 
     def masterships(self):
         return {node["name"]: Path(node["data_dir"], "masterships").read_text("utf-8")
@@ -39,8 +36,8 @@ class BusyService(LocalClusterTest):
         return [str(PROGRAMS / "counter_app"), "load", "--connect", self.nodes()[0]["link"],
                 "--method", "Compute", "--calls", "1"]
 
-    @unittest.skipIf(ONE_LOOP, "with one loop, a service that computes delays the node")
     def test_the_node_goes_on_while_a_method_computes(self):
+        self.start(**({"TROUPE_ENGINE_LOOPS": "2"} if ONE_LOOP else {}))
         clients = [Connection(node["resp"]) for node in self.nodes()]
         for client in clients:
             self.addCleanup(client.close)
@@ -63,8 +60,8 @@ class BusyService(LocalClusterTest):
         self.assertEqual(self.masterships(), before)
         self.assertIn("an actor holds its thread", self.logs())
 
-    @unittest.skipUnless(ONE_LOOP, "with more loops, the node does not stop")
     def test_a_node_with_one_loop_logs_the_delay_and_recovers(self):
+        self.start(TROUPE_ENGINE_LOOPS="1")
         with Connection(self.nodes()[0]["resp"]) as client:
             self.assertEqual(client.command("SET", "key", "kept"), "OK")
         subprocess.run(self.compute_once(), capture_output=True, timeout=TIMEOUT, check=False)

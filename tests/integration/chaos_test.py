@@ -10,7 +10,9 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from local_cluster import TIMEOUT, TROUPE, environment, free_base_port, is_gone, main, wait_until
+from local_cluster import (TIMEOUT, TROUPE, environment, free_base_port, is_gone, main,
+                           release_ports, wait_until)
+from skipping import leave_out
 
 MALL = str(Path(TROUPE).with_name("mall"))
 HERE = Path(__file__).resolve().parent
@@ -54,6 +56,7 @@ def processes_of(folder):
 
 class ChaosTest(unittest.TestCase):
     def setUp(self):
+        self.addCleanup(release_ports)
         self.folder = Path(tempfile.mkdtemp(prefix="troupe chaos "))
         self.addCleanup(shutil.rmtree, self.folder)
         self.directory = self.folder / "runs"
@@ -93,7 +96,7 @@ class ChaosTest(unittest.TestCase):
     def check_page(self, path):
         self.assertNotRegex(path.read_text(encoding="utf-8"), r"http|(src|href)=")
         if shutil.which("node") is None:
-            print("the page is not drawn: there is no node")
+            leave_out("drawing the page needs the package nodejs")
             return
         drawn = subprocess.run(["node", HERE / "report_page.js", path], capture_output=True,
                                text=True, check=False)

@@ -27,12 +27,12 @@ NEAR = '[[rule]]\nname = "near"\nservice = "test.Counter"\ncondition = "=> node=
 PICTURES = Path.cwd() / "console_test"
 
 
-def browser():
+def browser(port):
     options = webdriver.ChromeOptions()
     for word in ("--headless=new", "--no-sandbox", "--disable-gpu", "--hide-scrollbars",
                  "--window-size=1280,1000", "--disable-background-networking"):
         options.add_argument(word)
-    return webdriver.Chrome(service=Service("/usr/bin/chromedriver"), options=options)
+    return webdriver.Chrome(service=Service("/usr/bin/chromedriver", port=port), options=options)
 
 
 class ConsoleTest(LocalClusterTest):
@@ -40,7 +40,7 @@ class ConsoleTest(LocalClusterTest):
         super().setUp()
         self.first_up(3, "--allow-inject", "--program", PROGRAMS / "counter_app",
                       env=environment(COUNTER_DIR=str(self.folder)))
-        self.page = browser()
+        self.page = browser(self.base)
         self.addCleanup(self.page.quit)
         PICTURES.mkdir(exist_ok=True)
 

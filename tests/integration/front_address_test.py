@@ -1,13 +1,12 @@
 """The public address of the load balancer moves when its holder fails. Three nodes run in
 network namespaces of their own, joined by a bridge. Needs root."""
 
-import os
 import signal
 import subprocess
-import sys
 import time
 
 from local_cluster import TROUPE, LocalClusterTest, environment, main, wait_until
+from own_mounts import continue_with_own_mounts
 
 ADDRESS = "10.77.0.100"
 KEY = {"TROUPE_KEY": "troupe-cluster-key:" + "ab" * 32}  # Others could reach the nodes.
@@ -22,10 +21,8 @@ def run(*words, check=True):
 class PublicAddress(LocalClusterTest):
     def setUp(self):
         super().setUp()
-        # Names are global to the machine.
-        self.tag = f"tr{os.getpid() % 100_000}"
-        self.spaces = [f"{self.tag}n{i}" for i in range(3)]
-        self.hub = f"{self.tag}hub"
+        self.spaces = [f"n{i}" for i in range(3)]
+        self.hub = "hub"
         self.add_space(self.hub)
         self.inside(self.hub, "ip", "link", "add", "bridge", "type", "bridge")
         self.inside(self.hub, "ip", "link", "set", "bridge", "up")
@@ -122,6 +119,6 @@ class PublicAddress(LocalClusterTest):
 
 
 if __name__ == "__main__":
-    if os.geteuid() != 0:
-        sys.exit(77)
+    continue_with_own_mounts()
+    run("mount", "-t", "tmpfs", "tmpfs", "/run")  # `ip` keeps the names of namespaces there.
     main()

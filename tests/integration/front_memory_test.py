@@ -1,5 +1,8 @@
-"""Idle connections of the load balancer take little memory."""
+"""Idle connections of the load balancer take little memory.
 
+FRONT_MEMORY=full in the environment opens 15,000 of them instead of 2,000."""
+
+import os
 import resource
 import socket
 import ssl
@@ -8,7 +11,7 @@ from pathlib import Path
 
 from local_cluster import TIMEOUT, LocalClusterTest, environment, free_base_port, main
 
-CONNECTIONS = 15_000
+CONNECTIONS = 15_000 if os.environ.get("FRONT_MEMORY") == "full" else 2_000
 PLAIN_MAX = 10 << 10  # Bytes for each.
 TLS_MAX = 20 << 10
 

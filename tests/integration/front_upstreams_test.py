@@ -6,11 +6,12 @@ import os
 import shutil
 import socket
 import subprocess
-import sys
 from pathlib import Path
 
 from local_cluster import (TIMEOUT, LocalClusterTest, environment, free_base_port, main, troupe,
                            wait_until)
+from skipping import skip_script
+from tomcat_server import JAVA_OPTIONS
 
 ROUTES = """
 [groups.tomcat]
@@ -65,7 +66,7 @@ class Upstreams(LocalClusterTest):
             f'<Context path="/examples" docBase="{EXAMPLES}"/>', encoding="utf-8")
         return self.start("/usr/share/tomcat10/bin/catalina.sh", "run", env={
             **os.environ, "CATALINA_BASE": str(base), "CATALINA_HOME": "/usr/share/tomcat10",
-            "JAVA_OPTS": "-Xmx128m -Djava.security.egd=file:/dev/urandom"})
+            "JAVA_OPTS": f"{JAVA_OPTIONS} -Xmx128m"})
 
     def ask(self, port, path, cookies=None):
         client = http.client.HTTPConnection("127.0.0.1", port, timeout=TIMEOUT)
@@ -158,5 +159,5 @@ class Upstreams(LocalClusterTest):
 if __name__ == "__main__":
     if not (shutil.which("tomcat10-instance-create") and EXAMPLES.exists()
             and Path("/usr/sbin/nginx").exists()):
-        sys.exit(77)
+        skip_script("it needs the packages tomcat10-user, tomcat10-examples and nginx")
     main()

@@ -61,6 +61,7 @@ class GrowAndShrink(LocalClusterTest):
             self.succeeds(self.shell("leave", "n2"))
             wait_until(lambda: is_gone(n2["pid"]), "n2 has ended")
             time.sleep(0.5)
+            load.wait_for(1000)
         self.assertGreater(load.count(), 1000)
         self.assertEqual([writer.refusals for writer in load.writers if writer.refusals], [])
         self.assertEqual(load.lost(self.nodes()[4]["resp"]), [])

@@ -4,7 +4,7 @@ import sys
 import time
 from pathlib import Path
 
-from local_cluster import LocalClusterTest, environment, main
+from local_cluster import LocalClusterTest, environment, free_base_port, main, troupe
 
 SETTLING = 10  # Seconds after which a new cluster has nothing left to do.
 SECONDS = 5
@@ -29,15 +29,24 @@ def wakeups(pid):
 
 
 class IdleNodes(LocalClusterTest):
-    def check(self, nodes, wakeups_max, per_data_thread):
+    def start(self, nodes):
+        """A cluster of its own. Returns its processes."""
+        self.directory, self.base = self.folder / f"cluster{nodes}", free_base_port()
+        self.addCleanup(troupe, "down", "--dir", self.directory)
+        self.first_up(nodes, env=environment(TROUPE_STORAGE_FLUSH_AFTER=FLUSH_AFTER))
+        return self.pids()
+
+    def test_one_node_and_three(self):
         """Timers and links are on the node's loop. So each tick and each Beat of a replica on a
         further data loop wakes that thread, and its answer may wake the node's loop again."""
-        self.first_up(nodes, env=environment(TROUPE_STORAGE_FLUSH_AFTER=FLUSH_AFTER))
+        # Both clusters share the waiting. Wake-ups in a second: of a node, and of a data thread.
+        limits = {**dict.fromkeys(self.start(1), (20, 10)),
+                  **dict.fromkeys(self.start(3), (100, 100))}
         time.sleep(SETTLING)
         second = int(time.time()) % MINUTE
         if second not in QUIET:
             time.sleep((QUIET.start - second) % MINUTE)
-        before = {pid: wakeups(pid) for pid in self.pids()}
+        before = {pid: wakeups(pid) for pid in limits}
         begin = time.monotonic()
         time.sleep(SECONDS)
         for pid, old in before.items():
@@ -46,13 +55,8 @@ class IdleNodes(LocalClusterTest):
                      for thread, count in wakeups(pid).items()}
             busy = {thread: rate for thread, rate in rates.items() if rate > 0}
             data_threads = sum(name == "troupe-data" for _, name in rates)
+            wakeups_max, per_data_thread = limits[pid]
             self.assertLess(sum(rates.values()), wakeups_max + data_threads * per_data_thread, busy)
-
-    def test_one(self):
-        self.check(1, wakeups_max=20, per_data_thread=10)
-
-    def test_three(self):
-        self.check(3, wakeups_max=100, per_data_thread=100)
 
 
 if __name__ == "__main__":

@@ -7,6 +7,7 @@ from pathlib import Path
 
 from local_cluster import (LocalClusterTest, environment, free_base_port, main, troupe,
                            wait_until)
+from skipping import leave_out
 from tomcat_server import HOME, JAVA_OPTIONS
 
 # Longer runs: JOBS_RUNS=20 JOBS_SECONDS=2
@@ -85,7 +86,7 @@ class JobsTest(LocalClusterTest):
         if self.servers:
             self.check_that_each_run_reaches_one_server()
         else:
-            print("without Tomcats; tools/setup.sh installs them")
+            leave_out("there is no Tomcat; tools/setup.sh installs it")
 
     def check_that_each_run_reaches_one_server(self):
         wait_until(lambda: all(x.is_up() for x in self.servers), "two Tomcats")

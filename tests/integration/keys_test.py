@@ -234,8 +234,8 @@ class Keys(LocalClusterTest):
         self.succeeds(self.shell("members", "--key-file", key))
 
     def test_a_node_that_others_can_reach_needs_a_key(self):
-        self.fails(troupe("node", "--data-dir", self.folder / "data", "--listen", "0.0.0.0:7400",
-                          "--link.advertise", "10.0.0.1:7400",
+        self.fails(troupe("node", "--data-dir", self.folder / "data",
+                          "--listen", f"0.0.0.0:{self.base}", "--link.advertise", "10.0.0.1:7400",
                           env=environment()), 1, "there is no key", "troupe key init")
 
 

@@ -14,6 +14,8 @@ import time
 import unittest
 from pathlib import Path
 
+from skipping import run_cases
+
 TROUPE = os.environ.get("TROUPE_PROGRAM") or str(Path.cwd() / "bin" / "troupe")
 # Programs that only tests have.
 PROGRAMS = Path(os.environ.get("TROUPE_TEST_PROGRAMS") or Path.cwd() / "tests-bin")
@@ -46,39 +48,50 @@ def port_is_free(port):
     return True
 
 
-claims = []  # For the latest bases of this process, whether it uses their ports now or not.
-CLAIMS_MAX = 24  # More than one test needs, and a third of all.
+PORTS_OF_A_BASE = 300
+# Above the defaults of a node, and below the ports that the system gives to clients.
+BASES = range(10_000, 31_000, PORTS_OF_A_BASE)
+claims = []  # Of the running test, whether it uses their ports at the moment or not.
 
 
 def claim(base):
-    """Whether no test has this base yet, also in other processes."""
+    """Whether the base was free, also of the tests in other processes. Then it is ours."""
     mark = socket.socket(socket.AF_UNIX)
     try:
         mark.bind(f"\0troupe-test-ports-{base}")
     except OSError:
         mark.close()
         return False
+    # Only with the claim: a probe takes its port for a moment, and a node could not start.
+    if not all(map(port_is_free, range(base, base + PORTS_OF_A_BASE))):
+        mark.close()
+        return False
     claims.append(mark)
-    if len(claims) > CLAIMS_MAX:
-        claims.pop(0).close()
     return True
 
 
-def free_base_port(nodes=10):
-    """A base whose ports are free, below those that the system gives to clients."""
-    while True:
-        base = random.randrange(10_000, 31_000, 300)
-        ports = [base + offset + i for offset in (0, 100, 200) for i in range(1, nodes + 1)]
-        if all(map(port_is_free, ports)) and claim(base):
-            return base
+def release_ports():
+    """For the end of a test, when all of its processes have ended."""
+    while claims:
+        claims.pop().close()
+
+
+def free_base_port():
+    """The first of PORTS_OF_A_BASE ports that belong to the caller until release_ports()."""
+    return wait_until(lambda: next(filter(claim, random.sample(BASES, len(BASES))), None),
+                      "free ports")
 
 
 def wait_until(condition, what):
-    deadline = time.monotonic() + TIMEOUT
-    while not condition():
-        if time.monotonic() > deadline:
+    """Returns the value of the condition. It often starts a process, so a long wait asks less
+    often, and leaves the processor to other tests."""
+    begin = time.monotonic()
+    while not (value := condition()):
+        waited = time.monotonic() - begin
+        if waited > TIMEOUT:
             raise TimeoutError(what)
-        time.sleep(0.02)
+        time.sleep(min(max(waited / 10, 0.02), 0.2))
+    return value
 
 
 def is_gone(pid):
@@ -104,6 +117,7 @@ class LocalClusterTest(unittest.TestCase):
     """Gives each test a directory and a base port, and leaves nothing running."""
 
     def setUp(self):
+        self.addCleanup(release_ports)
         self.folder = Path(tempfile.mkdtemp(prefix="troupe test "))
         self.addCleanup(shutil.rmtree, self.folder)
         self.directory = self.folder / "cluster"
@@ -148,4 +162,4 @@ class LocalClusterTest(unittest.TestCase):
 def main():
     if not os.access(TROUPE, os.X_OK):
         sys.exit(f"{TROUPE} is not there; build it, or set TROUPE_PROGRAM")
-    unittest.main(verbosity=2)
+    run_cases()

@@ -62,10 +62,17 @@ class MariadbGroup:
             process.wait()
         shutil.rmtree(self.folder, ignore_errors=True)
 
+    def temporary(self, server):
+        """A server that starts deletes all temporary tables in its folder, also those of others."""
+        return self.folder / f"{server}.tmp"
+
     def install(self):
         user = ["--user=root"] if os.getuid() == 0 else []
+        for server in range(len(self.ports)):
+            self.temporary(server).mkdir()
         subprocess.run(
             ["mariadb-install-db", "--no-defaults", f"--datadir={self.folder}/0", *user,
+             f"--tmpdir={self.temporary(0)}",
              "--auth-root-authentication-method=normal", "--skip-test-db",
              "--skip-name-resolve", "--innodb-log-file-size=8M"],
             check=True, capture_output=True, timeout=120)
@@ -78,6 +85,7 @@ class MariadbGroup:
             self.processes[server] = subprocess.Popen(
                 ["/usr/sbin/mariadbd", *OPTIONS, *user, f"--datadir={self.folder}/{server}",
                  f"--server-id={server + 1}", f"--port={self.ports[server]}",
+                 f"--tmpdir={self.temporary(server)}",
                  f"--socket={self.folder}/{server}.sock", f"--read-only={int(server > 0)}"],
                 stdout=log, stderr=log)
 

@@ -2,12 +2,12 @@
 
 import functools
 import json
-import shutil
 import subprocess
 import sys
 from pathlib import Path
 
 from local_cluster import TIMEOUT, LocalClusterTest, environment, main, troupe
+from node_packages import node_environment
 
 HERE = Path(__file__).parent
 
@@ -19,12 +19,6 @@ def python_with_redis():
         if run(python, "-c", "import redis.cluster").returncode == 0:
             return python
     sys.exit("python3-redis is not there; run tools/setup.sh")
-
-
-@functools.cache
-def has_ioredis():
-    return (shutil.which("node") is not None
-            and run("node", "-e", "require('ioredis')", cwd=HERE / "ioredis").returncode == 0)
 
 
 def run(*command, **options):
@@ -75,12 +69,9 @@ class RedisClients(LocalClusterTest):
                 self.benchmark(port, "set,get", "--cluster", "-P", 16)
                 self.succeeds(run(python_with_redis(), HERE / "redis_py_client.py", port,
                                   self.master_count()))
-                if has_ioredis():
+                if with_ioredis := node_environment("ioredis"):
                     self.succeeds(run("node", HERE / "ioredis" / "cluster_client.js",
-                                      "127.0.0.1", port))
-        if not has_ioredis():
-            print("ioredis: skipped; npm ci in tests/integration/ioredis installs it",
-                  file=sys.stderr)
+                                      "127.0.0.1", port, env=with_ioredis))
 
     def check_plain_clients(self):
         """Those that know of one server: they are served by any."""

@@ -3,15 +3,14 @@ and end them."""
 
 import http.client
 import json
-import shutil
 import subprocess
-import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from local_cluster import (TIMEOUT, LocalClusterTest, free_base_port, main, troupe,
                            wait_until)
+from node_packages import node_environment
 from resp_client import Connection
 from tomcat_server import Browser
 
@@ -96,18 +95,13 @@ class SessionClients(LocalClusterTest):
 
     def start_node_js(self):
         """Returns its port; none if the packages cannot be installed."""
-        if not shutil.which("npm"):
-            print("Node: skipped, because there is no npm", file=sys.stderr)
+        with_packages = node_environment("session_clients")
+        if with_packages is None:
             return None
-        if not (HERE / "node_modules").exists():
-            installed = subprocess.run(["npm", "ci", "--no-audit", "--no-fund"], cwd=HERE,
-                                       capture_output=True, text=True, check=False)
-            if installed.returncode != 0:
-                print(f"Node: skipped, because npm ci fails: {installed.stderr}", file=sys.stderr)
-                return None
         port = free_base_port()
         server = subprocess.Popen(["node", HERE / "server.js", str(port), *self.resp],
-                                  stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True)
+                                  stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True,
+                                  env=with_packages)
         self.addCleanup(server.wait)
         self.addCleanup(server.stdout.close)
         self.addCleanup(server.kill)

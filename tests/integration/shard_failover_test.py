@@ -1,4 +1,6 @@
-"""Shards survive their masters: killed, stopped, and left without a majority."""
+"""Shards survive their masters: killed, stopped, and left without a majority.
+
+FAILOVER=full in the environment kills five masters instead of two."""
 
 import collections
 import json
@@ -15,8 +17,8 @@ from local_cluster import LocalClusterTest, main, troupe, wait_until
 from resp_client import Connection, RespError
 from sharded_load import Load
 
-KILLS = 5
-SETTLE = 1.5         # Seconds of load before and after each fault.
+KILLS = 5 if os.environ.get("FAILOVER") == "full" else 2
+WRITES_MIN = 1_000   # Before the first fault.
 STOPPED = 10         # Seconds that a node is stopped.
 GROWTH_MAX = 64 << 20
 QUORUM_FRESH = 1.0   # storage.election_timeout, the default.
@@ -131,7 +133,7 @@ class ShardFailoverTest(LocalClusterTest):
             self.assertEqual(len(nodes), 1, f"shard {shard}, epoch {epoch}")
 
     def check_nothing_lost(self, load):
-        self.assertGreater(load.count(), 1000, "the load did something")
+        self.assertGreater(load.count(), WRITES_MIN, "the load did something")
         for address in self.addresses():
             self.assertEqual(load.lost(address), [], address)
 
@@ -157,7 +159,7 @@ class ShardFailoverTest(LocalClusterTest):
         self.client_shards_before = self.client_shards()
         pauses, quiet = [], []
         with Load(self.client_shards_before, self.addresses()) as load:
-            time.sleep(SETTLE)
+            load.wait_for(WRITES_MIN)
             for _ in range(KILLS):
                 one, other = self.kill_and_restart(load)
                 print("pauses of the killed master's shards, ms:",
@@ -177,7 +179,7 @@ class ShardFailoverTest(LocalClusterTest):
         others = [node for node in self.nodes() if node["pid"] != victim["pid"]]
         client_shards = self.client_shards()
         with Load(client_shards, self.addresses()) as load:
-            time.sleep(SETTLE)
+            load.wait_for(WRITES_MIN)
             growth = Growth([node["pid"] for node in self.nodes()])
             growth.start()
             stopped = time.monotonic()
@@ -233,11 +235,12 @@ class ShardFailoverTest(LocalClusterTest):
         held = sorted(set(held) - {0})
         self.assertTrue(held, "the survivor is master of a client's shard")
         with Load(self.client_shards(), self.addresses()) as load:
-            time.sleep(SETTLE)
+            load.wait_for(WRITES_MIN)
         keys = {w.shard: next(iter(w.acknowledged)) for w in load.writers}
         readers = [Reader(shard, survivor["resp"], keys[shard]) for shard in held]
         for reader in readers:
             reader.start()
+        wait_until(lambda: all(x.answered or x.last for x in readers), "the first reads")
         for node in self.nodes():
             if node["pid"] != survivor["pid"]:
                 self.end(node["pid"])

@@ -4,9 +4,11 @@ import itertools
 import threading
 import time
 
+from local_cluster import wait_until
 from resp_client import Connection, RespError, slot_of
 
 WRITERS_PER_SHARD = 3  # One begins at each node of three.
+READS_AT_ONCE = 200
 
 
 def tag_in(slots, salt):
@@ -82,6 +84,11 @@ class Load:
     def count(self):
         return sum(len(writer.acknowledged) for writer in self.writers)
 
+    def wait_for(self, count):
+        """Until more writes than that are acknowledged, and one of each writer."""
+        wait_until(lambda: self.count() > count and all(x.acknowledged for x in self.writers),
+                   f"{count} acknowledged writes")
+
     def pause(self, shard, begin, end):
         """The longest time in [begin, end] without an acknowledgement of the shard."""
         times = sorted(t for writer in self.writers if writer.shard == shard
@@ -91,7 +98,12 @@ class Load:
 
     def lost(self, address):
         """Acknowledged keys that do not read back, as (key, wanted, found)."""
+        written = [pair for writer in self.writers for pair in writer.acknowledged.items()]
+        result = []
         with Connection(address) as connection:
-            return [(key, value, found)
-                    for writer in self.writers for key, value in writer.acknowledged.items()
-                    if (found := connection.command("GET", key)) != value]
+            for begin in range(0, len(written), READS_AT_ONCE):
+                batch = written[begin:begin + READS_AT_ONCE]
+                connection.socket.sendall("".join(f"GET {key}\r\n" for key, _ in batch).encode())
+                result += [(key, value, found) for key, value in batch
+                           if (found := connection.read()) != value]
+        return result

@@ -214,6 +214,7 @@ class ShellTest(LocalClusterTest):
         while time.monotonic() < end:
             after = [(x["shard"], x["slots"]) for x in self.ask(1, "shards")]
             self.assertEqual(after, before)
+            time.sleep(0.1)
 
     def test_data_is_set_got_and_deleted_through_any_node(self):
         self.first_up(2, "--shards", 2)

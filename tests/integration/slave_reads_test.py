@@ -9,7 +9,7 @@ import urllib.request
 from pathlib import Path
 
 from local_cluster import TIMEOUT, LocalClusterTest, environment, main, troupe, wait_until
-from redis_clients_test import has_ioredis
+from node_packages import node_environment
 from resp_client import Connection, RespError, slot_of
 
 HERE = Path(__file__).parent
@@ -102,14 +102,12 @@ class SlaveReadsTest(LocalClusterTest):
                                  capture_output=True, timeout=TIMEOUT)
             return got.stdout.split().count("n3-4") == len(KEYS)
         wait_until(lambda: all(map(has_last_writes, ports)), "the last writes on all ports")
-        if has_ioredis():
+        if with_ioredis := node_environment("ioredis"):
             port = self.nodes()[0]["resp"].rsplit(":", 1)[1]
             ran = subprocess.run(["node", HERE / "ioredis" / "slave_reads.js", "127.0.0.1", port],
-                                 capture_output=True, text=True, timeout=TIMEOUT, check=False)
+                                 capture_output=True, text=True, timeout=TIMEOUT, check=False,
+                                 env=with_ioredis)
             print(self.succeeds(ran).stdout, end="", flush=True)
-        else:
-            print("ioredis: skipped; npm ci in tests/integration/ioredis installs it",
-                  file=sys.stderr)
 
     def check_without_master(self):
         """Two of three nodes die. The last one still answers reads, and refuses writes."""

@@ -1,13 +1,10 @@
 """The disk of a master is full, so a slave with more room replaces it. Needs root."""
 
-import os
 import subprocess
-import sys
 
 from local_cluster import main, wait_until
+from own_mounts import continue_with_own_mounts
 from supervised_servers import SupervisedGroupTest
-
-SKIPPED = 77
 
 
 class SqlDisk(SupervisedGroupTest):
@@ -25,6 +22,5 @@ class SqlDisk(SupervisedGroupTest):
 
 
 if __name__ == "__main__":
-    if os.getuid() != 0:
-        sys.exit(SKIPPED)
+    continue_with_own_mounts()
     main()

@@ -26,6 +26,7 @@ grant all on app.* to app@'127.0.0.1';
 OPTIONS = """[mariadbd]
 user = {user}
 datadir = {data}
+tmpdir = {folder}/tmp
 socket = {folder}/socket
 pid-file = {folder}/pid
 log-error = {folder}/log.err
@@ -84,9 +85,12 @@ class SupervisedServers:
     def install(self):
         user = "root" if os.getuid() == 0 else os.environ["USER"]
         first = self.folder / "0" / "data"
-        first.parent.mkdir()
+        # A server that starts deletes all temporary tables in its folder, also those of others.
+        for server in range(len(self.ports)):
+            (self.folder / str(server) / "tmp").mkdir(parents=True)
         subprocess.run(
             ["mariadb-install-db", "--no-defaults", f"--datadir={first}", f"--user={user}",
+             f"--tmpdir={first.parent / 'tmp'}",
              "--auth-root-authentication-method=normal", "--skip-test-db",
              "--skip-name-resolve", "--innodb-log-file-size=8M"],
             check=True, capture_output=True, timeout=120)
@@ -163,6 +167,7 @@ class SupervisedGroupTest(LocalClusterTest):
 
     def start_group(self, nodes, servers=3, disk=None, **settings):
         self.servers = self.enterContext(SupervisedServers(free_base_port(), servers, disk))
+        self.addCleanup(self.down)  # First, or the nodes could start a server again.
         self.servers.sql(0, TABLES)
         self.first_up(nodes, env=environment(**self.servers.settings(), **settings))
         self.succeeds(self.shell("sql init shop " + " ".join(

@@ -4,10 +4,10 @@ import http.client
 import os
 import shutil
 import subprocess
-import sys
 from pathlib import Path
 
 from local_cluster import TIMEOUT, LocalClusterTest, wait_until
+from skipping import skip_script
 
 HERE = Path(__file__).parent
 JAR = os.environ.get("TROUPE_TOMCAT_JAR") or Path.cwd() / "troupe-sessions.jar"
@@ -30,8 +30,7 @@ SERVER_XML = """<Server port="-1"><Service name="Catalina">
 
 def skip_without_tomcat():
     if not (Path(JAR).exists() and shutil.which("javac")):
-        print("skipped: tomcat10-user or a JDK is missing; tools/setup.sh installs them")
-        sys.exit(77)
+        skip_script("tomcat10-user or a JDK is missing; tools/setup.sh installs them")
 
 
 class Browser:

@@ -65,7 +65,7 @@ if __name__ == "__main__":
     unshare = ["unshare", "--map-root-user", "--mount", "--net", "--pid", "--fork", "--mount-proc"]
     if subprocess.run([*unshare, "true"], check=False).returncode != 0:
         print("skipped: this machine does not allow namespaces")
-        sys.exit(SKIPPED)
+        sys.exit(1 if os.environ.get("CI") == "true" else SKIPPED)
     # When bash ends, so do all processes that the page has left. Until then it reaps them.
     os.execvp("unshare", [
         *unshare, "bash", "-c", '"$@"; exit $?', "bash", sys.executable, __file__, "--isolated"])

@@ -111,9 +111,7 @@ class UpTest(LocalClusterTest):
 
 class UpTroubleTest(LocalClusterTest):
     def test_a_port_in_use_is_named_and_nothing_is_remembered(self):
-        with socket.socket() as other:
-            other.bind(("127.0.0.1", self.base + 102))
-            other.listen(1)
+        with socket.create_server(("127.0.0.1", self.base + 102)):
             self.fails(self.up("--nodes", 3, "--base-port", self.base), 1, "in_use",
                        f"n2 cannot have 127.0.0.1:{self.base + 102} as its resp port")
         self.assertFalse((self.directory / "cluster.json").exists())
@@ -213,7 +211,7 @@ class ForeignClusterTest(LocalClusterTest):
 
     def test_up_that_waits_in_vain_tells_what_the_nodes_have_warned_of(self):
         self.first_up(2)
-        run = self.up("--nodes", 3, "--timeout", "15 s",
+        run = self.up("--nodes", 3, "--timeout", "10 s",
                       env=environment(TROUPE_CLUSTER_NAME="other"))
         self.fails(run, 1, "deadline_exceeded", "n1 warned:", "n3 warned:",
                    "link refused", "check [cluster] name")
