@@ -149,6 +149,9 @@ parts::part sql_part() {
     .children = children,
     .open_port = open_port,
     .questions = {parts::seeing(parts::answering(status))},
+    .port_setting = [](const config_set& x) -> std::string_view {
+      return x.of<sql_config>().is_on() ? "sql.listen" : "";
+    },
   };
 }
 

@@ -3,6 +3,7 @@
 /// The journal is in a later layer (`monitor/journal`). It publishes a `journal_writer`.
 #pragma once
 
+#include "actors/base/time.hpp"
 #include "actors/parts/part.hpp"
 
 #include <functional>
@@ -14,17 +15,22 @@ namespace troupe::parts {
 struct journal_note {
   std::string kind; ///< As `journal --kind` of the shell takes it.
   std::string text;
-  std::string author;
+  std::string author{}; ///< Empty: nobody, or unknown.
+  std::string node{};   ///< To which it happened. Empty: it concerns the whole cluster.
+  std::string subject{};
+  wall_point time{}; ///< The epoch: now.
 };
 
 /// Writes soon, and does not wait for it.
 using journal_writer = std::function<void(journal_note)>;
 
 /// Does nothing if the node has no journal yet.
-inline void note(const asked& in, journal_note x) {
-  if (const auto write = in.node->board->get<journal_writer>())
+inline void note(const board& of, journal_note x) {
+  if (const auto write = of.get<journal_writer>())
     write(std::move(x));
 }
+
+inline void note(const asked& in, journal_note x) { note(*in.node->board, std::move(x)); }
 
 /// Returns who has asked: the name in the key, which is proven, or else `said`, what the asker
 /// says.

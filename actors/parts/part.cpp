@@ -11,7 +11,11 @@ std::vector<part> in_start_order(std::vector<part> parts) {
   auto result = std::vector<part>{};
   auto started = std::set<std::string_view>{};
   while (!parts.empty()) {
-    const auto next = std::ranges::find_if(parts, [&started](const part& x) {
+    const auto documents_wait
+      = std::ranges::any_of(parts, [](const part& x) { return !x.documents.empty(); });
+    const auto next = std::ranges::find_if(parts, [&](const part& x) {
+      if (x.serves_documents && documents_wait)
+        return false;
       return std::ranges::all_of(
         x.needs, [&started](std::string_view need) { return started.contains(need); });
     });

@@ -2,8 +2,8 @@
 /// describes itself in one value of the type `part`.
 ///
 /// From these descriptions the node derives its settings, supervisor tree, message
-/// codecs, questions and shell commands. apps/node/parts.cpp lists all parts. A new
-/// feature is a folder with a part in it, and one line in that list.
+/// codecs, questions, shell commands and documents. apps/node/parts.cpp lists all parts. A
+/// new feature is a folder with a part in it, and one line in that list.
 #pragma once
 
 #include "actors/base/config_key.hpp"
@@ -15,6 +15,7 @@
 #include "actors/home.hpp"
 #include "actors/parts/board.hpp"
 #include "actors/parts/command.hpp"
+#include "actors/parts/document.hpp"
 #include "actors/parts/question.hpp"
 #include "actors/supervisor_actor.hpp"
 
@@ -131,9 +132,18 @@ struct part {
   std::vector<question> questions{};
   std::vector<command> commands{};
   std::vector<name_source> names{};
+  std::vector<document> documents{};
+
+  /// Whether the part passes documents on, and so starts after all parts that have some.
+  bool serves_documents = false;
+
+  /// Returns the key of the setting that has switched the part's port on, or an empty text.
+  /// A node with such a port needs the role access.
+  std::string_view (*port_setting)(const config_set&) = nullptr;
 };
 
-/// Sorts parts so that each follows the parts that it needs. Otherwise keeps the order.
+/// Sorts parts so that each follows the parts that it needs, and one that serves documents
+/// follows those that have some. Otherwise keeps the order.
 /// @pre all needed parts exist, and there is no cycle.
 [[nodiscard]] std::vector<part> in_start_order(std::vector<part> parts);
 

@@ -19,6 +19,11 @@ inline constexpr auto key_file_variable = "TROUPE_CLUSTER_KEY_FILE";
 /// Has the key itself.
 inline constexpr auto key_variable = "TROUPE_KEY";
 
+/// The file with the keys of a node. Published on the board.
+struct key_file_path {
+  std::string path; ///< Empty: the key is in the environment, or there is none.
+};
+
 /// Reads the keys from `file`, or else from the variable TROUPE_KEY. Returns null if there are
 /// none. Fails with ec::invalid_config if the file is missing or malformed, or if others may
 /// read it.

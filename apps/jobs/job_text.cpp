@@ -1,7 +1,7 @@
 #include "apps/jobs/job_text.hpp"
 
 #include "actors/base/config_value.hpp"
-#include "monitor/journal/journal_event.hpp"
+#include "actors/base/iso_time.hpp"
 
 #include <algorithm>
 #include <array>
@@ -116,7 +116,7 @@ std::string time_words(const job_order& x) {
   if (x.every > duration::zero())
     return std::string{interval_word}
            + print_value(std::chrono::duration_cast<milliseconds>(x.every));
-  return monitor::iso_time(x.at);
+  return iso_time(x.at);
 }
 
 std::string time_text(const job_order& x) {

@@ -1,6 +1,8 @@
 #include "actors/asio_loop.hpp"
+#include "actors/base/iso_time.hpp"
 #include "actors/base/nearest.hpp"
 #include "actors/parts/journal_note.hpp"
+#include "actors/parts/parts.pb.h"
 #include "apps/jobs/job_changes.hpp"
 #include "apps/jobs/job_commands.hpp"
 #include "apps/jobs/job_text.hpp"
@@ -10,8 +12,6 @@
 #include "apps/jobs/parts.hpp"
 #include "cluster/ask_peer_actor.hpp"
 #include "cluster/identity_store.hpp"
-#include "monitor/alerts/alerts.pb.h"
-#include "monitor/journal/journal_event.hpp"
 #include "registry/admin.pb.h"
 #include "registry/entries.hpp"
 
@@ -27,7 +27,6 @@ namespace troupe::jobs {
 namespace {
 
 using namespace std::chrono_literals;
-using monitor::iso_time;
 
 constexpr auto listed_max = std::size_t{1'000};
 
@@ -49,8 +48,7 @@ struct jobs_tools {
         .config = in.config_of<jobs_config>(),
         .sockets = in.loops != nullptr ? &in.loops->of_node().sockets() : nullptr,
         .note = [board = in.board](const std::string& text) {
-          if (const auto write = board->get<parts::journal_writer>())
-            write({"jobs", text, {}});
+          parts::note(*board, {"jobs", text});
         }} {}
 
   void release() {
@@ -153,10 +151,10 @@ void list(
 
 /// For the alerts.
 void list_failing(
-  const parts::asked& in, const alerts::v1::FailingJobsQuery&,
-  const parts::answer<alerts::v1::FailingJobsQuery>& to) {
+  const parts::asked& in, const parts::v1::JobFailuresQuery&,
+  const parts::answer<parts::v1::JobFailuresQuery>& to) {
   ask_actor(in, list_failing_jobs{failing_max}, to, [to](const failing_jobs& found) {
-    auto reply = alerts::v1::FailingJobsQuery::Reply{};
+    auto reply = parts::v1::JobFailuresQuery::Reply{};
     reply.set_count(found.count);
     for (const auto& [name, why] : found.jobs) {
       auto& row = *reply.add_jobs();

@@ -2,8 +2,16 @@
 #pragma once
 
 #include "actors/parts/command.hpp"
+#include "actors/rights.hpp"
+#include "apps/node/document_commands.hpp"
 
 namespace troupe::apps {
+
+inline constexpr auto rights_document = catalog_document{
+  actors::rights_list::document, "rights of single people and programs",
+  "'rights set NAME RIGHT=PATTERNS' adds one"};
+inline constexpr auto issuers_document
+  = catalog_document{"issuers", "issuers of tokens", "'issuers set FILE' writes them"};
 
 [[nodiscard]] parts::command rights_command();
 [[nodiscard]] parts::command issuers_command();

@@ -1,7 +1,7 @@
 #include "apps/node/call_policy_actor.hpp"
 
 #include "apps/base/rule_file.hpp"
-#include "apps/node/document_commands.hpp"
+#include "apps/node/call_documents.hpp"
 
 #include <chrono>
 #include <memory>
@@ -33,37 +33,24 @@ void call_policy_state::start(
   const router::service_router_actor& router) {
   context_ = context;
   router_ = router;
-  for (const auto entries :
-       {rules_document.name, service_document.name, provider_document.name,
-        monitor::raised_weights_name}) {
-    auto wanted = registry::subscribe_entries{
-      {registry::entry_kind::config, std::string{entries}},
-      caf::actor_cast<registry::registry_listener>(self_)};
-    self_->request(registry, subscription_deadline, std::move(wanted))
-      .then([](caf::ok_atom) {}, [this](error& why) { self_->quit(std::move(why)); });
-  }
+  auto wanted = registry::subscribe_entries{
+    {registry::entry_kind::config, std::string{monitor::raised_weights_name}},
+    caf::actor_cast<registry::registry_listener>(self_)};
+  self_->request(registry, subscription_deadline, std::move(wanted))
+    .then([](caf::ok_atom) {}, [this](error& why) { self_->quit(std::move(why)); });
 }
 
 std::uint64_t call_policy_state::on(const registry::push& x) {
   for (const auto& change : *x.changes)
-    if (x.wanted.name == monitor::raised_weights_name)
-      take_raised(change);
-    else if (change.entry.owner.is_catalog() && !change.removed)
-      take(change.entry);
+    take_raised(change);
   return x.number;
 }
 
-void call_policy_state::take(const registry::view_entry& x) {
-  const auto& document = x.key.name;
-  const auto version = x.written.number;
-  if (const auto wrong = read(document, as_text(x.value))) {
-    context_->log.error(
-      "a new text in the catalog cannot be used; the former one stays", "name", document,
-      "version", version, "why", wrong);
-    return;
-  }
-  versions_[document] = version;
-  publish();
+void call_policy_state::on(const parts::document_text& x) {
+  const auto wrong = read(x.name, x.text);
+  if (!wrong)
+    publish();
+  x.done(wrong);
 }
 
 void call_policy_state::take_raised(const registry::view_change& x) {
@@ -97,11 +84,6 @@ error call_policy_state::read(std::string_view document, std::string_view text) 
   return take_value(registry::provider_controls::parse(text), policy_.providers);
 }
 
-std::uint64_t call_policy_state::version_of(const std::string& document) const {
-  const auto found = versions_.find(document);
-  return found == versions_.end() ? 0 : found->second;
-}
-
 call_policy_actor::behavior_type make_call_policy(
   call_policy_actor::stateful_pointer<call_policy_state> self,
   const actors::actor_context* context, const registry::registry_actor& registry,
@@ -111,9 +93,7 @@ call_policy_actor::behavior_type make_call_policy(
   state->start(context, registry, router);
   return {
     [state](const registry::push& x) { return state->on(x); },
-    [state](caf::get_atom, const std::string& document) {
-      return state->version_of(document);
-    },
+    [state](const parts::document_text& x) { state->on(x); },
     [state](caf::tick_atom, std::uint64_t number) { state->tick(number); }};
 }
 

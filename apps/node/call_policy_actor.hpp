@@ -4,15 +4,13 @@
 #pragma once
 
 #include "actors/behavior.hpp"
+#include "actors/parts/document.hpp"
 #include "actors/wake_timer.hpp"
 #include "monitor/capacity/raised_weight.hpp"
 #include "registry/registry_actor.hpp"
 #include "router/service_router_actor.hpp"
 
 #include <cstdint>
-#include <functional>
-#include <map>
-#include <string>
 #include <string_view>
 
 #include <caf/stateful_actor.hpp>
@@ -21,10 +19,10 @@
 namespace troupe::apps {
 
 using call_policy_actor = caf::typed_actor<
-  // From the registry.
+  // From the registry: the raised weights.
   caf::replies_to<registry::push>::with<std::uint64_t>,
-  // The version of a document that this node uses; 0: there is none.
-  caf::replies_to<caf::get_atom, std::string>::with<std::uint64_t>,
+  // The rules, the settings of services, or those of providers.
+  caf::reacts_to<parts::document_text>,
   // Private: the actor's own timer.
   caf::reacts_to<caf::tick_atom, std::uint64_t>>;
 
@@ -40,11 +38,10 @@ public:
     const router::service_router_actor& router);
 
   std::uint64_t on(const registry::push& x);
-  [[nodiscard]] std::uint64_t version_of(const std::string& document) const;
+  void on(const parts::document_text& x);
   void tick(std::uint64_t number);
 
 private:
-  void take(const registry::view_entry& x);
   void take_raised(const registry::view_change& x);
   void publish();
   [[nodiscard]] error read(std::string_view document, std::string_view text);
@@ -55,7 +52,6 @@ private:
   router::call_policy policy_; // As people have set it.
   monitor::raised_weights raised_;
   actors::wake_timer timer_; // For the end of a raised weight.
-  std::map<std::string, std::uint64_t, std::less<>> versions_; // By document.
 };
 
 /// Spawn function.

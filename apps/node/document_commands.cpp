@@ -1,6 +1,6 @@
 #include "apps/node/document_commands.hpp"
 
-#include "apps/node/admin.pb.h"
+#include "apps/node/documents.pb.h"
 #include "apps/node/line_diff.hpp"
 
 #include <algorithm>

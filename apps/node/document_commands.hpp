@@ -3,9 +3,6 @@
 #pragma once
 
 #include "actors/parts/command.hpp"
-#include "actors/rights.hpp"
-#include "registry/provider_controls.hpp"
-#include "router/choice/call_settings.hpp"
 
 #include <functional>
 #include <optional>
@@ -20,22 +17,6 @@ struct catalog_document {
   std::string_view
     remedy; ///< What to do when there is none: "'front set FILE' writes them"
 };
-
-inline constexpr auto front_document = catalog_document{
-  "front", "rules of the load balancer", "'front set FILE' writes them"};
-inline constexpr auto rules_document
-  = catalog_document{"rules", "rules for calls", "'rules set FILE' writes them"};
-inline constexpr auto service_document = catalog_document{
-  router::settings_changes::document, "settings of services",
-  "'service set SERVICE NAME=VALUE' adds one"};
-inline constexpr auto provider_document = catalog_document{
-  registry::provider_controls::document, "settings of providers",
-  "'help provider' says how to add one"};
-inline constexpr auto rights_document = catalog_document{
-  actors::rights_list::document, "rights of single people and programs",
-  "'rights set NAME RIGHT=PATTERNS' adds one"};
-inline constexpr auto issuers_document
-  = catalog_document{"issuers", "issuers of tokens", "'issuers set FILE' writes them"};
 
 /// Runs the actions set, diff, rollback, show and history. Returns nothing if `x` has another
 /// action.

@@ -1,10 +1,8 @@
 #include "apps/node/document_journal.hpp"
 
-#include "actors/parts/part.hpp"
-#include "apps/node/admin.pb.h"
-#include "apps/node/document_commands.hpp"
+#include "actors/parts/journal_note.hpp"
+#include "apps/node/documents.pb.h"
 #include "apps/node/line_diff.hpp"
-#include "monitor/journal/journal_actor.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -16,17 +14,6 @@ namespace {
 
 constexpr auto lines_max = std::size_t{6};
 constexpr auto line_bytes_max = std::size_t{120};
-
-monitor::event_kind kind_of(std::string_view document) {
-  if (document == rules_document.name)
-    return monitor::event_kind::rules;
-  if (document == service_document.name)
-    return monitor::event_kind::service;
-  if (document == rights_document.name || document == issuers_document.name)
-    return monitor::event_kind::keys;
-  return document == provider_document.name ? monitor::event_kind::provider
-                                            : monitor::event_kind::front;
-}
 
 /// The beginning of a long line. Does not cut a character of UTF-8, because messages and the
 /// stored journal cannot contain a part of one.
@@ -58,14 +45,14 @@ std::string summary_of_change(
 }
 
 void record_document(
-  const parts::asked& in, const std::string& name, const std::string& author) {
-  auto event = monitor::journal_event{
-    .kind = kind_of(name),
-    .node = {},
-    .subject = name,
+  const parts::asked& in, const parts::document& what, const std::string& author) {
+  const auto name = std::string{what.name};
+  auto event = parts::journal_note{
+    .kind = std::string{what.journal_kind},
     .text = name + " was changed",
-    .author = author};
-  event.time = in.node->context.clock->wall_time();
+    .author = author,
+    .subject = name,
+    .time = in.node->context.clock->wall_time()};
   auto query = v1::DocumentQuery{};
   query.set_name(name);
   in.ask(
@@ -75,7 +62,7 @@ void record_document(
         event.text = summary_of_change(
           name, x->versions(0).version(),
           x->versions_size() > 1 ? x->versions(1).text() : "", x->versions(0).text());
-      monitor::record(*board, std::move(event));
+      parts::note(*board, std::move(event));
     });
 }
 

@@ -1,6 +1,7 @@
 /// Tells the journal who has changed a text in the catalog, and what.
 #pragma once
 
+#include "actors/parts/document.hpp"
 #include "actors/parts/question.hpp"
 
 #include <cstdint>
@@ -11,7 +12,7 @@ namespace troupe::apps {
 
 /// Records a text that was just written. Reads the former version from the catalog.
 void record_document(
-  const parts::asked& in, const std::string& name, const std::string& author);
+  const parts::asked& in, const parts::document& what, const std::string& author);
 
 /// "service, version 812: -a timeout=1s; +a timeout=2s". Shows the first changed lines.
 [[nodiscard]] std::string summary_of_change(

@@ -1,30 +1,23 @@
-#include "apps/base/read_text.hpp"
-#include "apps/base/rule_file.hpp"
-#include "apps/node/admin.pb.h"
 #include "apps/node/authored_text.hpp"
-#include "apps/node/call_policy_actor.hpp"
-#include "apps/node/document_commands.hpp"
 #include "apps/node/document_journal.hpp"
-#include "apps/node/front_actor.hpp"
-#include "apps/node/front_file.hpp"
-#include "apps/node/issuer_file.hpp"
-#include "apps/node/parts.hpp"
-#include "apps/node/service_commands.hpp"
+#include "apps/node/documents.pb.h"
+#include "apps/node/documents_actor.hpp"
+#include "apps/node/documents_parts.hpp"
 #include "router/data/ask_data.hpp"
 #include "router/data/catalog_request.hpp"
-#include "router/service_client.hpp"
 
 #include <chrono>
 #include <functional>
+#include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 namespace troupe::apps {
 
 namespace {
 
 using namespace std::chrono_literals;
-using receiver = parts::receiver<parts::shown>;
 
 // Long enough for an election.
 constexpr auto catalog_deadline = duration{5s};
@@ -50,14 +43,29 @@ void ask_catalog(
     });
 }
 
-/// Adds the version that `follower` uses, if it exists, and replies.
-template <class Follower, class... Question>
+/// Finds a document that people can set.
+std::optional<parts::document>
+find_document(const parts::asked& in, const std::string& name) {
+  const auto documents = in.node->board->get<parts::document_list>();
+  for (const auto& x : documents.all)
+    if (x.name == name && x.check)
+      return x;
+  return std::nullopt;
+}
+
+bool shows_use_here(const parts::document& x, const parts::board& board) {
+  return x.shows_use && x.apply != nullptr && x.apply(board) != nullptr;
+}
+
+/// Adds the version that this node uses, unless the document does not show it, and replies.
 void reply_with_used(
-  const parts::asked& in, const Follower& follower, v1::DocumentQuery::Reply reply,
-  const parts::answer<v1::DocumentQuery>& to, const Question&... question) {
-  if (!follower)
+  const parts::asked& in, const std::string& name, v1::DocumentQuery::Reply reply,
+  const parts::answer<v1::DocumentQuery>& to) {
+  const auto follower = in.node->board->get<documents_actor>();
+  const auto what = find_document(in, name);
+  if (!follower || (what && !shows_use_here(*what, *in.node->board)))
     return to(std::move(reply));
-  in.self->request(follower, in.deadline, caf::get_atom_v, question...)
+  in.self->request(follower, in.deadline, caf::get_atom_v, name)
     .then(
       [to, reply](std::uint64_t used) mutable {
         reply.set_used(used);
@@ -83,20 +91,12 @@ void document_versions(
         row.set_text(std::move(text));
         row.set_author(std::move(author));
       }
-      if (name == front_document.name)
-        reply_with_used(in, in.node->board->get<front_actor>(), std::move(reply), to);
-      else if (
-        name == registered_servers_name || name == rights_document.name
-        || name == issuers_document.name)
-        to(std::move(reply));
-      else
-        reply_with_used(
-          in, in.node->board->get<call_policy_actor>(), std::move(reply), to, name);
+      reply_with_used(in, name, std::move(reply), to);
     });
 }
 
 void write_document(
-  const parts::asked& in, const v1::SetDocument& x,
+  const parts::asked& in, const parts::document& what, const v1::SetDocument& x,
   const parts::answer<v1::SetDocument>& to) {
   auto text = x.text();
   const auto author = in.who.empty() ? x.author() : in.who; // A name that is proven.
@@ -109,95 +109,51 @@ void write_document(
     put.expected = storage::has_version{x.expected()};
   ask_catalog<v1::SetDocument>(
     in, router::write_catalog(std::move(put), catalog_deadline), to,
-    [in, to, author,
-     name = x.name()](const storage::catalog_reply&, storage::position at) {
-      record_document(in, name, author);
+    [in, to, author, what](const storage::catalog_reply&, storage::position at) {
+      record_document(in, what, author);
       auto result = v1::SetDocument::Reply{};
       result.set_version(at.seq.value());
       to(std::move(result));
     });
 }
 
-error check_call_rules(const std::string& text) {
-  const auto rules = parse_rule_file(text, "line");
-  if (!rules)
-    return rules.error();
-  const auto findings = rule_findings(*rules, "line");
-  return findings.empty() ? error{} : fail(ec::invalid_argument, findings);
-}
-
-template <class T>
-error error_of(const expected<T>& x) {
-  return x ? error{} : x.error();
-}
-
-/// Calls `done` with the reason why this node could not use the text, or read it.
-void check_text(
-  const parts::asked& in, const std::string& name, const std::string& text,
-  std::function<void(error)> done) {
-  const auto front = in.node->board->get<front_actor>();
-  if (name == rules_document.name) {
-    done(check_call_rules(text));
-  } else if (name == registered_servers_name) {
-    auto servers = std::vector<router::registration>{};
-    done(read_value(text, servers));
-  } else if (name == service_document.name) {
-    done(error_of(router::settings_changes::parse(text)));
-  } else if (name == provider_document.name) {
-    done(error_of(registry::provider_controls::parse(text)));
-  } else if (name == rights_document.name) {
-    done(error_of(actors::rights_list::parse(text)));
-  } else if (name == issuers_document.name) {
-    done(error_of(parse_issuer_file(text, "line")));
-  } else if (name != front_document.name) {
-    done(fail(ec::not_found, "there is no document '" + name + "'"));
-  } else if (front) {
-    in.self->request(front, in.deadline, check_front_rules{text})
-      .then([done](caf::ok_atom) { done({}); }, [done](const error& why) { done(why); });
-  } else {
-    done(error_of(parse_front_rules(text, "front")));
-  }
+/// Calls `then` with the document if this node could use the text. Otherwise answers why not.
+template <class Query>
+void if_usable(
+  const parts::asked& in, const Query& x, const parts::answer<Query>& to,
+  const std::function<void(const parts::document&)>& then) {
+  const auto what = find_document(in, x.name());
+  if (!what)
+    return to.fail(fail(ec::not_found, "there is no document '" + x.name() + "'"));
+  what->check(in, x.text(), [found = *what, to, then](const error& wrong) {
+    if (wrong)
+      to.fail(wrong);
+    else
+      then(found);
+  });
 }
 
 void set_document(
   const parts::asked& in, const v1::SetDocument& x,
   const parts::answer<v1::SetDocument>& to) {
-  check_text(in, x.name(), x.text(), [in, x, to](const error& wrong) {
-    if (wrong)
-      to.fail(wrong);
-    else
-      write_document(in, x, to);
+  if_usable(in, x, to, [in, x, to](const parts::document& what) {
+    write_document(in, what, x, to);
   });
 }
 
 void check_document(
   const parts::asked& in, const v1::CheckDocument& x,
   const parts::answer<v1::CheckDocument>& to) {
-  check_text(in, x.name(), x.text(), [to](const error& wrong) {
-    if (wrong)
-      to.fail(wrong);
-    else
-      to({});
-  });
+  if_usable(in, x, to, [to](const parts::document&) { to({}); });
 }
 
 std::vector<actors::child_spec> documents_children(parts::environment& in) {
   const auto start = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
-    const auto actor = engine.spawn(
-      make_call_policy, &in.context, in.board->get<registry::registry_actor>(),
-      in.board->get<const router::service_client_environment*>()->router);
+    const auto actor = engine.spawn(make_documents, &in.context, in.board);
     in.board->put(actor);
     return actors::child_handle{actor};
   };
-  return {{"call-policy", start}};
-}
-
-error run_rules(const parts::asked& in, const parts::invocation& x, receiver to) {
-  if (const auto done = run_document_action(rules_document, in, x, to))
-    return *done;
-  return fail(
-    ec::invalid_argument, "unknown action '" + x.arguments.front()
-                            + "'; use set, check, diff, rollback, show or history");
+  return {{"documents", start}};
 }
 
 std::vector<parts::question> document_questions() {
@@ -212,27 +168,10 @@ parts::part documents_part() {
   return {
     .name = "documents",
     .stage = parts::part_stage::member,
-    .needs = {"data", "router"},
+    .needs = {"registry", "data"},
     .children = documents_children,
     .questions = document_questions(),
-    .commands
-    = {{.name = "rules",
-        .parameters = {{"ACTION", "", true}, {"FILE", file_parameter}},
-        .flags = {document_version_flag()},
-        .about = "show or change the rules for calls on all nodes",
-        .details
-        = "rules set FILE       replaces the rules\n"
-          "rules check FILE     looks for mistakes, and changes nothing\n"
-          "rules diff [FILE]    compares them with a file, or with the version before\n"
-          "rules rollback       goes back to the version before, or to --version N\n"
-          "rules show           shows the rules, or those of --version N\n"
-          "rules history        lists their versions\n"
-          "Rules choose the providers of calls, and say who may call. 'explain' shows "
-          "what they do.",
-        .effect = parts::command_effect::cluster,
-        .run = run_rules},
-       service_command(),
-       provider_command()},
+    .serves_documents = true,
   };
 }
 

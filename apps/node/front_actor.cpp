@@ -38,7 +38,6 @@ void front_actor_state::start(const front_actor_environment& environment) {
   if (!environment.has_port)
     return;
   used_.rules = environment.front->file_rules;
-  subscribe(front_rules_key);
   subscribe(registered_servers_name);
   subscribe(down_servers_name);
 }
@@ -113,10 +112,7 @@ std::uint64_t front_actor_state::on(const registry::push& x) {
     take_servers(x);
   else
     for (const auto& change : *x.changes)
-      if (x.wanted.name == down_servers_name)
-        suspect(change);
-      else if (change.entry.owner.is_catalog() && !change.removed)
-        take_rules(change.entry);
+      suspect(change);
   return x.number;
 }
 
@@ -147,13 +143,14 @@ void front_actor_state::take_servers(const registry::push& x) {
     apply();
 }
 
-void front_actor_state::take_rules(const registry::view_entry& x) {
-  const auto version = x.written.number;
-  auto rules = parse_front_rules(as_text(x.value), "front");
+void front_actor_state::on(const parts::document_text& x) {
+  if (!environment_.has_port)
+    return;
+  auto rules = parse_front_rules(x.text, "front");
   if (!rules)
     return environment_.context->log.error(
-      unusable_rules, "version", version, "why", sentence_of(rules.error()));
-  next_ = written_rules{std::move(*rules), version};
+      unusable_rules, "version", x.version, "why", sentence_of(rules.error()));
+  next_ = written_rules{std::move(*rules), x.version, x.done};
   apply();
 }
 
@@ -184,7 +181,9 @@ void front_actor_state::applied(const expected<router::checked_rules_ptr>& check
     for (const auto& server : (*checked)->left_out)
       log.warn(
         "the name of a registered server is not known", "server", to_string(server));
-    used_ = rules;
+    used_ = {rules.rules, rules.version};
+    if (rules.done)
+      rules.done({});
     if (is_new)
       log.info("the load balancer has new rules", "version", rules.version);
   } else {
@@ -208,7 +207,7 @@ front_actor::behavior_type make_front(
     [self](const check_front_rules& x) { return self->state.on(x); },
     [self](const server_health_news& x) { self->state.on(x); },
     [self](const registry::push& x) { return self->state.on(x); },
-    [self](caf::get_atom) { return self->state.version(); },
+    [self](const parts::document_text& x) { self->state.on(x); },
     [self](const front_rules_checked& x) { self->state.on(x); },
     [self](caf::tick_atom) { self->state.apply(); },
   };

@@ -1,9 +1,10 @@
-/// Connects the front of this node with the registry: follows the rules in the catalog and the
+/// Connects the front of this node with the cluster: applies the rules in the catalog, follows the
 /// servers that register themselves, and exchanges with other nodes which servers are down.
 #pragma once
 
 #include "actors/asio_loop.hpp"
 #include "actors/behavior.hpp"
+#include "actors/parts/document.hpp"
 #include "registry/messages.hpp"
 #include "registry/registry_actor.hpp"
 #include "router/front/registration.hpp"
@@ -99,8 +100,8 @@ using front_actor = caf::typed_actor<
   caf::reacts_to<server_health_news>,
   // From the registry.
   caf::replies_to<registry::push>::with<std::uint64_t>,
-  // The version of the rules that this node uses; 0 for those of its own file.
-  caf::replies_to<caf::get_atom>::with<std::uint64_t>,
+  // The rules in the catalog. A node without a port ignores them.
+  caf::reacts_to<parts::document_text>,
   // Private: the names of servers have been looked up, or should be again.
   caf::reacts_to<front_rules_checked>, caf::reacts_to<caf::tick_atom>>;
 
@@ -125,11 +126,11 @@ public:
   caf::result<caf::ok_atom> on(const check_front_rules& x);
   void on(const server_health_news& x);
   std::uint64_t on(const registry::push& x);
+  void on(const parts::document_text& x);
   void on(const front_rules_checked& x);
 
   /// Gives the newest rules and all registered servers to the front.
   void apply();
-  [[nodiscard]] std::uint64_t version() const { return used_.version; }
 
 private:
   using callback = std::function<void(const expected<router::checked_rules_ptr>&)>;
@@ -137,13 +138,13 @@ private:
   /// Rules as they were written, without registered servers.
   struct written_rules {
     router::front_rules rules;
-    std::uint64_t version = 0;
+    std::uint64_t version = 0;                // 0 for those of the node's own file.
+    std::function<void(const error&)> done{}; // Of the document, until they are in use.
   };
 
   void announce();
   void subscribe(std::string_view entries);
   void check(router::front_rules rules, callback done);
-  void take_rules(const registry::view_entry& x);
   void take_servers(const registry::push& x);
   void suspect(const registry::view_change& x) const;
   void applied(const expected<router::checked_rules_ptr>& checked);

@@ -2,8 +2,9 @@
 
 #include "actors/parts/readable.hpp"
 #include "apps/base/read_text.hpp"
-#include "apps/node/admin.pb.h"
 #include "apps/node/document_commands.hpp"
+#include "apps/node/documents.pb.h"
+#include "apps/node/front.pb.h"
 #include "apps/node/front_actor.hpp"
 
 #include <algorithm>
@@ -51,6 +52,9 @@ error run_servers(const parts::asked& in, const parts::invocation&, const receiv
     });
   return {};
 }
+
+constexpr auto front_document = catalog_document{
+  front_rules_key, "rules of the load balancer", "'front set FILE' writes them"};
 
 constexpr auto server_flag = std::string_view{"--server"};
 

@@ -1,10 +1,10 @@
 #include "actors/asio_loop.hpp"
 #include "apps/node/address_actor.hpp"
-#include "apps/node/admin.pb.h"
+#include "apps/node/front.pb.h"
 #include "apps/node/front_actor.hpp"
 #include "apps/node/front_commands.hpp"
 #include "apps/node/front_file.hpp"
-#include "apps/node/parts.hpp"
+#include "apps/node/front_parts.hpp"
 #include "cluster/client_keys.hpp"
 #include "cluster/identity_store.hpp"
 #include "router/data/data_client_actor.hpp"
@@ -14,10 +14,12 @@
 #include "router/service_http_door.hpp"
 
 #include <chrono>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include <caf/send.hpp>
 
@@ -188,6 +190,45 @@ void servers(
   to(std::move(reply));
 }
 
+// -- the documents
+
+/// Only a node with a load balancer can look up the names of servers.
+void check_front_text(
+  const parts::asked& in, const std::string& text,
+  const std::function<void(const error&)>& done) {
+  if (const auto front = in.node->board->get<front_actor>()) {
+    in.self->request(front, in.deadline, check_front_rules{text})
+      .then([done](caf::ok_atom) { done({}); }, [done](const error& why) { done(why); });
+    return;
+  }
+  const auto rules = parse_front_rules(text, "front");
+  done(rules ? error{} : rules.error());
+}
+
+void check_added_servers(
+  const parts::asked&, const std::string& text,
+  const std::function<void(const error&)>& done) {
+  auto added = std::vector<router::registration>{};
+  done(read_value(text, added));
+}
+
+std::vector<parts::document> front_documents() {
+  return {
+    {.name = front_rules_key,
+     .journal_kind = "front",
+     .check = check_front_text,
+     .apply = &parts::sent_to<front_actor>,
+     .shows_use = true},
+    // The actor reads it from the registry, together with the servers that nodes announce.
+    {.name = registered_servers_name,
+     .journal_kind = "front",
+     .check = check_added_servers}};
+}
+
+std::string_view front_port_setting(const config_set& config) {
+  return config.of<router::front_config>().is_on() ? "front.listen" : "";
+}
+
 } // namespace
 
 parts::part front_part() {
@@ -201,6 +242,8 @@ parts::part front_part() {
     .open_port = open_port,
     .questions = {parts::seeing(parts::answering(servers))},
     .commands = {front_command()},
+    .documents = front_documents(),
+    .port_setting = front_port_setting,
   };
 }
 

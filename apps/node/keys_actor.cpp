@@ -1,7 +1,8 @@
 #include "apps/node/keys_actor.hpp"
 
+#include "actors/base/bytes.hpp"
 #include "apps/base/own_keys.hpp"
-#include "apps/node/document_commands.hpp"
+#include "apps/node/access_commands.hpp"
 #include "apps/node/issuer_file.hpp"
 #include "router/data/ask_data.hpp"
 #include "router/data/catalog_request.hpp"
@@ -10,15 +11,12 @@
 #include <utility>
 #include <vector>
 
-#include <caf/actor_cast.hpp>
-
 namespace troupe::apps {
 
 namespace {
 
 using namespace std::chrono_literals;
 
-constexpr auto subscribe_deadline = 10s;
 constexpr auto read_deadline = duration{5s};
 constexpr auto file_bytes_max = std::size_t{1} << 20;
 
@@ -123,7 +121,7 @@ error load_checks(disk& files, const client_checks& to) {
 keys_actor::behavior_type make_keys(
   keys_actor::pointer self, const actors::actor_context* context, const keys_files& files,
   cluster::tls_keys* keys, const client_checks& checks,
-  const registry::registry_actor& registry, const router::data_client_actor& catalog) {
+  const router::data_client_actor& catalog) {
   actors::install_defaults(self, context);
   if (catalog)
     read_texts(
@@ -131,14 +129,6 @@ keys_actor::behavior_type make_keys(
       {revoked_keys, issuers_document.name, rights_document.name});
   else if (has_no_rights_file(*files.data))
     checks.rights->replace({});
-  for (const auto name : {revoked_keys, rights_document.name, issuers_document.name})
-    self
-      ->request(
-        registry, subscribe_deadline,
-        registry::subscribe_entries{
-          {registry::entry_kind::config, std::string{name}},
-          caf::actor_cast<registry::registry_listener>(self)})
-      .then([](caf::ok_atom) {}, [self](error& why) { self->quit(std::move(why)); });
   return {
     [=](caf::put_atom, const std::string& text) -> caf::result<caf::ok_atom> {
       if (auto why = replace_cluster_key(files.key_file, text, *keys))
@@ -147,26 +137,16 @@ keys_actor::behavior_type make_keys(
         "cluster key replaced", "in_use", keys->keys()->cluster_keys()[0]);
       return caf::ok_atom_v;
     },
-    [=](const registry::push& x) {
-      for (const auto& change : *x.changes) {
-        if (!change.entry.owner.is_catalog() || change.removed)
-          continue;
-        const auto& name = x.wanted.name;
-        if (
-          const auto wrong
-          = use_text(name, as_text(change.entry.value), checks, keys->revoked())) {
-          context->log.error(
-            "a new text in the catalog cannot be used; the former one stays", "name",
-            name, "why", wrong);
-          continue;
-        }
-        if (auto why = replace_file(*files.data, name, change.entry.value)) {
-          context->log.error(
-            "a text about keys cannot be stored", "name", name, "why", why);
-          self->quit(std::move(why));
-        }
+    [=](const parts::document_text& x) {
+      const auto wrong = use_text(x.name, x.text, checks, keys->revoked());
+      x.done(wrong);
+      if (wrong)
+        return;
+      if (auto why = replace_file(*files.data, x.name, as_bytes(x.text))) {
+        context->log.error(
+          "a text about keys cannot be stored", "name", x.name, "why", why);
+        self->quit(std::move(why));
       }
-      return x.number;
     }};
 }
 

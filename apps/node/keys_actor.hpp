@@ -5,13 +5,12 @@
 
 #include "actors/base/disk.hpp"
 #include "actors/behavior.hpp"
+#include "actors/parts/document.hpp"
 #include "actors/rights.hpp"
 #include "cluster/client_keys.hpp"
 #include "cluster/tls_channel.hpp"
-#include "registry/registry_actor.hpp"
 #include "router/data/data_client_actor.hpp"
 
-#include <cstdint>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -40,8 +39,8 @@ using keys_actor = caf::typed_actor<
   // Replaces the content of the key file. Fails if it is no cluster key, or if the node has
   // its key from the environment.
   caf::replies_to<caf::put_atom, std::string>::with<caf::ok_atom>,
-  // From the registry.
-  caf::replies_to<registry::push>::with<std::uint64_t>>;
+  // Revoked keys, rights or issuers.
+  caf::reacts_to<parts::document_text>>;
 
 struct keys_files {
   disk* data = nullptr; ///< Of the node's data directory.
@@ -55,6 +54,6 @@ struct keys_files {
 keys_actor::behavior_type make_keys(
   keys_actor::pointer self, const actors::actor_context* context, const keys_files& files,
   cluster::tls_keys* keys, const client_checks& checks,
-  const registry::registry_actor& registry, const router::data_client_actor& catalog);
+  const router::data_client_actor& catalog);
 
 } // namespace troupe::apps

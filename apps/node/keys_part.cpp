@@ -1,12 +1,13 @@
+#include "actors/parts/journal_note.hpp"
+#include "apps/base/own_keys.hpp"
 #include "apps/node/access_commands.hpp"
-#include "apps/node/admin.pb.h"
+#include "apps/node/access_parts.hpp"
+#include "apps/node/issuer_file.hpp"
+#include "apps/node/keys.pb.h"
 #include "apps/node/keys_actor.hpp"
-#include "apps/node/node_config.hpp"
-#include "apps/node/parts.hpp"
 #include "cluster/client_keys.hpp"
 #include "cluster/founding.hpp"
 #include "cluster/identity_store.hpp"
-#include "monitor/journal/journal_actor.hpp"
 #include "router/data/catalog_request.hpp"
 #include "router/data/data_client_actor.hpp"
 
@@ -15,6 +16,7 @@
 #include <sstream>
 #include <string>
 #include <utility>
+#include <vector>
 
 namespace troupe::apps {
 
@@ -51,11 +53,10 @@ std::vector<actors::child_spec> keys_children(parts::environment& in) {
       = std::ranges::count(founders, in.board->get<cluster::stored_identity>().id) > 0;
     const auto actor = in.spawn_blocking(
       make_keys, &in.context,
-      keys_files{in.board->get<disk*>(), in.config_of<node_config>().key_file}, keys,
+      keys_files{in.board->get<disk*>(), in.board->get<key_file_path>().path}, keys,
       client_checks{
         in.board->get<std::shared_ptr<actors::rights_book>>(),
         in.board->get<std::shared_ptr<cluster::client_gate>>()},
-      in.board->get<registry::registry_actor>(),
       is_founder ? router::data_client_actor{}
                  : in.board->get<router::data_client_actor>());
     in.board->put(actor);
@@ -64,13 +65,29 @@ std::vector<actors::child_spec> keys_children(parts::environment& in) {
   return {{"keys", start}};
 }
 
-void record_keys(const parts::asked& in, std::string node, std::string text) {
-  monitor::record(
-    *in.node->board, {.kind = monitor::event_kind::keys,
-                      .node = node,
-                      .subject = node.empty() ? "keys" : node,
-                      .text = std::move(text),
-                      .author = in.who});
+std::vector<parts::document> access_documents() {
+  const auto to_keys = &parts::sent_to<keys_actor>;
+  const auto parse_issuers
+    = [](const std::string& text) { return parse_issuer_file(text, "line"); };
+  return {
+    {.name = revoked_keys, .journal_kind = "keys", .apply = to_keys},
+    {.name = rights_document.name,
+     .journal_kind = "keys",
+     .check = parts::parsed_by(&actors::rights_list::parse),
+     .apply = to_keys},
+    {.name = issuers_document.name,
+     .journal_kind = "keys",
+     .check = parts::parsed_by(parse_issuers),
+     .apply = to_keys}};
+}
+
+void record_keys(const parts::asked& in, const std::string& node, std::string text) {
+  parts::note(
+    in, {.kind = "keys",
+         .text = std::move(text),
+         .author = in.who,
+         .node = node,
+         .subject = node.empty() ? "keys" : node});
 }
 
 const auto no_key = fail(ec::wrong_state, "the nodes use no key");
@@ -216,6 +233,7 @@ parts::part keys_part() {
         .run = run_revoke},
        rights_command(),
        issuers_command()},
+    .documents = access_documents(),
   };
 }
 

@@ -4,6 +4,7 @@
 #include "actors/parts/codecs_wire.hpp"
 #include "actors/supervisor_actor.hpp"
 #include "apps/base/build_words.hpp"
+#include "apps/base/own_keys.hpp"
 #include "apps/node/leave_event.hpp"
 #include "apps/node/lifecycle_actor.hpp"
 #include "apps/node/node_config.hpp"
@@ -101,7 +102,7 @@ node::node(
     : in_{environment}, config_{std::move(config)}, identity_{std::move(identity)},
       ended_{std::move(ended)} {
   publish_facts(std::move(services));
-  for (const auto& part : node_parts()) {
+  for (const auto& part : *in_.part_list) {
     const auto name = std::string{part.name};
     environments_.push_back(
       {.engine = in_.engine,
@@ -126,6 +127,7 @@ void node::publish_facts(service_maker services) {
   board_.put(in_.shards);
   board_.put(in_.faults);
   board_.put(in_.keys);
+  board_.put(key_file_path{config_.of<node_config>().key_file});
   board_.put(identity_);
   board_.put(identity_.agreed.value_or(cluster::charter{}));
   board_.put(member_of(config_, identity_));
@@ -143,16 +145,21 @@ void node::publish_facts(service_maker services) {
   for (const auto& x : seeds_of(config_))
     seeds.addresses.push_back(to_string(x));
   board_.put(std::move(seeds));
+  auto documents = parts::document_list{};
+  for (const auto& part : *in_.part_list)
+    documents.all.insert(
+      documents.all.end(), part.documents.begin(), part.documents.end());
+  board_.put(std::move(documents));
 }
 
 parts::environment& node::environment_of(std::string_view part) {
-  const auto& all = node_parts();
+  const auto& all = *in_.part_list;
   const auto found = std::ranges::find(all, part, &parts::part::name);
   return environments_.at(static_cast<std::size_t>(found - all.begin()));
 }
 
 error node::open_ports() {
-  for (const auto& part : node_parts()) {
+  for (const auto& part : *in_.part_list) {
     if (part.open_port == nullptr)
       continue;
     auto port = part.open_port(environment_of(part.name));
@@ -224,7 +231,7 @@ void node::enter(node_phase phase) {
 
 std::vector<actors::child_spec> node::children_of(parts::part_stage stage) {
   auto result = std::vector<actors::child_spec>{};
-  for (const auto& part : node_parts())
+  for (const auto& part : *in_.part_list)
     if (part.stage == stage && part.children != nullptr)
       for (auto& child : part.children(environment_of(part.name)))
         result.push_back(std::move(child));
@@ -296,7 +303,7 @@ expected<actors::child_handle> node::start_admin() {
   auto questions = std::vector<parts::question>{};
   auto commands = std::vector<parts::command>{};
   auto names = std::vector<parts::name_source>{};
-  for (const auto& part : node_parts()) {
+  for (const auto& part : *in_.part_list) {
     questions.insert(questions.end(), part.questions.begin(), part.questions.end());
     commands.insert(commands.end(), part.commands.begin(), part.commands.end());
     names.insert(names.end(), part.names.begin(), part.names.end());

@@ -19,6 +19,7 @@
 #include "actors/transport.hpp"
 #include "apps/inject/parts.hpp"
 #include "apps/node/messages.hpp"
+#include "apps/node/parts.hpp"
 #include "apps/node/service_environment.hpp"
 #include "cluster/identity_store.hpp"
 #include "cluster/tls_channel.hpp"
@@ -52,6 +53,8 @@ struct node_environment {
   actors::event_loops* loops = nullptr; ///< Null in simulations.
   std::optional<fault_seams> faults{};  ///< Only in nodes that accept injected faults.
   cluster::tls_keys* keys = nullptr;    ///< Null: nobody needs a key.
+  /// Some or all of `node_parts()`, in start order.
+  const std::vector<parts::part>* part_list = &node_parts();
 };
 
 /// Registers the codecs of all parts, so that their messages can be sent to other nodes.
@@ -122,7 +125,7 @@ private:
   actors::directory directory_;
   parts::board board_;
   std::vector<kept_object> kept_;
-  std::deque<parts::environment> environments_; // In the order of node_parts().
+  std::deque<parts::environment> environments_; // In the order of the parts.
   std::vector<std::unique_ptr<parts::port>> ports_;
   actors::supervisor_actor root_; // Only for the thread that starts and stops the node.
 };

@@ -1,12 +1,11 @@
 #include "apps/node/node_config.hpp"
 
+#include "apps/node/parts.hpp"
 #include "cluster/link_config.hpp"
 #include "monitor/http_door_config.hpp"
 #include "router/data/data_calls.hpp"
-#include "router/front_config.hpp"
 #include "router/resp/parser.hpp"
 #include "router/resp_door_config.hpp"
-#include "router/sql/config.hpp"
 
 #include <algorithm>
 #include <array>
@@ -162,13 +161,14 @@ error check_roles(const config_set& config) {
                       + ", but this node is a founder, which needs the role management");
   if (node.has(node_role::access))
     return {};
-  for (const auto& [key, is_on] :
-       {std::pair{"front.listen", config.of<router::front_config>().is_on()},
-        std::pair{"sql.listen", config.of<router::sql_config>().is_on()}})
-    if (is_on)
+  for (const auto& part : node_parts()) {
+    if (part.port_setting == nullptr)
+      continue;
+    if (const auto key = part.port_setting(config); !key.empty())
       return invalid_setting(
-        "node.roles", "is " + print_value(node.roles) + ", but " + key
+        "node.roles", "is " + print_value(node.roles) + ", but " + std::string{key}
                         + " is set; add the role access, or remove that setting");
+  }
   return {};
 }
 

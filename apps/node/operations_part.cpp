@@ -1,9 +1,10 @@
+#include "apps/node/operations_part.hpp"
+
 #include "actors/base/config.hpp"
 #include "actors/parts/journal_note.hpp"
 #include "actors/parts/view.hpp"
 #include "apps/node/operations.pb.h"
 #include "apps/node/order_nodes.hpp"
-#include "apps/node/parts.hpp"
 #include "storage/record.hpp"
 
 #include <algorithm>

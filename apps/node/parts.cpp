@@ -2,6 +2,12 @@
 
 #include "apps/inject/parts.hpp"
 #include "apps/jobs/parts.hpp"
+#include "apps/node/access_parts.hpp"
+#include "apps/node/call_policy_part.hpp"
+#include "apps/node/documents_parts.hpp"
+#include "apps/node/front_parts.hpp"
+#include "apps/node/operations_part.hpp"
+#include "apps/node/sql_group_parts.hpp"
 #include "cluster/parts.hpp"
 #include "monitor/alerts/parts.hpp"
 #include "monitor/capacity/parts.hpp"
@@ -44,9 +50,10 @@ const std::vector<parts::part>& node_parts() {
     front_part(),
     router::sql_part(),
     sql_group_part(),
-    documents_part(),
+    call_policy_part(),
     operations_part(),
     keys_part(),
+    documents_part(),
     services_part(),
   });
   return result;

@@ -2,7 +2,7 @@
 
 #include "actors/base/config_value.hpp"
 #include "actors/base/nearest.hpp"
-#include "apps/node/document_commands.hpp"
+#include "apps/node/call_documents.hpp"
 #include "registry/admin.pb.h"
 
 #include <algorithm>

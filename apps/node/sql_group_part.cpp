@@ -1,11 +1,11 @@
 #include "actors/asio_loop.hpp"
 #include "actors/parts/ask_admin_actor.hpp"
-#include "apps/node/parts.hpp"
+#include "actors/parts/journal_note.hpp"
 #include "apps/node/sql_commands.hpp"
+#include "apps/node/sql_group_parts.hpp"
 #include "apps/node/sql_group_questions.hpp"
 #include "apps/node/sql_server_questions.hpp"
 #include "cluster/identity_store.hpp"
-#include "monitor/journal/journal_actor.hpp"
 #include "router/sql/config.hpp"
 #include "router/sql/parts.hpp"
 #include "router/sql_group/config.hpp"
@@ -147,10 +147,10 @@ expected<actors::child_handle> start_groups(parts::environment& in) {
       measure_disk(*names, self, x, done);
     },
     [board = in.board](const std::string& group, const std::string& text) {
-      monitor::record(
-        *board, {.kind = monitor::event_kind::master,
-                 .subject = "sql " + group,
-                 .text = "databases " + group + ": " + text});
+      parts::note(
+        *board, {.kind = "master",
+                 .text = "databases " + group + ": " + text,
+                 .subject = "sql " + group});
     }});
   const auto actor = in.engine->spawn(
     router::make_sql_groups,

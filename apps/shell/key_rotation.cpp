@@ -5,7 +5,7 @@
 #include "apps/base/key_command.hpp"
 #include "apps/base/own_keys.hpp"
 #include "apps/inject/members.hpp"
-#include "apps/node/admin.pb.h"
+#include "apps/node/keys.pb.h"
 #include "apps/shell/text_table.hpp"
 
 #include <array>

@@ -1,6 +1,7 @@
 #include "actors/asio_loop.hpp"
 #include "actors/base/config_value.hpp"
 #include "actors/parts/ask_admin_actor.hpp"
+#include "actors/parts/parts.pb.h"
 #include "actors/parts/view.hpp"
 #include "cluster/admin.pb.h"
 #include "cluster/ask_peer_actor.hpp"
@@ -127,6 +128,24 @@ void add_databases(const sql::v1::StatusQuery::Reply& x, NodeFactsQuery::Reply& 
     to.set_server(row.server());
     to.set_state(row.state());
   }
+}
+
+void list_failing_jobs(
+  const parts::asked& in, const FailingJobsQuery&,
+  const parts::answer<FailingJobsQuery>& to) {
+  using parts::v1::JobFailuresQuery;
+  in.ask(JobFailuresQuery{}, [to](const expected<JobFailuresQuery::Reply>& x) {
+    if (!x)
+      return to.fail(x.error());
+    auto reply = FailingJobsQuery::Reply{};
+    reply.set_count(x->count());
+    for (const auto& job : x->jobs()) {
+      auto& row = *reply.add_jobs();
+      row.set_name(job.name());
+      row.set_why(job.why());
+    }
+    to(std::move(reply));
+  });
 }
 
 void check_node(
@@ -372,7 +391,8 @@ parts::part alerts_part() {
     .questions
     = {parts::seeing(parts::answering(list)), parts::answering(acknowledge),
        parts::seeing(parts::answering(check_cluster)),
-       parts::seeing(parts::answering(check_node))},
+       parts::seeing(parts::answering(check_node)),
+ parts::seeing(parts::answering(list_failing_jobs))},
     .commands
     = {{.name = "alerts",
         .parameters = {{"ACTION"}, {"ID"}},

@@ -1,5 +1,6 @@
 #include "monitor/alerts/alerts_wire.hpp"
 
+#include "actors/base/iso_time.hpp"
 #include "actors/parts/command.hpp"
 #include "cluster/uuid_wire.hpp"
 #include "monitor/alerts/alerts.pb.h"

@@ -1,8 +1,7 @@
 #include "monitor/journal/journal_event.hpp"
 
 #include <array>
-#include <chrono>
-#include <cstdio>
+#include <cstddef>
 
 namespace troupe::monitor {
 
@@ -31,22 +30,6 @@ std::span<const event_kind> all_event_kinds() { return known_kinds; }
 std::string_view to_string(event_kind x) {
   const auto index = static_cast<std::size_t>(x) - 1;
   return index < names.size() ? names.at(index) : "unknown"; // Of a newer version.
-}
-
-std::string iso_time(wall_point x) {
-  using namespace std::chrono;
-  const auto since_1970 = floor<milliseconds>(x.time_since_epoch());
-  const auto days_since = floor<days>(since_1970);
-  const auto date = year_month_day{sys_days{days_since}};
-  const auto time = hh_mm_ss{since_1970 - days_since};
-  auto text = std::array<char, 64>{};
-  const auto length = std::snprintf(
-    text.data(), text.size(), "%04d-%02u-%02uT%02d:%02d:%02d.%03dZ",
-    static_cast<int>(date.year()), static_cast<unsigned>(date.month()),
-    static_cast<unsigned>(date.day()), static_cast<int>(time.hours().count()),
-    static_cast<int>(time.minutes().count()), static_cast<int>(time.seconds().count()),
-    static_cast<int>(time.subseconds().count()));
-  return {text.data(), static_cast<std::size_t>(length)};
 }
 
 } // namespace troupe::monitor

@@ -55,7 +55,4 @@ struct journal_event {
   friend bool operator==(const journal_event&, const journal_event&) = default;
 };
 
-/// "2026-12-22T21:54:26.120Z"
-[[nodiscard]] std::string iso_time(wall_point x);
-
 } // namespace troupe::monitor

@@ -1,5 +1,6 @@
 #include "actors/base/assert.hpp"
 #include "actors/base/config_value.hpp"
+#include "actors/base/iso_time.hpp"
 #include "actors/parts/journal_note.hpp"
 #include "actors/parts/view.hpp"
 #include "cluster/identity_store.hpp"
@@ -44,9 +45,13 @@ std::vector<actors::child_spec> journal_children(parts::environment& in) {
         all_event_kinds(), x.kind, [](event_kind y) { return to_string(y); });
       TROUPE_ASSERT(kind != all_event_kinds().end());
       caf::anon_send(
-        actor,
-        journal_event{
-          .kind = *kind, .text = std::move(x.text), .author = std::move(x.author)});
+        actor, journal_event{
+                 .kind = *kind,
+                 .node = std::move(x.node),
+                 .subject = std::move(x.subject),
+                 .text = std::move(x.text),
+                 .author = std::move(x.author),
+                 .time = x.time});
     }});
     return actors::child_handle{actor};
   };

@@ -34,6 +34,15 @@ TEST_CASE("part: each starts after those that it needs, otherwise in the given o
     == names{"http", "links", "shards", "data"});
 }
 
+TEST_CASE("part: one that serves documents starts after all that have some") {
+  CHECK(
+    names_in_start_order(
+      {{.name = "documents", .serves_documents = true},
+       {.name = "front", .documents = {{"front", "front"}}},
+       {.name = "services"}})
+    == names{"front", "documents", "services"});
+}
+
 TEST_CASE("board: a value is found by its type, and replaced by the next") {
   auto subject = board{};
   CHECK(subject.get<int>() == 0);

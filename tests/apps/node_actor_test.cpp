@@ -1,7 +1,10 @@
 /// A node of one, as actors: how it comes to life and how it ends.
 #include "actors/sim/disk.hpp"
+#include "apps/node/documents.pb.h"
 #include "apps/node/node.hpp"
 #include "apps/node/node_config.hpp"
+#include "monitor/alerts/alerts.pb.h"
+#include "monitor/journal/journal.pb.h"
 #include "router/external_calls_actor.hpp"
 #include "storage/memory_store.hpp"
 #include "storage/storage_config.hpp"
@@ -79,7 +82,8 @@ struct node_fixture {
            .observer = &replicas},
         .log = &sink,
         .seed = 1,
-        .pid = 1},
+        .pid = 1,
+        .part_list = &part_list},
       config, *identity,
       [this](const service_environment& x) {
         environment = x;
@@ -127,6 +131,7 @@ struct node_fixture {
     [this] { return system.clock()->wall_time(); },
     [this](std::string_view line) { lines.emplace_back(line); }};
   config_set config = lone_config();
+  std::vector<parts::part> part_list = node_parts();
   std::vector<router::service_definition> services;
   std::optional<service_environment> environment;
   bool leaves_early = false; ///< While it joins.
@@ -134,6 +139,81 @@ struct node_fixture {
   std::vector<error> ends;
   faulty_replicas replicas;
   std::optional<node> subject;
+};
+
+/// A document that accepts all texts but "wrong", and can use all but "useless".
+parts::document greeting_document() {
+  const auto check = [](const std::string& text) -> expected<std::string> {
+    if (text == "wrong")
+      return fail(ec::invalid_argument, "no greeting");
+    return text;
+  };
+  const auto use = [](const parts::board&) -> parts::document_apply {
+    return [](const parts::document_text& x) {
+      x.done(x.text.ends_with("useless") ? fail(ec::wrong_state, "no use") : error{});
+    };
+  };
+  return {"greeting", "rules", parts::parsed_by(check), use, true};
+}
+
+/// A node that the test asks questions. It has a part of the test, with a document.
+struct asked_node_fixture : node_fixture {
+  void start_without(const std::set<std::string_view>& names) {
+    const auto removed = std::erase_if(
+      part_list, [&](const parts::part& x) { return names.contains(x.name); });
+    REQUIRE(removed == names.size());
+    part_list.push_back(
+      {.name = "test",
+       .prepare = [](parts::environment& in) { in.board->put(in.names); },
+       .documents = {greeting_document()}});
+    part_list = parts::in_start_order(part_list);
+    make_node();
+    subject->start();
+    system.advance(10s);
+    REQUIRE(subject->phase() == node_phase::ready);
+  }
+
+  template <class Query>
+  expected<typename Query::Reply> ask(const Query& query) {
+    const auto admin = caf::actor_cast<parts::admin_actor>(
+      subject->board().get<actors::directory*>()->find(parts::admin_name));
+    auto pending = system.self()->request(
+      admin, 9s,
+      parts::admin_request{
+        parts::method_of(Query::descriptor()), parts::serialize(query), 8s});
+    system.advance(10s);
+    auto reply = typename Query::Reply{};
+    auto trouble = error{};
+    pending.receive(
+      [&](const parts::admin_reply& x) { CHECK(parts::parse(x.body, reply)); },
+      [&](const error& why) { trouble = why; });
+    if (trouble)
+      return trouble;
+    return reply;
+  }
+
+  expected<v1::SetDocument::Reply> set(const std::string& name, const std::string& text) {
+    auto query = v1::SetDocument{};
+    query.set_name(name);
+    query.set_text(text);
+    query.set_author("ann@desk");
+    return ask(query);
+  }
+
+  /// Sets a text that must be accepted, and returns its version.
+  std::uint64_t write(const std::string& name, const std::string& text) {
+    const auto written = set(name, text);
+    REQUIRE(written);
+    return written->version();
+  }
+
+  std::optional<std::uint64_t> used(const std::string& name) {
+    auto query = v1::DocumentQuery{};
+    query.set_name(name);
+    const auto found = ask(query);
+    REQUIRE(found);
+    return found->has_used() ? std::optional{found->used()} : std::nullopt;
+  }
 };
 
 /// Answers with what it was called with.
@@ -408,6 +488,71 @@ TEST_CASE_FIXTURE(node_fixture, "node: one that leaves finishes the calls under 
   }
   REQUIRE(ends.size() == 1);
   CHECK_FALSE(ends.front());
+}
+
+TEST_CASE_FIXTURE(
+  asked_node_fixture, "node: it works without SQL and the load balancer") {
+  services = {echo_service()};
+  start_without({"sql", "sql-groups", "front"});
+  call("test.Echo", "Echo");
+  system.advance(2s);
+  REQUIRE(heard.size() == 1);
+  CHECK(heard[0].content == "hi");
+  CHECK(ask(alerts::v1::NodeFactsQuery{}));
+  CHECK(ask(alerts::v1::FailingJobsQuery{}));
+  const auto version = write("rules", "# None yet.\n");
+  CHECK(used("rules") == version);
+  const auto front = set("front", "");
+  REQUIRE_FALSE(front);
+  CHECK(front.error() == ec::not_found);
+  subject->leave();
+  system.advance(30s);
+  REQUIRE(ends.size() == 1);
+  CHECK_FALSE(ends.front());
+}
+
+TEST_CASE_FIXTURE(asked_node_fixture, "node: a part's document is checked and applied") {
+  start_without({});
+  CHECK(used("greeting") == 0U);
+  const auto wrong = set("greeting", "wrong");
+  REQUIRE_FALSE(wrong);
+  CHECK(wrong.error() == ec::invalid_argument);
+  const auto version = write("greeting", "hello");
+  CHECK(used("greeting") == version);
+  CHECK(write("greeting", "useless") > version);
+  CHECK(used("greeting") == version);
+  CHECK(logged_count("cannot be used; the former one stays") == 1);
+}
+
+TEST_CASE_FIXTURE(asked_node_fixture, "node: the journal says who has set a document") {
+  start_without({});
+  const auto kinds = std::map<std::string, std::string>{
+    {"front", "front"},     {"front.servers", "front"}, {"rules", "rules"},
+    {"service", "service"}, {"provider", "provider"},   {"rights", "keys"},
+    {"issuers", "keys"}};
+  for (const auto& each : kinds) {
+    CAPTURE(each.first);
+    const auto version = write(each.first, "");
+    auto query = journal::v1::EventsQuery{};
+    query.set_kind(each.second);
+    const auto found = ask(query);
+    REQUIRE(found);
+    REQUIRE_FALSE(found->events().empty());
+    const auto& last = *found->events().rbegin();
+    CHECK(last.subject() == each.first);
+    CHECK(last.author() == "ann@desk");
+    CHECK(last.text() == each.first + ", version " + std::to_string(version));
+  }
+}
+
+TEST_CASE_FIXTURE(
+  asked_node_fixture, "node: some documents show no use, or cannot be set") {
+  start_without({});
+  CHECK_FALSE(used("front").has_value()); // This node has no load balancer.
+  CHECK_FALSE(used("rights").has_value());
+  const auto revoked = set("revoked-keys", "");
+  REQUIRE_FALSE(revoked);
+  CHECK(revoked.error() == ec::not_found);
 }
 
 } // namespace troupe::apps

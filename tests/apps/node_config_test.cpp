@@ -8,9 +8,11 @@
 #include "router/data/data_calls.hpp"
 #include "router/data/data_router_config.hpp"
 #include "router/data/forwards.hpp"
+#include "router/front_config.hpp"
 #include "router/resp/parser.hpp"
 #include "router/resp/pipeline.hpp"
 #include "router/resp_door_config.hpp"
+#include "router/sql/config.hpp"
 
 #include <functional>
 #include <string>
@@ -38,6 +40,16 @@ std::vector<founder> three_founders() {
     {node_name{"n1"}, {"127.0.0.1", 7400}},
     {node_name{"n2"}, {"127.0.0.1", 7402}},
     {node_name{"n3"}, {"127.0.0.1", 7403}}};
+}
+
+TEST_CASE("node_config: a part's port for clients needs the role access") {
+  auto config = config_of("n1");
+  config.of<node_config>().roles = {cluster::node_role::management};
+  CHECK_FALSE(check_together(config));
+  config.of<router::sql_config>().listen = {"127.0.0.1", 3400};
+  CHECK(render(check_together(config)).find("sql.listen is set") != std::string::npos);
+  config.of<router::front_config>().listen = {"127.0.0.1", 8080};
+  CHECK(render(check_together(config)).find("front.listen is set") != std::string::npos);
 }
 
 TEST_CASE("node_config: the defaults are valid once completed") {

@@ -1,3 +1,4 @@
+#include "actors/base/iso_time.hpp"
 #include "monitor/journal/journal_page.hpp"
 #include "monitor/journal/journal_queue.hpp"
 #include "monitor/journal/journal_wire.hpp"

@@ -1,0 +1,13 @@
+/// Writes wall-clock times for people and for JSON.
+#pragma once
+
+#include "actors/base/time.hpp"
+
+#include <string>
+
+namespace troupe {
+
+/// "2026-12-22T21:54:26.120Z"
+[[nodiscard]] std::string iso_time(wall_point x);
+
+} // namespace troupe

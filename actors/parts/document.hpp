@@ -1,0 +1,84 @@
+/// A document is a text in the catalog that applies to all nodes, such as the rules for calls.
+///
+/// The part that uses a document describes it in `part::documents`. The part `documents`
+/// stores its versions, tells the journal who has changed it, and passes each version on.
+#pragma once
+
+#include "actors/base/error.hpp"
+#include "actors/parts/board.hpp"
+#include "actors/parts/question.hpp"
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include <caf/allowed_unsafe_message_type.hpp>
+#include <caf/send.hpp>
+
+namespace troupe::parts {
+
+/// A version of a document, on its way to the part that uses it.
+struct document_text {
+  std::string name;
+  std::string text; ///< As it is stored: its first line may be a comment with the author.
+  std::uint64_t version = 0;
+
+  /// Without an error: this node uses the version. With one: it cannot, which is logged. As
+  /// long as it is not called, the former version counts as used. Safe from any thread.
+  std::function<void(const error&)> done;
+};
+
+/// Calls `done` with the reason why this node could not use `text`, or with no error. Runs
+/// in the admin actor.
+using document_check = std::function<void(
+  const asked&, const std::string& text, const std::function<void(const error&)>& done)>;
+
+/// Receives the versions of a document, oldest first. Must not block.
+using document_apply = std::function<void(document_text)>;
+
+struct document {
+  std::string_view name;         ///< Of its entry in the catalog.
+  std::string_view journal_kind; ///< Of the event for a change; see `journal_note`.
+
+  /// Empty: people cannot set the text, because its part writes it.
+  document_check check{};
+
+  /// Called when the actors of the part have started. Returns an empty function if this node
+  /// does not use the document. Null: no node does, or the part reads the registry itself.
+  document_apply (*apply)(const board&) = nullptr;
+
+  /// Whether the history of the document says which version this node uses.
+  bool shows_use = false;
+};
+
+/// The documents of all parts of a node. Published on the board.
+struct document_list {
+  std::vector<document> all;
+};
+
+/// Makes a check from a function that takes a text and returns an `expected`.
+template <class Parse>
+[[nodiscard]] document_check parsed_by(Parse parse_text) {
+  return [parse_text](
+           const asked&, const std::string& text,
+           const std::function<void(const error&)>& done) {
+    const auto parsed = parse_text(text);
+    done(parsed ? error{} : parsed.error());
+  };
+}
+
+/// For `document::apply`: sends each version to the actor of this type, if there is one.
+template <class Actor>
+[[nodiscard]] document_apply sent_to(const board& on) {
+  const auto actor = on.get<Actor>();
+  if (!actor)
+    return {};
+  return [actor](document_text x) { caf::anon_send(actor, std::move(x)); };
+}
+
+} // namespace troupe::parts
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::parts::document_text)

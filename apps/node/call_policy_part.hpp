@@ -1,0 +1,11 @@
+/// The commands `rules`, `service` and `provider`, and their documents.
+#pragma once
+
+#include "actors/parts/part.hpp"
+
+namespace troupe::apps {
+
+/// Gives the service router what people have decided about calls.
+[[nodiscard]] parts::part call_policy_part();
+
+} // namespace troupe::apps

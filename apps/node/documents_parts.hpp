@@ -1,0 +1,12 @@
+/// The part of a node that this folder describes.
+#pragma once
+
+#include "actors/parts/part.hpp"
+
+namespace troupe::apps {
+
+/// Keeps the documents of all other parts in the catalog, and passes their versions on.
+/// Requires a `parts::document_list` on the board.
+[[nodiscard]] parts::part documents_part();
+
+} // namespace troupe::apps

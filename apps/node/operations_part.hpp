@@ -1,0 +1,11 @@
+/// The commands `drain`, `maint` and `rebalance`.
+#pragma once
+
+#include "actors/parts/part.hpp"
+
+namespace troupe::apps {
+
+/// Growing, shrinking and repairing the cluster: which nodes may hold replicas.
+[[nodiscard]] parts::part operations_part();
+
+} // namespace troupe::apps

@@ -1,0 +1,11 @@
+/// The part of a node that this folder describes.
+#pragma once
+
+#include "actors/parts/part.hpp"
+
+namespace troupe::apps {
+
+/// Groups of database servers that troupe supervises.
+[[nodiscard]] parts::part sql_group_part();
+
+} // namespace troupe::apps
