@@ -4,8 +4,8 @@
 #include "actors/parts/part.hpp"
 #include "actors/parts/question.hpp"
 #include "cluster/identity_store.hpp"
-#include "cluster/links_actor.hpp"
-#include "cluster/membership_actor.hpp"
+#include "cluster/member_messages.hpp"
+#include "cluster/messages.hpp"
 
 #include <functional>
 #include <string>

@@ -42,7 +42,7 @@ void founding_state::on(const peer_identity& from, const founding_message& x) {
 }
 
 void founding_state::on(const link_news& x) {
-  if (x.kind == link::news_kind::up && x.peer.role == link_role::node)
+  if (x.kind == link_news_kind::up && x.peer.role == link_role::node)
     perform(core_->met(x.peer.id, {}));
 }
 

@@ -8,7 +8,7 @@
 #include "actors/base/line_limit.hpp"
 #include "actors/behavior.hpp"
 #include "cluster/founding.hpp"
-#include "cluster/links_actor.hpp"
+#include "cluster/founding_messages.hpp"
 #include "cluster/messages.hpp"
 
 #include <chrono>

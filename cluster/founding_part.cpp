@@ -1,6 +1,6 @@
 #include "cluster/founding_actor.hpp"
+#include "cluster/founding_parts.hpp"
 #include "cluster/identity_store.hpp"
-#include "cluster/parts.hpp"
 
 namespace troupe::cluster {
 

@@ -2,7 +2,7 @@
 
 #include "actors/codec_wire.hpp"
 #include "cluster/cluster.pb.h"
-#include "cluster/messages.hpp"
+#include "cluster/founding_messages.hpp"
 #include "cluster/uuid_wire.hpp"
 
 namespace troupe::cluster {

@@ -27,7 +27,7 @@ link::link(
     : config_{config}, self_{std::move(self)}, peer_{peer}, address_{std::move(address)},
       random_{random}, backoff_{config.redial_min} {}
 
-std::string_view to_string(link::news_kind x) {
+std::string_view to_string(link_news_kind x) {
   switch (x) {
     case link::news_kind::up:
       return "up";

@@ -45,6 +45,7 @@
 #include "actors/transport.hpp"
 #include "cluster/handshake.hpp"
 #include "cluster/link_config.hpp"
+#include "cluster/link_events.hpp"
 #include "cluster/link_frame.hpp"
 
 #include <array>
@@ -70,11 +71,7 @@ public:
     link_frame frame;
   };
 
-  struct dial {
-    association_id association;
-    actors::lane lane = actors::lane::control;
-    std::string where;
-  };
+  using dial = dial_order;
 
   /// A message from the peer to a local actor. When the actor has processed it, call
   /// `consumed` with this association and lane, and with `credit_cost(payload)`.
@@ -96,21 +93,8 @@ public:
     error why;
   };
 
-  enum class news_kind : std::uint8_t {
-    up,
-    leaving, ///< The peer has announced that it will leave. The link is still up.
-    lost,
-    down,
-  };
-
-  struct news {
-    news_kind kind = news_kind::up;
-    peer_identity peer;
-    /// None while the link is up. ec::unreachable means that the peer has left and has
-    /// not started any call that it did not answer. After other errors, an unanswered
-    /// call may have been executed.
-    error why;
-  };
+  using news_kind = link_news_kind;
+  using news = link_change;
 
   /// What the caller must do, in this order.
   struct output {
@@ -326,12 +310,5 @@ private:
   bool answer_dropped_ = false; // An answer for the peer may have been dropped.
   bool left_ = false;
 };
-
-[[nodiscard]] std::string_view to_string(link::news_kind x);
-
-/// Returns true if the link is up after this report.
-[[nodiscard]] constexpr bool is_up(link::news_kind x) {
-  return x == link::news_kind::up || x == link::news_kind::leaving;
-}
 
 } // namespace troupe::cluster

@@ -26,6 +26,9 @@
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
 
+CAF_ADD_ATOM(cluster, troupe::cluster::atom, pin, "pin")
+CAF_ADD_ATOM(cluster, troupe::cluster::atom, unpin, "unpin")
+
 namespace troupe::cluster {
 
 /// Services that all links of a node share. They outlive the links.
@@ -34,6 +37,48 @@ struct link_environment {
   actors::transport* transport = nullptr;
   const actors::message_codecs* codecs = nullptr;
   actors::directory* directory = nullptr;
+};
+
+/// Offers a connection to the link actor of its peer.
+struct link_offered {
+  actors::connection_ptr connection;
+  link_offer offer;
+};
+
+/// Reports that a dial failed.
+struct link_dial_failed {
+  association_id association;
+  error why;
+};
+
+/// Sends a message from a remote reference.
+struct link_carry {
+  actors::outgoing message;
+};
+
+/// Asks to send `actors::room_came` to `who` when there is queue space for `bytes`.
+struct link_room_wanted {
+  std::size_t bytes = 0;
+  caf::strong_actor_ptr who;
+};
+
+/// Reports that an actor monitors a remote reference.
+struct link_watch {
+  actors::remote_target target;
+  caf::strong_actor_ptr reference;
+};
+
+/// Reports that local actors have processed messages of `bytes` bytes.
+struct link_consumed {
+  association_id association;
+  actors::lane lane = actors::lane::control;
+  std::uint64_t bytes = 0;
+};
+
+/// Sends a note with this node's identity to a named actor of the peer.
+struct link_post {
+  std::string name;
+  actors::encoded_message content;
 };
 
 /// What a link actor sends to the actor that spawned it.
@@ -177,3 +222,11 @@ link_actor::behavior_type make_link(
   const std::string& address, random_source random, link_owner_actor owner);
 
 } // namespace troupe::cluster
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::cluster::link_offered)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::cluster::link_dial_failed)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::cluster::link_carry)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::cluster::link_room_wanted)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::cluster::link_watch)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::cluster::link_consumed)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::cluster::link_post)

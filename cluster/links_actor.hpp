@@ -24,46 +24,6 @@
 
 namespace troupe::cluster {
 
-using links_actor = caf::typed_actor<
-  // Listens on an address and returns it, with the chosen port if port 0 was requested.
-  // Fails with ec::in_use or ec::system. Replaces an earlier listener.
-  caf::replies_to<listen_at>::with<std::string>,
-  // Connects to an address. Returns the identity of the peer when the link with it is up.
-  // Fails with ec::unreachable, with the reason if the peer refuses, and with
-  // ec::already_exists if the address leads to this process.
-  caf::replies_to<contact>::with<peer_identity>,
-  // Returns a reference to a named actor of a peer.
-  caf::replies_to<refer>::with<caf::strong_actor_ptr>,
-  // Sends a note to a named actor of a peer.
-  caf::reacts_to<post>,
-  // Subscribes to changes of all links.
-  caf::reacts_to<subscribe_links>,
-  // From membership.
-  caf::reacts_to<peer_moved>, caf::reacts_to<peer_died>, caf::reacts_to<peer_forgotten>,
-  // Sets the cluster that this process belongs to.
-  caf::reacts_to<cluster_joined>,
-  // Keeps a link open until the sender unpins it or ends.
-  caf::reacts_to<pin_link>,
-  // Closes a link, because this client uses another node now.
-  caf::reacts_to<close_link>,
-  // Returns all links, for people.
-  caf::replies_to<atom::list_links>::with<std::vector<link_summary>>,
-  // Announces to all current and later peers that this process will leave. They report it
-  // as `leaving` and send new calls to other nodes. When the links close, calls without
-  // an answer were never started.
-  caf::reacts_to<atom::announce>,
-  // Stops listening and closes all links permanently. Answers when all link actors have
-  // ended.
-  caf::replies_to<atom::leave_links>::with<caf::ok_atom>,
-  // From link actors.
-  caf::reacts_to<link_dial>, caf::reacts_to<link_report>, caf::reacts_to<link_unused>,
-  // From the transport.
-  caf::reacts_to<actors::accepted>, caf::reacts_to<actors::connected>,
-  caf::reacts_to<actors::dial_failed>, caf::reacts_to<actors::received>,
-  caf::reacts_to<actors::disconnected>,
-  // Private: the actor's own timer.
-  caf::reacts_to<caf::tick_atom>>;
-
 class links_state {
 public:
   static inline constexpr const char* name = "links";

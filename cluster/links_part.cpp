@@ -1,7 +1,6 @@
 #include "cluster/link_config.hpp"
+#include "cluster/link_parts.hpp"
 #include "cluster/links_actor.hpp"
-#include "cluster/membership_wire.hpp"
-#include "cluster/parts.hpp"
 
 namespace troupe::cluster {
 
@@ -27,7 +26,6 @@ parts::part links_part() {
   return {
     .name = "links",
     .config = {schema_of<link_config>()},
-    .register_codecs = register_codecs,
     .children = links_children,
   };
 }

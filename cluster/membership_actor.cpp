@@ -33,7 +33,7 @@ void membership_state::on(const peer_identity& from, const membership_message& x
 void membership_state::on(const link_news& x) {
   if (x.peer.role != link_role::node)
     return;
-  if (x.kind == link::news_kind::up)
+  if (x.kind == link_news_kind::up)
     perform(core_->peer_connected(x.peer.id, x.peer.incarnation, {}, now()));
   else if (!is_up(x.kind))
     perform(core_->link_broke(x.peer.id, now()));

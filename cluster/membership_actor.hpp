@@ -3,7 +3,7 @@
 
 #include "actors/behavior.hpp"
 #include "actors/wake_timer.hpp"
-#include "cluster/links_actor.hpp"
+#include "cluster/member_messages.hpp"
 #include "cluster/membership.hpp"
 #include "cluster/messages.hpp"
 
@@ -18,23 +18,6 @@
 #include <caf/typed_response_promise.hpp>
 
 namespace troupe::cluster {
-
-/// The name under which other nodes address this actor.
-inline constexpr auto membership_name = "membership";
-
-using membership_actor = caf::typed_actor<
-  // From the same actor on another node.
-  caf::reacts_to<peer_identity, membership_message>,
-  // From the links.
-  caf::reacts_to<link_news>,
-  // Subscribes to changes of members.
-  caf::reacts_to<subscribe_members>,
-  // Returns all members in this node's view.
-  caf::replies_to<atom::members>::with<std::vector<member>>,
-  // Leaves the cluster. Answers when enough members know, or after `leave_timeout`.
-  caf::replies_to<atom::depart>::with<caf::ok_atom>,
-  // Private: the actor's own timer.
-  caf::reacts_to<caf::tick_atom, std::uint64_t>>;
 
 class membership_state {
 public:

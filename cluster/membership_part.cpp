@@ -1,9 +1,10 @@
 #include "actors/parts/view.hpp"
 #include "cluster/admin.pb.h"
-#include "cluster/links_actor.hpp"
 #include "cluster/member_meta.hpp"
 #include "cluster/membership_actor.hpp"
 #include "cluster/membership_config.hpp"
+#include "cluster/membership_wire.hpp"
+#include "cluster/messages.hpp"
 #include "cluster/parts.hpp"
 #include "cluster/seed_keeper_actor.hpp"
 
@@ -176,6 +177,7 @@ parts::part membership_part() {
     .stage = parts::part_stage::member,
     .needs = {"links"},
     .config = {schema_of<membership_config>()},
+    .register_codecs = register_codecs,
     .children = membership_children,
     .questions = {parts::seeing(parts::using_services(parts::answering(members)))},
     .commands

@@ -3,7 +3,7 @@
 #include "actors/codec_wire.hpp"
 #include "cluster/cluster.pb.h"
 #include "cluster/founding_wire.hpp"
-#include "cluster/messages.hpp"
+#include "cluster/member_messages.hpp"
 #include "cluster/uuid_wire.hpp"
 
 #include <algorithm>

@@ -1,16 +1,12 @@
-/// The messages between this folder's actors. Only `membership_message` and
-/// `founding_message` are sent to other nodes.
+/// The actor that owns the links of a process, as its users see it.
+///
+/// Most sources include this header, so it includes nothing of the link's core.
 #pragma once
 
 #include "actors/remote.hpp"
 #include "actors/transport.hpp"
-#include "cluster/founding.hpp"
-#include "cluster/handshake.hpp"
-#include "cluster/link.hpp"
-#include "cluster/member_table.hpp"
-#include "cluster/membership_messages.hpp"
+#include "cluster/link_events.hpp"
 
-#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -18,20 +14,15 @@
 #include <caf/type_id.hpp>
 #include <caf/typed_actor.hpp>
 
-CAF_ADD_ATOM(cluster, troupe::cluster::atom, pin, "pin")
-CAF_ADD_ATOM(cluster, troupe::cluster::atom, unpin, "unpin")
 CAF_ADD_ATOM(cluster, troupe::cluster::atom, announce, "announce")
 CAF_ADD_ATOM(cluster, troupe::cluster::atom, leave_links, "leavelinks")
 CAF_ADD_ATOM(cluster, troupe::cluster::atom, list_links, "listlinks")
-CAF_ADD_ATOM(cluster, troupe::cluster::atom, members, "members")
-CAF_ADD_ATOM(cluster, troupe::cluster::atom, depart, "depart")
-CAF_ADD_ATOM(cluster, troupe::cluster::atom, await_charter, "charter")
 
 namespace troupe::cluster {
 
 /// Reports a change of the link with a peer to subscribers.
 struct link_news {
-  link::news_kind kind = link::news_kind::up;
+  link_news_kind kind = link_news_kind::up;
   peer_identity peer;
   std::string address; ///< Where the peer can be dialled, or empty.
   error why;           ///< None while the link is up.
@@ -112,40 +103,18 @@ struct link_summary {
   bool up = false;
 };
 
-// -- membership
-
-/// Receives changes of members after subscribing, and first `joined` for all known
-/// members.
-using member_listener = caf::typed_actor<caf::reacts_to<member_news>>;
-
-struct subscribe_members {
-  member_listener listener;
-};
-
-// -- between the links actor and the link actors
-
-/// Offers a connection to the link actor of its peer.
-struct link_offered {
-  actors::connection_ptr connection;
-  link_offer offer;
-};
+// -- from the actors of single links
 
 /// Asks to dial.
 struct link_dial {
   node_id peer;
-  link::dial dial;
-};
-
-/// Reports that a dial failed.
-struct link_dial_failed {
-  association_id association;
-  error why;
+  dial_order dial;
 };
 
 /// Reports a change of a link.
 struct link_report {
   node_id peer;
-  link::news news;
+  link_change news;
 };
 
 /// Reports that a link is unused.
@@ -153,35 +122,45 @@ struct link_unused {
   node_id peer;
 };
 
-/// Sends a message from a remote reference.
-struct link_carry {
-  actors::outgoing message;
-};
-
-/// Asks to send `actors::room_came` to `who` when there is queue space for `bytes`.
-struct link_room_wanted {
-  std::size_t bytes = 0;
-  caf::strong_actor_ptr who;
-};
-
-/// Reports that an actor monitors a remote reference.
-struct link_watch {
-  actors::remote_target target;
-  caf::strong_actor_ptr reference;
-};
-
-/// Reports that local actors have processed messages of `bytes` bytes.
-struct link_consumed {
-  association_id association;
-  actors::lane lane = actors::lane::control;
-  std::uint64_t bytes = 0;
-};
-
-/// Sends a note with this node's identity to a named actor of the peer.
-struct link_post {
-  std::string name;
-  actors::encoded_message content;
-};
+using links_actor = caf::typed_actor<
+  // Listens on an address and returns it, with the chosen port if port 0 was requested.
+  // Fails with ec::in_use or ec::system. Replaces an earlier listener.
+  caf::replies_to<listen_at>::with<std::string>,
+  // Connects to an address. Returns the identity of the peer when the link with it is up.
+  // Fails with ec::unreachable, with the reason if the peer refuses, and with
+  // ec::already_exists if the address leads to this process.
+  caf::replies_to<contact>::with<peer_identity>,
+  // Returns a reference to a named actor of a peer.
+  caf::replies_to<refer>::with<caf::strong_actor_ptr>,
+  // Sends a note to a named actor of a peer.
+  caf::reacts_to<post>,
+  // Subscribes to changes of all links.
+  caf::reacts_to<subscribe_links>,
+  // From membership.
+  caf::reacts_to<peer_moved>, caf::reacts_to<peer_died>, caf::reacts_to<peer_forgotten>,
+  // Sets the cluster that this process belongs to.
+  caf::reacts_to<cluster_joined>,
+  // Keeps a link open until the sender unpins it or ends.
+  caf::reacts_to<pin_link>,
+  // Closes a link, because this client uses another node now.
+  caf::reacts_to<close_link>,
+  // Returns all links, for people.
+  caf::replies_to<atom::list_links>::with<std::vector<link_summary>>,
+  // Announces to all current and later peers that this process will leave. They report it
+  // as `leaving` and send new calls to other nodes. When the links close, calls without
+  // an answer were never started.
+  caf::reacts_to<atom::announce>,
+  // Stops listening and closes all links permanently. Answers when all link actors have
+  // ended.
+  caf::replies_to<atom::leave_links>::with<caf::ok_atom>,
+  // From link actors.
+  caf::reacts_to<link_dial>, caf::reacts_to<link_report>, caf::reacts_to<link_unused>,
+  // From the transport.
+  caf::reacts_to<actors::accepted>, caf::reacts_to<actors::connected>,
+  caf::reacts_to<actors::dial_failed>, caf::reacts_to<actors::received>,
+  caf::reacts_to<actors::disconnected>,
+  // Private: the actor's own timer.
+  caf::reacts_to<caf::tick_atom>>;
 
 } // namespace troupe::cluster
 
@@ -199,20 +178,7 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::cluster::peer_died)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::cluster::peer_forgotten)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::cluster::cluster_joined)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::cluster::link_summary)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(std::vector<troupe::cluster::link_summary>)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::cluster::link_offered)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::cluster::link_dial)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::cluster::link_dial_failed)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::cluster::link_report)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::cluster::link_unused)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::cluster::link_carry)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::cluster::link_room_wanted)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::cluster::link_watch)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::cluster::link_consumed)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::cluster::link_post)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::cluster::membership_message)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::cluster::member_news)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(std::vector<troupe::cluster::member>)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::cluster::subscribe_members)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::cluster::founding_message)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::cluster::charter)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(std::vector<troupe::cluster::link_summary>)

@@ -1,17 +1,9 @@
-/// The parts of a node that this folder has.
+/// The part of a node that this folder has.
 #pragma once
 
 #include "actors/parts/part.hpp"
 
 namespace troupe::cluster {
-
-/// Connections to other nodes. Needs `local_identity`, `actors::transport*` and
-/// `const actors::message_codecs*` on the board; publishes `links_actor`.
-[[nodiscard]] parts::part links_part();
-
-/// Agrees with the other founders on a new cluster. Needs `founding_config`,
-/// `stored_identity` and `disk*` on the board; publishes `founding_actor`.
-[[nodiscard]] parts::part founding_part();
 
 /// The list of members. Needs `member`, this node itself, `seed_list` and `disk*` on the
 /// board; publishes `membership_actor`.

@@ -7,7 +7,7 @@
 
 #include "actors/base/disk.hpp"
 #include "actors/behavior.hpp"
-#include "cluster/membership_actor.hpp"
+#include "cluster/member_messages.hpp"
 
 #include <map>
 #include <string>

@@ -5,8 +5,8 @@
 #include "monitor/http/api_actor.hpp"
 #include "monitor/http/http_port_door.hpp"
 #include "monitor/http_door_config.hpp"
+#include "monitor/http_parts.hpp"
 #include "monitor/metrics_history_actor.hpp"
-#include "monitor/parts.hpp"
 
 #include <chrono>
 #include <variant>

@@ -1,10 +1,10 @@
 #include "actors/parts/view.hpp"
-#include "monitor/parts.hpp"
 #include "monitor/series/admin.pb.h"
 #include "monitor/series/posix_process_usage.hpp"
 #include "monitor/series/series_actor.hpp"
 #include "monitor/series/series_window.hpp"
 #include "monitor/series_commands.hpp"
+#include "monitor/series_parts.hpp"
 
 #include <algorithm>
 #include <chrono>

@@ -1,8 +1,8 @@
 #include "actors/parts/view.hpp"
-#include "monitor/parts.hpp"
 #include "monitor/series/admin.pb.h"
 #include "monitor/series/series_window.hpp"
 #include "monitor/series_commands.hpp"
+#include "monitor/series_parts.hpp"
 
 #include <string>
 #include <string_view>

@@ -4,8 +4,8 @@
 
 #include "actors/behavior.hpp"
 #include "actors/wake_timer.hpp"
-#include "cluster/links_actor.hpp"
-#include "cluster/membership_actor.hpp"
+#include "cluster/member_messages.hpp"
+#include "cluster/messages.hpp"
 #include "registry/messages.hpp"
 #include "registry/registry_core.hpp"
 

@@ -2,7 +2,7 @@
 #include "actors/parts/part.hpp"
 #include "router/data/catalog_request.hpp"
 #include "router/data/data_client_actor.hpp"
-#include "router/parts.hpp"
+#include "router/data_parts.hpp"
 #include "storage/admin.pb.h"
 #include "storage/checkpoint/copy_source_actor.hpp"
 #include "storage/checkpoint/copy_wire.hpp"

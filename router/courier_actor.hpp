@@ -17,7 +17,7 @@
 #include "router/entity/outbox_keys.hpp"
 #include "router/entity/outbox_queue.hpp"
 #include "router/external_calls_actor.hpp"
-#include "storage/shards_actor.hpp"
+#include "storage/messages.hpp"
 
 #include <cstdint>
 #include <functional>

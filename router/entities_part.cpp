@@ -1,11 +1,11 @@
 #include "actors/parts/view.hpp"
 #include "cluster/ask_peer_actor.hpp"
-#include "router/admin.pb.h"
 #include "router/courier_actor.hpp"
 #include "router/data/catalog_request.hpp"
+#include "router/entities.pb.h"
 #include "router/entity/entity_listing.hpp"
 #include "router/entity/subscription.hpp"
-#include "router/parts.hpp"
+#include "router/entity_parts.hpp"
 #include "router/service_host_actor.hpp"
 
 #include <algorithm>

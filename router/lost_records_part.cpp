@@ -3,9 +3,9 @@
 #include "cluster/ask_peer_actor.hpp"
 #include "cluster/identity_store.hpp"
 #include "router/data/lost_records_actor.hpp"
-#include "router/parts.hpp"
+#include "router/data_parts.hpp"
 #include "storage/admin.pb.h"
-#include "storage/shards_actor.hpp"
+#include "storage/messages.hpp"
 
 #include <algorithm>
 #include <chrono>

@@ -8,6 +8,7 @@
 #include "registry/entries.hpp"
 #include "router/call.hpp"
 #include "router/call_table.hpp"
+#include "router/data/rows_answered.hpp"
 
 #include <atomic>
 #include <cstdint>
@@ -57,11 +58,6 @@ struct method_definition {
   /// The caller no longer wants the answer. May be empty.
   std::function<void(const call_id&)> cancel{};
 };
-
-struct data_read_request;
-struct data_write_request;
-struct data_reply;
-using rows_answered = std::function<void(expected<data_reply>)>;
 
 /// What methods can use of the actor that executes them. Everything that they pass to it is
 /// executed there, too, unless the actor ends before.

@@ -1,7 +1,6 @@
 #include "router/service_http_door.hpp"
 
 #include "router/http/trace_parent.hpp"
-#include "router/service_http.hpp"
 
 #include <utility>
 #include <variant>
@@ -9,8 +8,6 @@
 #include <caf/send.hpp>
 
 namespace troupe::router {
-
-namespace {
 
 service_request service_request_of(http_request&& x, const std::string& body_limit) {
   return {
@@ -27,7 +24,6 @@ trace_id trace_in(std::string_view digits) {
   return parse(digits, result) ? trace_id{result} : trace_id{};
 }
 
-/// `sender` becomes a part of the key of idempotency, if there is one.
 void answer_with_call(
   const external_calls_actor& calls, service_request x,
   const expected<called_method>& what, actors::client_identity who,
@@ -54,8 +50,6 @@ void answer_with_call(
                           }});
 }
 
-} // namespace
-
 void call_by_path(
   const external_calls_actor& calls, http_request x, actors::client_identity who,
   const std::string& body_limit, const http_responder& respond) {
@@ -65,19 +59,6 @@ void call_by_path(
   if (trace)
     request.trace = trace_in(trace->trace());
   answer_with_call(calls, std::move(request), what, std::move(who), {}, respond);
-}
-
-void call_for_front(
-  const external_calls_actor& calls, front_call x, actors::client_identity who,
-  const http_responder& respond) {
-  auto request = service_request_of(
-    std::move(x.request),
-    to_text(byte_size{x.body_bytes_max}) + " (body_max of the route)");
-  request.trace = trace_in(x.trace);
-  request.attachments = std::move(x.attachments);
-  answer_with_call(
-    calls, std::move(request), called_method{std::move(x.service), std::move(x.method)},
-    std::move(who), x.sender, respond);
 }
 
 } // namespace troupe::router

@@ -2,22 +2,31 @@
 #pragma once
 
 #include "router/external_calls_actor.hpp"
-#include "router/front_call_door.hpp"
 #include "router/http_handler_door.hpp"
+#include "router/service_http.hpp"
 
 #include <string>
+#include <string_view>
 
 namespace troupe::router {
+
+/// `body_limit` is the largest body, and the setting that says so.
+[[nodiscard]] service_request
+service_request_of(http_request&& x, const std::string& body_limit);
+
+/// Returns nil if `digits` are no trace id.
+[[nodiscard]] trace_id trace_in(std::string_view digits);
+
+/// `sender` becomes a part of the key of idempotency, if there is one.
+void answer_with_call(
+  const external_calls_actor& calls, service_request x,
+  const expected<called_method>& what, actors::client_identity who,
+  const std::string& sender, const http_responder& respond);
 
 /// Calls the method that the path of `x` names. `calls` may be null: the node is not ready.
 /// @param body_limit the largest body, and the setting that says so.
 void call_by_path(
   const external_calls_actor& calls, http_request x, actors::client_identity who,
   const std::string& body_limit, const http_responder& respond);
-
-/// Calls the service of a route.
-void call_for_front(
-  const external_calls_actor& calls, front_call x, actors::client_identity who,
-  const http_responder& respond);
 
 } // namespace troupe::router

@@ -9,7 +9,7 @@
 
 #include "actors/behavior.hpp"
 #include "actors/directory.hpp"
-#include "cluster/links_actor.hpp"
+#include "cluster/messages.hpp"
 #include "registry/entries.hpp"
 #include "registry/registry_actor.hpp"
 #include "router/balance/health_config.hpp"

@@ -3,7 +3,7 @@
 #include "router/data/ask_data.hpp"
 #include "router/data/catalog_request.hpp"
 #include "router/data/slot_mover_actor.hpp"
-#include "router/parts.hpp"
+#include "router/data_parts.hpp"
 #include "storage/admin.pb.h"
 #include "storage/catalog/placement_wire.hpp"
 #include "storage/catalog/placer_actor.hpp"

@@ -9,7 +9,7 @@
 
 #include "actors/behavior.hpp"
 #include "actors/wake_timer.hpp"
-#include "storage/messages.hpp"
+#include "storage/store_messages.hpp"
 
 #include <cstddef>
 #include <cstdint>

@@ -1,5 +1,7 @@
 #include "storage/beat_bundler_actor.hpp"
 
+#include "storage/placement.hpp"
+
 #include <chrono>
 #include <utility>
 
@@ -42,7 +44,7 @@ void beat_bundler_state::on(const cluster::peer_identity& from, const beat_bundl
 }
 
 void beat_bundler_state::on(const cluster::link_news& x) {
-  if (x.kind == cluster::link::news_kind::up)
+  if (x.kind == cluster::link_news_kind::up)
     core_.is_up(x.peer.id, x.peer.incarnation);
 }
 

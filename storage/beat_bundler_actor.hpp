@@ -6,9 +6,9 @@
 #pragma once
 
 #include "actors/behavior.hpp"
-#include "cluster/links_actor.hpp"
+#include "cluster/messages.hpp"
 #include "storage/beat_bundles.hpp"
-#include "storage/messages.hpp"
+#include "storage/replica_messages.hpp"
 
 #include <map>
 #include <string>
@@ -17,6 +17,19 @@
 #include <caf/typed_event_based_actor.hpp>
 
 namespace troupe::storage {
+
+/// Sends the Beats of a node's replicas in bundles.
+using beat_bundler_actor = caf::typed_actor<
+  // From this node's replicas.
+  caf::reacts_to<node_beat>,
+  // From the bundlers of other nodes.
+  caf::reacts_to<cluster::peer_identity, beat_bundle>,
+  // From the links.
+  caf::reacts_to<cluster::link_news>,
+  // From this node's shards actor.
+  caf::reacts_to<replica_opened>, caf::reacts_to<forget_replica>,
+  // Private: sends what was collected.
+  caf::reacts_to<caf::flush_atom>>;
 
 /// Name of the bundler in each node's directory.
 inline constexpr auto beat_bundler_name = "shards/beats";

@@ -2,8 +2,8 @@
 
 #include "actors/codec.hpp"
 #include "storage/data.pb.h"
-#include "storage/messages.hpp"
 #include "storage/record_wire.hpp"
+#include "storage/replica_messages.hpp"
 
 #include <chrono>
 #include <optional>

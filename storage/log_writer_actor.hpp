@@ -13,7 +13,7 @@
 #pragma once
 
 #include "actors/behavior.hpp"
-#include "storage/messages.hpp"
+#include "storage/log_messages.hpp"
 
 #include <map>
 #include <memory>

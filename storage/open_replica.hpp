@@ -2,8 +2,9 @@
 #pragma once
 
 #include "storage/log/replica_files.hpp"
-#include "storage/replica/replica.hpp"
+#include "storage/replica/recovered.hpp"
 #include "storage/store.hpp"
+#include "storage/store_opener.hpp"
 
 #include <functional>
 #include <memory>
@@ -17,15 +18,6 @@ struct opened_replica {
   std::shared_ptr<replica_files> files; ///< Null if they are damaged.
   std::shared_ptr<store> rows;          ///< Empty if anything is damaged.
 };
-
-/// Opens a store in a replica's directory. 0 is the first one: it is created if it never
-/// existed.
-using store_opener = std::function<expected<std::shared_ptr<store>>(
-  const std::string& directory, store_number number)>;
-
-/// Reads all of a copy of a store (`store::copy_to`) in `directory`, and returns its position.
-/// Fails with `ec::corrupt` if it is damaged. Changes nothing.
-using copy_checker = std::function<expected<position>(const std::string& directory)>;
 
 /// Reads everything that a replica needs to start, including the records that must be
 /// applied again. Blocks. Damage is not an error: `found.damage` describes it, and the

@@ -1,6 +1,7 @@
 #include "storage/replica_actor.hpp"
 
 #include "actors/base/assert.hpp"
+#include "storage/replica/slave_reads.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -4,7 +4,7 @@
 
 #include "actors/base/metrics.hpp"
 #include "actors/node_clock.hpp"
-#include "storage/messages.hpp"
+#include "storage/replica_messages.hpp"
 #include "storage/waiting_answers.hpp"
 
 #include <map>

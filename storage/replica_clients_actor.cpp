@@ -1,5 +1,6 @@
 // The requests of clients, and the answers. Part of `replica_shell`.
 #include "actors/base/assert.hpp"
+#include "storage/replica/slave_reads.hpp"
 #include "storage/replica_actor.hpp"
 
 #include <algorithm>

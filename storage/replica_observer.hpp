@@ -3,9 +3,11 @@
 #pragma once
 
 #include "storage/open_replica.hpp"
-#include "storage/replica/replica.hpp"
+#include "storage/replica/output.hpp"
 
 namespace troupe::storage {
+
+class replica;
 
 class replica_observer {
 public:

@@ -1,4 +1,5 @@
 // The other replicas of the shard, and the nodes on which they are. Part of `replica_shell`.
+#include "storage/placement.hpp"
 #include "storage/replica_actor.hpp"
 
 #include <algorithm>

@@ -5,7 +5,7 @@
 /// Only the loop of that actor may open, close and read, so there are no locks.
 #pragma once
 
-#include "storage/replica/slave_reads.hpp"
+#include "storage/replica/requests.hpp"
 
 #include <functional>
 #include <optional>

@@ -1,5 +1,7 @@
 #include "storage/replica_status.hpp"
 
+#include "storage/replica/replica.hpp"
+
 namespace troupe::storage {
 
 namespace {
@@ -68,5 +70,7 @@ std::optional<shard_master> master_known_to(const replica& x) {
     return std::nullopt;
   return shard_master{s.at, member->node, heard->second};
 }
+
+const identity& identity_of(const replica& x) { return x.state().self.who; }
 
 } // namespace troupe::storage

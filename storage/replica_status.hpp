@@ -1,14 +1,20 @@
 /// The state of a replica, for people and for other actors of the node.
 #pragma once
 
+#include "actors/base/time.hpp"
 #include "storage/checkpoint/copy_protocol.hpp"
-#include "storage/replica/replica.hpp"
+#include "storage/hard_state.hpp"
+#include "storage/record.hpp"
+#include "storage/replica_role.hpp"
+#include "storage/shard_config.hpp"
 
 #include <optional>
 #include <string>
 #include <vector>
 
 namespace troupe::storage {
+
+class replica;
 
 /// A replica as the master sees it.
 struct peer_status {
@@ -61,6 +67,7 @@ struct replica_status {
 };
 
 [[nodiscard]] replica_status status_of(const replica& x);
+[[nodiscard]] const identity& identity_of(const replica& x);
 
 /// Returns none while the replica knows no master in its epoch.
 [[nodiscard]] std::optional<shard_master> master_known_to(const replica& x);

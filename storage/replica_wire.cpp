@@ -2,10 +2,10 @@
 
 #include "actors/base/assert.hpp"
 #include "actors/codec.hpp"
-#include "storage/messages.hpp"
 #include "storage/record_bytes.hpp"
 #include "storage/record_wire.hpp"
 #include "storage/replica.pb.h"
+#include "storage/replica_messages.hpp"
 #include "storage/shipment_bytes.hpp"
 
 #include <algorithm>

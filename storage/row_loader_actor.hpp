@@ -7,7 +7,7 @@
 #pragma once
 
 #include "actors/behavior.hpp"
-#include "storage/messages.hpp"
+#include "storage/store_messages.hpp"
 
 #include <caf/typed_event_based_actor.hpp>
 

@@ -10,8 +10,8 @@
 
 #include "actors/behavior.hpp"
 #include "actors/wake_timer.hpp"
+#include "storage/log_messages.hpp"
 #include "storage/log_writer_actor.hpp"
-#include "storage/messages.hpp"
 
 #include <cstdint>
 #include <deque>

@@ -20,13 +20,14 @@
 #include "actors/directory.hpp"
 #include "actors/home.hpp"
 #include "cluster/founding.hpp"
-#include "cluster/links_actor.hpp"
-#include "cluster/membership_actor.hpp"
+#include "cluster/member_messages.hpp"
+#include "cluster/messages.hpp"
 #include "registry/registry_actor.hpp"
 #include "storage/applier_actor.hpp"
 #include "storage/beat_bundler_actor.hpp"
 #include "storage/catalog/catalog_feed_actor.hpp"
 #include "storage/log_writer_actor.hpp"
+#include "storage/messages.hpp"
 #include "storage/open_replica.hpp"
 #include "storage/outbox_actor.hpp"
 #include "storage/placement.hpp"
@@ -51,32 +52,6 @@
 
 namespace troupe::storage {
 
-using shards_actor = caf::typed_actor<
-  // From the registry: placements, and what masters say of their shards. Answered with the
-  // number of the push.
-  caf::replies_to<registry::push>::with<std::uint64_t>,
-  // From links and membership.
-  caf::reacts_to<cluster::link_news>, caf::reacts_to<cluster::member_news>,
-  // From the replicas.
-  caf::reacts_to<replica_news>,
-  // From the log writer: a replica was created, or removed.
-  caf::reacts_to<replica_created>, caf::reacts_to<replica_removed>,
-  // Subscribes to the node's replicas.
-  caf::reacts_to<subscribe_shards>,
-  // Subscribes to the messages in the shards of which this node is the master.
-  caf::reacts_to<subscribe_outbox>,
-  // Hands over all masterships because the node is about to leave. Answers when this node
-  // is master of nothing. Fails with ec::unreachable when a shard finds no other master.
-  caf::replies_to<atom::hand_over, duration>::with<caf::ok_atom>,
-  // The replicas of this node.
-  caf::replies_to<atom::list_shards>::with<node_replicas>,
-  // Private: tells the registry of a replica again.
-  caf::reacts_to<storage::tell_again>,
-  // Private: creates or removes the next replica.
-  caf::reacts_to<caf::tick_atom>,
-  // Private: deletes the files of removed replicas.
-  caf::reacts_to<atom::sweep>>;
-
 /// What the actor needs from its node. Everything that is pointed to must outlive it.
 struct shards_environment {
   const actors::actor_context* context = nullptr;
@@ -95,10 +70,6 @@ struct shards_environment {
   bool threads = true; ///< Whether to spawn actors that block as detached.
   replica_observer* observer = nullptr; ///< Of all replicas; may be null.
 };
-
-/// In the node's data directory.
-inline constexpr auto shards_directory = "shards";
-inline constexpr auto log_directory = "shards/log";
 
 class shards_state {
 public:

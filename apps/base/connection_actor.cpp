@@ -195,7 +195,7 @@ void connection_state::request_from(
 // -- moving
 
 void connection_state::on(const cluster::link_news& x) {
-  if (x.kind == cluster::link::news_kind::leaving)
+  if (x.kind == cluster::link_news_kind::leaving)
     leaving_.insert_or_assign(x.peer.id, x.address);
   else
     leaving_.erase(x.peer.id);

@@ -9,7 +9,7 @@
 
 #include "actors/behavior.hpp"
 #include "actors/parts/messages.hpp"
-#include "cluster/links_actor.hpp"
+#include "cluster/messages.hpp"
 
 #include <cstddef>
 #include <functional>

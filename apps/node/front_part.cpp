@@ -10,8 +10,8 @@
 #include "router/data/data_client_actor.hpp"
 #include "router/front_config.hpp"
 #include "router/front_door.hpp"
+#include "router/front_route_call_door.hpp"
 #include "router/service_http.hpp"
-#include "router/service_http_door.hpp"
 
 #include <chrono>
 #include <functional>

@@ -2,12 +2,12 @@
 
 #include "actors/ask_each.hpp"
 #include "cluster/founding_actor.hpp"
-#include "cluster/links_actor.hpp"
-#include "cluster/membership_actor.hpp"
+#include "cluster/member_messages.hpp"
+#include "cluster/messages.hpp"
 #include "monitor/series/series_actor.hpp"
 #include "registry/registry_actor.hpp"
 #include "router/external_calls_actor.hpp"
-#include "storage/shards_actor.hpp"
+#include "storage/messages.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -208,7 +208,7 @@ void lifecycle_state::on(const cluster::link_news& x) {
       clients_.erase(x.peer.id);
       late_clients_.erase(x.peer.id);
     }
-  } else if (x.kind == cluster::link::news_kind::up) {
+  } else if (x.kind == cluster::link_news_kind::up) {
     met(x.peer);
   }
 }

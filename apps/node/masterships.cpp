@@ -1,6 +1,7 @@
 #include "apps/node/masterships.hpp"
 
 #include "apps/base/read_text.hpp"
+#include "storage/replica_status.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -65,7 +66,7 @@ mastership_recorder::mastership_recorder(const std::string& data_directory)
 
 void mastership_recorder::handled(
   const storage::replica& core, const storage::replica_output& out) {
-  const auto& who = core.state().self.who;
+  const auto& who = storage::identity_of(core);
   for (const auto& x : out.told)
     if (const auto* won = std::get_if<storage::became_master>(&x))
       write(

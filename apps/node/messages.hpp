@@ -2,7 +2,7 @@
 #pragma once
 
 #include "cluster/founding.hpp"
-#include "cluster/messages.hpp"
+#include "cluster/member_messages.hpp"
 
 #include <cstdint>
 #include <optional>

@@ -12,12 +12,12 @@
 #include "cluster/admin.pb.h"
 #include "cluster/ask_member_actor.hpp"
 #include "cluster/identity_store.hpp"
-#include "cluster/links_actor.hpp"
+#include "cluster/messages.hpp"
 #include "cluster/tls_channel.hpp"
 #include "cluster/uuid_wire.hpp"
 #include "monitor/journal/journal_actor.hpp"
 #include "storage/admin.pb.h"
-#include "storage/shards_actor.hpp"
+#include "storage/messages.hpp"
 
 #include <algorithm>
 #include <chrono>

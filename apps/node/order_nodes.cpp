@@ -1,7 +1,7 @@
 #include "apps/node/order_nodes.hpp"
 
 #include "cluster/member_choice.hpp"
-#include "cluster/membership_actor.hpp"
+#include "cluster/member_messages.hpp"
 #include "router/data/ask_data.hpp"
 #include "router/data/catalog_request.hpp"
 #include "storage/catalog/placement_wire.hpp"

@@ -8,13 +8,21 @@
 #include "apps/node/front_parts.hpp"
 #include "apps/node/operations_part.hpp"
 #include "apps/node/sql_group_parts.hpp"
+#include "cluster/founding_parts.hpp"
+#include "cluster/link_parts.hpp"
 #include "cluster/parts.hpp"
 #include "monitor/alerts/parts.hpp"
 #include "monitor/capacity/parts.hpp"
+#include "monitor/http_parts.hpp"
 #include "monitor/journal/parts.hpp"
 #include "monitor/parts.hpp"
+#include "monitor/series_parts.hpp"
 #include "registry/parts.hpp"
+#include "router/data_parts.hpp"
+#include "router/entity_parts.hpp"
+#include "router/http_parts.hpp"
 #include "router/parts.hpp"
+#include "router/redis_parts.hpp"
 #include "router/sql/parts.hpp"
 #include "router/web_session/parts.hpp"
 #include "storage/parts.hpp"
@@ -31,7 +39,9 @@ const std::vector<parts::part>& node_parts() {
     registry::registry_part(),
     storage::shards_part(),
     storage::placement_part(),
+    router::client_tls_part(),
     router::data_part(),
+    router::redis_part(),
     router::slots_part(),
     router::lost_records_part(),
     router::backups_part(),

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "actors/messages.hpp"
-#include "cluster/messages.hpp"
+#include "cluster/member_messages.hpp"
 #include "storage/replica_status.hpp"
 
 #include <vector>

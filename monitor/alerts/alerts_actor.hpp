@@ -8,7 +8,7 @@
 
 #include "actors/behavior.hpp"
 #include "actors/parts/question.hpp"
-#include "cluster/messages.hpp"
+#include "cluster/member_messages.hpp"
 #include "monitor/alerts/alert_book.hpp"
 #include "monitor/alerts/alerts_wire.hpp"
 #include "monitor/alerts/cluster_news.hpp"

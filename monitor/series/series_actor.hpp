@@ -13,7 +13,7 @@
 #include "monitor/series/series_recorder.hpp"
 #include "monitor/series/series_writer.hpp"
 #include "router/data/data_client_actor.hpp"
-#include "storage/shards_actor.hpp"
+#include "storage/messages.hpp"
 
 #include <cstdint>
 #include <map>

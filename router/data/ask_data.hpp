@@ -3,7 +3,7 @@
 
 #include "actors/behavior.hpp"
 #include "router/data/data_client_actor.hpp"
-#include "router/service.hpp"
+#include "router/data/rows_answered.hpp"
 
 #include <utility>
 

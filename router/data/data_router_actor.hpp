@@ -12,8 +12,8 @@
 #pragma once
 
 #include "actors/behavior.hpp"
-#include "cluster/links_actor.hpp"
-#include "cluster/membership_actor.hpp"
+#include "cluster/member_messages.hpp"
+#include "cluster/messages.hpp"
 #include "registry/registry_actor.hpp"
 #include "router/data/data_board.hpp"
 #include "router/data/data_map_builder.hpp"

@@ -5,7 +5,7 @@
 #include "router/data/data_map.hpp"
 #include "router/data/data_sink.hpp"
 #include "router/data/seen_records.hpp"
-#include "storage/messages.hpp"
+#include "storage/replica_messages.hpp"
 
 #include <cstdint>
 #include <map>

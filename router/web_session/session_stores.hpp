@@ -3,8 +3,8 @@
 /// It keeps what the shards open, and prolongs no store's life. Thread-safe.
 #pragma once
 
-#include "storage/open_replica.hpp"
 #include "storage/store.hpp"
+#include "storage/store_opener.hpp"
 
 #include <map>
 #include <memory>

@@ -9,7 +9,7 @@
 #include "actors/wake_timer.hpp"
 #include "registry/registry_actor.hpp"
 #include "storage/catalog/catalog_feed.hpp"
-#include "storage/messages.hpp"
+#include "storage/replica_messages.hpp"
 
 #include <cstdint>
 #include <optional>

@@ -7,10 +7,10 @@
 
 #include "actors/behavior.hpp"
 #include "actors/wake_timer.hpp"
-#include "cluster/membership_actor.hpp"
+#include "cluster/member_messages.hpp"
 #include "registry/registry_actor.hpp"
 #include "storage/catalog/placer.hpp"
-#include "storage/messages.hpp"
+#include "storage/replica_messages.hpp"
 
 #include <cstddef>
 #include <cstdint>

@@ -14,7 +14,9 @@
 #include "actors/wake_timer.hpp"
 #include "storage/checkpoint/copy_transfer.hpp"
 #include "storage/checkpoint/incoming_copy.hpp"
-#include "storage/messages.hpp"
+#include "storage/checkpoint/messages.hpp"
+#include "storage/replica_messages.hpp"
+#include "storage/store_opener.hpp"
 
 #include <cstdint>
 #include <deque>

@@ -12,7 +12,8 @@
 #include "actors/behavior.hpp"
 #include "actors/wake_timer.hpp"
 #include "storage/checkpoint/copy_protocol.hpp"
-#include "storage/messages.hpp"
+#include "storage/checkpoint/messages.hpp"
+#include "storage/replica_messages.hpp"
 
 #include <chrono>
 #include <cstdint>

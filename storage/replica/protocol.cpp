@@ -1,7 +1,5 @@
 #include "storage/replica/protocol.hpp"
 
-#include "storage/replica/output.hpp"
-
 #include <algorithm>
 #include <array>
 
@@ -15,13 +13,6 @@ bool operator==(const ship& a, const ship& b) {
 
 const char* name_of(const message_body& x) {
   return std::visit([](const auto& body) { return body.name; }, x);
-}
-
-const char* to_string(answer_status x) {
-  static constexpr auto names = std::array{
-    "none",    "ok",       "not_master",      "no_quorum", "moved",  "busy",
-    "unknown", "answered", "session_expired", "too_large", "behind", "record_lost"};
-  return names.at(static_cast<std::size_t>(x));
 }
 
 } // namespace troupe::storage

@@ -34,9 +34,6 @@ class rows_at_hand;
 [[nodiscard]] std::optional<std::string>
 read_rows(const replica_state& s, const read_request& request, const row_view& rows);
 
-/// Returns the reply to a read, or none if it has found a row that has expired.
-using row_query = std::function<std::optional<std::string>(const row_view& rows)>;
-
 /// Answers a read of level `lease` at once. `clock` is called after the rows were read.
 /// Returns none if this is not possible, or not certain to be right: the caller then makes
 /// a request.

@@ -12,6 +12,7 @@
 /// leader epochs (KIP-101) for finding where two logs differ. The terms are MySQL's.
 #pragma once
 
+#include "storage/replica/recovered.hpp"
 #include "storage/replica/replica_state.hpp"
 
 #include <optional>
@@ -19,18 +20,6 @@
 #include <vector>
 
 namespace troupe::storage {
-
-/// What is on disk when a replica starts.
-struct recovered {
-  hard_state hard;
-  epoch_history history;
-  lsn durable;
-  std::vector<record_ptr> tail; ///< All records behind `applied.at`.
-  applied_state applied;
-
-  /// Why the files are damaged, if they are. All other fields are ignored then.
-  std::optional<std::string> damage;
-};
 
 class replica {
 public:

@@ -9,7 +9,9 @@
 #include "storage/replica/freshness.hpp"
 #include "storage/replica/log_tail.hpp"
 #include "storage/replica/mastership.hpp"
+#include "storage/replica/output.hpp"
 #include "storage/replica/replica_config.hpp"
+#include "storage/replica_role.hpp"
 
 #include <deque>
 #include <map>
@@ -18,14 +20,6 @@
 #include <string>
 
 namespace troupe::storage {
-
-enum class replica_role : std::uint8_t { slave = 1, candidate = 2, master = 3 };
-
-[[nodiscard]] inline const char* to_string(replica_role x) {
-  return x == replica_role::slave       ? "slave"
-         : x == replica_role::candidate ? "candidate"
-                                        : "master";
-}
 
 /// A slave that asks the others whether they would vote for it.
 struct campaign {

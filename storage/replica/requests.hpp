@@ -1,14 +1,16 @@
 /// What clients ask of a replica.
 #pragma once
 
+#include "storage/answer.hpp"
 #include "storage/evaluator.hpp"
-#include "storage/replica/output.hpp"
 #include "storage/row_fetch.hpp"
 #include "storage/slots/slot_request.hpp"
+#include "storage/store.hpp"
 
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -53,6 +55,15 @@ struct read_terms {
   /// The newest record of the shard that the client has seen; {0, 0} if there is none.
   position seen{};
   duration lag_max{}; ///< Only for `slave`.
+};
+
+/// Returns the reply to a read, or none if it has found a row that has expired.
+using row_query = std::function<std::optional<std::string>(const row_view& rows)>;
+
+/// A reply, and the newest record that it may show.
+struct direct_reply {
+  std::string reply;
+  position at;
 };
 
 struct read_request {

@@ -38,12 +38,6 @@ void late_reads_may_go(turn& t);
 /// Returns how old the rows of a slave may be. None if it does not know, or is the master.
 [[nodiscard]] std::optional<duration> age_of_rows(const replica_state& s, time_point now);
 
-/// A reply, and the newest record that it may show.
-struct direct_reply {
-  std::string reply;
-  position at;
-};
-
 /// Answers a read at once, at a master or a slave. `clock` is called after the request has
 /// come. Returns none if this is not possible, or not certain to be right: the caller then
 /// makes a request.

@@ -1,5 +1,6 @@
 #include "apps/node/masterships.hpp"
 #include "storage/memory_store.hpp"
+#include "storage/replica/replica.hpp"
 #include "tests/apps/temporary_directory.hpp"
 
 #include <fstream>

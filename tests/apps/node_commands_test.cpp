@@ -5,7 +5,7 @@
 #include "monitor/admin.pb.h"
 #include "monitor/series/admin.pb.h"
 #include "registry/admin.pb.h"
-#include "router/admin.pb.h"
+#include "router/redis.pb.h"
 #include "storage/admin.pb.h"
 #include "tests/apps/fake_client.hpp"
 

@@ -1,5 +1,5 @@
+#include "cluster/founding_messages.hpp"
 #include "cluster/founding_wire.hpp"
-#include "cluster/messages.hpp"
 #include "tests/support/codec_bytes.hpp"
 
 #include <string>

@@ -1,5 +1,6 @@
+#include "cluster/founding_messages.hpp"
+#include "cluster/member_messages.hpp"
 #include "cluster/membership_wire.hpp"
-#include "cluster/messages.hpp"
 #include "tests/support/codec_bytes.hpp"
 
 #include <chrono>

@@ -154,7 +154,7 @@ TEST_CASE("data_router: nothing goes into a broken link, which is kept being dia
   CHECK(world.log_of(n2, s1).remote.empty());
   REQUIRE(sink->answers.size() == 1);
   CHECK(sink->answers[0].second.status == answer_status::not_master);
-  world.tell_link(cluster::link::news_kind::up, n2);
+  world.tell_link(cluster::link_news_kind::up, n2);
   world.forward(n2, {2}, sink);
   CHECK(world.log_of(n2, s1).remote.size() == 1);
   CHECK(world.pinned == std::vector{n2});

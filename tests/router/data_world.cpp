@@ -165,8 +165,8 @@ void data_world::answer(const storage::data_request& x, storage::answer_status s
   system.settle();
 }
 
-void data_world::tell_link(cluster::link::news_kind what, const node_id& node) {
-  auto why = what == cluster::link::news_kind::up ? error{} : fail(ec::link_lost, "cut");
+void data_world::tell_link(cluster::link_news_kind what, const node_id& node) {
+  auto why = what == cluster::link_news_kind::up ? error{} : fail(ec::link_lost, "cut");
   system.self()->send(
     router, cluster::link_news{
               what,

@@ -3,6 +3,7 @@
 /// the test says so. The node is n1.
 #pragma once
 
+#include "cluster/links_actor.hpp"
 #include "router/data/data_client_actor.hpp"
 #include "router/data/data_router_actor.hpp"
 #include "tests/router/data_fixture.hpp"
@@ -83,10 +84,8 @@ public:
     const node_id& node, const std::vector<std::uint64_t>& ids,
     const std::shared_ptr<recording_sink>& sink);
   void answer(const storage::data_request& x, storage::answer_status status);
-  void break_link(const node_id& node) {
-    tell_link(cluster::link::news_kind::lost, node);
-  }
-  void tell_link(cluster::link::news_kind what, const node_id& node);
+  void break_link(const node_id& node) { tell_link(cluster::link_news_kind::lost, node); }
+  void tell_link(cluster::link_news_kind what, const node_id& node);
 
   /// Pushes to the subscription of that kind, and checks that it is acknowledged.
   void push(

@@ -3,7 +3,7 @@
 #include "actors/base/assert.hpp"
 #include "cluster/framing.hpp"
 #include "cluster/link_wire.hpp"
-#include "cluster/membership_actor.hpp"
+#include "cluster/member_messages.hpp"
 #include "cluster/membership_wire.hpp"
 
 #include <algorithm>

@@ -2,7 +2,7 @@
 
 #include "apps/lab/words.hpp"
 #include "apps/lab/world/ask.hpp"
-#include "cluster/membership_actor.hpp"
+#include "cluster/member_messages.hpp"
 #include "registry/registry_actor.hpp"
 #include "registry/registry_wire.hpp"
 #include "storage/catalog/placement_wire.hpp"

@@ -3,7 +3,7 @@
 #include "actors/base/assert.hpp"
 #include "apps/lab/flip_log_bit.hpp"
 #include "apps/node/node_config.hpp"
-#include "storage/shards_actor.hpp"
+#include "storage/messages.hpp"
 #include "storage/store_directory.hpp"
 
 #include <algorithm>

@@ -3,7 +3,7 @@
 #include "actors/parts/question.hpp"
 #include "apps/lab/world/ask.hpp"
 #include "cluster/admin.pb.h"
-#include "cluster/links_actor.hpp"
+#include "cluster/messages.hpp"
 
 #include <algorithm>
 

@@ -2,6 +2,7 @@
 
 #include "apps/lab/sim_options.hpp"
 #include "apps/lab/world/ask.hpp"
+#include "cluster/member_messages.hpp"
 
 #include <algorithm>
 

@@ -1,0 +1,15 @@
+/// The callback of a request to a shard, without the requests themselves.
+#pragma once
+
+#include "actors/base/error.hpp"
+
+#include <functional>
+
+namespace troupe::router {
+
+struct data_read_request;
+struct data_write_request;
+struct data_reply;
+using rows_answered = std::function<void(expected<data_reply>)>;
+
+} // namespace troupe::router

@@ -1,0 +1,22 @@
+/// The parts of a node that this folder has.
+#pragma once
+
+#include "actors/parts/part.hpp"
+
+namespace troupe::router {
+
+/// Finds the master of each key. Publishes `data_router_actor`, `data_client_actor`,
+/// `data_board*` and `session_book*`.
+[[nodiscard]] parts::part data_part();
+
+/// Moves slots between shards, and adds shards.
+[[nodiscard]] parts::part slots_part();
+[[nodiscard]] parts::command slots_command();
+
+/// Lists the lost records of shards, and writes their content again.
+[[nodiscard]] parts::part lost_records_part();
+
+/// Sends copies of shards to `troupe backup`, and takes the rows of `troupe restore`.
+[[nodiscard]] parts::part backups_part();
+
+} // namespace troupe::router

@@ -1,0 +1,11 @@
+/// The part of a node that this folder has.
+#pragma once
+
+#include "actors/parts/part.hpp"
+
+namespace troupe::router {
+
+/// The settings of TLS, which all ports for clients share.
+[[nodiscard]] parts::part client_tls_part();
+
+} // namespace troupe::router
