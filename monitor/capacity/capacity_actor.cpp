@@ -54,7 +54,7 @@ caf::result<caf::ok_atom> capacity_state::on(const probe_capacity& x) {
   if (running_)
     return fail(
       ec::busy, running_->service + " is being probed; wait until that has ended");
-  running_.emplace().service = x.service;
+  running_.emplace(running_probe{}).service = x.service;
   running_->author = x.author;
   auto promise = self_->make_response_promise<caf::ok_atom>();
   environment_.find_service(

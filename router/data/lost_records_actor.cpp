@@ -53,7 +53,7 @@ caf::result<lost_replayed> lost_records_state::on(const replay_lost& x) {
     return std::move(ranges.error());
   std::erase_if(*ranges, [&](const lost_range& y) { return y.of.shard != x.shard; });
   std::ranges::reverse(*ranges);
-  auto& started = now_.emplace();
+  auto& started = now_.emplace(replay{});
   started.promise = self_->make_response_promise<lost_replayed>();
   started.left = std::move(*ranges);
   auto result = started.promise;

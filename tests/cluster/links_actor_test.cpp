@@ -269,7 +269,7 @@ TEST_CASE_FIXTURE(
   auto rooms = 0U;
   auto waiter
     = caf::actor_cast<caf::strong_actor_ptr>(system.spawn(make_room_counter, &rooms));
-  constexpr auto most = link_config{}.queue_bytes_max;
+  const auto most = link_config{}.queue_bytes_max;
   REQUIRE(actors::claim_room(deaf, most, waiter) == actors::claim::granted);
   REQUIRE(actors::claim_room(deaf, most, waiter) == actors::claim::refused);
   // The second claim does not add an entry.
