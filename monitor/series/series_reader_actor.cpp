@@ -73,8 +73,10 @@ private:
         break;
       ++under_way_;
       auto keys = next->keys;
+      const auto in = next->in;
+      const auto without_bytes = next->without_bytes;
       ask(
-        next->in, std::move(keys), next->without_bytes,
+        in, std::move(keys), without_bytes,
         [this, x = std::move(*next)](const auto& reply) {
           --under_way_;
           if (const auto rows = rows_in(reply))
