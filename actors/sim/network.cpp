@@ -187,8 +187,8 @@ void network::retransmit(const pair& way) {
         || from.flight.empty() || from.flight.front().due > now_)
         continue;
       auto& head = from.flight.front();
-      head.due
-        = now_ + draw_latency() + random_.between(duration{}, config_.retransmit_max);
+      const auto retransmit = random_.between(duration{}, config_.retransmit_max);
+      head.due = now_ + draw_latency() + retransmit;
       from.last_due = std::max(from.last_due, head.due);
       set_alarm(head.due, {alarm::kind::arrival, end_id{2 * number + side + 1}});
     }

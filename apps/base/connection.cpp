@@ -79,8 +79,9 @@ struct connection::engine {
     parts::register_codecs(codecs);
     context = {&clock, &metrics, logger{}};
     environment = {&context, &transport, &codecs, &directory};
+    auto identity = new_identity(random);
     links = system->spawn(
-      cluster::make_links, &environment, cluster::link_config{}, new_identity(random),
+      cluster::make_links, &environment, cluster::link_config{}, std::move(identity),
       random.fork());
     connected = system->spawn(
       make_connection, &context, links, asked == reach::cluster,

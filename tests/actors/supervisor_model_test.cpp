@@ -62,12 +62,14 @@ private:
 
   void one_event() {
     const auto dice = random_.below(10);
-    if (dice < 3 && !alive_.empty())
-      end_one(any_alive(), random_.chance(0.5));
-    else if (dice == 3)
+    if (dice < 3 && !alive_.empty()) {
+      const auto normal = random_.chance(0.5);
+      end_one(any_alive(), normal);
+    } else if (dice == 3) {
       remove_or_add();
-    else
+    } else {
       let_one_end_or_time_pass();
+    }
   }
 
   void let_one_end_or_time_pass() {

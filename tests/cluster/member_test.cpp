@@ -23,8 +23,9 @@ bool same(const member& a, const member& b) {
 
 member random_claim(random_source& random) {
   auto state = static_cast<member_state>(random.between(1, 4));
-  auto result
-    = claim(7, state, random.between(1, 3), random.between(0, 2), random.between(1, 4));
+  const auto accuser = random.between(1, 4);
+  const auto refutation = random.between(0, 2);
+  auto result = claim(7, state, random.between(1, 3), refutation, accuser);
   result.meta = random.chance(0.2) ? "other" : "";
   return result;
 }

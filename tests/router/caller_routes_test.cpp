@@ -40,7 +40,8 @@ struct many_rules : choice_fixture {
   }
 
   std::string random_term() {
-    auto result = pick({"request.a", "request.b"}) + pick({"=", "=", "!="});
+    const auto comparison = pick({"=", "=", "!="});
+    auto result = pick({"request.a", "request.b"}) + comparison;
     const auto values = std::vector<std::string_view>{
       "x", "xy", "xyz", "x*", "xy*", "*z", "*yz", "*y*", "x*z", "*", "\"x*\""};
     result += pick(values);

@@ -104,7 +104,8 @@ void check_tls(
   ::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, ends.data());
   {
     auto session = tls_session{keys, ends[0]};
-    const auto input = damaged(hello, parts, random) + damaged(hello, parts, random);
+    const auto tail = damaged(hello, parts, random);
+    const auto input = damaged(hello, parts, random) + tail;
     const auto sent = ::send(ends[1], input.data(), input.size(), MSG_NOSIGNAL);
     auto output = std::array<char, 100>{};
     const auto read = session.read(output.data(), output.size());

@@ -85,13 +85,14 @@ private:
     auto name = "s" + std::to_string(random.below(5));
     auto value = std::to_string(++writes_);
     auto dice = random.uniform();
-    if (dice < 0.2)
+    if (dice < 0.2) {
+      const auto new_epoch = random.chance(0.1);
       world_.commit(
-        "r" + name, random.chance(0.7) ? std::optional{value} : std::nullopt,
-        random.chance(0.1));
-    else if (dice < 0.4)
-      world_.tell(random.below(2), random.chance(0.2));
-    else if (!world_.up(i))
+        "r" + name, random.chance(0.7) ? std::optional{value} : std::nullopt, new_epoch);
+    } else if (dice < 0.4) {
+      const auto from_start = random.chance(0.2);
+      world_.tell(random.below(2), from_start);
+    } else if (!world_.up(i))
       return;
     else if (dice < 0.7)
       world_.put(i, provider(name), value);

@@ -229,8 +229,10 @@ TEST_CASE("dedup: replicas that apply the same log drop the same replies") {
       log.apply(epoch_start_record{{random.below(2'000), random.below(10'000)}});
     else if (kind < 3)
       log.close(who.incarnation.value(), random.below(10), {3, 5});
-    else
-      log.write(who, number, number - random.below(30), random.below(300));
+    else {
+      const auto reply_bytes = random.below(300);
+      log.write(who, number, number - random.below(30), reply_bytes);
+    }
     if (random.chance(0.01)) { // A replica starts again.
       other = {};
       restore(other, log.changes);

@@ -22,9 +22,11 @@ void spoil(std::string& bytes, std::size_t from, random_source& random) {
   for (auto n = random.below(5); n > 0 && bytes.size() > from; --n) {
     const auto at = from + random.below(bytes.size() - from);
     switch (random.below(5)) {
-      case 0:
-        bytes.insert(at, random.between(1, 9), extremes[random.below(5)]);
+      case 0: {
+        const auto extreme = extremes[random.below(5)];
+        bytes.insert(at, random.between(1, 9), extreme);
         break;
+      }
       case 1:
         bytes.erase(at, random.between(1, 30));
         break;

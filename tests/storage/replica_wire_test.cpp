@@ -139,8 +139,10 @@ TEST_CASE("replica_wire: flipped bits decode or are refused, never trusted") {
     auto whole = encode(x);
     for (auto run = 0; run < 1'000; ++run) {
       auto bytes = whole;
-      for (auto flips = random.between(1, 4); flips > 0; --flips)
-        flip_bit(bytes[random.below(bytes.size())], random.below(8));
+      for (auto flips = random.between(1, 4); flips > 0; --flips) {
+        const auto bit = random.below(8);
+        flip_bit(bytes[random.below(bytes.size())], bit);
+      }
       decoded += again_or_malformed(bytes).empty() ? 0 : 1;
     }
   }

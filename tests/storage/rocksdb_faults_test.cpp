@@ -100,7 +100,8 @@ private:
     result.request = {{some_node(), incarnation, 1 + random_.below(5)}, log_.size() + 1};
     result.answered_below = random_.below(log_.size() + 1);
     for (auto i = random_.below(5); i > 0; --i) {
-      auto key = std::string(random_.below(3), static_cast<char>(random_.below(256)));
+      const auto letter = static_cast<char>(random_.below(256));
+      auto key = std::string(random_.below(3), letter);
       if (random_.below(4) == 0)
         result.effects.push_back({key, std::nullopt});
       else

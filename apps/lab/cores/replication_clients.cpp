@@ -88,8 +88,10 @@ void replication_clients::begin(client& c) {
       x.seen.argument = "+" + x.seen.argument;
     if (x.seen.call == register_call::compare_and_set)
       x.seen.expected = c.last_seen[x.key];
-    if (x.seen.call == register_call::write && random.chance(options_.expiring_ratio))
-      x.expire_at_ms = wall_ms() + random.between(2 * wall_skew_ms, 2'000);
+    if (x.seen.call == register_call::write && random.chance(options_.expiring_ratio)) {
+      const auto written_ms = wall_ms();
+      x.expire_at_ms = written_ms + random.between(2 * wall_skew_ms, 2'000);
+    }
     x.write = make_write(c, x);
   }
   const auto number = ++c.operation_number;

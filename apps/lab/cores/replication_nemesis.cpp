@@ -224,9 +224,9 @@ void replication_nemesis::slow_disk(const blow& x) {
 
 void replication_nemesis::stall_disk(const blow& x) {
   struck(x);
-  victim(x).slow_disk(
-    x.random.between(duration{1s}, duration{6s}),
-    in_.events->now() + *x.length(10ms, 3s));
+  auto& host = victim(x);
+  const auto until = in_.events->now() + *x.length(10ms, 3s);
+  host.slow_disk(x.random.between(duration{1s}, duration{6s}), until);
 }
 
 void replication_nemesis::bit_flip(const blow& x) {
@@ -302,9 +302,9 @@ void replication_nemesis::move_slots(const blow& x) {
 
 void replication_nemesis::slow_apply(const blow& x) {
   struck(x);
-  victim(x).slow_apply(
-    x.random.between(duration{20ms}, duration{800ms}),
-    in_.events->now() + *x.length(200ms, 3s));
+  auto& host = victim(x);
+  const auto until = in_.events->now() + *x.length(200ms, 3s);
+  host.slow_apply(x.random.between(duration{20ms}, duration{800ms}), until);
 }
 
 } // namespace troupe::lab

@@ -166,8 +166,13 @@ void replication_nemesis::single_link(const blow& x) {
 
 void replication_nemesis::flap(const blow& x) {
   struck(x);
-  const auto links = x.random.chance(0.5) ? around(victim(x), x.random.chance(0.3))
-                                          : some_links(x.random, true);
+  auto links = link_set{};
+  if (x.random.chance(0.5)) {
+    const auto one_way = x.random.chance(0.3);
+    links = around(victim(x), one_way);
+  } else {
+    links = some_links(x.random, true);
+  }
   const auto length = *x.length(500ms, 5s);
   for (auto when = duration::zero(); when < length;) {
     const auto cut_for = x.random.between(duration{20ms}, duration{400ms});

@@ -82,8 +82,10 @@ void replication_network::send(const message& m) {
   auto shared = std::make_shared<const arrival>(
     arrival{std::move(*carried), crc32c(as_bytes(bytes))});
   deliver(shared, delay);
-  for (; copies > 1; --copies)
-    deliver(shared, usual_delay() + in_.random->between(duration::zero(), delay));
+  for (; copies > 1; --copies) {
+    const auto extra = in_.random->between(duration::zero(), delay);
+    deliver(shared, usual_delay() + extra);
+  }
 }
 
 void replication_network::deliver(

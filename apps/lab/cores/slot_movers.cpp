@@ -105,11 +105,13 @@ void slot_movers::attempt(mover& x, std::uint64_t question) {
     });
   };
   send(x.replica, {});
-  if (!is_healed_ && in_.random->chance(0.1))
+  if (!is_healed_ && in_.random->chance(0.1)) {
+    const auto delay = in_.random->between(
+      duration{0}, in_.random->chance(0.5) ? duration{20ms} : duration{3s});
     send(
       in_.random->chance(0.5) ? x.replica : in_.random->below(in_.replica_count()),
-      in_.random->between(
-        duration{0}, in_.random->chance(0.5) ? duration{20ms} : duration{3s}));
+      delay);
+  }
   in_.events->after(
     in_.random->between(duration{30ms}, duration{200ms}), [this, &x, question] {
       if (x.question == question && x.asking && x.asking->to == in_.own)

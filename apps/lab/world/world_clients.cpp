@@ -172,9 +172,11 @@ bool world_clients::connect(client_state& x) {
   for (const auto& each : *in_.machines)
     if (data_connection::accepts(*each))
       usable.push_back(each.get());
-  if (!usable.empty())
+  if (!usable.empty()) {
+    const auto forked = random_.fork();
     x.connection = std::make_shared<data_connection>(
-      connecting_, *usable[random_.below(usable.size())], random_.fork());
+      connecting_, *usable[random_.below(usable.size())], forked);
+  }
   return x.connection != nullptr;
 }
 
@@ -216,8 +218,10 @@ void world_clients::begin(std::size_t client) {
                                     register_call::write, register_call::append,
                                     register_call::swap,  register_call::compare_and_set};
   const auto count = random_.between(1, config_.pipeline_max);
-  for (auto i = std::uint64_t{0}; i < count; ++i)
-    begin_one(client, pick_key(), calls[random_.below(calls.size())]);
+  for (auto i = std::uint64_t{0}; i < count; ++i) {
+    const auto call = calls[random_.below(calls.size())];
+    begin_one(client, pick_key(), call);
+  }
 }
 
 void world_clients::check() {
