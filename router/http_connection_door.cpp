@@ -322,9 +322,10 @@ http_connections::http_connections(
   boost::asio::io_context& context, const actors::node_clock& clock,
   http_service& service, const http_client_limits& limits, http_preface preface)
     : context_{context}, clock_{clock}, service_{service}, limits_{limits},
-      preface_{std::move(preface)}, poller_{context}, timer_{context} {}
+      preface_{std::move(preface)}, poller_{context} {}
 
-void http_connections::serve(boost::asio::ip::tcp::socket socket) {
+void http_connections::serve(
+  boost::asio::ip::tcp::socket socket, std::size_t /*listener*/) {
   auto trouble = boost::system::error_code{};
   const auto peer = socket.remote_endpoint(trouble);
   if (trouble)
@@ -347,7 +348,7 @@ bool http_connections::full() {
 
 void http_connections::look_for_room() {
   if (was_full_ && !full())
-    has_room();
+    report_room();
 }
 
 void http_connections::move(http_connection& x, http_connection_list& to) {
@@ -368,8 +369,7 @@ void http_connections::remove(http_connection& x) {
   if (auto* list = std::exchange(x.list, nullptr))
     list->erase(x.place);
   look_for_room();
-  if (count() == 0 && done_)
-    std::exchange(done_, nullptr)();
+  report_ended();
 }
 
 http_connection_list http_connections::all() const {
@@ -378,33 +378,25 @@ http_connection_list http_connections::all() const {
   return result;
 }
 
-void http_connections::drain(duration within, std::function<void()> done) {
-  if (count() == 0)
-    return done();
-  done_ = std::move(done);
-  drain_deadline_ = now() + within;
+void http_connections::leave() {
+  draining_ = true;
   for (const auto& x : all())
     x->leave_when_idle();
 }
 
-void http_connections::close() {
-  timer_.cancel();
-  poller_.close();
-  done_ = nullptr;
-  has_room = [] {};
+void http_connections::close_connections() {
   for (const auto& x : all())
     x->close();
 }
 
-void http_connections::sweep_later() {
+void http_connections::close() {
+  poller_.close();
+  close_connections();
+}
+
+duration http_connections::sweep_interval() const {
   const auto shortest = std::min(limits_.idle_max, limits_.client_deadline);
-  timer_.expires_after(std::clamp<std::chrono::milliseconds>(shortest / 4, 10ms, 1s));
-  timer_.async_wait([this](boost::system::error_code cancelled) {
-    if (cancelled)
-      return;
-    sweep();
-    sweep_later();
-  });
+  return std::clamp<std::chrono::milliseconds>(shortest / 4, 10ms, 1s);
 }
 
 // One look at each connection a second costs less than a timer for each.
@@ -413,7 +405,7 @@ void http_connections::sweep() {
   auto late = http_connection_list{};
   for (const auto* list : {&waiting_, &serving_})
     for (const auto& x : *list)
-      if (at >= drain_deadline_ || x->late(at))
+      if (x->late(at))
         late.push_back(x);
   for (const auto& x : late)
     x->close();

@@ -14,18 +14,17 @@
 #include "router/http/exchange.hpp"
 #include "router/http/limits.hpp"
 #include "router/http_preface.hpp"
+#include "router/port_server_door.hpp"
 #include "router/socket_stream_door.hpp"
 
 #include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <list>
 #include <memory>
 #include <string>
 #include <string_view>
 
 #include <boost/asio/io_context.hpp>
-#include <boost/asio/steady_timer.hpp>
 
 namespace troupe::router {
 
@@ -122,35 +121,33 @@ private:
   std::unique_ptr<http_exchange> exchange_; // Last, because it may use the others.
 };
 
-class http_connections {
+class http_connections final : public actors::port_protocol {
 public:
   /// @pre all arguments outlive it.
   http_connections(
     boost::asio::io_context& context, const actors::node_clock& clock,
     http_service& service, const http_client_limits& limits, http_preface preface);
 
-  /// Called when there is room again after `full`.
-  std::function<void()> has_room = [] {};
-
-  void start() { sweep_later(); }
-
   /// If there are too many connections, closes the one that has been idle longest.
   /// @pre not `full()`.
-  void serve(boost::asio::ip::tcp::socket socket);
+  void serve(boost::asio::ip::tcp::socket socket, std::size_t listener) override;
 
   /// Whether new clients have to wait, because all others have requests, or have come only
   /// a moment ago.
-  [[nodiscard]] bool full();
+  [[nodiscard]] bool full() override;
 
-  /// Closes each connection when it is idle, and all after `within`. Then calls `done`.
-  void drain(duration within, std::function<void()> done);
-  void close();
+  [[nodiscard]] duration sweep_interval() const override;
+  void sweep() override;
+  [[nodiscard]] bool has_connections() const override { return count() > 0; }
+  void leave() override;
+  void close_connections() override;
+  void close() override;
 
   // For connections:
   void remove(http_connection& x);
   void request_begins(http_connection& x);
   void request_ends(http_connection& x);
-  [[nodiscard]] bool draining() const { return done_ != nullptr; }
+  [[nodiscard]] bool draining() const { return draining_; }
   [[nodiscard]] time_point now() const { return clock_.now(); }
   [[nodiscard]] http_service& service() const { return service_; }
   [[nodiscard]] const http_client_limits& limits() const { return limits_; }
@@ -163,8 +160,6 @@ private:
   [[nodiscard]] http_connection_list all() const;
   void move(http_connection& x, http_connection_list& to);
   void look_for_room();
-  void sweep_later();
-  void sweep();
 
   boost::asio::io_context& context_;
   const actors::node_clock& clock_;
@@ -174,10 +169,8 @@ private:
   socket_poller poller_;
   http_connection_list waiting_; // Without a complete request, the oldest first.
   http_connection_list serving_;
-  bool was_full_ = false;           // And nobody has heard of room since.
-  boost::asio::steady_timer timer_; // For `sweep`.
-  time_point drain_deadline_ = time_point::max();
-  std::function<void()> done_;
+  bool was_full_ = false; // And nobody has heard of room since.
+  bool draining_ = false;
 };
 
 } // namespace troupe::router

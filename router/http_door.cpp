@@ -2,7 +2,7 @@
 
 #include "actors/asio_loop.hpp"
 #include "router/http_connection_door.hpp"
-#include "router/port_listener_door.hpp"
+#include "router/port_server_door.hpp"
 
 #include <utility>
 
@@ -13,52 +13,31 @@ namespace {
 class asio_http_door final : public http_door {
 public:
   asio_http_door(
-    std::string_view setting, const http_client_limits& limits,
-    const http_environment& environment, http_service& service, http_preface preface)
-      : loop_{*environment.loop}, limits_{limits},
+    const http_client_limits& limits, const http_environment& environment,
+    http_service& service, http_preface preface)
+      : limits_{limits},
         clients_{
-          loop_.sockets(), *environment.clock, service, limits_, std::move(preface)},
-        listener_{loop_.sockets(), environment.log, setting, [this](auto socket) {
-                    clients_.serve(std::move(socket));
-                    if (clients_.full())
-                      listener_.pause();
-                  }} {
-    clients_.has_room = [this] { listener_.start(); };
-  }
+          environment.loop->sockets(), *environment.clock, service, limits_,
+          std::move(preface)},
+        server_{*environment.loop, clients_, environment.log} {}
 
-  ~asio_http_door() override {
-    loop_.run_and_settle([this] {
-      listener_.close();
-      clients_.close();
-    });
-  }
-
-  [[nodiscard]] const actors::address& where() const override {
-    return listener_.where();
-  }
+  [[nodiscard]] const actors::address& where() const override { return server_.where(); }
 
   void drain(duration within, std::function<void()> done) override {
-    loop_.post([this, within, done = std::move(done)] {
-      listener_.close();
-      clients_.drain(within, done);
-    });
+    server_.drain(within, std::move(done));
   }
 
-  error start(const actors::address& where) {
-    if (auto why = listener_.open(where))
+  error start(const actors::address& where, std::string_view setting) {
+    if (auto why = server_.listen(where, setting))
       return why;
-    loop_.post([this] {
-      clients_.start();
-      listener_.start();
-    });
+    server_.start();
     return {};
   }
 
 private:
-  actors::event_loop& loop_;
   http_client_limits limits_;
   http_connections clients_;
-  port_listener listener_;
+  actors::port_server server_;
 };
 
 } // namespace
@@ -67,9 +46,9 @@ expected<std::unique_ptr<http_door>> http_door::open(
   const actors::address& where, std::string_view setting,
   const http_client_limits& limits, const http_environment& environment,
   http_service& service, http_preface preface) {
-  auto door = std::make_unique<asio_http_door>(
-    setting, limits, environment, service, std::move(preface));
-  if (auto why = door->start(where))
+  auto door
+    = std::make_unique<asio_http_door>(limits, environment, service, std::move(preface));
+  if (auto why = door->start(where, setting))
     return why;
   return std::unique_ptr<http_door>{std::move(door)};
 }

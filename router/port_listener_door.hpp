@@ -1,66 +1,74 @@
-/// Accepts the connections of a port.
+/// Accepts connections at one address, for the ports of clients and for links between nodes.
 ///
-/// Runs on the loop of the port. When the process has no file descriptors left, it
+/// Runs on the loop of its context. When the process has no file descriptors left, it
 /// pauses: new connections wait in the system's queue, and existing ones are served.
 #pragma once
 
-#include "actors/address.hpp"
-#include "actors/base/error.hpp"
-#include "actors/base/log.hpp"
+#include "actors/base/time.hpp"
 
+#include <cstdint>
 #include <functional>
-#include <string_view>
+#include <memory>
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/steady_timer.hpp>
 
-namespace troupe::router {
+namespace troupe::actors {
 
 class port_listener {
 public:
-  using adopter = std::function<void(boost::asio::ip::tcp::socket)>;
+  using tcp = boost::asio::ip::tcp;
+  using error_code = boost::system::error_code;
 
-  /// Passes each new connection to `adopt`. `setting` names the address in error messages:
-  /// "resp.listen".
+  /// Both functions may pause or close the listener. Neither is called after `close`.
+  struct callbacks {
+    /// Takes a new connection. `peer` is known even if the connection is broken already.
+    std::function<void(tcp::socket socket, const tcp::endpoint& peer)> accepted;
+
+    /// An accept has failed. `is_repeated`: so did the one before it.
+    std::function<void(const error_code& why, bool is_repeated)> failed;
+  };
+
+  /// Waits for `backoff` after an accept has failed.
   /// @pre `context` outlives the listener.
-  port_listener(
-    boost::asio::io_context& context, logger log, std::string_view setting,
-    adopter adopt);
+  port_listener(boost::asio::io_context& context, duration backoff, callbacks tell);
   port_listener(const port_listener&) = delete;
   port_listener& operator=(const port_listener&) = delete;
 
-  /// Binds and listens. Fails with ec::in_use or ec::system, naming address and remedy.
-  [[nodiscard]] error open(const actors::address& where);
+  /// Binds and listens. Call it before `start`, on any thread.
+  [[nodiscard]] error_code open(const tcp::endpoint& where);
 
-  /// Starts accepting, also after `pause`. Call this and the next two on the loop's thread.
-  void start();
+  /// Starts accepting, also after `pause`. Each pending operation keeps `owner` alive.
+  /// Without an owner, destroy the listener only after `close`, when its loop has settled.
+  void start(std::shared_ptr<const void> owner = nullptr);
 
   /// Lets new connections wait in the system's queue. One that is being accepted may still
   /// arrive.
   void pause() { paused_ = true; }
 
-  /// Stops accepting.
+  /// Stops accepting for good. Repeated calls do nothing.
   void close();
 
-  /// The address in use, with the real port if 0 was asked for.
-  [[nodiscard]] const actors::address& where() const { return where_; }
+  /// The port in use, which the system has chosen if 0 was asked for.
+  [[nodiscard]] std::uint16_t port() const { return port_; }
+
+  /// Valid between `open` and `close`.
+  [[nodiscard]] int descriptor() { return acceptor_.native_handle(); }
 
 private:
-  using error_code = boost::system::error_code;
+  void accept(std::shared_ptr<const void> owner);
+  void accept_later(const error_code& why, std::shared_ptr<const void> owner);
 
-  void accept();
-  void accept_later(const error_code& why);
-
-  logger log_;
-  std::string_view setting_;
-  adopter adopt_;
-  actors::address where_;
-  boost::asio::ip::tcp::acceptor acceptor_;
-  boost::asio::steady_timer pause_;
+  duration backoff_;
+  callbacks tell_;
+  tcp::acceptor acceptor_;
+  tcp::endpoint peer_; // Of the connection that is being accepted.
+  boost::asio::steady_timer backoff_timer_;
+  std::uint16_t port_ = 0;
   bool accepting_ = false;
   bool paused_ = true;
-  bool troubled_ = false; // The last accept failed and was logged.
+  bool troubled_ = false; // The last accept failed.
 };
 
-} // namespace troupe::router
+} // namespace troupe::actors

@@ -40,8 +40,7 @@ resp_clients::resp_clients(
     : shared_{shared}, loop_{loop}, poller_{loop_.sockets()}, timer_{loop_.sockets()},
       mailbox_{
         std::make_shared<resp_mailbox>([this] { loop_.post([this] { take_mail(); }); })},
-      calls_{shared.settings.calls, random_source{seed}}, facts_{shared},
-      drain_timer_{loop_.sockets()} {}
+      calls_{shared.settings.calls, random_source{seed}}, facts_{shared} {}
 
 void resp_clients::start() {
   shared_.environment.board->watch(mailbox_);
@@ -52,30 +51,15 @@ void resp_clients::start() {
 // now on.
 void resp_clients::close() {
   mailbox_->close();
-  ending_ = true;
   closed_ = true;
   close_connections();
   poller_.close();
   timer_.cancel();
-  drain_timer_.cancel();
 }
 
-void resp_clients::drain(duration within, std::function<void()> done) {
-  ending_ = true;
-  if (connections_.empty())
-    return done();
-  drained_ = std::move(done);
+void resp_clients::leave() {
   for (const auto& [key, x] : connections_)
     x->leave();
-  drain_timer_.expires_after(within);
-  drain_timer_.async_wait([this](boost::system::error_code cancelled) {
-    if (cancelled)
-      return;
-    close_connections();
-    // Closed connections may still wait for their calls.
-    if (auto drained = std::exchange(drained_, nullptr))
-      drained();
-  });
 }
 
 void resp_clients::close_connections() {
@@ -88,11 +72,9 @@ void resp_clients::close_connections() {
 
 // -- connections
 
-void resp_clients::serve(tcp::socket socket, bool readonly) {
+void resp_clients::serve(tcp::socket socket, std::size_t listener) {
   auto& metrics = shared_.metrics;
   metrics.accepted.add();
-  if (ending_)
-    return;
   // One step, because other loops count their connections at the same time.
   if (shared_.client_count++ >= shared_.settings.door.clients_max) {
     --shared_.client_count;
@@ -102,6 +84,7 @@ void resp_clients::serve(tcp::socket socket, bool readonly) {
   }
   metrics.connections.add(1);
   const auto peer = peer_of(socket);
+  const auto readonly = listener > 0;
   auto connection
     = std::make_shared<resp_connection>(*this, ++shared_.last_client_id, peer, readonly);
   connections_.emplace(connection.get(), connection);
@@ -140,10 +123,7 @@ void resp_clients::forget(resp_connection& x) {
   // The connection may be on the call stack, or in a list of this turn.
   forgotten_.push_back(std::move(found.mapped()));
   need_turn_end();
-  if (connections_.empty() && drained_) {
-    drain_timer_.cancel();
-    std::exchange(drained_, nullptr)();
-  }
+  report_ended();
 }
 
 // -- turns

@@ -8,13 +8,13 @@
 #include "actors/asio_loop.hpp"
 #include "router/data/data_calls.hpp"
 #include "router/data/messages.hpp"
+#include "router/port_server_door.hpp"
 #include "router/resp_facts_door.hpp"
 #include "router/resp_mailbox_door.hpp"
 #include "router/socket_poller_door.hpp"
 
 #include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -35,32 +35,30 @@ struct resp_call {
   time_point since;
 };
 
-class resp_clients final : near_rows {
+class resp_clients final : near_rows, public actors::port_protocol {
 public:
   resp_clients(resp_shared& shared, actors::event_loop& loop, std::uint64_t seed);
   resp_clients(const resp_clients&) = delete;
   resp_clients& operator=(const resp_clients&) = delete;
 
   /// @pre `close` was called, and the loop has settled since.
-  ~resp_clients() = default;
+  ~resp_clients() override = default;
 
-  [[nodiscard]] actors::event_loop& loop() const { return loop_; }
+  void start() override;
 
-  void start();
+  /// A connection of any listener but the first begins as after READONLY.
+  void serve(boost::asio::ip::tcp::socket socket, std::size_t listener) override;
 
-  /// Accepts no more connections, and closes the others when their commands are answered,
-  /// or after `within`. Then calls `done`. Call it once.
-  void drain(duration within, std::function<void()> done);
+  [[nodiscard]] bool has_connections() const override { return !connections_.empty(); }
 
-  /// Closes all connections.
-  void close();
-
-  /// Takes over an accepted connection. With `readonly`, it begins as after READONLY.
-  /// @pre `socket` belongs to the sockets of `loop()`.
-  void serve(boost::asio::ip::tcp::socket socket, bool readonly);
+  /// Closes each connection when its commands are answered.
+  void leave() override;
+  void close_connections() override;
+  void close() override;
 
   // For the connections:
 
+  [[nodiscard]] actors::event_loop& loop() const { return loop_; }
   [[nodiscard]] boost::asio::io_context& context() { return loop_.sockets(); }
   [[nodiscard]] socket_poller& poller() { return poller_; }
 
@@ -120,7 +118,6 @@ private:
   void send(data_calls::dispatch& what);
   void settle(data_calls::ending& x, time_point now);
   void arm_timer();
-  void close_connections();
 
   resp_shared& shared_;
   actors::event_loop& loop_;
@@ -143,9 +140,6 @@ private:
   std::vector<resp_connection*> settled_;  // Their calls have ended; call `resume`.
   std::vector<resp_connection*> flushing_; // Call `flush` at the end of the turn.
   bool turn_end_due_ = false;
-  std::function<void()> drained_; // Null unless draining.
-  boost::asio::steady_timer drain_timer_;
-  bool ending_ = false; // Accepts no more connections.
   bool closed_ = false;
 };
 

@@ -2,6 +2,7 @@
 
 #include "router/sql/command.hpp"
 
+#include <chrono>
 #include <utility>
 
 namespace troupe::router {
@@ -38,7 +39,7 @@ void end_statement(
 
 } // namespace
 
-void sql_clients::serve(boost::asio::ip::tcp::socket socket) {
+void sql_clients::serve(boost::asio::ip::tcp::socket socket, std::size_t /*listener*/) {
   do
     ++last_number_;
   while (last_number_ == 0 || all_.contains(last_number_));
@@ -104,9 +105,13 @@ std::optional<sql_error> sql_clients::kill(const sql_client& by, sql_kill x) {
 void sql_clients::forget(const sql_client& x) {
   all_.erase(x.number());
   metrics_.clients.set(static_cast<double>(all_.size()));
+  report_ended();
 }
 
+duration sql_clients::sweep_interval() const { return std::chrono::milliseconds{50}; }
+
 void sql_clients::sweep() {
+  servers_.sweep();
   const auto now = servers_.now();
   for (const auto& [_, x] : std::unordered_map{all_})
     x->check(now);
@@ -119,10 +124,15 @@ void sql_clients::leave() {
     x->leave();
 }
 
-void sql_clients::close() {
-  unanswered_.clear();
+void sql_clients::close_connections() {
   for (const auto& [_, x] : std::unordered_map{all_})
     x->close();
+}
+
+void sql_clients::close() {
+  unanswered_.clear();
+  close_connections();
+  servers_.close();
 }
 
 } // namespace troupe::router

@@ -3,6 +3,7 @@
 
 #include "actors/base/random.hpp"
 #include "actors/base/time.hpp"
+#include "router/port_server_door.hpp"
 #include "router/sql/account.hpp"
 #include "router/sql/statement.hpp"
 #include "router/sql_client_door.hpp"
@@ -23,7 +24,7 @@
 
 namespace troupe::router {
 
-class sql_clients {
+class sql_clients final : public actors::port_protocol {
 public:
   using account_callback = std::function<void(const std::optional<sql_account>&)>;
 
@@ -37,11 +38,15 @@ public:
     certificates_source tls)
       : servers_{servers}, random_{seed}, metrics_{metrics}, tls_{std::move(tls)} {}
 
-  void serve(boost::asio::ip::tcp::socket socket);
-  void sweep();
-  void leave();
-  void close();
-  [[nodiscard]] std::size_t size() const { return all_.size(); }
+  void serve(boost::asio::ip::tcp::socket socket, std::size_t listener) override;
+  [[nodiscard]] duration sweep_interval() const override;
+  [[nodiscard]] bool has_connections() const override { return !all_.empty(); }
+  void leave() override;
+  void close_connections() override;
+
+  /// These two include the connections to the servers.
+  void sweep() override;
+  void close() override;
 
   // For `sql_client`:
 

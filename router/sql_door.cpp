@@ -1,23 +1,16 @@
 #include "router/sql_door.hpp"
 
 #include "actors/asio_loop.hpp"
-#include "router/port_listener_door.hpp"
+#include "router/port_server_door.hpp"
 #include "router/sql/password.hpp"
 #include "router/sql_clients_door.hpp"
 #include "router/sql_servers_door.hpp"
 
-#include <chrono>
 #include <utility>
-
-#include <boost/asio/steady_timer.hpp>
 
 namespace troupe::router {
 
 namespace {
-
-using namespace std::chrono_literals;
-
-constexpr auto sweep_interval = 50ms;
 
 class asio_sql_door final : public sql_door {
 public:
@@ -32,27 +25,12 @@ public:
           environment_.log},
         clients_{
           servers_, *environment_.metrics, environment_.seed, environment_.certificates},
-        listener_{
-          loop().sockets(), environment_.log, "sql.listen",
-          [this](auto socket) { clients_.serve(std::move(socket)); }},
-        timer_{loop().sockets()} {}
-
-  ~asio_sql_door() override {
-    loop().run_and_settle([this] {
-      listener_.close();
-      timer_.cancel();
-      clients_.close();
-      servers_.close();
-    });
-  }
+        port_{loop(), clients_, environment_.log} {}
 
   error start(const actors::address& where) {
-    if (auto why = listener_.open(where))
+    if (auto why = port_.listen(where, "sql.listen"))
       return why;
-    loop().post([this] {
-      listener_.start();
-      sweep();
-    });
+    port_.start();
     return {};
   }
 
@@ -81,36 +59,16 @@ public:
   }
 
   void drain(duration within, std::function<void()> done) override {
-    loop().post([this, within, done = std::move(done)] {
-      listener_.close();
-      drained_ = done;
-      drained_at_ = servers_.now() + within;
-      clients_.leave();
-    });
+    port_.drain(within, std::move(done));
   }
 
 private:
   [[nodiscard]] actors::event_loop& loop() const { return *environment_.loop; }
 
-  void sweep() {
-    servers_.sweep();
-    clients_.sweep();
-    if (drained_ && (clients_.size() == 0 || servers_.now() >= drained_at_))
-      std::exchange(drained_, {})();
-    timer_.expires_after(sweep_interval);
-    timer_.async_wait([this](boost::system::error_code cancelled) {
-      if (!cancelled)
-        sweep();
-    });
-  }
-
   sql_environment environment_;
   sql_servers servers_;
   sql_clients clients_;
-  port_listener listener_;
-  boost::asio::steady_timer timer_;
-  std::function<void()> drained_; // None while nobody drains.
-  time_point drained_at_;
+  actors::port_server port_;
 };
 
 } // namespace
