@@ -7,7 +7,6 @@
 #include <utility>
 
 #include <boost/asio/error.hpp>
-#include <boost/asio/ip/address.hpp>
 #include <caf/send.hpp>
 
 namespace troupe::cluster {
@@ -37,45 +36,28 @@ bool is_own_echo(const boost::asio::ip::tcp::socket& socket) {
 } // namespace
 
 tcp_dial::tcp_dial(std::shared_ptr<io_residents> home, tcp_dial_order order)
-    : home_{std::move(home)}, order_{std::move(order)}, socket_{home_->context()},
-      timer_{home_->context()}, due_{
-                                  steady_clock::now()
-                                  + std::clamp(
-                                    order_.deadline, duration::zero(), deadline_max)} {}
+    : home_{std::move(home)}, order_{std::move(order)}, name_{home_->context()},
+      socket_{home_->context()}, timer_{home_->context()},
+      due_{
+        steady_clock::now()
+        + std::clamp(order_.deadline, duration::zero(), deadline_max)} {}
 
-void tcp_dial::start(name_lookup& lookup) {
+void tcp_dial::start() {
   if (!home_->enter(shared_from_this()))
     return;
-  auto code = error_code{};
-  auto numeric = boost::asio::ip::make_address(order_.where.host, code);
-  if (code)
-    look_up(lookup);
-  else
-    resolved({{numeric}, {}});
+  name_.find(
+    order_.where.host, due_ - steady_clock::now(),
+    [self = shared_from_this()](const auto& result) { self->resolved(result); });
 }
 
-void tcp_dial::look_up(name_lookup& lookup) {
-  wait(due_ - steady_clock::now());
-  // Weak: a look-up that hangs must not keep the owner's handle.
-  lookup.find(
-    order_.where.host,
-    [home = home_, weak = weak_from_this()](const lookup_result& result) {
-      home->post([weak, result] {
-        if (auto self = weak.lock())
-          self->resolved(result);
-      });
-    });
-}
-
-void tcp_dial::resolved(const lookup_result& result) {
-  if (finished_)
-    return;
+void tcp_dial::resolved(const actors::lookup_result& result) {
   if (result.addresses.empty()) {
-    fail(actors::dial_unresolved(order_.where, result.failure));
+    fail(
+      result.timed_out ? actors::dial_unanswered(order_.where, order_.deadline)
+                       : actors::dial_unresolved(order_.where, result.failure));
     return;
   }
-  for (const auto& address : result.addresses)
-    targets_.emplace_back(address, order_.where.port);
+  targets_ = result.endpoints(order_.where.port);
   std::reverse(targets_.begin(), targets_.end());
   try_next();
 }
@@ -144,6 +126,7 @@ void tcp_dial::stop() { finish(); }
 
 void tcp_dial::finish() {
   finished_ = true;
+  name_.cancel();
   timer_.cancel();
   auto ignored = error_code{};
   socket_.close(ignored);

@@ -34,14 +34,13 @@ class tcp_dial final : public io_resident, public std::enable_shared_from_this<t
 public:
   tcp_dial(std::shared_ptr<io_residents> home, tcp_dial_order order);
 
-  void start(name_lookup& lookup);
+  void start();
   void stop() override;
 
 private:
   using error_code = boost::system::error_code;
 
-  void look_up(name_lookup& lookup);
-  void resolved(const lookup_result& result);
+  void resolved(const actors::lookup_result& result);
   void try_next();
   void on_connect(std::size_t step, error_code code);
   void on_timeout();
@@ -52,6 +51,7 @@ private:
 
   std::shared_ptr<io_residents> home_;
   tcp_dial_order order_;
+  actors::name_query name_;
   boost::asio::ip::tcp::socket socket_;
   boost::asio::steady_timer timer_;
   std::chrono::steady_clock::time_point due_;

@@ -34,13 +34,13 @@ error listen_error(const actors::address& where, const boost::system::error_code
                   + std::string{remedy_for(code)});
 }
 
-/// A name is looked up on the spot: a node listens once, at its start.
+/// Waits for the name: a node listens once, at its start.
 expected<boost::asio::ip::address> resolve_here(const actors::address& where) {
-  auto code = boost::system::error_code{};
-  auto numeric = boost::asio::ip::make_address(where.host, code);
-  if (!code)
-    return numeric;
-  auto found = look_up(where.host);
+  auto found = actors::lookup_result{};
+  auto context = boost::asio::io_context{};
+  auto query = actors::name_query{context};
+  query.find(where.host, actors::lookup_deadline, [&](const auto& x) { found = x; });
+  context.run();
   if (!found.addresses.empty())
     return found.addresses.front();
   return fail(
@@ -55,74 +55,57 @@ actors::address address_of(const tcp::endpoint& x) {
 } // namespace
 
 tcp_acceptor::tcp_acceptor(tcp_listener_setup setup, actors::listener_owner owner)
-    : setup_{std::move(setup)}, acceptor_{setup_.home->context()},
-      backoff_timer_{setup_.home->context()}, owner_{std::move(owner)} {}
+    : setup_{std::move(setup)},
+      listener_{
+        setup_.home->context(),
+        setup_.backoff,
+        {.accepted =
+           [this](tcp::socket socket, const tcp::endpoint& peer) {
+             on_accept(std::move(socket), peer);
+           },
+         .failed = [this](const error_code& code, bool) { on_failure(code); }}},
+      owner_{std::move(owner)} {}
 
 expected<actors::address> tcp_acceptor::open(const actors::address& where) {
   auto host = resolve_here(where);
   if (!host)
     return host.error();
-  auto code = error_code{};
-  auto endpoint = tcp::endpoint{*host, where.port};
-  acceptor_.open(endpoint.protocol(), code);
-  // A restarted node shall have its port although old connections are in TIME_WAIT.
-  if (!code)
-    acceptor_.set_option(tcp::acceptor::reuse_address{true}, code);
-  if (!code)
-    acceptor_.bind(endpoint, code);
-  if (!code)
-    acceptor_.listen(tcp::acceptor::max_listen_connections, code);
-  if (code)
+  if (const auto code = listener_.open({*host, where.port}))
     return listen_error(where, code);
-  descriptor_ = acceptor_.native_handle();
-  auto result = actors::address{where.host, acceptor_.local_endpoint(code).port()};
+  descriptor_ = listener_.descriptor();
+  auto result = actors::address{where.host, listener_.port()};
   where_ = to_string(result);
   return result;
 }
 
 void tcp_acceptor::start() {
   if (setup_.home->enter(shared_from_this()))
-    accept();
+    listener_.start(shared_from_this());
 }
 
-void tcp_acceptor::accept() {
-  acceptor_.async_accept(
-    peer_, [self = shared_from_this()](error_code code, tcp::socket socket) {
-      self->on_accept(code, std::move(socket));
-    });
+/// Null after `close`.
+actors::listener_owner tcp_acceptor::present_owner() {
+  const auto lock = std::lock_guard{mutex_};
+  return owner_;
 }
 
-void tcp_acceptor::on_accept(error_code code, tcp::socket socket) {
-  auto lock = std::unique_lock{mutex_};
-  auto owner = owner_;
-  lock.unlock();
-  if (!owner) {
-    close_socket();
-    return;
-  }
-  if (code) {
-    on_failure(code);
-    return;
-  }
+void tcp_acceptor::on_accept(tcp::socket socket, const tcp::endpoint& peer) {
+  const auto owner = present_owner();
+  if (!owner)
+    return close_socket();
   auto stream = std::make_shared<tcp_stream>(
-    setup_.home, std::move(socket), setup_.draw_id(), to_string(address_of(peer_)),
+    setup_.home, std::move(socket), setup_.draw_id(), to_string(address_of(peer)),
     setup_.connections, false);
   stream->start();
   caf::anon_send(
     owner, actors::accepted{std::make_shared<tcp_connection>(std::move(stream))});
-  accept();
 }
 
-// Out of descriptors, most likely: the connection stays in the system's queue, and trying
-// again at once would spin.
-void tcp_acceptor::on_failure(error_code code) {
+void tcp_acceptor::on_failure(const error_code& code) {
+  if (!present_owner())
+    return close_socket(); // The `shutdown` in `close` has made the accept fail.
   setup_.accept_failed(
     fail(ec::system, "cannot accept a connection on " + where_ + ": " + reason_of(code)));
-  backoff_timer_.expires_after(setup_.backoff);
-  backoff_timer_.async_wait([self = shared_from_this()](error_code cancelled) {
-    if (!cancelled)
-      self->accept();
-  });
 }
 
 void tcp_acceptor::close() {
@@ -147,10 +130,8 @@ void tcp_acceptor::stop() {
 void tcp_acceptor::close_socket() {
   auto lock = std::unique_lock{mutex_};
   descriptor_ = -1;
-  auto ignored = error_code{}; // The descriptor is gone whatever this says.
-  acceptor_.close(ignored);
+  listener_.close();
   lock.unlock();
-  backoff_timer_.cancel();
   setup_.home->leave(this);
 }
 

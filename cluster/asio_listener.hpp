@@ -1,9 +1,10 @@
-/// Accepts connections at one address.
+/// Turns the connections that arrive at one address into messages for an actor.
 #pragma once
 
 #include "actors/transport.hpp"
 #include "cluster/asio_residents.hpp"
 #include "cluster/asio_stream.hpp"
+#include "router/port_listener_door.hpp"
 
 #include <chrono>
 #include <functional>
@@ -12,7 +13,6 @@
 #include <string>
 
 #include <boost/asio/ip/tcp.hpp>
-#include <boost/asio/steady_timer.hpp>
 
 namespace troupe::cluster {
 
@@ -43,15 +43,14 @@ public:
 private:
   using error_code = boost::system::error_code;
 
-  void accept();
-  void on_accept(error_code code, boost::asio::ip::tcp::socket socket);
-  void on_failure(error_code code);
+  void on_accept(
+    boost::asio::ip::tcp::socket socket, const boost::asio::ip::tcp::endpoint& peer);
+  void on_failure(const error_code& code);
+  [[nodiscard]] actors::listener_owner present_owner();
   void close_socket();
 
   tcp_listener_setup setup_;
-  boost::asio::ip::tcp::acceptor acceptor_;
-  boost::asio::ip::tcp::endpoint peer_; // Of the connection that is being accepted.
-  boost::asio::steady_timer backoff_timer_;
+  actors::port_listener listener_;
   std::string where_;
 
   std::mutex mutex_; // Guards all below, and the life of the descriptor.

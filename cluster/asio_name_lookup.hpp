@@ -4,36 +4,56 @@
 /// cancelled. Asio runs all look-ups of a context on one thread, so that one bad name
 /// would delay every dial; here each name that is being looked up has a thread of its
 /// own, which all who ask for that name share. Hanging threads are bounded by the number
-/// of different names in use. Thread-safe.
+/// of different names in use. So use `name_query`, never the resolver of Asio.
 #pragma once
 
-#include "actors/base/error.hpp"
+#include "actors/base/time.hpp"
 
+#include <chrono>
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
 #include <mutex>
 #include <string>
+#include <utility>
 #include <vector>
 
+#include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/address.hpp>
+#include <boost/asio/ip/tcp.hpp>
+#include <boost/system/error_code.hpp>
 
-namespace troupe::cluster {
+namespace troupe::actors {
+
+/// For callers without a deadline of their own. The system's resolver needs this long, by
+/// default, to give up on three silent name servers.
+inline constexpr auto lookup_deadline = duration{std::chrono::seconds{30}};
 
 struct lookup_result {
   std::vector<boost::asio::ip::address> addresses;
   std::string failure; ///< The resolver's reason, when there are no addresses.
+  boost::system::error_code code{}; ///< The same reason, as an error of Asio.
+  bool timed_out = false;           ///< The reason is the deadline of the `name_query`.
+
+  /// The addresses with `port`, in the resolver's order.
+  [[nodiscard]] std::vector<boost::asio::ip::tcp::endpoint>
+  endpoints(std::uint16_t port) const;
 };
 
 /// Asks the system's resolver, and waits for it.
 [[nodiscard]] lookup_result look_up(const std::string& host);
 
+/// Runs the threads that wait for the resolver. Thread-safe.
 class name_lookup : public std::enable_shared_from_this<name_lookup> {
 public:
   using callback = std::function<void(const lookup_result&)>;
   using resolver = std::function<lookup_result(const std::string&)>;
 
   explicit name_lookup(resolver resolve = look_up) : resolve_{std::move(resolve)} {}
+
+  /// The one that asks the system's resolver for the whole process.
+  [[nodiscard]] static std::shared_ptr<name_lookup> of_process();
 
   /// Calls `done` with what `host` resolves to, on another thread. What `done` holds may
   /// live until the resolver gives up.
@@ -47,4 +67,37 @@ private:
   std::map<std::string, std::vector<callback>> waiting_; // By the name they wait for.
 };
 
-} // namespace troupe::cluster
+/// Looks up one name at a time, with a deadline, and answers on the thread of a context.
+///
+/// While a look-up is pending, use and destroy the query on that thread only. The context may
+/// be destroyed while the resolver still hangs.
+class name_query {
+public:
+  explicit name_query(
+    boost::asio::io_context& context,
+    std::shared_ptr<name_lookup> lookup = name_lookup::of_process())
+      : context_{context}, lookup_{std::move(lookup)} {}
+  name_query(const name_query&) = delete;
+  name_query& operator=(const name_query&) = delete;
+  ~name_query() { cancel(); }
+
+  /// Cancels the pending look-up, and begins one for `host`. Calls `done` once, after this
+  /// call has returned and after `deadline` at the latest. An IP address needs no thread and
+  /// never fails. `done` may own the query, and may call `find`.
+  void find(const std::string& host, duration deadline, name_lookup::callback done);
+
+  /// Destroys the `done` of the pending look-up, if there is one, without calling it.
+  void cancel();
+
+  /// Whether a `done` is still to be called.
+  [[nodiscard]] bool is_pending() const;
+
+private:
+  class search;
+
+  boost::asio::io_context& context_;
+  std::shared_ptr<name_lookup> lookup_;
+  std::weak_ptr<search> search_; // Its handler in the context owns it.
+};
+
+} // namespace troupe::actors

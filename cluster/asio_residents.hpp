@@ -71,8 +71,8 @@ private:
   actors::event_loop& loop_;
   std::map<const io_resident*, std::weak_ptr<io_resident>> residents_;
 
-  // What is posted before the end runs, and nothing is posted after it. A name lookup,
-  // for example, may end much later.
+  // What is posted before the end runs, and nothing is posted after it. A handle, for
+  // example, may be used much later.
   std::shared_mutex ended_mutex_;
   bool ended_ = false;
 };

@@ -4,7 +4,6 @@
 #include "actors/base/config.hpp"
 #include "cluster/asio_dial.hpp"
 #include "cluster/asio_listener.hpp"
-#include "cluster/asio_name_lookup.hpp"
 #include "cluster/asio_residents.hpp"
 #include "cluster/asio_stream.hpp"
 
@@ -34,7 +33,6 @@ struct asio_transport::shared {
   asio_transport_config config;
   accept_failure_handler accept_failed;
   std::shared_ptr<io_residents> home;
-  std::shared_ptr<name_lookup> lookup = std::make_shared<name_lookup>();
   std::atomic<std::uint64_t> connections = 0;
   std::atomic<std::uint64_t> accept_failures = 0;
 
@@ -89,7 +87,7 @@ void asio_transport::dial(
                      .owner = std::move(owner),
                      .connection = shared_->draw_id(),
                      .connections = shared_->connections_config()});
-  shared_->home->post([dial, lookup = shared_->lookup] { dial->start(*lookup); });
+  shared_->home->post([dial] { dial->start(); });
 }
 
 std::uint64_t asio_transport::accept_failure_count() const {

@@ -1,5 +1,7 @@
 #include "router/front_plan_door.hpp"
 
+#include "cluster/asio_name_lookup.hpp"
+
 #include <algorithm>
 #include <cstddef>
 #include <utility>
@@ -28,7 +30,7 @@ public:
   using callback = std::function<void(expected<checked_rules_ptr>)>;
 
   name_search(boost::asio::io_context& context, checked_rules rules, callback done)
-      : resolver_{context}, rules_{std::make_shared<checked_rules>(std::move(rules))},
+      : name_{context}, rules_{std::make_shared<checked_rules>(std::move(rules))},
         done_{std::move(done)}, group_{rules_->rules.groups.begin()} {}
 
   void next() {
@@ -38,13 +40,9 @@ public:
     }
     if (group_ == rules_->rules.groups.end())
       return done_(checked_rules_ptr{rules_});
-    const auto& address = servers()[found_.size()].address;
-    resolver_.async_resolve(
-      address.host, std::to_string(address.port), tcp::resolver::numeric_service,
-      [self = shared_from_this()](
-        boost::system::error_code trouble, const tcp::resolver::results_type& found) {
-        self->take(trouble, found);
-      });
+    name_.find(
+      servers()[found_.size()].address.host, actors::lookup_deadline,
+      [self = shared_from_this()](const auto& found) { self->take(found); });
   }
 
 private:
@@ -52,22 +50,22 @@ private:
     return group_->second.servers;
   }
 
-  void take(boost::system::error_code trouble, const tcp::resolver::results_type& found) {
+  void take(const actors::lookup_result& found) {
     const auto server = servers().begin() + static_cast<std::ptrdiff_t>(found_.size());
-    if (!trouble) {
-      found_.push_back(found.begin()->endpoint());
+    if (!found.addresses.empty()) {
+      found_.emplace_back(found.addresses.front(), server->address.port);
     } else if (server->may_be_unknown) {
       rules_->left_out.push_back(server->address);
       servers().erase(server);
     } else {
       return done_(fail(
         ec::invalid_config, "cannot find " + to_string(server->address) + " of group "
-                              + group_->first + ": " + trouble.message()));
+                              + group_->first + ": " + found.code.message()));
     }
     next();
   }
 
-  tcp::resolver resolver_;
+  actors::name_query name_;
   std::shared_ptr<checked_rules> rules_;
   callback done_;
   std::map<std::string, front_group>::iterator group_;

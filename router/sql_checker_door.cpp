@@ -9,12 +9,12 @@ namespace troupe::router {
 
 namespace {
 
-using boost::asio::ip::tcp;
-
 constexpr std::size_t questions_max = 10'000;
 
 // Of an error that a server reports about its replication.
 constexpr std::size_t trouble_bytes_max = 200;
+
+constexpr auto check_overdue = "it does not answer a check within sql.check_deadline";
 
 constexpr auto facts_query
   = "SELECT @@global.read_only AS read_only, @@global.server_id AS id, "
@@ -34,13 +34,13 @@ std::string trouble_in(const sql_row& row) {
 
 sql_checker::sql_checker(
   boost::asio::io_context& context, sql_servers& all, std::size_t server)
-    : all_{all}, server_{server}, resolver_{context} {}
+    : all_{all}, server_{server}, name_{context} {}
 
 // -- checks
 
 void sql_checker::sweep(time_point now) {
   if (checking_ && now >= deadline_)
-    return fail("it does not answer a check within sql.check_deadline", true);
+    return fail(check_overdue, true);
   if (checking_ || now < next_)
     return;
   checking_ = true;
@@ -54,14 +54,14 @@ void sql_checker::sweep(time_point now) {
 
 void sql_checker::look_up() {
   const auto& server = all_.address_of(server_);
-  resolver_.async_resolve(
-    server.host, std::to_string(server.port), tcp::resolver::numeric_service,
-    [this](boost::system::error_code trouble, const tcp::resolver::results_type& found) {
-      if (trouble == boost::asio::error::operation_aborted || closed_ || !checking_)
-        return;
-      if (trouble)
-        return fail("its name cannot be looked up: " + trouble.message(), false);
-      where_ = found.begin()->endpoint();
+  name_.find(
+    server.host, all_.config().check_deadline,
+    [this, port = server.port](const actors::lookup_result& found) {
+      if (found.timed_out)
+        return fail(check_overdue, true);
+      if (found.addresses.empty())
+        return fail("its name cannot be looked up: " + found.code.message(), false);
+      where_ = {found.addresses.front(), port};
       connect();
     });
 }
@@ -171,7 +171,7 @@ void sql_checker::connection_lost(sql_connection& /*x*/, const sql_error& why) {
 
 void sql_checker::fail(const std::string& why, bool is_lost) {
   checking_ = busy_ = false;
-  resolver_.cancel();
+  name_.cancel();
   for (const auto& x :
        {std::exchange(connection_, nullptr), std::exchange(connecting_, nullptr)})
     if (x)
@@ -184,7 +184,6 @@ void sql_checker::fail(const std::string& why, bool is_lost) {
 
 void sql_checker::close() {
   closed_ = true;
-  resolver_.cancel();
   fail({}, false);
 }
 

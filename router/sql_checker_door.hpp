@@ -2,6 +2,7 @@
 #pragma once
 
 #include "actors/base/time.hpp"
+#include "cluster/asio_name_lookup.hpp"
 #include "router/sql/group.hpp"
 #include "router/sql/table.hpp"
 #include "router/sql_connection_door.hpp"
@@ -55,7 +56,7 @@ private:
 
   sql_servers& all_;
   std::size_t server_;
-  boost::asio::ip::tcp::resolver resolver_;
+  actors::name_query name_;
   boost::asio::ip::tcp::endpoint where_;
   std::shared_ptr<sql_connection> connection_; // Null until the login has succeeded.
   std::shared_ptr<sql_connection> connecting_;

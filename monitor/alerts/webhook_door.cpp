@@ -1,9 +1,12 @@
 #include "monitor/alerts/webhook_door.hpp"
 
+#include "cluster/asio_name_lookup.hpp"
+
 #include <array>
 #include <chrono>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/connect.hpp>
@@ -54,7 +57,7 @@ public:
     asio::io_context& sockets, webhook_url to, std::string request,
     webhook_post::callback done)
       : to_{std::move(to)}, request_{std::move(request)}, done_{std::move(done)},
-        resolver_{sockets}, timer_{sockets}, stream_{sockets, context_} {}
+        name_{sockets}, timer_{sockets}, stream_{sockets, context_} {}
 
   void start(duration deadline) {
     timer_.expires_after(deadline);
@@ -64,9 +67,14 @@ public:
           self->is_sent_ ? ec::deadline_exceeded : ec::unreachable,
           "it has not answered in time"));
     });
-    resolver_.async_resolve(
-      to_.server.host, std::to_string(to_.server.port), tcp::resolver::numeric_service,
-      next<tcp::resolver::results_type>([this](const auto& found) { connect(found); }));
+    name_.find(
+      to_.server.host, deadline,
+      [self = shared_from_this()](const actors::lookup_result& found) {
+        if (found.addresses.empty())
+          self->end(fail(ec::unreachable, found.code.message()));
+        else
+          self->connect(found.endpoints(self->to_.server.port));
+      });
   }
 
   void cancel() {
@@ -75,7 +83,7 @@ public:
   }
 
 private:
-  void connect(const tcp::resolver::results_type& found) {
+  void connect(const std::vector<tcp::endpoint>& found) {
     asio::async_connect(
       stream_.next_layer(), found, next<tcp::endpoint>([this](const tcp::endpoint&) {
         if (to_.is_secure)
@@ -133,7 +141,7 @@ private:
   void stop() {
     auto ignored = error_code{};
     stream_.next_layer().close(ignored);
-    resolver_.cancel();
+    name_.cancel();
     timer_.cancel();
   }
 
@@ -141,7 +149,7 @@ private:
   std::string request_;
   bool is_sent_ = false;        // At least a part of it.
   webhook_post::callback done_; // Null after the end.
-  tcp::resolver resolver_;
+  actors::name_query name_;
   asio::steady_timer timer_;
   asio::ssl::context context_{asio::ssl::context::tls_client};
   asio::ssl::stream<tcp::socket> stream_;

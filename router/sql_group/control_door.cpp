@@ -1,5 +1,6 @@
 #include "router/sql_group/control_door.hpp"
 
+#include "cluster/asio_name_lookup.hpp"
 #include "router/sql/command.hpp"
 #include "router/sql/login.hpp"
 #include "router/sql/password.hpp"
@@ -37,15 +38,14 @@ public:
   using rows_callback = std::function<void(const std::vector<sql_row>& rows)>;
 
   link(sql_control& all, sql_server_id id, actors::address where)
-      : all_{all}, id_{id}, where_{std::move(where)}, resolver_{
-                                                        *all.environment_.context} {}
+      : all_{all}, id_{id}, where_{std::move(where)}, name_{*all.environment_.context} {}
 
   [[nodiscard]] const actors::address& where() const { return where_; }
 
   void sweep(time_point now) {
     if (now >= deadline_)
       fail(false, "it does not answer");
-    else if (!connection_ && !is_resolving_ && now >= connect_at_)
+    else if (!connection_ && !name_.is_pending() && now >= connect_at_)
       look_up(now);
   }
 
@@ -70,7 +70,7 @@ public:
 
   void close() {
     is_closed_ = true;
-    resolver_.cancel();
+    name_.cancel();
     if (const auto x = std::exchange(connection_, nullptr))
       x->close();
   }
@@ -82,20 +82,19 @@ private:
   }
 
   void look_up(time_point now) {
-    is_resolving_ = true;
     deadline_ = now + all_.environment_.silent_max;
     connect_at_ = now + connect_interval;
-    resolver_.async_resolve(
-      where_.host, std::to_string(where_.port), tcp::resolver::numeric_service,
-      [self = shared_from_this()](
-        boost::system::error_code trouble, const tcp::resolver::results_type& found) {
-        self->is_resolving_ = false;
-        if (self->is_closed_ || trouble == boost::asio::error::operation_aborted)
+    name_.find(
+      where_.host, all_.environment_.silent_max,
+      [self = shared_from_this()](const actors::lookup_result& found) {
+        if (self->is_closed_)
           return;
-        if (trouble)
-          self->fail(false, "its name cannot be looked up: " + trouble.message());
+        if (found.timed_out)
+          self->fail(false, "it does not answer");
+        else if (found.addresses.empty())
+          self->fail(false, "its name cannot be looked up: " + found.code.message());
         else
-          self->connect(found.begin()->endpoint());
+          self->connect({found.addresses.front(), self->where_.port});
       });
   }
 
@@ -200,7 +199,7 @@ private:
     deadline_ = time_point::max();
     may_fail_ = false;
     script_ = {};
-    resolver_.cancel();
+    name_.cancel();
     if (const auto x = std::exchange(connection_, nullptr))
       x->close();
     tell(sql_uncontrolled{is_refused, why});
@@ -209,14 +208,13 @@ private:
   sql_control& all_;
   sql_server_id id_;
   actors::address where_;
-  tcp::resolver resolver_;
+  actors::name_query name_;
   std::shared_ptr<sql_connection> connection_; // Null while there is none.
   sql_script script_;                          // Empty unless an order is in progress.
   std::size_t next_statement_ = 0;
   time_point deadline_ = time_point::max();
   time_point connect_at_{};
   bool may_fail_ = false; // The present statement.
-  bool is_resolving_ = false;
   bool is_closed_ = false;
 };
 

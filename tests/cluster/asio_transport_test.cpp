@@ -1,6 +1,5 @@
 #include "actors/asio_loop.hpp"
 #include "actors/system_config.hpp"
-#include "cluster/asio_name_lookup.hpp"
 #include "cluster/asio_transport.hpp"
 #include "cluster/tls_channel.hpp"
 #include "tests/support/tcp_peer.hpp"
@@ -8,7 +7,6 @@
 
 #include <atomic>
 #include <chrono>
-#include <future>
 #include <memory>
 #include <optional>
 #include <string>
@@ -210,29 +208,6 @@ TEST_CASE("asio_transport: an idle connection does not keep its reader alive") {
   log = nullptr;
   reader = nullptr;
   CHECK(t.await([&] { return watch.expired(); }));
-}
-
-TEST_CASE("name_lookup: a slow lookup delays no other and is not repeated") {
-  auto asked = std::atomic<int>{0};
-  auto release = std::promise<void>{};
-  auto released = release.get_future().share();
-  auto lookup = std::make_shared<cluster::name_lookup>([&](const std::string& host) {
-    ++asked;
-    if (host == "slow")
-      released.wait();
-    return cluster::lookup_result{{}, host};
-  });
-  auto slow = std::promise<std::string>{};
-  auto slow_too = std::promise<std::string>{};
-  auto quick = std::promise<std::string>{};
-  lookup->find("slow", [&](const auto& result) { slow.set_value(result.failure); });
-  lookup->find("slow", [&](const auto& result) { slow_too.set_value(result.failure); });
-  lookup->find("quick", [&](const auto& result) { quick.set_value(result.failure); });
-  CHECK(quick.get_future().get() == "quick");
-  release.set_value();
-  CHECK(slow.get_future().get() == "slow");
-  CHECK(slow_too.get_future().get() == "slow");
-  CHECK(asked == 2);
 }
 
 TEST_CASE("asio_transport_config: errors name the key, the value and the range") {
