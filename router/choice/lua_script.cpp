@@ -27,8 +27,9 @@ std::string_view text_argument(lua_State* lua, int index) {
 }
 
 int lua_matches(lua_State* lua) {
-  lua_pushboolean(
-    lua, glob_matches(text_argument(lua, 2), text_argument(lua, 1)) ? 1 : 0);
+  const auto text = text_argument(lua, 1);
+  const auto pattern = text_argument(lua, 2);
+  lua_pushboolean(lua, glob_matches(pattern, text) ? 1 : 0);
   return 1;
 }
 
