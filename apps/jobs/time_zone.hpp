@@ -1,20 +1,19 @@
 /// Local time: how far it is ahead of UTC, and when that changes.
 ///
-/// Source: RFC 8536, the format of the files in /usr/share/zoneinfo. They list past
-/// changes and end with a rule for later ones, which some libraries ignore.
+/// The library cctz knows the zones. This is what schedules need of it, in the types of
+/// std::chrono. `posix_time_zones.hpp` finds a zone by its name.
 #pragma once
 
-#include "actors/base/error.hpp"
-
 #include <chrono>
-#include <string_view>
-#include <vector>
+
+#include <cctz/time_zone.h>
 
 namespace troupe::jobs {
 
 class time_zone {
 public:
-  /// A time in which the local time is ahead of UTC by `offset`.
+  /// A time in which the local time is ahead of UTC by `offset`. The next one has the same
+  /// offset if only the zone's abbreviation changes.
   struct span {
     std::chrono::sys_seconds begin;
     std::chrono::sys_seconds end; ///< The first second after it.
@@ -24,8 +23,7 @@ public:
   /// UTC.
   time_zone() = default;
 
-  /// Reads the content of a file. Fails with ec::malformed.
-  [[nodiscard]] static expected<time_zone> parse(std::string_view file);
+  explicit time_zone(cctz::time_zone rules) : rules_{rules} {}
 
   [[nodiscard]] span at(std::chrono::sys_seconds x) const;
 
@@ -34,18 +32,7 @@ public:
   [[nodiscard]] std::chrono::sys_seconds to_utc(std::chrono::local_seconds x) const;
 
 private:
-  struct change {
-    std::chrono::sys_seconds when;
-    std::chrono::seconds offset; // From then on.
-  };
-
-  void add(const change& x);
-  [[nodiscard]] std::chrono::seconds last_offset() const {
-    return changes_.empty() ? first_offset_ : changes_.back().offset;
-  }
-
-  std::chrono::seconds first_offset_{0};
-  std::vector<change> changes_; // Ascending.
+  cctz::time_zone rules_;
 };
 
 } // namespace troupe::jobs
