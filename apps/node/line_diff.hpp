@@ -1,6 +1,7 @@
 /// Compares two texts line by line.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -16,8 +17,11 @@ struct diff_line {
   friend bool operator==(const diff_line&, const diff_line&) = default;
 };
 
-/// Returns the changed lines with up to `context` unchanged ones around them. Cost:
-/// O(lines of `before` * lines of `after`).
+/// Returns the changed lines with up to `context` unchanged ones around them.
+///
+/// The changes are as few as possible if there are up to about 2,000. Otherwise they still
+/// turn `before` into `after`, but may include lines that could have stayed.
+/// Cost for n lines: O(n log n) time and O(n) memory, whatever they contain.
 [[nodiscard]] std::vector<diff_line>
 diff_of(std::string_view before, std::string_view after, std::size_t context = 2);
 
