@@ -1,16 +1,13 @@
 #include "apps/node/address_actor.hpp"
 
+#include "router/sql_group/posix_program.hpp"
 #include "storage/catalog/catalog_wire.hpp"
 
 #include <algorithm>
 #include <chrono>
-#include <cstring>
 #include <utility>
 
 #include <caf/actor_cast.hpp>
-#include <spawn.h>
-#include <sys/wait.h>
-#include <unistd.h>
 
 namespace troupe::apps {
 
@@ -23,25 +20,6 @@ constexpr auto announcement_deadline = 10s;
 
 // The name of the registry's entries with announced renewals. The instance is the address.
 constexpr auto renewals_name = std::string_view{"front.address"};
-
-/// Returns why the command has failed; empty if it has succeeded.
-std::string trouble_of(const std::vector<std::string>& command) {
-  auto words = std::vector<char*>{};
-  for (const auto& x : command)
-    words.push_back(const_cast<char*>(x.c_str()));
-  words.push_back(nullptr);
-  auto child = pid_t{0};
-  if (
-    const auto wrong
-    = ::posix_spawnp(&child, words.front(), nullptr, nullptr, words.data(), environ))
-    return std::strerror(wrong);
-  auto status = 0;
-  while (::waitpid(child, &status, 0) < 0 && errno == EINTR) {
-  }
-  if (WIFEXITED(status) && WEXITSTATUS(status) == 0)
-    return {};
-  return "exit code " + std::to_string(WEXITSTATUS(status));
-}
 
 } // namespace
 
@@ -173,12 +151,14 @@ void address_actor_state::set_address(bool has_moved) {
 }
 
 void address_actor_state::run(const std::vector<std::string>& command) {
-  const auto trouble = trouble_of(command);
-  if (!trouble.empty())
+  // After this time another node may have the address, and the command must not take effect.
+  const auto done
+    = router::run_program({.command = command}, {}, environment_.config.lease);
+  if (!done)
     environment_.context->log.error(
       "the public address cannot be set; the node needs CAP_NET_ADMIN, and the packages "
       "iproute2 and iputils-arping",
-      "program", command.front(), "why", trouble);
+      "program", command.front(), "why", sentence_of(done.error()));
 }
 
 address_actor::behavior_type make_address_holder(

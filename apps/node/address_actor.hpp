@@ -2,7 +2,8 @@
 /// (router/front/address_lease.hpp).
 ///
 /// Runs the program `ip`, and `arping` when the address has moved, so that the neighbours
-/// learn of it. Waits for them, so it needs a thread of its own.
+/// learn of it. Waits for them, so it needs a thread of its own. Kills one that runs for as
+/// long as the lease.
 #pragma once
 
 #include "actors/behavior.hpp"

@@ -4,6 +4,7 @@
 #include "actors/base/error.hpp"
 #include "actors/base/time.hpp"
 
+#include <cstddef>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -36,6 +37,16 @@ struct program_start {
 /// Runs a program to its end, and returns its output.
 [[nodiscard]] expected<std::string>
 run_program(program_start x, std::string_view input, duration deadline);
+
+/// Reads `bytes_max` bytes from a pipe, or fewer at its end. Fails with
+/// ec::deadline_exceeded if the program writes nothing for `silence_max`.
+[[nodiscard]] expected<std::string>
+read_from_program(int pipe, std::size_t bytes_max, duration silence_max);
+
+/// Writes to a pipe, which it makes non-blocking. Fails with ec::deadline_exceeded if the
+/// program reads nothing for `silence_max`, and with ec::system if it has closed the pipe.
+[[nodiscard]] error
+write_to_program(int pipe, std::string_view bytes, duration silence_max);
 
 /// A file without a name, in memory.
 class memory_descriptor {

@@ -31,6 +31,9 @@ namespace fs = std::filesystem;
 constexpr auto copy_deadline = duration{24h};
 constexpr auto part_bytes = std::size_t{1} << 20;
 
+// A program of a copy that moves no byte for this long is killed.
+constexpr auto copy_silence_max = 10min;
+
 struct pipe_ends {
   int read = -1;
   int write = -1;
@@ -275,16 +278,8 @@ sql_copy_source::~sql_copy_source() {
 }
 
 expected<std::string> sql_copy_source::read() {
-  auto result = std::string(part_bytes, '\0');
-  auto size = std::size_t{0};
-  while (size < part_bytes) {
-    const auto count = ::read(stream_, result.data() + size, part_bytes - size);
-    if (count <= 0)
-      break;
-    size += static_cast<std::size_t>(count);
-  }
-  result.resize(size);
-  if (size == 0)
+  auto result = read_from_program(stream_, part_bytes, copy_silence_max);
+  if (result && result->empty())
     if (auto why = await_program(std::exchange(process_, 0), errors_->get(), 1min))
       return fail(ec::system, "mariadb-backup: " + sentence_of(why));
   return result;
@@ -326,16 +321,11 @@ error sql_copy_target::close() {
 }
 
 error sql_copy_target::write(std::string_view bytes) {
-  while (!bytes.empty()) {
-    const auto count = ::write(stream_, bytes.data(), bytes.size());
-    if (count < 0) {
-      const auto why = close();
-      return fail(
-        ec::system, "the copy cannot be written; is the disk full? " + sentence_of(why));
-    }
-    bytes.remove_prefix(static_cast<std::size_t>(count));
-  }
-  return {};
+  if (!write_to_program(stream_, bytes, copy_silence_max))
+    return {};
+  const auto why = close();
+  return fail(
+    ec::system, "the copy cannot be written; is the disk full? " + sentence_of(why));
 }
 
 error sql_copy_target::finish() {
