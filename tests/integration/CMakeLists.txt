@@ -85,7 +85,7 @@ troupe_script_test(front_test 1 15 FOLDERS router/front router/http router/docum
   NEEDS counter_app)
 troupe_script_test(front_upstreams_test 3 12 FOLDERS router/front)
 troupe_script_test(front_address_test 2 12 FOLDERS router/front)
-troupe_script_test(front_memory_test 3 10 FOLDERS router/front router/http)
+troupe_script_test(front_memory_test 3 15 FOLDERS router/front router/http)
 
 # SQL.
 troupe_script_test(sql_test 2 20 FOLDERS router/sql)

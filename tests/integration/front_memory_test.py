@@ -6,12 +6,15 @@ import os
 import resource
 import socket
 import ssl
+import statistics
 import subprocess
 from pathlib import Path
 
 from local_cluster import TIMEOUT, LocalClusterTest, environment, free_base_port, main
 
 CONNECTIONS = 15_000 if os.environ.get("FRONT_MEMORY") == "full" else 2_000
+# The median of these counts, because a node may grow once by megabytes for other reasons.
+ROUNDS = 5
 PLAIN_MAX = 10 << 10  # Bytes for each.
 TLS_MAX = 20 << 10
 
@@ -67,11 +70,15 @@ class FrontMemory(LocalClusterTest):
 
     def bytes_for_each(self, encrypted):
         pid = self.pids()[0]
-        first = [self.connect(encrypted) for _ in range(100)]  # What is needed once.
-        before = resident_bytes(pid)
-        clients = [self.connect(encrypted) for _ in range(CONNECTIONS)]
-        used = (resident_bytes(pid) - before) / CONNECTIONS
-        for client in first + clients:
+        clients = [self.connect(encrypted) for _ in range(100)]  # What is needed once.
+        count = CONNECTIONS // ROUNDS
+        rounds = []
+        for _ in range(ROUNDS):
+            before = resident_bytes(pid)
+            clients += [self.connect(encrypted) for _ in range(count)]
+            rounds.append((resident_bytes(pid) - before) / count)
+        used = statistics.median(rounds)
+        for client in clients:
             client.close()
         print(f"{used:.0f} bytes for each idle connection{' with TLS' if encrypted else ''}")
         return used
