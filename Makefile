@@ -86,8 +86,7 @@ install: build/build.ninja ## Install what apps are built with into PREFIX
 	cmake --install build --prefix "$(PREFIX)"
 
 docs: build ## Generate the pages that follow from the sources
-	build/bin/troupe node --example-config > troupe.toml.example
-	build/bin/troupe node --reference > docs/reference/settings.md
+	python3 tools/reference.py build/bin/troupe
 
 form: setup-tests ## Check format, layering and the other rules of form
 	@failed=0; \

@@ -17,7 +17,7 @@ from skipping import leave_out
 MALL = str(Path(TROUPE).with_name("mall"))
 HERE = Path(__file__).resolve().parent
 SCENARIOS = HERE.parent / "chaos"
-DOCS = HERE.parents[1] / "docs" / "internals" / "testing.md"
+DOCS = HERE.parents[1] / "docs" / "reference" / "faults.md"
 
 LOSSY = """
 [cluster]

@@ -1,6 +1,6 @@
 /// Checks the properties of a shard group over all its replicas after each event.
 ///
-/// docs/internals/testing.md lists the properties I1 to I14. The histories of clients prove
+/// docs/internals/architecture.md lists I1 to I14. The histories of clients prove
 /// I10 (`replication_clients.hpp`). The checker sees the output and the state of each
 /// replica. It keeps a copy of each log as a chain of hashes, so that one comparison
 /// compares whole prefixes.

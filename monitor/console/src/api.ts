@@ -1,5 +1,5 @@
 // Requests to the node that serves this page. The API has the commands of the shell: see
-// docs/shell.md for their arguments and answers.
+// docs/reference/commands.md for their arguments and answers.
 
 /** An error that the node has sent, or that kept us from reaching it. */
 export class Refusal extends Error {

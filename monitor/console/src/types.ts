@@ -1,4 +1,4 @@
-// The answers of the commands, as docs/shell.md describes them.
+// The answers of the commands, as docs/reference/commands.md describes them.
 
 export interface Member {
   name: string;

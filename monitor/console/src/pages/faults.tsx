@@ -7,7 +7,7 @@ import { Missing, Section, Stale } from "../parts";
 import { Table } from "../table";
 import type { Fault, Member } from "../types";
 
-// The kinds, what their value means, and what they do: docs/shell.md.
+// The kinds, what their value means, and what they do: docs/reference/faults.md.
 const kinds: [string, string, string][] = [
   ["partition", "", "cannot reach any other node, and cannot be reached"],
   ["one_way", "", "sends, but the others do not receive it"],
