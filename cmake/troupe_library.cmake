@@ -88,7 +88,7 @@ endfunction()
 # All programs, and nothing else: what `make build` makes.
 add_custom_target(programs)
 
-# troupe_program(NAME troupe SOURCES troupe_main.cpp [DEPS troupe::apps ...])
+# troupe_program(NAME troupe SOURCES main.cpp [DEPS troupe::apps ...])
 #
 # Adds the program build/bin/NAME.
 function(troupe_program)

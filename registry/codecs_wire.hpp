@@ -1,7 +1,7 @@
 /// Which messages of this folder may leave the process.
 #pragma once
 
-#include "actors/codec.hpp"
+#include "actors/remote/codec.hpp"
 
 namespace troupe::registry {
 

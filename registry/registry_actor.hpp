@@ -2,10 +2,10 @@
 /// other nodes, with membership, and with the writers and subscribers of this node.
 #pragma once
 
-#include "actors/behavior.hpp"
-#include "actors/wake_timer.hpp"
-#include "cluster/member_messages.hpp"
-#include "cluster/messages.hpp"
+#include "actors/engine/behavior.hpp"
+#include "actors/engine/wake_timer.hpp"
+#include "cluster/link/messages.hpp"
+#include "cluster/membership/messages.hpp"
 #include "registry/messages.hpp"
 #include "registry/registry_core.hpp"
 

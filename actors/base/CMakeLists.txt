@@ -1,5 +1,6 @@
-troupe_library(NAME base
+troupe_library(NAME actors_base
   SOURCES
+    address.cpp
     assert.cpp
     bytes.cpp
     config.cpp
@@ -7,7 +8,10 @@ troupe_library(NAME base
     config_value.cpp
     disk.cpp
     error.cpp
+    glob.cpp
     ids.cpp
+    iso_time.cpp
+    letter_case.cpp
     line_limit.cpp
     log.cpp
     log_queue.cpp
@@ -16,6 +20,6 @@ troupe_library(NAME base
     posix_folder.cpp
     posix_thread.cpp
     random.cpp
+    sip_hash.cpp
     text.cpp
-    glob.cpp
-  DEPS CAF::core ISAL::isal spdlog::spdlog)
+  DEPS CAF::core ISAL::isal fmt::fmt spdlog::spdlog)

@@ -1,6 +1,6 @@
 /// The file system interface of all code that stores durable data.
 ///
-/// There are two implementations: POSIX for production (`storage/posix_disk.cpp`), and a
+/// There are two implementations: POSIX for production (`actors/os/posix_disk.cpp`), and a
 /// simulated disk for tests (`actors/sim/disk.hpp`), which can lose unsynced data in a
 /// simulated power failure.
 ///

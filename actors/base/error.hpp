@@ -97,7 +97,7 @@ inline constexpr auto last_ec = ec::caller_limit;
 [[nodiscard]] std::string subject_of(const error& e);
 
 /// Returns the code of `e`, or `ec::internal` for an error of CAF. Actors convert those
-/// with `ours` (`actors/behavior.hpp`).
+/// with `ours` (`actors/engine/behavior.hpp`).
 /// @pre `e` is an error, not none.
 [[nodiscard]] ec code_of(const error& e);
 

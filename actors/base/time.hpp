@@ -1,7 +1,7 @@
 /// Time types. A `time_point` is a reading of one node's monotonic clock.
 ///
 /// Cores receive a `time_point` with each event and never read a clock. Actors read the
-/// node's clock (`actors/node_clock.hpp`), which is CLOCK_BOOTTIME in production and
+/// node's clock (`actors/engine/node_clock.hpp`), which is CLOCK_BOOTTIME in production and
 /// virtual time in simulation. Never compare time points of different nodes.
 #pragma once
 

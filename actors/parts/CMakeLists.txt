@@ -1,13 +1,14 @@
-troupe_library(NAME parts
+troupe_library(NAME actors_parts LEVEL 1
   SOURCES
     admin_actor.cpp
     codecs_wire.cpp
-    command.cpp
-    command_form_wire.cpp
     json_wire.cpp
     part.cpp
     question_wire.cpp
     readable.cpp
+  COLD
+    command.cpp
+    command_form_wire.cpp
+    parts.proto
     shell_wire.cpp
-  PROTOS parts.proto
-  DEPS troupe::actors nlohmann_json::nlohmann_json)
+  DEPS troupe::actors_engine troupe::actors_remote nlohmann_json::nlohmann_json)

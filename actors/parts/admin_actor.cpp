@@ -1,6 +1,6 @@
 #include "actors/parts/admin_actor.hpp"
 
-#include "actors/behavior.hpp"
+#include "actors/engine/behavior.hpp"
 #include "actors/parts/rights_of.hpp"
 
 #include <algorithm>

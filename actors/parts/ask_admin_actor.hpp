@@ -2,8 +2,8 @@
 #pragma once
 
 #include "actors/base/error.hpp"
-#include "actors/behavior.hpp"
-#include "actors/directory.hpp"
+#include "actors/engine/behavior.hpp"
+#include "actors/engine/directory.hpp"
 #include "actors/parts/messages.hpp"
 #include "actors/parts/question.hpp"
 

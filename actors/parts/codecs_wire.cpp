@@ -1,8 +1,8 @@
 #include "actors/parts/codecs_wire.hpp"
 
-#include "actors/codec_wire.hpp"
 #include "actors/parts/messages.hpp"
 #include "actors/parts/parts.pb.h"
+#include "actors/remote/codec_wire.hpp"
 
 namespace troupe::parts {
 

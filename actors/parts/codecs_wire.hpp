@@ -1,7 +1,7 @@
 /// Codecs for the messages of the admin actor.
 #pragma once
 
-#include "actors/codec.hpp"
+#include "actors/remote/codec.hpp"
 
 namespace troupe::parts {
 

@@ -1,8 +1,8 @@
 /// The messages of a node's admin actor.
 #pragma once
 
+#include "actors/access/peer_proof.hpp"
 #include "actors/base/time.hpp"
-#include "actors/peer_proof.hpp"
 
 #include <optional>
 #include <string>

@@ -9,15 +9,15 @@
 #include "actors/base/config_key.hpp"
 #include "actors/base/config_set.hpp"
 #include "actors/base/random.hpp"
-#include "actors/behavior.hpp"
-#include "actors/codec.hpp"
-#include "actors/directory.hpp"
-#include "actors/home.hpp"
+#include "actors/engine/behavior.hpp"
+#include "actors/engine/directory.hpp"
+#include "actors/engine/home.hpp"
+#include "actors/engine/supervisor_actor.hpp"
 #include "actors/parts/board.hpp"
 #include "actors/parts/command.hpp"
 #include "actors/parts/document.hpp"
 #include "actors/parts/question.hpp"
-#include "actors/supervisor_actor.hpp"
+#include "actors/remote/codec.hpp"
 
 #include <cstdint>
 #include <functional>

@@ -1,8 +1,8 @@
 /// Finds out what a client of this node may do.
 #pragma once
 
+#include "actors/access/rights.hpp"
 #include "actors/parts/board.hpp"
-#include "actors/rights.hpp"
 
 #include <memory>
 #include <string_view>

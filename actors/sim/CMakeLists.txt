@@ -1,4 +1,4 @@
-troupe_library(NAME sim
+troupe_library(NAME actors_sim LEVEL 1
   SOURCES
     clock.cpp
     disk.cpp
@@ -6,4 +6,4 @@ troupe_library(NAME sim
     network_faults.cpp
     network_hosts.cpp
     transport.cpp
-  DEPS troupe::actors)
+  DEPS troupe::actors_engine troupe::actors_remote)

@@ -6,7 +6,7 @@
 #pragma once
 
 #include "actors/base/time.hpp"
-#include "actors/node_clock.hpp"
+#include "actors/engine/node_clock.hpp"
 
 #include <caf/fwd.hpp>
 

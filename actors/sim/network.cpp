@@ -1,7 +1,7 @@
 #include "actors/sim/network.hpp"
 
 #include "actors/base/assert.hpp"
-#include "actors/transport_error.hpp"
+#include "actors/remote/transport_error.hpp"
 
 #include <algorithm>
 #include <limits>

@@ -14,13 +14,13 @@
 /// O(log connections) per segment, O(connections) per fault.
 #pragma once
 
-#include "actors/address.hpp"
+#include "actors/base/address.hpp"
 #include "actors/base/bytes.hpp"
 #include "actors/base/error.hpp"
 #include "actors/base/random.hpp"
 #include "actors/base/strong.hpp"
 #include "actors/base/time.hpp"
-#include "actors/byte_queue.hpp"
+#include "actors/remote/byte_queue.hpp"
 #include "actors/sim/fault.hpp"
 
 #include <array>

@@ -1,5 +1,5 @@
+#include "actors/remote/transport_error.hpp"
 #include "actors/sim/network.hpp"
-#include "actors/transport_error.hpp"
 
 #include <algorithm>
 

@@ -1,6 +1,6 @@
 // The part of `network` for hosts and listeners.
+#include "actors/remote/transport_error.hpp"
 #include "actors/sim/network.hpp"
-#include "actors/transport_error.hpp"
 
 #include <utility>
 

@@ -10,9 +10,9 @@
 /// the same name. Connections and listeners that outlive the fabric have no effect.
 #pragma once
 
+#include "actors/remote/transport.hpp"
 #include "actors/sim/fault.hpp"
 #include "actors/sim/network.hpp"
-#include "actors/transport.hpp"
 
 #include <cstdint>
 #include <memory>

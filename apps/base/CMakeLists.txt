@@ -1,15 +1,11 @@
 troupe_library(NAME apps_base
   SOURCES
-    build_words.cpp
     connection.cpp
     connection_actor.cpp
-    file_lock.cpp
+  COLD
+    build_words.cpp
     key_command.cpp
-    own_keys.cpp
-    read_text.cpp
-    rule_file.cpp
-    system_error.cpp
-  DEPS troupe::choice troupe::cluster tomlplusplus::tomlplusplus)
+  DEPS troupe::cluster_tcp troupe::cluster_membership)
 
 # The commit is looked up at each build, and compiled into one object.
 set(build_commit "${TROUPE_GENERATED_DIR}/apps/build_commit.hpp")
@@ -21,6 +17,5 @@ add_custom_target(build_commit
   VERBATIM)
 add_dependencies(troupe_apps_base build_commit)
 set_source_files_properties(build_words.cpp PROPERTIES
-  SKIP_UNITY_BUILD_INCLUSION ON
   COMPILE_DEFINITIONS TROUPE_VERSION="${PROJECT_VERSION}"
   INCLUDE_DIRECTORIES "${TROUPE_GENERATED_DIR}")

@@ -8,7 +8,7 @@
 #include "actors/base/error.hpp"
 #include "actors/base/time.hpp"
 #include "actors/parts/question.hpp"
-#include "cluster/peer.hpp"
+#include "cluster/model/peer.hpp"
 
 #include <memory>
 #include <string>

@@ -12,7 +12,7 @@
 ///       .run = [&] { return run_sale(sale); }};
 #pragma once
 
-#include "actors/address.hpp"
+#include "actors/base/address.hpp"
 #include "actors/base/config_value.hpp"
 #include "actors/base/error.hpp"
 

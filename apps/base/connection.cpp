@@ -1,17 +1,17 @@
 #include "apps/base/connection.hpp"
 
-#include "actors/asio_loop.hpp"
 #include "actors/base/metrics.hpp"
 #include "actors/base/random.hpp"
-#include "actors/behavior.hpp"
-#include "actors/directory.hpp"
-#include "actors/node_clock.hpp"
+#include "actors/engine/asio_loop.hpp"
+#include "actors/engine/behavior.hpp"
+#include "actors/engine/directory.hpp"
+#include "actors/engine/node_clock.hpp"
+#include "actors/engine/system_config.hpp"
 #include "actors/parts/codecs_wire.hpp"
-#include "actors/system_config.hpp"
 #include "apps/base/connection_actor.hpp"
-#include "apps/base/own_keys.hpp"
-#include "cluster/asio_transport.hpp"
-#include "cluster/links_actor.hpp"
+#include "cluster/keys/own_keys.hpp"
+#include "cluster/link/links_actor.hpp"
+#include "cluster/tcp/asio_transport.hpp"
 
 #include <chrono>
 #include <mutex>

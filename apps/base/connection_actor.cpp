@@ -3,7 +3,7 @@
 #include "actors/base/config.hpp"
 #include "actors/parts/question.hpp"
 #include "actors/parts/readable.hpp"
-#include "cluster/admin.pb.h"
+#include "cluster/membership/admin.pb.h"
 
 #include <algorithm>
 #include <chrono>

@@ -7,9 +7,9 @@
 /// request then connects to another node first.
 #pragma once
 
-#include "actors/behavior.hpp"
+#include "actors/engine/behavior.hpp"
 #include "actors/parts/messages.hpp"
-#include "cluster/messages.hpp"
+#include "cluster/link/messages.hpp"
 
 #include <cstddef>
 #include <functional>

@@ -1,8 +1,8 @@
 #include "apps/base/key_command.hpp"
 
-#include "apps/base/own_keys.hpp"
-#include "apps/base/system_error.hpp"
-#include "cluster/keys.hpp"
+#include "actors/os/system_error.hpp"
+#include "cluster/keys/keys.hpp"
+#include "cluster/keys/own_keys.hpp"
 
 #include <cerrno>
 #include <chrono>

@@ -1,5 +1,5 @@
 troupe_library(NAME entry
-  SOURCES
+  COLD
     command_line.cpp
     entry.cpp
-  DEPS troupe::lab troupe::shell CLI11::CLI11)
+  DEPS troupe::apps_shell troupe::apps_lab_run CLI11::CLI11)

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "apps/base/app_command.hpp"
-#include "apps/lab/workload.hpp"
+#include "apps/lab/plan/workload.hpp"
 #include "apps/node/service_environment.hpp"
 
 #include <string>

@@ -1,17 +1,18 @@
-troupe_library(NAME inject
+troupe_library(NAME apps_inject LEVEL 1
   SOURCES
     fault_book.cpp
     fault_client_actor.cpp
     fault_kind.cpp
     fault_wire.cpp
-    inject_commands.cpp
     inject_order.cpp
-    inject_part.cpp
     injected_disk.cpp
     injected_fault.cpp
     injected_transport.cpp
     injector_actor.cpp
     pause_process.cpp
     stall_gate.cpp
-  PROTOS admin.proto
-  DEPS troupe::apps_base troupe::journal)
+  COLD
+    admin.proto
+    inject_commands.cpp
+    inject_part.cpp
+  DEPS troupe::monitor_journal troupe::apps_base)

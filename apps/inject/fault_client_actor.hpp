@@ -3,9 +3,9 @@
 /// The actor connects to the nodes as a shell does, and blocks meanwhile.
 #pragma once
 
-#include "actors/behavior.hpp"
+#include "actors/engine/behavior.hpp"
 #include "actors/parts/command.hpp"
-#include "cluster/tls_channel.hpp"
+#include "cluster/keys/tls_channel.hpp"
 
 #include <memory>
 #include <string>

@@ -4,8 +4,8 @@
 #include "apps/inject/inject_commands.hpp"
 #include "apps/inject/injector_actor.hpp"
 #include "apps/inject/parts.hpp"
-#include "cluster/identity_store.hpp"
-#include "cluster/link_config.hpp"
+#include "cluster/founding/identity_store.hpp"
+#include "cluster/link/link_config.hpp"
 #include "monitor/journal/journal_actor.hpp"
 
 #include <memory>

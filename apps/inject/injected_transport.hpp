@@ -1,7 +1,7 @@
 /// The transport of a node that allows faults. All connections go through the injector.
 #pragma once
 
-#include "actors/transport.hpp"
+#include "actors/remote/transport.hpp"
 #include "apps/inject/injector_actor.hpp"
 
 #include <memory>

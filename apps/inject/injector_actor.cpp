@@ -1,7 +1,7 @@
 #include "apps/inject/injector_actor.hpp"
 
 #include "apps/inject/injected_transport.hpp"
-#include "cluster/link_wire.hpp"
+#include "cluster/link/link_wire.hpp"
 
 #include <algorithm>
 #include <utility>

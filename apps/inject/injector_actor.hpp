@@ -7,14 +7,14 @@
 #pragma once
 
 #include "actors/base/random.hpp"
-#include "actors/behavior.hpp"
-#include "actors/transport.hpp"
+#include "actors/engine/behavior.hpp"
+#include "actors/remote/transport.hpp"
 #include "apps/inject/fault_book.hpp"
 #include "apps/inject/held_bytes.hpp"
 #include "apps/inject/messages.hpp"
 #include "apps/inject/stall_gate.hpp"
-#include "cluster/framing.hpp"
-#include "cluster/link_frame.hpp"
+#include "cluster/link/frame.hpp"
+#include "cluster/link/framing.hpp"
 
 #include <atomic>
 #include <cstddef>

@@ -3,7 +3,7 @@
 
 #include "actors/parts/readable.hpp"
 #include "apps/base/admin_client.hpp"
-#include "cluster/admin.pb.h"
+#include "cluster/membership/admin.pb.h"
 
 #include <algorithm>
 #include <string>

@@ -1,6 +1,6 @@
 #include "apps/inject/pause_process.hpp"
 
-#include "apps/base/system_error.hpp"
+#include "actors/os/system_error.hpp"
 
 #include <cerrno>
 #include <csignal>

@@ -4,9 +4,9 @@
 #include "apps/kit/service_object.hpp"
 #include "apps/node/app_settings.hpp"
 #include "router/balance/app_balancer.hpp"
-#include "router/choice/app_mode.hpp"
-#include "router/choice/app_rule.hpp"
-#include "router/choice/call_filter.hpp"
+#include "router/rules/app_mode.hpp"
+#include "router/rules/app_rule.hpp"
+#include "router/rules/call_filter.hpp"
 
 #include <cstdint>
 #include <string>

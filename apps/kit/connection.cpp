@@ -2,8 +2,8 @@
 
 #include "actors/base/random.hpp"
 #include "apps/kit/service_object.hpp"
-#include "cluster/uuid_wire.hpp"
-#include "router/admin.pb.h"
+#include "cluster/model/uuid_wire.hpp"
+#include "router/calls/admin.pb.h"
 
 #include <algorithm>
 #include <chrono>

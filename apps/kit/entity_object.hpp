@@ -2,8 +2,8 @@
 #pragma once
 
 #include "apps/kit/entity_calls.hpp"
-#include "router/entity/entity_call.hpp"
-#include "router/entity/outgoing_message.hpp"
+#include "router/entities/entity_call.hpp"
+#include "router/entities/outgoing_message.hpp"
 
 #include <cstdint>
 #include <functional>

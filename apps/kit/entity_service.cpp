@@ -3,13 +3,13 @@
 #include "apps/kit/entity_object.hpp"
 #include "apps/kit/entity_reply.hpp"
 #include "apps/kit/row_callbacks.hpp"
+#include "router/calls/temporary_codes.hpp"
 #include "router/data/messages.hpp"
-#include "router/entities.pb.h"
-#include "router/entity/entity_listing.hpp"
-#include "router/entity/entity_rows.hpp"
-#include "router/entity/entity_set.hpp"
-#include "router/entity/temporary_codes.hpp"
-#include "router/resp/key_slot.hpp"
+#include "router/entities/admin.pb.h"
+#include "router/entities/entity_listing.hpp"
+#include "router/entities/entity_rows.hpp"
+#include "router/entities/entity_set.hpp"
+#include "storage/model/key_slot.hpp"
 
 #include <algorithm>
 #include <deque>

@@ -6,8 +6,8 @@
 #pragma once
 
 #include "apps/kit/service_object.hpp"
-#include "router/entity/entity_config.hpp"
-#include "router/service.hpp"
+#include "router/calls/service.hpp"
+#include "router/entities/entity_config.hpp"
 
 #include <functional>
 #include <memory>

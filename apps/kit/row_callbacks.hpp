@@ -4,8 +4,8 @@
 /// a service, whose frames use the service until they end.
 #pragma once
 
+#include "router/calls/service.hpp"
 #include "router/data/messages.hpp"
-#include "router/service.hpp"
 
 #include <cstdint>
 #include <map>

@@ -1,8 +1,8 @@
 #include "apps/kit/scheduled_calls.hpp"
 
-#include "apps/jobs/job_changes.hpp"
-#include "apps/jobs/job_text.hpp"
 #include "apps/kit/service_object.hpp"
+#include "router/jobs/job_changes.hpp"
+#include "router/jobs/job_text.hpp"
 
 #include <chrono>
 #include <memory>

@@ -1,11 +1,11 @@
 /// Stores the calls of `troupe::schedule` as jobs.
 #pragma once
 
-#include "actors/behavior.hpp"
-#include "apps/jobs/job.hpp"
-#include "apps/jobs/job_rows.hpp"
+#include "actors/engine/behavior.hpp"
 #include "apps/kit/row_callbacks.hpp"
-#include "router/service.hpp"
+#include "router/calls/service.hpp"
+#include "router/jobs/job.hpp"
+#include "router/jobs/job_rows.hpp"
 
 #include <functional>
 #include <string>

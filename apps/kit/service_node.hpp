@@ -2,7 +2,7 @@
 #pragma once
 
 #include "actors/base/metrics.hpp"
-#include "actors/behavior.hpp"
+#include "actors/engine/behavior.hpp"
 
 #include <map>
 #include <string>

@@ -4,8 +4,8 @@
 #include "apps/kit/scheduled_calls.hpp"
 #include "apps/kit/subscribe.hpp"
 #include "apps/kit/table_rows.hpp"
-#include "cluster/uuid_wire.hpp"
-#include "router/service_wire.hpp"
+#include "cluster/model/uuid_wire.hpp"
+#include "router/calls/service_wire.hpp"
 
 #include <algorithm>
 #include <cstdint>

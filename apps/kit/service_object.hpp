@@ -2,7 +2,7 @@
 #pragma once
 
 #include "apps/kit/service_node.hpp"
-#include "router/service.hpp"
+#include "router/calls/service.hpp"
 
 #include <functional>
 #include <memory>

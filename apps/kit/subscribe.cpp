@@ -1,7 +1,7 @@
 #include "apps/kit/subscribe.hpp"
 
 #include "router/data/catalog_request.hpp"
-#include "router/entity/subscription.hpp"
+#include "router/entities/subscription.hpp"
 
 #include <chrono>
 #include <string>

@@ -1,7 +1,7 @@
 /// Subscribes services to events.
 #pragma once
 
-#include "router/service.hpp"
+#include "router/calls/service.hpp"
 
 #include <troupe/service.hpp>
 

@@ -2,8 +2,8 @@
 
 #include "apps/kit/service_object.hpp"
 #include "router/data/messages.hpp"
-#include "router/entity/entity_rows.hpp"
-#include "router/resp/key_slot.hpp"
+#include "router/entities/entity_rows.hpp"
+#include "storage/model/key_slot.hpp"
 
 #include <optional>
 

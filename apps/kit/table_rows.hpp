@@ -3,7 +3,7 @@
 
 #include "actors/base/time.hpp"
 #include "apps/kit/row_callbacks.hpp"
-#include "router/service.hpp"
+#include "router/calls/service.hpp"
 
 #include <functional>
 #include <string>

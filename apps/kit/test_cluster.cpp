@@ -1,7 +1,7 @@
 #include "apps/kit/app_services.hpp"
 #include "apps/kit/service_object.hpp"
 #include "apps/lab/world/node_cluster.hpp"
-#include "router/external_calls_actor.hpp"
+#include "router/calls/external_calls_actor.hpp"
 
 #include <chrono>
 #include <cstdint>

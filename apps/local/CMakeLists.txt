@@ -1,5 +1,5 @@
-troupe_library(NAME local
-  SOURCES
+troupe_library(NAME apps_local
+  COLD
     cluster_directory.cpp
     down.cpp
     error_rate.cpp
@@ -8,11 +8,10 @@ troupe_library(NAME local
     log_excerpt.cpp
     options.cpp
     ports.cpp
-    process.cpp
     readiness.cpp
     rolling.cpp
     runners.cpp
     start_node.cpp
     up.cpp
     wait_ready.cpp
-  DEPS troupe::node nlohmann_json::nlohmann_json)
+  DEPS troupe::apps_node)

@@ -3,8 +3,8 @@
 #include "actors/base/assert.hpp"
 #include "actors/base/bytes.hpp"
 #include "actors/base/disk.hpp"
+#include "actors/os/posix_disk.hpp"
 #include "apps/node/config_file.hpp"
-#include "storage/posix_disk.hpp"
 
 #include <algorithm>
 #include <chrono>

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "actors/base/error.hpp"
-#include "apps/base/file_lock.hpp"
+#include "actors/os/file_lock.hpp"
 #include "apps/local/layout.hpp"
 #include "apps/local/options.hpp"
 

@@ -1,7 +1,7 @@
 /// Which share of the calls at a node fails.
 #pragma once
 
-#include "monitor/admin.pb.h"
+#include "monitor/stats/admin.pb.h"
 
 #include <cstdint>
 

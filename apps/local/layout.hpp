@@ -6,7 +6,7 @@
 ///     DIR/<name>/troupe.toml, log, data/
 #pragma once
 
-#include "actors/address.hpp"
+#include "actors/base/address.hpp"
 #include "apps/local/options.hpp"
 #include "apps/node/config_settings.hpp"
 

@@ -1,8 +1,8 @@
 #include "apps/local/options.hpp"
 
 #include "actors/base/config.hpp"
-#include "apps/base/own_keys.hpp"
-#include "storage/storage_config.hpp"
+#include "cluster/keys/own_keys.hpp"
+#include "storage/shards/storage_config.hpp"
 
 #include <algorithm>
 #include <concepts>

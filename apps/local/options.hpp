@@ -3,7 +3,7 @@
 
 #include "actors/base/error.hpp"
 #include "actors/base/time.hpp"
-#include "storage/shard_config.hpp"
+#include "storage/model/shard_config.hpp"
 
 #include <chrono>
 #include <cstdint>

@@ -1,7 +1,7 @@
 #include "apps/local/ports.hpp"
 
 #include "actors/base/assert.hpp"
-#include "apps/base/system_error.hpp"
+#include "actors/os/system_error.hpp"
 
 #include <array>
 #include <cerrno>

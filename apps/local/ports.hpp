@@ -1,7 +1,7 @@
 /// Whether ports of this machine are free.
 #pragma once
 
-#include "actors/address.hpp"
+#include "actors/base/address.hpp"
 #include "actors/base/error.hpp"
 #include "apps/local/layout.hpp"
 

@@ -6,8 +6,8 @@
 
 #include "actors/base/error.hpp"
 #include "apps/node/admin.pb.h"
-#include "cluster/admin.pb.h"
-#include "storage/admin.pb.h"
+#include "cluster/membership/admin.pb.h"
+#include "storage/shards/admin.pb.h"
 
 #include <cstdint>
 #include <optional>

@@ -1,11 +1,11 @@
 #include "apps/local/rolling.hpp"
 
 #include "actors/base/config.hpp"
+#include "actors/os/process.hpp"
+#include "actors/os/system_error.hpp"
 #include "apps/base/connection.hpp"
-#include "apps/base/system_error.hpp"
 #include "apps/local/cluster_directory.hpp"
 #include "apps/local/error_rate.hpp"
-#include "apps/local/process.hpp"
 #include "apps/local/runners.hpp"
 #include "apps/local/start_node.hpp"
 #include "apps/local/wait_ready.hpp"

@@ -1,6 +1,6 @@
 #include "apps/local/runners.hpp"
 
-#include "apps/base/file_lock.hpp"
+#include "actors/os/file_lock.hpp"
 #include "apps/node/data_directory.hpp"
 
 #include <algorithm>

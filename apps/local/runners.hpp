@@ -1,8 +1,8 @@
 /// Finds the processes that run the nodes of a cluster on this machine.
 #pragma once
 
+#include "actors/os/process.hpp"
 #include "apps/local/layout.hpp"
-#include "apps/local/process.hpp"
 
 #include <cstddef>
 #include <vector>

@@ -1,6 +1,6 @@
 #include "apps/local/start_node.hpp"
 
-#include "apps/local/process.hpp"
+#include "actors/os/process.hpp"
 #include "apps/node/config_environment.hpp"
 
 #include <algorithm>

@@ -1,6 +1,6 @@
 #include "apps/local/up.hpp"
 
-#include "apps/base/system_error.hpp"
+#include "actors/os/system_error.hpp"
 #include "apps/local/cluster_directory.hpp"
 #include "apps/local/ports.hpp"
 #include "apps/local/runners.hpp"

@@ -1,9 +1,9 @@
 #include "apps/local/wait_ready.hpp"
 
 #include "actors/base/config.hpp"
+#include "actors/os/process.hpp"
 #include "apps/base/connection.hpp"
 #include "apps/local/log_excerpt.hpp"
-#include "apps/local/process.hpp"
 #include "apps/local/readiness.hpp"
 
 #include <algorithm>

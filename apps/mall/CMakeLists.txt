@@ -1,4 +1,4 @@
-troupe_library(NAME mall
+troupe_library(NAME mall LEVEL 1
   SOURCES
     inventory.cpp
     inventory_calls.cpp
@@ -11,3 +11,5 @@ troupe_library(NAME mall
     sale_watch.cpp
   DEPS troupe::kit)
 troupe_generate(troupe_mall mall.proto)
+
+troupe_program(NAME mall SOURCES main.cpp DEPS troupe::mall)

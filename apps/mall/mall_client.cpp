@@ -1,8 +1,8 @@
 #include "apps/mall/mall_client.hpp"
 
 #include "apps/mall/inventory.hpp"
-#include "cluster/admin.pb.h"
-#include "router/admin.pb.h"
+#include "cluster/membership/admin.pb.h"
+#include "router/calls/admin.pb.h"
 
 #include <chrono>
 #include <utility>

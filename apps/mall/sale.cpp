@@ -1,7 +1,7 @@
 #include "apps/mall/sale.hpp"
 
 #include "actors/base/config.hpp"
-#include "apps/base/system_error.hpp"
+#include "actors/os/system_error.hpp"
 #include "apps/local/up.hpp"
 #include "apps/mall/mall_client.hpp"
 #include "apps/mall/sale_floor.hpp"

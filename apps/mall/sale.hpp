@@ -2,7 +2,7 @@
 /// `mall check`, which looks afterwards whether the books agree with what they were told.
 #pragma once
 
-#include "actors/address.hpp"
+#include "actors/base/address.hpp"
 #include "actors/base/error.hpp"
 
 #include <cstdint>

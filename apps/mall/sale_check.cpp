@@ -1,5 +1,5 @@
 // The check of a sale (sale.hpp): everything is read back, through one node.
-#include "apps/base/system_error.hpp"
+#include "actors/os/system_error.hpp"
 #include "apps/mall/mall_client.hpp"
 #include "apps/mall/sale.hpp"
 #include "apps/mall/sale_book.hpp"

@@ -2,7 +2,7 @@
 /// oversold, and no acknowledged order lost or doubled, whatever breaks.
 #pragma once
 
-#include "apps/lab/workload.hpp"
+#include "apps/lab/plan/workload.hpp"
 #include "apps/mall/inventory_calls.hpp"
 #include "apps/mall/sale_book.hpp"
 #include "apps/mall/sale_floor.hpp"

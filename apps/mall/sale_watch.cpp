@@ -1,8 +1,8 @@
 #include "apps/mall/sale_watch.hpp"
 
 #include "apps/base/connection.hpp"
-#include "cluster/admin.pb.h"
-#include "storage/admin.pb.h"
+#include "cluster/membership/admin.pb.h"
+#include "storage/shards/admin.pb.h"
 
 #include <chrono>
 #include <cstddef>

@@ -1,47 +1,24 @@
-troupe_library(NAME node
-  SOURCES
-    address_actor.cpp
-    authored_text.cpp
+troupe_library(NAME apps_node
+  SOURCES masterships.cpp
+  COLD
+    admin.proto
     cluster_notes.cpp
     config_environment.cpp
     config_file.cpp
     config_keys.cpp
     config_settings.cpp
     data_directory.cpp
-    call_policy_actor.cpp
-    document_commands.cpp
-    document_journal.cpp
-    documents_part.cpp
-    front_actor.cpp
-    front_commands.cpp
-    front_file.cpp
-    front_part.cpp
-    keys_part.cpp
     lifecycle_actor.cpp
-    line_diff.cpp
     load_config.cpp
-    masterships.cpp
     node.cpp
     node_command.cpp
     node_config.cpp
     node_part.cpp
-    operations_part.cpp
-    order_nodes.cpp
     parts.cpp
     process_signals.cpp
-    keys_actor.cpp
     run_node.cpp
-    service_commands.cpp
-    sql_commands.cpp
-    sql_group_part.cpp
-    sql_group_questions.cpp
-    sql_server_questions.cpp
     services_part.cpp
-    toml_node.cpp
     tree_view.cpp
-    access_commands.cpp
-    issuer_file.cpp
-  PROTOS admin.proto operations.proto
-  DEPS troupe::alerts troupe::capacity troupe::inject troupe::jobs troupe::monitor
-    troupe::sql_group
-     tomlplusplus::tomlplusplus)
+  DEPS troupe::router_access troupe::router_front_proxy troupe::router_sql_supervisor
+    troupe::router_jobs troupe::monitor_series troupe::monitor_alerts
+    troupe::monitor_capacity troupe::monitor_http troupe::apps_inject)

@@ -1,8 +1,8 @@
 #include "apps/node/cluster_notes.hpp"
 
 #include "actors/parts/readable.hpp"
-#include "storage/admin.pb.h"
-#include "storage/placement.hpp"
+#include "storage/catalog/placement.hpp"
+#include "storage/shards/admin.pb.h"
 
 #include <algorithm>
 

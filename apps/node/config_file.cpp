@@ -3,8 +3,8 @@
 #include "actors/base/assert.hpp"
 #include "actors/base/config.hpp"
 #include "actors/base/nearest.hpp"
+#include "actors/os/read_text.hpp"
 #include "actors/toml/reader.hpp"
-#include "apps/base/read_text.hpp"
 #include "apps/node/config_keys.hpp"
 
 #include <sstream>

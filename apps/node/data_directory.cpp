@@ -2,7 +2,7 @@
 
 #include "actors/base/bytes.hpp"
 #include "actors/base/disk.hpp"
-#include "storage/posix_disk.hpp"
+#include "actors/os/posix_disk.hpp"
 
 #include <algorithm>
 #include <array>

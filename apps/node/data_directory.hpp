@@ -10,7 +10,7 @@
 #pragma once
 
 #include "actors/base/error.hpp"
-#include "apps/base/file_lock.hpp"
+#include "actors/os/file_lock.hpp"
 
 #include <string>
 #include <utility>

@@ -1,8 +1,8 @@
 /// The journal's event for a node that begins to leave.
 #pragma once
 
-#include "cluster/identity_store.hpp"
-#include "monitor/journal/journal_event.hpp"
+#include "cluster/founding/identity_store.hpp"
+#include "monitor/journal/event.hpp"
 
 #include <string>
 

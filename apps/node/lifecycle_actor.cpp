@@ -1,13 +1,13 @@
 #include "apps/node/lifecycle_actor.hpp"
 
-#include "actors/ask_each.hpp"
-#include "cluster/founding_actor.hpp"
-#include "cluster/member_messages.hpp"
-#include "cluster/messages.hpp"
+#include "actors/engine/ask_each.hpp"
+#include "cluster/founding/founding_actor.hpp"
+#include "cluster/link/messages.hpp"
+#include "cluster/membership/messages.hpp"
 #include "monitor/series/series_actor.hpp"
 #include "registry/registry_actor.hpp"
-#include "router/external_calls_actor.hpp"
-#include "storage/messages.hpp"
+#include "router/calls/external_calls_actor.hpp"
+#include "storage/shards/messages.hpp"
 
 #include <algorithm>
 #include <utility>

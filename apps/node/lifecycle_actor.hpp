@@ -15,12 +15,12 @@
 /// Each step has a deadline. All steps together may take `node.leave_max`.
 #pragma once
 
-#include "actors/behavior.hpp"
-#include "actors/directory.hpp"
+#include "actors/engine/behavior.hpp"
+#include "actors/engine/directory.hpp"
+#include "actors/engine/supervisor_actor.hpp"
 #include "actors/parts/board.hpp"
-#include "actors/supervisor_actor.hpp"
 #include "apps/node/messages.hpp"
-#include "router/service_host_actor.hpp"
+#include "router/calls/service_host_actor.hpp"
 
 #include <atomic>
 #include <cstddef>

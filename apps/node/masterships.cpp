@@ -1,7 +1,7 @@
 #include "apps/node/masterships.hpp"
 
-#include "apps/base/read_text.hpp"
-#include "storage/replica_status.hpp"
+#include "actors/os/read_text.hpp"
+#include "storage/replica/status.hpp"
 
 #include <algorithm>
 #include <chrono>

@@ -8,7 +8,7 @@
 #include "actors/base/error.hpp"
 #include "actors/base/ids.hpp"
 #include "actors/base/time.hpp"
-#include "storage/replica_observer.hpp"
+#include "storage/shards/replica_observer.hpp"
 
 #include <cstddef>
 #include <fstream>

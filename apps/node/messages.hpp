@@ -1,8 +1,8 @@
 /// The messages of a node's own actors.
 #pragma once
 
-#include "cluster/founding.hpp"
-#include "cluster/member_messages.hpp"
+#include "cluster/founding/founding.hpp"
+#include "cluster/membership/messages.hpp"
 
 #include <cstdint>
 #include <optional>

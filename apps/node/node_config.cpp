@@ -1,11 +1,11 @@
 #include "apps/node/node_config.hpp"
 
 #include "apps/node/parts.hpp"
-#include "cluster/link_config.hpp"
-#include "monitor/http_door_config.hpp"
-#include "router/data/data_calls.hpp"
-#include "router/resp/parser.hpp"
-#include "router/resp_door_config.hpp"
+#include "cluster/link/link_config.hpp"
+#include "monitor/http/port_config.hpp"
+#include "router/data/calls.hpp"
+#include "router/redis/port/port_config.hpp"
+#include "router/redis/protocol/parser.hpp"
 
 #include <algorithm>
 #include <array>

@@ -5,13 +5,13 @@
 /// settings of a part are in the part's own struct.
 #pragma once
 
-#include "actors/address.hpp"
+#include "actors/base/address.hpp"
 #include "actors/base/config_key.hpp"
 #include "actors/base/config_set.hpp"
 #include "actors/base/config_value.hpp"
 #include "actors/base/error.hpp"
 #include "actors/base/ids.hpp"
-#include "cluster/member_meta.hpp"
+#include "cluster/model/member_meta.hpp"
 
 #include <chrono>
 #include <compare>

@@ -2,9 +2,9 @@
 #pragma once
 
 #include "actors/base/config_set.hpp"
-#include "actors/behavior.hpp"
-#include "cluster/member.hpp"
-#include "router/service.hpp"
+#include "actors/engine/behavior.hpp"
+#include "cluster/model/member.hpp"
+#include "router/calls/service.hpp"
 
 #include <functional>
 #include <vector>

@@ -1,11 +1,11 @@
-#include "actors/supervisor_actor.hpp"
+#include "actors/engine/supervisor_actor.hpp"
 #include "apps/node/parts.hpp"
 #include "apps/node/service_environment.hpp"
-#include "cluster/identity_store.hpp"
+#include "cluster/founding/identity_store.hpp"
 #include "registry/registry_actor.hpp"
-#include "router/description_wire.hpp"
-#include "router/entity/entity_config.hpp"
-#include "router/service_host_actor.hpp"
+#include "router/calls/description_wire.hpp"
+#include "router/calls/service_host_actor.hpp"
+#include "router/entities/entity_config.hpp"
 
 #include <memory>
 #include <utility>

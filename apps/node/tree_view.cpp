@@ -1,6 +1,6 @@
 #include "apps/node/tree_view.hpp"
 
-#include "storage/placement.hpp"
+#include "storage/catalog/placement.hpp"
 
 #include <algorithm>
 #include <string>

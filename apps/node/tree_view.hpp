@@ -2,9 +2,9 @@
 /// are not supervised actors.
 #pragma once
 
-#include "actors/messages.hpp"
-#include "cluster/member_messages.hpp"
-#include "storage/replica_status.hpp"
+#include "actors/engine/messages.hpp"
+#include "cluster/membership/messages.hpp"
+#include "storage/replica/status.hpp"
 
 #include <vector>
 

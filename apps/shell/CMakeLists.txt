@@ -1,5 +1,6 @@
-troupe_library(NAME shell
-  SOURCES
+troupe_library(NAME apps_shell
+  COLD
+    backup_command.cpp
     command.cpp
     completion.cpp
     history_file.cpp
@@ -13,5 +14,4 @@ troupe_library(NAME shell
     text_table.cpp
     user_name.cpp
     words.cpp
-    backup_command.cpp
-  DEPS troupe::node LibEdit::libedit nlohmann_json::nlohmann_json)
+  DEPS troupe::apps_node LibEdit::libedit)

@@ -1,20 +1,20 @@
 #include "apps/shell/backup_command.hpp"
 
 #include "actors/base/config.hpp"
+#include "actors/os/read_text.hpp"
+#include "actors/os/system_error.hpp"
 #include "apps/base/connection.hpp"
 #include "apps/base/key_command.hpp"
-#include "apps/base/read_text.hpp"
-#include "apps/base/system_error.hpp"
 #include "apps/inject/members.hpp"
 #include "apps/shell/shard_places.hpp"
-#include "monitor/series/series_rows.hpp"
-#include "storage/admin.pb.h"
-#include "storage/catalog/catalog_rows.hpp"
+#include "monitor/series/rows.hpp"
 #include "storage/catalog/node_orders.hpp"
+#include "storage/catalog/placement.hpp"
+#include "storage/catalog/rows.hpp"
 #include "storage/checkpoint/copy_wire.hpp"
-#include "storage/placement.hpp"
-#include "storage/record_wire.hpp"
-#include "storage/rocksdb_copy.hpp"
+#include "storage/model/record_wire.hpp"
+#include "storage/shards/admin.pb.h"
+#include "storage/store/rocksdb_copy.hpp"
 
 #include <algorithm>
 #include <cerrno>

@@ -1,11 +1,11 @@
 #include "apps/shell/interpreter.hpp"
 
+#include "actors/os/read_text.hpp"
 #include "actors/parts/readable.hpp"
-#include "apps/base/read_text.hpp"
 #include "apps/inject/inject_commands.hpp"
 #include "apps/shell/text_table.hpp"
 #include "apps/shell/user_name.hpp"
-#include "cluster/admin.pb.h"
+#include "cluster/membership/admin.pb.h"
 
 #include <algorithm>
 #include <utility>

@@ -3,10 +3,10 @@
 #include "actors/base/config.hpp"
 #include "apps/base/connection.hpp"
 #include "apps/base/key_command.hpp"
-#include "apps/base/own_keys.hpp"
 #include "apps/inject/members.hpp"
-#include "apps/node/keys.pb.h"
 #include "apps/shell/text_table.hpp"
+#include "cluster/keys/own_keys.hpp"
+#include "router/access/admin.pb.h"
 
 #include <array>
 #include <chrono>

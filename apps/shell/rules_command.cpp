@@ -1,7 +1,7 @@
 #include "apps/shell/rules_command.hpp"
 
-#include "apps/base/read_text.hpp"
-#include "apps/base/rule_file.hpp"
+#include "actors/os/read_text.hpp"
+#include "router/rules/rule_file.hpp"
 
 #include <cstdlib>
 #include <iostream>

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "apps/inject/members.hpp"
-#include "storage/admin.pb.h"
+#include "storage/shards/admin.pb.h"
 
 #include <utility>
 

@@ -4,7 +4,7 @@
 /// completion), or from standard input, one per line.
 #pragma once
 
-#include "actors/address.hpp"
+#include "actors/base/address.hpp"
 
 #include <chrono>
 #include <string>

@@ -1,14 +1,13 @@
-troupe_library(NAME alerts
-  SOURCES
+troupe_library(NAME monitor_alerts
+  COLD
     alert_book.cpp
     alert_rules.cpp
+    alerts.proto
     alerts_actor.cpp
     alerts_config.cpp
     alerts_part.cpp
     alerts_wire.cpp
     cluster_news.cpp
     tls_expiry.cpp
-    webhook_door.cpp
-    webhook_url.cpp
-  PROTOS alerts.proto
-  DEPS troupe::journal troupe_monitor_proto troupe_sql_proto OpenSSL::SSL)
+  DEPS troupe::router_redis_port troupe::router_front_routes troupe::router_sql_protocol
+    troupe::monitor_stats troupe::monitor_journal)

@@ -1,7 +1,7 @@
 #include "monitor/alerts/alert_rules.hpp"
 
 #include "actors/parts/readable.hpp"
-#include "storage/placement.hpp"
+#include "storage/catalog/placement.hpp"
 
 #include <algorithm>
 #include <cmath>

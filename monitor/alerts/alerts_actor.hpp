@@ -6,16 +6,16 @@
 /// stopped.
 #pragma once
 
-#include "actors/behavior.hpp"
+#include "actors/engine/behavior.hpp"
 #include "actors/parts/question.hpp"
-#include "cluster/member_messages.hpp"
+#include "cluster/membership/messages.hpp"
 #include "monitor/alerts/alert_book.hpp"
 #include "monitor/alerts/alerts_wire.hpp"
 #include "monitor/alerts/cluster_news.hpp"
-#include "monitor/alerts/webhook_door.hpp"
 #include "monitor/journal/journal_actor.hpp"
 #include "registry/messages.hpp"
 #include "router/data/messages.hpp"
+#include "router/http/webhook_io.hpp"
 
 #include <cstdint>
 #include <functional>

@@ -1,6 +1,6 @@
 #include "monitor/alerts/alerts_config.hpp"
 
-#include "monitor/alerts/webhook_url.hpp"
+#include "router/http/webhook_url.hpp"
 
 namespace troupe::monitor {
 

@@ -2,7 +2,7 @@
 
 #include "actors/base/iso_time.hpp"
 #include "actors/parts/command.hpp"
-#include "cluster/uuid_wire.hpp"
+#include "cluster/model/uuid_wire.hpp"
 #include "monitor/alerts/alerts.pb.h"
 
 #include <chrono>

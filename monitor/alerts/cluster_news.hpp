@@ -5,8 +5,8 @@
 #pragma once
 
 #include "actors/base/ids.hpp"
-#include "cluster/member.hpp"
-#include "monitor/journal/journal_event.hpp"
+#include "cluster/model/member.hpp"
+#include "monitor/journal/event.hpp"
 
 #include <cstdint>
 #include <map>

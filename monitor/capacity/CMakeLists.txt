@@ -1,8 +1,7 @@
-troupe_library(NAME capacity
-  SOURCES
+troupe_library(NAME monitor_capacity
+  COLD
+    capacity.proto
     capacity_actor.cpp
     capacity_part.cpp
-    capacity_probe.cpp
-    raised_weight.cpp
-  PROTOS capacity.proto
-  DEPS troupe::journal)
+    probe.cpp
+  DEPS troupe::router_calls troupe::monitor_journal)

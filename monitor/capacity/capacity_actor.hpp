@@ -4,13 +4,13 @@
 /// how long the provider takes to answer their calls.
 #pragma once
 
-#include "actors/behavior.hpp"
+#include "actors/engine/behavior.hpp"
 #include "actors/parts/question.hpp"
-#include "monitor/capacity/capacity_probe.hpp"
-#include "monitor/capacity/raised_weight.hpp"
+#include "monitor/capacity/probe.hpp"
 #include "monitor/journal/journal_actor.hpp"
 #include "registry/registry_actor.hpp"
-#include "router/service_router_actor.hpp"
+#include "router/calls/raised_weight.hpp"
+#include "router/calls/service_router_actor.hpp"
 
 #include <cstdint>
 #include <functional>

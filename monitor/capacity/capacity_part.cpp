@@ -1,12 +1,12 @@
 #include "actors/base/config.hpp"
 #include "actors/parts/ask_admin_actor.hpp"
 #include "actors/parts/view.hpp"
-#include "cluster/ask_peer_actor.hpp"
+#include "cluster/membership/ask_peer_actor.hpp"
 #include "monitor/capacity/capacity.pb.h"
 #include "monitor/capacity/capacity_actor.hpp"
 #include "monitor/capacity/parts.hpp"
 #include "registry/admin.pb.h"
-#include "router/service_client.hpp"
+#include "router/calls/service_client.hpp"
 
 #include <algorithm>
 #include <chrono>

@@ -1,8 +1,8 @@
 /// Runs shell commands for the clients of the HTTP port. There is one per node.
 #pragma once
 
-#include "actors/behavior.hpp"
-#include "actors/directory.hpp"
+#include "actors/engine/behavior.hpp"
+#include "actors/engine/directory.hpp"
 #include "actors/parts/messages.hpp"
 #include "monitor/http/api_wire.hpp"
 

@@ -1,7 +1,7 @@
 #include "monitor/http/api_answer.hpp"
 
 #include "actors/parts/command.hpp"
-#include "router/service_http.hpp"
+#include "router/calls/service_http.hpp"
 
 namespace troupe::monitor {
 

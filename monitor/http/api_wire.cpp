@@ -2,7 +2,7 @@
 
 #include "actors/base/config.hpp"
 #include "actors/base/nearest.hpp"
-#include "cluster/keys.hpp"
+#include "cluster/keys/keys.hpp"
 
 #include <algorithm>
 #include <utility>

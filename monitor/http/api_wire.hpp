@@ -1,9 +1,9 @@
 /// Converts requests to the API to the questions that a node answers about its commands.
 #pragma once
 
+#include "actors/access/peer_proof.hpp"
 #include "actors/parts/command_form_wire.hpp"
 #include "actors/parts/question.hpp"
-#include "actors/peer_proof.hpp"
 #include "monitor/http/api_answer.hpp"
 #include "monitor/http/api_request.hpp"
 

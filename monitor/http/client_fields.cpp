@@ -1,7 +1,7 @@
 #include "monitor/http/client_fields.hpp"
 
-#include "router/front/forwarding.hpp"
-#include "router/front/request_key.hpp"
+#include "router/front/routes/forwarding.hpp"
+#include "router/front/routes/request_key.hpp"
 
 namespace troupe::monitor {
 

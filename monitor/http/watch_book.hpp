@@ -7,8 +7,8 @@
 /// Pure: the caller supplies results and time, and sends the events. Not thread-safe.
 #pragma once
 
+#include "actors/access/peer_proof.hpp"
 #include "actors/base/time.hpp"
-#include "actors/peer_proof.hpp"
 #include "monitor/http/api_answer.hpp"
 
 #include <compare>

@@ -1,12 +1,12 @@
-troupe_library(NAME journal
-  SOURCES
+troupe_library(NAME monitor_journal
+  COLD
     catalog_side_rows.cpp
+    event.cpp
+    journal.proto
     journal_actor.cpp
     journal_config.cpp
-    journal_event.cpp
-    journal_page.cpp
     journal_part.cpp
-    journal_queue.cpp
     journal_wire.cpp
-  PROTOS journal.proto
-  DEPS troupe::router)
+    page.cpp
+    queue.cpp
+  DEPS troupe::router_data)

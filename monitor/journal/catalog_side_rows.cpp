@@ -1,7 +1,7 @@
 #include "monitor/journal/catalog_side_rows.hpp"
 
 #include "storage/catalog/catalog.hpp"
-#include "storage/row_fetch.hpp"
+#include "storage/model/row_fetch.hpp"
 
 #include <utility>
 

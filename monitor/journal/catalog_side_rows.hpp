@@ -2,7 +2,7 @@
 ///
 /// They survive as long as the catalog does, and every node can use them, but no node is
 /// told of their changes. Their keys must not begin like those in
-/// storage/catalog/catalog_rows.hpp.
+/// storage/catalog/rows.hpp.
 #pragma once
 
 #include "actors/base/error.hpp"

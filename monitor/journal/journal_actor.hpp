@@ -5,14 +5,14 @@
 /// node.
 #pragma once
 
-#include "actors/behavior.hpp"
+#include "actors/engine/behavior.hpp"
+#include "actors/engine/wake_timer.hpp"
 #include "actors/parts/board.hpp"
-#include "actors/wake_timer.hpp"
 #include "monitor/journal/catalog_side_rows.hpp"
+#include "monitor/journal/event.hpp"
 #include "monitor/journal/journal_config.hpp"
-#include "monitor/journal/journal_event.hpp"
-#include "monitor/journal/journal_page.hpp"
-#include "monitor/journal/journal_queue.hpp"
+#include "monitor/journal/page.hpp"
+#include "monitor/journal/queue.hpp"
 #include "router/data/data_client_actor.hpp"
 
 #include <cstddef>

@@ -3,7 +3,7 @@
 #include "actors/base/iso_time.hpp"
 #include "actors/parts/journal_note.hpp"
 #include "actors/parts/view.hpp"
-#include "cluster/identity_store.hpp"
+#include "cluster/founding/identity_store.hpp"
 #include "monitor/journal/journal.pb.h"
 #include "monitor/journal/journal_actor.hpp"
 #include "monitor/journal/parts.hpp"

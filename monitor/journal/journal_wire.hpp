@@ -2,7 +2,7 @@
 #pragma once
 
 #include "actors/base/error.hpp"
-#include "monitor/journal/journal_page.hpp"
+#include "monitor/journal/page.hpp"
 
 #include <string>
 #include <string_view>

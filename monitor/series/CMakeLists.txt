@@ -1,17 +1,22 @@
-troupe_library(NAME series
+troupe_library(NAME monitor_series LEVEL 1
   SOURCES
     figures.cpp
+    names.cpp
     posix_process_usage.cpp
+    query.cpp
+    recorder.cpp
+    rows.cpp
     series_actor.cpp
     series_config.cpp
-    series_names.cpp
-    series_query.cpp
     series_reader_actor.cpp
-    series_recorder.cpp
-    series_rows.cpp
-    series_table.cpp
-    series_window.cpp
     series_wire.cpp
-    series_writer.cpp
-  PROTOS admin.proto series.proto
-  DEPS troupe::router)
+    table.cpp
+    window.cpp
+    writer.cpp
+  COLD
+    admin.proto
+    series.proto
+    series_commands.cpp
+    series_part.cpp
+    usage_part.cpp
+  DEPS troupe::router_data)

@@ -1,7 +1,7 @@
 /// Measures what this process uses of its machine.
 #pragma once
 
-#include "monitor/series/series_recorder.hpp"
+#include "monitor/series/recorder.hpp"
 
 namespace troupe::monitor {
 

@@ -6,14 +6,14 @@
 
 #include "actors/base/disk.hpp"
 #include "actors/base/random.hpp"
-#include "actors/behavior.hpp"
-#include "actors/wake_timer.hpp"
-#include "cluster/identity_store.hpp"
+#include "actors/engine/behavior.hpp"
+#include "actors/engine/wake_timer.hpp"
+#include "cluster/founding/identity_store.hpp"
+#include "monitor/series/recorder.hpp"
 #include "monitor/series/series_config.hpp"
-#include "monitor/series/series_recorder.hpp"
-#include "monitor/series/series_writer.hpp"
+#include "monitor/series/writer.hpp"
 #include "router/data/data_client_actor.hpp"
-#include "storage/messages.hpp"
+#include "storage/shards/messages.hpp"
 
 #include <cstdint>
 #include <map>

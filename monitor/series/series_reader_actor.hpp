@@ -1,8 +1,8 @@
 /// Answers questions about the metrics of the cluster from the rows in the shards.
 #pragma once
 
-#include "actors/behavior.hpp"
-#include "monitor/series/series_query.hpp"
+#include "actors/engine/behavior.hpp"
+#include "monitor/series/query.hpp"
 #include "router/data/data_client_actor.hpp"
 
 #include <cstddef>

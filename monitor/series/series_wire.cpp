@@ -1,5 +1,5 @@
+#include "monitor/series/rows.hpp"
 #include "monitor/series/series.pb.h"
-#include "monitor/series/series_rows.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -1,4 +1,4 @@
-troupe_library(NAME balance
+troupe_library(NAME router_balance
   SOURCES
     app_balancer.cpp
     balance_config.cpp
@@ -16,4 +16,4 @@ troupe_library(NAME balance
     target_load.cpp
     target_set.cpp
     weighted_least_conn.cpp
-  DEPS troupe::base)
+  DEPS troupe::actors_base)

@@ -1,7 +1,7 @@
 /// Lets an actor without a `data_client` of its own use that of its node.
 #pragma once
 
-#include "actors/behavior.hpp"
+#include "actors/engine/behavior.hpp"
 #include "router/data/data_client_actor.hpp"
 #include "router/data/rows_answered.hpp"
 

@@ -1,7 +1,7 @@
 #include "router/data/catalog_request.hpp"
 
 #include "storage/catalog/catalog_wire.hpp"
-#include "storage/placement.hpp"
+#include "storage/catalog/placement.hpp"
 
 #include <string>
 #include <utility>

@@ -6,8 +6,8 @@
 /// describes the order of requests.
 #pragma once
 
-#include "actors/behavior.hpp"
-#include "router/data/data_calls.hpp"
+#include "actors/engine/behavior.hpp"
+#include "router/data/calls.hpp"
 #include "router/data/data_router_actor.hpp"
 #include "router/data/messages.hpp"
 #include "router/data/sessions.hpp"

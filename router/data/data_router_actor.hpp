@@ -11,15 +11,15 @@
 /// the replies kept for them.
 #pragma once
 
-#include "actors/behavior.hpp"
-#include "cluster/member_messages.hpp"
-#include "cluster/messages.hpp"
+#include "actors/engine/behavior.hpp"
+#include "cluster/link/messages.hpp"
+#include "cluster/membership/messages.hpp"
 #include "registry/registry_actor.hpp"
-#include "router/data/data_board.hpp"
-#include "router/data/data_map_builder.hpp"
-#include "router/data/data_router_config.hpp"
+#include "router/data/board.hpp"
 #include "router/data/forwards.hpp"
+#include "router/data/map_builder.hpp"
 #include "router/data/messages.hpp"
+#include "router/data/router_config.hpp"
 #include "router/data/session_closings.hpp"
 #include "router/data/sessions.hpp"
 

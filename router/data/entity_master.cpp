@@ -1,6 +1,6 @@
 #include "router/data/entity_master.hpp"
 
-#include "router/resp/key_slot.hpp"
+#include "storage/model/key_slot.hpp"
 
 namespace troupe::router {
 

@@ -1,7 +1,7 @@
 /// Finds the node on which an entity should live.
 #pragma once
 
-#include "router/data/data_map.hpp"
+#include "router/data/map.hpp"
 
 #include <cstddef>
 #include <string>

@@ -1,7 +1,7 @@
 #include "router/data/forwards.hpp"
 
 #include "actors/base/assert.hpp"
-#include "router/data/data_call.hpp"
+#include "router/data/call.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -6,7 +6,7 @@
 /// failure.
 #pragma once
 
-#include "actors/behavior.hpp"
+#include "actors/engine/behavior.hpp"
 #include "router/data/data_client_actor.hpp"
 #include "router/data/lost_replay.hpp"
 #include "storage/log/lost_records.hpp"

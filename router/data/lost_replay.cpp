@@ -1,6 +1,6 @@
 #include "router/data/lost_replay.hpp"
 
-#include "storage/families.hpp"
+#include "storage/model/families.hpp"
 
 #include <cstddef>
 

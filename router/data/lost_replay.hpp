@@ -9,8 +9,8 @@
 /// Does no I/O and is not thread-safe.
 #pragma once
 
-#include "storage/evaluator.hpp"
-#include "storage/record.hpp"
+#include "storage/model/evaluator.hpp"
+#include "storage/model/record.hpp"
 
 #include <cstdint>
 #include <map>

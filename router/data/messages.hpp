@@ -2,10 +2,10 @@
 #pragma once
 
 #include "registry/messages.hpp"
-#include "router/data/data_map.hpp"
-#include "router/data/data_sink.hpp"
+#include "router/data/map.hpp"
 #include "router/data/seen_records.hpp"
-#include "storage/replica_messages.hpp"
+#include "router/data/sink.hpp"
+#include "storage/replica/messages.hpp"
 
 #include <cstdint>
 #include <map>

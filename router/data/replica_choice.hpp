@@ -11,7 +11,7 @@
 
 #include "actors/base/random.hpp"
 #include "actors/base/time.hpp"
-#include "router/data/data_map.hpp"
+#include "router/data/map.hpp"
 
 #include <map>
 #include <optional>

@@ -4,7 +4,7 @@
 /// Not thread-safe. Cost: O(log shards).
 #pragma once
 
-#include "storage/position.hpp"
+#include "storage/model/position.hpp"
 
 #include <algorithm>
 #include <vector>

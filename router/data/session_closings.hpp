@@ -5,7 +5,7 @@
 /// closes. Pure.
 #pragma once
 
-#include "router/data/data_map.hpp"
+#include "router/data/map.hpp"
 
 #include <cstdint>
 #include <map>

@@ -1,6 +1,6 @@
 /// Sessions of this node, which make sure that no write is executed twice.
 ///
-/// A session is a client of the shards' deduplication (`storage/dedup.hpp`): one
+/// A session is a client of the shards' deduplication (`storage/model/dedup.hpp`): one
 /// connection of a door, or one actor. `write_session` numbers its writes. `session_book`
 /// assigns ids to the sessions of a node, and knows which are closed, so that the masters
 /// can delete their replies. Open a session at the first write of a client: until it is
@@ -8,7 +8,7 @@
 /// Source: the client sessions of Ongaro's thesis on Raft, section 6.3.
 #pragma once
 
-#include "storage/record.hpp"
+#include "storage/model/record.hpp"
 
 #include <bitset>
 #include <cstddef>

@@ -2,8 +2,8 @@
 /// reaches the shards as any client does.
 #pragma once
 
-#include "actors/behavior.hpp"
-#include "actors/wake_timer.hpp"
+#include "actors/engine/behavior.hpp"
+#include "actors/engine/wake_timer.hpp"
 #include "registry/registry_actor.hpp"
 #include "router/data/data_client_actor.hpp"
 #include "storage/slots/slot_mover.hpp"

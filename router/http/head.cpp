@@ -1,7 +1,7 @@
 #include "router/http/head.hpp"
 
+#include "actors/base/letter_case.hpp"
 #include "router/http/characters.hpp"
-#include "router/resp/letter_case.hpp"
 
 #include <algorithm>
 #include <charconv>

@@ -5,14 +5,14 @@
 /// expects to replace, which makes it safe to read, change and write an entry.
 ///
 /// There is no command to watch entries. Committed changes are published through the
-/// registry, as entries of kind config with the owner "catalog" (`catalog_feed.hpp`). A
+/// registry, as entries of kind config with the owner "catalog" (`feed.hpp`). A
 /// subscriber first receives the present state, with the version of each entry.
 ///
 /// `catalog_wire.hpp` converts commands to requests for shard 0. Source:
 /// docs/internals/decisions/0003.
 #pragma once
 
-#include "storage/evaluator.hpp"
+#include "storage/model/evaluator.hpp"
 
 #include <cstdint>
 #include <optional>

@@ -1,6 +1,6 @@
 #include "storage/catalog/catalog_feed_actor.hpp"
 
-#include "storage/placement.hpp"
+#include "storage/catalog/placement.hpp"
 
 #include <utility>
 

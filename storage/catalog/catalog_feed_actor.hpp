@@ -5,11 +5,11 @@
 /// Reading the rows blocks on the disk, so production spawns the actor detached.
 #pragma once
 
-#include "actors/behavior.hpp"
-#include "actors/wake_timer.hpp"
+#include "actors/engine/behavior.hpp"
+#include "actors/engine/wake_timer.hpp"
 #include "registry/registry_actor.hpp"
-#include "storage/catalog/catalog_feed.hpp"
-#include "storage/replica_messages.hpp"
+#include "storage/catalog/feed.hpp"
+#include "storage/replica/messages.hpp"
 
 #include <cstdint>
 #include <optional>

@@ -1,8 +1,8 @@
 #include "storage/catalog/catalog_wire.hpp"
 
 #include "storage/catalog/catalog.pb.h"
-#include "storage/catalog/catalog_rows.hpp"
-#include "storage/record_wire.hpp"
+#include "storage/catalog/rows.hpp"
+#include "storage/model/record_wire.hpp"
 
 #include <utility>
 

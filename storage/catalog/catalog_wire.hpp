@@ -5,7 +5,7 @@
 
 #include "actors/base/error.hpp"
 #include "storage/catalog/catalog.hpp"
-#include "storage/data.hpp"
+#include "storage/model/data.hpp"
 
 #include <cstdint>
 #include <string>

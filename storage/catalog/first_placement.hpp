@@ -1,7 +1,7 @@
 /// Where new shards are placed.
 #pragma once
 
-#include "storage/placement.hpp"
+#include "storage/catalog/placement.hpp"
 
 #include <cstdint>
 #include <map>

@@ -3,8 +3,8 @@
 #pragma once
 
 #include "actors/base/error.hpp"
-#include "cluster/founding.hpp"
-#include "storage/placement.hpp"
+#include "cluster/founding/founding.hpp"
+#include "storage/catalog/placement.hpp"
 
 #include <optional>
 #include <string>

@@ -7,12 +7,12 @@
 
 #include "actors/base/error.hpp"
 #include "actors/base/time.hpp"
-#include "cluster/member_meta.hpp"
-#include "cluster/member_table.hpp"
+#include "cluster/membership/member_table.hpp"
+#include "cluster/model/member_meta.hpp"
 #include "registry/subscriptions.hpp"
 #include "storage/catalog/node_orders.hpp"
+#include "storage/catalog/placement.hpp"
 #include "storage/catalog/placement_plan.hpp"
-#include "storage/placement.hpp"
 
 #include <map>
 #include <optional>

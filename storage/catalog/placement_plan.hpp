@@ -17,7 +17,7 @@
 /// Pure functions. Cost: O(shards * replicas * zones + nodes) for each move.
 #pragma once
 
-#include "storage/placement.hpp"
+#include "storage/catalog/placement.hpp"
 
 #include <cstddef>
 #include <cstdint>

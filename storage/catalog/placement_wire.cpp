@@ -1,7 +1,7 @@
 #include "storage/catalog/placement_wire.hpp"
 
 #include "storage/catalog/catalog.pb.h"
-#include "storage/record_wire.hpp"
+#include "storage/model/record_wire.hpp"
 
 #include <utility>
 

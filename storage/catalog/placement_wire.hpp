@@ -6,8 +6,8 @@
 #include "actors/base/bytes.hpp"
 #include "actors/base/error.hpp"
 #include "storage/catalog/node_orders.hpp"
-#include "storage/placement.hpp"
-#include "storage/slots/slot_plan.hpp"
+#include "storage/catalog/placement.hpp"
+#include "storage/catalog/slot_plan.hpp"
 
 #include <string>
 

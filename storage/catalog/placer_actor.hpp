@@ -5,12 +5,12 @@
 /// to the node's shards.
 #pragma once
 
-#include "actors/behavior.hpp"
-#include "actors/wake_timer.hpp"
-#include "cluster/member_messages.hpp"
+#include "actors/engine/behavior.hpp"
+#include "actors/engine/wake_timer.hpp"
+#include "cluster/membership/messages.hpp"
 #include "registry/registry_actor.hpp"
 #include "storage/catalog/placer.hpp"
-#include "storage/replica_messages.hpp"
+#include "storage/replica/messages.hpp"
 
 #include <cstddef>
 #include <cstdint>

@@ -1,7 +1,7 @@
 #include "storage/checkpoint/copy_fetcher_actor.hpp"
 
 #include "storage/checkpoint/copy_source_actor.hpp"
-#include "storage/store_directory.hpp"
+#include "storage/store/directory.hpp"
 
 #include <algorithm>
 #include <chrono>

@@ -10,13 +10,13 @@
 #pragma once
 
 #include "actors/base/random.hpp"
-#include "actors/behavior.hpp"
-#include "actors/wake_timer.hpp"
+#include "actors/engine/behavior.hpp"
+#include "actors/engine/wake_timer.hpp"
 #include "storage/checkpoint/copy_transfer.hpp"
 #include "storage/checkpoint/incoming_copy.hpp"
 #include "storage/checkpoint/messages.hpp"
-#include "storage/replica_messages.hpp"
-#include "storage/store_opener.hpp"
+#include "storage/model/store_opener.hpp"
+#include "storage/replica/messages.hpp"
 
 #include <cstdint>
 #include <deque>

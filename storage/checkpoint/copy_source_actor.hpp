@@ -9,11 +9,11 @@
 /// or read, only its receiver is told.
 #pragma once
 
-#include "actors/behavior.hpp"
-#include "actors/wake_timer.hpp"
-#include "storage/checkpoint/copy_protocol.hpp"
+#include "actors/engine/behavior.hpp"
+#include "actors/engine/wake_timer.hpp"
 #include "storage/checkpoint/messages.hpp"
-#include "storage/replica_messages.hpp"
+#include "storage/model/copy_protocol.hpp"
+#include "storage/replica/messages.hpp"
 
 #include <chrono>
 #include <cstdint>

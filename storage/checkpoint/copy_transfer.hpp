@@ -9,7 +9,7 @@
 #pragma once
 
 #include "actors/base/time.hpp"
-#include "storage/checkpoint/copy_protocol.hpp"
+#include "storage/model/copy_protocol.hpp"
 
 #include <chrono>
 #include <cstdint>

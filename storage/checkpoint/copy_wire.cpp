@@ -1,8 +1,8 @@
 #include "storage/checkpoint/copy_wire.hpp"
 
-#include "actors/codec_wire.hpp"
+#include "actors/remote/codec_wire.hpp"
 #include "storage/checkpoint/messages.hpp"
-#include "storage/record_wire.hpp"
+#include "storage/model/record_wire.hpp"
 
 #include <algorithm>
 #include <cctype>

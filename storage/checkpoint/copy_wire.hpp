@@ -3,7 +3,7 @@
 #pragma once
 
 #include "storage/checkpoint/copy.pb.h"
-#include "storage/checkpoint/copy_protocol.hpp"
+#include "storage/model/copy_protocol.hpp"
 
 namespace troupe::actors {
 class message_codecs;

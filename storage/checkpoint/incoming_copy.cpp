@@ -1,7 +1,7 @@
 #include "storage/checkpoint/incoming_copy.hpp"
 
-#include "storage/log/block.hpp"
-#include "storage/store_directory.hpp"
+#include "storage/model/block.hpp"
+#include "storage/store/directory.hpp"
 
 #include <algorithm>
 #include <cstddef>

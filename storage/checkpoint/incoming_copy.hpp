@@ -6,8 +6,8 @@
 #pragma once
 
 #include "actors/base/disk.hpp"
-#include "storage/checkpoint/copy_protocol.hpp"
-#include "storage/hard_state.hpp"
+#include "storage/model/copy_protocol.hpp"
+#include "storage/model/hard_state.hpp"
 
 #include <cstdint>
 #include <memory>

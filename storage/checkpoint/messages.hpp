@@ -1,7 +1,7 @@
 /// Lets the questions and answers about copies of stores be messages.
 #pragma once
 
-#include "storage/checkpoint/copy_protocol.hpp"
+#include "storage/model/copy_protocol.hpp"
 
 #include <caf/allowed_unsafe_message_type.hpp>
 

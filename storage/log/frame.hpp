@@ -10,8 +10,8 @@
 #pragma once
 
 #include "actors/base/bytes.hpp"
-#include "storage/hard_state.hpp"
-#include "storage/position.hpp"
+#include "storage/model/hard_state.hpp"
+#include "storage/model/position.hpp"
 
 #include <compare>
 #include <cstddef>

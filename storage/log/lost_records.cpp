@@ -1,7 +1,7 @@
 #include "storage/log/lost_records.hpp"
 
-#include "storage/log/block.hpp"
-#include "storage/record_bytes.hpp"
+#include "storage/model/block.hpp"
+#include "storage/model/record_bytes.hpp"
 
 #include <algorithm>
 #include <array>

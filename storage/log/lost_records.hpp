@@ -9,7 +9,7 @@
 #include "actors/base/disk.hpp"
 #include "actors/base/time.hpp"
 #include "storage/log/frame.hpp"
-#include "storage/record.hpp"
+#include "storage/model/record.hpp"
 
 #include <cstddef>
 #include <span>

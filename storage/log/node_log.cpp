@@ -1,7 +1,7 @@
 #include "storage/log/node_log.hpp"
 
 #include "actors/base/assert.hpp"
-#include "storage/record_bytes.hpp"
+#include "storage/model/record_bytes.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -21,10 +21,10 @@
 #pragma once
 
 #include "actors/base/disk.hpp"
-#include "storage/log/log_index.hpp"
-#include "storage/log/log_recovery.hpp"
+#include "storage/log/index.hpp"
+#include "storage/log/recovery.hpp"
 #include "storage/log/segment.hpp"
-#include "storage/record.hpp"
+#include "storage/model/record.hpp"
 
 #include <cstddef>
 #include <cstdint>

@@ -1,9 +1,9 @@
 #include "storage/log/replica_files.hpp"
 
-#include "storage/log/block.hpp"
 #include "storage/log/lost_records.hpp"
-#include "storage/record_bytes.hpp"
-#include "storage/store_directory.hpp"
+#include "storage/model/block.hpp"
+#include "storage/model/record_bytes.hpp"
+#include "storage/store/directory.hpp"
 
 #include <algorithm>
 #include <utility>

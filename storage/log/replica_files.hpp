@@ -16,8 +16,8 @@
 
 #include "actors/base/disk.hpp"
 #include "storage/log/node_log.hpp"
-#include "storage/shard_config.hpp"
-#include "storage/storage_wire.hpp"
+#include "storage/model/shard_config.hpp"
+#include "storage/model/storage_wire.hpp"
 
 #include <memory>
 #include <optional>

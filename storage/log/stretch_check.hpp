@@ -2,7 +2,7 @@
 #pragma once
 
 #include "actors/base/disk.hpp"
-#include "storage/log/log_index.hpp"
+#include "storage/log/index.hpp"
 
 #include <string>
 

@@ -8,7 +8,7 @@
 /// the voter may have made a promise to another replica.
 #pragma once
 
-#include "storage/replica/replica_state.hpp"
+#include "storage/replica/state.hpp"
 
 namespace troupe::storage {
 

@@ -9,7 +9,7 @@
 /// it (Raft, section 5.4.2).
 #pragma once
 
-#include "storage/replica/replica_state.hpp"
+#include "storage/replica/state.hpp"
 
 namespace troupe::storage {
 

@@ -19,7 +19,7 @@
 /// the freshest log is from MHA for MySQL.
 #pragma once
 
-#include "storage/replica/replica_state.hpp"
+#include "storage/replica/state.hpp"
 
 namespace troupe::storage {
 

@@ -9,7 +9,7 @@
 /// a power failure.
 #pragma once
 
-#include "storage/replica/replica_state.hpp"
+#include "storage/replica/state.hpp"
 
 namespace troupe::storage {
 

@@ -6,7 +6,7 @@
 /// has heard from all members.
 #pragma once
 
-#include "storage/replica/replica_state.hpp"
+#include "storage/replica/state.hpp"
 
 #include <optional>
 #include <string>

@@ -3,7 +3,7 @@
 /// newer.
 #pragma once
 
-#include "storage/replica/replica_state.hpp"
+#include "storage/replica/state.hpp"
 
 namespace troupe::storage {
 

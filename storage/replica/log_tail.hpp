@@ -5,8 +5,8 @@
 /// replica evicts them, so that slaves that lag a little are served from memory.
 #pragma once
 
-#include "storage/epoch_history.hpp"
-#include "storage/record.hpp"
+#include "storage/model/epoch_history.hpp"
+#include "storage/model/record.hpp"
 
 #include <cstddef>
 #include <deque>

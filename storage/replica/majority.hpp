@@ -2,7 +2,7 @@
 #pragma once
 
 #include "actors/base/assert.hpp"
-#include "storage/replica/replica_state.hpp"
+#include "storage/replica/state.hpp"
 
 #include <algorithm>
 #include <functional>

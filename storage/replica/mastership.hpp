@@ -2,7 +2,7 @@
 /// mastership ends.
 #pragma once
 
-#include "storage/replica/requests.hpp"
+#include "storage/model/requests.hpp"
 #include "storage/replica/row_table.hpp"
 
 #include <cstddef>

@@ -12,7 +12,7 @@
 /// record of its own epoch.
 #pragma once
 
-#include "storage/replica/replica_state.hpp"
+#include "storage/replica/state.hpp"
 
 #include <functional>
 #include <optional>

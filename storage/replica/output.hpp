@@ -1,10 +1,10 @@
 /// What the core of a replica wants its host to do.
 #pragma once
 
-#include "storage/answer.hpp"
-#include "storage/hard_state.hpp"
+#include "storage/model/answer.hpp"
+#include "storage/model/hard_state.hpp"
+#include "storage/model/store.hpp"
 #include "storage/replica/protocol.hpp"
-#include "storage/store.hpp"
 
 #include <cstdint>
 #include <memory>

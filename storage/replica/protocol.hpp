@@ -5,8 +5,8 @@
 /// receiver differ.
 #pragma once
 
-#include "storage/epoch_history.hpp"
-#include "storage/record.hpp"
+#include "storage/model/epoch_history.hpp"
+#include "storage/model/record.hpp"
 
 #include <cstdint>
 #include <variant>

@@ -19,8 +19,8 @@
 /// Source: Ongaro's thesis, section 6.4.
 #pragma once
 
-#include "storage/replica/replica_state.hpp"
-#include "storage/replica/requests.hpp"
+#include "storage/model/requests.hpp"
+#include "storage/replica/state.hpp"
 
 #include <functional>
 #include <optional>

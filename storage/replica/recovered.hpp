@@ -1,10 +1,10 @@
 /// What a replica starts with.
 #pragma once
 
-#include "storage/epoch_history.hpp"
-#include "storage/hard_state.hpp"
-#include "storage/record.hpp"
-#include "storage/store.hpp"
+#include "storage/model/epoch_history.hpp"
+#include "storage/model/hard_state.hpp"
+#include "storage/model/record.hpp"
+#include "storage/model/store.hpp"
 
 #include <optional>
 #include <string>

@@ -13,7 +13,7 @@
 #pragma once
 
 #include "storage/replica/recovered.hpp"
-#include "storage/replica/replica_state.hpp"
+#include "storage/replica/state.hpp"
 
 #include <optional>
 #include <string>

@@ -1,10 +1,10 @@
 /// The identity of a replica and the settings of its node. Settings that all replicas of
-/// a shard must share are in the CONFIG record (`storage/shard_config.hpp`).
+/// a shard must share are in the CONFIG record (`storage/model/shard_config.hpp`).
 #pragma once
 
-#include "storage/dedup.hpp"
-#include "storage/hard_state.hpp"
-#include "storage/shard_config.hpp"
+#include "storage/model/dedup.hpp"
+#include "storage/model/hard_state.hpp"
+#include "storage/model/shard_config.hpp"
 
 #include <cstddef>
 #include <cstdint>

@@ -10,8 +10,8 @@
 /// records, so it never takes back anything that is committed.
 #pragma once
 
-#include "storage/replica/replica_state.hpp"
-#include "storage/store.hpp"
+#include "storage/model/store.hpp"
+#include "storage/replica/state.hpp"
 
 namespace troupe::storage {
 

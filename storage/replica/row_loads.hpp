@@ -8,7 +8,7 @@
 /// This file owns `loads` of `mastership` and `load_count` of `replica_state`.
 #pragma once
 
-#include "storage/replica/replica_state.hpp"
+#include "storage/replica/state.hpp"
 
 #include <optional>
 #include <string_view>

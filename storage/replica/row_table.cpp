@@ -1,6 +1,6 @@
 #include "storage/replica/row_table.hpp"
 
-#include "storage/families.hpp"
+#include "storage/model/families.hpp"
 
 #include <utility>
 

@@ -10,7 +10,7 @@
 /// the table.
 #pragma once
 
-#include "storage/evaluator.hpp"
+#include "storage/model/evaluator.hpp"
 
 #include <bitset>
 #include <cstddef>

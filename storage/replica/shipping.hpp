@@ -5,7 +5,7 @@
 /// or from disk for a slave that is far behind.
 #pragma once
 
-#include "storage/replica/replica_state.hpp"
+#include "storage/replica/state.hpp"
 
 namespace troupe::storage {
 

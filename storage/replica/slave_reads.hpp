@@ -12,9 +12,9 @@
 /// (1994), for reading one's own writes and never going back.
 #pragma once
 
+#include "storage/model/requests.hpp"
 #include "storage/replica/reads.hpp"
-#include "storage/replica/replica_state.hpp"
-#include "storage/replica/requests.hpp"
+#include "storage/replica/state.hpp"
 
 #include <functional>
 #include <optional>

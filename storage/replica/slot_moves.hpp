@@ -8,8 +8,8 @@
 /// docs/internals/decisions/0017.
 #pragma once
 
-#include "storage/replica/replica_state.hpp"
-#include "storage/replica/requests.hpp"
+#include "storage/model/requests.hpp"
+#include "storage/replica/state.hpp"
 
 namespace troupe::storage {
 

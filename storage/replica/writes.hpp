@@ -6,8 +6,8 @@
 /// be known when the client repeats the write.
 #pragma once
 
-#include "storage/replica/replica_state.hpp"
-#include "storage/replica/requests.hpp"
+#include "storage/model/requests.hpp"
+#include "storage/replica/state.hpp"
 
 namespace troupe::storage {
 

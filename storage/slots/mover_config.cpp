@@ -1,6 +1,6 @@
 #include "storage/slots/mover_config.hpp"
 
-#include "storage/record.hpp"
+#include "storage/model/record.hpp"
 
 namespace troupe::storage {
 

@@ -19,9 +19,9 @@
 #pragma once
 
 #include "actors/base/time.hpp"
+#include "storage/catalog/slot_plan.hpp"
+#include "storage/model/slot_request.hpp"
 #include "storage/slots/mover_config.hpp"
-#include "storage/slots/slot_plan.hpp"
-#include "storage/slots/slot_request.hpp"
 
 #include <cstdint>
 #include <optional>

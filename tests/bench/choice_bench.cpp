@@ -4,7 +4,7 @@
 // give its name after the number of calls.
 
 #include "router/balance/load_pool.hpp"
-#include "router/choice/choose.hpp"
+#include "router/rules/choose.hpp"
 
 #include <chrono>
 #include <cstdlib>

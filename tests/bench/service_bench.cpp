@@ -2,7 +2,7 @@
 // all of its services, or the one that BENCH_PROVIDES names: driver, echo or counter.
 #include "apps/entry/entry.hpp"
 #include "apps/kit/app_services.hpp"
-#include "router/service_wire.hpp"
+#include "router/calls/service_wire.hpp"
 #include "tests/bench/bench.pb.h"
 #include "tests/bench/call_load.hpp"
 

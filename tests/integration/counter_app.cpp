@@ -5,8 +5,8 @@
 // which calls Count and answers what it answers. Compute keeps its thread busy for 5 s.
 // With COUNTER_AUTHORIZES, `test.Access` decides who may call others.
 #include "apps/entry/entry.hpp"
-#include "router/authorizer.pb.h"
-#include "router/service_wire.hpp"
+#include "router/calls/authorizer.pb.h"
+#include "router/calls/service_wire.hpp"
 #include "tests/integration/counter.pb.h"
 #include "tests/integration/counter_load.hpp"
 

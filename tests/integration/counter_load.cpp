@@ -1,7 +1,7 @@
 #include "tests/integration/counter_load.hpp"
 
 #include "apps/base/connection.hpp"
-#include "router/admin.pb.h"
+#include "router/calls/admin.pb.h"
 
 #include <atomic>
 #include <chrono>

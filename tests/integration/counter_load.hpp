@@ -3,7 +3,7 @@
 /// took.
 #pragma once
 
-#include "actors/address.hpp"
+#include "actors/base/address.hpp"
 #include "actors/base/error.hpp"
 
 #include <cstdint>

@@ -7,8 +7,8 @@
 
 #include "actors/base/bytes.hpp"
 #include "actors/base/random.hpp"
-#include "actors/transport.hpp"
-#include "apps/lab/event_queue.hpp"
+#include "actors/remote/transport.hpp"
+#include "apps/lab/plan/event_queue.hpp"
 
 #include <cstddef>
 #include <cstdint>

@@ -2,7 +2,7 @@
 ///
 /// LEAVE_SEEDS is the number of seeds.
 #include "apps/node/admin.pb.h"
-#include "router/admin.pb.h"
+#include "router/calls/admin.pb.h"
 #include "tests/simulation/outside_client.hpp"
 
 #include <algorithm>

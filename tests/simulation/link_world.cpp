@@ -1,6 +1,6 @@
 #include "tests/simulation/link_world.hpp"
 
-#include "cluster/link_wire.hpp"
+#include "cluster/link/link_wire.hpp"
 
 #include <algorithm>
 #include <chrono>

@@ -7,10 +7,10 @@
 #pragma once
 
 #include "actors/base/random.hpp"
-#include "apps/lab/event_queue.hpp"
-#include "cluster/framing.hpp"
-#include "cluster/greeter.hpp"
-#include "cluster/link.hpp"
+#include "apps/lab/plan/event_queue.hpp"
+#include "cluster/link/framing.hpp"
+#include "cluster/link/greeter.hpp"
+#include "cluster/link/link.hpp"
 #include "tests/simulation/byte_network.hpp"
 
 #include <cstddef>

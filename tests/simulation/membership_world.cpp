@@ -1,10 +1,10 @@
 #include "tests/simulation/membership_world.hpp"
 
 #include "actors/base/assert.hpp"
-#include "cluster/framing.hpp"
-#include "cluster/link_wire.hpp"
-#include "cluster/member_messages.hpp"
-#include "cluster/membership_wire.hpp"
+#include "cluster/link/framing.hpp"
+#include "cluster/link/link_wire.hpp"
+#include "cluster/membership/membership_wire.hpp"
+#include "cluster/membership/messages.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -6,8 +6,8 @@
 #pragma once
 
 #include "actors/base/random.hpp"
-#include "apps/lab/event_queue.hpp"
-#include "cluster/membership.hpp"
+#include "apps/lab/plan/event_queue.hpp"
+#include "cluster/membership/membership.hpp"
 
 #include <cstddef>
 #include <cstdint>

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "apps/base/connection_actor.hpp"
-#include "cluster/links_actor.hpp"
+#include "cluster/link/links_actor.hpp"
 #include "tests/simulation/node_cluster.hpp"
 
 #include <cstddef>

@@ -9,7 +9,7 @@
 #pragma once
 
 #include "actors/base/random.hpp"
-#include "apps/lab/event_queue.hpp"
+#include "apps/lab/plan/event_queue.hpp"
 #include "registry/registry_core.hpp"
 
 #include <cstddef>

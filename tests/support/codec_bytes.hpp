@@ -1,7 +1,7 @@
 /// Encodes and decodes messages with the codecs that links use.
 #pragma once
 
-#include "actors/codec.hpp"
+#include "actors/remote/codec.hpp"
 
 #include <string>
 #include <string_view>

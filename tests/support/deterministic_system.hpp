@@ -8,8 +8,8 @@
 
 #include "actors/base/assert.hpp"
 #include "actors/base/time.hpp"
+#include "actors/engine/system_config.hpp"
 #include "actors/sim/clock.hpp"
-#include "actors/system_config.hpp"
 
 #include <cstddef>
 #include <list>

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "actors/base/bytes.hpp"
-#include "actors/transport.hpp"
+#include "actors/remote/transport.hpp"
 
 #include <algorithm>
 #include <chrono>

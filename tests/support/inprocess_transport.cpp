@@ -1,9 +1,9 @@
 #include "tests/support/inprocess_transport.hpp"
 
 #include "actors/base/assert.hpp"
-#include "actors/byte_queue.hpp"
-#include "actors/read_reply.hpp"
-#include "actors/transport_error.hpp"
+#include "actors/remote/byte_queue.hpp"
+#include "actors/remote/read_reply.hpp"
+#include "actors/remote/transport_error.hpp"
 
 #include <array>
 #include <cstdint>

@@ -7,10 +7,10 @@
 /// Thread-safe. Connections and listeners that outlive the transport have no effect.
 #pragma once
 
-#include "actors/address.hpp"
+#include "actors/base/address.hpp"
 #include "actors/base/error.hpp"
 #include "actors/base/time.hpp"
-#include "actors/transport.hpp"
+#include "actors/remote/transport.hpp"
 
 #include <cstddef>
 #include <memory>

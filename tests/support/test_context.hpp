@@ -1,7 +1,7 @@
 /// An `actor_context` for tests, which can inspect its log lines and metrics.
 #pragma once
 
-#include "actors/behavior.hpp"
+#include "actors/engine/behavior.hpp"
 #include "tests/support/deterministic_system.hpp"
 
 #include <cstdint>

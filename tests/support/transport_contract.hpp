@@ -1,4 +1,4 @@
-/// Tests for the contract in `actors/transport.hpp`. They run against every transport.
+/// Tests for the contract in `actors/remote/transport.hpp`. They run against every transport.
 ///
 /// A test file defines a "world", with two nodes that can reach each other:
 ///
@@ -25,7 +25,7 @@
 #pragma once
 
 #include "actors/base/bytes.hpp"
-#include "actors/transport.hpp"
+#include "actors/remote/transport.hpp"
 #include "tests/support/event_log.hpp"
 #include "tests/support/transport_contract_steps.hpp"
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "actors/base/bytes.hpp"
-#include "actors/transport.hpp"
+#include "actors/remote/transport.hpp"
 #include "tests/support/event_log.hpp"
 
 #include <chrono>

@@ -3,7 +3,7 @@
 
 #include "apps/lab/chaos/live_stage.hpp"
 #include "apps/lab/check/violation.hpp"
-#include "apps/lab/workload.hpp"
+#include "apps/lab/plan/workload.hpp"
 
 #include <cstdint>
 #include <memory>

@@ -8,9 +8,9 @@
 #include "apps/lab/chaos/node_processes.hpp"
 #include "apps/lab/chaos/run_clock.hpp"
 #include "apps/lab/chaos/run_folder.hpp"
-#include "apps/lab/fault_plan.hpp"
-#include "apps/lab/report/run_record.hpp"
-#include "apps/lab/scenario.hpp"
+#include "apps/lab/chaos/run_record.hpp"
+#include "apps/lab/plan/fault_plan.hpp"
+#include "apps/lab/plan/scenario.hpp"
 #include "apps/node/process_signals.hpp"
 
 #include <cstdint>

@@ -5,7 +5,7 @@
 #include "actors/base/error.hpp"
 #include "apps/lab/chaos/key_supply.hpp"
 #include "apps/lab/chaos/run_clock.hpp"
-#include "apps/lab/scenario.hpp"
+#include "apps/lab/plan/scenario.hpp"
 #include "apps/local/layout.hpp"
 
 #include <atomic>

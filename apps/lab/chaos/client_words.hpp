@@ -4,8 +4,8 @@
 #include "actors/base/error.hpp"
 #include "actors/base/random.hpp"
 #include "apps/lab/check/history.hpp"
-#include "apps/lab/scenario.hpp"
-#include "router/resp/read_reply.hpp"
+#include "apps/lab/plan/scenario.hpp"
+#include "router/redis/protocol/read_reply.hpp"
 
 #include <string>
 #include <vector>

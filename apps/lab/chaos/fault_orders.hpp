@@ -4,7 +4,7 @@
 
 #include "actors/base/random.hpp"
 #include "apps/inject/injected_fault.hpp"
-#include "apps/lab/words.hpp"
+#include "apps/lab/plan/words.hpp"
 
 #include <cstddef>
 #include <span>

@@ -7,7 +7,7 @@
 
 #include "actors/base/random.hpp"
 #include "apps/lab/chaos/run_clock.hpp"
-#include "apps/lab/workload.hpp"
+#include "apps/lab/plan/workload.hpp"
 #include "apps/local/layout.hpp"
 
 #include <condition_variable>

@@ -8,7 +8,7 @@
 #include "apps/lab/chaos/fault_orders.hpp"
 #include "apps/lab/chaos/run_clock.hpp"
 #include "apps/lab/chaos/strike.hpp"
-#include "apps/lab/fault_plan.hpp"
+#include "apps/lab/plan/fault_plan.hpp"
 
 #include <cstddef>
 #include <functional>

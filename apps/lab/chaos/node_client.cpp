@@ -3,9 +3,9 @@
 #include "apps/base/connection.hpp"
 #include "apps/inject/fault_wire.hpp"
 #include "apps/node/admin.pb.h"
-#include "cluster/admin.pb.h"
-#include "router/admin.pb.h"
-#include "storage/admin.pb.h"
+#include "cluster/membership/admin.pb.h"
+#include "router/calls/admin.pb.h"
+#include "storage/shards/admin.pb.h"
 
 #include <chrono>
 #include <utility>

@@ -7,9 +7,9 @@
 #include "actors/base/error.hpp"
 #include "actors/base/time.hpp"
 #include "apps/inject/injected_fault.hpp"
-#include "apps/lab/workload.hpp"
+#include "apps/lab/plan/workload.hpp"
 #include "apps/local/layout.hpp"
-#include "storage/record.hpp"
+#include "storage/model/record.hpp"
 
 #include <cstdint>
 #include <memory>

@@ -1,9 +1,9 @@
 #include "apps/lab/chaos/node_processes.hpp"
 
 #include "actors/base/assert.hpp"
+#include "actors/os/process.hpp"
 #include "apps/local/cluster_directory.hpp"
 #include "apps/local/ports.hpp"
-#include "apps/local/process.hpp"
 #include "apps/local/start_node.hpp"
 
 #include <chrono>

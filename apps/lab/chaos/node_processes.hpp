@@ -4,8 +4,8 @@
 #include "actors/base/time.hpp"
 #include "apps/lab/chaos/chaos_world.hpp"
 #include "apps/lab/chaos/node_client.hpp"
-#include "apps/lab/chaos/node_usage.hpp"
 #include "apps/lab/chaos/starvation.hpp"
+#include "apps/lab/plan/node_usage.hpp"
 #include "apps/local/options.hpp"
 #include "apps/local/wait_ready.hpp"
 

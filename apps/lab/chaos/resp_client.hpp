@@ -3,10 +3,10 @@
 /// Calls block, each at most for its deadline. Used by one thread.
 #pragma once
 
-#include "actors/address.hpp"
+#include "actors/base/address.hpp"
 #include "actors/base/error.hpp"
 #include "actors/base/time.hpp"
-#include "router/resp/read_reply.hpp"
+#include "router/redis/protocol/read_reply.hpp"
 
 #include <string>
 #include <vector>

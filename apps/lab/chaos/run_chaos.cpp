@@ -1,10 +1,10 @@
 #include "apps/lab/chaos/run_chaos.hpp"
 
 #include "apps/lab/chaos/chaos_run.hpp"
+#include "apps/lab/chaos/html_report.hpp"
 #include "apps/lab/chaos/run_folder.hpp"
-#include "apps/lab/report/html_report.hpp"
-#include "apps/lab/report/text_report.hpp"
-#include "apps/lab/scenario.hpp"
+#include "apps/lab/chaos/text_report.hpp"
+#include "apps/lab/plan/scenario.hpp"
 #include "apps/node/process_signals.hpp"
 
 #include <algorithm>

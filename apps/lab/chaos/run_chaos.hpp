@@ -2,7 +2,7 @@
 #pragma once
 
 #include "actors/base/error.hpp"
-#include "apps/lab/workload.hpp"
+#include "apps/lab/plan/workload.hpp"
 
 #include <cstdint>
 #include <optional>

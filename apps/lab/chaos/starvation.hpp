@@ -2,7 +2,7 @@
 /// for 90 of each 100 ms.
 #pragma once
 
-#include "apps/local/process.hpp"
+#include "actors/os/process.hpp"
 
 #include <thread>
 #include <utility>

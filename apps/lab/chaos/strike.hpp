@@ -2,7 +2,7 @@
 #pragma once
 
 #include "actors/base/time.hpp"
-#include "apps/lab/fault_plan.hpp"
+#include "apps/lab/plan/fault_plan.hpp"
 
 #include <optional>
 #include <string>

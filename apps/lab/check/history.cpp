@@ -1,7 +1,7 @@
 #include "apps/lab/check/history.hpp"
 
 #include "actors/base/text.hpp"
-#include "apps/lab/words.hpp"
+#include "apps/lab/plan/words.hpp"
 
 #include <algorithm>
 #include <array>

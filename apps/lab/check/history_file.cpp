@@ -1,6 +1,6 @@
 #include "apps/lab/check/history_file.hpp"
 
-#include "apps/base/system_error.hpp"
+#include "actors/os/system_error.hpp"
 
 #include <algorithm>
 #include <cerrno>

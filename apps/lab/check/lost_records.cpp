@@ -1,9 +1,9 @@
 #include "apps/lab/check/lost_records.hpp"
 
+#include "actors/os/posix_disk.hpp"
 #include "storage/log/lost_records.hpp"
 #include "storage/log/node_log.hpp"
 #include "storage/log/replica_files.hpp"
-#include "storage/posix_disk.hpp"
 
 #include <variant>
 #include <vector>

@@ -8,7 +8,7 @@
 #include "actors/base/error.hpp"
 #include "apps/lab/check/history.hpp"
 #include "apps/lab/check/violation.hpp"
-#include "storage/record.hpp"
+#include "storage/model/record.hpp"
 
 #include <set>
 #include <string>

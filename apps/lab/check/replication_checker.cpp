@@ -1,6 +1,6 @@
 #include "apps/lab/check/replication_checker.hpp"
 
-#include "storage/record_bytes.hpp"
+#include "storage/model/record_bytes.hpp"
 
 #include <algorithm>
 

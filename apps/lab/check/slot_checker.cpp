@@ -1,7 +1,7 @@
 #include "apps/lab/check/slot_checker.hpp"
 
 #include "apps/lab/check/replication_checker.hpp"
-#include "storage/placement.hpp"
+#include "storage/catalog/placement.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -1,7 +1,7 @@
 /// The commands of the simulated shard.
 #pragma once
 
-#include "storage/replica/requests.hpp"
+#include "storage/model/requests.hpp"
 
 #include <cstdint>
 #include <optional>

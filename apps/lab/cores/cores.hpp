@@ -2,7 +2,7 @@
 /// simulated networks, disks and clocks.
 #pragma once
 
-#include "apps/lab/simulation.hpp"
+#include "apps/lab/plan/simulation.hpp"
 
 namespace troupe::lab {
 

@@ -5,9 +5,9 @@
 #include "actors/base/random.hpp"
 #include "apps/lab/check/slot_checker.hpp"
 #include "apps/lab/cores/append_evaluator.hpp"
-#include "apps/lab/event_queue.hpp"
-#include "storage/memory_store.hpp"
+#include "apps/lab/plan/event_queue.hpp"
 #include "storage/replica/replica.hpp"
+#include "storage/store/memory_store.hpp"
 
 #include <functional>
 

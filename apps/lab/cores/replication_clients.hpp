@@ -10,8 +10,8 @@
 #include "apps/lab/check/replication_checker.hpp"
 #include "apps/lab/cores/key_histories.hpp"
 #include "apps/lab/cores/replication_options.hpp"
-#include "apps/lab/event_queue.hpp"
-#include "storage/replica/requests.hpp"
+#include "apps/lab/plan/event_queue.hpp"
+#include "storage/model/requests.hpp"
 
 #include <functional>
 #include <map>

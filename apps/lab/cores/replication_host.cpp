@@ -4,7 +4,7 @@
 #include "apps/lab/cores/append_evaluator.hpp"
 #include "apps/lab/cores/replication_clients.hpp"
 #include "apps/lab/cores/replication_members.hpp"
-#include "apps/lab/flip_log_bit.hpp"
+#include "apps/lab/plan/flip_log_bit.hpp"
 #include "storage/replica/slave_reads.hpp"
 
 #include <algorithm>

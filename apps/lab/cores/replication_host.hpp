@@ -7,11 +7,11 @@
 #include "apps/lab/check/replication_checker.hpp"
 #include "apps/lab/check/slot_checker.hpp"
 #include "apps/lab/cores/replication_options.hpp"
-#include "apps/lab/event_queue.hpp"
-#include "apps/lab/run_trace.hpp"
+#include "apps/lab/plan/event_queue.hpp"
+#include "apps/lab/plan/run_trace.hpp"
 #include "storage/log/replica_files.hpp"
-#include "storage/memory_store.hpp"
 #include "storage/replica/replica.hpp"
+#include "storage/store/memory_store.hpp"
 
 #include <deque>
 #include <functional>

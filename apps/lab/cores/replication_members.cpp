@@ -1,7 +1,7 @@
 #include "apps/lab/cores/replication_members.hpp"
 
-#include "storage/placement.hpp"
-#include "storage/replica_status.hpp"
+#include "storage/catalog/placement.hpp"
+#include "storage/replica/status.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -8,7 +8,7 @@
 
 #include "actors/base/random.hpp"
 #include "apps/lab/cores/replication_host.hpp"
-#include "apps/lab/event_queue.hpp"
+#include "apps/lab/plan/event_queue.hpp"
 
 #include <functional>
 #include <memory>

@@ -5,8 +5,8 @@
 #include "actors/base/random.hpp"
 #include "apps/lab/cores/replication_host.hpp"
 #include "apps/lab/cores/replication_network.hpp"
-#include "apps/lab/event_queue.hpp"
-#include "apps/lab/fault_plan.hpp"
+#include "apps/lab/plan/event_queue.hpp"
+#include "apps/lab/plan/fault_plan.hpp"
 
 #include <functional>
 #include <memory>

@@ -2,8 +2,8 @@
 
 #include "actors/base/assert.hpp"
 #include "actors/base/bytes.hpp"
-#include "storage/replica_wire.hpp"
-#include "storage/shipment_bytes.hpp"
+#include "storage/replica/replica_wire.hpp"
+#include "storage/replica/shipment_bytes.hpp"
 
 #include <algorithm>
 

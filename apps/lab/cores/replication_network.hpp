@@ -3,8 +3,8 @@
 #pragma once
 
 #include "actors/base/random.hpp"
-#include "apps/lab/event_queue.hpp"
-#include "apps/lab/words.hpp"
+#include "apps/lab/plan/event_queue.hpp"
+#include "apps/lab/plan/words.hpp"
 #include "storage/replica/protocol.hpp"
 
 #include <bitset>

@@ -3,7 +3,7 @@
 #include "actors/base/config.hpp"
 #include "actors/base/random.hpp"
 #include "apps/lab/cores/replication_nemesis.hpp"
-#include "apps/lab/words.hpp"
+#include "apps/lab/plan/words.hpp"
 
 #include <algorithm>
 

@@ -2,8 +2,8 @@
 #pragma once
 
 #include "actors/base/time.hpp"
-#include "apps/lab/simulation.hpp"
-#include "storage/shard_config.hpp"
+#include "apps/lab/plan/simulation.hpp"
+#include "storage/model/shard_config.hpp"
 
 #include <cstddef>
 #include <cstdint>

@@ -14,7 +14,7 @@
 #include "apps/lab/cores/replication_options.hpp"
 #include "apps/lab/cores/slave_readers.hpp"
 #include "apps/lab/cores/slot_movers.hpp"
-#include "apps/lab/simulation.hpp"
+#include "apps/lab/plan/simulation.hpp"
 
 #include <functional>
 #include <iosfwd>

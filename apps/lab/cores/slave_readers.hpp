@@ -11,8 +11,8 @@
 
 #include "actors/base/random.hpp"
 #include "apps/lab/cores/replication_options.hpp"
-#include "apps/lab/event_queue.hpp"
-#include "storage/replica/requests.hpp"
+#include "apps/lab/plan/event_queue.hpp"
+#include "storage/model/requests.hpp"
 
 #include <cstddef>
 #include <cstdint>

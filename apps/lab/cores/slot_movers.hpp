@@ -6,8 +6,8 @@
 #pragma once
 
 #include "actors/base/random.hpp"
-#include "apps/lab/event_queue.hpp"
-#include "storage/replica/requests.hpp"
+#include "apps/lab/plan/event_queue.hpp"
+#include "storage/model/requests.hpp"
 #include "storage/slots/slot_mover.hpp"
 
 #include <array>

@@ -1,8 +1,8 @@
 #include "apps/lab/world/agreement_check.hpp"
 
-#include "apps/lab/words.hpp"
+#include "apps/lab/plan/words.hpp"
 #include "apps/lab/world/ask.hpp"
-#include "cluster/member_messages.hpp"
+#include "cluster/membership/messages.hpp"
 #include "registry/registry_actor.hpp"
 #include "registry/registry_wire.hpp"
 #include "storage/catalog/placement_wire.hpp"

@@ -8,10 +8,10 @@
 #pragma once
 
 #include "actors/base/random.hpp"
-#include "apps/lab/run_trace.hpp"
+#include "apps/lab/plan/run_trace.hpp"
 #include "apps/lab/world/calm_book.hpp"
 #include "apps/lab/world/machine.hpp"
-#include "router/service.hpp"
+#include "router/calls/service.hpp"
 
 #include <cstddef>
 #include <cstdint>

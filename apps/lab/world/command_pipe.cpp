@@ -2,8 +2,8 @@
 
 #include "actors/base/assert.hpp"
 #include "apps/lab/world/ask.hpp"
-#include "router/resp/read_reply.hpp"
-#include "router/resp/reply.hpp"
+#include "router/redis/protocol/read_reply.hpp"
+#include "router/redis/protocol/reply.hpp"
 
 #include <algorithm>
 #include <chrono>

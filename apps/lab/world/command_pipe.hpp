@@ -6,7 +6,7 @@
 #include "actors/base/random.hpp"
 #include "apps/lab/world/virtual_engine.hpp"
 #include "router/data/data_client_actor.hpp"
-#include "router/resp/pipeline.hpp"
+#include "router/redis/port/pipeline.hpp"
 
 #include <cstdint>
 #include <deque>

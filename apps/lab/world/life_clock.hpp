@@ -2,7 +2,7 @@
 /// with the process, and wait while the process is paused.
 #pragma once
 
-#include "actors/node_clock.hpp"
+#include "actors/engine/node_clock.hpp"
 #include "actors/sim/clock.hpp"
 #include "apps/lab/world/life_gate.hpp"
 #include "apps/lab/world/virtual_engine.hpp"

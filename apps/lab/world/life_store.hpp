@@ -3,7 +3,7 @@
 #pragma once
 
 #include "apps/lab/world/life_gate.hpp"
-#include "storage/memory_store.hpp"
+#include "storage/store/memory_store.hpp"
 
 #include <cstdint>
 #include <functional>

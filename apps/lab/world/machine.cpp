@@ -1,10 +1,10 @@
 #include "apps/lab/world/machine.hpp"
 
 #include "actors/base/assert.hpp"
-#include "apps/lab/flip_log_bit.hpp"
+#include "apps/lab/plan/flip_log_bit.hpp"
 #include "apps/node/node_config.hpp"
-#include "storage/messages.hpp"
-#include "storage/store_directory.hpp"
+#include "storage/shards/messages.hpp"
+#include "storage/store/directory.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -5,18 +5,18 @@
 /// The actors of a killed node may still run for a while, but have no effect outside.
 #pragma once
 
-#include "actors/codec.hpp"
+#include "actors/remote/codec.hpp"
 #include "actors/sim/clock.hpp"
 #include "actors/sim/disk.hpp"
 #include "actors/sim/transport.hpp"
-#include "apps/lab/run_trace.hpp"
+#include "apps/lab/plan/run_trace.hpp"
 #include "apps/lab/world/life_clock.hpp"
 #include "apps/lab/world/life_disk.hpp"
 #include "apps/lab/world/life_store.hpp"
 #include "apps/lab/world/replica_watch.hpp"
 #include "apps/lab/world/virtual_engine.hpp"
 #include "apps/node/node.hpp"
-#include "storage/memory_copies.hpp"
+#include "storage/store/memory_copies.hpp"
 
 #include <cstddef>
 #include <cstdint>

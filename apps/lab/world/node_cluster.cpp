@@ -3,10 +3,10 @@
 #include "actors/base/assert.hpp"
 #include "apps/node/config_keys.hpp"
 #include "apps/node/node_config.hpp"
-#include "cluster/link_config.hpp"
-#include "monitor/http_door_config.hpp"
-#include "router/resp_door_config.hpp"
-#include "storage/storage_config.hpp"
+#include "cluster/link/link_config.hpp"
+#include "monitor/http/port_config.hpp"
+#include "router/redis/port/port_config.hpp"
+#include "storage/shards/storage_config.hpp"
 
 #include <algorithm>
 #include <chrono>

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "actors/sim/transport.hpp"
-#include "apps/lab/run_trace.hpp"
+#include "apps/lab/plan/run_trace.hpp"
 #include "apps/lab/world/machine.hpp"
 #include "apps/lab/world/replica_watch.hpp"
 #include "apps/lab/world/virtual_engine.hpp"

@@ -2,15 +2,15 @@
 
 #include "actors/base/assert.hpp"
 #include "actors/base/bytes.hpp"
-#include "apps/lab/words.hpp"
+#include "apps/lab/plan/words.hpp"
 #include "apps/lab/world/world_knobs.hpp"
 #include "apps/node/config_keys.hpp"
 #include "apps/node/node_config.hpp"
-#include "cluster/link_config.hpp"
-#include "monitor/http_door_config.hpp"
-#include "router/resp_door_config.hpp"
+#include "cluster/link/link_config.hpp"
+#include "monitor/http/port_config.hpp"
+#include "router/redis/port/port_config.hpp"
+#include "storage/shards/storage_config.hpp"
 #include "storage/slots/mover_config.hpp"
-#include "storage/storage_config.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -6,7 +6,7 @@
 /// recover, agree on its members and services, and have lost nothing.
 #pragma once
 
-#include "apps/lab/simulation.hpp"
+#include "apps/lab/plan/simulation.hpp"
 #include "apps/lab/world/agreement_check.hpp"
 #include "apps/lab/world/call_probe.hpp"
 #include "apps/lab/world/catalog_probe.hpp"

@@ -2,8 +2,8 @@
 
 #include "actors/parts/question.hpp"
 #include "apps/lab/world/ask.hpp"
-#include "cluster/admin.pb.h"
-#include "cluster/messages.hpp"
+#include "cluster/link/messages.hpp"
+#include "cluster/membership/admin.pb.h"
 
 #include <algorithm>
 

@@ -2,11 +2,11 @@
 /// `replication_checker`.
 #pragma once
 
-#include "actors/node_clock.hpp"
+#include "actors/engine/node_clock.hpp"
 #include "apps/lab/check/replication_checker.hpp"
 #include "apps/lab/check/slot_checker.hpp"
 #include "apps/lab/world/life_gate.hpp"
-#include "storage/replica_observer.hpp"
+#include "storage/shards/replica_observer.hpp"
 
 #include <cstddef>
 #include <cstdint>

@@ -1,7 +1,7 @@
 #include "apps/lab/world/service_call.hpp"
 
 #include "apps/lab/world/ask.hpp"
-#include "router/external_calls_actor.hpp"
+#include "router/calls/external_calls_actor.hpp"
 
 #include <chrono>
 #include <utility>

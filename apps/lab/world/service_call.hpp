@@ -2,7 +2,7 @@
 #pragma once
 
 #include "apps/lab/world/machine.hpp"
-#include "router/call_table.hpp"
+#include "router/calls/call_table.hpp"
 
 #include <string>
 

@@ -2,7 +2,7 @@
 
 #include "apps/lab/check/numbered_state.hpp"
 #include "apps/lab/world/ask.hpp"
-#include "storage/row_fetch.hpp"
+#include "storage/model/row_fetch.hpp"
 
 #include <algorithm>
 #include <array>

@@ -1,8 +1,8 @@
 #include "apps/lab/world/sight_probe.hpp"
 
-#include "apps/lab/sim_options.hpp"
+#include "apps/lab/plan/sim_options.hpp"
 #include "apps/lab/world/ask.hpp"
-#include "cluster/member_messages.hpp"
+#include "cluster/membership/messages.hpp"
 
 #include <algorithm>
 

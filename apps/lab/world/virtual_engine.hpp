@@ -11,7 +11,7 @@
 
 #include "actors/base/random.hpp"
 #include "actors/base/time.hpp"
-#include "actors/system_config.hpp"
+#include "actors/engine/system_config.hpp"
 
 #include <cstddef>
 #include <cstdint>

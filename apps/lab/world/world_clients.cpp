@@ -1,13 +1,13 @@
 #include "apps/lab/world/world_clients.hpp"
 
 #include "actors/base/assert.hpp"
-#include "apps/lab/sim_options.hpp"
+#include "apps/lab/plan/sim_options.hpp"
 #include "apps/lab/world/ask.hpp"
-#include "router/resp/data_command.hpp"
-#include "router/resp/key_slot.hpp"
-#include "router/resp/read_reply.hpp"
-#include "router/resp/string_evaluator.hpp"
-#include "storage/dedup.hpp"
+#include "router/redis/commands/data_command.hpp"
+#include "router/redis/commands/string_evaluator.hpp"
+#include "router/redis/protocol/read_reply.hpp"
+#include "storage/model/dedup.hpp"
+#include "storage/model/key_slot.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -8,7 +8,7 @@
 
 #include "actors/base/random.hpp"
 #include "apps/lab/check/linearizability.hpp"
-#include "apps/lab/run_trace.hpp"
+#include "apps/lab/plan/run_trace.hpp"
 #include "apps/lab/world/calm_book.hpp"
 #include "apps/lab/world/data_connection.hpp"
 #include "apps/lab/world/machine.hpp"

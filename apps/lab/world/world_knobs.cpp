@@ -1,14 +1,14 @@
 #include "apps/lab/world/world_knobs.hpp"
 
-#include "cluster/link_config.hpp"
-#include "cluster/membership_config.hpp"
+#include "cluster/link/link_config.hpp"
+#include "cluster/membership/membership_config.hpp"
 #include "registry/registry_config.hpp"
-#include "router/call_table.hpp"
-#include "router/data/data_calls.hpp"
+#include "router/calls/call_table.hpp"
+#include "router/calls/service_host_config.hpp"
+#include "router/data/calls.hpp"
 #include "router/data/forwards.hpp"
-#include "router/resp/pipeline.hpp"
-#include "router/service_host_config.hpp"
-#include "storage/storage_config.hpp"
+#include "router/redis/port/pipeline.hpp"
+#include "storage/shards/storage_config.hpp"
 
 #include <algorithm>
 #include <array>

@@ -3,8 +3,8 @@
 
 #include "actors/base/random.hpp"
 #include "actors/sim/transport.hpp"
-#include "apps/lab/fault_plan.hpp"
-#include "apps/lab/run_trace.hpp"
+#include "apps/lab/plan/fault_plan.hpp"
+#include "apps/lab/plan/run_trace.hpp"
 #include "apps/lab/world/calm_book.hpp"
 #include "apps/lab/world/machine.hpp"
 #include "apps/lab/world/replica_watch.hpp"

@@ -1,7 +1,7 @@
 // The part of `world_nemesis` that acts as an operator: it moves replicas and slots.
 #include "apps/lab/world/ask.hpp"
 #include "apps/lab/world/world_nemesis.hpp"
-#include "cluster/identity_store.hpp"
+#include "cluster/founding/identity_store.hpp"
 #include "router/data/catalog_request.hpp"
 #include "router/data/data_client_actor.hpp"
 #include "storage/catalog/first_placement.hpp"

@@ -1,7 +1,7 @@
 #include "apps/lab/world/world_options.hpp"
 
 #include "actors/base/random.hpp"
-#include "apps/lab/fault_plan.hpp"
+#include "apps/lab/plan/fault_plan.hpp"
 #include "apps/lab/world/world_knobs.hpp"
 
 #include <algorithm>

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "actors/base/time.hpp"
-#include "apps/lab/simulation.hpp"
+#include "apps/lab/plan/simulation.hpp"
 
 #include <cstddef>
 #include <string>

@@ -1,8 +1,8 @@
 /// The stage of an app's workload on a simulated cluster.
 #pragma once
 
-#include "apps/lab/run_trace.hpp"
-#include "apps/lab/workload.hpp"
+#include "apps/lab/plan/run_trace.hpp"
+#include "apps/lab/plan/workload.hpp"
 #include "apps/lab/world/machine.hpp"
 
 #include <memory>

@@ -1,4 +1,4 @@
-#include "router/description_wire.hpp"
+#include "router/calls/description_wire.hpp"
 
 #include <optional>
 #include <string>

@@ -1,10 +1,10 @@
 /// Jobs of simulated nodes whose clocks are wrong, and whose masters are killed.
-#include "apps/jobs/job_changes.hpp"
-#include "apps/jobs/jobs_actor.hpp"
 #include "apps/kit/app_services.hpp"
 #include "apps/lab/world/ask.hpp"
 #include "apps/lab/world/node_cluster.hpp"
-#include "router/entity/entity_config.hpp"
+#include "router/entities/entity_config.hpp"
+#include "router/jobs/job_changes.hpp"
+#include "router/jobs/jobs_actor.hpp"
 
 #include <algorithm>
 #include <chrono>

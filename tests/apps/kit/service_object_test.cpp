@@ -1,5 +1,5 @@
 #include "apps/kit/service_object.hpp"
-#include "router/service_wire.hpp"
+#include "router/calls/service_wire.hpp"
 
 #include <chrono>
 #include <optional>

@@ -1,10 +1,10 @@
 /// An actor for services, without an actor: reads and writes rows in memory when it is told.
 #pragma once
 
+#include "router/calls/service.hpp"
 #include "router/data/messages.hpp"
-#include "router/service.hpp"
-#include "storage/evaluator.hpp"
-#include "storage/row_fetch.hpp"
+#include "storage/model/evaluator.hpp"
+#include "storage/model/row_fetch.hpp"
 
 #include <cstdint>
 #include <functional>

@@ -1,9 +1,9 @@
 // What nodes write, and what a query finds of it.
 #include "actors/base/random.hpp"
-#include "monitor/series/series_names.hpp"
-#include "monitor/series/series_query.hpp"
-#include "monitor/series/series_writer.hpp"
-#include "storage/row_fetch.hpp"
+#include "monitor/series/names.hpp"
+#include "monitor/series/query.hpp"
+#include "monitor/series/writer.hpp"
+#include "storage/model/row_fetch.hpp"
 
 #include <chrono>
 #include <map>

@@ -2,7 +2,7 @@
 // promised before must hold afterwards. docs/internals/testing.md lists the promises.
 
 #include "tests/simulation/crashes/node_logs.hpp"
-#include "tests/storage/records.hpp"
+#include "tests/storage/model/records.hpp"
 #include "tests/support/crashes.hpp"
 
 #include <algorithm>

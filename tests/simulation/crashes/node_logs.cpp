@@ -1,7 +1,7 @@
 #include "tests/simulation/crashes/node_logs.hpp"
 
-#include "storage/open_replica.hpp"
-#include "storage/store_directory.hpp"
+#include "storage/shards/open_replica.hpp"
+#include "storage/store/directory.hpp"
 
 #include <utility>
 

@@ -5,8 +5,8 @@
 #pragma once
 
 #include "actors/base/disk.hpp"
-#include "storage/memory_store.hpp"
 #include "storage/replica/replica.hpp"
+#include "storage/store/memory_store.hpp"
 
 #include <map>
 #include <memory>

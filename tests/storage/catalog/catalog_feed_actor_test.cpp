@@ -1,8 +1,8 @@
 #include "storage/catalog/catalog_feed_actor.hpp"
-#include "storage/catalog/catalog_rows.hpp"
-#include "storage/memory_store.hpp"
-#include "storage/placement.hpp"
-#include "tests/storage/records.hpp"
+#include "storage/catalog/placement.hpp"
+#include "storage/catalog/rows.hpp"
+#include "storage/store/memory_store.hpp"
+#include "tests/storage/model/records.hpp"
 #include "tests/support/test_context.hpp"
 
 #include <string>

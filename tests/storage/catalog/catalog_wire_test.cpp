@@ -1,6 +1,6 @@
 #include "storage/catalog/catalog.pb.h"
-#include "storage/catalog/catalog_rows.hpp"
 #include "storage/catalog/catalog_wire.hpp"
+#include "storage/catalog/rows.hpp"
 
 #include <doctest/doctest.h>
 

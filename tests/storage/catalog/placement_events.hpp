@@ -1,12 +1,12 @@
 /// What registry and membership tell a placer, for its tests.
 #pragma once
 
-#include "cluster/member_meta.hpp"
-#include "cluster/member_table.hpp"
+#include "cluster/membership/member_table.hpp"
+#include "cluster/model/member_meta.hpp"
 #include "registry/subscriptions.hpp"
 #include "storage/catalog/catalog.hpp"
+#include "storage/catalog/placement.hpp"
 #include "storage/catalog/placement_wire.hpp"
-#include "storage/placement.hpp"
 
 #include <cstdint>
 #include <memory>

@@ -1,11 +1,11 @@
 /// A placer with a catalog that consists of one evaluator and one store.
-#include "storage/catalog/catalog_evaluator.hpp"
-#include "storage/catalog/catalog_rows.hpp"
 #include "storage/catalog/catalog_wire.hpp"
+#include "storage/catalog/evaluator.hpp"
 #include "storage/catalog/placer_actor.hpp"
-#include "storage/memory_store.hpp"
+#include "storage/catalog/rows.hpp"
+#include "storage/store/memory_store.hpp"
 #include "tests/storage/catalog/placement_events.hpp"
-#include "tests/storage/records.hpp"
+#include "tests/storage/model/records.hpp"
 #include "tests/support/test_context.hpp"
 
 #include <memory>

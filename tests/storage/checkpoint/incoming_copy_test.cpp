@@ -1,6 +1,6 @@
 #include "actors/sim/disk.hpp"
 #include "storage/checkpoint/incoming_copy.hpp"
-#include "storage/store_directory.hpp"
+#include "storage/store/directory.hpp"
 #include "tests/support/crashes.hpp"
 
 #include <algorithm>

@@ -1,0 +1,3 @@
+troupe_library(NAME actors_access
+  SOURCES rights.cpp
+  DEPS troupe::actors_base)

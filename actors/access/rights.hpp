@@ -1,0 +1,116 @@
+/// What single people and programs may do with data, services and the cluster.
+///
+/// The role of a key says what it permits at most. Rights are less than that. They are the text
+/// of an entry in the catalog, with a line for each name:
+///
+///     ann operate=* read=*
+///     shop call=mall.* read=cart:*,order:* write=cart:*
+///     *@login call=mall.Cart
+///
+/// `*` stands for any text. Of all lines that match a name, only the one without `*` applies, or
+/// else the longest. It lists all rights of the name. A key without a line has the rights of its
+/// role. The user of an issuer of tokens without a line has none.
+#pragma once
+
+#include "actors/access/peer_proof.hpp"
+#include "actors/base/error.hpp"
+
+#include <array>
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace troupe::actors {
+
+enum class right : std::uint8_t {
+  read,    ///< Keys of data.
+  write,   ///< The same.
+  call,    ///< Services, written `group/interface:version`.
+  operate, ///< Methods that change the cluster, as the log shows them.
+};
+
+inline constexpr auto all_rights
+  = {right::read, right::write, right::call, right::operate};
+
+[[nodiscard]] std::string_view to_string(right x);
+
+/// The patterns after each right of a line.
+class granted_rights {
+public:
+  void grant(right x, std::vector<std::string> patterns);
+  [[nodiscard]] bool cover(right x, std::string_view what) const;
+
+private:
+  std::array<std::vector<std::string>, 4> patterns_;
+};
+
+/// Null: all rights of the role.
+using rights_ptr = std::shared_ptr<const granted_rights>;
+
+[[nodiscard]] inline bool permits(const rights_ptr& by, right x, std::string_view what) {
+  return !by || by->cover(x, what);
+}
+
+/// A client that has proven who it is.
+struct client_identity {
+  key_role role = key_role::none;
+  std::string name{}; ///< Empty: nobody has a name, or it has the cluster key.
+  rights_ptr rights{};
+};
+
+/// The text in the catalog.
+class rights_list {
+public:
+  /// The name of the entry in the catalog.
+  static constexpr auto document = std::string_view{"rights"};
+
+  /// Fails with ec::invalid_argument, naming the line. Rights that this program does not know
+  /// permit nothing.
+  [[nodiscard]] static expected<rights_list> parse(std::string_view text);
+
+  [[nodiscard]] std::string text() const;
+
+  /// Changes one right of a name.
+  /// @param assignment `right=pattern,pattern`
+  /// Fails with ec::invalid_argument.
+  [[nodiscard]] error set(const std::string& name, std::string_view assignment);
+
+  /// Removes the line of a name. Fails with ec::not_found.
+  [[nodiscard]] error unset(const std::string& name);
+
+  /// @pre `name` is not empty.
+  [[nodiscard]] rights_ptr of(std::string_view name) const;
+
+private:
+  struct granted_line {
+    std::map<std::string, std::string> values; // By the name of the right.
+    rights_ptr rights;
+  };
+
+  std::map<std::string, granted_line, std::less<>> lines_; // By the pattern for names.
+};
+
+/// The rights that apply on this node at the moment. Thread-safe.
+class rights_book {
+public:
+  void replace(rights_list x);
+
+  /// Null for an empty name: the cluster key permits everything.
+  [[nodiscard]] rights_ptr of(std::string_view name) const;
+
+  /// Grows with each change.
+  [[nodiscard]] std::uint64_t version() const { return version_; }
+
+private:
+  mutable std::mutex mutex_; // Guards the list.
+  rights_list list_;
+  std::atomic<std::uint64_t> version_ = 0;
+};
+
+} // namespace troupe::actors

@@ -1,0 +1,69 @@
+#include "actors/base/sip_hash.hpp"
+
+#include "actors/base/bytes.hpp"
+
+#include <algorithm>
+#include <bit>
+#include <cstddef>
+
+namespace troupe::router {
+
+namespace {
+
+// The names are those of the paper.
+class sip_state {
+public:
+  explicit sip_state(const sip_key& k)
+      : v0_{k[0] ^ 0x736f6d6570736575}, v1_{k[1] ^ 0x646f72616e646f6d},
+        v2_{k[0] ^ 0x6c7967656e657261}, v3_{k[1] ^ 0x7465646279746573} {}
+
+  void take(std::uint64_t word) {
+    v3_ ^= word;
+    rounds(2);
+    v0_ ^= word;
+  }
+
+  std::uint64_t finish() {
+    v2_ ^= 0xff;
+    rounds(4);
+    return v0_ ^ v1_ ^ v2_ ^ v3_;
+  }
+
+private:
+  void rounds(int count) {
+    for (; count > 0; --count) {
+      v0_ += v1_;
+      v2_ += v3_;
+      v1_ = std::rotl(v1_, 13) ^ v0_;
+      v3_ = std::rotl(v3_, 16) ^ v2_;
+      v0_ = std::rotl(v0_, 32);
+      v2_ += v1_;
+      v0_ += v3_;
+      v1_ = std::rotl(v1_, 17) ^ v2_;
+      v3_ = std::rotl(v3_, 21) ^ v0_;
+      v2_ = std::rotl(v2_, 32);
+    }
+  }
+
+  std::uint64_t v0_;
+  std::uint64_t v1_;
+  std::uint64_t v2_;
+  std::uint64_t v3_;
+};
+
+} // namespace
+
+std::uint64_t sip_hash(const sip_key& key, std::string_view text) {
+  constexpr auto word_bytes = std::size_t{8};
+  auto state = sip_state{key};
+  auto rest = as_bytes(text);
+  for (; rest.size() >= word_bytes; rest = rest.subspan(word_bytes))
+    state.take(load_u64(rest.data()));
+  auto last = std::array<std::byte, word_bytes>{};
+  std::ranges::copy(rest, last.begin());
+  last.back() = static_cast<std::byte>(text.size());
+  state.take(load_u64(last.data()));
+  return state.finish();
+}
+
+} // namespace troupe::router

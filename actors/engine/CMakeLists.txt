@@ -1,0 +1,14 @@
+troupe_library(NAME actors_engine
+  SOURCES
+    asio_loop.cpp
+    asio_scheduler.cpp
+    asio_watchdog.cpp
+    behavior.cpp
+    directory.cpp
+    engine_config.cpp
+    node_clock.cpp
+    supervisor.cpp
+    supervisor_actor.cpp
+    supervisor_config.cpp
+    system_config.cpp
+  DEPS troupe::actors_base Boost::headers)

@@ -1,0 +1,404 @@
+#include "actors/engine/asio_loop.hpp"
+
+#include "actors/base/assert.hpp"
+#include "actors/base/posix_thread.hpp"
+#include "actors/engine/home.hpp"
+
+#include <algorithm>
+#include <future>
+#include <iterator>
+#include <utility>
+
+#include <boost/asio/post.hpp>
+#include <caf/logger.hpp>
+#include <caf/scheduled_actor.hpp>
+#include <caf/scheduler/abstract_coordinator.hpp>
+
+namespace troupe::actors {
+
+namespace {
+
+using std::chrono::steady_clock;
+
+// How long actors may keep the sockets waiting, and the sockets the actors. More saves
+// system calls.
+constexpr auto share_of_turn = std::chrono::milliseconds{2};
+
+// How often the thread of a guest looks whether the host is held up. It takes the host over
+// when two looks find the same turn. So a message to the app can delay the node by twice this.
+constexpr auto watch_interval = std::chrono::milliseconds{1};
+
+// After a turn that took longer than `short_visit`, the next turns of that loop are not for
+// the host.
+constexpr auto short_visit = std::chrono::microseconds{200};
+constexpr auto wakes_after_long_visit = 100;
+
+// Messages that an actor may handle before the next actor runs.
+constexpr auto messages_a_job = std::size_t{50};
+
+thread_local event_loop* loop_of_thread = nullptr;
+
+const char* name_of(const caf::resumable& job) {
+  if (job.subtype() != caf::resumable::scheduled_actor)
+    return "unknown";
+  return static_cast<const caf::scheduled_actor&>(job).name();
+}
+
+} // namespace
+
+event_loop* event_loop::current() { return loop_of_thread; }
+
+boost::asio::io_context& event_loop::sockets() {
+  TROUPE_ASSERT(host_ == nullptr);
+  return sockets_;
+}
+
+// -- what others ask for
+
+template <class Put>
+void event_loop::notify(Put put) {
+  auto lock = std::unique_lock{mutex_};
+  put();
+  has_mail_ = true;
+  if (runner_ != runner::nobody)
+    return;
+  runner_ = claim_host() ? runner::host_next : runner::thread;
+  if (runner_ == runner::host_next && is_watching_)
+    return;
+  lock.unlock();
+  if (host_ != nullptr)
+    woken_.notify_one();
+  else
+    boost::asio::post(sockets_, [] {});
+}
+
+void event_loop::post(task what) {
+  if (current() == this)
+    soon_.push_back(std::move(what));
+  else
+    notify([&] { new_tasks_.push_back(std::move(what)); });
+}
+
+void event_loop::at_turn_end(task what) {
+  if (current() == this)
+    at_turn_end_.push_back(std::move(what));
+  else
+    post(std::move(what));
+}
+
+// A cancelled operation of a socket or timer ends with a call of its handler. Asio queues
+// these calls before the first function that is posted here. What the handlers ask for
+// runs in the next turn, and the second function after that.
+void event_loop::run_and_settle(const task& what) {
+  TROUPE_ASSERT(current() != this);
+  auto settled = std::promise<void>{};
+  const auto behind_handlers
+    = [this](auto next) { boost::asio::post(sockets_, std::move(next)); };
+  post([&] {
+    what();
+    behind_handlers(
+      [&] { post([&] { behind_handlers([&] { settled.set_value(); }); }); });
+  });
+  settled.get_future().wait();
+}
+
+void event_loop::run(caf::resumable* job) {
+  if (current() == this)
+    jobs_.push_back(job);
+  else
+    notify([&] { new_jobs_.push_back(job); });
+}
+
+void event_loop::look_at_timers() {
+  if (current() != this)
+    notify([] {});
+}
+
+void event_loop::exec_later(caf::resumable* job) { system().scheduler().enqueue(job); }
+
+void event_loop::serve(caf::actor_system& system, timers fire) {
+  run_and_settle([&] {
+    system_ = &system;
+    fire_timers_ = std::move(fire);
+  });
+}
+
+void event_loop::release() {
+  run_and_settle([this] {
+    take_inbox();
+    while (!jobs_.empty())
+      run_next_job();
+    system_ = nullptr;
+    fire_timers_ = nullptr;
+    // Whoever spawns an actor keeps CAF's logger for its thread, and the actor system waits
+    // until nobody has the logger.
+    caf::logger::set_current_actor_system(nullptr);
+  });
+}
+
+// -- the thread
+
+event_loop* event_loop::run_turns() {
+  loop_of_thread = this;
+  while (!ended_) {
+    run_what_is_ready();
+    const auto next_timer
+      = fire_timers_ ? fire_timers_() : steady_clock::time_point::max();
+    auto* next = this;
+    if (guest_ != nullptr)
+      next = run_guest();
+    else if (host_ != nullptr)
+      next = handle_sockets() || has_work() ? this : rest();
+    else {
+      const auto rests = !has_work();
+      if (rests)
+        sleep_until(next_timer);
+      is_calm_ = !handle_sockets() && rests;
+    }
+    if (next != this)
+      return next;
+  }
+  return nullptr;
+}
+
+void event_loop::end() {
+  post([this] { ended_ = true; });
+}
+
+void event_loop::run_what_is_ready() {
+  const auto end = steady_clock::now() + share_of_turn;
+  for (auto first = true;;) {
+    take_inbox();
+    if (!soon_.empty())
+      run_all(soon_);
+    else if (!jobs_.empty() && (std::exchange(first, false) || steady_clock::now() < end))
+      run_next_job();
+    else if (!at_turn_end_.empty())
+      run_all(at_turn_end_);
+    else
+      return;
+  }
+}
+
+// A function may add others, which run after all of this list.
+void event_loop::run_all(std::vector<task>& list) {
+  running_.swap(list);
+  for (auto& x : running_)
+    x();
+  running_.clear();
+}
+
+void event_loop::run_next_job() {
+  auto* job = jobs_.front();
+  jobs_.pop_front();
+  if (system_ == nullptr) { // The actor system has stopped.
+    caf::scheduler::abstract_coordinator::cleanup_and_release(job);
+    return;
+  }
+  run_number_.store(run_number_ + 1, std::memory_order_relaxed);
+  running_actor_.store(name_of(*job), std::memory_order_relaxed);
+  const auto result = job->resume(this, messages_a_job);
+  running_actor_.store(nullptr, std::memory_order_relaxed);
+  if (result == caf::resumable::resume_later)
+    jobs_.push_back(job);
+  else
+    caf::intrusive_ptr_release(job);
+}
+
+void event_loop::take_inbox() {
+  if (!has_mail_)
+    return;
+  const auto lock = std::lock_guard{mutex_};
+  has_mail_ = false;
+  jobs_.insert(jobs_.end(), new_jobs_.begin(), new_jobs_.end());
+  new_jobs_.clear();
+  std::ranges::move(new_tasks_, std::back_inserter(soon_));
+  new_tasks_.clear();
+}
+
+bool event_loop::has_work() const {
+  return ended_ || !jobs_.empty() || !soon_.empty() || !at_turn_end_.empty();
+}
+
+/// Returns whether there was anything to do.
+bool event_loop::handle_sockets() {
+  const auto end = steady_clock::now() + share_of_turn;
+  auto result = false;
+  while (sockets_.poll_one() > 0) {
+    result = true;
+    if (steady_clock::now() >= end)
+      break;
+  }
+  return result;
+}
+
+// Whoever puts something into the inbox does it under the lock. So it either comes before
+// the check, or finds the thread asleep.
+void event_loop::sleep_until(steady_clock::time_point due) {
+  {
+    const auto lock = std::lock_guard{mutex_};
+    if (has_mail_)
+      return;
+    runner_ = runner::nobody;
+  }
+  if (due == steady_clock::time_point::max())
+    sockets_.run_one();
+  else
+    sockets_.run_one_until(due);
+  const auto lock = std::lock_guard{mutex_};
+  runner_ = runner::thread;
+}
+
+// -- hosts and guests
+
+// While a loop with a host has nothing to do, `runner_` is `nobody`. A message changes it to
+// `thread`, which wakes the loop's own thread. If the host has time, it becomes `host_next`
+// instead, then `host` during the turn, and `nobody` again. The loop's own thread sleeps
+// then, but checks regularly that the host is not held up.
+
+/// Asks the host to run the next turn of this loop. Returns false if its own thread must do
+/// so. Call it under the lock.
+bool event_loop::claim_host() {
+  if (
+    host_ == nullptr || current() != host_ || host_->system_ == nullptr
+    || host_->guest_ != nullptr || !host_->is_calm_.value_or(true))
+    return false;
+  if (wakes_until_visit_ > 0) {
+    --wakes_until_visit_;
+    return false;
+  }
+  host_->guest_ = this;
+  return true;
+}
+
+/// The thread of a loop with a host sleeps here. Returns the loop that it runs next.
+event_loop* event_loop::rest() {
+  auto lock = std::unique_lock{mutex_};
+  if (has_mail_)
+    return this;
+  runner_ = runner::nobody;
+  auto* next = static_cast<event_loop*>(nullptr);
+  while (next == nullptr) {
+    const auto count = visit_count_;
+    is_watching_ = false;
+    woken_.wait(lock, [&] { return runner_ != runner::nobody || visit_count_ != count; });
+    is_watching_ = true;
+    next = watch_host(lock);
+  }
+  return next;
+}
+
+/// Returns null when there are no more visits; otherwise the loop that this thread runs
+/// next.
+event_loop* event_loop::watch_host(std::unique_lock<std::mutex>& lock) {
+  for (;;) {
+    const auto before = runner_;
+    const auto count = visit_count_;
+    if (woken_.wait_for(
+          lock, watch_interval, [this] { return runner_ == runner::thread; }))
+      return this;
+    if (visit_count_ != count)
+      continue;
+    if (runner_ == runner::nobody)
+      return nullptr;
+    if (before != runner::nobody)
+      return take_over();
+  }
+}
+
+/// The host has not come for long, or has not left. Returns what the sleeping thread runs
+/// from now on.
+event_loop* event_loop::take_over() {
+  wakes_until_visit_ = wakes_after_long_visit;
+  auto* result = runner_ == runner::host ? host_ : this;
+  runner_ = runner::thread;
+  return result;
+}
+
+/// Runs a turn of the guest, unless this loop has work itself. Returns the loop that this
+/// thread runs next.
+event_loop* event_loop::run_guest() {
+  auto& guest = *std::exchange(guest_, nullptr);
+  const auto is_calm = is_calm_ ? *is_calm_ : !handle_sockets();
+  is_calm_.reset(); // Look at the sockets again before the next visit.
+  if (!guest.begin_visit(is_calm && !has_work()))
+    return this;
+  // From here on, another thread may run this loop.
+  const auto begin = steady_clock::now();
+  loop_of_thread = &guest;
+  guest.run_what_is_ready();
+  const auto has_more = guest.handle_sockets() || guest.has_work();
+  const auto was_long = steady_clock::now() - begin > short_visit;
+  loop_of_thread = this;
+  return guest.end_visit(has_more, was_long) ? this : &guest;
+}
+
+/// Returns whether the host runs the loop now. Otherwise its thread does.
+bool event_loop::begin_visit(bool is_wanted) {
+  const auto lock = std::lock_guard{mutex_};
+  if (runner_ != runner::host_next)
+    return false; // The host was late.
+  runner_ = is_wanted ? runner::host : runner::thread;
+  if (is_wanted)
+    ++visit_count_;
+  else
+    woken_.notify_one();
+  return is_wanted;
+}
+
+/// Returns false if the thread of this loop runs the host now.
+bool event_loop::end_visit(bool has_more, bool was_long) {
+  const auto lock = std::lock_guard{mutex_};
+  if (runner_ != runner::host)
+    return false;
+  ++visit_count_;
+  if (was_long)
+    wakes_until_visit_ = wakes_after_long_visit;
+  const auto must_go_on = has_more || has_mail_;
+  runner_ = must_go_on ? runner::thread : runner::nobody;
+  if (must_go_on)
+    woken_.notify_one();
+  return true;
+}
+
+// -- all loops
+
+event_loops::event_loops(std::size_t count, std::size_t data_count)
+    : data_count_{data_count} {
+  TROUPE_ASSERT(count > 0 && data_count > 0 && (data_count == 1 || data_count < count));
+  for (std::size_t i = 0; i < count; ++i)
+    all_.push_back(std::make_unique<event_loop>(i < data_count ? nullptr : &of_node()));
+  for (std::size_t i = 0; i < count; ++i) {
+    // The threads of the node and of the app swap their loops, so they share a name.
+    const auto* name = i > 0 && i < data_count ? "troupe-data" : "troupe-loop";
+    threads_.emplace_back([name, first = all_[i].get()] {
+      begin_thread(name);
+      for (auto* next = first; next != nullptr;)
+        next = next->run_turns();
+    });
+  }
+}
+
+event_loops::~event_loops() {
+  TROUPE_ASSERT(event_loop::current() == nullptr);
+  for (const auto& loop : all_)
+    loop->end();
+  for (auto& thread : threads_)
+    thread.join();
+}
+
+event_loop& event_loops::next_of_app() {
+  if (all_.size() == 1)
+    return of_node();
+  return *all_[data_count_ + next_of_app_++ % (all_.size() - data_count_)];
+}
+
+caf::execution_unit* home_for_app(event_loops* loops) {
+  return loops != nullptr ? &loops->next_of_app() : nullptr;
+}
+
+caf::execution_unit* home_for_data(const event_loops* loops, std::size_t number) {
+  return loops != nullptr ? &loops->of_data(number) : nullptr;
+}
+
+} // namespace troupe::actors

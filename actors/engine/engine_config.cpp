@@ -1,0 +1,54 @@
+#include "actors/engine/engine_config.hpp"
+
+#include <algorithm>
+
+namespace troupe::actors {
+
+using namespace std::chrono_literals;
+
+namespace {
+
+// The default number of shards. Further loops would have connections but no replicas.
+constexpr auto default_data_loops_max = std::size_t{4};
+
+} // namespace
+
+std::size_t engine_config::loops_for(std::size_t core_count) const {
+  return loop_count > 0 ? loop_count : std::max<std::size_t>(core_count, 2);
+}
+
+std::size_t engine_config::data_loops_for(std::size_t core_count) const {
+  const auto all = loops_for(core_count);
+  const auto half = loop_count > 0 ? std::min(all / 2, default_data_loops_max) : 1;
+  const auto wanted = data_loop_count > 0 ? std::size_t{data_loop_count} : half;
+  return std::max<std::size_t>(std::min(wanted, all - 1), 1);
+}
+
+const std::vector<config_key>& engine_config::keys() {
+  using c = engine_config;
+  constexpr auto key = config_section<c>{"engine"};
+  static const auto result = std::vector{
+    key(
+      "loops", &c::loop_count, {0, 1'024},
+      "Number of threads that execute actors. Some of them run the node itself "
+      "(engine.data_loops). The others run the services of the app. 0 means one per core, "
+      "and at least 2. With 1, a service that computes for long delays the node.")
+      .with_flag("--loops"),
+    key(
+      "data_loops", &c::data_loop_count, {0, 1'024},
+      "How many of engine.loops run replicas and the connections of Redis clients. The "
+      "first one also runs the rest of the node. Larger uses more cores for data, but more "
+      "commands pass from one thread to another, and fewer loops remain for the app. The "
+      "app keeps at least one. 0 means one; but if engine.loops is set, half of them, and "
+      "at most 4."),
+    key(
+      "turn_max", &c::turn_max, {10ms, 1min},
+      "An actor that computes for longer than this without a pause is named in the log, "
+      "because all others of its thread have to wait. Smaller wakes the idle node more "
+      "often.")};
+  return result;
+}
+
+error engine_config::validate() const { return check_ranges(keys(), *this); }
+
+} // namespace troupe::actors

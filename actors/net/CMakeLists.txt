@@ -1,0 +1,10 @@
+troupe_library(NAME actors_net
+  SOURCES
+    asio_error.cpp
+    asio_name_lookup.cpp
+    port_listener_io.cpp
+    port_server_io.cpp
+    socket_poller_io.cpp
+    socket_stream_io.cpp
+    tls_io.cpp
+  DEPS troupe::actors_engine OpenSSL::SSL)

@@ -1,0 +1,140 @@
+/// The server behind every port for clients: it listens, spreads connections over loops,
+/// runs a periodic timer, and shuts down in two phases.
+///
+/// A protocol adds what to do with a connection, as a `port_protocol` for each loop. The
+/// server is not involved in reading or writing.
+///
+/// The first phase of a shutdown is `drain`: connections finish their work until a deadline.
+/// The second is the destructor, after which no handler of the port is under way.
+#pragma once
+
+#include "actors/base/address.hpp"
+#include "actors/base/error.hpp"
+#include "actors/base/log.hpp"
+#include "actors/base/time.hpp"
+
+#include <cstddef>
+#include <functional>
+#include <memory>
+#include <string_view>
+#include <vector>
+
+#include <boost/asio/ip/tcp.hpp>
+
+namespace troupe::actors {
+
+class event_loop;
+class port_listener;
+
+/// The connections of a port on one loop.
+///
+/// The server calls every function on that loop, in this order: `start`; `serve` for each
+/// connection; in a drain `leave` and perhaps `close_connections`; `close`. A server that
+/// has not started calls only `close`. Nothing is called after `close`.
+class port_protocol {
+public:
+  port_protocol() = default;
+  port_protocol(const port_protocol&) = delete;
+  port_protocol& operator=(const port_protocol&) = delete;
+  virtual ~port_protocol() = default;
+
+  virtual void start() {}
+
+  /// Takes over a connection, whose socket belongs to this loop. `listener` tells where it
+  /// has arrived: 0 is the address of the first `port_server::listen`.
+  virtual void serve(boost::asio::ip::tcp::socket socket, std::size_t listener) = 0;
+
+  /// Asked after each `serve`, on the accepting loop only. If it returns true, new
+  /// connections wait in the system's queue until `report_room`.
+  [[nodiscard]] virtual bool full() { return false; }
+
+  /// The time between two calls of `sweep`. Zero: it is never called.
+  [[nodiscard]] virtual duration sweep_interval() const { return {}; }
+
+  /// Checks deadlines. Called after `start`, and then periodically until `close`.
+  virtual void sweep() {}
+
+  [[nodiscard]] virtual bool has_connections() const = 0;
+
+  /// Closes each connection when its present work is done.
+  virtual void leave() = 0;
+
+  /// Closes all connections at once, because the deadline of a drain has passed.
+  virtual void close_connections() = 0;
+
+  /// Closes all connections and cancels all timers. Once the loop has settled, no handler
+  /// may refer to this object.
+  virtual void close() = 0;
+
+protected:
+  /// Call it whenever a connection has ended, so that a drain ends with the last one.
+  void report_ended() const {
+    if (on_ended_)
+      on_ended_();
+  }
+
+  /// Call it when new connections are welcome again after `full`.
+  void report_room() const {
+    if (on_room_)
+      on_room_();
+  }
+
+private:
+  friend class port_server;
+
+  // Null before `start` and from `close` on.
+  std::function<void()> on_ended_;
+  std::function<void()> on_room_;
+};
+
+/// Set it up with `add_loop` and `listen`, and then call `start`, all on one thread. As a
+/// member, declare it after its protocols and everything that they use.
+class port_server {
+public:
+  /// `loop` accepts all connections, and `protocol` serves the share of that loop.
+  /// @pre both outlive the server.
+  port_server(event_loop& loop, port_protocol& protocol, logger log);
+  port_server(const port_server&) = delete;
+  port_server& operator=(const port_server&) = delete;
+
+  /// Closes the listeners and the protocols, and waits until their loops have settled.
+  /// @pre not called on one of its loops.
+  ~port_server();
+
+  /// Adds a loop. New connections are assigned to the loops in turn, and stay there.
+  /// @pre both outlive the server.
+  void add_loop(event_loop& loop, port_protocol& protocol);
+
+  /// Listens at one more address, whose host must be an IP address. `setting` names it in
+  /// error messages: "resp.listen". Fails with ec::invalid_argument, ec::in_use or
+  /// ec::system, naming address and remedy.
+  [[nodiscard]] error listen(const address& where, std::string_view setting);
+
+  /// Starts the protocols, and accepts connections. Call it once.
+  void start();
+
+  /// Refuses new connections, lets the others finish their work, and closes the remaining
+  /// ones after `within`. Then calls `done` on one of its loops, unless the server is
+  /// destroyed first. Call it once, after `start`, on any thread.
+  void drain(duration within, std::function<void()> done);
+
+  /// The first address, with the real port if 0 was asked for.
+  [[nodiscard]] const address& where() const { return where_; }
+
+private:
+  class share;
+
+  void assign(boost::asio::ip::tcp::socket socket, std::size_t listener);
+  void on_each_loop(const std::function<void(share&)>& what);
+  void start_listeners();
+  void close_listeners();
+
+  event_loop& loop_; // The accepting one.
+  logger log_;
+  address where_;
+  std::vector<std::unique_ptr<share>> shares_; // The first is that of `loop_`.
+  std::vector<std::unique_ptr<port_listener>> listeners_;
+  std::size_t accepted_count_ = 0;
+};
+
+} // namespace troupe::actors

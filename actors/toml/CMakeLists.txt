@@ -1,0 +1,3 @@
+troupe_library(NAME actors_toml
+  COLD reader.cpp
+  DEPS troupe::actors_base tomlplusplus::tomlplusplus)

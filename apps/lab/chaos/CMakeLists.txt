@@ -1,0 +1,33 @@
+troupe_library(NAME apps_lab_chaos
+  COLD
+    app_load.cpp
+    chaos_run.cpp
+    client_pool.cpp
+    client_words.cpp
+    fault_orders.cpp
+    html_report.cpp
+    key_supply.cpp
+    live_stage.cpp
+    nemesis.cpp
+    node_client.cpp
+    node_processes.cpp
+    resp_client.cpp
+    run_chaos.cpp
+    run_folder.cpp
+    run_record.cpp
+    starvation.cpp
+    strike.cpp
+    text_report.cpp
+    watcher.cpp
+  DEPS troupe::apps_local troupe::apps_lab_check)
+
+# The page of chaos reports is compiled into the program.
+set(report_page "${TROUPE_GENERATED_DIR}/apps/lab/chaos/page.hpp")
+add_custom_command(
+  OUTPUT "${report_page}"
+  COMMAND "${CMAKE_COMMAND}" -D "INPUT=${CMAKE_CURRENT_SOURCE_DIR}/page.html"
+    -D "OUTPUT=${report_page}" -D NAME=page -P "${PROJECT_SOURCE_DIR}/cmake/embed_text.cmake"
+  DEPENDS page.html "${PROJECT_SOURCE_DIR}/cmake/embed_text.cmake"
+  COMMENT "Embedding page.html"
+  VERBATIM)
+target_sources(troupe_apps_lab_chaos PRIVATE "${report_page}")

@@ -1,0 +1,62 @@
+/// All that is known of a chaos run at its end.
+#pragma once
+
+#include "actors/base/time.hpp"
+#include "apps/lab/chaos/strike.hpp"
+#include "apps/lab/chaos/watcher.hpp"
+#include "apps/lab/check/history.hpp"
+#include "apps/lab/check/masterships.hpp"
+#include "apps/lab/check/run_checks.hpp"
+#include "apps/lab/plan/node_usage.hpp"
+#include "storage/model/record.hpp"
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace troupe::lab {
+
+/// Times are since the run's start.
+struct run_record {
+  std::string scenario;
+  std::uint64_t seed = 0;
+  std::string cluster; ///< For people: "3 nodes, 2 shards, 3 replicas, ack quorum".
+  std::vector<std::string> nodes;
+  std::map<std::uint64_t, std::vector<storage::slot_range>> slots; ///< Of each shard.
+  duration healed{}; ///< When all faults had ended.
+  duration ended{};  ///< After the final reads.
+  std::vector<strike> strikes;
+  std::vector<member_sample> members;
+  std::vector<mastership> masterships;
+  std::vector<usage_row> usages; ///< By node, in the order of `nodes`.
+  history operations;
+  std::optional<std::uint64_t> app_operations{}; ///< Done, when there is an app.
+  checks_result checks;                          ///< With what the run itself found.
+};
+
+/// The shard that holds `key`; none when no shard does.
+[[nodiscard]] std::optional<std::uint64_t>
+shard_of(const run_record& x, const std::string& key);
+
+/// How long a shard acknowledged no write after a fault had begun: until the first
+/// acknowledgement of a write that was sent after that.
+struct write_pause {
+  std::size_t strike = 0; ///< Its place in `strikes`.
+  std::uint64_t shard = 0;
+  std::optional<duration> length; ///< None: it never acknowledged one again.
+  duration alarm{};               ///< Three times what an election should take.
+
+  /// A long pause is no violation, because a busy machine can be the reason.
+  [[nodiscard]] bool too_long() const { return !length || *length > alarm; }
+};
+
+/// For each fault that had a target, the pause of the shard with the longest one. Cost:
+/// O(operations * strikes).
+[[nodiscard]] std::vector<write_pause> write_pauses(const run_record& x);
+
+/// The `share`-th part of `values`, 0.5 being the median; zero when there are none.
+[[nodiscard]] duration quantile(std::vector<duration> values, double share);
+
+} // namespace troupe::lab

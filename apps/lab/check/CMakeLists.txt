@@ -1,0 +1,17 @@
+troupe_library(NAME apps_lab_check LEVEL 1
+  SOURCES
+    counters.cpp
+    high_water.cpp
+    history.cpp
+    history_file.cpp
+    linearizability.cpp
+    lists.cpp
+    lost_records.cpp
+    masterships.cpp
+    register_sessions.cpp
+    registers.cpp
+    replication_checker.cpp
+    run_checks.cpp
+    slot_checker.cpp
+    violation.cpp
+  DEPS troupe::apps_lab_plan)

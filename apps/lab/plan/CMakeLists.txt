@@ -1,0 +1,11 @@
+troupe_library(NAME apps_lab_plan LEVEL 1
+  SOURCES
+    fault_plan.cpp
+    flip_log_bit.cpp
+    memory_file.cpp
+    node_usage.cpp
+    run_trace.cpp
+    scenario.cpp
+    sim_options.cpp
+    words.cpp
+  DEPS troupe::actors_sim troupe::router_calls troupe::apps_inject)

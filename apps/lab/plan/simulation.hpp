@@ -1,0 +1,73 @@
+/// The interface of simulators: a request for one run, and its result.
+///
+/// There are two simulators: of whole nodes, and of the replication cores alone. The same
+/// request has the same result in every process, to the byte of its trace.
+#pragma once
+
+#include "actors/base/error.hpp"
+#include "apps/lab/plan/fault_plan.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <iosfwd>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace troupe::lab {
+
+/// One run. The simulator chooses the sizes that are none, mostly from the seed.
+struct sim_request {
+  std::uint64_t seed = 1;
+  std::optional<std::size_t> node_count{};
+  std::optional<std::size_t> shard_count{};
+  std::optional<std::size_t> replica_count{};
+  std::optional<std::size_t> client_count{};
+
+  /// Of the phase with faults. A shorter phase has the same faults, up to its end.
+  duration length = std::chrono::seconds{20};
+
+  /// The run draws its faults from these. The simulator must support them.
+  lab::fault_kinds fault_kinds{};
+  std::optional<fault_plan> plan{};            ///< Of a scenario; none: it is drawn.
+  std::optional<std::set<std::size_t>> kept{}; ///< Faults of the plan; none: all.
+
+  /// Stops at this time, and does not check the end. With zero, the result only has
+  /// what was drawn from the seed.
+  std::optional<duration> until{};
+  std::ostream* trace = nullptr; ///< Gets every event's line.
+};
+
+struct sim_result {
+  std::uint64_t seed = 0;
+  std::string hash; ///< See `run_trace`.
+  std::uint64_t event_count = 0;
+  std::uint64_t acked_count = 0; ///< Operations that clients know to be done.
+  std::uint64_t election_count = 0;
+  std::uint64_t crash_count = 0;
+  fault_counts faults; ///< How often each kind really struck.
+  /// Each begins with the name of the property: "I2: ...". Empty: the run has passed.
+  std::vector<std::string> violations;
+
+  // For people, and for the shrinker.
+  std::vector<std::string> options; ///< What was drawn from the seed, "name = value".
+  fault_plan plan;                  ///< Of this run, whether its faults struck or not.
+  std::size_t client_count = 0;
+  std::vector<std::string> last_events;          ///< Of the trace.
+  std::map<std::string, std::uint64_t> counters; ///< Other events, by name.
+  duration simulated{};
+};
+
+struct simulator {
+  std::string name;             ///< "nodes", "cores".
+  lab::fault_kinds fault_kinds; ///< All that it supports.
+  /// Runs in the calling thread. A failed assertion ends the process.
+  std::function<sim_result(const sim_request&)> run;
+
+  /// Returns ec::invalid_argument for a request that it cannot run. May be empty.
+  std::function<error(const sim_request&)> check{};
+};
+
+} // namespace troupe::lab

@@ -1,0 +1,85 @@
+/// The interface for an app that tests itself under faults: its load, and its properties.
+///
+/// `troupe::apps::app::workload` makes a workload. The commands `sim` and `chaos` of
+/// the app's program run it beside troupe's own clients, on nodes with the app's
+/// services: `sim` in one thread and in virtual time, `chaos` on real processes. One
+/// function of a workload runs at a time. It must take all random numbers from
+/// `stage::random`.
+#pragma once
+
+#include "actors/base/error.hpp"
+#include "actors/base/random.hpp"
+#include "actors/base/time.hpp"
+#include "router/calls/call_table.hpp"
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+namespace troupe::lab {
+
+/// What a workload can use.
+class stage {
+public:
+  stage() = default;
+  stage(const stage&) = delete;
+  stage& operator=(const stage&) = delete;
+  virtual ~stage() = default;
+
+  /// The time since the run began. It is virtual in a simulation.
+  [[nodiscard]] virtual duration now() = 0;
+
+  /// Calls `what` after `delay`.
+  virtual void after(duration delay, std::function<void()> what) = 0;
+
+  [[nodiscard]] virtual random_source& random() = 0;
+
+  /// Calls a service, written `group/interface:version`, through a node. Fails as
+  /// `router::service_client` does; with ec::unreachable when no node is up; and with an
+  /// error that means "unknown" when the node is killed before it answers. On real
+  /// processes the content must be JSON.
+  virtual void
+  call(const std::string& service, router::call_request what, router::call_ended done)
+    = 0;
+
+  /// Writes a line to the trace of the run, or to a file beside its histories.
+  virtual void note(const std::string& kind, const std::string& what) = 0;
+};
+
+class workload {
+public:
+  workload() = default;
+  workload(const workload&) = delete;
+  workload& operator=(const workload&) = delete;
+  virtual ~workload() = default;
+
+  /// The run begins. Nodes start, and faults may strike.
+  virtual void start() = 0;
+
+  /// All faults have ended, and every node is ready. Finish the calls that were made, and
+  /// begin nothing new.
+  virtual void stop() = 0;
+
+  /// Whether all calls have ended.
+  [[nodiscard]] virtual bool idle() const = 0;
+
+  /// Reads the app's data back. Called once, when the cluster is idle.
+  virtual void check() = 0;
+
+  /// Whether all data was read back.
+  [[nodiscard]] virtual bool checked() const = 0;
+
+  /// The violated properties. Each text begins with the name of the property and a colon.
+  /// @pre `checked()`.
+  [[nodiscard]] virtual std::vector<std::string> violations() const = 0;
+
+  /// Operations that the app knows to be done: a run without any proves nothing.
+  [[nodiscard]] virtual std::uint64_t acked_count() const = 0;
+};
+
+/// Makes the workload of one run; `on` outlives it.
+using workload_maker = std::function<std::unique_ptr<workload>(stage& on)>;
+
+} // namespace troupe::lab

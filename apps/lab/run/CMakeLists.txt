@@ -1,0 +1,12 @@
+troupe_library(NAME apps_lab_run
+  COLD
+    chaos_command.cpp
+    fault_table.cpp
+    run_sim.cpp
+    seed_process.cpp
+    seed_runner.cpp
+    shrink.cpp
+    sim_command.cpp
+    sim_report.cpp
+    sim_result_json.cpp
+  DEPS troupe::apps_lab_cores troupe::apps_lab_world troupe::apps_lab_chaos)

@@ -1,0 +1,70 @@
+#include "apps/lab/run/chaos_command.hpp"
+
+#include "apps/lab/chaos/run_chaos.hpp"
+#include "apps/lab/chaos/run_folder.hpp"
+#include "apps/lab/run/fault_table.hpp"
+#include "apps/local/up.hpp"
+
+#include <cstdlib>
+#include <iostream>
+#include <memory>
+#include <utility>
+#include <vector>
+
+namespace troupe::lab {
+
+namespace {
+
+// 1 says that the cluster is wrong, not that the run could not be made.
+constexpr auto exit_no_run = 2;
+
+expected<int> run(const chaos_request& x) {
+  if (x.scenario_file.empty())
+    return fail(
+      ec::invalid_argument, "name the scenario: 'chaos run FILE'; see tests/chaos/");
+  auto request = x;
+  auto program = apps::own_program();
+  if (!program)
+    return program.error();
+  request.program = std::move(*program);
+  const auto verdict = run_chaos(request, std::cout);
+  return verdict ? expected<int>{static_cast<int>(*verdict)} : verdict.error();
+}
+
+} // namespace
+
+apps::app_command chaos_command(const workload_maker& workload) {
+  const auto x = std::make_shared<chaos_request>();
+  x->make_workload = workload;
+  const auto faults = apps::app_command{
+    .name = "faults",
+    .about = "list all faults, and the commands that support them",
+    .run = []() -> expected<int> {
+      print_faults(std::cout);
+      return EXIT_SUCCESS;
+    }};
+  auto flags = std::vector<apps::app_flag>{
+    {"scenario", "FILE", "cluster, clients and faults: a file as in tests/chaos/",
+     &x->scenario_file},
+    {"--seed", "N", "draws what the scenario leaves open [the scenario's]", &x->seed},
+    {"--dir", "DIR",
+     "directory for the files of the runs [" + default_chaos_directory() + "]",
+     &x->directory},
+    {"--report", "FILE", "file of the report [DIR/SCENARIO-SEED.html]", &x->report_file},
+    {"--base-port", "PORT", "ports as of 'up' [the first that are free]", &x->base_port}};
+  const auto run_scenario = apps::app_command{
+    .name = "run",
+    .about = "run a scenario, and judge it",
+    .flags = std::move(flags),
+    .run = [x] { return run(*x); },
+    .failure_code = exit_no_run,
+    .details
+    = "Exit code: 0 when all expected properties hold, 1 when one does not, 2 when the\n"
+      "run could not be made."};
+  return {
+    .name = "chaos",
+    .about = "inject faults into a cluster of processes, and judge it",
+    .commands = {faults, run_scenario}};
+}
+
+} // namespace troupe::lab

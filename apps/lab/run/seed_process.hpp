@@ -1,0 +1,61 @@
+/// One run of a simulator in a process of its own. When the code under test aborts, that
+/// is a violation of this seed, and the other seeds continue.
+///
+/// Start one only while this process has a single thread.
+#pragma once
+
+#include "actors/base/error.hpp"
+#include "apps/lab/plan/memory_file.hpp"
+#include "apps/lab/plan/simulation.hpp"
+
+#include <chrono>
+#include <memory>
+#include <string>
+
+namespace troupe::lab {
+
+class seed_process {
+public:
+  /// A run that takes longer, in real time, is killed.
+  static constexpr auto patience = std::chrono::minutes{10};
+
+  /// Starts the run. Its trace is written to `trace_file`, line by line, unless that is
+  /// empty. Fails with ec::system.
+  [[nodiscard]] static expected<seed_process>
+  start(const simulator& what, const sim_request& request, const std::string& trace_file);
+
+  /// Becomes readable when the process has ended.
+  [[nodiscard]] int descriptor() const;
+
+  /// Whether `finish` returns at once: the process has ended, or its time is over.
+  [[nodiscard]] bool ended() const;
+
+  /// Milliseconds until the process is killed.
+  [[nodiscard]] int time_left() const;
+
+  /// Waits for the end, and returns the result of the run. When the process died or had
+  /// to be killed, the result has only the seed and a violation. Call it once.
+  [[nodiscard]] sim_result finish();
+
+  /// Whether a part of the trace could not be written. Known after `finish`.
+  [[nodiscard]] bool trace_lost() const { return trace_lost_; }
+
+  /// Whether `x` is the result of a process that died.
+  [[nodiscard]] static bool has_died(const sim_result& x) { return x.hash.empty(); }
+
+private:
+  struct child;
+  struct killer {
+    void operator()(child* x) const;
+  };
+
+  seed_process(std::unique_ptr<child, killer> what, std::uint64_t seed)
+      : child_{std::move(what)}, seed_{seed} {}
+
+  std::unique_ptr<child, killer> child_;
+  std::chrono::steady_clock::time_point begun_ = std::chrono::steady_clock::now();
+  std::uint64_t seed_;
+  bool trace_lost_ = false;
+};
+
+} // namespace troupe::lab

@@ -1,0 +1,58 @@
+/// The text of `troupe sim` for people, and the sums of many runs.
+#pragma once
+
+#include "apps/lab/plan/sim_options.hpp"
+
+#include <cstdint>
+#include <iosfwd>
+#include <map>
+#include <string>
+#include <vector>
+
+namespace troupe::lab {
+
+/// The sums of many runs.
+struct sim_totals {
+  std::uint64_t seed_count = 0;
+  std::uint64_t failed_count = 0;
+  std::uint64_t event_count = 0;
+  std::uint64_t acked_count = 0;
+  std::uint64_t election_count = 0;
+  std::uint64_t crash_count = 0;
+  fault_counts faults;
+  std::map<std::string, std::uint64_t> counters;
+  fault_counts planned; ///< The number of runs that planned the fault.
+  duration simulated{};
+
+  void add(const sim_result& x);
+};
+
+/// A fault that this many runs have planned must strike in one of them. A fault of a
+/// scenario must strike in the first run.
+inline constexpr std::uint64_t runs_for_every_fault = 20;
+
+/// Over this many seeds, each fault that is switched on must be planned, and strike.
+inline constexpr std::uint64_t seeds_for_every_fault = 200;
+
+/// Adds a violation to a complete run that acknowledged no operation: it proves nothing.
+void refuse_idle_run(const sim_request& request, sim_result& x);
+
+/// The kinds that were planned often enough, or switched on for enough seeds, but never
+/// struck.
+[[nodiscard]] fault_kinds
+faults_that_never_struck(const sim_options& options, const sim_totals& totals);
+
+/// One line: "seed 12 passed: ...".
+void print_short(std::ostream& out, const sim_result& x);
+
+/// Prints all that helps to find out why a run failed. `replay` is the command that
+/// repeats it.
+void print_failure(std::ostream& out, const sim_result& x, const std::string& replay);
+
+/// Prints a line for each fault.
+void print_plan(std::ostream& out, const fault_plan& plan);
+
+/// Prints the sums, and the speed. `real` is the time that all runs took.
+void print_totals(std::ostream& out, const sim_totals& totals, duration real);
+
+} // namespace troupe::lab

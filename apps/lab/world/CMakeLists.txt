@@ -1,0 +1,29 @@
+troupe_library(NAME apps_lab_world LEVEL 1
+  SOURCES
+    agreement_check.cpp
+    call_probe.cpp
+    calm_book.cpp
+    catalog_probe.cpp
+    command_pipe.cpp
+    data_connection.cpp
+    life_clock.cpp
+    life_disk.cpp
+    machine.cpp
+    node_cluster.cpp
+    node_world.cpp
+    rebuilt_view.cpp
+    reference_probe.cpp
+    replica_watch.cpp
+    service_call.cpp
+    session_probe.cpp
+    sight_probe.cpp
+    view_probe.cpp
+    virtual_engine.cpp
+    world_clients.cpp
+    world_knobs.cpp
+    world_nemesis.cpp
+    world_nemesis_links.cpp
+    world_nemesis_orders.cpp
+    world_options.cpp
+    world_stage.cpp
+  DEPS troupe::apps_node troupe::apps_lab_check Boost::context)

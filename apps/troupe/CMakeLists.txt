@@ -1,0 +1,1 @@
+troupe_program(NAME troupe SOURCES main.cpp DEPS troupe::entry)

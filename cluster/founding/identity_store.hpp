@@ -1,0 +1,43 @@
+/// Stores the identity of a node: its id, name, incarnation and cluster.
+///
+/// The identity is kept in two files at the root of the node's disk, with a checksum.
+/// They are replaced atomically. docs/internals/formats/node.md describes the format. All
+/// functions block.
+#pragma once
+
+#include "actors/base/disk.hpp"
+#include "actors/base/error.hpp"
+#include "actors/base/ids.hpp"
+#include "actors/base/random.hpp"
+#include "cluster/founding/founding.hpp"
+
+#include <optional>
+#include <string>
+
+namespace troupe::cluster {
+
+struct stored_identity {
+  node_id id;
+  node_name name;
+  troupe::incarnation incarnation;
+  std::optional<charter> agreed;
+};
+
+/// Reads the identity of the node, or creates one on an empty disk, and increments the
+/// incarnation. The new incarnation is durable when the function returns.
+///
+/// Fails with ec::foreign_cluster or ec::already_exists if the disk belongs to a cluster
+/// or node with another name, with ec::corrupt if a file is damaged, and with ec::system.
+[[nodiscard]] expected<stored_identity> begin_incarnation(
+  disk& disk, const node_name& name, const std::string& cluster_name,
+  random_source& random);
+
+/// Returns the stored charter, or none if the node has not joined a cluster yet. Fails
+/// with ec::corrupt if the file is damaged, and with ec::system.
+[[nodiscard]] expected<std::optional<charter>> read_charter(disk& disk);
+
+/// Stores the charter durably. A node can never change its charter: if another one is
+/// stored already, this fails with ec::foreign_cluster.
+[[nodiscard]] error store_charter(disk& disk, const charter& x);
+
+} // namespace troupe::cluster

@@ -1,0 +1,11 @@
+troupe_library(NAME cluster_keys
+  SOURCES
+    client_keys.cpp
+    keys.cpp
+    own_keys.cpp
+    revocations.cpp
+    tls_channel.cpp
+    token.cpp
+  COLD issuer_file.cpp
+  DEPS troupe::actors_os troupe::actors_toml troupe::actors_access troupe::actors_engine
+    troupe::cluster_model OpenSSL::SSL nlohmann_json::nlohmann_json)

@@ -1,0 +1,82 @@
+/// Checks the keys and tokens of clients that do not use links: Redis and HTTP clients.
+#pragma once
+
+#include "actors/access/peer_proof.hpp"
+#include "actors/base/error.hpp"
+#include "actors/base/line_limit.hpp"
+#include "actors/engine/behavior.hpp"
+#include "cluster/keys/tls_channel.hpp"
+#include "cluster/keys/token.hpp"
+
+#include <atomic>
+#include <chrono>
+#include <cstdint>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace troupe::cluster {
+
+/// Whether only this machine can reach an address with this host.
+[[nodiscard]] bool is_loopback(std::string_view host);
+
+/// Thread-safe.
+class client_gate {
+public:
+  /// @pre `keys` and `context` outlive this object.
+  client_gate(
+    const tls_keys& keys, const actors::actor_context& context,
+    const token_config& tokens)
+      : keys_{keys}, context_{context}, tokens_{tokens} {}
+
+  /// Returns whose key or token `text` is. `is_private`: nobody else can read what the client
+  /// sends; otherwise keys that can change the cluster are refused. Fails with
+  /// ec::unauthorized if the key is wrong or not valid any more, and logs it.
+  [[nodiscard]] expected<actors::peer_proof>
+  admit(std::string_view text, bool is_private, std::string_view peer);
+
+  /// The same for a port that serves everybody. Returns an empty name if `text` is no token of
+  /// a known issuer.
+  [[nodiscard]] expected<std::string>
+  user_of(std::string_view text, std::string_view peer);
+
+  /// Accepts the tokens of these issuers, and no others.
+  void issuers_are(std::vector<token_issuer> x);
+
+  struct login {
+    actors::peer_proof who;
+    std::string key;
+    std::chrono::seconds life{};
+  };
+
+  /// Returns a key with the same rights that is valid for `life` at most, and is revoked
+  /// with the original. So a browser does not have to keep the original. Fails as `admit`
+  /// does.
+  [[nodiscard]] expected<login> log_in(
+    std::string_view text, bool is_private, std::string_view peer,
+    std::chrono::seconds life);
+
+  /// Changes when a key may have become invalid. Then check it again.
+  [[nodiscard]] std::uint64_t version() const;
+
+private:
+  [[nodiscard]] expected<key_owner>
+  owner_of(std::string_view text, bool is_private, std::string_view peer);
+  [[nodiscard]] expected<key_owner> judge(std::string_view text, bool is_private) const;
+
+  [[nodiscard]] expected<key_owner> judge_token(std::string_view text) const;
+  [[nodiscard]] std::shared_ptr<const std::vector<token_issuer>> issuers() const;
+
+  const tls_keys& keys_;
+  const actors::actor_context& context_;
+  const token_config tokens_;
+  std::atomic<std::uint64_t> issuers_changed_ = 0;
+  mutable std::mutex mutex_; // Guards the next two.
+  std::shared_ptr<const std::vector<token_issuer>> issuers_
+    = std::make_shared<const std::vector<token_issuer>>();
+  line_limit refusals_{10, std::chrono::minutes{1}};
+};
+
+} // namespace troupe::cluster

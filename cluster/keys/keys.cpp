@@ -1,0 +1,277 @@
+#include "cluster/keys/keys.hpp"
+
+#include "actors/base/assert.hpp"
+#include "cluster/model/uuid_wire.hpp"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <utility>
+
+#include <openssl/evp.h>
+#include <openssl/hmac.h>
+
+namespace troupe::cluster {
+
+namespace {
+
+constexpr auto secret_bytes = std::size_t{32};
+constexpr auto key_id_digits = std::size_t{8};
+constexpr auto name_bytes_max = std::size_t{64};
+constexpr auto cluster_prefix = std::string_view{"troupe-cluster-key:"};
+constexpr auto next_prefix = std::string_view{"troupe-next-cluster-key:"};
+constexpr auto former_prefix = std::string_view{"troupe-former-cluster-key:"};
+constexpr auto personal_prefix = std::string_view{"troupe-key:"};
+constexpr auto digits = std::string_view{"0123456789abcdef"};
+
+std::string to_hex(std::string_view bytes) {
+  auto result = std::string{};
+  for (const auto x : bytes) {
+    const auto byte = static_cast<unsigned char>(x);
+    result += digits[byte >> 4];
+    result += digits[byte & 15];
+  }
+  return result;
+}
+
+std::optional<std::string> from_hex(std::string_view text) {
+  if (text.size() != 2 * secret_bytes)
+    return std::nullopt;
+  auto result = std::string{};
+  for (std::size_t i = 0; i < text.size(); i += 2) {
+    const auto high = digits.find(text[i]);
+    const auto low = digits.find(text[i + 1]);
+    if (high == digits.npos || low == digits.npos)
+      return std::nullopt;
+    result += static_cast<char>(high << 4 | low);
+  }
+  return result;
+}
+
+std::string hmac(const secret& key, std::string_view text) {
+  auto result = std::array<unsigned char, secret_bytes>{};
+  const auto& bytes = key.reveal();
+  HMAC(
+    EVP_sha256(), bytes.data(), static_cast<int>(bytes.size()),
+    reinterpret_cast<const unsigned char*>(text.data()), text.size(), result.data(),
+    nullptr);
+  return {result.begin(), result.end()};
+}
+
+std::string identity_of(std::string_view key_id, const key_owner& x) {
+  auto result = std::string{key_id}.append("/").append(to_string(x.role));
+  if (x.role != key_role::node)
+    result
+      += "/" + x.name + "/" + std::to_string(x.issued) + "/" + std::to_string(x.expires);
+  return result;
+}
+
+std::string line_of(std::string_view prefix, std::string_view value) {
+  return std::string{prefix}.append(to_hex(value)).append("\n");
+}
+
+/// Which kind of cluster key a line has; nothing if none.
+std::string_view cluster_prefix_of(std::string_view line) {
+  for (const auto x : {cluster_prefix, next_prefix, former_prefix})
+    if (line.starts_with(x))
+      return x;
+  return {};
+}
+
+std::vector<std::string_view> split(std::string_view text, char at) {
+  auto result = std::vector<std::string_view>{};
+  for (;;) {
+    const auto end = std::min(text.find(at), text.size());
+    result.push_back(text.substr(0, end));
+    if (end == text.size())
+      return result;
+    text.remove_prefix(end + 1);
+  }
+}
+
+bool read_time(std::string_view text, std::int64_t& out) {
+  const auto* end = text.data() + text.size();
+  const auto [rest, trouble] = std::from_chars(text.data(), end, out);
+  return trouble == std::errc{} && rest == end && out >= 0;
+}
+
+/// Reads an identity without its first part.
+std::optional<key_owner> read_owner(const std::vector<std::string_view>& parts) {
+  if (parts.size() != 2 && parts.size() != 5)
+    return std::nullopt;
+  const auto role = parse_role(parts[1]);
+  if (!role || (*role == key_role::node) != (parts.size() == 2))
+    return std::nullopt;
+  auto result = key_owner{.role = *role};
+  if (parts.size() == 2)
+    return result;
+  result.name = parts[2];
+  if (!is_key_name(result.name)) // It is logged before it is proven.
+    return std::nullopt;
+  if (!read_time(parts[3], result.issued) || !read_time(parts[4], result.expires))
+    return std::nullopt;
+  return result;
+}
+
+} // namespace
+
+bool is_key_name(std::string_view text) {
+  return !text.empty() && text.size() <= name_bytes_max
+         && std::ranges::all_of(text, [](unsigned char x) {
+              return std::isalnum(x) != 0 || x == '.' || x == '_' || x == '-';
+            });
+}
+
+std::string_view to_string(key_role x) {
+  switch (x) {
+    case key_role::none:
+      return "none";
+    case key_role::node:
+      return "node";
+    case key_role::op:
+      return "operator";
+    case key_role::viewer:
+      return "viewer";
+    case key_role::app:
+      return "app";
+  }
+  return "invalid";
+}
+
+std::optional<key_role> parse_role(std::string_view text) {
+  for (const auto x : {key_role::node, key_role::op, key_role::viewer, key_role::app})
+    if (to_string(x) == text)
+      return x;
+  return std::nullopt;
+}
+
+node_id client_id_for(const std::string& owner, const node_id& claimed) {
+  auto result = uuid{};
+  const auto digest = hmac(secret{owner}, to_string(claimed));
+  TROUPE_ASSERT(uuid_from_wire(digest.substr(0, result.value().size()), result));
+  return node_id{result};
+}
+
+std::string cluster_key_line(std::string_view random) {
+  return std::string{cluster_prefix} + to_hex(random);
+}
+
+expected<key_ring> key_ring::parse(std::string_view text) {
+  auto result = key_ring{};
+  auto number = 0;
+  for (auto line : split(text, '\n')) {
+    ++number;
+    while (!line.empty() && (line.back() == '\r' || line.back() == ' '))
+      line.remove_suffix(1);
+    if (line.empty() || line.starts_with('#'))
+      continue;
+    const auto wrong = [&](const std::string& why) {
+      return fail(
+        ec::invalid_config, "line " + std::to_string(number) + " of the keys " + why);
+    };
+    const auto end = line.rfind(':');
+    const auto value = from_hex(line.substr(end + 1));
+    if (end == line.npos || !value)
+      return wrong("is no key; make one with 'troupe key init' or 'troupe key make'");
+    if (const auto prefix = cluster_prefix_of(line); !prefix.empty()) {
+      auto key = cluster_key{prefix, {}, secret{*value}};
+      key.id = to_hex(hmac(key.value, "id")).substr(0, key_id_digits);
+      const auto place = prefix == cluster_prefix ? result.cluster_keys_.begin()
+                                                  : result.cluster_keys_.end();
+      result.cluster_keys_.insert(place, std::move(key));
+    } else if (line.starts_with(personal_prefix)) {
+      const auto begin = personal_prefix.size();
+      result.own_ = {std::string{line.substr(begin, end - begin)}, secret{*value}};
+    } else {
+      return wrong("has an unknown kind of key");
+    }
+  }
+  const auto count = result.cluster_keys_.size();
+  const auto in_use
+    = std::ranges::count(result.cluster_keys_, cluster_prefix, &cluster_key::prefix);
+  if (count > 2 || in_use != (count > 0) || (count > 0) == !result.own_.identity.empty())
+    return fail(
+      ec::invalid_config,
+      "there must be one cluster key, or one key of a person or program");
+  if (count > 0) {
+    const auto& first = result.cluster_keys_.front();
+    const auto identity = identity_of(first.id, {});
+    result.own_ = {identity, secret{hmac(first.value, identity)}};
+  }
+  return result;
+}
+
+bool key_ring::accepts(const key_owner& x) const {
+  return !is_of_node()
+         || std::ranges::find(cluster_keys_, x.cluster_key, &cluster_key::id)
+              != cluster_keys_.end();
+}
+
+std::vector<std::string> key_ring::cluster_keys() const {
+  auto result = std::vector<std::string>{};
+  for (const auto& x : cluster_keys_)
+    result.push_back(x.id);
+  return result;
+}
+
+std::string key_ring::file() const {
+  auto result = std::string{};
+  for (const auto& x : cluster_keys_)
+    result += line_of(x.prefix, x.value.reveal());
+  return result;
+}
+
+std::string key_ring::next_file(std::string_view random) const {
+  TROUPE_ASSERT(is_of_node());
+  const auto& used = cluster_keys_[0].value.reveal();
+  if (cluster_keys_.size() == 1)
+    return line_of(cluster_prefix, used) + line_of(next_prefix, random);
+  if (cluster_keys_[1].prefix == former_prefix)
+    return line_of(cluster_prefix, used);
+  return line_of(cluster_prefix, cluster_keys_[1].value.reveal())
+         + line_of(former_prefix, used);
+}
+
+std::string key_ring::undo_file() const {
+  TROUPE_ASSERT(cluster_keys_.size() == 2);
+  const auto& used = cluster_keys_[0].value.reveal();
+  const auto& other = cluster_keys_[1];
+  if (other.prefix == next_prefix) // Nobody uses it yet.
+    return line_of(cluster_prefix, used);
+  return line_of(cluster_prefix, other.value.reveal()) + line_of(former_prefix, used);
+}
+
+expected<key_ring::known_peer> key_ring::find(std::string_view identity) const {
+  const auto parts = split(identity, '/');
+  auto owner = read_owner(parts);
+  if (!owner)
+    return fail(ec::unauthorized, "its key has an unknown form");
+  const auto key = std::ranges::find(
+    cluster_keys_, parts[0], [](const cluster_key& x) -> auto& { return x.id; });
+  if (key == cluster_keys_.end())
+    return fail(
+      ec::unauthorized,
+      "its key belongs to another cluster, or to a cluster key that was replaced; give it a "
+      "new one");
+  owner->cluster_key = key->id;
+  return known_peer{std::move(*owner), secret{hmac(key->value, identity)}};
+}
+
+expected<std::string> key_ring::make(const key_owner& x) const {
+  if (!is_of_node())
+    return fail(
+      ec::invalid_argument, "only a cluster key can make keys; name its file with "
+                            "--key-file");
+  if (!is_key_name(x.name))
+    return fail(
+      ec::invalid_argument, "'" + x.name
+                              + "' is no name for a key; use letters, digits, '.', '_' "
+                                "and '-'");
+  const auto named = std::ranges::find(cluster_keys_, x.cluster_key, &cluster_key::id);
+  const auto& key = named != cluster_keys_.end() ? *named : cluster_keys_.front();
+  const auto identity = identity_of(key.id, x);
+  return std::string{personal_prefix} + identity + ":"
+         + to_hex(hmac(key.value, identity));
+}
+
+} // namespace troupe::cluster

@@ -1,0 +1,118 @@
+/// The keys that protect the links of a cluster.
+///
+/// All nodes share a cluster key, which permits everything. Keys of people and programs are
+/// derived from it: the secret follows from the cluster key, and from the role, name and times
+/// in the key's identity. So nodes can check such a key without having stored it.
+///
+///     troupe-cluster-key:SECRET
+///     troupe-next-cluster-key:SECRET     accepted, while it replaces the other
+///     troupe-former-cluster-key:SECRET   still accepted
+///     troupe-key:CLUSTER_KEY_ID/operator/alice/ISSUED/EXPIRES:SECRET
+///
+/// Secrets are 32 bytes, written as 64 hexadecimal digits. Times are in seconds since 1970.
+#pragma once
+
+#include "actors/access/peer_proof.hpp"
+#include "actors/base/error.hpp"
+#include "actors/base/ids.hpp"
+#include "actors/base/secret.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace troupe::cluster {
+
+using actors::key_role;
+
+/// "node", "operator", "viewer" or "app"; "none" without a key.
+[[nodiscard]] std::string_view to_string(key_role x);
+[[nodiscard]] std::optional<key_role> parse_role(std::string_view text);
+
+/// Whether a key can have this name: up to 64 letters, digits, '.', '_' and '-'.
+[[nodiscard]] bool is_key_name(std::string_view text);
+
+/// Who has a key. A peer proves it when it connects.
+struct key_owner {
+  key_role role = key_role::node;
+  std::string name{}; ///< Empty for nodes.
+  std::int64_t issued = 0;
+  std::int64_t expires = 0;  ///< 0: never.
+  std::string cluster_key{}; ///< The id of the cluster key that it belongs to.
+
+  friend bool operator==(const key_owner&, const key_owner&) = default;
+};
+
+/// A key as TLS uses it: the identity is sent openly, and both ends must know the secret.
+struct shared_key {
+  std::string identity;
+  secret psk; ///< 32 bytes.
+};
+
+/// The keys of a process.
+class key_ring {
+public:
+  /// Reads a key file: one key per line; lines that begin with '#' are skipped. Fails with
+  /// ec::invalid_config, naming the line but never the key.
+  [[nodiscard]] static expected<key_ring> parse(std::string_view text);
+
+  /// Whether it has a cluster key.
+  [[nodiscard]] bool is_of_node() const { return !cluster_keys_.empty(); }
+
+  /// Whether connections with this key may go on. Processes without a cluster key cannot tell.
+  [[nodiscard]] bool accepts(const key_owner& x) const;
+
+  /// The ids of the cluster keys. The first one is in use.
+  [[nodiscard]] std::vector<std::string> cluster_keys() const;
+
+  /// Returns the content of a key file with the cluster keys.
+  [[nodiscard]] std::string file() const;
+
+  /// Returns the next key file in the replacement of the cluster key. There are three: the next
+  /// key is accepted; it is in use; the former one is gone. All nodes need a file before any of
+  /// them gets the next one. `random` are 32 bytes for the new key.
+  /// @pre `is_of_node()`.
+  [[nodiscard]] std::string next_file(std::string_view random) const;
+
+  /// Returns the next key file on the way back to the key that was replaced. `next_file` ends
+  /// this, too.
+  /// @pre `cluster_keys()` has two elements.
+  [[nodiscard]] std::string undo_file() const;
+
+  /// The key with which this process connects to others.
+  [[nodiscard]] const shared_key& own() const { return own_; }
+
+  struct known_peer {
+    key_owner owner;
+    secret psk;
+  };
+
+  /// Returns the owner and the secret of the key with this identity, even if it has expired.
+  /// Fails with ec::unauthorized if it is no key of this cluster.
+  [[nodiscard]] expected<known_peer> find(std::string_view identity) const;
+
+  /// Returns the text of a new key for somebody. Fails with ec::invalid_argument if the name
+  /// is not made of letters, digits, '.', '_' and '-', or if this process has no cluster key.
+  [[nodiscard]] expected<std::string> make(const key_owner& x) const;
+
+private:
+  struct cluster_key {
+    std::string_view prefix;
+    std::string id; // Tells which of two keys a peer has.
+    secret value;
+  };
+
+  std::vector<cluster_key> cluster_keys_; // One or two. The first one is in use.
+  shared_key own_;
+};
+
+/// Returns an id that only the owner of this key can have, and only by claiming `claimed`. So
+/// nobody can take the place of a node, or of somebody else.
+[[nodiscard]] node_id client_id_for(const std::string& owner, const node_id& claimed);
+
+/// Returns the line of a new cluster key. `random` are 32 bytes.
+[[nodiscard]] std::string cluster_key_line(std::string_view random);
+
+} // namespace troupe::cluster

@@ -1,0 +1,45 @@
+/// What a link tells its owner.
+#pragma once
+
+#include "actors/base/error.hpp"
+#include "actors/remote/transport.hpp"
+#include "cluster/link/frame.hpp"
+#include "cluster/model/peer.hpp"
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+namespace troupe::cluster {
+
+/// Asks for a connection to the peer.
+struct dial_order {
+  association_id association;
+  actors::lane lane = actors::lane::control;
+  std::string where;
+};
+
+enum class link_news_kind : std::uint8_t {
+  up,
+  leaving, ///< The peer has announced that it will leave. The link is still up.
+  lost,
+  down,
+};
+
+[[nodiscard]] std::string_view to_string(link_news_kind x);
+
+/// Returns true if the link is up after this report.
+[[nodiscard]] constexpr bool is_up(link_news_kind x) {
+  return x == link_news_kind::up || x == link_news_kind::leaving;
+}
+
+struct link_change {
+  link_news_kind kind = link_news_kind::up;
+  peer_identity peer;
+  /// None while the link is up. ec::unreachable means that the peer has left and has
+  /// not started any call that it did not answer. After other errors, an unanswered
+  /// call may have been executed.
+  error why;
+};
+
+} // namespace troupe::cluster

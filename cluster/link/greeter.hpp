@@ -1,0 +1,112 @@
+/// Performs the handshake on new connections.
+///
+/// The greeter sends a hello on connections that this process dialled, and waits for one
+/// on those that it accepted. If the peer's answer is acceptable, it offers the
+/// connection to the link with that peer. Otherwise, or after a time-out, it sends a
+/// refusal that says how to fix the problem and closes the connection.
+///
+/// Pure. One instance per process. Not thread-safe.
+#pragma once
+
+#include "actors/base/error.hpp"
+#include "actors/base/time.hpp"
+#include "actors/remote/transport.hpp"
+#include "cluster/link/frame.hpp"
+#include "cluster/link/handshake.hpp"
+#include "cluster/link/link_config.hpp"
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <vector>
+
+namespace troupe::cluster {
+
+using actors::connection_id;
+
+/// A dial for a lane of an association.
+struct greeting_dial {
+  association_id association;
+  actors::lane lane = actors::lane::control;
+  std::optional<node_id> expected; ///< None if the peer is unknown, as for seeds.
+};
+
+class greeter {
+public:
+  struct frame_out {
+    connection_id connection;
+    link_frame frame;
+  };
+
+  struct ready {
+    connection_id connection;
+    link_offer offer;
+  };
+
+  struct failure {
+    greeting_dial dial;
+    error why;
+  };
+
+  /// A handshake that failed, on a dialled or accepted connection. Either end may have
+  /// refused.
+  struct ended_greeting {
+    connection_id connection;
+    error why;
+  };
+
+  /// What the caller must do, in this order.
+  struct output {
+    std::vector<ended_greeting> refusals; ///< Log those that a person must fix.
+    std::vector<frame_out> frames;
+    std::vector<connection_id> closes; ///< Close these after sending their frames.
+    std::vector<ready> offers;         ///< Pass these connections to their links.
+    std::vector<failure> failures;
+  };
+
+  greeter(link_config config, local_identity self)
+      : config_{config}, self_{std::move(self)} {}
+
+  /// Reports a connection that was accepted.
+  [[nodiscard]] output accepted(connection_id connection, time_point now);
+
+  /// Reports a connection that this process dialled.
+  [[nodiscard]] output
+  dialled(connection_id connection, const greeting_dial& dial, time_point now);
+
+  /// Handles a frame. `who` is what the peer has proven with its key, and `invalid` says why
+  /// this key is not valid any more. Ignored if the handshake on this connection is over.
+  [[nodiscard]] output arrived(
+    connection_id connection, const link_frame& frame, const actors::peer_proof& who = {},
+    const error& invalid = {});
+
+  /// Reports that a connection broke or received invalid data. The caller closes it.
+  /// Ignored if the handshake on this connection is over.
+  [[nodiscard]] output broke(connection_id connection, const error& why);
+
+  /// Handles time-outs. Call it about every `handshake_deadline / 4`.
+  [[nodiscard]] output tick(time_point now);
+
+  /// Sets the cluster that this process belongs to.
+  void joined(cluster_id cluster) { self_.cluster = cluster; }
+
+  [[nodiscard]] const local_identity& self() const { return self_; }
+
+private:
+  struct greeting {
+    time_point since;
+    std::optional<greeting_dial> dial; // None for accepted connections.
+    hello sent;
+  };
+
+  void refuse_with(output& out, connection_id connection, const error& why);
+  void give_up(output& out, connection_id connection, const error& why);
+  [[nodiscard]] expected<link_offer>
+  judge_frame(const greeting& state, const link_frame& frame) const;
+
+  link_config config_;
+  local_identity self_;
+  std::map<connection_id, greeting> greetings_;
+};
+
+} // namespace troupe::cluster

@@ -1,0 +1,20 @@
+troupe_library(NAME cluster_membership
+  SOURCES
+    claims.cpp
+    gossip.cpp
+    gossip_queue.cpp
+    member_choice.cpp
+    member_table.cpp
+    membership.cpp
+    membership_actor.cpp
+    membership_config.cpp
+    membership_invariants.cpp
+    membership_wire.cpp
+    probe.cpp
+    probe_ring.cpp
+    seed_keeper_actor.cpp
+    suspicion.cpp
+  COLD
+    admin.proto
+    membership_part.cpp
+  DEPS troupe::cluster_founding)

@@ -1,0 +1,82 @@
+/// Asks the admin actors of other nodes, from a handler of this node's.
+#pragma once
+
+#include "actors/parts/part.hpp"
+#include "actors/parts/question.hpp"
+#include "cluster/founding/identity_store.hpp"
+#include "cluster/link/messages.hpp"
+#include "cluster/membership/messages.hpp"
+
+#include <functional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <caf/actor_cast.hpp>
+
+namespace troupe::cluster {
+
+/// `done` is called with the answer of `peer`, which may be this node itself. The question is
+/// that of a node, so the rights of a person must have been checked before.
+template <class Query>
+void ask_peer(
+  const parts::asked& in, const node_id& peer, const Query& query, duration deadline,
+  parts::receiver<typename Query::Reply> done) {
+  const auto failed = [done](const error& why) { done(why); };
+  const auto request = parts::admin_request{
+    parts::method_of(Query::descriptor()), parts::serialize(query), deadline};
+  const auto ask = [=, self = in.self](const caf::strong_actor_ptr& admin) {
+    self->request(caf::actor_cast<parts::admin_actor>(admin), deadline, request)
+      .then(
+        [done](const parts::admin_reply& x) {
+          auto reply = typename Query::Reply{};
+          if (parts::parse(x.body, reply))
+            done(std::move(reply));
+          else
+            done(fail(ec::malformed, "the reply does not parse"));
+        },
+        failed);
+  };
+  if (in.node->board->get<stored_identity>().id == peer)
+    return ask(in.self->ctrl());
+  in.self
+    ->request(
+      in.node->board->get<links_actor>(), deadline, refer{peer, parts::admin_name})
+    .then(ask, failed);
+}
+
+/// Asks all nodes that are present. `each` is called with the name and the answer of every
+/// node, and `done` once after the last answer, or at once with an error.
+template <class Query>
+void ask_all(
+  const parts::asked& in, const Query& query, duration deadline,
+  std::function<void(const std::string& node, expected<typename Query::Reply>)> each,
+  std::function<void(const error&)> done) {
+  const auto membership = in.node->board->get<membership_actor>();
+  if (!membership) {
+    done(fail(
+      ec::wrong_state,
+      "this node has not joined its cluster yet; try again when its status is ready"));
+    return;
+  }
+  in.self->request(membership, deadline, atom::members_v)
+    .then(
+      [=](const std::vector<member>& members) {
+        struct none {};
+        const auto all = parts::gathering<none>::make(1, [done](none&) { done({}); });
+        for (const auto& x : members)
+          if (present(x.state)) {
+            ++all->missing;
+            ask_peer<Query>(
+              in, x.node.id, query, deadline,
+              [all, each, name = x.node.name.value()](expected<typename Query::Reply> y) {
+                each(name, std::move(y));
+                all->one_less();
+              });
+          }
+        all->one_less();
+      },
+      done);
+}
+
+} // namespace troupe::cluster

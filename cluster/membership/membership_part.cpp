@@ -1,0 +1,197 @@
+#include "actors/parts/view.hpp"
+#include "cluster/link/messages.hpp"
+#include "cluster/membership/admin.pb.h"
+#include "cluster/membership/membership_actor.hpp"
+#include "cluster/membership/membership_config.hpp"
+#include "cluster/membership/membership_wire.hpp"
+#include "cluster/membership/parts.hpp"
+#include "cluster/membership/seed_keeper_actor.hpp"
+#include "cluster/model/member_meta.hpp"
+
+#include <algorithm>
+#include <set>
+
+namespace troupe::cluster {
+
+namespace {
+
+using parts::tone;
+
+std::vector<actors::child_spec> membership_children(parts::environment& in) {
+  const auto start = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
+    auto seeds = in.board->get<seed_list>().addresses;
+    for (auto& x : read_seeds(*in.board->get<disk*>()))
+      seeds.push_back(std::move(x));
+    auto core = membership{
+      in.config_of<membership_config>(), in.board->get<member>(), seeds, in.random()};
+    const auto actor = engine.spawn(
+      make_membership, &in.context, in.board->get<links_actor>(), std::move(core));
+    in.names->put(membership_name, caf::actor_cast<caf::strong_actor_ptr>(actor));
+    in.board->put(actor);
+    return actors::child_handle{actor};
+  };
+  const auto start_keeper = [&in](caf::actor_system&) {
+    return expected<actors::child_handle>{in.spawn_blocking(
+      make_seed_keeper, &in.context, in.board->get<disk*>(),
+      in.board->get<member>().node.id, in.board->get<membership_actor>())};
+  };
+  return {{"membership", start}, {"seed-keeper", start_keeper}};
+}
+
+struct facts {
+  std::vector<member> members;
+  std::set<node_id> linked;
+};
+
+v1::MembersQuery::Reply reply_of(const facts& x, const node_id& self) {
+  auto result = v1::MembersQuery::Reply{};
+  for (const auto& each : x.members) {
+    auto& row = *result.add_members();
+    row.set_name(each.node.name.value());
+    row.set_state(std::string{to_string(each.state)});
+    row.set_incarnation(each.node.incarnation.value());
+    row.set_link(each.endpoints.link);
+    row.set_resp(each.endpoints.resp);
+    row.set_http(each.endpoints.http);
+    row.set_id(to_string(each.node.id));
+    row.set_linked(x.linked.contains(each.node.id));
+    const auto meta = decode_member_meta(each.meta);
+    row.set_inject(meta.inject);
+    row.set_zone(meta.zone);
+    for (const auto role : meta.roles)
+      row.add_roles(std::string{to_string(role)});
+    row.set_self(each.node.id == self);
+  }
+  return result;
+}
+
+void members(
+  const parts::asked& in, const v1::MembersQuery&,
+  const parts::answer<v1::MembersQuery>& to) {
+  const auto membership = in.node->board->get<membership_actor>();
+  if (!membership) {
+    to({}); // The node has not joined yet, and knows no members.
+    return;
+  }
+  const auto self = in.node->board->get<member>().node.id;
+  auto all = parts::gathering<facts>::make(
+    2, [to, self](const facts& x) { to(reply_of(x, self)); });
+  in.self->request(membership, in.deadline, atom::members_v)
+    .then(
+      [all](const std::vector<member>& x) {
+        all->state.members = x;
+        all->one_less();
+      },
+      to.failed());
+  in.self->request(in.node->board->get<links_actor>(), in.deadline, atom::list_links_v)
+    .then(
+      [all](const std::vector<link_summary>& links) {
+        for (const auto& x : links)
+          if (x.up)
+            all->state.linked.insert(x.peer.id);
+        all->one_less();
+      },
+      to.failed());
+}
+
+tone tone_of(std::string_view state) {
+  if (state == "alive")
+    return tone::good;
+  if (state == "suspect")
+    return tone::warning;
+  return state == "dead" ? tone::bad : tone::faint;
+}
+
+template <class Texts>
+std::string joined(const Texts& xs) {
+  auto result = std::string{};
+  for (const auto& x : xs)
+    result += (result.empty() ? "" : ",") + x;
+  return result;
+}
+
+expected<parts::shown>
+view(const v1::MembersQuery::Reply& x, const parts::invocation& call) {
+  const auto name = call.first_argument();
+  const auto rows = parts::sorted_rows(
+    x.members(), [&](const auto& row) { return name.empty() || row.name() == name; },
+    [](const auto& row) {
+      return parts::natural_key{
+        {row.name(), std::to_string(row.incarnation()), row.id()}};
+    });
+  auto names = std::set<std::string>{};
+  for (const auto& row : x.members())
+    names.insert(row.name());
+  if (!name.empty() && rows.empty())
+    return fail(ec::not_found, parts::none_of("member", "called", name, names));
+  const auto shows_inject = std::ranges::any_of(rows, &v1::MemberRow::inject);
+  const auto shows_zone
+    = std::ranges::any_of(rows, [](const auto& row) { return !row.zone().empty(); });
+  const auto shows_roles = std::ranges::any_of(rows, [](const auto& row) {
+    return row.roles_size() != static_cast<int>(all_node_roles().size());
+  });
+  auto text = parts::text_table{
+    {{"NAME"}, {"STATE"}, {"INCARNATION", true}, {"LINK"}, {"RESP"}, {"HTTP"}, {"OPEN"}},
+    {},
+    "no members"};
+  if (shows_zone)
+    text.columns.push_back({"ZONE"});
+  if (shows_roles)
+    text.columns.push_back({"ROLES"});
+  if (shows_inject)
+    text.columns.push_back({"INJECT"});
+  for (const auto& row : rows) {
+    text.rows.push_back(
+      {{row.name()},
+       {row.state(), tone_of(row.state())},
+       {std::to_string(row.incarnation())},
+       {row.link()},
+       {row.resp()},
+       {row.http()},
+       {row.self()     ? "self"
+        : row.linked() ? "yes"
+                       : "no"}});
+    if (shows_zone)
+      text.rows.back().push_back({row.zone()});
+    if (shows_roles)
+      text.rows.back().push_back({joined(row.roles())});
+    if (shows_inject)
+      text.rows.back().push_back({row.inject() ? "allowed" : ""});
+  }
+  return parts::shown{parts::to_json_array(rows), std::move(text)};
+}
+
+std::vector<std::string>
+member_names(const v1::MembersQuery::Reply& x, std::string_view) {
+  auto result = std::vector<std::string>{};
+  for (const auto& row : x.members())
+    result.push_back(row.name());
+  return result;
+}
+
+} // namespace
+
+parts::part membership_part() {
+  return {
+    .name = "membership",
+    .stage = parts::part_stage::member,
+    .needs = {"links"},
+    .config = {schema_of<membership_config>()},
+    .register_codecs = register_codecs,
+    .children = membership_children,
+    .questions = {parts::seeing(parts::using_services(parts::answering(members)))},
+    .commands
+    = {{.name = "members",
+        .parameters = {{"NAME", "member"}},
+        .about = "list the members of the cluster, as this node sees them",
+        .details
+        = "STATE is alive, suspect (it did not answer, and may still prove that it is "
+          "alive), dead or left.\n"
+          "INCARNATION counts the starts of the node. OPEN: this node has an open link to "
+          "it.",
+        .run = parts::showing<v1::MembersQuery>(view)}},
+    .names = {parts::names_from<v1::MembersQuery>("member", member_names)},
+  };
+}
+
+} // namespace troupe::cluster

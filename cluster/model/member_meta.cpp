@@ -1,0 +1,81 @@
+#include "cluster/model/member_meta.hpp"
+
+#include "actors/base/config_value.hpp"
+
+#include <algorithm>
+
+namespace troupe::cluster {
+
+namespace {
+
+constexpr auto inject_word = std::string_view{"inject"};
+constexpr auto zone_word = std::string_view{"zone="};
+constexpr auto roles_word = std::string_view{"roles="};
+
+std::vector<node_role> roles_in(std::string_view text) {
+  auto result = std::vector<node_role>{};
+  while (!text.empty()) {
+    const auto comma = std::min(text.find(','), text.size());
+    auto role = node_role{};
+    if (!read_value(text.substr(0, comma), role))
+      result.push_back(role);
+    text.remove_prefix(std::min(comma + 1, text.size()));
+  }
+  return result;
+}
+
+} // namespace
+
+std::string_view to_string(node_role x) {
+  switch (x) {
+    case node_role::data:
+      return "data";
+    case node_role::management:
+      return "management";
+    case node_role::access:
+      return "access";
+  }
+  return "unknown";
+}
+
+std::vector<node_role> all_node_roles() {
+  return {node_role::data, node_role::management, node_role::access};
+}
+
+error read_value(std::string_view text, node_role& result) {
+  return read_choice(text, result, all_node_roles());
+}
+
+bool member_meta::has(node_role x) const { return std::ranges::count(roles, x) > 0; }
+
+std::string encode(const member_meta& x) {
+  auto words = std::vector<std::string>{};
+  if (x.inject)
+    words.emplace_back(inject_word);
+  if (!x.zone.empty())
+    words.push_back(std::string{zone_word} + x.zone);
+  if (x.roles != all_node_roles())
+    words.push_back(std::string{roles_word} + print_value(x.roles));
+  auto result = std::string{};
+  for (const auto& word : words)
+    result += (result.empty() ? "" : " ") + word;
+  return result;
+}
+
+member_meta decode_member_meta(std::string_view text) {
+  auto result = member_meta{};
+  while (!text.empty()) {
+    const auto end = std::min(text.find(' '), text.size());
+    const auto word = text.substr(0, end);
+    if (word == inject_word)
+      result.inject = true;
+    else if (word.starts_with(zone_word))
+      result.zone = word.substr(zone_word.size());
+    else if (word.starts_with(roles_word))
+      result.roles = roles_in(word.substr(roles_word.size()));
+    text.remove_prefix(std::min(end + 1, text.size()));
+  }
+  return result;
+}
+
+} // namespace troupe::cluster

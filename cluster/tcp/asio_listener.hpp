@@ -1,0 +1,74 @@
+/// Turns the connections that arrive at one address into messages for an actor.
+#pragma once
+
+#include "actors/net/port_listener_io.hpp"
+#include "actors/remote/transport.hpp"
+#include "cluster/tcp/asio_residents.hpp"
+#include "cluster/tcp/asio_stream.hpp"
+
+#include <chrono>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <string>
+
+#include <boost/asio/ip/tcp.hpp>
+
+namespace troupe::cluster {
+
+/// What a listener needs of its transport.
+struct tcp_listener_setup {
+  std::shared_ptr<io_residents> home; ///< Of the listener and its connections.
+  std::function<actors::connection_id()> draw_id;
+  std::function<void(const error&)> accept_failed;
+  std::chrono::milliseconds backoff;
+  tcp_stream_config connections;
+};
+
+class tcp_acceptor final : public io_resident,
+                           public std::enable_shared_from_this<tcp_acceptor> {
+public:
+  tcp_acceptor(tcp_listener_setup setup, actors::listener_owner owner);
+
+  /// Binds and listens, at once. Before `start`; on any thread.
+  [[nodiscard]] expected<actors::address> open(const actors::address& where);
+
+  /// Begins to accept. On the loop's thread.
+  void start();
+  void stop() override;
+
+  /// Refuses from now on. Any thread.
+  void close();
+
+private:
+  using error_code = boost::system::error_code;
+
+  void on_accept(
+    boost::asio::ip::tcp::socket socket, const boost::asio::ip::tcp::endpoint& peer);
+  void on_failure(const error_code& code);
+  [[nodiscard]] actors::listener_owner present_owner();
+  void close_socket();
+
+  tcp_listener_setup setup_;
+  actors::port_listener listener_;
+  std::string where_;
+
+  std::mutex mutex_; // Guards all below, and the life of the descriptor.
+  actors::listener_owner owner_;
+  int descriptor_ = -1; // -1 once closed.
+};
+
+class tcp_listener final : public actors::listener {
+public:
+  tcp_listener(std::shared_ptr<tcp_acceptor> acceptor, actors::address where)
+      : acceptor_{std::move(acceptor)}, where_{std::move(where)} {}
+  ~tcp_listener() override { acceptor_->close(); }
+
+  [[nodiscard]] const actors::address& where() const override { return where_; }
+
+private:
+  std::shared_ptr<tcp_acceptor> acceptor_;
+  actors::address where_;
+};
+
+} // namespace troupe::cluster

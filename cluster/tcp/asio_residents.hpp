@@ -1,0 +1,80 @@
+/// What one transport has on a loop: connections, dials and listeners.
+///
+/// They are touched by the loop's thread alone, so handlers need no strands. When the
+/// transport ends, all of them stop, while the loop continues to serve others.
+/// Only `cluster/asio_*.cpp` use this.
+#pragma once
+
+#include "actors/engine/asio_loop.hpp"
+
+#include <map>
+#include <memory>
+#include <shared_mutex>
+#include <utility>
+
+#include <boost/asio/io_context.hpp>
+
+namespace troupe::cluster {
+
+class io_resident {
+public:
+  io_resident() = default;
+  io_resident(const io_resident&) = delete;
+  io_resident& operator=(const io_resident&) = delete;
+  virtual ~io_resident() = default;
+
+  /// The transport ends: closes sockets, cancels timers, drops handles of actors. Called
+  /// once, on the loop's thread.
+  virtual void stop() = 0;
+};
+
+class io_residents {
+public:
+  /// @pre `loop` outlives this object and all residents.
+  explicit io_residents(actors::event_loop& loop) : loop_{loop} {}
+  io_residents(const io_residents&) = delete;
+  io_residents& operator=(const io_residents&) = delete;
+  ~io_residents() = default;
+
+  [[nodiscard]] boost::asio::io_context& context() { return loop_.sockets(); }
+
+  /// Runs `f` on the loop's thread, soon. After `end`, drops it and returns false. Any
+  /// thread may call this.
+  template <class Function>
+  bool post(Function f) {
+    const auto lock = std::shared_lock{ended_mutex_};
+    if (!ended_)
+      loop_.post(std::move(f));
+    return !ended_;
+  }
+
+  /// As `post`, but waits until the turn of the loop has nothing else to do.
+  template <class Function>
+  void at_turn_end(Function f) {
+    const auto lock = std::shared_lock{ended_mutex_};
+    if (!ended_)
+      loop_.at_turn_end(std::move(f));
+  }
+
+  /// Takes in `resident`, so that it is stopped at the end. After the end, stops it at
+  /// once and returns false. Call it on the loop's thread.
+  [[nodiscard]] bool enter(const std::shared_ptr<io_resident>& resident);
+  void leave(const io_resident* resident);
+
+  /// Stops all residents. When it returns, no handler of theirs is under way.
+  /// @pre not called on the loop's thread; called once.
+  void end();
+
+private:
+  void stop_all();
+
+  actors::event_loop& loop_;
+  std::map<const io_resident*, std::weak_ptr<io_resident>> residents_;
+
+  // What is posted before the end runs, and nothing is posted after it. A handle, for
+  // example, may be used much later.
+  std::shared_mutex ended_mutex_;
+  bool ended_ = false;
+};
+
+} // namespace troupe::cluster

@@ -1,0 +1,137 @@
+/// One TCP connection on a loop: what stands behind a `connection` handle.
+///
+/// `read`, `write`, `unsent_bytes` and `close` are for any thread; the socket is used by
+/// the loop's thread only. What is written in one turn of the loop leaves in one system
+/// call.
+///
+/// The loop reads ahead, `read_ahead_bytes` and one chunk at most, so that a `read` is
+/// usually answered on the spot; then it stops, and TCP slows the peer down.
+#pragma once
+
+#include "actors/remote/byte_queue.hpp"
+#include "actors/remote/read_reply.hpp"
+#include "actors/remote/transport.hpp"
+#include "cluster/keys/tls_channel.hpp"
+#include "cluster/tcp/asio_residents.hpp"
+
+#include <chrono>
+#include <cstddef>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+
+#include <boost/asio/ip/tcp.hpp>
+#include <boost/asio/steady_timer.hpp>
+
+namespace troupe::cluster {
+
+struct tcp_stream_config {
+  std::chrono::milliseconds linger;
+  std::size_t read_ahead_bytes;
+  std::shared_ptr<const tls_keys> keys; ///< Null: the connection is not encrypted.
+};
+
+class tcp_stream final : public io_resident,
+                         public std::enable_shared_from_this<tcp_stream> {
+public:
+  /// @param dialled Whether this process has made the connection.
+  tcp_stream(
+    std::shared_ptr<io_residents> home, boost::asio::ip::tcp::socket socket,
+    actors::connection_id id, std::string peer, const tcp_stream_config& config,
+    bool dialled);
+
+  /// Begins to read. On the loop's thread, once.
+  void start();
+  void stop() override;
+
+  [[nodiscard]] actors::connection_id id() const { return id_; }
+  [[nodiscard]] const std::string& peer() const { return peer_; }
+  [[nodiscard]] actors::peer_proof proof();
+  [[nodiscard]] error refusal();
+
+  void read(actors::connection_owner owner);
+  void write(byte_buffer bytes);
+  [[nodiscard]] std::size_t unsent_bytes();
+  void close();
+
+private:
+  using error_code = boost::system::error_code;
+
+  enum class flow { open, blocked, failed };
+
+  // On the loop's thread:
+  void read_some();
+  void on_read(error_code code, std::size_t count);
+  void take_in(std::size_t count);
+  void adapt_chunk(std::size_t count);
+  [[nodiscard]] error decrypt(byte_view bytes, byte_buffer& out);
+  void encrypt_output();
+  void finish(error why);
+  void await_writable();
+  void flush();
+  [[nodiscard]] bool take_output();
+  [[nodiscard]] flow send_some();
+  void drop_output();
+  void linger();
+  void shut_down(boost::asio::ip::tcp::socket::shutdown_type how);
+  void close_socket();
+
+  void flush_at_turn_end();
+  void flush_soon(); // On any thread.
+
+  // Under the mutex:
+  [[nodiscard]] actors::read_reply answer();
+  [[nodiscard]] bool wants_input() const;
+  [[nodiscard]] bool all_sent() const;
+
+  // Never changed:
+  std::shared_ptr<io_residents> home_;
+  actors::connection_id id_;
+  std::string peer_;
+  tcp_stream_config config_;
+
+  // Touched on the loop's thread only:
+  boost::asio::ip::tcp::socket socket_;
+  boost::asio::steady_timer linger_timer_;
+  byte_buffer chunk_;                // Where the system puts what it has received.
+  std::size_t small_reads_ = 0;      // In a row, that filled less than a quarter of it.
+  actors::byte_queue leaving_;       // Taken from unsent_, and not sent yet.
+  std::unique_ptr<tls_channel> tls_; // Null: the connection is not encrypted.
+
+  std::mutex mutex_; // Guards all below.
+  actors::byte_queue unsent_;
+  std::size_t leaving_bytes_ = 0; // leaving_.size(), for other threads.
+  bool flushing_ = false;         // The loop sends, or is about to.
+  bool writable_ = true;          // Until the system refuses a write.
+  byte_buffer ahead_;             // Read, and not yet asked for.
+  bool reading_ = true;           // The loop reads, or is about to.
+  actors::connection_owner reader_;
+  std::optional<key_owner> owner_; // Of the peer's key.
+  bool closed_ = false;            // By this side.
+  error why_;                      // Set when the connection has ended otherwise.
+};
+
+/// The handle that users hold; the last one closes.
+class tcp_connection final : public actors::connection {
+public:
+  explicit tcp_connection(std::shared_ptr<tcp_stream> stream)
+      : stream_{std::move(stream)} {}
+  ~tcp_connection() override { stream_->close(); }
+
+  [[nodiscard]] actors::connection_id id() const override { return stream_->id(); }
+  [[nodiscard]] const std::string& peer() const override { return stream_->peer(); }
+  [[nodiscard]] actors::peer_proof proof() const override { return stream_->proof(); }
+  [[nodiscard]] error refusal() const override { return stream_->refusal(); }
+  void read(actors::connection_owner owner) override { stream_->read(std::move(owner)); }
+  void write(byte_buffer bytes) override { stream_->write(std::move(bytes)); }
+  [[nodiscard]] std::size_t unsent_bytes() const override {
+    return stream_->unsent_bytes();
+  }
+  void close() override { stream_->close(); }
+
+private:
+  std::shared_ptr<tcp_stream> stream_;
+};
+
+} // namespace troupe::cluster

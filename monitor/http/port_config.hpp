@@ -1,0 +1,35 @@
+/// The settings of the node's HTTP port. `keys()` describes them.
+#pragma once
+
+#include "actors/base/address.hpp"
+#include "actors/base/config.hpp"
+#include "actors/base/config_key.hpp"
+#include "actors/base/error.hpp"
+
+#include <chrono>
+#include <cstddef>
+#include <vector>
+
+namespace troupe::monitor {
+
+struct http_door_config {
+  actors::address listen{"127.0.0.1", 8400};
+  actors::address advertise{};
+  std::size_t connections_max = 256;
+  std::chrono::milliseconds client_deadline{10'000};
+  byte_size header_max = kib(16);
+  byte_size body_max = mib(1);
+  std::chrono::milliseconds command_deadline{5'000};
+  std::chrono::milliseconds login_life{std::chrono::hours{8}};
+  std::chrono::milliseconds events_interval{1'000};
+  std::size_t event_streams_max = 128;
+  std::size_t watches_max = 64;
+
+  /// The settings with their descriptions and ranges.
+  [[nodiscard]] static const std::vector<config_key>& keys();
+
+  /// Returns none, or ec::invalid_config naming the key, the value and the allowed range.
+  [[nodiscard]] error validate() const;
+};
+
+} // namespace troupe::monitor

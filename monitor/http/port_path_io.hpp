@@ -1,0 +1,50 @@
+/// The paths of the node's HTTP port.
+///
+/// What a client may do is checked when the head of its request has arrived, before its
+/// body.
+#pragma once
+
+#include "actors/access/peer_proof.hpp"
+#include "actors/parts/part.hpp"
+#include "router/http/exchange.hpp"
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string_view>
+#include <vector>
+
+namespace troupe::monitor {
+
+class event_streams;
+
+inline constexpr auto health_path = std::string_view{"/health"};
+
+/// Whose keys permit a path, if the nodes use keys. Operators may use all paths.
+enum class port_access : std::uint8_t {
+  everybody, ///< Also clients without a key.
+  viewers,
+  apps,
+  all_keys,
+};
+
+/// A request whose head has arrived, and whose client may use the path.
+struct port_request {
+  const router::request_head& head;
+  router::http_client& client;
+  actors::peer_proof who; ///< Whose key the client has, and its address.
+};
+
+struct port_path {
+  std::string_view
+    path; ///< A path that ends with a slash stands for all that begin with it.
+  port_access access{};
+  std::function<std::unique_ptr<router::http_exchange>(const port_request&)> answer;
+};
+
+/// Returns all paths. The first one that matches counts.
+/// @pre `in` and `events` outlive the result.
+[[nodiscard]] std::vector<port_path>
+port_paths(const parts::environment& in, event_streams& events);
+
+} // namespace troupe::monitor

@@ -1,0 +1,7 @@
+troupe_library(NAME router_access
+  COLD
+    access_commands.cpp
+    admin.proto
+    keys_actor.cpp
+    keys_part.cpp
+  DEPS troupe::router_documents)

@@ -1,0 +1,59 @@
+/// Keeps the keys of this node: the cluster key in the file that the user has named, and what the
+/// catalog says about clients: revoked keys, rights, and issuers of tokens. The node stores the
+/// latter, too: it must apply them from its next start on, before it has reached the others.
+#pragma once
+
+#include "actors/access/rights.hpp"
+#include "actors/base/disk.hpp"
+#include "actors/engine/behavior.hpp"
+#include "actors/parts/document.hpp"
+#include "cluster/keys/client_keys.hpp"
+#include "cluster/keys/tls_channel.hpp"
+#include "router/data/data_client_actor.hpp"
+
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include <caf/typed_event_based_actor.hpp>
+
+namespace troupe::apps {
+
+/// Of the entry in the catalog, and of the file in the node's data directory.
+inline constexpr auto revoked_keys = std::string_view{"revoked-keys"};
+
+/// Reads the file of an earlier start. Fails with ec::system if it cannot be read.
+[[nodiscard]] error load_revocations(disk& files, cluster::revocations& to);
+
+/// What this node checks clients with.
+struct client_checks {
+  std::shared_ptr<actors::rights_book> rights;
+  std::shared_ptr<cluster::client_gate> gate;
+};
+
+/// Reads the rights and issuers of an earlier start. Fails if that is impossible. Then nobody but
+/// the owners of the cluster key has rights, until the catalog can be read.
+[[nodiscard]] error load_checks(disk& files, const client_checks& to);
+
+using keys_actor = caf::typed_actor<
+  // Replaces the content of the key file. Fails if it is no cluster key, or if the node has
+  // its key from the environment.
+  caf::replies_to<caf::put_atom, std::string>::with<caf::ok_atom>,
+  // Revoked keys, rights or issuers.
+  caf::reacts_to<parts::document_text>>;
+
+struct keys_files {
+  disk* data = nullptr; ///< Of the node's data directory.
+  std::string key_file; ///< Empty: the key is in the environment.
+};
+
+/// Spawn function. The actor blocks on the disk.
+/// @param catalog A new node reads there whom it must refuse, and gives nobody rights before.
+/// Null: the node has founded the cluster, whose catalog was empty.
+/// @pre `context`, `files.data` and `keys` outlive the actor.
+keys_actor::behavior_type make_keys(
+  keys_actor::pointer self, const actors::actor_context* context, const keys_files& files,
+  cluster::tls_keys* keys, const client_checks& checks,
+  const router::data_client_actor& catalog);
+
+} // namespace troupe::apps

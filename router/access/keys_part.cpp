@@ -1,0 +1,240 @@
+#include "actors/parts/journal_note.hpp"
+#include "cluster/founding/founding.hpp"
+#include "cluster/founding/identity_store.hpp"
+#include "cluster/keys/client_keys.hpp"
+#include "cluster/keys/issuer_file.hpp"
+#include "cluster/keys/own_keys.hpp"
+#include "router/access/access_commands.hpp"
+#include "router/access/admin.pb.h"
+#include "router/access/keys_actor.hpp"
+#include "router/access/parts.hpp"
+#include "router/data/catalog_request.hpp"
+#include "router/data/data_client_actor.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <sstream>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace troupe::apps {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr auto key_deadline = duration{5s};
+
+void prepare_keys(parts::environment& in) {
+  const auto* keys = in.board->get<cluster::tls_keys*>();
+  if (keys == nullptr)
+    return;
+  const auto checks = client_checks{
+    std::make_shared<actors::rights_book>(),
+    std::make_shared<cluster::client_gate>(
+      *keys, in.context, in.config_of<cluster::token_config>())};
+  if (const auto why = load_checks(*in.board->get<disk*>(), checks))
+    in.context.log.error(
+      "the stored rights cannot be used; keys of people and programs permit nothing until "
+      "this node has reached the catalog",
+      "why", why);
+  in.board->put(checks.rights);
+  in.board->put(checks.gate);
+}
+
+std::vector<actors::child_spec> keys_children(parts::environment& in) {
+  auto* keys = in.board->get<cluster::tls_keys*>();
+  if (keys == nullptr)
+    return {};
+  const auto start = [&in, keys](caf::actor_system&) -> expected<actors::child_handle> {
+    const auto founders = in.board->get<cluster::charter>().founders;
+    const auto is_founder
+      = std::ranges::count(founders, in.board->get<cluster::stored_identity>().id) > 0;
+    const auto actor = in.spawn_blocking(
+      make_keys, &in.context,
+      keys_files{in.board->get<disk*>(), in.board->get<key_file_path>().path}, keys,
+      client_checks{
+        in.board->get<std::shared_ptr<actors::rights_book>>(),
+        in.board->get<std::shared_ptr<cluster::client_gate>>()},
+      is_founder ? router::data_client_actor{}
+                 : in.board->get<router::data_client_actor>());
+    in.board->put(actor);
+    return actors::child_handle{actor};
+  };
+  return {{"keys", start}};
+}
+
+std::vector<parts::document> access_documents() {
+  const auto to_keys = &parts::sent_to<keys_actor>;
+  const auto parse_issuers
+    = [](const std::string& text) { return parse_issuer_file(text, "line"); };
+  return {
+    {.name = revoked_keys, .journal_kind = "keys", .apply = to_keys},
+    {.name = rights_document.name,
+     .journal_kind = "keys",
+     .check = parts::parsed_by(&actors::rights_list::parse),
+     .apply = to_keys},
+    {.name = issuers_document.name,
+     .journal_kind = "keys",
+     .check = parts::parsed_by(parse_issuers),
+     .apply = to_keys}};
+}
+
+void record_keys(const parts::asked& in, const std::string& node, std::string text) {
+  parts::note(
+    in, {.kind = "keys",
+         .text = std::move(text),
+         .author = in.who,
+         .node = node,
+         .subject = node.empty() ? "keys" : node});
+}
+
+const auto no_key = fail(ec::wrong_state, "the nodes use no key");
+
+void replace(
+  const parts::asked& in, const v1::ReplaceClusterKey& x,
+  const parts::answer<v1::ReplaceClusterKey>& to) {
+  if (in.node->board->get<cluster::tls_keys*>() == nullptr)
+    return to.fail(no_key);
+  const auto keys = in.node->board->get<keys_actor>();
+  if (!keys)
+    return to.fail(fail(ec::wrong_state, "it has not joined its cluster yet"));
+  in.self->request(keys, in.deadline, caf::put_atom_v, x.key_file())
+    .then(
+      [in, to](caf::ok_atom) {
+        const auto name = in.node->board->get<cluster::stored_identity>().name.value();
+        record_keys(in, name, name + " uses other cluster keys now");
+        to({});
+      },
+      to.failed());
+}
+
+void list_users(
+  const parts::asked& in, const v1::KeyUsersQuery&,
+  const parts::answer<v1::KeyUsersQuery>& to) {
+  const auto* keys = in.node->board->get<cluster::tls_keys*>();
+  if (keys == nullptr)
+    return to.fail(no_key);
+  auto reply = v1::KeyUsersQuery::Reply{};
+  for (const auto& [x, used_at] : keys->uses()) {
+    if (keys->refusal_of(x))
+      continue;
+    auto& row = *reply.add_users();
+    row.set_name(x.name);
+    row.set_role(std::string{cluster::to_string(x.role)});
+    row.set_cluster_key(x.cluster_key);
+    row.set_issued(x.issued);
+    row.set_expires(x.expires);
+    row.set_idle_seconds(keys->now_seconds() - used_at);
+  }
+  to(std::move(reply));
+}
+
+/// The lines that are still needed beside a new one for `name`: not those about keys that ended
+/// with their cluster key.
+std::string
+without(const std::string& text, const std::string& name, const cluster::key_ring& keys) {
+  const auto known = keys.cluster_keys();
+  auto result = std::string{};
+  auto lines = std::istringstream{text};
+  for (auto line = std::string{}; std::getline(lines, line);) {
+    const auto cluster_key = line.substr(line.rfind(' ') + 1);
+    if (!line.starts_with(name + " ") && std::ranges::count(known, cluster_key) > 0)
+      result += line + "\n";
+  }
+  return result;
+}
+
+/// Adds a name to the text in the catalog, unless somebody else changes it meanwhile.
+void revoke(
+  const parts::asked& in, const v1::RevokeKeys& x,
+  const parts::answer<v1::RevokeKeys>& to) {
+  const auto* keys = in.node->board->get<cluster::tls_keys*>();
+  const auto client = in.node->board->get<router::data_client_actor>();
+  if (keys == nullptr)
+    return to.fail(no_key);
+  if (!client)
+    return to.fail(fail(ec::wrong_state, "this node has not joined its cluster yet"));
+  if (!cluster::is_key_name(x.name()))
+    return to.fail(
+      fail(ec::invalid_argument, "'" + x.name() + "' cannot be the name of a key"));
+  const auto ring = keys->keys();
+  const auto line = x.name() + " " + std::to_string(keys->now_seconds()) + " "
+                    + ring->cluster_keys().front() + "\n";
+  const auto write = [=](const router::data_reply& read) {
+    const auto found = router::catalog_reply_of(read);
+    if (!found)
+      return to.fail(found.error());
+    auto put
+      = storage::catalog_put{std::string{revoked_keys}, line, storage::is_absent{}};
+    if (!found->entries.empty()) {
+      put.value = without(found->entries[0].value, x.name(), *ring) + line;
+      put.expected = storage::has_version{found->entries[0].version};
+    }
+    const auto text = put.value;
+    in.self
+      ->request(
+        client, 2 * key_deadline, router::write_catalog(std::move(put), key_deadline))
+      .then(
+        [in, to, keys, text, name = x.name()](const router::data_reply& written) {
+          if (const auto done = router::catalog_reply_of(written); !done)
+            return to.fail(done.error());
+          record_keys(in, {}, "all keys of " + name + " that exist now are refused");
+          keys->revoked().read(text); // The others learn of it in a moment.
+          to({});
+        },
+        to.failed());
+  };
+  in.self
+    ->request(
+      client, 2 * key_deadline,
+      router::read_catalog(storage::catalog_get{std::string{revoked_keys}}, key_deadline))
+    .then(write, to.failed());
+}
+
+error run_revoke(
+  const parts::asked& in, const parts::invocation& x,
+  parts::receiver<parts::shown> done) {
+  auto question = v1::RevokeKeys{};
+  question.set_name(x.arguments[0]);
+  in.ask(
+    question, [done, name = x.arguments[0]](const expected<v1::RevokeKeys::Reply>& y) {
+      if (y)
+        done(parts::shown{
+          parts::json_text(name),
+          {{{}}, {{{"all keys of " + name + " that exist now are refused"}}}, {}}});
+      else
+        done(y.error());
+    });
+  return {};
+}
+
+} // namespace
+
+parts::part keys_part() {
+  return {
+    .name = "keys",
+    .stage = parts::part_stage::member,
+    .needs = {"data"},
+    .config = {schema_of<cluster::token_config>()},
+    .prepare = prepare_keys,
+    .children = keys_children,
+    .questions
+    = {parts::answering(revoke), parts::among_nodes(parts::answering(replace)),
+       parts::seeing(parts::answering(list_users))},
+    .commands
+    = {{.name = "revoke",
+        .parameters = {{"NAME", "", true}},
+        .about = "refuse all keys of a person or program that exist now",
+        .details = "Connections with these keys end. A key that 'troupe key make' makes later "
+                   "is valid.",
+        .effect = parts::command_effect::cluster,
+        .run = run_revoke},
+       rights_command(),
+       issuers_command()},
+    .documents = access_documents(),
+  };
+}
+
+} // namespace troupe::apps

@@ -1,0 +1,393 @@
+#include "router/calls/call_table.hpp"
+
+#include "actors/base/assert.hpp"
+#include "router/balance/rendezvous.hpp"
+#include "router/calls/call_errors.hpp"
+#include "router/calls/description_wire.hpp"
+#include "router/calls/entity_key.hpp"
+#include "router/calls/request_fields_wire.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace troupe::router {
+
+call_table::call_table(
+  call_config config, caller_id self, std::string service, call_side who,
+  random_source random)
+    : config_{std::move(config)}, defaults_{config_.settings()}, self_{self},
+      service_{std::move(service)}, caller_{std::move(who)}, random_{random},
+      traces_{random.fork()} {}
+
+std::uint64_t
+call_table::call(call_request x, call_ended done, time_point now, output& out) {
+  if (x.trace.value().nil())
+    x.trace = trace_id{traces_.draw_uuid()};
+  if (calls_.size() >= config_.calls_max) {
+    const auto number = calls_.skip();
+    out.endings.push_back(
+      {.number = number,
+       .result = fail(ec::busy, "too many calls of " + service_ + " are under way"),
+       .done = std::move(done),
+       .method = std::move(x.method),
+       .trace = x.trace});
+    return number;
+  }
+  const auto [number, call] = calls_.add();
+  call.request = std::move(x);
+  call.done = std::move(done);
+  call.started = now;
+  set_deadline(call);
+  attempt(number, {}, now, out);
+  return number;
+}
+
+void call_table::set_deadline(pending& x) {
+  const auto& request = x.request;
+  const auto usual = duration{settings_of(request.method).deadline};
+  x.deadline = x.started + std::min(request.deadline.value_or(usual), request.time_left);
+  next_deadline_ = std::min(next_deadline_, x.deadline);
+}
+
+void call_table::routes_are(choice_table_ptr routes, time_point now, output& out) {
+  const auto knew_settings = std::exchange(routes_, std::move(routes)) != nullptr;
+  for (const auto number : calls_.numbers())
+    if (auto& call = *calls_.find(number); call.waiting) {
+      if (!knew_settings)
+        set_deadline(call);
+      attempt(number, {}, now, out);
+    }
+}
+
+// Passes to `use` what the choice depends on.
+template <class Use>
+auto call_table::choose_with(const pending& x, const Use& use) const {
+  auto facts = call_facts{.method = x.request.method, .tried = x.tried};
+  auto near = std::string{};
+  const auto is_readable = x.request.form == content_form::protobuf;
+  const auto fields
+    = is_readable && !routes_->routable().empty()
+        ? request_fields{x.request.method, x.request.content, routes_->routable()}
+        : request_fields{};
+  facts.fields = fields.all();
+  const auto& settings = settings_of(x.request.method);
+  if (const auto text = fields.joined(settings.hash_field); !text.empty())
+    facts.key = hash_of(text);
+  if (settings.consumer_nodes_max > 0) { // So that each node needs only one provider.
+    facts.key = hash_of(caller_.who().node);
+    facts.how = pick_rendezvous;
+  }
+  if (const auto field = routes_->entity_field(); field != 0 && is_readable) {
+    const auto key = entity_key(x.request.content, field);
+    if (find_entity_)
+      near = find_entity_(key, routes_->providers().size());
+    facts.key = hash_of(key);
+    facts.near = near;
+    facts.how = pick_rendezvous;
+  } else if (x.request.id) {
+    if (settings.consumer_nodes_max == 0) // The numbers spread the calls of one caller.
+      facts.key
+        = hash_of(to_string(x.request.id->caller.value())) + x.request.id->number - 1;
+    facts.how = pick_rendezvous;
+    facts.pinned = true;
+  }
+  return use(facts);
+}
+
+std::string
+call_table::explain(const call_request& x, const call_side& who, time_point now) {
+  auto call = pending{};
+  call.request = x;
+  return choose_with(call, [&](const call_facts& facts) {
+    return router::explain(routes_, facts, who, now, random_);
+  });
+}
+
+// Counts the call when its first attempt begins, unless a limit is reached.
+error call_table::begin(pending& x) const {
+  const auto& method = x.request.method;
+  if (x.counted || x.part_of != 0)
+    return {};
+  const auto& by = routes_->statistics_of(method);
+  if (!by)
+    return {};
+  const auto max // `outbox.under_way_max` limits stored calls.
+    = x.request.from_outbox ? 0 : settings_of(method).caller_calls_max;
+  x.counted = counted_call::begin(by, max);
+  if (x.counted)
+    return {};
+  by->refused(ec::caller_limit);
+  return fail(
+    ec::caller_limit, "this node has " + std::to_string(max) + " calls of " + service_
+                        + '.' + method
+                        + " in progress already; see the setting caller_calls_max");
+}
+
+/// @param before Why a provider that still runs did not do it. None: this is the first
+/// attempt, or its provider was lost.
+void call_table::attempt(
+  std::uint64_t number, const error& before, time_point now, output& out) {
+  if (!routes_)
+    return;
+  auto& x = *calls_.find(number);
+  if (const auto why = begin(x)) {
+    end(number, why, now, out);
+    return;
+  }
+  const auto mode = mode_of(x);
+  // So that its provider recognises the call when the outbox repeats it.
+  if (mode == cluster_mode::failback && !x.request.idempotent && !x.request.id)
+    x.request.id = call_id{self_, number};
+  auto chosen = choose_with(x, [&](call_facts& facts) {
+    facts.costs_retry = static_cast<bool>(before);
+    return choose(routes_, facts, caller_, now, random_);
+  });
+  const auto waits = mode == cluster_mode::failover || mode == cluster_mode::of_app
+                     || asks_several(mode);
+  x.waiting = chosen.result == choice_result::no_provider;
+  if (x.waiting && waits)
+    return;
+  if (chosen.result != choice_result::chosen) {
+    const auto why = x.waiting ? no_provider()
+                     : chosen.result == choice_result::no_retry
+                       ? before
+                       : why_not(chosen, service_);
+    end(number, why, now, out);
+  } else if (asks_several(mode)) {
+    send_to_several(number, mode, std::move(chosen), now, out);
+  } else {
+    send_to(number, std::move(chosen), now, out);
+  }
+}
+
+cluster_mode call_table::mode_of(const pending& x) const {
+  const auto mode = settings_of(x.request.method).mode;
+  const auto describes = x.request.method == describe_method;
+  // Whoever has given a call its id repeats it, as the outbox does.
+  const auto is_repeated = x.request.id && x.request.id->caller != self_;
+  if (mode == cluster_mode::failback)
+    return describes || is_repeated ? cluster_mode::failover : mode;
+  if (!asks_several(mode))
+    return mode;
+  // Only one provider can execute calls of an entity, and calls with a key.
+  const auto is_bound = x.request.id || routes_->entity_field() != 0 || describes;
+  const auto runs_once = mode == cluster_mode::forking && !x.request.idempotent;
+  return is_bound || runs_once ? cluster_mode::failover : mode;
+}
+
+invocation
+call_table::invocation_of(std::uint64_t number, const pending& x, time_point now) const {
+  return {
+    .id = id_of(number),
+    .attempt = x.attempt,
+    .trace = x.request.trace,
+    .remaining = x.deadline - now,
+    .service = service_,
+    .method = x.request.method,
+    .form = x.request.form,
+    .content = x.request.content,
+    .attachments = x.request.attachments,
+    .from = caller_.who().service,
+    .node = caller_.who().node,
+    .keyed = x.request.id.has_value()};
+}
+
+void call_table::send_to(
+  std::uint64_t number, choice chosen, time_point now, output& out) {
+  auto& x = *calls_.find(number);
+  ++x.attempt;
+  x.request_at = std::move(chosen.request);
+  out.sends.push_back({chosen.provider, invocation_of(number, x, now)});
+}
+
+// -- calls to several providers
+
+std::vector<choice> call_table::choose_several(
+  const pending& x, cluster_mode mode, choice first, time_point now) {
+  return choose_with(x, [&](call_facts& facts) {
+    if (mode != cluster_mode::forking)
+      return choose_all(routes_, facts, caller_, now);
+    auto tried = std::vector{first.request.target()};
+    auto result = std::vector<choice>{};
+    result.push_back(std::move(first));
+    while (result.size() < settings_of(x.request.method).fork_count) {
+      facts.tried = tried;
+      auto next = choose(routes_, facts, caller_, now, random_);
+      const auto& at = next.request.target();
+      if (!at || std::ranges::find(tried, at) != tried.end())
+        break; // There are no more.
+      tried.push_back(at);
+      result.push_back(std::move(next));
+    }
+    return result;
+  });
+}
+
+call_id call_table::id_of(std::uint64_t number) const {
+  return calls_.find(number)->request.id.value_or(call_id{self_, number});
+}
+
+std::uint64_t call_table::number_of(const call_id& x) const {
+  if (x.caller == self_)
+    return x.number;
+  return calls_.find_if([&](const pending& each) { return each.request.id == x; });
+}
+
+error call_table::no_provider() const {
+  return fail(
+    ec::unreachable, !routes_ || routes_->providers().empty()
+                       ? "no provider of " + service_ + " is known"
+                       : "no provider of " + service_ + " takes calls");
+}
+
+// -- events
+
+void call_table::cancel(std::uint64_t number, time_point now, output& out) {
+  auto* call = calls_.find(number);
+  if (call == nullptr)
+    return;
+  withdraw(number, out);
+  call->failure = {};
+  end(number, fail(ec::cancelled, "the caller has withdrawn the call"), now, out);
+}
+
+void call_table::withdraw(std::uint64_t number, output& out) {
+  auto& call = *calls_.find(number);
+  auto at = call.request_at.target();
+  if (!at)
+    return;
+  call.tried.push_back(at);
+  call.request_at = {}; // Says nothing about the provider.
+  out.withdrawals.push_back({std::move(at), {id_of(number)}});
+}
+
+// Accept answers of earlier attempts, too. But only the latest attempt can say that the call
+// was not executed.
+void call_table::answered(invocation_result x, time_point now, output& out) {
+  const auto number = number_of(x.id);
+  auto* call = calls_.find(number);
+  if (call == nullptr)
+    return;
+  const auto is_latest = x.attempt == call->attempt && !call->waiting && !call->failure;
+  switch (x.outcome) {
+    case outcome::answered:
+      call->failure = {};
+      end(number, std::move(x.content), now, out);
+      break;
+    case outcome::failed:
+      // While the call is being stored, a provider that fails late changes nothing.
+      if (!call->failure || x.attempt == 0)
+        end(number, fail(x.code, std::move(x.why), std::move(x.app_code)), now, out);
+      break;
+    case outcome::not_executed:
+      if (is_latest)
+        retry_or_end(number, false, fail(x.code, std::move(x.why)), now, out);
+      break;
+    case outcome::abandoned:
+      if (is_latest)
+        retry_or_end(number, true, fail(x.code, std::move(x.why)), now, out);
+      break;
+    case outcome::stored:
+      end(number, std::string{}, now, out);
+      break;
+  }
+}
+
+void call_table::lost(
+  const target_load& provider, const error& why, time_point now, output& out) {
+  const auto may_have_run = why != ec::unreachable;
+  for (const auto number : calls_.numbers())
+    if (const auto* call = calls_.find(number); // Null: it has ended with another one.
+        call != nullptr && call->request_at.target().get() == &provider)
+      retry_or_end(number, may_have_run, why, now, out);
+}
+
+void call_table::tick(time_point now, output& out) {
+  if (now < next_deadline_)
+    return;
+  next_deadline_ = time_point::max();
+  for (const auto number : calls_.numbers()) {
+    const auto* call = calls_.find(number);
+    if (call == nullptr)
+      continue; // It was a part of another one.
+    if (call->deadline > now)
+      next_deadline_ = std::min(next_deadline_, call->deadline);
+    else if (call->failure)
+      end(number, fail(ec::deadline_exceeded, "its shard does not answer"), now, out);
+    else if (call->attempt == 0)
+      end(number, no_provider(), now, out);
+    else
+      end(
+        number, fail(ec::deadline_exceeded, "no answer from " + service_ + " in time"),
+        now, out);
+  }
+}
+
+// -- ends
+
+void call_table::retry_or_end(
+  std::uint64_t number, bool may_have_run, const error& why, time_point now,
+  output& out) {
+  auto& call = *calls_.find(number);
+  call.tried.push_back(call.request_at.target());
+  call.request_at.end(result_of(why), now);
+  call.may_have_run = call.may_have_run || may_have_run;
+  const auto is_entity = routes_->entity_field() != 0; // It recognises repeats.
+  const auto repeatable = call.request.idempotent || is_entity;
+  // A refused call with a key stays with its provider, where its repeats arrive, too.
+  const auto may_move
+    = repeatable || !call.request.id || !is_overload(why) || why == ec::consumer_limit;
+  const auto again = call.part_of == 0 && may_move && (!may_have_run || repeatable)
+                     && step_after(call, why) == next_step::retry;
+  // Only a provider that has too much to do would suffer from many retries.
+  const auto overloaded
+    = (is_overload(why) && why != ec::consumer_limit) || why == ec::deadline_exceeded;
+  if (again)
+    attempt(number, overloaded ? why : error{}, now, out);
+  else
+    end(number, why, now, out);
+}
+
+void call_table::end(
+  std::uint64_t number, expected<std::string> result, time_point now, output& out) {
+  auto& call = *calls_.find(number);
+  if (call.part_of != 0) {
+    end_part(number, std::move(result), now, out);
+    return;
+  }
+  if (call.parts)
+    for (const auto part : call.parts->in_progress()) {
+      withdraw(part, out);
+      calls_.erase(part);
+    }
+  if (!result && call.may_have_run && says_not_executed(result.error()))
+    result = fail(
+      ec::link_lost, "the call may have been executed, and could not be repeated: "
+                       + sentence_of(result.error()));
+  if (!result && is_to_store(call, result.error())) {
+    store(number, std::move(result.error()), now, out);
+    return;
+  }
+  auto at = call.request_at.target();
+  call.request_at.end(result ? request_result::answered : result_of(result.error()), now);
+  const auto took = now - call.started;
+  call.counted.end(result ? call.failure : result.error(), took);
+  const auto stored = result && call.failure;
+  auto hidden = hide_failure(call, result);
+  auto ended = ending{
+    .number = number,
+    .result = result ? expected<call_answer>{call_answer{
+                std::move(*result), call.attempt, took, call.request.trace, stored}}
+                     : std::move(result.error()),
+    .done = std::move(call.done),
+    .method = std::move(call.request.method),
+    .attempts = call.attempt,
+    .took = took,
+    .trace = call.request.trace,
+    .provider = at || call.tried.empty() ? std::move(at) : call.tried.back(),
+    .hidden = std::move(hidden)};
+  out.endings.push_back(std::move(ended));
+  calls_.erase(number);
+}
+
+} // namespace troupe::router

@@ -1,0 +1,192 @@
+/// The calls of one caller to one service: whom they go to, when they are tried again, when
+/// they end.
+///
+/// Every call ends exactly once, by its deadline at the latest. Until then it waits for a
+/// provider, so that the restart of the only one delays calls and does not fail them. What
+/// may be tried again is decided here: an attempt that the provider surely did not run goes
+/// to another provider; one whose fate is unknown (the link broke, the provider died) only
+/// when the call is idempotent. Hence a call that is not idempotent runs on at most one
+/// provider. There are two exceptions: entities recognise a repeated call on every provider, and
+/// the modes `broadcast` and `mergeable` run a call on all providers.
+///
+/// Pure: the caller performs the output. Not thread-safe.
+/// Cost: a call and an answer O(1); losing a provider, and a deadline that has passed,
+/// O(calls).
+/// Source: Dubbo's cluster modes.
+#pragma once
+
+#include "actors/base/error.hpp"
+#include "actors/base/numbered_table.hpp"
+#include "actors/base/random.hpp"
+#include "actors/base/time.hpp"
+#include "router/calls/call.hpp"
+#include "router/calls/call_config.hpp"
+#include "router/calls/joint_call.hpp"
+#include "router/rules/app_mode.hpp"
+#include "router/rules/choose.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace troupe::router {
+
+/// The result of a successful call.
+struct call_answer {
+  std::string content;
+  std::uint32_t attempts = 0;
+  duration took{};
+  trace_id trace;
+  bool stored = false; ///< The call has failed, and will be repeated. `content` is empty.
+};
+
+/// Receives the end of a call, once.
+using call_ended = std::function<void(expected<call_answer>)>;
+
+using choice_table_ptr = std::shared_ptr<const choice_table>;
+
+class call_table {
+public:
+  struct send {
+    std::size_t provider = 0; ///< Index in the latest `choice_table`.
+    invocation what;
+  };
+
+  struct withdrawal {
+    std::shared_ptr<target_load> provider;
+    cancellation what;
+  };
+
+  /// The end of a call.
+  struct ending {
+    std::uint64_t number = 0;
+    expected<call_answer> result;
+    call_ended done; ///< As `call` got it.
+    std::string method;
+    std::uint32_t attempts = 0;
+    duration took{};
+    trace_id trace;
+    std::shared_ptr<target_load> provider{}; ///< The last one; null: it went nowhere.
+    error hidden{}; ///< What went wrong, if the caller gets an empty reply instead.
+  };
+
+  /// What the caller must do, in this order. Events append to it.
+  struct output {
+    std::vector<send> sends;
+    std::vector<withdrawal> withdrawals;
+    /// Calls to store, with `cluster_mode::failback`. The result must come as `answered`, as
+    /// attempt 0 with `outcome::stored` or `outcome::failed`.
+    std::vector<invocation> stores;
+    std::vector<ending> endings;
+  };
+
+  /// @param who The caller, as routing rules see it.
+  /// @pre `config.validate()` is none.
+  call_table(
+    call_config config, caller_id self, std::string service, call_side who,
+    random_source random);
+
+  /// Returns the provider that has the state of an entity, as `pick_request::near`.
+  using entity_finder
+    = std::function<std::string(std::string_view key, std::size_t provider_count)>;
+  void find_entities_with(entity_finder x) { find_entity_ = std::move(x); }
+
+  /// The providers and rules from now on. Calls that waited for a provider go to one.
+  void routes_are(choice_table_ptr routes, time_point now, output& out);
+
+  /// Starts a call. Returns its number. `out` has its ending already if it fails at once.
+  std::uint64_t call(call_request x, call_ended done, time_point now, output& out);
+
+  /// Ends a call, if it is under way, with ec::cancelled.
+  void cancel(std::uint64_t number, time_point now, output& out);
+
+  /// A provider's answer. Ignored when it is not to a call under way.
+  void answered(invocation_result x, time_point now, output& out);
+
+  /// The link to a provider broke, or the provider is gone. The fate of its calls is unknown,
+  /// unless `why` is ec::unreachable: then it has not begun them.
+  void lost(const target_load& provider, const error& why, time_point now, output& out);
+
+  /// Ends what is past its deadline. Call it at `next_deadline`.
+  void tick(time_point now, output& out);
+
+  /// May be too early. `time_point::max()` when nothing is under way.
+  [[nodiscard]] time_point next_deadline() const { return next_deadline_; }
+
+  /// How a provider would be chosen for a call that `who` made.
+  /// @pre The routes are known.
+  [[nodiscard]] std::string
+  explain(const call_request& x, const call_side& who, time_point now);
+
+  /// The settings for new calls of `method`.
+  [[nodiscard]] const call_settings& settings_of(std::string_view method) const {
+    return routes_ ? routes_->settings_of(method) : defaults_;
+  }
+
+  [[nodiscard]] const caller_id& self() const { return self_; }
+  [[nodiscard]] std::size_t size() const { return calls_.size(); }
+
+private:
+  struct pending {
+    call_request request;
+    call_ended done;
+    time_point started;
+    time_point deadline;
+    std::uint32_t attempt = 0;
+    active_request request_at{};
+    std::vector<std::shared_ptr<target_load>> tried{}; // Without the present one.
+    bool waiting = true;                               // For a provider.
+    bool may_have_run = false;                         // In an earlier attempt.
+    std::unique_ptr<joint_call> parts{};               // If several providers execute it.
+    std::uint64_t part_of = 0;                         // The number of another call.
+    counted_call counted{};
+    error failure{}; // Set: the call has failed with it, and is being stored.
+  };
+
+  void set_deadline(pending& x);
+  [[nodiscard]] error begin(pending& x) const;
+  void attempt(std::uint64_t number, const error& before, time_point now, output& out);
+  template <class Use>
+  auto choose_with(const pending& x, const Use& use) const;
+  [[nodiscard]] std::vector<choice>
+  choose_several(const pending& x, cluster_mode mode, choice first, time_point now);
+  [[nodiscard]] cluster_mode mode_of(const pending& x) const;
+  [[nodiscard]] next_step step_after(const pending& x, const error& why) const;
+  [[nodiscard]] invocation
+  invocation_of(std::uint64_t number, const pending& x, time_point now) const;
+  void send_to(std::uint64_t number, choice chosen, time_point now, output& out);
+  void send_to_several(
+    std::uint64_t number, cluster_mode mode, choice first, time_point now, output& out);
+  void withdraw(std::uint64_t number, output& out);
+  void end_part(
+    std::uint64_t number, expected<std::string> result, time_point now, output& out);
+  [[nodiscard]] bool is_to_store(const pending& x, const error& why) const;
+  void store(std::uint64_t number, error why, time_point now, output& out);
+  [[nodiscard]] error hide_failure(pending& x, expected<std::string>& result) const;
+  [[nodiscard]] call_id id_of(std::uint64_t number) const;
+  [[nodiscard]] std::uint64_t number_of(const call_id& x) const;
+  [[nodiscard]] error no_provider() const;
+  void retry_or_end(
+    std::uint64_t number, bool may_have_run, const error& why, time_point now,
+    output& out);
+  void
+  end(std::uint64_t number, expected<std::string> result, time_point now, output& out);
+
+  call_config config_;
+  call_settings defaults_;
+  caller_id self_;
+  std::string service_;
+  caller_routes caller_;
+  random_source random_;
+  entity_finder find_entity_; // Null: all providers are equal.
+  random_source traces_;      // Its own, so that ids do not disturb who is picked.
+  choice_table_ptr routes_;   // Null until the first are known.
+  numbered_table<pending, 16> calls_;
+  time_point next_deadline_ = time_point::max();
+};
+
+} // namespace troupe::router

@@ -1,0 +1,359 @@
+#include "actors/engine/behavior.hpp"
+#include "actors/engine/home.hpp"
+#include "actors/parts/rights_of.hpp"
+#include "actors/parts/view.hpp"
+#include "cluster/founding/identity_store.hpp"
+#include "cluster/link/link_config.hpp"
+#include "cluster/model/uuid_wire.hpp"
+#include "registry/admin.pb.h"
+#include "router/calls/admin.pb.h"
+#include "router/calls/call_wire.hpp"
+#include "router/calls/description_wire.hpp"
+#include "router/calls/external_calls_actor.hpp"
+#include "router/calls/parts.hpp"
+#include "router/calls/routing_config.hpp"
+
+#include <chrono>
+#include <sstream>
+
+namespace troupe::router {
+
+namespace {
+
+using parts::tone;
+
+/// This node, as rules see it.
+call_side side_of(const parts::environment& in) {
+  return {
+    in.board->get<cluster::stored_identity>().name.value(),
+    in.config_of<cluster::link_config>().advertise.host, "",
+    in.config_of<routing_config>().tag_map()};
+}
+
+/// What the actors of this part share.
+struct call_tools {
+  explicit call_tools(const parts::environment& in)
+      : for_router{
+        .context = &in.context,
+        .directory = in.names,
+        .links = in.board->get<cluster::links_actor>(),
+        .registry = in.board->get<registry::registry_actor>(),
+        .self = in.board->get<cluster::stored_identity>().id,
+        .calls = in.config_of<call_config>().settings(),
+        .balancing = in.config_of<balance_config>(),
+        .health = in.config_of<health_config>(),
+        .retries = in.config_of<retry_budget_config>()},
+        for_clients{
+          .context = &in.context,
+          .router = {},
+          .calls = in.config_of<call_config>(),
+          .here = side_of(in),
+          .data = in.board->get<const data_board*>(),
+          .names = in.names} {
+  }
+
+  void release() {
+    for_router.links = nullptr;
+    for_router.registry = nullptr;
+    for_clients.router = nullptr;
+  }
+
+  service_router_environment for_router;
+  service_client_environment for_clients;
+};
+
+std::vector<actors::child_spec> calls_children(parts::environment& in) {
+  const auto start_router
+    = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
+    auto* tools = in.make<call_tools>(in);
+    tools->for_clients.router = engine.spawn(make_service_router, &tools->for_router);
+    in.board->put(static_cast<const service_client_environment*>(&tools->for_clients));
+    return actors::child_handle{tools->for_clients.router};
+  };
+  const auto start_external
+    = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
+    // Translating a large JSON text takes long, and the node must not wait for it.
+    const auto calls = actors::spawn_at(
+      actors::home_for_app(in.loops), engine, make_external_calls,
+      in.board->get<const service_client_environment*>(), "", in.random.fork());
+    in.board->put(calls);
+    return actors::child_handle{calls};
+  };
+  return {{"service-router", start_router}, {"external-calls", start_external}};
+}
+
+std::string type_of(const google::protobuf::FieldDescriptor& x) {
+  const auto* message = x.message_type();
+  const auto* values = x.enum_type();
+  auto name = message != nullptr  ? message->full_name()
+              : values != nullptr ? values->full_name()
+                                  : std::string{x.type_name()};
+  if (x.is_map())
+    return "map<" + type_of(*message->map_key()) + ", " + type_of(*message->map_value())
+           + ">";
+  return x.is_repeated() ? "repeated " + name : name;
+}
+
+v1::DescribeQuery::Reply rows_of(const service_description& x) {
+  const auto& service = x.service();
+  auto result = v1::DescribeQuery::Reply{};
+  for (auto i = 0; i < service.method_count(); ++i) {
+    const auto& method = *service.method(i);
+    auto& row = *result.add_methods();
+    row.set_name(method.name());
+    row.set_request(method.input_type()->full_name());
+    row.set_reply(method.output_type()->full_name());
+    row.set_idempotent(is_idempotent(method));
+  }
+  for (const auto* message : messages_of(service)) {
+    auto& row = *result.add_messages();
+    row.set_name(message->full_name());
+    for (auto i = 0; i < message->field_count(); ++i) {
+      auto& field = *row.add_fields();
+      field.set_name(message->field(i)->name());
+      field.set_type(type_of(*message->field(i)));
+    }
+  }
+  return result;
+}
+
+/// The actor that calls services for `in`. Null before the node has joined its cluster.
+external_calls_actor calls_of(const parts::asked& in) {
+  return in.node->board->get<external_calls_actor>();
+}
+
+error not_joined() {
+  return fail(
+    ec::wrong_state,
+    "this node has not joined its cluster yet; try again when its status "
+    "is ready");
+}
+
+/// Sends `x`, and passes the answer to `done`.
+template <class Query>
+void call_for(
+  const parts::asked& in, external_call x, const parts::answer<Query>& to,
+  std::function<void(const external_answer&)> done) {
+  x.who = {{}, in.who, parts::rights_of(in.who, in.node->board)};
+  if (const auto calls = calls_of(in))
+    in.self->request(calls, in.deadline, std::move(x)).then(std::move(done), to.failed());
+  else
+    to.fail(not_joined());
+}
+
+/// Returns the end of an error message for a service without providers, else nothing.
+std::string
+service_hint(const std::string& service, const registry::v1::ServicesQuery::Reply& all) {
+  auto names = std::vector<std::string>{};
+  for (const auto& x : all.providers())
+    names.push_back(x.service());
+  const auto guess = nearest(service, names);
+  if (guess == service)
+    return {};
+  return guess.empty() ? "; 'services' lists all" : "; did you mean " + guess + "?";
+}
+
+/// Fails with `why`, followed by `note`. Suggests a name if `service` may be misspelled.
+template <class Query>
+void fail_with_hint(
+  const parts::asked& in, const std::string& service, const error& why,
+  const std::string& note, const parts::answer<Query>& to) {
+  using registry::v1::ServicesQuery;
+  const auto end = [=](const std::string& hint) {
+    to.fail(fail(code_of(why), troupe::sentence_of(why) + hint + note, subject_of(why)));
+  };
+  if (why != ec::unreachable)
+    return end({});
+  in.ask(ServicesQuery{}, [=](const expected<ServicesQuery::Reply>& all) {
+    end(all ? service_hint(service, *all) : std::string{});
+  });
+}
+
+void call(
+  const parts::asked& in, const v1::CallCommand& x,
+  const parts::answer<v1::CallCommand>& to) {
+  auto what = external_call{
+    .service = x.service(),
+    .method = x.method(),
+    .content = x.json(),
+    .idempotent = x.idempotent()};
+  call_for(
+    in, std::move(what), to,
+    [in, to, service = x.service()](const external_answer& answer) {
+      const auto trace = to_string(answer.trace);
+      if (answer.why)
+        return fail_with_hint(in, service, answer.why, " (trace " + trace + ")", to);
+      auto reply = v1::CallCommand::Reply{};
+      reply.set_json(answer.content);
+      reply.set_attempts(answer.attempts);
+      reply.set_took_seconds(std::chrono::duration<double>{answer.took}.count());
+      reply.set_trace(trace);
+      reply.set_stored(answer.stored);
+      to(std::move(reply));
+    });
+}
+
+void invoke(
+  const parts::asked& in, const v1::InvokeCommand& x,
+  const parts::answer<v1::InvokeCommand>& to) {
+  auto what = external_call{
+    .service = x.service(),
+    .method = x.method(),
+    .content = x.request(),
+    .form = content_form::protobuf,
+    .idempotent = x.idempotent()};
+  if (x.has_deadline_ns())
+    what.deadline = duration{x.deadline_ns()};
+  if (!cluster::uuid_from_wire(x.ticket(), what.ticket)) {
+    to.fail(fail(ec::malformed, "a ticket has 16 bytes"));
+    return;
+  }
+  call_for(in, std::move(what), to, [to](const external_answer& answer) {
+    if (answer.why) {
+      to.fail(answer.why);
+      return;
+    }
+    auto reply = v1::InvokeCommand::Reply{};
+    reply.set_reply(answer.content);
+    to(std::move(reply));
+  });
+}
+
+void cancel(
+  const parts::asked& in, const v1::CancelCommand& x,
+  const parts::answer<v1::CancelCommand>& to) {
+  auto ticket = uuid{};
+  if (const auto calls = calls_of(in);
+      calls && cluster::uuid_from_wire(x.ticket(), ticket))
+    in.self->send(calls, cancel_external_call{ticket});
+  to({});
+}
+
+void describe(
+  const parts::asked& in, const v1::DescribeQuery& x,
+  const parts::answer<v1::DescribeQuery>& to) {
+  const auto calls = calls_of(in);
+  if (!calls) {
+    to.fail(not_joined());
+    return;
+  }
+  in.self->request(calls, in.deadline, describe_service{x.service()})
+    .then(
+      [to, service = x.service()](const description_ptr& found) {
+        if (found)
+          to(rows_of(*found));
+        else
+          to.fail(fail(
+            ec::not_found, service
+                             + " offers no description: its program does not "
+                               "declare it in a .proto file"));
+      },
+      [in, to, service = x.service()](const error& why) {
+        fail_with_hint(in, service, actors::ours(why), {}, to);
+      });
+}
+
+const auto stored_note = std::string{
+  "No provider has answered. The call is stored, and will be repeated until it "
+  "succeeds."};
+
+constexpr auto idempotent_flag = std::string_view{"--idempotent"};
+
+expected<v1::CallCommand> ask_call(const parts::invocation& typed) {
+  auto result = v1::CallCommand{};
+  result.set_service(typed.arguments[0]);
+  result.set_method(typed.arguments[1]);
+  result.set_json(typed.arguments.size() > 2 ? typed.arguments[2] : "{}");
+  result.set_idempotent(typed.has_flag(idempotent_flag));
+  if (!parts::is_json(result.json()))
+    return fail(
+      ec::invalid_argument,
+      "'" + result.json() + R"(' is not JSON; write it as {"field": "value"})");
+  return result;
+}
+
+expected<parts::shown>
+view_call(const v1::CallCommand::Reply& x, const parts::invocation&) {
+  if (!parts::is_json(x.json()))
+    return fail(ec::malformed, "the service's reply is not JSON");
+  auto text = parts::text_table{{{}}, {}, {}};
+  auto lines = std::istringstream{parts::indented_json(x.json())};
+  for (auto line = std::string{}; std::getline(lines, line);)
+    text.rows.push_back({{line}});
+  if (x.stored())
+    text.rows.push_back({{stored_note}});
+  const auto tries
+    = x.attempts() == 1 ? "" : ", " + std::to_string(x.attempts()) + " attempts";
+  text.rows.push_back(
+    {{parts::readable_seconds(x.took_seconds()) + tries + ", trace " + x.trace(),
+      tone::faint}});
+  return parts::shown{
+    R"({"reply":)" + x.json() + R"(,"attempts":)" + std::to_string(x.attempts())
+      + R"(,"took_seconds":)" + to_text(x.took_seconds()) + R"(,"trace":)"
+      + parts::json_text(x.trace()) + (x.stored() ? R"(,"stored":true})" : "}"),
+    std::move(text)};
+}
+
+expected<v1::DescribeQuery> ask_describe(const parts::invocation& typed) {
+  auto result = v1::DescribeQuery{};
+  result.set_service(typed.arguments[0]);
+  return result;
+}
+
+parts::shown view_describe(const v1::DescribeQuery::Reply& x, const parts::invocation&) {
+  auto text = parts::text_table{{{}, {}}, {}, "no methods"};
+  for (const auto& method : x.methods())
+    text.rows.push_back(
+      {{method.name() + "(" + method.request() + ") returns (" + method.reply() + ")"},
+       {method.idempotent() ? "idempotent" : "", tone::faint}});
+  for (const auto& message : x.messages()) {
+    text.rows.push_back({{message.name()}, {}});
+    for (const auto& field : message.fields())
+      text.rows.push_back({{"  " + field.type() + " " + field.name()}, {}});
+  }
+  return {parts::to_json(x), std::move(text)};
+}
+
+std::vector<parts::question> call_questions() {
+  return {
+    parts::using_services(parts::answering(call)),
+    parts::using_services(parts::answering(invoke)),
+    parts::using_services(parts::answering(cancel)),
+    parts::seeing(parts::using_services(parts::answering(describe)))};
+}
+
+} // namespace
+
+parts::part calls_part() {
+  return {
+    .name = "router",
+    .stage = parts::part_stage::member,
+    .needs = {"registry", "data"},
+    .config
+    = {schema_of<call_config>(), schema_of<balance_config>(), schema_of<health_config>(),
+       schema_of<retry_budget_config>(), schema_of<routing_config>()},
+    .register_codecs = register_codecs,
+    .children = calls_children,
+    .questions = call_questions(),
+    .commands
+    = {{.name = "call",
+        .parameters
+        = {{"SERVICE", "service", true}, {"METHOD", "", true}, {"JSON"}},
+        .flags = {{idempotent_flag}},
+        .about = "call a method of a service",
+        .details
+        = "JSON has the request's fields: call mall.Inventory Stock {\"item\": \"7\"}. "
+          "Without it the request is empty.\n"
+          "'describe SERVICE' lists methods and fields.\n"
+          "With --idempotent the call may run twice, so it is retried on another provider "
+          "when one fails. Methods that are idempotent in their .proto file do not need it.",
+        .effect = parts::command_effect::cluster,
+        .run = parts::showing(ask_call, view_call)},
+       {.name = "describe",
+        .parameters = {{"SERVICE", "service", true}},
+        .about = "list the methods of a service, and the fields of their messages",
+        .run = parts::showing(ask_describe, view_describe)}},
+  };
+}
+
+} // namespace troupe::router

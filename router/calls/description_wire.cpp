@@ -1,0 +1,260 @@
+#include "router/calls/description_wire.hpp"
+
+#include "actors/base/nearest.hpp"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include <google/protobuf/descriptor.pb.h>
+#include <google/protobuf/struct.pb.h>
+#include <google/protobuf/unknown_field_set.h>
+#include <google/protobuf/util/json_util.h>
+#include <google/protobuf/util/type_resolver_util.h>
+
+namespace troupe::router {
+
+namespace {
+
+namespace protobuf = google::protobuf;
+using protobuf::Descriptor;
+
+constexpr auto type_prefix = "type.googleapis.com";
+
+std::string url_of(const Descriptor& x) {
+  return std::string{type_prefix} + "/" + x.full_name();
+}
+
+/// Adds `x` after the files that it imports.
+void add_file(
+  const protobuf::FileDescriptor& x, std::set<const protobuf::FileDescriptor*>& added,
+  protobuf::FileDescriptorSet& out) {
+  if (!added.insert(&x).second)
+    return;
+  for (auto i = 0; i < x.dependency_count(); ++i)
+    add_file(*x.dependency(i), added, out);
+  x.CopyTo(out.add_file());
+}
+
+/// Keeps the first error of a file.
+class first_problem final : public protobuf::DescriptorPool::ErrorCollector {
+public:
+  void AddError(
+    const std::string& /*file*/, const std::string& element,
+    const protobuf::Message* /*what*/, ErrorLocation /*where*/,
+    const std::string& why) override {
+    if (text.empty())
+      text = element + ": " + why;
+  }
+
+  std::string text;
+};
+
+std::vector<std::string> field_names(const Descriptor& x) {
+  auto result = std::vector<std::string>{};
+  for (auto i = 0; i < x.field_count(); ++i)
+    result.push_back(x.field(i)->name());
+  return result;
+}
+
+std::string joined(const std::vector<std::string>& words) {
+  auto result = std::string{};
+  for (const auto& word : words)
+    result += (result.empty() ? "" : ", ") + word;
+  return result;
+}
+
+std::string unknown_field(const Descriptor& in, const std::string& name) {
+  const auto known = field_names(in);
+  return in.full_name() + " has no field '" + name + "'; "
+         + (known.empty() ? "it has none" : "it has: " + joined(known));
+}
+
+const protobuf::FieldDescriptor*
+find_field(const Descriptor& in, const std::string& name) {
+  if (const auto* found = in.FindFieldByName(name))
+    return found;
+  for (auto i = 0; i < in.field_count(); ++i)
+    if (in.field(i)->json_name() == name)
+      return in.field(i);
+  return nullptr;
+}
+
+/// Says which field of the JSON object `x` does not exist, or returns an empty text.
+std::string wrong_field(const protobuf::Struct& x, const Descriptor& type) {
+  for (const auto& [name, value] : x.fields()) {
+    const auto* field = find_field(type, name);
+    if (field == nullptr)
+      return unknown_field(type, name);
+    const auto* inner = field->message_type();
+    // JSON has other forms for maps and for the messages of Protobuf itself.
+    if (
+      inner == nullptr || field->is_map()
+      || inner->full_name().starts_with("google.protobuf."))
+      continue;
+    if (value.has_struct_value())
+      if (auto wrong = wrong_field(value.struct_value(), *inner); !wrong.empty())
+        return wrong;
+    for (const auto& each : value.list_value().values())
+      if (auto wrong = wrong_field(each.struct_value(), *inner); !wrong.empty())
+        return wrong;
+  }
+  return {};
+}
+
+std::string why_not(const std::string& json, const Descriptor& type) {
+  auto value = protobuf::Value{};
+  if (const auto status = protobuf::util::JsonStringToMessage(json, &value); !status.ok())
+    return R"(the request is not valid JSON; write it as {"field": "value"}: )"
+           + std::string{status.message()};
+  if (!value.has_struct_value())
+    return R"(the request must be a JSON object: {"field": "value"})";
+  return wrong_field(value.struct_value(), type);
+}
+
+void add_messages(const Descriptor& x, std::vector<const Descriptor*>& out) {
+  if (std::ranges::find(out, &x) != out.end())
+    return;
+  if (!x.options().map_entry())
+    out.push_back(&x);
+  for (auto i = 0; i < x.field_count(); ++i)
+    if (const auto* inner = x.field(i)->message_type())
+      add_messages(*inner, out);
+}
+
+/// The number of the option `routable` in troupe/options.proto.
+constexpr auto routable_option = 51'511;
+
+/// Reads the option from its bytes, because the program may not know its definition.
+bool is_routable(const protobuf::FieldDescriptor& x) {
+  auto options = protobuf::UnknownFieldSet{};
+  if (!options.ParseFromString(x.options().SerializeAsString()))
+    return false;
+  for (auto i = 0; i < options.field_count(); ++i)
+    if (const auto& each = options.field(i); each.number() == routable_option)
+      return each.type() == protobuf::UnknownField::TYPE_VARINT && each.varint() != 0;
+  return false;
+}
+
+std::vector<registry::routable_field>
+routable_fields(const protobuf::ServiceDescriptor& x) {
+  using field = protobuf::FieldDescriptor;
+  auto result = std::vector<registry::routable_field>{};
+  for (auto i = 0; i < x.method_count(); ++i) {
+    const auto& request = *x.method(i)->input_type();
+    for (auto j = 0; j < request.field_count(); ++j)
+      if (const auto& each = *request.field(j); is_routable(each))
+        result.push_back(
+          {x.method(i)->name(), each.name(), static_cast<std::uint32_t>(each.number()),
+           each.type() == field::TYPE_STRING ? registry::field_kind::text
+           : each.type() == field::TYPE_BOOL ? registry::field_kind::truth
+                                             : registry::field_kind::number});
+  }
+  return result;
+}
+
+} // namespace
+
+service_definition with_description(service_definition x) {
+  auto files = protobuf::FileDescriptorSet{};
+  auto added = std::set<const protobuf::FileDescriptor*>{};
+  if (
+    const auto* service = protobuf::DescriptorPool::generated_pool()->FindServiceByName(
+      x.name.interface_name)) {
+    add_file(*service->file(), added, files);
+    x.routable = routable_fields(*service);
+  }
+  const auto describe = method_definition{
+    std::string{describe_method}, true,
+    [text = files.SerializeAsString()](
+      const invocation& /*call*/, const responder& respond) { respond(text); }};
+  x.methods.push_back(describe);
+  if (x.make_methods)
+    x.make_methods = [make = std::move(x.make_methods), describe](service_runtime& in) {
+      auto result = make(in);
+      result.push_back(describe);
+      return result;
+    };
+  return x;
+}
+
+expected<std::shared_ptr<const service_description>>
+service_description::read(const std::string& name, const std::string& files) {
+  const auto broken = [&](const std::string& why) {
+    return fail(ec::malformed, "the description of " + name + " is wrong: " + why);
+  };
+  auto set = protobuf::FileDescriptorSet{};
+  if (!set.ParseFromString(files))
+    return broken("it does not parse");
+  auto result = std::shared_ptr<service_description>{new service_description};
+  for (const auto& file : set.file()) {
+    auto problem = first_problem{};
+    if (result->pool_.BuildFileCollectingErrors(file, &problem) == nullptr)
+      return broken(problem.text);
+  }
+  result->service_ = result->pool_.FindServiceByName(name);
+  if (result->service_ == nullptr)
+    return broken("the service is missing");
+  result->types_.reset(
+    protobuf::util::NewTypeResolverForDescriptorPool(type_prefix, &result->pool_));
+  return {std::move(result)};
+}
+
+expected<const protobuf::MethodDescriptor*>
+service_description::find(const std::string& method) const {
+  if (const auto* found = service_->FindMethodByName(method))
+    return found;
+  auto known = std::vector<std::string>{};
+  for (auto i = 0; i < service_->method_count(); ++i)
+    known.push_back(service_->method(i)->name());
+  const auto guess = nearest(method, known);
+  return fail(
+    ec::not_found,
+    service_->full_name() + " has no method '" + method + "'; "
+      + (guess.empty() ? "it has: " + joined(known) : "did you mean '" + guess + "'?"));
+}
+
+expected<std::string> service_description::request_from_json(
+  const protobuf::MethodDescriptor& method, const std::string& json) const {
+  const auto& type = *method.input_type();
+  auto result = std::string{};
+  const auto status
+    = protobuf::util::JsonToBinaryString(types_.get(), url_of(type), json, &result);
+  if (status.ok())
+    return result;
+  auto why = why_not(json, type);
+  if (why.empty())
+    why = "not a " + type.full_name() + ": " + std::string{status.message()};
+  return fail(ec::invalid_argument, why);
+}
+
+expected<std::string> service_description::reply_to_json(
+  const protobuf::MethodDescriptor& method, const std::string& reply) const {
+  const auto& type = *method.output_type();
+  auto options = protobuf::util::JsonPrintOptions{};
+  options.always_print_primitive_fields = true;
+  options.preserve_proto_field_names = true;
+  auto result = std::string{};
+  const auto status = protobuf::util::BinaryToJsonString(
+    types_.get(), url_of(type), reply, &result, options);
+  if (status.ok())
+    return result;
+  return fail(
+    ec::malformed,
+    "the reply is not a " + type.full_name() + ": " + std::string{status.message()});
+}
+
+bool is_idempotent(const protobuf::MethodDescriptor& x) {
+  return x.options().idempotency_level() != protobuf::MethodOptions::IDEMPOTENCY_UNKNOWN;
+}
+
+std::vector<const Descriptor*> messages_of(const protobuf::ServiceDescriptor& x) {
+  auto result = std::vector<const Descriptor*>{};
+  for (auto i = 0; i < x.method_count(); ++i) {
+    add_messages(*x.method(i)->input_type(), result);
+    add_messages(*x.method(i)->output_type(), result);
+  }
+  return result;
+}
+
+} // namespace troupe::router

@@ -1,0 +1,72 @@
+/// Describes a service: its methods, and the fields of their messages.
+///
+/// Each provider offers the .proto file of its service (`with_description`). Whoever has
+/// read it can translate requests and replies between JSON and Protobuf, without having
+/// been compiled for this service.
+#pragma once
+
+#include "actors/base/error.hpp"
+#include "router/calls/service.hpp"
+
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <google/protobuf/descriptor.h>
+#include <google/protobuf/util/type_resolver.h>
+
+namespace troupe::router {
+
+/// The method that returns the description of its service, a serialized
+/// google.protobuf.FileDescriptorSet. No method in a .proto file can have this name.
+inline constexpr auto describe_method = std::string_view{"troupe.describe"};
+
+/// Adds `describe_method` to a service, and the fields that its .proto file declares as
+/// routable. The method returns nothing if the program has no such file.
+[[nodiscard]] service_definition with_description(service_definition x);
+
+/// Immutable.
+class service_description {
+public:
+  /// Reads what `describe_method` of the service `name` has returned. Fails with
+  /// ec::malformed.
+  [[nodiscard]] static expected<std::shared_ptr<const service_description>>
+  read(const std::string& name, const std::string& files);
+
+  service_description(const service_description&) = delete;
+  service_description& operator=(const service_description&) = delete;
+
+  /// Fails with ec::not_found, naming the most similar method.
+  [[nodiscard]] expected<const google::protobuf::MethodDescriptor*>
+  find(const std::string& method) const;
+
+  /// Translates the fields of a request to Protobuf. Fails with ec::invalid_argument,
+  /// naming the wrong field and the valid ones.
+  [[nodiscard]] expected<std::string> request_from_json(
+    const google::protobuf::MethodDescriptor& method, const std::string& json) const;
+
+  /// Translates a reply to JSON. Fails with ec::malformed.
+  [[nodiscard]] expected<std::string> reply_to_json(
+    const google::protobuf::MethodDescriptor& method, const std::string& reply) const;
+
+  [[nodiscard]] const google::protobuf::ServiceDescriptor& service() const {
+    return *service_;
+  }
+
+private:
+  service_description() = default;
+
+  google::protobuf::DescriptorPool pool_;
+  const google::protobuf::ServiceDescriptor* service_ = nullptr;
+  std::unique_ptr<google::protobuf::util::TypeResolver> types_;
+};
+
+/// Whether a call may be executed twice, according to the .proto file.
+[[nodiscard]] bool is_idempotent(const google::protobuf::MethodDescriptor& x);
+
+/// The messages that the methods of a service use, also as fields, each once.
+[[nodiscard]] std::vector<const google::protobuf::Descriptor*>
+messages_of(const google::protobuf::ServiceDescriptor& x);
+
+} // namespace troupe::router

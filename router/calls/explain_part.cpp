@@ -1,0 +1,93 @@
+#include "actors/parts/view.hpp"
+#include "cluster/membership/ask_member_actor.hpp"
+#include "router/calls/admin.pb.h"
+#include "router/calls/external_calls_actor.hpp"
+#include "router/calls/parts.hpp"
+
+#include <sstream>
+#include <utility>
+
+namespace troupe::router {
+
+namespace {
+
+using explained = parts::answer<v1::ExplainQuery>;
+
+void explain_here(
+  const parts::asked& in, const v1::ExplainQuery& x, const explained& to) {
+  const auto calls = in.node->board->get<external_calls_actor>();
+  if (!calls) {
+    to.fail(fail(
+      ec::wrong_state, "this node has not joined its cluster yet; try again when its "
+                       "status is ready"));
+    return;
+  }
+  in.self
+    ->request(
+      calls, in.deadline, explain_call{x.service(), x.method(), x.caller(), x.json()})
+    .then(
+      [to](std::string& text) {
+        auto reply = v1::ExplainQuery::Reply{};
+        reply.set_text(std::move(text));
+        to(std::move(reply));
+      },
+      to.failed());
+}
+
+void explain(const parts::asked& in, const v1::ExplainQuery& x, const explained& to) {
+  if (x.from().empty()) {
+    explain_here(in, x, to);
+    return;
+  }
+  auto question = x;
+  question.clear_from();
+  cluster::ask_member(in, x.from(), question, to);
+}
+
+constexpr auto caller_flag = std::string_view{"--caller"};
+constexpr auto from_flag = std::string_view{"--from"};
+
+expected<v1::ExplainQuery> ask_explain(const parts::invocation& typed) {
+  auto result = v1::ExplainQuery{};
+  result.set_service(typed.arguments[0]);
+  result.set_method(typed.arguments[1]);
+  if (typed.arguments.size() > 2)
+    result.set_json(typed.arguments[2]);
+  result.set_caller(typed.value_of(caller_flag));
+  result.set_from(typed.value_of(from_flag));
+  return result;
+}
+
+parts::shown view_explain(const v1::ExplainQuery::Reply& x, const parts::invocation&) {
+  auto text = parts::text_table{{{}}, {}, {}};
+  auto lines = std::istringstream{x.text()};
+  for (auto line = std::string{}; std::getline(lines, line);)
+    text.rows.push_back({{line}});
+  return {parts::to_json(x), std::move(text)};
+}
+
+} // namespace
+
+parts::part explain_part() {
+  return {
+    .name = "explain",
+    .stage = parts::part_stage::member,
+    .needs = {"router"},
+    .questions = {parts::seeing(parts::answering(explain))},
+    .commands
+    = {{.name = "explain",
+        .parameters
+        = {{"SERVICE", "service", true}, {"METHOD", "", true}, {"JSON"}},
+        .flags = {{caller_flag, "SERVICE"}, {from_flag, "NODE"}},
+        .about = "show how a node chooses a provider for a call",
+        .details
+        = "Lists the providers, what each rule does, who is left out because it fails, the "
+          "settings of the method, and the choice.\n"
+          "JSON has the request's fields, which rules may use. --caller names the service "
+          "that calls; without it, the call comes from outside of the cluster. --from names "
+          "the node that calls; without it, this is the connected one.",
+        .run = parts::showing(ask_explain, view_explain)}},
+  };
+}
+
+} // namespace troupe::router

@@ -1,0 +1,333 @@
+#include "router/calls/external_calls_actor.hpp"
+
+#include "router/calls/caller_name.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include <caf/send.hpp>
+
+namespace troupe::router {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+// After this time, a node uses the new description of a provider that was upgraded.
+constexpr auto description_age_max = duration{5s};
+
+constexpr std::size_t descriptions_max = 1'000;
+
+/// A call that has begun.
+struct begun_call {
+  external_call what;
+  trace_id trace;
+  time_point since;
+  std::function<void(external_answer)> done;
+
+  /// @param usual_limit Applies if the call has none of its own. None: `call_table` finds out.
+  [[nodiscard]] call_request
+  request(std::optional<duration> usual_limit, time_point now) const {
+    auto limit = what.deadline ? what.deadline : usual_limit;
+    if (limit)
+      limit = std::max(*limit - (now - since), duration::zero());
+    return {
+      .method = what.method,
+      .content = what.content,
+      .form = what.form,
+      .idempotent = what.idempotent,
+      .trace = trace,
+      .deadline = limit,
+      .attachments = what.attachments,
+      .id = what.id,
+      .from_outbox = what.from_outbox};
+  }
+
+  /// Returns an error if the caller may not use the service.
+  [[nodiscard]] error refusal() const {
+    const auto service = registry::parse_service_name(what.service);
+    if (!service)
+      return service.error();
+    const auto name = to_string(*service);
+    return permits(what.who.rights, actors::right::call, name)
+             ? error{}
+             : fail(
+               ec::unauthorized,
+               "the rights of " + what.who.name + " do not include calls of " + name);
+  }
+
+  void end(expected<call_answer> x, time_point now) const {
+    auto result = external_answer{};
+    result.trace = trace;
+    result.took = now - since;
+    if (x) {
+      result.content = std::move(x->content);
+      result.attempts = x->attempts;
+      result.stored = x->stored;
+    } else {
+      result.why = std::move(x.error());
+    }
+    done(std::move(result));
+  }
+};
+
+} // namespace
+
+void external_calls_state::start(
+  const service_client_environment* environment, std::string caller,
+  random_source random) {
+  environment_ = environment;
+  traces_ = random.fork();
+  calls_.emplace(
+    environment, std::move(caller), random, caf::actor_cast<service_client_parts>(self_));
+}
+
+void external_calls_state::call(
+  external_call x, std::function<void(external_answer)> done) {
+  const auto trace = x.trace.value().nil() ? trace_id{traces_->draw_uuid()} : x.trace;
+  if (!x.from_outbox) { // Its first attempt has done this.
+    set_caller(x.attachments, x.who.name);
+    if (!x.key.empty() && !x.who.name.empty()) // Others may choose the same key.
+      x.key = x.who.name + '\n' + x.key;
+  }
+  const auto begun = std::make_shared<const begun_call>(begun_call{
+    std::move(x), trace, environment_->context->clock->now(), std::move(done)});
+  const auto end = [this, begun](expected<call_answer> answer) {
+    by_ticket_.erase(begun->what.ticket);
+    begun->end(std::move(answer), environment_->context->clock->now());
+  };
+  const auto& what = begun->what;
+  if (auto why = begun->refusal())
+    return end(std::move(why));
+  // A setting of the service may change the limit while the description is fetched.
+  const auto request = [this, begun] {
+    return begun->request(
+      calls_->deadline_of(begun->what.service, begun->what.method),
+      environment_->context->clock->now());
+  };
+  if (what.form == content_form::protobuf) {
+    if (!what.ticket.nil())
+      by_ticket_[what.ticket] = {};
+    const auto id = send(what.service, what.key, request(), end);
+    if (const auto found = by_ticket_.find(what.ticket); found != by_ticket_.end())
+      found->second = id; // It has not ended yet.
+    return;
+  }
+  const auto refuse = [this, begun, end](const error& why) {
+    environment_->context->log.debug(
+      "a call was not sent", "trace", begun->trace, "service", begun->what.service,
+      "method", begun->what.method, "why", why);
+    end(why);
+  };
+  const auto translate = [this, begun, end, refuse,
+                          request](const expected<description_ptr>& found) {
+    auto order = request();
+    const auto& call = begun->what;
+    // If nobody can be reached, the call may still be stored as it is.
+    const auto is_silent
+      = !found
+        && (found.error() == ec::unreachable || found.error() == ec::deadline_exceeded);
+    if (!found && !is_silent) {
+      refuse(found.error());
+      return;
+    }
+    const auto description = found ? *found : nullptr;
+    if (!description) { // The provider translates.
+      send(call.service, call.key, std::move(order), end);
+      return;
+    }
+    const auto method = description->find(call.method);
+    if (!method) {
+      refuse(method.error());
+      return;
+    }
+    auto content = description->request_from_json(**method, call.content);
+    if (!content) {
+      refuse(content.error());
+      return;
+    }
+    order.content = std::move(*content);
+    order.form = content_form::protobuf;
+    order.idempotent = order.idempotent || is_idempotent(**method);
+    send(
+      call.service, call.key, std::move(order),
+      [description, method = *method, end](expected<call_answer> answer) {
+        if (answer) {
+          auto json = description->reply_to_json(*method, answer->content);
+          if (!json) {
+            end(std::move(json.error()));
+            return;
+          }
+          answer->content = std::move(*json);
+        }
+        end(std::move(answer));
+      });
+  };
+  describe(what.service, request(), translate);
+}
+
+void external_calls_state::cancel(const uuid& ticket) {
+  if (const auto found = by_ticket_.find(ticket); found != by_ticket_.end())
+    calls_->cancel(call_id{found->second}); // A copy: this erases the entry.
+  tell_idle();
+}
+
+void external_calls_state::describe(
+  const std::string& service, call_request how, description_receiver done) {
+  const auto now = environment_->context->clock->now();
+  if (const auto known = descriptions_.find(service);
+      known != descriptions_.end() && now - known->second.since < description_age_max) {
+    done(known->second.what);
+    return;
+  }
+  const auto parsed = registry::parse_service_name(service);
+  if (!parsed) {
+    done(parsed.error());
+    return;
+  }
+  how.method = describe_method;
+  how.content.clear();
+  how.form = content_form::protobuf;
+  how.idempotent = true;
+  how.trace = {}; // It is not a part of the call.
+  how.id = {};    // The provider would answer the call with the description.
+  send(
+    service, {}, std::move(how),
+    [this, service, interface_name = parsed->interface_name,
+     done = std::move(done)](const expected<call_answer>& answer) {
+      auto what = description_ptr{};
+      if (answer && !answer->content.empty()) {
+        auto read = service_description::read(interface_name, answer->content);
+        if (!read) {
+          done(std::move(read.error()));
+          return;
+        }
+        what = std::move(*read);
+      } else if (
+        !answer && answer.error() != ec::not_found) { // Earlier versions have none.
+        done(answer.error());
+        return;
+      }
+      if (descriptions_.size() >= descriptions_max)
+        descriptions_.clear();
+      descriptions_[service] = {what, environment_->context->clock->now()};
+      done(std::move(what));
+    });
+}
+
+call_id external_calls_state::send(
+  const std::string& service, const std::string& key, call_request what,
+  call_ended done) {
+  const auto parsed = registry::parse_service_name(service);
+  if (!parsed)
+    done(parsed.error());
+  else if (key.empty())
+    return calls_->call(to_string(*parsed), std::move(what), std::move(done));
+  else
+    calls_->call_once(to_string(*parsed), key, std::move(what), std::move(done));
+  return {};
+}
+
+template <class Event>
+void external_calls_state::hear(Event& x) {
+  calls_->on(x);
+  tell_idle();
+}
+
+void external_calls_state::tick(std::uint64_t number) {
+  calls_->tick(number);
+  tell_idle();
+}
+
+caf::result<std::string> external_calls_state::explain(const explain_call& x) {
+  const auto parsed = registry::parse_service_name(x.service);
+  if (!parsed)
+    return parsed.error();
+  auto promise = self_->make_response_promise<std::string>();
+  auto tell = [this, x, service = to_string(*parsed),
+               promise](const expected<std::string>& content) mutable {
+    if (!content) {
+      promise.deliver(content.error());
+      return;
+    }
+    calls_->explain(
+      service, {.method = x.method, .content = *content}, x.caller,
+      [promise](expected<std::string> text) mutable {
+        if (text)
+          promise.deliver(std::move(*text));
+        else
+          promise.deliver(std::move(text.error()));
+      });
+  };
+  if (x.json.empty()) {
+    tell(std::string{});
+    return promise;
+  }
+  describe(
+    to_string(*parsed), {}, [x, tell](const expected<description_ptr>& found) mutable {
+      if (!found)
+        return tell(found.error());
+      if (!*found)
+        return tell(fail(
+          ec::not_found, x.service
+                           + " offers no description, so its requests cannot be "
+                             "read; leave the JSON out"));
+      const auto method = (*found)->find(x.method);
+      tell(
+        method ? (*found)->request_from_json(**method, x.json)
+               : expected<std::string>{method.error()});
+    });
+  return promise;
+}
+
+caf::result<caf::ok_atom> external_calls_state::await_idle() {
+  const auto promise = self_->make_response_promise<caf::ok_atom>();
+  idle_awaited_.push_back(promise);
+  tell_idle();
+  return promise;
+}
+
+void external_calls_state::tell_idle() {
+  if (!idle_awaited_.empty() && calls_->calls_count() == 0)
+    for (auto& promise : std::exchange(idle_awaited_, {}))
+      promise.deliver(caf::ok_atom_v);
+}
+
+external_calls_actor::behavior_type make_external_calls(
+  external_calls_actor::stateful_pointer<external_calls_state> self,
+  const service_client_environment* environment, std::string caller,
+  random_source random) {
+  actors::install_defaults(self, environment->context);
+  auto* state = &self->state;
+  state->start(environment, std::move(caller), random);
+  return {
+    [self, state](external_call& x) {
+      auto promise = self->make_response_promise<external_answer>();
+      state->call(std::move(x), [promise](external_answer answer) mutable {
+        promise.deliver(std::move(answer));
+      });
+      return promise;
+    },
+    [state](external_order& x) { state->call(std::move(x.what), std::move(x.done)); },
+    [self, state](const describe_service& x) {
+      auto promise = self->make_response_promise<description_ptr>();
+      state->describe(x.service, {}, [promise](expected<description_ptr> found) mutable {
+        if (found)
+          promise.deliver(std::move(*found));
+        else
+          promise.deliver(std::move(found.error()));
+      });
+      return promise;
+    },
+    [state](const cancel_external_call& x) { state->cancel(x.ticket); },
+    [state](const explain_call& x) { return state->explain(x); },
+    [state](atom::idle) { return state->await_idle(); },
+    [state](const routes_changed& x) { state->hear(x); },
+    [state](const provider_lost& x) { state->hear(x); },
+    [state](invocation_result& x) { state->hear(x); },
+    [state](caf::tick_atom, std::uint64_t number) { state->tick(number); },
+  };
+}
+
+} // namespace troupe::router

@@ -1,0 +1,167 @@
+/// Calls services for clients that are not nodes: HTTP and Redis clients, shells, and
+/// programs with a `troupe::connection`.
+///
+/// Requests and replies can be JSON. The actor translates them with the description that a
+/// provider offers (description_wire.hpp), which it fetches again every few seconds. If a
+/// service offers none, its provider translates.
+#pragma once
+
+#include "actors/access/rights.hpp"
+#include "actors/engine/behavior.hpp"
+#include "router/calls/call_table.hpp"
+#include "router/calls/description_wire.hpp"
+#include "router/calls/messages.hpp"
+#include "router/calls/service_client.hpp"
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <caf/stateful_actor.hpp>
+#include <caf/typed_event_based_actor.hpp>
+#include <caf/typed_response_promise.hpp>
+
+namespace troupe::router {
+
+struct external_call {
+  std::string service; ///< interface, or group/interface:version
+  std::string method;
+  std::string content;
+  content_form form = content_form::json; ///< Of the request and of the reply.
+
+  /// The call may be executed twice, even if the .proto file does not say so.
+  bool idempotent = false;
+
+  /// Calls with the same key, service and method are one call, which is executed once by
+  /// each provider at most. Repeats go to the same provider for as long as the providers
+  /// do not change. Empty: the call is different from all others.
+  std::string key{};
+
+  std::optional<duration> deadline{}; ///< Replaces the setting `call.deadline`.
+  router::attachments attachments{};
+  trace_id trace{}; ///< Nil: the call begins a trace.
+
+  actors::client_identity
+    who{}; ///< The call fails if its rights do not cover the service.
+
+  uuid ticket{};               ///< For `cancel_external_call`; nil: nobody cancels it.
+  bool from_outbox = false;    ///< See `call_request`.
+  std::optional<call_id> id{}; ///< Replaces the id that follows from `key`.
+};
+
+struct external_answer {
+  error why; ///< None if the call has succeeded.
+  std::string content;
+  std::uint32_t attempts = 0;
+  duration took{};
+  trace_id trace;
+  bool stored = false; ///< See `call_answer`.
+};
+
+/// A call of something that is no actor.
+struct external_order {
+  external_call what;
+  std::function<void(const external_answer&)> done; ///< Called once. Must not block.
+};
+
+/// Ignored if there is no such call.
+struct cancel_external_call {
+  uuid ticket;
+};
+
+/// Null if the service offers none.
+using description_ptr = std::shared_ptr<const service_description>;
+
+struct describe_service {
+  std::string service;
+};
+
+struct explain_call {
+  std::string service;
+  std::string method;
+  std::string caller; ///< The service that calls; empty: the call comes from outside.
+  std::string json;   ///< The request; may be empty.
+};
+
+using external_calls_actor = caf::typed_actor<
+  // Failures of the call are part of the answer.
+  caf::replies_to<external_call>::with<external_answer>, caf::reacts_to<external_order>,
+  // Only calls in Protobuf can be cancelled.
+  caf::reacts_to<cancel_external_call>,
+  // Fails as a call does.
+  caf::replies_to<describe_service>::with<description_ptr>,
+  // Says how a provider would be chosen.
+  caf::replies_to<explain_call>::with<std::string>,
+  // Answers when no call is under way.
+  caf::replies_to<atom::idle>::with<caf::ok_atom>,
+  // See service_client_parts.
+  caf::reacts_to<routes_changed>, caf::reacts_to<provider_lost>,
+  caf::reacts_to<invocation_result>, caf::reacts_to<caf::tick_atom, std::uint64_t>>;
+
+class external_calls_state {
+public:
+  static inline constexpr const char* name = "external-calls";
+  using pointer = external_calls_actor::stateful_pointer<external_calls_state>;
+
+  explicit external_calls_state(pointer self) : self_{self} {}
+
+  void start(
+    const service_client_environment* environment, std::string caller,
+    random_source random);
+
+  void call(external_call x, std::function<void(external_answer)> done);
+  void cancel(const uuid& ticket);
+
+  using description_receiver = std::function<void(expected<description_ptr>)>;
+  void describe(const std::string& service, call_request how, description_receiver done);
+
+  caf::result<std::string> explain(const explain_call& x);
+  caf::result<caf::ok_atom> await_idle();
+
+  /// Passes `x` to the client.
+  template <class Event>
+  void hear(Event& x);
+  void tick(std::uint64_t number);
+
+private:
+  struct known_description {
+    description_ptr what;
+    time_point since;
+  };
+
+  call_id send(
+    const std::string& service, const std::string& key, call_request what,
+    call_ended done);
+  void tell_idle();
+
+  pointer self_;
+  const service_client_environment* environment_ = nullptr;
+  std::optional<random_source> traces_;
+  std::map<std::string, known_description> descriptions_;
+  std::map<uuid, call_id> by_ticket_; // Calls that can be cancelled.
+  std::vector<caf::typed_response_promise<caf::ok_atom>> idle_awaited_;
+  std::optional<service_client> calls_;
+};
+
+/// Spawn function.
+/// @param caller The service for which the calls are made; empty: for somebody outside of the
+/// cluster.
+/// @pre `environment` outlives the actor.
+external_calls_actor::behavior_type make_external_calls(
+  external_calls_actor::stateful_pointer<external_calls_state> self,
+  const service_client_environment* environment, std::string caller,
+  random_source random);
+
+} // namespace troupe::router
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::external_call)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::external_answer)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::external_order)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::cancel_external_call)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::describe_service)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::explain_call)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::description_ptr)

@@ -1,0 +1,57 @@
+#include "router/calls/keyed_calls.hpp"
+
+#include "actors/base/assert.hpp"
+
+namespace troupe::router {
+
+namespace {
+
+std::size_t size_of(const invocation_result& x) {
+  return x.content.size() + x.why.size();
+}
+
+} // namespace
+
+keyed_calls::known_call keyed_calls::find(const call_id& x) const {
+  const auto found = calls_.find(x);
+  if (found == calls_.end())
+    return {};
+  return {found->second ? verdict::finished : verdict::running, found->second};
+}
+
+void keyed_calls::started(const call_id& x) {
+  const auto is_new = calls_.emplace(x, std::nullopt).second;
+  TROUPE_ASSERT(is_new);
+}
+
+void keyed_calls::finished(const invocation_result& x, time_point now) {
+  auto& call = calls_.at(x.id);
+  TROUPE_ASSERT(!call);
+  call = x;
+  bytes_ += size_of(x);
+  finished_.push_back({x.id, now});
+  while (bytes_ > bytes_max_ && deleted_count_ < finished_.size())
+    delete_oldest_result();
+}
+
+void keyed_calls::delete_oldest_result() {
+  auto& call = *calls_.at(finished_.at(deleted_count_++).id);
+  bytes_ -= size_of(call);
+  call.outcome = outcome::failed;
+  call.content.clear();
+  call.code = ec::link_lost;
+  call.why = "the call was executed, but the provider no longer has its result";
+  bytes_ += size_of(call);
+}
+
+void keyed_calls::tick(time_point now) {
+  while (!finished_.empty() && now - finished_.front().since >= retention_) {
+    const auto call = calls_.extract(finished_.front().id);
+    bytes_ -= size_of(*call.mapped());
+    finished_.pop_front();
+    if (deleted_count_ > 0)
+      --deleted_count_;
+  }
+}
+
+} // namespace troupe::router

@@ -1,0 +1,76 @@
+/// Makes a provider execute a call with a key at most once, however often it arrives.
+///
+/// Only callers that choose the ids of their calls repeat a call that may have been executed.
+/// Their results are kept for `retention`. When the results take too much memory, the oldest
+/// ones are deleted; a repeat of such a call fails, and is not executed.
+///
+/// Pure. Not thread-safe; each provider owns one. Cost: O(log calls).
+#pragma once
+
+#include "actors/base/time.hpp"
+#include "router/calls/call.hpp"
+#include "router/calls/service_host_config.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <optional>
+
+namespace troupe::router {
+
+class keyed_calls {
+public:
+  enum class verdict : std::uint8_t {
+    unknown, ///< Execute it: call `started`, and then `finished`.
+    running, ///< It is being executed. Its result answers the repeat, too.
+    finished ///< Answer with the result.
+  };
+
+  struct known_call {
+    keyed_calls::verdict verdict = verdict::unknown;
+    std::optional<invocation_result> result{}; ///< Of a finished call.
+  };
+
+  explicit keyed_calls(const service_host_config& config)
+      : size_max_{config.keys_max}, bytes_max_{config.result_bytes_max.bytes},
+        retention_{config.retention} {}
+
+  [[nodiscard]] known_call find(const call_id& x) const;
+
+  /// Whether no further call can be remembered.
+  [[nodiscard]] bool full() const { return calls_.size() >= size_max_; }
+
+  /// @pre the call is unknown.
+  void started(const call_id& x);
+
+  /// @pre the call is running.
+  void finished(const invocation_result& x, time_point now);
+
+  /// Instead of `finished`, if the service recognises repeats itself.
+  /// @pre the call is running.
+  void forget(const call_id& x) { calls_.erase(x); }
+
+  /// Deletes what is older than `retention`. Call it every `retention / 10` or so.
+  void tick(time_point now);
+
+  [[nodiscard]] std::size_t result_bytes() const { return bytes_; }
+
+private:
+  struct finished_call {
+    call_id id;
+    time_point since;
+  };
+
+  void delete_oldest_result();
+
+  std::size_t size_max_;
+  std::size_t bytes_max_;
+  duration retention_;
+  std::map<call_id, std::optional<invocation_result>> calls_; // None: it is running.
+  std::deque<finished_call> finished_;                        // The oldest first.
+  std::size_t deleted_count_ = 0; // Of the oldest calls, which have no result any more.
+  std::size_t bytes_ = 0;
+};
+
+} // namespace troupe::router

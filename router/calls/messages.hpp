@@ -1,0 +1,93 @@
+/// The messages of this folder's actors.
+#pragma once
+
+#include "registry/provider_controls.hpp"
+#include "router/calls/call.hpp"
+#include "router/rules/choice_table.hpp"
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include <caf/actor_control_block.hpp>
+#include <caf/allowed_unsafe_message_type.hpp>
+#include <caf/type_id.hpp>
+#include <caf/typed_actor.hpp>
+
+CAF_ADD_ATOM(router, troupe::router::atom, drain, "drain")
+CAF_ADD_ATOM(router, troupe::router::atom, finish, "finish")
+CAF_ADD_ATOM(router, troupe::router::atom, give_up, "giveup")
+CAF_ADD_ATOM(router, troupe::router::atom, idle, "idle")
+
+namespace troupe::router {
+
+/// The handler of a call has answered in another thread.
+struct call_finished {
+  std::uint64_t number = 0; ///< Of the call, within its host.
+  std::string content;
+  error why; ///< None: it has succeeded.
+};
+
+/// Something that a service does after a while.
+struct service_timer {
+  std::function<void()> what;
+};
+
+/// The providers of one service, and references to them. Immutable; shared by all callers on
+/// the node.
+struct service_routes {
+  std::shared_ptr<const choice_table> choices;
+  std::vector<caf::strong_actor_ptr> references; ///< Of the providers in `choices`.
+};
+
+/// What people have decided about the calls of the cluster.
+struct call_policy {
+  std::vector<routing_rule> rules;
+  settings_changes settings;
+  registry::provider_controls providers;
+};
+
+struct policy_changed {
+  std::shared_ptr<const call_policy> now;
+};
+
+struct routes_changed {
+  std::shared_ptr<const service_routes> now;
+};
+
+/// What is under way at this provider has an unknown fate, unless `why` is ec::unreachable.
+struct provider_lost {
+  std::string service;
+  std::shared_ptr<target_load> provider; ///< As in the routes before.
+  error why;
+};
+
+/// Who calls services. It hears the present routes first, as soon as they are known.
+using route_listener
+  = caf::typed_actor<caf::reacts_to<routes_changed>, caf::reacts_to<provider_lost>>;
+
+struct watch_routes {
+  std::string service; ///< group/interface:version
+  route_listener listener;
+};
+
+/// Ends the subscription; the end of the listener does so, too.
+struct unwatch_routes {
+  std::string service;
+  route_listener listener;
+};
+
+} // namespace troupe::router
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::invocation)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::invocation_result)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::cancellation)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::call_finished)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::service_timer)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::policy_changed)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::routes_changed)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::provider_lost)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::watch_routes)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::unwatch_routes)

@@ -1,0 +1,103 @@
+/// A service as a table of methods: what an app registers and a host serves.
+///
+/// The table is untyped: bytes in, bytes out. `service_wire.hpp` makes its rows from
+/// typed handlers of Protobuf messages.
+#pragma once
+
+#include "actors/base/error.hpp"
+#include "registry/entries.hpp"
+#include "router/calls/call.hpp"
+#include "router/calls/call_table.hpp"
+#include "router/data/rows_answered.hpp"
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+namespace troupe::router {
+
+/// Where a handler's answer goes: once, now or later, from any thread. When the last copy
+/// goes without an answer, the caller gets ec::internal.
+class responder {
+public:
+  using sink = std::function<void(expected<std::string>)>;
+
+  explicit responder(sink to) : once_{std::make_shared<once>(std::move(to))} {}
+
+  /// Answers. Later answers are ignored.
+  void operator()(expected<std::string> result) const;
+
+private:
+  struct once {
+    explicit once(sink x) : to{std::move(x)} {}
+    once(const once&) = delete;
+    once& operator=(const once&) = delete;
+    ~once();
+
+    sink to;
+    std::atomic<bool> answered = false;
+  };
+
+  std::shared_ptr<once> once_;
+};
+
+struct method_definition {
+  std::string name;
+
+  /// Whether running it twice, on two providers, is as good as once. Callers retry such
+  /// calls when a provider dies.
+  bool idempotent = false;
+
+  /// Runs one call: parses its content, does the work, answers. Called by the host's
+  /// actor; must not block.
+  std::function<void(const invocation&, responder)> handle;
+
+  /// The caller no longer wants the answer. May be empty.
+  std::function<void(const call_id&)> cancel{};
+};
+
+/// What methods can use of the actor that executes them. Everything that they pass to it is
+/// executed there, too, unless the actor ends before.
+class service_runtime {
+public:
+  service_runtime() = default;
+  service_runtime(const service_runtime&) = delete;
+  service_runtime& operator=(const service_runtime&) = delete;
+
+  /// Calls the service with this name: `group/interface:version`. See `service_client`.
+  virtual call_id call(const std::string& service, call_request what, call_ended done)
+    = 0;
+  virtual void cancel(const call_id& x) = 0;
+  virtual void after(duration delay, std::function<void()> what) = 0;
+  [[nodiscard]] virtual time_point now() const = 0;
+
+  /// Read and write the rows of the shards. They fail as `data_client_actor` does.
+  virtual void read(data_read_request x, rows_answered done) = 0;
+  virtual void write(data_write_request x, rows_answered done) = 0;
+
+protected:
+  ~service_runtime() = default;
+};
+
+struct service_definition {
+  registry::service_name name;
+  std::vector<method_definition> methods; ///< Names differ.
+  std::uint32_t weight = 100;             ///< Of this provider among others; 0: no calls.
+  std::uint32_t instances = 1;            ///< Actors of each node that provide it.
+  bool own_thread = false;                ///< Each of them has a thread, and may block.
+  std::uint32_t entity_field = 0;         ///< See `registry::provider_entry`.
+  std::vector<registry::routable_field> routable{}; ///< `with_description` adds them.
+
+  /// Creates the methods. It is called whenever the actor starts that executes them. If it
+  /// is empty, `methods` has them.
+  std::function<std::vector<method_definition>(service_runtime&)> make_methods{};
+};
+
+/// Null when the service has no such method.
+[[nodiscard]] const method_definition*
+find_method(const service_definition& service, const std::string& name);
+
+} // namespace troupe::router

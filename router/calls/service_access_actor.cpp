@@ -1,0 +1,91 @@
+// The part of a service host that decides whether a call may be executed.
+#include "router/calls/authorizer_wire.hpp"
+#include "router/calls/caller_name.hpp"
+#include "router/calls/description_wire.hpp"
+#include "router/calls/service_host_actor.hpp"
+#include "router/rules/authorizer.hpp"
+#include "router/rules/call_filter.hpp"
+
+#include <optional>
+#include <string>
+#include <utility>
+
+#include <caf/make_message.hpp>
+
+namespace troupe::router {
+
+std::optional<error> service_host_state::access_error(const invocation& x) {
+  // Everybody may read descriptions: JSON calls are translated with them.
+  if (!policy_ || x.method == describe_method)
+    return error{};
+  if (auto why = check_access(policy_->access_rules(), x.method, caller_of(x))) {
+    auto decided = ask_authorizers(x, std::move(why));
+    if (!decided || *decided)
+      return decided;
+  }
+  return filter_error(x);
+}
+
+std::optional<error> service_host_state::ask_authorizers(const invocation& x, error why) {
+  const auto caller = caller_of(x).empty() ? anonymous_caller : caller_of(x);
+  for (const auto& authorizer : authorizers_of(policy_->access_rules(), x.method)) {
+    if (authorizer == name_) {
+      if (x.method == authorize_method) // Otherwise others could not ask it.
+        return error{};
+      continue;
+    }
+    const auto what = authorizations::question{authorizer, std::string{caller}, x.method};
+    const auto known = authorizations_->find(what, now());
+    if (!known && x.remaining <= duration{0})
+      return fail(ec::deadline_exceeded, "the deadline has passed");
+    if (!known)
+      return wait_for(what, x)
+               ? std::nullopt
+               : std::optional{fail(ec::busy, "too many calls wait for " + authorizer)};
+    if (known->admits)
+      return error{};
+    why = fail(
+      ec::unauthorized,
+      authorizer
+        + (known->was_silent ? " does not answer, so it is unknown whether " : " does not allow ")
+        + std::string{caller} + (known->was_silent ? " may call " : " to call ")
+        + x.method);
+  }
+  return why;
+}
+
+/// Keeps `x` until the authorizer has answered. Returns false if there is no room.
+bool service_host_state::wait_for(
+  const authorizations::question& what, const invocation& x) {
+  auto come_back = [this, from = self_->current_sender(), call = x, since = now()] {
+    auto again = call;
+    again.remaining -= now() - since;
+    self_->enqueue(
+      from, caf::make_message_id(), caf::make_message(std::move(again)),
+      self_->context());
+  };
+  const auto step
+    = authorizations_->hold(what, sizeof(x) + x.content.size(), std::move(come_back));
+  if (step == authorizations::step::ask)
+    calls_->call(
+      what.authorizer, authorize_request(what, name_, environment_->authorizers.deadline),
+      [this, what](const expected<call_answer>& answer) {
+        for (const auto& resume : authorizations_->answered(what, admits(answer), now()))
+          resume();
+      });
+  return step != authorizations::step::refuse;
+}
+
+error service_host_state::filter_error(const invocation& x) const {
+  for (const auto& wanted : policy_->settings_of(x.method).filters) {
+    const auto filter = find_filter(wanted);
+    if (!filter)
+      return fail(
+        ec::unauthorized, "the provider's program has no filter '" + wanted + "'");
+    if (auto why = (*filter)({name_, x.method, caller_of(x), x.node, x.attachments}))
+      return why;
+  }
+  return {};
+}
+
+} // namespace troupe::router

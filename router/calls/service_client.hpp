@@ -1,0 +1,139 @@
+/// Calls services from within an actor: a member of its state.
+///
+/// A call goes from the actor straight to a provider, which the client picks from the routes
+/// that the node's service router publishes. No other actor handles it.
+///
+/// The client subscribes to the routes of a service at the first call, and ends the
+/// subscription when it has not called the service for a minute.
+#pragma once
+
+#include "actors/engine/behavior.hpp"
+#include "actors/engine/directory.hpp"
+#include "actors/engine/wake_timer.hpp"
+#include "router/calls/call_lines.hpp"
+#include "router/calls/call_table.hpp"
+#include "router/calls/messages.hpp"
+#include "router/calls/service_router_actor.hpp"
+#include "router/data/board.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <caf/actor_addr.hpp>
+#include <caf/typed_actor.hpp>
+
+namespace troupe::router {
+
+/// The messages that an actor with a `service_client` must accept and pass to it.
+using service_client_parts = caf::typed_actor<
+  caf::reacts_to<routes_changed>, caf::reacts_to<provider_lost>,
+  caf::reacts_to<invocation_result>,
+  // The client's timer.
+  caf::reacts_to<caf::tick_atom, std::uint64_t>>;
+
+/// What service clients need of their node. Must outlive them.
+struct service_client_environment {
+  const actors::actor_context* context = nullptr;
+  service_router_actor router;
+  call_config calls;
+  call_side here;                   ///< The node, as routing rules see it.
+  const data_board* data = nullptr; ///< Tells where entities are. Null: nothing does.
+  /// Has the actor that stores failed calls, as `courier_name`. Null: nothing stores them.
+  const actors::directory* names = nullptr;
+};
+
+inline constexpr auto courier_name = std::string_view{"courier"};
+
+class service_client {
+public:
+  /// Services that one client may call at a time.
+  static constexpr std::size_t services_max = 1'000;
+
+  /// @param service Name of the calling service. Empty if the caller is no service.
+  /// @pre `owner` is the actor whose state this is in.
+  service_client(
+    const service_client_environment* environment, std::string service,
+    random_source random, const service_client_parts& owner);
+  service_client(const service_client&) = delete;
+  service_client& operator=(const service_client&) = delete;
+
+  /// Calls `service`, written `group/interface:version`. `done` may run before this returns.
+  /// It gets what the handler failed with, or ec::deadline_exceeded, ec::link_lost,
+  /// ec::unreachable, ec::busy, ec::stopping, ec::cancelled, ec::unauthorized,
+  /// ec::provider_limit, ec::consumer_limit or ec::caller_limit.
+  call_id call(const std::string& service, call_request x, call_ended done);
+
+  /// The same, but all calls with the same key and method are one call: each provider executes
+  /// it at most once, even if another client repeats it. Repeats go to the same provider for as
+  /// long as the providers do not change. If `x` has an id, the calls with this id are one call.
+  void call_once(
+    const std::string& service, const std::string& key, call_request x, call_ended done);
+
+  /// Keeps the routes of `service`, also while it is not called.
+  void watch(const std::string& service);
+
+  /// The time limit of calls that have none of their own. None if it is not known yet.
+  [[nodiscard]] std::optional<duration>
+  deadline_of(const std::string& service, const std::string& method) const;
+
+  /// Null if they are not known.
+  [[nodiscard]] const choice_table* routes_of(const std::string& service) const;
+
+  /// Says how a provider would be chosen for `call`, if the service `caller` made it. Calls
+  /// `done` once the routes are known, or with ec::busy.
+  void explain(
+    const std::string& service, const call_request& call, const std::string& caller,
+    std::function<void(expected<std::string>)> done);
+
+  /// Ends a call with ec::cancelled, and tells its provider. Ignored if it has ended.
+  void cancel(const call_id& x);
+
+  void on(const routes_changed& x);
+  void on(const provider_lost& x);
+  void on(invocation_result& x);
+  void tick(std::uint64_t number);
+
+  /// Calls under way.
+  [[nodiscard]] std::size_t calls_count() const;
+
+private:
+  struct called_service {
+    std::string name;
+    call_table calls;
+    std::shared_ptr<const service_routes> routes; // Null until known.
+    time_point last_call;
+    bool watched = false;
+    std::vector<std::function<void()>> awaiting_routes{};
+  };
+
+  [[nodiscard]] called_service* find(const std::string& service, time_point now);
+  void find_entities(call_table& with) const;
+  [[nodiscard]] call_table make_table(const std::string& service, random_source random);
+  void perform(called_service& service, call_table::output& out, time_point now);
+  void send(called_service& service, call_table::output& out, time_point now);
+  void store(called_service& service, invocation x, call_table::output& out);
+  void end(call_table::output& out);
+  void
+  log_end(const called_service& service, const call_table::ending& x, time_point now);
+  void forget(time_point now, duration idle_for);
+  void plan_tick(time_point when);
+
+  const service_client_environment* environment_;
+  call_side who_;
+  random_source random_;
+  caf::actor_addr owner_; // Weak: the owner holds this.
+  call_lines lines_;
+  std::map<std::string, std::unique_ptr<called_service>, std::less<>> services_;
+  /// Each service has an id as its caller. Calls with a key have one each.
+  std::multimap<caller_id, called_service*> callers_;
+  call_table::output spare_; // Keeps its memory from one event to the next.
+  actors::wake_timer timer_;
+};
+
+} // namespace troupe::router

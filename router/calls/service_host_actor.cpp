@@ -1,0 +1,433 @@
+#include "router/calls/service_host_actor.hpp"
+
+#include "registry/registry_wire.hpp"
+#include "router/calls/caller_name.hpp"
+#include "router/calls/temporary_codes.hpp"
+#include "router/data/ask_data.hpp"
+
+#include <exception>
+#include <utility>
+
+#include <caf/actor_cast.hpp>
+#include <caf/send.hpp>
+
+namespace troupe::router {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr auto registry_deadline = 10s;
+
+/// Whoever sends invocations takes their results.
+using invoker = caf::typed_actor<caf::reacts_to<invocation_result>>;
+
+invocation_result refusal(const invocation& x, outcome how, ec code, std::string why) {
+  return {x.id, x.attempt, how, {}, code, std::move(why)};
+}
+
+/// The host that this thread executes at the moment.
+thread_local const service_host_state* host_of_thread = nullptr;
+
+} // namespace
+
+std::string host_name(const registry::service_name& service, std::uint32_t instance) {
+  return std::string{host_prefix} + to_string(service)
+         + (instance > 1 ? "#" + std::to_string(instance) : "");
+}
+
+void service_host_state::start(
+  const service_host_environment* environment, service_definition service,
+  std::uint32_t instance, random_source random) {
+  environment_ = environment;
+  service_ = std::move(service);
+  name_ = to_string(service_.name);
+  keyed_.emplace(environment->config);
+  lines_.emplace(environment->config.slow_after);
+  authorizations_.emplace(environment->authorizers);
+  calls_.emplace(
+    environment->calls, name_, random, caf::actor_cast<service_client_parts>(self_));
+  if (service_.make_methods)
+    take([this] { service_.methods = service_.make_methods(*this); });
+  for (const auto& method : service_.methods)
+    uses_.push_back({std::make_shared<call_statistics>(
+      *context().metrics, call_party::provider, name_, method.name)});
+  calls_->watch(name_); // For the rules that say who may call.
+  register_provider(instance);
+  context().clock->after(self_, environment->config.retention / 10, caf::tick_atom_v);
+}
+
+// Most answers come in the thread of the host. They need no message.
+template <class Event>
+void service_host_state::take(const Event& event) {
+  struct turn {
+    explicit turn(const service_host_state* x)
+        : before{std::exchange(host_of_thread, x)} {}
+    turn(const turn&) = delete;
+    turn& operator=(const turn&) = delete;
+    ~turn() { host_of_thread = before; }
+    const service_host_state* before;
+  };
+  const auto now_here = turn{this};
+  event();
+  end_if_finished();
+}
+
+// -- what the service uses
+
+call_id
+service_host_state::call(const std::string& service, call_request what, call_ended done) {
+  return calls_->call(service, std::move(what), std::move(done));
+}
+
+void service_host_state::cancel(const call_id& x) { calls_->cancel(x); }
+
+void service_host_state::after(duration delay, std::function<void()> what) {
+  context().clock->after(self_, delay, service_timer{std::move(what)});
+}
+
+void service_host_state::read(data_read_request x, rows_answered done) {
+  ask_data(
+    self_, environment_->data, std::move(x),
+    [this, done = std::move(done)](const expected<data_reply>& found) {
+      take([&] { done(found); });
+    });
+}
+
+void service_host_state::write(data_write_request x, rows_answered done) {
+  ask_data(
+    self_, environment_->data, std::move(x),
+    [this, done = std::move(done)](const expected<data_reply>& found) {
+      take([&] { done(found); });
+    });
+}
+
+void service_host_state::register_provider(std::uint32_t instance) {
+  auto methods = std::vector<std::string>{};
+  for (const auto& method : service_.methods)
+    methods.push_back(method.name);
+  const auto& here = environment_->calls->here;
+  entry_ = {
+    .service = service_.name,
+    .node = environment_->node,
+    .incarnation = environment_->incarnation,
+    .actor = host_name(service_.name, instance),
+    .methods = std::move(methods),
+    .weight = service_.weight,
+    .started = registry::wall_time{std::chrono::duration_cast<std::chrono::milliseconds>(
+      context().clock->wall_time().time_since_epoch())},
+    .warm_up = environment_->config.warm_up,
+    .entity_field = service_.entity_field,
+    .routable = service_.routable,
+    .node_name = here.node,
+    .host = here.host,
+    .tags = here.tags};
+  self_
+    ->request(
+      environment_->registry, registry_deadline,
+      registry::put_entry{registry::key_of(entry_), registry::encode(entry_)})
+    .then(
+      [](caf::ok_atom) {},
+      [this](error& why) {
+        context().log.error(
+          "a service cannot be registered", "service", name_, "why", render(why));
+        self_->quit(std::move(why));
+      });
+}
+
+// -- calls
+
+void service_host_state::on(const invocation& x) {
+  const auto* method = find_method(service_, x.method);
+  if (method == nullptr) {
+    auto result = refusal(
+      x, outcome::failed, ec::not_found, name_ + " has no method '" + x.method + "'");
+    log_end(x.trace, x.method, {}, result, now());
+    reply({self_->current_sender(), x.attempt}, std::move(result));
+  } else if (const auto why = access_error(x); !why) {
+    return; // It comes back.
+  } else if (*why) {
+    uses_.at(index_of(*method)).statistics->refused(code_of(*why));
+    const auto may_run_elsewhere = *why == ec::busy || *why == ec::deadline_exceeded;
+    refuse(x, may_run_elsewhere ? outcome::not_executed : outcome::failed, *why);
+  } else if (x.keyed) {
+    on_keyed(x, *method);
+  } else {
+    run(x, *method);
+  }
+}
+
+void service_host_state::on_keyed(const invocation& x, const method_definition& method) {
+  auto known = keyed_->find(x.id);
+  switch (known.verdict) {
+    case keyed_calls::verdict::unknown:
+      run(x, method);
+      break;
+    case keyed_calls::verdict::running:
+      running_.find(number_of(x.id))
+        ->others.push_back({self_->current_sender(), x.attempt});
+      break;
+    case keyed_calls::verdict::finished:
+      reply({self_->current_sender(), x.attempt}, std::move(*known.result));
+      break;
+  }
+}
+
+// Why a call cannot be executed.
+error service_host_state::obstacle(const invocation& x) const {
+  if (finishing_)
+    return fail(ec::stopping, "the provider's node is leaving");
+  if (x.remaining <= duration{0})
+    return fail(ec::deadline_exceeded, "the deadline had passed on arrival");
+  if (running_.size() >= environment_->config.running_max || (x.keyed && keyed_->full()))
+    return fail(ec::busy, "the provider is full; try another one");
+  return {};
+}
+
+// Counts the call, unless a limit of its method is reached.
+error service_host_state::begin(
+  const invocation& x, method_use& by, counted_call& counted) {
+  const auto* limits = policy_ ? &policy_->settings_of(x.method) : nullptr;
+  const auto nodes_max = limits != nullptr ? limits->consumer_nodes_max : 0;
+  const auto calls_max = limits != nullptr ? limits->provider_calls_max : 0;
+  if (nodes_max > 0 && !by.consumers.admit(x.node, nodes_max, now()))
+    return fail(
+      ec::consumer_limit, "this provider serves " + std::to_string(nodes_max)
+                            + " nodes already; see the setting consumer_nodes_max");
+  counted = counted_call::begin(by.statistics, calls_max);
+  if (!counted)
+    return fail(
+      ec::provider_limit, "this provider executes " + std::to_string(calls_max)
+                            + " calls of " + x.method
+                            + " already; see the setting provider_calls_max");
+  return {};
+}
+
+void service_host_state::refuse(const invocation& x, outcome how, const error& why) {
+  if (const auto suppressed = refusal_lines_.take(now()))
+    context().log.info(
+      "a call was refused", "trace", x.trace, "service", name_, "method", x.method,
+      "caller", caller_of(x).empty() ? anonymous_caller : caller_of(x), "node", x.node,
+      "why", why, "suppressed", *suppressed);
+  auto result = refusal(x, how, code_of(why), sentence_of(why));
+  result.app_code = subject_of(why);
+  reply({self_->current_sender(), x.attempt}, std::move(result));
+}
+
+void service_host_state::run(const invocation& x, const method_definition& method) {
+  const auto asking = asker{self_->current_sender(), x.attempt};
+  auto& use = uses_.at(index_of(method));
+  auto counted = counted_call{};
+  auto trouble = obstacle(x);
+  if (!trouble)
+    trouble = begin(x, use, counted);
+  if (trouble) {
+    use.statistics->refused(code_of(trouble));
+    refuse(x, outcome::not_executed, trouble);
+    return;
+  }
+  if (x.keyed)
+    keyed_->started(x.id);
+  const auto [number, call] = running_.add();
+  call = {x.id, asking, {}, now(), x.trace, &method, x.keyed, std::move(counted)};
+  auto respond = responder{[this, self = caf::actor_cast<service_host_actor>(self_),
+                            number = number](expected<std::string> answer) {
+    if (host_of_thread == this)
+      answered(number, std::move(answer));
+    else if (answer)
+      caf::anon_send(self, call_finished{number, std::move(*answer), {}});
+    else
+      caf::anon_send(self, call_finished{number, {}, std::move(answer.error())});
+  }};
+  // A handler of an app that throws fails its call, not the host of all others.
+  try {
+    method.handle(x, respond);
+  } catch (const std::exception& why) {
+    context().log.error(
+      "a handler threw", "trace", x.trace, "service", name_, "method", x.method, "what",
+      why.what());
+    respond(fail(ec::internal, std::string{"the handler threw: "} + why.what()));
+  } catch (...) {
+    context().log.error(
+      "a handler threw what is no exception", "trace", x.trace, "service", name_,
+      "method", x.method);
+    respond(fail(ec::internal, "the handler threw"));
+  }
+}
+
+caf::result<std::string> service_host_state::on(const ask_service& x) {
+  const auto* method = find_method(service_, x.method);
+  if (method == nullptr)
+    return fail(ec::not_found, name_ + " has no method '" + x.method + "'");
+  auto promise = self_->make_response_promise<std::string>();
+  auto call = invocation{};
+  call.method = x.method;
+  call.content = x.content;
+  method->handle(call, responder{[promise](expected<std::string> answer) mutable {
+                   if (answer)
+                     promise.deliver(std::move(*answer));
+                   else
+                     promise.deliver(std::move(answer.error()));
+                 }});
+  return promise;
+}
+
+std::uint64_t service_host_state::number_of(const call_id& x) const {
+  return running_.find_if([&](const running_call& each) { return each.id == x; });
+}
+
+void service_host_state::on(const cancellation& x) {
+  const auto* call = running_.find(number_of(x.id));
+  if (call != nullptr && call->method->cancel)
+    call->method->cancel(x.id);
+}
+
+void service_host_state::on(const routes_changed& x) {
+  if (x.now->choices->service() == name_)
+    policy_ = x.now->choices;
+  calls_->on(x);
+}
+
+void service_host_state::on(const call_finished& x) {
+  answered(x.number, x.why ? expected<std::string>{x.why} : x.content);
+}
+
+void service_host_state::answered(std::uint64_t number, expected<std::string> answer) {
+  auto* running = running_.find(number);
+  if (running == nullptr)
+    return; // It was given up.
+  auto call = std::move(*running);
+  running_.erase(number);
+  const auto ended = now();
+  const auto took = ended - call.since;
+  call.counted.end(answer ? error{} : answer.error(), took);
+  auto result = invocation_result{.id = call.id};
+  if (answer) {
+    result.content = std::move(*answer);
+  } else {
+    const auto& why = answer.error();
+    result.outcome = outcome::failed;
+    result.code = code_of(why);
+    result.why = sentence_of(why);
+    result.app_code = subject_of(why);
+  }
+  const auto may_succeed_later = !answer && is_temporary(code_of(answer.error()));
+  if (call.keyed && (service_.entity_field != 0 || may_succeed_later))
+    keyed_->forget(call.id); // An entity keeps its replies itself.
+  else if (call.keyed)
+    keyed_->finished(result, ended);
+  log_end(call.trace, call.method->name, took, result, ended);
+  reply(call, std::move(result));
+}
+
+std::size_t service_host_state::index_of(const method_definition& x) const {
+  return static_cast<std::size_t>(&x - service_.methods.data());
+}
+
+void service_host_state::log_end(
+  trace_id trace, const std::string& method, duration took,
+  const invocation_result& result, time_point at) {
+  const auto line = lines_->ended(result.outcome == outcome::failed, took, at);
+  if (!line)
+    return;
+  if (line->kind == call_lines::kind::failed)
+    context().log.info(
+      "a handler failed its call", "trace", trace, "service", name_, "method", method,
+      "took", took, "why", fail(result.code, result.why), "suppressed", line->suppressed);
+  else
+    context().log.info(
+      "a handler was slow", "trace", trace, "service", name_, "method", method, "took",
+      took, "suppressed", line->suppressed);
+}
+
+void service_host_state::reply(const asker& to, invocation_result x) {
+  x.attempt = to.attempt;
+  if (to.who)
+    self_->send(caf::actor_cast<invoker>(to.who), std::move(x));
+}
+
+void service_host_state::reply(const running_call& to, invocation_result x) {
+  for (const auto& each : to.others)
+    reply(each, x);
+  reply(to.first, std::move(x));
+}
+
+// -- leaving
+
+caf::result<caf::ok_atom> service_host_state::drain() {
+  entry_.draining = true;
+  return self_->delegate(
+    environment_->registry,
+    registry::put_entry{registry::key_of(entry_), registry::encode(entry_)});
+}
+
+caf::result<caf::ok_atom> service_host_state::finish(duration within) {
+  finishing_ = self_->make_response_promise<caf::ok_atom>();
+  context().clock->after(self_, within, atom::give_up_v);
+  return *finishing_;
+}
+
+void service_host_state::end_if_finished() {
+  if (
+    finishing_ && finishing_->pending() && running_.size() == 0
+    && calls_->calls_count() == 0)
+    finishing_->deliver(caf::ok_atom_v);
+}
+
+void service_host_state::give_up() {
+  if (!finishing_->pending())
+    return;
+  context().log.warn(
+    "leaving before all calls have ended", "service", name_, "calls", running_.size(),
+    "own_calls", calls_->calls_count());
+  for (const auto number : running_.numbers()) {
+    const auto call = std::move(*running_.find(number));
+    running_.erase(number);
+    auto result = invocation_result{
+      .id = call.id,
+      .outcome = outcome::abandoned,
+      .code = ec::link_lost,
+      .why = "the provider's node has left before the call ended"};
+    if (call.keyed) // For repeats.
+      keyed_->finished(result, now());
+    reply(call, std::move(result));
+  }
+  finishing_->deliver(caf::ok_atom_v);
+}
+
+void service_host_state::tick() {
+  keyed_->tick(now());
+  context().clock->after(self_, environment_->config.retention / 10, caf::tick_atom_v);
+}
+
+service_host_actor::behavior_type make_service_host(
+  service_host_actor::stateful_pointer<service_host_state> self,
+  const service_host_environment* environment, service_definition service,
+  std::uint32_t instance, random_source random) {
+  actors::install_defaults(self, environment->calls->context);
+  auto* state = &self->state;
+  state->start(environment, std::move(service), instance, random);
+  return {
+    [state](const invocation& x) { state->take([&] { state->on(x); }); },
+    [state](const cancellation& x) { state->take([&] { state->on(x); }); },
+    [state](const ask_service& x) { return state->on(x); },
+    [state](atom::drain) { return state->drain(); },
+    [state](atom::finish, duration within) {
+      auto result = caf::result<caf::ok_atom>{caf::ok_atom_v};
+      state->take([&] { result = state->finish(within); });
+      return result;
+    },
+    [state](const routes_changed& x) { state->take([&] { state->on(x); }); },
+    [state](const provider_lost& x) { state->take([&] { state->calls().on(x); }); },
+    [state](invocation_result& x) { state->take([&] { state->calls().on(x); }); },
+    [state](caf::tick_atom, std::uint64_t number) {
+      state->take([&] { state->calls().tick(number); });
+    },
+    [state](const call_finished& x) { state->take([&] { state->on(x); }); },
+    [state](const service_timer& x) { state->take(x.what); },
+    [state](atom::give_up) { state->give_up(); },
+    [state](caf::tick_atom) { state->tick(); },
+  };
+}
+
+} // namespace troupe::router

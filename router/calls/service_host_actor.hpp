@@ -1,0 +1,190 @@
+/// Serves one service on this node: executes its calls, and makes those of its methods.
+///
+/// It registers itself as a provider when it starts. Before its node leaves, `drain` asks
+/// callers to use other providers, and `finish` ends its service.
+#pragma once
+
+#include "actors/base/line_limit.hpp"
+#include "actors/base/numbered_table.hpp"
+#include "actors/engine/behavior.hpp"
+#include "cluster/model/peer.hpp"
+#include "registry/registry_actor.hpp"
+#include "router/calls/call_lines.hpp"
+#include "router/calls/consumer_nodes.hpp"
+#include "router/calls/keyed_calls.hpp"
+#include "router/calls/messages.hpp"
+#include "router/calls/service.hpp"
+#include "router/calls/service_client.hpp"
+#include "router/data/data_client_actor.hpp"
+#include "router/rules/authorizations.hpp"
+#include "router/rules/call_statistics.hpp"
+
+#include <chrono>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <caf/stateful_actor.hpp>
+#include <caf/typed_event_based_actor.hpp>
+#include <caf/typed_response_promise.hpp>
+
+namespace troupe::router {
+
+/// A call of the node that the host lives on.
+struct ask_service {
+  std::string method;
+  std::string content;
+};
+
+using service_host_actor = caf::typed_actor<
+  // A call; its result goes to the sender as an invocation_result.
+  caf::reacts_to<invocation>, caf::reacts_to<cancellation>,
+  // Registers that the provider drains. It still executes all calls that arrive: their
+  // callers may not know yet, or have no other provider.
+  caf::replies_to<atom::drain>::with<caf::ok_atom>,
+  // Refuses new calls, and answers when the last one has ended, as well as those that the
+  // service itself has made. After `duration`, the callers of those that still run are told
+  // that they will not hear how they end.
+  caf::replies_to<atom::finish, duration>::with<caf::ok_atom>,
+  // Runs a method for this node itself, such as one that lists entities.
+  caf::replies_to<ask_service>::with<std::string>,
+  // See service_client_parts.
+  caf::reacts_to<routes_changed>, caf::reacts_to<provider_lost>,
+  caf::reacts_to<invocation_result>, caf::reacts_to<caf::tick_atom, std::uint64_t>,
+  // Private: a handler has answered in another thread.
+  caf::reacts_to<call_finished>,
+  // Private: a timer of the service.
+  caf::reacts_to<service_timer>,
+  // Private: the time of `finish` is over.
+  caf::reacts_to<atom::give_up>,
+  // Private: the actor's own timer.
+  caf::reacts_to<caf::tick_atom>>;
+
+/// What the names of all hosts begin with, in the directory of their node.
+inline constexpr auto host_prefix = std::string_view{"service/"};
+
+/// The name under which callers address a host of `service`. Instances count from 1.
+[[nodiscard]] std::string
+host_name(const registry::service_name& service, std::uint32_t instance);
+
+/// What a host needs of its node. Outlives it.
+struct service_host_environment {
+  const service_client_environment* calls = nullptr;
+  registry::registry_actor registry;
+  data_client_actor data;
+  service_host_config config;
+  node_id node;
+  troupe::incarnation incarnation;
+  authorizer_config authorizers{};
+};
+
+class service_host_state : public service_runtime {
+public:
+  static inline constexpr const char* name = "service-host";
+  using pointer = service_host_actor::stateful_pointer<service_host_state>;
+
+  explicit service_host_state(pointer self) : self_{self} {}
+
+  void start(
+    const service_host_environment* environment, service_definition service,
+    std::uint32_t instance, random_source random);
+
+  call_id call(const std::string& service, call_request what, call_ended done) override;
+  void cancel(const call_id& x) override;
+  void after(duration delay, std::function<void()> what) override;
+  [[nodiscard]] time_point now() const override { return context().clock->now(); }
+  void read(data_read_request x, rows_answered done) override;
+  void write(data_write_request x, rows_answered done) override;
+
+  /// Executes `event`, which may run code of the service.
+  template <class Event>
+  void take(const Event& event);
+
+  void on(const invocation& x);
+  void on(const cancellation& x);
+  void on(const call_finished& x);
+  void on(const routes_changed& x);
+  caf::result<std::string> on(const ask_service& x);
+  caf::result<caf::ok_atom> drain();
+  caf::result<caf::ok_atom> finish(duration within);
+  void give_up();
+  void tick();
+
+  [[nodiscard]] service_client& calls() { return *calls_; }
+
+private:
+  struct asker {
+    caf::strong_actor_ptr who;
+    std::uint32_t attempt = 1;
+  };
+
+  struct running_call {
+    call_id id;
+    asker first;
+    std::vector<asker> others; // They have repeated a keyed call.
+    time_point since;
+    trace_id trace;
+    const method_definition* method = nullptr;
+    bool keyed = false;
+    counted_call counted{};
+  };
+
+  struct method_use {
+    std::shared_ptr<call_statistics> statistics;
+    consumer_nodes consumers{};
+  };
+
+  [[nodiscard]] const actors::actor_context& context() const {
+    return *environment_->calls->context;
+  }
+  void register_provider(std::uint32_t instance);
+  void on_keyed(const invocation& x, const method_definition& method);
+  /// Returns an error if `x` must not be executed. None: an authorizer decides about it, and
+  /// `x` arrives again when it has done so.
+  [[nodiscard]] std::optional<error> access_error(const invocation& x);
+  [[nodiscard]] std::optional<error> ask_authorizers(const invocation& x, error why);
+  [[nodiscard]] bool wait_for(const authorizations::question& what, const invocation& x);
+  [[nodiscard]] error filter_error(const invocation& x) const;
+  [[nodiscard]] error obstacle(const invocation& x) const;
+  [[nodiscard]] error begin(const invocation& x, method_use& by, counted_call& counted);
+  void refuse(const invocation& x, outcome how, const error& why);
+  void run(const invocation& x, const method_definition& method);
+  void answered(std::uint64_t number, expected<std::string> answer);
+  [[nodiscard]] std::uint64_t number_of(const call_id& x) const;
+  [[nodiscard]] std::size_t index_of(const method_definition& x) const;
+  void log_end(
+    trace_id trace, const std::string& method, duration took,
+    const invocation_result& result, time_point at);
+  void reply(const asker& to, invocation_result x);
+  void reply(const running_call& to, invocation_result x);
+  void end_if_finished();
+
+  pointer self_;
+  const service_host_environment* environment_ = nullptr;
+  service_definition service_;
+  std::string name_; // group/interface:version
+  registry::provider_entry entry_;
+  std::optional<keyed_calls> keyed_;
+  std::optional<call_lines> lines_;
+  line_limit refusal_lines_{10, std::chrono::seconds{1}};
+  std::vector<method_use> uses_; // Of each method.
+  choice_table_ptr policy_;      // Rules and settings of this service. Null until known.
+  std::optional<authorizations> authorizations_;
+  numbered_table<running_call, 16> running_;
+  std::optional<caf::typed_response_promise<caf::ok_atom>> finishing_;
+  // Its callbacks belong to the methods. So it ends before them.
+  std::optional<service_client> calls_;
+};
+
+/// Spawn function.
+/// @pre `environment` outlives the actor.
+service_host_actor::behavior_type make_service_host(
+  service_host_actor::stateful_pointer<service_host_state> self,
+  const service_host_environment* environment, service_definition service,
+  std::uint32_t instance, random_source random);
+
+} // namespace troupe::router
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::ask_service)

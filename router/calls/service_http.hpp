@@ -1,0 +1,66 @@
+/// Calls of services over HTTP, independent of the server:
+///
+///     POST /svc/hello.Greeter/Greet       {"name": "x"}
+///
+/// The response has the reply as JSON. An error has a matching status and the body
+/// {"code": "...", "why": "...", "trace": "..."}; its trace is empty if nothing was
+/// called.
+#pragma once
+
+#include "router/calls/external_calls_actor.hpp"
+
+#include <string>
+#include <string_view>
+#include <variant>
+
+namespace troupe::router {
+
+/// Paths that begin like this call services.
+inline constexpr auto service_path = std::string_view{"/svc/"};
+
+struct service_request {
+  std::string method; ///< Of HTTP.
+  std::string body;
+  std::string body_limit{}; ///< Set if the body was larger than this, and not read.
+
+  // Fields of the header, or empty.
+  std::string idempotency_key{};
+  std::string host{};
+  std::string origin{};
+
+  trace_id trace{}; ///< Nil if the request has none.
+  router::attachments attachments{};
+};
+
+struct called_method {
+  std::string service;
+  std::string method;
+};
+
+/// Returns what a path that begins with `service_path` names. Fails with ec::not_found.
+[[nodiscard]] expected<called_method> method_in(std::string_view path);
+
+/// The status of HTTP for an error.
+[[nodiscard]] unsigned status_of(ec code);
+
+/// Whether a page of another website sends a request with these fields. Otherwise any
+/// page could use its visitor's browser to call services in the visitor's network.
+/// Browsers send the page's site in the field Origin.
+[[nodiscard]] bool is_foreign(std::string_view origin, std::string_view host);
+
+struct service_response {
+  unsigned status = 200;
+  std::string body;    ///< JSON
+  std::string allow{}; ///< For the field Allow, if not empty.
+};
+
+/// Returns the call that `x` asks for, or the response if there is nothing to call.
+[[nodiscard]] std::variant<external_call, service_response>
+call_of(service_request x, const expected<called_method>& what);
+
+[[nodiscard]] service_response response_to(const external_answer& x);
+
+/// Returns the response for an error without a call.
+[[nodiscard]] service_response response_to(const error& why);
+
+} // namespace troupe::router

@@ -1,0 +1,32 @@
+/// Calls services for the clients of HTTP ports (service_http.hpp).
+#pragma once
+
+#include "router/calls/external_calls_actor.hpp"
+#include "router/calls/service_http.hpp"
+#include "router/http/handler_io.hpp"
+
+#include <string>
+#include <string_view>
+
+namespace troupe::router {
+
+/// `body_limit` is the largest body, and the setting that says so.
+[[nodiscard]] service_request
+service_request_of(http_request&& x, const std::string& body_limit);
+
+/// Returns nil if `digits` are no trace id.
+[[nodiscard]] trace_id trace_in(std::string_view digits);
+
+/// `sender` becomes a part of the key of idempotency, if there is one.
+void answer_with_call(
+  const external_calls_actor& calls, service_request x,
+  const expected<called_method>& what, actors::client_identity who,
+  const std::string& sender, const http_responder& respond);
+
+/// Calls the method that the path of `x` names. `calls` may be null: the node is not ready.
+/// @param body_limit the largest body, and the setting that says so.
+void call_by_path(
+  const external_calls_actor& calls, http_request x, actors::client_identity who,
+  const std::string& body_limit, const http_responder& respond);
+
+} // namespace troupe::router

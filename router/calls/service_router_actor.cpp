@@ -1,0 +1,364 @@
+#include "router/calls/service_router_actor.hpp"
+
+#include "registry/registry_wire.hpp"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include <caf/actor_cast.hpp>
+
+namespace troupe::router {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr auto snapshot_deadline = 10s;
+
+// An actor that has ended may be back under its name after its supervisor's backoff.
+constexpr auto look_up_interval = 500ms;
+constexpr auto look_up_pause_max = duration{16s};
+
+provider_key provider_key_of(const registry::provider_entry& x) {
+  return {x.node, x.incarnation, x.actor};
+}
+
+// The node's name. A node with several instances of a service numbers them from 2.
+std::string name_of(const registry::provider_entry& x) {
+  const auto number = x.actor.find('#');
+  return (x.node_name.empty() ? to_string(x.node.value()) : x.node_name)
+         + (number == std::string::npos ? "" : x.actor.substr(number));
+}
+
+// When its share of the calls grows, on this node's clock.
+ramp warm_up_of(const registry::provider_entry& x, const actors::node_clock& clock) {
+  if (x.warm_up == 0ms)
+    return {};
+  const auto started = wall_point{x.started.time_since_epoch()};
+  const auto age = std::clamp<duration>(clock.wall_time() - started, 0ms, x.warm_up);
+  const auto from = clock.now() - age;
+  return {from, from + x.warm_up};
+}
+
+} // namespace
+
+void service_router_state::start(const service_router_environment* environment) {
+  environment_ = environment;
+  self_->set_down_handler([this](const caf::down_msg& x) { on(x); });
+  self_->send(
+    environment_->links,
+    cluster::subscribe_links{caf::actor_cast<cluster::link_listener>(self_)});
+  environment_->context->clock->after(self_, look_up_interval, caf::tick_atom_v);
+}
+
+// -- who listens
+
+registry::pattern service_router_state::pattern_for(const std::string& service) const {
+  return {registry::entry_kind::provider, service};
+}
+
+void service_router_state::on(const watch_routes& x) {
+  auto known = services_.find(x.service);
+  if (known == services_.end()) {
+    known = services_
+              .emplace(
+                x.service,
+                watched_service{
+                  .loads = load_pool<provider_key>{std::make_shared<target_group>(
+                    environment_->balancing, environment_->health)},
+                  .retries = std::make_shared<retry_budget>(environment_->retries)})
+              .first;
+    auto wanted = registry::subscribe_entries{
+      pattern_for(x.service), caf::actor_cast<registry::registry_listener>(self_)};
+    self_->request(environment_->registry, snapshot_deadline, std::move(wanted))
+      .then([](caf::ok_atom) {}, [this](error& why) { self_->quit(std::move(why)); });
+  }
+  const auto address = x.listener.address();
+  if (!is_monitored(address))
+    self_->monitor(x.listener);
+  auto& watched = listeners_[address];
+  watched.insert(x.service);
+  known->second.listeners.emplace(address, x.listener);
+  if (known->second.published)
+    self_->send(x.listener, routes_changed{known->second.published});
+}
+
+// A host is both, if it calls services.
+bool service_router_state::is_monitored(const caf::actor_addr& x) const {
+  return listeners_.contains(x) || monitored_.contains(x);
+}
+
+void service_router_state::on(const unwatch_routes& x) {
+  const auto address = x.listener.address();
+  const auto found = listeners_.find(address);
+  if (found == listeners_.end() || found->second.erase(x.service) == 0)
+    return;
+  forget(x.service, address);
+  if (found->second.empty()) {
+    listeners_.erase(found);
+    if (!is_monitored(address))
+      self_->demonitor(address);
+  }
+}
+
+void service_router_state::forget(
+  const std::string& service, const caf::actor_addr& listener) {
+  const auto known = services_.find(service);
+  known->second.listeners.erase(listener);
+  if (!known->second.listeners.empty())
+    return;
+  self_->send(
+    environment_->registry,
+    registry::unsubscribe_entries{
+      pattern_for(service), caf::actor_cast<registry::registry_listener>(self_)});
+  services_.erase(known);
+}
+
+// -- who there is
+
+void service_router_state::on(const policy_changed& x) {
+  const auto before = std::exchange(policy_, x.now);
+  const auto is_in_maintenance
+    = [](const call_policy& by, const std::string& node, const std::string& called) {
+        return by.providers.of(node, called).mode == registry::admin_mode::maint;
+      };
+  for (auto& [called, service] : services_) {
+    publish(called, service);
+    for (const auto& [key, provider] : service.providers) {
+      const auto& node = provider.entry.node_name;
+      if (
+        is_in_maintenance(*policy_, node, called)
+        && !is_in_maintenance(*before, node, called))
+        tell_lost(called, key, fail(ec::link_lost, "the provider is in maintenance"));
+    }
+  }
+}
+
+std::uint64_t service_router_state::on(const registry::push& x) {
+  const auto found = services_.find(x.wanted.name);
+  if (found == services_.end())
+    return x.number;
+  auto& service = found->second;
+  service.known = true;
+  auto before = std::set<provider_key>{};
+  if (x.snapshot)
+    for (const auto& [key, provider] : service.providers)
+      before.insert(key);
+  for (const auto& change : *x.changes) {
+    const auto entry = registry::decode_provider(change.entry.value);
+    if (!entry) {
+      environment_->context->log.error(
+        "a provider's entry does not parse", "key", to_string(change.entry.key));
+      continue;
+    }
+    const auto key = provider_key_of(*entry);
+    before.erase(key);
+    // A provider that deregisters answers what it runs: its calls are not lost by this.
+    if (change.removed) {
+      service.providers.erase(key);
+      continue;
+    }
+    auto& provider = service.providers[key];
+    const auto is_new = provider.entry.actor.empty();
+    provider.entry = *entry;
+    provider.unconfirmed = change.entry.unconfirmed;
+    if (is_new)
+      look_up(found->first, key);
+  }
+  for (const auto& key : before)
+    service.providers.erase(key);
+  publish(found->first, service);
+  return x.number;
+}
+
+void service_router_state::look_up(const std::string& service, const provider_key& key) {
+  if (key.node == environment_->self) {
+    found(service, key, environment_->directory->find(key.actor));
+    return;
+  }
+  services_.at(service).looking_up.insert(key);
+  const auto end = [this, service, key](const caf::strong_actor_ptr& reference) {
+    const auto known = services_.find(service);
+    if (known == services_.end())
+      return;
+    known->second.looking_up.erase(key);
+    found(service, key, reference);
+    publish(service, known->second);
+  };
+  self_
+    ->request(environment_->links, snapshot_deadline, cluster::refer{key.node, key.actor})
+    .then(end, [this, key, end](const error& why) {
+      environment_->context->log.warn(
+        "a provider cannot be addressed", "actor", key.actor, "why", render(why));
+      end(nullptr);
+    });
+}
+
+void service_router_state::found(
+  const std::string& service, const provider_key& key, caf::strong_actor_ptr what) {
+  auto& providers = services_.at(service).providers;
+  const auto provider = providers.find(key);
+  if (provider == providers.end() || !what)
+    return;
+  const auto address = caf::actor_cast<caf::actor_addr>(what);
+  if (!is_monitored(address))
+    self_->monitor(what);
+  monitored_[address].emplace(service, key);
+  provider->second.reference = std::move(what);
+  provider->second.look_up_pause = {};
+  provider->second.look_up_at = {};
+}
+
+// -- who can be reached
+
+void service_router_state::on(const cluster::link_news& x) {
+  const auto cut_off = !is_up(x.kind);
+  for (auto& [called, service] : services_) {
+    auto changed = std::vector<provider_key>{};
+    for (auto& [key, provider] : service.providers) {
+      if (key.node != x.peer.id)
+        continue;
+      if (!cut_off)
+        provider.look_up_at = {};
+      if (std::exchange(provider.cut_off, cut_off) != cut_off)
+        changed.push_back(key);
+    }
+    if (changed.empty())
+      continue;
+    // First who there is, then what is lost: a retry must not go to the same provider.
+    publish(called, service);
+    if (cut_off)
+      for (const auto& key : changed)
+        tell_lost(called, key, x.why);
+  }
+}
+
+// Those that could not be found, or whose link was down for long, are looked up again. This
+// also makes the link connect. If their node is dead, they stay until the registry drops them,
+// so the pauses grow. To look up those of this node costs no request, so theirs do not grow.
+void service_router_state::tick() {
+  const auto now = environment_->context->clock->now();
+  for (auto& [called, service] : services_) {
+    auto missing = std::vector<provider_key>{};
+    for (auto& [key, provider] : service.providers)
+      if (!provider.reference && now >= provider.look_up_at) {
+        const auto is_local = key.node == environment_->self;
+        provider.look_up_pause = std::clamp<duration>(
+          2 * provider.look_up_pause, look_up_interval,
+          is_local ? look_up_interval : look_up_pause_max);
+        provider.look_up_at = now + provider.look_up_pause;
+        missing.push_back(key);
+      }
+    for (const auto& key : missing)
+      look_up(called, key);
+    if (!missing.empty())
+      publish(called, service);
+  }
+  environment_->context->clock->after(self_, look_up_interval, caf::tick_atom_v);
+}
+
+void service_router_state::on(const caf::down_msg& x) {
+  if (const auto listener = listeners_.extract(x.source); !listener.empty())
+    for (const auto& service : listener.mapped())
+      forget(service, x.source);
+  const auto monitored = monitored_.extract(x.source);
+  if (monitored.empty())
+    return;
+  auto ended = std::map<std::string, std::vector<provider_key>>{};
+  for (const auto& [called, key] : monitored.mapped())
+    if (const auto service = services_.find(called); service != services_.end()) {
+      ended[called].push_back(key);
+      if (const auto provider = service->second.providers.find(key);
+          provider != service->second.providers.end())
+        provider->second.reference = nullptr;
+    }
+  const auto left = x.reason == ec::unreachable; // As `link::news` says it.
+  for (const auto& [called, keys] : ended) {
+    auto& service = services_.at(called);
+    publish(called, service);
+    for (const auto& key : keys) {
+      tell_lost(
+        called, key, left ? x.reason : fail(ec::link_lost, "the provider has ended"));
+      service.used.erase(key);
+    }
+  }
+}
+
+// -- who is told
+
+void service_router_state::tell_lost(
+  const std::string& service, const provider_key& key, const error& why) {
+  const auto& from = services_.at(service);
+  if (const auto load = from.used.find(key); load != from.used.end())
+    for (const auto& [address, listener] : from.listeners)
+      self_->send(listener, provider_lost{service, load->second, why});
+}
+
+// Waits for look-ups under way, so that the first that callers hear of is whole.
+void service_router_state::publish(const std::string& called, watched_service& service) {
+  if (!service.known || !service.looking_up.empty())
+    return;
+  const auto& clock = *environment_->context->clock;
+  auto members = std::vector<load_pool<provider_key>::member>{};
+  for (const auto& [key, x] : service.providers)
+    members.push_back({key, warm_up_of(x.entry, clock)});
+  const auto loads = service.loads.members_are(members);
+  auto facts = route_facts{
+    .service = called,
+    .rules = policy_->rules,
+    .balancing = environment_->balancing,
+    .settings = policy_->settings.of(called, environment_->calls),
+    .retries = service.retries};
+  auto next = std::make_shared<service_routes>();
+  auto load = loads.begin();
+  for (const auto& [key, x] : service.providers) {
+    const auto& its_load = *load++;
+    facts.entity_field = std::max(facts.entity_field, x.entry.entity_field);
+    for (const auto& method : x.entry.methods)
+      if (auto& counts = service.statistics[method]; !counts)
+        counts = std::make_shared<call_statistics>(
+          *environment_->context->metrics, call_party::caller, called, method);
+    // Providers of two versions may declare different fields.
+    for (const auto& field : x.entry.routable)
+      if (std::ranges::find(facts.routable, field) == facts.routable.end())
+        facts.routable.push_back(field);
+    if (!x.reference || x.cut_off)
+      continue;
+    const auto control = policy_->providers.of(x.entry.node_name, called);
+    const auto is_ready = control.mode == registry::admin_mode::ready;
+    facts.providers.push_back(
+      {.name = name_of(x.entry),
+       .who = {x.entry.node_name, x.entry.host, called, x.entry.tags},
+       .weight = is_ready ? control.weight.value_or(x.entry.weight) : 0,
+       .state = to_string(control.mode),
+       .last_resort = x.entry.draining || x.unconfirmed,
+       .load = its_load});
+    next->references.push_back(x.reference);
+    service.used[key] = its_load;
+  }
+  facts.statistics = service.statistics;
+  next->choices = std::make_shared<const choice_table>(std::move(facts));
+  service.published = std::move(next);
+  for (const auto& [address, listener] : service.listeners)
+    self_->send(listener, routes_changed{service.published});
+}
+
+service_router_actor::behavior_type make_service_router(
+  service_router_actor::stateful_pointer<service_router_state> self,
+  const service_router_environment* environment) {
+  actors::install_defaults(self, environment->context);
+  auto* state = &self->state;
+  state->start(environment);
+  return {
+    [state](const registry::push& x) { return state->on(x); },
+    [state](const cluster::link_news& x) { state->on(x); },
+    [state](const policy_changed& x) { state->on(x); },
+    [state](const watch_routes& x) { state->on(x); },
+    [state](const unwatch_routes& x) { state->on(x); },
+    [state](caf::tick_atom) { state->tick(); },
+  };
+}
+
+} // namespace troupe::router

@@ -1,0 +1,122 @@
+/// Watches the providers of services for the callers on this node, and publishes whom their
+/// calls can go to and how to reach them.
+///
+/// It is not on the path of a call: callers choose from the routes that it publishes. A
+/// provider is out at once when its link breaks or its actor ends; it is in again when its
+/// link is up and the registry still serves it. A service is watched as long as somebody on
+/// this node listens.
+#pragma once
+
+#include "actors/engine/behavior.hpp"
+#include "actors/engine/directory.hpp"
+#include "cluster/link/messages.hpp"
+#include "registry/entries.hpp"
+#include "registry/registry_actor.hpp"
+#include "router/balance/health_config.hpp"
+#include "router/balance/load_pool.hpp"
+#include "router/calls/messages.hpp"
+#include "router/calls/provider_key.hpp"
+
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <utility>
+
+#include <caf/stateful_actor.hpp>
+#include <caf/typed_event_based_actor.hpp>
+
+namespace troupe::router {
+
+using service_router_actor = caf::typed_actor<
+  // From the registry; answered with the push's number.
+  caf::replies_to<registry::push>::with<std::uint64_t>,
+  // From the links.
+  caf::reacts_to<cluster::link_news>,
+  // From whoever follows the texts in the catalog.
+  caf::reacts_to<policy_changed>,
+  // From callers.
+  caf::reacts_to<watch_routes>, caf::reacts_to<unwatch_routes>,
+  // Private: time to look up again those that could not be found.
+  caf::reacts_to<caf::tick_atom>>;
+
+/// What the service router needs of its node. Outlives it.
+struct service_router_environment {
+  const actors::actor_context* context = nullptr;
+  actors::directory* directory = nullptr; ///< For providers on this node.
+  cluster::links_actor links;
+  registry::registry_actor registry;
+  node_id self;
+  call_settings calls{}; ///< Where people have set nothing else.
+  balance_config balancing{};
+  health_config health{};
+  retry_budget_config retries{};
+};
+
+class service_router_state {
+public:
+  static inline constexpr const char* name = "service-router";
+  using pointer = service_router_actor::stateful_pointer<service_router_state>;
+
+  explicit service_router_state(pointer self) : self_{self} {}
+
+  void start(const service_router_environment* environment);
+
+  std::uint64_t on(const registry::push& x);
+  void on(const cluster::link_news& x);
+  void on(const policy_changed& x);
+  void on(const watch_routes& x);
+  void on(const unwatch_routes& x);
+  void on(const caf::down_msg& x);
+  void tick();
+
+private:
+  struct known_provider {
+    registry::provider_entry entry;
+    bool unconfirmed = false;        // Its node may be dead.
+    caf::strong_actor_ptr reference; // Null until it was looked up.
+    bool cut_off = false;            // Its link is broken at the moment.
+    duration look_up_pause{};        // Grows as long as it cannot be found.
+    time_point look_up_at{};
+  };
+
+  struct watched_service {
+    std::map<provider_key, known_provider> providers{};
+    load_pool<provider_key> loads;
+    /// Of all that may have calls under way: also of former providers, until they end.
+    std::map<provider_key, std::shared_ptr<target_load>> used{};
+    std::shared_ptr<retry_budget> retries;
+    statistics_by_method statistics{};
+    std::set<provider_key> looking_up{}; // What is published waits for them.
+    bool known = false;                  // The registry has answered.
+    std::shared_ptr<const service_routes> published{};
+    std::map<caf::actor_addr, route_listener> listeners{};
+  };
+
+  void take(watched_service& service, const registry::view_change& x);
+  void look_up(const std::string& service, const provider_key& key);
+  void
+  found(const std::string& service, const provider_key& key, caf::strong_actor_ptr what);
+  void publish(const std::string& called, watched_service& service);
+  void tell_lost(const std::string& service, const provider_key& key, const error& why);
+  [[nodiscard]] bool is_monitored(const caf::actor_addr& x) const;
+  void forget(const std::string& service, const caf::actor_addr& listener);
+  [[nodiscard]] registry::pattern pattern_for(const std::string& service) const;
+
+  pointer self_;
+  const service_router_environment* environment_ = nullptr;
+  std::shared_ptr<const call_policy> policy_ = std::make_shared<const call_policy>();
+  std::map<std::string, watched_service> services_;
+  /// By reference. A provider that has restarted has one for each incarnation, and these may
+  /// be the same reference when no link was up before.
+  std::map<caf::actor_addr, std::set<std::pair<std::string, provider_key>>> monitored_;
+  std::map<caf::actor_addr, std::set<std::string>> listeners_; // What each one watches.
+};
+
+/// Spawn function.
+/// @pre `environment` outlives the actor.
+service_router_actor::behavior_type make_service_router(
+  service_router_actor::stateful_pointer<service_router_state> self,
+  const service_router_environment* environment);
+
+} // namespace troupe::router

@@ -1,0 +1,99 @@
+/// A request from a door or an actor to a shard, and its outcome.
+#pragma once
+
+#include "actors/base/error.hpp"
+#include "actors/base/strong.hpp"
+#include "actors/base/time.hpp"
+#include "router/data/seen_records.hpp"
+#include "storage/model/data.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <variant>
+
+namespace troupe::router {
+
+using data_call_id = strong<struct data_call_id_tag, std::uint64_t>;
+
+struct data_call {
+  /// None: the shard that owns the slot. The catalog's rows are in slots of its own.
+  std::optional<shard_id> shard;
+  slot in;
+  std::variant<
+    storage::data_write, storage::data_read, storage::data_wait, storage::slot_request>
+    what;
+  time_point deadline;
+
+  // Of reads that slaves may answer:
+  std::optional<seen_record> seen{}; ///< The newest one of its shard; none: nothing.
+  /// If no master can be reached, rows that are older than `lag_max` will do.
+  bool older_without_master = false;
+
+  std::uint64_t tag = 0; ///< Chosen by the caller, and returned in its ending.
+};
+
+/// How a call ended.
+enum class data_status : std::uint8_t {
+  done = 1,        ///< The shard has answered.
+  no_quorum = 2,   ///< Nothing was done: no master reaches a majority.
+  busy = 3,        ///< Nothing was done: something is full or moving. Retry.
+  unknown = 4,     ///< The write may be executed, now or later. Do not retry.
+  too_large = 5,   ///< Nothing was done: the request or reply exceeds a message.
+  record_lost = 6, ///< Nothing was done: a failover has lost what the client has seen.
+};
+
+[[nodiscard]] std::string_view to_string(data_status x);
+
+struct data_outcome {
+  data_status status = data_status::done;
+  std::optional<shard_id> shard; ///< None if the owner of the slot is unknown.
+  std::string reply;             ///< When done.
+  /// When done: the record of a write, or the newest one that a read may show.
+  storage::position at{};
+  std::string why{};           ///< When not done: a sentence that names the shard.
+  storage::position at_most{}; ///< As in `storage::answer`.
+  /// Of the rows that a write has changed; 0 if an earlier request has executed it.
+  std::uint64_t version = 0;
+
+  /// Returns the newest record that the client has seen by this outcome.
+  /// @pre it is done.
+  [[nodiscard]] storage::position shows() const {
+    return at == storage::position{} ? at_most : at;
+  }
+};
+
+/// Why a call was not done, as far as its caller can tell.
+enum class data_refusal : std::uint8_t {
+  too_large,       ///< The request exceeds a message.
+  reply_too_large, ///< The reply exceeds a message between nodes.
+  too_many,        ///< The caller has too many calls under way.
+  too_late,        ///< The deadline had passed before the call was made.
+  no_owner,        ///< The owner of the slot is unknown.
+  no_master,       ///< The master of the shard is unknown.
+  no_quorum,       ///< The shard's master does not reach a majority.
+  busy,            ///< The shard is overloaded.
+  moved,           ///< The shard no longer owns the slot; the new owner is unknown.
+  expired,         ///< The write's session is closed.
+  no_answer,       ///< A read was not answered in time.
+  unknown,         ///< A write was not answered in time; it may be executed.
+  reply_lost,  ///< The write was executed, but its reply was too large to send or keep.
+  too_old,     ///< No replica that can be reached is as recent as the read demands.
+  record_lost, ///< The shard has lost a record that the client has seen.
+};
+
+[[nodiscard]] data_outcome
+outcome_of(data_refusal why, std::optional<shard_id> shard, slot in);
+
+/// Converts a failure: ec::unreachable for `no_quorum`, ec::busy, ec::too_large,
+/// ec::wrong_state for `record_lost`, or ec::deadline_exceeded for `unknown`.
+/// @pre `x` is not done.
+[[nodiscard]] error error_of(const data_outcome& x);
+
+/// Memory that a call or a request takes, to within some hundred bytes.
+[[nodiscard]] std::size_t bytes_of(const data_call& x);
+[[nodiscard]] std::size_t bytes_of(const storage::data_request& x);
+
+} // namespace troupe::router

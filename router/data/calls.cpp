@@ -1,0 +1,426 @@
+#include "router/data/calls.hpp"
+
+#include "actors/base/assert.hpp"
+
+#include <algorithm>
+#include <functional>
+#include <utility>
+
+namespace troupe::router {
+
+using storage::answer_status;
+
+namespace {
+
+// Limit for hints followed in a row without success: two replicas that take each other
+// for the master would send a request back and forth.
+constexpr auto hops_max = 3U;
+
+// A request id consists of the number of the call and that of the attempt, so that a late
+// refusal of an earlier attempt can be recognised.
+constexpr auto attempt_bits = 16U;
+
+// Reads get this many times the patience of writes. A large reply may wait for room in
+// the link, and asking again would read and send it twice.
+constexpr auto read_patience = 3;
+
+} // namespace
+
+data_calls::data_calls(const data_calls_config& config, random_source random)
+    : config_{config}, random_{random}, choice_{random_source{random}} {}
+
+// -- the calls
+
+std::optional<data_refusal>
+data_calls::obstacle(const data_call& x, std::size_t bytes, time_point now) const {
+  if (bytes > config_.request_max.bytes)
+    return data_refusal::too_large;
+  if (x.deadline <= now)
+    return data_refusal::too_late;
+  if (calls_.size() >= config_.calls_max || bytes_ + bytes > config_.bytes_max.bytes)
+    return data_refusal::too_many;
+  return std::nullopt;
+}
+
+data_call_id data_calls::call(data_call x, time_point now, output& out) {
+  auto bytes = bytes_of(x);
+  if (auto why = obstacle(x, bytes, now)) {
+    auto id = data_call_id{calls_.skip()};
+    out.endings.push_back({id, outcome_of(*why, x.shard, x.in), x.tag});
+    return id;
+  }
+  auto [number, call] = calls_.add();
+  call.number = number;
+  call.tag = x.tag;
+  call.asked = x.shard;
+  auto& request = call.request;
+  request.in = x.in;
+  std::visit([&request](auto& what) { request.what = std::move(what); }, x.what);
+  if (const auto* read = std::get_if<storage::data_read>(&request.what);
+      read != nullptr && is_for_slaves(read->level))
+    call.by_slaves = slave_read{read->level, x.seen, x.older_without_master};
+  call.deadline = x.deadline;
+  call.bytes = bytes;
+  bytes_ += bytes;
+  place(call);
+  route(call, now, out);
+  return data_call_id{number};
+}
+
+void data_calls::end(pending& x, data_outcome outcome, output& out) {
+  if (x.stage == stage::held)
+    leave_hold(x);
+  out.endings.push_back({data_call_id{x.number}, std::move(outcome), x.tag});
+  bytes_ -= x.bytes;
+  calls_.erase(x.number);
+}
+
+void data_calls::finish(pending& x, data_refusal why, output& out) {
+  end(x, outcome_of(why, x.shard, x.request.in), out);
+}
+
+// -- where they go
+
+/// Returns whether the call belongs to another shard now.
+bool data_calls::place(pending& x) {
+  const auto owner = x.asked ? x.asked : map_->shard_of(x.request.in);
+  if (x.shard == owner)
+    return false;
+  x.earlier_shard = x.attempts_elsewhere == 0 ? x.shard : std::nullopt;
+  x.shard = owner;
+  x.attempts_elsewhere = x.attempt;
+  if (x.by_slaves)
+    x.by_slaves->tried.clear();
+  return true;
+}
+
+std::optional<node_id> data_calls::target_of(const pending& x) const {
+  auto state = shards_.find(*x.shard);
+  if (state != shards_.end() && state->second.hinted)
+    return state->second.hinted;
+  return map_->master_of(*x.shard);
+}
+
+bool data_calls::reachable(const node_id& node) const {
+  auto found = map_->nodes().find(node);
+  return found != map_->nodes().end() && found->second.present;
+}
+
+/// Sends `x` to the master of its shard, or holds it until there is one.
+void data_calls::route(pending& x, time_point now, output& out) {
+  if (x.by_slaves && x.shard && map_->find(*x.shard) != nullptr) {
+    route_read(x, now, out);
+    return;
+  }
+  if (x.shard && !shards_[*x.shard].opens_at)
+    if (auto target = target_of(x)) {
+      send(x, *target, now, out);
+      return;
+    }
+  hold(x);
+}
+
+void data_calls::send(pending& x, const node_id& to, time_point now, output& out) {
+  x.stage = stage::in_flight;
+  x.node = to;
+  x.sent_at = now;
+  ++x.attempt;
+  x.may_be_done = x.may_be_done || x.unresolved;
+  x.unresolved = true;
+  // Another replica can answer a read for slaves at once.
+  auto patience
+    = config_.resend_after * (x.is_write() || x.by_slaves ? 1 : read_patience);
+  set_due(x, std::min(x.deadline, now + patience));
+  x.request.id = x.number << attempt_bits | x.attempt;
+  x.request.time_left = x.deadline - now;
+  auto group = std::ranges::find_if(out.dispatches, [&](const dispatch& each) {
+    return each.shard == *x.shard && each.node == to;
+  });
+  if (group == out.dispatches.end()) {
+    constexpr auto usual_count = std::size_t{8};
+    group = out.dispatches.insert(group, dispatch{*x.shard, to, {}});
+    group->requests.reserve(usual_count);
+  }
+  group->requests.push_back(x.request);
+}
+
+void data_calls::hold(pending& x) {
+  x.stage = stage::held;
+  set_due(x, x.deadline);
+  auto& list = x.shard ? shards_[*x.shard].held : unplaced_;
+  list.numbers.push_back(x.number);
+  ++list.live_count;
+}
+
+/// @pre `x` is held.
+void data_calls::leave_hold(const pending& x) {
+  auto& list = x.shard ? shards_[*x.shard].held : unplaced_;
+  --list.live_count;
+  if (list.numbers.size() > 2 * list.live_count + 64)
+    std::erase_if(list.numbers, [&](auto number) {
+      const auto* call = calls_.find(number);
+      return call == nullptr || call == &x || call->stage != stage::held;
+    });
+}
+
+/// Sends nothing to the shard for a while.
+void data_calls::close(shard_state& shard, time_point now) {
+  if (!shard.opens_at)
+    shard.opens_at = now + wait_after(++shard.refusal_count);
+}
+
+void data_calls::release(shard_state& shard, time_point now, output& out) {
+  shard.opens_at.reset();
+  shard.held.live_count = 0;
+  auto numbers = std::exchange(shard.held.numbers, {});
+  std::ranges::sort(numbers);
+  for (auto number : numbers)
+    if (auto* call = calls_.find(number); call != nullptr && call->stage == stage::held)
+      route(*call, now, out);
+}
+
+// -- answers
+
+void data_calls::answered(
+  std::vector<storage::data_answer> answers, time_point now, output& out) {
+  for (auto& each : answers)
+    if (auto* call = calls_.find(each.id >> attempt_bits))
+      take(*call, each, now, out);
+}
+
+// All attempts are the same request, so any of them may report success. But only the
+// latest one decides what to do next, and only if the call still waits for it.
+void data_calls::take(
+  pending& x, storage::data_answer& answer, time_point now, output& out) {
+  // The position in an answer means nothing without its shard.
+  const auto is_from_before
+    = x.attempts_elsewhere > 0
+      && static_cast<std::uint16_t>(answer.id) <= x.attempts_elsewhere;
+  if (is_from_before && !x.earlier_shard)
+    return;
+  if (answer.status == answer_status::ok) {
+    if (x.shard && !is_from_before) {
+      auto& shard = shards_[*x.shard];
+      shard.hop_count = 0;
+      shard.refusal_count = 0;
+      note_speed(x, answer, now);
+    }
+    auto outcome = data_outcome{
+      data_status::done, is_from_before ? x.earlier_shard : x.shard,
+      std::move(answer.reply)};
+    outcome.at = answer.at;
+    outcome.at_most = answer.at_most;
+    outcome.version = answer.version_base + answer.at.seq.value();
+    end(x, std::move(outcome), out);
+    return;
+  }
+  if (static_cast<std::uint16_t>(answer.id) != x.attempt)
+    return;
+  x.refusal = answer.status;
+  x.unresolved
+    = answer.status == answer_status::unknown || answer.status == answer_status::answered;
+  if (x.stage != stage::in_flight)
+    return;
+  switch (answer.status) {
+    case answer_status::answered: // The session has given it up. It may be executed.
+      finish(x, data_refusal::unknown, out);
+      break;
+    case answer_status::too_large: // A write is executed, but its reply is lost.
+      finish(
+        x, x.is_write() ? data_refusal::reply_lost : data_refusal::reply_too_large, out);
+      break;
+    case answer_status::session_expired:
+      finish(x, x.may_be_done ? data_refusal::unknown : data_refusal::expired, out);
+      break;
+    default:
+      if (x.by_slaves)
+        refused_read(x, answer, now, out);
+      else
+        refused(x, answer, now, out);
+  }
+}
+
+void data_calls::refused(
+  pending& x, const storage::data_answer& answer, time_point now, output& out) {
+  if (answer.status == answer_status::busy || answer.status == answer_status::moved) {
+    x.stage = stage::backing_off;
+    set_due(x, std::min(x.deadline, now + wait_after(++x.refusal_count)));
+    return;
+  }
+  auto& shard = shards_[*x.shard];
+  if (follow(shard, x, answer.master)) {
+    hold(x);
+    release(shard, now, out); // In order, with the calls that are held already.
+    return;
+  }
+  if (shard.hinted == x.node)
+    shard.hinted.reset();
+  if (target_of(x) == x.node)
+    close(shard, now);
+  route(x, now, out);
+}
+
+// Accepts a redirect only from the node that we believe is the master. Hints from other
+// nodes are stale.
+bool data_calls::follow(
+  shard_state& shard, const pending& x, const std::optional<node_id>& hint) {
+  auto target = target_of(x);
+  if (
+    !hint || hint == x.node || (target && target != x.node) || shard.hop_count >= hops_max
+    || !reachable(*hint))
+    return false;
+  ++shard.hop_count;
+  shard.hinted = hint;
+  return true;
+}
+
+// -- what happens around them
+
+void data_calls::lost(const node_id& node, time_point now, output& out) {
+  lost_if(node, std::nullopt, now, out);
+}
+
+void data_calls::lost(shard_id shard, const node_id& node, time_point now, output& out) {
+  lost_if(node, shard, now, out);
+}
+
+// The node may be back soon, and still be the master. So it is asked again after a wait,
+// or another node once the map names one.
+void data_calls::lost_if(
+  const node_id& node, std::optional<shard_id> shard, time_point now, output& out) {
+  for (auto& [id, state] : shards_) {
+    if (shard && id != *shard)
+      continue;
+    if (state.hinted == node)
+      state.hinted.reset();
+    if (!state.hinted && map_->master_of(id) == node)
+      close(state, now);
+  }
+  for (auto number : calls_.numbers()) {
+    auto& x = *calls_.find(number);
+    if (x.stage != stage::in_flight || x.node != node || (shard && x.shard != shard))
+      continue;
+    has_failed(x, now);
+    route(x, now, out);
+  }
+}
+
+bool data_calls::superseded(const pending& x, const data_map& before) const {
+  if (!reachable(x.node))
+    return true;
+  if (x.by_slaves) // It does not matter who is the master.
+    return false;
+  const auto* now = map_->find(*x.shard);
+  const auto* then = before.find(*x.shard);
+  return now != nullptr && now->master && now->master != x.node
+         && (then == nullptr || now->at > then->at);
+}
+
+void data_calls::map_is(data_map_ptr map, time_point now, output& out) {
+  if (map->version() <= map_->version())
+    return;
+  auto before = std::exchange(map_, std::move(map));
+  for (auto& [id, state] : shards_) {
+    const auto* here = map_->find(id);
+    const auto* there = before->find(id);
+    auto changed
+      = (here == nullptr) != (there == nullptr)
+        || (here != nullptr && (here->at != there->at || here->master != there->master));
+    state.held = {};
+    if (changed)
+      state = {};
+  }
+  unplaced_ = {};
+  // Goes through the calls in order, so that they leave in order.
+  for (auto number : calls_.numbers()) {
+    auto& x = *calls_.find(number);
+    switch (x.stage) {
+      case stage::held:
+        place(x);
+        route(x, now, out);
+        break;
+      case stage::backing_off:
+        if (place(x))
+          route(x, now, out);
+        break;
+      case stage::in_flight:
+        if (place(x) || superseded(x, *before))
+          route(x, now, out);
+        break;
+    }
+  }
+}
+
+// -- time
+
+void data_calls::set_due(pending& x, time_point when) {
+  if (x.due == when)
+    return;
+  x.due = when;
+  if (timers_.size() > 2 * calls_.size() + 1'024) {
+    std::erase_if(timers_, [&](const timer& each) {
+      const auto* call = calls_.find(each.number);
+      return call == nullptr || call->due != each.when;
+    });
+    std::ranges::make_heap(timers_, std::greater{});
+  }
+  timers_.push_back({when, x.number});
+  std::ranges::push_heap(timers_, std::greater{});
+}
+
+duration data_calls::wait_after(unsigned refusal_count) {
+  auto longest = duration{config_.retry_min};
+  for (auto i = 1U; i < refusal_count && longest < config_.retry_max; ++i)
+    longest *= 2;
+  longest = std::min(longest, duration{config_.retry_max});
+  return random_.between(longest / 2, longest);
+}
+
+void data_calls::tick(time_point now, output& out) {
+  for (auto& [id, state] : shards_)
+    if (state.opens_at && *state.opens_at <= now) {
+      state.hop_count = 0;
+      release(state, now, out);
+    }
+  while (!timers_.empty() && timers_.front().when <= now) {
+    auto due = timers_.front();
+    std::ranges::pop_heap(timers_, std::greater{});
+    timers_.pop_back();
+    auto* x = calls_.find(due.number);
+    if (x == nullptr || x->due != due.when)
+      continue;
+    if (x->deadline <= now) {
+      expire(*x, out);
+    } else {
+      if (x->stage == stage::in_flight)
+        has_failed(*x, now);
+      place(*x);
+      route(*x, now, out);
+    }
+  }
+}
+
+time_point data_calls::wake_at() const {
+  auto result = timers_.empty() ? time_point::max() : timers_.front().when;
+  for (const auto& [id, state] : shards_)
+    if (state.opens_at)
+      result = std::min(result, *state.opens_at);
+  return result;
+}
+
+void data_calls::expire(pending& x, output& out) {
+  auto why = data_refusal::no_answer;
+  if (x.is_write() && (x.may_be_done || x.unresolved))
+    why = data_refusal::unknown;
+  else if (x.stage == stage::held)
+    why = !x.shard                                ? data_refusal::no_owner
+          : x.refusal == answer_status::no_quorum ? data_refusal::no_quorum
+                                                  : data_refusal::no_master;
+  else if (x.stage == stage::backing_off)
+    why = x.refusal == answer_status::moved  ? data_refusal::moved
+          : x.refusal == answer_status::busy ? data_refusal::busy
+                                             : data_refusal::too_old;
+  finish(x, why, out);
+}
+
+} // namespace troupe::router

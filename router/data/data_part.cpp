@@ -1,0 +1,89 @@
+#include "cluster/founding/identity_store.hpp"
+#include "router/data/data_client_actor.hpp"
+#include "router/data/data_router_actor.hpp"
+#include "router/data/parts.hpp"
+#include "storage/shards/messages.hpp"
+
+namespace troupe::router {
+
+namespace {
+
+/// Objects that the actors share with the ports.
+struct data_tools {
+  explicit data_tools(const parts::environment& in)
+      : sessions{
+        in.board->get<cluster::stored_identity>().id,
+        in.board->get<cluster::stored_identity>().incarnation} {}
+
+  void release() {
+    board.clear();
+    for_router = {};
+    for_clients = {};
+  }
+
+  data_board board;
+  session_book sessions;
+  data_router_environment for_router;
+  data_client_environment for_clients;
+};
+
+void prepare_data(parts::environment& in) {
+  auto* tools = in.make<data_tools>(in);
+  in.board->put(tools);
+  in.board->put(&tools->sessions);
+  in.board->put(&tools->board);
+  in.board->put(static_cast<const data_board*>(&tools->board));
+}
+
+expected<actors::child_handle> start_router(parts::environment& in) {
+  auto* tools = in.board->get<data_tools*>();
+  tools->for_router = {
+    .context = &in.context,
+    .self = in.board->get<cluster::stored_identity>().id,
+    .links = in.board->get<cluster::links_actor>(),
+    .membership = in.board->get<cluster::membership_actor>(),
+    .registry = in.board->get<registry::registry_actor>(),
+    .shards = in.board->get<storage::shards_actor>(),
+    .board = &tools->board,
+    .sessions = &tools->sessions,
+    .config = {
+      in.config_of<forwards_config>(),
+      in.config_of<data_router_config>().closings_interval}};
+  const auto router = in.engine->spawn(make_data_router, &tools->for_router);
+  in.board->put(router);
+  return actors::child_handle{router};
+}
+
+expected<actors::child_handle> start_client(parts::environment& in) {
+  auto* tools = in.board->get<data_tools*>();
+  tools->for_clients = {
+    &in.context, in.board->get<data_router_actor>(), &tools->sessions,
+    in.config_of<data_calls_config>()};
+  in.board->put(static_cast<const data_client_environment*>(&tools->for_clients));
+  const auto client
+    = in.engine->spawn(make_data_client, &tools->for_clients, in.random.fork());
+  in.board->put(client);
+  return actors::child_handle{client};
+}
+
+std::vector<actors::child_spec> data_children(parts::environment& in) {
+  return {
+    {"data", [&in](auto&) { return start_router(in); }},
+    {"data-client", [&in](auto&) { return start_client(in); }}};
+}
+
+} // namespace
+
+parts::part data_part() {
+  return {
+    .name = "data",
+    .stage = parts::part_stage::member,
+    .needs = {"shards"},
+    .config
+    = {schema_of<data_calls_config>(), schema_of<forwards_config>(), schema_of<data_router_config>()},
+    .prepare = prepare_data,
+    .children = data_children,
+  };
+}
+
+} // namespace troupe::router

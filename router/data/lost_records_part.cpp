@@ -1,0 +1,246 @@
+#include "actors/parts/journal_note.hpp"
+#include "actors/parts/part.hpp"
+#include "cluster/founding/identity_store.hpp"
+#include "cluster/membership/ask_peer_actor.hpp"
+#include "router/data/lost_records_actor.hpp"
+#include "router/data/parts.hpp"
+#include "storage/shards/admin.pb.h"
+#include "storage/shards/messages.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <memory>
+#include <string_view>
+#include <utility>
+
+namespace troupe::router {
+
+namespace {
+
+namespace wire = storage::v1;
+
+constexpr auto rows_max = std::size_t{1'000};
+constexpr auto shown_value_bytes = std::size_t{100};
+
+std::vector<actors::child_spec> lost_records_children(parts::environment& in) {
+  const auto start = [&in](auto&) -> expected<actors::child_handle> {
+    const auto actor = in.spawn_blocking(
+      make_lost_records, &in.context, in.board->get<disk*>(),
+      std::string{storage::shards_directory}, in.board->get<data_client_actor>());
+    in.board->put(actor);
+    return actors::child_handle{actor};
+  };
+  return {{"lost-records", start}};
+}
+
+// -- what they contain
+
+/// Writes bytes that are not printable as \xNN.
+std::string printable(std::string_view x) {
+  constexpr auto digits = std::string_view{"0123456789abcdef"};
+  auto result = std::string{};
+  for (const auto c : x) {
+    const auto byte = static_cast<unsigned char>(c);
+    if (byte >= 0x20 && byte < 0x7f) {
+      result += c;
+      continue;
+    }
+    result += "\\x";
+    result += digits[byte >> 4];
+    result += digits[byte & 15];
+  }
+  return result;
+}
+
+std::string_view name_of(storage::space x) {
+  switch (x) {
+    case storage::space::keys:
+      return "keys";
+    case storage::space::app:
+      return "app";
+    case storage::space::outbox:
+      return "outbox";
+    case storage::space::fields:
+      return "fields";
+  }
+  return "?";
+}
+
+void add_lost_rows(const storage::record& x, wire::LostRange& out) {
+  const auto* write = std::get_if<storage::write_record>(&x.payload);
+  if (write == nullptr)
+    return;
+  for (const auto& e : write->effects) {
+    auto& row = *out.add_rows();
+    row.set_lsn(x.at.seq.value());
+    row.set_space(std::string{name_of(e.space)});
+    row.set_key(printable(e.key));
+    if (e.value)
+      row.set_value(
+        printable(std::string_view{e.value->bytes}.substr(0, shown_value_bytes)));
+  }
+}
+
+void fill_lost(const lost_records& x, const std::string& node, wire::LostRange& out) {
+  out.set_node(node);
+  out.set_shard(x.range.of.shard.value());
+  out.set_replica(x.range.of.replica.value());
+  out.set_epoch(x.range.first.at.value());
+  out.set_first(x.range.first.seq.value());
+  out.set_last(x.range.last.seq.value());
+  if (x.range.cut_ms != 0)
+    out.set_cut_ms(x.range.cut_ms);
+  for (const auto& record : x.records)
+    add_lost_rows(*record, out);
+}
+
+// -- questions
+
+template <class Query>
+void find_own_lost(
+  const parts::asked& in, const Query& x, bool with_rows,
+  const parts::answer<Query>& to) {
+  const auto actor = in.node->board->get<lost_records_actor>();
+  if (!actor) {
+    to.fail(fail(ec::wrong_state, "this node has not joined its cluster yet"));
+    return;
+  }
+  auto wanted = list_lost{};
+  if (x.has_shard())
+    wanted.shard = shard_id{x.shard()};
+  wanted.read_max = with_rows ? rows_max : 0;
+  const auto node = in.node->board->get<cluster::stored_identity>().name.value();
+  in.self->request(actor, in.deadline, std::move(wanted))
+    .then(
+      [to, node](const lost_found& found) {
+        auto reply = typename Query::Reply{};
+        for (const auto& each : found.ranges)
+          fill_lost(each, node, *reply.add_ranges());
+        to(std::move(reply));
+      },
+      to.failed());
+}
+
+void list_own_lost(
+  const parts::asked& in, const wire::OwnLostQuery& x,
+  const parts::answer<wire::OwnLostQuery>& to) {
+  find_own_lost(in, x, x.with_rows(), to);
+}
+
+void list_own_lost_ranges(
+  const parts::asked& in, const wire::OwnLostRangesQuery& x,
+  const parts::answer<wire::OwnLostRangesQuery>& to) {
+  find_own_lost(in, x, false, to);
+}
+
+/// Sends `query` to all nodes, for the shard that `x` names.
+template <class Query, class OwnQuery>
+void collect_lost(
+  const parts::asked& in, const Query& x, OwnQuery query,
+  const parts::answer<Query>& to) {
+  if (x.has_shard())
+    query.set_shard(x.shard());
+  const auto all = std::make_shared<typename Query::Reply>();
+  cluster::ask_all<OwnQuery>(
+    in, query, in.deadline * 3 / 4,
+    [all](const std::string& node, const expected<typename OwnQuery::Reply>& y) {
+      if (y)
+        all->mutable_ranges()->MergeFrom(y->ranges());
+      else
+        all->add_silent_nodes(node);
+    },
+    [all, to](const error& why) {
+      if (why)
+        to.fail(why);
+      else
+        to(std::move(*all));
+    });
+}
+
+void list_all_lost(
+  const parts::asked& in, const wire::LostQuery& x,
+  const parts::answer<wire::LostQuery>& to) {
+  auto query = wire::OwnLostQuery{};
+  query.set_with_rows(x.with_rows());
+  collect_lost(in, x, query, to);
+}
+
+void list_all_lost_ranges(
+  const parts::asked& in, const wire::LostRangesQuery& x,
+  const parts::answer<wire::LostRangesQuery>& to) {
+  collect_lost(in, x, wire::OwnLostRangesQuery{}, to);
+}
+
+void replay_own(
+  const parts::asked& in, const wire::ReplayOwnLost& x,
+  const parts::answer<wire::ReplayOwnLost>& to) {
+  const auto actor = in.node->board->get<lost_records_actor>();
+  if (!actor) {
+    to.fail(fail(ec::wrong_state, "this node has not joined its cluster yet"));
+    return;
+  }
+  in.self->request(actor, in.deadline, replay_lost{shard_id{x.shard()}})
+    .then(
+      [to](const lost_replayed& done) {
+        auto reply = wire::ReplayOwnLost::Reply{};
+        reply.set_written(done.written);
+        reply.set_changed(done.changed);
+        to(std::move(reply));
+      },
+      to.failed());
+}
+
+void replay_all(
+  const parts::asked& in, const wire::ReplayLost& x,
+  const parts::answer<wire::ReplayLost>& to) {
+  if (shard_id{x.shard()} == storage::catalog_shard) {
+    to.fail(fail(
+      ec::invalid_argument,
+      "shard 0 is the catalog; the cluster itself has written its records, and has done so "
+      "again where needed"));
+    return;
+  }
+  auto query = wire::ReplayOwnLost{};
+  query.set_shard(x.shard());
+  const auto all = std::make_shared<wire::ReplayLost::Reply>();
+  cluster::ask_all<wire::ReplayOwnLost>(
+    in, query, in.deadline * 3 / 4,
+    [all](const std::string& node, const expected<wire::ReplayOwnLost::Reply>& y) {
+      if (y) {
+        all->set_written(all->written() + y->written());
+        all->set_changed(all->changed() + y->changed());
+      } else {
+        all->add_silent_nodes(node);
+      }
+    },
+    [all, to, in, x](const error& why) {
+      if (why) {
+        to.fail(why);
+        return;
+      }
+      if (all->written() > 0)
+        parts::note(
+          in, {"placement",
+               "wrote " + std::to_string(all->written()) + " lost records of shard "
+                 + std::to_string(x.shard()) + " again",
+               parts::author_of(in, x.author())});
+      to(std::move(*all));
+    });
+}
+
+} // namespace
+
+parts::part lost_records_part() {
+  return {
+    .name = "lost-records",
+    .stage = parts::part_stage::member,
+    .needs = {"shards", "data"},
+    .children = lost_records_children,
+    .questions = {
+      parts::answering(list_own_lost), parts::answering(list_all_lost),
+      parts::seeing(parts::answering(list_own_lost_ranges)),
+      parts::seeing(parts::answering(list_all_lost_ranges)), parts::answering(replay_own),
+      parts::answering(replay_all)}};
+}
+
+} // namespace troupe::router

@@ -1,0 +1,103 @@
+/// Which shard owns a slot, and which node is the master of a shard, as far as this node
+/// knows.
+///
+/// Use it to find the master, never as proof: ownership and mastership are recorded in
+/// the logs of the shards, and a replica refuses requests that it must not serve.
+/// Immutable, and shared by all threads of the node. Made by `data_map_builder`.
+#pragma once
+
+#include "actors/base/ids.hpp"
+#include "cluster/model/member.hpp"
+#include "storage/catalog/placement.hpp"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <span>
+#include <vector>
+
+namespace troupe::router {
+
+struct data_node {
+  node_name name;
+  troupe::incarnation incarnation;
+  cluster::node_endpoints endpoints;
+  bool present = false; ///< Alive or suspect.
+
+  friend bool operator==(const data_node&, const data_node&) = default;
+};
+
+struct shard_route {
+  epoch at; ///< The highest known; 0: none yet.
+  /// None if the master of that epoch is gone: its node is dead, or it has stepped down.
+  std::optional<node_id> master;
+  /// The nodes of the members, including the master. Until a master has announced them, those
+  /// that the placement names.
+  std::vector<node_id> replicas;
+
+  friend bool operator==(const shard_route&, const shard_route&) = default;
+};
+
+class data_map {
+public:
+  data_map() = default;
+
+  /// @pre the ranges are ascending and no slot is in two of them.
+  data_map(
+    std::uint64_t version, storage::slot_map slots,
+    std::map<shard_id, shard_route> shards, std::map<node_id, data_node> nodes);
+
+  /// Grows with every change; 0: the map is empty. Versions of different nodes cannot be
+  /// compared.
+  [[nodiscard]] std::uint64_t version() const { return version_; }
+
+  /// Returns none if the owner is unknown, or if there is none.
+  /// @pre `in` is below `storage::slot_count`.
+  [[nodiscard]] std::optional<shard_id> shard_of(slot in) const;
+
+  /// Returns null if the shard is unknown. The catalog is shard 0, and owns no slots.
+  [[nodiscard]] const shard_route* find(shard_id shard) const;
+
+  /// Returns none if the master is unknown.
+  [[nodiscard]] std::optional<node_id> master_of(shard_id shard) const;
+
+  [[nodiscard]] const std::map<shard_id, shard_route>& shards() const { return shards_; }
+
+  /// Present nodes, and absent ones with replicas placed on them.
+  [[nodiscard]] const std::map<node_id, data_node>& nodes() const { return nodes_; }
+
+  /// The owners of all slots, ascending.
+  [[nodiscard]] std::span<const storage::slot_map::range> ranges() const {
+    return slots_.ranges;
+  }
+
+  /// Returns the record that a slave must have applied to show what a client has seen: `seen`,
+  /// or a later one if slots have moved to the shard.
+  [[nodiscard]] storage::position
+  needed_of(shard_id shard, storage::position seen) const {
+    const auto found = slots_.arrivals.find(shard);
+    return found == slots_.arrivals.end() ? seen : std::max(seen, found->second);
+  }
+
+  [[nodiscard]] const storage::slot_map& slots() const { return slots_; }
+
+  /// The number of shards that own slots.
+  [[nodiscard]] std::size_t owner_count() const { return owner_count_; }
+
+  /// The slots of one shard, ascending.
+  [[nodiscard]] std::vector<storage::slot_range> slots_of(shard_id shard) const;
+
+private:
+  std::uint64_t version_ = 0;
+  storage::slot_map slots_;
+  std::size_t owner_count_ = 0;
+  std::map<shard_id, shard_route> shards_;
+  std::map<node_id, data_node> nodes_;
+};
+
+using data_map_ptr = std::shared_ptr<const data_map>;
+
+} // namespace troupe::router

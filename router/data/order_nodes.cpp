@@ -1,0 +1,172 @@
+#include "router/data/order_nodes.hpp"
+
+#include "cluster/membership/member_choice.hpp"
+#include "cluster/membership/messages.hpp"
+#include "router/data/ask_data.hpp"
+#include "router/data/catalog_request.hpp"
+#include "storage/catalog/placement_wire.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <memory>
+#include <optional>
+#include <set>
+#include <utility>
+
+namespace troupe::apps {
+
+namespace {
+
+using namespace std::chrono_literals;
+using orders_outcome = storage::v1::PlanQuery::Reply;
+
+// Long enough for an election.
+constexpr auto orders_deadline = duration{5s};
+
+// Somebody else may change the orders at the same time.
+constexpr auto attempts_max = 5;
+
+error no_catalog_yet() {
+  return fail(
+    ec::wrong_state,
+    "this node has not joined its cluster yet; try again when its status is ready");
+}
+
+template <class Request>
+void ask_for_orders(
+  const parts::asked& in, Request request,
+  std::function<void(expected<storage::catalog_reply>)> done) {
+  const auto client = in.node->board->get<router::data_client_actor>();
+  if (!client)
+    return done(no_catalog_yet());
+  router::ask_data(
+    in.self, client, std::move(request),
+    [done = std::move(done)](const expected<router::data_reply>& x) {
+      done(router::catalog_reply_of(x));
+    });
+}
+
+/// One change of the orders, from reading them to writing them.
+class node_ordering : public std::enable_shared_from_this<node_ordering> {
+public:
+  node_ordering(parts::asked in, order_change change, parts::receiver<order_result> done)
+      : in_{std::move(in)}, change_{std::move(change)}, done_{std::move(done)} {}
+
+  void begin() {
+    const auto membership = in_.node->board->get<cluster::membership_actor>();
+    if (!membership)
+      return done_(no_catalog_yet());
+    in_.self->request(membership, in_.deadline, cluster::atom::members_v)
+      .then(
+        [self = shared_from_this()](std::vector<cluster::member>& all) {
+          self->choose(std::move(all));
+        },
+        [self = shared_from_this()](const error& why) { self->done_(why); });
+  }
+
+private:
+  void choose(std::vector<cluster::member> all) {
+    members_ = std::move(all);
+    if (!change_.nodes.empty()) {
+      auto chosen = cluster::members_called(change_.nodes, members_);
+      if (!chosen)
+        return done_(chosen.error());
+      chosen_ = std::move(*chosen);
+    }
+    for (const auto& x : chosen_)
+      result_.nodes.push_back(x.node.name.value());
+    in_.ask(
+      storage::v1::PlanQuery{},
+      [self = shared_from_this()](const expected<orders_outcome>& x) {
+        if (!x)
+          return self->done_(x.error());
+        self->known_ = {x->obstacles().begin(), x->obstacles().end()};
+        self->read();
+      });
+  }
+
+  void read() {
+    ask_for_orders(
+      in_,
+      router::read_catalog(
+        storage::catalog_get{storage::node_orders_key}, orders_deadline),
+      [self = shared_from_this()](const expected<storage::catalog_reply>& x) {
+        if (x)
+          self->change(*x);
+        else
+          self->done_(x.error());
+      });
+  }
+
+  void change(const storage::catalog_reply& x) {
+    auto orders = storage::node_orders{};
+    auto put = storage::catalog_put{storage::node_orders_key, {}, storage::is_absent{}};
+    if (!x.entries.empty()) {
+      put.expected = storage::has_version{x.entries.front().version};
+      if (auto found = storage::decode_node_orders(as_bytes(x.entries.front().value)))
+        orders = std::move(*found);
+    }
+    for (const auto& node : chosen_)
+      change_.of_node(orders.of(node.node.id), node);
+    if (change_.of_all)
+      change_.of_all(orders);
+    tidy(orders);
+    put.value = encode(orders);
+    auto query = storage::v1::PlanQuery{};
+    query.set_orders(put.value);
+    in_.ask(query, [self = shared_from_this(), put](expected<orders_outcome> plan) {
+      if (plan)
+        self->write(put, std::move(*plan));
+      else
+        self->done_(plan.error());
+    });
+  }
+
+  /// Drops the orders for nodes that were forgotten, and those that order nothing.
+  void tidy(storage::node_orders& x) const {
+    std::erase_if(x.nodes, [&](const storage::node_order& order) {
+      const auto is_known = std::ranges::any_of(
+        members_, [&](const cluster::member& y) { return y.node.id == order.node; });
+      return !is_known || order == storage::node_order{order.node, {}, {}, {}};
+    });
+  }
+
+  void write(const storage::catalog_put& put, orders_outcome plan) {
+    result_.hindrances.clear();
+    for (const auto& x : plan.obstacles())
+      if (!known_.contains(x))
+        result_.hindrances.push_back(x);
+    result_.plan = std::move(plan);
+    if (change_.needs_room && !result_.hindrances.empty())
+      return done_(fail(ec::wrong_state, result_.hindrances.front()));
+    ask_for_orders(
+      in_, router::write_catalog(put, orders_deadline),
+      [self = shared_from_this()](const expected<storage::catalog_reply>& x) {
+        if (x)
+          self->done_(std::move(self->result_));
+        else if (x.error() == ec::wrong_state && --self->attempts_ > 0)
+          self->read();
+        else
+          self->done_(x.error());
+      });
+  }
+
+  parts::asked in_;
+  order_change change_;
+  parts::receiver<order_result> done_;
+  std::vector<cluster::member> members_;
+  std::vector<cluster::member> chosen_;
+  std::set<std::string> known_; ///< Obstacles that have nothing to do with this order.
+  order_result result_;
+  int attempts_ = attempts_max;
+};
+
+} // namespace
+
+void order_nodes(
+  const parts::asked& in, const order_change& x,
+  const parts::receiver<order_result>& done) {
+  std::make_shared<node_ordering>(in, x, done)->begin();
+}
+
+} // namespace troupe::apps

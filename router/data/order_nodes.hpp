@@ -1,0 +1,34 @@
+/// Changes what the placement of the shards may do with nodes: the orders in the catalog.
+#pragma once
+
+#include "actors/parts/question.hpp"
+#include "cluster/model/member.hpp"
+#include "storage/catalog/node_orders.hpp"
+#include "storage/shards/admin.pb.h"
+
+#include <functional>
+#include <string>
+#include <vector>
+
+namespace troupe::apps {
+
+struct order_change {
+  std::string nodes; ///< See `cluster::members_called`. Empty: no single nodes.
+  std::function<void(storage::node_order&, const cluster::member&)> of_node{};
+  std::function<void(storage::node_orders&)> of_all{};
+  bool needs_room = false; ///< Fail if replicas would have to stay where they are.
+};
+
+struct order_result {
+  std::vector<std::string> nodes;        ///< Their names.
+  storage::v1::PlanQuery::Reply plan;    ///< What follows.
+  std::vector<std::string> hindrances{}; ///< What cannot follow, because of this order.
+};
+
+/// Finds out what the orders would lead to, and then writes them. Fails as `members_called`,
+/// with ec::wrong_state if there is no room, and as writes to the catalog do.
+void order_nodes(
+  const parts::asked& in, const order_change& x,
+  const parts::receiver<order_result>& done);
+
+} // namespace troupe::apps

@@ -1,0 +1,278 @@
+#include "actors/parts/journal_note.hpp"
+#include "actors/parts/part.hpp"
+#include "router/data/ask_data.hpp"
+#include "router/data/catalog_request.hpp"
+#include "router/data/parts.hpp"
+#include "router/data/slot_mover_actor.hpp"
+#include "storage/catalog/placement_wire.hpp"
+#include "storage/catalog/placer_actor.hpp"
+#include "storage/model/record_wire.hpp"
+#include "storage/shards/admin.pb.h"
+
+#include <algorithm>
+#include <functional>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace troupe::router {
+
+namespace {
+
+using storage::v1::AddShard;
+using storage::v1::OrderSlots;
+using storage::v1::PreviewSlots;
+using storage::v1::SlotMovesQuery;
+
+expected<actors::child_handle> start_slot_mover(parts::environment& in) {
+  const auto note = [board = in.board](const std::string& text) {
+    if (const auto write = board->get<parts::journal_writer>())
+      write({.kind = "placement", .text = text, .author = {}});
+  };
+  return actors::child_handle{in.engine->spawn(
+    make_slot_mover,
+    slot_mover_environment{
+      in.board->get<const data_client_environment*>(),
+      in.board->get<registry::registry_actor>(), in.config_of<storage::mover_config>(),
+      note},
+    in.random.fork())};
+}
+
+std::vector<actors::child_spec> slots_children(parts::environment& in) {
+  return {{"slot-mover", [&in](auto&) { return start_slot_mover(in); }}};
+}
+
+// -- the catalog
+
+error cannot_order_yet() {
+  return fail(
+    ec::wrong_state,
+    "this node has not joined its cluster yet; try again when its status is ready");
+}
+
+template <class Request>
+void ask_about_slots(
+  const parts::asked& in, Request request, parts::receiver<storage::catalog_reply> done) {
+  const auto client = in.node->board->get<data_client_actor>();
+  if (!client)
+    return done(cannot_order_yet());
+  ask_data(
+    in.self, client, std::move(request),
+    [done = std::move(done)](const expected<data_reply>& x) {
+      done(catalog_reply_of(x));
+    });
+}
+
+void read_slot_entries(
+  const parts::asked& in, parts::receiver<storage::slot_entries> done) {
+  ask_about_slots(
+    in, read_catalog(list_slot_entries(), in.deadline / 2),
+    [done = std::move(done)](const expected<storage::catalog_reply>& x) {
+      done(x ? slot_entries_of(*x) : x.error());
+    });
+}
+
+// -- questions
+
+/// A committed move is in the map already, but its shards may not know that yet.
+storage::v1::SlotMoves
+moves_left(const storage::slot_plan& plan, const storage::slot_map& wanted) {
+  auto all = transfers(plan.owners, wanted);
+  if (plan.move && (plan.move->stage == storage::move_stage::committed || all.empty()))
+    all.insert(all.begin(), plan.move->what);
+  auto result = storage::v1::SlotMoves{};
+  for (const auto& x : all) {
+    auto& row = *result.add_moves();
+    row.set_first(x.slots.first.value());
+    row.set_last(x.slots.last.value());
+    row.set_from(x.from.value());
+    row.set_to(x.to.value());
+  }
+  result.set_trouble(plan.trouble);
+  return result;
+}
+
+void list_slot_moves(
+  const parts::asked& in, const SlotMovesQuery&,
+  const parts::answer<SlotMovesQuery>& to) {
+  read_slot_entries(in, [to](const expected<storage::slot_entries>& x) {
+    if (!x)
+      return to.fail(x.error());
+    auto reply = SlotMovesQuery::Reply{};
+    *reply.mutable_left() = moves_left(x->plan, x->wanted.value_or(storage::slot_map{}));
+    to(std::move(reply));
+  });
+}
+
+/// Returns the shards that can own slots, ascending.
+std::vector<shard_id> shards_in(const storage::catalog_reply& placements) {
+  auto result = std::vector<shard_id>{};
+  for (const auto& entry : placements.entries)
+    if (const auto shard = storage::shard_of_placement_key(entry.key);
+        shard && *shard != storage::catalog_shard)
+      result.push_back(*shard);
+  std::ranges::sort(result);
+  return result;
+}
+
+/// Returns the wanted map after the order. An empty one wants nothing to move.
+expected<storage::slot_map> wanted_after(
+  const OrderSlots& x, const storage::slot_entries& now,
+  const std::vector<shard_id>& shards) {
+  if (x.has_cancel())
+    return storage::slot_map{};
+  auto result = storage::slot_map{now.plan.owners.ranges};
+  if (x.has_rebalance())
+    return balanced(std::move(result), shards);
+  auto slots = storage::slot_range{};
+  if (!x.has_move() || !storage::get(x.move().slots(), slots))
+    return fail(
+      ec::invalid_argument, "slots have the numbers 0 to 16383, the smaller first");
+  const auto to = shard_id{x.move().shard()};
+  if (!std::ranges::binary_search(shards, to))
+    return fail(
+      ec::not_found,
+      to == storage::catalog_shard
+        ? "shard 0 is the catalog, and has no slots; choose another one"
+        : "there is no shard " + to_string(to) + "; 'shard add' creates the next one");
+  if (now.wanted && !now.wanted->ranges.empty())
+    result = *now.wanted;
+  return with_owner(std::move(result), slots, to);
+}
+
+std::string journal_text_of(const OrderSlots& x) {
+  if (!x.has_move())
+    return x.has_cancel() ? "the moves of slots are cancelled"
+                          : "slots move to balance the shards";
+  auto slots = storage::slot_range{};
+  static_cast<void>(storage::get(x.move().slots(), slots)); // It was checked.
+  return "slots " + to_string(slots) + " move to shard "
+         + std::to_string(x.move().shard());
+}
+
+void write_wanted(
+  const parts::asked& in, const OrderSlots& x, const storage::slot_entries& now,
+  const std::vector<shard_id>& shards, const parts::answer<OrderSlots>& to) {
+  const auto wanted = wanted_after(x, now, shards);
+  if (!wanted)
+    return to.fail(wanted.error());
+  if (
+    wanted->ranges.size()
+    > std::max(storage::slot_ranges_max, now.plan.owners.ranges.size()))
+    return to.fail(fail(
+      ec::too_large, "the slot map would have more than "
+                       + std::to_string(storage::slot_ranges_max)
+                       + " ranges; move whole ranges to the shards of their neighbours"));
+  auto reply = OrderSlots::Reply{};
+  *reply.mutable_left() = moves_left(now.plan, *wanted);
+  if (x.dry_run())
+    return to(std::move(reply));
+  auto put = storage::catalog_put{
+    storage::wanted_slots_key, encode(*wanted), storage::is_absent{}};
+  const auto was_moving = now.wanted && !transfers(now.plan.owners, *now.wanted).empty();
+  if (now.wanted)
+    put.expected = storage::has_version{now.wanted_version};
+  ask_about_slots(
+    in, write_catalog(put, in.deadline / 2),
+    [=](const expected<storage::catalog_reply>& y) {
+      if (!y)
+        return to.fail(y.error());
+      if (x.has_cancel() ? was_moving : !reply.left().moves().empty())
+        parts::note(
+          in, {"placement", journal_text_of(x), parts::author_of(in, x.author())});
+      if (!x.has_cancel() || !was_moving)
+        return to(reply);
+      // With a new version of the plan, the mover can neither begin nor commit what it has
+      // prepared. If the write fails, these few slots may still move.
+      const auto same = storage::catalog_put{
+        storage::slot_map_key, encode(now.plan), storage::has_version{now.version}};
+      ask_about_slots(in, write_catalog(same, in.deadline / 2), [to, reply](const auto&) {
+        to(reply);
+      });
+    });
+}
+
+void order_slots(
+  const parts::asked& in, const OrderSlots& x, const parts::answer<OrderSlots>& to) {
+  read_slot_entries(in, [=](const expected<storage::slot_entries>& now) {
+    if (!now)
+      return to.fail(now.error());
+    // This node's own map may lack a shard that was just added.
+    ask_about_slots(
+      in,
+      read_catalog(
+        storage::catalog_list{storage::placement_prefix, {}, 0}, in.deadline / 2),
+      [=](const expected<storage::catalog_reply>& placed) {
+        if (placed)
+          write_wanted(in, x, *now, shards_in(*placed), to);
+        else
+          to.fail(placed.error());
+      });
+  });
+}
+
+void preview_slots(
+  const parts::asked& in, const PreviewSlots& x, const parts::answer<PreviewSlots>& to) {
+  auto order = x.order();
+  order.set_dry_run(true); // Viewers may ask, so the request must not decide this.
+  const auto pass_on = [to](const expected<OrderSlots::Reply>& y) {
+    if (!y)
+      return to.fail(y.error());
+    auto reply = PreviewSlots::Reply{};
+    *reply.mutable_left() = y->left();
+    to(std::move(reply));
+  };
+  order_slots(in, order, parts::answer<OrderSlots>{pass_on});
+}
+
+void write_new_shard(
+  const parts::asked& in, const AddShard& x, const storage::placement& where,
+  const parts::answer<AddShard>& to) {
+  const auto put = storage::catalog_put{
+    storage::placement_key(where.shard), encode(where), storage::is_absent{}};
+  ask_about_slots(
+    in, write_catalog(put, in.deadline / 2),
+    [=, shard = where.shard](const expected<storage::catalog_reply>& y) {
+      if (!y)
+        return to.fail(y.error());
+      parts::note(
+        in, {"placement", "shard " + to_string(shard) + " is added",
+             parts::author_of(in, x.author())});
+      auto reply = AddShard::Reply{};
+      reply.set_shard(shard.value());
+      to(std::move(reply));
+    });
+}
+
+void add_shard(
+  const parts::asked& in, const AddShard& x, const parts::answer<AddShard>& to) {
+  const auto placer = in.node->board->get<storage::placer_actor>();
+  if (!placer)
+    return to.fail(cannot_order_yet());
+  in.self->request(placer, in.deadline, storage::plan_shard{})
+    .then(
+      [=](const storage::placement& where) { write_new_shard(in, x, where, to); },
+      to.failed());
+}
+
+std::vector<parts::question> slots_questions() {
+  return {
+    parts::seeing(parts::answering(list_slot_moves)),
+    parts::seeing(parts::answering(preview_slots)), parts::answering(order_slots),
+    parts::answering(add_shard)};
+}
+
+} // namespace
+
+parts::part slots_part() {
+  return {
+    .name = "slots",
+    .stage = parts::part_stage::member,
+    .needs = {"placement", "data"},
+    .config = {schema_of<storage::mover_config>()},
+    .children = slots_children,
+    .questions = slots_questions(),
+    .commands = {slots_command()}};
+}
+
+} // namespace troupe::router

@@ -1,0 +1,10 @@
+troupe_library(NAME router_documents
+  SOURCES line_diff.cpp
+  COLD
+    admin.proto
+    authored_text.cpp
+    document_commands.cpp
+    document_journal.cpp
+    documents_actor.cpp
+    documents_part.cpp
+  DEPS troupe::router_data)

@@ -1,0 +1,247 @@
+#include "router/documents/document_commands.hpp"
+
+#include "router/documents/admin.pb.h"
+#include "router/documents/line_diff.hpp"
+
+#include <algorithm>
+#include <cstdint>
+#include <string>
+#include <utility>
+
+namespace troupe::apps {
+
+namespace {
+
+using parts::tone;
+using versions = v1::DocumentQuery::Reply;
+using receiver = parts::receiver<parts::shown>;
+
+constexpr auto version_flag = std::string_view{"--version"};
+
+error misuse(std::string what) { return fail(ec::invalid_argument, std::move(what)); }
+
+parts::shown done(const std::string& what, std::uint64_t version) {
+  return {
+    R"({"version":)" + std::to_string(version) + "}",
+    {{{}}, {{{what + " version " + std::to_string(version)}}}, {}}};
+}
+
+parts::shown view_diff(std::string_view before, std::string_view after) {
+  auto json = std::string{"["};
+  auto text = parts::text_table{{{}}, {}, "no difference"};
+  for (const auto& x : diff_of(before, after)) {
+    using kind = diff_line::kind;
+    const auto mark = x.what == kind::same ? "  " : x.what == kind::added ? "+ " : "- ";
+    const auto colour = x.what == kind::same    ? tone::faint
+                        : x.what == kind::added ? tone::good
+                                                : tone::bad;
+    json += (json.size() > 1 ? "," : "") + parts::json_text(mark + x.text);
+    text.rows.push_back({{mark + x.text, colour}});
+  }
+  return {json + "]", std::move(text)};
+}
+
+/// Asks for the versions, and passes them on if there is one.
+void with_versions(
+  const catalog_document& of, const parts::asked& in, const receiver& to,
+  std::function<void(const versions&)> then) {
+  auto query = v1::DocumentQuery{};
+  query.set_name(std::string{of.name});
+  in.ask(query, [to, of, then = std::move(then)](const expected<versions>& x) {
+    if (!x)
+      to(x.error());
+    else if (x->versions().empty())
+      to(fail(
+        ec::not_found, "the catalog has no " + std::string{of.content} + " yet; "
+                         + std::string{of.remedy}));
+    else
+      then(*x);
+  });
+}
+
+void set(
+  const catalog_document& of, const parts::asked& in, const parts::invocation& x,
+  v1::SetDocument what, const std::string& verb, const receiver& to) {
+  what.set_name(std::string{of.name});
+  what.set_author(x.user);
+  in.ask(what, [to, verb](const expected<v1::SetDocument::Reply>& written) {
+    if (written)
+      to(done(verb, written->version()));
+    else
+      to(written.error());
+  });
+}
+
+error run_set(
+  const catalog_document& of, const parts::asked& in, const parts::invocation& x,
+  const receiver& to) {
+  if (x.arguments.size() < 2)
+    return misuse(std::string{of.name} + " set needs FILE");
+  auto what = v1::SetDocument{};
+  what.set_text(x.arguments[1]);
+  set(of, in, x, std::move(what), "wrote", to);
+  return {};
+}
+
+/// Says whether the nodes would accept a text.
+error run_check(
+  const catalog_document& of, const parts::asked& in, const parts::invocation& x,
+  const receiver& to) {
+  if (x.arguments.size() < 2)
+    return misuse(std::string{of.name} + " check needs FILE");
+  auto what = v1::CheckDocument{};
+  what.set_name(std::string{of.name});
+  what.set_text(x.arguments[1]);
+  in.ask(what, [to](const expected<v1::CheckDocument::Reply>& checked) {
+    if (checked)
+      to(parts::shown{R"("OK")", {{{}}, {{{"no mistakes"}}}, {}}});
+    else
+      to(checked.error());
+  });
+  return {};
+}
+
+/// Compares the present rules with a file, or with the version before them.
+error run_diff(
+  const catalog_document& of, const parts::asked& in, const parts::invocation& x,
+  const receiver& to) {
+  with_versions(of, in, to, [to, x](const versions& all) {
+    const auto& present = all.versions(0).text();
+    if (x.arguments.size() > 1)
+      to(view_diff(present, x.arguments[1]));
+    else
+      to(view_diff(all.versions_size() > 1 ? all.versions(1).text() : "", present));
+  });
+  return {};
+}
+
+/// Returns the version to go back to; null if there is none.
+const v1::DocumentVersion* find_version(const versions& all, std::string_view wanted) {
+  if (wanted.empty())
+    return all.versions_size() > 1 ? &all.versions(1) : nullptr;
+  const auto found = std::ranges::find_if(
+    all.versions(), [&](const auto& x) { return std::to_string(x.version()) == wanted; });
+  return found != all.versions().end() ? &*found : nullptr;
+}
+
+error no_version(const catalog_document& of) {
+  return fail(
+    ec::not_found,
+    "there is no such former version; '" + std::string{of.name} + " history' lists them");
+}
+
+error run_rollback(
+  const catalog_document& of, const parts::asked& in, const parts::invocation& x,
+  const receiver& to) {
+  with_versions(of, in, to, [of, in, to, x](const versions& all) {
+    const auto* found = find_version(all, x.value_of(version_flag));
+    if (found == nullptr)
+      return to(no_version(of));
+    auto what = v1::SetDocument{};
+    what.set_text(found->text());
+    what.set_expected(all.versions(0).version());
+    set(
+      of, in, x, std::move(what),
+      "went back to version " + std::to_string(found->version()) + ", which is now", to);
+  });
+  return {};
+}
+
+error run_show(
+  const catalog_document& of, const parts::asked& in, const parts::invocation& x,
+  const receiver& to) {
+  with_versions(of, in, to, [of, to, x](const versions& all) {
+    const auto* found = x.has_flag(version_flag)
+                          ? find_version(all, x.value_of(version_flag))
+                          : &all.versions(0);
+    if (found == nullptr)
+      return to(no_version(of));
+    const auto& text = found->text();
+    auto table = parts::text_table{{{}}, {}, {}};
+    for (const auto& line : diff_of("", text))
+      table.rows.push_back({{line.text}});
+    to(parts::shown{parts::json_text(text), std::move(table)});
+  });
+  return {};
+}
+
+error run_history(
+  const catalog_document& of, const parts::asked& in, const parts::invocation&,
+  const receiver& to) {
+  with_versions(of, in, to, [to](const versions& all) {
+    auto table = parts::text_table{
+      {{"VERSION", true}, {"CHANGED LINES", true}, {"BY"}, {}}, {}, {}};
+    auto json = std::string{"["};
+    for (auto i = 0; i < all.versions_size(); ++i) {
+      const auto& x = all.versions(i);
+      const auto& before = i + 1 < all.versions_size() ? all.versions(i + 1).text() : "";
+      const auto changed = std::to_string(diff_of(before, x.text(), 0).size());
+      const auto version = std::to_string(x.version());
+      const auto is_used = all.has_used() && all.used() == x.version();
+      table.rows.push_back(
+        {{version}, {changed}, {x.author()}, {is_used ? "used by this node" : ""}});
+      json += std::string{i > 0 ? "," : ""} + R"({"version":)" + version
+              + R"(,"changed_lines":)" + changed + R"(,"author":)"
+              + parts::json_text(x.author()) + R"(,"used":)"
+              + (is_used ? "true}" : "false}");
+    }
+    to(parts::shown{json + "]", std::move(table)});
+  });
+  return {};
+}
+
+void try_edit(
+  const catalog_document& of, const parts::asked& in, const parts::invocation& x,
+  const text_change& change, const receiver& to, int attempts) {
+  auto query = v1::DocumentQuery{};
+  query.set_name(std::string{of.name});
+  in.ask(query, [=](const expected<versions>& all) {
+    if (!all)
+      return to(all.error());
+    const auto exists = !all->versions().empty();
+    auto text = change(exists ? all->versions(0).text() : "");
+    if (!text)
+      return to(std::move(text.error()));
+    auto what = v1::SetDocument{};
+    what.set_text(std::move(*text));
+    what.set_expected(exists ? all->versions(0).version() : 0);
+    set(of, in, x, std::move(what), "wrote", [=](expected<parts::shown> result) {
+      if (!result && result.error() == ec::wrong_state && attempts > 1)
+        try_edit(of, in, x, change, to, attempts - 1);
+      else
+        to(std::move(result));
+    });
+  });
+}
+
+} // namespace
+
+void edit_document(
+  const catalog_document& of, const parts::asked& in, const parts::invocation& x,
+  const text_change& change, const receiver& to) {
+  constexpr auto attempts_max = 5;
+  try_edit(of, in, x, change, to, attempts_max);
+}
+
+std::optional<error> run_document_action(
+  const catalog_document& of, const parts::asked& in, const parts::invocation& x,
+  const receiver& to) {
+  const auto& action = x.arguments.front();
+  if (action == "set")
+    return run_set(of, in, x, to);
+  if (action == "check")
+    return run_check(of, in, x, to);
+  if (action == "diff")
+    return run_diff(of, in, x, to);
+  if (action == "rollback")
+    return run_rollback(of, in, x, to);
+  if (action == "show")
+    return run_show(of, in, x, to);
+  if (action == "history")
+    return run_history(of, in, x, to);
+  return std::nullopt;
+}
+
+parts::flag document_version_flag() { return {version_flag, "N"}; }
+
+} // namespace troupe::apps

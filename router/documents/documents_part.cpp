@@ -1,0 +1,178 @@
+#include "router/data/ask_data.hpp"
+#include "router/data/catalog_request.hpp"
+#include "router/documents/admin.pb.h"
+#include "router/documents/authored_text.hpp"
+#include "router/documents/document_journal.hpp"
+#include "router/documents/documents_actor.hpp"
+#include "router/documents/parts.hpp"
+
+#include <chrono>
+#include <functional>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace troupe::apps {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+// Long enough for an election.
+constexpr auto catalog_deadline = duration{5s};
+
+constexpr std::uint32_t versions_max = 20;
+
+template <class Query, class Request>
+void ask_catalog(
+  const parts::asked& in, Request request, const parts::answer<Query>& to,
+  std::function<void(const storage::catalog_reply&, storage::position)> done) {
+  const auto client = in.node->board->get<router::data_client_actor>();
+  if (!client)
+    return to.fail(fail(
+      ec::wrong_state, "this node has not joined its cluster yet; try again when its "
+                       "status is ready"));
+  router::ask_data(
+    in.self, client, std::move(request),
+    [to, done = std::move(done)](const expected<router::data_reply>& x) {
+      if (const auto reply = router::catalog_reply_of(x))
+        done(*reply, x->at);
+      else
+        to.fail(reply.error());
+    });
+}
+
+/// Finds a document that people can set.
+std::optional<parts::document>
+find_document(const parts::asked& in, const std::string& name) {
+  const auto documents = in.node->board->get<parts::document_list>();
+  for (const auto& x : documents.all)
+    if (x.name == name && x.check)
+      return x;
+  return std::nullopt;
+}
+
+bool shows_use_here(const parts::document& x, const parts::board& board) {
+  return x.shows_use && x.apply != nullptr && x.apply(board) != nullptr;
+}
+
+/// Adds the version that this node uses, unless the document does not show it, and replies.
+void reply_with_used(
+  const parts::asked& in, const std::string& name, v1::DocumentQuery::Reply reply,
+  const parts::answer<v1::DocumentQuery>& to) {
+  const auto follower = in.node->board->get<documents_actor>();
+  const auto what = find_document(in, name);
+  if (!follower || (what && !shows_use_here(*what, *in.node->board)))
+    return to(std::move(reply));
+  in.self->request(follower, in.deadline, caf::get_atom_v, name)
+    .then(
+      [to, reply](std::uint64_t used) mutable {
+        reply.set_used(used);
+        to(std::move(reply));
+      },
+      to.failed());
+}
+
+void document_versions(
+  const parts::asked& in, const v1::DocumentQuery& x,
+  const parts::answer<v1::DocumentQuery>& to) {
+  ask_catalog<v1::DocumentQuery>(
+    in,
+    router::read_catalog(
+      storage::catalog_history{x.name(), versions_max}, catalog_deadline),
+    to,
+    [in, to, name = x.name()](const storage::catalog_reply& found, storage::position) {
+      auto reply = v1::DocumentQuery::Reply{};
+      for (const auto& version : found.history) {
+        auto& row = *reply.add_versions();
+        row.set_version(version.version);
+        auto [author, text] = split_author(version.value);
+        row.set_text(std::move(text));
+        row.set_author(std::move(author));
+      }
+      reply_with_used(in, name, std::move(reply), to);
+    });
+}
+
+void write_document(
+  const parts::asked& in, const parts::document& what, const v1::SetDocument& x,
+  const parts::answer<v1::SetDocument>& to) {
+  auto text = x.text();
+  const auto author = in.who.empty() ? x.author() : in.who; // A name that is proven.
+  if (!x.author().empty())
+    text = join({author, x.text()});
+  auto put = storage::catalog_put{x.name(), std::move(text), {}};
+  if (x.has_expected() && x.expected() == 0)
+    put.expected = storage::is_absent{};
+  else if (x.has_expected())
+    put.expected = storage::has_version{x.expected()};
+  ask_catalog<v1::SetDocument>(
+    in, router::write_catalog(std::move(put), catalog_deadline), to,
+    [in, to, author, what](const storage::catalog_reply&, storage::position at) {
+      record_document(in, what, author);
+      auto result = v1::SetDocument::Reply{};
+      result.set_version(at.seq.value());
+      to(std::move(result));
+    });
+}
+
+/// Calls `then` with the document if this node could use the text. Otherwise answers why not.
+template <class Query>
+void if_usable(
+  const parts::asked& in, const Query& x, const parts::answer<Query>& to,
+  const std::function<void(const parts::document&)>& then) {
+  const auto what = find_document(in, x.name());
+  if (!what)
+    return to.fail(fail(ec::not_found, "there is no document '" + x.name() + "'"));
+  what->check(in, x.text(), [found = *what, to, then](const error& wrong) {
+    if (wrong)
+      to.fail(wrong);
+    else
+      then(found);
+  });
+}
+
+void set_document(
+  const parts::asked& in, const v1::SetDocument& x,
+  const parts::answer<v1::SetDocument>& to) {
+  if_usable(in, x, to, [in, x, to](const parts::document& what) {
+    write_document(in, what, x, to);
+  });
+}
+
+void check_document(
+  const parts::asked& in, const v1::CheckDocument& x,
+  const parts::answer<v1::CheckDocument>& to) {
+  if_usable(in, x, to, [to](const parts::document&) { to({}); });
+}
+
+std::vector<actors::child_spec> documents_children(parts::environment& in) {
+  const auto start = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
+    const auto actor = engine.spawn(make_documents, &in.context, in.board);
+    in.board->put(actor);
+    return actors::child_handle{actor};
+  };
+  return {{"documents", start}};
+}
+
+std::vector<parts::question> document_questions() {
+  return {
+    parts::seeing(parts::answering(document_versions)),
+    parts::seeing(parts::answering(check_document)), parts::answering(set_document)};
+}
+
+} // namespace
+
+parts::part documents_part() {
+  return {
+    .name = "documents",
+    .stage = parts::part_stage::member,
+    .needs = {"registry", "data"},
+    .children = documents_children,
+    .questions = document_questions(),
+    .serves_documents = true,
+  };
+}
+
+} // namespace troupe::apps

@@ -1,0 +1,324 @@
+#include "router/entities/activation.hpp"
+
+#include "actors/base/assert.hpp"
+
+#include <algorithm>
+#include <iterator>
+#include <map>
+
+namespace troupe::router {
+
+namespace {
+
+// More calls in one record would delay the first of them.
+constexpr auto round_calls_max = std::size_t{128};
+constexpr auto round_bytes_max = std::size_t{1} << 20;
+
+std::string describe(const entity_name& x) {
+  return "the entity '" + x.key + "' of " + x.service;
+}
+
+} // namespace
+
+// -- rounds
+
+void activation::round::add(entity_call&& call, entity_result&& result) {
+  auto& from = result.changes;
+  const auto has_changes = !result.failed && !from.empty();
+  if (has_changes) {
+    changes = true;
+    bytes += from.state ? from.state->size() : 0;
+    for (auto& [key, value] : from.rows) {
+      bytes += key.size() + (value ? value->size() : 0);
+      rows.insert_or_assign(key, std::move(value));
+    }
+    auto number = std::uint32_t{0};
+    for (auto& message : from.messages) {
+      bytes += message.size();
+      messages.push_back({call.id, number++, std::move(message)});
+    }
+  }
+  bytes += result.reply.size();
+  // An earlier attempt may still be on its way to the shard. The write prevents it.
+  const auto keeps_reply
+    = !call.idempotent && !result.temporary && (has_changes || call.repeated);
+  changes = changes || keeps_reply;
+  calls.push_back({std::move(call), std::move(result.reply), keeps_reply});
+}
+
+time_point activation::round::deadline() const {
+  auto result = time_point::min();
+  for (const auto& x : calls)
+    result = std::max(result, x.call.deadline);
+  return result;
+}
+
+bool activation::round_is_full() const {
+  const auto calls_max = alone_ > 0 ? 1 : round_calls_max;
+  return ended_.calls.size() >= calls_max || ended_.bytes >= round_bytes_max;
+}
+
+// -- calls
+
+activation::output activation::call(entity_call x, time_point now) {
+  auto out = output{};
+  if (known_.contains(x.id))
+    return out;
+  if (auto why = obstacle(x, now)) {
+    out.answers.push_back({x.id, std::move(why)});
+    return out;
+  }
+  known_.insert(x.id);
+  const auto may_be_stored = x.repeated && !x.idempotent;
+  waiting_.push_back({std::move(x), may_be_stored});
+  run_next(out, now);
+  return out;
+}
+
+/// Why the call cannot begin; none if it can.
+error activation::obstacle(const entity_call& x, time_point now) const {
+  if (x.from_itself)
+    return fail(
+      ec::wrong_state, describe(name_)
+                         + " is called by a call that it waits for; call it after the "
+                           "first call has ended");
+  if (now < refused_until_)
+    return fail(
+      ec::busy, describe(name_) + " is refused for a while, because it keeps failing: "
+                  + last_exception_);
+  if (known_.size() >= config_->waiting_max)
+    return fail(ec::busy, "too many calls wait for " + describe(name_));
+  return {};
+}
+
+activation::output activation::ended(entity_result x, time_point now) {
+  TROUPE_ASSERT(running_);
+  auto out = output{};
+  auto call = *std::exchange(running_, std::nullopt);
+  if (std::exchange(outdated_, false)) {
+    waiting_.push_front({std::move(call)});
+  } else {
+    exceptions_ = 0;
+    renewed_ = x.failed;
+    if (!x.failed && x.changes.state)
+      copy_->bytes = *x.changes.state;
+    ended_.add(std::move(call), std::move(x));
+    alone_ -= std::min<std::size_t>(alone_, 1);
+  }
+  go_on(out, now);
+  return out;
+}
+
+activation::output activation::threw(error why, time_point now) {
+  TROUPE_ASSERT(running_);
+  auto out = output{};
+  auto call = *std::exchange(running_, std::nullopt);
+  renewed_ = true;
+  if (std::exchange(outdated_, false)) {
+    waiting_.push_front({std::move(call)}); // The wrong state may be the cause.
+  } else {
+    last_exception_ = sentence_of(why);
+    reply(out, call.id, std::move(why));
+    if (++exceptions_ >= config_->exceptions_max) {
+      refused_until_ = now + config_->refuse_for;
+      answer_waiting(
+        out, fail(ec::busy, describe(name_) + " keeps failing: " + last_exception_));
+    }
+  }
+  go_on(out, now);
+  return out;
+}
+
+void activation::go_on(output& out, time_point now) {
+  send_round(out);
+  run_next(out, now);
+}
+
+void activation::send_round(output& out) {
+  if (sent_ || ended_.calls.empty())
+    return;
+  sent_ = std::exchange(ended_, {});
+  const auto deadline = sent_->deadline();
+  if (!sent_->changes) {
+    out.check = check{deadline};
+    return;
+  }
+  auto what = entity_write{
+    copy_->version, copy_->bytes, sent_->rows, std::exchange(sent_->messages, {}), {}};
+  for (const auto& x : sent_->calls)
+    if (x.keeps_reply)
+      what.replies.emplace_back(x.call.id, x.reply);
+  out.write = write{std::move(what), deadline};
+}
+
+void activation::run_next(output& out, time_point now) {
+  if (running_ || fetching_)
+    return;
+  while (!waiting_.empty() && waiting_.front().call.deadline <= now) {
+    reply(
+      out, waiting_.front().call.id,
+      fail(ec::deadline_exceeded, "the call waited too long for " + describe(name_)));
+    waiting_.pop_front();
+  }
+  if (waiting_.empty() || round_is_full())
+    return;
+  if (!copy_ || waiting_.front().may_be_stored) {
+    start_fetch(out);
+    return;
+  }
+  running_ = std::move(waiting_.front().call);
+  waiting_.pop_front();
+  out.run = run{running_->id, std::exchange(renewed_, false)};
+}
+
+void activation::start_fetch(output& out) {
+  fetching_ = fetch{!copy_, {}, time_point::min()};
+  for (const auto& x : waiting_) {
+    fetching_->deadline = std::max(fetching_->deadline, x.call.deadline);
+    if (x.may_be_stored)
+      fetching_->calls.push_back(x.call.id);
+  }
+  out.fetch = fetching_;
+}
+
+// -- what is stored
+
+activation::output activation::fetched(
+  stored_state state, std::vector<std::optional<std::string>> replies, time_point now) {
+  TROUPE_ASSERT(fetching_ && replies.size() == fetching_->calls.size());
+  auto out = output{};
+  const auto asked = *std::exchange(fetching_, std::nullopt);
+  if (asked.state) {
+    copy_ = std::move(state);
+    renewed_ = true;
+  }
+  auto known = std::map<call_id, std::optional<std::string>>{};
+  for (std::size_t i = 0; i < replies.size(); ++i)
+    known.emplace(asked.calls[i], std::move(replies[i]));
+  std::erase_if(waiting_, [&](waiting_call& x) {
+    const auto found = known.find(x.call.id);
+    if (found == known.end())
+      return false;
+    x.may_be_stored = false;
+    if (!found->second)
+      return false;
+    reply(out, x.call.id, std::move(*found->second));
+    return true;
+  });
+  run_next(out, now);
+  return out;
+}
+
+// Calls that came later may still have time.
+activation::output activation::fetch_failed(const error& why, time_point now) {
+  TROUPE_ASSERT(fetching_);
+  auto out = output{};
+  const auto asked = *std::exchange(fetching_, std::nullopt);
+  std::erase_if(waiting_, [&](const waiting_call& x) {
+    if (x.call.deadline > asked.deadline)
+      return false;
+    // An earlier attempt may have counted, so nobody must be told that nothing was done.
+    reply(
+      out, x.call.id,
+      x.call.repeated ? fail(ec::deadline_exceeded, sentence_of(why)) : why);
+    return true;
+  });
+  run_next(out, now);
+  return out;
+}
+
+activation::output
+activation::written(std::optional<std::uint64_t> version, time_point now) {
+  TROUPE_ASSERT(sent_ && sent_->changes);
+  auto out = output{};
+  answer_round(out);
+  if (version)
+    copy_->version = version;
+  else
+    drop_copy();
+  go_on(out, now);
+  return out;
+}
+
+activation::output
+activation::checked(std::optional<std::uint64_t> version, time_point now) {
+  TROUPE_ASSERT(sent_ && !sent_->changes);
+  if (version != copy_->version)
+    return refused(now);
+  auto out = output{};
+  answer_round(out);
+  go_on(out, now);
+  return out;
+}
+
+activation::output activation::refused(time_point now) {
+  TROUPE_ASSERT(sent_);
+  auto out = output{};
+  auto again = *std::exchange(sent_, std::nullopt);
+  drop_copy();
+  run_again(std::move(again), true);
+  run_next(out, now);
+  return out;
+}
+
+activation::output activation::failed(const error& why, time_point now) {
+  TROUPE_ASSERT(sent_);
+  auto out = output{};
+  auto lost = *std::exchange(sent_, std::nullopt);
+  drop_copy();
+  if (why == ec::too_large && lost.calls.size() > 1) {
+    // Nothing was written. Only the call with the large change should fail.
+    alone_ = lost.calls.size();
+    run_again(std::move(lost), false);
+  } else {
+    for (const auto& x : lost.calls)
+      reply(out, x.call.id, why);
+  }
+  run_next(out, now);
+  return out;
+}
+
+const std::optional<std::string>* activation::changed_row(const std::string& key) const {
+  if (const auto found = ended_.rows.find(key); found != ended_.rows.end())
+    return &found->second;
+  if (sent_)
+    if (const auto found = sent_->rows.find(key); found != sent_->rows.end())
+      return &found->second;
+  return nullptr;
+}
+
+/// Everything that has seen the copy must run again.
+void activation::drop_copy() {
+  copy_.reset();
+  outdated_ = running_.has_value();
+  run_again(std::exchange(ended_, {}), false);
+}
+
+void activation::run_again(round&& what, bool was_sent) {
+  auto calls = std::vector<waiting_call>{};
+  for (auto& x : what.calls)
+    calls.push_back({std::move(x.call), was_sent && x.keeps_reply});
+  waiting_.insert(
+    waiting_.begin(), std::move_iterator{calls.begin()}, std::move_iterator{calls.end()});
+}
+
+// -- answers
+
+void activation::answer_round(output& out) {
+  auto stored = *std::exchange(sent_, std::nullopt);
+  for (auto& x : stored.calls)
+    reply(out, x.call.id, std::move(x.reply));
+}
+
+void activation::answer_waiting(output& out, const error& why) {
+  const auto all = std::exchange(waiting_, {});
+  for (const auto& x : all)
+    reply(out, x.call.id, why);
+}
+
+void activation::reply(output& out, const call_id& to, expected<std::string> what) {
+  known_.erase(to);
+  out.answers.push_back({to, std::move(what)});
+}
+
+} // namespace troupe::router

@@ -1,0 +1,181 @@
+/// Runs the calls to one entity, one at a time, and makes each of them count exactly once.
+///
+/// The first call reads the state. Each call runs on the state that the one before it has
+/// left. What a call changes is written under the condition that nobody else has changed
+/// the state since it was read, and its reply waits for that write. Meanwhile the next calls
+/// run, and one write has the changes of all calls that ended during the previous one.
+///
+/// Two nodes may have an activation of the same entity, because each chooses its place by
+/// itself. Then only one of them can write. The other one reads the state again and runs its
+/// calls again. Calls that have changed nothing also need the state to be current, so they
+/// check its version before they reply.
+///
+/// The reply to a call that must not be executed twice is stored with its changes. If the
+/// call comes again, to this node or to another one, it gets that reply.
+///
+/// Pure: the caller performs the output. Not thread-safe.
+/// Cost: an event O(log calls), and O(calls) after a conflict.
+#pragma once
+
+#include "actors/base/error.hpp"
+#include "actors/base/time.hpp"
+#include "router/entities/entity_call.hpp"
+#include "router/entities/entity_config.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace troupe::router {
+
+class activation {
+public:
+  struct answer {
+    call_id to;
+    expected<std::string> reply;
+  };
+
+  /// Asks for stored rows. Report with `fetched` or `fetch_failed`.
+  struct fetch {
+    bool state = false;         ///< Else only the replies are wanted.
+    std::vector<call_id> calls; ///< Whose replies may be stored.
+    time_point deadline;
+  };
+
+  /// Report with `written`, `refused` or `failed`.
+  struct write {
+    entity_write what;
+    time_point deadline;
+  };
+
+  /// Asks for the present version of the state. Report with `checked` or `failed`.
+  struct check {
+    time_point deadline;
+  };
+
+  /// Execute this call. Report with `ended` or `threw`.
+  struct run {
+    call_id which;
+    bool renewed = false; ///< First replace the state in memory by `state()`.
+  };
+
+  /// What the caller must do, in this order.
+  struct output {
+    std::vector<answer> answers;
+    std::optional<activation::write> write;
+    std::optional<activation::check> check;
+    std::optional<activation::fetch> fetch;
+    std::optional<activation::run> run;
+  };
+
+  /// @pre `config` outlives the activation.
+  activation(entity_name name, const entity_config& config)
+      : name_{std::move(name)}, config_{&config} {}
+
+  /// Ignores a call that is under way already: there will be one answer.
+  [[nodiscard]] output call(entity_call x, time_point now);
+
+  [[nodiscard]] output ended(entity_result x, time_point now);
+  /// The method has thrown an exception.
+  [[nodiscard]] output threw(error why, time_point now);
+
+  /// `state` is what was found, if it was asked for. `replies` are in the order of
+  /// `fetch::calls`, each none if it is not stored.
+  [[nodiscard]] output fetched(
+    stored_state state, std::vector<std::optional<std::string>> replies, time_point now);
+  [[nodiscard]] output fetch_failed(const error& why, time_point now);
+
+  /// `version` is the new one of the state; none if it is unknown.
+  [[nodiscard]] output written(std::optional<std::uint64_t> version, time_point now);
+  /// A condition of the write did not hold, so it has changed nothing.
+  [[nodiscard]] output refused(time_point now);
+  [[nodiscard]] output checked(std::optional<std::uint64_t> version, time_point now);
+  /// The write may or may not have happened, or the version is unknown.
+  [[nodiscard]] output failed(const error& why, time_point now);
+
+  /// The state that the next call will see.
+  /// @pre a call runs.
+  [[nodiscard]] const std::string& state() const { return copy_->bytes; }
+
+  /// A row as earlier calls have left it, if it is not stored yet; null otherwise.
+  [[nodiscard]] const std::optional<std::string>*
+  changed_row(const std::string& key) const;
+
+  /// Whether nothing is lost when the activation is dropped.
+  [[nodiscard]] bool idle(time_point now) const {
+    return known_.empty() && now >= refused_until_;
+  }
+
+  /// Of the stored state; none if it is not known.
+  [[nodiscard]] std::optional<std::uint64_t> version() const {
+    return copy_ ? copy_->version : std::nullopt;
+  }
+  [[nodiscard]] std::size_t calls_count() const { return known_.size(); }
+  /// Empty if no method has thrown one.
+  [[nodiscard]] const std::string& last_exception() const { return last_exception_; }
+
+  [[nodiscard]] std::size_t bytes() const {
+    return sizeof(*this) + name_.key.size() + (copy_ ? copy_->bytes.size() : 0);
+  }
+
+private:
+  struct waiting_call {
+    entity_call call;
+    bool may_be_stored = false; // Its reply must be looked up first.
+  };
+  struct ended_call {
+    entity_call call;
+    std::string reply;
+    bool keeps_reply = false;
+  };
+
+  /// Calls that have ended and wait for the same write or check.
+  struct round {
+    std::vector<ended_call> calls;
+    bool changes = false;
+    std::map<std::string, std::optional<std::string>> rows;
+    std::vector<outbox_message> messages;
+    std::size_t bytes = 0;
+
+    void add(entity_call&& call, entity_result&& result);
+    [[nodiscard]] time_point deadline() const;
+  };
+
+  [[nodiscard]] error obstacle(const entity_call& x, time_point now) const;
+  [[nodiscard]] bool round_is_full() const;
+  void start_fetch(output& out);
+  void go_on(output& out, time_point now);
+  void send_round(output& out);
+  void run_next(output& out, time_point now);
+  void drop_copy();
+  void run_again(round&& what, bool was_sent);
+  void answer_round(output& out);
+  void answer_waiting(output& out, const error& why);
+  void reply(output& out, const call_id& to, expected<std::string> what);
+
+  entity_name name_;
+  const entity_config* config_;
+
+  std::set<call_id> known_; // All calls under way.
+  std::deque<waiting_call> waiting_;
+  std::optional<entity_call> running_;
+  bool outdated_ = false; // The running call has seen a state that was never stored.
+  round ended_;           // Waits for the end of `sent_`.
+  std::optional<round> sent_;
+  std::size_t alone_ = 0; // The next calls that must not share a write.
+  std::optional<fetch> fetching_;
+
+  std::optional<stored_state> copy_; // The version is that of the last write.
+  bool renewed_ = false;             // The state in memory is not that of `copy_`.
+
+  std::uint32_t exceptions_ = 0; // In a row.
+  std::string last_exception_;
+  time_point refused_until_ = time_point::min();
+};
+
+} // namespace troupe::router

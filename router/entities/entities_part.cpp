@@ -1,0 +1,428 @@
+#include "actors/parts/view.hpp"
+#include "cluster/membership/ask_peer_actor.hpp"
+#include "router/calls/service_host_actor.hpp"
+#include "router/data/catalog_request.hpp"
+#include "router/entities/admin.pb.h"
+#include "router/entities/courier_actor.hpp"
+#include "router/entities/entity_listing.hpp"
+#include "router/entities/parts.hpp"
+#include "router/entities/subscription.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <memory>
+#include <utility>
+
+#include <caf/actor_cast.hpp>
+
+namespace troupe::router {
+
+namespace {
+
+using namespace std::chrono_literals;
+using parts::tone;
+
+constexpr auto listed_messages_max = std::size_t{1'000};
+
+// A node that takes longer is named as one that did not answer.
+constexpr auto peer_deadline = duration{2s};
+
+struct courier_tools {
+  explicit courier_tools(const parts::environment& in)
+      : environment{
+        in.board->get<const service_client_environment*>(),
+        in.board->get<data_client_actor>(), in.board->get<storage::shards_actor>(),
+        in.config_of<outbox_config>()} {}
+
+  void release() {
+    environment.data = nullptr;
+    environment.shards = nullptr;
+  }
+
+  courier_environment environment;
+};
+
+std::vector<actors::child_spec> children(parts::environment& in) {
+  const auto start = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
+    const auto* tools = in.make<courier_tools>(in);
+    const auto courier
+      = engine.spawn(make_courier, &tools->environment, in.random.fork());
+    in.board->put(courier);
+    in.names->put(
+      std::string{courier_name}, caf::actor_cast<caf::strong_actor_ptr>(courier));
+    return actors::child_handle{courier};
+  };
+  return {{"courier", start}};
+}
+
+// -- questions
+
+/// Collects the rows of all nodes in one reply, and names the nodes that do not answer.
+template <class Own, class Query, class Rows>
+void collect(
+  const parts::asked& in, const Own& question, const parts::answer<Query>& to,
+  Rows rows) {
+  const auto all = std::make_shared<typename Query::Reply>();
+  cluster::ask_all<Own>(
+    in, question, peer_deadline,
+    [all, rows](const std::string& node, expected<typename Own::Reply> x) {
+      if (!x) {
+        all->add_silent_nodes(node);
+        return;
+      }
+      all->set_count(all->count() + x->count());
+      for (auto& row : *rows(*x)) {
+        row.set_node(node);
+        rows(*all)->Add()->Swap(&row);
+      }
+    },
+    [all, to](const error& why) {
+      if (why)
+        to.fail(why);
+      else
+        to(std::move(*all));
+    });
+}
+
+constexpr auto entities_in = [](auto& reply) { return reply.mutable_entities(); };
+constexpr auto messages_in = [](auto& reply) { return reply.mutable_messages(); };
+
+void entities(
+  const parts::asked& in, const v1::EntitiesQuery& x,
+  const parts::answer<v1::EntitiesQuery>& to) {
+  auto question = v1::OwnEntitiesQuery{};
+  question.set_service(x.service());
+  question.set_key(x.key());
+  collect(in, question, to, entities_in);
+}
+
+void outbox(
+  const parts::asked& in, const v1::OutboxQuery&,
+  const parts::answer<v1::OutboxQuery>& to) {
+  collect(in, v1::OwnOutboxQuery{}, to, messages_in);
+}
+
+/// The hosts of this node that provide `service`.
+std::vector<service_host_actor>
+hosts_of(const parts::asked& in, const registry::service_name& service) {
+  auto result = std::vector<service_host_actor>{};
+  for (auto i = 1U;; ++i) {
+    const auto found = in.node->names->find(host_name(service, i));
+    if (!found)
+      return result;
+    result.push_back(caf::actor_cast<service_host_actor>(found));
+  }
+}
+
+void own_entities(
+  const parts::asked& in, const v1::OwnEntitiesQuery& x,
+  const parts::answer<v1::OwnEntitiesQuery>& to) {
+  const auto service = registry::parse_service_name(x.service());
+  if (!service) {
+    to.fail(service.error());
+    return;
+  }
+  const auto all = parts::gathering<v1::OwnEntitiesQuery::Reply>::make(
+    1, [to](v1::OwnEntitiesQuery::Reply& reply) { to(std::move(reply)); });
+  for (const auto& host : hosts_of(in, *service)) {
+    ++all->missing;
+    in.self
+      ->request(host, in.deadline, ask_service{std::string{entities_method}, x.key()})
+      .then(
+        [all](const std::string& answer) {
+          auto reply = v1::OwnEntitiesQuery::Reply{};
+          if (parts::parse(answer, reply)) {
+            all->state.set_count(all->state.count() + reply.count());
+            all->state.mutable_entities()->MergeFrom(reply.entities());
+          }
+          all->one_less();
+        },
+        // The service is none of entities, or its host has just ended.
+        [all](const error&) { all->one_less(); });
+  }
+  all->one_less();
+}
+
+void own_outbox(
+  const parts::asked& in, const v1::OwnOutboxQuery&,
+  const parts::answer<v1::OwnOutboxQuery>& to) {
+  const auto courier = in.node->board->get<courier_actor>();
+  if (!courier) {
+    to.fail(fail(ec::wrong_state, "this node has not joined its cluster yet"));
+    return;
+  }
+  in.self->request(courier, in.deadline, list_outbox{listed_messages_max})
+    .then(
+      [to](const outbox_list& x) {
+        auto reply = v1::OwnOutboxQuery::Reply{};
+        reply.set_count(x.count);
+        for (const auto& each : x.messages) {
+          auto& row = *reply.add_messages();
+          row.set_id(each.id);
+          row.set_to(each.to);
+          row.set_age_seconds(std::chrono::duration<double>{each.age}.count());
+          row.set_failures(each.failures);
+          row.set_last_error(each.last_error);
+        }
+        to(std::move(reply));
+      },
+      to.failed());
+}
+
+void drop_message(
+  const parts::asked& in, const v1::DropMessage& x,
+  const parts::answer<v1::DropMessage>& to) {
+  const auto dropped = std::make_shared<bool>(false);
+  auto question = v1::DropOwnMessage{};
+  question.set_id(x.id());
+  cluster::ask_all<v1::DropOwnMessage>(
+    in, question, peer_deadline,
+    [dropped](const std::string&, const expected<v1::DropOwnMessage::Reply>& y) {
+      *dropped = *dropped || y;
+    },
+    [=](const error& why) {
+      if (why)
+        to.fail(why);
+      else if (*dropped)
+        to({});
+      else
+        to.fail(fail(
+          ec::not_found,
+          "no message '" + x.id() + "' waits; 'outbox' lists those that do"));
+    });
+}
+
+void drop_own_message(
+  const parts::asked& in, const v1::DropOwnMessage& x,
+  const parts::answer<v1::DropOwnMessage>& to) {
+  const auto courier = in.node->board->get<courier_actor>();
+  if (courier)
+    in.self->request(courier, in.deadline, drop_from_outbox{x.id()})
+      .then([to](caf::ok_atom) { to({}); }, to.failed());
+  else
+    to.fail(fail(ec::wrong_state, "this node has not joined its cluster yet"));
+}
+
+void list(
+  const parts::asked& in, const v1::SubscriptionsQuery&,
+  const parts::answer<v1::SubscriptionsQuery>& to) {
+  const auto courier = in.node->board->get<courier_actor>();
+  if (!courier) {
+    to.fail(fail(ec::wrong_state, "this node has not joined its cluster yet"));
+    return;
+  }
+  in.self->request(courier, in.deadline, list_subscriptions{})
+    .then(
+      [to](const subscription_list& x) {
+        auto reply = v1::SubscriptionsQuery::Reply{};
+        for (const auto& [event, receivers] : x.all)
+          for (const auto& each : receivers) {
+            auto& row = *reply.add_subscriptions();
+            row.set_event(event);
+            row.set_service(each.service);
+            row.set_method(each.method);
+          }
+        to(std::move(reply));
+      },
+      to.failed());
+}
+
+void unsubscribe(
+  const parts::asked& in, const v1::UnsubscribeCommand& x,
+  const parts::answer<v1::UnsubscribeCommand>& to) {
+  in.ask(
+    v1::SubscriptionsQuery{}, [in, to, service = x.service()](
+                                const expected<v1::SubscriptionsQuery::Reply>& known) {
+      if (!known)
+        return to.fail(known.error());
+      const auto ended = parts::gathering<error>::make(1, [to](const error& why) {
+        if (why)
+          to.fail(why);
+        else
+          to({});
+      });
+      ended->state = fail(
+        ec::not_found, service + " has no subscription; 'subscriptions' lists all");
+      for (const auto& row : known->subscriptions()) {
+        if (row.service() != service)
+          continue;
+        ended->state = {};
+        ++ended->missing;
+        in.self
+          ->request(
+            in.node->board->get<data_client_actor>(), 2 * in.deadline,
+            write_catalog(
+              storage::catalog_delete{subscription_key(row.event(), service), {}},
+              in.deadline))
+          .then(
+            [ended](const data_reply&) { ended->one_less(); },
+            [ended](const error& why) {
+              ended->state = why;
+              ended->one_less();
+            });
+      }
+      ended->one_less();
+    });
+}
+
+// -- commands
+
+/// Says in a last row what the table does not show.
+void add_notes(
+  std::size_t count, const google::protobuf::RepeatedPtrField<std::string>& silent,
+  parts::text_table& out) {
+  if (count > out.rows.size())
+    out.rows.push_back(
+      {{"and " + std::to_string(count - out.rows.size()) + " more", tone::faint}});
+  for (const auto& node : silent)
+    out.rows.push_back({{node + " does not answer", tone::warning}});
+  for (auto& row : out.rows)
+    row.resize(out.columns.size());
+}
+
+expected<v1::EntitiesQuery> ask_entities(const parts::invocation& typed) {
+  auto result = v1::EntitiesQuery{};
+  result.set_service(typed.arguments[0]);
+  result.set_key(typed.arguments.size() > 1 ? typed.arguments[1] : "");
+  return result;
+}
+
+parts::shown
+view_entities(const v1::EntitiesQuery::Reply& x, const parts::invocation& typed) {
+  auto text = parts::text_table{
+    {{"KEY"}, {"NODE"}, {"VERSION", true}, {"CALLS", true}, {"LAST ERROR"}},
+    {},
+    typed.arguments.size() > 1
+      ? typed.arguments[1] + " is in the memory of no node; its next call brings it there"
+      : "no entity of " + typed.arguments[0] + " is in the memory of a node"};
+  for (const auto& row : x.entities())
+    text.rows.push_back(
+      {{row.key()},
+       {row.node()},
+       {row.has_version() ? std::to_string(row.version()) : "-"},
+       {std::to_string(row.calls())},
+       {row.last_error(), tone::warning}});
+  add_notes(x.count(), x.silent_nodes(), text);
+  return {parts::to_json_array(x.entities()), std::move(text)};
+}
+
+parts::shown view_outbox(const v1::OutboxQuery::Reply& x) {
+  auto text = parts::text_table{
+    {{"ID"}, {"TO"}, {"NODE"}, {"AGE", true}, {"FAILURES", true}, {"LAST ERROR"}},
+    {},
+    "no message waits"};
+  for (const auto& row : x.messages())
+    text.rows.push_back(
+      {{row.id()},
+       {row.to()},
+       {row.node()},
+       {parts::readable_seconds(row.age_seconds())},
+       {std::to_string(row.failures())},
+       {row.last_error(), tone::warning}});
+  add_notes(x.count(), x.silent_nodes(), text);
+  return {parts::to_json_array(x.messages()), std::move(text)};
+}
+
+error run_outbox(
+  const parts::asked& in, const parts::invocation& x,
+  parts::receiver<parts::shown> done) {
+  if (x.arguments.empty()) {
+    in.ask(v1::OutboxQuery{}, [done](const expected<v1::OutboxQuery::Reply>& y) {
+      if (y)
+        done(view_outbox(*y));
+      else
+        done(y.error());
+    });
+    return {};
+  }
+  if (x.arguments.size() != 2 || x.arguments[0] != "drop")
+    return fail(ec::invalid_argument, "write 'outbox' or 'outbox drop ID'");
+  auto question = v1::DropMessage{};
+  question.set_id(x.arguments[1]);
+  in.ask(
+    question, [done, id = x.arguments[1]](const expected<v1::DropMessage::Reply>& y) {
+      if (y)
+        done(parts::shown{parts::json_text(id), {{{}}, {{{"dropped " + id}}}, {}}});
+      else
+        done(y.error());
+    });
+  return {};
+}
+
+parts::shown view_subscriptions(const v1::SubscriptionsQuery::Reply& x) {
+  auto text = parts::text_table{
+    {{"EVENT"}, {"SERVICE"}, {"METHOD"}}, {}, "no service receives events"};
+  for (const auto& row : x.subscriptions())
+    text.rows.push_back({{row.event()}, {row.service()}, {row.method()}});
+  return {parts::to_json_array(x.subscriptions()), std::move(text)};
+}
+
+error run_subscriptions(
+  const parts::asked& in, const parts::invocation& x,
+  parts::receiver<parts::shown> done) {
+  if (x.arguments.empty()) {
+    in.ask(
+      v1::SubscriptionsQuery{}, [done](const expected<v1::SubscriptionsQuery::Reply>& y) {
+        if (y)
+          done(view_subscriptions(*y));
+        else
+          done(y.error());
+      });
+    return {};
+  }
+  if (x.arguments.size() != 2 || x.arguments[0] != "end")
+    return fail(
+      ec::invalid_argument, "write 'subscriptions' or 'subscriptions end SERVICE'");
+  auto question = v1::UnsubscribeCommand{};
+  question.set_service(x.arguments[1]);
+  in.ask(
+    question,
+    [done, service = x.arguments[1]](const expected<v1::UnsubscribeCommand::Reply>& y) {
+      if (y)
+        done(parts::shown{
+          parts::json_text(service), {{{}}, {{{service + " receives no events"}}}, {}}});
+      else
+        done(y.error());
+    });
+  return {};
+}
+
+} // namespace
+
+parts::part entities_part() {
+  return {
+    .name = "entities",
+    .stage = parts::part_stage::member,
+    .needs = {"router"},
+    .config = {schema_of<outbox_config>()},
+    .children = children,
+    .questions
+    = {parts::seeing(parts::answering(entities)), parts::seeing(parts::answering(own_entities)),
+       parts::seeing(parts::answering(outbox)), parts::seeing(parts::answering(own_outbox)),
+       parts::answering(drop_message), parts::answering(drop_own_message),
+       parts::seeing(parts::answering(list)), parts::answering(unsubscribe)},
+    .commands
+    = {{.name = "entities",
+        .parameters = {{"SERVICE", "service", true}, {"KEY"}},
+        .about = "list the entities of a service that are in the memory of a node",
+        .details = "CALLS are under way or wait. Entities that were not called for a while "
+                   "leave the memory; their state stays in the shards.",
+        .run = parts::showing(ask_entities, view_entities)},
+       {.name = "outbox",
+        .parameters = {{"ACTION"}, {"ID"}},
+        .about = "list the messages of entities that are to be delivered",
+        .details = "A message stays until its receiver has got it. 'outbox drop ID' deletes "
+                   "one that can never be delivered.",
+        .effect = parts::command_effect::cluster,
+        .run = run_outbox},
+       {.name = "subscriptions",
+        .parameters = {{"ACTION"}, {"SERVICE", "service"}},
+        .about = "list which services receive which events",
+        .details = "'subscriptions end SERVICE' ends those of a service that exists no "
+                   "more, and drops the events that wait for it.",
+        .effect = parts::command_effect::cluster,
+        .run = run_subscriptions}},
+  };
+}
+
+} // namespace troupe::router

@@ -1,0 +1,40 @@
+#include "router/entities/entity_config.hpp"
+
+namespace troupe::router {
+
+using namespace std::chrono_literals;
+
+const std::vector<config_key>& entity_config::keys() {
+  using c = entity_config;
+  constexpr auto key = config_section<c>{"entity"};
+  static const auto result = std::vector{
+    key(
+      "retention", &c::retention, {1s, 24h},
+      "Time for which an entity recognises a repeated call, so that it counts once. Longer "
+      "covers callers that retry late, and costs a row for each call in that time."),
+    key(
+      "idle_after", &c::idle_after, {10ms, 24h},
+      "An entity without calls leaves the memory after this time. Longer saves reading its "
+      "state again, shorter saves memory."),
+    key(
+      "bytes_max", &c::bytes_max, {mib(1), gib(64)},
+      "Memory for the states of a service's entities on a node. Beyond it, those that were "
+      "not called for the longest time leave the memory."),
+    key(
+      "waiting_max", &c::waiting_max, {1, 1'000'000},
+      "Calls that may wait for one entity; further ones fail as busy. Larger survives longer "
+      "peaks and failovers, smaller tells callers sooner."),
+    key(
+      "exceptions_max", &c::exceptions_max, {1, 1'000'000},
+      "An entity whose methods throw this many exceptions in a row is refused for a while."),
+    key(
+      "refuse_for", &c::refuse_for, {1ms, 24h},
+      "Time for which such an entity refuses calls. Afterwards, one more exception refuses "
+      "it again."),
+  };
+  return result;
+}
+
+error entity_config::validate() const { return check_ranges(keys(), *this); }
+
+} // namespace troupe::router

@@ -1,0 +1,52 @@
+/// Where entities and tables are stored: their rows in the space `space::app`.
+///
+/// All rows of an entity are in the slot of its key, so that one write can change them.
+///
+///     entity    = "e" service "/" size:u32 key part      ; size of the key, big-endian
+///     part      = ""                                     ; the state
+///               | "r" name                               ; a row of the entity
+///               | "c" caller:16 number:u64               ; the reply to a call; expires
+///     table     = "t" name "/" key
+///
+/// Messages of the outbox are in the space `space::outbox`, so that they can be found without
+/// reading anything else: entity "m" caller:16 number:u64 message:u32.
+#pragma once
+
+#include "actors/base/error.hpp"
+#include "router/entities/entity_call.hpp"
+#include "storage/model/data.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace troupe::router {
+
+[[nodiscard]] std::string state_key(const entity_name& of);
+[[nodiscard]] std::string row_key(const entity_name& of, std::string_view name);
+[[nodiscard]] std::string reply_key(const entity_name& of, const call_id& call);
+[[nodiscard]] std::string table_key(std::string_view table, std::string_view key);
+
+/// What shards reply to the writes below.
+inline constexpr auto write_done = std::string_view{"done"};
+inline constexpr auto write_refused = std::string_view{"refused"};
+
+/// Stored replies expire at `replies_expire_at_ms`, in milliseconds since 1970.
+[[nodiscard]] storage::conditional_write
+to_write(const entity_name& of, entity_write what, std::uint64_t replies_expire_at_ms);
+
+/// Returns the keys of the state, if wanted, and of the replies to `calls`.
+[[nodiscard]] std::vector<std::string>
+keys_of(const entity_name& of, bool state, const std::vector<call_id>& calls);
+
+struct fetched_entity {
+  stored_state state;
+  std::vector<std::optional<std::string>> replies;
+};
+
+/// Reads the rows of the keys that `keys_of` has returned for `state`.
+[[nodiscard]] expected<fetched_entity> read_entity(std::string_view reply, bool state);
+
+} // namespace troupe::router

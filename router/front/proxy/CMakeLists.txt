@@ -1,0 +1,22 @@
+troupe_library(NAME router_front_proxy
+  SOURCES
+    book_io.cpp
+    call_io.cpp
+    exchange_io.cpp
+    files_io.cpp
+    front_config.cpp
+    front_metrics.cpp
+    log_io.cpp
+    plan_io.cpp
+    port_io.cpp
+    probe_io.cpp
+    route_call_io.cpp
+    server_io.cpp
+    service_io.cpp
+  COLD
+    address_actor.cpp
+    admin.proto
+    front_actor.cpp
+    front_commands.cpp
+    front_part.cpp
+  DEPS troupe::router_calls troupe::router_front_routes)

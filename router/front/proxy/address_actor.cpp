@@ -1,0 +1,176 @@
+#include "router/front/proxy/address_actor.hpp"
+
+#include "actors/os/posix_program.hpp"
+#include "storage/catalog/catalog_wire.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include <caf/actor_cast.hpp>
+
+namespace troupe::apps {
+
+namespace {
+
+using namespace std::chrono_literals;
+using storage::catalog_status;
+
+constexpr auto announcement_deadline = 10s;
+
+// The name of the registry's entries with announced renewals. The instance is the address.
+constexpr auto renewals_name = std::string_view{"front.address"};
+
+} // namespace
+
+void address_actor_state::start(address_environment environment) {
+  environment_ = std::move(environment);
+  key_ = "front/address/" + environment_.config.public_address;
+  core_.emplace(environment_.config, environment_.self, environment_.random);
+  subscribe();
+  perform(core_->tick(now()));
+}
+
+void address_actor_state::subscribe() {
+  auto wanted = registry::subscribe_entries{
+    {registry::entry_kind::config, std::string{renewals_name}},
+    caf::actor_cast<registry::registry_listener>(self_)};
+  self_->request(environment_.registry, announcement_deadline, std::move(wanted))
+    .then([](caf::ok_atom) {}, [this](error& why) { self_->quit(std::move(why)); });
+}
+
+std::uint64_t address_actor_state::on(const registry::push& x) {
+  for (const auto& change : *x.changes)
+    if (
+      change.entry.key.instance == environment_.config.public_address && !change.removed)
+      core_->announced(std::string{as_text(change.entry.value)}, now());
+  return x.number;
+}
+
+// An announcement may be lost: the others then wait longer.
+void address_actor_state::announce(const std::string& value) {
+  const auto bytes = as_bytes(value);
+  self_
+    ->request(
+      environment_.registry, announcement_deadline,
+      registry::put_entry{
+        {registry::entry_kind::config, std::string{renewals_name},
+         environment_.config.public_address},
+        {bytes.begin(), bytes.end()}})
+    .then([](caf::ok_atom) {}, [](const error&) {});
+}
+
+void address_actor_state::tick(std::uint64_t number) {
+  if (alarm_.rings(number))
+    perform(core_->tick(now()));
+}
+
+void address_actor_state::on(const release_address& x) {
+  released_ = x.done;
+  perform(core_->release(now()));
+}
+
+void address_actor_state::perform(const output& out) {
+  const auto& config = environment_.config;
+  if (out.remove_address)
+    run({"ip", "address", "del", config.public_address, "dev", config.public_interface});
+  if (out.set_address)
+    set_address(out.has_moved);
+  alarm_.plan(self_, *environment_.context->clock, out.wake_at);
+  if (out.put) {
+    announce(out.put->value);
+    write(*out.put);
+  }
+  if (out.read)
+    read();
+  if (out.released)
+    std::exchange(released_, [] {})();
+}
+
+// -- the catalog
+
+void address_actor_state::write(const router::address_lease::write& x) {
+  auto put = storage::catalog_put{key_, x.value, storage::is_absent{}};
+  if (x.expected)
+    put.expected = storage::has_version{*x.expected};
+  auto request = router::data_write_request{
+    storage::catalog_shard,
+    storage::catalog_slot,
+    storage::encode(storage::catalog_command{std::move(put)}),
+    {},
+    core_->answer_within()};
+  self_->request(environment_.data, 2 * core_->answer_within(), std::move(request))
+    .then(
+      [this](const router::data_reply& answer) {
+        const auto reply = storage::decode_catalog_reply(answer.reply);
+        if (reply && reply->status == catalog_status::ok)
+          perform(core_->written(answer.at.seq.value(), now()));
+        else
+          perform(core_->lost(now()));
+      },
+      [this](const error&) { perform(core_->failed(now())); });
+}
+
+void address_actor_state::read() {
+  auto what = storage::read_of(storage::catalog_get{key_});
+  auto request = router::data_read_request{
+    .shard = storage::catalog_shard,
+    .in = storage::catalog_slot,
+    .keys = std::move(what.keys),
+    .what = std::move(what.what),
+    .time_left = environment_.config.lease};
+  self_->request(environment_.data, 2 * environment_.config.lease, std::move(request))
+    .then(
+      [this](const router::data_reply& answer) {
+        const auto reply = storage::decode_catalog_reply(answer.reply);
+        if (!reply)
+          return perform(core_->failed(now()));
+        if (reply->entries.empty())
+          return perform(core_->seen(0, {}, now()));
+        const auto& entry = reply->entries.front();
+        perform(core_->seen(entry.version, entry.value, now()));
+      },
+      [this](const error&) { perform(core_->failed(now())); });
+}
+
+// -- the interface
+
+void address_actor_state::set_address(bool has_moved) {
+  const auto& config = environment_.config;
+  const auto seconds = std::to_string(core_->valid_for().count());
+  run(
+    {"ip", "address", "replace", config.public_address, "dev", config.public_interface,
+     "valid_lft", seconds, "preferred_lft", seconds});
+  if (!has_moved)
+    return;
+  environment_.context->log.info(
+    "this node has the public address now", "address", config.public_address);
+  const auto address = config.public_address.substr(0, config.public_address.find('/'));
+  if (address.find(':') == std::string::npos) // With IPv6, the kernel does it.
+    run({"arping", "-q", "-U", "-c", "1", "-I", config.public_interface, address});
+}
+
+void address_actor_state::run(const std::vector<std::string>& command) {
+  // After this time another node may have the address, and the command must not take effect.
+  const auto done
+    = router::run_program({.command = command}, {}, environment_.config.lease);
+  if (!done)
+    environment_.context->log.error(
+      "the public address cannot be set; the node needs CAP_NET_ADMIN, and the packages "
+      "iproute2 and iputils-arping",
+      "program", command.front(), "why", sentence_of(done.error()));
+}
+
+address_actor::behavior_type make_address_holder(
+  address_actor::stateful_pointer<address_actor_state> self,
+  const address_environment& environment) {
+  actors::install_defaults(self, environment.context);
+  self->state.start(environment);
+  return {
+    [self](const release_address& x) { self->state.on(x); },
+    [self](const registry::push& x) { return self->state.on(x); },
+    [self](caf::tick_atom, std::uint64_t number) { self->state.tick(number); },
+  };
+}
+
+} // namespace troupe::apps

@@ -1,0 +1,88 @@
+/// Gives this node the public address of the load balancer while it has the lease
+/// (router/front/routes/address_lease.hpp).
+///
+/// Runs the program `ip`, and `arping` when the address has moved, so that the neighbours
+/// learn of it. Waits for them, so it needs a thread of its own. Kills one that runs for as
+/// long as the lease.
+#pragma once
+
+#include "actors/engine/behavior.hpp"
+#include "actors/engine/wake_timer.hpp"
+#include "registry/messages.hpp"
+#include "registry/registry_actor.hpp"
+#include "router/data/data_client_actor.hpp"
+#include "router/front/routes/address_lease.hpp"
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <caf/allowed_unsafe_message_type.hpp>
+#include <caf/stateful_actor.hpp>
+#include <caf/typed_event_based_actor.hpp>
+
+namespace troupe::apps {
+
+/// The node leaves: gives the address to another one, and then calls `done`.
+struct release_address {
+  std::function<void()> done;
+};
+
+using address_actor = caf::typed_actor<
+  caf::reacts_to<release_address>,
+  // From the registry: renewals that other nodes announce.
+  caf::replies_to<registry::push>::with<std::uint64_t>,
+  // Private: the actor's timer.
+  caf::reacts_to<caf::tick_atom, std::uint64_t>>;
+
+struct address_environment {
+  const actors::actor_context* context = nullptr;
+  router::data_client_actor data;
+  registry::registry_actor registry;
+  router::address_config config;
+  std::string self; ///< The name of this node.
+  random_source random{0};
+};
+
+class address_actor_state {
+public:
+  static inline constexpr const char* name = "public-address";
+  using pointer = address_actor::stateful_pointer<address_actor_state>;
+
+  explicit address_actor_state(pointer self) : self_{self} {}
+
+  void start(address_environment environment);
+  void tick(std::uint64_t number);
+  void on(const release_address& x);
+  std::uint64_t on(const registry::push& x);
+
+private:
+  using output = router::address_lease::output;
+
+  void subscribe();
+  void perform(const output& out);
+  void announce(const std::string& value);
+  void write(const router::address_lease::write& x);
+  void read();
+  void set_address(bool has_moved);
+  void run(const std::vector<std::string>& command);
+  [[nodiscard]] time_point now() const { return environment_.context->clock->now(); }
+
+  pointer self_;
+  address_environment environment_;
+  std::string key_; // Of the entry in the catalog.
+  std::optional<router::address_lease> core_;
+  actors::wake_timer alarm_;
+  std::function<void()> released_ = [] {};
+};
+
+/// Spawn function.
+address_actor::behavior_type make_address_holder(
+  address_actor::stateful_pointer<address_actor_state> self,
+  const address_environment& environment);
+
+} // namespace troupe::apps
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::apps::release_address)

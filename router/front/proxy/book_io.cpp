@@ -1,0 +1,53 @@
+#include "router/front/proxy/book_io.hpp"
+
+#include <algorithm>
+#include <cstddef>
+#include <utility>
+
+namespace troupe::router {
+
+namespace {
+
+constexpr std::size_t log_batch_bytes = std::size_t{64} << 10;
+
+} // namespace
+
+error front_book::open_log(const std::string& path) {
+  if (path.empty())
+    return {};
+  auto opened = front_log::open(path);
+  if (!opened)
+    return opened.error();
+  log_ = std::move(*opened);
+  return {};
+}
+
+void front_book::ended(const front_report& x) {
+  const auto kind = std::clamp(x.result.status / 100, 1U, 5U);
+  metrics_.responses[kind - 1]->add();
+  auto result = x.result;
+  if (x.request.where != nullptr)
+    x.request.where->seconds->record(x.result.took);
+  if (x.attempts > 1)
+    metrics_.retries.add(x.attempts - 1);
+  if (x.server != nullptr) {
+    if (x.answered)
+      x.server->seconds->record(x.result.took);
+    result.server = x.server->name;
+  }
+  if (!log_)
+    return;
+  result.trace = x.request.trace.trace();
+  append_access_line(
+    x.request.client, times_.text_of(clock_.wall_time()), x.request.subject, result,
+    lines_);
+  if (lines_.size() >= log_batch_bytes)
+    write_log();
+}
+
+void front_book::write_log() {
+  if (log_ && !lines_.empty() && !log_->write(lines_))
+    metrics_.dropped_lines.add();
+}
+
+} // namespace troupe::router

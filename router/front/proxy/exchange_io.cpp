@@ -1,0 +1,340 @@
+#include "router/front/proxy/exchange_io.hpp"
+
+#include "router/front/routes/own_answer.hpp"
+
+#include <utility>
+
+namespace troupe::router {
+
+namespace {
+
+constexpr std::size_t buffered_bytes_max = std::size_t{64} << 10;
+constexpr std::size_t attempts_max = 3;
+
+// Applications set more and larger fields than browsers.
+constexpr auto response_limits
+  = head_limits{.bytes_max = std::size_t{64} << 10, .fields_max = 200};
+
+/// Source: RFC 9110, section 9.2.1.
+bool is_safe(std::string_view method) {
+  return method == "GET" || method == "HEAD" || method == "OPTIONS" || method == "TRACE";
+}
+
+} // namespace
+
+front_exchange::front_exchange(
+  front_reporter& reporter, front_request about, http_client& client)
+    : reporter_{reporter}, about_{std::move(about)}, rule_{*about_.where->rule},
+      servers_{*about_.where->servers}, client_{client}, body_left_{
+                                                           rule_.body_bytes_max()} {}
+
+front_exchange::~front_exchange() {
+  if (waiting_)
+    servers_.stop_waiting(*this);
+  if (server_) {
+    server_->release(false);
+    servers_.ended(std::move(asked_), server_group::outcome::cancelled);
+  }
+  if (result_.status == 0)
+    result_.status = 499;
+  result_.took = servers_.now() - about_.since;
+  reporter_.ended(
+    {about_, result_, attempts_ > 0 ? &servers_.metrics_of(asked_.server) : nullptr,
+     attempts_, responding_});
+}
+
+// -- the request
+
+void front_exchange::prepare(
+  const request_head& head, std::string_view target, bool from_proxy) {
+  is_safe_ = is_safe(head.method);
+  is_head_ = head.method == "HEAD";
+  is_1_0_ = head.is_1_0;
+  upgrades_ = passes_upgrade(head);
+  bound_ = servers_.sticky().server_of(head);
+  if (servers_.config().strategy == front_strategy::hash)
+    key_ = hash_of(value_of(servers_.config().hash_key, head, about_.client));
+  has_chunks_ = head.body == body_kind::chunked;
+  request_.reserve(head.bytes + 256);
+  const auto trace = about_.begins_trace ? about_.trace.text() : std::string_view{};
+  append_request(
+    head, target,
+    {client_.address(), from_proxy, client_.is_encrypted(), about_.client, trace},
+    rule_.request_fields, request_);
+}
+
+void front_exchange::receive(std::string_view payload, bool last) {
+  request_complete_ = last;
+  if (!tunnel_) {
+    if (payload.size() > body_left_)
+      return refuse_body();
+    body_left_ -= payload.size();
+  }
+  auto chunk = std::string{};
+  if (has_chunks_ && !tunnel_) {
+    if (!payload.empty())
+      append_chunk(payload, chunk);
+    chunk += last ? last_chunk : "";
+    payload = chunk;
+  }
+  if (repeatable_)
+    request_ += payload;
+  if (!std::exchange(begun_, true))
+    return try_next_server();
+  if (!connected_)
+    return;
+  if (request_.size() > buffered_bytes_max) {
+    repeatable_ = false;
+    std::string{}.swap(request_); // An assignment would keep the memory.
+  }
+  if (!server_->send(payload, last)) {
+    server_->release(false);
+    return lose_server(server_trouble::broken);
+  }
+  if (tunnel_ && last)
+    server_->end_output();
+}
+
+// The first piece of the body starts the exchange, however large the head is.
+bool front_exchange::wants_body() const {
+  if (!begun_)
+    return true;
+  return connected_ ? server_->unsent_bytes() < buffered_bytes_max
+                    : request_.size() < buffered_bytes_max;
+}
+
+void front_exchange::request_moved() {
+  if (wants_body())
+    client_.resume();
+}
+
+server_group::choice front_exchange::pick() {
+  return servers_.pick({.key = key_, .bound = bound_, .tried = tried_});
+}
+
+void front_exchange::try_next_server() {
+  auto picked = pick();
+  if (picked.why == server_group::refusal::busy) {
+    waiting_ = servers_.wait(*this);
+    if (!waiting_)
+      refuse(503);
+    return;
+  }
+  use(std::move(picked));
+}
+
+bool front_exchange::try_again() {
+  auto picked = pick();
+  if (picked.why == server_group::refusal::busy)
+    return false;
+  waiting_ = false;
+  use(std::move(picked));
+  return true;
+}
+
+void front_exchange::give_up() {
+  waiting_ = false;
+  refuse(503);
+}
+
+void front_exchange::use(server_group::choice picked) {
+  if (picked.why != server_group::refusal::none)
+    return refuse(attempts_ == 0 ? 503 : late_ ? 504 : 502);
+  ++attempts_;
+  asked_ = std::move(picked.request);
+  sent_ = false;
+  server_ = fresh_ ? nullptr : servers_.take_idle(asked_.server, *this);
+  // Only a request that cannot be repeated is worth the system call.
+  if (server_ && !is_safe_ && !server_->is_alive())
+    std::exchange(server_, nullptr)->release(false);
+  connected_ = server_ != nullptr;
+  if (connected_)
+    send_request();
+  else
+    server_ = servers_.connect(asked_.server, *this);
+}
+
+void front_exchange::connected() {
+  connected_ = true;
+  send_request();
+}
+
+void front_exchange::send_request() {
+  sent_ = server_->send(request_, request_complete_);
+  if (sent_)
+    return client_.resume();
+  server_->release(false);
+  lose_server(server_trouble::broken);
+}
+
+void front_exchange::server_failed(server_trouble why) { lose_server(why); }
+
+/// The connection to the server is closed. Asks another server, or tells the client.
+void front_exchange::lose_server(server_trouble why) {
+  const auto lost = std::exchange(server_, nullptr);
+  connected_ = false;
+  // The server may close a connection that it has served before at any time.
+  fresh_ = why == server_trouble::broken && lost->is_used() && partial_head_.empty()
+           && !responding_;
+  late_ = why == server_trouble::late;
+  if (!fresh_) {
+    tried_.push_back(asked_.server);
+    servers_.metrics_of(asked_.server).failures->add();
+  }
+  servers_.ended(
+    std::move(asked_),
+    fresh_ ? server_group::outcome::cancelled : server_group::outcome::failed);
+  if (responding_)
+    return client_.abort();
+  partial_head_.clear();
+  if (attempts_ < attempts_max && repeatable_ && (is_safe_ || !sent_))
+    return try_next_server();
+  refuse(late_ ? 504 : 502);
+}
+
+// -- the response
+
+void front_exchange::received(std::string_view bytes) {
+  if (responding_) {
+    auto text = std::string{};
+    return pass_on(bytes, text);
+  }
+  if (partial_head_.empty())
+    return take_head(bytes);
+  partial_head_ += bytes;
+  const auto input = std::exchange(partial_head_, {});
+  take_head(input);
+}
+
+void front_exchange::take_head(std::string_view input) {
+  thread_local auto head = response_head{}; // Keeps its memory.
+  for (;;) {
+    const auto parsed
+      = parse_response(input, response_limits, is_head_ ? "HEAD" : "GET", head);
+    if (parsed.is == head_result::state::partial) {
+      partial_head_ = input;
+      return;
+    }
+    if (parsed.is == head_result::state::rejected) {
+      server_->release(false);
+      return lose_server(server_trouble::malformed);
+    }
+    input.remove_prefix(head.bytes);
+    if (head.status == 101 && upgrades_)
+      return change_protocol(head, input);
+    if (head.status >= 200)
+      return begin_response(head, input);
+    // The client has had its `100 Continue` from us, and needs no other news.
+  }
+}
+
+void front_exchange::begin_response(const response_head& head, std::string_view rest) {
+  thread_local auto text = std::string{};
+  text.clear();
+  result_.status = head.status;
+  responding_ = true;
+  server_keeps_ = head.keep_alive && head.body != body_kind::until_close;
+  body_ = body_reader{head};
+  append_response(head, rule_.response_fields, text);
+  if (servers_.sticky().enabled() && bound_ != asked_.server)
+    servers_.sticky().append_cookie(asked_.server, client_.is_encrypted(), text);
+  const auto has_length = head.body == body_kind::length || head.body == body_kind::none;
+  sends_chunks_ = !has_length && !is_1_0_;
+  if (sends_chunks_)
+    text += "Transfer-Encoding: chunked\r\n";
+  if ((!has_length && !sends_chunks_) || !request_complete_)
+    client_.end_with_connection();
+  text.append(client_.connection_line()).append("\r\n");
+  pass_on(rest, text);
+}
+
+void front_exchange::change_protocol(const response_head& head, std::string_view rest) {
+  auto text = std::string{};
+  result_.status = head.status;
+  responding_ = true;
+  tunnel_ = true;
+  repeatable_ = false;
+  body_ = body_reader{body_kind::until_close, 0};
+  server_->take_any_time();
+  append_response(head, rule_.response_fields, text);
+  text += "\r\n";
+  client_.send(text, rest);
+  client_.upgrade();
+}
+
+/// Sends `text`, then the payload in `input`.
+void front_exchange::pass_on(std::string_view input, std::string& text) {
+  auto last = std::string_view{}; // Is sent without a copy, if nothing follows it.
+  while (!input.empty() && !body_.done() && !body_.broken()) {
+    const auto piece = body_.next(input);
+    input.remove_prefix(piece.used);
+    result_.body_bytes += piece.payload.size();
+    if (piece.payload.empty())
+      continue;
+    if (sends_chunks_) {
+      append_chunk(piece.payload, text);
+    } else {
+      text += last;
+      last = piece.payload;
+    }
+  }
+  if (body_.done() && sends_chunks_)
+    text += last_chunk;
+  client_.send(text, last);
+  if (body_.broken()) {
+    server_->release(false);
+    return lose_server(server_trouble::malformed);
+  }
+  if (body_.done())
+    return complete(server_keeps_ && input.empty());
+  if (client_.unsent_bytes() > buffered_bytes_max)
+    server_->pause();
+}
+
+void front_exchange::output_moved() {
+  if (server_ && client_.unsent_bytes() <= buffered_bytes_max)
+    server_->go_on();
+}
+
+void front_exchange::client_ended() {
+  if (!responding_)
+    client_.abort();
+}
+
+void front_exchange::server_ended() {
+  if (responding_ && body_.until_close()) {
+    if (sends_chunks_)
+      client_.send(last_chunk);
+    return complete(false);
+  }
+  server_->release(false);
+  lose_server(server_trouble::broken);
+}
+
+void front_exchange::complete(bool server_stays) {
+  const auto server = std::exchange(server_, nullptr);
+  // The life of a tunnel is no response time.
+  servers_.ended(
+    std::move(asked_),
+    tunnel_ ? server_group::outcome::cancelled : server_group::outcome::answered);
+  server->release(server_stays && request_complete_ && server->unsent_bytes() == 0);
+  client_.finish();
+}
+
+/// The body is too large. Its head did not say so.
+void front_exchange::refuse_body() {
+  request_complete_ = false;
+  if (responding_)
+    return client_.abort();
+  refuse(413);
+}
+
+void front_exchange::refuse(unsigned status) {
+  result_.status = status;
+  if (!request_complete_)
+    client_.end_with_connection();
+  result_.body_bytes = send_answer(client_, {status, {}, is_head_}, about_.plan->pages());
+  client_.finish();
+}
+
+} // namespace troupe::router

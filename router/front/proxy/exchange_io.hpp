@@ -1,0 +1,104 @@
+/// Passes one request to a server of a group, and its response to the client.
+///
+/// If a server fails, the request is repeated at most twice: always if nothing of it was
+/// sent, and else only if its method is safe. It is never repeated after a part of the
+/// response has reached the client. Bodies are passed on while they arrive. Neither side
+/// has to wait for more than `buffered_bytes_max` that the other one does not take.
+#pragma once
+
+#include "router/front/proxy/request.hpp"
+#include "router/front/proxy/server_io.hpp"
+#include "router/front/routes/forwarding.hpp"
+#include "router/http/body.hpp"
+#include "router/http/exchange.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace troupe::router {
+
+class front_exchange final : public http_exchange,
+                             public front_server_user,
+                             public waiting_request {
+public:
+  /// @pre the route in `about` has a group.
+  front_exchange(front_reporter& reporter, front_request about, http_client& client);
+  ~front_exchange() override;
+
+  /// Call it first. `from_proxy`: as `forwarded_client::trusted`.
+  void prepare(const request_head& head, std::string_view target, bool from_proxy);
+
+  void receive(std::string_view payload, bool last) override;
+  [[nodiscard]] bool wants_body() const override;
+  void output_moved() override;
+  void client_ended() override;
+
+  void connected() override;
+  void received(std::string_view bytes) override;
+  void request_moved() override;
+  void server_ended() override;
+  void server_failed(server_trouble why) override;
+
+  bool try_again() override;
+  void give_up() override;
+
+private:
+  // These may destroy the exchange, so each call is the last action.
+  void try_next_server();
+  void use(server_group::choice picked);
+  void send_request();
+  void lose_server(server_trouble why);
+  void take_head(std::string_view input);
+  void begin_response(const response_head& head, std::string_view rest);
+  void change_protocol(const response_head& head, std::string_view rest);
+  void pass_on(std::string_view input, std::string& text);
+  void complete(bool server_stays);
+  void refuse_body();
+  void refuse(unsigned status);
+
+  [[nodiscard]] server_group::choice pick();
+
+  front_reporter& reporter_;
+  front_request about_; // Keeps the next two.
+  const front_route& rule_;
+  front_servers& servers_;
+  http_client& client_;
+  access_result result_;
+
+  std::shared_ptr<front_connection> server_; // Null before the first and after the last.
+  server_request asked_;                     // Of the latest server.
+  std::uint64_t key_ = 0;                    // For `front_strategy::hash`.
+  std::optional<std::size_t> bound_;         // The server of this client.
+  std::vector<std::size_t> tried_;           // Servers that have failed.
+  std::size_t attempts_ = 0;
+  bool begun_ = false;
+  bool waiting_ = false;   // For a server that has room.
+  bool fresh_ = false;     // Use a new connection, because a kept one was closed.
+  bool connected_ = false; // To the present server.
+  bool late_ = false;      // The last one that has failed took too long.
+  bool sent_ = false;      // It may have received a part of the request.
+
+  std::uint64_t body_left_; // Bytes that the body may still have.
+  std::string request_;     // All of it so far, while it can be repeated.
+  bool repeatable_ = true;
+  bool is_safe_ = false;
+  bool is_head_ = false;
+  bool is_1_0_ = false;
+  bool upgrades_ = false;
+  bool has_chunks_ = false;
+  bool request_complete_ = false;
+
+  std::string partial_head_; // Of the response.
+  body_reader body_;
+  bool responding_ = false;   // The client has received something.
+  bool sends_chunks_ = false; // To the client.
+  bool tunnel_ = false;
+  bool server_keeps_ = false; // It accepts another request after this one.
+};
+
+} // namespace troupe::router

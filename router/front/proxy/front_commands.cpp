@@ -1,0 +1,152 @@
+#include "router/front/proxy/front_commands.hpp"
+
+#include "actors/os/read_text.hpp"
+#include "actors/parts/readable.hpp"
+#include "router/documents/admin.pb.h"
+#include "router/documents/document_commands.hpp"
+#include "router/front/proxy/admin.pb.h"
+#include "router/front/proxy/front_actor.hpp"
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+namespace troupe::apps {
+
+namespace {
+
+using parts::tone;
+using receiver = parts::receiver<parts::shown>;
+
+error run_servers(const parts::asked& in, const parts::invocation&, const receiver& to) {
+  in.ask(
+    v1::FrontServersQuery{}, [to](const expected<v1::FrontServersQuery::Reply>& all) {
+      if (!all)
+        return to(all.error());
+      auto table = parts::text_table{
+        {{"GROUP"},
+         {"SERVER"},
+         {"STATE"},
+         {"WEIGHT", true},
+         {"ACTIVE", true},
+         {"ANSWERED", true},
+         {"FAILED", true},
+         {"P50", true},
+         {"P99", true}},
+        {},
+        "this node has no load balancer, or it has no servers"};
+      for (const auto& x : all->servers())
+        table.rows.push_back(
+          {{x.group()},
+           {x.server()},
+           {x.state(), x.state() == "ready"  ? tone::good
+                       : x.state() == "down" ? tone::bad
+                                             : tone::warning},
+           {std::to_string(x.weight())},
+           {std::to_string(x.active())},
+           {std::to_string(x.answered())},
+           {std::to_string(x.failed())},
+           {parts::readable_seconds(x.p50_seconds())},
+           {parts::readable_seconds(x.p99_seconds())}});
+      to(parts::shown{parts::to_json_array(all->servers()), std::move(table)});
+    });
+  return {};
+}
+
+constexpr auto front_document = catalog_document{
+  front_rules_key, "rules of the load balancer", "'front set FILE' writes them"};
+
+constexpr auto server_flag = std::string_view{"--server"};
+
+using registrations = std::vector<router::registration>;
+
+/// Adds `x` to the list, or removes it. Fails if nothing would change.
+error change(registrations& all, const router::registration& x, bool add) {
+  const auto found = std::ranges::find(all, x);
+  if ((found == all.end()) != add)
+    return add ? fail(ec::already_exists, print_value(x) + " was added before")
+               : fail(
+                 ec::not_found,
+                 print_value(x) + " was not added here; its node or the rules have it");
+  if (add)
+    all.push_back(x);
+  else
+    all.erase(found);
+  return {};
+}
+
+/// Changes the list of servers that operators have added to groups.
+error run_change(
+  const parts::asked& in, const parts::invocation& x, const receiver& to, bool add) {
+  auto server = router::registration{};
+  if (auto wrong = read_value(x.value_of(server_flag), server))
+    return wrong;
+  auto query = v1::DocumentQuery{};
+  query.set_name(std::string{registered_servers_name});
+  in.ask(query, [=](const expected<v1::DocumentQuery::Reply>& found) {
+    if (!found)
+      return to(found.error());
+    auto all = registrations{};
+    auto what = v1::SetDocument{};
+    what.set_name(std::string{registered_servers_name});
+    what.set_expected(0);
+    auto wrong = error{};
+    if (found->versions_size() > 0) {
+      what.set_expected(found->versions(0).version());
+      wrong = read_value(found->versions(0).text(), all);
+    }
+    if (!wrong)
+      wrong = change(all, server, add);
+    if (wrong)
+      return to(std::move(wrong));
+    what.set_text(print_value(all));
+    in.ask(what, [=](const expected<v1::SetDocument::Reply>& done) {
+      if (!done)
+        return to(done.error());
+      const auto text = (add ? "added " : "removed ") + print_value(server)
+                        + "; 'front servers' shows what is used";
+      to(parts::shown{R"("OK")", {{{}}, {{{text}}}, {}}});
+    });
+  });
+  return {};
+}
+
+error run_front(const parts::asked& in, const parts::invocation& x, const receiver& to) {
+  if (const auto done = run_document_action(front_document, in, x, to))
+    return *done;
+  const auto& action = x.arguments.front();
+  if (action == "servers")
+    return run_servers(in, x, to);
+  if (action == "add" || action == "remove")
+    return run_change(in, x, to, action == "add");
+  return fail(
+    ec::invalid_argument,
+    "unknown action '" + action
+      + "'; use set, check, diff, rollback, show, history, servers, add "
+        "or remove");
+}
+
+} // namespace
+
+parts::command front_command() {
+  return {
+    .name = "front",
+    .parameters = {{"ACTION", "", true}, {"FILE", file_parameter}},
+    .flags = {document_version_flag(), {server_flag, "GROUP=ADDRESS"}},
+    .about = "show or change the rules of the load balancer on all nodes",
+    .details
+    = "front set FILE       replaces the rules\n"
+      "front check FILE     looks for mistakes, and changes nothing\n"
+      "front diff [FILE]    compares them with a file, or with the version before\n"
+      "front rollback       goes back to the version before, or to --version N\n"
+      "front show           shows the rules, or those of --version N\n"
+      "front history        lists their versions\n"
+      "front servers        lists the servers as this node sees them\n"
+      "front add --server GROUP=ADDRESS     adds a server to a group that accepts it\n"
+      "front remove --server GROUP=ADDRESS  removes it\n"
+      "New rules apply on all nodes at once. No connection is closed.",
+    .effect = parts::command_effect::cluster,
+    .run = run_front};
+}
+
+} // namespace troupe::apps

@@ -1,0 +1,81 @@
+#include "router/front/proxy/front_config.hpp"
+
+namespace troupe::router {
+
+using namespace std::chrono_literals;
+
+const std::vector<config_key>& front_config::keys() {
+  using c = front_config;
+  constexpr auto key = config_section<c>{"front"};
+  static const auto result = std::vector{
+    key(
+      "listen", &c::listen,
+      "Address and port of the HTTP load balancer, for example \"0.0.0.0:80\". Empty opens "
+      "none."),
+    key(
+      "tls_listen", &c::tls_listen,
+      "Address and port of the load balancer for HTTPS, for example \"0.0.0.0:443\"."),
+    key(
+      "certificates", &c::certificates,
+      "Certificates for HTTPS. Each path is a PEM file with a certificate, its chain and "
+      "its key, or a folder with fullchain.pem and privkey.pem, as certbot writes them. "
+      "Clients that name another host get the first one."),
+    key(
+      "certificates_interval", &c::certificates_interval, {100ms, 24h},
+      "How often the files of the certificates are checked for changes."),
+    key(
+      "routes", &c::routes,
+      "The file with the routes and servers of the load balancer. It is used until the "
+      "shell command 'front set' has given all nodes their rules."),
+    key(
+      "access_log", &c::access_log,
+      "File to which a line is appended for each request. Empty writes none. The file can "
+      "be renamed at any time."),
+    key(
+      "trusted_proxies", &c::trusted_proxies,
+      "Addresses of proxies before this one, for example [\"10.0.0.0/8\"]. What they say "
+      "about their clients in X-Forwarded-For, -Proto and -Host is passed on. What others "
+      "say there is replaced."),
+    key(
+      "proxy_protocol", &c::proxy_protocol,
+      "The trusted proxies begin each connection with a header of the PROXY protocol, "
+      "version 1 or 2, which names the client."),
+    key(
+      "connections_max", &c::connections_max, {1, 1'000'000},
+      "Largest number of clients. A further one takes the place of the one that has waited "
+      "longest for a request. If all have requests, it waits."),
+    key(
+      "idle_max", &c::idle_max, {100ms, 24h},
+      "Closes a connection that has no request for this long. Longer saves clients the "
+      "next connect; shorter saves memory."),
+    key(
+      "client_deadline", &c::client_deadline, {100ms, 1h},
+      "Time limit for a client to send the head of a request, and for each pause in its "
+      "body or in reading the response. Shorter frees the connections of slow clients "
+      "sooner."),
+    key(
+      "header_max", &c::header_max, {kib(1), mib(1)},
+      "Largest head of a request. Larger allows longer cookies."),
+    key(
+      "recorded_ratio", &c::recorded_ratio, {0, 1},
+      "Share of the traces beginning here that servers with OpenTelemetry are asked to "
+      "record. Requests with a valid field 'traceparent' keep the decision in it."),
+    key(
+      "servers", &c::servers,
+      "HTTP servers that belong to this node, for example [\"shop=10.0.0.1:8080\"]. While "
+      "the node lives, the load balancers of all nodes use them in the group before the "
+      "equals sign, if it accepts registered servers.")};
+  return result;
+}
+
+error front_config::validate() const {
+  if (auto wrong = check_ranges(keys(), *this))
+    return wrong;
+  if (!tls_listen.host.empty() && certificates.empty())
+    return fail(
+      ec::invalid_config,
+      "front.certificates is missing; front.tls_listen needs at least one");
+  return {};
+}
+
+} // namespace troupe::router

@@ -1,0 +1,46 @@
+/// The settings of the front. `keys()` describes them. Routes and groups of servers are in a
+/// file of their own (docs/front.md).
+#pragma once
+
+#include "actors/base/address.hpp"
+#include "actors/base/config.hpp"
+#include "actors/base/config_key.hpp"
+#include "actors/base/error.hpp"
+#include "router/front/routes/registration.hpp"
+
+#include <chrono>
+#include <cstddef>
+#include <string>
+#include <vector>
+
+namespace troupe::router {
+
+struct front_config {
+  actors::address listen{};
+  actors::address tls_listen{};
+  std::vector<std::string> certificates{};
+  std::chrono::milliseconds certificates_interval{10'000};
+  std::string routes{};
+  std::string access_log{};
+  std::vector<std::string> trusted_proxies{};
+  bool proxy_protocol = false;
+  std::size_t connections_max = 20'000;
+  std::chrono::milliseconds idle_max{75'000};
+  std::chrono::milliseconds client_deadline{30'000};
+  byte_size header_max = kib(16);
+  double recorded_ratio = 1;
+  std::vector<registration> servers{};
+
+  /// Whether the node has a front at all.
+  [[nodiscard]] bool is_on() const {
+    return !listen.host.empty() || !tls_listen.host.empty();
+  }
+
+  /// The settings with their descriptions and ranges.
+  [[nodiscard]] static const std::vector<config_key>& keys();
+
+  /// Returns none, or ec::invalid_config naming the key, the value and the allowed range.
+  [[nodiscard]] error validate() const;
+};
+
+} // namespace troupe::router

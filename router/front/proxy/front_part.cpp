@@ -1,0 +1,250 @@
+#include "actors/engine/asio_loop.hpp"
+#include "cluster/founding/identity_store.hpp"
+#include "cluster/keys/client_keys.hpp"
+#include "router/calls/service_http.hpp"
+#include "router/data/data_client_actor.hpp"
+#include "router/front/proxy/address_actor.hpp"
+#include "router/front/proxy/admin.pb.h"
+#include "router/front/proxy/front_actor.hpp"
+#include "router/front/proxy/front_commands.hpp"
+#include "router/front/proxy/front_config.hpp"
+#include "router/front/proxy/parts.hpp"
+#include "router/front/proxy/port_io.hpp"
+#include "router/front/proxy/route_call_io.hpp"
+#include "router/front/routes/front_file.hpp"
+
+#include <chrono>
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include <caf/send.hpp>
+
+namespace troupe::apps {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+// -- the port
+
+/// The node leaves: load balancers must not use its servers any more.
+void withdraw_servers(const parts::board& board) {
+  if (const auto registry = board.get<registry::registry_actor>())
+    caf::anon_send(registry, registry::erase_entry{registered_servers_key()});
+}
+
+class front_port final : public parts::port {
+public:
+  front_port(
+    open_front& front, const parts::board& board,
+    std::unique_ptr<router::front_door> door)
+      : front_{front}, board_{board}, door_{std::move(door)} {
+    front_.is(door_.get());
+  }
+  ~front_port() override { front_.is(nullptr); }
+  void drain(duration deadline, std::function<void()> done) override {
+    withdraw_servers(board_);
+    // New clients must find the next holder of the public address before this port closes.
+    auto close = [&front = front_, deadline, done = std::move(done)] {
+      front.drain(deadline, done);
+    };
+    if (const auto holder = board_.get<address_actor>())
+      caf::anon_send(holder, release_address{std::move(close)});
+    else
+      close();
+  }
+
+private:
+  open_front& front_;
+  const parts::board& board_;
+  std::unique_ptr<router::front_door> door_;
+};
+
+/// The port of a node without a load balancer.
+class no_port final : public parts::port {
+public:
+  explicit no_port(const parts::board& board) : board_{board} {}
+  void drain(duration, std::function<void()> done) override {
+    withdraw_servers(board_);
+    done();
+  }
+
+private:
+  const parts::board& board_;
+};
+
+void prepare_front(parts::environment& in) { in.board->put(in.make<open_front>()); }
+
+/// Calls a service for anybody. A token shows who it is, if its issuer is known.
+void call_for_visitor(
+  const parts::environment& in, router::front_call x,
+  const router::http_responder& respond) {
+  constexpr auto scheme = std::string_view{"Bearer "};
+  const auto sent = x.request.field("authorization");
+  const auto gate = in.board->get<std::shared_ptr<cluster::client_gate>>();
+  auto user = expected<std::string>{std::string{}};
+  if (gate && sent.starts_with(scheme))
+    user = gate->user_of(sent.substr(scheme.size()), "a client of the load balancer");
+  if (user)
+    router::call_for_front(
+      in.board->get<router::external_calls_actor>(), std::move(x),
+      {.name = std::move(*user)}, respond);
+  else
+    respond(
+      {401,
+       "application/json",
+       router::response_to(user.error()).body,
+       {{"WWW-Authenticate", "Bearer error=\"invalid_token\""}}});
+}
+
+router::front_callbacks callbacks_of(const parts::environment& in) {
+  return {
+    .health_changed =
+      [&in](const actors::address& server, bool up) {
+        if (const auto actor = in.board->get<front_actor>())
+          caf::anon_send(actor, server_health_news{server, up});
+      },
+    .call =
+      [&in](router::front_call x, const router::http_responder& respond) {
+        call_for_visitor(in, std::move(x), respond);
+      }};
+}
+
+expected<std::unique_ptr<parts::port>> open_port(parts::environment& in) {
+  const auto& config = in.config_of<router::front_config>();
+  if (!config.is_on())
+    return {std::make_unique<no_port>(*in.board)};
+  auto rules = config.routes.empty()
+                 ? expected<router::front_rules>{router::front_rules{}}
+                 : read_front_file(config.routes);
+  if (!rules)
+    return rules.error();
+  in.board->get<open_front*>()->file_rules = *rules;
+  auto checked = router::check_rules(std::move(*rules));
+  if (!checked)
+    return checked.error();
+  auto door = router::front_door::open(
+    config, std::move(*checked), {&in.loops->of_node(), in.context.clock, in.context.log},
+    *in.context.metrics, in.random(), callbacks_of(in));
+  if (!door)
+    return door.error();
+  return {std::make_unique<front_port>(
+    *in.board->get<open_front*>(), *in.board, std::move(*door))};
+}
+
+actors::child_spec address_holder(parts::environment& in) {
+  const auto start = [&in](caf::actor_system&) -> expected<actors::child_handle> {
+    const auto actor = in.spawn_blocking(
+      make_address_holder,
+      address_environment{
+        &in.context, in.board->get<router::data_client_actor>(),
+        in.board->get<registry::registry_actor>(), in.config_of<router::address_config>(),
+        in.board->get<cluster::stored_identity>().name.value(), in.random.fork()});
+    in.board->put(actor);
+    return actors::child_handle{actor};
+  };
+  return {"public-address", start};
+}
+
+std::vector<actors::child_spec> front_children(parts::environment& in) {
+  const auto& config = in.config_of<router::front_config>();
+  if (in.loops == nullptr || (!config.is_on() && config.servers.empty()))
+    return {};
+  const auto start
+    = [&in, &config](caf::actor_system& engine) -> expected<actors::child_handle> {
+    const auto actor = engine.spawn(
+      make_front,
+      front_actor_environment{
+        &in.context, in.board->get<registry::registry_actor>(), &in.loops->of_node(),
+        in.board->get<open_front*>(), in.board->get<cluster::stored_identity>().id,
+        config.is_on(), config.servers});
+    in.board->put(actor);
+    return actors::child_handle{actor};
+  };
+  auto result = std::vector<actors::child_spec>{{"front", start}};
+  if (config.is_on() && !in.config_of<router::address_config>().public_address.empty())
+    result.push_back(address_holder(in));
+  return result;
+}
+
+void servers(
+  const parts::asked& in, const v1::FrontServersQuery&,
+  const parts::answer<v1::FrontServersQuery>& to) {
+  auto reply = v1::FrontServersQuery::Reply{};
+  for (const auto& x : in.node->board->get<open_front*>()->servers()) {
+    auto& row = *reply.add_servers();
+    row.set_group(x.group);
+    row.set_server(x.server);
+    row.set_state(x.state);
+    row.set_weight(x.weight);
+    row.set_active(x.active);
+    row.set_answered(x.seconds.count());
+    row.set_failed(x.failed);
+    row.set_p50_seconds(static_cast<double>(x.seconds.quantile(0.5)) * 1e-9);
+    row.set_p99_seconds(static_cast<double>(x.seconds.quantile(0.99)) * 1e-9);
+  }
+  to(std::move(reply));
+}
+
+// -- the documents
+
+/// Only a node with a load balancer can look up the names of servers.
+void check_front_text(
+  const parts::asked& in, const std::string& text,
+  const std::function<void(const error&)>& done) {
+  if (const auto front = in.node->board->get<front_actor>()) {
+    in.self->request(front, in.deadline, check_front_rules{text})
+      .then([done](caf::ok_atom) { done({}); }, [done](const error& why) { done(why); });
+    return;
+  }
+  const auto rules = parse_front_rules(text, "front");
+  done(rules ? error{} : rules.error());
+}
+
+void check_added_servers(
+  const parts::asked&, const std::string& text,
+  const std::function<void(const error&)>& done) {
+  auto added = std::vector<router::registration>{};
+  done(read_value(text, added));
+}
+
+std::vector<parts::document> front_documents() {
+  return {
+    {.name = front_rules_key,
+     .journal_kind = "front",
+     .check = check_front_text,
+     .apply = &parts::sent_to<front_actor>,
+     .shows_use = true},
+    // The actor reads it from the registry, together with the servers that nodes announce.
+    {.name = registered_servers_name,
+     .journal_kind = "front",
+     .check = check_added_servers}};
+}
+
+std::string_view front_port_setting(const config_set& config) {
+  return config.of<router::front_config>().is_on() ? "front.listen" : "";
+}
+
+} // namespace
+
+parts::part front_part() {
+  return {
+    .name = "front",
+    .stage = parts::part_stage::member,
+    .needs = {"data"},
+    .config = {schema_of<router::front_config>(), schema_of<router::address_config>()},
+    .prepare = prepare_front,
+    .children = front_children,
+    .open_port = open_port,
+    .questions = {parts::seeing(parts::answering(servers))},
+    .commands = {front_command()},
+    .documents = front_documents(),
+    .port_setting = front_port_setting,
+  };
+}
+
+} // namespace troupe::apps

@@ -1,0 +1,113 @@
+#include "router/front/proxy/probe_io.hpp"
+
+#include "router/http/response.hpp"
+
+#include <string>
+#include <string_view>
+#include <utility>
+
+namespace troupe::router {
+
+/// The probes of one server.
+class front_prober::probe final : public front_server_user {
+public:
+  probe(front_servers& servers, std::size_t server)
+      : servers_{servers}, server_{server} {}
+  ~probe() { stop(); }
+
+  void sweep(time_point now) {
+    if (connection_ != nullptr && now >= deadline_)
+      end(false);
+    const auto is_due = servers_.config().probe != probe_kind::none && now >= next_;
+    if (connection_ == nullptr && is_due)
+      start(now);
+  }
+
+  void hurry() { next_ = {}; }
+
+  void verify(time_point now) {
+    verifies_ = true;
+    if (connection_ == nullptr)
+      start(now);
+  }
+
+  void connected() override {
+    if (servers_.config().probe != probe_kind::http)
+      return end(true);
+    const auto& config = servers_.config();
+    auto text = "GET " + config.probe_path + " HTTP/1.1\r\n";
+    const auto& address = config.servers[server_].address;
+    append_field(
+      "Host", config.probe_host.empty() ? to_string(address) : config.probe_host, text);
+    text += "User-Agent: troupe-probe\r\nConnection: close\r\n\r\n";
+    if (!connection_->send(text, true))
+      end(false);
+  }
+
+  void received(std::string_view bytes) override {
+    answer_ += bytes;
+    auto head = response_head{};
+    const auto parsed = parse_response(answer_, {}, "GET", head);
+    if (parsed.is == head_result::state::rejected)
+      return end(false);
+    if (parsed.is == head_result::state::complete)
+      end(head.status >= 200 && head.status < 400);
+  }
+
+  void request_moved() override {}
+  void server_ended() override { end(false); }
+  void server_failed(server_trouble) override {
+    connection_ = nullptr;
+    end(false);
+  }
+
+private:
+  void start(time_point now) {
+    const auto& config = servers_.config();
+    next_ = now + config.probe_interval;
+    deadline_ = now + config.probe_deadline;
+    connection_ = servers_.connect(server_, *this);
+  }
+
+  void stop() {
+    answer_.clear();
+    if (const auto connection = std::exchange(connection_, nullptr))
+      connection->release(false);
+  }
+
+  void end(bool passed) {
+    stop();
+    if (std::exchange(verifies_, false) && !passed)
+      return servers_.confirmed_down(server_);
+    if (servers_.config().probe != probe_kind::none)
+      servers_.probed(server_, passed);
+  }
+
+  front_servers& servers_;
+  std::size_t server_;
+  std::shared_ptr<front_connection> connection_; // Of the present probe, or null.
+  std::string answer_;
+  time_point next_{};
+  time_point deadline_{};
+  bool verifies_ = false; // What another front has found.
+};
+
+front_prober::front_prober(front_servers& servers) {
+  for (std::size_t i = 0; i < servers.config().servers.size(); ++i)
+    all_.push_back(std::make_unique<probe>(servers, i));
+}
+
+front_prober::~front_prober() = default;
+
+void front_prober::sweep(time_point now) {
+  for (const auto& x : all_)
+    x->sweep(now);
+}
+
+void front_prober::probe_soon(std::size_t server) { all_[server]->hurry(); }
+
+void front_prober::verify(std::size_t server, time_point now) {
+  all_[server]->verify(now);
+}
+
+} // namespace troupe::router

@@ -1,0 +1,100 @@
+#include "router/front/routes/access_line.hpp"
+
+#include "actors/base/letter_case.hpp"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <chrono>
+
+namespace troupe::router {
+
+namespace {
+
+// A value cannot contain control characters (http/head.hpp), so quotes are left.
+void append_quoted(std::string_view text, std::string& result) {
+  result += " \"";
+  for (auto rest = text; !rest.empty();) {
+    const auto count = std::min(rest.find_first_of("\"\\"), rest.size());
+    result += rest.substr(0, count);
+    rest.remove_prefix(count);
+    if (rest.empty())
+      break;
+    (result += '\\') += rest.front();
+    rest.remove_prefix(1);
+  }
+  result += text.empty() ? "-\"" : "\"";
+}
+
+void append_number(std::uint64_t x, std::size_t digits_min, std::string& result) {
+  auto text = std::array<char, 20>{};
+  const auto end = std::to_chars(text.data(), text.data() + text.size(), x).ptr;
+  const auto count = static_cast<std::size_t>(end - text.data());
+  result.append(digits_min - std::min(digits_min, count), '0').append(text.data(), count);
+}
+
+} // namespace
+
+access_subject::access_subject(const request_head& head) {
+  auto referrer = std::string_view{};
+  auto agent = std::string_view{};
+  for (const auto& x : head.fields) {
+    if (x.name.size() == 7 && equals_ignoring_case(x.name, "referer"))
+      referrer = x.value;
+    else if (x.name.size() == 10 && equals_ignoring_case(x.name, "user-agent"))
+      agent = x.value;
+  }
+  text_.reserve(head.target.size() + referrer.size() + agent.size() + 32);
+  text_.append(head.method).append(" ").append(head.target);
+  text_ += head.is_1_0 ? " HTTP/1.0" : " HTTP/1.1";
+  request_bytes_ = text_.size();
+  append_quoted(referrer, text_);
+  append_quoted(agent, text_);
+}
+
+std::string_view access_clock::text_of(wall_point x) {
+  using namespace std::chrono;
+  const auto since = x.time_since_epoch();
+  const auto second = duration_cast<seconds>(since).count();
+  if (second == second_)
+    return text_;
+  second_ = second;
+  constexpr auto months = std::string_view{"JanFebMarAprMayJunJulAugSepOctNovDec"};
+  const auto day = floor<days>(since);
+  const auto date = year_month_day{sys_days{day}};
+  const auto time = hh_mm_ss{floor<seconds>(since - day)};
+  text_.clear();
+  append_number(unsigned{date.day()}, 2, text_);
+  text_.append("/")
+    .append(months.substr(3 * (unsigned{date.month()} - 1), 3))
+    .append("/");
+  append_number(static_cast<std::uint64_t>(int{date.year()}), 4, text_);
+  for (const auto part :
+       {time.hours().count(), time.minutes().count(), time.seconds().count()}) {
+    text_ += ':';
+    append_number(static_cast<std::uint64_t>(part), 2, text_);
+  }
+  text_ += " +0000";
+  return text_;
+}
+
+void append_access_line(
+  std::string_view client, std::string_view time, const access_subject& subject,
+  const access_result& result, std::string& log) {
+  log.append(client).append(" - - [").append(time).append("]");
+  append_quoted(subject.request(), log);
+  log += ' ';
+  append_number(result.status, 3, log);
+  log += ' ';
+  append_number(result.body_bytes, 1, log);
+  log.append(subject.agent()).append(" ");
+  const auto milliseconds = static_cast<std::uint64_t>(
+    std::chrono::duration_cast<std::chrono::milliseconds>(result.took).count());
+  append_number(milliseconds / 1'000, 1, log);
+  log += '.';
+  append_number(milliseconds % 1'000, 3, log);
+  log.append(" ").append(result.server.empty() ? "-" : result.server);
+  log.append(" ").append(result.trace).append("\n");
+}
+
+} // namespace troupe::router

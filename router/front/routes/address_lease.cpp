@@ -1,0 +1,146 @@
+#include "router/front/routes/address_lease.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace troupe::router {
+
+using namespace std::chrono_literals;
+
+const std::vector<config_key>& address_config::keys() {
+  using c = address_config;
+  constexpr auto key = config_section<c>{"front"};
+  static const auto result = std::vector{
+    key(
+      "public_address", &c::public_address,
+      "An address that one of the nodes has which share it, for example \"10.0.0.100/24\". "
+      "When that node fails, another one takes the address over. Needs the capability "
+      "CAP_NET_ADMIN."),
+    key(
+      "public_interface", &c::public_interface,
+      "The network interface for front.public_address, for example \"eth0\"."),
+    key(
+      "lease", &c::lease, {2s, 1min},
+      "Another node takes the address over when its holder has not renewed it for this "
+      "long. Must be the same on all nodes. Longer tolerates longer elections of the "
+      "catalog."),
+    key(
+      "renew_interval", &c::renew_interval, {50ms, 10s},
+      "How often the holder renews the address, and the others look at it.")};
+  return result;
+}
+
+error address_config::validate() const {
+  if (auto wrong = check_ranges(keys(), *this))
+    return wrong;
+  if (public_address.empty() != public_interface.empty())
+    return fail(
+      ec::invalid_config,
+      "front.public_address and front.public_interface need each other");
+  return check_range("front.renew_interval", renew_interval, 50ms, lease / 3);
+}
+
+std::chrono::seconds address_lease::valid_for() const {
+  return std::chrono::duration_cast<std::chrono::seconds>(lease_ - 1s);
+}
+
+/// The node's name, and a number that tells this write from all others.
+std::string address_lease::next_value() {
+  return self_ + " " + std::to_string(random_());
+}
+
+address_lease::output address_lease::later(time_point now) const {
+  auto result = output{};
+  result.wake_at = leaves_ ? now : now + interval_;
+  if (const auto free_at = since_ + lease_; known_ && !holds_ && free_at > now)
+    result.wake_at = std::min(result.wake_at, free_at);
+  return result;
+}
+
+address_lease::output address_lease::tick(time_point now) {
+  if (waits_)
+    return {};
+  if (leaves_)
+    return tell_others(now);
+  waits_ = true;
+  asked_ = now;
+  auto result = output{};
+  const auto is_free = known_ && (version_ == 0 || may_take_ || now - since_ >= lease_);
+  if (!holds_ && !is_free)
+    result.read = true;
+  else
+    result.put
+      = write{next_value(), version_ == 0 ? std::nullopt : std::optional{version_}};
+  return result;
+}
+
+address_lease::output address_lease::release(time_point now) {
+  leaves_ = true;
+  auto result = tick(now);
+  result.remove_address = std::exchange(holds_, false);
+  return result;
+}
+
+// An entry without a name is free. If it cannot be written, it expires.
+address_lease::output address_lease::tell_others(time_point now) {
+  auto result = output{};
+  result.released = std::exchange(told_, true) || !known_ || !may_take_ || version_ == 0;
+  if (result.released)
+    return result;
+  waits_ = true;
+  asked_ = now;
+  result.put = write{{}, version_};
+  return result;
+}
+
+void address_lease::announced(const std::string& value, time_point now) {
+  std::erase_if(announced_, [&](const auto& x) { return now - x.second > 10 * lease_; });
+  announced_.emplace(value, now);
+}
+
+address_lease::output
+address_lease::seen(std::uint64_t version, const std::string& value, time_point now) {
+  waits_ = false;
+  // A renewal without an answer may have succeeded.
+  may_take_ = value.empty() || value.substr(0, value.find(' ')) == self_;
+  if (!known_ || version != version_) {
+    known_ = true;
+    version_ = version;
+    const auto heard = announced_.find(value);
+    since_ = heard != announced_.end() ? heard->second : now;
+  }
+  return later(now);
+}
+
+address_lease::output address_lease::written(std::uint64_t version, time_point now) {
+  waits_ = false;
+  known_ = true;
+  may_take_ = true;
+  version_ = version;
+  since_ = now;
+  auto result = later(now);
+  // The others count from a moment after `asked_`.
+  if (!leaves_ && now - asked_ < answer_within()) {
+    result.set_address = true;
+    result.has_moved = !std::exchange(holds_, true);
+  }
+  return result;
+}
+
+address_lease::output address_lease::lost(time_point now) {
+  waits_ = false;
+  holds_ = false;
+  known_ = false;
+  auto result = output{};
+  result.wake_at = now; // Read the entry at once, to learn who holds the address.
+  return result;
+}
+
+// What was seen before still counts: a write with an outdated version is refused.
+address_lease::output address_lease::failed(time_point now) {
+  waits_ = false;
+  holds_ = false;
+  return later(now);
+}
+
+} // namespace troupe::router

@@ -1,0 +1,217 @@
+#include "router/front/routes/forwarding.hpp"
+
+#include "actors/base/letter_case.hpp"
+#include "router/http/response.hpp"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <span>
+
+namespace troupe::router {
+
+namespace {
+
+/// Whether a field concerns only the connection that it arrived on.
+bool is_for_one_hop(const http_head& head, const http_field& x) {
+  switch (x.id) {
+    case field_id::connection:
+    case field_id::keep_alive:
+    case field_id::proxy_connection:
+    case field_id::te:
+    case field_id::trailer:
+    case field_id::transfer_encoding:
+    case field_id::upgrade:
+      return true;
+    case field_id::other:
+      break;
+    default:
+      return false; // Connection cannot remove what we rely on.
+  }
+  if (!head.connection_names)
+    return false;
+  const auto name = lower_case(x.name);
+  return std::ranges::any_of(head.fields, [&](const http_field& y) {
+    return y.id == field_id::connection && list_contains(y.value, name);
+  });
+}
+
+char as_servers_read(char x) { return x == '_' ? '-' : static_cast<char>(x | 0x20); }
+
+/// Many servers read X_User as X-User.
+bool is_same_name(std::string_view a, std::string_view b) {
+  return std::ranges::equal(a, b, {}, as_servers_read, as_servers_read);
+}
+
+bool is_replaced(const std::vector<field_rule>& rules, const http_field& x) {
+  return std::ranges::any_of(
+    rules, [&](const field_rule& y) { return is_same_name(x.name, y.name); });
+}
+
+bool is_one_of(std::span<const std::string_view> names, std::string_view x) {
+  return std::ranges::any_of(names, [&](auto name) { return is_same_name(name, x); });
+}
+
+// Fields by which proxies tell servers who the client is.
+constexpr auto names_of_clients = std::to_array<std::string_view>(
+  {"forwarded", "x-real-ip", "client-ip", "x-client-ip", "true-client-ip",
+   "cf-connecting-ip", "x-cluster-client-ip"});
+
+// Some servers use the URL in one of the first two fields instead of the requested one. CGI
+// programs get the third as the variable HTTP_PROXY, and then send their own requests there.
+// So these fields are dropped, even if a trusted proxy sends them.
+constexpr auto forbidden_names
+  = std::to_array<std::string_view>({"x-original-url", "x-rewrite-url", "proxy"});
+
+/// Appends the lines of all fields that `drops` does not reject. Neighbours are copied
+/// together.
+template <class Drops>
+void append_lines(
+  const http_head& head, const std::vector<field_rule>& rules, Drops drops,
+  std::string& result) {
+  auto run = std::string_view{};
+  for (const auto& x : head.fields) {
+    if (is_for_one_hop(head, x) || drops(x) || (!rules.empty() && is_replaced(rules, x)))
+      continue;
+    if (run.data() + run.size() != x.line.data()) {
+      result += run;
+      run = x.line.substr(0, 0);
+    }
+    run = {run.data(), run.size() + x.line.size()};
+  }
+  result += run;
+  for (const auto& x : rules)
+    if (!x.value.empty())
+      append_field(x.name, x.value, result);
+}
+
+bool has_rule(const std::vector<field_rule>& rules, std::string_view lower_case) {
+  return std::ranges::any_of(
+    rules, [&](const field_rule& x) { return x.name == lower_case; });
+}
+
+std::string addresses_of(const request_head& x, const forwarded_client& client) {
+  auto result = std::string{};
+  if (client.trusted)
+    for (const auto& field : x.fields)
+      if (field.id == field_id::x_forwarded_for)
+        result.append(field.value).append(", ");
+  return result.append(client.address);
+}
+
+/// Appends what we say about the client, except where a rule says something else.
+void append_origin(
+  const request_head& x, const forwarded_client& client,
+  const std::vector<field_rule>& rules, std::string& result) {
+  const auto append
+    = [&](std::string_view name, std::string_view key, std::string_view value) {
+        if (!has_rule(rules, key))
+          append_field(name, value, result);
+      };
+  const auto said_or = [&](std::string_view key, std::string_view own) {
+    const auto said = client.trusted ? x.find(key) : std::string_view{};
+    return said.empty() ? own : said;
+  };
+  append("X-Forwarded-For", "x-forwarded-for", addresses_of(x, client));
+  append(
+    "X-Forwarded-Proto", "x-forwarded-proto",
+    said_or("x-forwarded-proto", client.encrypted ? "https" : "http"));
+  append("X-Forwarded-Host", "x-forwarded-host", said_or("x-forwarded-host", x.host));
+  append("X-Real-IP", "x-real-ip", client.first.empty() ? client.address : client.first);
+  if (!client.new_trace.empty())
+    append("traceparent", "traceparent", client.new_trace);
+}
+
+bool has_login(const http_field& x) {
+  return x.value.find(login_cookie) != std::string_view::npos
+         && equals_ignoring_case(x.name, "cookie");
+}
+
+/// Appends the cookies of a field, without the one that logs a browser in to the console.
+void append_cookies(const http_field& x, std::string& result) {
+  auto kept = std::string{};
+  for (auto rest = x.value; !rest.empty();) {
+    auto item = rest.substr(0, rest.find(';'));
+    rest.remove_prefix(std::min(item.size() + 1, rest.size()));
+    item.remove_prefix(std::min(item.find_first_not_of(' '), item.size()));
+    if (item.substr(0, item.find('=')) != login_cookie)
+      kept.append(kept.empty() ? "" : "; ").append(item);
+  }
+  if (!kept.empty())
+    append_field("Cookie", kept, result);
+}
+
+/// Whether a field is dropped, or replaced by our own.
+bool is_ours(const http_field& x, const forwarded_client& client) {
+  switch (x.id) {
+    case field_id::host:
+    case field_id::expect:
+    case field_id::x_forwarded_for:
+    case field_id::x_forwarded_host:
+    case field_id::x_forwarded_proto:
+    case field_id::x_real_ip:
+      return true;
+    case field_id::traceparent:
+    case field_id::tracestate:
+      return !client.new_trace.empty();
+    case field_id::other:
+      if (!tells_origin(x.name))
+        return has_login(x);
+      // Proxies do not know the names with underscores either.
+      return !client.trusted || is_one_of(forbidden_names, x.name)
+             || x.name.find('_') != std::string_view::npos;
+    default:
+      return false;
+  }
+}
+
+} // namespace
+
+bool tells_origin(std::string_view name) {
+  constexpr auto prefix = std::string_view{"x-forwarded-"};
+  return is_same_name(name.substr(0, prefix.size()), prefix)
+         || is_one_of(names_of_clients, name) || is_one_of(forbidden_names, name);
+}
+
+bool passes_upgrade(const request_head& x) {
+  return equals_ignoring_case(x.upgrade, "websocket");
+}
+
+void append_request(
+  const request_head& x, std::string_view target, const forwarded_client& client,
+  const std::vector<field_rule>& rules, std::string& result) {
+  result.append(x.method).append(" ").append(target).append(" HTTP/1.1\r\n");
+  // The host of the target counts more than the field, if there are both.
+  if (!has_rule(rules, "host"))
+    append_field("Host", x.host, result);
+  append_lines(
+    x, rules, [&](const http_field& field) { return is_ours(field, client); }, result);
+  for (const auto& field : x.fields)
+    if (has_login(field) && !is_for_one_hop(x, field) && !is_replaced(rules, field))
+      append_cookies(field, result);
+  append_origin(x, client, rules, result);
+  if (x.body == body_kind::chunked)
+    result += "Transfer-Encoding: chunked\r\n";
+  if (passes_upgrade(x))
+    result.append("Connection: upgrade\r\nUpgrade: ").append(x.upgrade).append("\r\n");
+  result += "\r\n";
+}
+
+void append_response(
+  const response_head& x, const std::vector<field_rule>& rules, std::string& result) {
+  result.append("HTTP/1.1 ").append(std::to_string(x.status)).append(" ");
+  result.append(x.reason).append("\r\n");
+  append_lines(
+    x, rules, [](const http_field&) { return false; }, result);
+  if (x.status == 101)
+    result.append("Connection: upgrade\r\nUpgrade: ").append(x.upgrade).append("\r\n");
+}
+
+void append_chunk(std::string_view payload, std::string& result) {
+  auto size = std::array<char, 16>{};
+  const auto end
+    = std::to_chars(size.data(), size.data() + size.size(), payload.size(), 16).ptr;
+  result.append(size.data(), end).append("\r\n").append(payload).append("\r\n");
+}
+
+} // namespace troupe::router

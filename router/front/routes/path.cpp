@@ -1,0 +1,115 @@
+#include "router/front/routes/path.hpp"
+
+#include "router/http/characters.hpp"
+
+#include <algorithm>
+#include <cstddef>
+
+namespace troupe::router {
+
+namespace {
+
+/// Returns false if a percent sign has no two digits, or hides a control character or the end
+/// of a parameter: Tomcat drops parameters before it decodes, up to the next real slash.
+bool decode(std::string_view path, std::string& result) {
+  auto in_parameter = false;
+  for (std::size_t i = 0; i < path.size(); ++i) {
+    auto x = path[i];
+    if (x == '/')
+      in_parameter = false;
+    if (x == '%') {
+      if (i + 2 >= path.size())
+        return false;
+      const auto high = hex_digit(path[i + 1]);
+      const auto low = hex_digit(path[i + 2]);
+      if (high < 0 || low < 0)
+        return false;
+      x = static_cast<char>(high * 16 + low);
+      i += 2;
+      if (x == '/' && in_parameter)
+        return false;
+    }
+    in_parameter = in_parameter || x == ';';
+    if (!is_text({&x, 1}))
+      return false;
+    result += x;
+  }
+  return true;
+}
+
+/// Removes what `..` leaves. Returns false at the root.
+bool go_up(std::string& path) {
+  if (path == "/")
+    return false;
+  path.erase(path.rfind('/', path.size() - 2) + 1);
+  return true;
+}
+
+} // namespace
+
+path_form normal_path(std::string_view path, std::string& space) {
+  const auto is_normal = path.find('%') == std::string_view::npos
+                         && path.find("//") == std::string_view::npos
+                         && path.find("/.") == std::string_view::npos;
+  if (is_normal)
+    return {path};
+  auto went_up = false;
+  auto decoded = std::string{};
+  if (!decode(path, decoded))
+    return {};
+  space = "/";
+  for (auto rest = std::string_view{decoded}.substr(1); !rest.empty();) {
+    const auto end = std::min(rest.find('/'), rest.size());
+    const auto part = rest.substr(0, end);
+    const auto has_slash = end < rest.size();
+    rest.remove_prefix(end + (has_slash ? 1 : 0));
+    if (part.starts_with("..;") || part.starts_with(".;"))
+      return {};
+    if (part == "..") {
+      went_up = true;
+      if (!go_up(space))
+        return {};
+    } else if (!part.empty() && part != ".") {
+      space.append(part).append(has_slash ? "/" : "");
+    }
+  }
+  return {space, went_up};
+}
+
+std::string_view without_parameters(std::string_view path, std::string& space) {
+  if (path.find(';') == std::string_view::npos)
+    return path;
+  space = "/";
+  for (auto rest = path.substr(1); !rest.empty();) {
+    const auto end = std::min(rest.find('/'), rest.size());
+    const auto part = rest.substr(0, std::min(end, rest.find(';')));
+    const auto has_slash = end < rest.size();
+    rest.remove_prefix(end + (has_slash ? 1 : 0));
+    if (!part.empty())
+      space.append(part).append(has_slash ? "/" : "");
+  }
+  return space;
+}
+
+bool goes_up(std::string_view path) {
+  while (!path.empty()) {
+    const auto end = std::min(path.find('/'), path.size());
+    if (const auto part = path.substr(0, end); part == ".." || part.starts_with("..;"))
+      return true;
+    path.remove_prefix(std::min(end + 1, path.size()));
+  }
+  return false;
+}
+
+void append_encoded(std::string_view path, std::string& result) {
+  constexpr auto digits = std::string_view{"0123456789ABCDEF"};
+  for (const auto x : path) {
+    const auto byte = static_cast<unsigned char>(x);
+    if (is_target({&x, 1}) && x != '%' && x != '?')
+      result += x;
+    else
+      (result += '%').append({digits[byte >> 4], digits[byte & 15]});
+  }
+}
+
+} // namespace troupe::router

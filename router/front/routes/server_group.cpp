@@ -1,0 +1,250 @@
+#include "router/front/routes/server_group.hpp"
+
+#include "router/balance/consistent_hash.hpp"
+#include "router/balance/least_active.hpp"
+#include "router/balance/p2c.hpp"
+#include "router/balance/random.hpp"
+#include "router/balance/round_robin.hpp"
+#include "router/balance/shortest_response.hpp"
+#include "router/balance/weighted_least_conn.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace troupe::router {
+
+namespace {
+
+// The balancers of services expect weights around 100.
+constexpr std::uint32_t weight_unit = 100;
+
+balancer balancer_of(front_strategy x) {
+  switch (x) {
+    case front_strategy::round_robin:
+      return pick_round_robin;
+    case front_strategy::random:
+      return pick_random;
+    case front_strategy::least_connections:
+      return pick_least_active;
+    case front_strategy::weighted_least_connections:
+      return pick_weighted_least_conn;
+    case front_strategy::fair:
+      return pick_shortest_response;
+    case front_strategy::two_choices:
+      return pick_p2c;
+    case front_strategy::hash:
+      return pick_consistent_hash;
+  }
+  return pick_round_robin;
+}
+
+// A key must not leave its server because of a few requests at the same time.
+balance_config balancing() {
+  auto result = balance_config{};
+  result.load_bound = 0;
+  return result;
+}
+
+// `server_health` decides alone which servers are used.
+health_config no_ejections() {
+  auto result = health_config{};
+  result.ejected_max = 0;
+  result.failures_in_row = 1'000'000;
+  return result;
+}
+
+bool contains(std::span<const std::size_t> all, std::size_t x) {
+  return std::ranges::find(all, x) != all.end();
+}
+
+} // namespace
+
+server_group::server_group(
+  const front_group& config, std::uint64_t seed, const server_group* former,
+  time_point now)
+    : how_{balancer_of(config.strategy)}, random_{seed},
+      loads_{std::make_shared<target_group>(balancing(), no_ejections())},
+      members_{make_members(config, former, now)}, targets_{make_targets(), balancing()} {
+  auto loads = std::vector<std::weak_ptr<target_load>>{};
+  for (const auto& x : members_) {
+    refresh(x);
+    next_trial_ = std::min(next_trial_, x.health.trial_at());
+    loads.emplace_back(x.load);
+  }
+  loads_->members_are(std::move(loads));
+}
+
+std::vector<server_group::member> server_group::make_members(
+  const front_group& config, const server_group* former, time_point now) const {
+  auto result = std::vector<member>{};
+  for (const auto& x : config.servers) {
+    auto& added = result.emplace_back(member{x, server_health{x, config}, nullptr});
+    if (former != nullptr)
+      for (const auto& known : former->members_)
+        if (known.config.address == x.address) {
+          added.health.resume(known.health);
+          added.load = known.load;
+        }
+    // If the whole group is new, there is no other server for the requests.
+    const auto warm_up = former != nullptr ? ramp{now, now + x.slow_start} : ramp{};
+    if (added.load == nullptr)
+      added.load = std::make_shared<target_load>(loads_, warm_up);
+  }
+  return result;
+}
+
+std::vector<target> server_group::make_targets() const {
+  auto result = std::vector<target>{};
+  for (std::size_t i = 0; i < members_.size(); ++i) {
+    const auto& x = members_[i];
+    const auto is_ready = x.config.state == server_state::ready;
+    result.push_back(
+      {.name = to_string(x.config.address),
+       .number = i,
+       .weight = is_ready ? x.config.weight * weight_unit : 0,
+       .backup = x.config.backup,
+       .load = x.load});
+  }
+  return result;
+}
+
+// -- choice
+
+server_group::choice server_group::pick(const wish& x) {
+  if (x.bound && !contains(x.tried, *x.bound)) {
+    const auto& own = members_[*x.bound];
+    if (own.health.is_up() && own.config.state != server_state::maint)
+      return own.is_full() ? choice{refusal::busy} : take(*x.bound, x.now);
+  }
+  if (x.now >= next_trial_)
+    if (const auto due = due_trial(x))
+      return take(*due, x.now);
+  if (const auto found = balance(x, false))
+    return take(*found, x.now);
+  const auto is_busy = [&](bool also_down) {
+    for (std::size_t i = 0; i < members_.size(); ++i)
+      if (const auto& y = members_[i]; y.config.state == server_state::ready
+                                       && y.is_full() && (also_down || y.health.is_up())
+                                       && !contains(x.tried, i))
+        return true;
+    return false;
+  };
+  if (is_busy(false))
+    return {refusal::busy};
+  if (const auto found = balance(x, true))
+    return take(*found, x.now);
+  return {is_busy(true) ? refusal::busy : refusal::nothing};
+}
+
+bool server_group::has_room() const {
+  const auto some_up = std::ranges::any_of(members_, [](const member& x) {
+    return x.config.state == server_state::ready && x.health.is_up();
+  });
+  return std::ranges::any_of(members_, [&](const member& x) {
+    return x.config.state != server_state::maint && !x.is_full()
+           && (x.health.is_up() || !some_up);
+  });
+}
+
+/// Returns a server that is down and should be tried with this request.
+std::optional<std::size_t> server_group::due_trial(const wish& x) {
+  auto result = std::optional<std::size_t>{};
+  next_trial_ = time_point::max();
+  const auto needs_backups = std::ranges::none_of(members_, [](const member& y) {
+    return !y.config.backup && y.config.state == server_state::ready && y.health.is_up();
+  });
+  for (std::size_t i = 0; i < members_.size(); ++i) {
+    auto& y = members_[i];
+    if (y.config.backup && !needs_backups)
+      continue; // `health_changed` plans its trial.
+    const auto can_try
+      = y.config.state == server_state::ready && !y.is_full() && !contains(x.tried, i);
+    if (!result && can_try && x.now >= y.health.trial_at()) {
+      result = i;
+      y.health.trial_began(x.now);
+    }
+    next_trial_ = std::min(next_trial_, y.health.trial_at());
+  }
+  return result;
+}
+
+/// @param use_all Also servers that are down.
+std::optional<std::size_t> server_group::balance(const wish& x, bool use_all) {
+  auto excluded = std::vector<std::shared_ptr<target_load>>{}; // Is mostly empty.
+  for (const auto i : x.tried)
+    excluded.push_back(members_[i].load);
+  if (use_all || retired_)
+    for (const auto& y : members_)
+      if (y.is_full())
+        excluded.push_back(y.load);
+  auto request = pick_request{
+    .now = x.now, .random = random_, .memory = memory_, .key = x.key, .tried = excluded};
+  request.allow_ejected = use_all;
+  for (const auto* set : {&targets_.ordinary, &targets_.backups})
+    for (const auto ramping : {true, false}) {
+      request.ramping = ramping;
+      if (const auto found = set->empty() ? std::nullopt : how_(*set, request))
+        return (*set)[*found].number;
+    }
+  return std::nullopt;
+}
+
+server_group::choice server_group::take(std::size_t server, time_point now) {
+  auto& x = members_[server];
+  auto result = choice{refusal::none, {server, now, {x.load, now, false}}};
+  if (x.config.requests_max > 0)
+    refresh(x);
+  return result;
+}
+
+// -- health
+
+bool server_group::ended(server_request request, outcome how, time_point now) {
+  auto& x = members_[request.server];
+  const auto was_up = x.health.is_up();
+  auto changed = false;
+  if (how == outcome::answered) {
+    request.load.end(request_result::answered, now);
+    changed = x.health.answered(request.since);
+  } else if (how == outcome::failed) {
+    request.load.end(request_result::failed, now);
+    changed = x.health.failed(now);
+  }
+  request.load = {};
+  if (changed)
+    health_changed(x, now);
+  else if (x.config.requests_max > 0)
+    refresh(x);
+  return was_up && !x.health.is_up();
+}
+
+bool server_group::probed(std::size_t server, bool passed, time_point now) {
+  auto& x = members_[server];
+  if (!x.health.probed(passed, now))
+    return false;
+  health_changed(x, now);
+  return !x.health.is_up();
+}
+
+bool server_group::confirmed_down(std::size_t server, time_point now) {
+  auto& x = members_[server];
+  if (!x.health.confirmed_down(now))
+    return false;
+  health_changed(x, now);
+  return true;
+}
+
+void server_group::refresh() const {
+  for (const auto& x : members_)
+    refresh(x);
+}
+
+void server_group::health_changed(member& x, time_point now) {
+  if (x.health.is_up() && !retired_)
+    x.load->warm_up({now, now + x.config.slow_start});
+  for (const auto& y : members_)
+    next_trial_ = std::min(next_trial_, y.health.trial_at());
+  refresh(x);
+}
+
+} // namespace troupe::router

@@ -1,0 +1,129 @@
+/// Chooses a server of a group for each request.
+///
+/// A client that has a server of its own gets that one. Otherwise one of the balancers of
+/// router/balance chooses among the servers that are up and have room, backups last. If all
+/// are down, all are used again: an answer that may fail is better than none.
+///
+/// Not thread-safe.
+#pragma once
+
+#include "actors/base/random.hpp"
+#include "actors/base/time.hpp"
+#include "router/balance/balancer.hpp"
+#include "router/balance/target_group.hpp"
+#include "router/front/routes/rules.hpp"
+#include "router/front/routes/server_health.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <span>
+#include <vector>
+
+namespace troupe::router {
+
+/// A request that a server has.
+struct server_request {
+  std::size_t server = 0;
+  time_point since{};
+  active_request load{};
+};
+
+class server_group {
+public:
+  /// `former` is the same group in the previous configuration, or null. Servers that it
+  /// has too keep their health and their load.
+  server_group(
+    const front_group& config, std::uint64_t seed, const server_group* former,
+    time_point now);
+
+  struct wish {
+    time_point now{};
+    std::uint64_t key = 0; ///< For `front_strategy::hash`: `hash_of` the key.
+    std::optional<std::size_t> bound{};   ///< The server of this client.
+    std::span<const std::size_t> tried{}; ///< They have failed with this request.
+  };
+
+  enum class refusal : std::uint8_t {
+    none,
+    busy,    ///< Servers have no room. Ask again when a request has ended.
+    nothing, ///< All servers have been tried, or get no requests.
+  };
+
+  struct choice {
+    refusal why = refusal::none;
+    server_request request{};
+  };
+
+  [[nodiscard]] choice pick(const wish& x);
+
+  /// Whether a request that was refused as `busy` can have a server now.
+  [[nodiscard]] bool has_room() const;
+
+  enum class outcome : std::uint8_t {
+    answered,
+    failed,    ///< By the server.
+    cancelled, ///< By the client; says nothing about the server.
+  };
+
+  // These return whether the server has gone down.
+  bool ended(server_request request, outcome how, time_point now);
+  bool probed(std::size_t server, bool passed, time_point now);
+  bool confirmed_down(std::size_t server, time_point now);
+
+  /// Requests of the former configuration may have ended. Call it regularly.
+  void refresh() const;
+
+  /// Another configuration has replaced this one. From now on, it alone tells the balancers
+  /// what they can use.
+  void retire() { retired_ = true; }
+
+  [[nodiscard]] std::size_t size() const { return members_.size(); }
+  [[nodiscard]] bool is_up(std::size_t server) const {
+    return members_[server].health.is_up();
+  }
+  [[nodiscard]] const target_load& load(std::size_t server) const {
+    return *members_[server].load;
+  }
+  void idle_connections_are(std::size_t server, std::size_t count) {
+    if (!retired_)
+      members_[server].load->inactive_are(static_cast<std::uint32_t>(count));
+  }
+
+private:
+  struct member {
+    front_server config;
+    server_health health;
+    std::shared_ptr<target_load> load;
+
+    [[nodiscard]] bool is_full() const {
+      return config.requests_max > 0 && load->active() >= config.requests_max;
+    }
+  };
+
+  [[nodiscard]] std::vector<member> make_members(
+    const front_group& config, const server_group* former, time_point now) const;
+  [[nodiscard]] std::vector<target> make_targets() const;
+  [[nodiscard]] std::optional<std::size_t> due_trial(const wish& x);
+  [[nodiscard]] std::optional<std::size_t> balance(const wish& x, bool use_all);
+  [[nodiscard]] choice take(std::size_t server, time_point now);
+  void health_changed(member& x, time_point now);
+
+  /// Tells the balancers whether they can use it.
+  void refresh(const member& x) const {
+    if (!retired_)
+      x.load->usable_is(x.health.is_up() && !x.is_full());
+  }
+
+  balancer how_;
+  random_source random_;
+  balance_memory memory_{};
+  std::shared_ptr<target_group> loads_;
+  std::vector<member> members_;
+  target_list targets_;
+  time_point next_trial_ = time_point::max();
+  bool retired_ = false;
+};
+
+} // namespace troupe::router

@@ -1,0 +1,19 @@
+troupe_library(NAME router_http
+  SOURCES
+    body.cpp
+    certificates_io.cpp
+    characters.cpp
+    client_certificates_io.cpp
+    client_tls_config.cpp
+    connection_io.cpp
+    handler_io.cpp
+    head.cpp
+    networks_io.cpp
+    port_io.cpp
+    proxy_header_io.cpp
+    response.cpp
+    trace_parent.cpp
+    webhook_io.cpp
+    webhook_url.cpp
+  COLD client_tls_part.cpp
+  DEPS troupe::actors_net troupe::actors_parts)

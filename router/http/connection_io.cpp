@@ -1,0 +1,415 @@
+#include "router/http/connection_io.hpp"
+
+#include "router/http/networks_io.hpp"
+#include "router/http/proxy_header_io.hpp"
+#include "router/http/response.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include <boost/asio/post.hpp>
+
+namespace troupe::router {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+// How long input is discarded after the last response.
+constexpr auto farewell = 2s;
+
+// A new client has this time to send its request, even if others want its place.
+constexpr auto patience = 1s;
+
+/// A port for IPv6 and IPv4 sees IPv4 clients as ::ffff:1.2.3.4.
+std::string text_of(const boost::asio::ip::address& x) {
+  namespace ip = boost::asio::ip;
+  return x.is_v6() && x.to_v6().is_v4_mapped()
+           ? ip::make_address_v4(ip::v4_mapped, x.to_v6()).to_string()
+           : x.to_string();
+}
+
+} // namespace
+
+// -- one connection
+
+http_connection::http_connection(http_connections& all, std::string address)
+    : all_{all}, stream_{all.poller(), *this}, address_{std::move(address)} {}
+
+void http_connection::start(boost::asio::ip::tcp::socket socket) {
+  if (!stream_.open(std::move(socket)))
+    return close();
+  const auto* proxies = all_.preface().proxies;
+  if (proxies == nullptr || !proxies->contains(address_))
+    return begin_http();
+  phase_ = phase::preface;
+  input_deadline_ = all_.now() + all_.limits().client_deadline;
+  stream_.await_input();
+}
+
+void http_connection::take_preface() {
+  const auto in = stream_.peek();
+  const auto header = parse_proxy_header(in.bytes);
+  if (in.end != socket_stream::ending::none || header.is == proxy_header::state::rejected)
+    return close();
+  if (header.is == proxy_header::state::partial)
+    return stream_.await_input();
+  stream_.skip(header.bytes);
+  if (!header.client.empty())
+    address_ = header.client;
+  begin_http();
+}
+
+void http_connection::begin_http() {
+  phase_ = phase::open;
+  if (const auto& certificates = all_.preface().certificates)
+    stream_.encrypt(certificates());
+  input_deadline_ = all_.now() + all_.limits().idle_max;
+  stream_.await_input();
+}
+
+void http_connection::readable() {
+  if (phase_ == phase::closed)
+    return;
+  if (phase_ == phase::preface)
+    return take_preface();
+  const auto in = stream_.read();
+  if (in.end != socket_stream::ending::none)
+    return input_ended(in.end);
+  if (phase_ == phase::leaving)
+    return stream_.await_input();
+  if (input_.empty())
+    return take(in.bytes);
+  input_ += in.bytes;
+  take_kept();
+}
+
+void http_connection::end_arrived() {
+  if (exchange_ != nullptr && !finished_ && body_.done())
+    exchange_->client_ended();
+}
+
+void http_connection::take_kept() {
+  const auto kept = std::exchange(input_, {});
+  take(kept);
+}
+
+void http_connection::take(std::string_view input) {
+  const auto self = shared_from_this(); // It may be closed meanwhile.
+  taking_ = true;
+  while (take_some(input)) {
+  }
+  taking_ = false;
+  if (phase_ != phase::open)
+    return;
+  input_.assign(input);
+  read_on();
+}
+
+bool http_connection::take_some(std::string_view& input) {
+  if (finished_)
+    end_exchange();
+  if (phase_ != phase::open || input.empty())
+    return false;
+  if (exchange_ == nullptr)
+    return take_head(input);
+  if (body_.done() || !exchange_->wants_body())
+    return false;
+  take_body(input);
+  return true;
+}
+
+bool http_connection::take_head(std::string_view& input) {
+  const auto& limits = all_.limits().head;
+  // A client that sends single bytes does not make us parse for each of them.
+  if (
+    input.find('\n', seen_) == std::string_view::npos && seen_ > 0
+    && input.size() < limits.bytes_max)
+    return false;
+  thread_local auto head = request_head{}; // Keeps its memory.
+  const auto parsed = parse_request(input, limits, head);
+  if (parsed.is == head_result::state::partial) {
+    if (std::exchange(seen_, input.size()) == 0)
+      input_deadline_ = all_.now() + all_.limits().client_deadline;
+    return false;
+  }
+  if (parsed.is == head_result::state::rejected) {
+    refuse(parsed.status, parsed.reason, head.method != "HEAD");
+    return false;
+  }
+  seen_ = 0;
+  input.remove_prefix(head.bytes);
+  begin_exchange(head, !input.empty());
+  return true;
+}
+
+void http_connection::begin_exchange(const request_head& head, bool has_more) {
+  body_ = body_reader{head};
+  keep_alive_ = head.keep_alive && !all_.draining();
+  is_1_0_ = head.is_1_0;
+  input_deadline_ = time_point::max();
+  all_.request_begins(*this);
+  exchange_ = all_.service().begin(head, *this);
+  if (finished_)
+    return;
+  if (body_.done())
+    exchange_->receive({}, true);
+  else if (head.expects_continue && !has_more && exchange_->wants_body())
+    send("HTTP/1.1 100 Continue\r\n\r\n", {});
+}
+
+void http_connection::take_body(std::string_view& input) {
+  const auto piece = body_.next(input);
+  input.remove_prefix(piece.used);
+  if (body_.broken())
+    return close(); // A response may have begun, so there is no room for a refusal.
+  if (!piece.payload.empty() || body_.done())
+    exchange_->receive(piece.payload, body_.done());
+}
+
+void http_connection::end_exchange() {
+  finished_ = false;
+  exchange_.reset();
+  if (unsent_bytes() == 0) // Otherwise a new client could take its place too early.
+    all_.request_ends(*this);
+  input_deadline_ = all_.now() + all_.limits().idle_max;
+  if (!keep_alive_ || !body_.done() || all_.draining())
+    leave();
+}
+
+void http_connection::read_on() {
+  if (exchange_ != nullptr) {
+    if (body_.done() || !exchange_->wants_body()) {
+      input_deadline_ = time_point::max();
+      if (stream_.input_ends())
+        end_arrived();
+      return;
+    }
+    if (!body_.until_close())
+      input_deadline_ = all_.now() + all_.limits().client_deadline;
+  }
+  stream_.await_input();
+}
+
+void http_connection::input_ended(socket_stream::ending how) {
+  if (
+    how == socket_stream::ending::broken
+    || (exchange_ != nullptr && !body_.until_close()))
+    return close();
+  if (exchange_ != nullptr) {
+    body_ = {};
+    return exchange_->receive({}, true);
+  }
+  if (!input_.empty())
+    return refuse(400, "the request is not complete", true);
+  if (unsent_bytes() == 0)
+    return close();
+  input_over_ = true; // But the client may still read.
+  leave();
+}
+
+// -- for the exchange
+
+void http_connection::send(std::string_view first, std::string_view second) {
+  if (phase_ != phase::open)
+    return;
+  const auto had_to_wait = unsent_bytes() > 0;
+  if (!stream_.send(first, second))
+    return close_soon();
+  if (!had_to_wait && unsent_bytes() > 0)
+    output_deadline_ = all_.now() + all_.limits().client_deadline;
+}
+
+void http_connection::output_moved() {
+  if (phase_ == phase::closed)
+    return;
+  output_deadline_
+    = unsent_bytes() > 0 ? all_.now() + all_.limits().client_deadline : time_point::max();
+  if (unsent_bytes() == 0 && exchange_ == nullptr)
+    all_.request_ends(*this);
+  if (phase_ == phase::leaving && unsent_bytes() == 0)
+    return say_farewell();
+  if (exchange_ != nullptr && !finished_)
+    exchange_->output_moved();
+}
+
+std::string_view http_connection::connection_line() const {
+  if (!keep_alive_)
+    return "Connection: close\r\n";
+  return is_1_0_ ? "Connection: keep-alive\r\n" : "";
+}
+
+void http_connection::resume() {
+  if (!taking_ && phase_ == phase::open)
+    take_kept();
+}
+
+void http_connection::upgrade() {
+  body_ = body_reader{body_kind::until_close, 0};
+  keep_alive_ = false;
+  resume();
+}
+
+void http_connection::finish() {
+  finished_ = true;
+  resume();
+}
+
+void http_connection::abort() {
+  if (taking_)
+    close_soon();
+  else
+    close();
+}
+
+// -- its end
+
+void http_connection::refuse(unsigned status, std::string_view reason, bool with_body) {
+  const auto body = "malformed request: " + std::string{reason} + "\n";
+  auto text = std::string{};
+  append_status_line(status, text);
+  append_field("Content-Type", "text/plain", text);
+  append_field("Content-Length", body.size(), text);
+  text += "Connection: close\r\n\r\n";
+  send(text, with_body ? body : std::string_view{});
+  leave();
+}
+
+void http_connection::leave() {
+  if (phase_ == phase::preface)
+    return close();
+  if (phase_ != phase::open)
+    return;
+  phase_ = phase::leaving;
+  input_.clear();
+  stream_.end_output();
+  input_deadline_ = time_point::max();
+  if (!input_over_)
+    stream_.await_input();
+  if (unsent_bytes() == 0)
+    say_farewell();
+}
+
+/// All is sent.
+void http_connection::say_farewell() {
+  if (input_over_)
+    return close();
+  input_deadline_ = all_.now() + farewell;
+}
+
+void http_connection::leave_when_idle() {
+  keep_alive_ = false;
+  if (exchange_ == nullptr && input_.empty())
+    leave();
+}
+
+void http_connection::close_soon() {
+  if (std::exchange(phase_, phase::closed) != phase::closed)
+    boost::asio::post(all_.context(), [self = shared_from_this()] { self->close(); });
+}
+
+void http_connection::close() {
+  const auto self = shared_from_this();
+  phase_ = phase::closed;
+  exchange_.reset();
+  stream_.close();
+  all_.remove(*this);
+}
+
+// -- all connections
+
+http_connections::http_connections(
+  boost::asio::io_context& context, const actors::node_clock& clock,
+  http_service& service, const http_client_limits& limits, http_preface preface)
+    : context_{context}, clock_{clock}, service_{service}, limits_{limits},
+      preface_{std::move(preface)}, poller_{context} {}
+
+void http_connections::serve(
+  boost::asio::ip::tcp::socket socket, std::size_t /*listener*/) {
+  auto trouble = boost::system::error_code{};
+  const auto peer = socket.remote_endpoint(trouble);
+  if (trouble)
+    return; // It is gone already.
+  if (count() >= limits_.connections_max && !waiting_.empty())
+    std::shared_ptr { waiting_.front() } -> close();
+  const auto connection
+    = std::make_shared<http_connection>(*this, text_of(peer.address()));
+  connection->waits_since = now();
+  connection->list = &waiting_;
+  connection->place = waiting_.insert(waiting_.end(), connection);
+  connection->start(std::move(socket));
+}
+
+bool http_connections::full() {
+  was_full_ = count() >= limits_.connections_max
+              && (waiting_.empty() || now() < waiting_.front()->waits_since + patience);
+  return was_full_;
+}
+
+void http_connections::look_for_room() {
+  if (was_full_ && !full())
+    report_room();
+}
+
+void http_connections::move(http_connection& x, http_connection_list& to) {
+  if (x.list == nullptr)
+    return;
+  to.splice(to.end(), *x.list, x.place);
+  x.list = &to;
+}
+
+void http_connections::request_begins(http_connection& x) { move(x, serving_); }
+
+void http_connections::request_ends(http_connection& x) {
+  x.waits_since = now();
+  move(x, waiting_);
+}
+
+void http_connections::remove(http_connection& x) {
+  if (auto* list = std::exchange(x.list, nullptr))
+    list->erase(x.place);
+  look_for_room();
+  report_ended();
+}
+
+http_connection_list http_connections::all() const {
+  auto result = waiting_;
+  result.insert(result.end(), serving_.begin(), serving_.end());
+  return result;
+}
+
+void http_connections::leave() {
+  draining_ = true;
+  for (const auto& x : all())
+    x->leave_when_idle();
+}
+
+void http_connections::close_connections() {
+  for (const auto& x : all())
+    x->close();
+}
+
+void http_connections::close() {
+  poller_.close();
+  close_connections();
+}
+
+duration http_connections::sweep_interval() const {
+  const auto shortest = std::min(limits_.idle_max, limits_.client_deadline);
+  return std::clamp<std::chrono::milliseconds>(shortest / 4, 10ms, 1s);
+}
+
+// One look at each connection a second costs less than a timer for each.
+void http_connections::sweep() {
+  const auto at = now();
+  auto late = http_connection_list{};
+  for (const auto* list : {&waiting_, &serving_})
+    for (const auto& x : *list)
+      if (x->late(at))
+        late.push_back(x);
+  for (const auto& x : late)
+    x->close();
+  look_for_room();
+}
+
+} // namespace troupe::router

@@ -1,0 +1,176 @@
+/// One connection of an HTTP client, and all connections of one port.
+///
+/// A connection has one exchange at a time. Requests that are pipelined wait, unparsed,
+/// until the response before theirs is complete. After the last response, the connection
+/// shuts down its own side, and discards input for a while before it closes the socket:
+/// closing at once could destroy the response on its way.
+///
+/// Runs on one loop.
+#pragma once
+
+#include "actors/base/time.hpp"
+#include "actors/engine/node_clock.hpp"
+#include "actors/net/port_server_io.hpp"
+#include "actors/net/socket_stream_io.hpp"
+#include "router/http/body.hpp"
+#include "router/http/exchange.hpp"
+#include "router/http/limits.hpp"
+#include "router/http/preface.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <list>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include <boost/asio/io_context.hpp>
+
+namespace troupe::router {
+
+class http_connection;
+class http_connections;
+
+using http_connection_list = std::list<std::shared_ptr<http_connection>>;
+
+class http_connection final : public socket_stream_owner,
+                              public http_client,
+                              public std::enable_shared_from_this<http_connection> {
+public:
+  http_connection(http_connections& all, std::string address);
+
+  /// Starts reading. Call it once.
+  void start(boost::asio::ip::tcp::socket socket);
+
+  // For `http_connections`, which lists this connection:
+  http_connection_list* list = nullptr;
+  http_connection_list::iterator place{};
+  time_point waits_since{}; ///< Only while it has no complete request.
+
+  /// The client takes too long.
+  [[nodiscard]] bool late(time_point now) const {
+    return now >= input_deadline_ || now >= output_deadline_;
+  }
+
+  /// Closes the connection after the present exchange.
+  void leave_when_idle();
+
+  void close();
+
+  void send(std::string_view first, std::string_view second) override;
+  [[nodiscard]] std::size_t unsent_bytes() const override {
+    return stream_.unsent_bytes();
+  }
+  [[nodiscard]] std::string_view connection_line() const override;
+  void end_with_connection() override { keep_alive_ = false; }
+  void resume() override;
+  void upgrade() override;
+  void finish() override;
+  void abort() override;
+  [[nodiscard]] std::string_view address() const override { return address_; }
+  [[nodiscard]] bool is_encrypted() const override { return stream_.is_encrypted(); }
+
+private:
+  enum class phase : std::uint8_t {
+    preface, // The header of the PROXY protocol is missing.
+    open,
+    leaving, // The last response is complete. Our side is shut down when all is sent.
+    closed,
+  };
+
+  void readable() override;
+  void end_arrived() override;
+  void output_moved() override;
+  void broken() override { close(); }
+
+  void take_preface();
+  void begin_http();
+
+  /// Treats `input`, and keeps what has to wait.
+  void take(std::string_view input);
+  void take_kept();
+
+  /// Treats the start of `input`. Returns false if the rest has to wait.
+  [[nodiscard]] bool take_some(std::string_view& input);
+  [[nodiscard]] bool take_head(std::string_view& input);
+  void take_body(std::string_view& input);
+  void begin_exchange(const request_head& head, bool has_more);
+  void end_exchange();
+
+  void input_ended(socket_stream::ending how);
+  void refuse(unsigned status, std::string_view reason, bool with_body);
+  void leave();
+  void say_farewell();
+  void close_soon();
+  void read_on();
+
+  http_connections& all_;
+  socket_stream stream_;
+  std::string address_;
+  std::string input_;    // Has arrived, but has to wait.
+  std::size_t seen_ = 0; // Bytes of `input_` that are known to be no whole head.
+  body_reader body_;     // Of the present request.
+  phase phase_ = phase::open;
+  bool taking_ = false;   // `take` is running.
+  bool finished_ = false; // The response is complete.
+  bool input_over_ = false;
+  bool keep_alive_ = true;
+  bool is_1_0_ = false;
+  time_point input_deadline_ = time_point::max();
+  time_point output_deadline_ = time_point::max();
+  std::unique_ptr<http_exchange> exchange_; // Last, because it may use the others.
+};
+
+class http_connections final : public actors::port_protocol {
+public:
+  /// @pre all arguments outlive it.
+  http_connections(
+    boost::asio::io_context& context, const actors::node_clock& clock,
+    http_service& service, const http_client_limits& limits, http_preface preface);
+
+  /// If there are too many connections, closes the one that has been idle longest.
+  /// @pre not `full()`.
+  void serve(boost::asio::ip::tcp::socket socket, std::size_t listener) override;
+
+  /// Whether new clients have to wait, because all others have requests, or have come only
+  /// a moment ago.
+  [[nodiscard]] bool full() override;
+
+  [[nodiscard]] duration sweep_interval() const override;
+  void sweep() override;
+  [[nodiscard]] bool has_connections() const override { return count() > 0; }
+  void leave() override;
+  void close_connections() override;
+  void close() override;
+
+  // For connections:
+  void remove(http_connection& x);
+  void request_begins(http_connection& x);
+  void request_ends(http_connection& x);
+  [[nodiscard]] bool draining() const { return draining_; }
+  [[nodiscard]] time_point now() const { return clock_.now(); }
+  [[nodiscard]] http_service& service() const { return service_; }
+  [[nodiscard]] const http_client_limits& limits() const { return limits_; }
+  [[nodiscard]] const http_preface& preface() const { return preface_; }
+  [[nodiscard]] boost::asio::io_context& context() const { return context_; }
+  [[nodiscard]] socket_poller& poller() { return poller_; }
+
+private:
+  [[nodiscard]] std::size_t count() const { return waiting_.size() + serving_.size(); }
+  [[nodiscard]] http_connection_list all() const;
+  void move(http_connection& x, http_connection_list& to);
+  void look_for_room();
+
+  boost::asio::io_context& context_;
+  const actors::node_clock& clock_;
+  http_service& service_;
+  const http_client_limits& limits_;
+  http_preface preface_;
+  socket_poller poller_;
+  http_connection_list waiting_; // Without a complete request, the oldest first.
+  http_connection_list serving_;
+  bool was_full_ = false; // And nobody has heard of room since.
+  bool draining_ = false;
+};
+
+} // namespace troupe::router

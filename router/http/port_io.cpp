@@ -1,0 +1,56 @@
+#include "router/http/port_io.hpp"
+
+#include "actors/engine/asio_loop.hpp"
+#include "actors/net/port_server_io.hpp"
+#include "router/http/connection_io.hpp"
+
+#include <utility>
+
+namespace troupe::router {
+
+namespace {
+
+class asio_http_door final : public http_door {
+public:
+  asio_http_door(
+    const http_client_limits& limits, const http_environment& environment,
+    http_service& service, http_preface preface)
+      : limits_{limits},
+        clients_{
+          environment.loop->sockets(), *environment.clock, service, limits_,
+          std::move(preface)},
+        server_{*environment.loop, clients_, environment.log} {}
+
+  [[nodiscard]] const actors::address& where() const override { return server_.where(); }
+
+  void drain(duration within, std::function<void()> done) override {
+    server_.drain(within, std::move(done));
+  }
+
+  error start(const actors::address& where, std::string_view setting) {
+    if (auto why = server_.listen(where, setting))
+      return why;
+    server_.start();
+    return {};
+  }
+
+private:
+  http_client_limits limits_;
+  http_connections clients_;
+  actors::port_server server_;
+};
+
+} // namespace
+
+expected<std::unique_ptr<http_door>> http_door::open(
+  const actors::address& where, std::string_view setting,
+  const http_client_limits& limits, const http_environment& environment,
+  http_service& service, http_preface preface) {
+  auto door
+    = std::make_unique<asio_http_door>(limits, environment, service, std::move(preface));
+  if (auto why = door->start(where, setting))
+    return why;
+  return std::unique_ptr<http_door>{std::move(door)};
+}
+
+} // namespace troupe::router

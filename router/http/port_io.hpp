@@ -1,0 +1,61 @@
+/// An HTTP port: accepts clients, and lets an `http_service` answer their requests.
+///
+/// What is not valid HTTP/1.1 is answered with 400, a head above its limits with 431, and
+/// the connection is closed. A client that takes too long is disconnected without an
+/// answer. Clients above `connections_max` wait until others leave.
+#pragma once
+
+#include "actors/base/address.hpp"
+#include "actors/base/error.hpp"
+#include "actors/base/log.hpp"
+#include "actors/base/time.hpp"
+#include "actors/engine/node_clock.hpp"
+#include "router/http/exchange.hpp"
+#include "router/http/limits.hpp"
+#include "router/http/preface.hpp"
+
+#include <functional>
+#include <memory>
+#include <string_view>
+
+namespace troupe::actors {
+class event_loop;
+} // namespace troupe::actors
+
+namespace troupe::router {
+
+/// What the port needs of its node. Everything pointed to must outlive the port.
+struct http_environment {
+  actors::event_loop* loop = nullptr;
+  const actors::node_clock* clock = nullptr;
+  logger log;
+};
+
+class http_door {
+public:
+  /// Listens at `where` until the door is destroyed, which closes all connections.
+  /// `setting` names the address in error messages. Fails with ec::in_use or ec::system,
+  /// naming address and remedy.
+  /// @pre `service` outlives the door.
+  [[nodiscard]] static expected<std::unique_ptr<http_door>> open(
+    const actors::address& where, std::string_view setting,
+    const http_client_limits& limits, const http_environment& environment,
+    http_service& service, http_preface preface = {});
+
+  http_door() = default;
+  http_door(const http_door&) = delete;
+  http_door& operator=(const http_door&) = delete;
+
+  /// @pre not called on the loop's thread.
+  virtual ~http_door() = default;
+
+  /// Refuses new connections, and closes each one after its present response, all of them
+  /// after `within`. Then calls `done` on the loop's thread, unless the door is destroyed
+  /// before. Call it once, on any thread.
+  virtual void drain(duration within, std::function<void()> done) = 0;
+
+  /// The address in use, with the real port if 0 was asked for.
+  [[nodiscard]] virtual const actors::address& where() const = 0;
+};
+
+} // namespace troupe::router

@@ -1,0 +1,47 @@
+/// Sends a request to a web server, over HTTP or HTTPS.
+#pragma once
+
+#include "actors/base/error.hpp"
+#include "actors/base/time.hpp"
+#include "router/http/webhook_url.hpp"
+
+#include <functional>
+#include <memory>
+#include <string>
+
+#include <boost/asio/io_context.hpp>
+
+namespace troupe::monitor {
+
+class webhook_exchange;
+
+struct webhook_request {
+  std::string method = "POST";
+  std::string json{}; ///< The body. Empty: none.
+  /// The same if the same request is sent again, for the header Idempotency-Key.
+  std::string id{};
+};
+
+/// A request under way. Use it on the loop of its sockets only.
+class webhook_post {
+public:
+  using callback = std::function<void(const error&)>;
+
+  /// Sends `what`. Calls `done` after `deadline` at the latest, without an error if the
+  /// server has accepted it (status 2xx). An HTTPS server needs a certificate that this
+  /// machine trusts. The error is ec::unreachable if nothing was sent, ec::wrong_state if
+  /// the server has answered, and else another one.
+  webhook_post(
+    boost::asio::io_context& sockets, const webhook_url& to, const webhook_request& what,
+    duration deadline, callback done);
+  webhook_post(const webhook_post&) = delete;
+  webhook_post& operator=(const webhook_post&) = delete;
+
+  /// Ends it without calling `done`.
+  ~webhook_post();
+
+private:
+  std::shared_ptr<webhook_exchange> exchange_;
+};
+
+} // namespace troupe::monitor

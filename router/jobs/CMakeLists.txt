@@ -1,0 +1,22 @@
+troupe_library(NAME router_jobs LEVEL 1
+  SOURCES
+    cron.cpp
+    job.cpp
+    job_changes.cpp
+    job_rows.cpp
+    job_text.cpp
+    job_wire.cpp
+    job_words.cpp
+    jobs_actor.cpp
+    jobs_config.cpp
+    posix_time_zones.cpp
+    running_job.cpp
+    schedule.cpp
+    shard_jobs.cpp
+    time_zone.cpp
+  COLD
+    job.proto
+    job_commands.cpp
+    jobs.proto
+    jobs_part.cpp
+  DEPS troupe::router_entities cctz::cctz)

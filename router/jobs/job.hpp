@@ -1,0 +1,149 @@
+/// A job, as it is stored: what people have ordered, and what has become of it.
+///
+/// Its row is in the slot of its name, in the space `space::outbox`, so that masters find
+/// it without reading anything else. Whoever changes it states the version that he has
+/// read.
+#pragma once
+
+#include "actors/base/error.hpp"
+#include "actors/base/time.hpp"
+#include "router/jobs/schedule.hpp"
+#include "storage/model/record.hpp"
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace troupe::jobs {
+
+enum class job_action : std::uint8_t {
+  call = 1, ///< Call a service, and wait for its answer.
+  message
+  = 2,     ///< Store a message for a service or an entity, which gets it exactly once.
+  get = 3, ///< Send an HTTP request.
+  post = 4,
+};
+
+/// What happens if a job is due while it runs.
+enum class overlap_rule : std::uint8_t {
+  skip = 1,  ///< This run is left out.
+  queue = 2, ///< It waits.
+  allow = 3, ///< Both run at the same time.
+};
+
+/// What happens if nobody knows whether a run was executed, because a node or a server
+/// has ended.
+enum class crash_rule : std::uint8_t {
+  repeat = 1, ///< It is repeated with the same id.
+  skip = 2,   ///< It counts as unknown.
+};
+
+enum class run_outcome : std::uint8_t {
+  done = 1,
+  failed = 2,
+  unknown = 3, ///< It may have been executed.
+  skipped = 4, ///< The job was still running.
+};
+
+[[nodiscard]] std::string_view to_string(job_action x);
+[[nodiscard]] std::string_view to_string(overlap_rule x);
+[[nodiscard]] std::string_view to_string(crash_rule x);
+[[nodiscard]] std::string_view to_string(run_outcome x);
+
+struct job_order {
+  // One of three: an expression, an interval that begins at `at`, or `at` alone.
+  std::string cron{};
+  std::string zone{}; ///< Of the expression; empty: UTC.
+  duration every{};
+  wall_point at{};
+  missed_runs missed = missed_runs::coalesce;
+  duration
+    spread{}; ///< Each job starts later by a part of this, which follows from its name.
+
+  job_action action = job_action::call;
+  std::string service{};
+  std::string method{};
+  std::vector<std::string> urls{}; ///< Runs take turns. Others are used if one is down.
+  std::string content{};
+  bool is_protobuf = false; ///< Else JSON.
+
+  duration timeout = std::chrono::minutes{1}; ///< Of each attempt.
+  std::uint32_t retries = 3;
+  overlap_rule overlap = overlap_rule::skip;
+  crash_rule on_crash = crash_rule::repeat;
+  /// How long the target recognises a repeated request. Later, nothing is repeated.
+  duration retention = std::chrono::minutes{2};
+
+  friend bool operator==(const job_order&, const job_order&) = default;
+};
+
+struct job_run {
+  wall_point due; ///< Identifies the run.
+  wall_point began{};
+  wall_point ended{};
+  run_outcome outcome = run_outcome::done;
+  /// A request that was answered with an error is repeated as another one.
+  std::uint32_t attempt = 1;
+  std::string text{};       ///< Why it has failed.
+  std::uint64_t master = 0; ///< The mastership in which it began.
+  std::uint32_t server = 0; ///< Index of the URL.
+
+  friend bool operator==(const job_run&, const job_run&) = default;
+};
+
+struct job {
+  job_order order{};
+  std::optional<wall_point> next{}; ///< Due time of the next run.
+  wall_point last{};                ///< That of the last run; no earlier one ever begins.
+  bool paused = false;
+  bool removed = false;            ///< The row is about to expire.
+  std::vector<wall_point> asked{}; ///< Runs that people want now.
+  std::vector<job_run> running{};
+  std::vector<job_run> history{}; ///< The latest one is the last.
+  std::uint64_t started = 0;      ///< Number of runs.
+  /// With overlap_rule::queue: runs that were due up to this time have waited for another
+  /// one. Each of them runs, whatever happens to missed ones.
+  wall_point queued_until{};
+
+  friend bool operator==(const job&, const job&) = default;
+};
+
+/// Returns the last run that was not skipped; null if the job remembers none.
+[[nodiscard]] const job_run* last_run(const job& x);
+
+/// Whether it was ordered for a single time, and nothing of it is left to do.
+[[nodiscard]] inline bool is_finished(const job& x) {
+  return !x.next && !x.paused && x.asked.empty() && x.running.empty();
+}
+
+[[nodiscard]] std::string encode(const job& x);
+
+/// Returns none if the bytes have another format.
+[[nodiscard]] std::optional<job> decode_job(std::string_view bytes);
+
+/// A row as it is stored.
+struct job_row {
+  std::string name;
+  std::string bytes;
+  std::uint64_t version = 0;
+};
+
+/// Names a run for its target, the same in each repeat.
+[[nodiscard]] std::string
+run_id(std::string_view name, wall_point due, std::uint32_t attempt);
+
+/// How much later than its due time the job starts.
+[[nodiscard]] duration delay_of(std::string_view name, const job_order& x);
+
+/// Fails as `time_zones::find` and `cron_expression::parse`.
+[[nodiscard]] expected<schedule> schedule_of(const job_order& x, time_zones& zones);
+
+/// Returns the next `count_max` times at which the job will start. None if it is paused.
+[[nodiscard]] std::vector<wall_point> next_starts(
+  std::string_view name, const job& x, std::size_t count_max, time_zones& zones);
+
+} // namespace troupe::jobs

@@ -1,0 +1,143 @@
+#include "router/jobs/job_changes.hpp"
+
+#include "registry/entries.hpp"
+#include "router/http/webhook_url.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <cstddef>
+#include <utility>
+
+namespace troupe::jobs {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr auto name_bytes_max = std::size_t{200};
+constexpr auto content_bytes_max = std::size_t{64} << 10U;
+constexpr auto urls_max = std::size_t{100};
+constexpr auto retries_max = 1'000U;
+constexpr auto asked_max = std::size_t{100};
+
+// The master of the shard learns of the removal from the row.
+constexpr auto removed_retention = duration{1min};
+
+error wrong(std::string what) { return fail(ec::invalid_argument, std::move(what)); }
+
+error none() { return fail(ec::not_found, "there is no such job; 'jobs' lists them"); }
+
+error check_name(const std::string& x) {
+  const auto is_visible
+    = [](char c) { return static_cast<unsigned char>(c) > ' ' && c != '\x7f'; };
+  if (x.empty() || x.size() > name_bytes_max || !std::ranges::all_of(x, is_visible))
+    return wrong("the name of a job has 1 to 200 characters, and no blanks");
+  return {};
+}
+
+error check_target(const job_order& x) {
+  if (x.action == job_action::call || x.action == job_action::message) {
+    if (x.method.empty())
+      return wrong("name a service and its method, such as mall.Inventory Restock");
+    const auto service = registry::parse_service_name(x.service);
+    return service ? error{} : service.error();
+  }
+  if (x.urls.empty() || x.urls.size() > urls_max)
+    return wrong("name 1 to 100 URLs, such as http://10.0.0.1:8080/clean");
+  for (const auto& each : x.urls)
+    if (const auto url = monitor::webhook_url::parse(each); !url)
+      return url.error();
+  return {};
+}
+
+bool repeats_as_before(const job_order& before, job_order now) {
+  now.at = before.at; // An interval goes on from its first beginning.
+  return now == before && (!now.cron.empty() || now.every > duration::zero());
+}
+
+} // namespace
+
+error check(const std::string& name, const job_order& x) {
+  if (auto why = check_name(name))
+    return why;
+  if (auto why = check_target(x))
+    return why;
+  if (x.content.size() > content_bytes_max)
+    return wrong("a job can send at most 64 KiB; store the data, and send its key");
+  if (x.timeout < 1ms || x.timeout > 24h)
+    return wrong("the time limit of an attempt must be from 1 ms to 24 h");
+  if (x.spread > 24h || x.retention > 365 * 24h)
+    return wrong("--spread must be at most 24 h, and --retention at most a year");
+  if (x.retries > retries_max)
+    return wrong("a run can have at most 1000 retries");
+  return {};
+}
+
+expected<changed_job> order_job(
+  const job_order& what, std::optional<job> present, bool may_replace, wall_point now,
+  time_zones& zones) {
+  if (present && !is_finished(*present) && !may_replace)
+    return fail(
+      ec::already_exists,
+      "there is a job with this name; --replace gives it a new order");
+  if (what.cron.empty() && what.every != duration::zero() && what.every < 1s)
+    return wrong("an interval must be at least 1 s");
+  if (present && repeats_as_before(present->order, what))
+    return changed_job{std::move(*present)};
+  const auto when = schedule_of(what, zones);
+  if (!when)
+    return when.error();
+  auto result = std::move(present).value_or(job{});
+  result.order = what;
+  result.paused = false;
+  result.next = when->next_after(std::max(now, result.last));
+  if (!result.next)
+    return wrong("this time is over; say when the job is to run");
+  return changed_job{std::move(result)};
+}
+
+expected<changed_job> run_now(std::optional<job> x, wall_point now) {
+  if (!x)
+    return none();
+  if (x->asked.size() >= asked_max)
+    return fail(ec::busy, "100 runs of this job wait already");
+  // An odd number of milliseconds is never the due time of another run.
+  auto due = std::chrono::floor<std::chrono::milliseconds>(now.time_since_epoch());
+  if (!x->asked.empty())
+    due = std::max(
+      due,
+      std::chrono::floor<std::chrono::milliseconds>(x->asked.back().time_since_epoch())
+        + 1ms);
+  x->asked.emplace_back(due + (due.count() % 2 == 0 ? 1ms : 0ms));
+  return changed_job{std::move(*x)};
+}
+
+expected<changed_job> pause(std::optional<job> x) {
+  if (!x)
+    return none();
+  x->paused = true;
+  return changed_job{std::move(*x)};
+}
+
+expected<changed_job> resume(std::optional<job> x, wall_point now, time_zones& zones) {
+  if (!x)
+    return none();
+  if (std::exchange(x->paused, false)) {
+    const auto when = schedule_of(x->order, zones);
+    if (!when)
+      return when.error();
+    x->next = when->next_after(std::max(now, x->last));
+    if (!x->next)
+      return wrong("the time of this job is over; 'jobs run' runs it now");
+  }
+  return changed_job{std::move(*x)};
+}
+
+expected<changed_job> remove(std::optional<job> x, wall_point now) {
+  if (!x)
+    return none();
+  x->removed = true;
+  return changed_job{std::move(*x), now + removed_retention};
+}
+
+} // namespace troupe::jobs

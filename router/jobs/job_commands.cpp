@@ -1,0 +1,233 @@
+#include "router/jobs/job_commands.hpp"
+
+#include "actors/parts/part.hpp"
+#include "actors/parts/view.hpp"
+#include "router/jobs/job.hpp"
+#include "router/jobs/job_text.hpp"
+#include "router/jobs/job_words.hpp"
+#include "router/jobs/jobs.pb.h"
+
+#include <algorithm>
+#include <chrono>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace troupe::jobs {
+
+namespace {
+
+using parts::tone;
+
+tone tone_of(const std::string& outcome) {
+  return outcome == "done"      ? tone::good
+         : outcome == "running" ? tone::plain
+         : outcome == "skipped" ? tone::warning
+                                : tone::bad;
+}
+
+/// "in 5 min", for a time in ISO 8601.
+std::string readable_wait(const std::string& next, wall_point now) {
+  auto zones = time_zones{};
+  auto then = job_order{};
+  if (read_time(next, now, zones, then))
+    return next;
+  const auto left = std::chrono::duration<double>{then.at - now}.count();
+  return "in " + parts::readable_seconds(std::max(left, 0.0));
+}
+
+parts::shown view_jobs(const v1::JobsQuery::Reply& x, wall_point now) {
+  const auto rows = parts::sorted_rows(
+    x.jobs(), [](const auto&) { return true; },
+    [](const auto& row) { return parts::natural_key{{row.name()}}; });
+  auto text = parts::text_table{
+    {{"NAME"}, {"WHEN"}, {"WHAT"}, {"NEXT"}, {"LAST"}, {"LATE", true}, {"NODE"}},
+    {},
+    "no jobs; 'help jobs' shows how to add one"};
+  for (const auto& row : rows)
+    text.rows.push_back(
+      {{row.name()},
+       {row.when()},
+       {row.what()},
+       {row.state() != "waiting" ? row.state() : readable_wait(row.next(), now)},
+       {row.has_last_outcome() ? row.last_outcome() : "-", tone_of(row.last_outcome())},
+       {row.has_last_outcome() ? parts::readable_seconds(row.last_late_seconds()) : "-"},
+       {row.node()}});
+  if (x.count() > rows.size())
+    text.rows.push_back(
+      {{"and " + std::to_string(x.count() - rows.size()) + " more", tone::faint}});
+  for (const auto& node : x.silent_nodes())
+    text.rows.push_back({{node + " does not answer", tone::warning}});
+  for (auto& row : text.rows)
+    row.resize(text.columns.size());
+  return {parts::to_json_array(rows), std::move(text)};
+}
+
+parts::shown view_history(const v1::JobHistoryQuery::Reply& x) {
+  auto text = parts::text_table{
+    {{"DUE"}, {"RESULT"}, {"LATE", true}, {"TOOK", true}, {"ATTEMPT", true}, {}},
+    {},
+    x.job().name() + " has not run yet"};
+  for (const auto& row : x.runs())
+    text.rows.push_back(
+      {{row.due()},
+       {row.outcome(), tone_of(row.outcome())},
+       {parts::readable_seconds(row.late_seconds())},
+       {row.has_took_seconds() ? parts::readable_seconds(row.took_seconds()) : "-"},
+       {std::to_string(row.attempt())},
+       {row.text()}});
+  return {parts::to_json_array(x.runs()), std::move(text)};
+}
+
+/// What was ordered, in the words of `jobs add`, and when it starts.
+parts::shown view_job(const v1::JobHistoryQuery::Reply& x) {
+  const auto& row = x.job();
+  auto action = std::string{};
+  for (const auto& word : x.order().action())
+    action += (action.empty() ? "" : " ") + word;
+  if (x.order().protobuf_bytes() > 0)
+    action += " (" + std::to_string(x.order().protobuf_bytes()) + " bytes of Protobuf)";
+  auto options = std::string{};
+  for (const auto& flag : x.order().flags())
+    options += (options.empty() ? "--" : " --") + flag.name() + " " + flag.value();
+  auto text = parts::text_table{{{}, {}}, {}, {}};
+  const auto add = [&](std::string name, std::string value, tone meaning = tone::plain) {
+    if (!value.empty())
+      text.rows.push_back({{std::move(name), tone::faint}, {std::move(value), meaning}});
+  };
+  add("name", row.name());
+  add("time", x.order().time());
+  add("action", action);
+  add("options", options);
+  add("state", row.state());
+  if (row.has_last_outcome())
+    add("last run", row.last_outcome(), tone_of(row.last_outcome()));
+  add("", row.last_text());
+  auto label = std::string{"next runs"};
+  for (const auto& start : x.next_starts())
+    add(std::exchange(label, {}), start);
+  return {parts::to_json(x), std::move(text)};
+}
+
+parts::shown view_change(const std::string& action, const v1::JobRow& x) {
+  const auto next = x.has_next() ? "; next run at " + x.next() : std::string{};
+  const auto said = action == "run"      ? x.name() + " runs now"
+                    : action == "remove" ? "removed " + x.name()
+                    : action == "pause"  ? x.name() + " is paused"
+                                         : x.name() + ": " + x.when() + next;
+  auto text = parts::text_table{{{}}, {{{said}}}, {}};
+  if (!x.warning().empty())
+    text.rows.push_back({{x.warning(), tone::warning}});
+  return {parts::to_json(x), std::move(text)};
+}
+
+/// Asks `query`, and shows the reply with `view`.
+template <class Query, class View>
+error ask(
+  const parts::asked& in, const Query& query, const parts::receiver<parts::shown>& done,
+  View view) {
+  in.ask(query, [done, view](const expected<typename Query::Reply>& x) {
+    if (x)
+      done(view(*x));
+    else
+      done(x.error());
+  });
+  return {};
+}
+
+error run_add(
+  const parts::asked& in, const parts::invocation& x,
+  const parts::receiver<parts::shown>& done) {
+  const auto typed = read_job(x);
+  if (!typed)
+    return typed.error();
+  auto query = v1::OrderJob{};
+  query.set_name(typed->name);
+  query.set_time(typed->time);
+  query.set_order(encode(job{.order = typed->order}));
+  query.set_replace(typed->may_replace);
+  query.set_author(x.user);
+  return ask(
+    in, query, done, [](const auto& reply) { return view_change("add", reply.job()); });
+}
+
+error run_jobs(
+  const parts::asked& in, const parts::invocation& x,
+  const parts::receiver<parts::shown>& done) {
+  const auto& words = x.arguments;
+  const auto action = x.first_argument();
+  if (action.empty() || (action == "list" && words.size() <= 2)) {
+    auto query = v1::JobsQuery{};
+    query.set_part(words.size() == 2 ? words[1] : "");
+    return ask(
+      in, query, done, [clock = in.node->context.clock](const v1::JobsQuery::Reply& all) {
+        return view_jobs(all, clock->wall_time());
+      });
+  }
+  if (action == "add")
+    return run_add(in, x, done);
+  const auto changes = {"run", "pause", "resume", "remove"};
+  const auto is_change = std::ranges::find(changes, action) != changes.end();
+  const auto is_question = action == "show" || action == "history";
+  if (words.size() != 2 || (!is_change && !is_question))
+    return fail(
+      ec::invalid_argument,
+      "write 'jobs', 'jobs add NAME TIME ...', or 'jobs' with show, history, run, pause, "
+      "resume or remove, and a NAME");
+  if (is_question) {
+    auto query = v1::JobHistoryQuery{};
+    query.set_name(words[1]);
+    return ask(in, query, done, action == "show" ? view_job : view_history);
+  }
+  auto query = v1::ChangeJob{};
+  query.set_name(words[1]);
+  query.set_action(action);
+  query.set_author(x.user);
+  return ask(in, query, done, [action](const auto& reply) {
+    return view_change(action, reply.job());
+  });
+}
+
+constexpr auto details = std::string_view{
+  "jobs                        lists all jobs\n"
+  "jobs list PART              lists those with PART in the name\n"
+  "jobs add NAME TIME ACTION   adds one\n"
+  "jobs show NAME              shows its options and next runs\n"
+  "jobs history NAME           shows its last runs\n"
+  "jobs run NAME               runs it now\n"
+  "jobs pause NAME             keeps it from running\n"
+  "jobs resume NAME            lets it run again\n"
+  "jobs remove NAME            removes it\n"
+  "TIME is a cron expression such as \"0 6 * * mon-fri\", \"every 10 min\", \"in 30 s\" or "
+  "\"2027-01-01 00:00\", in UTC or the --zone, such as Europe/Berlin.\n"
+  "ACTION is 'call SERVICE METHOD [JSON]', 'message SERVICE METHOD [JSON]', 'get URL...' or "
+  "'post URL... [JSON]'.\n"
+  "--missed is coalesce, fire_now or skip; --overlap is skip, queue or allow; --on-crash is "
+  "repeat or skip."};
+
+std::vector<std::string> names_of(const v1::JobsQuery::Reply& x, std::string_view) {
+  auto result = std::vector<std::string>{};
+  for (const auto& row : x.jobs())
+    result.push_back(row.name());
+  return result;
+}
+
+} // namespace
+
+parts::command jobs_command() {
+  return {
+    .name = "jobs",
+    .parameters = {{"ACTION"}, {"NAME", "job"}, {"WORD", "", false, true}},
+    .flags = job_flags(),
+    .about = "list, add and change scheduled jobs",
+    .details = details,
+    .effect = parts::command_effect::cluster,
+    .run = run_jobs};
+}
+
+parts::name_source job_names() {
+  return parts::names_from<v1::JobsQuery>("job", names_of);
+}
+
+} // namespace troupe::jobs

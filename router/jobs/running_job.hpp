@@ -1,0 +1,160 @@
+/// Runs one job: from its due time until nothing of it is under way.
+///
+/// A run is identified by the job and its due time. The master first writes that it
+/// starts, then makes the request with that id, and at last writes the result. Each write
+/// also has the next due time, and requires that nobody else has changed the job. So a
+/// run starts once, whatever the clocks of the nodes show.
+///
+/// If the master dies, the next one finds the run in the row. It repeats the request with
+/// the same id, for as long as the target recognises it.
+///
+/// Pure: the caller performs the output. Not thread-safe.
+/// Cost: an event O(runs under way).
+#pragma once
+
+#include "actors/base/time.hpp"
+#include "router/jobs/job.hpp"
+#include "router/jobs/jobs_config.hpp"
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace troupe::jobs {
+
+/// The time on the clocks of a node.
+struct moment {
+  time_point now;
+  wall_point wall;
+};
+
+/// What became of a request.
+enum class request_result : std::uint8_t {
+  done,
+  failed,       ///< The answer is an error.
+  not_executed, ///< It has not reached the target.
+  unknown,      ///< There was no answer.
+};
+
+/// What the jobs of a shard know of their master.
+struct mastership {
+  const jobs_config* config = nullptr;
+  std::uint64_t id = 0; ///< Differs from those of all other masters.
+  /// How long the shard had no master before. None: this node has not seen the last one.
+  std::optional<duration> vacancy{};
+};
+
+class running_job {
+public:
+  struct write {
+    job what;
+    std::vector<job_run> messages; ///< To be stored in the same write.
+  };
+
+  struct finished_run {
+    job_run what;
+    /// It has failed, unlike the one before, or is the first good one after failures.
+    bool is_news = false;
+  };
+
+  /// What the caller must do, in this order.
+  struct output {
+    /// Write the job if its row still has `version()`. Report with `written`, `refused`
+    /// or `write_failed`.
+    std::optional<running_job::write> write;
+    bool fetch = false; ///< Read the row. Report with `fetched` or `fetch_failed`.
+    std::vector<job_run> requests;      ///< Report with `answered`.
+    std::vector<finished_run> finished; ///< Tell people.
+  };
+
+  /// @param version Of the row that `what` was read from.
+  running_job(
+    std::string name, const mastership& master, job what, std::uint64_t version,
+    schedule when);
+
+  /// Goes on with what is stored. Call it first.
+  [[nodiscard]] output start(moment at);
+  /// Call it at `wake_at` and at `next_start`.
+  [[nodiscard]] output tick(moment at);
+
+  [[nodiscard]] output written(std::uint64_t version, moment at);
+  [[nodiscard]] output refused();
+  [[nodiscard]] output write_failed(moment at); ///< It may have been executed.
+
+  /// Somebody else may have changed the job.
+  [[nodiscard]] output fetched(job what, std::uint64_t version, schedule when, moment at);
+  [[nodiscard]] output fetch_failed(moment at);
+
+  [[nodiscard]] output
+  answered(const job_run& to, request_result what, std::string text, moment at);
+
+  [[nodiscard]] const job& what() const { return what_; }
+  [[nodiscard]] std::uint64_t version() const { return version_; }
+  /// Whether the row is being written or read.
+  [[nodiscard]] bool is_changing() const { return writing_ || fetching_; }
+  /// Whether it waits for somebody else.
+  [[nodiscard]] bool is_busy() const;
+  [[nodiscard]] bool is_idle() const;
+  [[nodiscard]] time_point wake_at() const;
+  /// When another run may start; none if the present ones must end first.
+  [[nodiscard]] std::optional<wall_point> next_start() const;
+
+private:
+  enum class phase : std::uint8_t { asking, pausing, ended };
+
+  /// A run that is in the row.
+  struct live_run {
+    job_run what; ///< When it has ended, with its result.
+    phase now = phase::asking;
+    wall_point since;      // When this master has begun or found it.
+    time_point first_sent; // The present attempt.
+    std::uint32_t failures = 0;
+    std::uint32_t servers_down = 0;
+    time_point again_at = time_point::max();
+    std::optional<job_run> next{}; // How it goes on, if that must be written first.
+  };
+
+  /// A write under way.
+  struct changes {
+    job what;
+    std::vector<finished_run> finished;
+  };
+
+  void go_on(moment at, output& out);
+  void compare_runs(moment at, output& out);
+  void adopt(const job_run& x, moment at, output& out);
+  static void ask(live_run& x, output& out);
+  static void take_next(live_run& x, moment at);
+  static void end(live_run& x, run_outcome how, std::string why, moment at);
+  void pause(live_run& x, moment at) const;
+  void try_next_server(live_run& x, moment at) const;
+  void try_again(live_run& x, request_result what, std::string text, moment at) const;
+  [[nodiscard]] bool may_repeat(const live_run& x, moment at) const;
+  [[nodiscard]] duration pause_after(std::uint32_t failures) const;
+
+  // Each changes the job that is to be written.
+  void end_runs(changes& to, moment at) const;
+  void take_overlapping(changes& to, wall_point since, moment at) const;
+  void begin_runs(changes& to, std::vector<job_run>& messages, moment at) const;
+  void remember(changes& to, job_run x) const;
+  [[nodiscard]] bool has_room(const job& x) const;
+
+  std::string name_;
+  mastership master_;
+  job what_;
+  std::uint64_t version_;
+  schedule when_;
+  duration delay_;
+  std::map<wall_point, live_run> runs_; // By due time.
+  std::optional<changes> writing_;
+  bool fetching_ = false;
+  time_point fetch_at_ = time_point::max();
+};
+
+/// When a job that nobody runs must be run; none: never.
+[[nodiscard]] std::optional<wall_point> start_of(std::string_view name, const job& x);
+
+} // namespace troupe::jobs

@@ -1,0 +1,17 @@
+/// Says whether a client may use the keys of a command.
+#pragma once
+
+#include "actors/access/rights.hpp"
+#include "router/redis/commands/data_command.hpp"
+
+#include <string>
+
+namespace troupe::router {
+
+/// Returns the error for a client whose rights do not cover all keys; else nothing. Reads need
+/// the right to read, writes that to write. Writes that could show what a key contained need
+/// both.
+[[nodiscard]] std::string
+refusal_of(const data_command& x, const actors::rights_ptr& rights);
+
+} // namespace troupe::router

@@ -1,0 +1,120 @@
+#include "router/redis/commands/command_table.hpp"
+
+#include "actors/base/letter_case.hpp"
+#include "router/redis/commands/command_rows.hpp"
+
+#include <algorithm>
+#include <array>
+#include <vector>
+
+namespace troupe::router {
+
+namespace {
+
+class command_index {
+public:
+  command_index() {
+    for (auto part :
+         {string_commands(), key_commands(), copy_commands(), hash_commands(),
+          hash_scan_commands(), door_commands()})
+      by_name_.insert(by_name_.end(), part.begin(), part.end());
+    std::ranges::sort(by_name_, {}, &command_spec::name);
+    for (const auto& x : by_name_)
+      by_id_.at(static_cast<std::size_t>(x.id)) = &x;
+  }
+
+  [[nodiscard]] std::span<const command_spec> by_name() const { return by_name_; }
+  [[nodiscard]] const command_spec* find(command_id id) const {
+    return by_id_[static_cast<std::size_t>(id)];
+  }
+
+private:
+  std::vector<command_spec> by_name_;
+  std::array<const command_spec*, 256> by_id_{};
+};
+
+const command_index& all_rows() {
+  static const auto result = command_index{};
+  return result;
+}
+
+/// `skip`: how many characters at the beginning of the names in the table `name` lacks.
+const command_spec*
+find_in(std::span<const command_spec> specs, std::string_view name, std::size_t skip) {
+  auto found = std::ranges::lower_bound(
+    specs, name,
+    [](std::string_view x, std::string_view y) {
+      return compare_ignoring_case(y, x) > 0;
+    },
+    [skip](const command_spec& x) { return x.name.substr(skip); });
+  if (found == specs.end() || compare_ignoring_case(name, found->name.substr(skip)) != 0)
+    return nullptr;
+  return &*found;
+}
+
+constexpr std::size_t quoted_bytes_max = 128;
+
+std::string unknown_command(request_arguments request) {
+  auto text = "ERR unknown command '"
+              + std::string{request[0].substr(0, quoted_bytes_max)}
+              + "', with args beginning with: ";
+  auto quoted = std::string{};
+  for (const auto& x : request.subspan(1)) {
+    if (quoted.size() >= quoted_bytes_max)
+      break;
+    quoted += '\'';
+    quoted += x.substr(0, quoted_bytes_max - (quoted.size() - 1));
+    quoted += "' ";
+  }
+  return text + quoted;
+}
+
+std::string unknown_subcommand(const command_spec& container, std::string_view name) {
+  auto known = std::string{};
+  for (const auto& x : container.subcommands)
+    known += ' ' + upper_case(x.name.substr(container.name.size() + 1));
+  return "ERR unknown subcommand '" + std::string{name.substr(0, quoted_bytes_max)}
+         + "'. " + upper_case(container.name) + " has:" + known;
+}
+
+} // namespace
+
+bool command_spec::accepts(std::size_t argument_count) const {
+  auto count = static_cast<std::int64_t>(argument_count);
+  auto has_halves = keys.step == 2 && count % 2 == 0; // A key without its value.
+  return !has_halves && (arity >= 0 ? count == arity : count >= -arity);
+}
+
+std::span<const command_spec> all_commands() { return all_rows().by_name(); }
+
+const command_spec* find_data_command(command_id id) {
+  return id < command_id::client ? all_rows().find(id) : nullptr;
+}
+
+const command_spec* find_command(std::string_view name) {
+  return find_in(all_commands(), name, 0);
+}
+
+const command_spec*
+find_subcommand(const command_spec& container, std::string_view name) {
+  return find_in(container.subcommands, name, container.name.size() + 1);
+}
+
+command_lookup look_up_command(request_arguments request) {
+  const auto* spec = find_command(request[0]);
+  if (spec == nullptr)
+    return {nullptr, unknown_command(request)};
+  if (!spec->subcommands.empty() && request.size() > 1) {
+    const auto* container = spec;
+    spec = find_subcommand(*container, request[1]);
+    if (spec == nullptr)
+      return {nullptr, unknown_subcommand(*container, request[1])};
+  }
+  if (!spec->accepts(request.size()))
+    return {
+      nullptr,
+      "ERR wrong number of arguments for '" + std::string{spec->name} + "' command"};
+  return {spec, {}};
+}
+
+} // namespace troupe::router

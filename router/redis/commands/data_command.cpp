@@ -1,0 +1,153 @@
+#include "router/redis/commands/data_command.hpp"
+
+#include "actors/base/assert.hpp"
+#include "storage/model/key_slot.hpp"
+
+#include <cstddef>
+#include <utility>
+
+namespace troupe::router {
+
+namespace {
+
+void put_varint(std::string& out, std::uint64_t x) {
+  for (; x >= 0x80; x >>= 7)
+    out += static_cast<char>((x & 0x7f) | 0x80);
+  out += static_cast<char>(x);
+}
+
+std::uint64_t zigzag(std::int64_t x) {
+  auto bits = static_cast<std::uint64_t>(x);
+  return bits << 1 ^ (x < 0 ? ~std::uint64_t{0} : 0);
+}
+
+std::int64_t unzigzag(std::uint64_t x) {
+  return static_cast<std::int64_t>(x >> 1 ^ ((x & 1) != 0 ? ~std::uint64_t{0} : 0));
+}
+
+/// Reads untrusted bytes. Each function returns false if they are malformed.
+class reader {
+public:
+  explicit reader(std::string_view bytes) : rest_{bytes} {}
+
+  [[nodiscard]] bool byte(std::uint8_t& result) {
+    if (rest_.empty())
+      return false;
+    result = static_cast<std::uint8_t>(rest_.front());
+    rest_.remove_prefix(1);
+    return true;
+  }
+
+  [[nodiscard]] bool varint(std::uint64_t& result) {
+    result = 0;
+    for (unsigned shift = 0; shift < 64; shift += 7) {
+      auto next = std::uint8_t{};
+      if (!byte(next))
+        return false;
+      auto bits = std::uint64_t{next & 0x7fU};
+      if (bits << shift >> shift != bits)
+        return false; // More than 64 bits.
+      result |= bits << shift;
+      if (next < 0x80)
+        return true;
+    }
+    return false;
+  }
+
+  [[nodiscard]] bool text(std::string_view& result) {
+    auto length = std::uint64_t{};
+    if (!varint(length) || length > rest_.size())
+      return false;
+    result = rest_.substr(0, length);
+    rest_.remove_prefix(length);
+    return true;
+  }
+
+  [[nodiscard]] std::size_t rest_bytes() const { return rest_.size(); }
+
+private:
+  std::string_view rest_;
+};
+
+} // namespace
+
+std::variant<data_command, command_syntax_error>
+parse_data_command(const command_spec& spec, request_arguments request) {
+  auto result = data_command{};
+  result.spec = &spec;
+  auto count = spec.verbatim_count > 0 ? spec.verbatim_count : request.size() - 1;
+  auto arguments = request.subspan(1, count);
+  result.arguments.assign(arguments.begin(), arguments.end());
+  if (spec.parse != nullptr) {
+    if (auto trouble = spec.parse(request, result); !trouble.empty())
+      return command_syntax_error{std::move(trouble)};
+  }
+  return result;
+}
+
+std::optional<slot> common_slot(const data_command& x) {
+  auto result = std::optional<slot>{};
+  auto same = true;
+  x.for_each_key([&](std::string_view key) {
+    auto in = key_slot(key);
+    same = same && (!result || *result == in);
+    result = in;
+  });
+  return same ? result : std::nullopt;
+}
+
+storage::command encode(const data_command& x) {
+  auto size = std::size_t{24};
+  for (const auto& argument : x.arguments)
+    size += argument.size() + 5;
+  auto result = storage::command{};
+  auto& out = result.bytes;
+  out.reserve(size);
+  out += static_cast<char>(x.spec->id);
+  put_varint(out, x.flags);
+  put_varint(out, zigzag(x.number));
+  put_varint(out, x.arguments.size());
+  for (const auto& argument : x.arguments) {
+    put_varint(out, argument.size());
+    out += argument;
+  }
+  return result;
+}
+
+storage::command encode_request(request_arguments request) {
+  const auto found = look_up_command(request);
+  TROUPE_ASSERT(found.spec != nullptr && found.spec->is_data());
+  const auto parsed = parse_data_command(*found.spec, request);
+  TROUPE_ASSERT(std::holds_alternative<data_command>(parsed));
+  return encode(std::get<data_command>(parsed));
+}
+
+std::optional<data_command> decode_data_command(std::string_view bytes) {
+  auto in = reader{bytes};
+  auto what = std::uint8_t{};
+  auto flags = std::uint64_t{};
+  auto number = std::uint64_t{};
+  auto count = std::uint64_t{};
+  if (!in.byte(what) || !in.varint(flags) || !in.varint(number) || !in.varint(count))
+    return std::nullopt;
+  auto result = data_command{};
+  result.spec = find_data_command(command_id{what});
+  result.flags = static_cast<std::uint16_t>(flags);
+  result.number = unzigzag(number);
+  // An argument takes at least one byte, so a forged count cannot allocate much memory.
+  if (result.spec == nullptr || flags != result.flags || count > in.rest_bytes())
+    return std::nullopt;
+  auto expected_count = result.spec->verbatim_count;
+  if (expected_count > 0 ? count != expected_count : !result.spec->accepts(count + 1))
+    return std::nullopt;
+  result.arguments.resize(count);
+  for (auto& argument : result.arguments) {
+    if (!in.text(argument))
+      return std::nullopt;
+  }
+  if (in.rest_bytes() > 0)
+    return std::nullopt;
+  return result;
+}
+
+} // namespace troupe::router

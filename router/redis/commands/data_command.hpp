@@ -1,0 +1,90 @@
+/// Commands on data, as a door sends them to the master of a shard.
+///
+/// The door checks all that can be checked without a row, so that a mistyped command
+/// costs no record of the log. docs/internals/formats/command.md describes the encoding.
+#pragma once
+
+#include "router/redis/commands/command_table.hpp"
+#include "storage/model/evaluator.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <variant>
+
+#include <boost/container/small_vector.hpp>
+
+namespace troupe::router {
+
+/// Options of a command. The door checks which of them may be combined. They are sent
+/// between nodes, so no value is ever reused.
+enum class data_flag : std::uint16_t {
+  if_absent = 1,    ///< NX
+  if_present = 2,   ///< XX
+  if_later = 4,     ///< GT
+  if_earlier = 8,   ///< LT
+  reply_old = 16,   ///< GET
+  keep_expiry = 32, ///< KEEPTTL
+  drop_expiry = 64, ///< PERSIST
+  expires = 128,    ///< `number` is an expiry.
+  from_now = 256,   ///< `number` counts from the time of evaluation, not from 1970.
+  replaces = 512,   ///< REPLACE
+};
+
+struct data_command {
+  const command_spec* spec = nullptr;
+  std::uint16_t flags = 0;
+  /// An expiry in milliseconds, an increment, or a seed. 0 for commands that have none.
+  std::int64_t number = 0;
+  /// Keys and values, and other arguments that are sent verbatim.
+  boost::container::small_vector<std::string_view, 4> arguments;
+
+  /// Returns the arguments from the one at `first` on.
+  [[nodiscard]] request_arguments from(std::size_t first) const {
+    return {arguments.data() + first, arguments.size() - first};
+  }
+  [[nodiscard]] bool has(data_flag x) const {
+    return (flags & static_cast<std::uint16_t>(x)) != 0;
+  }
+  void add(data_flag x) {
+    flags = static_cast<std::uint16_t>(flags | static_cast<std::uint16_t>(x));
+  }
+  void drop(data_flag x) {
+    flags = static_cast<std::uint16_t>(flags & ~static_cast<std::uint16_t>(x));
+  }
+
+  /// Calls `visit(key)` for each key, in order.
+  template <class Visit>
+  void for_each_key(Visit visit) const {
+    router::for_each_key(*spec, from(0), visit);
+  }
+
+  friend bool operator==(const data_command&, const data_command&) = default;
+};
+
+struct command_syntax_error {
+  std::string text; ///< In the words of Redis.
+};
+
+/// Parses a request. One difference from Redis: GETEX with an expiry that is out of range
+/// fails even if there is no such key.
+/// @pre `spec` is the command of `request`, and a read or write.
+[[nodiscard]] std::variant<data_command, command_syntax_error>
+parse_data_command(const command_spec& spec, request_arguments request);
+
+/// Returns the slot that all keys are in. None if they are in several.
+[[nodiscard]] std::optional<slot> common_slot(const data_command& x);
+
+[[nodiscard]] storage::command encode(const data_command& x);
+
+/// Encodes a request that this process makes itself: {"get", key}.
+/// @pre it is a valid read or write.
+[[nodiscard]] storage::command encode_request(request_arguments request);
+
+/// Returns none if `bytes` are not the encoding of a valid command. The result points
+/// into `bytes`.
+[[nodiscard]] std::optional<data_command> decode_data_command(std::string_view bytes);
+
+} // namespace troupe::router

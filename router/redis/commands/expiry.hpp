@@ -1,0 +1,40 @@
+/// When a key expires, as requests say it and as rows keep it.
+///
+/// Source: Redis 7.0, t_string.c and expire.c.
+#pragma once
+
+#include "router/redis/commands/data_command.hpp"
+#include "router/redis/commands/live_rows.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace troupe::router {
+
+inline constexpr auto not_an_integer = "ERR value is not an integer or out of range";
+
+enum class time_unit : std::uint8_t { seconds, milliseconds };
+inline constexpr auto in_seconds = time_unit::seconds;
+inline constexpr auto in_milliseconds = time_unit::milliseconds;
+
+/// Reads `text` as the expiry of `out`. Returns Redis's error, or "" if there is none.
+/// Unless it `may_be_past`, a time of 0 or less is an error.
+[[nodiscard]] std::string
+read_expiry(std::string_view text, time_unit in, bool may_be_past, data_command& out);
+
+/// Redis's error for a time out of range.
+[[nodiscard]] std::string bad_expiry(const data_command& x);
+
+/// The expiry that `x` sets, in milliseconds since 1970; it may be in the past. None when
+/// it is out of range.
+/// @pre `x` has `data_flag::expires`.
+[[nodiscard]] std::optional<std::int64_t>
+expiry_of(const data_command& x, const live_rows& rows);
+
+/// Puts `value` to expire `at`, or deletes the key when that is past.
+void put_until(
+  live_rows& rows, std::string_view key, storage::row value, std::int64_t at);
+
+} // namespace troupe::router

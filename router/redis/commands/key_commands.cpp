@@ -1,0 +1,186 @@
+/// Commands for rows of any type: whether a key exists, when it expires, its deletion.
+///
+/// Source: Redis 7.0, db.c and expire.c.
+#include "actors/base/letter_case.hpp"
+#include "router/redis/commands/command_rows.hpp"
+#include "router/redis/commands/expiry.hpp"
+#include "router/redis/commands/stored_hash.hpp"
+#include "router/redis/commands/string_evaluator.hpp"
+#include "router/redis/protocol/reply.hpp"
+
+#include <algorithm>
+#include <array>
+#include <limits>
+#include <utility>
+
+namespace troupe::router {
+
+namespace {
+
+using flag = data_flag;
+using limits = string_evaluator_config;
+using storage::row;
+
+std::string del(const data_command& x, live_rows& rows, const limits&) {
+  auto count = std::int64_t{0};
+  for (const auto& key : x.arguments) {
+    if (rows.find(key)) {
+      rows.remove(key);
+      ++count;
+    }
+  }
+  return integer_reply(count);
+}
+
+std::string exists(const data_command& x, live_rows& rows, const limits&) {
+  return integer_reply(std::ranges::count_if(
+    x.arguments, [&](const auto& key) { return rows.find(key).has_value(); }));
+}
+
+std::string type(const data_command& x, live_rows& rows, const limits&) {
+  const auto found = rows.find(x.arguments[0]);
+  if (!found)
+    return simple_reply("none");
+  if (is_hash(*found))
+    return simple_reply("hash");
+  return simple_reply(is_string(*found) ? "string" : "unknown");
+}
+
+// -- expiry
+
+/// What the time in a command, or in a reply, is counted from.
+constexpr auto from_now = true;
+constexpr auto since_1970 = false;
+
+std::string read_conditions(request_arguments words, data_command& out) {
+  for (const auto& x : words) {
+    if (equals_ignoring_case(x, "nx"))
+      out.add(flag::if_absent);
+    else if (equals_ignoring_case(x, "xx"))
+      out.add(flag::if_present);
+    else if (equals_ignoring_case(x, "gt"))
+      out.add(flag::if_later);
+    else if (equals_ignoring_case(x, "lt"))
+      out.add(flag::if_earlier);
+    else
+      return "ERR Unsupported option " + std::string{x};
+  }
+  const auto later = out.has(flag::if_later);
+  const auto earlier = out.has(flag::if_earlier);
+  if (out.has(flag::if_absent) && (out.has(flag::if_present) || later || earlier))
+    return "ERR NX and XX, GT or LT options at the same time are not compatible";
+  if (later && earlier)
+    return "ERR GT and LT options at the same time are not compatible";
+  return {};
+}
+
+/// EXPIRE key time [NX | XX | GT | LT]
+template <time_unit In, bool FromNow>
+std::string read_expire(request_arguments request, data_command& out) {
+  if (auto trouble = read_conditions(request.subspan(3), out); !trouble.empty())
+    return trouble;
+  if (FromNow)
+    out.add(flag::from_now);
+  return read_expiry(request[2], In, true, out);
+}
+
+/// Whether the command's conditions let the row expire `at`. A row without an expiry
+/// counts as one that expires after all others.
+bool may_expire(const data_command& x, const row& found, std::int64_t at) {
+  const auto expires = found.expire_at_ms != 0;
+  const auto now = static_cast<std::int64_t>(found.expire_at_ms);
+  if (x.has(flag::if_absent) && expires)
+    return false;
+  if (x.has(flag::if_present) && !expires)
+    return false;
+  if (x.has(flag::if_later) && (!expires || at <= now))
+    return false;
+  return !x.has(flag::if_earlier) || !expires || at < now;
+}
+
+std::string expire(const data_command& x, live_rows& rows, const limits&) {
+  const auto at = expiry_of(x, rows);
+  if (!at)
+    return error_reply(bad_expiry(x));
+  auto found = rows.find(x.arguments[0]);
+  if (!found || !may_expire(x, *found, *at))
+    return integer_reply(0);
+  put_until(rows, x.arguments[0], *std::move(found), *at);
+  return integer_reply(1);
+}
+
+std::string persist(const data_command& x, live_rows& rows, const limits&) {
+  auto found = rows.find(x.arguments[0]);
+  if (!found || found->expire_at_ms == 0)
+    return integer_reply(0);
+  found->expire_at_ms = 0;
+  rows.put(x.arguments[0], *std::move(found));
+  return integer_reply(1);
+}
+
+/// -2: there is no such key; -1: it does not expire.
+template <time_unit In, bool FromNow>
+std::string time_to_live(const data_command& x, live_rows& rows, const limits&) {
+  const auto found = rows.find(x.arguments[0]);
+  if (!found)
+    return integer_reply(-2);
+  if (found->expire_at_ms == 0)
+    return integer_reply(-1);
+  constexpr auto most = std::uint64_t{std::numeric_limits<std::int64_t>::max()};
+  const auto time = found->expire_at_ms - (FromNow ? rows.wall_ms() : 0);
+  const auto milliseconds = static_cast<std::int64_t>(std::min(time, most));
+  if (In == time_unit::milliseconds)
+    return integer_reply(milliseconds);
+  return integer_reply(milliseconds / 1'000 + (milliseconds % 1'000 >= 500 ? 1 : 0));
+}
+
+constexpr auto key_rows = std::to_array<command_spec>({
+  data_spec(
+    "exists", 3, -2, "readonly fast", all_keys, "generic", "1.0.0",
+    "Determine if a key exists", exists),
+  data_spec(
+    "ttl", 5, 2, "readonly fast", one_key, "generic", "1.0.0",
+    "Get the time to live for a key in seconds", time_to_live<in_seconds, from_now>),
+  data_spec(
+    "pttl", 6, 2, "readonly fast", one_key, "generic", "2.6.0",
+    "Get the time to live for a key in milliseconds",
+    time_to_live<in_milliseconds, from_now>),
+  data_spec(
+    "expiretime", 7, 2, "readonly fast", one_key, "generic", "7.0.0",
+    "Get the expiration Unix timestamp for a key", time_to_live<in_seconds, since_1970>),
+  data_spec(
+    "pexpiretime", 8, 2, "readonly fast", one_key, "generic", "7.0.0",
+    "Get the expiration Unix timestamp for a key in milliseconds",
+    time_to_live<in_milliseconds, since_1970>),
+  data_spec(
+    "type", 9, 2, "readonly fast", one_key, "generic", "1.0.0",
+    "Determine the type stored at key", type),
+  data_spec("del", 46, -2, "write", all_keys, "generic", "1.0.0", "Delete a key", del),
+  data_spec(
+    "unlink", 47, -2, "write fast", all_keys, "generic", "4.0.0",
+    "Delete a key, as DEL does", del),
+  data_spec(
+    "expire", 48, -3, "write fast", one_key, "generic", "1.0.0",
+    "Set a key's time to live in seconds", expire, read_expire<in_seconds, from_now>, 1),
+  data_spec(
+    "pexpire", 49, -3, "write fast", one_key, "generic", "2.6.0",
+    "Set a key's time to live in milliseconds", expire,
+    read_expire<in_milliseconds, from_now>, 1),
+  data_spec(
+    "expireat", 50, -3, "write fast", one_key, "generic", "1.2.0",
+    "Set the expiration for a key as a UNIX timestamp", expire,
+    read_expire<in_seconds, since_1970>, 1),
+  data_spec(
+    "pexpireat", 51, -3, "write fast", one_key, "generic", "2.6.0",
+    "Set the expiration for a key as a UNIX timestamp specified in milliseconds", expire,
+    read_expire<in_milliseconds, since_1970>, 1),
+  data_spec(
+    "persist", 52, 2, "write fast", one_key, "generic", "2.2.0",
+    "Remove the expiration from a key", persist),
+});
+
+} // namespace
+
+std::span<const command_spec> key_commands() { return key_rows; }
+
+} // namespace troupe::router

@@ -1,0 +1,145 @@
+/// The rows of the commands that need no shard; `port_commands.cpp` answers them.
+#include "router/redis/commands/command_rows.hpp"
+
+#include <array>
+
+namespace troupe::router {
+
+namespace {
+
+using id = command_id;
+using kind = command_kind;
+
+constexpr command_spec spec(
+  std::string_view name, command_id what, int arity, std::string_view flags,
+  key_positions keys, command_kind where, std::string_view group, std::string_view since,
+  std::string_view summary, std::span<const command_spec> subcommands = {}) {
+  return {name, what, arity, flags, keys, where, group, since, summary, subcommands};
+}
+
+constexpr auto no_keys = key_positions{};
+
+constexpr auto connection_flags = std::string_view{"noscript loading stale"};
+constexpr auto greeting_flags
+  = std::string_view{"noscript loading stale fast no_auth allow_busy"};
+
+constexpr auto client_subcommands = std::array{
+  spec(
+    "client|getname", id::client_getname, 2, connection_flags, no_keys, kind::connection,
+    "connection", "2.6.9", "Get the current connection name"),
+  spec(
+    "client|id", id::client_id, 2, connection_flags, no_keys, kind::connection,
+    "connection", "5.0.0", "Returns the client ID for the current connection"),
+  spec(
+    "client|info", id::client_info, 2, connection_flags, no_keys, kind::connection,
+    "connection", "6.2.0", "Returns information about the current client connection."),
+  spec(
+    "client|setinfo", id::client_setinfo, 4, connection_flags, no_keys, kind::connection,
+    "connection", "7.2.0", "Set client or connection specific info"),
+  spec(
+    "client|setname", id::client_setname, 3, connection_flags, no_keys, kind::connection,
+    "connection", "2.6.9", "Set the current connection name"),
+};
+
+constexpr auto cluster_subcommands = std::array{
+  spec(
+    "cluster|info", id::cluster_info, 2, "stale", no_keys, kind::cluster, "cluster",
+    "3.0.0", "Provides info about Redis Cluster node state"),
+  spec(
+    "cluster|keyslot", id::cluster_keyslot, 3, "stale", no_keys, kind::cluster, "cluster",
+    "3.0.0", "Returns the hash slot of the specified key"),
+  spec(
+    "cluster|myid", id::cluster_myid, 2, "stale", no_keys, kind::cluster, "cluster",
+    "3.0.0", "Return the node id"),
+  spec(
+    "cluster|nodes", id::cluster_nodes, 2, "stale", no_keys, kind::cluster, "cluster",
+    "3.0.0", "Get Cluster config for the node"),
+  spec(
+    "cluster|shards", id::cluster_shards, 2, "stale", no_keys, kind::cluster, "cluster",
+    "7.0.0", "Get array of cluster slots to node mappings"),
+  spec(
+    "cluster|slots", id::cluster_slots, 2, "stale", no_keys, kind::cluster, "cluster",
+    "3.0.0", "Get array of Cluster slot to node mappings"),
+};
+
+constexpr auto command_subcommands = std::array{
+  spec(
+    "command|count", id::command_count, 2, "loading stale", no_keys, kind::server,
+    "server", "2.8.13", "Get total number of Redis commands"),
+  spec(
+    "command|docs", id::command_docs, -2, "loading stale", no_keys, kind::server,
+    "server", "7.0.0", "Get array of specific Redis command documentation"),
+  spec(
+    "command|getkeys", id::command_getkeys, -4, "loading stale", no_keys, kind::server,
+    "server", "2.8.13", "Extract keys given a full Redis command"),
+  spec(
+    "command|info", id::command_info, -2, "loading stale", no_keys, kind::server,
+    "server", "2.8.13",
+    "Get array of specific Redis command details, or all when no argument is given."),
+  spec(
+    "command|list", id::command_list, -2, "loading stale", no_keys, kind::server,
+    "server", "7.0.0", "Get an array of Redis command names"),
+};
+
+constexpr auto config_subcommands = std::array{
+  spec(
+    "config|get", id::config_get, -3, "admin noscript loading stale", no_keys,
+    kind::server, "server", "2.0.0", "Get the values of configuration parameters"),
+};
+
+constexpr auto door_rows = std::array{
+  spec(
+    "auth", id::auth, -2, greeting_flags, no_keys, kind::connection, "connection",
+    "1.0.0", "Authenticate to the server"),
+  spec(
+    "call", id::call, -3, "noscript", no_keys, kind::connection, "generic", "7.0.0",
+    "Call a method of a service: CALL hello.Greeter Greet {\"name\":\"x\"}"),
+  spec(
+    "client", id::client, -2, "", no_keys, kind::connection, "connection", "2.4.0",
+    "A container for client connection commands", client_subcommands),
+  spec(
+    "cluster", id::cluster, -2, "", no_keys, kind::cluster, "cluster", "3.0.0",
+    "A container for cluster commands", cluster_subcommands),
+  spec(
+    "command", id::command, -1, "loading stale", no_keys, kind::server, "server",
+    "2.8.13", "Get array of Redis command details", command_subcommands),
+  spec(
+    "config", id::config, -2, "", no_keys, kind::server, "server", "2.0.0",
+    "A container for server configuration commands", config_subcommands),
+  spec(
+    "echo", id::echo, 2, "loading stale fast", no_keys, kind::connection, "connection",
+    "1.0.0", "Echo the given string"),
+  spec(
+    "hello", id::hello, -1, greeting_flags, no_keys, kind::connection, "connection",
+    "6.0.0", "Handshake with Redis"),
+  spec(
+    "info", id::info, -1, "loading stale", no_keys, kind::server, "server", "1.0.0",
+    "Get information and statistics about the server"),
+  spec(
+    "ping", id::ping, -1, "fast", no_keys, kind::connection, "connection", "1.0.0",
+    "Ping the server"),
+  spec(
+    "quit", id::quit, -1, greeting_flags, no_keys, kind::connection, "connection",
+    "1.0.0", "Close the connection"),
+  spec(
+    "readonly", id::readonly, 1, "loading stale fast", no_keys, kind::connection,
+    "cluster", "3.0.0",
+    "Enables read queries for a connection to a cluster replica node"),
+  spec(
+    "readwrite", id::readwrite, 1, "loading stale fast", no_keys, kind::connection,
+    "cluster", "3.0.0",
+    "Disables read queries for a connection to a cluster replica node"),
+  spec(
+    "select", id::select, 2, "loading stale fast", no_keys, kind::connection,
+    "connection", "1.0.0", "Change the selected database for the current connection"),
+  spec(
+    "wait", id::wait, 3, "noscript", no_keys, kind::connection, "generic", "3.0.0",
+    "Wait for the synchronous replication of all the write commands sent in the context "
+    "of the current connection"),
+};
+
+} // namespace
+
+std::span<const command_spec> door_commands() { return door_rows; }
+
+} // namespace troupe::router

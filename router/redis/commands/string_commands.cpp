@@ -1,0 +1,361 @@
+/// Commands on strings: their rows, their options, and what they do.
+///
+/// Source: Redis 7.0, t_string.c.
+#include "actors/base/letter_case.hpp"
+#include "router/redis/commands/command_rows.hpp"
+#include "router/redis/commands/expiry.hpp"
+#include "router/redis/commands/string_evaluator.hpp"
+#include "router/redis/protocol/integer.hpp"
+#include "router/redis/protocol/reply.hpp"
+
+#include <algorithm>
+#include <array>
+#include <limits>
+#include <utility>
+
+namespace troupe::router {
+
+namespace {
+
+using flag = data_flag;
+using limits = string_evaluator_config;
+using storage::row;
+
+row string_of(std::string_view bytes) { return {string_row, 0, 0, std::string{bytes}}; }
+
+std::string value_or_nil(const std::optional<row>& found) {
+  return found ? bulk_reply(found->bytes) : nil_reply();
+}
+
+// -- reads
+
+std::string get(const data_command& x, live_rows& rows, const limits&) {
+  const auto found = rows.find(x.arguments[0]);
+  return found && !is_string(*found) ? error_reply(wrong_type) : value_or_nil(found);
+}
+
+std::string mget(const data_command& x, live_rows& rows, const limits& most) {
+  auto result = std::string{};
+  put_array(result, x.arguments.size());
+  for (const auto& key : x.arguments) {
+    const auto found = rows.find(key);
+    if (found && is_string(*found))
+      put_bulk(result, found->bytes);
+    else
+      put_nil(result);
+    if (result.size() > most.reply_max.bytes)
+      return error_reply(
+        "ERR the values exceed " + to_text(most.reply_max)
+        + " together (resp.request_max); ask for fewer at a time");
+  }
+  return result;
+}
+
+std::string strlen(const data_command& x, live_rows& rows, const limits&) {
+  const auto found = rows.find(x.arguments[0]);
+  if (found && !is_string(*found))
+    return error_reply(wrong_type);
+  return integer_reply(found ? static_cast<std::int64_t>(found->bytes.size()) : 0);
+}
+
+/// GETRANGE key first last. Negative positions count from the end.
+std::string getrange(const data_command& x, live_rows& rows, const limits&) {
+  const auto first = parse_integer(x.arguments[1]);
+  const auto last = parse_integer(x.arguments[2]);
+  if (!first || !last)
+    return error_reply(not_an_integer);
+  const auto found = rows.find(x.arguments[0]);
+  if (found && !is_string(*found))
+    return error_reply(wrong_type);
+  const auto bytes = found ? std::string_view{found->bytes} : std::string_view{};
+  const auto size = static_cast<std::int64_t>(bytes.size());
+  auto position = [size](std::int64_t from) {
+    return std::max(from < 0 ? from + size : from, std::int64_t{0});
+  };
+  const auto begin = position(*first);
+  const auto end = std::min(position(*last), size - 1) + 1;
+  // A range that ends before it starts is empty, even if both are before the first byte.
+  if (begin >= end || (*first < 0 && *last < *first))
+    return bulk_reply({});
+  return bulk_reply(
+    bytes.substr(static_cast<std::size_t>(begin), static_cast<std::size_t>(end - begin)));
+}
+
+// -- SET and GETEX
+
+/// Their options. Any may be repeated; the last of its kind counts.
+class value_options {
+public:
+  value_options(bool sets, data_command& out) : sets_{sets}, out_{&out} {}
+
+  /// Returns Redis's error, or "" if there is none.
+  std::string read(request_arguments words) {
+    for (std::size_t i = 0; i < words.size(); ++i) {
+      const auto name = lower_case(words[i].substr(0, name_bytes_max + 1));
+      if (is_expiry(name) && i + 1 < words.size() && may_expire_by(name)) {
+        expiry_name_ = name;
+        expiry_ = words[++i];
+      } else if (!take_word(name)) {
+        return "ERR syntax error";
+      }
+    }
+    if (expiry_name_.empty())
+      return {};
+    if (!expiry_name_.ends_with("at"))
+      out_->add(flag::from_now);
+    const auto in_milliseconds = expiry_name_.starts_with('p');
+    return read_expiry(
+      expiry_, in_milliseconds ? time_unit::milliseconds : time_unit::seconds, false,
+      *out_);
+  }
+
+private:
+  static constexpr std::size_t name_bytes_max = 7; // PERSIST, KEEPTTL
+
+  static bool is_expiry(std::string_view name) {
+    return name == "ex" || name == "px" || name == "exat" || name == "pxat";
+  }
+
+  [[nodiscard]] bool may_expire_by(std::string_view name) const {
+    return !out_->has(flag::keep_expiry) && !out_->has(flag::drop_expiry)
+           && (expiry_name_.empty() || expiry_name_ == name);
+  }
+
+  bool take(flag x, bool allowed) {
+    if (allowed)
+      out_->add(x);
+    return allowed;
+  }
+
+  bool take_word(std::string_view name) {
+    if (name == "nx")
+      return take(flag::if_absent, sets_ && !out_->has(flag::if_present));
+    if (name == "xx")
+      return take(flag::if_present, sets_ && !out_->has(flag::if_absent));
+    if (name == "get")
+      return take(flag::reply_old, sets_);
+    if (name == "keepttl")
+      return take(flag::keep_expiry, sets_ && expiry_name_.empty());
+    if (name == "persist")
+      return take(flag::drop_expiry, !sets_ && expiry_name_.empty());
+    return false;
+  }
+
+  bool sets_;
+  data_command* out_;
+  std::string expiry_name_;
+  std::string_view expiry_;
+};
+
+std::string read_set(request_arguments request, data_command& out) {
+  return value_options{true, out}.read(request.subspan(3));
+}
+
+/// SETEX key time value
+template <time_unit In>
+std::string read_setex(request_arguments request, data_command& out) {
+  out.arguments[1] = request[3];
+  out.add(flag::from_now);
+  return read_expiry(request[2], In, false, out);
+}
+
+std::string set(const data_command& x, live_rows& rows, const limits&) {
+  const auto key = x.arguments[0];
+  auto found = std::optional<row>{};
+  // A plain SET does not read the row: that would be most of its cost.
+  if (
+    x.has(flag::reply_old) || x.has(flag::if_absent) || x.has(flag::if_present)
+    || x.has(flag::keep_expiry))
+    found = rows.find(key);
+  if (x.has(flag::reply_old) && found && !is_string(*found))
+    return error_reply(wrong_type);
+  const auto expiry = x.has(flag::expires) ? expiry_of(x, rows) : 0;
+  if (!expiry)
+    return error_reply(bad_expiry(x));
+
+  const auto sets
+    = (!x.has(flag::if_absent) || !found) && (!x.has(flag::if_present) || found);
+  if (sets) {
+    auto value = string_of(x.arguments[1]);
+    if (found && x.has(flag::keep_expiry))
+      value.expire_at_ms = found->expire_at_ms;
+    if (x.has(flag::expires))
+      put_until(rows, key, std::move(value), *expiry);
+    else
+      rows.put(key, std::move(value));
+  }
+  if (x.has(flag::reply_old))
+    return value_or_nil(found);
+  return sets ? simple_reply("OK") : nil_reply();
+}
+
+std::string read_getex(request_arguments request, data_command& out) {
+  return value_options{false, out}.read(request.subspan(2));
+}
+
+std::string getex(const data_command& x, live_rows& rows, const limits&) {
+  const auto key = x.arguments[0];
+  auto found = rows.find(key);
+  if (!found)
+    return nil_reply();
+  if (!is_string(*found))
+    return error_reply(wrong_type);
+  auto reply = value_or_nil(found);
+  if (x.has(flag::expires)) {
+    const auto expiry = expiry_of(x, rows);
+    if (!expiry)
+      return error_reply(bad_expiry(x));
+    put_until(rows, key, *std::move(found), *expiry);
+  } else if (x.has(flag::drop_expiry) && found->expire_at_ms != 0) {
+    found->expire_at_ms = 0;
+    rows.put(key, *std::move(found));
+  }
+  return reply;
+}
+
+// -- other writes
+
+std::string getset(const data_command& x, live_rows& rows, const limits&) {
+  const auto found = rows.find(x.arguments[0]);
+  if (found && !is_string(*found))
+    return error_reply(wrong_type);
+  rows.put(x.arguments[0], string_of(x.arguments[1]));
+  return value_or_nil(found);
+}
+
+std::string getdel(const data_command& x, live_rows& rows, const limits&) {
+  const auto found = rows.find(x.arguments[0]);
+  if (found && !is_string(*found))
+    return error_reply(wrong_type);
+  if (found)
+    rows.remove(x.arguments[0]);
+  return value_or_nil(found);
+}
+
+std::string mset(const data_command& x, live_rows& rows, const limits&) {
+  for (std::size_t i = 0; i < x.arguments.size(); i += 2)
+    rows.put(x.arguments[i], string_of(x.arguments[i + 1]));
+  return simple_reply("OK");
+}
+
+/// SETNX and MSETNX.
+std::string msetnx(const data_command& x, live_rows& rows, const limits& most) {
+  auto taken = false;
+  x.for_each_key([&](std::string_view key) { taken = taken || rows.find(key); });
+  if (!taken)
+    mset(x, rows, most);
+  return integer_reply(taken ? 0 : 1);
+}
+
+std::string append(const data_command& x, live_rows& rows, const limits& most) {
+  auto found = rows.find(x.arguments[0]);
+  if (found && !is_string(*found))
+    return error_reply(wrong_type);
+  auto value = found ? *std::move(found) : string_of({});
+  if (value.bytes.size() + x.arguments[1].size() > most.value_max.bytes)
+    return error_reply("ERR string exceeds maximum allowed size (resp.bulk_max)");
+  value.bytes += x.arguments[1];
+  const auto length = static_cast<std::int64_t>(value.bytes.size());
+  rows.put(x.arguments[0], std::move(value));
+  return integer_reply(length);
+}
+
+template <std::int64_t By>
+std::string add_always(request_arguments, data_command& out) {
+  out.number = By;
+  return {};
+}
+
+std::string read_incrby(request_arguments request, data_command& out) {
+  const auto number = parse_integer(request[2]);
+  out.number = number.value_or(0);
+  return number ? "" : not_an_integer;
+}
+
+std::string read_decrby(request_arguments request, data_command& out) {
+  auto trouble = read_incrby(request, out);
+  if (out.number == std::numeric_limits<std::int64_t>::min())
+    return "ERR decrement would overflow";
+  out.number = -out.number;
+  return trouble;
+}
+
+std::string add(const data_command& x, live_rows& rows, const limits&) {
+  auto found = rows.find(x.arguments[0]);
+  if (found && !is_string(*found))
+    return error_reply(wrong_type);
+  auto value = found ? *std::move(found) : string_of("0");
+  const auto number = parse_integer(value.bytes);
+  if (!number)
+    return error_reply(not_an_integer);
+  auto sum = std::int64_t{};
+  if (__builtin_add_overflow(*number, x.number, &sum))
+    return error_reply("ERR increment or decrement would overflow");
+  value.bytes = std::to_string(sum);
+  rows.put(x.arguments[0], std::move(value));
+  return integer_reply(sum);
+}
+
+constexpr auto string_rows = std::to_array<command_spec>({
+  data_spec(
+    "get", 1, 2, "readonly fast", one_key, "string", "1.0.0", "Get the value of a key",
+    get),
+  data_spec(
+    "mget", 2, -2, "readonly fast", all_keys, "string", "1.0.0",
+    "Get the values of all the given keys", mget),
+  data_spec(
+    "strlen", 4, 2, "readonly fast", one_key, "string", "2.2.0",
+    "Get the length of the value stored in a key", strlen),
+  data_spec(
+    "getrange", 10, 4, "readonly", one_key, "string", "2.4.0",
+    "Get a substring of the string stored at a key", getrange),
+  data_spec(
+    "set", 32, -3, "write denyoom", one_key, "string", "1.0.0",
+    "Set the string value of a key", set, read_set, 2),
+  data_spec(
+    "setnx", 33, 3, "write denyoom fast", one_key, "string", "1.0.0",
+    "Set the value of a key, only if the key does not exist", msetnx),
+  data_spec(
+    "setex", 34, 4, "write denyoom", one_key, "string", "2.0.0",
+    "Set the value and expiration of a key", set, read_setex<in_seconds>, 2),
+  data_spec(
+    "psetex", 35, 4, "write denyoom", one_key, "string", "2.6.0",
+    "Set the value and expiration in milliseconds of a key", set,
+    read_setex<in_milliseconds>, 2),
+  data_spec(
+    "getset", 36, 3, "write denyoom fast", one_key, "string", "1.0.0",
+    "Set the string value of a key and return its old value", getset),
+  data_spec(
+    "getdel", 37, 2, "write fast", one_key, "string", "6.2.0",
+    "Get the value of a key and delete the key", getdel),
+  data_spec(
+    "getex", 38, -2, "write fast", one_key, "string", "6.2.0",
+    "Get the value of a key and optionally set its expiration", getex, read_getex, 1),
+  data_spec(
+    "mset", 39, -3, "write denyoom", keys_with_values, "string", "1.0.1",
+    "Set multiple keys to multiple values", mset),
+  data_spec(
+    "msetnx", 40, -3, "write denyoom", keys_with_values, "string", "1.0.1",
+    "Set multiple keys to multiple values, only if none of the keys exist", msetnx),
+  data_spec(
+    "append", 41, 3, "write denyoom fast", one_key, "string", "2.0.0",
+    "Append a value to a key", append),
+  data_spec(
+    "incr", 42, 2, "write denyoom fast", one_key, "string", "1.0.0",
+    "Increment the integer value of a key by one", add, add_always<1>),
+  data_spec(
+    "incrby", 43, 3, "write denyoom fast", one_key, "string", "1.0.0",
+    "Increment the integer value of a key by the given amount", add, read_incrby, 1),
+  data_spec(
+    "decr", 44, 2, "write denyoom fast", one_key, "string", "1.0.0",
+    "Decrement the integer value of a key by one", add, add_always<-1>),
+  data_spec(
+    "decrby", 45, 3, "write denyoom fast", one_key, "string", "1.0.0",
+    "Decrement the integer value of a key by the given number", add, read_decrby, 1),
+});
+
+} // namespace
+
+std::span<const command_spec> string_commands() { return string_rows; }
+
+} // namespace troupe::router

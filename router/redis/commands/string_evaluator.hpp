@@ -1,0 +1,70 @@
+/// Evaluates data commands on the rows of a shard, as Redis 7 does.
+///
+/// Replies are RESP2. Bytes that are not a valid command get an error reply.
+/// Pure and stateless: one instance serves all shards of a node, from any thread.
+/// Source: Redis 7.0, t_string.c, expire.c, db.c.
+#pragma once
+
+#include "actors/base/config.hpp"
+#include "storage/model/evaluator.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+namespace troupe::router {
+
+struct data_command;
+
+/// `row::type` of strings.
+inline constexpr std::uint8_t string_row = 1;
+
+/// Whether the row holds a string. Other folders may store rows of other types.
+[[nodiscard]] inline bool is_string(const storage::row& x) {
+  return x.type == string_row;
+}
+
+inline constexpr auto wrong_type
+  = "WRONGTYPE Operation against a key holding the wrong kind of value";
+
+struct string_evaluator_config {
+  /// Size of a value that APPEND may make; `resp.bulk_max`. A record of the log may hold
+  /// two such values (SET with GET), and must fit into a frame of a link.
+  byte_size value_max = mib(6);
+
+  /// Size of a reply to MGET; `resp.request_max`.
+  byte_size reply_max = mib(12);
+
+  /// `resp.hash_fields_max`.
+  std::uint64_t hash_fields_max = 16'384;
+
+  /// For the hashes that this node creates; see `stored_hash`. Clients must not know it.
+  std::uint64_t hash_seed = 0;
+
+  /// None, or ec::invalid_config naming key, value and range.
+  [[nodiscard]] error validate() const;
+};
+
+class string_evaluator final : public storage::evaluator {
+public:
+  explicit string_evaluator(string_evaluator_config config = {}) : config_{config} {}
+
+  [[nodiscard]] storage::evaluation evaluate(
+    const storage::command& what, slot in, const storage::row_view& rows,
+    std::uint64_t wall_ms) const override;
+
+  [[nodiscard]] std::optional<std::string> query(
+    const storage::command& what, slot in, const storage::row_view& rows,
+    std::uint64_t wall_ms) const override;
+
+  /// As above, for a command that is decoded.
+  /// @pre `what` is a read, and its keys are in the slot `in`.
+  [[nodiscard]] std::optional<std::string> query(
+    const data_command& what, slot in, const storage::row_view& rows,
+    std::uint64_t wall_ms) const;
+
+private:
+  string_evaluator_config config_;
+};
+
+} // namespace troupe::router

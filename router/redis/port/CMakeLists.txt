@@ -1,0 +1,20 @@
+troupe_library(NAME router_redis_port
+  SOURCES
+    clients_io.cpp
+    cluster_replies.cpp
+    cluster_view.cpp
+    command_replies.cpp
+    connection_io.cpp
+    facts_io.cpp
+    info.cpp
+    mailbox_io.cpp
+    outcome_reply.cpp
+    pipeline.cpp
+    port_commands.cpp
+    port_config.cpp
+    port_io.cpp
+    resp_metrics.cpp
+  COLD
+    admin.proto
+    redis_part.cpp
+  DEPS troupe::router_calls troupe::router_redis_commands)

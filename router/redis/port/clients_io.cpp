@@ -1,0 +1,287 @@
+#include "router/redis/port/clients_io.hpp"
+
+#include "actors/base/assert.hpp"
+#include "router/redis/port/connection_io.hpp"
+#include "router/redis/protocol/reply.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <functional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include <boost/asio/buffer.hpp>
+#include <caf/send.hpp>
+
+namespace troupe::router {
+
+namespace {
+
+using boost::asio::ip::tcp;
+
+// Deadlines are checked up to this late, so that one timer covers many commands.
+constexpr auto timer_grain = std::chrono::milliseconds{1};
+
+constexpr auto client_refusal
+  = std::string_view{"-ERR max number of clients reached\r\n"};
+
+std::string peer_of(const tcp::socket& socket) {
+  auto trouble = boost::system::error_code{};
+  const auto peer = socket.remote_endpoint(trouble);
+  return trouble ? ""
+                 : to_string(actors::address{peer.address().to_string(), peer.port()});
+}
+
+} // namespace
+
+resp_clients::resp_clients(
+  resp_shared& shared, actors::event_loop& loop, std::uint64_t seed)
+    : shared_{shared}, loop_{loop}, poller_{loop_.sockets()}, timer_{loop_.sockets()},
+      mailbox_{
+        std::make_shared<resp_mailbox>([this] { loop_.post([this] { take_mail(); }); })},
+      calls_{shared.settings.calls, random_source{seed}}, facts_{shared} {}
+
+void resp_clients::start() {
+  shared_.environment.board->watch(mailbox_);
+  take_snapshot(now());
+}
+
+// Nothing may refer to this object once the loop has settled. So no timer is started from
+// now on.
+void resp_clients::close() {
+  mailbox_->close();
+  closed_ = true;
+  close_connections();
+  poller_.close();
+  timer_.cancel();
+}
+
+void resp_clients::leave() {
+  for (const auto& [key, x] : connections_)
+    x->leave();
+}
+
+void resp_clients::close_connections() {
+  auto open = std::vector<std::shared_ptr<resp_connection>>{};
+  for (const auto& [key, x] : connections_)
+    open.push_back(x);
+  for (const auto& x : open)
+    x->close();
+}
+
+// -- connections
+
+void resp_clients::serve(tcp::socket socket, std::size_t listener) {
+  auto& metrics = shared_.metrics;
+  metrics.accepted.add();
+  // One step, because other loops count their connections at the same time.
+  if (shared_.client_count++ >= shared_.settings.door.clients_max) {
+    --shared_.client_count;
+    metrics.refused.add();
+    refuse(std::move(socket));
+    return;
+  }
+  metrics.connections.add(1);
+  const auto peer = peer_of(socket);
+  const auto readonly = listener > 0;
+  auto connection
+    = std::make_shared<resp_connection>(*this, ++shared_.last_client_id, peer, readonly);
+  connections_.emplace(connection.get(), connection);
+  connection->start(std::move(socket));
+}
+
+// Best effort: one non-blocking write, then the socket closes.
+void resp_clients::refuse(tcp::socket socket) {
+  auto ignored = boost::system::error_code{};
+  socket.non_blocking(true, ignored);
+  socket.write_some(
+    boost::asio::buffer(client_refusal.data(), client_refusal.size()), ignored);
+}
+
+void resp_clients::too_slow(const client_state& client, std::size_t unread_bytes) {
+  shared_.metrics.overflows.add();
+  shared_.environment.log.warn(
+    "client disconnected: it does not read its replies", "peer", client.peer, "name",
+    client.name, "unread_bytes", unread_bytes);
+}
+
+// At debug level, because any client can cause this any number of times. The metric
+// counts it.
+void resp_clients::gave_up_command(const client_state& client) {
+  shared_.metrics.unfinished.add();
+  shared_.environment.log.debug(
+    "client disconnected: incomplete command", "peer", client.peer, "name", client.name);
+}
+
+void resp_clients::forget(resp_connection& x) {
+  auto found = connections_.extract(&x);
+  if (found.empty())
+    return;
+  --shared_.client_count;
+  shared_.metrics.connections.add(-1);
+  // The connection may be on the call stack, or in a list of this turn.
+  forgotten_.push_back(std::move(found.mapped()));
+  need_turn_end();
+  report_ended();
+}
+
+// -- turns
+
+void resp_clients::wants_turn_end(resp_connection& x) {
+  if (!x.enter_flushing())
+    return;
+  flushing_.push_back(&x);
+  need_turn_end();
+}
+
+void resp_clients::need_turn_end() {
+  if (!std::exchange(turn_end_due_, true))
+    loop_.at_turn_end([this] { end_turn(); });
+}
+
+void resp_clients::end_turn() {
+  turn_end_due_ = false;
+  perform();
+  for (auto* x : std::exchange(flushing_, {}))
+    x->flush();
+  arm_timer();
+  if (!turn_end_due_) // Otherwise a list may still refer to them.
+    forgotten_.clear();
+}
+
+// When a call has ended, its connection may continue with input that it has received, and
+// make new calls.
+void resp_clients::perform() {
+  while (!out_.dispatches.empty() || !out_.endings.empty()) {
+    auto out = std::exchange(out_, {});
+    for (auto& each : out.dispatches)
+      send(each);
+    const auto at = now();
+    for (auto& each : out.endings)
+      settle(each, at);
+    for (auto* x : std::exchange(settled_, {}))
+      x->resume();
+  }
+}
+
+void resp_clients::send(data_calls::dispatch& what) {
+  if (what.node != snapshot_->self) {
+    shared_.environment.forward_to(
+      {what.shard, what.node, std::move(what.requests), mailbox_});
+    return;
+  }
+  const auto found = snapshot_->local.find(what.shard);
+  if (found != snapshot_->local.end()) {
+    caf::anon_send(
+      found->second, storage::local_requests{std::move(what.requests), mailbox_});
+    return;
+  }
+  // The map names this node, but its replica has not started yet or has ended.
+  auto answers = std::vector<storage::data_answer>{};
+  for (const auto& request : what.requests)
+    answers.push_back(
+      {request.id, storage::answer_status::not_master, {}, {}, std::nullopt});
+  calls_.answered(std::move(answers), now(), out_);
+}
+
+void resp_clients::call(resp_connection& asker, const resp_call& call, data_call what) {
+  auto [tag, added] = callers_.add();
+  added = {&asker, call};
+  what.tag = tag;
+  // The id is not needed: `settle` finds the caller by the tag.
+  static_cast<void>(calls_.call(std::move(what), call.since, out_));
+  need_turn_end();
+}
+
+std::optional<near_reply>
+resp_clients::read(const data_command& what, slot in, const seen_records* seen) const {
+  const auto& door = shared_.settings.door;
+  const auto shard = snapshot_->map->shard_of(in);
+  const auto found = shard ? snapshot_->readers.find(*shard) : snapshot_->readers.end();
+  if (
+    found == snapshot_->readers.end() || !found->second
+    || !found->second->lives_on(loop_))
+    return std::nullopt;
+  auto terms = storage::read_terms{door.reads};
+  if (seen != nullptr) {
+    // A replica that was removed from the shard cannot measure its lag.
+    const auto& members = snapshot_->map->find(*shard)->replicas;
+    if (std::ranges::find(members, snapshot_->self) == members.end())
+      return std::nullopt;
+    terms = {
+      storage::read_level::slave, snapshot_->map->needed_of(*shard, seen->of(*shard)),
+      door.read_lag_max};
+  }
+  const auto& with = shared_.environment;
+  const auto query = [&](const storage::row_view& rows) {
+    return with.evaluator->query(
+      what, in, rows, storage::to_wall_ms(with.clock->wall_time()));
+  };
+  // By reference, because a copy of `query` would allocate memory for each read.
+  auto reply = found->second->read(in, terms, std::cref(query));
+  if (!reply)
+    return std::nullopt;
+  shared_.metrics.read_latency.record(now() - began_);
+  return near_reply{std::move(reply->reply), {*shard, reply->at}};
+}
+
+void resp_clients::settle(data_calls::ending& x, time_point now) {
+  const auto* found = callers_.find(x.tag);
+  TROUPE_ASSERT(found != nullptr);
+  const auto [asker, call] = *found;
+  callers_.erase(x.tag);
+  asker->settled(call, std::move(x.outcome), now);
+  if (asker->enter_settled())
+    settled_.push_back(asker);
+}
+
+// -- what wakes it
+
+void resp_clients::take_mail() {
+  mailbox_->take_all(mail_);
+  const auto at = now();
+  // The map comes first, so that requests that are sent again go to the present master.
+  if (mail_.changed)
+    take_snapshot(at);
+  auto answer_count = out_.endings.size();
+  for (const auto& answers : mail_.answers)
+    answer_count += answers.size();
+  out_.endings.reserve(answer_count);
+  for (auto& answers : mail_.answers)
+    calls_.answered(std::move(answers), at, out_);
+  for (const auto& node : mail_.lost)
+    calls_.lost(node, at, out_);
+  mail_.clear();
+  need_turn_end();
+}
+
+void resp_clients::take_snapshot(time_point now) {
+  const auto before = std::exchange(snapshot_, shared_.environment.board->read());
+  facts_.snapshot_is(snapshot_);
+  calls_.home_is(snapshot_->self);
+  calls_.map_is(snapshot_->map, now, out_);
+  for (const auto& [shard, replica] : before->local) {
+    const auto found = snapshot_->local.find(shard);
+    if (found == snapshot_->local.end() || found->second != replica)
+      calls_.lost(shard, before->self, now, out_);
+  }
+  need_turn_end();
+}
+
+void resp_clients::arm_timer() {
+  const auto when = calls_.wake_at();
+  if (when >= armed_ || closed_)
+    return;
+  armed_ = when;
+  timer_.expires_after(std::max(when - now(), duration{0}) + timer_grain);
+  timer_.async_wait([this](boost::system::error_code cancelled) {
+    if (cancelled)
+      return;
+    armed_ = time_point::max();
+    calls_.tick(now(), out_);
+    need_turn_end();
+  });
+}
+
+} // namespace troupe::router

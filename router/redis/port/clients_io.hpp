@@ -1,0 +1,146 @@
+/// The connections of the RESP door that live on one loop, and their calls to shards.
+///
+/// At the end of each turn of the loop, one message goes to each shard that was asked, and
+/// one system call sends the replies of each connection.
+/// Everything but the constructor, `loop` and the mailbox runs on the loop's thread.
+#pragma once
+
+#include "actors/engine/asio_loop.hpp"
+#include "actors/net/port_server_io.hpp"
+#include "actors/net/socket_poller_io.hpp"
+#include "router/data/calls.hpp"
+#include "router/data/messages.hpp"
+#include "router/redis/port/facts_io.hpp"
+#include "router/redis/port/mailbox_io.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <unordered_map>
+#include <vector>
+
+#include <boost/asio/ip/tcp.hpp>
+#include <boost/asio/steady_timer.hpp>
+
+namespace troupe::router {
+
+class resp_connection;
+
+/// What a connection needs to know when its call has ended.
+struct resp_call {
+  std::uint64_t ticket = 0; ///< Identifies the command in the connection's pipeline.
+  std::uint64_t write_number = 0; ///< In the write session; 0 for reads and waits.
+  time_point since;
+};
+
+class resp_clients final : near_rows, public actors::port_protocol {
+public:
+  resp_clients(resp_shared& shared, actors::event_loop& loop, std::uint64_t seed);
+  resp_clients(const resp_clients&) = delete;
+  resp_clients& operator=(const resp_clients&) = delete;
+
+  /// @pre `close` was called, and the loop has settled since.
+  ~resp_clients() override = default;
+
+  void start() override;
+
+  /// A connection of any listener but the first begins as after READONLY.
+  void serve(boost::asio::ip::tcp::socket socket, std::size_t listener) override;
+
+  [[nodiscard]] bool has_connections() const override { return !connections_.empty(); }
+
+  /// Closes each connection when its commands are answered.
+  void leave() override;
+  void close_connections() override;
+  void close() override;
+
+  // For the connections:
+
+  [[nodiscard]] actors::event_loop& loop() const { return loop_; }
+  [[nodiscard]] boost::asio::io_context& context() { return loop_.sockets(); }
+  [[nodiscard]] socket_poller& poller() { return poller_; }
+
+  [[nodiscard]] resp_shared& shared() const { return shared_; }
+  [[nodiscard]] time_point now() const { return shared_.environment.clock->now(); }
+
+  /// Returns what a pipeline needs to execute commands. The result is valid until the next
+  /// event. The latency of direct reads is measured from this call.
+  [[nodiscard]] door_environment facts() {
+    began_ = now();
+    auto result = facts_.at(began_);
+    result.rows = this;
+    if (shared_.environment.keys) {
+      result.keys = &shared_.environment.keys;
+      result.key_version = shared_.environment.key_version();
+    }
+    return result;
+  }
+
+  /// For a new connection. Null: no TLS.
+  [[nodiscard]] std::shared_ptr<const tls_certificates> certificates() const {
+    const auto& of_port = shared_.environment.certificates;
+    return of_port ? of_port() : nullptr;
+  }
+
+  /// Sends a request to a shard. The connection gets the outcome by `settled`, at the end
+  /// of this turn at the earliest.
+  void call(resp_connection& asker, const resp_call& call, data_call what);
+
+  /// Calls `flush` of the connection at the end of the turn.
+  void wants_turn_end(resp_connection& x);
+
+  /// Reports a client that is disconnected because it does not read its replies.
+  void too_slow(const client_state& client, std::size_t unread_bytes);
+
+  /// Reports a client that is disconnected because it did not finish a command in time.
+  void gave_up_command(const client_state& client);
+
+  /// Releases a connection that is closed and has no calls under way. Repeated calls do
+  /// nothing.
+  void forget(resp_connection& x);
+
+private:
+  struct caller {
+    resp_connection* asker = nullptr;
+    resp_call call;
+  };
+
+  [[nodiscard]] std::optional<near_reply>
+  read(const data_command& what, slot in, const seen_records* seen) const override;
+  void refuse(boost::asio::ip::tcp::socket socket);
+  void take_mail();
+  void take_snapshot(time_point now);
+  void need_turn_end();
+  void end_turn();
+  void perform();
+  void send(data_calls::dispatch& what);
+  void settle(data_calls::ending& x, time_point now);
+  void arm_timer();
+
+  resp_shared& shared_;
+  actors::event_loop& loop_;
+  socket_poller poller_;
+  boost::asio::steady_timer timer_;
+  time_point armed_ = time_point::max();
+
+  std::shared_ptr<resp_mailbox> mailbox_;
+  resp_mailbox::content mail_;
+  data_snapshot_ptr snapshot_ = std::make_shared<data_snapshot>();
+  data_calls calls_;
+  data_calls::output out_;
+  numbered_table<caller> callers_; // By the tags of their calls.
+
+  resp_facts facts_;
+  time_point began_; // When the commands arrived that are being executed.
+
+  std::unordered_map<resp_connection*, std::shared_ptr<resp_connection>> connections_;
+  std::vector<std::shared_ptr<resp_connection>> forgotten_; // Until the turn ends.
+  std::vector<resp_connection*> settled_;  // Their calls have ended; call `resume`.
+  std::vector<resp_connection*> flushing_; // Call `flush` at the end of the turn.
+  bool turn_end_due_ = false;
+  bool closed_ = false;
+};
+
+} // namespace troupe::router

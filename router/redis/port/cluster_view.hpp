@@ -1,0 +1,119 @@
+/// The cluster as clients of Redis Cluster see it.
+///
+/// In Redis Cluster a node is either the master of some slots or a replica of one master.
+/// A node of troupe holds replicas of many shards, and may be master of some and slave of
+/// others. This view gives each node one role. A node that is master of any shard with
+/// slots is shown as a master, with the slots of all its shards. Any other node is shown
+/// as a replica of the master of its lowest shard. Ranges of slots name only those nodes
+/// as replicas, because clients count masters that way.
+///
+/// If clients want to read from slaves, each slave is shown as a node of its own. Its port is
+/// that of its node plus `slave_port_offset`, and its id has the number of its shard.
+///
+/// Immutable. Make a new one for each `data_map`.
+#pragma once
+
+#include "router/data/map.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace troupe::router {
+
+/// A node's id for clients: the 32 hex digits of its uuid, followed by eight zeros.
+[[nodiscard]] std::string shown_id(const node_id& x);
+
+/// The id of a slave that is shown as a node of its own: that of its node, but with the
+/// number of the shard at its end.
+[[nodiscard]] std::string shown_slave_id(const node_id& node, shard_id shard);
+
+/// Host and port of "host:port" or "[host]:port"; both empty if the text is neither.
+struct shown_endpoint {
+  std::string host;
+  std::uint16_t port = 0;
+
+  [[nodiscard]] bool empty() const { return port == 0; }
+  friend bool operator==(const shown_endpoint&, const shown_endpoint&) = default;
+};
+[[nodiscard]] shown_endpoint split_endpoint(std::string_view text);
+
+struct shown_node {
+  node_id id;
+  shown_endpoint resp;
+  std::uint16_t link_port = 0;
+  bool present = false;
+  std::vector<storage::slot_range> slots; ///< Of a master: ascending, merged.
+  std::optional<node_id> master;          ///< Of a replica.
+  epoch at; ///< The highest of its shards; a replica has its master's.
+
+  [[nodiscard]] bool is_replica() const { return master.has_value(); }
+};
+
+/// A slave, as a node of its own.
+struct shown_slave {
+  std::string id;
+  shown_endpoint resp;
+};
+
+/// A shard whose master clients can reach.
+struct shown_shard {
+  shard_id shard;
+  std::vector<storage::slot_range> slots; ///< Ascending; at least one.
+  node_id master;
+  std::vector<node_id> replicas;     ///< Its slaves that are not shown as masters.
+  std::vector<shown_slave> slaves{}; ///< All of them, instead of `replicas`.
+};
+
+class cluster_view {
+public:
+  /// An offset of 0 shows no slave as a node of its own.
+  cluster_view(
+    data_map_ptr map, const node_id& self, std::uint32_t slave_port_offset = 0);
+
+  [[nodiscard]] const data_map& map() const { return *map_; }
+  [[nodiscard]] const node_id& self() const { return self_; }
+
+  [[nodiscard]] const std::map<node_id, shown_node>& nodes() const { return nodes_; }
+  [[nodiscard]] const std::vector<shown_shard>& shards() const { return shards_; }
+
+  /// Returns null if the map does not know the node.
+  [[nodiscard]] const shown_node* find(const node_id& node) const;
+
+  /// Whether this node holds a replica of the slot's shard, as master or slave.
+  [[nodiscard]] bool holds(slot in) const;
+
+  /// Returns the address of the slot's master for clients. None if the master is this
+  /// node or is unknown.
+  [[nodiscard]] std::optional<shown_endpoint> elsewhere(slot in) const;
+
+  /// Slots that belong to a shard, and those among them whose shard has a master.
+  [[nodiscard]] std::size_t assigned_count() const { return assigned_count_; }
+  [[nodiscard]] std::size_t served_count() const { return served_count_; }
+
+  /// Nodes that are shown as masters.
+  [[nodiscard]] std::size_t master_count() const;
+
+  /// The number of present slaves of the shard that has the fewest. Counts shards with
+  /// slots only.
+  [[nodiscard]] std::size_t slave_count() const;
+
+private:
+  void show_nodes();
+  void show_masters();
+  void show_replicas();
+  void show_slaves(std::uint32_t port_offset);
+
+  data_map_ptr map_;
+  node_id self_;
+  std::map<node_id, shown_node> nodes_;
+  std::vector<shown_shard> shards_;
+  std::size_t assigned_count_ = 0;
+  std::size_t served_count_ = 0;
+};
+
+} // namespace troupe::router

@@ -1,0 +1,25 @@
+/// Replies to COMMAND and its subcommands.
+///
+/// Source: Redis 7.0, server.c (form), each command's page (content).
+#pragma once
+
+#include "router/redis/commands/command_table.hpp"
+
+#include <string>
+
+namespace troupe::router {
+
+/// COMMAND, or COMMAND INFO with names. The entry of an unknown name is nil.
+[[nodiscard]] std::string command_info_reply(request_arguments names);
+
+/// COMMAND DOCS. Leaves unknown names out.
+[[nodiscard]] std::string command_docs_reply(request_arguments names);
+
+/// COMMAND LIST with `FILTERBY PATTERN x`, or nothing.
+[[nodiscard]] std::string command_list_reply(request_arguments filter);
+
+/// COMMAND GETKEYS: the keys of the request.
+/// @pre `request` is not empty.
+[[nodiscard]] std::string command_getkeys_reply(request_arguments request);
+
+} // namespace troupe::router

@@ -1,0 +1,370 @@
+#include "router/redis/port/connection_io.hpp"
+
+#include "actors/base/assert.hpp"
+#include "router/redis/port/clients_io.hpp"
+#include "router/redis/port/outcome_reply.hpp"
+#include "router/redis/protocol/reply.hpp"
+
+#include <algorithm>
+#include <charconv>
+#include <chrono>
+#include <limits>
+#include <utility>
+
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <sys/socket.h>
+
+namespace troupe::router {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+// How long input is discarded after the last reply.
+constexpr auto goodbye = 2s;
+
+// Fits most pipelines, so that the input buffer seldom changes its size.
+constexpr auto input_bytes_min = std::size_t{2} << 10;
+
+// Memory that the buffer for replies keeps while it is empty.
+constexpr auto kept_output_bytes = std::size_t{64} << 10;
+
+/// Lets the kernel probe a silent client, and close the connection after three probes without
+/// an answer. Returns false if the connection is broken.
+bool probe_after(int descriptor, std::chrono::milliseconds silence) {
+  const auto set = [descriptor](int name, int value) {
+    return ::setsockopt(descriptor, IPPROTO_TCP, name, &value, sizeof(value)) == 0;
+  };
+  const auto seconds = static_cast<int>(
+    std::max(std::chrono::duration_cast<std::chrono::seconds>(silence).count(), 1L));
+  return set(TCP_KEEPIDLE, seconds) && set(TCP_KEEPINTVL, seconds) && set(TCP_KEEPCNT, 3);
+}
+
+/// The number of slaves that hold the write, from a master's reply.
+std::uint32_t replica_count(const data_outcome& x) {
+  auto result = std::uint32_t{0};
+  const auto* end = x.reply.data() + x.reply.size();
+  const auto [rest, status] = std::from_chars(x.reply.data(), end, result);
+  return status == std::errc{} && rest == end ? result : 0;
+}
+
+} // namespace
+
+resp_connection::resp_connection(
+  resp_clients& clients, std::uint64_t id, std::string peer, bool readonly)
+    : clients_{clients}, stream_{clients.poller(), *this},
+      pipeline_{clients.shared().settings.pipeline, id, std::move(peer)},
+      watch_{clients.shared().settings.door.command_deadline}, timer_{clients.context()} {
+  if (readonly)
+    pipeline_.begin_readonly();
+}
+
+void resp_connection::start(boost::asio::ip::tcp::socket socket) {
+  if (
+    !probe_after(socket.native_handle(), clients_.shared().settings.door.keepalive)
+    || !stream_.open(std::move(socket)))
+    return close();
+  if (auto certificates = clients_.certificates())
+    stream_.encrypt(std::move(certificates));
+  resume(); // The time for the login begins.
+}
+
+// -- input
+
+bool resp_connection::wants_input() const {
+  return phase_ == phase::leaving || (phase_ == phase::open && pipeline_.wants_input());
+}
+
+void resp_connection::readable() {
+  if (!wants_input())
+    return; // `flush` reads on when the pipeline has room again.
+  const auto input = stream_.read();
+  if (input.end == socket_stream::ending::broken)
+    close();
+  else if (input.end == socket_stream::ending::orderly)
+    input_ended();
+  else if (phase_ == phase::open && !input.bytes.empty())
+    received(input.bytes);
+  else
+    read_on();
+}
+
+void resp_connection::received(std::string_view bytes) {
+  clients_.shared().metrics.received_bytes.add(bytes.size());
+  std::ranges::copy(
+    bytes, pipeline_.space(std::max(bytes.size(), input_bytes_min)).begin());
+  auto out = resp_pipeline::output{};
+  pipeline_.received(bytes.size(), clients_.facts(), out);
+  perform(out);
+  clients_.wants_turn_end(*this);
+}
+
+void resp_connection::input_ended() {
+  if (phase_ == phase::leaving)
+    return close();
+  phase_ = phase::half_closed;
+  clients_.wants_turn_end(*this);
+}
+
+void resp_connection::read_on() {
+  if (wants_input() && !stream_.awaits_input())
+    stream_.await_input();
+}
+
+// -- calls
+
+void resp_connection::perform(resp_pipeline::output& out) {
+  auto& metrics = clients_.shared().metrics;
+  metrics.commands.add(out.command_count);
+  metrics.rejected.add(out.rejected_count);
+  metrics.redirects.add(out.redirect_count);
+  for (auto& x : out.calls)
+    ask(std::move(x));
+  if (out.requests.empty() && out.waits.empty())
+    return;
+  const auto now = clients_.now();
+  for (auto& x : out.requests)
+    ask(x, now);
+  for (const auto& x : out.waits)
+    ask(x, now);
+}
+
+void resp_connection::ask(pipeline_request& x, time_point now) {
+  const auto& shared = clients_.shared();
+  auto call = resp_call{x.ticket, 0, now};
+  auto what = data_call{std::nullopt, x.in, {}, now + shared.settings.door.deadline};
+  if (x.writes) {
+    if (!writes_)
+      writes_.emplace(shared.environment.sessions->open());
+    const auto request = writes_->begin();
+    call.write_number = request.number;
+    what.what = storage::data_write{
+      request, writes_->answered_below(), std::move(x.what), std::nullopt};
+  } else {
+    auto read = storage::data_read{
+      shared.settings.door.reads, std::move(x.keys), std::move(x.what)};
+    if (x.for_slaves) {
+      read.level = storage::read_level::slave;
+      read.lag_max = shared.settings.door.read_lag_max;
+      what.seen = x.seen;
+      what.older_without_master = true;
+    }
+    what.what = std::move(read);
+  }
+  ++call_count_;
+  clients_.call(*this, call, std::move(what));
+}
+
+// Shards get less time than the door itself has, so that their answers arrive before its
+// deadline.
+void resp_connection::ask(const pipeline_wait& x, time_point now) {
+  TROUPE_ASSERT(!x.written.empty());
+  const auto deadline = duration{clients_.shared().settings.door.deadline};
+  const auto patience = std::min(x.timeout.value_or(deadline), deadline * 9 / 10);
+  waits_[x.ticket] = {x.written.size(), std::numeric_limits<std::uint32_t>::max(), {}};
+  for (const auto& [shard, at] : x.written) {
+    ++call_count_;
+    clients_.call(
+      *this, {x.ticket, 0, now},
+      {shard, slot{}, storage::data_wait{at, x.replica_count, patience}, now + deadline});
+  }
+}
+
+void resp_connection::ask(pipeline_call x) {
+  const auto& environment = clients_.shared().environment;
+  const auto done = [loop = &clients_.loop(), weak = weak_from_this(),
+                     ticket = x.ticket](std::string reply) {
+    loop->post([weak, ticket, reply = std::move(reply)] {
+      if (const auto self = weak.lock())
+        self->called(ticket, reply);
+    });
+  };
+  if (environment.call)
+    environment.call(std::move(x), done);
+  else
+    done(error_reply("ERR this port calls no services"));
+}
+
+void resp_connection::called(std::uint64_t ticket, std::string reply) {
+  if (phase_ == phase::closed)
+    return;
+  auto outcome = data_outcome{};
+  outcome.reply = std::move(reply);
+  auto out = resp_pipeline::output{};
+  pipeline_.ended(ticket, std::move(outcome), out);
+  perform(out);
+  resume();
+}
+
+void resp_connection::settled(
+  const resp_call& call, data_outcome outcome, time_point now) {
+  --call_count_;
+  auto& metrics = clients_.shared().metrics;
+  if (outcome.status != data_status::done)
+    metrics.failures_of(outcome.status).add();
+  const auto wait = waits_.find(call.ticket);
+  if (wait != waits_.end())
+    return settled_wait(wait, std::move(outcome));
+  const auto took = now - call.since;
+  if (call.write_number != 0)
+    writes_->ended(call.write_number);
+  (call.write_number != 0 ? metrics.write_latency : metrics.read_latency).record(took);
+  auto out = resp_pipeline::output{};
+  pipeline_.ended(call.ticket, std::move(outcome), out);
+  perform(out);
+}
+
+// Reports the minimum over all shards. If a shard did not answer, returns its error,
+// because a lower count would be wrong.
+void resp_connection::settled_wait(
+  std::map<std::uint64_t, replication_wait>::iterator which, data_outcome outcome) {
+  auto& wait = which->second;
+  if (outcome.status == data_status::done)
+    wait.least = std::min(wait.least, replica_count(outcome));
+  else
+    wait.failure = std::move(outcome);
+  if (--wait.missing_count > 0)
+    return;
+  auto result = data_outcome{};
+  result.reply = integer_reply(wait.least);
+  if (wait.failure)
+    result = std::move(*wait.failure);
+  const auto ticket = which->first;
+  waits_.erase(which);
+  auto out = resp_pipeline::output{};
+  pipeline_.ended(ticket, std::move(result), out);
+  perform(out);
+}
+
+void resp_connection::resume() {
+  in_settled_ = false;
+  if (phase_ == phase::closed)
+    return leave_if_idle();
+  auto out = resp_pipeline::output{};
+  pipeline_.resume(clients_.facts(), out);
+  perform(out);
+  clients_.wants_turn_end(*this);
+}
+
+void resp_connection::leave() {
+  if (phase_ != phase::open)
+    return;
+  pipeline_.stop();
+  auto out = resp_pipeline::output{};
+  pipeline_.resume(clients_.facts(), out);
+  perform(out);
+  clients_.wants_turn_end(*this);
+}
+
+// -- output
+
+void resp_connection::flush() {
+  in_flushing_ = false;
+  if (phase_ == phase::closed || phase_ == phase::leaving)
+    return;
+  send_replies();
+  if (phase_ == phase::closed)
+    return;
+  const auto unread = stream_.unsent_bytes() + pipeline_.reply_bytes();
+  if (unread > clients_.shared().settings.door.unread_max.bytes) {
+    clients_.too_slow(pipeline_.client(), unread);
+    return close();
+  }
+  if (done())
+    say_goodbye();
+  watch_command();
+  read_on();
+}
+
+// Takes replies from the pipeline only when the socket has accepted all earlier ones:
+// what stays in the pipeline counts towards its limit. One system call sends many replies.
+void resp_connection::send_replies() {
+  while (pipeline_.has_replies() && stream_.unsent_bytes() == 0) {
+    pipeline_.take_replies(output_);
+    clients_.shared().metrics.sent_bytes.add(output_.size());
+    if (!stream_.send(output_, {}))
+      return close();
+    output_.clear();
+    if (output_.capacity() > kept_output_bytes)
+      output_.shrink_to_fit();
+    auto out = resp_pipeline::output{};
+    pipeline_.resume(clients_.facts(), out);
+    perform(out);
+  }
+}
+
+// Only one timer runs, however many commands arrive in parts.
+void resp_connection::watch_command() {
+  const auto command
+    = phase_ == phase::open ? pipeline_.unfinished_command() : std::nullopt;
+  if (!command && !watch_.late_at())
+    return;
+  const auto now = clients_.now();
+  watch_.sees(command, now);
+  if (command && !std::exchange(reminder_due_, true))
+    remind(*watch_.late_at() - now, &resp_connection::look_at_command);
+}
+
+void resp_connection::remind(duration delay, void (resp_connection::*what)()) {
+  if (phase_ == phase::closed)
+    return;
+  timer_.expires_after(delay);
+  timer_.async_wait([what, weak = weak_from_this()](boost::system::error_code code) {
+    if (const auto self = weak.lock(); self && !code)
+      ((*self).*what)();
+  });
+}
+
+void resp_connection::look_at_command() {
+  reminder_due_ = false;
+  if (phase_ != phase::open)
+    return;
+  const auto now = clients_.now();
+  // The rest of the command may have arrived since the last turn ended.
+  watch_.sees(pipeline_.unfinished_command(), now);
+  if (const auto late_at = watch_.late_at(); late_at && now >= *late_at) {
+    pipeline_.give_up_command();
+    clients_.gave_up_command(pipeline_.client());
+  }
+  clients_.wants_turn_end(*this); // Schedules the next check.
+}
+
+// A client that has shut down its side still gets all replies.
+bool resp_connection::done() const {
+  if (stream_.unsent_bytes() > 0 || pipeline_.has_replies())
+    return false;
+  return pipeline_.finished()
+         || (phase_ == phase::half_closed && pipeline_.in_flight_count() == 0);
+}
+
+void resp_connection::say_goodbye() {
+  if (phase_ == phase::half_closed)
+    return close();
+  phase_ = phase::leaving;
+  stream_.end_output();
+  remind(goodbye, &resp_connection::expired);
+}
+
+// -- the end
+
+void resp_connection::expired() { close(); }
+
+void resp_connection::close() {
+  if (phase_ == phase::closed)
+    return;
+  phase_ = phase::closed;
+  stream_.close();
+  timer_.cancel(); // Its handler would keep our memory until then.
+  leave_if_idle();
+}
+
+void resp_connection::leave_if_idle() {
+  if (call_count_ > 0)
+    return;
+  if (writes_)
+    clients_.shared().environment.sessions->close(writes_->client());
+  clients_.forget(*this);
+}
+
+} // namespace troupe::router

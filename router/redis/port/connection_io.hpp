@@ -1,0 +1,128 @@
+/// One connection to the RESP door: its socket, its pipeline of commands, and their calls
+/// to shards.
+///
+/// Runs on the loop of the door. When a client quits, breaks the protocol or shuts down
+/// its side of the connection, it still gets all replies. Then the door shuts down its
+/// own side, and discards further input for a while before it closes the socket: closing
+/// at once could destroy the last reply on its way. If the client is gone while calls are
+/// under way, the object lives until they have ended, because they belong to its write
+/// session.
+#pragma once
+
+#include "actors/net/socket_stream_io.hpp"
+#include "router/data/calls.hpp"
+#include "router/data/sessions.hpp"
+#include "router/redis/port/command_watch.hpp"
+#include "router/redis/port/pipeline.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include <boost/asio/ip/tcp.hpp>
+#include <boost/asio/steady_timer.hpp>
+
+namespace troupe::router {
+
+class resp_clients;
+struct resp_call;
+
+class resp_connection final : public socket_stream_owner,
+                              public std::enable_shared_from_this<resp_connection> {
+public:
+  resp_connection(
+    resp_clients& clients, std::uint64_t id, std::string peer, bool readonly);
+
+  /// Takes over the socket, and starts reading. Call it once.
+  void start(boost::asio::ip::tcp::socket socket);
+
+  /// Reports the outcome of a call. Call `resume` after the last of several.
+  void settled(const resp_call& call, data_outcome outcome, time_point now);
+  void resume();
+
+  /// Sends the replies that are ready, and reads from the socket if the pipeline allows
+  /// it.
+  void flush();
+
+  void close();
+
+  /// Closes the connection when its commands are answered, including one that has arrived
+  /// in part.
+  void leave();
+
+  /// Return whether the connection was not yet in the list of that name in
+  /// `resp_clients`, and note that it is now.
+  [[nodiscard]] bool enter_flushing() { return !std::exchange(in_flushing_, true); }
+  [[nodiscard]] bool enter_settled() { return !std::exchange(in_settled_, true); }
+
+private:
+  /// A WAIT that several shards must answer.
+  struct replication_wait {
+    std::size_t missing_count = 0;
+    std::uint32_t least = 0;
+    std::optional<data_outcome> failure;
+  };
+
+  void readable() override;
+  void output_moved() override { flush(); }
+  void broken() override { close(); }
+
+  [[nodiscard]] bool wants_input() const;
+  void received(std::string_view bytes);
+  void input_ended();
+
+  void perform(resp_pipeline::output& out);
+  void ask(pipeline_request& x, time_point now);
+  void ask(const pipeline_wait& x, time_point now);
+  void ask(pipeline_call x);
+  void called(std::uint64_t ticket, std::string reply);
+  void settled_wait(
+    std::map<std::uint64_t, replication_wait>::iterator which, data_outcome outcome);
+
+  /// Moves replies to the socket until it accepts no more or none are left.
+  void send_replies();
+  [[nodiscard]] bool done() const;
+  void say_goodbye();
+  void watch_command();
+  void read_on();
+
+  /// Calls `what` after `delay`, unless the connection is closed by then. Replaces the
+  /// call that is scheduled.
+  void remind(duration delay, void (resp_connection::*what)());
+
+  /// Closes the connection if a command is unfinished for too long.
+  void look_at_command();
+
+  /// Closes the connection after the time for its last reply.
+  void expired();
+
+  void leave_if_idle();
+
+  resp_clients& clients_;
+  socket_stream stream_;
+  resp_pipeline pipeline_;
+  std::string output_; // For `send_replies`; a member to reuse its memory.
+  std::optional<write_session> writes_;             // None before the first write.
+  std::map<std::uint64_t, replication_wait> waits_; // By ticket.
+  std::size_t call_count_ = 0;                      // Under way.
+
+  enum class phase : std::uint8_t {
+    open,
+    half_closed, // The client has shut down its side.
+    leaving,     // All replies are sent, and our side is shut down.
+    closed,
+  };
+  phase phase_ = phase::open;
+  command_watch watch_;
+  boost::asio::steady_timer timer_; // For `remind`.
+  bool reminder_due_ = false;       // `look_at_command` is scheduled.
+  bool in_flushing_ = false;
+  bool in_settled_ = false;
+};
+
+} // namespace troupe::router

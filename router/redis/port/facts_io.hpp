@@ -1,0 +1,52 @@
+/// Facts about the node and the cluster that commands report.
+#pragma once
+
+#include "router/data/messages.hpp"
+#include "router/redis/port/port_commands.hpp"
+#include "router/redis/port/port_io.hpp"
+#include "router/redis/port/resp_metrics.hpp"
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+
+namespace troupe::router {
+
+/// What all parts of a door use, on all its loops.
+struct resp_shared {
+  resp_shared(const resp_door_settings& given, resp_environment below)
+      : settings{given}, environment{std::move(below)}, metrics{*environment.metrics},
+        started{environment.clock->now()} {}
+
+  const resp_door_settings settings;
+  const resp_environment environment;
+  resp_metrics metrics;
+  const time_point started;
+  std::uint16_t port = 0; ///< Set before the door starts.
+  std::atomic<std::size_t> client_count = 0;
+  std::atomic<std::uint64_t> last_client_id = 0;
+};
+
+/// The facts; refreshed when they are read.
+class resp_facts {
+public:
+  explicit resp_facts(const resp_shared& shared);
+
+  void snapshot_is(const data_snapshot_ptr& now);
+
+  /// Valid until the next call.
+  [[nodiscard]] door_environment at(time_point now);
+
+private:
+  void refresh(time_point now);
+
+  const resp_shared& shared_;
+  data_snapshot_ptr snapshot_;
+  std::optional<cluster_view> view_; // Of the snapshot.
+  door_facts facts_;
+  time_point refreshed_ = time_point::min();
+  time_point memory_due_ = time_point::min();
+};
+
+} // namespace troupe::router

@@ -1,0 +1,57 @@
+/// Passes events from actors to the loop of the RESP door: answers, broken links to
+/// nodes, and new maps.
+///
+/// Actors add events from any thread, without waiting. The door takes all of
+/// them at once, and is woken only for the first one since it last did so. Replicas keep
+/// the mailbox until they have answered, which may be after the end of the door; after
+/// `close` it ignores events. The number of events is bounded by the requests of the
+/// door.
+#pragma once
+
+#include "router/data/board.hpp"
+#include "router/data/messages.hpp"
+
+#include <functional>
+#include <mutex>
+#include <vector>
+
+namespace troupe::router {
+
+class resp_mailbox final : public data_sink, public data_watcher {
+public:
+  struct content {
+    std::vector<std::vector<storage::data_answer>> answers; ///< Each of one shard.
+    std::vector<node_id> lost;
+    bool changed = false; ///< The board has a new snapshot.
+
+    [[nodiscard]] bool empty() const {
+      return answers.empty() && lost.empty() && !changed;
+    }
+    void clear();
+  };
+
+  /// `wake` is called from any thread. It must make the door call `take_all` soon, on its
+  /// loop.
+  explicit resp_mailbox(std::function<void()> wake) : wake_{std::move(wake)} {}
+
+  void take(shard_id from, std::vector<storage::data_answer> answers) override;
+  void lost(const node_id& node) override;
+  void changed(const data_snapshot_ptr& now) override;
+
+  /// Swaps the events with `emptied`, whose memory is reused.
+  /// @pre `emptied` is empty.
+  void take_all(content& emptied);
+
+  /// Once this returns, `wake` is not called any more.
+  void close();
+
+private:
+  template <class Put>
+  void put(Put how);
+
+  std::mutex mutex_; // Guards all members below.
+  content content_;
+  std::function<void()> wake_; // Null once closed.
+};
+
+} // namespace troupe::router

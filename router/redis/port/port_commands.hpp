@@ -1,0 +1,84 @@
+/// Commands that the door answers without a shard: about the connection, the cluster and
+/// the node.
+#pragma once
+
+#include "actors/access/rights.hpp"
+#include "actors/base/error.hpp"
+#include "router/data/seen_records.hpp"
+#include "router/redis/commands/command_table.hpp"
+#include "router/redis/commands/data_command.hpp"
+#include "router/redis/port/cluster_view.hpp"
+#include "router/redis/port/info.hpp"
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace troupe::router {
+
+/// The state of a connection that its own commands set and read.
+struct client_state {
+  std::uint64_t id = 0; ///< Unique within an incarnation of the node.
+  std::string peer;     ///< "host:port"
+  std::string name;     ///< Empty if the client has set none.
+  std::string library;  ///< CLIENT SETINFO LIB-NAME
+  std::string library_version;
+  bool readonly = false; ///< The client has sent READONLY: slaves may answer its reads.
+  /// The client has asked for the cluster's map, so it can find masters itself.
+  bool asked_for_map = false;
+  /// Its role is `none` until it has named a key.
+  actors::client_identity who{};
+  std::string key;              ///< Checked again when it may have become invalid.
+  std::uint64_t checked_at = 0; ///< See `door_environment::key_version`.
+};
+
+/// Returns whose key or token `text` is. Fails with ec::unauthorized.
+using key_check = std::function<expected<actors::client_identity>(
+  std::string_view text, std::string_view peer)>;
+
+/// The reply to a read, and the newest record that it may show.
+struct near_reply {
+  std::string reply;
+  seen_record shows;
+};
+
+/// Reads rows without a message to their shard, if its replica lives on the loop of the
+/// port.
+class near_rows {
+public:
+  near_rows() = default;
+  near_rows(const near_rows&) = delete;
+  near_rows& operator=(const near_rows&) = delete;
+
+  /// Returns the reply to a read, or none if the shard must be asked. With `seen`, a slave
+  /// may answer, if it shows at least these records.
+  /// @pre the keys of `what` are in the slot `in`.
+  [[nodiscard]] virtual std::optional<near_reply>
+  read(const data_command& what, slot in, const seen_records* seen) const = 0;
+
+protected:
+  ~near_rows() = default;
+};
+
+/// What the commands report. Valid during the call only.
+struct door_environment {
+  const cluster_view& cluster;
+  const door_facts& facts;
+  const near_rows* rows = nullptr; ///< May be null.
+  const key_check* keys = nullptr; ///< Null: clients need no key.
+  std::uint64_t key_version = 0;   ///< Changes when keys or rights may have changed.
+};
+
+/// Returns the error for a client whose key does not permit the command; else nothing.
+[[nodiscard]] std::string
+refusal_of(const command_spec& spec, client_state& client, const door_environment& in);
+
+/// Returns the reply in RESP2.
+/// @pre `spec` is the command of `request`. It is not a data command, WAIT or QUIT.
+[[nodiscard]] std::string answer_at_door(
+  const command_spec& spec, request_arguments request, client_state& client,
+  const door_environment& in);
+
+} // namespace troupe::router

@@ -1,0 +1,84 @@
+#include "router/redis/port/port_config.hpp"
+
+#include <algorithm>
+
+namespace troupe::router {
+
+using namespace std::chrono_literals;
+
+const std::vector<config_key>& resp_door_config::keys() {
+  using c = resp_door_config;
+  using storage::read_level;
+  constexpr auto key = config_section<c>{"resp"};
+  static const auto result = std::vector{
+    key(
+      "listen", &c::listen,
+      "Address and port on which Redis clients connect. The default accepts connections "
+      "from this machine only.")
+      .with_flag("--resp"),
+    key(
+      "advertise", &c::advertise,
+      "The address that clients on other machines dial, when it differs from resp.listen. "
+      "Empty means the same."),
+    key(
+      "slave_port_offset", &c::slave_port_offset, {0, 65'535},
+      "Lists the slaves of all shards in CLUSTER SLOTS, SHARDS and NODES, for clients that "
+      "read from slaves. Because a node is the master of some shards and has slaves of "
+      "others, it is listed a second time as a slave, with a port of its own: that of "
+      "resp.listen (and of resp.advertise) plus this number. Connections to that port begin "
+      "with READONLY. Set it alike on all nodes. 0 lists no slaves, and opens no such port."),
+    key(
+      "deadline", &c::deadline, {100ms, 10min},
+      "Time limit for executing a command. Longer waits for longer failovers; shorter "
+      "frees clients sooner.")
+      .with_alias("door.deadline"),
+    key(
+      "command_deadline", &c::command_deadline, {100ms, 24h},
+      "Time limit for receiving a command, from its first byte to its last, and for the "
+      "login of a client that needs a key. After it, the client receives an error and is "
+      "disconnected. Longer lets slow clients send larger values; shorter frees the memory "
+      "of incomplete commands sooner.")
+      .with_alias("door.command_deadline"),
+    key
+      .choice(
+        "reads", &c::reads, {read_level::lease, read_level::master},
+        "How a master makes sure that a read is not stale. lease relies on the lease that "
+        "its slaves grant (storage.lease): it costs nothing, and is correct while the clock "
+        "rates of the nodes differ by less than storage.drift_percent. master asks a "
+        "majority each time: it does not depend on clocks, and costs a round trip.")
+      .with_alias("door.reads"),
+    key(
+      "read_lag_max", &c::read_lag_max, {0ms, 24h},
+      "How old the answers to clients that have sent READONLY may be. A slave that is "
+      "further behind does not answer them; another slave or the master does. Only while no "
+      "master can be reached, slaves answer however old their data is. Shorter than four "
+      "times storage.beat sends all reads to the master.")
+      .with_alias("door.read_lag_max"),
+    key(
+      "clients_max", &c::clients_max, {1, 1'000'000},
+      "Largest number of connections. Further clients receive an error and are "
+      "disconnected. Each connection costs a few KiB.")
+      .with_alias("door.clients_max"),
+    key(
+      "unread_max", &c::unread_max, {kib(64), gib(64)},
+      "Size of the unread replies after which a client is disconnected. It bounds the "
+      "memory that a client can cost by sending commands without reading their replies.")
+      .with_alias("door.unread_max"),
+    key(
+      "keepalive", &c::keepalive, {1s, 24h},
+      "Idle time after which TCP probes the client's machine. After three more such "
+      "periods without an answer the connection is closed.")
+      .with_alias("door.keepalive")};
+  return result;
+}
+
+error resp_door_config::validate() const {
+  constexpr auto port_max = std::uint32_t{65'535};
+  const auto port = std::max(listen.port, advertise.port);
+  return first_error(
+    {check_ranges(keys(), *this),
+     check_range(
+       "resp.slave_port_offset", slave_port_offset, std::uint32_t{0}, port_max - port)});
+}
+
+} // namespace troupe::router

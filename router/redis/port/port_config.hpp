@@ -1,0 +1,47 @@
+/// Settings of the RESP port. `keys()` describes them; comments here add details of the
+/// implementation.
+#pragma once
+
+#include "actors/base/address.hpp"
+#include "actors/base/config.hpp"
+#include "actors/base/config_key.hpp"
+#include "actors/base/error.hpp"
+#include "storage/model/requests.hpp"
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <vector>
+
+namespace troupe::router {
+
+struct resp_door_config {
+  actors::address listen{"127.0.0.1", 6400};
+  actors::address advertise{};
+  std::uint32_t slave_port_offset = 0;
+  std::chrono::milliseconds deadline{5'000};
+
+  /// Does not include time in which the port does not read from the client.
+  std::chrono::milliseconds command_deadline{60'000};
+
+  storage::read_level reads = storage::read_level::lease;
+
+  /// Longer than a failover, so that slaves answer during one.
+  std::chrono::milliseconds read_lag_max{5'000};
+
+  std::size_t clients_max = 10'000;
+
+  /// Above `resp.output_max`, a client's further commands are not executed. This limit
+  /// concerns the replies to commands that were in progress by then.
+  byte_size unread_max = mib(64);
+
+  std::chrono::milliseconds keepalive{60'000};
+
+  /// The settings with their descriptions and ranges.
+  [[nodiscard]] static const std::vector<config_key>& keys();
+
+  /// Returns none, or ec::invalid_config naming the key, the value and the allowed range.
+  [[nodiscard]] error validate() const;
+};
+
+} // namespace troupe::router

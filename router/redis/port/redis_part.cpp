@@ -1,0 +1,336 @@
+#include "actors/base/letter_case.hpp"
+#include "actors/engine/asio_loop.hpp"
+#include "actors/parts/rights_of.hpp"
+#include "actors/parts/view.hpp"
+#include "cluster/keys/client_keys.hpp"
+#include "router/calls/external_calls_actor.hpp"
+#include "router/data/data_client_actor.hpp"
+#include "router/data/data_router_actor.hpp"
+#include "router/http/client_certificates_io.hpp"
+#include "router/http/client_tls_config.hpp"
+#include "router/redis/commands/command_rights.hpp"
+#include "router/redis/commands/data_command.hpp"
+#include "router/redis/commands/string_evaluator.hpp"
+#include "router/redis/port/admin.pb.h"
+#include "router/redis/port/parts.hpp"
+#include "router/redis/port/port_io.hpp"
+#include "router/redis/protocol/read_reply.hpp"
+#include "router/redis/protocol/reply.hpp"
+#include "storage/model/key_slot.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <variant>
+
+#include <caf/send.hpp>
+
+namespace troupe::router {
+
+namespace {
+
+using namespace std::chrono_literals;
+using parts::tone;
+
+// -- evaluator and port
+
+void prepare_redis(parts::environment& in) {
+  const auto& limits = in.config_of<resp_limits>();
+  const string_evaluator* evaluator = in.make<string_evaluator>(string_evaluator_config{
+    .value_max = limits.bulk_max,
+    .reply_max = limits.request_max,
+    .hash_fields_max = limits.hash_fields_max,
+    .hash_seed = in.random()});
+  in.board->put(evaluator);
+  in.board->put(static_cast<const storage::evaluator*>(evaluator));
+}
+
+class resp_port final : public parts::port {
+public:
+  explicit resp_port(std::unique_ptr<resp_door> door) : door_{std::move(door)} {}
+  void drain(duration deadline, std::function<void()> done) override {
+    door_->drain(deadline, std::move(done));
+  }
+
+private:
+  std::unique_ptr<resp_door> door_;
+};
+
+/// The reply in RESP2. An error begins with its code in upper case, as those of Redis do.
+std::string service_reply(const external_answer& x) {
+  if (!x.why)
+    return bulk_reply(x.content);
+  auto code = code_of(x.why) == ec::app_failed ? subject_of(x.why)
+                                               : std::string{to_string(code_of(x.why))};
+  std::ranges::replace(code, ' ', '_');
+  return error_reply(
+    upper_case(code) + " " + troupe::sentence_of(x.why) + " (trace " + to_string(x.trace)
+    + ")");
+}
+
+void call_service(
+  const parts::environment& in, pipeline_call x,
+  const std::function<void(std::string)>& done) {
+  const auto calls = in.board->get<external_calls_actor>();
+  if (!calls) {
+    done(error_reply("TRYAGAIN this node is not ready"));
+    return;
+  }
+  caf::anon_send(
+    calls, external_order{
+             {.service = std::move(x.service),
+              .method = std::move(x.method),
+              .content = std::move(x.json),
+              .who = std::move(x.who)},
+             [done](const external_answer& answer) { done(service_reply(answer)); }});
+}
+
+key_check check_for(const parts::environment& in) {
+  auto gate = in.board->get<std::shared_ptr<cluster::client_gate>>();
+  if (!gate)
+    return {};
+  const auto is_private
+    = cluster::is_loopback(in.config_of<resp_door_config>().listen.host)
+      || !in.config_of<client_tls_config>().certificates.empty();
+  return
+    [gate = std::move(gate), is_private, board = in.board](
+      std::string_view text, std::string_view peer) -> expected<actors::client_identity> {
+      auto proof = gate->admit(text, is_private, peer);
+      if (!proof)
+        return std::move(proof.error());
+      auto rights = parts::rights_of(proof->name, board);
+      return actors::client_identity{
+        proof->role, std::move(proof->name), std::move(rights)};
+    };
+}
+
+/// Changes when a key may have become invalid, or rights have changed.
+std::uint64_t version_of_keys(const parts::board& board) {
+  return board.get<std::shared_ptr<cluster::client_gate>>()->version()
+         + board.get<std::shared_ptr<actors::rights_book>>()->version();
+}
+
+std::vector<actors::event_loop*> further_data_loops(const actors::event_loops& loops) {
+  auto result = std::vector<actors::event_loop*>{};
+  for (std::size_t i = 1; i < loops.data_count(); ++i)
+    result.push_back(&loops.of_data(i));
+  return result;
+}
+
+expected<std::unique_ptr<parts::port>> open_port(parts::environment& in) {
+  if (in.board->get<cluster::member>().endpoints.resp.empty())
+    return {nullptr}; // The node does not have the role `access`.
+  auto certificates = client_certificates(in);
+  if (!certificates)
+    return certificates.error();
+  const auto& door = in.config_of<resp_door_config>();
+  auto pipeline = in.config_of<resp_pipeline_config>();
+  pipeline.limits = in.config_of<resp_limits>();
+  auto opened = resp_door::open(
+    door.listen, {door, pipeline, in.config_of<data_calls_config>()},
+    {.loop = &in.loops->of_node(),
+     .more_loops = further_data_loops(*in.loops),
+     .clock = in.context.clock,
+     .board = in.board->get<data_board*>(),
+     .sessions = in.board->get<session_book*>(),
+     .evaluator = in.board->get<const string_evaluator*>(),
+     .metrics = in.context.metrics,
+     // Without a data router the node forwards nothing, because its map has no other
+     // nodes.
+     .forward_to =
+       [&in](forward x) {
+         if (const auto router = in.board->get<data_router_actor>())
+           caf::anon_send(router, std::move(x));
+       },
+     .call =
+       [&in](pipeline_call x, const std::function<void(std::string)>& done) {
+         call_service(in, std::move(x), done);
+       },
+     .keys = check_for(in),
+     .key_version = [&in] { return version_of_keys(*in.board); },
+     .certificates = std::move(*certificates),
+     .log = in.context.log,
+     .version = in.board->get<parts::program>().version,
+     .seed = in.random()});
+  if (!opened)
+    return opened.error();
+  return {std::make_unique<resp_port>(std::move(*opened))};
+}
+
+// -- questions
+
+// Long enough for an election.
+constexpr auto data_deadline = duration{5s};
+
+using execute_answer = parts::answer<v1::DataCommand>;
+
+void reply_with(const execute_answer& to, std::string resp) {
+  auto reply = v1::DataCommand::Reply{};
+  reply.set_resp(std::move(resp));
+  to(std::move(reply));
+}
+
+template <class Request>
+void ask_shard(const parts::asked& in, Request request, const execute_answer& to) {
+  const auto client = in.node->board->get<data_client_actor>();
+  if (!client) {
+    to.fail(fail(
+      ec::wrong_state, "this node has not joined its cluster yet; try again when its "
+                       "status is ready"));
+    return;
+  }
+  request.time_left = data_deadline;
+  // The client enforces the deadline. This longer one only matters if the client ends.
+  in.self->request(client, 2 * data_deadline, std::move(request))
+    .then([to](const data_reply& x) { reply_with(to, x.reply); }, to.failed());
+}
+
+void execute(const parts::asked& in, const v1::DataCommand& x, const execute_answer& to) {
+  if (x.words().empty()) {
+    reply_with(to, error_reply("ERR no command"));
+    return;
+  }
+  const auto words = std::vector<std::string_view>{x.words().begin(), x.words().end()};
+  const auto found = look_up_command(words);
+  if (found.spec == nullptr || !found.spec->is_data()) {
+    reply_with(
+      to,
+      error_reply(
+        found.spec == nullptr ? found.trouble
+                              : "ERR '" + x.words(0) + "' does not read or write data"));
+    return;
+  }
+  const auto parsed = parse_data_command(*found.spec, words);
+  if (const auto* wrong = std::get_if<command_syntax_error>(&parsed)) {
+    reply_with(to, error_reply(wrong->text));
+    return;
+  }
+  const auto& command = std::get<data_command>(parsed);
+  if (const auto refusal = refusal_of(command, parts::rights_of(in.who, in.node->board));
+      !refusal.empty()) {
+    reply_with(to, refusal);
+    return;
+  }
+  const auto in_slot = common_slot(command);
+  if (!in_slot) {
+    reply_with(to, error_reply("CROSSSLOT Keys in request don't hash to the same slot"));
+    return;
+  }
+  if (is_write(found.spec->id)) {
+    auto request = data_write_request{};
+    request.in = *in_slot;
+    request.what = encode(command);
+    ask_shard(in, std::move(request), to);
+    return;
+  }
+  auto request = data_read_request{};
+  request.in = *in_slot;
+  request.what = encode(command);
+  command.for_each_key([&](std::string_view key) { request.keys.emplace_back(key); });
+  ask_shard(in, std::move(request), to);
+}
+
+// -- output for people
+
+/// Makes a Redis command from a shell command, which has the same name and arguments.
+template <const char* Name>
+expected<v1::DataCommand> ask_data(const parts::invocation& call) {
+  auto result = v1::DataCommand{};
+  result.add_words(Name);
+  for (const auto& word : call.arguments)
+    result.add_words(word);
+  return result;
+}
+
+error error_in(std::string_view line) {
+  const auto word = line.substr(0, line.find(' '));
+  const auto code = word == "CLUSTERDOWN" ? ec::unreachable
+                    : word == "TRYAGAIN"  ? ec::busy
+                    : word == "UNKNOWN"   ? ec::deadline_exceeded
+                    : word == "NOPERM"    ? ec::unauthorized
+                                          : ec::invalid_argument;
+  return fail(code, std::string{line});
+}
+
+/// Converts a scalar to JSON.
+std::string json_of(const resp_scalar& x) {
+  if (const auto* text = std::get_if<std::string>(&x))
+    return parts::json_text(*text);
+  if (const auto* number = std::get_if<std::int64_t>(&x))
+    return std::to_string(*number);
+  if (const auto* trouble = std::get_if<resp_error>(&x))
+    return parts::json_text(trouble->text);
+  return "null";
+}
+
+parts::table_cell cell_of(const resp_scalar& x) {
+  if (const auto* text = std::get_if<std::string>(&x))
+    return {*text};
+  const auto json = json_of(x);
+  return json == "null" ? parts::table_cell{"(nil)", tone::faint}
+                        : parts::table_cell{json};
+}
+
+expected<parts::shown>
+view_data(const v1::DataCommand::Reply& x, const parts::invocation&) {
+  const auto reply = read_reply(x.resp());
+  if (!reply)
+    return fail(ec::malformed, "the node's reply is not valid RESP");
+  auto text = parts::text_table{{{}}, {}, "(empty)"};
+  if (const auto* array = std::get_if<resp_array>(&*reply)) {
+    auto json = std::string{"["};
+    for (const auto& element : *array) {
+      json += (json.size() > 1 ? "," : "") + json_of(element);
+      text.rows.push_back({cell_of(element)});
+    }
+    return parts::shown{json + "]", std::move(text)};
+  }
+  const auto& scalar = std::get<resp_scalar>(*reply);
+  if (const auto* trouble = std::get_if<resp_error>(&scalar))
+    return error_in(trouble->text);
+  text.rows.push_back({cell_of(scalar)});
+  return parts::shown{json_of(scalar), std::move(text)};
+}
+
+constexpr char get_word[] = "get";
+constexpr char set_word[] = "set";
+constexpr char del_word[] = "del";
+
+std::vector<parts::command> commands() {
+  using parts::command_effect;
+  return {
+    {.name = get_word,
+     .parameters = {{"KEY", "data", true}},
+     .about = "read a key",
+     .details = "Reads from the master of the key's shard, as a Redis client would.",
+     .run = parts::showing(ask_data<get_word>, view_data)},
+    {.name = set_word,
+     .parameters = {{"KEY", "data", true}, {"VALUE", "data", true}},
+     .about = "write a key",
+     .details = "Answers when the write is as durable as storage.ack demands.",
+     .effect = command_effect::cluster,
+     .run = parts::showing(ask_data<set_word>, view_data)},
+    {.name = del_word,
+     .parameters = {{"KEY", "data", true}},
+     .about = "delete a key, and show how many keys there were",
+     .effect = command_effect::cluster,
+     .run = parts::showing(ask_data<del_word>, view_data)},
+  };
+}
+
+} // namespace
+
+parts::part redis_part() {
+  return {
+    .name = "redis",
+    .stage = parts::part_stage::member,
+    .needs = {"data"},
+    .config
+    = {schema_of<resp_door_config>(), schema_of<resp_pipeline_config>(), schema_of<resp_limits>()},
+    .prepare = prepare_redis,
+    .open_port = open_port,
+    .questions = {parts::using_services(parts::answering(execute))},
+    .commands = commands(),
+  };
+}
+
+} // namespace troupe::router

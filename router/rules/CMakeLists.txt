@@ -1,0 +1,22 @@
+troupe_library(NAME router_rules
+  SOURCES
+    app_mode.cpp
+    app_rule.cpp
+    authorizations.cpp
+    call_filter.cpp
+    call_settings.cpp
+    call_statistics.cpp
+    caller_routes.cpp
+    choice_table.cpp
+    choose.cpp
+    cluster_mode.cpp
+    condition.cpp
+    explanation.cpp
+    glob.cpp
+    lua_script.cpp
+    prefix_index.cpp
+    rule.cpp
+    rule_check.cpp
+    term_logic.cpp
+  COLD rule_file.cpp
+  DEPS troupe::registry troupe::router_balance Lua::lua)

@@ -1,0 +1,94 @@
+/// How the calls of a method are made, and how people change this while the cluster runs.
+///
+/// All nodes apply the changes. They are the text of an entry in the catalog, with a line for
+/// each service or method:
+///
+///     hello.Greeter balancer=p2c deadline=300ms
+///     hello.Greeter.Greet retries=0
+///
+/// What is set for a method comes before what is set for its service, and this before the
+/// configuration of the calling node.
+#pragma once
+
+#include "actors/base/error.hpp"
+#include "router/rules/cluster_mode.hpp"
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace troupe::router {
+
+struct call_settings {
+  /// Time from the call to its answer or failure.
+  std::chrono::milliseconds deadline{1'000};
+  cluster_mode mode = cluster_mode::failover;
+  std::string app_mode{};          ///< The name of a mode of the app.
+  std::uint32_t retry_count = 2;   ///< Attempts after the first.
+  std::uint32_t fork_count = 2;    ///< Providers that a call with `forking` asks.
+  std::string balancer = "random"; ///< A name that `find_balancer` knows.
+  /// The field of the request that `consistent_hash` keeps together; empty: all that are
+  /// routable.
+  std::string hash_field{};
+  /// In the order in which providers apply them. A provider refuses calls whose filter it
+  /// does not know.
+  std::vector<std::string> filters{};
+
+  // Limits; 0: none. All count for each method separately.
+  std::uint32_t caller_calls_max = 0;   ///< In progress, of one calling node.
+  std::uint32_t provider_calls_max = 0; ///< In progress, at one provider.
+  std::uint32_t consumer_nodes_max = 0; ///< That use one provider.
+};
+
+/// One line for people: "deadline 300 ms, failover with 2 retries".
+[[nodiscard]] std::string describe(const call_settings& x);
+
+/// The settings of one service.
+struct service_settings {
+  call_settings all{};
+  std::map<std::string, call_settings, std::less<>> methods{}; ///< Exceptions.
+
+  [[nodiscard]] const call_settings& of(std::string_view method) const {
+    if (methods.empty())
+      return all;
+    const auto found = methods.find(method);
+    return found == methods.end() ? all : found->second;
+  }
+};
+
+/// What people have set.
+class settings_changes {
+public:
+  /// The name of the entry in the catalog.
+  static constexpr auto document = std::string_view{"service"};
+
+  /// Fails with ec::invalid_argument, naming the line. Accepts names and values that this
+  /// program does not know, because nodes with another program may. `of` ignores them.
+  [[nodiscard]] static expected<settings_changes> parse(std::string_view text);
+
+  [[nodiscard]] std::string text() const;
+
+  /// Changes a setting.
+  /// @param target A service, written `group/interface:version`, or service.method.
+  /// @param assignment `name=value`
+  /// Fails with ec::invalid_argument.
+  [[nodiscard]] error set(const std::string& target, std::string_view assignment);
+
+  /// Removes a setting, or all of `target` if `name` is empty. Fails with ec::not_found.
+  [[nodiscard]] error unset(const std::string& target, const std::string& name);
+
+  /// @param defaults What applies where nobody has set anything.
+  [[nodiscard]] service_settings
+  of(const std::string& service, const call_settings& defaults) const;
+
+private:
+  using values = std::map<std::string, std::string>; // By name.
+
+  std::map<std::string, values> all_; // By target.
+};
+
+} // namespace troupe::router

@@ -1,0 +1,118 @@
+/// What a caller has worked out about the routes of one service.
+///
+/// Most of a rule depends only on the caller and the method. That part is applied once for
+/// each method. What is left for each call are conditions on fields of the request. For each
+/// combination of their results there is a *lane*, a prepared list of providers.
+///
+/// Each caller owns one. Not thread-safe.
+/// Cost: independent of the number of providers. Rules on fields are found by how their values
+/// begin or end (`request.user=ann,vip-*,*@example.org`), and so cost nothing for other requests.
+/// Only patterns such as `*x*` are tried for each call. Scripts, and rules of apps, run for each
+/// call and provider.
+#pragma once
+
+#include "router/balance/balancer.hpp"
+#include "router/rules/call_facts.hpp"
+#include "router/rules/choice_table.hpp"
+#include "router/rules/condition.hpp"
+#include "router/rules/explanation.hpp"
+#include "router/rules/lua_script.hpp"
+#include "router/rules/prefix_index.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace troupe::router {
+
+struct lane {
+  /// The providers that all rules keep; null if a rule blocks the calls.
+  std::shared_ptr<const target_list> preferred;
+  /// Those that the rules with `force` keep: used when the preferred ones fail.
+  std::shared_ptr<const target_list> allowed;
+  const routing_rule* blocked_by = nullptr;
+  balance_memory memory{};
+};
+
+class caller_routes {
+public:
+  explicit caller_routes(call_side who) : who_{std::move(who)} {}
+
+  [[nodiscard]] const call_side& who() const { return who_; }
+
+  struct route {
+    balancer how;
+    lane* where;
+  };
+
+  /// The result is valid until the next call. `steps` may be null; otherwise the rules are
+  /// applied anew and tell what they do.
+  [[nodiscard]] route find(
+    const std::shared_ptr<const choice_table>& table, const call_facts& call,
+    explanation* steps);
+
+private:
+  using bits = std::vector<std::uint64_t>; // [rule / 64] >> rule % 64
+
+  // Whether a rule applies to a call depends on these terms, each on a field of the request.
+  struct open_term {
+    const condition_term* term;
+    std::size_t field; // Index in `fields`.
+  };
+
+  struct open_rule {
+    const routing_rule* rule;
+    std::vector<open_term> terms; // Empty: applies to all calls of the method.
+    /// Is false for the method or caller. Such rules are only kept to be explained.
+    const condition_term* never;
+    std::unique_ptr<lua_script> script;
+  };
+
+  // Finds the rules for which the value of a field matters.
+  struct field_index {
+    prefix_index begins; // By the beginnings of values.
+    prefix_index ends;   // By the ends, backwards.
+  };
+
+  struct method_plan {
+    balancer how = nullptr;
+    std::vector<open_rule> rules;
+    std::vector<std::string> fields; // Names that the terms use.
+    bool has_scripts = false;        // Or rules of apps.
+    std::map<bits, lane> lanes;      // By which rules apply.
+
+    bits usual;                       // The rules that apply if no index finds them.
+    std::vector<field_index> indexes; // For each of `fields`.
+
+    /// Whether all calls of the method have the same lane.
+    [[nodiscard]] bool is_fixed() const { return fields.empty() && !has_scripts; }
+  };
+  using plans = std::map<std::string, method_plan, std::less<>>;
+
+  [[nodiscard]] method_plan& plan_for(std::string_view method, explanation* steps);
+  [[nodiscard]] method_plan make_plan(std::string_view method, explanation* steps) const;
+  static void index_rules(method_plan& plan);
+  [[nodiscard]] const condition_term* first_false(const open_rule& x) const;
+  void try_rule(const method_plan& plan, std::size_t i);
+  void evaluate(const method_plan& plan, const call_facts& call);
+  void run_scripts(const method_plan& plan, const call_facts& call);
+  [[nodiscard]] lane make_lane(const method_plan& plan, explanation* steps) const;
+
+  call_side who_;
+  std::shared_ptr<const choice_table> table_; // For which the plans are.
+  plans plans_;
+  plans::value_type* latest_ = nullptr; // Most callers use the same method again.
+
+  // Of the present call. Members, so that a call allocates nothing.
+  std::vector<std::string_view> values_;
+  std::string backwards_;
+  bits applies_;
+  std::map<const routing_rule*, expected<std::vector<bool>>> kept_by_scripts_;
+};
+
+} // namespace troupe::router

@@ -1,0 +1,40 @@
+#include "router/rules/choice_table.hpp"
+
+#include "actors/base/assert.hpp"
+
+#include <utility>
+
+namespace troupe::router {
+
+namespace {
+
+// Only scripts and many rules on fields of requests lead to more.
+constexpr auto lists_max = std::size_t{1'000};
+
+} // namespace
+
+choice_table::choice_table(route_facts facts) : facts_{std::move(facts)} {
+  TROUPE_ASSERT(facts_.retries && find_balancer(facts_.settings.all.balancer));
+  for (const auto& [method, settings] : facts_.settings.methods)
+    TROUPE_ASSERT(find_balancer(settings.balancer));
+  facts_.rules = rules_for(facts_.service, std::move(facts_.rules));
+  access_ = take_access_rules(facts_.rules);
+}
+
+std::shared_ptr<const target_list>
+choice_table::targets(const std::vector<bool>& kept) const {
+  const auto guard = std::scoped_lock{mutex_};
+  if (const auto known = lists_.find(kept); known != lists_.end())
+    return known->second;
+  auto chosen = std::vector<target>{};
+  for (auto i = std::size_t{0}; i < kept.size(); ++i)
+    if (kept[i]) {
+      const auto& x = facts_.providers[i];
+      chosen.push_back({x.name, i, x.weight, x.last_resort, x.load});
+    }
+  if (lists_.size() >= lists_max)
+    lists_.clear();
+  return lists_[kept] = std::make_shared<const target_list>(chosen, facts_.balancing);
+}
+
+} // namespace troupe::router

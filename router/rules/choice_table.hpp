@@ -1,0 +1,107 @@
+/// All that callers on a node need in order to choose a provider of one service.
+///
+/// Immutable: whoever watches the providers and rules publishes a new table for each change.
+/// Thread-safe.
+#pragma once
+
+#include "registry/entries.hpp"
+#include "router/balance/balancer.hpp"
+#include "router/balance/retry_budget.hpp"
+#include "router/rules/call_settings.hpp"
+#include "router/rules/call_statistics.hpp"
+#include "router/rules/rule.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace troupe::router {
+
+struct route_provider {
+  std::string name; ///< Unique, and the same after a restart: "n1".
+  call_side who;
+  std::uint32_t weight = 100; ///< 0: no calls.
+  std::string_view state{};   ///< Why it gets none, for people: "drain".
+  bool last_resort = false;   ///< Used only when no other provider can be.
+  std::shared_ptr<target_load> load{};
+};
+
+/// Bounds of a rule's script, for each call.
+struct script_limits {
+  /// Instructions of Lua, for all providers together. Larger allows longer scripts, smaller
+  /// bounds the delay of calls.
+  std::uint32_t steps_max = 100'000;
+
+  /// Memory of a script, for each caller and method.
+  std::size_t bytes_max = std::size_t{256} * 1'024;
+};
+
+using statistics_by_method
+  = std::map<std::string, std::shared_ptr<call_statistics>, std::less<>>;
+
+/// What a table is made of.
+struct route_facts {
+  std::string service; ///< group/interface:version
+  std::vector<route_provider> providers{};
+  std::vector<routing_rule> rules{}; ///< Those for other services are left out.
+  std::uint32_t entity_field = 0;    ///< See `provider_entry`.
+  balance_config balancing{};
+  script_limits scripts{};
+
+  service_settings settings{};
+  /// The fields of requests that rules and balancers can use.
+  std::vector<registry::routable_field> routable{};
+  statistics_by_method statistics{};       ///< Of the calls that this node makes.
+  std::shared_ptr<retry_budget> retries{}; ///< Of all tables of this service.
+};
+
+class choice_table {
+public:
+  /// @pre All names of balancers are known, and all pointers are set.
+  explicit choice_table(route_facts facts);
+
+  [[nodiscard]] const std::string& service() const { return facts_.service; }
+  [[nodiscard]] const std::vector<route_provider>& providers() const {
+    return facts_.providers;
+  }
+  [[nodiscard]] std::uint32_t entity_field() const { return facts_.entity_field; }
+
+  [[nodiscard]] const std::vector<registry::routable_field>& routable() const {
+    return facts_.routable;
+  }
+
+  /// Null for an unknown method.
+  [[nodiscard]] const std::shared_ptr<call_statistics>&
+  statistics_of(std::string_view method) const {
+    static const auto none = std::shared_ptr<call_statistics>{};
+    const auto found = facts_.statistics.find(method);
+    return found == facts_.statistics.end() ? none : found->second;
+  }
+
+  /// In the order in which they are applied.
+  [[nodiscard]] const std::vector<routing_rule>& rules() const { return facts_.rules; }
+  /// Those that say who may call. They are not among `rules`.
+  [[nodiscard]] const std::vector<routing_rule>& access_rules() const { return access_; }
+  [[nodiscard]] const script_limits& scripts() const { return facts_.scripts; }
+  [[nodiscard]] retry_budget& retries() const { return *facts_.retries; }
+  [[nodiscard]] const call_settings& settings_of(std::string_view method) const {
+    return facts_.settings.of(method);
+  }
+
+  /// The providers for which `kept` is true, ready for balancers. Callers share the lists.
+  [[nodiscard]] std::shared_ptr<const target_list>
+  targets(const std::vector<bool>& kept) const;
+
+private:
+  route_facts facts_;
+  std::vector<routing_rule> access_;
+  mutable std::mutex mutex_; // Guards `lists_`.
+  mutable std::map<std::vector<bool>, std::shared_ptr<const target_list>> lists_;
+};
+
+} // namespace troupe::router

@@ -1,0 +1,182 @@
+#include "router/rules/choose.hpp"
+
+#include "actors/base/assert.hpp"
+#include "actors/base/config.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+namespace troupe::router {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+// More lines help nobody.
+constexpr auto shown_max = std::size_t{20};
+
+std::string rounded(duration x) {
+  const auto unit = x < 10ms ? duration{1us} : duration{1ms};
+  return to_text((x + unit / 2) / unit * unit);
+}
+
+void explain_weights(explanation& steps, const std::vector<route_provider>& all) {
+  for (const auto& x : all) {
+    if (x.weight > 0)
+      continue;
+    const auto is_ready = x.state.empty() || x.state == "ready";
+    steps.add(
+      "providers",
+      x.name + " gets no calls: "
+        + (is_ready ? "its weight is 0" : "its state is " + std::string{x.state}));
+  }
+}
+
+void explain_health(explanation& steps, const target_list& list, time_point now) {
+  for (const auto* set : {&list.ordinary, &list.backups})
+    for (auto i = std::size_t{0}; i < std::min(set->size(), shown_max); ++i) {
+      const auto& x = (*set)[i];
+      const auto share = x.load->ramped(now);
+      if (const auto why = x.load->ejected(); why != ejection_reason::none)
+        steps.add(
+          "health",
+          x.name + " is ejected: it " + std::string{to_string(why)} + "; next trial "
+            + (x.load->next_trial() <= now ? "now" : "in " + rounded(x.load->next_trial() - now)));
+      else if (share < 1)
+        steps.add(
+          "health", x.name + " is starting: it gets "
+                      + std::to_string(static_cast<int>(share * 100))
+                      + " % of its share");
+    }
+}
+
+void explain_balancer(
+  explanation& steps, const std::string& name, const target_list& list, time_point now) {
+  const auto& set = list.ordinary.empty() ? list.backups : list.ordinary;
+  auto text = std::string{};
+  for (auto i = std::size_t{0}; i < std::min(set.size(), shown_max); ++i) {
+    const auto& x = set[i];
+    text += (i == 0 ? ": " : "; ") + x.name + " weight " + std::to_string(x.weight) + ", "
+            + std::to_string(x.load->active()) + " active"
+            + (x.load->measured(now) ? ", " + rounded(x.load->response_time(now)) : "");
+  }
+  steps.add("balancer", name + text);
+}
+
+std::string names_of(const std::vector<route_provider>& all) {
+  auto result = std::string{};
+  for (auto i = std::size_t{0}; i < std::min(all.size(), shown_max); ++i)
+    result += (i == 0 ? "" : " ") + all[i].name;
+  if (all.size() > shown_max)
+    result += " and " + std::to_string(all.size() - shown_max) + " more";
+  return all.empty() ? "none" : result;
+}
+
+// Counts the attempt. False: another caller has just taken the last retry.
+bool count_attempt(retry_budget& retries, bool is_retry, time_point now) {
+  if (is_retry)
+    return retries.take(now);
+  retries.request_sent();
+  return true;
+}
+
+choice use(const picked_target& x, time_point now) {
+  return {
+    choice_result::chosen, x.which->number, active_request{x.which->load, now, x.trial}};
+}
+
+} // namespace
+
+choice choose(
+  const std::shared_ptr<const choice_table>& from, const call_facts& call,
+  caller_routes& caller, time_point now, random_source& random, explanation* steps) {
+  if (call.costs_retry && !from->retries().allows(now))
+    return {choice_result::no_retry, 0};
+  if (steps) {
+    steps->add("providers", names_of(from->providers()));
+    explain_weights(*steps, from->providers());
+  }
+  const auto [how, lane] = caller.find(from, call, steps);
+  if (lane->blocked_by)
+    return {choice_result::blocked, 0, {}, lane->blocked_by};
+  if (steps) {
+    explain_health(*steps, *lane->preferred, now);
+    explain_balancer(
+      *steps, from->settings_of(call.method).balancer, *lane->preferred, now);
+  }
+  auto wanted = pick_request{
+    .now = now,
+    .random = random,
+    .memory = lane->memory,
+    .key = call.key ? *call.key : random(),
+    .near = call.near,
+    .tried = call.tried,
+    .pinned = call.pinned};
+  const auto picked
+    = pick_target(call.how ? call.how : how, *lane->preferred, wanted, *lane->allowed);
+  if (!picked)
+    return {};
+  // To explain is no attempt.
+  if (steps || count_attempt(from->retries(), call.costs_retry, now))
+    return use(*picked, now);
+  static_cast<void>(use(*picked, now)); // Ends a trial that has begun.
+  return {choice_result::no_retry, 0};
+}
+
+std::vector<choice> choose_all(
+  const std::shared_ptr<const choice_table>& from, const call_facts& call,
+  caller_routes& caller, time_point now) {
+  const auto* lane = caller.find(from, call, nullptr).where;
+  auto result = std::vector<choice>{};
+  if (lane->blocked_by)
+    return result;
+  const auto* set = &lane->preferred->ordinary;
+  for (const auto* next :
+       {&lane->preferred->backups, &lane->allowed->ordinary, &lane->allowed->backups})
+    if (set->empty())
+      set = next;
+  for (auto i = std::size_t{0}; i < set->size(); ++i)
+    result.push_back(
+      {choice_result::chosen, (*set)[i].number,
+       active_request{(*set)[i].load, now, false}});
+  return result;
+}
+
+error why_not(const choice& x, const std::string& service) {
+  switch (x.result) {
+    case choice_result::no_provider:
+      return fail(ec::unreachable, "no provider of " + service + " takes calls");
+    case choice_result::blocked:
+      return fail(
+        ec::unreachable,
+        "the rule '" + x.blocked_by->name + "' leaves no provider of " + service);
+    case choice_result::no_retry:
+      return fail(
+        ec::busy, "too many calls of " + service
+                    + " are being repeated; see the settings retries.*");
+    case choice_result::chosen:
+      break;
+  }
+  TROUPE_ASSERT(false && "a provider was chosen");
+  return {};
+}
+
+std::string explain(
+  const std::shared_ptr<const choice_table>& from, const call_facts& call,
+  const call_side& caller, time_point now, random_source& random) {
+  auto steps = explanation{};
+  for (const auto& x : call.fields)
+    if (!x.value.empty())
+      steps.add("request", std::string{x.name} + '=' + std::string{x.value});
+  auto routes = caller_routes{caller};
+  const auto made = choose(from, call, routes, now, random, &steps);
+  steps.add("settings", describe(from->settings_of(call.method)));
+  steps.add(
+    "chosen", made.result == choice_result::chosen
+                ? from->providers()[made.provider].name
+                : "none: " + sentence_of(why_not(made, from->service())));
+  return steps.text();
+}
+
+} // namespace troupe::router

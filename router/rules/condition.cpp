@@ -1,0 +1,279 @@
+#include "router/rules/condition.hpp"
+
+#include "actors/base/assert.hpp"
+#include "actors/base/nearest.hpp"
+#include "router/rules/glob.hpp"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+namespace troupe::router {
+
+namespace {
+
+enum class side : std::uint8_t { left, right };
+
+struct key_form {
+  std::string_view text; // Ends with a dot if a name follows.
+  condition_field field;
+  bool on_left;
+  bool on_right;
+};
+
+constexpr auto key_forms = std::array{
+  key_form{"method", condition_field::method, true, false},
+  key_form{"service", condition_field::service, true, false},
+  key_form{"node", condition_field::node, true, true},
+  key_form{"host", condition_field::host, true, true},
+  key_form{"tag.", condition_field::tag, true, true},
+  key_form{"request.", condition_field::request, true, false}};
+
+/// Characters that are in no word.
+const auto word_ends = std::string{"=!&,\"$ \t\r\n"};
+
+std::string quoted(std::string_view text) {
+  auto result = std::string{'"'};
+  for (const auto x : text)
+    result += (x == '"' || x == '\\' ? "\\" : "") + std::string(1, x);
+  return result + '"';
+}
+
+bool known_on(const key_form& x, side where) {
+  return where == side::left ? x.on_left : x.on_right;
+}
+
+/// Reads one condition from its first to its last character.
+class condition_reader {
+public:
+  condition_reader(std::string_view text, text_place at) : text_{text}, start_{at} {}
+
+  expected<condition> read() {
+    auto result = condition{};
+    result.when = read_side(side::left);
+    if (!trouble_ && !skip("=>"))
+      wrong("'=>' is missing: write CALLS => PROVIDERS");
+    if (!trouble_)
+      result.then = read_side(side::right);
+    if (!trouble_ && at_ < text_.size())
+      wrong(
+        "expected '&', ',' or the end, not '" + std::string{text_.substr(at_, 1)} + "'");
+    if (trouble_)
+      return std::move(trouble_);
+    return result;
+  }
+
+private:
+  std::vector<condition_term> read_side(side where) {
+    auto result = std::vector<condition_term>{};
+    skip_space();
+    if (at_ == text_.size() || rest().starts_with("=>"))
+      return result;
+    do
+      result.push_back(read_term(where));
+    while (!trouble_ && skip("&"));
+    return result;
+  }
+
+  condition_term read_term(side where) {
+    auto result = condition_term{};
+    result.key = read_key(where);
+    if (trouble_)
+      return result;
+    result.negated = skip("!=");
+    if (!result.negated && (rest().starts_with("=>") || !skip("="))) {
+      wrong("expected '=' or '!=' after '" + to_string(result.key) + "'");
+      return result;
+    }
+    do
+      result.values.push_back(read_value(where));
+    while (!trouble_ && skip(","));
+    return result;
+  }
+
+  condition_key read_key(side where) {
+    skip_space();
+    const auto begin = at_;
+    const auto word = read_word();
+    for (const auto& x : key_forms) {
+      const auto named = x.text.ends_with('.');
+      if (
+        named ? !word.starts_with(x.text) || word.size() == x.text.size()
+              : word != x.text)
+        continue;
+      if (known_on(x, where))
+        return {x.field, std::string{word.substr(x.text.size())}};
+      wrong_at(
+        begin, "'" + std::string{word} + "' can be used only on the "
+                 + (where == side::left ? "right" : "left") + " side of '=>'");
+      return {};
+    }
+    wrong_at(begin, unknown_key(word, where));
+    return {};
+  }
+
+  static std::string unknown_key(std::string_view word, side where) {
+    auto names = std::vector<std::string>{};
+    auto list = std::string{};
+    for (const auto& x : key_forms)
+      if (known_on(x, where)) {
+        names.emplace_back(x.text);
+        list += (list.empty() ? "" : ", ") + std::string{x.text}
+                + (x.text.ends_with('.') ? "NAME" : "");
+      }
+    if (word.empty())
+      return "a key is missing; use one of " + list;
+    const auto similar = nearest(word.substr(0, word.find('.') + 1), names);
+    const auto guess = similar.empty() ? nearest(word, names) : similar;
+    const auto* end = guess.ends_with('.') ? "NAME'" : "'";
+    return "unknown key '" + std::string{word} + "'; "
+           + (guess.empty() ? "use one of " + list : "did you mean '" + guess + end + "?");
+  }
+
+  condition_value read_value(side where) {
+    skip_space();
+    if (rest().starts_with('"'))
+      return {condition_value::kind::literal, read_quoted()};
+    if (rest().starts_with('$')) {
+      const auto begin = at_++;
+      if (where == side::left)
+        wrong_at(begin, "'$' can be used only on the right side of '=>'");
+      auto key = trouble_ ? condition_key{} : read_key(side::right);
+      return {condition_value::kind::reference, to_string(key), std::move(key)};
+    }
+    const auto word = read_word();
+    if (word.empty())
+      wrong("a value is missing; quote values with special characters: \"a, b\"");
+    const auto has_star = word.find('*') != std::string_view::npos;
+    return {
+      has_star ? condition_value::kind::glob : condition_value::kind::literal,
+      std::string{word}};
+  }
+
+  std::string read_quoted() {
+    const auto begin = at_++;
+    auto result = std::string{};
+    while (at_ < text_.size() && text_[at_] != '"') {
+      if (text_[at_] == '\\' && at_ + 1 < text_.size())
+        ++at_;
+      result += text_[at_++];
+    }
+    if (!skip("\""))
+      wrong_at(begin, "the quoted text has no end");
+    else if (result.empty())
+      wrong_at(begin, "the value is empty; for what is absent, write KEY!=*");
+    return result;
+  }
+
+  std::string_view read_word() {
+    const auto begin = at_;
+    while (at_ < text_.size() && word_ends.find(text_[at_]) == std::string_view::npos)
+      ++at_;
+    return text_.substr(begin, at_ - begin);
+  }
+
+  [[nodiscard]] std::string_view rest() const { return text_.substr(at_); }
+
+  void skip_space() {
+    at_ = std::min(text_.find_first_not_of(" \t\r\n", at_), text_.size());
+  }
+
+  bool skip(std::string_view word) {
+    skip_space();
+    const auto found = rest().starts_with(word);
+    at_ += found ? word.size() : 0;
+    return found;
+  }
+
+  void wrong(const std::string& what) { wrong_at(at_, what); }
+
+  // Only the first mistake is reported.
+  void wrong_at(std::size_t position, const std::string& what) {
+    if (trouble_)
+      return;
+    const auto before = text_.substr(0, position);
+    const auto lines = std::count(before.begin(), before.end(), '\n');
+    const auto column
+      = lines == 0 ? start_.column + position : position - before.rfind('\n');
+    trouble_ = fail(
+      ec::invalid_argument, std::to_string(start_.line + static_cast<std::size_t>(lines))
+                              + ':' + std::to_string(column) + ": " + what);
+  }
+
+  std::string_view text_;
+  text_place start_;
+  std::size_t at_ = 0;
+  error trouble_;
+};
+
+bool value_matches(
+  const condition_value& x, std::string_view actual, const call_side& caller) {
+  switch (x.what) {
+    case condition_value::kind::glob:
+      return glob_matches(x.text, actual);
+    case condition_value::kind::literal:
+      return x.text == actual;
+    case condition_value::kind::reference:
+      return value_at(caller, x.of_caller) == actual;
+  }
+  return false;
+}
+
+} // namespace
+
+std::string to_string(const condition_key& x) {
+  for (const auto& form : key_forms)
+    if (form.field == x.field)
+      return std::string{form.text} + x.name;
+  return "?";
+}
+
+std::string to_string(const condition_term& x) {
+  auto result = to_string(x.key) + (x.negated ? "!=" : "=");
+  for (const auto& value : x.values) {
+    result += &value == &x.values.front() ? "" : ",";
+    if (value.what == condition_value::kind::reference)
+      result += '$' + value.text;
+    else if (
+      value.what == condition_value::kind::glob
+      || value.text.find_first_of(word_ends + "*\\") == std::string::npos)
+      result += value.text;
+    else
+      result += quoted(value.text);
+  }
+  return result;
+}
+
+std::string_view value_at(const call_side& side, const condition_key& key) {
+  switch (key.field) {
+    case condition_field::service:
+      return side.service;
+    case condition_field::node:
+      return side.node;
+    case condition_field::host:
+      return side.host;
+    case condition_field::tag: {
+      const auto found = side.tags.find(key.name);
+      return found == side.tags.end() ? std::string_view{} : found->second;
+    }
+    case condition_field::method:
+    case condition_field::request:
+      break;
+  }
+  TROUPE_ASSERT(false && "`key` belongs to the call, not to one of its sides");
+  return {};
+}
+
+bool condition_term::holds(std::string_view actual, const call_side& caller) const {
+  if (!actual.empty())
+    for (const auto& x : values)
+      if (value_matches(x, actual, caller))
+        return !negated;
+  return negated;
+}
+
+expected<condition> parse_condition(std::string_view text, text_place at) {
+  return condition_reader{text, at}.read();
+}
+
+} // namespace troupe::router

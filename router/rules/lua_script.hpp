@@ -1,0 +1,65 @@
+/// Runs the scripts of routing rules, in Lua 5.4.
+///
+/// A script decides about one provider: it returns true to keep it.
+///
+///     return provider.tag.version == "2" and hash(call.request.user) % 100 < 5
+///
+/// It sees `call` (method, request), `caller` (node, host, service, tag) and `provider` (node,
+/// host, tag), and the functions `matches(text, pattern)`, in which `*` stands for any text,
+/// `hash(text)`, `type`, `tostring`, `tonumber`, `pairs` and `ipairs`. There is nothing else: no
+/// files, no clock, and no state that lasts from one provider to the next. Steps and memory are
+/// limited.
+#pragma once
+
+#include "actors/base/error.hpp"
+#include "router/rules/choice_table.hpp"
+#include "router/rules/rule.hpp"
+
+#include <cstddef>
+#include <memory>
+#include <span>
+#include <string_view>
+#include <vector>
+
+struct lua_State; // NOLINT(readability-identifier-naming): Lua names it so
+
+namespace troupe::router {
+
+/// A field of a request that rules may use.
+struct request_field {
+  std::string_view name;
+  std::string_view value;
+};
+
+/// Not thread-safe.
+class lua_script {
+public:
+  /// Fails with ec::invalid_argument if `what` is not Lua. The text begins with the line.
+  [[nodiscard]] static expected<std::unique_ptr<lua_script>>
+  load(const script_rule& what, script_limits limits);
+
+  lua_script(const lua_script&) = delete;
+  lua_script& operator=(const lua_script&) = delete;
+  ~lua_script();
+
+  /// Tells for each provider whether the script keeps it. Fails with ec::invalid_argument if
+  /// the script fails or exceeds a limit.
+  /// Cost: the script runs once for each provider.
+  [[nodiscard]] expected<std::vector<bool>> run(
+    std::string_view method, std::span<const request_field> fields,
+    const call_side& caller, const std::vector<route_provider>& providers);
+
+private:
+  lua_script(const script_rule& what, script_limits limits)
+      : first_line_{what.at.line}, limits_{limits} {}
+
+  [[nodiscard]] error call_protected(int (*what)(lua_State*), void* with);
+  static void* allocate(void* self, void* old, std::size_t old_size, std::size_t size);
+
+  std::size_t first_line_;
+  script_limits limits_;
+  std::size_t used_bytes_ = 0;
+  lua_State* lua_ = nullptr;
+};
+
+} // namespace troupe::router

@@ -1,0 +1,104 @@
+#include "router/rules/rule.hpp"
+
+#include "router/rules/authorizer.hpp"
+#include "router/rules/glob.hpp"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+namespace troupe::router {
+
+namespace {
+
+bool is_listed(const std::vector<std::string>& callers, std::string_view caller) {
+  return std::ranges::any_of(callers, [caller](const std::string& x) {
+    return !x.starts_with(authorizer_mark) && (x == "*" || means_caller(x, caller));
+  });
+}
+
+bool applies_to(const access_rule& x, std::string_view method) {
+  return x.methods.empty() || std::ranges::any_of(x.methods, [method](const auto& glob) {
+           return glob_matches(glob, method);
+         });
+}
+
+} // namespace
+
+std::vector<routing_rule>
+rules_for(const std::string& service, std::vector<routing_rule> all) {
+  std::erase_if(all, [&](const routing_rule& x) {
+    return !x.enabled || !glob_matches(x.service, service);
+  });
+  std::stable_sort(all.begin(), all.end(), [](const auto& a, const auto& b) {
+    return a.priority > b.priority;
+  });
+  return all;
+}
+
+std::vector<routing_rule> take_access_rules(std::vector<routing_rule>& all) {
+  const auto chooses
+    = [](const routing_rule& x) { return !std::holds_alternative<access_rule>(x.what); };
+  const auto first = std::stable_partition(all.begin(), all.end(), chooses);
+  auto result = std::vector<routing_rule>(
+    std::make_move_iterator(first), std::make_move_iterator(all.end()));
+  all.erase(first, all.end());
+  return result;
+}
+
+error check_access(
+  const std::vector<routing_rule>& rules, std::string_view method,
+  std::string_view caller) {
+  if (caller.empty())
+    caller = anonymous_caller;
+  const routing_rule* against = nullptr;
+  for (const auto& x : rules) {
+    const auto& access = std::get<access_rule>(x.what);
+    if (!applies_to(access, method))
+      continue;
+    if (is_listed(access.callers, caller))
+      return {};
+    against = &x;
+  }
+  if (against == nullptr)
+    return {};
+  return fail(
+    ec::unauthorized, "the rule '" + against->name + "' does not allow "
+                        + std::string{caller} + " to call " + std::string{method});
+}
+
+std::vector<std::string>
+authorizers_of(const std::vector<routing_rule>& rules, std::string_view method) {
+  auto result = std::vector<std::string>{};
+  for (const auto& x : rules) {
+    const auto& access = std::get<access_rule>(x.what);
+    if (applies_to(access, method))
+      for (const auto& each : access.callers)
+        if (
+          each.starts_with(authorizer_mark)
+          && std::ranges::find(result, each.substr(authorizer_mark.size()))
+               == result.end())
+          result.push_back(each.substr(authorizer_mark.size()));
+  }
+  return result;
+}
+
+bool blocks(const routing_rule& x) {
+  const auto* condition = std::get_if<router::condition>(&x.what);
+  return condition != nullptr && condition->then.empty();
+}
+
+bool keeps(const routing_rule& x, const call_side& provider, const call_side& caller) {
+  if (!x.instance.empty() && x.instance != provider.node)
+    return true;
+  if (const auto* tag = std::get_if<tag_rule>(&x.what)) {
+    const auto key = condition_key{condition_field::tag, tag->tag};
+    return value_at(provider, key) == value_at(caller, key);
+  }
+  const auto& then = std::get<condition>(x.what).then;
+  return !then.empty() && std::all_of(then.begin(), then.end(), [&](const auto& term) {
+    return term.holds(value_at(provider, term.key), caller);
+  });
+}
+
+} // namespace troupe::router

@@ -1,0 +1,86 @@
+/// Routing rules: which providers the calls of a service may use.
+///
+/// The rules of a service are applied one after the other, those with a larger priority first.
+/// Each one keeps some of the providers that the rules before it have left. A rule that would
+/// keep none is ignored, and the providers that it has removed are still used when all others
+/// have failed; with `force`, the calls fail instead. A condition without a right side always
+/// blocks its calls.
+#pragma once
+
+#include "actors/base/error.hpp"
+#include "router/rules/condition.hpp"
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+namespace troupe::router {
+
+/// Keeps the lanes of a tag apart: callers with a value of the tag use providers with the same
+/// value, callers without the tag use providers without it. When there is no provider with the
+/// value, providers without the tag take its place, unless the rule has `force`.
+struct tag_rule {
+  std::string tag;
+};
+
+/// Decides by a script in Lua; `lua_script.hpp` says what it can do.
+struct script_rule {
+  std::string source;
+  text_place at{}; ///< Of the source in its file.
+};
+
+/// Decides by a function of the app; see `app_rule.hpp`.
+struct app_rule {
+  std::string type;
+  std::string argument{}; ///< For the function.
+};
+
+/// Says who may call methods. It does not choose providers; they apply it themselves. A
+/// method to which no such rule applies can be called by all.
+struct access_rule {
+  /// Services, names in keys and tokens, and `anonymous`, which is everybody else. `*` stands for
+  /// any text. See `authorizer.hpp` for elements like `ask:iam.Access`.
+  std::vector<std::string> callers{};
+  std::vector<std::string> methods{}; ///< Empty: all.
+};
+
+inline constexpr auto anonymous_caller = std::string_view{"anonymous"};
+
+struct routing_rule {
+  std::string name;
+  std::string service = "*"; ///< To which it applies; `*` stands for any text.
+  /// The node of the only provider about which it decides; empty: all providers.
+  std::string instance{};
+  std::int32_t priority = 0;
+  bool enabled = true;
+  bool force = false;
+  std::variant<condition, tag_rule, script_rule, app_rule, access_rule> what{};
+  text_place at{}; ///< Of the rule in its file.
+};
+
+/// The enabled rules for `service`, in the order in which they are applied: by priority, then
+/// as in `all`.
+[[nodiscard]] std::vector<routing_rule>
+rules_for(const std::string& service, std::vector<routing_rule> all);
+
+/// Removes the access rules from `all`, and returns them.
+[[nodiscard]] std::vector<routing_rule> take_access_rules(std::vector<routing_rule>& all);
+
+/// The error for a call that `rules` forbid; none if they admit it.
+/// @param caller The service, person or program that calls; empty: unknown.
+/// @pre All rules are access rules for this service.
+[[nodiscard]] error check_access(
+  const std::vector<routing_rule>& rules, std::string_view method,
+  std::string_view caller);
+
+/// Whether calls to which `x` applies always fail.
+[[nodiscard]] bool blocks(const routing_rule& x);
+
+/// Whether `x` keeps `provider` for the calls of `caller` to which it applies.
+/// @pre `x` has a condition or a tag.
+[[nodiscard]] bool
+keeps(const routing_rule& x, const call_side& provider, const call_side& caller);
+
+} // namespace troupe::router

@@ -1,0 +1,34 @@
+/// Finds rules that cannot do what their author wants, from their texts alone.
+#pragma once
+
+#include "router/rules/rule.hpp"
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace troupe::router {
+
+enum class rule_fault : std::uint8_t {
+  unreachable,   ///< It applies to no call, or a rule before it blocks all of its calls.
+  shadowed,      ///< A rule before it has removed all that it would remove.
+  contradictory, ///< Another rule demands other providers for all of its calls.
+  always_empty,  ///< No provider can be as it demands.
+};
+
+[[nodiscard]] std::string_view to_string(rule_fault x);
+
+struct rule_finding {
+  rule_fault fault{};
+  std::string rule;
+  text_place at;
+  std::string why; ///< With the remedy.
+};
+
+/// Returns at most one finding for each enabled rule, in the order of their places. Combinations
+/// of several rules are not examined, so there may be faults without a finding.
+/// Cost: O(rules^2).
+[[nodiscard]] std::vector<rule_finding> check_rules(const std::vector<routing_rule>& all);
+
+} // namespace troupe::router

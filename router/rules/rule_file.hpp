@@ -1,0 +1,37 @@
+/// Reads files with routing rules. Each rule is a table:
+///
+///     [[rule]]
+///     name = "reads"
+///     service = "hello.*"        # default: all services
+///     instance = "n1"            # decides about the provider on this node only
+///     priority = 10              # larger ones come first; default 0
+///     force = true               # rather fail than use other providers; default false
+///     enabled = false            # default true
+///     condition = "method=Get* => tag.role=replica"    # or: tag = "lane", script = "..."
+///
+/// A rule with `callers` says who may call the service, or some of its methods:
+///
+///     callers = ["hello.Lobby", "shop", "ask:iam.Access"]     # services, keys, authorizers
+///     methods = ["Get*"]                               # default: all methods
+#pragma once
+
+#include "actors/base/error.hpp"
+#include "router/rules/rule.hpp"
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace troupe::apps {
+
+/// @param path Of the file, for messages.
+/// Fails with ec::invalid_argument. The text names file, line and column of the first
+/// mistake: "gray.toml:4:14: ...".
+[[nodiscard]] expected<std::vector<router::routing_rule>>
+parse_rule_file(std::string_view text, const std::string& path);
+
+/// One line for each finding of `router::check_rules`, with its place; empty if all is well.
+[[nodiscard]] std::string
+rule_findings(const std::vector<router::routing_rule>& rules, const std::string& path);
+
+} // namespace troupe::apps

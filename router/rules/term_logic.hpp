@@ -1,0 +1,26 @@
+/// What follows from the terms of conditions, whatever the call and the provider.
+///
+/// All answers are safe: `true` is certain, `false` may mean that it is not known.
+#pragma once
+
+#include "router/rules/condition.hpp"
+
+#include <optional>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace troupe::router {
+
+/// Whether `a` matches each text that `b` matches.
+[[nodiscard]] bool glob_covers(std::string_view a, std::string_view b);
+
+/// Whether all terms of `b` hold only when all terms of `a` do.
+[[nodiscard]] bool
+implies(const std::vector<condition_term>& b, const std::vector<condition_term>& a);
+
+/// Two terms, one of each list, that never hold together; or none.
+[[nodiscard]] std::optional<std::pair<condition_term, condition_term>>
+exclusive(const std::vector<condition_term>& a, const std::vector<condition_term>& b);
+
+} // namespace troupe::router

@@ -1,0 +1,87 @@
+/// Sessions over HTTP, independent of the server:
+///
+///     PUT    /sessions/ID?idle=1800      creates a session, or renews its expiry
+///     GET    /sessions/ID                returns it as JSON
+///     DELETE /sessions/ID
+///     GET    /sessions/ID/NAME           returns an attribute, with its version as ETag
+///     PUT    /sessions/ID/NAME           If-Match and If-None-Match prevent lost updates
+///     DELETE /sessions/ID/NAME
+///
+/// This file reads requests and makes responses. `session_exchange.hpp` does what is between.
+/// docs/sessions.md describes the interface for users.
+#pragma once
+
+#include "actors/base/error.hpp"
+#include "router/sessions/troupe_session.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+namespace troupe::router {
+
+/// Paths that begin like this are sessions.
+inline constexpr auto sessions_path = std::string_view{"/sessions/"};
+
+struct session_request {
+  std::string method; ///< Of HTTP.
+  std::string path;   ///< Begins with `sessions_path`.
+  std::string query;  ///< Without the question mark.
+  std::string body;
+  std::string if_match{};      ///< The field of the request; or empty.
+  std::string if_none_match{}; ///< The same.
+};
+
+struct session_response {
+  unsigned status = 200;
+  std::string type = "application/json";
+  std::string body = "{}\n";
+  std::string etag{};  ///< For the field ETag, if not empty.
+  std::string allow{}; ///< The same for Allow.
+};
+
+enum class session_action : std::uint8_t { read, change, remove };
+
+/// What a client wants to do with a session, or with one of its attributes.
+struct session_order {
+  session_action action{};
+  std::string key;         ///< Of the session, in the shards.
+  std::string attribute{}; ///< Empty: the whole session.
+  std::string value{};     ///< Of the attribute.
+  std::int64_t idle_s = 0; ///< Of the session.
+
+  std::optional<std::uint64_t> version{}; ///< That the attribute must have.
+  bool must_exist = false;
+  bool must_be_new = false;
+};
+
+/// Returns the response if the request cannot be understood.
+[[nodiscard]] std::variant<session_order, session_response>
+order_of(const session_request& x);
+
+struct session_attribute {
+  std::string name;
+  std::uint64_t version = 0;
+  std::string value;
+};
+
+/// @param expires_ms since 1970; 0 for never
+[[nodiscard]] session_response response_with(
+  const troupe_session::times& times, std::uint64_t expires_ms, std::uint64_t wall_ms,
+  const std::vector<session_attribute>& attributes);
+
+[[nodiscard]] session_response response_with(const session_attribute& x);
+
+/// For an attribute that has been written.
+[[nodiscard]] session_response response_with_version(std::uint64_t version, bool is_new);
+
+/// `why` is a sentence for the client.
+[[nodiscard]] session_response refused(unsigned status, std::string_view why);
+
+/// Returns the response for a failure of the shard.
+[[nodiscard]] session_response response_for(const error& why);
+
+} // namespace troupe::router

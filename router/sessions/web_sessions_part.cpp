@@ -1,0 +1,377 @@
+#include "actors/base/config_value.hpp"
+#include "actors/parts/journal_note.hpp"
+#include "actors/parts/view.hpp"
+#include "cluster/membership/ask_peer_actor.hpp"
+#include "router/redis/commands/data_command.hpp"
+#include "router/sessions/parts.hpp"
+#include "router/sessions/session_search_actor.hpp"
+#include "router/sessions/web_session_actor.hpp"
+#include "router/sessions/web_sessions.pb.h"
+#include "storage/model/key_slot.hpp"
+#include "storage/shards/parts.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <memory>
+#include <utility>
+
+namespace troupe::router {
+
+namespace {
+
+using namespace std::chrono_literals;
+using parts::tone;
+
+constexpr auto listed_max = std::size_t{1'000};
+
+// A search may take long, but a node that has died must not delay the answer for ever.
+constexpr auto search_deadline = duration{20s};
+
+/// Leaves time to report which nodes are silent.
+duration answer_deadline(const parts::asked& in) {
+  return std::min(search_deadline, in.deadline * 3 / 4);
+}
+
+// Long enough for an election.
+constexpr auto write_deadline = duration{5s};
+
+// More would delay other writes of the same shards.
+constexpr auto deletions_at_once = std::size_t{64};
+
+void prepare_sessions(parts::environment& in) {
+  auto* stores = in.make<session_stores>();
+  in.board->put(stores);
+  auto tools = in.board->get<storage::shards_tools>();
+  tools.open_store = stores->watch(std::move(tools.open_store));
+  in.board->put(std::move(tools));
+}
+
+std::vector<actors::child_spec> children(parts::environment& in) {
+  const auto start_search = [&in](auto&) -> expected<actors::child_handle> {
+    const auto search = in.spawn_blocking(
+      make_session_search, &in.context, in.board->get<const data_board*>(),
+      static_cast<const session_stores*>(in.board->get<session_stores*>()),
+      in.config_of<web_sessions_config>());
+    in.board->put(search);
+    return actors::child_handle{search};
+  };
+  const auto start_http
+    = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
+    const auto sessions
+      = engine.spawn(make_web_sessions, &in.context, in.board->get<data_client_actor>());
+    in.board->put(sessions);
+    return actors::child_handle{sessions};
+  };
+  return {{"session-search", start_search}, {"web-sessions", start_http}};
+}
+
+// -- questions
+
+/// Searches the shards of this node.
+template <class Query>
+void search(
+  const parts::asked& in, const v1::SessionFilter& wanted, std::size_t kept_max,
+  const parts::answer<Query>& to,
+  std::function<void(const sessions_found&, std::uint64_t wall_ms)> done) {
+  const auto actor = in.node->board->get<session_search_actor>();
+  if (!actor) {
+    to.fail(fail(ec::wrong_state, "this node has not joined its cluster yet"));
+    return;
+  }
+  const auto wall_ms = storage::to_wall_ms(in.node->context.clock->wall_time());
+  auto filter = session_filter{wanted.user(), std::nullopt, wanted.key(), kept_max};
+  if (wanted.has_age_ms())
+    filter.before_ms = wall_ms - std::min(wall_ms, wanted.age_ms());
+  in.self->request(actor, search_deadline, std::move(filter))
+    .then([=](const sessions_found& x) { done(x, wall_ms); }, to.failed());
+}
+
+constexpr auto more = std::string_view{"..."};
+
+/// The beginning of a key: enough to tell sessions apart, and too little to guess the rest.
+std::string shown_part(const std::string& key) {
+  constexpr auto shown = std::size_t{8};
+  return key.substr(0, key.rfind(':') + 1 + shown);
+}
+
+std::string shown_key(const web_session& x) {
+  auto result = shown_part(x.key);
+  if (result.size() < x.key.size())
+    result += more;
+  return result;
+}
+
+void fill(const web_session& x, std::uint64_t wall_ms, v1::SessionRow& out) {
+  out.set_key(shown_key(x));
+  out.set_form(std::string{to_string(x.form)});
+  out.set_user(x.user);
+  const auto seconds = [](std::uint64_t from, std::uint64_t to) {
+    return static_cast<double>(std::max(from, to) - from) / 1'000;
+  };
+  if (x.created_ms)
+    out.set_age_seconds(seconds(*x.created_ms, wall_ms));
+  if (x.expires_ms != 0)
+    out.set_left_seconds(seconds(wall_ms, x.expires_ms));
+}
+
+void list_own(
+  const parts::asked& in, const v1::OwnSessionsQuery& x,
+  const parts::answer<v1::OwnSessionsQuery>& to) {
+  // With longer ones, a viewer could find out whole keys, one character after the other.
+  auto wanted = x.wanted();
+  wanted.set_key(shown_part(wanted.key()));
+  const auto show = [to](const sessions_found& found, std::uint64_t wall_ms) {
+    auto reply = v1::OwnSessionsQuery::Reply{};
+    reply.set_count(found.count);
+    for (const auto& each : found.sessions)
+      fill(each, wall_ms, *reply.add_sessions());
+    to(std::move(reply));
+  };
+  search(in, wanted, listed_max, to, show);
+}
+
+void list(
+  const parts::asked& in, const v1::SessionsQuery& x,
+  const parts::answer<v1::SessionsQuery>& to) {
+  auto question = v1::OwnSessionsQuery{};
+  *question.mutable_wanted() = x.wanted();
+  const auto all = std::make_shared<v1::SessionsQuery::Reply>();
+  cluster::ask_all<v1::OwnSessionsQuery>(
+    in, question, answer_deadline(in),
+    [all](const std::string& node, expected<v1::OwnSessionsQuery::Reply> y) {
+      if (!y) {
+        all->add_silent_nodes(node);
+        return;
+      }
+      all->set_count(all->count() + y->count());
+      all->mutable_sessions()->MergeFrom(y->sessions());
+    },
+    [all, to](const error& why) {
+      if (why)
+        to.fail(why);
+      else
+        to(std::move(*all));
+    });
+}
+
+struct deletions {
+  std::vector<web_session> left;
+  error why; ///< Why one of them has failed.
+};
+
+/// Deletes the sessions that are left, one after the other.
+void delete_sessions(
+  const parts::asked& in, const std::shared_ptr<parts::gathering<deletions>>& all) {
+  auto& left = all->state.left;
+  if (left.empty()) {
+    all->one_less();
+    return;
+  }
+  const auto key = std::move(left.back().key);
+  left.pop_back();
+  const auto words = std::vector<std::string_view>{"del", key};
+  auto request = data_write_request{};
+  request.in = key_slot(key);
+  request.what = encode_request(words);
+  request.time_left = write_deadline;
+  in.self
+    ->request(
+      in.node->board->get<data_client_actor>(), 2 * write_deadline, std::move(request))
+    .then(
+      [in, all](const data_reply&) { delete_sessions(in, all); },
+      [all](const error& why) {
+        all->state.why = why;
+        all->state.left.clear(); // They would probably fail, too.
+        all->one_less();
+      });
+}
+
+void end_own(
+  const parts::asked& in, const v1::EndOwnSessions& x,
+  const parts::answer<v1::EndOwnSessions>& to) {
+  const auto end = [in, to](const sessions_found& found, std::uint64_t) {
+    const auto count = found.count;
+    const auto all = parts::gathering<deletions>::make(
+      deletions_at_once, [to, count](const deletions& done) {
+        if (done.why) {
+          to.fail(done.why);
+          return;
+        }
+        auto reply = v1::EndOwnSessions::Reply{};
+        reply.set_count(count);
+        to(std::move(reply));
+      });
+    all->state.left = found.sessions;
+    for (std::size_t i = 0; i < deletions_at_once; ++i)
+      delete_sessions(in, all);
+  };
+  search(in, x.wanted(), SIZE_MAX, to, end);
+}
+
+/// "of ann, older than 8 h"
+std::string text_of(const v1::SessionFilter& x) {
+  auto result = std::string{};
+  const auto add = [&](const std::string& condition) {
+    result += (result.empty() ? "" : ", ") + condition;
+  };
+  if (!x.user().empty())
+    add("of " + x.user());
+  if (x.has_age_ms())
+    add("older than " + parts::readable_seconds(static_cast<double>(x.age_ms()) / 1'000));
+  if (!x.key().empty())
+    add("whose keys begin with " + shown_part(x.key()));
+  return result;
+}
+
+void end_all(
+  const parts::asked& in, const v1::EndSessions& x,
+  const parts::answer<v1::EndSessions>& to) {
+  auto question = v1::EndOwnSessions{};
+  *question.mutable_wanted() = x.wanted();
+  const auto all = std::make_shared<v1::EndSessions::Reply>();
+  cluster::ask_all<v1::EndOwnSessions>(
+    in, question, answer_deadline(in),
+    [all](const std::string& node, const expected<v1::EndOwnSessions::Reply>& y) {
+      if (y)
+        all->set_count(all->count() + y->count());
+      else
+        all->add_silent_nodes(node);
+    },
+    [all, to, in, x](const error& why) {
+      if (why) {
+        to.fail(why);
+        return;
+      }
+      if (all->count() > 0)
+        parts::note(
+          in, {"sessions",
+               "ended " + std::to_string(all->count())
+                 + (all->count() == 1 ? " session " : " sessions ") + text_of(x.wanted()),
+               parts::author_of(in, x.author())});
+      to(std::move(*all));
+    });
+}
+
+// -- commands
+
+constexpr auto older_flag = std::string_view{"--older"};
+constexpr auto key_flag = std::string_view{"--key"};
+
+/// Adds the conditions that were typed to a question.
+template <class Query>
+expected<Query> ask_with_filter(const parts::invocation& typed) {
+  auto result = Query{};
+  auto& wanted = *result.mutable_wanted();
+  wanted.set_user(typed.first_argument());
+  auto key = typed.value_of(key_flag);
+  if (key.ends_with(more)) // As copied from the list.
+    key.resize(key.size() - more.size());
+  wanted.set_key(key);
+  if (typed.has_flag(older_flag)) {
+    auto age = std::chrono::milliseconds{};
+    if (auto why = read_value(typed.value_of(older_flag), age))
+      return why;
+    wanted.set_age_ms(static_cast<std::uint64_t>(age.count()));
+  }
+  return result;
+}
+
+expected<v1::EndSessions> ask_end(const parts::invocation& typed) {
+  auto result = ask_with_filter<v1::EndSessions>(typed);
+  if (!result)
+    return result;
+  result->set_author(typed.user);
+  const auto& wanted = result->wanted();
+  if (wanted.user().empty() && wanted.key().empty() && !wanted.has_age_ms())
+    return fail(
+      ec::invalid_argument,
+      "say whose sessions: 'end-sessions ann', or 'end-sessions --older 8h' for old ones");
+  return result;
+}
+
+void add_silent(
+  const google::protobuf::RepeatedPtrField<std::string>& nodes, parts::text_table& out) {
+  for (const auto& node : nodes) {
+    out.rows.push_back({{node + " does not answer", tone::warning}});
+    out.rows.back().resize(out.columns.size());
+  }
+}
+
+parts::shown view_sessions(const v1::SessionsQuery::Reply& x, const parts::invocation&) {
+  const auto rows = parts::sorted_rows(
+    x.sessions(), [](const auto&) { return true; },
+    [](const auto& row) {
+      return parts::natural_key{{row.user(), row.key()}};
+    });
+  auto text = parts::text_table{
+    {{"USER"}, {"KEY"}, {"FORM"}, {"AGE", true}, {"EXPIRES IN", true}},
+    {},
+    "no sessions"};
+  for (const auto& row : rows)
+    text.rows.push_back(
+      {{row.user()},
+       {row.key()},
+       {row.form()},
+       {row.has_age_seconds() ? parts::readable_seconds(row.age_seconds()) : "?"},
+       {row.has_left_seconds() ? parts::readable_seconds(row.left_seconds()) : "never"}});
+  if (x.count() > rows.size()) {
+    text.rows.push_back(
+      {{"and " + std::to_string(x.count() - rows.size()) + " more", tone::faint}});
+    text.rows.back().resize(text.columns.size());
+  }
+  add_silent(x.silent_nodes(), text);
+  auto sorted = x;
+  *sorted.mutable_sessions() = {rows.begin(), rows.end()};
+  return {parts::to_json(sorted), std::move(text)};
+}
+
+parts::shown view_end(const v1::EndSessions::Reply& x, const parts::invocation&) {
+  auto text = parts::text_table{{{}}, {{{"ended " + std::to_string(x.count())}}}, {}};
+  add_silent(x.silent_nodes(), text);
+  return {parts::to_json(x), std::move(text)};
+}
+
+std::vector<parts::command> commands() {
+  const auto flags
+    = std::vector<parts::flag>{{older_flag, "TIME"}, {key_flag, "BEGINNING"}};
+  return {
+    {.name = "sessions",
+     .parameters = {{"USER"}},
+     .flags = flags,
+     .about = "list the sessions of web servers, or those of a user",
+     .details
+     = "The setting 'sessions.keys' says which keys are sessions, and "
+       "'sessions.user_attributes' where they have the user's name. Keys are cut "
+       "off, because a whole one is enough to take the session over.\n"
+       "--older finds those that were created longer ago. PHP and Node do not "
+       "store when that was.",
+     .run = parts::showing(ask_with_filter<v1::SessionsQuery>, view_sessions)},
+    {.name = "end-sessions",
+     .parameters = {{"USER"}},
+     .flags = flags,
+     .about = "end the sessions of a user, or old ones",
+     .details
+     = "The conditions are those of 'sessions'. Whoever was logged in there must "
+       "log in again. Sessions in cookies are not stored, and cannot be ended.",
+     .effect = parts::command_effect::cluster,
+     .run = parts::showing(ask_end, view_end)},
+  };
+}
+
+} // namespace
+
+parts::part web_sessions_part() {
+  return {
+    .name = "web-sessions",
+    .stage = parts::part_stage::member,
+    .needs = {"data"},
+    .config = {schema_of<web_sessions_config>()},
+    .prepare = prepare_sessions,
+    .children = children,
+    .questions
+    = {parts::seeing(parts::answering(list)), parts::seeing(parts::answering(list_own)), parts::answering(end_all), parts::answering(end_own)},
+    .commands = commands(),
+  };
+}
+
+} // namespace troupe::router

@@ -1,0 +1,13 @@
+troupe_library(NAME router_sql_port
+  SOURCES
+    checker_io.cpp
+    client_io.cpp
+    clients_io.cpp
+    connection_io.cpp
+    executor_io.cpp
+    follower_actor.cpp
+    port_io.cpp
+    servers_io.cpp
+    sql_metrics.cpp
+  COLD sql_part.cpp
+  DEPS troupe::registry troupe::router_http troupe::router_sql_protocol)

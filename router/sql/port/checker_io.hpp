@@ -1,0 +1,73 @@
+/// Checks one database server again and again, with troupe's own account.
+#pragma once
+
+#include "actors/base/time.hpp"
+#include "actors/net/asio_name_lookup.hpp"
+#include "router/sql/port/connection_io.hpp"
+#include "router/sql/protocol/group.hpp"
+#include "router/sql/protocol/table.hpp"
+
+#include <cstddef>
+#include <deque>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/ip/tcp.hpp>
+
+namespace troupe::router {
+
+class sql_servers;
+
+class sql_checker final : public sql_connection_user {
+public:
+  using rows_callback = std::function<void(const std::optional<std::vector<sql_row>>&)>;
+
+  /// @pre `all` outlives it.
+  sql_checker(boost::asio::io_context& context, sql_servers& all, std::size_t server);
+
+  /// Begins a check that is due, or ends one that takes too long.
+  void sweep(time_point now);
+
+  /// Checks as soon as possible.
+  void hurry() { next_ = {}; }
+
+  /// Asks the server something else. No rows: it has not answered.
+  void ask(std::string query, rows_callback done);
+
+  void close();
+
+  /// The server's address when it was looked up last.
+  [[nodiscard]] const boost::asio::ip::tcp::endpoint& where() const { return where_; }
+
+private:
+  void look_up();
+  void connect();
+  void check();
+  void take_facts(const std::vector<sql_row>& rows);
+  void take_replication(const std::optional<std::vector<sql_row>>& rows);
+  void run_next();
+  void fail(const std::string& why, bool is_lost);
+  void connection_lost(sql_connection& x, const sql_error& why) override;
+
+  sql_servers& all_;
+  std::size_t server_;
+  actors::name_query name_;
+  boost::asio::ip::tcp::endpoint where_;
+  std::shared_ptr<sql_connection> connection_; // Null until the login has succeeded.
+  std::shared_ptr<sql_connection> connecting_;
+  time_point next_;
+  time_point deadline_ = time_point::max();
+  sql_server_facts facts_;
+  std::string last_error_; // Of the server, about the last query.
+  std::deque<std::pair<std::string, rows_callback>> questions_;
+  bool busy_ = false; // The connection executes something.
+  bool checking_ = false;
+  bool closed_ = false;
+};
+
+} // namespace troupe::router

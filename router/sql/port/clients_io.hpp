@@ -1,0 +1,92 @@
+/// The clients of the SQL port, and what they share. Runs on the loop of the port.
+#pragma once
+
+#include "actors/base/random.hpp"
+#include "actors/base/time.hpp"
+#include "actors/net/port_server_io.hpp"
+#include "router/sql/port/client_io.hpp"
+#include "router/sql/port/servers_io.hpp"
+#include "router/sql/port/sql_metrics.hpp"
+#include "router/sql/protocol/account.hpp"
+#include "router/sql/protocol/statement.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <unordered_map>
+#include <utility>
+#include <vector>
+
+#include <boost/asio/ip/tcp.hpp>
+
+namespace troupe::router {
+
+class sql_clients final : public actors::port_protocol {
+public:
+  using account_callback = std::function<void(const std::optional<sql_account>&)>;
+
+  /// Returns the certificates for a new connection. Null: no TLS.
+  using certificates_source = std::function<std::shared_ptr<const tls_certificates>()>;
+
+  /// @pre everything that is passed outlives it.
+  /// @param tls may be empty: no TLS.
+  sql_clients(
+    sql_servers& servers, metrics_registry& metrics, std::uint64_t seed,
+    certificates_source tls)
+      : servers_{servers}, random_{seed}, metrics_{metrics}, tls_{std::move(tls)} {}
+
+  void serve(boost::asio::ip::tcp::socket socket, std::size_t listener) override;
+  [[nodiscard]] duration sweep_interval() const override;
+  [[nodiscard]] bool has_connections() const override { return !all_.empty(); }
+  void leave() override;
+  void close_connections() override;
+
+  /// These two include the connections to the servers.
+  void sweep() override;
+  void close() override;
+
+  // For `sql_client`:
+
+  /// Finds an account in memory or at a server. None: no server answers within
+  /// `sql.wait_max`.
+  void find_account(const std::string& user, bool must_be_new, account_callback done);
+
+  /// Ends a statement or a connection of the same user. Returns an error if it cannot.
+  [[nodiscard]] std::optional<sql_error> kill(const sql_client& by, sql_kill x);
+  void forget(const sql_client& x);
+
+  [[nodiscard]] sql_servers& servers() { return servers_; }
+  [[nodiscard]] random_source& random() { return random_; }
+  [[nodiscard]] sql_client_metrics& metrics() { return metrics_; }
+  [[nodiscard]] std::shared_ptr<const tls_certificates> certificates() const {
+    return tls_ ? tls_() : nullptr;
+  }
+
+private:
+  struct known_account {
+    sql_account account;
+    time_point read_at;
+  };
+
+  struct account_question {
+    std::string user;
+    account_callback done;
+    time_point deadline;
+  };
+
+  void ask(account_question x);
+
+  sql_servers& servers_;
+  random_source random_;
+  sql_client_metrics metrics_;
+  certificates_source tls_;
+  std::unordered_map<std::uint32_t, std::shared_ptr<sql_client>> all_;
+  std::uint32_t last_number_ = 0;
+  std::unordered_map<std::string, known_account> accounts_;
+  std::vector<account_question> unanswered_; // Asked again by `sweep`.
+};
+
+} // namespace troupe::router

@@ -1,0 +1,210 @@
+#include "router/sql/port/connection_io.hpp"
+
+#include "router/sql/protocol/login.hpp"
+#include "router/sql/protocol/password.hpp"
+
+#include <utility>
+
+namespace troupe::router {
+
+namespace {
+
+constexpr auto error_mark = '\xff';
+constexpr auto request_mark = '\xfe';
+
+sql_error unreachable(const std::string& why) { return {sql_unreachable, "08S01", why}; }
+
+} // namespace
+
+sql_connection::sql_connection(
+  boost::asio::io_context& context, socket_poller& poller, std::size_t server,
+  std::uint64_t number, closed_callback closed)
+    : server_{server}, number_{number}, closed_{std::move(closed)}, socket_{context},
+      stream_{poller, *this} {}
+
+// -- login
+
+void sql_connection::connect(
+  const boost::asio::ip::tcp::endpoint& where, sql_credentials credentials,
+  time_point deadline, connect_callback done) {
+  credentials_ = std::move(credentials);
+  end_by(deadline, "it does not answer");
+  connect_done_ = std::move(done);
+  socket_.async_connect(
+    where, [self = shared_from_this()](boost::system::error_code failure) {
+      if (self->phase_ != phase::connecting)
+        return;
+      if (failure)
+        self->fail(failure.message());
+      else
+        self->connected(self->stream_.open(std::move(self->socket_)));
+    });
+}
+
+void sql_connection::connected(bool success) {
+  if (!success)
+    return fail("the connection is broken");
+  phase_ = phase::greeting;
+  stream_.await_input();
+}
+
+void sql_connection::take_login_packets(std::string_view bytes) {
+  login_input_ += bytes;
+  while (phase_ == phase::greeting || phase_ == phase::login) {
+    if (login_input_.size() < sql_header_bytes)
+      return;
+    const auto size = sql_payload_bytes(login_input_);
+    if (login_input_.size() < sql_header_bytes + size)
+      return;
+    const auto number = static_cast<std::uint8_t>(login_input_[sql_header_bytes - 1]);
+    const auto payload = login_input_.substr(sql_header_bytes, size);
+    login_input_.erase(0, sql_header_bytes + size);
+    if (payload.starts_with(error_mark))
+      finish_connect(read_sql_error(payload));
+    else if (phase_ == phase::greeting)
+      take_greeting(payload, number);
+    else
+      take_login_reply(payload, number);
+  }
+}
+
+void sql_connection::take_greeting(std::string_view payload, std::uint8_t number) {
+  auto greeting = read_sql_greeting(payload);
+  if (!greeting)
+    return fail("it is not a MariaDB server");
+  greeting_ = std::move(*greeting);
+  const auto reply = sql_login{
+    .features = credentials_.features,
+    .charset = credentials_.charset,
+    .user = credentials_.user,
+    .proof = sql_proof(credentials_.key, greeting_.challenge),
+    .database = {},
+    .method = {}};
+  phase_ = phase::login;
+  if (!send(sql_packet(static_cast<std::uint8_t>(number + 1), sql_login_payload(reply))))
+    fail("the connection is broken");
+}
+
+void sql_connection::take_login_reply(std::string_view payload, std::uint8_t number) {
+  if (!payload.starts_with(request_mark))
+    return finish_connect(std::nullopt);
+  const auto request = read_sql_login_request(payload);
+  if (request.method != sql_login_method)
+    return finish_connect(sql_error{
+      1251, "08004",
+      "The server wants the login method '" + request.method + "' of '"
+        + credentials_.user + "', and troupe supports mysql_native_password only"});
+  const auto proof = sql_proof(credentials_.key, request.challenge);
+  if (!send(sql_packet(static_cast<std::uint8_t>(number + 1), proof)))
+    fail("the connection is broken");
+}
+
+void sql_connection::finish_connect(const std::optional<sql_error>& why) {
+  const auto self = shared_from_this();
+  const auto done = std::exchange(connect_done_, {});
+  deadline_ = time_point::max();
+  state.takes_many = (credentials_.features & sql_many_statements) != 0;
+  if (why)
+    close();
+  else
+    phase_ = phase::ready;
+  if (done)
+    done(why);
+}
+
+// -- commands
+
+void sql_connection::ask(
+  std::string_view payload, sql_answer_kind kind, answer_callback done) {
+  answer_done_ = std::move(done);
+  begin(kind, 0, 0);
+  if (!send(sql_packet(0, payload)))
+    fail("the connection is broken");
+}
+
+void sql_connection::begin(
+  sql_answer_kind kind, std::uint8_t last_number, std::uint32_t statement) {
+  output_.clear();
+  answer_.begin(kind, last_number, statement);
+}
+
+void sql_connection::readable() {
+  const auto self = shared_from_this(); // Its user may leave it.
+  if (paused_)
+    return;
+  const auto in = stream_.read();
+  if (in.end != socket_stream::ending::none)
+    return fail("the server has closed the connection");
+  if (phase_ != phase::ready) {
+    take_login_packets(in.bytes);
+  } else if (!in.bytes.empty()) {
+    answer_.read(in.bytes, output_);
+    if (answer_.is_malformed()) // Also the farewell of a server that shuts down.
+      return fail("the server has ended the connection");
+    deliver();
+  }
+  if (stream_.is_open() && !paused_)
+    stream_.await_input();
+}
+
+void sql_connection::deliver() {
+  if (!answer_done_) {
+    if (user_ != nullptr)
+      user_->answer_moved(*this);
+  } else if (answer_.ended()) {
+    const auto done = std::exchange(answer_done_, {});
+    const auto answer = answer_; // `done` may ask again.
+    const auto bytes = std::exchange(output_, {});
+    done(answer, bytes);
+  }
+}
+
+void sql_connection::go_on() {
+  if (std::exchange(paused_, false) && stream_.is_open())
+    stream_.await_input();
+}
+
+void sql_connection::output_moved() {
+  if (user_ != nullptr)
+    user_->command_moved(*this);
+}
+
+// -- the end
+
+void sql_connection::end_by(time_point deadline, std::string why) {
+  deadline_ = deadline;
+  deadline_reason_ = std::move(why);
+}
+
+void sql_connection::check(time_point now) {
+  if (now >= deadline_)
+    fail(deadline_reason_);
+}
+
+void sql_connection::fail(const std::string& why) {
+  const auto self = shared_from_this();
+  const auto done = std::exchange(connect_done_, {});
+  auto* user = std::exchange(user_, nullptr);
+  if (phase_ == phase::closed)
+    return;
+  close();
+  if (done)
+    done(unreachable(why));
+  else if (user != nullptr)
+    user->connection_lost(*this, unreachable(why));
+}
+
+void sql_connection::close() {
+  if (std::exchange(phase_, phase::closed) == phase::closed)
+    return;
+  const auto self = shared_from_this();
+  user_ = nullptr;
+  connect_done_ = {};
+  answer_done_ = {};
+  auto ignored = boost::system::error_code{}; // The descriptor is closed in any case.
+  socket_.close(ignored);
+  stream_.close();
+  closed_(*this);
+}
+
+} // namespace troupe::router

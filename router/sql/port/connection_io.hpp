@@ -1,0 +1,154 @@
+/// A connection to a database server. It is logged in with the account of a client, and
+/// executes one command at a time. Runs on the loop of the SQL port.
+#pragma once
+
+#include "actors/base/time.hpp"
+#include "actors/net/socket_stream_io.hpp"
+#include "router/sql/protocol/account.hpp"
+#include "router/sql/protocol/answer.hpp"
+#include "router/sql/protocol/packet.hpp"
+#include "router/sql/protocol/session.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/ip/tcp.hpp>
+
+namespace troupe::router {
+
+class sql_connection;
+
+/// The code of errors that mean: no connection to the server. MySQL clients know it.
+inline constexpr auto sql_unreachable = std::uint16_t{2003};
+
+/// Receives the events of a connection while it uses it.
+class sql_connection_user {
+public:
+  sql_connection_user() = default;
+  sql_connection_user(const sql_connection_user&) = delete;
+  sql_connection_user& operator=(const sql_connection_user&) = delete;
+
+  /// `output` has more of the answer.
+  virtual void answer_moved(sql_connection& /*from*/) {}
+
+  /// The server accepts more of the command.
+  virtual void command_moved(sql_connection& /*from*/) {}
+
+  /// The connection is closed, and not by its user.
+  virtual void connection_lost(sql_connection& x, const sql_error& why) = 0;
+
+  /// Another client has got the connection while it was idle.
+  virtual void connection_taken(sql_connection& /*x*/) {}
+
+protected:
+  ~sql_connection_user() = default;
+};
+
+class sql_connection final : public socket_stream_owner,
+                             public std::enable_shared_from_this<sql_connection> {
+public:
+  /// Called when the connection is closed, for whatever reason.
+  using closed_callback = std::function<void(sql_connection&)>;
+
+  /// None: the connection is ready.
+  using connect_callback = std::function<void(const std::optional<sql_error>&)>;
+
+  /// `bytes`: the whole answer.
+  using answer_callback
+    = std::function<void(const sql_answer& answer, const std::string& bytes)>;
+
+  /// @param number its own in the process.
+  sql_connection(
+    boost::asio::io_context& context, socket_poller& poller, std::size_t server,
+    std::uint64_t number, closed_callback closed);
+
+  void connect(
+    const boost::asio::ip::tcp::endpoint& where, sql_credentials credentials,
+    time_point deadline, connect_callback done);
+
+  /// `user` receives the events from now on. Null: nobody does.
+  void use(sql_connection_user* user) { user_ = user; }
+  [[nodiscard]] sql_connection_user* user() const { return user_; }
+
+  /// Executes a command of troupe's own. `done` is not called if the connection is lost.
+  /// @pre no command is in progress.
+  void ask(std::string_view payload, sql_answer_kind kind, answer_callback done);
+
+  /// A command of the client follows, in any number of `send`.
+  /// @pre no command is in progress.
+  void begin(sql_answer_kind kind, std::uint8_t last_number, std::uint32_t statement);
+
+  /// Returns false if the connection is broken.
+  [[nodiscard]] bool send(std::string_view bytes) { return stream_.send(bytes, {}); }
+  [[nodiscard]] std::size_t unsent_bytes() const { return stream_.unsent_bytes(); }
+
+  /// The part of the answer that has not been taken yet. The user empties it.
+  [[nodiscard]] std::string& output() { return output_; }
+  [[nodiscard]] const sql_answer& answer() const { return answer_; }
+  void file_sent() { answer_.file_sent(); }
+
+  /// Stops reading the answer until `go_on`.
+  void pause() { paused_ = true; }
+  void go_on();
+
+  void close();
+
+  /// Closes it at that time, unless it is closed before.
+  void end_by(time_point deadline, std::string why);
+
+  /// Closes it if its time is over.
+  void check(time_point now);
+
+  /// Closes it as if the server had.
+  void fail(const std::string& why);
+
+  [[nodiscard]] std::size_t server() const { return server_; }
+  [[nodiscard]] std::uint64_t number() const { return number_; }
+  [[nodiscard]] const sql_credentials& credentials() const { return credentials_; }
+
+  /// What the server has said first: its version, and its number of this connection.
+  [[nodiscard]] const sql_greeting& greeting() const { return greeting_; }
+
+  sql_connection_state state; ///< Of the session that it serves.
+  time_point idle_since;      ///< Set by its owner.
+  time_point rights_since;    ///< When the server has looked at the client's rights.
+
+private:
+  enum class phase : std::uint8_t { connecting, greeting, login, ready, closed };
+
+  void readable() override;
+  void output_moved() override;
+  void broken() override { fail("the connection is broken"); }
+  void connected(bool success);
+  void take_login_packets(std::string_view bytes);
+  void take_greeting(std::string_view payload, std::uint8_t number);
+  void take_login_reply(std::string_view payload, std::uint8_t number);
+  void finish_connect(const std::optional<sql_error>& why);
+  void deliver();
+
+  std::size_t server_;
+  std::uint64_t number_;
+  closed_callback closed_;
+  boost::asio::ip::tcp::socket socket_; // Until it is connected.
+  socket_stream stream_;
+  phase phase_ = phase::connecting;
+  time_point deadline_ = time_point::max();
+  std::string deadline_reason_;
+  connect_callback connect_done_;
+  sql_credentials credentials_;
+  sql_greeting greeting_;
+  std::string login_input_;
+  sql_connection_user* user_ = nullptr;
+  sql_answer answer_;
+  answer_callback answer_done_;
+  std::string output_;
+  bool paused_ = false;
+};
+
+} // namespace troupe::router

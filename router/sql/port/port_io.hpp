@@ -1,0 +1,85 @@
+/// The SQL port: one MySQL address in front of a master and its slaves.
+///
+/// A client logs in with an account of the servers. Its reads go to slaves, all else to
+/// the master, and results pass through as they are. docs/sql.md explains the rules, and
+/// `router/sql/protocol/session.hpp` what a connection keeps.
+#pragma once
+
+#include "actors/base/address.hpp"
+#include "actors/base/error.hpp"
+#include "actors/base/log.hpp"
+#include "actors/base/metrics.hpp"
+#include "actors/base/time.hpp"
+#include "actors/engine/node_clock.hpp"
+#include "router/sql/protocol/config.hpp"
+#include "router/sql/protocol/roles.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace troupe::actors {
+class event_loop;
+} // namespace troupe::actors
+
+namespace troupe::router {
+
+class tls_certificates;
+
+/// What the port needs of its node. Everything pointed to must outlive the port.
+struct sql_environment {
+  actors::event_loop* loop = nullptr;
+  const actors::node_clock* clock = nullptr;
+  metrics_registry* metrics = nullptr;
+  logger log;
+  std::string password; ///< Of `sql.user`.
+
+  /// Gives the certificates for a new connection. Empty: no TLS.
+  std::function<std::shared_ptr<const tls_certificates>()> certificates{};
+  std::uint64_t seed = 0;
+};
+
+/// A database server, for operators.
+struct sql_status_row {
+  std::string server;
+  std::string state;  ///< As `sql_server_state`.
+  std::string remedy; ///< Why it is not used, and what to do.
+  std::string position;
+  std::optional<duration> lag;
+  std::size_t connections = 0;
+  std::uint64_t reads = 0;
+  std::uint64_t writes = 0;
+};
+
+class sql_door {
+public:
+  /// Listens at `config.listen` until the door is destroyed, which closes all
+  /// connections. Fails with ec::in_use or ec::system, naming address and remedy.
+  /// @pre `config` is valid and outlives the door.
+  [[nodiscard]] static expected<std::unique_ptr<sql_door>>
+  open(const sql_config& config, sql_environment environment);
+
+  sql_door() = default;
+  sql_door(const sql_door&) = delete;
+  sql_door& operator=(const sql_door&) = delete;
+
+  /// @pre not called on the loop's thread.
+  virtual ~sql_door() = default;
+
+  /// @pre called on the loop of the port.
+  [[nodiscard]] virtual std::vector<sql_status_row> status() = 0;
+
+  /// The supervisor of `sql.group` has decided something. Any thread may call this.
+  virtual void follow(sql_published_roles roles) = 0;
+
+  /// Refuses new clients, and closes each connection after its present statement or
+  /// transaction, all of them after `within`. Then calls `done` on the loop's thread.
+  /// Call it once, on any thread.
+  virtual void drain(duration within, std::function<void()> done) = 0;
+};
+
+} // namespace troupe::router

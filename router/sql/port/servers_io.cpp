@@ -1,0 +1,382 @@
+#include "router/sql/port/servers_io.hpp"
+
+#include "router/sql/port/checker_io.hpp"
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <limits>
+#include <utility>
+
+#include <boost/asio/post.hpp>
+
+namespace troupe::router {
+
+namespace {
+
+// A server with these errors has no room at the moment.
+constexpr auto full = std::array<std::uint16_t, 3>{1040, 1203, 1226};
+
+// What the checks need of a server.
+constexpr auto own_features = std::uint32_t{0};
+constexpr auto own_charset = std::uint8_t{45}; // utf8mb4
+
+bool is_full(const sql_error& x) { return std::ranges::find(full, x.code) != full.end(); }
+
+double seconds_of(duration x) { return std::chrono::duration<double>{x}.count(); }
+
+bool serves(sql_server_state x) {
+  return x == sql_server_state::master || x == sql_server_state::slave;
+}
+
+} // namespace
+
+sql_servers::sql_servers(
+  boost::asio::io_context& context, const actors::node_clock& clock,
+  metrics_registry& metrics, const sql_config& config, std::string key, logger log)
+    : context_{context}, clock_{clock}, registry_{metrics}, config_{config},
+      log_{std::move(log)}, poller_{context},
+      own_{config.user, std::move(key), own_features, own_charset}, group_{
+                                                                      0, config.lag_max} {
+  for (const auto& x : config.servers)
+    static_cast<void>(number_of(x));
+}
+
+sql_servers::~sql_servers() = default;
+
+/// The number of a server, which may be new.
+std::size_t sql_servers::number_of(const actors::address& x) {
+  const auto found = std::ranges::find(addresses_, x);
+  const auto result = static_cast<std::size_t>(found - addresses_.begin());
+  if (found != addresses_.end())
+    return result;
+  addresses_.push_back(x);
+  pools_.emplace_back(config_.connections_max);
+  metrics_.emplace_back(registry_, x);
+  checkers_.push_back(std::make_unique<sql_checker>(context_, *this, result));
+  used_.push_back(0);
+  group_.add();
+  return result;
+}
+
+void sql_servers::follow(const sql_published_roles& x) {
+  const auto numbers_of = [this](const std::vector<actors::address>& all) {
+    auto result = std::vector<std::size_t>{};
+    for (const auto& each : all)
+      result.push_back(number_of(each));
+    return result;
+  };
+  auto decision = sql_decision{
+    .epoch = x.epoch,
+    .readers = numbers_of(x.readers),
+    .members = numbers_of(x.servers),
+    .trouble = x.trouble};
+  if (x.master)
+    decision.master = number_of(*x.master);
+  const auto before = group_.roles();
+  const auto states_before = states();
+  group_.follow(std::move(decision), now());
+  roles_changed(before, states_before);
+  for (const auto& checker : checkers_)
+    checker->hurry();
+}
+
+// -- connections for clients
+
+void sql_servers::seek(std::shared_ptr<sql_seeker> who) {
+  if (!serve(who))
+    enqueue(std::move(who));
+}
+
+std::optional<std::size_t>
+sql_servers::reader_for(const sql_position& own, const sql_connection* present) {
+  // A new connection comes from a slave that has one, if possible.
+  std::ranges::transform(pools_, used_.begin(), [present](const sql_pool& x) {
+    return present == nullptr && x.is_full() ? std::numeric_limits<std::size_t>::max()
+                                             : x.used();
+  });
+  return group_.reader_for(
+    own, used_, present != nullptr ? std::optional{present->server()} : std::nullopt);
+}
+
+std::optional<std::size_t> sql_servers::server_for(const sql_wish& x) {
+  const auto reader = x.of_master ? std::nullopt : reader_for(x.own, nullptr);
+  return reader ? reader : group_.roles().master;
+}
+
+/// Returns false if the client has to wait.
+bool sql_servers::serve(const std::shared_ptr<sql_seeker>& who) {
+  const auto& wish = who->wish();
+  const auto server = server_for(wish);
+  if (!server || pools_[*server].is_full())
+    return false;
+  using enum sql_pool::advice;
+  const auto advice = pools_[*server].choose(wish.credentials.text(), wish.has_database);
+  if (advice.what == open) {
+    connect(*server, who);
+    return true;
+  }
+  const auto connection = connections_.at(advice.connection);
+  auto* former = connection->user();
+  connection->use(nullptr);
+  if (former != nullptr)
+    former->connection_taken(*connection);
+  if (advice.what == replace) {
+    connection->close();
+    connect(*server, who);
+  } else {
+    busy(*connection);
+    who->found(connection);
+  }
+  return true;
+}
+
+std::shared_ptr<sql_connection>
+sql_servers::make_connection(std::size_t server, sql_connection::closed_callback closed) {
+  return std::make_shared<sql_connection>(
+    context_, poller_, server, ++last_number_, std::move(closed));
+}
+
+void sql_servers::connect(std::size_t server, const std::shared_ptr<sql_seeker>& who) {
+  const auto connection = make_connection(server, [this](sql_connection& x) {
+    pools_[x.server()].remove(x.number());
+    connections_.erase(x.number());
+    serve_waiting_soon();
+  });
+  const auto& credentials = who->wish().credentials;
+  connections_.emplace(connection->number(), connection);
+  pools_[server].add(connection->number(), credentials.text());
+  connection->connect(
+    checkers_[server]->where(), credentials, now() + config_.connect_deadline,
+    [this, connection, who](const std::optional<sql_error>& why) {
+      connection->rights_since = now();
+      if (why)
+        connect_failed(connection->server(), who, *why);
+      else if (who->has_left())
+        idle(*connection);
+      else
+        who->found(connection);
+    });
+}
+
+// The client does not notice when another server, or the same one later, is as good.
+void sql_servers::connect_failed(
+  std::size_t server, const std::shared_ptr<sql_seeker>& who, const sql_error& why) {
+  if (closed_)
+    return;
+  if (why.code == sql_unreachable)
+    failed(server, why.text, false);
+  if (why.code == sql_unreachable || is_full(why))
+    later_.push_back(who);
+  else if (!who->has_left())
+    who->not_found(why);
+}
+
+void sql_servers::connect_once(
+  std::size_t server, const sql_credentials& credentials,
+  std::function<void(std::shared_ptr<sql_connection>)> done) {
+  const auto connection = make_connection(
+    server, [this](const sql_connection& x) { connections_.erase(x.number()); });
+  connections_.emplace(connection->number(), connection);
+  connection->connect(
+    checkers_[server]->where(), credentials, now() + config_.connect_deadline,
+    [connection, done = std::move(done)](const std::optional<sql_error>& why) {
+      done(why ? nullptr : connection);
+    });
+}
+
+void sql_servers::idle(sql_connection& x) {
+  x.idle_since = now();
+  pools_[x.server()].idle(x.number(), x.user() != nullptr, !x.state.database.empty());
+  serve_waiting_soon();
+}
+
+// -- clients that wait
+
+void sql_servers::enqueue(std::shared_ptr<sql_seeker> who) {
+  auto& queue = who->wish().of_master ? wait_for_master_ : wait_for_slave_;
+  queue.push_back(std::move(who));
+}
+
+// Later, because the caller is in the middle of a command.
+void sql_servers::serve_waiting_soon() {
+  const auto nobody_waits = wait_for_master_.empty() && wait_for_slave_.empty();
+  if (nobody_waits || std::exchange(will_serve_, true))
+    return;
+  boost::asio::post(context_, [this] {
+    will_serve_ = false;
+    serve_waiting(true, false);
+    serve_waiting(false, false);
+  });
+}
+
+/// Whether the first client that waits can probably get a connection.
+bool sql_servers::has_room(bool for_master) const {
+  const auto& roles = group_.roles();
+  if (for_master || roles.readers.empty())
+    return roles.master && !pools_[*roles.master].is_full();
+  return std::ranges::any_of(
+    roles.readers, [this](std::size_t i) { return !pools_[i].is_full(); });
+}
+
+/// Serves clients in their order while there is room. There may be thousands, so only
+/// `sweep` looks at `all`: at those whose time is over, and reads that need the master.
+void sql_servers::serve_waiting(bool for_master, bool all) {
+  const auto at = now();
+  auto& queue = for_master ? wait_for_master_ : wait_for_slave_;
+  for (auto left = queue.size(); left > 0 && !queue.empty(); --left) {
+    if (!all && !has_room(for_master))
+      return;
+    auto who = std::move(queue.front());
+    queue.pop_front();
+    if (who->has_left())
+      continue;
+    if (at >= who->wish().deadline)
+      who->not_found(explain(who->wish()));
+    else
+      seek(std::move(who));
+  }
+}
+
+sql_error sql_servers::explain(const sql_wish& x) {
+  if (const auto server = server_for(x))
+    return {
+      1040, "08004",
+      "All connections to " + metrics_[*server].name
+        + " are busy. Raise sql.connections_max, or max_connections of the server"};
+  auto why = std::string{x.of_master ? "No server accepts writes" : "No server answers"};
+  if (!group_.trouble().empty())
+    why += ". " + std::string{group_.trouble()};
+  for (std::size_t i = 0; i < metrics_.size(); ++i) {
+    const auto& row = group_.row(i);
+    if (!group_.is_member(i))
+      continue;
+    why += (i == 0 ? ": " : "; ") + metrics_[i].name + " is "
+           + std::string{to_string(row.state)};
+    if (!row.remedy.empty())
+      why += " (" + row.remedy + ")";
+  }
+  return {1105, "08S01", why};
+}
+
+// -- checks
+
+void sql_servers::ask(const std::string& query, const rows_callback& done) {
+  const auto& roles = group_.roles();
+  if (roles.master)
+    return checkers_[*roles.master]->ask(query, done);
+  if (!roles.readers.empty())
+    return checkers_[roles.readers.front()]->ask(query, done);
+  done(std::nullopt);
+}
+
+/// Ends what clients have at a former master: their transactions, locks and variables.
+/// It may never answer the writes in progress, because no slave acknowledges them.
+void sql_servers::dismiss_clients(std::size_t former_master) {
+  const auto why = std::string{"another server is the master now"};
+  const auto& pool = pools_[former_master];
+  for (const auto& [number, x] : std::unordered_map{connections_}) {
+    if (x->server() != former_master || x->user() == nullptr || !pool.is_busy(number))
+      continue;
+    if (x->answer().ended())
+      x->fail(why);
+    else
+      x->end_by(now() + config_.check_deadline, why);
+  }
+}
+
+void sql_servers::master_refuses(std::size_t server) {
+  if (group_.roles().master != server)
+    return;
+  failed(server, "it has become read-only", false);
+  checkers_[server]->hurry();
+}
+
+void sql_servers::checked(std::size_t server, sql_server_facts facts) {
+  const auto before = group_.roles();
+  const auto states_before = states();
+  group_.checked(server, std::move(facts), now());
+  roles_changed(before, states_before);
+}
+
+void sql_servers::failed(std::size_t server, const std::string& why, bool is_lost) {
+  if (closed_)
+    return;
+  const auto before = group_.roles();
+  const auto states_before = states();
+  group_.failed(server, why, now());
+  roles_changed(before, states_before);
+  if (!is_lost)
+    return;
+  for (const auto& [_, x] : std::unordered_map{connections_})
+    if (x->server() == server)
+      x->fail(why);
+}
+
+std::vector<sql_server_state> sql_servers::states() const {
+  auto result = std::vector<sql_server_state>{};
+  for (std::size_t i = 0; i < metrics_.size(); ++i)
+    result.push_back(group_.row(i).state);
+  return result;
+}
+
+void sql_servers::roles_changed(
+  const sql_roles& before, const std::vector<sql_server_state>& states) {
+  const auto& roles = group_.roles();
+  for (std::size_t i = 0; i < states.size(); ++i) {
+    const auto& row = group_.row(i);
+    metrics_[i].serves.set(serves(row.state) ? 1 : 0);
+    metrics_[i].lag_seconds.set(seconds_of(row.lag.value_or(duration{0})));
+    if (row.state == states[i])
+      continue;
+    if (serves(row.state))
+      log_.info(
+        "a database server is used", "server", metrics_[i].name, "as",
+        to_string(row.state));
+    else
+      log_.warn(
+        "a database server is not used", "server", metrics_[i].name, "state",
+        to_string(row.state), "why", row.remedy);
+  }
+  if (before.master && !roles.master)
+    log_.error("no database server accepts writes; statements wait for a new master");
+  if (!before.readers.empty() && roles.readers.empty() && roles.master)
+    log_.error("no slave answers reads any more; the master has to answer all");
+  if (roles.master && last_master_ != roles.master)
+    if (const auto former = std::exchange(last_master_, roles.master))
+      dismiss_clients(*former);
+  if (roles != before)
+    serve_waiting_soon();
+}
+
+void sql_servers::sweep() {
+  const auto at = now();
+  for (std::size_t i = 0; i < checkers_.size(); ++i)
+    if (group_.is_member(i))
+      checkers_[i]->sweep(at);
+  for (const auto& [_, x] : std::unordered_map{connections_}) {
+    x->check(at);
+    if (
+      x->user() == nullptr && x->idle_since != time_point{}
+      && at - x->idle_since >= config_.kept_max)
+      x->close();
+  }
+  for (auto& who : std::exchange(later_, {}))
+    enqueue(std::move(who));
+  serve_waiting(true, true);
+  serve_waiting(false, true);
+}
+
+void sql_servers::close() {
+  closed_ = true;
+  wait_for_master_.clear();
+  wait_for_slave_.clear();
+  later_.clear();
+  for (const auto& x : checkers_)
+    x->close();
+  for (const auto& [_, x] : std::unordered_map{connections_})
+    x->close();
+  poller_.close();
+}
+
+} // namespace troupe::router

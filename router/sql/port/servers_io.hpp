@@ -1,0 +1,167 @@
+/// The servers behind the SQL port: checks, roles, connections, and clients that wait for
+/// one. Runs on the loop of the port.
+#pragma once
+
+#include "actors/base/log.hpp"
+#include "actors/base/time.hpp"
+#include "actors/engine/node_clock.hpp"
+#include "actors/net/socket_poller_io.hpp"
+#include "router/sql/port/connection_io.hpp"
+#include "router/sql/port/sql_metrics.hpp"
+#include "router/sql/protocol/account.hpp"
+#include "router/sql/protocol/config.hpp"
+#include "router/sql/protocol/group.hpp"
+#include "router/sql/protocol/pool.hpp"
+#include "router/sql/protocol/roles.hpp"
+#include "router/sql/protocol/table.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <unordered_map>
+#include <vector>
+
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/ip/tcp.hpp>
+
+namespace troupe::router {
+
+class sql_checker;
+
+/// What a client needs.
+struct sql_wish {
+  sql_credentials credentials{};
+  bool of_master = false; ///< Otherwise of a slave, if there is one.
+  sql_position own{};     ///< Transactions that the slave should have.
+  bool has_database = false;
+  time_point deadline{};
+};
+
+/// Waits for a connection.
+class sql_seeker {
+public:
+  sql_seeker() = default;
+  sql_seeker(const sql_seeker&) = delete;
+  sql_seeker& operator=(const sql_seeker&) = delete;
+
+  /// The client does not need it any more.
+  [[nodiscard]] virtual bool has_left() const = 0;
+  [[nodiscard]] virtual const sql_wish& wish() const = 0;
+  virtual void found(std::shared_ptr<sql_connection> x) = 0;
+  virtual void not_found(const sql_error& why) = 0;
+
+protected:
+  ~sql_seeker() = default;
+};
+
+class sql_servers {
+public:
+  using rows_callback = std::function<void(const std::optional<std::vector<sql_row>>&)>;
+
+  /// @pre everything that is passed outlives it.
+  sql_servers(
+    boost::asio::io_context& context, const actors::node_clock& clock,
+    metrics_registry& metrics, const sql_config& config, std::string key, logger log);
+  ~sql_servers();
+
+  /// The supervisor of the group has decided something.
+  void follow(const sql_published_roles& x);
+
+  /// Gives `who` a connection, perhaps before this returns.
+  void seek(std::shared_ptr<sql_seeker> who);
+
+  /// A client uses its idle connection again.
+  void busy(sql_connection& x) { pools_[x.server()].busy(x.number()); }
+
+  /// The connection has no command to execute, and nothing that its client would miss.
+  void idle(sql_connection& x);
+
+  /// Connects once, whatever the limits say. `done` gets the connection, or null.
+  void connect_once(
+    std::size_t server, const sql_credentials& credentials,
+    std::function<void(std::shared_ptr<sql_connection>)> done);
+
+  /// Asks any server with troupe's own account. No rows: no server has answered.
+  void ask(const std::string& query, const rows_callback& done);
+
+  /// The master has refused a write, because it is read-only now.
+  void master_refuses(std::size_t server);
+
+  /// As `sql_group::reader_for`. `present` may be null.
+  [[nodiscard]] std::optional<std::size_t>
+  reader_for(const sql_position& own, const sql_connection* present);
+
+  /// Begins checks, and ends what takes too long. Call it regularly.
+  void sweep();
+  void close();
+
+  [[nodiscard]] socket_poller& poller() { return poller_; }
+  [[nodiscard]] sql_group& group() { return group_; }
+  [[nodiscard]] sql_known_writes& known_writes() { return known_writes_; }
+  [[nodiscard]] const sql_config& config() const { return config_; }
+  [[nodiscard]] time_point now() const { return clock_.now(); }
+  [[nodiscard]] std::size_t size() const { return addresses_.size(); }
+  [[nodiscard]] const actors::address& address_of(std::size_t server) const {
+    return addresses_[server];
+  }
+  [[nodiscard]] const sql_pool& pool(std::size_t server) const { return pools_[server]; }
+  [[nodiscard]] sql_server_metrics& metrics_of(std::size_t server) {
+    return metrics_[server];
+  }
+
+  // For `sql_checker`:
+  [[nodiscard]] const sql_credentials& own_credentials() const { return own_; }
+  [[nodiscard]] std::shared_ptr<sql_connection>
+  make_connection(std::size_t server, sql_connection::closed_callback closed);
+  void checked(std::size_t server, sql_server_facts facts);
+
+  /// `is_lost`: its connections are of no use any more.
+  void failed(std::size_t server, const std::string& why, bool is_lost);
+
+private:
+  [[nodiscard]] std::size_t number_of(const actors::address& x);
+  [[nodiscard]] bool serve(const std::shared_ptr<sql_seeker>& who);
+  void connect(std::size_t server, const std::shared_ptr<sql_seeker>& who);
+  void connect_failed(
+    std::size_t server, const std::shared_ptr<sql_seeker>& who, const sql_error& why);
+  void enqueue(std::shared_ptr<sql_seeker> who);
+  [[nodiscard]] bool has_room(bool for_master) const;
+  void serve_waiting(bool for_master, bool all);
+  void serve_waiting_soon();
+  [[nodiscard]] std::optional<std::size_t> server_for(const sql_wish& x);
+  [[nodiscard]] sql_error explain(const sql_wish& x);
+  void
+  roles_changed(const sql_roles& before, const std::vector<sql_server_state>& states);
+  [[nodiscard]] std::vector<sql_server_state> states() const;
+  void dismiss_clients(std::size_t former_master);
+
+  boost::asio::io_context& context_;
+  const actors::node_clock& clock_;
+  metrics_registry& registry_;
+  const sql_config& config_;
+  logger log_;
+  socket_poller poller_;
+  sql_credentials own_;
+  sql_group group_;
+  sql_known_writes known_writes_;
+  // By the number of the server, as the next two.
+  std::vector<actors::address> addresses_;
+  std::vector<sql_pool> pools_;
+  std::vector<sql_server_metrics> metrics_;
+  std::unordered_map<std::uint64_t, std::shared_ptr<sql_connection>> connections_;
+  std::uint64_t last_number_ = 0;
+  std::vector<std::size_t> used_; // For `reader_for`.
+  std::deque<std::shared_ptr<sql_seeker>> wait_for_master_;
+  std::deque<std::shared_ptr<sql_seeker>> wait_for_slave_;
+  std::vector<std::shared_ptr<sql_seeker>> later_; // Wait until the next `sweep`.
+  bool will_serve_ = false;
+  std::optional<std::size_t> last_master_;
+  std::vector<std::unique_ptr<sql_checker>> checkers_;
+  bool closed_ = false;
+};
+
+} // namespace troupe::router

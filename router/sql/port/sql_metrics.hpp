@@ -1,0 +1,29 @@
+/// Metrics of the SQL port.
+#pragma once
+
+#include "actors/base/address.hpp"
+#include "actors/base/metrics.hpp"
+
+#include <string>
+
+namespace troupe::router {
+
+struct sql_server_metrics {
+  sql_server_metrics(metrics_registry& registry, const actors::address& server);
+
+  std::string name;
+  histogram& read_seconds;
+  histogram& write_seconds;
+  counter& failures;
+  gauge& lag_seconds;
+  gauge& serves;
+};
+
+struct sql_client_metrics {
+  explicit sql_client_metrics(metrics_registry& registry);
+
+  gauge& clients;
+  counter& refused_logins;
+};
+
+} // namespace troupe::router

@@ -1,0 +1,146 @@
+#include "router/sql/protocol/account.hpp"
+
+#include "router/sql/protocol/password.hpp"
+
+#include <array>
+#include <utility>
+
+namespace troupe::router {
+
+namespace {
+
+constexpr auto access_denied = std::uint16_t{1045};
+constexpr auto unsupported_login = std::uint16_t{1251};
+constexpr auto account_is_locked = std::uint16_t{4151};
+
+// utf8mb4, which all clients can read in a greeting.
+constexpr auto greeting_charset = std::uint8_t{45};
+
+// Roles hand their rights on, and everybody has those of PUBLIC. The bits of `access` are
+// SUPER, which included the second one before MariaDB 10.11, and READ_ONLY ADMIN.
+constexpr auto query_begin = std::string_view{
+  "WITH RECURSIVE held(name, host) AS (SELECT User, Host FROM mysql.user WHERE User="};
+constexpr auto query_middle = std::string_view{
+  " AND is_role='N' UNION SELECT 'PUBLIC', '' UNION SELECT r.Role, '' FROM "
+  "mysql.roles_mapping r JOIN held h ON r.User=h.name AND r.Host=h.host) "
+  "SELECT plugin, authentication_string AS password, "
+  "IFNULL(JSON_VALUE(p.Priv, '$.account_locked'), 0) AS is_locked, ignores_read_only, "
+  "rights FROM mysql.user u JOIN mysql.global_priv p ON p.User=u.User AND p.Host=u.Host "
+  "CROSS JOIN (SELECT SUM(IF(CAST(JSON_VALUE(g.Priv, '$.access') AS UNSIGNED) "
+  "& ((1 << 15) | (1 << 33)), 1, 0)) AS ignores_read_only, SUM(CRC32(g.Priv)) AS rights "
+  "FROM held JOIN mysql.global_priv g ON g.User=held.name AND g.Host=held.host) r "
+  "WHERE is_role='N' AND u.User="};
+
+/// A text that no name can break out of.
+std::string literal(std::string_view text) {
+  constexpr auto digits = std::string_view{"0123456789abcdef"};
+  auto result = std::string{"_utf8mb4 X'"};
+  for (const auto x : text) {
+    const auto byte = static_cast<unsigned char>(x);
+    result += digits[byte >> 4];
+    result += digits[byte & 15];
+  }
+  return result + "'";
+}
+
+} // namespace
+
+std::string sql_account_query(std::string_view user) {
+  const auto name = literal(user);
+  return std::string{query_begin} + name + std::string{query_middle} + name;
+}
+
+sql_account read_sql_account(const std::vector<sql_row>& rows) {
+  auto result = sql_account{};
+  for (const auto& row : rows) {
+    const auto method = value_of(row, "plugin");
+    auto& passwords
+      = value_of(row, "is_locked") == "1" ? result.locked_passwords : result.passwords;
+    if (method.empty() || method == sql_login_method)
+      passwords.push_back(value_of(row, "password"));
+    else
+      result.other_method = method;
+    result.rights = value_of(row, "rights");
+    result.ignores_read_only = value_of(row, "ignores_read_only") != "0";
+  }
+  return result;
+}
+
+std::string sql_credentials::text() const {
+  return user + '\0' + key + '\0' + std::to_string(features) + '\0'
+         + std::to_string(charset) + '\0' + rights;
+}
+
+// Whoever has seen a challenge and its answer must not meet the same challenge again.
+// Zero bytes would end it early.
+void sql_client_login::draw_challenge() {
+  challenge_.clear();
+  while (challenge_.size() < sql_challenge_bytes)
+    challenge_ += static_cast<char>(random_.between(1, 127));
+}
+
+std::string sql_client_login::greeting(
+  std::string_view version, std::uint32_t client, bool offers_tls) {
+  draw_challenge();
+  return sql_packet(
+    0, sql_greeting_payload(
+         {std::string{version}, client, challenge_, greeting_charset, offers_tls}));
+}
+
+std::string sql_client_login::ask_again(std::uint8_t number) {
+  draw_challenge();
+  has_names_ = true;
+  return sql_packet(
+    static_cast<std::uint8_t>(number + 1), sql_login_request_payload(challenge_));
+}
+
+std::optional<std::string>
+sql_client_login::received(std::string_view payload, std::uint8_t number) {
+  if (std::exchange(has_names_, false)) {
+    login_.proof = payload;
+    return std::nullopt;
+  }
+  auto read = read_sql_login(payload);
+  malformed_ = !read;
+  if (malformed_)
+    return std::nullopt;
+  login_ = std::move(*read);
+  if (login_.method.empty() || login_.method == sql_login_method)
+    return std::nullopt;
+  return ask_again(number);
+}
+
+std::optional<std::string>
+sql_client_login::change_user(std::string_view payload, std::uint8_t number) {
+  auto read = read_sql_change_of_user(payload, login_);
+  malformed_ = !read;
+  if (malformed_)
+    return std::nullopt;
+  login_ = std::move(*read);
+  return ask_again(number);
+}
+
+std::variant<sql_credentials, sql_error>
+sql_client_login::check(const sql_account& x, std::string_view address) const {
+  for (const auto& stored : x.passwords)
+    if (const auto key = sql_proven_key(login_.proof, challenge_, stored))
+      return sql_credentials{
+        login_.user, *key, login_.features, login_.charset, x.rights};
+  for (const auto& stored : x.locked_passwords)
+    if (sql_proven_key(login_.proof, challenge_, stored))
+      return sql_error{
+        account_is_locked, "HY000",
+        "The account '" + login_.user + "' is locked; use ALTER USER ... ACCOUNT UNLOCK"};
+  if (x.passwords.empty() && !x.other_method.empty())
+    return sql_error{
+      unsupported_login, "08004",
+      "The account '" + login_.user + "' logs in by " + x.other_method
+        + ", and troupe supports mysql_native_password only. Use ALTER USER ... IDENTIFIED "
+          "VIA mysql_native_password USING PASSWORD('...')"};
+  return sql_error{
+    access_denied, "28000",
+    "Access denied for user '" + login_.user + "'@'" + std::string{address}
+      + "' (using password: " + (login_.proof.empty() ? "NO" : "YES") + ")"};
+}
+
+} // namespace troupe::router

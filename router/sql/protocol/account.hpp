@@ -1,0 +1,86 @@
+/// An account of the servers, and the login of a client that uses it.
+#pragma once
+
+#include "actors/base/random.hpp"
+#include "router/sql/protocol/login.hpp"
+#include "router/sql/protocol/packet.hpp"
+#include "router/sql/protocol/table.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+namespace troupe::router {
+
+/// What the servers know about a user name. There may be one account for each host.
+struct sql_account {
+  std::vector<std::string> passwords;        ///< As the servers store them.
+  std::vector<std::string> locked_passwords; ///< Of accounts that nobody may use now.
+  std::string other_method; ///< Of an account that has no password of this kind.
+
+  /// Changes with the global rights and roles. See `sql_credentials`.
+  std::string rights;
+
+  /// Slaves would accept its writes, so it must not use them.
+  bool ignores_read_only = false;
+};
+
+/// The query for an account. It has the columns that `read_sql_account` expects.
+[[nodiscard]] std::string sql_account_query(std::string_view user);
+[[nodiscard]] sql_account read_sql_account(const std::vector<sql_row>& rows);
+
+/// Enough to log in to any server as a client.
+struct sql_credentials {
+  std::string user;
+  std::string key; ///< See `password.hpp`.
+  std::uint32_t features = 0;
+  std::uint8_t charset = 0;
+
+  /// Servers look at global rights only at the login, so a connection keeps those that it
+  /// had. After a change, new clients must not get it.
+  std::string rights{};
+
+  /// Connections with equal texts can be exchanged.
+  [[nodiscard]] std::string text() const;
+};
+
+/// The login of a client, from the greeting to the proof of its password.
+class sql_client_login {
+public:
+  explicit sql_client_login(random_source& random) : random_{random} {}
+
+  /// Returns the first packet of the connection. `client` is its number.
+  [[nodiscard]] std::string
+  greeting(std::string_view version, std::uint32_t client, bool offers_tls);
+
+  /// Takes a packet of the client. Returns an answer after which the client sends another
+  /// packet. None: all is there, or it is malformed.
+  [[nodiscard]] std::optional<std::string>
+  received(std::string_view payload, std::uint8_t number);
+
+  /// The same for the packet that changes the user.
+  [[nodiscard]] std::optional<std::string>
+  change_user(std::string_view payload, std::uint8_t number);
+
+  [[nodiscard]] bool is_malformed() const { return malformed_; }
+  [[nodiscard]] const sql_login& login() const { return login_; }
+
+  /// Checks whether the client knows the password. The error names its `address`.
+  [[nodiscard]] std::variant<sql_credentials, sql_error>
+  check(const sql_account& x, std::string_view address) const;
+
+private:
+  [[nodiscard]] std::string ask_again(std::uint8_t number);
+  void draw_challenge();
+
+  random_source& random_;
+  std::string challenge_;
+  sql_login login_;
+  bool has_names_ = false; // Only the proof is missing.
+  bool malformed_ = false;
+};
+
+} // namespace troupe::router

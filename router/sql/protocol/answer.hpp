@@ -1,0 +1,98 @@
+/// Follows a server's answer to a command while it passes to the client.
+///
+/// Rows and definitions of columns are not parsed: only the first byte of each packet is
+/// read, to find the end. The end has the status of the server. With it comes what the
+/// server tells troupe about the session, which is removed, because clients do not expect
+/// it.
+///
+/// Servers answer in the form without CLIENT_DEPRECATE_EOF, and with
+/// CLIENT_SESSION_TRACK.
+#pragma once
+
+#include "router/sql/protocol/packet.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace troupe::router {
+
+enum class sql_answer_kind : std::uint8_t {
+  none,     ///< The server does not answer.
+  result,   ///< Of a statement: any number of results.
+  rows,     ///< Further rows of a cursor.
+  prepared, ///< The number of a prepared statement, and its parameters and columns.
+  fields,   ///< Definitions of columns.
+  single,   ///< One packet of any content.
+};
+
+/// What the end of an answer says.
+struct sql_outcome {
+  std::uint16_t status = 0;
+  std::uint64_t insert_id = 0; ///< 0 if none was generated.
+  std::string position;        ///< GTID of the transaction that has been committed.
+  std::optional<std::string> database; ///< If it has changed.
+  bool changed_session = false;        ///< Variables, temporary tables or the like.
+  bool has_hidden_changes = false;     ///< The session has changed, but not said how.
+  std::optional<sql_error> failure;
+};
+
+class sql_answer {
+public:
+  /// Expects the answer to a command whose last packet has the number `command`. The
+  /// client gets `statement` as the number of a prepared statement.
+  void begin(sql_answer_kind kind, std::uint8_t command = 0, std::uint32_t statement = 0);
+
+  /// Reads a part of the answer, and appends to `out` what the client gets of it.
+  void read(std::string_view bytes, std::string& out);
+
+  /// The client has sent the file that the server has asked for.
+  void file_sent() { wants_file_ = false; }
+
+  [[nodiscard]] bool ended() const { return phase_ == phase::end; }
+
+  /// The server asks for a file of the client (LOAD DATA LOCAL).
+  [[nodiscard]] bool wants_file() const { return wants_file_; }
+
+  /// The server has sent what the protocol does not allow.
+  [[nodiscard]] bool is_malformed() const { return malformed_; }
+
+  [[nodiscard]] const sql_outcome& outcome() const { return outcome_; }
+
+  /// The number that the server has given to the prepared statement.
+  [[nodiscard]] std::uint32_t statement() const { return statement_; }
+  [[nodiscard]] std::uint16_t parameter_count() const { return parameter_count_; }
+
+  /// The number of the last packet that has begun.
+  [[nodiscard]] std::uint8_t last_number() const { return last_number_; }
+
+private:
+  enum class phase : std::uint8_t { first, definitions, rows, end };
+
+  [[nodiscard]] std::size_t wanted() const;
+  [[nodiscard]] bool is_short_packet(std::size_t size, char first) const;
+  void pass(std::size_t payload_size);
+  void take(std::string& out);
+  void take_ok(std::string_view payload, std::string& out);
+  void take_prepared(std::string_view payload);
+  void take_eof(std::string_view payload);
+  void take_changes(std::string_view changes);
+
+  sql_answer_kind kind_ = sql_answer_kind::none;
+  phase phase_ = phase::end;
+  std::string held_;            // The beginning of a packet, or a whole one.
+  std::size_t passing_ = 0;     // Bytes of the present packet that pass unread.
+  bool is_continued_ = false;   // The next packet belongs to the present one.
+  std::size_t definitions_ = 0; // Groups of definitions that follow.
+  std::uint8_t last_number_ = 0;
+  bool wants_file_ = false;
+  bool malformed_ = false;
+  sql_outcome outcome_;
+  std::uint32_t statement_ = 0;
+  std::uint32_t client_statement_ = 0;
+  std::uint16_t parameter_count_ = 0;
+};
+
+} // namespace troupe::router

@@ -1,0 +1,47 @@
+/// The settings of the SQL port. `keys()` describes them.
+#pragma once
+
+#include "actors/base/address.hpp"
+#include "actors/base/config.hpp"
+#include "actors/base/config_key.hpp"
+#include "actors/base/error.hpp"
+
+#include <chrono>
+#include <cstddef>
+#include <string>
+#include <vector>
+
+namespace troupe::router {
+
+struct sql_config {
+  actors::address listen{};
+  std::vector<actors::address> servers{};
+  std::string group{};
+  std::string user = "troupe";
+  std::string password_file{};
+  bool require_tls = true;
+  std::size_t clients_max = 10'000;
+  std::size_t connections_max = 100;
+  std::chrono::milliseconds connect_deadline{3'000};
+  std::chrono::milliseconds wait_max{10'000};
+  std::chrono::milliseconds own_writes_wait{50};
+  std::chrono::milliseconds lag_max{5'000};
+  std::chrono::milliseconds check_interval{500};
+  std::chrono::milliseconds check_deadline{2'000};
+  std::chrono::milliseconds accounts_interval{10'000};
+  std::chrono::milliseconds client_deadline{60'000};
+  std::chrono::milliseconds idle_max{8 * 60 * 60 * 1'000};
+  std::chrono::milliseconds kept_max{60'000};
+  byte_size statement_buffer = mib(1);
+  byte_size answer_buffer = kib(64);
+
+  [[nodiscard]] bool is_on() const { return !listen.host.empty(); }
+
+  /// The settings with their descriptions and ranges.
+  [[nodiscard]] static const std::vector<config_key>& keys();
+
+  /// Returns none, or ec::invalid_config naming the key, the value and the allowed range.
+  [[nodiscard]] error validate() const;
+};
+
+} // namespace troupe::router

@@ -1,0 +1,32 @@
+/// The errors with which troupe itself answers MySQL clients. Each names the remedy.
+#pragma once
+
+#include "router/sql/protocol/packet.hpp"
+
+#include <string_view>
+
+namespace troupe::router {
+
+/// The client can repeat its transaction. All drivers know the code as that of a deadlock.
+/// @param why how the connection to the master was lost, as for the next two.
+[[nodiscard]] sql_error sql_lost_transaction(std::string_view why);
+
+/// A write or a commit may have been executed.
+[[nodiscard]] sql_error sql_unknown_outcome(std::string_view why);
+
+/// Variables, locks or temporary tables are lost. The client has to connect again.
+[[nodiscard]] sql_error sql_lost_session(std::string_view why);
+
+/// The client uses a prepared statement that does not exist.
+[[nodiscard]] sql_error sql_unknown_statement();
+
+/// The statement is about the one before, whose connection another client has by now.
+[[nodiscard]] sql_error sql_lost_last();
+
+/// The statement is too long for what the client does with it.
+[[nodiscard]] sql_error sql_too_long();
+
+/// The statement may be the cause of the failures, so it is not repeated again.
+[[nodiscard]] sql_error sql_lost_two_servers();
+
+} // namespace troupe::router

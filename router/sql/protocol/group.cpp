@@ -1,0 +1,210 @@
+#include "router/sql/protocol/group.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace troupe::router {
+
+namespace {
+
+bool has_number(const std::vector<std::size_t>& all, std::size_t x) {
+  return std::ranges::find(all, x) != all.end();
+}
+
+} // namespace
+
+std::string_view to_string(sql_server_state x) {
+  switch (x) {
+    case sql_server_state::master:
+      return "master";
+    case sql_server_state::slave:
+      return "slave";
+    case sql_server_state::late:
+      return "late";
+    case sql_server_state::alone:
+      return "alone";
+    case sql_server_state::foreign:
+      return "foreign";
+    case sql_server_state::writable:
+      return "writable";
+    case sql_server_state::second_master:
+      return "second master";
+    case sql_server_state::duplicate:
+      return "duplicate";
+    case sql_server_state::excluded:
+      return "excluded";
+    case sql_server_state::down:
+      return "down";
+    case sql_server_state::unknown:
+      return "unknown";
+  }
+  return "?";
+}
+
+// The last check of a new master says that it is a slave. The supervisor knows better: it
+// has opened the server before it decided.
+void sql_group::follow(sql_decision x, time_point now) {
+  if (decision_ && x.epoch < decision_->epoch)
+    return;
+  if (x.master && roles_.master != x.master) {
+    auto& next = servers_[*x.master];
+    next.is_up = true;
+    next.facts.is_read_only = next.facts.is_slave = false;
+  }
+  decision_ = std::move(x);
+  decide(now);
+}
+
+bool sql_group::is_member(std::size_t i) const {
+  return !decision_ || has_number(decision_->members, i);
+}
+
+void sql_group::checked(std::size_t i, sql_server_facts facts, time_point now) {
+  auto& x = servers_[i];
+  if (!x.is_up || facts.lag)
+    x.last_fresh = now;
+  x.is_up = true;
+  x.is_slow = false;
+  x.facts = std::move(facts);
+  version_ = x.facts.version;
+  decide(now);
+}
+
+void sql_group::failed(std::size_t i, std::string why, time_point now) {
+  auto& x = servers_[i];
+  x.is_up = false;
+  x.row = {sql_server_state::down, std::move(why), std::nullopt, x.facts.position};
+  decide(now);
+}
+
+void sql_group::decide(time_point now) {
+  choose_master();
+  roles_.readers.clear();
+  for (std::size_t i = 0; i < servers_.size(); ++i) {
+    if (servers_[i].is_up)
+      judge(i, now);
+    if (servers_[i].row.state == sql_server_state::slave)
+      roles_.readers.push_back(i);
+  }
+}
+
+bool sql_group::accepts_writes(std::size_t i) const {
+  const auto& x = servers_[i];
+  return x.is_up && !x.facts.is_read_only && !x.facts.is_slave && !is_duplicate(i);
+}
+
+/// Two settings may name the same server.
+bool sql_group::is_duplicate(std::size_t i) const {
+  return std::any_of(
+    servers_.begin(), servers_.begin() + static_cast<std::ptrdiff_t>(i),
+    [id = servers_[i].facts.id](const entry& x) { return x.is_up && x.facts.id == id; });
+}
+
+// Without a master, the source may be a master that has never answered this node.
+bool sql_group::is_foreign(const entry& x) const {
+  if (!roles_.master && x.row.state != sql_server_state::foreign)
+    return false;
+  const auto is_source = [&x](const entry& other) {
+    return std::ranges::find(x.facts.sources, other.facts.id) != x.facts.sources.end();
+  };
+  return !x.facts.sources.empty() && std::ranges::none_of(servers_, is_source);
+}
+
+// The present master stays while it accepts writes. Of two others, none is chosen: one of
+// them may be a former master that lacks writes.
+void sql_group::choose_master() {
+  if (decision_) {
+    const auto master = decision_->master;
+    roles_.master = master && accepts_writes(*master) ? master : std::nullopt;
+    roles_.epoch = decision_->epoch;
+    return;
+  }
+  if (roles_.master && accepts_writes(*roles_.master))
+    return;
+  const auto before = std::exchange(roles_.master, std::nullopt);
+  for (std::size_t i = 0; i < servers_.size(); ++i)
+    if (accepts_writes(i)) {
+      if (roles_.master) {
+        roles_.master.reset();
+        return;
+      }
+      roles_.master = i;
+    }
+  if (roles_.master && roles_.master != before)
+    ++roles_.epoch;
+}
+
+void sql_group::judge(std::size_t i, time_point now) {
+  auto& x = servers_[i];
+  const auto set = [&x](sql_server_state state, std::string remedy) {
+    x.row = {state, std::move(remedy), x.facts.lag, x.facts.position};
+  };
+  if (roles_.master == i)
+    set(sql_server_state::master, {});
+  else if (is_duplicate(i))
+    set(
+      sql_server_state::duplicate,
+      "it has the server_id of another one; give each server its own");
+  else if (decision_ && decision_->master != i && !has_number(decision_->readers, i))
+    set(
+      sql_server_state::excluded,
+      "the supervisor of its group does not use it; it may have to rejoin");
+  else if (decision_ && decision_->master != i && x.facts.is_read_only)
+    judge_slave(x, now); // It may just get another master.
+  else if (!x.facts.is_slave && x.facts.is_read_only)
+    set(
+      sql_server_state::alone,
+      "it replicates from nobody; use CHANGE MASTER TO and START SLAVE, or set "
+      "read_only=0 if it is the master");
+  else if (!x.facts.is_slave)
+    set(
+      sql_server_state::second_master,
+      "another server accepts writes, too; set read_only=1 on the one that is not the "
+      "master");
+  else if (!x.facts.is_read_only)
+    set(
+      sql_server_state::writable,
+      "it is a slave and accepts writes; set read_only=1, or use RESET SLAVE ALL if it is "
+      "the new master");
+  else if (is_foreign(x))
+    set(
+      sql_server_state::foreign,
+      "it replicates from a server that is not in sql.servers or has never answered; "
+      "correct the list, or use CHANGE MASTER TO");
+  else
+    judge_slave(x, now);
+}
+
+// Without a master there is nothing newer than what the slaves have.
+void sql_group::judge_slave(entry& x, time_point now) const {
+  const auto lag = x.facts.lag.value_or(now - x.last_fresh);
+  const auto was_late = x.row.state == sql_server_state::late;
+  const auto is_late = lag > (was_late ? lag_max_ / 2 : lag_max_);
+  x.row = {sql_server_state::slave, {}, x.facts.lag, x.facts.position};
+  if (!is_late || !roles_.master)
+    return;
+  x.row.state = sql_server_state::late;
+  x.row.remedy = x.facts.lag ? "it is further behind than sql.lag_max; it answers reads "
+                               "again when it has caught up"
+                             : "it does not replicate: " + x.facts.trouble;
+}
+
+bool sql_group::may_read(std::size_t i, const sql_position& own) const {
+  const auto& x = servers_[i];
+  return x.row.state == sql_server_state::slave
+         && (!x.is_slow || x.facts.position.covers(own));
+}
+
+std::optional<std::size_t> sql_group::reader_for(
+  const sql_position& own, std::span<const std::size_t> used,
+  std::optional<std::size_t> present) const {
+  auto result = std::optional<std::size_t>{};
+  for (const auto i : roles_.readers)
+    if (may_read(i, own) && (!result || used[i] < used[*result]))
+      result = i;
+  if (result && present && may_read(*present, own))
+    return used[*present] > 2 * used[*result] + 1 ? result : present;
+  return result;
+}
+
+} // namespace troupe::router

@@ -1,0 +1,154 @@
+/// The servers of a group: which one is the master, and which slaves may answer reads.
+///
+/// In a supervised group, the supervisor decides who is the master. Otherwise this follows
+/// from what the servers say about themselves. Who uses the servers needs `sql_roles` only.
+#pragma once
+
+#include "actors/base/time.hpp"
+#include "router/sql/protocol/gtid.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace troupe::router {
+
+/// Who does what. Servers are numbered from 0 in the order of the settings.
+struct sql_roles {
+  std::uint64_t epoch = 0; ///< Increases with each new master.
+  std::optional<std::size_t> master;
+  std::vector<std::size_t> readers; ///< Slaves that answer reads.
+  bool operator==(const sql_roles&) const = default;
+};
+
+/// What the supervisor of a group has decided.
+struct sql_decision {
+  std::uint64_t epoch = 0;
+  std::optional<std::size_t> master{}; ///< None while it changes, or if it is lost.
+  std::vector<std::size_t> readers{};  ///< Those that are not late may answer reads.
+  std::vector<std::size_t> members{};  ///< Others have left the group.
+  std::string trouble{};               ///< Why there is no master, and what to do.
+};
+
+/// What a server says about itself.
+struct sql_server_facts {
+  std::string version{};
+  std::uint32_t id = 0; ///< server_id
+  bool is_read_only = false;
+  bool is_slave = false;
+  std::optional<duration> lag{}; ///< None: it does not replicate now.
+  std::string trouble{};         ///< Why not.
+  sql_position position{};
+  std::vector<std::uint32_t> sources{}; ///< The server_id of its masters, if known.
+};
+
+/// Ordered by how bad it is.
+enum class sql_server_state : std::uint8_t {
+  master,
+  slave,
+  late,          ///< A slave that is too far behind.
+  alone,         ///< Read-only, but not a slave.
+  foreign,       ///< A slave of a server that is not in the group.
+  writable,      ///< A slave that would accept writes.
+  second_master, ///< It accepts writes, and so does another one.
+  duplicate,     ///< It has the server_id of another one.
+  excluded,      ///< The supervisor does not want it to be used.
+  down,
+  unknown, ///< Not checked yet.
+};
+
+[[nodiscard]] std::string_view to_string(sql_server_state x);
+
+struct sql_server_row {
+  sql_server_state state = sql_server_state::unknown;
+  std::string remedy; ///< Why it is not used, and what to do. Empty for a healthy server.
+  std::optional<duration> lag;
+  sql_position position;
+};
+
+class sql_group {
+public:
+  /// @param lag_max slaves that are further behind do not answer reads.
+  sql_group(std::size_t server_count, duration lag_max)
+      : lag_max_{lag_max}, servers_(server_count) {}
+
+  /// Adds a server. It has the next number.
+  void add() { servers_.emplace_back(); }
+
+  /// From now on, the supervisor alone decides who is the master.
+  void follow(sql_decision x, time_point now);
+
+  /// A server has answered a check.
+  void checked(std::size_t server, sql_server_facts facts, time_point now);
+
+  /// A server cannot be reached, or refuses the check.
+  void failed(std::size_t server, std::string why, time_point now);
+
+  /// The server has these transactions.
+  void learned(std::size_t server, const sql_position& x) {
+    servers_[server].facts.position.add(x);
+  }
+
+  /// A read has waited in vain for this slave. Others do not wait until the next check.
+  void is_slow(std::size_t server) { servers_[server].is_slow = true; }
+
+  /// Returns the slave for a read that has to see the transactions of `own`. None: use
+  /// the master.
+  /// @param used the number of clients of each server.
+  /// @param present the slave that the client uses now. It changes only if another one
+  ///   has less than half of the clients, for example because it was down.
+  [[nodiscard]] std::optional<std::size_t> reader_for(
+    const sql_position& own, std::span<const std::size_t> used,
+    std::optional<std::size_t> present = std::nullopt) const;
+
+  /// Whether this slave may answer such a read.
+  [[nodiscard]] bool may_read(std::size_t server, const sql_position& own) const;
+
+  [[nodiscard]] const sql_roles& roles() const { return roles_; }
+  [[nodiscard]] const sql_server_row& row(std::size_t server) const {
+    return servers_[server].row;
+  }
+  [[nodiscard]] const sql_position& position(std::size_t server) const {
+    return servers_[server].facts.position;
+  }
+
+  /// Whether it belongs to the group. Only a supervisor removes servers.
+  [[nodiscard]] bool is_member(std::size_t server) const;
+
+  /// What the supervisor says about the missing master. Empty if it is soon there.
+  [[nodiscard]] std::string_view trouble() const {
+    return decision_ ? std::string_view{decision_->trouble} : std::string_view{};
+  }
+
+  /// The version of MariaDB that clients see. Empty until a server has answered.
+  [[nodiscard]] const std::string& version() const { return version_; }
+
+private:
+  struct entry {
+    bool is_up = false;
+    bool is_slow = false;
+    sql_server_facts facts;
+    time_point last_fresh; ///< When it replicated last.
+    sql_server_row row;
+  };
+
+  void decide(time_point now);
+  void choose_master();
+  void judge(std::size_t server, time_point now);
+  void judge_slave(entry& x, time_point now) const;
+  [[nodiscard]] bool is_duplicate(std::size_t server) const;
+  [[nodiscard]] bool is_foreign(const entry& x) const;
+  [[nodiscard]] bool accepts_writes(std::size_t server) const;
+
+  duration lag_max_;
+  std::vector<entry> servers_;
+  std::optional<sql_decision> decision_; // None in a group without a supervisor.
+  sql_roles roles_;
+  std::string version_;
+};
+
+} // namespace troupe::router

@@ -1,0 +1,60 @@
+#include "router/sql/protocol/gtid.hpp"
+
+#include <algorithm>
+#include <charconv>
+#include <system_error>
+
+namespace troupe::router {
+
+namespace {
+
+/// Reads a number and the character after it.
+template <class Number>
+bool take(std::string_view& text, Number& result) {
+  const auto* end = text.data() + text.size();
+  const auto [rest, wrong] = std::from_chars(text.data(), end, result);
+  if (wrong != std::errc{})
+    return false;
+  text.remove_prefix(
+    std::min(text.size(), static_cast<std::size_t>(rest - text.data()) + 1));
+  return true;
+}
+
+} // namespace
+
+sql_position::sql_position(std::string_view text) {
+  while (!text.empty()) {
+    const auto count = std::min(text.size(), text.find(','));
+    auto one = text.substr(0, count);
+    text.remove_prefix(std::min(text.size(), count + 1));
+    auto domain = std::uint32_t{0};
+    auto last = transaction{};
+    if (take(one, domain) && take(one, last.server) && take(one, last.number))
+      last_[domain] = last;
+  }
+}
+
+bool sql_position::covers(const sql_position& other) const {
+  return std::ranges::all_of(other.last_, [this](const auto& x) {
+    const auto own = last_.find(x.first);
+    return own != last_.end() && own->second.number >= x.second.number;
+  });
+}
+
+void sql_position::add(const sql_position& other) {
+  for (const auto& [domain, x] : other.last_) {
+    auto& own = last_[domain];
+    if (x.number >= own.number)
+      own = x;
+  }
+}
+
+std::string to_string(const sql_position& x) {
+  auto result = std::string{};
+  for (const auto& [domain, last] : x.last_)
+    result += (result.empty() ? "" : ",") + std::to_string(domain) + '-'
+              + std::to_string(last.server) + '-' + std::to_string(last.number);
+  return result;
+}
+
+} // namespace troupe::router

@@ -1,0 +1,163 @@
+#include "router/sql/protocol/login.hpp"
+
+#include "router/sql/protocol/packet.hpp"
+#include "router/sql/protocol/password.hpp"
+
+namespace troupe::router {
+
+namespace {
+
+constexpr auto protocol_version = std::uint64_t{10};
+constexpr auto request_mark = '\xfe';
+
+// A challenge is sent in two parts.
+constexpr std::size_t first_part_bytes = 8;
+
+constexpr std::size_t greeting_reserved_bytes = 10;
+constexpr std::size_t login_reserved_bytes = 23;
+
+// Of a packet that clients send to troupe, and troupe to servers.
+constexpr auto packet_bytes_max = std::uint64_t{1} << 30;
+
+// CLIENT_MYSQL, LONG_FLAG, NO_SCHEMA, ODBC, IGNORE_SPACE, INTERACTIVE, TRANSACTIONS,
+// MULTI_RESULTS and PS_MULTI_RESULTS need nothing of troupe. Without the first, clients
+// would expect the extensions of MariaDB.
+constexpr auto plain_features = std::uint32_t{
+  1U << 0 | 1U << 2 | 1U << 4 | 1U << 6 | 1U << 8 | 1U << 10 | 1U << 13 | 1U << 17
+  | 1U << 18};
+
+constexpr auto offered_features = std::uint32_t{
+  plain_features | sql_found_rows | sql_with_database | sql_local_files | sql_protocol_41
+  | sql_secure_login | sql_many_statements | sql_plugin_login | sql_attributes
+  | sql_long_proof};
+
+/// Reads what both replies of a client have in common: user, proof, database and method.
+void read_names(sql_reader& in, bool has_database, sql_login& result) {
+  result.user = in.text_to_zero();
+  result.proof = (result.features & sql_long_proof) != 0
+                   ? in.text().value_or(std::string_view{})
+                   : in.bytes(in.integer(1));
+  result.database
+    = has_database && !in.rest().empty() ? in.text_to_zero() : std::string_view{};
+}
+
+void read_method(sql_reader& in, sql_login& result) {
+  const auto has_method = (result.features & sql_plugin_login) != 0 && !in.rest().empty();
+  result.method = has_method ? in.text_to_zero() : std::string_view{};
+}
+
+} // namespace
+
+std::string sql_greeting_payload(const sql_greeting& x) {
+  const auto features = offered_features | (x.offers_tls ? sql_with_tls : 0U);
+  auto result = std::string{};
+  put_sql_integer(result, protocol_version, 1);
+  result += x.version + '\0';
+  put_sql_integer(result, x.connection, 4);
+  result += x.challenge.substr(0, first_part_bytes) + '\0';
+  put_sql_integer(result, features & 0xffff, 2);
+  put_sql_integer(result, x.charset, 1);
+  put_sql_integer(result, sql_autocommit, 2);
+  put_sql_integer(result, features >> 16, 2);
+  put_sql_integer(result, sql_challenge_bytes + 1, 1);
+  result.append(greeting_reserved_bytes, '\0');
+  result += x.challenge.substr(first_part_bytes) + '\0';
+  result += sql_login_method;
+  return result + '\0';
+}
+
+std::optional<sql_greeting> read_sql_greeting(std::string_view payload) {
+  auto in = sql_reader{payload};
+  auto result = sql_greeting{};
+  if (in.integer(1) != protocol_version)
+    return std::nullopt;
+  result.version = in.text_to_zero();
+  result.connection = static_cast<std::uint32_t>(in.integer(4));
+  result.challenge = in.bytes(first_part_bytes);
+  in.bytes(3); // A zero, and the lower half of the features.
+  result.charset = static_cast<std::uint8_t>(in.integer(1));
+  in.bytes(5 + greeting_reserved_bytes); // Status, features, and the challenge's length.
+  result.challenge += in.bytes(sql_challenge_bytes - first_part_bytes);
+  return in.failed() ? std::nullopt : std::optional{result};
+}
+
+std::optional<bool> wants_sql_tls(std::string_view input) {
+  constexpr auto features_end = sql_header_bytes + 4;
+  if (input.size() < features_end)
+    return std::nullopt;
+  const auto features = sql_reader{input.substr(sql_header_bytes)}.integer(4);
+  const auto is_request
+    = sql_payload_bytes(input) == sql_tls_request_bytes - sql_header_bytes
+      && (features & sql_with_tls) != 0;
+  if (is_request && input.size() < sql_tls_request_bytes)
+    return std::nullopt;
+  return is_request;
+}
+
+std::optional<sql_login> read_sql_login(std::string_view payload) {
+  auto in = sql_reader{payload};
+  auto result = sql_login{};
+  result.features = static_cast<std::uint32_t>(in.integer(4)) & offered_features;
+  in.integer(4); // The largest packet that the client accepts.
+  result.charset = static_cast<std::uint8_t>(in.integer(1));
+  in.bytes(login_reserved_bytes);
+  read_names(in, (result.features & sql_with_database) != 0, result);
+  read_method(in, result);
+  if (in.failed() || (result.features & sql_protocol_41) == 0)
+    return std::nullopt;
+  return result;
+}
+
+std::optional<sql_login>
+read_sql_change_of_user(std::string_view payload, const sql_login& former) {
+  auto in = sql_reader{payload};
+  auto result = sql_login{};
+  in.integer(1);
+  result.features = former.features & ~std::uint32_t{sql_long_proof}; // Of this packet.
+  read_names(in, true, result);
+  result.charset
+    = in.rest().empty() ? former.charset : static_cast<std::uint8_t>(in.integer(2));
+  read_method(in, result);
+  result.features = former.features;
+  return in.failed() ? std::nullopt : std::optional{result};
+}
+
+std::string sql_login_payload(const sql_login& x) {
+  const auto always = std::uint32_t{
+    sql_protocol_41 | sql_secure_login | sql_plugin_login | sql_session_tracking};
+  const auto never = std::uint32_t{sql_attributes | sql_long_proof | sql_with_database};
+  auto features = (x.features & ~never) | always;
+  if (!x.database.empty())
+    features |= sql_with_database;
+  auto result = std::string{};
+  put_sql_integer(result, features, 4);
+  put_sql_integer(result, packet_bytes_max, 4);
+  put_sql_integer(result, x.charset, 1);
+  result.append(login_reserved_bytes, '\0');
+  result += x.user + '\0';
+  put_sql_integer(result, x.proof.size(), 1);
+  result += x.proof;
+  if (!x.database.empty())
+    result += x.database + '\0';
+  result += sql_login_method;
+  return result + '\0';
+}
+
+std::string sql_login_request_payload(std::string_view challenge) {
+  auto result = std::string{request_mark};
+  result += sql_login_method;
+  result += '\0';
+  result += challenge;
+  return result + '\0';
+}
+
+sql_login_request read_sql_login_request(std::string_view payload) {
+  auto in = sql_reader{payload};
+  in.integer(1);
+  auto result = sql_login_request{};
+  result.method = in.text_to_zero();
+  result.challenge = in.rest().substr(0, sql_challenge_bytes);
+  return result;
+}
+
+} // namespace troupe::router

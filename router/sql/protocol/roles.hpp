@@ -1,0 +1,34 @@
+/// The roles of the servers in a supervised group, as the catalog publishes them under the
+/// key `sql/<group>/roles`. `roles_wire.hpp` reads and writes them.
+#pragma once
+
+#include "actors/base/address.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace troupe::router {
+
+struct sql_published_roles {
+  enum class state : std::uint8_t {
+    serving,
+    switching, ///< Another server becomes the master. New statements wait.
+    lost,      ///< As `switching`, until somebody acts: see `trouble`.
+  };
+
+  std::uint64_t epoch = 0; ///< Increases with each switch of the master.
+  state what = state::serving;
+  std::vector<actors::address> servers{};  ///< All members of the group.
+  std::optional<actors::address> master{}; ///< None unless `serving`.
+  /// Those that are, or will be, slaves of the master. Some of them may be late or down.
+  std::vector<actors::address> readers{};
+  std::string trouble{}; ///< For people, if `lost`.
+  bool operator==(const sql_published_roles&) const = default;
+};
+
+[[nodiscard]] std::string_view to_string(sql_published_roles::state x);
+
+} // namespace troupe::router

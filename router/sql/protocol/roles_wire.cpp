@@ -1,0 +1,73 @@
+#include "router/sql/protocol/roles_wire.hpp"
+
+#include "router/sql/protocol/record.pb.h"
+
+#include <algorithm>
+#include <limits>
+#include <utility>
+
+namespace troupe::router {
+
+namespace {
+
+using sql::v1::GroupMember;
+using sql::v1::GroupRecord;
+
+actors::address address_in(const GroupMember& x) {
+  return {x.host(), static_cast<std::uint16_t>(x.port())};
+}
+
+bool is_valid(const GroupRecord& x) {
+  return GroupRecord::State_IsValid(x.state())
+         && std::ranges::all_of(x.members(), [](const GroupMember& each) {
+              return GroupMember::Task_IsValid(each.task()) && each.id() > 0
+                     && !each.host().empty() && each.port() > 0
+                     && each.port() <= std::numeric_limits<std::uint16_t>::max();
+            });
+}
+
+} // namespace
+
+std::string sql_roles_key(std::string_view group) {
+  return "sql/" + std::string{group} + "/roles";
+}
+
+expected<sql_published_roles> read_sql_roles(std::string_view value) {
+  auto record = GroupRecord{};
+  if (
+    !record.ParseFromArray(value.data(), static_cast<int>(value.size()))
+    || !is_valid(record))
+    return fail(ec::malformed, "the roles of the database servers are malformed");
+  auto result = sql_published_roles{};
+  result.epoch = record.epoch();
+  result.what = static_cast<sql_published_roles::state>(record.state());
+  result.trouble = record.trouble();
+  for (const auto& x : record.members()) {
+    result.servers.push_back(address_in(x));
+    if (x.id() == record.master() && result.what == sql_published_roles::state::serving)
+      result.master = address_in(x);
+    else if (x.task() == GroupMember::NONE)
+      result.readers.push_back(address_in(x));
+  }
+  return result;
+}
+
+std::string print_sql_roles(const sql_published_roles& x) {
+  auto record = GroupRecord{};
+  record.set_epoch(x.epoch);
+  record.set_state(static_cast<GroupRecord::State>(x.what));
+  record.set_trouble(x.trouble);
+  for (const auto& server : x.servers) {
+    auto& member = *record.add_members();
+    member.set_id(static_cast<std::uint32_t>(record.members_size()));
+    member.set_host(server.host);
+    member.set_port(server.port);
+    if (x.master == server)
+      record.set_master(member.id());
+    else if (std::ranges::find(x.readers, server) == x.readers.end())
+      member.set_task(GroupMember::COPY);
+  }
+  return record.SerializeAsString();
+}
+
+} // namespace troupe::router

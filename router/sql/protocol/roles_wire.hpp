@@ -1,0 +1,21 @@
+/// Reads and writes the entry of the catalog with the roles of a group.
+#pragma once
+
+#include "actors/base/error.hpp"
+#include "router/sql/protocol/roles.hpp"
+
+#include <string>
+#include <string_view>
+
+namespace troupe::router {
+
+/// Returns the key of the entry.
+[[nodiscard]] std::string sql_roles_key(std::string_view group);
+
+/// Fails with ec::malformed.
+[[nodiscard]] expected<sql_published_roles> read_sql_roles(std::string_view value);
+
+/// The entry of a group without a supervisor, for tests.
+[[nodiscard]] std::string print_sql_roles(const sql_published_roles& x);
+
+} // namespace troupe::router

@@ -1,0 +1,30 @@
+#include "router/sql/protocol/upload.hpp"
+
+#include "router/sql/protocol/packet.hpp"
+
+#include <algorithm>
+
+namespace troupe::router {
+
+std::size_t sql_upload::take(std::string_view bytes) {
+  auto taken = std::size_t{0};
+  while (!ended_ && taken < bytes.size()) {
+    if (rest_ == 0) {
+      header_ += bytes[taken++];
+      if (header_.size() < sql_header_bytes)
+        continue;
+      rest_ = sql_payload_bytes(header_);
+      last_number_ = static_cast<std::uint8_t>(header_.back());
+      is_last_ = how_ == ending::short_packet ? rest_ < sql_payload_max : rest_ == 0;
+      header_.clear();
+    } else {
+      const auto count = std::min(rest_, bytes.size() - taken);
+      taken += count;
+      rest_ -= count;
+    }
+    ended_ = is_last_ && rest_ == 0;
+  }
+  return taken;
+}
+
+} // namespace troupe::router

@@ -1,0 +1,167 @@
+#include "router/sql/supervisor/agent_actor.hpp"
+
+#include <chrono>
+#include <utility>
+
+namespace troupe::router {
+
+namespace {
+
+// Much longer than writing a part takes.
+constexpr auto read_pause_max = std::chrono::minutes{10};
+
+constexpr auto script_deadline = std::chrono::minutes{1};
+
+} // namespace
+
+// -- the worker
+
+void sql_worker_state::on(const sql_work& x) {
+  if (x.what != sql_job_kind::copy)
+    return end(x, do_sql_job(x.what, x.on, environment_->owner));
+  auto target = sql_copy_target::open(x.on);
+  if (!target)
+    return end(x, target.error());
+  target_ = std::move(*target);
+  copy(x, 0);
+}
+
+void sql_worker_state::copy(const sql_work& x, std::uint64_t number) {
+  environment_->read_part(
+    self_, x.from.node, {x.ticket, number, x.from.process},
+    [=, this](const expected<sql_copy_part>& part) {
+      if (!part)
+        return end(x, part.error());
+      if (part->bytes.empty())
+        return end(x, target_->finish());
+      if (auto why = target_->write(part->bytes))
+        return end(x, std::move(why));
+      copy(x, number + 1);
+    });
+}
+
+void sql_worker_state::end(const sql_work& x, error why) {
+  target_.reset();
+  self_->send(agent_, sql_work_ended{x.ticket, x.on.own_port, std::move(why)});
+}
+
+caf::result<sql_copy_part> sql_worker_state::on(const sql_copy_read& x) {
+  if (x.number == 0) {
+    auto source = sql_copy_source::open(x.from);
+    if (!source)
+      return source.error();
+    source_ = std::move(*source);
+    next_part_ = 0;
+  }
+  if (!source_ || x.number != next_part_)
+    return fail(ec::wrong_state, "the copy has been interrupted; it begins again");
+  ++next_part_;
+  auto bytes = source_->read();
+  if (!bytes || bytes->empty())
+    source_.reset();
+  environment_->context->clock->after(
+    self_, read_pause_max, caf::tick_atom_v, next_part_);
+  if (!bytes)
+    return bytes.error();
+  return sql_copy_part{std::move(*bytes)};
+}
+
+void sql_worker_state::tick(std::uint64_t part) {
+  if (part == next_part_)
+    self_->quit();
+}
+
+void sql_worker_state::on(const sql_run_script& x) {
+  const auto done = run_program({.command = x.command}, {}, script_deadline);
+  if (!done)
+    environment_->context->log.error(
+      "the script for new roles of database servers has failed; check sql.script", "why",
+      done.error());
+}
+
+sql_worker_actor::behavior_type make_sql_worker(
+  sql_worker_pointer self, const sql_agent_environment* environment,
+  sql_agent_actor agent) {
+  actors::install_defaults(self, environment->context);
+  self->state.start(environment, std::move(agent));
+  return {
+    [self](const sql_work& x) { self->state.on(x); },
+    [self](const sql_copy_read& x) { return self->state.on(x); },
+    [](const sql_inspect& x) -> caf::result<sql_instance> {
+      auto found = find_sql_server(x.port);
+      if (found)
+        return std::move(*found);
+      return found.error();
+    },
+    [](const sql_measure& x) -> caf::result<sql_disk> {
+      const auto free = free_disk_of(x.of);
+      if (free)
+        return sql_disk{*free};
+      return free.error();
+    },
+    [self](const sql_run_script& x) { self->state.on(x); },
+    [self](caf::tick_atom, std::uint64_t part) { self->state.tick(part); },
+  };
+}
+
+// -- the agent
+
+sql_worker_actor sql_agent_state::worker_of(const std::string& key) {
+  auto& result = workers_[key];
+  if (!result)
+    result = self_->spawn<caf::detached + caf::linked>(
+      make_sql_worker, environment_, sql_agent_actor{self_});
+  return result;
+}
+
+caf::result<sql_work_state> sql_agent_state::on(const sql_work& x) {
+  auto& last = works_[x.on.own_port];
+  if (last.ticket == x.ticket) {
+    if (last.has_ended && last.trouble)
+      return last.trouble;
+    return sql_work_state{last.has_ended};
+  }
+  if (x.term < last.term)
+    return fail(ec::wrong_state, "another node supervises the server now");
+  if (!last.has_ended)
+    return fail(ec::busy, "its node still works on something else for it");
+  last = {x.ticket, x.term, false, {}};
+  environment_->context->log.info(
+    "works on a database server", "server", x.on.address, "work", x.what);
+  self_->send(worker_of(std::to_string(x.on.own_port)), x);
+  return sql_work_state{false};
+}
+
+void sql_agent_state::on(const sql_work_ended& x) {
+  auto& last = works_[x.port];
+  if (last.ticket != x.ticket)
+    return;
+  last.has_ended = true;
+  last.trouble = x.trouble;
+  if (x.trouble)
+    environment_->context->log.warn(
+      "the work on a database server has failed", "port", x.port, "why", x.trouble);
+}
+
+sql_agent_actor::behavior_type make_sql_agent(
+  sql_agent_actor::stateful_pointer<sql_agent_state> self,
+  const sql_agent_environment* environment) {
+  actors::install_defaults(self, environment->context);
+  self->state.start(environment);
+  return {
+    [self](const sql_work& x) { return self->state.on(x); },
+    [self](const sql_copy_read& x) {
+      return self->delegate(self->state.worker_of(x.ticket), x);
+    },
+    [self](const sql_inspect& x) {
+      return self->delegate(self->state.worker_of(std::to_string(x.port)), x);
+    },
+    [self](const sql_measure& x) {
+      return self->delegate(self->state.worker_of("disks"), x);
+    },
+    [self](const sql_run_script& x) { self->send(self->state.worker_of("script"), x); },
+    [self](const sql_work_ended& x) { self->state.on(x); },
+  };
+}
+
+} // namespace troupe::router

@@ -1,0 +1,193 @@
+#include "router/sql/supervisor/supervisor.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace troupe::router {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+// A planned switch is given up if the next master does not catch up.
+constexpr auto planned_max = duration{7s};
+
+using state = sql_record::state;
+
+} // namespace
+
+// -- a master is lost
+
+/// The present master does not answer, or it has been restarted.
+void sql_supervisor::replace_master(sql_record& next, time_point now) const {
+  auto missing = sql_server_ids{};
+  auto is_known = true;
+  for (const auto id : next.holders) {
+    if (is_missing(id, now))
+      missing.insert(id);
+    else if (facts_of(id) == nullptr)
+      is_known = false;
+  }
+  // Not only holders: an operator may want a server that lacks writes.
+  const auto reaches_any = std::ranges::any_of(
+    next.members, [this](const sql_member& x) { return facts_of(x.id) != nullptr; });
+  if (!reaches_any || next.holders.empty())
+    return; // Perhaps it is this node that is isolated.
+  if (!missing.empty())
+    return report_missing(next, missing);
+  if (is_known)
+    begin_switch(next, task_of_lost_master(next));
+}
+
+/// What it has to do before it follows the next one.
+sql_task sql_supervisor::task_of_lost_master(const sql_record& x) const {
+  // A restart has closed it, and has dropped what nobody had confirmed.
+  if (const auto* facts = facts_of(x.master); facts != nullptr && facts->is_read_only)
+    return sql_task::none;
+  return rules_.rejoins ? sql_task::restart : sql_task::ask_restart;
+}
+
+void sql_supervisor::begin_switch(sql_record& next, sql_task of_former) const {
+  ++next.epoch;
+  next.what = state::switching;
+  next.trouble.clear();
+  next.former = std::exchange(next.master, 0);
+  next.is_alone = false;
+  if (auto* former = next.find(next.former)) {
+    former->task = of_former;
+    former->why = of_former == sql_task::ask_restart
+                    ? "it was the master before; use 'sql rejoin' to let it follow"
+                    : std::string{};
+  }
+}
+
+bool sql_supervisor::is_missing(sql_server_id id, time_point now) const {
+  const auto* x = find(id);
+  return is_down(id, now) || (x != nullptr && x->cannot_replay);
+}
+
+// -- the next one is chosen
+
+/// It tells the whole truth: it receives nothing more, and nothing that it has received
+/// is only in its relay log from before a restart.
+bool sql_supervisor::is_sealed(sql_server_id id) const {
+  const auto* x = facts_of(id);
+  return x != nullptr && x->is_read_only && !x->receives
+         && (x->applies || !x->master || find(id)->is_replayed);
+}
+
+void sql_supervisor::choose(sql_record& next, time_point now) const {
+  auto* former = next.find(next.former);
+  const auto* old = facts_of(next.former);
+  const auto is_open = old != nullptr && !old->is_read_only;
+  const auto is_planned = former->task == sql_task::none;
+  const auto fails
+    = is_planned && old != nullptr
+      && (now - phase_since_ >= planned_max || find(next.former)->has_refused_close);
+  // Commits that wait for room on the disk never end.
+  const auto is_stuck = is_open && fails && is_short_of_disk(next.former);
+  if (is_planned && (is_stuck || is_down(next.former, now))) {
+    former->task = rules_.rejoins ? sql_task::restart : sql_task::ask_restart;
+    return;
+  }
+  auto missing = sql_server_ids{};
+  auto is_ready = !is_planned || (old != nullptr && old->is_read_only);
+  auto all = sql_position{};
+  for (const auto id : next.holders) {
+    if (is_missing(id, now))
+      missing.insert(id);
+    else if (!is_sealed(id))
+      is_ready = false;
+    else
+      all.add(facts_of(id)->received);
+  }
+  if (is_open && (fails || !missing.empty() || next.holders.contains(next.former)))
+    return give_back(next);
+  if (fails) // It is closed, and may have been restarted. Any holder will do.
+    next.wanted = 0;
+  if (!missing.empty())
+    return report_missing(next, missing);
+  next.what = state::switching;
+  next.trouble.clear();
+  if (!is_ready)
+    return;
+  next.master = best_candidate(next, all);
+  if (auto* chosen = next.find(next.master)) {
+    chosen->task = sql_task::none;
+    next.newest = all;
+  }
+}
+
+/// The server that has applied everything. 0: none has, yet.
+sql_server_id
+sql_supervisor::best_candidate(const sql_record& next, const sql_position& all) const {
+  const auto is_able = [&](sql_server_id id) {
+    return next.holders.contains(id) && is_sealed(id)
+           && facts_of(id)->applied.covers(all);
+  };
+  if (is_able(next.wanted))
+    return next.wanted;
+  const auto found
+    = std::ranges::find_if(next.holders, [&](auto id) { return is_able(id); });
+  // The one that an operator wants may need a moment.
+  const auto* wanted = facts_of(next.wanted);
+  const auto waits = wanted != nullptr && wanted->received.covers(all);
+  return found == next.holders.end() || waits ? 0 : *found;
+}
+
+/// The former master has never ended, so it has all that it has acknowledged. If that is not
+/// true any more, it is closed, and the holders decide again.
+void sql_supervisor::give_back(sql_record& next) const {
+  next.master = std::exchange(next.former, 0);
+  next.wanted = 0;
+  next.what = state::serving;
+  next.trouble.clear();
+  next.holders.insert(next.master);
+  auto& master = *next.find(next.master);
+  master.task = sql_task::none;
+  master.why.clear();
+}
+
+// -- it opens
+
+void sql_supervisor::finish_switch(sql_record& next, time_point now) const {
+  if (is_down(next.master, now) && next.find(next.master)->task == sql_task::none)
+    return report_missing(next, {next.master});
+  const auto* facts = facts_of(next.master);
+  if (facts == nullptr)
+    return;
+  next.trouble.clear();
+  next.what = state::switching;
+  if (facts->is_read_only || facts->waits_for_slaves == next.is_alone)
+    return;
+  next.what = state::serving;
+  next.former = next.wanted = 0;
+  // The others stay holders, and so confirm from the start.
+  next.holders.insert(next.master);
+}
+
+/// Says what is missing, and what an operator can do.
+void sql_supervisor::report_missing(
+  sql_record& next, const sql_server_ids& missing) const {
+  auto text = std::string{};
+  for (const auto id : missing)
+    text += (text.empty() ? "" : ", ") + name_of(next, id)
+            + (is_short_of_disk(id) ? " (its disk is full)" : "");
+  text += missing.size() == 1 ? " does not answer" : " do not answer";
+  if (next.what == state::lost && next.trouble.starts_with(text))
+    return; // The rest may be less complete now.
+  text += ", and may have writes that no other server has. ";
+  for (const auto& x : next.members)
+    if (const auto* known = find(x.id);
+        known != nullptr && known->facts && !missing.contains(x.id))
+      text += to_string(x.address) + " has " + to_string(known->facts->received) + ". ";
+  auto newest = next.newest;
+  newest.add(newest_);
+  next.what = state::lost;
+  next.trouble = text + "The newest acknowledged write that was seen is "
+                 + to_string(newest)
+                 + ". Start what is missing, or accept the loss: sql switchover " + group_
+                 + " SERVER --accept-loss";
+}
+
+} // namespace troupe::router

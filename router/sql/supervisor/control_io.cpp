@@ -1,0 +1,278 @@
+#include "router/sql/supervisor/control_io.hpp"
+
+#include "actors/net/asio_name_lookup.hpp"
+#include "router/sql/protocol/command.hpp"
+#include "router/sql/protocol/login.hpp"
+#include "router/sql/protocol/password.hpp"
+#include "router/sql/protocol/table.hpp"
+
+#include <chrono>
+#include <utility>
+
+#include <boost/asio/post.hpp>
+
+namespace troupe::router {
+
+namespace {
+
+using namespace std::chrono_literals;
+using boost::asio::ip::tcp;
+
+constexpr auto sweep_interval = 50ms;
+constexpr auto connect_interval = 200ms;
+
+// Longer than any order of a healthy server, even if it stops a large transaction.
+constexpr auto order_deadline = duration{30s};
+
+constexpr auto charset = std::uint8_t{45}; // utf8mb4
+
+const auto lock_name = sql_text(sql_control_lock);
+
+} // namespace
+
+// -- one server
+
+class sql_control::link final : public sql_connection_user,
+                                public std::enable_shared_from_this<link> {
+public:
+  using rows_callback = std::function<void(const std::vector<sql_row>& rows)>;
+
+  link(sql_control& all, sql_server_id id, actors::address where)
+      : all_{all}, id_{id}, where_{std::move(where)}, name_{*all.environment_.context} {}
+
+  [[nodiscard]] const actors::address& where() const { return where_; }
+
+  void sweep(time_point now) {
+    if (now >= deadline_)
+      fail(false, "it does not answer");
+    else if (!connection_ && !name_.is_pending() && now >= connect_at_)
+      look_up(now);
+  }
+
+  void check() {
+    deadline_ = all_.now() + all_.environment_.silent_max;
+    ask(std::string{sql_variables_query}, [this](const std::vector<sql_row>& variables) {
+      ask(std::string{sql_slave_query}, [this, variables](const auto& slave) {
+        deadline_ = time_point::max();
+        tell(read_facts(
+          variables.empty() ? sql_row{} : variables.front(),
+          slave.empty() ? sql_row{} : slave.front()));
+      });
+    });
+  }
+
+  void run(sql_script script) {
+    deadline_ = all_.now() + order_deadline;
+    script_ = std::move(script);
+    next_statement_ = 0;
+    run_next();
+  }
+
+  void close() {
+    is_closed_ = true;
+    name_.cancel();
+    if (const auto x = std::exchange(connection_, nullptr))
+      x->close();
+  }
+
+private:
+  void tell(decltype(sql_server_event::what) what) {
+    if (!is_closed_)
+      all_.environment_.tell({id_, std::move(what)});
+  }
+
+  void look_up(time_point now) {
+    deadline_ = now + all_.environment_.silent_max;
+    connect_at_ = now + connect_interval;
+    name_.find(
+      where_.host, all_.environment_.silent_max,
+      [self = shared_from_this()](const actors::lookup_result& found) {
+        if (self->is_closed_)
+          return;
+        if (found.timed_out)
+          self->fail(false, "it does not answer");
+        else if (found.addresses.empty())
+          self->fail(false, "its name cannot be looked up: " + found.code.message());
+        else
+          self->connect({found.addresses.front(), self->where_.port});
+      });
+  }
+
+  void connect(const tcp::endpoint& where) {
+    const auto& environment = all_.environment_;
+    connection_ = std::make_shared<sql_connection>(
+      *environment.context, all_.poller_, 0, ++all_.last_number_,
+      [](const sql_connection&) {});
+    connection_->connect(
+      where,
+      {environment.user, sql_key(environment.password), sql_many_statements, charset},
+      time_point::max(),
+      [self = shared_from_this()](const std::optional<sql_error>& why) {
+        if (self->is_closed_)
+          return;
+        if (!why)
+          self->take_control();
+        else if (why->code == sql_unreachable)
+          self->fail(true, why->text);
+        else
+          self->fail(false, "it refuses the login of sql.user: " + why->text);
+      });
+  }
+
+  void take_control() {
+    connection_->use(this);
+    ask("SELECT IS_USED_LOCK(" + lock_name + ") AS owner", [this](const auto& rows) {
+      const auto owner = rows.empty() ? std::string{} : value_of(rows.front(), "owner");
+      const auto lock = [this](const auto&) {
+        ask("SELECT GET_LOCK(" + lock_name + ", 1) AS locked", [this](const auto& found) {
+          if (found.empty() || value_of(found.front(), "locked") != "1")
+            return fail(false, "another supervisor has not released it yet");
+          deadline_ = time_point::max();
+          tell(sql_controlled{});
+        });
+      };
+      if (owner.empty())
+        return lock(rows);
+      may_fail_ = true; // It may have ended meanwhile.
+      ask("KILL " + owner, lock);
+    });
+  }
+
+  /// Sends several statements at once, because clients may wait for their end. KILL is sent
+  /// alone: it may fail, and an error ends the whole text.
+  void run_next() {
+    const auto& all = script_.statements;
+    const auto is_kill = [&all](std::size_t i) { return all[i].starts_with("KILL "); };
+    if (next_statement_ < all.size()) {
+      may_fail_ = is_kill(next_statement_);
+      auto text = all[next_statement_++];
+      while (!may_fail_ && next_statement_ < all.size() && !is_kill(next_statement_))
+        text += "; " + all[next_statement_++];
+      return ask(std::move(text), [this](const auto&) { run_next(); });
+    }
+    if (script_.until_zero.empty())
+      return end_order({});
+    ask(script_.until_zero, [this](const auto& rows) {
+      if (!rows.empty() && value_of(rows.front(), "count") != "0")
+        run_next();
+      else
+        end_order({});
+    });
+  }
+
+  void end_order(error why) {
+    deadline_ = time_point::max();
+    script_ = {};
+    tell(sql_order_done{std::move(why)});
+  }
+
+  /// An error ends the order, or the connection if there is none.
+  void ask(std::string statement, rows_callback done) {
+    if (!connection_)
+      return;
+    const auto payload = std::string{static_cast<char>(sql_command::query)} + statement;
+    connection_->ask(
+      payload, sql_answer_kind::result,
+      [self = shared_from_this(), done = std::move(done),
+       statement
+       = std::move(statement)](const sql_answer& answer, const std::string& bytes) {
+        const auto& failure = answer.outcome().failure;
+        if (failure && !std::exchange(self->may_fail_, false))
+          self->refused(*failure);
+        else
+          done(read_sql_rows(bytes).value_or(std::vector<sql_row>{}));
+      });
+  }
+
+  void refused(const sql_error& why) {
+    if (script_.statements.empty())
+      fail(false, why.text);
+    else
+      end_order(troupe::fail(ec::wrong_state, why.text));
+  }
+
+  void connection_lost(sql_connection&, const sql_error& why) override {
+    fail(false, why.text);
+  }
+
+  void fail(bool is_refused, const std::string& why) {
+    deadline_ = time_point::max();
+    may_fail_ = false;
+    script_ = {};
+    name_.cancel();
+    if (const auto x = std::exchange(connection_, nullptr))
+      x->close();
+    tell(sql_uncontrolled{is_refused, why});
+  }
+
+  sql_control& all_;
+  sql_server_id id_;
+  actors::address where_;
+  actors::name_query name_;
+  std::shared_ptr<sql_connection> connection_; // Null while there is none.
+  sql_script script_;                          // Empty unless an order is in progress.
+  std::size_t next_statement_ = 0;
+  time_point deadline_ = time_point::max();
+  time_point connect_at_{};
+  bool may_fail_ = false; // The present statement.
+  bool is_closed_ = false;
+};
+
+// -- all servers
+
+sql_control::sql_control(sql_control_environment environment)
+    : environment_{std::move(environment)}, poller_{*environment_.context},
+      timer_{*environment_.context} {}
+
+sql_control::~sql_control() {
+  release();
+  poller_.close();
+}
+
+void sql_control::control(const sql_record& group) {
+  const auto had_none = links_.empty();
+  std::erase_if(links_, [&](const auto& x) {
+    const auto* member = group.find(x.first);
+    const auto is_gone = member == nullptr || member->address != x.second->where();
+    if (is_gone)
+      x.second->close();
+    return is_gone;
+  });
+  for (const auto& x : group.members)
+    if (!links_.contains(x.id))
+      links_.emplace(x.id, std::make_shared<link>(*this, x.id, x.address));
+  if (had_none && !links_.empty())
+    sweep();
+}
+
+void sql_control::release() {
+  timer_.cancel();
+  for (const auto& [_, x] : std::exchange(links_, {}))
+    x->close();
+}
+
+void sql_control::order(const sql_order& x, const sql_record& group) {
+  const auto found = links_.find(x.to);
+  if (found == links_.end())
+    return;
+  if (x.what == sql_order_kind::check)
+    found->second->check();
+  else
+    found->second->run(script_of(
+      x, {&group, environment_.user, environment_.password, environment_.drain_max}));
+}
+
+void sql_control::sweep() {
+  const auto at = now();
+  for (const auto& [_, x] : std::map{links_})
+    x->sweep(at);
+  if (links_.empty())
+    return;
+  timer_.expires_after(sweep_interval);
+  timer_.async_wait([this](boost::system::error_code cancelled) {
+    if (!cancelled)
+      sweep();
+  });
+}
+
+} // namespace troupe::router

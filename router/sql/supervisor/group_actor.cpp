@@ -1,0 +1,256 @@
+#include "router/sql/supervisor/group_actor.hpp"
+
+#include "router/data/ask_data.hpp"
+#include "router/data/catalog_request.hpp"
+#include "router/sql/protocol/roles_wire.hpp"
+#include "router/sql/supervisor/record_wire.hpp"
+
+#include <chrono>
+#include <utility>
+
+#include <caf/actor_cast.hpp>
+#include <caf/send.hpp>
+
+namespace troupe::router {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+// Longer than an election of the catalog's master.
+constexpr auto catalog_deadline = duration{5s};
+
+constexpr auto work_interval = duration{200ms};
+
+template <class... Handlers>
+struct handlers : Handlers... {
+  using Handlers::operator()...;
+};
+
+template <class... Handlers>
+handlers(Handlers...) -> handlers<Handlers...>;
+
+} // namespace
+
+void sql_group_state::start(std::string group, const sql_group_environment* environment) {
+  environment_ = environment;
+  group_ = std::move(group);
+  core_.emplace(group_, environment_->process + "/" + group_, environment_->rules);
+  control_ = std::make_unique<sql_control>(sql_control_environment{
+    environment_->sockets, environment_->context->clock, environment_->owner.user,
+    environment_->owner.password, environment_->rules.silent_max,
+    environment_->rules.drain_max, [this](sql_server_event x) {
+      caf::anon_send(
+        caf::actor_cast<sql_group_actor>(self_), sql_server_event{std::move(x)});
+    }});
+  self_->send(
+    environment_->router, subscribe_data{caf::actor_cast<data_listener>(self_)});
+}
+
+void sql_group_state::on(const data_changed& x) {
+  if (x.now && x.now->map)
+    perform(core_->leads(
+      x.now->map->master_of(storage::catalog_shard) == std::optional{environment_->node},
+      now()));
+}
+
+void sql_group_state::tick(std::uint64_t number) {
+  if (alarm_.rings(number))
+    perform(core_->tick(now()));
+}
+
+void sql_group_state::on(const sql_server_event& x) {
+  const auto id = x.server;
+  const auto at = now();
+  const auto take = handlers{
+    [&](const sql_controlled&) { return core_->connected(id, at); },
+    [&](const sql_uncontrolled& y) { return core_->lost(id, y.is_refused, y.why, at); },
+    [&](const sql_order_done& y) { return core_->ordered(id, y.trouble, at); },
+    [&](const sql_member_facts& y) { return core_->checked(id, y, at); }};
+  perform(std::visit(take, x.what));
+}
+
+// -- the core's output
+
+void sql_group_state::perform(output out) {
+  control_servers();
+  if (out.put)
+    write(*out.put);
+  if (out.read)
+    read();
+  for (const auto& x : out.orders)
+    control_->order(x, *core_->record());
+  for (const auto& x : out.jobs)
+    begin(x);
+  for (const auto x : out.disks)
+    measure(x);
+  for (auto& x : out.answers)
+    if (auto found = asked_.extract(x.ticket)) {
+      if (x.trouble)
+        found.mapped().deliver(std::move(x.trouble));
+      else
+        found.mapped().deliver(std::move(x.text));
+    }
+  tell_news();
+  alarm_.plan(self_, *environment_->context->clock, core_->wakes_at());
+}
+
+/// Has connections to all servers while this actor is in charge, and else to none.
+void sql_group_state::control_servers() {
+  if (core_->is_in_charge()) {
+    control_->control(*core_->record());
+    controlled_.clear();
+    for (const auto& x : core_->record()->members)
+      controlled_.push_back(x.id);
+  } else if (core_->is_leading() && !core_->record()) {
+    return; // It is being read again.
+  } else if (!controlled_.empty()) {
+    control_->release();
+    for (const auto id : std::exchange(controlled_, {}))
+      perform(core_->lost(id, false, "another node supervises the server", now()));
+  }
+}
+
+void sql_group_state::write(const sql_supervisor::write& x) {
+  ask_data(
+    self_, environment_->data,
+    write_catalog(
+      storage::catalog_put{
+        sql_roles_key(group_), encode(x.next), storage::has_version{x.expected}},
+      catalog_deadline),
+    [this](const expected<data_reply>& reply) {
+      // The answer to a repeated write has no position.
+      if (catalog_reply_of(reply) && reply->at.seq.value() != 0)
+        perform(core_->written(reply->at.seq.value(), now()));
+      else
+        perform(core_->not_written(now()));
+    });
+}
+
+void sql_group_state::read() {
+  ask_data(
+    self_, environment_->data,
+    read_catalog(storage::catalog_get{sql_roles_key(group_)}, catalog_deadline),
+    [this](const expected<data_reply>& answer) {
+      const auto reply = catalog_reply_of(answer);
+      if (!reply)
+        return perform(core_->not_written(now()));
+      if (reply->entries.empty())
+        return perform(core_->seen(std::nullopt, now()));
+      const auto& entry = reply->entries.front();
+      auto record = decode_sql_record(entry.value);
+      if (record)
+        return perform(
+          core_->seen(sql_stored_record{std::move(*record), entry.version}, now()));
+      environment_->context->log.error(
+        "the record of a group of database servers is damaged", "group", group_);
+      perform(core_->seen(std::nullopt, now()));
+    });
+}
+
+// -- work of other nodes
+
+void sql_group_state::begin(const sql_job& x) {
+  const auto& record = *core_->record();
+  auto work = sql_work{
+    environment_->process + "/" + std::to_string(++last_ticket_),
+    record.term,
+    x.what,
+    *record.find(x.to),
+    {}};
+  if (const auto* from = record.find(x.from))
+    work.from = *from;
+  on(work);
+}
+
+void sql_group_state::on(const sql_work& x) {
+  environment_->work(self_, x, [this, x](const expected<sql_work_state>& state) {
+    if (state && !state->is_done)
+      return environment_->context->clock->after(self_, work_interval, x);
+    perform(core_->finished(
+      {x.on.id, x.what, x.from.id}, state ? error{} : state.error(), now()));
+  });
+}
+
+void sql_group_state::measure(sql_server_id id) {
+  const auto member = *core_->record()->find(id);
+  environment_->measure(
+    self_, member, [this, member](std::optional<std::uint64_t> free_bytes) {
+      perform(core_->measured(member.id, free_bytes, now()));
+      if (!core_->view(member.id).is_short_of_disk)
+        short_of_disk_.erase(member.id);
+      else if (short_of_disk_.insert(member.id).second)
+        tell("the disk of " + to_string(member.address) + " is almost full");
+    });
+}
+
+// -- people
+
+caf::result<sql_group_view> sql_group_state::on(const sql_group_query&) const {
+  if (!core_->is_in_charge())
+    return fail(ec::wrong_state, "nobody supervises the servers at the moment");
+  auto result = sql_group_view{group_, *core_->record(), {}};
+  for (const auto& x : result.record.members)
+    result.servers.emplace(x.id, core_->view(x.id));
+  return result;
+}
+
+caf::result<std::string> sql_group_state::on(const sql_group_request& x) {
+  auto promise = self_->make_response_promise<std::string>();
+  auto request = x.what;
+  request.ticket = ++last_ticket_;
+  asked_.emplace(request.ticket, promise);
+  perform(core_->ask(std::move(request), now()));
+  return promise;
+}
+
+void sql_group_state::tell(const std::string& text) const {
+  environment_->context->log.warn(
+    "a group of database servers has changed", "group", group_, "news", text);
+  environment_->tell(group_, text);
+}
+
+void sql_group_state::tell_news() {
+  if (!core_->is_in_charge() || told_ == core_->record())
+    return;
+  const auto before = std::exchange(told_, core_->record());
+  const auto& after = *told_;
+  if (!before)
+    return;
+  const auto address_of = [&after](sql_server_id id) {
+    const auto* member = after.find(id);
+    return member == nullptr ? std::to_string(id) : to_string(member->address);
+  };
+  if (after.what == sql_record::state::lost && before->what != after.what)
+    tell("no server may become the master: " + after.trouble);
+  if (after.master != before->master && after.master == 0)
+    tell(address_of(after.former) + " is not the master any more");
+  if (after.what == sql_record::state::serving && before->what != after.what)
+    tell(
+      address_of(after.master) + " is the master, epoch " + std::to_string(after.epoch));
+  if (after.is_alone && !before->is_alone)
+    tell(
+      address_of(after.master)
+      + " goes on without a slave; only it has the newest writes");
+  for (const auto& x : after.members)
+    if (const auto* old = before->find(x.id); old == nullptr || old->task != x.task)
+      if (!x.why.empty())
+        tell(to_string(x.address) + ": " + x.why);
+}
+
+sql_group_actor::behavior_type make_sql_group(
+  sql_group_pointer self, std::string group, const sql_group_environment* environment) {
+  actors::install_defaults(self, environment->context);
+  auto* state = &self->state;
+  state->start(std::move(group), environment);
+  return {
+    [state](const data_changed& x) { state->on(x); },
+    [state](const sql_group_query& x) { return state->on(x); },
+    [state](const sql_group_request& x) { return state->on(x); },
+    [state](const sql_server_event& x) { state->on(x); },
+    [state](const sql_work& x) { state->on(x); },
+    [state](caf::tick_atom, std::uint64_t number) { state->tick(number); },
+  };
+}
+
+} // namespace troupe::router

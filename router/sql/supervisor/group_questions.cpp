@@ -1,0 +1,392 @@
+#include "router/sql/supervisor/group_questions.hpp"
+
+#include "actors/base/config_value.hpp"
+#include "cluster/membership/ask_peer_actor.hpp"
+#include "router/data/ask_data.hpp"
+#include "router/data/board.hpp"
+#include "router/data/catalog_request.hpp"
+#include "router/sql/protocol/config.hpp"
+#include "router/sql/protocol/roles_wire.hpp"
+#include "router/sql/supervisor/groups.pb.h"
+#include "router/sql/supervisor/groups_actor.hpp"
+#include "router/sql/supervisor/record_wire.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <limits>
+#include <string>
+#include <utility>
+
+namespace troupe::apps {
+
+namespace {
+
+using namespace std::chrono_literals;
+using namespace sql::v1;
+using router::from_wire;
+using router::to_wire;
+
+using known_groups = std::vector<router::sql_group_view>;
+
+constexpr auto roles_deadline = duration{5s};
+
+const auto not_joined = fail(
+  ec::wrong_state,
+  "this node has not joined its cluster yet; try again when its status is ready");
+
+router::data_map_ptr map_of(const parts::asked& in) {
+  return in.node->board->get<const router::data_board*>()->read()->map;
+}
+
+/// Passes a question to the node that supervises.
+template <class Query>
+void forward(const parts::asked& in, Query x, const parts::answer<Query>& to) {
+  const auto supervisor = map_of(in)->master_of(storage::catalog_shard);
+  if (!supervisor)
+    return to.fail(
+      fail(ec::unreachable, "the catalog has no master at the moment; try again later"));
+  x.set_forwarded(true);
+  cluster::ask_peer(
+    in, *supervisor, x, in.deadline, [to](expected<typename Query::Reply> reply) {
+      if (reply)
+        to(std::move(*reply));
+      else
+        to.fail(reply.error());
+    });
+}
+
+// -- the groups
+
+std::string state_of(
+  const router::sql_record& group, const router::sql_member& x,
+  const router::sql_supervisor::server_view& server) {
+  using enum router::sql_task;
+  switch (x.task) {
+    case install:
+      return "installing";
+    case restart:
+      return "restarting";
+    case copy:
+      return "copying";
+    case ask_copy:
+    case ask_restart:
+      return "waits";
+    case leave:
+      return "leaving";
+    case none:
+      break;
+  }
+  if (!server.is_connected)
+    return "down";
+  if (x.id == group.master)
+    return group.what == router::sql_record::state::serving ? "master" : "opening";
+  return server.facts && server.facts->is_connected ? "slave" : "joining";
+}
+
+GroupView view_of(const router::sql_group_view& x) {
+  auto result = GroupView{};
+  result.set_group(x.group);
+  result.set_state(std::string{to_string(x.record.what)});
+  result.set_epoch(x.record.epoch);
+  result.set_trouble(x.record.trouble);
+  for (const auto& member : x.record.members) {
+    const auto& server = x.servers.at(member.id);
+    auto& row = *result.add_servers();
+    row.set_server(to_string(member.address));
+    row.set_state(state_of(x.record, member, server));
+    row.set_remedy(member.why.empty() ? server.trouble : member.why);
+    if (member.id == x.record.master && x.record.is_alone)
+      row.set_remedy("no slave confirms its writes, so only it has the newest ones");
+    if (server.is_short_of_disk)
+      row.set_remedy("its disk is almost full; delete files there, or enlarge it");
+    if (server.disk_free_bytes)
+      row.set_disk_free_bytes(*server.disk_free_bytes);
+    if (server.facts)
+      row.set_position(to_string(server.facts->applied));
+    if (server.facts && server.facts->lag && member.id != x.record.master)
+      row.set_lag_seconds(std::chrono::duration<double>{*server.facts->lag}.count());
+  }
+  return result;
+}
+
+/// What the catalog has said last, because nobody supervises the group.
+GroupView last_known(const router::sql_group_view& x, const error& why) {
+  auto result = GroupView{};
+  result.set_group(x.group);
+  result.set_state("unsupervised");
+  result.set_epoch(x.record.epoch);
+  result.set_trouble(
+    "nobody supervises the servers at the moment, so no new master is chosen: "
+    + sentence_of(why));
+  for (const auto& member : x.record.members) {
+    auto& row = *result.add_servers();
+    row.set_server(to_string(member.address));
+    row.set_state("unknown");
+    row.set_remedy(
+      member.id == x.record.master ? "it was the master" : "it was not the master");
+  }
+  return result;
+}
+
+GroupsQuery::Reply last_known(const known_groups& all, const error& why) {
+  auto reply = GroupsQuery::Reply{};
+  for (const auto& x : all)
+    *reply.add_groups() = last_known(x, why);
+  return reply;
+}
+
+void list(
+  const parts::asked& in, const GroupsQuery& x, const parts::answer<GroupsQuery>& to) {
+  const auto groups = in.node->board->get<router::sql_groups_actor>();
+  if (!groups)
+    return to({});
+  in.self->request(groups, in.deadline, router::list_sql_groups{})
+    .then(
+      [=](const known_groups& known) {
+        if (known.empty())
+          return to({});
+        if (!x.forwarded()) {
+          auto patient = in;
+          patient.deadline
+            /= 2; // Then there is time for an answer without the supervisor.
+          return forward(
+            patient, x,
+            parts::answer<GroupsQuery>{[=](expected<GroupsQuery::Reply> reply) {
+              to(reply ? std::move(*reply) : last_known(known, reply.error()));
+            }});
+        }
+        const auto all = parts::gathering<GroupsQuery::Reply>::make(
+          known.size(), [to](GroupsQuery::Reply& reply) { to(std::move(reply)); });
+        for (const auto& group : known)
+          in.self->request(groups, in.deadline, router::sql_group_query{group.group})
+            .then(
+              [all](const router::sql_group_view& found) {
+                *all->state.add_groups() = view_of(found);
+                all->one_less();
+              },
+              [all, group](const error& why) {
+                *all->state.add_groups() = last_known(group, why);
+                all->one_less();
+              });
+      },
+      to.failed());
+}
+
+// -- new servers
+
+struct server_place {
+  std::string node;
+  std::uint16_t port = 0;
+};
+
+expected<server_place> read_place(const std::string& text) {
+  const auto colon = text.rfind(':');
+  const auto port = read_number(
+    colon == std::string::npos ? "" : text.substr(colon + 1),
+    std::numeric_limits<std::uint16_t>::max());
+  if (!port || *port == 0)
+    return fail(
+      ec::invalid_argument,
+      "'" + text + "' is not NODE:PORT, such as n1:3306; 'members' lists the nodes");
+  return server_place{text.substr(0, colon), static_cast<std::uint16_t>(*port)};
+}
+
+/// Finds the server. `done` gets it without a server_id.
+void find_member(
+  const parts::asked& in, const std::string& text, bool may_have_data,
+  const parts::receiver<router::sql_member>& done) {
+  const auto place = read_place(text);
+  if (!place)
+    return done(place.error());
+  auto question = InspectServer{};
+  question.set_node(place->node);
+  question.set_port(place->port);
+  in.ask(question, [=, map = map_of(in)](const expected<InspectServer::Reply>& found) {
+    const auto refuse
+      = [&](ec code, const std::string& why) { done(fail(code, text + ": " + why)); };
+    if (!found)
+      return refuse(code_of(found.error()), sentence_of(found.error()));
+    if (found->version().find("MariaDB") == std::string::npos)
+      return refuse(ec::invalid_argument, "it is not MariaDB, but " + found->version());
+    if (!may_have_data && !found->databases().empty())
+      return refuse(
+        ec::wrong_state, "it has databases of its own (" + found->databases()
+                           + "), which would be replaced; add --overwrite to agree");
+    auto member = router::sql_member{};
+    member.node = place->node;
+    member.own_port = place->port;
+    member.process = from_wire(found->process());
+    if (const auto place_of = router::options_place_of(member.process.command); !place_of)
+      return refuse(code_of(place_of.error()), sentence_of(place_of.error()));
+    member.address = {found->report_host(), place->port};
+    if (found->report_port() != 0)
+      member.address.port = static_cast<std::uint16_t>(found->report_port());
+    for (const auto& [_, node] : map->nodes())
+      if (node.name.value() == place->node && member.address.host.empty())
+        if (const auto link = actors::parse_address(node.endpoints.link))
+          member.address.host = link->host;
+    done(std::move(member));
+  });
+}
+
+void write_group(
+  const parts::asked& in, const std::string& group, const router::sql_record& x,
+  const parts::answer<FoundGroup>& to) {
+  router::ask_data(
+    in.self, in.node->board->get<router::data_client_actor>(),
+    router::write_catalog(
+      storage::catalog_put{router::sql_roles_key(group), encode(x), storage::is_absent{}},
+      roles_deadline),
+    [to, group](const expected<router::data_reply>& answer) {
+      const auto reply = router::catalog_reply_of(answer);
+      if (reply)
+        to({});
+      else if (reply.error() == ec::wrong_state)
+        to.fail(fail(ec::already_exists, "there is a group '" + group + "' already"));
+      else
+        to.fail(reply.error());
+    });
+}
+
+void found(
+  const parts::asked& in, const FoundGroup& x, const parts::answer<FoundGroup>& to) {
+  if (!in.node->board->get<router::data_client_actor>())
+    return to.fail(not_joined);
+  if (in.node->config_of<router::sql_config>().password_file.empty())
+    return to.fail(fail(
+      ec::invalid_config,
+      "the account of troupe on the servers needs a password: write one into a file, and "
+      "set sql.password_file to it on all nodes"));
+  if (x.servers().empty())
+    return to.fail(fail(ec::invalid_argument, "a group needs at least one server"));
+  using members = std::vector<expected<router::sql_member>>;
+  const auto count = static_cast<std::size_t>(x.servers_size());
+  const auto all = parts::gathering<members>::make(count, [=](members& found_all) {
+    auto record = router::sql_record{};
+    for (auto& each : found_all) {
+      if (!each)
+        return to.fail(each.error());
+      for (const auto& other : record.members)
+        if (other.address == each->address)
+          return to.fail(
+            fail(ec::invalid_argument, to_string(other.address) + " is named twice"));
+      each->id = static_cast<router::sql_server_id>(record.members.size() + 1);
+      each->task
+        = record.members.empty() ? router::sql_task::install : router::sql_task::copy;
+      record.members.push_back(std::move(*each));
+    }
+    record.epoch = 1;
+    record.what = router::sql_record::state::switching;
+    record.master = record.former = 1;
+    record.holders = {1};
+    write_group(in, x.group(), record, to);
+  });
+  all->state.resize(count, fail(ec::internal, "not asked"));
+  for (auto i = std::size_t{0}; i < count; ++i)
+    find_member(
+      in, x.servers(static_cast<int>(i)), i == 0 || x.overwrite(),
+      [all, i](expected<router::sql_member> member) {
+        all->state[i] = std::move(member);
+        all->one_less();
+      });
+}
+
+// -- changes
+
+/// The server with this address, or on this node and port. 0: there is none.
+router::sql_server_id find_server(const router::sql_record& x, const std::string& text) {
+  for (const auto& each : x.members)
+    if (
+      to_string(each.address) == text
+      || each.node + ":" + std::to_string(each.own_port) == text)
+      return each.id;
+  return 0;
+}
+
+std::string text_for_removed(const router::sql_member& x) {
+  const auto place = router::options_place_of(x.process.command);
+  return to_string(x.address)
+         + " leaves the group. It keeps its data, and accepts no "
+           "writes until you delete "
+         + (place ? place->file : "the options of troupe") + " there and restart it";
+}
+
+/// What an operator gives up by choosing `next` while servers are missing.
+std::string text_for_loss(const router::sql_group_view& x, router::sql_server_id next) {
+  auto kept = router::sql_position{};
+  for (const auto& [id, server] : x.servers)
+    if (server.facts && (id == next || x.record.holders.contains(id)))
+      kept.add(server.facts->received);
+  return ". Writes after " + to_string(kept)
+         + " are lost; the newest acknowledged write that was seen is "
+         + to_string(x.record.newest);
+}
+
+void ask_group(
+  const parts::asked& in, const ChangeGroup& x, const router::sql_group_view& group,
+  const parts::answer<ChangeGroup>& to) {
+  auto request = router::sql_group_change{};
+  request.what = static_cast<router::sql_group_change::kind>(x.action());
+  request.accepts_loss = x.accept_loss();
+  auto done = std::string{"done; 'sql status' shows the progress"};
+  if (x.action() == ChangeGroup::ADD) {
+    request.member = from_wire(x.member());
+    for (const auto& each : group.record.members)
+      request.member.id = std::max(request.member.id, each.id + 1);
+    request.member.task = router::sql_task::copy;
+  } else if (!x.server().empty()) {
+    request.server = find_server(group.record, x.server());
+    if (request.server == 0)
+      return to.fail(fail(
+        ec::not_found, "no server '" + x.server() + "' in the group; see 'sql status'"));
+    if (x.action() == ChangeGroup::REMOVE)
+      done = text_for_removed(*group.record.find(request.server));
+  }
+  const auto loss
+    = x.accept_loss() ? text_for_loss(group, request.server) : std::string{};
+  in.self
+    ->request(
+      in.node->board->get<router::sql_groups_actor>(), in.deadline,
+      router::sql_group_request{x.group(), std::move(request)})
+    .then(
+      [to, done, loss](const std::string& text) {
+        auto reply = ChangeGroup::Reply{};
+        reply.set_text(text.empty() ? done : text + loss);
+        to(std::move(reply));
+      },
+      to.failed());
+}
+
+void change(
+  const parts::asked& in, const ChangeGroup& x, const parts::answer<ChangeGroup>& to) {
+  const auto groups = in.node->board->get<router::sql_groups_actor>();
+  if (!groups)
+    return to.fail(not_joined);
+  if (x.forwarded()) {
+    in.self->request(groups, in.deadline, router::sql_group_query{x.group()})
+      .then(
+        [=](const router::sql_group_view& group) { ask_group(in, x, group, to); },
+        to.failed());
+    return;
+  }
+  if (x.action() != ChangeGroup::ADD)
+    return forward(in, x, to);
+  find_member(
+    in, x.server(), x.overwrite(), [=](const expected<router::sql_member>& member) {
+      if (!member)
+        return to.fail(member.error());
+      auto question = x;
+      to_wire(*member, *question.mutable_member());
+      forward(in, question, to);
+    });
+}
+
+} // namespace
+
+std::vector<parts::question> sql_group_questions() {
+  return {
+    parts::seeing(parts::answering(list)), parts::answering(found),
+    parts::answering(change)};
+}
+
+} // namespace troupe::apps

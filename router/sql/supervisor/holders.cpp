@@ -1,0 +1,211 @@
+#include "router/sql/supervisor/supervisor.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace troupe::router {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+// A slave that comes back sooner stays a holder.
+constexpr auto drop_after = duration{5s};
+
+// A switch that has failed is not repeated at once.
+constexpr auto disk_pause = duration{10s};
+
+} // namespace
+
+/// There is a master. Keeps the others, and `holders`, up to date.
+void sql_supervisor::serve(sql_record& next, time_point now) const {
+  const auto* master = facts_of(next.master);
+  if (is_down(next.master, now) || (master != nullptr && master->is_read_only))
+    return replace_master(next, now);
+  if (master == nullptr)
+    return;
+  next.what = sql_record::state::serving;
+  next.trouble.clear();
+  judge_slaves(next);
+  if (!add_holders(next))
+    drop_holders(next, now);
+  std::erase_if(next.members, [&](const sql_member& x) {
+    const auto* facts = facts_of(x.id);
+    return x.task == sql_task::leave && !next.holders.contains(x.id)
+           && (facts != nullptr ? !facts->master : is_long_gone(x.id, now));
+  });
+  leave_full_disk(next, now);
+}
+
+/// A master without room for its binlog accepts no writes. Another one takes over before
+/// that, if it has clearly more.
+void sql_supervisor::leave_full_disk(sql_record& next, time_point now) const {
+  if (!is_short_of_disk(next.master) || now - phase_since_ < disk_pause)
+    return;
+  const auto found = std::ranges::find_if(next.holders, [&](sql_server_id id) {
+    return is_confirming(next, id)
+           && find(id)->disk_free_bytes.value_or(0) >= 2 * rules_.disk_free_min;
+  });
+  if (found == next.holders.end())
+    return;
+  next.wanted = *found;
+  begin_switch(next, sql_task::none);
+}
+
+void sql_supervisor::judge_slaves(sql_record& next) const {
+  for (auto& x : next.members) {
+    const auto* facts = facts_of(x.id);
+    if (
+      x.id == next.master || x.task != sql_task::none || facts == nullptr
+      || facts->obstacle == sql_obstacle::none
+      || facts->master != next.find(next.master)->address)
+      continue;
+    x.why = facts->trouble;
+    x.task
+      = facts->obstacle == sql_obstacle::purged ? sql_task::copy : sql_task::ask_copy;
+    if (facts->obstacle == sql_obstacle::diverged)
+      x.why = "it has writes of its own, up to " + to_string(facts->applied)
+              + "; 'sql rejoin' replaces its data by those of the group";
+    if (facts->obstacle == sql_obstacle::broken)
+      x.why = "it cannot replicate; 'sql rejoin' copies another server: " + x.why;
+  }
+}
+
+// -- who has all acknowledged writes
+
+bool sql_supervisor::is_attached(const sql_record& x, sql_server_id id) const {
+  const auto* facts = facts_of(id);
+  const auto* master = x.find(x.master);
+  return facts != nullptr && master != nullptr && facts->master == master->address
+         && facts->receives && facts->applies;
+}
+
+bool sql_supervisor::is_confirming(const sql_record& x, sql_server_id id) const {
+  return x.holders.contains(id) && is_attached(x, id) && facts_of(id)->is_connected
+         && facts_of(id)->confirms;
+}
+
+bool sql_supervisor::has_confirming_slave(const sql_record& x) const {
+  return std::ranges::any_of(
+    x.holders, [&](sql_server_id id) { return is_confirming(x, id); });
+}
+
+/// It confirms nothing until it is told to.
+bool sql_supervisor::is_silent_slave(sql_server_id id) const {
+  const auto* facts = facts_of(id);
+  return facts != nullptr && !(facts->receives && facts->confirms);
+}
+
+/// A holder that has to follow again loses what it has received but not applied, and one
+/// that becomes a copy loses all.
+bool sql_supervisor::needs_master_as_holder(const sql_record& x) const {
+  return std::ranges::any_of(x.holders, [&](sql_server_id id) {
+    const auto* member = x.find(id);
+    if (id == x.master || member == nullptr)
+      return false;
+    return member->task == sql_task::copy
+           || (member->task == sql_task::none && facts_of(id) != nullptr && !is_attached(x, id));
+  });
+}
+
+/// A slave becomes a holder before it confirms anything. Returns whether that is so.
+bool sql_supervisor::add_holders(sql_record& next) const {
+  const auto before = next.holders;
+  // A restart must not take from it what the other one loses.
+  if (needs_master_as_holder(next) && find(next.master)->cuts_log == false)
+    next.holders.insert(next.master);
+  const auto& newest = facts_of(next.master)->applied;
+  for (const auto& x : next.members) {
+    if (
+      x.id == next.master || next.holders.contains(x.id) || x.task != sql_task::none
+      || facts_of(x.id) == nullptr)
+      continue;
+    const auto& facts = *facts_of(x.id);
+    // The master has accepted its position: they have the same history.
+    const auto is_accepted
+      = facts.received == newest || facts.received != find(x.id)->start;
+    if (
+      is_attached(next, x.id) && facts.is_connected && is_accepted
+      && facts.received.covers(newest) && find(x.id)->cuts_log == false)
+      next.holders.insert(x.id);
+  }
+  return next.holders != before;
+}
+
+/// Holders that are not needed any more would delay the choice of a master if they were
+/// missing.
+void sql_supervisor::drop_holders(sql_record& next, time_point now) const {
+  const auto kept = kept_holders(next, now);
+  if (kept != next.holders && may_keep_only(next, kept)) {
+    next.holders = kept;
+    next.is_alone = false;
+  } else if (next.is_alone) { // The master has everything.
+    std::erase_if(next.holders, [&](sql_server_id id) {
+      return id != next.master && is_long_gone(id, now);
+    });
+  } else if (wants_alone(next, now) && find(next.master)->cuts_log == false) {
+    next.holders = {next.master};
+    next.is_alone = true;
+  }
+}
+
+bool sql_supervisor::is_long_gone(sql_server_id id, time_point now) const {
+  const auto* x = find(id);
+  return x == nullptr || (!x->is_connected && now - x->answered_at >= drop_after);
+}
+
+sql_server_ids sql_supervisor::kept_holders(const sql_record& x, time_point now) const {
+  if (!has_confirming_slave(x))
+    return x.holders;
+  auto result = sql_server_ids{};
+  for (const auto id : x.holders) {
+    const auto* member = x.find(id);
+    if (
+      id != x.master && member != nullptr && member->task == sql_task::none
+      && (is_confirming(x, id) || now - find(id)->confirmed_at < drop_after))
+      result.insert(id);
+  }
+  return result;
+}
+
+/// Whether the servers in `kept` have all that is acknowledged, and will have it.
+bool sql_supervisor::may_keep_only(
+  const sql_record& x, const sql_server_ids& kept) const {
+  const auto& master = *facts_of(x.master);
+  const auto changes = std::ranges::any_of(servers_, [](const auto& each) {
+    return each.second.busy && each.second.busy != sql_order_kind::check;
+  });
+  if (!master.waits_for_slaves || !admitted_ || changes)
+    return false;
+  const auto nobody_else_confirms = std::ranges::all_of(
+    *admitted_, [&](auto id) { return kept.contains(id) || is_silent_slave(id); });
+  return nobody_else_confirms && std::ranges::any_of(kept, [&](sql_server_id id) {
+           return is_confirming(x, id) && facts_of(id)->received.covers(master.applied);
+         });
+}
+
+/// The slaves that the master lets connect. Those that are no holders must not confirm.
+sql_server_ids sql_supervisor::admissible(const sql_record& x, time_point now) const {
+  auto result = sql_server_ids{};
+  const auto kept = kept_holders(x, now);
+  for (const auto& member : x.members)
+    if (
+      member.id != x.master && member.task == sql_task::none
+      && (kept.contains(member.id)
+          || (!x.holders.contains(member.id) && is_silent_slave(member.id))))
+      result.insert(member.id);
+  return result;
+}
+
+/// Whether the master should accept writes without a slave.
+bool sql_supervisor::wants_alone(const sql_record& x, time_point now) const {
+  if (x.is_alone)
+    return !has_confirming_slave(x);
+  const auto has_slaves = std::ranges::any_of(x.members, [&](const sql_member& each) {
+    return each.id != x.master && each.task != sql_task::leave;
+  });
+  return !has_slaves
+         || (rules_.alone_after > duration{0} && now - had_slave_at_ >= rules_.alone_after && !has_confirming_slave(x));
+}
+
+} // namespace troupe::router

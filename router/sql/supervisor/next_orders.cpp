@@ -1,0 +1,212 @@
+#include "router/sql/supervisor/supervisor.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace troupe::router {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+using enum sql_order_kind;
+
+// A service manager may start a crashed server by itself.
+constexpr auto start_after = duration{1s};
+
+constexpr auto restart_after = duration{3s};
+
+bool contains(const std::optional<sql_server_ids>& x, sql_server_id id) {
+  return x && x->contains(id);
+}
+
+} // namespace
+
+void sql_supervisor::order_next(const sql_member& x, output& out, time_point now) {
+  const auto found = servers_.find(x.id);
+  if (found == servers_.end())
+    return;
+  auto& server = found->second;
+  if (!server.is_controlled || server.busy)
+    return;
+  auto order = order_for(x, now);
+  if (!order && (!server.is_fresh || now >= server.check_at))
+    order = sql_order{.to = x.id};
+  if (!order)
+    return;
+  server.busy = order->what;
+  if (order->what == open || order->what == admit) {
+    admitted_.reset(); // Not known until the order has ended.
+    admitting_ = order->slaves;
+  }
+  out.orders.push_back(std::move(*order));
+}
+
+/// None: nothing has to change.
+std::optional<sql_order>
+sql_supervisor::order_for(const sql_member& x, time_point now) const {
+  // What is being written may forbid what the present record allows.
+  const auto may_wait = x.task == sql_task::restart || x.task == sql_task::copy
+                        || x.task == sql_task::install;
+  const auto takes_part = record_->former != 0
+                          && (x.id == record_->former || record_->holders.contains(x.id));
+  if (next_ || facts_of(x.id) == nullptr || (may_wait && !takes_part))
+    return std::nullopt;
+  if (record_->former != 0)
+    return order_for_switch(x, now);
+  if (record_->what != sql_record::state::serving)
+    return std::nullopt;
+  return x.id == record_->master ? order_for_master(x, now) : order_for_slave(x);
+}
+
+std::optional<sql_order>
+sql_supervisor::order_for_switch(const sql_member& x, time_point now) const {
+  const auto& r = *record_;
+  const auto& facts = *facts_of(x.id);
+  if (r.master == x.id) {
+    auto slaves = r.holders;
+    slaves.erase(x.id);
+    if (facts.is_read_only || facts.waits_for_slaves == r.is_alone)
+      return sql_order{.to = x.id, .what = open, .slaves = slaves, .flag = !r.is_alone};
+    return std::nullopt;
+  }
+  if (r.master != 0)
+    return std::nullopt;
+  const auto* former = facts_of(r.former);
+  const auto is_planned = r.find(r.former)->task == sql_task::none;
+  if (x.id == r.former && is_planned && !facts.is_read_only) {
+    const auto is_drained
+      = facts.transactions == 0 || now - phase_since_ >= rules_.drain_max;
+    return is_drained ? std::optional{sql_order{.to = x.id, .what = close}}
+                      : std::nullopt;
+  }
+  if (!r.holders.contains(x.id) || !facts.receives)
+    return std::nullopt;
+  // In a planned switch, the next master first gets all that the old one has.
+  const auto* next = facts_of(r.wanted);
+  const auto waits
+    = is_planned
+      && (former == nullptr || !former->is_read_only
+          || (next != nullptr && !next->received.covers(former->applied)));
+  return waits ? std::nullopt : std::optional{sql_order{.to = x.id, .what = seal}};
+}
+
+std::optional<sql_order>
+sql_supervisor::order_for_master(const sql_member& x, time_point now) const {
+  const auto& r = *record_;
+  const auto& facts = *facts_of(x.id);
+  const auto waits = !r.is_alone || has_confirming_slave(r);
+  if (facts.waits_for_slaves != waits)
+    return sql_order{.to = x.id, .what = waits ? wait_for_slaves : go_alone};
+  const auto wanted = admissible(r, now);
+  const auto kept = kept_holders(r, now);
+  const auto has_newcomer = std::ranges::any_of(wanted, [&](sql_server_id id) {
+    return !r.holders.contains(id) && !contains(admitted_, id);
+  });
+  // They could confirm writes, and are about to lose their part in the choice of masters.
+  const auto has_intruder
+    = kept != r.holders
+      && (!admitted_ || std::ranges::any_of(*admitted_, [&](sql_server_id id) {
+           return !kept.contains(id) && !is_silent_slave(id);
+         }));
+  if ((has_newcomer || has_intruder) && admitted_ != wanted)
+    return sql_order{.to = x.id, .what = admit, .slaves = wanted};
+  return std::nullopt;
+}
+
+std::optional<sql_order> sql_supervisor::order_for_slave(const sql_member& x) const {
+  const auto& r = *record_;
+  const auto& facts = *facts_of(x.id);
+  if (x.task == sql_task::leave && !r.holders.contains(x.id) && facts.master)
+    return sql_order{.to = x.id, .what = dismiss};
+  if (x.task != sql_task::none)
+    return std::nullopt;
+  if (!facts.is_read_only)
+    return sql_order{.to = x.id, .what = close};
+  const auto attached = is_attached(r, x.id);
+  if (r.holders.contains(x.id)) {
+    // It loses what it has received but not applied, so the master must have it for good.
+    if (!attached && r.holders.contains(r.master) && find(r.master)->cuts_log == false)
+      return sql_order{.to = x.id, .what = follow, .master = r.master, .flag = true};
+    if (attached && !facts.confirms)
+      return sql_order{.to = x.id, .what = confirm};
+    return std::nullopt;
+  }
+  if (facts.receives && facts.confirms)
+    return sql_order{.to = x.id, .what = seal};
+  if (!attached && contains(admitted_, x.id))
+    return sql_order{.to = x.id, .what = follow, .master = r.master};
+  return std::nullopt;
+}
+
+// -- jobs
+
+void sql_supervisor::job_next(const sql_member& x, output& out, time_point now) {
+  auto& server = servers_[x.id];
+  if (server.job || now < server.job_at || server.finished)
+    return;
+  if (const auto job = job_for(x, now)) {
+    server.job = job->what;
+    out.jobs.push_back(*job);
+  }
+}
+
+std::optional<sql_job>
+sql_supervisor::job_for(const sql_member& x, time_point now) const {
+  using enum sql_job_kind;
+  const auto& r = *record_;
+  const auto& server = *find(x.id);
+  const auto is_served = r.former == 0 && r.what == sql_record::state::serving;
+  if (x.task == sql_task::install && (is_served || x.id == r.master))
+    return sql_job{x.id, install};
+  const auto is_holder = r.holders.contains(x.id);
+  if (x.task == sql_task::copy && is_served) {
+    // What only it has confirmed must not be replaced.
+    const auto from
+      = is_holder && !r.holders.contains(r.master) ? sql_server_id{} : donor_for(x.id);
+    return from == 0 ? std::nullopt : std::optional{sql_job{x.id, copy, from}};
+  }
+  if (x.task == sql_task::restart && may_restart_former(x.id, now))
+    return sql_job{x.id, restart};
+  // Without a holder, no master can be chosen, whatever else the holder waits for.
+  const auto is_needed = is_holder && (x.task == sql_task::restart || !is_served);
+  if (x.task != sql_task::none && !is_needed)
+    return std::nullopt;
+  if (server.is_refused && now - server.answered_at >= start_after)
+    return sql_job{x.id, start};
+  const auto* facts = facts_of(x.id);
+  if (facts == nullptr || server.busy || next_)
+    return std::nullopt;
+  if (r.former != 0)
+    return r.master == 0 && is_holder && facts->master && !facts->applies
+               && !facts->receives && !server.is_replayed
+             ? std::optional{sql_job{x.id, replay}}
+             : std::nullopt;
+  // While the master is a holder, it must keep all that it has acknowledged.
+  const auto cuts = x.id == r.master && !is_holder && !r.is_alone && !wants_alone(r, now)
+                    && !needs_master_as_holder(r);
+  if (is_served && server.cuts_log != cuts)
+    return sql_job{x.id, cuts ? cut_log : keep_log};
+  return std::nullopt;
+}
+
+/// Before there is a master, it may still turn out to be the only one that has everything.
+/// Then clients wait for a slave that confirms their writes. A start beside it, on the same
+/// machine, would delay that.
+bool sql_supervisor::may_restart_former(sql_server_id id, time_point now) const {
+  const auto& r = *record_;
+  const auto is_other_slave = [&](sql_server_id x) { return x != r.master && x != id; };
+  return r.master != 0 && r.master != id
+         && (std::ranges::none_of(r.holders, is_other_slave) || has_confirming_slave(r) || now - phase_since_ >= restart_after);
+}
+
+/// Rather a slave, because a copy costs the server time.
+sql_server_id sql_supervisor::donor_for(sql_server_id id) const {
+  const auto& r = *record_;
+  for (const auto& x : r.members)
+    if (x.id != id && is_confirming(r, x.id))
+      return x.id;
+  return facts_of(r.master) != nullptr ? r.master : 0;
+}
+
+} // namespace troupe::router

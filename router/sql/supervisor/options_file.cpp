@@ -1,0 +1,83 @@
+#include "router/sql/supervisor/options_file.hpp"
+
+#include <algorithm>
+
+namespace troupe::router {
+
+namespace {
+
+constexpr auto debian_folder = std::string_view{"/etc/mysql/mariadb.conf.d/"};
+
+/// The value of the last `--name=value`, or empty.
+std::string option_in(const std::vector<std::string>& command, std::string_view name) {
+  auto result = std::string{};
+  for (const auto& x : command)
+    if (x.starts_with(name) && x.size() > name.size() && x[name.size()] == '=')
+      result = x.substr(name.size() + 1);
+  return result;
+}
+
+} // namespace
+
+expected<sql_options_place> options_place_of(const std::vector<std::string>& command) {
+  if (std::ranges::find(command, "--no-defaults") != command.end())
+    return fail(
+      ec::wrong_state, "it was started with --no-defaults; start it with "
+                       "--defaults-file=FILE, so that troupe can configure it");
+  const auto suffix = option_in(command, "--defaults-group-suffix");
+  const auto file = option_in(command, "--defaults-file");
+  // MariaDB changes to its data directory when it starts, so `sql_process::folder` does
+  // not tell what the path was relative to.
+  if (!file.empty() && !file.starts_with('/'))
+    return fail(
+      ec::wrong_state, "it was started with a relative path in --defaults-file; start it "
+                       "with an absolute path, so that troupe can configure it");
+  const auto section = "mariadbd" + suffix;
+  if (!file.empty())
+    return sql_options_place{file + ".troupe", file, section};
+  // A server with a suffix also reads [mariadbd] in the file of a server without one.
+  // MariaDB reads the files in alphabetical order, and the last value applies.
+  const auto* const name = suffix.empty() ? "90-troupe" : "91-troupe";
+  return sql_options_place{
+    std::string{debian_folder} + name + suffix + ".cnf", {}, section};
+}
+
+std::string options_text(const sql_options_place& place, const sql_options& x) {
+  return "# Written by troupe for `sql init`. Changes are overwritten.\n[" + place.section
+         + "]\n"
+           "server-id = "
+         + std::to_string(x.id)
+         + "\n"
+           "log-bin = "
+         + x.binlog
+         + "\n"
+           "relay-log = troupe-relay\n"
+           "log-slave-updates = 1\n"
+           "binlog-format = ROW\n"
+           "gtid-strict-mode = 1\n"
+           "sync-binlog = 1\n"
+           "innodb-flush-log-at-trx-commit = 1\n"
+           "sync-relay-log = 1\n"
+           "slave-net-timeout = 10\n"
+           "rpl-semi-sync-slave-enabled = 1\n"
+           "# A slave stops after this time at the latest, if its master does not answer.\n"
+           "rpl-semi-sync-slave-kill-conn-timeout = 1\n"
+           "rpl-semi-sync-master-wait-point = AFTER_SYNC\n"
+           "rpl-semi-sync-master-timeout = 100000000000\n"
+           "# Only troupe starts replication and makes a master writable.\n"
+           "skip-slave-start = 1\n"
+           "read-only = 1\n"
+           "init-rpl-role = "
+         + (x.cuts_log ? "SLAVE" : "MASTER") + "\n";
+}
+
+std::string with_include(std::string text, const sql_options_place& place) {
+  const auto line = "!include " + place.file + "\n";
+  if (text.starts_with(line) || text.find('\n' + line) != std::string::npos)
+    return text;
+  if (!text.empty() && !text.ends_with('\n'))
+    text += '\n';
+  return text + line;
+}
+
+} // namespace troupe::router

@@ -1,0 +1,43 @@
+/// The file with the options that a database server needs in a group.
+///
+/// MariaDB reads it after its other files, so it takes precedence. Options on the command
+/// line take precedence over all files.
+#pragma once
+
+#include "actors/base/error.hpp"
+#include "router/sql/supervisor/record.hpp"
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace troupe::router {
+
+struct sql_options_place {
+  std::string file; ///< For the options of troupe alone.
+
+  /// The server's `--defaults-file`, which must include `file`. Empty if the server reads
+  /// `file` by default.
+  std::string including{};
+  std::string section; ///< "mariadbd", or with the suffix of one of several servers.
+  bool operator==(const sql_options_place&) const = default;
+};
+
+/// Finds the place for a server that was started by `command`. Fails with ec::wrong_state
+/// if it reads no files, or if its `--defaults-file` is a relative path.
+[[nodiscard]] expected<sql_options_place>
+options_place_of(const std::vector<std::string>& command);
+
+struct sql_options {
+  sql_server_id id = 0;
+  std::string binlog{};  ///< The option log-bin.
+  bool cuts_log = false; ///< A restart drops transactions that no slave has confirmed.
+};
+
+[[nodiscard]] std::string
+options_text(const sql_options_place& place, const sql_options& x);
+
+/// `text` with the line that includes the options. Unchanged if it has that line.
+[[nodiscard]] std::string with_include(std::string text, const sql_options_place& place);
+
+} // namespace troupe::router

@@ -1,0 +1,85 @@
+/// What a supervisor learns from the servers of its group, and what it tells them.
+#pragma once
+
+#include "actors/base/time.hpp"
+#include "router/sql/supervisor/record.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace troupe::router {
+
+/// Why a slave does not replicate.
+enum class sql_obstacle : std::uint8_t {
+  none,
+  purged,   ///< Its master has deleted the binlogs that it needs.
+  diverged, ///< It has writes that its master lacks.
+  broken,   ///< It cannot execute a transaction of its master.
+};
+
+/// What a server says about itself.
+struct sql_member_facts {
+  bool is_read_only = true;
+  bool waits_for_slaves = false; ///< A commit waits until a slave has confirmed it.
+  bool confirms = false;         ///< As a slave, it confirms what it has received.
+  std::optional<actors::address> master{}; ///< That it follows or has followed.
+  bool receives = false;                   ///< From its master, or tries to.
+  bool is_connected = false;               ///< To its master.
+  bool applies = false;                    ///< What it has received.
+  sql_position applied{};
+  sql_position received{};        ///< Includes what it has applied.
+  std::uint64_t transactions = 0; ///< Of clients, in progress.
+  std::optional<duration> lag{};
+  sql_obstacle obstacle = sql_obstacle::none;
+  std::string trouble{}; ///< The server's own words about the obstacle.
+};
+
+enum class sql_order_kind : std::uint8_t {
+  check, ///< Tell the facts.
+  seal,  ///< Receive nothing more, but apply what has been received.
+  open,  ///< Become the master: follow nobody, wait for slaves, accept writes.
+  close, ///< Accept no writes.
+  admit, ///< Let only these slaves connect.
+  follow,
+  confirm,         ///< As a slave, confirm what is received from now on.
+  wait_for_slaves, ///< With each commit.
+  go_alone,        ///< Wait for no slaves.
+  dismiss,         ///< Follow nobody any more.
+};
+
+[[nodiscard]] std::string_view to_string(sql_order_kind x);
+
+/// Sent to a server through the connection that the supervisor has to it.
+struct sql_order {
+  sql_server_id to = 0;
+  sql_order_kind what = sql_order_kind::check;
+  sql_server_ids slaves{};  ///< For `open` and `admit`.
+  sql_server_id master = 0; ///< For `follow`.
+  bool flag = false; ///< `follow`: confirm what is received. `open`: wait for slaves.
+  bool operator==(const sql_order&) const = default;
+};
+
+enum class sql_job_kind : std::uint8_t {
+  install, ///< Write its settings, restart it, and create the accounts.
+  start,   ///< If it has crashed.
+  restart, ///< End it at once. It drops what no slave has confirmed, and is read-only.
+  replay,  ///< Apply what it had received before it was restarted.
+  copy,    ///< Replace its data by those of another server.
+  /// A restart drops what no slave has confirmed: right for a master that waits for slaves.
+  cut_log,
+  keep_log, ///< A restart keeps all writes.
+};
+
+[[nodiscard]] std::string_view to_string(sql_job_kind x);
+
+/// Done by the node on the server's machine.
+struct sql_job {
+  sql_server_id to = 0;
+  sql_job_kind what = sql_job_kind::start;
+  sql_server_id from = 0; ///< For `copy`.
+  bool operator==(const sql_job&) const = default;
+};
+
+} // namespace troupe::router

@@ -1,0 +1,370 @@
+#include "router/sql/supervisor/posix_server.hpp"
+
+#include "actors/base/posix_folder.hpp"
+#include "actors/os/posix_program.hpp"
+
+#include <algorithm>
+#include <cerrno>
+#include <charconv>
+#include <chrono>
+#include <csignal>
+#include <cstdio>
+#include <cstdlib>
+#include <cstring>
+#include <filesystem>
+#include <fstream>
+#include <optional>
+#include <set>
+#include <sstream>
+#include <utility>
+#include <vector>
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+namespace troupe::router {
+
+namespace {
+
+using namespace std::chrono_literals;
+namespace fs = std::filesystem;
+
+constexpr auto answer_deadline = duration{1min};
+constexpr auto poll_time = duration{50ms};
+
+// Crash recovery of a large database takes its time.
+constexpr auto start_deadline = duration{30min};
+constexpr auto end_deadline = duration{10min};
+
+std::string read_file(const fs::path& path) {
+  auto file = std::ifstream{path, std::ios::binary};
+  return {std::istreambuf_iterator<char>{file}, {}};
+}
+
+/// Returns 0 or an errno.
+int write_durably(int file, std::string_view text) {
+  while (!text.empty()) {
+    const auto count = ::write(file, text.data(), text.size());
+    if (count >= 0)
+      text.remove_prefix(static_cast<std::size_t>(count));
+    else if (errno != EINTR)
+      return errno;
+  }
+  return ::fsync(file) == 0 ? 0 : errno;
+}
+
+/// Gives `file` the owner and mode of `original` if that exists. Returns 0 or an errno.
+int copy_rights(int file, const fs::path& original) {
+  struct stat before {};
+  const auto exists = ::stat(original.c_str(), &before) == 0;
+  if (exists && ::fchown(file, before.st_uid, before.st_gid) != 0)
+    return errno;
+  // The server must be able to read a new file, whatever the umask of the node is.
+  return ::fchmod(file, exists ? before.st_mode & 07777U : 0644U) == 0 ? 0 : errno;
+}
+
+/// Replaces the file atomically and durably. Returns 0 or an errno.
+int replace_file(const fs::path& path, std::string_view text) {
+  // `mkostemp` replaces the Xs. MariaDB ignores the temporary file, because its name does
+  // not end with ".cnf".
+  auto temporary = path.string() + ".new-XXXXXX";
+  const auto file = ::mkostemp(temporary.data(), O_CLOEXEC);
+  if (file < 0)
+    return errno;
+  auto result = copy_rights(file, path);
+  if (result == 0)
+    result = write_durably(file, text);
+  ::close(file);
+  if (result == 0 && ::rename(temporary.c_str(), path.c_str()) != 0)
+    result = errno;
+  if (result == 0)
+    return sync_folder(path.parent_path());
+  ::unlink(temporary.c_str());
+  return result;
+}
+
+/// Durable, but not atomic. Returns 0 or an errno.
+int overwrite_file(const fs::path& path, std::string_view text) {
+  const auto file = ::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
+  if (file < 0)
+    return errno;
+  const auto result = write_durably(file, text);
+  ::close(file);
+  return result;
+}
+
+/// Writes the file, or the target of a symlink.
+error write_file(const fs::path& path, const std::string& text) {
+  auto trouble = std::error_code{};
+  const auto target = fs::weakly_canonical(path, trouble);
+  auto reason = trouble ? trouble.value() : replace_file(target, text);
+  // The file is mounted into a container, or the node does not own it or its folder.
+  if (reason == EBUSY || reason == EACCES || reason == EPERM)
+    reason = overwrite_file(path, text);
+  if (reason == 0)
+    return {};
+  auto why = "cannot write " + path.string() + ": " + std::strerror(reason);
+  if (reason == EACCES || reason == EPERM)
+    why += "; the node must run as root, or own the file";
+  return fail(ec::system, std::move(why));
+}
+
+void sleep_for(duration x) {
+  const auto time = timespec{
+    std::chrono::duration_cast<std::chrono::seconds>(x).count(), (x % 1s).count()};
+  ::nanosleep(&time, nullptr);
+}
+
+std::vector<std::string> words_of(const std::string& line) {
+  auto in = std::istringstream{line};
+  return {std::istream_iterator<std::string>{in}, {}};
+}
+
+// -- finding a server
+
+/// The numbers of the sockets that listen on a port. Source: proc(5), /proc/net/tcp.
+std::set<std::string> listening_sockets(std::uint16_t port) {
+  constexpr auto listens = std::string_view{"0A"};
+  constexpr auto columns = std::size_t{10};
+  auto result = std::set<std::string>{};
+  for (const auto* const path : {"/proc/net/tcp", "/proc/net/tcp6"}) {
+    auto in = std::istringstream{read_file(path)};
+    for (auto line = std::string{}; std::getline(in, line);) {
+      const auto words = words_of(line);
+      if (words.size() < columns || words[3] != listens)
+        continue;
+      const auto digits = words[1].substr(words[1].rfind(':') + 1);
+      auto number = 0U;
+      std::from_chars(digits.data(), digits.data() + digits.size(), number, 16);
+      if (number == port)
+        result.insert("socket:[" + words[9] + "]");
+    }
+  }
+  return result;
+}
+
+std::set<std::string> open_files(const fs::path& process) {
+  auto result = std::set<std::string>{};
+  auto ignored = std::error_code{}; // It has ended, or belongs to somebody else.
+  for (auto at = fs::directory_iterator{process / "fd", ignored};
+       at != fs::directory_iterator{}; at.increment(ignored)) {
+    result.insert(fs::read_symlink(at->path(), ignored).string());
+    if (ignored)
+      break;
+  }
+  return result;
+}
+
+std::optional<fs::path> process_with(const std::set<std::string>& sockets) {
+  auto ignored = std::error_code{};
+  for (const auto& entry : fs::directory_iterator{"/proc", ignored}) {
+    const auto name = entry.path().filename().string();
+    if (!std::ranges::all_of(name, [](char x) { return x >= '0' && x <= '9'; }))
+      continue;
+    const auto files = open_files(entry.path());
+    if (std::ranges::any_of(sockets, [&](const auto& x) { return files.contains(x); }))
+      return entry.path();
+  }
+  return std::nullopt;
+}
+
+/// Source: proc(5), /proc/net/unix.
+std::string unix_socket_of(const fs::path& process) {
+  constexpr auto columns = std::size_t{8};
+  const auto files = open_files(process);
+  auto in = std::istringstream{read_file("/proc/net/unix")};
+  for (auto line = std::string{}; std::getline(in, line);) {
+    const auto words = words_of(line);
+    if (
+      words.size() >= columns && !words[7].starts_with('@')
+      && files.contains("socket:[" + words[6] + "]"))
+      return words[7];
+  }
+  return {};
+}
+
+std::vector<std::string> command_of(const fs::path& process) {
+  auto result = std::vector<std::string>{};
+  auto in = std::istringstream{read_file(process / "cmdline")};
+  for (auto word = std::string{}; std::getline(in, word, '\0');)
+    result.push_back(word);
+  return result;
+}
+
+sql_process describe(const fs::path& process) {
+  auto result = sql_process{};
+  result.command = command_of(process);
+  auto ignored = std::error_code{};
+  result.folder = fs::read_symlink(process / "cwd", ignored).string();
+  struct stat owner {};
+  ::stat(process.c_str(), &owner);
+  result.user = owner.st_uid;
+  result.group = owner.st_gid;
+  // "0::/system.slice/mariadb.service"
+  auto unit = read_file(process / "cgroup");
+  while (unit.ends_with('\n'))
+    unit.pop_back();
+  unit = unit.substr(unit.rfind('/') + 1);
+  if (unit.ends_with(".service") && unit.find("mariadb") != std::string::npos)
+    result.unit = unit;
+  result.socket = unix_socket_of(process);
+  return result;
+}
+
+bool is_mariadb(const std::vector<std::string>& command) {
+  return !command.empty()
+         && (command.front().ends_with("mariadbd") || command.front().ends_with("mysqld"));
+}
+
+/// The process id in the server's file. 0: it has none, or has ended.
+int process_of(const sql_process& x) {
+  auto number = 0;
+  const auto text = read_file(x.pid_file);
+  std::from_chars(text.data(), text.data() + text.size(), number);
+  if (number <= 0)
+    return 0;
+  const auto folder = fs::path{"/proc"} / std::to_string(number);
+  const auto state = read_file(folder / "stat");
+  const auto after_name = state.rfind(')');
+  const auto has_ended = after_name == std::string::npos || after_name + 2 >= state.size()
+                         || state[after_name + 2] == 'Z';
+  return has_ended || !is_mariadb(command_of(folder)) ? 0 : number;
+}
+
+constexpr auto questions = std::string_view{
+  "SELECT @@datadir, @@pid_file, @@server_id, @@version, IFNULL(@@report_host, ''), "
+  "@@report_port, IFNULL(@@log_bin_basename, ''), IFNULL((SELECT GROUP_CONCAT(schema_name) "
+  "FROM information_schema.schemata WHERE schema_name NOT IN ('mysql', 'sys', "
+  "'information_schema', 'performance_schema', 'test')), '')"};
+
+} // namespace
+
+expected<sql_instance> find_sql_server(std::uint16_t port) {
+  const auto process = process_with(listening_sockets(port));
+  auto result = sql_instance{};
+  if (process)
+    result.process = describe(*process);
+  if (!is_mariadb(result.process.command))
+    return fail(
+      ec::not_found,
+      "no MariaDB server listens on port " + std::to_string(port)
+        + " that the node can see. Start it, and run the node as root or as its user");
+  const auto answer = ask_sql_server(result.process, questions);
+  if (!answer)
+    return fail(
+      ec::unauthorized, "the server on port " + std::to_string(port)
+                          + " refuses the node's login through its Unix socket: "
+                          + sentence_of(answer.error()));
+  auto values = std::vector<std::string>{};
+  auto in = std::istringstream{answer->substr(0, answer->find('\n')) + "\t"};
+  for (auto value = std::string{}; std::getline(in, value, '\t');)
+    values.push_back(value);
+  values.resize(8);
+  const auto number_in = [](const std::string& text) {
+    auto number = std::uint32_t{0};
+    std::from_chars(text.data(), text.data() + text.size(), number);
+    return number;
+  };
+  auto& x = result.process;
+  x.data = values[0];
+  x.pid_file = fs::path{values[1]}.is_absolute() ? values[1] : values[0] + values[1];
+  x.binlog = values[6].empty() ? "troupe-bin" : values[6];
+  result.id = number_in(values[2]);
+  result.version = values[3];
+  result.report_host = values[4];
+  result.report_port = static_cast<std::uint16_t>(number_in(values[5]));
+  result.databases = values[7];
+  return result;
+}
+
+// -- its life
+
+bool is_running(const sql_process& x) { return process_of(x) != 0; }
+
+// A server removes this file when it ends in order.
+bool has_crashed(const sql_process& x) {
+  return process_of(x) == 0 && fs::exists(x.pid_file);
+}
+
+expected<std::uint64_t> free_disk_of(const sql_process& x) {
+  auto trouble = std::error_code{};
+  const auto data = fs::space(x.data, trouble);
+  if (trouble)
+    return fail(ec::system, "cannot measure the disk of " + x.data);
+  // Its path is absolute, or relative to the data.
+  const auto binlogs = fs::space((fs::path{x.data} / x.binlog).parent_path(), trouble);
+  return trouble ? data.available : std::min(data.available, binlogs.available);
+}
+
+error end_sql_server(const sql_process& x, bool at_once) {
+  const auto process = process_of(x);
+  if (process == 0)
+    return {};
+  ::kill(process, at_once ? SIGKILL : SIGTERM);
+  for (auto left = end_deadline; process_of(x) == process; left -= poll_time) {
+    if (left <= duration{0})
+      return fail(ec::deadline_exceeded, "the server does not end");
+    sleep_for(poll_time);
+  }
+  return {};
+}
+
+error start_sql_server(const sql_process& x) {
+  if (!is_mariadb(x.command))
+    return fail(ec::invalid_argument, "it is not known how the server was started");
+  if (!is_running(x)) {
+    if (!x.unit.empty()) {
+      if (const auto done = run_program(
+            {.command = {"systemctl", "restart", x.unit}}, {}, start_deadline);
+          !done)
+        return done.error();
+    } else if (const auto begun = launch(
+                 {.command = x.command,
+                  .folder = x.folder,
+                  .user = x.user,
+                  .group = x.group,
+                  .is_independent = true});
+               !begun) {
+      return begun.error();
+    }
+  }
+  auto silent = duration{0};
+  for (auto left = start_deadline; !ask_sql_server(x, "SELECT 1"); left -= poll_time) {
+    silent = is_running(x) ? duration{0} : silent + poll_time;
+    if (left <= duration{0} || silent > duration{30s})
+      return fail(
+        ec::system, "the server does not start; its error log in " + x.data
+                      + " or the system's journal says why");
+    sleep_for(poll_time);
+  }
+  return {};
+}
+
+expected<std::string> ask_sql_server(const sql_process& x, std::string_view statements) {
+  const auto socket = fs::path{x.socket}.is_absolute() ? x.socket : x.data + x.socket;
+  return run_program(
+    {.command
+     = {"mariadb", "--no-defaults", "--socket=" + socket, "--batch", "--skip-column-names", "--binary-mode"}},
+    statements, answer_deadline);
+}
+
+error write_sql_options(const sql_process& x, const sql_options& options) {
+  const auto place = options_place_of(x.command);
+  if (!place)
+    return place.error();
+  const auto text = options_text(*place, options);
+  if (read_file(place->file) != text)
+    if (auto why = write_file(place->file, text))
+      return why;
+  if (place->including.empty())
+    return {};
+  // A file that cannot be read would count as empty, and lose the operator's options.
+  if (!std::ifstream{place->including}.is_open())
+    return fail(ec::system, "cannot read " + place->including);
+  const auto main = read_file(place->including);
+  const auto with = with_include(main, *place);
+  return main == with ? error{} : write_file(place->including, with);
+}
+
+} // namespace troupe::router

@@ -1,0 +1,51 @@
+/// The MariaDB servers of this machine as processes. All functions block.
+///
+/// The node must see their processes and files, and log in through their Unix sockets: it
+/// runs as root, or as the user of the servers.
+#pragma once
+
+#include "actors/base/error.hpp"
+#include "router/sql/supervisor/options_file.hpp"
+#include "router/sql/supervisor/record.hpp"
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+namespace troupe::router {
+
+/// What `sql init` has to know of a server.
+struct sql_instance {
+  sql_process process{};
+  sql_server_id id = 0;
+  std::string version{};
+  std::string report_host{}; ///< Its option, for servers behind another address.
+  std::uint16_t report_port = 0;
+  std::string databases{}; ///< Those of users, with commas.
+};
+
+/// Fails with ec::not_found if none listens on this port, and with ec::unauthorized if it
+/// refuses the node's login.
+[[nodiscard]] expected<sql_instance> find_sql_server(std::uint16_t port);
+
+[[nodiscard]] bool is_running(const sql_process& x);
+
+/// Whether it has ended without being told to.
+[[nodiscard]] bool has_crashed(const sql_process& x);
+
+/// The room for its data and its binlogs, whichever has less.
+[[nodiscard]] expected<std::uint64_t> free_disk_of(const sql_process& x);
+
+/// Ends it with SIGKILL if `at_once`, else in its own order. Returns when it has ended.
+[[nodiscard]] error end_sql_server(const sql_process& x, bool at_once);
+
+/// Returns when it answers. Does nothing if it is running.
+[[nodiscard]] error start_sql_server(const sql_process& x);
+
+/// Executes statements as its administrator. Returns the values with tabs and newlines.
+[[nodiscard]] expected<std::string>
+ask_sql_server(const sql_process& x, std::string_view statements);
+
+[[nodiscard]] error write_sql_options(const sql_process& x, const sql_options& options);
+
+} // namespace troupe::router

@@ -1,0 +1,368 @@
+#include "router/sql/supervisor/posix_server_work.hpp"
+
+#include "router/sql/supervisor/posix_server.hpp"
+#include "router/sql/supervisor/relay_log.hpp"
+#include "router/sql/supervisor/statements.hpp"
+
+#include <array>
+#include <chrono>
+#include <csignal>
+#include <deque>
+#include <filesystem>
+#include <fstream>
+#include <optional>
+#include <set>
+#include <system_error>
+#include <utility>
+#include <vector>
+
+#include <fcntl.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+namespace troupe::router {
+
+namespace {
+
+using namespace std::chrono_literals;
+namespace fs = std::filesystem;
+
+constexpr auto copy_deadline = duration{24h};
+constexpr auto part_bytes = std::size_t{1} << 20;
+
+// A program of a copy that moves no byte for this long is killed.
+constexpr auto copy_silence_max = 10min;
+
+struct pipe_ends {
+  int read = -1;
+  int write = -1;
+};
+
+pipe_ends make_pipe() {
+  auto ends = std::array<int, 2>{-1, -1};
+  // Without descriptors, the programs fail to read and say so.
+  [[maybe_unused]] const auto failed = ::pipe2(ends.data(), O_CLOEXEC);
+  return {ends[0], ends[1]};
+}
+
+fs::path folder_of(const sql_process& x) {
+  const auto path = fs::path{x.data};
+  return path.has_filename() ? path : path.parent_path();
+}
+
+fs::path copy_folder(const sql_process& x) {
+  return folder_of(x).string() + ".troupe-copy";
+}
+
+/// A call of mariadb-backup that knows the server's settings.
+std::vector<std::string>
+backup_command(const sql_process& x, const std::vector<std::string>& arguments) {
+  auto result = std::vector<std::string>{"mariadb-backup"};
+  for (const auto& each : x.command)
+    if (each.starts_with("--defaults-"))
+      result.push_back(each);
+  result.push_back("--datadir=" + x.data);
+  result.insert(result.end(), arguments.begin(), arguments.end());
+  return result;
+}
+
+/// Options on its command line can contradict those of troupe.
+error check_options(const sql_member& on) {
+  const auto found = ask_sql_server(
+    on.process, "SELECT CONCAT(@@read_only, @@log_bin, @@log_slave_updates, "
+                "@@gtid_strict_mode, @@rpl_semi_sync_slave_enabled, @@server_id)");
+  if (!found)
+    return found.error();
+  const auto expected = "ONONONONON" + std::to_string(on.id) + "\n";
+  if (*found == expected)
+    return {};
+  return fail(
+    ec::wrong_state,
+    "it does not use the options of troupe. Remove read_only, log_bin, log_slave_updates, "
+    "gtid_strict_mode, rpl_semi_sync_slave_enabled and server_id from its command line");
+}
+
+error restart_with(const sql_member& on, bool cuts_log, bool at_once) {
+  const auto& x = on.process;
+  if (auto why = write_sql_options(x, {on.id, x.binlog, cuts_log}))
+    return why;
+  if (auto why = end_sql_server(x, at_once))
+    return why;
+  return start_sql_server(x);
+}
+
+error install(const sql_member& on, const sql_owner& owner) {
+  if (auto why = restart_with(on, false, false))
+    return why;
+  if (auto why = check_options(on))
+    return why;
+  const auto account = sql_text(owner.user) + "@'%'";
+  const auto done = ask_sql_server(
+    on.process, "SET sql_log_bin = 0; CREATE USER IF NOT EXISTS " + account
+                  + "; ALTER USER " + account + " IDENTIFIED BY "
+                  + sql_text(owner.password) + "; GRANT ALL ON *.* TO " + account
+                  + " WITH GRANT OPTION;");
+  return done ? error{} : done.error();
+}
+
+// -- the relay log of a server that was restarted
+
+/// The bytes of a file, without reading all of them at once.
+class mapped_file {
+public:
+  explicit mapped_file(const fs::path& path) {
+    const auto file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
+    struct stat about {};
+    if (file >= 0 && ::fstat(file, &about) == 0 && about.st_size > 0) {
+      const auto size = static_cast<std::size_t>(about.st_size);
+      auto* const start = ::mmap(nullptr, size, PROT_READ, MAP_PRIVATE, file, 0);
+      if (start != MAP_FAILED)
+        bytes_ = {static_cast<const char*>(start), size};
+    }
+    ::close(file);
+  }
+  ~mapped_file() {
+    if (!bytes_.empty())
+      ::munmap(const_cast<char*>(bytes_.data()), bytes_.size());
+  }
+  mapped_file(const mapped_file&) = delete;
+  mapped_file& operator=(const mapped_file&) = delete;
+
+  [[nodiscard]] std::string_view bytes() const { return bytes_; }
+
+private:
+  std::string_view bytes_;
+};
+
+/// What a slave has received and not applied.
+expected<std::optional<sql_relay_part>> unapplied_by(const sql_process& x) {
+  const auto logged = ask_sql_server(x, "SELECT @@global.gtid_binlog_pos");
+  const auto replicated = ask_sql_server(x, "SELECT @@global.gtid_slave_pos");
+  if (!logged || !replicated)
+    return logged ? replicated.error() : logged.error();
+  auto applied = sql_position{*logged};
+  applied.add(sql_position{*replicated});
+  auto names = std::set<std::string>{};
+  auto ignored = std::error_code{}; // Then there are no files.
+  for (const auto& entry : fs::directory_iterator{folder_of(x), ignored})
+    if (const auto name = entry.path().filename().string();
+        name.starts_with("troupe-relay.0"))
+      names.insert(name);
+  auto contents = std::deque<mapped_file>{};
+  auto files = std::vector<sql_relay_file>{};
+  for (const auto& name : names)
+    files.push_back({name, contents.emplace_back(folder_of(x) / name).bytes()});
+  return find_unapplied(files, applied);
+}
+
+/// Applies what a slave had received before its restart, which is in its relay log only.
+/// With GTIDs, the start of its threads would delete that log.
+error replay(const sql_member& on) {
+  const auto& x = on.process;
+  const auto part = unapplied_by(x);
+  if (!part)
+    return part.error();
+  if (!*part)
+    return {};
+  const auto& [begin, end, last] = **part;
+  const auto place = [](const sql_relay_place& at) {
+    return "RELAY_LOG_FILE = " + sql_text(at.file)
+           + ", RELAY_LOG_POS = " + std::to_string(at.offset);
+  };
+  // It skips transactions with its own server_id, and may need some of them back.
+  constexpr auto unused_id = 4'294'967'295U;
+  const auto begun = ask_sql_server(
+    x, "STOP SLAVE; SET GLOBAL server_id = " + std::to_string(unused_id)
+         + "; CHANGE MASTER TO MASTER_USE_GTID = no, " + place(begin)
+         + "; START SLAVE SQL_THREAD UNTIL " + place(end) + ";");
+  if (!begun)
+    return begun.error();
+  const auto wait = "SELECT COUNT(*) FROM information_schema.processlist "
+                    "WHERE command = 'Slave_SQL'; SELECT MASTER_GTID_WAIT("
+                    + sql_text(to_string(last)) + ", 1);";
+  auto state = expected<std::string>{std::string{}};
+  do
+    state = ask_sql_server(x, wait);
+  while (state && *state == "1\n-1\n");
+  if (!state)
+    return state.error();
+  if (!state->ends_with("\n0\n"))
+    return fail(
+      ec::wrong_state, "it cannot apply its relay log; SHOW SLAVE STATUS there says why");
+  const auto ended = ask_sql_server(
+    x, "STOP SLAVE; SET GLOBAL server_id = " + std::to_string(on.id) + ";");
+  return ended ? error{} : ended.error();
+}
+
+// -- copies
+
+/// The GTID at which a copy ends.
+std::string position_in(const fs::path& folder) {
+  for (const auto* const name :
+       {"xtrabackup_binlog_info", "mariadb_backup_binlog_info"}) {
+    auto file = std::ifstream{folder / name};
+    auto log = std::string{};
+    auto offset = std::string{};
+    auto result = std::string{};
+    if (file >> log >> offset >> result)
+      return result;
+  }
+  return {};
+}
+
+error give_to(const fs::path& folder, const sql_process& x) {
+  auto trouble = std::error_code{};
+  auto paths = std::vector<fs::path>{folder};
+  for (const auto& entry : fs::recursive_directory_iterator{folder, trouble})
+    paths.push_back(entry.path());
+  for (const auto& path : paths)
+    if (::lchown(path.c_str(), x.user, x.group) != 0)
+      return fail(
+        ec::system, "cannot give " + path.string() + " to the user of the server");
+  return {};
+}
+
+} // namespace
+
+error do_sql_job(sql_job_kind what, const sql_member& on, const sql_owner& owner) {
+  using enum sql_job_kind;
+  switch (what) {
+    case sql_job_kind::install:
+      return router::install(on, owner);
+    case start:
+      if (is_running(on.process) || has_crashed(on.process))
+        return start_sql_server(on.process);
+      return fail(
+        ec::wrong_state,
+        "somebody has stopped it; start it, or remove it from the group");
+    case restart:
+      return restart_with(on, true, true);
+    case sql_job_kind::replay:
+      return router::replay(on);
+    case cut_log:
+    case keep_log:
+      return write_sql_options(on.process, {on.id, on.process.binlog, what == cut_log});
+    case copy:
+      break;
+  }
+  return fail(ec::invalid_argument, "a copy needs a source");
+}
+
+// -- the source of a copy
+
+expected<std::unique_ptr<sql_copy_source>>
+sql_copy_source::open(const sql_process& from) {
+  auto errors = std::make_unique<memory_descriptor>();
+  const auto ends = make_pipe();
+  const auto process = launch(
+    {.command = backup_command(
+       from, {"--backup", "--stream=mbstream", "--socket=" + from.socket,
+              "--target-dir=" + copy_folder(from).string()}),
+     .output = ends.write,
+     .errors = errors->get()});
+  ::close(ends.write);
+  if (process)
+    return std::make_unique<sql_copy_source>(*process, ends.read, std::move(errors));
+  ::close(ends.read);
+  return process.error();
+}
+
+sql_copy_source::~sql_copy_source() {
+  ::close(stream_);
+  if (process_ == 0)
+    return;
+  ::kill(process_, SIGKILL);
+  // It was not needed any more.
+  [[maybe_unused]] const auto killed = await_program(process_, errors_->get(), 10s);
+}
+
+expected<std::string> sql_copy_source::read() {
+  auto result = read_from_program(stream_, part_bytes, copy_silence_max);
+  if (result && result->empty())
+    if (auto why = await_program(std::exchange(process_, 0), errors_->get(), 1min))
+      return fail(ec::system, "mariadb-backup: " + sentence_of(why));
+  return result;
+}
+
+// -- the target
+
+expected<std::unique_ptr<sql_copy_target>> sql_copy_target::open(const sql_member& to) {
+  const auto folder = copy_folder(to.process);
+  auto trouble = std::error_code{};
+  fs::remove_all(folder, trouble);
+  fs::create_directories(folder, trouble);
+  if (trouble)
+    return fail(
+      ec::system, "cannot create " + folder.string() + ": " + trouble.message());
+  auto errors = std::make_unique<memory_descriptor>();
+  const auto ends = make_pipe();
+  const auto process = launch(
+    {.command = {"mbstream", "--extract", "--directory=" + folder.string()},
+     .input = ends.read,
+     .errors = errors->get()});
+  ::close(ends.read);
+  if (process)
+    return std::make_unique<sql_copy_target>(to, *process, ends.write, std::move(errors));
+  ::close(ends.write);
+  return process.error();
+}
+
+sql_copy_target::~sql_copy_target() {
+  // A copy that has not been finished is deleted by the next one.
+  [[maybe_unused]] const auto ended = close();
+}
+
+error sql_copy_target::close() {
+  if (process_ == 0)
+    return {};
+  ::close(stream_);
+  return await_program(std::exchange(process_, 0), errors_->get(), 1min);
+}
+
+error sql_copy_target::write(std::string_view bytes) {
+  if (!write_to_program(stream_, bytes, copy_silence_max))
+    return {};
+  const auto why = close();
+  return fail(
+    ec::system, "the copy cannot be written; is the disk full? " + sentence_of(why));
+}
+
+error sql_copy_target::finish() {
+  if (auto why = close())
+    return why;
+  const auto& x = to_.process;
+  const auto folder = copy_folder(x);
+  const auto run = [&](const std::string& step) {
+    const auto done = run_program(
+      {.command = backup_command(x, {step, "--target-dir=" + folder.string()})}, {},
+      copy_deadline);
+    return done ? error{} : done.error();
+  };
+  if (auto why = run("--prepare"))
+    return why;
+  const auto position = position_in(folder);
+  if (auto why = end_sql_server(x, true))
+    return why;
+  auto ignored = std::error_code{};
+  for (const auto& entry : fs::directory_iterator{folder_of(x), ignored})
+    fs::remove_all(entry.path(), ignored);
+  if (auto why = run("--move-back"))
+    return why;
+  fs::remove_all(folder, ignored);
+  if (auto why = give_to(folder_of(x), x))
+    return why;
+  if (auto why = write_sql_options(x, {to_.id, x.binlog, false}))
+    return why;
+  if (auto why = start_sql_server(x))
+    return why;
+  if (auto why = check_options(to_))
+    return why;
+  const auto done = ask_sql_server(
+    x,
+    "RESET MASTER; "
+      + (position.empty() ? std::string{} : "SET GLOBAL gtid_slave_pos = " + sql_text(position) + ";"));
+  return done ? error{} : done.error();
+}
+
+} // namespace troupe::router

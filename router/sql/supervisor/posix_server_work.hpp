@@ -1,0 +1,77 @@
+/// What a node does for the database servers of its machine: `sql_job`. All functions
+/// block.
+#pragma once
+
+#include "actors/base/error.hpp"
+#include "actors/os/posix_program.hpp"
+#include "router/sql/supervisor/orders.hpp"
+#include "router/sql/supervisor/record.hpp"
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace troupe::router {
+
+/// The account of the supervisor.
+struct sql_owner {
+  std::string user;
+  std::string password;
+};
+
+/// Every job except `copy`.
+[[nodiscard]] error
+do_sql_job(sql_job_kind what, const sql_member& on, const sql_owner& owner);
+
+/// The data of a running server, as a stream.
+class sql_copy_source {
+public:
+  [[nodiscard]] static expected<std::unique_ptr<sql_copy_source>>
+  open(const sql_process& from);
+
+  explicit sql_copy_source(
+    int process, int stream, std::unique_ptr<memory_descriptor> errors)
+      : process_{process}, stream_{stream}, errors_{std::move(errors)} {}
+  ~sql_copy_source();
+  sql_copy_source(const sql_copy_source&) = delete;
+  sql_copy_source& operator=(const sql_copy_source&) = delete;
+
+  /// Returns nothing after the last part. Fails if the copy is incomplete.
+  [[nodiscard]] expected<std::string> read();
+
+private:
+  int process_; // 0 after its end.
+  int stream_;
+  std::unique_ptr<memory_descriptor> errors_;
+};
+
+/// Replaces the data of a server.
+class sql_copy_target {
+public:
+  [[nodiscard]] static expected<std::unique_ptr<sql_copy_target>>
+  open(const sql_member& to);
+
+  sql_copy_target(
+    sql_member to, int process, int stream, std::unique_ptr<memory_descriptor> errors)
+      : to_{std::move(to)}, process_{process}, stream_{stream}, errors_{
+                                                                  std::move(errors)} {}
+  ~sql_copy_target();
+  sql_copy_target(const sql_copy_target&) = delete;
+  sql_copy_target& operator=(const sql_copy_target&) = delete;
+
+  [[nodiscard]] error write(std::string_view bytes);
+
+  /// All bytes have been written: ends the server, replaces its data, and starts it.
+  [[nodiscard]] error finish();
+
+private:
+  [[nodiscard]] error close();
+
+  sql_member to_;
+  int process_;
+  int stream_;
+  std::unique_ptr<memory_descriptor> errors_;
+};
+
+} // namespace troupe::router

@@ -1,0 +1,36 @@
+#include "router/sql/supervisor/record.hpp"
+
+#include <algorithm>
+
+namespace troupe::router {
+
+std::string_view to_string(sql_task x) {
+  switch (x) {
+    case sql_task::none:
+      return "none";
+    case sql_task::install:
+      return "install";
+    case sql_task::restart:
+      return "restart";
+    case sql_task::copy:
+      return "copy";
+    case sql_task::ask_copy:
+    case sql_task::ask_restart:
+      return "waits for an operator";
+    case sql_task::leave:
+      return "leaves";
+  }
+  return "?";
+}
+
+const sql_member* sql_record::find(sql_server_id id) const {
+  const auto found = std::ranges::find(members, id, &sql_member::id);
+  return found == members.end() ? nullptr : &*found;
+}
+
+sql_member* sql_record::find(sql_server_id id) {
+  const auto found = std::ranges::find(members, id, &sql_member::id);
+  return found == members.end() ? nullptr : &*found;
+}
+
+} // namespace troupe::router

@@ -1,0 +1,86 @@
+/// What the catalog stores about a supervised group of database servers. The supervisor
+/// changes it before each decision takes effect, and only if nobody else has changed it.
+/// `record_wire.hpp` converts it.
+#pragma once
+
+#include "actors/base/address.hpp"
+#include "router/sql/protocol/gtid.hpp"
+#include "router/sql/protocol/roles.hpp"
+
+#include <cstdint>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace troupe::router {
+
+/// MariaDB's server_id. 0: no server.
+using sql_server_id = std::uint32_t;
+using sql_server_ids = std::set<sql_server_id>;
+
+/// What has to be done before a server can be used. The numbers are stored.
+enum class sql_task : std::uint8_t {
+  none = 0,
+  install = 1,     ///< It has never been in the group.
+  restart = 2,     ///< It was the master, and may have writes that nobody else has.
+  copy = 3,        ///< It needs the data of another server.
+  ask_copy = 4,    ///< The same, and an operator has to agree.
+  ask_restart = 5, ///< As `restart`, and an operator has to agree.
+  leave = 6,       ///< It leaves the group.
+};
+
+[[nodiscard]] std::string_view to_string(sql_task x);
+
+/// How a server was started, so that it can be started again.
+struct sql_process {
+  std::vector<std::string> command{};
+  std::string folder{}; ///< Its working directory.
+  std::uint32_t user = 0;
+  std::uint32_t group = 0;
+  std::string unit{}; ///< Of systemd. Empty: none.
+  std::string socket{};
+  std::string data{};
+  std::string pid_file{};
+  std::string binlog{}; ///< The option log-bin.
+  bool operator==(const sql_process&) const = default;
+};
+
+struct sql_member {
+  sql_server_id id = 0;
+  actors::address address{};  ///< Where others reach it.
+  std::string node{};         ///< The node on the same machine, which looks after it.
+  std::uint16_t own_port = 0; ///< Where it listens on that machine.
+  sql_task task = sql_task::none;
+  std::string why{}; ///< Of the task, for people.
+  sql_process process{};
+  bool operator==(const sql_member&) const = default;
+};
+
+struct sql_record {
+  using state = sql_published_roles::state;
+
+  std::uint64_t epoch = 0; ///< Increases with each switch of the master.
+  state what = state::serving;
+  sql_server_id master = 0; ///< 0: none has been chosen yet.
+  std::vector<sql_member> members{};
+  std::string trouble{}; ///< For people, if `lost`.
+
+  /// Together, these servers have all acknowledged writes. So a new master is chosen only
+  /// when each of them has told what it has.
+  sql_server_ids holders{};
+
+  std::string supervisor{}; ///< Who makes the decisions.
+  std::uint64_t term = 0;   ///< Increases with each new supervisor.
+  sql_server_id wanted = 0; ///< The next master, if an operator has chosen it.
+  sql_server_id former = 0; ///< The master before the switch.
+  bool is_alone = false;    ///< The master does not wait for slaves.
+  sql_position newest{};    ///< Of the acknowledged transactions that were seen.
+
+  bool operator==(const sql_record&) const = default;
+
+  [[nodiscard]] const sql_member* find(sql_server_id id) const;
+  [[nodiscard]] sql_member* find(sql_server_id id);
+};
+
+} // namespace troupe::router

@@ -1,0 +1,100 @@
+#include "router/sql/supervisor/record_wire.hpp"
+
+#include "router/sql/protocol/record.pb.h"
+#include "router/sql/protocol/roles_wire.hpp"
+
+#include <utility>
+
+namespace troupe::router {
+
+using sql::v1::GroupMember;
+using sql::v1::GroupRecord;
+
+void to_wire(const sql_process& x, sql::v1::ServerProcess& out) {
+  out.mutable_command()->Assign(x.command.begin(), x.command.end());
+  out.set_folder(x.folder);
+  out.set_user(x.user);
+  out.set_group(x.group);
+  out.set_unit(x.unit);
+  out.set_socket(x.socket);
+  out.set_data(x.data);
+  out.set_pid_file(x.pid_file);
+  out.set_binlog(x.binlog);
+}
+
+sql_process from_wire(const sql::v1::ServerProcess& x) {
+  return {
+    {x.command().begin(), x.command().end()},
+    x.folder(),
+    x.user(),
+    x.group(),
+    x.unit(),
+    x.socket(),
+    x.data(),
+    x.pid_file(),
+    x.binlog()};
+}
+
+void to_wire(const sql_member& x, GroupMember& out) {
+  out.set_id(x.id);
+  out.set_host(x.address.host);
+  out.set_port(x.address.port);
+  out.set_node(x.node);
+  out.set_own_port(x.own_port);
+  out.set_task(static_cast<GroupMember::Task>(x.task));
+  out.set_why(x.why);
+  to_wire(x.process, *out.mutable_process());
+}
+
+sql_member from_wire(const GroupMember& x) {
+  return {
+    x.id(),
+    {x.host(), static_cast<std::uint16_t>(x.port())},
+    x.node(),
+    static_cast<std::uint16_t>(x.own_port()),
+    static_cast<sql_task>(x.task()),
+    x.why(),
+    from_wire(x.process())};
+}
+
+std::string encode(const sql_record& x) {
+  auto out = GroupRecord{};
+  out.set_epoch(x.epoch);
+  out.set_state(static_cast<GroupRecord::State>(x.what));
+  out.set_master(x.master);
+  out.set_trouble(x.trouble);
+  out.mutable_holders()->Assign(x.holders.begin(), x.holders.end());
+  out.set_supervisor(x.supervisor);
+  out.set_term(x.term);
+  out.set_wanted(x.wanted);
+  out.set_former(x.former);
+  out.set_alone(x.is_alone);
+  out.set_newest(to_string(x.newest));
+  for (const auto& each : x.members)
+    to_wire(each, *out.add_members());
+  return out.SerializeAsString();
+}
+
+expected<sql_record> decode_sql_record(std::string_view bytes) {
+  if (const auto valid = read_sql_roles(bytes); !valid)
+    return valid.error();
+  auto in = GroupRecord{};
+  in.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()));
+  auto result = sql_record{};
+  result.epoch = in.epoch();
+  result.what = static_cast<sql_record::state>(in.state());
+  result.master = in.master();
+  result.trouble = in.trouble();
+  result.holders = {in.holders().begin(), in.holders().end()};
+  result.supervisor = in.supervisor();
+  result.term = in.term();
+  result.wanted = in.wanted();
+  result.former = in.former();
+  result.is_alone = in.alone();
+  result.newest = sql_position{in.newest()};
+  for (const auto& each : in.members())
+    result.members.push_back(from_wire(each));
+  return result;
+}
+
+} // namespace troupe::router

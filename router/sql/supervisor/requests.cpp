@@ -1,0 +1,139 @@
+#include "router/sql/supervisor/supervisor.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace troupe::router {
+
+namespace {
+
+constexpr auto requests_max = std::size_t{100};
+
+using state = sql_record::state;
+
+error refuse(std::string why) { return fail(ec::wrong_state, std::move(why)); }
+
+} // namespace
+
+sql_supervisor::output sql_supervisor::ask(sql_group_change x, time_point now) {
+  auto out = output{};
+  if (!leads_)
+    out.answers.push_back({x.ticket, refuse("another node supervises the servers"), {}});
+  else if (requests_.size() >= requests_max)
+    out.answers.push_back({x.ticket, fail(ec::busy, "too many requests"), {}});
+  else
+    requests_.push_back(std::move(x));
+  decide(out, now);
+  return out;
+}
+
+error sql_supervisor::apply(const sql_group_change& x, sql_record& next) const {
+  using enum sql_group_change::kind;
+  if (x.what == switchover)
+    return x.accepts_loss ? accept_loss(x, next) : switch_to(x, next);
+  auto* member = next.find(x.what == add ? x.member.id : x.server);
+  if (x.what == add) {
+    if (member != nullptr)
+      return fail(
+        ec::already_exists, to_string(member->address) + " has the same server_id, "
+                              + std::to_string(x.member.id) + "; give each its own");
+    next.members.push_back(x.member);
+    return {};
+  }
+  if (member == nullptr)
+    return fail(ec::not_found, "no such server in the group");
+  const auto name = to_string(member->address);
+  if (member->id == next.master || next.former != 0)
+    return refuse(
+      next.former != 0 ? "the group is choosing a master; try again later"
+                       : name + " is the master; use 'sql switchover' first");
+  if (x.what == remove) {
+    member->task = sql_task::leave;
+    return {};
+  }
+  if (member->task == sql_task::none && is_attached(next, member->id))
+    return refuse(name + " follows the master already");
+  if (member->task == sql_task::ask_restart)
+    member->task = sql_task::restart;
+  else if (member->task == sql_task::ask_copy)
+    member->task = sql_task::copy;
+  else
+    return refuse(name + " rejoins by itself; see 'sql status'");
+  member->why.clear();
+  return {};
+}
+
+error sql_supervisor::switch_to(const sql_group_change& x, sql_record& next) const {
+  if (next.what == state::lost)
+    return refuse(next.trouble);
+  if (next.former != 0)
+    return refuse("the group is choosing a master already");
+  if (x.server != 0 && next.find(x.server) == nullptr)
+    return fail(ec::not_found, "no such server in the group");
+  if (x.server == next.master)
+    return refuse(name_of(next, x.server) + " is the master already");
+  auto chosen = x.server;
+  if (chosen == 0) {
+    const auto best = std::ranges::find_if(
+      next.holders, [&](sql_server_id id) { return is_confirming(next, id); });
+    chosen = best == next.holders.end() ? 0 : *best;
+  }
+  if (chosen == 0 || !is_confirming(next, chosen))
+    return refuse(
+      chosen == 0
+        ? "no slave is ready to become the master; see 'sql status'"
+        : name_of(next, chosen) + " is not ready to become the master; see 'sql status'");
+  next.wanted = chosen;
+  begin_switch(next, sql_task::none);
+  return {};
+}
+
+/// Goes on with the servers that are there.
+error sql_supervisor::accept_loss(const sql_group_change& x, sql_record& next) const {
+  if (next.what != state::lost)
+    return refuse("nothing is missing; leave out --accept-loss");
+  const auto* facts = facts_of(x.server);
+  if (x.server == 0 || next.find(x.server) == nullptr)
+    return fail(ec::not_found, "name the server that becomes the master");
+  if (facts == nullptr)
+    return refuse(name_of(next, x.server) + " does not answer");
+  auto present = sql_server_ids{x.server};
+  for (const auto id : next.holders)
+    if (facts_of(id) != nullptr && !find(id)->cannot_replay)
+      present.insert(id);
+  if (next.former == 0)
+    begin_switch(next, task_of_lost_master(next));
+  else if (const auto lost = std::exchange(next.master, 0); lost != 0) {
+    next.find(lost)->task = sql_task::restart;
+    ++next.epoch;
+    next.former = lost;
+  }
+  next.holders = present;
+  next.wanted = x.server;
+  next.what = state::switching;
+  next.trouble.clear();
+  return {};
+}
+
+/// Tells operators how their switches have ended.
+void sql_supervisor::answer_switches(output& out) {
+  if (record_->former != 0 && record_->what != state::lost)
+    return;
+  for (const auto& x : std::exchange(switches_, {})) {
+    const auto name = name_of(*record_, record_->master);
+    if (record_->what == state::lost)
+      out.answers.push_back({x.ticket, refuse(record_->trouble), {}});
+    else if (x.server != 0 && x.server != record_->master)
+      out.answers.push_back(
+        {x.ticket,
+         refuse(
+           name
+           + " is still the master: it has not become read-only, or the other server "
+             "has not caught up. Long transactions are a frequent cause"),
+         {}});
+    else
+      out.answers.push_back({x.ticket, {}, name + " is the master"});
+  }
+}
+
+} // namespace troupe::router

@@ -1,0 +1,268 @@
+/// Supervises a group of database servers: decides who is the master, and brings each
+/// server to where it belongs.
+///
+/// Semi-synchronous replication acknowledges a write when one slave has received it.
+/// `sql_record::holders` are servers that together have all acknowledged writes. Before a
+/// new master is chosen, each of them stops receiving and tells what it has. From then on
+/// nobody confirms anything to the old master, so it acknowledges nothing, whether it is
+/// dead, paused or isolated. The new master has all that any of them has received. If one
+/// of them is missing, the supervisor waits, or an operator accepts what may be lost.
+///
+/// Each decision is first a conditional write in the catalog. A supervisor that has stood
+/// still cannot do harm afterwards: only one connection at a time may send orders to a
+/// server (`control_io.hpp`), the next supervisor ends that of its predecessor, and a new
+/// connection counts only after its owner has seen in the catalog that it is still in
+/// charge.
+///
+/// The record and what the servers say determine the next step, so a supervisor can take
+/// over at any time. `choice.cpp` chooses masters, `holders.cpp` says
+/// who has all writes, `next_orders.cpp` brings the servers to their roles, and
+/// `requests.cpp` serves operators.
+///
+/// Does no I/O and is not thread-safe.
+#pragma once
+
+#include "actors/base/error.hpp"
+#include "actors/base/time.hpp"
+#include "router/sql/supervisor/orders.hpp"
+#include "router/sql/supervisor/record.hpp"
+
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace troupe::router {
+
+struct sql_supervisor_rules {
+  duration silent_max = std::chrono::seconds{2}; ///< Then a server counts as down.
+  duration check_interval = std::chrono::milliseconds{500};
+  duration drain_max = std::chrono::seconds{3};
+  /// How long writes wait for a slave when none is there. 0: for ever.
+  duration alone_after = std::chrono::seconds{10};
+  bool rejoins = true;             ///< A former master, without asking an operator.
+  std::uint64_t disk_free_min = 0; ///< With less, a master is replaced if that helps.
+};
+
+/// What an operator wants.
+struct sql_group_change {
+  enum class kind : std::uint8_t { switchover, rejoin, add, remove };
+
+  std::uint64_t ticket = 0; ///< Returned with the answer.
+  kind what = kind::switchover;
+  sql_server_id server = 0; ///< 0: the best one, for `switchover`.
+  bool accepts_loss = false;
+  sql_member member{}; ///< For `add`.
+};
+
+struct sql_stored_record {
+  sql_record record;
+  std::uint64_t version = 0;
+};
+
+class sql_supervisor {
+public:
+  struct write {
+    sql_record next;
+    std::uint64_t expected = 0; ///< The version that it replaces.
+  };
+
+  struct answer {
+    std::uint64_t ticket = 0;
+    error trouble{}; ///< None: it is done.
+    std::string text{};
+  };
+
+  /// At most one operation of the catalog is in progress, and one order and one job for
+  /// each server.
+  struct output {
+    std::optional<write> put;
+    bool read = false; ///< The record, from the catalog's master.
+    std::vector<sql_order> orders;
+    std::vector<sql_job> jobs;
+    std::vector<sql_server_id> disks; ///< Measure how much room they have.
+    std::vector<answer> answers;
+  };
+
+  /// For `status`.
+  struct server_view {
+    bool is_connected = false;
+    std::optional<sql_member_facts> facts;
+    std::string trouble;
+    std::optional<std::uint64_t> disk_free_bytes;
+    bool is_short_of_disk = false;
+  };
+
+  /// @param self differs for each process and group.
+  sql_supervisor(std::string group, std::string self, const sql_supervisor_rules& rules)
+      : group_{std::move(group)}, self_{std::move(self)}, rules_{rules} {}
+
+  /// Whether this node has to supervise.
+  [[nodiscard]] output leads(bool yes, time_point now);
+
+  // -- from the catalog
+
+  /// None: there is no such group any more.
+  [[nodiscard]] output seen(std::optional<sql_stored_record> x, time_point now);
+  [[nodiscard]] output written(std::uint64_t version, time_point now);
+
+  /// Somebody else has changed the record, or it cannot be read or written, or perhaps it
+  /// has been written.
+  [[nodiscard]] output not_written(time_point now);
+
+  // -- from the servers
+
+  /// The only connection that may send orders to the server.
+  [[nodiscard]] output connected(sql_server_id id, time_point now);
+
+  /// @param is_refused nothing listens there.
+  [[nodiscard]] output
+  lost(sql_server_id id, bool is_refused, std::string why, time_point now);
+  [[nodiscard]] output checked(sql_server_id id, sql_member_facts facts, time_point now);
+
+  /// Any other order has ended.
+  [[nodiscard]] output ordered(sql_server_id id, const error& trouble, time_point now);
+
+  // -- from the nodes
+
+  [[nodiscard]] output finished(const sql_job& x, const error& trouble, time_point now);
+
+  /// None: it is not known.
+  [[nodiscard]] output
+  measured(sql_server_id id, std::optional<std::uint64_t> free_bytes, time_point now);
+
+  // -- others
+
+  [[nodiscard]] output ask(sql_group_change x, time_point now);
+  [[nodiscard]] output tick(time_point now);
+
+  /// Call `tick` then.
+  [[nodiscard]] time_point wakes_at() const { return wakes_at_; }
+
+  [[nodiscard]] const std::optional<sql_record>& record() const { return record_; }
+  [[nodiscard]] bool is_leading() const { return leads_; }
+
+  /// It leads, and the catalog says so.
+  [[nodiscard]] bool is_in_charge() const {
+    return leads_ && record_ && record_->supervisor == self_;
+  }
+  [[nodiscard]] server_view view(sql_server_id id) const;
+
+private:
+  struct server_state {
+    bool is_connected = false;
+    bool is_controlled = false;     // Nobody else is in charge since it was connected.
+    std::uint64_t connected_in = 0; // The number of the catalog's last operation then.
+    bool is_refused = false;
+    std::string trouble;
+    time_point answered_at{};
+    std::optional<sql_member_facts> facts;
+    bool is_fresh = false; // No order has changed the facts.
+    std::optional<sql_order_kind> busy;
+    time_point check_at{};
+    time_point confirmed_at{};         // When it replicated and confirmed last.
+    std::optional<sql_position> start; // What it had when it began to follow.
+    bool has_refused_close = false;
+    std::optional<std::uint64_t> disk_free_bytes;
+    time_point disk_at{}; // When it is measured next.
+
+    std::optional<sql_job_kind> job;
+    time_point job_at{}; // Not before.
+    std::string job_trouble;
+    std::optional<sql_task> finished;
+    bool is_replayed = false;
+    bool cannot_replay = false;
+    std::optional<bool> cuts_log;
+  };
+
+  void decide(output& out, time_point now);
+  void decide_record(output& out, time_point now);
+  void put(output& out, sql_record next);
+  void forget_servers(time_point now);
+  void plan_wake(time_point now);
+  [[nodiscard]] sql_record plan(time_point now) const;
+  void finish_tasks(sql_record& next) const;
+
+  // choice.cpp
+  void begin_switch(sql_record& next, sql_task of_former) const;
+  void replace_master(sql_record& next, time_point now) const;
+  void choose(sql_record& next, time_point now) const;
+  void give_back(sql_record& next) const;
+  void finish_switch(sql_record& next, time_point now) const;
+  [[nodiscard]] sql_task task_of_lost_master(const sql_record& x) const;
+  [[nodiscard]] bool is_sealed(sql_server_id id) const;
+  [[nodiscard]] bool is_missing(sql_server_id id, time_point now) const;
+  [[nodiscard]] sql_server_id
+  best_candidate(const sql_record& next, const sql_position& all) const;
+  void report_missing(sql_record& next, const sql_server_ids& missing) const;
+
+  // holders.cpp
+  void serve(sql_record& next, time_point now) const;
+  void judge_slaves(sql_record& next) const;
+  void leave_full_disk(sql_record& next, time_point now) const;
+  [[nodiscard]] bool add_holders(sql_record& next) const;
+  void drop_holders(sql_record& next, time_point now) const;
+  [[nodiscard]] sql_server_ids kept_holders(const sql_record& x, time_point now) const;
+  [[nodiscard]] bool may_keep_only(const sql_record& x, const sql_server_ids& kept) const;
+  [[nodiscard]] bool has_confirming_slave(const sql_record& x) const;
+  [[nodiscard]] bool needs_master_as_holder(const sql_record& x) const;
+  [[nodiscard]] bool is_long_gone(sql_server_id id, time_point now) const;
+  [[nodiscard]] bool wants_alone(const sql_record& x, time_point now) const;
+  [[nodiscard]] bool is_attached(const sql_record& x, sql_server_id id) const;
+  [[nodiscard]] bool is_confirming(const sql_record& x, sql_server_id id) const;
+  [[nodiscard]] bool is_silent_slave(sql_server_id id) const;
+  [[nodiscard]] sql_server_ids admissible(const sql_record& x, time_point now) const;
+
+  // next_orders.cpp
+  void order_next(const sql_member& x, output& out, time_point now);
+  void job_next(const sql_member& x, output& out, time_point now);
+  [[nodiscard]] std::optional<sql_order>
+  order_for(const sql_member& x, time_point now) const;
+  [[nodiscard]] std::optional<sql_order>
+  order_for_switch(const sql_member& x, time_point now) const;
+  [[nodiscard]] std::optional<sql_order>
+  order_for_master(const sql_member& x, time_point now) const;
+  [[nodiscard]] std::optional<sql_order> order_for_slave(const sql_member& x) const;
+  [[nodiscard]] std::optional<sql_job> job_for(const sql_member& x, time_point now) const;
+  [[nodiscard]] bool may_restart_former(sql_server_id id, time_point now) const;
+  [[nodiscard]] sql_server_id donor_for(sql_server_id id) const;
+
+  // requests.cpp
+  [[nodiscard]] error apply(const sql_group_change& x, sql_record& next) const;
+  [[nodiscard]] error switch_to(const sql_group_change& x, sql_record& next) const;
+  [[nodiscard]] error accept_loss(const sql_group_change& x, sql_record& next) const;
+  void answer_switches(output& out);
+
+  [[nodiscard]] const server_state* find(sql_server_id id) const;
+  [[nodiscard]] const sql_member_facts* facts_of(sql_server_id id) const;
+  [[nodiscard]] bool is_down(sql_server_id id, time_point now) const;
+  [[nodiscard]] bool is_short_of_disk(sql_server_id id) const;
+  [[nodiscard]] std::string name_of(const sql_record& x, sql_server_id id) const;
+
+  std::string group_;
+  std::string self_;
+  sql_supervisor_rules rules_;
+  bool leads_ = false;
+
+  std::optional<sql_record> record_; // As the catalog has it.
+  std::uint64_t version_ = 0;
+  std::optional<sql_record> next_; // Being written.
+  std::optional<sql_group_change> applying_;
+  std::uint64_t operations_ = 0; // Of the catalog, begun so far.
+  bool is_catalog_busy_ = false;
+  time_point catalog_at_{}; // Not before.
+
+  std::map<sql_server_id, server_state> servers_;
+  std::optional<sql_server_ids> admitted_;  // By the master. None: not known.
+  std::optional<sql_server_ids> admitting_; // By an order in progress.
+  sql_position newest_;
+  time_point phase_since_{};  // Of the record's state.
+  time_point had_slave_at_{}; // When a slave confirmed writes last.
+  std::vector<sql_group_change> requests_;
+  std::vector<sql_group_change> switches_; // Under way.
+  time_point wakes_at_ = time_point::max();
+};
+
+} // namespace troupe::router

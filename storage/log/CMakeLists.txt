@@ -1,0 +1,13 @@
+troupe_library(NAME storage_log
+  SOURCES
+    frame.cpp
+    index.cpp
+    lost_records.cpp
+    node_log.cpp
+    node_log_space.cpp
+    node_log_start.cpp
+    recovery.cpp
+    replica_files.cpp
+    segment.cpp
+    stretch_check.cpp
+  DEPS troupe::storage_store)

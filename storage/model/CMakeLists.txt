@@ -1,0 +1,20 @@
+troupe_library(NAME storage_model
+  SOURCES
+    answer.cpp
+    block.cpp
+    data.proto
+    dedup.cpp
+    epoch_history.cpp
+    evaluator.cpp
+    key_slot.cpp
+    record.cpp
+    record_bytes.cpp
+    record_wire.cpp
+    row_fetch.cpp
+    shard_config.cpp
+    slot_book.cpp
+    slot_request.cpp
+    storage.proto
+    storage_wire.cpp
+    store_rows.cpp
+  DEPS troupe::actors_parts)

@@ -1,0 +1,92 @@
+/// The requests of clients to a shard, and the answers.
+///
+/// Requests come from a door on the same node, or from another node through a remote
+/// reference. They are addressed to a shard's replica. Slaves answer
+/// only reads of some levels (`is_for_slaves`). They refuse all other requests with
+/// `not_master`, and name the master's node if they know it.
+#pragma once
+
+#include "actors/base/time.hpp"
+#include "storage/model/requests.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <variant>
+#include <vector>
+
+namespace troupe::storage {
+
+/// Changes rows. Executed once, however often it arrives with the same `request`.
+struct data_write {
+  request_id request;
+  std::uint64_t answered_below = 0; ///< The client has the answers to all requests below.
+  std::variant<conditional_write, command> what;
+  std::optional<ack_mode> mode; ///< The shard's own when none.
+};
+
+/// Reads rows, all as of the same moment.
+struct data_read {
+  read_level level = read_level::lease;
+  std::vector<std::string> keys; ///< The keys that `what` reads.
+  std::variant<command, row_fetch> what;
+  position seen{};    ///< As in `read_terms`.
+  duration lag_max{}; ///< As in `read_terms`.
+};
+
+/// Waits until `replica_count` slaves have the log on disk up to `at`, or until
+/// `patience` has passed. The answer is `ok`, and its reply the number of slaves that
+/// have it, in decimal digits. The asker must wait longer than `patience`.
+struct data_wait {
+  position at;
+  std::uint32_t replica_count = 0;
+  duration patience{};
+};
+
+struct data_request {
+  /// The asker's number for the request, unique among those under way.
+  std::uint64_t id = 0;
+  slot in;
+  std::variant<data_write, data_read, data_wait, dedup_trim_record, slot_request> what;
+
+  /// How long the asker will wait. A duration, because the clocks of two nodes differ.
+  duration time_left{};
+};
+
+struct data_answer {
+  std::uint64_t id = 0;
+  answer_status status = answer_status::ok;
+  std::string reply;
+  position at; ///< The record of a write, or the newest one that a read may show.
+  /// With `not_master`: the master's node, if known.
+  std::optional<node_id> master;
+  bool of_read = false; ///< Set for reads; not sent. A read may be repeated without harm.
+  position at_most{};   ///< As in `answer`.
+  std::uint64_t version_base = 0; ///< As in `answer`.
+
+  friend bool operator==(const data_answer&, const data_answer&) = default;
+};
+
+/// Requests to a replica on another node, and the answers.
+struct remote_requests {
+  shard_id shard;
+  std::vector<data_request> requests;
+};
+struct remote_answers {
+  shard_id shard;
+  std::vector<data_answer> answers;
+};
+
+/// Receives the answers to requests from the same process. Called in the replica's
+/// thread; must not block. The replica keeps it until the last answer.
+class answer_sink {
+public:
+  answer_sink() = default;
+  answer_sink(const answer_sink&) = delete;
+  answer_sink& operator=(const answer_sink&) = delete;
+  virtual ~answer_sink() = default;
+
+  virtual void take(shard_id from, std::vector<data_answer> answers) = 0;
+};
+
+} // namespace troupe::storage

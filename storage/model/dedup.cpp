@@ -1,0 +1,242 @@
+#include "storage/model/dedup.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace troupe::storage {
+
+namespace {
+
+/// Whether `more` bytes fit beside `used` ones. 0 is no limit.
+bool fits(std::uint64_t used, std::uint64_t more, std::uint64_t bytes_max) {
+  return bytes_max == 0 || used + more <= bytes_max;
+}
+
+kept_reply no_reply(slot in) { return {{}, {}, true, in}; }
+
+kept_reply reply_of(const std::string& bytes, lsn at, slot in) {
+  return {bytes, bytes.size() > short_reply_bytes ? at : lsn{0}, false, in};
+}
+
+} // namespace
+
+bool node_row::is_closed(const client_id& client) const {
+  if (client.incarnation != incarnation)
+    return client.incarnation < incarnation;
+  return client.connection < closed_below && !open.contains(client.connection);
+}
+
+dedup_table::answer
+dedup_table::look_up(const request_id& request, const dedup_limits& limits) const {
+  const auto& client = request.client;
+  auto found = clients_.find(client);
+  if (found == clients_.end()) { // Closed clients have no row.
+    if (auto node = nodes_.find(client.node);
+        node != nodes_.end() && node->second.is_closed(client))
+      return {verdict::expired, {}};
+    return {
+      clients_.size() < limits.client_count_max ? verdict::fresh : verdict::full, {}};
+  }
+  const auto& row = found->second.row;
+  if (request.number < row.answered_below)
+    return {verdict::answered, {}};
+  if (auto reply = row.replies.find(request.number); reply != row.replies.end())
+    return {
+      reply->second.dropped ? verdict::dropped : verdict::stored, reply->second.bytes};
+  return {
+    row.replies.size() < limits.reply_count_max ? verdict::fresh : verdict::full, {}};
+}
+
+void dedup_table::restore(const client_id& client, client_row row) {
+  auto& entry = *clients_.try_emplace(client).first;
+  entry.second.row = std::move(row);
+  for (const auto& [number, reply] : entry.second.row.replies)
+    count(entry, number, reply);
+}
+
+// -- moves of slots
+
+void dedup_table::export_clients(
+  const slot_range& slots, const client_id& first, const client_visitor& visit) const {
+  for (auto i = clients_.lower_bound(first); i != clients_.end(); ++i) {
+    const auto& row = i->second.row;
+    auto client = moved_client{i->first, row.answered_below, {}};
+    for (const auto& [number, reply] : row.replies)
+      if (slots.contains(reply.in))
+        client.replies.push_back(
+          {number, reply.in, reply.dropped ? std::nullopt : std::optional{reply.bytes}});
+    if (!visit(std::move(client)))
+      return;
+  }
+}
+
+std::vector<dedup_trim_record> dedup_table::export_closed() const {
+  auto result = std::vector<dedup_trim_record>{};
+  for (const auto& [node, x] : nodes_)
+    result.push_back(
+      {node, x.incarnation, x.closed_below, {x.open.begin(), x.open.end()}});
+  return result;
+}
+
+// -- records
+
+// Copies each row once for the whole batch. Copying it for each record would take
+// quadratic time in the depth of a client's pipeline.
+dedup_changes dedup_table::apply(std::span<const record_ptr> records) {
+  auto touched = touched_rows{};
+  for (const auto& x : records)
+    apply(*x, touched);
+  auto result = dedup_changes{};
+  for (const auto& client : touched.clients) {
+    auto found = clients_.find(client);
+    result.clients.emplace_hint(
+      result.clients.end(), client,
+      found != clients_.end() ? std::optional{found->second.row} : std::nullopt);
+  }
+  for (const auto& node : touched.nodes)
+    result.nodes.emplace_hint(result.nodes.end(), node, nodes_.at(node));
+  if (touched.limits)
+    result.limits = limits_;
+  return result;
+}
+
+void dedup_table::apply(const record& x, touched_rows& touched) {
+  if (const auto* write = std::get_if<write_record>(&x.payload)) {
+    apply_write(*write, x.at.seq, touched);
+  } else if (const auto* trim = std::get_if<dedup_trim_record>(&x.payload)) {
+    apply_trim(*trim, touched);
+  } else if (const auto* start = std::get_if<epoch_start_record>(&x.payload)) {
+    touched.limits = touched.limits || start->replies != limits_;
+    limits_ = start->replies;
+    drop_oldest(touched);
+  } else if (const auto* move = std::get_if<slot_move_record>(&x.payload)) {
+    for (const auto& each : move->data.closed)
+      apply_trim(each, touched);
+    for (const auto& each : move->data.clients)
+      apply_moved(each, x.at.seq, touched);
+  }
+}
+
+dedup_table::client_entry* dedup_table::enter_client(
+  const client_id& id, std::uint64_t answered_below, touched_rows& touched) {
+  if (touched.last == nullptr || touched.last->first != id) {
+    if (enter_incarnation(id.node, id.incarnation, touched).is_closed(id))
+      return nullptr;
+    touched.clients.insert(id);
+    touched.last = &*clients_.try_emplace(id).first;
+  }
+  auto& entry = *touched.last;
+  auto& row = entry.second.row;
+  row.answered_below = std::max(row.answered_below, answered_below);
+  forget_answered(entry);
+  return &entry;
+}
+
+// If the client's incarnation has ended meanwhile, the write keeps its effects but gets
+// no row. A retry is refused, which also prevents a second execution.
+void dedup_table::apply_write(const write_record& x, lsn at, touched_rows& touched) {
+  auto* entry = enter_client(x.request.client, x.answered_below, touched);
+  if (entry == nullptr || x.request.number < entry->second.row.answered_below)
+    return;
+  keep(*entry, x.request.number, reply_of(x.reply, at, x.in));
+  drop_oldest(touched);
+}
+
+void dedup_table::apply_moved(const moved_client& x, lsn at, touched_rows& touched) {
+  auto* entry = enter_client(x.id, x.answered_below, touched);
+  if (entry == nullptr)
+    return;
+  for (const auto& [number, in, bytes] : x.replies)
+    if (number >= entry->second.row.answered_below)
+      keep(*entry, number, bytes ? reply_of(*bytes, at, in) : no_reply(in));
+  drop_oldest(touched);
+}
+
+// The statements of an incarnation only grow, so a late one changes nothing.
+void dedup_table::apply_trim(const dedup_trim_record& x, touched_rows& touched) {
+  auto& node = enter_incarnation(x.node, x.incarnation, touched);
+  if (node.incarnation != x.incarnation || x.closed_below <= node.closed_below)
+    return;
+  node.closed_below = x.closed_below;
+  node.open = {x.open.begin(), x.open.end()};
+  touched.nodes.insert(x.node);
+  auto i = clients_.lower_bound({x.node, x.incarnation, 0});
+  while (i != clients_.end() && i->first.node == x.node
+         && i->first.incarnation == x.incarnation)
+    i = node.is_closed(i->first) ? erase(i, touched) : std::next(i);
+}
+
+node_row& dedup_table::enter_incarnation(
+  const node_id& node, troupe::incarnation incarnation, touched_rows& touched) {
+  auto& row = nodes_[node];
+  if (incarnation <= row.incarnation)
+    return row;
+  row = {incarnation, 0, {}};
+  touched.nodes.insert(node);
+  auto i = clients_.lower_bound({node, troupe::incarnation{0}, 0});
+  while (i != clients_.end() && i->first.node == node
+         && i->first.incarnation < incarnation)
+    i = erase(i, touched);
+  return row;
+}
+
+// -- replies
+
+void dedup_table::keep(client_entry& of, std::uint64_t number, kept_reply reply) {
+  auto& place = of.second.row.replies[number];
+  discount(of, number, place);
+  auto counts = reply.at != lsn{0};
+  if (
+    counts && !fits(of.second.reply_bytes, reply.bytes.size(), limits_.client_bytes_max))
+    reply = no_reply(reply.in);
+  place = std::move(reply);
+  count(of, number, place);
+}
+
+void dedup_table::forget_answered(client_entry& of) {
+  auto& row = of.second.row;
+  auto end = row.replies.lower_bound(row.answered_below);
+  for (auto i = row.replies.begin(); i != end; i = row.replies.erase(i))
+    discount(of, i->first, i->second);
+}
+
+dedup_table::client_map::iterator
+dedup_table::erase(client_map::iterator which, touched_rows& touched) {
+  for (const auto& [number, reply] : which->second.row.replies)
+    discount(*which, number, reply);
+  touched.clients.insert(which->first);
+  touched.last = nullptr;
+  return clients_.erase(which);
+}
+
+/// Drops the oldest replies until the others are within the limit. A client repeats a
+/// request soon or not at all, so the newest replies matter most.
+void dedup_table::drop_oldest(touched_rows& touched) {
+  while (!fits(reply_bytes_, 0, limits_.bytes_max)) {
+    auto [client, number] = by_age_.begin()->second;
+    auto& entry = *clients_.find(client);
+    auto& reply = entry.second.row.replies.at(number);
+    discount(entry, number, reply);
+    reply = no_reply(reply.in);
+    touched.clients.insert(client);
+  }
+}
+
+void dedup_table::count(client_entry& of, std::uint64_t number, const kept_reply& reply) {
+  if (reply.at == lsn{0})
+    return;
+  of.second.reply_bytes += reply.bytes.size();
+  reply_bytes_ += reply.bytes.size();
+  by_age_.insert({reply.at, {of.first, number}});
+}
+
+void dedup_table::discount(
+  client_entry& of, std::uint64_t number, const kept_reply& reply) {
+  if (reply.at == lsn{0})
+    return;
+  of.second.reply_bytes -= reply.bytes.size();
+  reply_bytes_ -= reply.bytes.size();
+  by_age_.erase({reply.at, {of.first, number}});
+}
+
+} // namespace troupe::storage

@@ -1,0 +1,126 @@
+/// Turns the write that a client asks for into changes of rows.
+///
+/// The master evaluates a write when it appends it to the log. It sees the stored rows
+/// with all pending changes applied. The log has only the result, so no other replica
+/// evaluates anything. Evaluation is a pure function: the same command, rows and time of
+/// day give the same changes.
+#pragma once
+
+#include "storage/model/record.hpp"
+
+#include <cstdint>
+#include <exception>
+#include <functional>
+#include <optional>
+#include <stdexcept>
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+namespace troupe::storage {
+
+/// Receives a row of a scan. Returns whether to continue.
+using row_visitor = std::function<bool(std::string_view key, const row& value)>;
+
+/// Thrown when a stored row cannot be read because of a disk error. No answer would be
+/// correct, so nothing catches it, and the reading thread or actor ends.
+class unreadable_row : public known_failure {
+public:
+  using known_failure::known_failure;
+};
+
+/// Thrown by views that must not wait for the disk, if a row is not in memory.
+class cold_row : public std::exception {};
+
+/// The rows that an evaluation can read. Reading may throw `unreadable_row`.
+class row_view {
+public:
+  row_view() = default;
+  row_view(const row_view&) = delete;
+  row_view& operator=(const row_view&) = delete;
+  virtual ~row_view() = default;
+
+  [[nodiscard]] virtual std::optional<row>
+  get(slot_space in, std::string_view key) const = 0;
+
+  /// Visits the rows of `in` whose keys are not less than `from`, in the order of their
+  /// bytes, as of the beginning of the scan. `visit` must not call the view.
+  virtual void
+  scan(slot_space in, std::string_view from, const row_visitor& visit) const = 0;
+};
+
+/// The changes of a write, and the reply to its client. The core sets `row::version`.
+struct evaluation {
+  std::vector<effect> effects; ///< At most one for each row.
+  std::string reply;
+};
+
+/// A command in the encoding of a door, such as INCR or SET NX. Only its evaluator can
+/// read it.
+struct command {
+  std::string bytes;
+
+  friend bool operator==(const command&, const command&) = default;
+};
+
+/// Executes commands. The folder with the doors implements it.
+class evaluator {
+public:
+  evaluator() = default;
+  evaluator(const evaluator&) = delete;
+  evaluator& operator=(const evaluator&) = delete;
+  virtual ~evaluator() = default;
+
+  /// Evaluates a command. A wrong command changes nothing and has an error as its reply.
+  /// A row whose `expire_at_ms` is not after `wall_ms` counts as absent, and is deleted.
+  [[nodiscard]] virtual evaluation evaluate(
+    const command& what, slot in, const row_view& rows, std::uint64_t wall_ms) const = 0;
+
+  /// Returns the reply to a command that only reads. Returns none if the command looked
+  /// at a row that has expired. The caller then executes the command as a write, which
+  /// deletes the row: otherwise the row would exist again for a master whose clock is
+  /// behind. The reply to a command that may write is an error.
+  [[nodiscard]] virtual std::optional<std::string> query(
+    const command& what, slot in, const row_view& rows, std::uint64_t wall_ms) const = 0;
+};
+
+/// The key must not exist.
+struct is_absent {
+  friend bool operator==(const is_absent&, const is_absent&) = default;
+};
+/// The row must have this version.
+struct has_version {
+  std::uint64_t version = 0;
+
+  friend bool operator==(const has_version&, const has_version&) = default;
+};
+/// The row must have these bytes.
+struct has_bytes {
+  std::string bytes;
+
+  friend bool operator==(const has_bytes&, const has_bytes&) = default;
+};
+
+struct precondition {
+  std::string key;
+  std::variant<is_absent, has_version, has_bytes> what;
+  storage::space space = storage::space::keys;
+
+  friend bool operator==(const precondition&, const precondition&) = default;
+};
+
+/// Changes rows if all preconditions hold, and nothing otherwise.
+struct conditional_write {
+  std::vector<precondition> when;
+  std::vector<effect> effects;
+  std::string reply;
+  std::string refusal; ///< The reply if a precondition does not hold.
+
+  friend bool operator==(const conditional_write&, const conditional_write&) = default;
+};
+
+[[nodiscard]] evaluation
+evaluate(const conditional_write& what, slot in, const row_view& rows);
+
+} // namespace troupe::storage

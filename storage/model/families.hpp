@@ -1,0 +1,54 @@
+/// Families: rows that belong to another row, such as the fields of a hash.
+///
+/// The owner is a row of `space::keys`. Its type is `owner_row`, and its bytes begin with the
+/// id of the family. The other rows are in `space::fields` of the same slot. Their keys begin
+/// with that id, and are longer.
+///
+/// No id is used twice in a slot. So a family of any size ends with one change: whoever
+/// deletes or replaces the owner also adds `end_of_family`, and a store then deletes all its
+/// rows. Until it has done so, nobody finds them, because nobody knows the id.
+#pragma once
+
+#include "storage/model/record.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace troupe::storage {
+
+/// `row::type` of owners.
+inline constexpr std::uint8_t owner_row = 2;
+
+inline constexpr std::size_t family_id_bytes = 8;
+
+/// The key of the row with the last id that was given to a family of the slot. It is in
+/// `space::fields`, and shorter than any id.
+inline constexpr auto last_family_key = std::string_view{"last"};
+
+/// Returns the id of the family that the row owns; empty if it owns none.
+[[nodiscard]] inline std::string_view family_of(const row& x) {
+  if (x.type != owner_row || x.bytes.size() < family_id_bytes)
+    return {};
+  return std::string_view{x.bytes}.substr(0, family_id_bytes);
+}
+
+/// Returns the id that follows `id` in the order of bytes.
+[[nodiscard]] inline std::string family_after(std::string id) {
+  for (auto i = id.rbegin(); i != id.rend() && ++*i == 0;)
+    ++i;
+  return id;
+}
+
+/// The change that deletes all rows of a family except its owner.
+[[nodiscard]] inline effect end_of_family(std::string_view id) {
+  return {std::string{id}, std::nullopt, space::fields};
+}
+
+[[nodiscard]] inline bool ends_family(const effect& x) {
+  return x.space == space::fields && !x.value && x.key.size() == family_id_bytes;
+}
+
+} // namespace troupe::storage

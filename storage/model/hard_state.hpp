@@ -1,0 +1,32 @@
+/// What a replica keeps on disk beside its log.
+#pragma once
+
+#include "actors/base/ids.hpp"
+
+#include <cstdint>
+#include <optional>
+
+namespace troupe::storage {
+
+/// Must be durable before the replica sends another message.
+struct hard_state {
+  epoch at;
+  std::optional<replica_id> voted_for;
+
+  friend bool operator==(const hard_state&, const hard_state&) = default;
+};
+
+/// Names the store of a replica among those that it has had: `db-<number>` in its directory.
+/// 0 is the store that was created with the replica (directory.hpp).
+using store_number = strong<struct store_number_tag, std::uint64_t>;
+
+/// The replica that a directory belongs to. Written once.
+struct identity {
+  cluster_id cluster;
+  shard_id shard;
+  replica_id replica;
+
+  friend bool operator==(const identity&, const identity&) = default;
+};
+
+} // namespace troupe::storage

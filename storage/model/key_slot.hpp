@@ -1,0 +1,20 @@
+/// Computes the slot of a key, as clients of Redis Cluster do.
+///
+/// Source: Redis Cluster specification, "Key distribution model" and "Hash tags".
+#pragma once
+
+#include "storage/model/record.hpp"
+
+#include <cstdint>
+#include <string_view>
+
+namespace troupe::router {
+
+/// CRC-16 with polynomial 0x1021 and initial value 0, not reflected (XMODEM).
+[[nodiscard]] std::uint16_t crc16(std::string_view bytes);
+
+/// Hashes the tag of the key: the text between the first "{" and the next "}". Without a
+/// tag, or if it is empty, hashes the whole key. So keys with the same tag share a slot.
+[[nodiscard]] slot key_slot(std::string_view key);
+
+} // namespace troupe::router

@@ -1,0 +1,266 @@
+/// The records of a shard's log.
+///
+/// A write is logged as the changes that it makes and the reply to its client, never as a
+/// command. So applying a record needs no clock and no random numbers, and may be
+/// repeated. A record never changes once it exists. It is encoded when it is made, and the
+/// same bytes go to the logs of all replicas (docs/internals/formats/record.md).
+#pragma once
+
+#include "actors/base/bytes.hpp"
+#include "storage/model/position.hpp"
+#include "storage/model/shard_config.hpp"
+
+#include <chrono>
+#include <compare>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+namespace troupe::storage {
+
+/// Number of hash slots, as in Redis Cluster.
+inline constexpr std::uint16_t slot_count = 16'384;
+
+/// A client that writes: one connection of one incarnation of a node.
+struct client_id {
+  node_id node;
+  troupe::incarnation incarnation;
+  std::uint64_t connection = 0; ///< Numbered from 1 in each incarnation.
+
+  friend bool operator==(const client_id&, const client_id&) = default;
+  friend std::strong_ordering operator<=>(const client_id& a, const client_id& b) {
+    if (a.node != b.node) // Most are equal, and that test needs no call of memcmp.
+      return a.node <=> b.node;
+    return std::pair{a.incarnation, a.connection}
+           <=> std::pair{b.incarnation, b.connection};
+  }
+};
+
+/// Identifies a request, so that it is executed only once.
+struct request_id {
+  client_id client;
+  std::uint64_t number = 0; ///< From 1, ascending.
+
+  friend auto operator<=>(const request_id&, const request_id&) = default;
+};
+
+/// A stored value.
+struct row {
+  std::uint8_t type = 0;          ///< The kind of value, for the evaluator.
+  std::uint64_t version = 0;      ///< Grows with every change (`owned_range`).
+  std::uint64_t expire_at_ms = 0; ///< Milliseconds since 1970; 0 is never.
+  std::string bytes;
+
+  friend bool operator==(const row&, const row&) = default;
+};
+
+/// Returns a time of day in milliseconds since 1970.
+[[nodiscard]] inline std::uint64_t to_wall_ms(wall_point x) {
+  using std::chrono::milliseconds;
+  auto result = std::chrono::duration_cast<milliseconds>(x.time_since_epoch());
+  return static_cast<std::uint64_t>(result.count());
+}
+
+/// Separates rows. Rows of different spaces are different rows, even if their keys are
+/// equal. The numbers are on disk and in messages.
+enum class space : std::uint8_t {
+  keys = 1, ///< What commands read and write: the keys of Redis clients, and the catalog.
+  app = 2,  ///< Tables and entities of services.
+  outbox = 3, ///< Messages that services have yet to send.
+  fields = 4, ///< Rows that belong to others, such as the fields of hashes.
+};
+
+/// The rows of one space in one slot, in the order of their keys.
+struct slot_space {
+  troupe::slot slot;
+  storage::space space = storage::space::keys;
+
+  slot_space() = default;
+  slot_space(troupe::slot in, storage::space of = storage::space::keys)
+      : slot{in}, space{of} {}
+
+  friend auto operator<=>(const slot_space&, const slot_space&) = default;
+};
+
+/// Identifies a row.
+struct row_place {
+  slot_space in;
+  std::string key;
+
+  friend auto operator<=>(const row_place&, const row_place&) = default;
+};
+
+/// A change of one row.
+struct effect {
+  std::string key;
+  std::optional<row> value; ///< None deletes the row.
+  storage::space space = storage::space::keys;
+
+  friend bool operator==(const effect&, const effect&) = default;
+};
+
+/// The slots from `first` to `last`, both included.
+struct slot_range {
+  slot first;
+  slot last;
+
+  [[nodiscard]] bool contains(slot x) const { return first <= x && x <= last; }
+  [[nodiscard]] std::size_t size() const { return last.value() + 1U - first.value(); }
+  friend bool operator==(const slot_range&, const slot_range&) = default;
+};
+
+/// Returns "5" or "0-999".
+[[nodiscard]] std::string to_string(const slot_range& x);
+
+/// Slots that a shard owns.
+///
+/// The version of a row is `version_base` plus the LSN of the record that wrote it. A shard
+/// that takes slots over from another one sets `version_base` to at least the highest version
+/// that the other one can have given to a row: its own base plus its last LSN. So versions
+/// still grow, and a version that a client has read never belongs to another value.
+struct owned_range : slot_range {
+  std::uint64_t version_base = 0;
+
+  friend bool operator==(const owned_range&, const owned_range&) = default;
+};
+
+/// A client's write, as the master has evaluated it.
+struct write_record {
+  request_id request;
+  std::uint64_t answered_below = 0; ///< The client has the answers to all requests below.
+  slot in;
+  std::vector<effect> effects;
+  std::string reply;
+
+  friend bool operator==(const write_record&, const write_record&) = default;
+};
+
+/// How many bytes of replies the replicas of a shard keep for clients that repeat a
+/// request. 0 is no limit.
+struct reply_limits {
+  std::uint64_t client_bytes_max = 0; ///< Of one client.
+  std::uint64_t bytes_max = 0;        ///< Of all clients.
+
+  friend bool operator==(const reply_limits&, const reply_limits&) = default;
+};
+
+/// The first record of a new master. When it is committed, all earlier records are
+/// committed as well. It also sets the limits for the replies that all replicas keep.
+struct epoch_start_record {
+  reply_limits replies;
+
+  friend bool operator==(const epoch_start_record&, const epoch_start_record&) = default;
+};
+
+/// The shard owns these slots from here on.
+struct slot_own_record {
+  std::vector<owned_range> slots;
+
+  friend bool operator==(const slot_own_record&, const slot_own_record&) = default;
+};
+
+/// States which connections of a node are closed: in `incarnation` those below
+/// `closed_below` that are not in `open`, and all of earlier incarnations.
+struct dedup_trim_record {
+  node_id node;
+  troupe::incarnation incarnation;
+  std::uint64_t closed_below = 0;
+  std::vector<std::uint64_t> open; ///< Ascending.
+
+  friend bool operator==(const dedup_trim_record&, const dedup_trim_record&) = default;
+};
+
+/// Changes of the rows of one slot, in their order.
+struct slot_effects {
+  slot in;
+  std::vector<effect> effects;
+
+  friend bool operator==(const slot_effects&, const slot_effects&) = default;
+};
+
+/// The reply to a write that another shard has executed.
+struct moved_reply {
+  std::uint64_t request = 0;
+  slot in;
+  std::optional<std::string> bytes; ///< None: it was dropped.
+
+  friend bool operator==(const moved_reply&, const moved_reply&) = default;
+};
+
+/// What another shard knows of a client.
+struct moved_client {
+  client_id id;
+  std::uint64_t answered_below = 0;
+  std::vector<moved_reply> replies;
+
+  friend bool operator==(const moved_client&, const moved_client&) = default;
+};
+
+/// A part of what moves with slots: their rows, and what prevents that a write to them is
+/// executed again.
+struct slot_data {
+  std::vector<slot_effects> rows;
+  std::vector<moved_client> clients;
+  std::vector<dedup_trim_record> closed;
+
+  friend bool operator==(const slot_data&, const slot_data&) = default;
+};
+
+/// The numbers are on disk and in messages. `storage/model/slot_book.hpp` has their order.
+enum class move_step : std::uint8_t {
+  none = 0,    ///< In no record: the shard has never taken part in a move.
+  receive = 1, ///< The target stores a page of data.
+  freeze = 2,  ///< The source stops serving the slots.
+  own = 3,     ///< The target serves them.
+  thaw = 4,    ///< The source serves them again, because the move was aborted.
+  drop = 5,    ///< The shard that does not get them deletes their rows.
+};
+
+/// One step of moving slots from one shard to another. Needs format level 2.
+struct slot_move_record {
+  std::uint64_t move = 0; ///< The catalog numbers the moves, from 1.
+  move_step step = move_step::receive;
+  slot_range slots{};
+  std::uint64_t page = 0;         ///< Of `receive`, from 0.
+  std::uint64_t version_base = 0; ///< Of `own`.
+  slot_data data{};               ///< Of `receive`.
+
+  friend bool operator==(const slot_move_record&, const slot_move_record&) = default;
+};
+
+using record_payload = std::variant<
+  write_record, epoch_start_record, shard_config, slot_own_record, dedup_trim_record,
+  slot_move_record>;
+
+struct record {
+  /// Encodes the record.
+  record(position where, record_payload what);
+
+  /// @pre `encoded` is the encoding of the rest.
+  record(position where, record_payload what, byte_buffer encoded)
+      : at{where}, payload{std::move(what)}, bytes{std::move(encoded)} {}
+
+  const position at;
+  const record_payload payload;
+  const byte_buffer bytes;
+
+  friend bool operator==(const record& a, const record& b) {
+    return a.at == b.at && a.payload == b.payload;
+  }
+};
+
+using record_ptr = std::shared_ptr<const record>;
+
+/// Returns the size of a record in a message and on disk. In memory, it needs about twice as
+/// much. All limits on records use it.
+[[nodiscard]] inline std::size_t bytes_of(const record& x) { return x.bytes.size(); }
+
+/// Returns "write", "epoch_start", "config", "slot_own", "dedup_trim" or "slot_move".
+[[nodiscard]] std::string kind_of(const record& x);
+
+} // namespace troupe::storage

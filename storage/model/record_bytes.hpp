@@ -1,0 +1,52 @@
+/// The flat form of records: what the logs and the messages between replicas contain.
+/// docs/internals/formats/record.md describes it.
+///
+/// A record is encoded once, when it is made, and keeps its bytes. A replica that receives it
+/// checks them, and writes the same bytes to its log.
+#pragma once
+
+#include "actors/base/bytes.hpp"
+#include "actors/base/error.hpp"
+#include "storage/model/record.hpp"
+
+#include <cstddef>
+#include <limits>
+#include <span>
+#include <string>
+#include <vector>
+
+namespace troupe::storage {
+
+/// Larger sequence numbers are refused, so that sums with them do not overflow.
+inline constexpr auto lsn_limit = lsn{std::numeric_limits<std::uint64_t>::max() >> 1};
+
+/// Every record begins with a header of this size, whatever its format.
+inline constexpr std::size_t record_header_bytes = 28;
+
+[[nodiscard]] byte_buffer encode(const position& at, const record_payload& payload);
+
+[[nodiscard]] inline byte_view encoded(const record& x) { return x.bytes; }
+
+/// Returns the size of the record that begins with `header`. It is not checked: if the
+/// header is damaged, it may be any number, also one below `record_header_bytes`.
+/// @pre `header` has `record_header_bytes`.
+[[nodiscard]] std::size_t record_bytes(byte_view header);
+
+/// Returns the record at the beginning of `bytes`, which may be longer. Fails with
+/// `ec::corrupt` if it is damaged, and with `ec::version_mismatch` if a later version of this
+/// program has written it.
+[[nodiscard]] expected<record_ptr> decode_record(byte_view bytes);
+
+/// A step of a move is sent to a master as the body of its record. Decoding returns false if
+/// the bytes are malformed.
+[[nodiscard]] std::string encode_body(const slot_move_record& x);
+[[nodiscard]] bool decode_body(byte_view bytes, slot_move_record& out);
+
+/// Appends the bytes of the records.
+void append_records(byte_buffer& out, std::span<const record_ptr> records);
+
+/// Decodes records that follow each other without gaps. Fails as `decode_record` does, also
+/// if `bytes` ends with a part of a record.
+[[nodiscard]] expected<std::vector<record_ptr>> decode_records(byte_view bytes);
+
+} // namespace troupe::storage

@@ -1,0 +1,101 @@
+/// What clients ask of a replica.
+#pragma once
+
+#include "storage/model/answer.hpp"
+#include "storage/model/evaluator.hpp"
+#include "storage/model/row_fetch.hpp"
+#include "storage/model/slot_request.hpp"
+#include "storage/model/store.hpp"
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+namespace troupe::storage {
+
+struct write_request {
+  ticket from;
+  request_id request;
+  std::uint64_t answered_below = 0; ///< The client has the answers to all requests below.
+  slot in;
+  std::variant<conditional_write, command> what;
+  std::uint64_t wall_ms = 0;    ///< Time of day, in milliseconds since 1970.
+  std::optional<ack_mode> mode; ///< The shard's own when none.
+  time_point deadline = time_point::max();
+};
+
+enum class read_level : std::uint8_t {
+  master = 1, ///< Linearizable: a round of Beats confirms it.
+  lease = 2,  ///< Linearizable if clock rates differ by less than `drift_percent`.
+
+  // Slaves answer these, too. They show committed records only.
+  session = 3, ///< Shows everything that the client has seen.
+  slave = 4,   ///< The same, and everything that was committed `lag_max` ago.
+  any = 5,     ///< The rows may be of any age.
+};
+
+[[nodiscard]] constexpr std::string_view to_string(read_level x) {
+  constexpr auto names
+    = std::array<std::string_view, 6>{"", "master", "lease", "session", "slave", "any"};
+  return names.at(static_cast<std::size_t>(x));
+}
+
+/// Whether slaves may answer reads of this level.
+[[nodiscard]] constexpr bool is_for_slaves(read_level x) { return x > read_level::lease; }
+
+/// What a read must show.
+struct read_terms {
+  read_level level = read_level::lease;
+  /// The newest record of the shard that the client has seen; {0, 0} if there is none.
+  position seen{};
+  duration lag_max{}; ///< Only for `slave`.
+};
+
+/// Returns the reply to a read, or none if it has found a row that has expired.
+using row_query = std::function<std::optional<std::string>(const row_view& rows)>;
+
+/// A reply, and the newest record that it may show.
+struct direct_reply {
+  std::string reply;
+  position at;
+};
+
+struct read_request {
+  ticket from;
+  read_level level = read_level::lease;
+  slot in;
+  std::vector<std::string> keys; ///< Of a fetch.
+  std::variant<command, row_fetch> what;
+  std::uint64_t wall_ms = 0; ///< Time of day, in milliseconds since 1970.
+  time_point deadline = time_point::max();
+  position seen{};    ///< As in `read_terms`.
+  duration lag_max{}; ///< As in `read_terms`.
+
+  [[nodiscard]] read_terms terms() const { return {level, seen, lag_max}; }
+};
+
+/// What the mover of slots asks.
+struct move_request {
+  ticket from;
+  slot_request what;
+};
+
+using client_request = std::variant<write_request, read_request>;
+
+[[nodiscard]] inline ticket ticket_of(const client_request& request) {
+  return std::visit([](const auto& x) { return x.from; }, request);
+}
+[[nodiscard]] inline slot slot_of(const client_request& request) {
+  return std::visit([](const auto& x) { return x.in; }, request);
+}
+[[nodiscard]] inline time_point deadline_of(const client_request& request) {
+  return std::visit([](const auto& x) { return x.deadline; }, request);
+}
+
+} // namespace troupe::storage

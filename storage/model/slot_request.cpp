@@ -1,0 +1,108 @@
+#include "storage/model/slot_request.hpp"
+
+#include "storage/model/byte_fields.hpp"
+#include "storage/model/record_bytes.hpp"
+
+namespace troupe::storage {
+
+namespace {
+
+/// Numbers and lengths of one row, client or reply.
+constexpr auto page_item_bytes = std::size_t{32};
+
+template <class Out>
+void put_cursor(Out& out, const export_cursor& x) {
+  out.number(x.after.value());
+  out.number(x.row.in.slot.value());
+  out.number(static_cast<std::uint8_t>(x.row.in.space));
+  out.text(x.row.key);
+  put_client(out, x.client);
+}
+
+bool get_cursor(byte_reader& in, export_cursor& out) {
+  out.after = lsn{in.number<std::uint64_t>()};
+  out.row.in.slot = slot{in.number<std::uint16_t>()};
+  out.row.in.space = static_cast<space>(in.number<std::uint8_t>());
+  out.row.key = in.text();
+  out.client = get_client(in);
+  return out.after <= lsn_limit && out.row.in.space >= space::keys
+         && out.row.in.space <= space::fields;
+}
+
+bool get_export(byte_reader& in, slot_export& out) {
+  out.what = static_cast<export_kind>(in.number<std::uint8_t>());
+  out.bytes_max = in.number<std::uint64_t>();
+  return out.what >= export_kind::rows && out.what <= export_kind::clients
+         && get_range(in, out.slots) && get_cursor(in, out.from) && in.done();
+}
+
+} // namespace
+
+std::string encode(const slot_request& x) {
+  const auto* step = std::get_if<slot_move_record>(&x);
+  const auto head = written_by([&x](auto& out) {
+    out.number(static_cast<std::uint8_t>(x.index() + 1));
+    if (const auto* wanted = std::get_if<slot_export>(&x)) {
+      out.number(static_cast<std::uint8_t>(wanted->what));
+      out.number(wanted->bytes_max);
+      put_range(out, wanted->slots);
+      put_cursor(out, wanted->from);
+    }
+  });
+  return step != nullptr ? head + encode_body(*step) : head;
+}
+
+expected<slot_request> decode_slot_request(std::string_view bytes) {
+  auto in = byte_reader{as_bytes(bytes)};
+  const auto kind = in.number<std::uint8_t>();
+  auto result = slot_request{};
+  if (
+    (kind == 1 && in.done())
+    || (kind == 2 && get_export(in, result.emplace<slot_export>()))
+    || (kind == 3 && decode_body(in.rest(), result.emplace<slot_move_record>())))
+    return result;
+  return fail(ec::malformed, "not a valid request for a move of slots");
+}
+
+std::string encode(const slot_reply& x) {
+  const auto head = written_by([&x](auto& out) {
+    out.number(static_cast<std::uint8_t>(x.status));
+    out.number(std::uint8_t{x.more});
+    out.number(x.version_max);
+    put_cursor(out, x.next);
+  });
+  return head + encode_body(x.page);
+}
+
+expected<slot_reply> decode_slot_reply(std::string_view bytes) {
+  auto in = byte_reader{as_bytes(bytes)};
+  auto result = slot_reply{};
+  result.status = static_cast<slot_status>(in.number<std::uint8_t>());
+  result.more = in.number<std::uint8_t>() != 0;
+  result.version_max = in.number<std::uint64_t>();
+  if (
+    result.status >= slot_status::done && result.status <= slot_status::overtaken
+    && get_cursor(in, result.next) && decode_body(in.rest(), result.page))
+    return result;
+  return fail(ec::malformed, "not a valid reply about a move of slots");
+}
+
+std::size_t page_bytes_of(const effect& x) {
+  return page_item_bytes + x.key.size() + (x.value ? x.value->bytes.size() : 0);
+}
+
+std::size_t page_bytes_of(const moved_client& x) {
+  auto result = page_item_bytes;
+  for (const auto& reply : x.replies)
+    result += page_item_bytes + (reply.bytes ? reply.bytes->size() : 0);
+  return result;
+}
+
+std::size_t page_bytes_of(const std::vector<effect>& x) {
+  auto result = std::size_t{0};
+  for (const auto& each : x)
+    result += page_bytes_of(each);
+  return result;
+}
+
+} // namespace troupe::storage

@@ -1,0 +1,83 @@
+/// What the mover of slots asks of the master of a shard, and the replies.
+///
+/// Every request may be repeated, also at another master. A master remembers nothing about an
+/// export: each request says where to continue. docs/internals/formats/shard.md describes
+/// the bytes.
+#pragma once
+
+#include "actors/base/error.hpp"
+#include "storage/model/record.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+namespace troupe::storage {
+
+/// Asks whether the shard can take part in a move. It raises its format level if it must.
+struct prepare_move {
+  friend bool operator==(const prepare_move&, const prepare_move&) = default;
+};
+
+enum class export_kind : std::uint8_t {
+  rows = 1,    ///< The stored rows from `export_cursor::row` on.
+  changes = 2, ///< The effects of the applied records behind `export_cursor::after`.
+  clients = 3, ///< What is known of the clients from `export_cursor::client` on.
+};
+
+/// How far the data of slots has been read.
+struct export_cursor {
+  lsn after{}; ///< No page may be older than this record.
+  row_place row{};
+  client_id client{};
+
+  friend bool operator==(const export_cursor&, const export_cursor&) = default;
+};
+
+/// Asks the source for a page of data.
+struct slot_export {
+  export_kind what = export_kind::rows;
+  slot_range slots{};
+  export_cursor from{};
+  std::uint64_t bytes_max = 0; ///< A single row, record or client may be larger.
+
+  friend bool operator==(const slot_export&, const slot_export&) = default;
+};
+
+/// A record is answered when the master has applied it.
+using slot_request = std::variant<prepare_move, slot_export, slot_move_record>;
+
+enum class slot_status : std::uint8_t {
+  done = 1,
+  refused = 2,    ///< The request contradicts the shard's log.
+  old_format = 3, ///< Not all replicas are known to support moves.
+  overtaken = 4,  ///< The master no longer has the changes behind the cursor.
+};
+
+struct slot_reply {
+  slot_status status = slot_status::done;
+  /// Of an export: where to continue. Otherwise `after` is the last applied record.
+  export_cursor next{};
+  bool more = false; ///< Of an export: the page was too small for all.
+  std::uint64_t version_max
+    = 0;                   ///< Of a record: no row of its slots has a higher version.
+  slot_move_record page{}; ///< Of an export. It lacks the numbers of move and page.
+
+  friend bool operator==(const slot_reply&, const slot_reply&) = default;
+};
+
+/// Decoding fails with ec::malformed.
+[[nodiscard]] std::string encode(const slot_request& x);
+[[nodiscard]] expected<slot_request> decode_slot_request(std::string_view bytes);
+[[nodiscard]] std::string encode(const slot_reply& x);
+[[nodiscard]] expected<slot_reply> decode_slot_reply(std::string_view bytes);
+
+/// Returns about the number of bytes that the value takes in a page.
+[[nodiscard]] std::size_t page_bytes_of(const effect& x);
+[[nodiscard]] std::size_t page_bytes_of(const moved_client& x);
+[[nodiscard]] std::size_t page_bytes_of(const std::vector<effect>& x);
+
+} // namespace troupe::storage

@@ -1,0 +1,167 @@
+/// The interface of a store: the applied state of a replica.
+///
+/// Only committed records are applied, on the master too, so nothing is ever undone.
+/// `apply` need not be durable, because the shard's log has the records. But after a
+/// crash the store must have the state after some applied batch, with the position of
+/// that batch.
+#pragma once
+
+#include "actors/base/error.hpp"
+#include "storage/model/dedup.hpp"
+#include "storage/model/epoch_history.hpp"
+#include "storage/model/evaluator.hpp"
+#include "storage/model/families.hpp"
+#include "storage/model/slot_book.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <limits>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace troupe::storage {
+
+/// Committed records in their order, and their changes to the deduplication table.
+/// Written atomically.
+struct apply_batch {
+  std::vector<record_ptr> records;
+  dedup_changes dedup;
+
+  [[nodiscard]] position last() const { return records.back()->at; }
+};
+
+/// Returns the size of its records, as `bytes_of` counts them.
+[[nodiscard]] inline std::size_t bytes_of(const apply_batch& x) {
+  auto result = std::size_t{0};
+  for (const auto& record : x.records)
+    result += bytes_of(*record);
+  return result;
+}
+
+/// What a store knows when it is opened.
+struct applied_state {
+  position at;         ///< {0, 0} if nothing was applied.
+  shard_config config; ///< The last CONFIG up to `at`.
+  slot_book slots;
+  dedup_table dedup;
+
+  /// The first record of each epoch up to `at`, ascending. The oldest ones may be missing.
+  std::vector<epoch_start> epochs{};
+};
+
+/// A copy of a store, as files in a directory of its own.
+///
+/// Files whose names end with ".sst" never change. If two copies of one database have such
+/// files with the same name and size, the files are equal.
+struct store_copy {
+  position at;          ///< It has everything that was applied up to here.
+  std::string database; ///< Identifies the database. Another store has another one.
+};
+
+/// Rows that have expired.
+struct expired_rows {
+  lsn as_of; ///< The last record that was applied when they were found.
+  std::vector<row_place> rows;
+  std::map<row_place, std::string> families{}; ///< Of the rows that own one.
+
+  void add(row_place which, const row& value) {
+    if (const auto family = family_of(value); !family.empty())
+      families.emplace(which, family);
+    rows.push_back(std::move(which));
+  }
+};
+
+/// Returned by `store::next_expiry_ms` if no row expires.
+inline constexpr auto no_expiry = std::numeric_limits<std::uint64_t>::max();
+
+/// A file that a store has written, and never changes.
+struct store_file {
+  std::string path;
+  std::uint64_t bytes = 0;
+
+  friend bool operator==(const store_file&, const store_file&) = default;
+};
+
+/// Any thread may read or call `flush` or `copy_to` at any time. All other functions are
+/// called by one thread at a time.
+class store : public row_view {
+public:
+  /// Like `get`, but throws `cold_row` if it would have to wait for the disk.
+  [[nodiscard]] virtual std::optional<row>
+  get_from_memory(slot_space in, std::string_view key) const {
+    return get(in, key);
+  }
+
+  /// Returns the present rows. Later batches do not change them. The store must outlive
+  /// the snapshot.
+  [[nodiscard]] virtual std::unique_ptr<row_view> snapshot() const = 0;
+
+  /// Returns the state of the applied batches, or of those that a crash has left.
+  [[nodiscard]] virtual expected<applied_state> load() = 0;
+
+  /// Applies a batch. Readers see all of it or nothing.
+  /// @pre its first record follows the last one applied.
+  [[nodiscard]] virtual error apply(const apply_batch& batch) = 0;
+
+  /// Returns a time before which no row expires, in milliseconds since 1970. O(1).
+  [[nodiscard]] virtual std::uint64_t next_expiry_ms() const = 0;
+
+  /// Returns rows that have expired at `wall_ms`, the earliest first.
+  ///
+  /// The store has a list of all expiry times that rows were written with. This call
+  /// looks at `count_max` entries at most. It removes entries whose row was overwritten
+  /// or deleted since. An expired row is returned again by later calls until it is
+  /// deleted.
+  [[nodiscard]] virtual expected<expired_rows>
+  find_expired(std::uint64_t wall_ms, std::size_t count_max) = 0;
+
+  /// Makes all applied batches durable, and returns the position of the last one.
+  [[nodiscard]] virtual expected<position> flush() = 0;
+
+  /// Copies the store into the new directory `name` beside its own. Files are linked if
+  /// possible, so the copy needs little space while the store does not change.
+  [[nodiscard]] virtual expected<store_copy> copy_to(const std::string& name) = 0;
+
+  /// Returns a function that hashes the present rows. Later batches do not change its
+  /// result. Replicas that have applied the same records have the same rows. It reads
+  /// everything, and any thread may call it as long as the store exists.
+  [[nodiscard]] virtual std::function<std::uint64_t()> digest_of_now() const = 0;
+
+  /// Returns the present files with rows. Any thread may call it.
+  [[nodiscard]] virtual std::vector<store_file> files() const { return {}; }
+
+  /// Reads one of `files()` and compares its checksums. Fails with `ec::corrupt` if it is
+  /// damaged. Does nothing if the store has removed it. Any thread may call it.
+  [[nodiscard]] virtual error check_file(const store_file&) const { return {}; }
+};
+
+/// The rows of a store, for a thread that must not wait for the disk: `get` throws
+/// `cold_row` then.
+class rows_in_memory final : public row_view {
+public:
+  /// @pre `from` outlives it.
+  explicit rows_in_memory(const store& from) : from_{&from} {}
+
+  /// Shows the rows of another store from now on. @pre `from` outlives it.
+  void show(const store& from) { from_ = &from; }
+
+  [[nodiscard]] std::optional<row>
+  get(slot_space in, std::string_view key) const override {
+    return from_->get_from_memory(in, key);
+  }
+  void
+  scan(slot_space in, std::string_view from, const row_visitor& visit) const override {
+    from_->scan(in, from, visit);
+  }
+
+private:
+  const store* from_;
+};
+
+} // namespace troupe::storage

@@ -1,0 +1,182 @@
+#include "storage/model/store_rows.hpp"
+
+#include "actors/base/bytes.hpp"
+
+#include <algorithm>
+#include <concepts>
+
+namespace troupe::storage {
+
+namespace {
+
+constexpr auto own_space = std::uint16_t{0xffff};
+static_assert(own_space >= slot_count); // Not the number of a slot.
+
+/// Big-endian, so that keys have the order of the numbers.
+template <std::unsigned_integral T>
+void append_big_endian(std::string& out, T x) {
+  for (auto shift = 8 * sizeof(T); shift > 0; shift -= 8)
+    out += static_cast<char>(static_cast<std::uint8_t>(x >> (shift - 8)));
+}
+
+std::uint64_t load_big_endian(std::string_view bytes) {
+  auto result = std::uint64_t{0};
+  for (auto c : bytes)
+    result = result << 8 | static_cast<std::uint8_t>(c);
+  return result;
+}
+
+// The number of a slot has 14 bits. The other two are 0 for `space::keys`, so that the
+// expiry times of stores without spaces are valid.
+std::uint16_t pack(slot_space in) {
+  return static_cast<std::uint16_t>(
+    in.slot.value() | (static_cast<unsigned>(in.space) - 1) << 14);
+}
+
+slot_space unpack(std::uint16_t x) {
+  return {
+    slot{static_cast<std::uint16_t>(x % slot_count)},
+    static_cast<space>(x / slot_count + 1)};
+}
+
+std::string prefix_of(std::uint16_t first, std::uint8_t kind) {
+  auto result = std::string{};
+  append_big_endian(result, first);
+  append_big_endian(result, kind);
+  return result;
+}
+
+void append_uuid(std::string& out, const uuid& x) {
+  out.append(x.value().begin(), x.value().end());
+}
+
+constexpr auto uuid_bytes = std::tuple_size_v<uuid::bytes>;
+
+node_id load_node(std::string_view bytes) {
+  auto raw = uuid::bytes{};
+  std::ranges::transform(
+    bytes, raw.begin(), [](char c) { return static_cast<std::uint8_t>(c); });
+  return node_id{uuid{raw}};
+}
+
+/// Returns the bytes behind the prefix of `kind`; none unless there are `size`.
+std::string_view rest_of(std::string_view stored, own_row kind, std::size_t size) {
+  auto prefix = own_key(kind);
+  if (!stored.starts_with(prefix) || stored.size() != prefix.size() + size)
+    return {};
+  return stored.substr(prefix.size());
+}
+
+} // namespace
+
+std::string row_prefix(slot_space in) {
+  return prefix_of(in.slot.value(), static_cast<std::uint8_t>(in.space));
+}
+
+std::string row_end(slot_space in) {
+  return prefix_of(in.slot.value(), static_cast<std::uint8_t>(in.space) + 1);
+}
+
+std::optional<slot_space> place_of(std::string_view stored) {
+  if (stored.size() < row_key_prefix_bytes)
+    return std::nullopt;
+  const auto number = load_big_endian(stored.substr(0, 2));
+  const auto kind = static_cast<std::uint8_t>(stored[2]);
+  if (
+    number >= slot_count || kind < static_cast<std::uint8_t>(space::keys)
+    || kind > static_cast<std::uint8_t>(space::fields))
+    return std::nullopt;
+  return slot_space{slot{static_cast<std::uint16_t>(number)}, static_cast<space>(kind)};
+}
+
+std::string row_key(slot_space in, std::string_view key) {
+  auto result = std::string{};
+  result.reserve(row_key_prefix_bytes + key.size());
+  result += row_prefix(in);
+  result += key;
+  return result;
+}
+
+std::array<char, row_header_bytes> row_header(const row& x) {
+  auto bytes = std::array<std::byte, row_header_bytes>{};
+  bytes[0] = std::byte{x.type};
+  store_u64(&bytes[1], x.version);
+  store_u64(&bytes[9], x.expire_at_ms);
+  auto result = std::array<char, row_header_bytes>{};
+  std::ranges::transform(
+    bytes, result.begin(), [](std::byte b) { return static_cast<char>(b); });
+  return result;
+}
+
+bool read_row_header(std::string_view stored, row& out) {
+  if (stored.size() < row_header_bytes)
+    return false;
+  auto bytes = as_bytes(stored);
+  out.type = std::to_integer<std::uint8_t>(bytes[0]);
+  out.version = load_u64(&bytes[1]);
+  out.expire_at_ms = load_u64(&bytes[9]);
+  return true;
+}
+
+bool read_row(std::string_view stored, row& out) {
+  if (!read_row_header(stored, out))
+    return false;
+  out.bytes = stored.substr(row_header_bytes);
+  return true;
+}
+
+std::string own_key(own_row kind) {
+  return prefix_of(own_space, static_cast<std::uint8_t>(kind));
+}
+
+std::string own_key(const client_id& client) {
+  auto result = own_key(own_row::client);
+  append_uuid(result, client.node.value());
+  append_big_endian(result, client.incarnation.value());
+  append_big_endian(result, client.connection);
+  return result;
+}
+
+std::string own_key(const node_id& node) {
+  auto result = own_key(own_row::node);
+  append_uuid(result, node.value());
+  return result;
+}
+
+std::string own_key(const expiry_row& x) {
+  auto result = own_key(own_row::expiry);
+  append_big_endian(result, x.at_ms);
+  append_big_endian(result, pack(x.of.in));
+  return result + x.of.key;
+}
+
+bool read_own_key(std::string_view stored, client_id& out) {
+  auto rest = rest_of(stored, own_row::client, uuid_bytes + 16);
+  if (rest.empty())
+    return false;
+  out.node = load_node(rest.substr(0, uuid_bytes));
+  out.incarnation = incarnation{load_big_endian(rest.substr(uuid_bytes, 8))};
+  out.connection = load_big_endian(rest.substr(uuid_bytes + 8));
+  return true;
+}
+
+bool read_own_key(std::string_view stored, node_id& out) {
+  auto rest = rest_of(stored, own_row::node, uuid_bytes);
+  if (rest.empty())
+    return false;
+  out = load_node(rest);
+  return true;
+}
+
+bool read_own_key(std::string_view stored, expiry_row& out) {
+  auto prefix = own_key(own_row::expiry);
+  if (!stored.starts_with(prefix) || stored.size() < prefix.size() + 10)
+    return false;
+  auto rest = stored.substr(prefix.size());
+  out.at_ms = load_big_endian(rest.substr(0, 8));
+  out.of.in = unpack(static_cast<std::uint16_t>(load_big_endian(rest.substr(8, 2))));
+  out.of.key = rest.substr(10);
+  return true;
+}
+
+} // namespace troupe::storage

@@ -1,0 +1,273 @@
+/// The actor of a replica as its users see it: what it receives, and what it tells its listeners.
+///
+/// Many sources include this header, so it includes nothing of the replica's core.
+#pragma once
+
+#include "actors/engine/messages.hpp"
+#include "actors/remote/remote.hpp"
+#include "cluster/link/messages.hpp"
+#include "storage/model/data.hpp"
+#include "storage/replica/beat_bundles.hpp"
+#include "storage/replica/output.hpp"
+#include "storage/replica/protocol.hpp"
+#include "storage/replica/reader.hpp"
+#include "storage/replica/status.hpp"
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include <caf/allowed_unsafe_message_type.hpp>
+#include <caf/type_id.hpp>
+#include <caf/typed_actor.hpp>
+
+CAF_ADD_ATOM(storage, troupe::storage::atom, status, "status")
+CAF_ADD_ATOM(storage, troupe::storage::atom, round, "round")
+CAF_ADD_ATOM(storage, troupe::storage::atom, go_on, "goon")
+CAF_ADD_ATOM(storage, troupe::storage::atom, rejoin, "rejoin")
+
+namespace troupe::storage {
+
+// -- between replicas
+
+/// A message with records, which takes the bulk lane. All other messages between replicas
+/// take the control lane, so that no Beat waits behind records.
+struct shipment {
+  message what;
+};
+
+/// A Beat or an acknowledgement that may be bundled with others to the same node.
+struct node_beat {
+  node_id to;
+  message what;
+};
+
+// -- from clients and operators
+
+/// Requests of one asker on this node that arrived together.
+struct local_requests {
+  std::vector<data_request> requests;
+  std::shared_ptr<answer_sink> to;
+};
+
+/// The link to this node broke, or membership suspects the node.
+struct node_suspected {
+  node_id node;
+};
+
+/// Hand the mastership over to `to`, or to the best slave.
+struct transfer_mastership {
+  std::optional<replica_id> to;
+};
+
+// -- from the log
+
+/// The log continues behind `install.at`, with the store `store`.
+struct log_installed {};
+
+struct log_saved {};
+
+/// The log is on disk up to `seq`. `cut` is that of the newest job in it.
+struct log_synced {
+  std::uint64_t cut = 0;
+  lsn seq;
+};
+
+struct log_was_read {
+  log_read asked;
+  std::vector<record_ptr> records; ///< Empty if the log no longer has them.
+};
+
+struct log_released {
+  lsn base;
+};
+
+// -- from the store
+
+struct batch_applied {
+  lsn seq;
+};
+
+/// The store would still have everything up to here after a crash.
+struct store_flushed {
+  lsn seq;
+};
+
+struct rows_found {
+  row_load asked;
+  std::vector<std::optional<row>> rows; ///< Of `asked.rows`, without the last ones.
+};
+
+/// The answer to a read at a slave that needed rows from disk.
+struct read_answered {
+  answer what;
+};
+
+// -- about copies
+
+/// The copy is complete and was checked. `rows` is its store, which nobody uses yet.
+struct copy_arrived {
+  epoch of_source; ///< The epoch of the source after it has made the copy.
+  store_number store;
+  std::shared_ptr<storage::store> rows;
+  applied_state applied;
+};
+
+struct copy_failed {};
+
+/// Lets a replica apply nothing for a moment, so that all replicas of a shard can agree on a
+/// record up to which they apply. They go on after `digest_rows`, or after a while.
+struct hold_rows {};
+
+struct held_rows {
+  lsn last; ///< The replica applies everything up to here.
+};
+
+/// Hash all rows as of record `at`.
+struct digest_rows {
+  lsn at;
+};
+
+struct rows_digest {
+  std::uint64_t digest = 0;
+};
+
+// -- the actor
+
+using replica_actor = caf::typed_actor<
+  // From the other replicas of the shard.
+  caf::reacts_to<cluster::peer_identity, message>,
+  caf::reacts_to<cluster::peer_identity, shipment>,
+  // From doors and actors of this node. Answered through the sink.
+  caf::reacts_to<local_requests>,
+  // From another node. The sender is answered with `remote_answers`.
+  caf::reacts_to<remote_requests>,
+  // From this node's shards actor.
+  caf::reacts_to<node_suspected>,
+  // From this node's shards actor. Answered when this replica is no longer the master.
+  // Fails with `ec::unreachable` when no other replica has taken over.
+  caf::replies_to<transfer_mastership>::with<caf::ok_atom>,
+  // The state of the replica.
+  caf::replies_to<atom::status>::with<replica_status>,
+  // From the log writer.
+  caf::reacts_to<log_saved>, caf::reacts_to<log_synced>, caf::reacts_to<log_was_read>,
+  caf::reacts_to<log_released>, caf::reacts_to<log_installed>,
+  // From the fetcher of copies.
+  caf::reacts_to<copy_arrived>, caf::reacts_to<copy_failed>,
+  caf::reacts_to<copy_progress>,
+  // From people who compare replicas. Fails with ec::deadline_exceeded if the replica does not
+  // get so far in time, and with ec::wrong_state if it is further.
+  caf::replies_to<hold_rows>::with<held_rows>,
+  caf::replies_to<digest_rows>::with<rows_digest>,
+  // Private: the end of a hold.
+  caf::reacts_to<atom::go_on, std::uint64_t>,
+  // From the applier.
+  caf::reacts_to<batch_applied>, caf::reacts_to<store_flushed>,
+  caf::reacts_to<expired_rows>,
+  // From the row loader.
+  caf::reacts_to<rows_found>, caf::reacts_to<read_answered>,
+  // From this node's shards actor: the members that the shard should have.
+  caf::reacts_to<wanted_members>,
+  // From this node's shards actor: an operator gives up the records that only this replica
+  // has. Fails with `ec::wrong_state` if it does not wait for that.
+  caf::replies_to<atom::rejoin>::with<caf::ok_atom>,
+  // From the link of an asker: it has room for answers again.
+  caf::reacts_to<actors::room_came>,
+  // Private: the actor's timer.
+  caf::reacts_to<caf::tick_atom, std::uint64_t>>;
+
+/// The part of a node's links that sends messages of replicas.
+using note_sender
+  = caf::typed_actor<caf::reacts_to<cluster::post>, caf::reacts_to<cluster::pin_link>>;
+
+/// An asker on another node.
+using remote_asker = caf::typed_actor<caf::reacts_to<remote_answers>>;
+
+// -- what others learn of replicas
+
+/// The state of a replica. Sent when the replica starts, when its mastership begins or
+/// ends, and when it follows another master.
+struct replica_news {
+  replica_status status;
+};
+
+/// Receives the state of the node's replicas, at first of all that exist.
+using replica_listener = caf::typed_actor<caf::reacts_to<replica_news>>;
+
+/// This node has a replica of the shard.
+struct replica_opened {
+  shard_id shard;
+  replica_actor replica;
+  std::shared_ptr<const replica_reader> reader{}; ///< Null if it only takes messages.
+};
+
+/// The replica of this shard has ended. Jobs for the shard are ignored until a new replica
+/// introduces itself.
+struct forget_replica {
+  shard_id shard;
+};
+
+/// Learns which replicas the node has, and their states.
+using shard_listener
+  = caf::typed_actor<caf::reacts_to<replica_opened>, caf::reacts_to<replica_news>>;
+
+/// The listener first receives `replica_opened` and the latest `replica_news` of each
+/// existing replica.
+struct subscribe_shards {
+  shard_listener listener;
+};
+
+/// The rows of a store at one position. The records that the listener gets next follow it.
+struct apply_start {
+  shard_id shard;
+  position at;
+  std::shared_ptr<const store> owner; ///< Keeps the rows.
+  std::shared_ptr<const row_view> rows;
+};
+
+struct apply_job {
+  shard_id shard;
+  apply_batch batch;
+};
+
+/// Receives the committed records of a replica in their order, after they were applied.
+using apply_listener
+  = caf::typed_actor<caf::reacts_to<apply_start>, caf::reacts_to<apply_job>>;
+
+} // namespace troupe::storage
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::shipment)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::node_beat)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::local_requests)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::node_suspected)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::transfer_mastership)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::log_installed)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::log_saved)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::log_synced)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::log_was_read)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::log_released)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::batch_applied)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::store_flushed)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::rows_found)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::read_answered)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::replica_news)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::replica_opened)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::forget_replica)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::subscribe_shards)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::apply_start)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::apply_job)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::message)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::beat_bundle)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::remote_requests)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::remote_answers)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::replica_status)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::wanted_members)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::expired_rows)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::copy_arrived)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::copy_failed)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::copy_progress)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::hold_rows)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::held_rows)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::digest_rows)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::rows_digest)

@@ -1,0 +1,34 @@
+/// Converts the messages between replicas to Protobuf and back, except those with records
+/// (`shipment_bytes.hpp`). docs/internals/formats/shard.md describes the format.
+#pragma once
+
+#include "actors/base/error.hpp"
+#include "storage/replica/beat_bundles.hpp"
+#include "storage/replica/protocol.hpp"
+
+#include <string>
+#include <string_view>
+
+namespace troupe::actors {
+class message_codecs;
+} // namespace troupe::actors
+
+namespace troupe::storage {
+
+/// Registers the codecs of the messages below.
+void register_replica_codecs(actors::message_codecs& codecs);
+
+/// @pre the body is not a `ship`.
+[[nodiscard]] std::string encode(const message& x);
+
+/// Fails with `ec::malformed` on bytes that no replica sends. The core asserts what is
+/// checked here. Without these checks, any peer could end the process.
+[[nodiscard]] expected<message> decode_message(std::string_view bytes);
+
+[[nodiscard]] std::string encode(const beat_bundle& x);
+
+/// Fails with `ec::malformed` if one of the messages is malformed, or is neither a Beat
+/// nor an acknowledgement.
+[[nodiscard]] expected<beat_bundle> decode_beat_bundle(std::string_view bytes);
+
+} // namespace troupe::storage

@@ -1,0 +1,155 @@
+/// Everything that the core of a replica remembers.
+///
+/// The rules of the protocol are functions over this state, grouped in files such as
+/// `election.hpp`. The head of each file names the fields that it owns. Nothing here
+/// survives a crash: what must survive is in `replica_output` first.
+#pragma once
+
+#include "actors/base/random.hpp"
+#include "storage/model/replica_role.hpp"
+#include "storage/replica/freshness.hpp"
+#include "storage/replica/log_tail.hpp"
+#include "storage/replica/mastership.hpp"
+#include "storage/replica/output.hpp"
+#include "storage/replica/replica_config.hpp"
+
+#include <deque>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+
+namespace troupe::storage {
+
+/// A slave that asks the others whether they would vote for it.
+struct campaign {
+  epoch next;
+  std::set<replica_id> in_favour;
+};
+
+/// A slave that stands for election.
+struct candidacy {
+  std::set<replica_id> votes;
+};
+
+/// The records that a slave gets from its master.
+struct incoming_stream {
+  std::uint64_t id = 0;
+  bool open = false;        ///< Subscribed, and no answer came yet.
+  bool established = false; ///< The master has answered, in this epoch.
+  bool stopped = false;     ///< The last credit given was 0.
+  time_point opened_at;
+};
+
+/// A complete copy of the store of another replica.
+struct checkpoint_offer {
+  position at;     ///< It has applied everything up to here.
+  epoch of_source; ///< The epoch in which the other replica was then.
+};
+
+/// How far this slave is in replacing its log and store by a copy.
+struct copying_state {
+  lsn common;                             ///< Records behind it may be only here.
+  std::optional<checkpoint_offer> next{}; ///< Complete. It replaces them now.
+  bool installing = false;                ///< The host was told to do so.
+};
+
+/// Reads at a slave that wait until its store shows enough.
+struct late_reads {
+  std::deque<read_request> waiting; ///< In the order of their arrival.
+  lsn looked_at;                    ///< What was applied when they were checked last.
+  lsn asked_for;                    ///< The master was asked whether it is committed.
+  time_point wake_at = time_point::max(); ///< When one of them has waited for too long.
+};
+
+struct replica_state {
+  replica_config self;
+  random_source random{0};
+  const row_view* stored = nullptr;
+  const evaluator* commands = nullptr;
+
+  // What is on disk, or is being written.
+  epoch at;
+  std::optional<replica_id> voted_for;
+  log_tail log;
+  std::uint64_t cut = 0;
+  lsn durable;
+
+  // The applied state.
+  lsn applied;  ///< Readers of the store see everything up to here.
+  lsn applying; ///< Handed to the store up to here.
+  lsn flushed;  ///< Would survive a crash up to here.
+  time_point apply_at = time_point::max(); ///< When committed records have waited enough.
+  std::uint32_t apply_intervals = 0;       ///< How many will have passed at `apply_at`.
+  std::optional<lsn> apply_until;          ///< Hands nothing behind it to the store.
+  slot_book slots;
+  dedup_table dedup;
+
+  // The state of the protocol. At most one of `candidate` and `master` is set.
+  bool quarantined = false;
+  lsn commit;
+  lsn verified; ///< The log equals that of this epoch's master up to here.
+  std::optional<replica_id> known_master;
+  std::optional<campaign> asking;
+  std::optional<candidacy> candidate;
+  std::optional<mastership> master;
+
+  time_point sticky_until; ///< No vote is given before this time.
+  time_point election_at;
+  int stand_please_count = 0; ///< Since a master was last heard.
+
+  incoming_stream stream;
+  freshness age; ///< Of a slave's rows.
+  late_reads late;
+  std::optional<copying_state> copying;
+  std::optional<wanted_members> wanted;
+  lsn keep_from; ///< From the master: all replicas have the log up to here.
+  lsn released;
+  lsn released_if_full;
+  lsn last_acked;                 ///< The largest acknowledgement sent in this epoch.
+  std::uint64_t own_requests = 0; ///< Number of the last write that no client asked for.
+  std::uint64_t load_count = 0;   ///< Loads of rows that were asked for.
+  std::map<replica_id, incarnation> incarnations;
+
+  [[nodiscard]] replica_id id() const { return self.who.replica; }
+  [[nodiscard]] const shard_config& config() const { return log.config(); }
+  [[nodiscard]] const shard_timing& timing() const { return log.config().timing; }
+  /// Does not depend on the own CONFIG, which may be old: a candidate asks only those who
+  /// are voters in its CONFIG.
+  [[nodiscard]] bool may_vote() const { return !quarantined; }
+  [[nodiscard]] bool may_stand() const {
+    return !quarantined && config().is_voter(id()) && !(copying && copying->next);
+  }
+  [[nodiscard]] replica_role role() const {
+    return master      ? replica_role::master
+           : candidate ? replica_role::candidate
+                       : replica_role::slave;
+  }
+};
+
+/// The handling of one event: the state to change, the output to fill, and the time.
+struct turn {
+  replica_state& s;
+  replica_output& out;
+  time_point now;
+};
+
+/// Sends a message of the current epoch.
+void send(turn& t, replica_id to, message_body body);
+
+/// Send a copy to every other member, or to every other voter.
+void send_to_members(turn& t, const message_body& body);
+void send_to_voters(turn& t, const message_body& body);
+
+/// Lets the host make epoch and vote durable before it performs anything else.
+void persist(turn& t);
+
+/// Moves to a newer epoch and forgets everything that was known of the old one.
+/// @pre `newer` is above the current epoch.
+void adopt(turn& t, epoch newer);
+
+/// Takes this replica out of service because its data is damaged: it neither votes nor
+/// acknowledges from now on.
+void quarantine(turn& t, std::string why);
+
+} // namespace troupe::storage

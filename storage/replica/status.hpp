@@ -1,0 +1,75 @@
+/// The state of a replica, for people and for other actors of the node.
+#pragma once
+
+#include "actors/base/time.hpp"
+#include "storage/model/copy_protocol.hpp"
+#include "storage/model/hard_state.hpp"
+#include "storage/model/record.hpp"
+#include "storage/model/replica_role.hpp"
+#include "storage/model/shard_config.hpp"
+
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace troupe::storage {
+
+class replica;
+
+/// A replica as the master sees it.
+struct peer_status {
+  replica_id replica;
+  node_id node;
+  replica_role role = replica_role::slave;
+  bool voter = false;
+  lsn durable;
+  lsn applied;
+  bool heard = false; ///< In this epoch.
+};
+
+/// The master of an epoch. A replica knows it from the first Beat, before the master has
+/// committed anything. An epoch has one master at most, so every replica that names one
+/// is right.
+struct shard_master {
+  epoch at;
+  node_id node;
+  troupe::incarnation incarnation;
+
+  friend bool operator==(const shard_master&, const shard_master&) = default;
+};
+
+/// A replica as it sees itself.
+struct replica_status {
+  shard_id shard;
+  replica_id replica;
+  epoch at;
+  replica_role role = replica_role::slave;
+  bool announced = false; ///< Master, and the first record of its epoch is committed.
+  bool quarantined = false;
+  std::optional<replica_id> master;    ///< As far as the replica knows.
+  std::optional<shard_master> follows; ///< The same with its node. A master names itself.
+  lsn end;
+  epoch end_epoch{}; ///< Of the record `end`.
+  lsn durable;
+  lsn commit;
+  lsn applied;
+  std::vector<slot_range> slots;
+  std::uint32_t format = 0;    ///< The format level of the shard.
+  std::vector<member> members; ///< Of the last committed CONFIG, as of `commit`.
+  bool joining = false;        ///< Has no CONFIG yet, or is a learner in it.
+  bool copying = false;        ///< Gets a copy of the store.
+  bool waits = false;          ///< An operator must let it rejoin.
+  std::string damage{};        ///< Why it is quarantined.
+  bool outdated = false;       ///< That is because a later version has written its log.
+  std::vector<peer_status> peers;        ///< All members; only from a master.
+  std::optional<copy_progress> resync{}; ///< While a copy of another store is fetched.
+  std::optional<duration> age{};         ///< Of the rows of a slave, if it is known.
+};
+
+[[nodiscard]] replica_status status_of(const replica& x);
+[[nodiscard]] const identity& identity_of(const replica& x);
+
+/// Returns none while the replica knows no master in its epoch.
+[[nodiscard]] std::optional<shard_master> master_known_to(const replica& x);
+
+} // namespace troupe::storage

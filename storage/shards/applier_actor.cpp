@@ -1,0 +1,168 @@
+#include "storage/shards/applier_actor.hpp"
+
+#include "actors/base/assert.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include <caf/actor_cast.hpp>
+
+namespace troupe::storage {
+
+namespace {
+
+constexpr auto pause_max_ms = std::uint64_t{60'000};
+
+/// Returns how long to wait for the next search if the first row expires at `expiry_ms`. Not
+/// shorter than necessary, so that rows that live for a day wake nobody; and not longer than
+/// a minute, because the clock on the wall may jump.
+duration pause_before(std::uint64_t expiry_ms, std::uint64_t wall_ms, duration shortest) {
+  const auto left_ms = expiry_ms - std::min(wall_ms, expiry_ms);
+  return std::max<duration>(
+    shortest, std::chrono::milliseconds{std::min(left_ms, pause_max_ms)});
+}
+
+} // namespace
+
+flusher_actor::behavior_type
+make_flusher(flusher_actor::pointer self, const actors::actor_context* context) {
+  actors::install_defaults(self, context);
+  return {[self, context](const flush_store& x) {
+    auto flushed = x.what->flush();
+    if (flushed) {
+      self->send(x.to, flush_done{x.shard, x.what, flushed->seq, {}});
+      return;
+    }
+    context->log.error(
+      "a store cannot be flushed", "shard", x.shard, "why", flushed.error());
+    self->send(x.to, flush_done{x.shard, x.what, {}, std::move(flushed.error())});
+  }};
+}
+
+void applier_state::start(
+  const actors::actor_context* context, flusher_actor flusher,
+  const applier_config& config) {
+  context_ = context;
+  flusher_ = std::move(flusher);
+  config_ = config;
+}
+
+void applier_state::on(serve_store& x) {
+  auto made = entry{};
+  made.what = std::move(x.what);
+  made.owner = std::move(x.owner);
+  made.feed = std::move(x.feed);
+  // Here and now, because this actor alone changes the store.
+  if (made.feed)
+    self_->send(made.feed, apply_start{x.shard, x.at, made.what, made.what->snapshot()});
+  const auto place = stores_.insert_or_assign(x.shard, std::move(made)).first;
+  search_if_due(x.shard, place->second);
+}
+
+void applier_state::give_up(const entry& x, error why) {
+  if (why == ec::corrupt)
+    self_->send_exit(x.owner, std::move(why));
+  else
+    self_->quit(std::move(why));
+}
+
+void applier_state::on(apply_job& x) {
+  const auto found = stores_.find(x.shard);
+  if (found == stores_.end())
+    return;
+  auto& to = found->second;
+  if (auto why = to.what->apply(x.batch)) {
+    context_->log.error("records cannot be applied", "shard", x.shard, "why", why);
+    give_up(to, std::move(why));
+    return;
+  }
+  self_->send(to.owner, batch_applied{x.batch.last().seq});
+  to.dirty_bytes += bytes_of(x.batch);
+  to.dirty_since = std::min(to.dirty_since, now());
+  flush_if_due(x.shard, to);
+  search_if_due(x.shard, to);
+  if (to.feed)
+    self_->send(to.feed, std::move(x));
+}
+
+void applier_state::flush_if_due(shard_id shard, entry& x) {
+  if (x.flushing || x.dirty_since == time_point::max())
+    return;
+  auto due = x.dirty_since + config_.flush_after;
+  if (x.dirty_bytes < config_.flush_bytes && now() < due) {
+    alarm_.plan(self_, *context_->clock, due);
+    return;
+  }
+  x.flushing = true;
+  x.dirty_bytes = 0;
+  x.dirty_since = time_point::max();
+  self_->send(flusher_, flush_store{shard, x.what, self_});
+}
+
+void applier_state::search_if_due(shard_id shard, entry& x) {
+  if (x.search_at <= now()) {
+    x.search_at = time_point::max();
+    auto wall_ms = to_wall_ms(context_->clock->wall_time());
+    if (x.what->next_expiry_ms() <= wall_ms) {
+      auto found = x.what->find_expired(wall_ms, config_.expiry_rows_max);
+      if (!found) {
+        context_->log.error(
+          "a store cannot be searched for expired rows", "shard", shard, "why",
+          found.error());
+        give_up(x, std::move(found.error()));
+        return;
+      }
+      if (!found->rows.empty())
+        self_->send(x.owner, std::move(*found));
+    }
+  }
+  if (x.what->next_expiry_ms() == no_expiry)
+    return;
+  const auto pause = pause_before(
+    x.what->next_expiry_ms(), to_wall_ms(context_->clock->wall_time()),
+    config_.expiry_interval);
+  x.search_at = std::min(x.search_at, now() + pause);
+  alarm_.plan(self_, *context_->clock, x.search_at);
+}
+
+void applier_state::on(const flush_done& x) {
+  const auto found = stores_.find(x.shard);
+  if (found == stores_.end() || found->second.what != x.what)
+    return; // The shard has another store now, or none.
+  auto& from = found->second;
+  if (x.why) {
+    give_up(from, x.why);
+    return; // It is not flushed again.
+  }
+  from.flushing = false;
+  self_->send(from.owner, store_flushed{x.seq});
+  flush_if_due(x.shard, from);
+}
+
+void applier_state::tick(std::uint64_t number) {
+  if (!alarm_.rings(number))
+    return;
+  for (auto& [shard, x] : stores_) {
+    flush_if_due(shard, x);
+    search_if_due(shard, x);
+  }
+}
+
+applier_actor::behavior_type make_applier(
+  applier_actor::stateful_pointer<applier_state> self,
+  const actors::actor_context* context, flusher_actor flusher,
+  const applier_config& config) {
+  actors::install_defaults(self, context);
+  auto* state = &self->state;
+  state->start(context, std::move(flusher), config);
+  return {
+    [state](serve_store& x) { state->on(x); },
+    [state](const forget_replica& x) { state->on(x); },
+    [state](apply_job& x) { state->on(x); },
+    [state](const flush_done& x) { state->on(x); },
+    [state](caf::tick_atom, std::uint64_t number) { state->tick(number); },
+  };
+}
+
+} // namespace troupe::storage

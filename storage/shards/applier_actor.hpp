@@ -1,0 +1,113 @@
+/// Applies committed records to the stores of a node's replicas, makes the stores durable
+/// from time to time, and searches them for expired rows.
+///
+/// Both actors block on the disk, so production spawns them detached. Flushing has an
+/// actor of its own, because records must be applied while a store is flushed. An error
+/// of a store ends the actor that meets it, and with it the node. Damage of a store only
+/// ends its replica, with ec::corrupt.
+#pragma once
+
+#include "actors/engine/behavior.hpp"
+#include "actors/engine/wake_timer.hpp"
+#include "storage/shards/store_messages.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+
+#include <caf/stateful_actor.hpp>
+#include <caf/typed_event_based_actor.hpp>
+
+namespace troupe::storage {
+
+struct applier_config {
+  /// Applied bytes of one store after which it is flushed. Larger flushes less often;
+  /// after a crash more records are applied again.
+  std::size_t flush_bytes = std::size_t{32} << 20;
+
+  /// Longest time between applying a record and flushing it. Shorter lets the log be
+  /// deleted sooner.
+  duration flush_after = std::chrono::seconds{30};
+
+  /// Time between two searches of a store for expired rows. A store in which no row
+  /// expires is not searched.
+  duration expiry_interval = std::chrono::milliseconds{100};
+
+  /// Rows that one search looks at.
+  std::size_t expiry_rows_max = 1'000;
+};
+
+using flusher_actor = caf::typed_actor<
+  // Makes the applied records of a store durable. Answers with `flush_done`.
+  caf::reacts_to<flush_store>>;
+
+/// Spawn function.
+/// @pre `context` outlives the actor.
+flusher_actor::behavior_type
+make_flusher(flusher_actor::pointer self, const actors::actor_context* context);
+
+using applier_actor = caf::typed_actor<
+  // A replica introduces its store before its first job, and when it has another one.
+  caf::reacts_to<serve_store>,
+  // From the shards actor: a replica has ended.
+  caf::reacts_to<forget_replica>,
+  // Applies records. Answers with `batch_applied` when readers see them, and later with
+  // `store_flushed`. The replica is also sent `expired_rows` when a search finds some.
+  caf::reacts_to<apply_job>,
+  // From the flusher.
+  caf::reacts_to<flush_done>,
+  // Private: the actor's timer.
+  caf::reacts_to<caf::tick_atom, std::uint64_t>>;
+
+class applier_state {
+public:
+  static inline constexpr const char* name = "applier";
+  using pointer = applier_actor::stateful_pointer<applier_state>;
+
+  explicit applier_state(pointer self) : self_{self} {}
+
+  void start(
+    const actors::actor_context* context, flusher_actor flusher,
+    const applier_config& config);
+
+  void on(serve_store& x);
+  void on(const forget_replica& x) { stores_.erase(x.shard); }
+  void on(apply_job& x);
+  void on(const flush_done& x);
+  void tick(std::uint64_t number);
+
+private:
+  struct entry {
+    std::shared_ptr<store> what;
+    replica_actor owner;
+    apply_listener feed;
+    std::size_t dirty_bytes = 0; // Applied since the last flush began.
+    time_point dirty_since = time_point::max();
+    bool flushing = false;
+    time_point search_at = time_point::max(); // When to search for expired rows.
+  };
+
+  /// Ends the replica if its store is damaged, or else this actor.
+  void give_up(const entry& x, error why);
+  void flush_if_due(shard_id shard, entry& x);
+  void search_if_due(shard_id shard, entry& x);
+  [[nodiscard]] time_point now() const { return context_->clock->now(); }
+
+  pointer self_;
+  const actors::actor_context* context_ = nullptr;
+  flusher_actor flusher_;
+  applier_config config_;
+  std::map<shard_id, entry> stores_;
+  actors::wake_timer alarm_;
+};
+
+/// Spawn function. The actor ends with the error of the first batch that cannot be
+/// applied.
+/// @pre `context` outlives the actor.
+applier_actor::behavior_type make_applier(
+  applier_actor::stateful_pointer<applier_state> self,
+  const actors::actor_context* context, flusher_actor flusher,
+  const applier_config& config);
+
+} // namespace troupe::storage

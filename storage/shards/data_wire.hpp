@@ -1,0 +1,27 @@
+/// Converts clients' requests and answers to Protobuf and back.
+/// docs/internals/formats/shard.md describes the format.
+#pragma once
+
+#include "actors/base/error.hpp"
+#include "storage/model/data.hpp"
+
+#include <string>
+#include <string_view>
+
+namespace troupe::actors {
+class message_codecs;
+} // namespace troupe::actors
+
+namespace troupe::storage {
+
+/// Registers the codecs of the messages below.
+void register_data_codecs(actors::message_codecs& codecs);
+
+[[nodiscard]] std::string encode(const remote_requests& x);
+[[nodiscard]] std::string encode(const remote_answers& x);
+
+/// Fail with `ec::malformed` on bytes that no `encode` produces.
+[[nodiscard]] expected<remote_requests> decode_requests(std::string_view bytes);
+[[nodiscard]] expected<remote_answers> decode_answers(std::string_view bytes);
+
+} // namespace troupe::storage

@@ -1,0 +1,132 @@
+/// Messages to the actors that write and check the log of a node, and their answers.
+#pragma once
+
+#include "storage/replica/messages.hpp"
+#include "storage/shards/open_replica.hpp"
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <caf/allowed_unsafe_message_type.hpp>
+#include <caf/typed_actor.hpp>
+
+namespace troupe::storage {
+
+/// Replaces a log. The store already has everything up to its beginning.
+struct log_install {
+  checkpoint_install what;
+  store_number store;
+};
+
+/// Changes to the log of one replica, in the order of the fields. The jobs of a replica
+/// are performed in the order in which they were sent.
+struct log_job {
+  shard_id shard;
+  std::optional<hard_state> save; ///< Answered with `log_saved`.
+  std::uint64_t cut = 0;
+  std::optional<lsn> truncate_after;
+  std::vector<record_ptr> append;     ///< Answered with `log_synced`.
+  std::optional<log_install> install; ///< Answered with `log_installed`.
+  std::vector<log_read> reads;        ///< Each is answered with `log_was_read`.
+  std::optional<lsn> release; ///< `log_released` follows when records were deleted.
+  std::optional<lsn> release_if_full;
+  std::optional<lsn> show_behind; ///< Copy the records behind it to `lost+found`.
+};
+
+/// From now on only the log writer uses `files`.
+struct serve_log {
+  shard_id shard;
+  std::shared_ptr<replica_files> files;
+  replica_actor owner;
+};
+
+// -- creating and removing replicas
+
+struct replica_created {
+  identity who;
+  opened_replica opened; ///< Without its store.
+  error why;             ///< Why there is no replica; none if there is one.
+};
+
+/// Create a replica on this node.
+struct create_here {
+  node_id node;
+  identity who;
+  std::optional<founding> with; ///< None: it joins a shard that exists.
+  caf::typed_actor<caf::reacts_to<replica_created>> to;
+};
+
+struct replica_removed {
+  identity who;
+  error why; ///< Why it is still there; none if it is gone.
+};
+
+/// Remove a replica that was forgotten from this node, except for its directory.
+struct remove_here {
+  identity who;
+  caf::typed_actor<caf::reacts_to<replica_removed>> to;
+};
+
+// -- checking the log
+
+/// The files of a replica, to be checked for damage from time to time.
+struct scrub_replica {
+  identity who;
+  std::string directory;
+  std::weak_ptr<const store> rows;
+  replica_actor replica;
+};
+
+/// Where the durable records of a replica are.
+struct records_listed {
+  log_key of;
+  std::vector<stretch> records;
+};
+
+using record_list_listener = caf::typed_actor<caf::reacts_to<records_listed>>;
+
+struct list_records {
+  shard_id shard;
+  record_list_listener to;
+};
+
+/// Somebody could not read this record. If the log has it still, it is damaged.
+struct check_record {
+  shard_id shard;
+  lsn seq;
+};
+
+// -- files of the log
+
+struct segments_done {
+  segment_job what;
+};
+
+using segment_listener = caf::typed_actor<caf::reacts_to<segments_done>>;
+
+/// Make or remove files of the log in `directory`.
+struct do_segments {
+  disk* files = nullptr;
+  std::string directory;
+  segment_job what;
+  std::uint64_t segment_bytes = 0;
+  segment_listener to;
+};
+
+} // namespace troupe::storage
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::log_job)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::serve_log)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::replica_created)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::create_here)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::replica_removed)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::remove_here)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::scrub_replica)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::records_listed)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::list_records)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::check_record)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::segments_done)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::do_segments)

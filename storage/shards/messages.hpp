@@ -1,0 +1,67 @@
+/// The actor that owns the replicas of a node, as its users see it.
+#pragma once
+
+#include "cluster/membership/messages.hpp"
+#include "registry/messages.hpp"
+#include "storage/catalog/placement.hpp"
+#include "storage/replica/messages.hpp"
+#include "storage/shards/log_messages.hpp"
+#include "storage/shards/outbox_actor.hpp"
+
+#include <cstdint>
+#include <vector>
+
+#include <caf/allowed_unsafe_message_type.hpp>
+#include <caf/type_id.hpp>
+#include <caf/typed_actor.hpp>
+
+CAF_ADD_ATOM(storage, troupe::storage::atom, list_shards, "listshards")
+CAF_ADD_ATOM(storage, troupe::storage::atom, hand_over, "handover")
+CAF_ADD_ATOM(storage, troupe::storage::atom, sweep, "sweep")
+
+namespace troupe::storage {
+
+/// In the node's data directory.
+inline constexpr auto shards_directory = "shards";
+inline constexpr auto log_directory = "shards/log";
+
+/// The replicas of a node.
+struct node_replicas {
+  std::vector<replica_status> replicas;
+};
+
+/// Private: the registry did not accept an entry of this shard, so tell it again.
+struct tell_again {
+  shard_id shard;
+};
+
+using shards_actor = caf::typed_actor<
+  // From the registry: placements, and what masters say of their shards. Answered with the
+  // number of the push.
+  caf::replies_to<registry::push>::with<std::uint64_t>,
+  // From links and membership.
+  caf::reacts_to<cluster::link_news>, caf::reacts_to<cluster::member_news>,
+  // From the replicas.
+  caf::reacts_to<replica_news>,
+  // From the log writer: a replica was created, or removed.
+  caf::reacts_to<replica_created>, caf::reacts_to<replica_removed>,
+  // Subscribes to the node's replicas.
+  caf::reacts_to<subscribe_shards>,
+  // Subscribes to the messages in the shards of which this node is the master.
+  caf::reacts_to<subscribe_outbox>,
+  // Hands over all masterships because the node is about to leave. Answers when this node
+  // is master of nothing. Fails with ec::unreachable when a shard finds no other master.
+  caf::replies_to<atom::hand_over, duration>::with<caf::ok_atom>,
+  // The replicas of this node.
+  caf::replies_to<atom::list_shards>::with<node_replicas>,
+  // Private: tells the registry of a replica again.
+  caf::reacts_to<storage::tell_again>,
+  // Private: creates or removes the next replica.
+  caf::reacts_to<caf::tick_atom>,
+  // Private: deletes the files of removed replicas.
+  caf::reacts_to<atom::sweep>>;
+
+} // namespace troupe::storage
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::node_replicas)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::tell_again)

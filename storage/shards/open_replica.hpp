@@ -1,0 +1,43 @@
+/// Opens the files of a replica.
+#pragma once
+
+#include "storage/log/replica_files.hpp"
+#include "storage/model/store.hpp"
+#include "storage/model/store_opener.hpp"
+#include "storage/replica/recovered.hpp"
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+
+namespace troupe::storage {
+
+struct opened_replica {
+  recovered found;
+  std::shared_ptr<replica_files> files; ///< Null if they are damaged.
+  std::shared_ptr<store> rows;          ///< Empty if anything is damaged.
+};
+
+/// Reads everything that a replica needs to start, including the records that must be
+/// applied again. Blocks. Damage is not an error: `found.damage` describes it, and the
+/// replica starts in quarantine. Fails with `ec::not_found` if the replica was never
+/// created here, and with `ec::system` if the operating system refuses.
+[[nodiscard]] expected<opened_replica> open_replica(
+  disk& files, const node_log_ptr& log, const std::string& shards_directory,
+  const identity& who, const store_opener& open_store);
+
+/// Creates a replica, and reads the same, except for its store. A second step adds that,
+/// because it takes longer and does not need the log.
+[[nodiscard]] expected<opened_replica> create_without_rows(
+  disk& files, const node_log_ptr& log, const std::string& shards_directory,
+  const node_id& node, const identity& who, const std::optional<founding>& with);
+
+/// The second step. Changes nothing if the replica is damaged.
+[[nodiscard]] expected<opened_replica> add_rows(
+  opened_replica created, const std::string& directory, const store_opener& open_store);
+
+/// Returns what a damaged replica starts with: no files, an empty store, and the reason.
+[[nodiscard]] opened_replica damaged_replica(const error& why);
+
+} // namespace troupe::storage

@@ -1,0 +1,125 @@
+/// Finds the messages that entities have stored for services, in the shards of which this
+/// node is the master.
+///
+/// The listener gets new messages when they are applied. It reads the older ones page by
+/// page, and again those that it had no room for. It delivers and deletes them.
+///
+/// Reading blocks on the disk, so production spawns the actor detached. If a row cannot be
+/// read, the actor ends with the error, and with it the node. Only damage of a store is
+/// ignored here, because that ends its replica.
+#pragma once
+
+#include "actors/engine/behavior.hpp"
+#include "storage/model/store.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <caf/allowed_unsafe_message_type.hpp>
+#include <caf/stateful_actor.hpp>
+#include <caf/typed_event_based_actor.hpp>
+
+namespace troupe::storage {
+
+/// A row of the space `space::outbox`.
+struct outbox_row {
+  slot in;
+  std::string key;
+  std::string bytes;
+  std::uint64_t version = 0;
+};
+
+/// This node has become the master of a shard, and `rows` has everything that the masters
+/// before it have committed. Sent again when slots have moved.
+struct outbox_opened {
+  shard_id shard;
+  std::shared_ptr<const store> rows;
+  std::vector<slot_range> slots;
+};
+
+/// This node is no longer the master.
+struct outbox_closed {
+  shard_id shard;
+};
+
+/// Messages that were applied.
+struct outbox_grew {
+  shard_id shard;
+  std::vector<outbox_row> added;
+};
+
+/// Returns the messages that the batch adds.
+[[nodiscard]] std::vector<outbox_row> messages_in(const apply_batch& x);
+
+struct outbox_place {
+  slot in;
+  std::string key;
+};
+
+/// Asks for stored messages, in the order of slots and keys. Some of them may have been
+/// deleted a moment ago.
+struct read_outbox {
+  shard_id shard;
+  outbox_place from;
+  std::size_t count_max = 0;
+  std::size_t bytes_max = 0; ///< The last row may exceed it.
+};
+
+struct outbox_page {
+  std::vector<outbox_row> rows;
+  std::optional<outbox_place> next; ///< None: there are no more.
+};
+
+using outbox_reader = caf::typed_actor<caf::replies_to<read_outbox>::with<outbox_page>>;
+
+/// This node has become the master of a shard, or is no longer the master, or slots have
+/// moved.
+struct outbox_owned {
+  shard_id shard;
+  bool owned = false;
+  outbox_reader reader;
+  /// If set, the node has been the master before, and the shard has these slots now.
+  std::optional<std::vector<slot_range>> slots_now{};
+};
+
+using outbox_listener
+  = caf::typed_actor<caf::reacts_to<outbox_owned>, caf::reacts_to<outbox_grew>>;
+
+struct subscribe_outbox {
+  outbox_listener listener; ///< Replaces the one before.
+};
+
+using outbox_actor = caf::typed_actor<
+  // From the replicas of this node.
+  caf::reacts_to<outbox_opened>, caf::reacts_to<outbox_closed>,
+  caf::reacts_to<outbox_grew>,
+  // From the listener.
+  caf::reacts_to<subscribe_outbox>, caf::replies_to<read_outbox>::with<outbox_page>>;
+
+struct outbox_state {
+  outbox_state() = default;
+  static inline constexpr const char* name = "outbox";
+  std::map<shard_id, outbox_opened> shards;
+  outbox_listener listener;
+};
+
+/// Spawn function.
+/// @pre `context` outlives the actor.
+outbox_actor::behavior_type make_outbox(
+  outbox_actor::stateful_pointer<outbox_state> self,
+  const actors::actor_context* context);
+
+} // namespace troupe::storage
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::outbox_opened)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::outbox_closed)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::outbox_grew)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::read_outbox)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::outbox_page)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::outbox_owned)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::subscribe_outbox)

@@ -1,0 +1,24 @@
+/// The part of a node that this folder has.
+#pragma once
+
+#include "actors/parts/part.hpp"
+#include "storage/shards/open_replica.hpp"
+#include "storage/shards/replica_observer.hpp"
+
+namespace troupe::storage {
+
+/// What the process provides for shards.
+struct shards_tools {
+  store_opener open_store{};
+  copy_checker check_copy{};
+  replica_observer* observer = nullptr; ///< Of all replicas; may be null.
+};
+
+/// The node's replicas of shards. Needs `shards_tools` and `cluster::charter` on the board;
+/// publishes `shards_actor`.
+[[nodiscard]] parts::part shards_part();
+
+/// Decides where the replicas are. Needs the shards; publishes `placer_actor`.
+[[nodiscard]] parts::part placement_part();
+
+} // namespace troupe::storage

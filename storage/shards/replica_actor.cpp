@@ -1,0 +1,347 @@
+#include "storage/shards/replica_actor.hpp"
+
+#include "actors/base/assert.hpp"
+#include "storage/replica/slave_reads.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include <caf/actor_cast.hpp>
+
+namespace troupe::storage {
+
+void replica_shell::start(
+  replica_environment environment, const replica_limits& limits, replica_config config,
+  opened_replica opened) {
+  TROUPE_ASSERT(environment.commands != nullptr && opened.rows != nullptr);
+  environment_ = std::move(environment);
+  limits_ = limits;
+  who_ = config.who;
+  log_ = environment_.context->log;
+  metrics_.emplace(make_replica_metrics(*environment_.context->metrics, who_.shard));
+  askers_.emplace(
+    self_, environment_.context->clock, limits.answers, &metrics_->unsent_answers);
+  rows_ = std::move(opened.rows);
+  rows_in_memory_.emplace(*rows_);
+  core_.emplace(config, *rows_in_memory_, environment_.commands);
+  if (environment_.observer != nullptr)
+    environment_.observer->started(*core_, opened);
+  auto self = caf::actor_cast<replica_actor>(self_);
+  if (opened.files) {
+    self_->send(environment_.log_writer, serve_log{who_.shard, opened.files, self});
+    use_store(opened.found.applied.at);
+  }
+  enqueue(core_->start(std::move(opened.found), now()));
+  follow_config();
+  finish();
+  if (environment_.reader)
+    environment_.reader->open(
+      [this](slot in, const read_terms& terms, const row_query& query) {
+        return read_directly(in, terms, query);
+      });
+}
+
+replica_shell::~replica_shell() {
+  if (environment_.reader)
+    environment_.reader->close();
+  if (core_ && environment_.observer != nullptr)
+    environment_.observer->ended(*core_);
+}
+
+/// From now on the applier changes `rows_`, which has applied everything up to `at`.
+void replica_shell::use_store(const position& at) {
+  const auto self = caf::actor_cast<replica_actor>(self_);
+  if (environment_.stores)
+    environment_.stores->push_back(rows_);
+  self_->send(
+    environment_.applier, serve_store{who_.shard, rows_, self, environment_.feed, at});
+  if (environment_.scrubber)
+    self_->send(
+      environment_.scrubber, scrub_replica{who_, environment_.directory, rows_, self});
+  if (environment_.copies)
+    self_->send(
+      environment_.copies, serve_copies{who_.shard, environment_.directory, rows_, self});
+}
+
+// -- hints
+
+void replica_shell::on(const node_suspected& x) {
+  if (node_of(core_->state().known_master) != x.node)
+    return;
+  handle(&replica::master_suspected);
+}
+
+caf::result<caf::ok_atom> replica_shell::on(const transfer_mastership& x) {
+  transfers_.push_back(self_->make_response_promise<caf::ok_atom>());
+  auto result = transfers_.back();
+  enqueue(core_->transfer_to(x.to, now()));
+  finish();
+  return result;
+}
+
+// -- disk
+
+void replica_shell::on(log_saved) {
+  TROUPE_ASSERT(saving_);
+  auto out = std::exchange(saving_, std::nullopt);
+  perform(*out);
+  pump();
+  finish();
+}
+
+void replica_shell::on(const log_released& x) { handle(&replica::released_to, x.base); }
+
+// -- output
+
+bool replica_shell::overloaded() const {
+  return saving_ && held_.size() >= limits_.held_max;
+}
+
+void replica_shell::enqueue(replica_output out) {
+  if (environment_.observer != nullptr)
+    environment_.observer->handled(*core_, out);
+  core_wake_ = out.wake_at;
+  held_.push_back(std::move(out));
+  pump();
+}
+
+/// Performs outputs in their order, up to one whose hard state is not durable yet.
+void replica_shell::pump() {
+  if (std::exchange(pumping_, true))
+    return; // Performing an output has produced another one.
+  while (!held_.empty() && !saving_) {
+    auto out = std::move(held_.front());
+    held_.pop_front();
+    change_log(out);
+    if (out.hard)
+      saving_ = std::move(out);
+    else
+      perform(out);
+  }
+  pumping_ = false;
+}
+
+void replica_shell::change_log(replica_output& out) {
+  if (
+    !out.hard && !out.truncate_after && out.append.empty() && !out.install
+    && out.reads.empty() && !out.release && !out.release_if_full)
+    return;
+  for (const auto& x : out.append)
+    metrics_->log_bytes.add(bytes_of(*x));
+  auto job = log_job{};
+  job.shard = who_.shard;
+  job.save = out.hard;
+  job.cut = out.cut;
+  job.truncate_after = out.truncate_after;
+  job.append = std::move(out.append);
+  if (out.install)
+    job.install = log_install{*out.install, arrived_.value().store};
+  job.reads = std::move(out.reads);
+  job.release = out.release;
+  job.release_if_full = out.release_if_full;
+  self_->send(environment_.log_writer, std::move(job));
+}
+
+void replica_shell::perform(replica_output& out) {
+  for (auto& x : out.messages)
+    send(x);
+  if (out.fetch)
+    fetch(*out.fetch);
+  for (auto& x : out.loads)
+    self_->send(
+      environment_.loader,
+      load_job{rows_, std::move(x), caf::actor_cast<replica_actor>(self_)});
+  for (auto& x : out.cold_reads)
+    self_->send(
+      environment_.loader,
+      read_job{
+        rows_, rows_->snapshot(), std::move(x), environment_.commands,
+        caf::actor_cast<replica_actor>(self_)});
+  if (out.apply) {
+    if (environment_.outbox && core_->state().master)
+      if (auto messages = messages_in(*out.apply); !messages.empty())
+        self_->send(environment_.outbox, outbox_grew{who_.shard, std::move(messages)});
+    self_->send(environment_.applier, apply_job{who_.shard, std::move(*out.apply)});
+  }
+  if (out.reads_taken)
+    enqueue(core_->confirm_reads(now()));
+  if (!out.answers.empty()) {
+    const auto at = now();
+    for (auto& x : out.answers)
+      settle(x, at);
+  }
+  for (const auto& x : out.told)
+    tell(x);
+}
+
+void replica_shell::tell(const news& x) {
+  if (const auto* won = std::get_if<became_master>(&x))
+    log_.info("master", "shard", who_.shard, "epoch", won->at);
+  else if (std::holds_alternative<became_slave>(x))
+    log_.info("master no more", "shard", who_.shard);
+  else if (const auto* damage = std::get_if<was_quarantined>(&x)) {
+    damage_ = damage->why;
+    log_.error(
+      "replica is quarantined", "shard", who_.shard, "why", damage->why, "remedy",
+      "none is needed while the shard has a master: the cluster replaces this replica");
+  }
+  if (const auto* cut = std::get_if<lost_records>(&x)) {
+    metrics_->lost.add();
+    log_.warn(
+      "uncommitted records were cut off and saved in lost+found", "shard", who_.shard,
+      "behind", cut->last);
+  }
+  if (const auto* slow = std::get_if<fell_behind>(&x)) {
+    if (fell_behind_.insert(slow->who).second)
+      log_.info(
+        "a slave needs records that the log no longer has", "shard", who_.shard,
+        "replica", slow->who);
+    return; // The slave repeats its request, so report this only once.
+  }
+  if (std::holds_alternative<became_slave>(x))
+    fell_behind_.clear();
+  tell_listener();
+}
+
+replica_status replica_shell::status() const {
+  auto result = status_of(*core_);
+  result.damage = damage_;
+  result.waits = waits();
+  result.resync = resync_;
+  result.age = age_of_rows(core_->state(), now());
+  return result;
+}
+
+void replica_shell::tell_listener() {
+  auto now = status();
+  shown_master_ = now.follows;
+  if (environment_.listener)
+    self_->send(environment_.listener, replica_news{std::move(now)});
+}
+
+// Announces a new master early. The master announces itself only after its first commit,
+// and that message takes longer to arrive.
+void replica_shell::tell_whom_it_follows() {
+  if (master_known_to(*core_) != shown_master_)
+    tell_listener();
+}
+
+// Only now the store has all messages of earlier masters.
+void replica_shell::tell_outbox() {
+  const auto& s = core_->state();
+  const auto open = s.master && s.applied >= s.master->start;
+  const auto has_stepped = std::exchange(outbox_move_, s.slots.last) != s.slots.last;
+  const auto has_moved = open && has_stepped && s.slots.ranges() != outbox_slots_;
+  if (!environment_.outbox || (open == outbox_open_ && !has_moved))
+    return;
+  outbox_open_ = open;
+  outbox_slots_ = s.slots.ranges();
+  if (open)
+    self_->send(environment_.outbox, outbox_opened{who_.shard, rows_, outbox_slots_});
+  else
+    self_->send(environment_.outbox, outbox_closed{who_.shard});
+}
+
+void replica_shell::tick(std::uint64_t number) {
+  if (!alarm_.rings(number))
+    return;
+  askers_->tick();
+  enqueue(core_->tick(now()));
+  finish();
+}
+
+void replica_shell::on(actors::room_came) {
+  askers_->room_came();
+  finish();
+}
+
+void replica_shell::finish() {
+  answer_waits();
+  answer_transfers();
+  begin_digest();
+  follow_config();
+  tell_whom_it_follows();
+  tell_outbox();
+  answers_.deliver(who_.shard);
+  auto role = core_->state().role();
+  if (role == replica_role::candidate && shown_role_ != role)
+    metrics_->elections.add();
+  shown_role_ = role;
+  show(*metrics_, core_->state());
+  metrics_->clients.set(static_cast<double>(clients_.size()));
+  alarm_.plan(
+    self_, *environment_.context->clock,
+    std::min({core_wake_, waits_.next_deadline(), askers_->wake_at()}));
+}
+
+void replica_shell::answer_waits() {
+  for (const auto& x : waits_.take_ended(core_->state(), now())) {
+    if (auto from = clients_.take(x.who))
+      answer_now(
+        *from, {.id = from->id,
+                .status = x.at_master ? answer_status::ok : answer_status::not_master,
+                .reply = x.at_master ? std::to_string(x.replica_count) : std::string{},
+                .at = {},
+                .master = node_of(core_->state().known_master)});
+  }
+}
+
+// Answers when the whole output was performed, because the node may end after the answer.
+void replica_shell::answer_transfers() {
+  const auto& master = core_->state().master;
+  if (transfers_.empty() || saving_ || !held_.empty() || (master && master->handover))
+    return;
+  for (auto& promise : std::exchange(transfers_, {})) {
+    if (master)
+      promise.deliver(fail(
+        ec::unreachable,
+        "no other replica of shard " + to_string(who_.shard) + " can take over now"));
+    else
+      promise.deliver(caf::ok_atom_v);
+  }
+}
+
+replica_actor::behavior_type make_replica(
+  replica_actor::stateful_pointer<replica_shell> self, replica_environment environment,
+  const replica_limits& limits, replica_config config, opened_replica opened) {
+  actors::install_defaults(self, environment.context);
+  auto* shell = &self->state;
+  shell->start(std::move(environment), limits, std::move(config), std::move(opened));
+  return {
+    [shell](const cluster::peer_identity& from, const message& x) { shell->on(from, x); },
+    [shell](const cluster::peer_identity& from, const shipment& x) {
+      shell->on(from, x.what);
+    },
+    [shell](local_requests& x) { shell->on(x); },
+    [shell](remote_requests& x) { shell->on(x); },
+    [shell](const node_suspected& x) { shell->on(x); },
+    [shell](const transfer_mastership& x) { return shell->on(x); },
+    [shell](const wanted_members& x) { shell->handle(&replica::members_wanted, x); },
+    [shell](atom::rejoin) { return shell->rejoin(); },
+    [shell](atom::status) { return shell->status(); },
+    [shell](log_saved x) { shell->on(x); },
+    [shell](const log_synced& x) { shell->handle(&replica::synced_to, x.cut, x.seq); },
+    [shell](const log_was_read& x) {
+      shell->handle(&replica::log_was_read, x.asked, x.records);
+    },
+    [shell](const log_released& x) { shell->on(x); },
+    [shell](log_installed x) { shell->on(x); },
+    [shell](copy_arrived& x) { shell->on(x); },
+    [shell](copy_failed x) { shell->on(x); },
+    [shell](const copy_progress& x) { shell->on(x); },
+    [shell](const hold_rows&) { return shell->hold(); },
+    [shell](const digest_rows& x) { return shell->on(x); },
+    [shell](atom::go_on, std::uint64_t hold) { shell->go_on(hold); },
+    [shell](const batch_applied& x) { shell->handle(&replica::applied_to, x.seq); },
+    [shell](const store_flushed& x) { shell->handle(&replica::flushed_to, x.seq); },
+    [shell](const expired_rows& x) { shell->handle(&replica::rows_expired, x); },
+    [shell](const rows_found& x) {
+      shell->handle(&replica::rows_loaded, x.asked, x.rows);
+    },
+    [shell](read_answered& x) { shell->on(x); },
+    [shell](actors::room_came x) { shell->on(x); },
+    [shell](caf::tick_atom, std::uint64_t number) { shell->tick(number); },
+  };
+}
+
+} // namespace troupe::storage

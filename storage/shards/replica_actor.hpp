@@ -1,0 +1,241 @@
+/// Runs the core of one replica. It passes messages, requests, timers and completions of
+/// I/O to the core, and performs the core's output in order.
+///
+/// The actor lives on a data loop, and RESP connections of that loop read through it directly
+/// (`reader.hpp`).
+/// The actor must not be started twice in one incarnation of its node, because the other
+/// replicas could not tell the two apart. So a replica whose actor ends by a bug is
+/// quarantined until the node starts again (docs/internals/decisions/0008).
+///
+/// Everything that the actor holds is bounded:
+///
+/// - waiting clients by `clients_max`,
+/// - answers to other nodes by `waiting_answers_config`,
+/// - records by the limits in `replica_config` and by the credit that slaves give,
+/// - outputs that wait for a hard state by `held_max`. Beyond it, messages of other
+///   replicas are dropped, and clients are answered with Busy.
+#pragma once
+
+#include "actors/engine/behavior.hpp"
+#include "actors/engine/wake_timer.hpp"
+#include "storage/checkpoint/copy_fetcher_actor.hpp"
+#include "storage/checkpoint/copy_source_actor.hpp"
+#include "storage/replica/messages.hpp"
+#include "storage/replica/reader.hpp"
+#include "storage/replica/replica.hpp"
+#include "storage/shards/applier_actor.hpp"
+#include "storage/shards/beat_bundler_actor.hpp"
+#include "storage/shards/client_table.hpp"
+#include "storage/shards/log_writer_actor.hpp"
+#include "storage/shards/open_replica.hpp"
+#include "storage/shards/outbox_actor.hpp"
+#include "storage/shards/replica_askers_actor.hpp"
+#include "storage/shards/replica_metrics.hpp"
+#include "storage/shards/replica_observer.hpp"
+#include "storage/shards/replication_waits.hpp"
+#include "storage/shards/row_loader_actor.hpp"
+#include "storage/shards/scrubber_actor.hpp"
+
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <vector>
+
+#include <caf/stateful_actor.hpp>
+#include <caf/typed_event_based_actor.hpp>
+#include <caf/typed_response_promise.hpp>
+
+namespace troupe::storage {
+
+/// The stores that a replica has used. Whoever still reads one of them keeps it.
+using used_stores = std::vector<std::weak_ptr<const store>>;
+
+/// What the actor works with. `context` and `commands` must outlive it.
+struct replica_environment {
+  const actors::actor_context* context = nullptr;
+  const evaluator* commands = nullptr;
+  note_sender links;
+  beat_bundler_actor beats; ///< If null, Beats are sent through the links as well.
+  log_writer_actor log_writer;
+  applier_actor applier;
+  row_loader_actor loader;
+  scrubber_actor scrubber;    ///< May be null.
+  copy_source_actor copies;   ///< May be null.
+  copy_fetcher_actor fetcher; ///< If null, no copy of another replica ever arrives.
+  std::string directory;      ///< That of the replica.
+  replica_listener listener;  ///< May be null.
+  outbox_actor outbox;        ///< May be null.
+  apply_listener feed;        ///< Receives the records of this shard; may be null.
+  replica_observer* observer = nullptr;   ///< May be null. Must outlive the actor.
+  std::shared_ptr<replica_reader> reader; ///< May be null.
+  std::shared_ptr<used_stores> stores;    ///< May be null. Only the actor changes it.
+};
+
+struct replica_limits {
+  /// Requests under way. More are answered with Busy.
+  std::size_t clients_max = 65'536;
+
+  /// Outputs that may wait until a hard state is durable.
+  std::size_t held_max = 1'024;
+
+  /// Answers that wait for room in the link to their asker.
+  waiting_answers_config answers;
+
+  /// Longest time that a request may wait, whatever its asker says.
+  duration deadline_max = std::chrono::seconds{60};
+
+  /// Whether records that only this replica has stay until an operator agrees.
+  bool rejoin_by_hand = false;
+};
+
+class replica_shell {
+public:
+  static inline constexpr const char* name = "replica";
+  using pointer = replica_actor::stateful_pointer<replica_shell>;
+
+  explicit replica_shell(pointer self) : self_{self} {}
+  replica_shell(const replica_shell&) = delete;
+  replica_shell& operator=(const replica_shell&) = delete;
+  ~replica_shell();
+
+  void start(
+    replica_environment environment, const replica_limits& limits, replica_config config,
+    opened_replica opened);
+
+  void on(const cluster::peer_identity& from, const message& x);
+  void on(local_requests& x);
+  void on(remote_requests& x);
+  void on(const node_suspected& x);
+  caf::result<caf::ok_atom> on(const transfer_mastership& x);
+  caf::result<caf::ok_atom> rejoin();
+  void on(log_saved);
+  void on(const log_released& x);
+  void on(log_installed);
+  void on(copy_arrived& x);
+  void on(copy_failed);
+  void on(const copy_progress& x) { resync_ = x; }
+  held_rows hold();
+  caf::result<rows_digest> on(const digest_rows& x);
+  void go_on(std::uint64_t hold);
+  void on(read_answered& x);
+  void on(actors::room_came);
+  void tick(std::uint64_t number);
+  [[nodiscard]] replica_status status() const;
+
+  /// Calls `event`, a member function of the core, with `xs` and the time. Then performs
+  /// its output.
+  template <class Event, class... Ts>
+  void handle(Event event, const Ts&... xs) {
+    enqueue(std::invoke(event, *core_, xs..., now()));
+    finish();
+  }
+
+private:
+  // Other replicas.
+  [[nodiscard]] std::optional<node_id> node_of(std::optional<replica_id> x) const;
+  [[nodiscard]] bool may_be_at(replica_id x, const node_id& node);
+  void send(message& x);
+  void follow_config();
+  void pin_members();
+  [[nodiscard]] bool must_wait(const message& x);
+  [[nodiscard]] bool waits() const;
+
+  // Requests.
+  void take(std::vector<data_request>& requests, const std::shared_ptr<answer_sink>& to);
+  void take_write(waiting_client from, data_request& x, std::uint64_t wall_ms);
+  void take_read(waiting_client from, data_request& x, std::uint64_t wall_ms);
+  void take_wait(const waiting_client& from, const data_wait& what);
+  void take_closings(const waiting_client& from, dedup_trim_record& what);
+  [[nodiscard]] std::optional<direct_reply>
+  read_directly(slot in, const read_terms& terms, const row_query& query);
+
+  // Output.
+  void enqueue(replica_output out);
+  void pump();
+  void change_log(replica_output& out);
+  void fetch(const checkpoint_fetch& x);
+  void retire(std::shared_ptr<const store> rows, store_number number);
+  void hold_at(lsn last);
+  void begin_digest();
+  void perform(replica_output& out);
+  void use_store(const position& at);
+  void settle(answer& x, time_point now);
+  void tell(const news& x);
+  void tell_listener();
+  void answer_now(const waiting_client& to, data_answer x);
+  /// Ends the handling of an event: delivers answers, sets the timer, updates metrics.
+  void finish();
+  void answer_waits();
+  void tell_whom_it_follows();
+  void tell_outbox();
+  void answer_transfers();
+
+  [[nodiscard]] bool overloaded() const;
+  [[nodiscard]] time_point deadline_of(const data_request& x, time_point since) const;
+  [[nodiscard]] time_point now() const { return environment_.context->clock->now(); }
+
+  pointer self_;
+  replica_environment environment_;
+  replica_limits limits_;
+  identity who_;
+  logger log_;
+  std::shared_ptr<store> rows_;
+  store_number store_;
+  std::optional<copy_arrived> arrived_; // Replaces the store when the log is replaced.
+  std::optional<copy_progress> resync_; // While a copy is fetched.
+
+  /// Somebody waits for a digest of the rows as of `at`.
+  struct awaited_digest {
+    lsn at;
+    caf::typed_response_promise<rows_digest> promise;
+  };
+  std::optional<awaited_digest> digest_;
+  std::uint64_t hold_count_ = 0;
+  std::optional<rows_in_memory> rows_in_memory_; // What the core reads.
+  std::optional<replica> core_;
+  std::optional<replica_metrics> metrics_;
+
+  client_table clients_;
+  replication_waits waits_;
+  answer_batches answers_;
+  std::vector<client_request> asked_; // Requests on their way to the core.
+  std::optional<remote_askers> askers_;
+
+  std::deque<replica_output> held_;
+  std::optional<replica_output> saving_; // Waits until its hard state is durable.
+  bool pumping_ = false;
+  time_point core_wake_ = time_point::max();
+  actors::wake_timer alarm_;
+  replica_role shown_role_ = replica_role::slave;
+  std::optional<shard_master> shown_master_; // What the listener was told last.
+  bool outbox_open_ = false;
+  std::vector<slot_range> outbox_slots_; // What the outbox was told last.
+  move_mark outbox_move_;                // Only after another step can the slots differ.
+  std::set<replica_id> fell_behind_;     // Slaves already reported in this mastership.
+  std::string damage_;                   // Why it is quarantined.
+
+  /// Changes when CONFIG changes, or is committed.
+  struct config_mark {
+    lsn at;
+    std::uint64_t cut = 0;
+    bool committed = false;
+
+    friend bool operator==(const config_mark&, const config_mark&) = default;
+  };
+  std::optional<config_mark> config_mark_;
+  std::set<node_id> pinned_;                // The nodes of the other members.
+  std::map<replica_id, node_id> strangers_; // Where replicas are that CONFIG lacks.
+  std::optional<position> waits_at_;        // The end of a log that only it has.
+  std::optional<position> agreed_;          // An operator gives up the log up to here.
+  std::vector<caf::typed_response_promise<caf::ok_atom>> transfers_; // Handovers.
+};
+
+/// Spawn function. The actor introduces itself to log writer and applier.
+replica_actor::behavior_type make_replica(
+  replica_actor::stateful_pointer<replica_shell> self, replica_environment environment,
+  const replica_limits& limits, replica_config config, opened_replica opened);
+
+} // namespace troupe::storage

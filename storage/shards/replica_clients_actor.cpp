@@ -1,0 +1,144 @@
+// The requests of clients, and the answers. Part of `replica_shell`.
+#include "actors/base/assert.hpp"
+#include "storage/replica/slave_reads.hpp"
+#include "storage/shards/replica_actor.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace troupe::storage {
+
+// -- requests
+
+void replica_shell::on(local_requests& x) { take(x.requests, x.to); }
+
+void replica_shell::on(remote_requests& x) {
+  if (auto asker = self_->current_sender(); asker && x.shard == who_.shard)
+    take(x.requests, askers_->sink_of(asker));
+  else
+    metrics_->dropped.add();
+}
+
+/// Passes reads and writes to the core together, in their order.
+void replica_shell::take(
+  std::vector<data_request>& requests, const std::shared_ptr<answer_sink>& to) {
+  const auto since = now();
+  const auto wall_ms = to_wall_ms(environment_.context->clock->wall_time());
+  asked_.reserve(requests.size());
+  for (auto& x : requests) {
+    auto from = waiting_client{to, x.id, since, false};
+    if (overloaded() || clients_.size() >= limits_.clients_max)
+      answer_now(
+        from,
+        {.id = x.id, .status = answer_status::busy, .reply = {}, .at = {}, .master = {}});
+    else if (std::holds_alternative<data_write>(x.what))
+      take_write(std::move(from), x, wall_ms);
+    else if (std::holds_alternative<data_read>(x.what))
+      take_read(std::move(from), x, wall_ms);
+    else if (const auto* wait = std::get_if<data_wait>(&x.what))
+      take_wait(from, *wait);
+    else if (auto* move = std::get_if<slot_request>(&x.what))
+      enqueue(core_->move_slots({clients_.add(from), std::move(*move)}, now()));
+    else
+      take_closings(from, std::get<dedup_trim_record>(x.what));
+  }
+  if (!asked_.empty())
+    enqueue(core_->ask(std::exchange(asked_, {}), now()));
+  finish();
+}
+
+void replica_shell::take_write(
+  waiting_client from, data_request& x, std::uint64_t wall_ms) {
+  auto& what = std::get<data_write>(x.what);
+  const auto deadline = deadline_of(x, from.since);
+  asked_.emplace_back(write_request{
+    clients_.add(std::move(from)), what.request, what.answered_below, x.in,
+    std::move(what.what), wall_ms, what.mode, deadline});
+}
+
+void replica_shell::take_read(
+  waiting_client from, data_request& x, std::uint64_t wall_ms) {
+  auto& what = std::get<data_read>(x.what);
+  const auto deadline = deadline_of(x, from.since);
+  from.is_read = true;
+  asked_.emplace_back(read_request{
+    clients_.add(std::move(from)), what.level, x.in, std::move(what.keys),
+    std::move(what.what), wall_ms, deadline, what.seen, what.lag_max});
+}
+
+void replica_shell::take_wait(const waiting_client& from, const data_wait& what) {
+  auto until = now() + std::clamp(what.patience, duration{0}, limits_.deadline_max);
+  waits_.add(clients_.add(from), {what.at, what.replica_count, until});
+}
+
+// The answer does not wait for the commit: nodes repeat their statements.
+void replica_shell::take_closings(const waiting_client& from, dedup_trim_record& what) {
+  auto out = core_->sessions_closed(std::move(what), now());
+  auto status = answer_status::ok;
+  if (!core_->state().master)
+    status = answer_status::not_master;
+  else if (out.append.empty())
+    status = answer_status::busy;
+  enqueue(std::move(out));
+  answer_now(
+    from, {.id = from.id,
+           .status = status,
+           .reply = {},
+           .at = {},
+           .master = node_of(core_->state().known_master)});
+}
+
+// A row that cannot be read ends the actor. So the actor must read it, and not the port.
+std::optional<direct_reply>
+replica_shell::read_directly(slot in, const read_terms& terms, const row_query& query) {
+  try {
+    auto reply = read_here(core_->state(), in, terms, query, [this] { return now(); });
+    if (reply)
+      metrics_->reads.add();
+    return reply;
+  } catch (const unreadable_row&) {
+    return std::nullopt;
+  }
+}
+
+time_point replica_shell::deadline_of(const data_request& x, time_point since) const {
+  return since + std::clamp(x.time_left, duration{0}, limits_.deadline_max);
+}
+
+// -- answers
+
+void replica_shell::on(read_answered& x) {
+  settle(x.what, now());
+  finish();
+}
+
+void replica_shell::settle(answer& x, time_point now) {
+  auto client = clients_.take(x.to);
+  if (!client)
+    return;
+  auto out = data_answer{client->id, x.status,     std::move(x.reply),
+                         x.at,       std::nullopt, client->is_read};
+  out.at_most = x.at_most;
+  out.version_base = x.version_base;
+  if (x.status == answer_status::not_master)
+    out.master = node_of(x.hint);
+  // Readers do not care whether the expired row has been deleted yet.
+  if (client->is_read && x.status == answer_status::unknown)
+    out.status = answer_status::no_quorum;
+  if (out.status == answer_status::ok) {
+    (client->is_read ? metrics_->reads : metrics_->writes).add();
+    (client->is_read ? metrics_->read_time : metrics_->commit_time)
+      .record(now - client->since);
+  }
+  answer_now(*client, std::move(out));
+}
+
+void replica_shell::answer_now(const waiting_client& to, data_answer x) {
+  if (x.status != answer_status::ok) {
+    metrics_->refusals.add();
+    x.reply.clear();
+  }
+  answers_.add(to.to, std::move(x));
+}
+
+} // namespace troupe::storage

@@ -1,0 +1,36 @@
+/// Is told what a replica does, as it does it. A simulation checks its promises with it; a
+/// node in production records its masterships (apps/node/masterships.hpp).
+#pragma once
+
+#include "storage/replica/output.hpp"
+#include "storage/shards/open_replica.hpp"
+
+namespace troupe::storage {
+
+class replica;
+
+class replica_observer {
+public:
+  replica_observer() = default;
+  replica_observer(const replica_observer&) = delete;
+  replica_observer& operator=(const replica_observer&) = delete;
+  virtual ~replica_observer() = default;
+
+  /// A replica starts with the files in `found`. `core` has handled no event yet.
+  virtual void started(const replica& core, const opened_replica& found) = 0;
+
+  /// The core has handled an event. `out` will be performed.
+  virtual void handled(const replica& core, const replica_output& out) = 0;
+
+  /// The replica sends a message to another one.
+  virtual void sending(const replica& core, const message& x) = 0;
+
+  /// Log and store were replaced by a copy of another replica. `core` still has the old
+  /// state.
+  virtual void store_replaced(const replica& core, const store& rows) = 0;
+
+  /// The replica ends. `core` is destroyed afterwards.
+  virtual void ended(const replica& core) = 0;
+};
+
+} // namespace troupe::storage

@@ -1,0 +1,27 @@
+/// Reads rows from disk for replicas, whose own thread must not wait for the disk.
+///
+/// The actor blocks, so production spawns it detached. A node has several, because disks
+/// read faster when they have more to do. If a row cannot be read because its store is
+/// damaged, only the replica ends, with ec::corrupt. Any other error ends the actor, and
+/// with it the node.
+#pragma once
+
+#include "actors/engine/behavior.hpp"
+#include "storage/shards/store_messages.hpp"
+
+#include <caf/typed_event_based_actor.hpp>
+
+namespace troupe::storage {
+
+using row_loader_actor = caf::typed_actor<
+  // Reads rows. Answers with `rows_found`.
+  caf::reacts_to<load_job>,
+  // Executes a read of a slave. Answers with `read_answered`.
+  caf::reacts_to<read_job>>;
+
+/// Spawn function.
+/// @pre `context` outlives the actor.
+row_loader_actor::behavior_type
+make_row_loader(row_loader_actor::pointer self, const actors::actor_context* context);
+
+} // namespace troupe::storage

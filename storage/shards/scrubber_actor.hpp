@@ -1,0 +1,102 @@
+/// Reads all files of a node's replicas again and again, and compares their checksums.
+///
+/// This finds a damaged disk while other replicas still have the data. Each replica is checked once per interval, one after the other, with a
+/// limited rate. A damaged replica ends with ec::corrupt, and is replaced.
+///
+/// Of the log, the records are checked that are not deleted yet.
+///
+/// The actor blocks on the disk, so production spawns it detached.
+#pragma once
+
+#include "actors/engine/behavior.hpp"
+#include "actors/engine/wake_timer.hpp"
+#include "storage/shards/log_messages.hpp"
+#include "storage/shards/log_writer_actor.hpp"
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include <caf/stateful_actor.hpp>
+#include <caf/typed_event_based_actor.hpp>
+
+namespace troupe::storage {
+
+struct scrubber_config {
+  duration interval = std::chrono::hours{24};
+  std::uint64_t bytes_per_second = std::uint64_t{32} << 20;
+};
+
+using scrubber_actor = caf::typed_actor<
+  // A replica introduces its files, also when it has another store.
+  caf::reacts_to<scrub_replica>,
+  // From the shards actor: a replica has ended.
+  caf::reacts_to<forget_replica>,
+  // From the log writer.
+  caf::reacts_to<records_listed>,
+  // Private: the actor's timer.
+  caf::reacts_to<caf::tick_atom, std::uint64_t>>;
+
+/// What the actor works with. What is pointed to must outlive it.
+struct scrubber_environment {
+  const actors::actor_context* context = nullptr;
+  disk* files = nullptr;
+  std::string log_directory;
+  log_writer_actor log_writer;
+};
+
+struct scrubber_metrics {
+  explicit scrubber_metrics(metrics_registry& registry);
+
+  counter& bytes;
+  counter& damages;
+};
+
+class scrubber_state {
+public:
+  static inline constexpr const char* name = "scrubber";
+  using pointer = scrubber_actor::stateful_pointer<scrubber_state>;
+
+  explicit scrubber_state(pointer self) : self_{self} {}
+
+  void start(scrubber_environment environment, const scrubber_config& config);
+
+  void on(scrub_replica& x);
+  void on(const forget_replica& x);
+  void on(const records_listed& x);
+  void tick(std::uint64_t number);
+
+private:
+  /// A part of a replica's files that is read at once.
+  struct piece {
+    std::uint64_t bytes = 0;
+    std::function<void(const scrub_replica&)> check;
+  };
+
+  void begin_next();
+  void check_next();
+  void plan_next_replica();
+  void report(const scrub_replica& of, const error& why);
+  [[nodiscard]] time_point now() const { return in_.context->clock->now(); }
+
+  pointer self_;
+  scrubber_environment in_;
+  scrubber_config config_;
+  std::optional<scrubber_metrics> metrics_;
+  std::map<shard_id, scrub_replica> replicas_;
+  std::optional<shard_id> current_; // The replica that is being checked, or was last.
+  std::deque<piece> pieces_;        // What is left of it.
+  time_point begun_at_;
+  actors::wake_timer alarm_;
+};
+
+/// Spawn function.
+scrubber_actor::behavior_type make_scrubber(
+  scrubber_actor::stateful_pointer<scrubber_state> self, scrubber_environment environment,
+  const scrubber_config& config);
+
+} // namespace troupe::storage

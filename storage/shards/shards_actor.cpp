@@ -1,0 +1,216 @@
+#include "storage/shards/shards_actor.hpp"
+
+#include "storage/catalog/genesis.hpp"
+
+#include <algorithm>
+
+#include <caf/actor_cast.hpp>
+#include <caf/send.hpp>
+
+namespace troupe::storage {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+// For answers of actors on this node.
+constexpr auto local_deadline = 10s;
+
+} // namespace
+
+shards_state::~shards_state() {
+  for (auto x = children_.rbegin(); x != children_.rend(); ++x)
+    caf::anon_send_exit(*x, caf::exit_reason::user_shutdown);
+}
+
+error shards_state::start(
+  shards_environment environment, const storage_config& config, random_source random) {
+  in_ = std::move(environment);
+  config_ = config;
+  random_.emplace(std::move(random));
+  self_->set_down_handler([this](const caf::down_msg& x) { on(x); });
+  if (auto why = in_.files->make_directory(shards_directory))
+    return why;
+  if (auto why = in_.files->sync_directory({}))
+    return why;
+  auto log = node_log::open(
+    *in_.files, log_directory,
+    node_log_config{
+      .segment_bytes = segment_bytes_of(config_), .keep_bytes = config_.log_keep_bytes});
+  if (!log)
+    return std::move(log.error());
+  auto genesis = genesis_of(in_.charter);
+  if (!genesis)
+    return genesis.error();
+  genesis_ = *genesis;
+  warn_of_differences();
+  auto opened = opened_replicas{};
+  if (auto why = open_existing(*log, opened))
+    return why;
+  if (auto why = found_catalog(*log, opened))
+    return why;
+  start_helpers(std::move(*log));
+  for (auto& [shard, replica] : opened)
+    start_replica(replica.first, std::move(replica.second));
+  self_->send(
+    in_.links, cluster::subscribe_links{caf::actor_cast<cluster::link_listener>(self_)});
+  self_->send(
+    in_.membership,
+    cluster::subscribe_members{caf::actor_cast<cluster::member_listener>(self_)});
+  for (const auto kind : {registry::entry_kind::config, registry::entry_kind::shard_role})
+    self_
+      ->request(
+        in_.registry, local_deadline,
+        registry::subscribe_entries{
+          {kind, {}}, caf::actor_cast<registry::registry_listener>(self_)})
+      .then([](caf::ok_atom) {}, [this](error& why) { self_->quit(std::move(why)); });
+  return {};
+}
+
+// -- what is started
+
+void shards_state::watch(const caf::strong_actor_ptr& x) {
+  self_->monitor(x);
+  children_.push_back(x);
+}
+
+void shards_state::end_child(const caf::strong_actor_ptr& x) {
+  self_->demonitor(caf::actor_cast<caf::actor_addr>(x));
+  std::erase(children_, x);
+  caf::anon_send_exit(x, caf::exit_reason::user_shutdown);
+}
+
+void shards_state::start_helpers(node_log_ptr log) {
+  const auto maker = watched(spawn_waiting(make_segment_maker, in_.context));
+  log_writer_ = watched(spawn_waiting(
+    make_log_writer,
+    log_writer_environment{
+      in_.context, in_.files, shards_directory, std::move(log), maker},
+    log_writer_config{duration{config_.beat}}));
+  flusher_ = watched(spawn_waiting(make_flusher, in_.context));
+  auto applying = applier_config{};
+  // The log must keep what is not flushed.
+  applying.flush_bytes = std::min(applying.flush_bytes, config_.log_keep_bytes / 4);
+  applying.flush_after = config_.flush_after;
+  applying.expiry_interval = config_.expiry_interval;
+  applying.expiry_rows_max = config_.expiry_rows_max;
+  applier_ = watched(spawn_waiting(make_applier, in_.context, flusher_, applying));
+  for (auto i = 0U; i < config_.loader_count; ++i)
+    loaders_.push_back(watched(spawn_waiting(make_row_loader, in_.context)));
+  outbox_ = watched(spawn_waiting(make_outbox, in_.context));
+  scrubber_ = watched(spawn_waiting(
+    make_scrubber,
+    scrubber_environment{in_.context, in_.files, log_directory, log_writer_},
+    scrubber_config{duration{config_.scrub_interval}, config_.scrub_rate}));
+  start_copying();
+  beats_ = watched(self_->spawn(
+    make_beat_bundler, in_.context, caf::actor_cast<note_sender>(in_.links)));
+  in_.directory->put(beat_bundler_name, caf::actor_cast<caf::strong_actor_ptr>(beats_));
+  self_->send(
+    in_.links, cluster::subscribe_links{caf::actor_cast<cluster::link_listener>(beats_)});
+}
+
+void shards_state::start_copying() {
+  const auto links = caf::actor_cast<note_sender>(in_.links);
+  copies_ = watched(spawn_waiting(
+    make_copy_source, copy_source_environment{in_.context, in_.files, links}));
+  in_.directory->put(copy_source_name, caf::actor_cast<caf::strong_actor_ptr>(copies_));
+  fetcher_ = watched(spawn_waiting(
+    make_copy_fetcher,
+    copy_fetcher_environment{
+      in_.context, in_.files, links, in_.open_store, in_.check_copy, config_.resync_rate},
+    random_->fork()));
+  in_.directory->put(copy_fetcher_name, caf::actor_cast<caf::strong_actor_ptr>(fetcher_));
+}
+
+// A voter must keep the promises that its master relies on. So the founded values apply,
+// whatever the file says.
+void shards_state::warn_of_differences() const {
+  auto here = storage_genesis{
+    config_.shard_count,
+    config_.replica_count > 0 ? config_.replica_count : genesis_.replica_count,
+    timing_of(config_)};
+  for (const auto& x : differences(here, genesis_))
+    in_.context->log.warn(
+      "a setting differs from the cluster's and is ignored", "key", x.key, "here", x.here,
+      "agreed", x.agreed);
+}
+
+// -- news
+
+void shards_state::on(const cluster::link_news& x) {
+  if (!is_up(x.kind))
+    suspect(x.peer.id);
+}
+
+void shards_state::on(const cluster::member_news& x) {
+  if (x.about.state != cluster::member_state::alive)
+    suspect(x.about.node.id);
+}
+
+void shards_state::suspect(const node_id& node) {
+  for (const auto& [shard, replica] : replicas_)
+    self_->send(replica.actor, node_suspected{node});
+}
+
+void shards_state::on(const replica_news& x) {
+  auto found = replicas_.find(x.status.shard);
+  if (found == replicas_.end() || found->second.replica != x.status.replica)
+    return;
+  found->second.news = x;
+  announce(x.status.shard);
+  for (const auto& [address, listener] : listeners_)
+    self_->send(listener, x);
+}
+
+void shards_state::on(const subscribe_shards& x) {
+  listeners_.emplace(x.listener.address(), x.listener);
+  self_->monitor(x.listener);
+  for (const auto& [shard, replica] : replicas_) {
+    self_->send(x.listener, replica_opened{shard, replica.actor, replica.reader});
+    if (replica.news)
+      self_->send(x.listener, *replica.news);
+  }
+}
+
+void shards_state::on(const caf::down_msg& x) {
+  if (listeners_.erase(x.source) > 0)
+    return;
+  std::erase_if(children_, [&](const auto& child) { return child == x.source; });
+  for (const auto& [shard, replica] : replicas_)
+    if (replica.actor.address() == x.source && x.reason != ec::system) {
+      replica_ended(shard, x.reason);
+      return;
+    }
+  in_.context->log.error(
+    "an actor that all replicas need has ended", "why", render(x.reason));
+  self_->quit(
+    x.reason ? x.reason
+             : fail(ec::internal, "an actor that all replicas need has ended"));
+}
+
+shards_actor::behavior_type make_shards(
+  shards_actor::stateful_pointer<shards_state> self, shards_environment environment,
+  const storage_config& config, random_source random) {
+  actors::install_defaults(self, environment.context);
+  auto* state = &self->state;
+  if (auto why = state->start(std::move(environment), config, std::move(random)))
+    self->quit(std::move(why));
+  return {
+    [state](const registry::push& x) { return state->on(x); },
+    [state](const cluster::link_news& x) { state->on(x); },
+    [state](const cluster::member_news& x) { state->on(x); },
+    [state](const replica_news& x) { state->on(x); },
+    [state](replica_created& x) { state->on(x); },
+    [state](replica_removed& x) { state->on(x); },
+    [state](const subscribe_shards& x) { state->on(x); },
+    [state](const subscribe_outbox& x) { state->on(x); },
+    [state](atom::hand_over, duration deadline) { return state->hand_over(deadline); },
+    [state](atom::list_shards) { return state->list(); },
+    [state](const tell_again& x) { state->on(x); },
+    [state](caf::tick_atom) { state->take_next_step(); },
+    [state](atom::sweep) { state->sweep(); },
+  };
+}
+
+} // namespace troupe::storage

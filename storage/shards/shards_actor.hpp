@@ -1,0 +1,206 @@
+/// Owns the replicas of this node. It starts the existing ones, creates and removes them as
+/// the catalog says (`replica_reconciler`), and tells them which nodes are suspected. It
+/// tells the registry which shards this node is master of.
+///
+/// A damaged replica is started in quarantine: it takes part in nothing, and its status
+/// says why. The same happens when a replica's actor ends by a bug, because it must not
+/// be started again in the same incarnation (docs/internals/decisions/0008). The registry
+/// tells the master of the catalog, which replaces the replica by one with another id.
+/// The node's other replicas continue.
+///
+/// This actor ends, and with it the node, when replicas end too often, or when a part
+/// ends that all replicas share, for example after a disk error.
+///
+/// Opening a replica blocks on the disk, so production spawns this actor detached. The
+/// actors that it has started end with it. Its code is in several files: see the comments
+/// at the functions.
+#pragma once
+
+#include "actors/engine/behavior.hpp"
+#include "actors/engine/directory.hpp"
+#include "actors/engine/home.hpp"
+#include "cluster/founding/founding.hpp"
+#include "cluster/link/messages.hpp"
+#include "cluster/membership/messages.hpp"
+#include "registry/registry_actor.hpp"
+#include "storage/catalog/catalog_feed_actor.hpp"
+#include "storage/catalog/placement.hpp"
+#include "storage/shards/applier_actor.hpp"
+#include "storage/shards/beat_bundler_actor.hpp"
+#include "storage/shards/log_writer_actor.hpp"
+#include "storage/shards/messages.hpp"
+#include "storage/shards/open_replica.hpp"
+#include "storage/shards/outbox_actor.hpp"
+#include "storage/shards/replica_actor.hpp"
+#include "storage/shards/replica_reconciler.hpp"
+#include "storage/shards/row_loader_actor.hpp"
+#include "storage/shards/scrubber_actor.hpp"
+#include "storage/shards/storage_config.hpp"
+
+#include <deque>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <caf/actor_cast.hpp>
+#include <caf/stateful_actor.hpp>
+#include <caf/typed_event_based_actor.hpp>
+#include <caf/typed_response_promise.hpp>
+
+namespace troupe::storage {
+
+/// What the actor needs from its node. Everything that is pointed to must outlive it.
+struct shards_environment {
+  const actors::actor_context* context = nullptr;
+  actors::directory* directory = nullptr;
+  cluster::links_actor links;
+  cluster::membership_actor membership;
+  registry::registry_actor registry;
+  disk* files = nullptr;
+  store_opener open_store;
+  copy_checker check_copy;
+  const evaluator* commands = nullptr; ///< For the shards with slots.
+  node_id self;
+  troupe::incarnation incarnation;
+  cluster::charter charter;
+  const actors::event_loops* loops = nullptr; ///< For the replicas; may be null.
+  bool threads = true; ///< Whether to spawn actors that block as detached.
+  replica_observer* observer = nullptr; ///< Of all replicas; may be null.
+};
+
+class shards_state {
+public:
+  static inline constexpr const char* name = "shards";
+  using pointer = shards_actor::stateful_pointer<shards_state>;
+
+  explicit shards_state(pointer self) : self_{self} {}
+  shards_state(const shards_state&) = delete;
+  shards_state& operator=(const shards_state&) = delete;
+
+  /// Ends the actors that were started.
+  ~shards_state();
+
+  /// Fails if the disk does not allow the node to hold replicas.
+  [[nodiscard]] error start(
+    shards_environment environment, const storage_config& config, random_source random);
+
+  std::uint64_t on(const registry::push& x);
+  void on(const cluster::link_news& x);
+  void on(const cluster::member_news& x);
+  void on(const replica_news& x);
+  void on(replica_created& x);
+  void on(replica_removed& x);
+  void on(const subscribe_shards& x);
+  void on(const subscribe_outbox& x) { self_->send(outbox_, x); }
+  void on(const storage::tell_again& x) { announce(x.shard); }
+  void take_next_step();
+  void sweep();
+  void on(const caf::down_msg& x);
+  caf::result<caf::ok_atom> hand_over(duration deadline);
+  caf::result<node_replicas> list();
+
+private:
+  struct local_replica {
+    replica_id replica;
+    replica_actor actor;
+    std::shared_ptr<const replica_reader> reader;
+    std::shared_ptr<const used_stores> stores;
+    std::optional<replica_news> news; // The latest, for new listeners.
+  };
+
+  /// The files of a removed replica, until nobody uses its stores any more.
+  struct leftover {
+    std::string directory;
+    std::shared_ptr<const used_stores> stores;
+  };
+
+  using opened_replicas = std::map<shard_id, std::pair<identity, opened_replica>>;
+
+  [[nodiscard]] identity identity_of(const log_key& x) const {
+    return {in_.charter.cluster, x.shard, x.replica};
+  }
+
+  // shards_actor.cpp
+  void start_helpers(node_log_ptr log);
+  void start_copying();
+  void suspect(const node_id& node);
+  void warn_of_differences() const;
+  void watch(const caf::strong_actor_ptr& x);
+  void end_child(const caf::strong_actor_ptr& x);
+  template <class Actor>
+  Actor watched(Actor x) {
+    watch(caf::actor_cast<caf::strong_actor_ptr>(x));
+    return x;
+  }
+
+  // replicas.cpp: the replicas, from their creation to their end.
+
+  /// Opens the replicas that the node has. The log must not be in use yet.
+  [[nodiscard]] error open_existing(const node_log_ptr& log, opened_replicas& result);
+  /// Creates the replica of the catalog if the charter says that this node must have one.
+  [[nodiscard]] error found_catalog(const node_log_ptr& log, opened_replicas& result);
+  void start_replica(const identity& who, opened_replica opened);
+  [[nodiscard]] replica_config config_of(const identity& who);
+  void pass_members(shard_id shard);
+  void begin(const replica_reconciler::creation& x);
+  void begin(const replica_reconciler::removal& x);
+  void step_is_done();
+  void end_replica(shard_id shard);
+  void remove_files(const log_key& which);
+  void forget(shard_id shard);
+  void replica_ended(shard_id shard, const error& why);
+  [[nodiscard]] bool ends_too_often(const error& why);
+  void give_up(const std::string& what, error why);
+
+  // registry.cpp: what the registry says, and what it is told.
+  void take_placement(const registry::view_entry& x);
+  void take_role(const registry::view_entry& x);
+  void announce(shard_id shard);
+  void tell_registry(
+    shard_id shard, const std::string& entry, std::optional<byte_buffer> value);
+
+  /// Spawns an actor that blocks on the disk.
+  template <class... Arguments>
+  auto spawn_waiting(Arguments&&... arguments) {
+    auto& system = self_->system();
+    return in_.threads
+             ? system.template spawn<caf::detached>(std::forward<Arguments>(arguments)...)
+             : system.spawn(std::forward<Arguments>(arguments)...);
+  }
+
+  pointer self_;
+  shards_environment in_;
+  storage_config config_;
+  storage_genesis genesis_;
+  std::optional<random_source> random_;
+  flusher_actor flusher_;
+  applier_actor applier_;
+  std::vector<row_loader_actor> loaders_;
+  log_writer_actor log_writer_;
+  beat_bundler_actor beats_;
+  outbox_actor outbox_;
+  scrubber_actor scrubber_;
+  copy_source_actor copies_;
+  copy_fetcher_actor fetcher_;
+  caf::strong_actor_ptr feed_; // Of the catalog; null without a replica of it.
+  std::vector<caf::strong_actor_ptr> children_; // In the order of starting.
+  std::map<shard_id, local_replica> replicas_;
+  std::optional<replica_reconciler> reconciler_;
+  bool stepping_ = false;           // A replica is being created or removed.
+  std::optional<shard_id> leaving_; // Its replica was told to end.
+  std::vector<leftover> leftovers_;
+  std::set<std::string> told_;  // Names of this node's entries in the registry.
+  std::deque<time_point> ends_; // Ends of replicas within `replica_ends_window`.
+  std::map<caf::actor_addr, shard_listener> listeners_;
+};
+
+/// Spawn function. The actor ends with ec::system or ec::corrupt if the node's list of
+/// replicas cannot be read or a replica cannot be created.
+shards_actor::behavior_type make_shards(
+  shards_actor::stateful_pointer<shards_state> self, shards_environment environment,
+  const storage_config& config, random_source random);
+
+} // namespace troupe::storage

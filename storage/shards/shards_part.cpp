@@ -1,0 +1,297 @@
+#include "actors/parts/view.hpp"
+#include "cluster/founding/identity_store.hpp"
+#include "cluster/membership/ask_peer_actor.hpp"
+#include "storage/catalog/genesis.hpp"
+#include "storage/catalog/placement_wire.hpp"
+#include "storage/shards/codecs_wire.hpp"
+#include "storage/shards/parts.hpp"
+#include "storage/shards/shard_rows_wire.hpp"
+#include "storage/shards/shards_actor.hpp"
+#include "storage/shards/storage_config.hpp"
+#include "storage/store/store_config.hpp"
+
+#include <algorithm>
+#include <chrono>
+
+namespace troupe::storage {
+
+namespace {
+
+using namespace std::chrono_literals;
+using parts::tone;
+
+std::vector<actors::child_spec> children(parts::environment& in) {
+  const auto start = [&in](caf::actor_system&) -> expected<actors::child_handle> {
+    const auto self = in.board->get<cluster::stored_identity>();
+    const auto tools = in.board->get<shards_tools>();
+    auto environment = shards_environment{};
+    environment.context = &in.context;
+    environment.directory = in.names;
+    environment.links = in.board->get<cluster::links_actor>();
+    environment.membership = in.board->get<cluster::membership_actor>();
+    environment.registry = in.board->get<registry::registry_actor>();
+    environment.files = in.board->get<disk*>();
+    environment.open_store = tools.open_store;
+    environment.check_copy = tools.check_copy;
+    environment.commands = in.board->get<const evaluator*>();
+    environment.self = self.id;
+    environment.incarnation = self.incarnation;
+    environment.charter = in.board->get<cluster::charter>();
+    environment.loops = in.loops;
+    environment.threads = in.loops != nullptr;
+    environment.observer = tools.observer;
+    const auto actor = in.spawn_blocking(
+      make_shards, std::move(environment), in.config_of<storage_config>(),
+      in.random.fork());
+    in.board->put(actor);
+    return actors::child_handle{actor};
+  };
+  // The actor waits for its own children, which wait for the disk.
+  return {{.name = "shards", .start = start, .shutdown_deadline = actors::no_deadline}};
+}
+
+// -- questions
+
+// A node that takes longer is omitted. The other nodes know enough about its replicas.
+constexpr auto peer_deadline = duration{1s};
+
+error not_joined() {
+  return fail(
+    ec::wrong_state,
+    "this node has not joined its cluster yet; try again when its status "
+    "is ready");
+}
+
+void own_shards(
+  const parts::asked& in, const v1::OwnShardsQuery&,
+  const parts::answer<v1::OwnShardsQuery>& to) {
+  const auto shards = in.node->board->get<shards_actor>();
+  if (!shards) {
+    to.fail(not_joined());
+    return;
+  }
+  in.self->request(shards, in.deadline, atom::list_shards_v)
+    .then(
+      [to](const node_replicas& x) {
+        auto reply = v1::OwnShardsQuery::Reply{};
+        for (const auto& each : x.replicas)
+          to_wire(each, *reply.add_replicas());
+        to(std::move(reply));
+      },
+      to.failed());
+}
+
+/// The collected replies of actors and other nodes.
+struct answers {
+  shards_facts facts;
+  v1::PlanQuery::Reply plan;
+
+  /// Ignores invalid entries. The actors that use the entries log them.
+  void take(const std::vector<registry::view_entry>& configs) {
+    for (const auto& x : configs) {
+      if (!x.owner.is_catalog())
+        continue;
+      if (x.key.name == slot_map_key) {
+        if (auto slots = decode_slot_map(x.value))
+          facts.slots = std::move(*slots);
+      } else if (shard_of_placement_key(x.key.name)) {
+        if (auto placed = decode_placement(x.value))
+          facts.placed.push_back(std::move(*placed));
+      }
+    }
+  }
+
+  void take(const node_id& from, const v1::OwnShardsQuery::Reply& x) {
+    auto& reported = facts.reported.emplace_back(node_shards{from, {}});
+    for (const auto& each : x.replicas())
+      if (!from_wire(each, reported.replicas.emplace_back()))
+        reported.replicas.pop_back();
+  }
+};
+
+void shards(
+  const parts::asked& in, const v1::ShardsQuery&,
+  const parts::answer<v1::ShardsQuery>& to) {
+  const auto& board = *in.node->board;
+  if (!board.get<shards_actor>()) {
+    to.fail(not_joined());
+    return;
+  }
+  auto all = parts::gathering<answers>::make(3, [to](const answers& x) {
+    auto reply = v1::ShardsQuery::Reply{};
+    for (auto& row : compose_shards(x.facts))
+      *reply.add_shards() = std::move(row);
+    reply.set_waiting(x.plan.waiting());
+    *reply.mutable_moving() = x.plan.moving();
+    *reply.mutable_obstacles() = x.plan.obstacles();
+    to(std::move(reply));
+  });
+  // Until the catalog says where it is itself.
+  if (auto founded = founding_of(board.get<cluster::charter>()))
+    all->state.facts.placed.push_back(new_placement(catalog_shard, std::move(*founded)));
+  in.ask(v1::PlanQuery{}, [all](expected<v1::PlanQuery::Reply> x) {
+    if (x)
+      all->state.plan = std::move(*x);
+    all->one_less();
+  });
+  const auto omitted = [all](const error&) { all->one_less(); };
+  in.self
+    ->request(
+      board.get<registry::registry_actor>(), peer_deadline,
+      registry::lookup{registry::entry_kind::config, {}})
+    .then(
+      [all](const std::vector<registry::view_entry>& x) {
+        all->state.take(x);
+        all->one_less();
+      },
+      omitted);
+  in.self
+    ->request(
+      board.get<cluster::membership_actor>(), peer_deadline, cluster::atom::members_v)
+    .then(
+      [in, all](const std::vector<cluster::member>& members) {
+        all->state.facts.members = members;
+        for (const auto& x : members)
+          if (present(x.state)) {
+            ++all->missing;
+            cluster::ask_peer<v1::OwnShardsQuery>(
+              in, x.node.id, {}, peer_deadline,
+              [all, node = x.node.id](const expected<v1::OwnShardsQuery::Reply>& y) {
+                if (y)
+                  all->state.take(node, *y);
+                all->one_less();
+              });
+          }
+        all->one_less();
+      },
+      omitted);
+}
+
+// -- output for people
+
+template <class Rows>
+std::string slots_text(const Rows& slots) {
+  auto result = std::string{};
+  for (const auto& x : slots) {
+    result += (result.empty() ? "" : ",") + std::to_string(x.first());
+    if (x.last() != x.first())
+      result += "-" + std::to_string(x.last());
+  }
+  return result;
+}
+
+parts::table_cell position_cell(bool known, std::uint64_t x) {
+  return {known ? std::to_string(x) : "?"};
+}
+
+/// Values that concern the whole shard are only in its first row.
+void add_rows(const v1::ShardRow& x, parts::text_table& out) {
+  auto shard = std::vector<parts::table_cell>{
+    {std::to_string(x.shard())},
+    {std::to_string(x.epoch())},
+    x.has_master() ? parts::table_cell{x.master(), tone::good}
+                   : parts::table_cell{"none", tone::bad},
+    {x.shard() == 0 ? "catalog" : slots_text(x.slots())}};
+  for (const auto& replica : x.replicas()) {
+    auto row = std::exchange(shard, std::vector<parts::table_cell>(4));
+    const auto& role = replica.role();
+    row.push_back({replica.node()});
+    const auto& state = replica.progress().empty() ? replica.state() : replica.progress();
+    row.push_back({state, state == "alive" ? tone::plain : tone::warning});
+    row.push_back(
+      {role, role == "master"  ? tone::good
+             : role == "slave" ? tone::plain
+                               : tone::warning});
+    row.push_back(position_cell(replica.has_durable(), replica.durable()));
+    row.push_back(position_cell(replica.has_commit(), replica.commit()));
+    row.push_back(position_cell(replica.has_applied(), replica.applied()));
+    row.push_back(position_cell(replica.has_lag(), replica.lag()));
+    row.back().meaning
+      = replica.has_lag() && replica.lag() == 0 ? tone::plain : tone::warning;
+    out.rows.push_back(std::move(row));
+  }
+}
+
+expected<parts::shown>
+view_shards(const v1::ShardsQuery::Reply& x, const parts::invocation& call) {
+  const auto number = call.first_argument();
+  auto text = parts::text_table{
+    {{"SHARD", true},
+     {"EPOCH", true},
+     {"MASTER"},
+     {"SLOTS"},
+     {"NODE"},
+     {"STATE"},
+     {"ROLE"},
+     {"DURABLE", true},
+     {"COMMIT", true},
+     {"APPLIED", true},
+     {"LAG", true}},
+    {},
+    x.waiting().empty() ? "no shards" : x.waiting()};
+  auto rows = std::vector<v1::ShardRow>{};
+  for (const auto& row : x.shards())
+    if (number.empty() || std::to_string(row.shard()) == number) {
+      rows.push_back(row);
+      add_rows(row, text);
+    }
+  if (!number.empty() && rows.empty())
+    return fail(ec::not_found, "no shard " + number);
+  const auto add_note = [&](const std::string& what) {
+    auto note = std::vector<parts::table_cell>(text.columns.size());
+    note[3] = {what, tone::warning};
+    text.rows.push_back(std::move(note));
+  };
+  if (!x.waiting().empty() && !text.rows.empty())
+    add_note(x.waiting());
+  for (const auto& row : rows)
+    for (const auto& replica : row.replicas())
+      if (!replica.why().empty())
+        add_note(
+          "shard " + std::to_string(row.shard()) + " on " + replica.node() + ": "
+          + replica.why());
+  if (number.empty())
+    std::ranges::for_each(x.obstacles(), add_note);
+  return parts::shown{parts::to_json_array(rows), std::move(text)};
+}
+
+std::vector<std::string>
+shard_numbers(const v1::ShardsQuery::Reply& x, std::string_view) {
+  auto result = std::vector<std::string>{};
+  for (const auto& row : x.shards())
+    result.push_back(std::to_string(row.shard()));
+  return result;
+}
+
+std::vector<parts::question> shard_questions() {
+  return {
+    parts::seeing(parts::answering(shards)), parts::seeing(parts::answering(own_shards))};
+}
+
+} // namespace
+
+parts::part shards_part() {
+  return {
+    .name = "shards",
+    .stage = parts::part_stage::member,
+    .needs = {"registry"},
+    .config = {schema_of<storage_config>(), schema_of<store_config>()},
+    .register_codecs = register_codecs,
+    .children = children,
+    .questions = shard_questions(),
+    .commands
+    = {{.name = "shards",
+        .parameters = {{"SHARD", "shard"}},
+        .about = "list the shards with their masters, slots and replicas",
+        .details
+        = "Shard 0 is the catalog. DURABLE, COMMIT and APPLIED are log sequence numbers. "
+          "LAG is the number of records in the master's log that are not yet on the "
+          "replica's disk.\n"
+          "STATE is that of the node, or what happens to the replica: joining, leaving, "
+          "resync, damaged, or waits (for 'shard rejoin').",
+        .run = parts::showing<v1::ShardsQuery>(view_shards)}},
+    .names = {parts::names_from<v1::ShardsQuery>("shard", shard_numbers)},
+  };
+}
+
+} // namespace troupe::storage

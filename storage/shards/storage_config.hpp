@@ -1,0 +1,87 @@
+/// The settings of a node's shards. `keys()` describes them; comments here add details of
+/// the implementation.
+///
+/// The settings of the first group must be the same on all nodes. They are taken from the
+/// first founder's file when the cluster is founded, and cannot be changed. Each node has
+/// its own values for the second group.
+#pragma once
+
+#include "actors/base/config.hpp"
+#include "actors/base/config_key.hpp"
+#include "actors/base/error.hpp"
+#include "storage/model/shard_config.hpp"
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace troupe::storage {
+
+/// What an earlier master does with records that only it has.
+enum class rejoin_mode : std::uint8_t {
+  automatic, ///< It gives them up, and saves them in `lost+found`.
+  manual,    ///< The same, but only after an operator has agreed.
+};
+
+[[nodiscard]] std::string to_string(rejoin_mode x);
+
+struct storage_config {
+  // -- fixed when the cluster is founded; see also `shard_timing`
+
+  std::uint32_t shard_count = 4; ///< Without the catalog.
+  std::uint32_t replica_count = 0;
+  ack_mode ack = ack_mode::quorum;
+  std::chrono::milliseconds beat{100};
+  std::chrono::milliseconds election_timeout{1'000};
+  std::chrono::milliseconds lease{500};
+  std::uint32_t drift_percent = 10;
+
+  // -- each node's own; see also `replica_config`
+
+  std::chrono::milliseconds disk_stall{2'000};
+  std::chrono::milliseconds format_after{600'000};
+  std::size_t segment_bytes = std::size_t{64} << 20;
+  std::size_t log_keep_bytes = std::size_t{1} << 30;
+  std::size_t resync_rate = std::size_t{64} << 20; ///< Bytes per second.
+  std::size_t batch_bytes = std::size_t{256} << 10;
+  std::size_t credit_bytes = std::size_t{4} << 20;
+  std::size_t uncommitted_bytes_max = std::size_t{64} << 20;
+  std::size_t unapplied_bytes_max = std::size_t{64} << 20;
+  std::size_t move_tail_bytes = std::size_t{64} << 20;
+  std::chrono::milliseconds apply_interval{100};
+  std::uint32_t apply_intervals_max = 5;
+  std::size_t row_table_bytes = std::size_t{256} << 20;
+  std::uint32_t loader_count = 4;
+  std::size_t client_reply_bytes_max = std::size_t{1} << 20;
+  std::size_t reply_bytes_max = std::size_t{16} << 20;
+  std::chrono::milliseconds flush_after{30'000};
+  std::chrono::milliseconds scrub_interval{86'400'000};
+  std::size_t scrub_rate = std::size_t{32} << 20; ///< Bytes per second.
+  rejoin_mode rejoin = rejoin_mode::automatic;
+
+  /// A shard in which no key expires is not searched.
+  std::chrono::milliseconds expiry_interval{100};
+  std::uint32_t expiry_rows_max = 1'000;
+
+  /// The settings with their descriptions and ranges.
+  [[nodiscard]] static const std::vector<config_key>& keys();
+
+  /// Returns none, or ec::invalid_config naming the key, the value and the allowed range.
+  [[nodiscard]] error validate() const;
+};
+
+/// Returns the length of the log's files. They are shorter than configured if otherwise they
+/// would need more disk space than the records that are kept.
+[[nodiscard]] std::size_t segment_bytes_of(const storage_config& x);
+
+/// Returns the settings that are fixed at founding.
+[[nodiscard]] shard_timing timing_of(const storage_config& x);
+
+/// Parses "async", "semi" or "quorum". For any other text, returns false and does not
+/// change `result`.
+[[nodiscard]] bool parse(std::string_view text, ack_mode& result);
+
+} // namespace troupe::storage

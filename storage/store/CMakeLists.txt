@@ -1,0 +1,15 @@
+troupe_library(NAME storage_store
+  SOURCES
+    directory.cpp
+    memory_copies.cpp
+    memory_store.cpp
+    rocksdb_changes.cpp
+    rocksdb_copy.cpp
+    rocksdb_engine.cpp
+    rocksdb_error.cpp
+    rocksdb_failure.cpp
+    rocksdb_scrub.cpp
+    rocksdb_store.cpp
+    store_config.cpp
+    store_wire.cpp
+  DEPS troupe::actors_os troupe::storage_model RocksDB::rocksdb)

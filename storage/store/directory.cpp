@@ -1,0 +1,162 @@
+#include "storage/store/directory.hpp"
+
+#include "storage/model/block.hpp"
+
+#include <algorithm>
+#include <charconv>
+#include <cstdint>
+#include <string_view>
+
+namespace troupe::storage {
+
+namespace {
+
+constexpr auto directory_prefix = std::string_view{"db-"};
+constexpr auto copy_prefix = std::string_view{"copy-"};
+constexpr auto first_store = store_number{1};
+constexpr auto note_bytes_max = std::size_t{64} << 10;
+
+std::string in(const std::string& directory, std::string_view name) {
+  return (directory.empty() ? std::string{} : directory + "/").append(name);
+}
+
+/// Returns the text in a file that has one block; none if the file does not exist.
+expected<std::optional<std::string>> read_text(disk& files, const std::string& path) {
+  auto block = read_file(files, path, note_bytes_max);
+  if (!block) {
+    if (code_of(block.error()) == ec::not_found)
+      return std::optional<std::string>{};
+    return std::move(block.error());
+  }
+  auto bytes = unseal(*block);
+  if (!bytes)
+    return fail(ec::corrupt, path + ": " + sentence_of(bytes.error()));
+  return std::optional{std::string{as_text(*bytes)}};
+}
+
+error write_text(disk& files, const std::string& path, std::string_view text) {
+  return replace_file(files, path, seal(as_bytes(text)));
+}
+
+bool is_store(std::string_view name) { return name.starts_with(directory_prefix); }
+
+std::string store_name(store_number number) {
+  return std::string{directory_prefix}
+         + to_string(number == store_number{} ? first_store : number);
+}
+
+/// Returns 0 if the name is not that of a store.
+store_number number_of_store(std::string_view name) {
+  auto result = std::uint64_t{0};
+  if (is_store(name)) {
+    name.remove_prefix(directory_prefix.size());
+    std::from_chars(name.data(), name.data() + name.size(), result);
+  }
+  return store_number{result};
+}
+
+} // namespace
+
+std::string store_path(const std::string& directory, store_number number) {
+  return in(directory, store_name(number));
+}
+
+error open_current_store(
+  disk& files, const std::string& directory, store_number number,
+  const named_store_opener& open) {
+  auto current = current_store(files, directory, number);
+  if (!current)
+    return std::move(current.error());
+  auto is_new = !*current;
+  auto name
+    = is_new ? make_first_store(files, directory) : expected<std::string>{**current};
+  if (!name)
+    return std::move(name.error());
+  if (auto trouble = open(*name, is_new))
+    return trouble;
+  if (is_new)
+    if (auto trouble = switch_store(files, directory, *name))
+      return trouble;
+  return {};
+}
+
+error check_mark(disk& files, const std::string& directory) {
+  const auto damage = read_text(files, in(directory, "DAMAGED"));
+  if (!damage)
+    return damage.error();
+  if (!*damage)
+    return {};
+  return fail(
+    ec::corrupt, directory + ": marked as damaged: " + **damage
+                   + "; remove the file DAMAGED to try it again");
+}
+
+expected<std::optional<std::string>>
+current_store(disk& files, const std::string& directory, store_number number) {
+  if (auto damage = check_mark(files, directory))
+    return damage;
+  const auto is_first = number == store_number{};
+  auto name = is_first ? read_text(files, in(directory, "CURRENT_DB"))
+                       : expected<std::optional<std::string>>{store_name(number)};
+  if (!name || !*name)
+    return name;
+  auto names = files.list(directory);
+  if (!names)
+    return std::move(names.error());
+  if (!is_store(**name) || std::ranges::find(*names, **name) == names->end())
+    return fail(
+      ec::corrupt, directory + ": " + (is_first ? "CURRENT_DB" : "the log") + " names "
+                     + **name + ", which does not exist");
+  return name;
+}
+
+expected<store_number> next_store(disk& files, const std::string& directory) {
+  auto names = files.list(directory);
+  if (!names)
+    return std::move(names.error());
+  auto last = first_store;
+  for (const auto& name : *names)
+    last = std::max(last, number_of_store(name));
+  return last.next();
+}
+
+expected<std::string> make_first_store(disk& files, const std::string& directory) {
+  if (auto trouble = remove_other_stores(files, directory, {}))
+    return trouble;
+  auto result = store_name(first_store);
+  if (auto trouble = files.make_directory(in(directory, result)))
+    return trouble;
+  if (auto trouble = files.sync_directory(directory))
+    return trouble;
+  return result;
+}
+
+error switch_store(disk& files, const std::string& directory, const std::string& name) {
+  return write_text(files, in(directory, "CURRENT_DB"), name);
+}
+
+error remove_other_stores(
+  disk& files, const std::string& directory, const std::string& current) {
+  auto names = files.list(directory);
+  if (!names)
+    return std::move(names.error());
+  for (const auto& name : *names) {
+    if ((!is_store(name) && !name.starts_with(copy_prefix)) || name == current)
+      continue;
+    if (auto trouble = files.remove(in(directory, name)))
+      return trouble;
+  }
+  return {};
+}
+
+error mark_damaged(disk& files, const std::string& directory, const std::string& why) {
+  auto path = in(directory, "DAMAGED");
+  auto there = read_text(files, path);
+  if (!there)
+    return std::move(there.error());
+  if (*there)
+    return {};
+  return write_text(files, path, why.substr(0, note_bytes_max / 2));
+}
+
+} // namespace troupe::storage

@@ -1,0 +1,129 @@
+#include "storage/store/memory_store.hpp"
+
+#include "actors/base/assert.hpp"
+#include "storage/model/record_bytes.hpp"
+
+namespace troupe::storage {
+
+std::optional<row> memory_store::get(slot_space in, std::string_view key) const {
+  auto found = now_.rows.find(key_of_row{in, key});
+  if (found == now_.rows.end())
+    return std::nullopt;
+  return found->second;
+}
+
+void memory_store::scan(
+  slot_space in, std::string_view from, const row_visitor& visit) const {
+  auto i = now_.rows.lower_bound(key_of_row{in, from});
+  while (i != now_.rows.end() && i->first.first == in
+         && visit(i->first.second, i->second))
+    ++i;
+}
+
+std::unique_ptr<row_view> memory_store::snapshot() const {
+  auto result = std::make_unique<memory_store>();
+  result->now_.rows = now_.rows;
+  return result;
+}
+
+expected<applied_state> memory_store::load() {
+  auto result = now_.applied;
+  for (const auto& [client, row] : now_.clients)
+    result.dedup.restore(client, row);
+  for (const auto& [node, row] : now_.nodes)
+    result.dedup.restore(node, row);
+  result.dedup.restore(now_.replies);
+  return result;
+}
+
+error memory_store::apply(const apply_batch& batch) {
+  for (const auto& x : batch.records) {
+    TROUPE_ASSERT(x->at.seq == now_.applied.at.seq.next());
+    apply_one(*x);
+    now_.applied.at = x->at;
+  }
+  for (const auto& [client, row] : batch.dedup.clients) {
+    if (row)
+      now_.clients.insert_or_assign(client, *row);
+    else
+      now_.clients.erase(client);
+  }
+  for (const auto& [node, row] : batch.dedup.nodes)
+    now_.nodes.insert_or_assign(node, row);
+  now_.replies = batch.dedup.limits.value_or(now_.replies);
+  return {};
+}
+
+void memory_store::apply_one(const record& x) {
+  const auto bytes = encoded(x);
+  // Two checksums with different seeds make 64 bits.
+  auto low = crc32c(bytes, static_cast<std::uint32_t>(now_.digest));
+  auto high = crc32c(bytes, static_cast<std::uint32_t>(now_.digest >> 32) ^ 0x5bd1e995U);
+  now_.digest = std::uint64_t{high} << 32 | low;
+
+  auto& epochs = now_.applied.epochs;
+  if (epochs.empty() || epochs.back().at < x.at.at)
+    epochs.push_back({x.at.at, x.at.seq});
+  if (const auto* config = std::get_if<shard_config>(&x.payload))
+    now_.applied.config = *config;
+  now_.applied.slots.apply(x);
+  if (const auto* dropped = dropped_by(x))
+    std::erase_if(now_.rows, [&](const auto& each) {
+      return dropped->contains(each.first.first.slot);
+    });
+  for_each_effect(x, [this](slot in, const effect& e) { change({in, e.space}, e); });
+}
+
+void memory_store::change(slot_space in, const effect& x) {
+  if (x.value && x.value->expire_at_ms != 0)
+    now_.expiries.insert({x.value->expire_at_ms, {in, x.key}});
+  auto key = key_of_row{in, x.key};
+  if (x.value)
+    now_.rows.insert_or_assign(std::move(key), *x.value);
+  else if (ends_family(x))
+    now_.rows.erase(
+      now_.rows.lower_bound(key),
+      now_.rows.lower_bound(key_of_row{in, family_after(x.key)}));
+  else
+    now_.rows.erase(key);
+}
+
+std::uint64_t memory_store::next_expiry_ms() const {
+  return now_.expiries.empty() ? no_expiry : now_.expiries.begin()->first;
+}
+
+expected<expired_rows>
+memory_store::find_expired(std::uint64_t wall_ms, std::size_t count_max) {
+  auto result = expired_rows{now_.applied.at.seq, {}};
+  auto i = now_.expiries.begin();
+  for (; count_max > 0 && i != now_.expiries.end() && i->first <= wall_ms; --count_max) {
+    const auto& [time, place] = *i;
+    auto found = now_.rows.find(key_of_row{place.in, place.key});
+    if (found != now_.rows.end() && found->second.expire_at_ms == time) {
+      result.add(place, found->second);
+      ++i;
+    } else {
+      i = now_.expiries.erase(i);
+    }
+  }
+  return result;
+}
+
+expected<position> memory_store::flush() {
+  flushed_ = now_;
+  return flushed_.applied.at;
+}
+
+expected<store_copy> memory_store::copy_to(const std::string& name) {
+  if (copier_)
+    return copier_(*this, name);
+  return fail(ec::wrong_state, "a store in memory has no files to copy");
+}
+
+std::shared_ptr<memory_store> memory_store::clone() const {
+  auto result = std::make_shared<memory_store>();
+  result->now_ = result->flushed_ = now_;
+  return result;
+}
+
+} // namespace troupe::storage

@@ -1,0 +1,73 @@
+/// A store in memory, for tests and simulations. Not thread-safe.
+#pragma once
+
+#include "storage/model/store.hpp"
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <utility>
+
+namespace troupe::storage {
+
+class memory_store final : public store {
+public:
+  [[nodiscard]] std::optional<row>
+  get(slot_space in, std::string_view key) const override;
+  void
+  scan(slot_space in, std::string_view from, const row_visitor& visit) const override;
+  [[nodiscard]] std::unique_ptr<row_view> snapshot() const override;
+  [[nodiscard]] expected<applied_state> load() override;
+  [[nodiscard]] error apply(const apply_batch& batch) override;
+  [[nodiscard]] std::uint64_t next_expiry_ms() const override;
+  [[nodiscard]] expected<expired_rows>
+  find_expired(std::uint64_t wall_ms, std::size_t count_max) override;
+  [[nodiscard]] expected<position> flush() override;
+
+  [[nodiscard]] expected<store_copy> copy_to(const std::string& name) override;
+  [[nodiscard]] std::function<std::uint64_t()> digest_of_now() const override {
+    return [result = digest()] { return result; };
+  }
+
+  /// Says how `copy_to` works, because the store has no files. Without it, `copy_to` fails.
+  using copier
+    = std::function<expected<store_copy>(const memory_store&, const std::string& name)>;
+  void copy_with(copier x) { copier_ = std::move(x); }
+
+  /// Returns a store with the same content, which is durable.
+  [[nodiscard]] std::shared_ptr<memory_store> clone() const;
+
+  /// Returns to the last flush, as a store on disk does in a crash.
+  void crash() { now_ = flushed_; }
+
+  /// Loses everything, as a store does whose disk is replaced.
+  void wipe() { now_ = flushed_ = {}; }
+
+  /// A hash of all applied records. Replicas that have applied the same records must have
+  /// the same digest.
+  [[nodiscard]] std::uint64_t digest() const { return now_.digest; }
+
+private:
+  using key_of_row = std::pair<slot_space, std::string>;
+  struct contents {
+    std::map<key_of_row, row, std::less<>> rows;
+    std::set<std::pair<std::uint64_t, row_place>> expiries; // By time.
+    std::map<client_id, client_row> clients;
+    std::map<node_id, node_row> nodes;
+    reply_limits replies;
+    applied_state applied; // Without `dedup`, which `load` restores.
+    std::uint64_t digest = 0;
+  };
+
+  void apply_one(const record& x);
+  void change(slot_space in, const effect& x);
+
+  contents now_;
+  contents flushed_;
+  copier copier_;
+};
+
+} // namespace troupe::storage

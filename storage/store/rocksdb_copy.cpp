@@ -1,0 +1,110 @@
+#include "storage/store/rocksdb_copy.hpp"
+
+#include "storage/model/store_rows.hpp"
+#include "storage/store/rocksdb_error.hpp"
+#include "storage/store/rocksdb_store.hpp"
+#include "storage/store/store_wire.hpp"
+
+#include <memory>
+#include <utility>
+
+#include <rocksdb/db.h>
+#include <rocksdb/options.h>
+#include <rocksdb/utilities/checkpoint.h>
+
+namespace troupe::storage {
+
+namespace {
+
+expected<std::unique_ptr<rocksdb::DB>> open_copy(const std::string& path) {
+  auto options = rocksdb::Options{};
+  options.max_open_files = 256;
+  rocksdb::DB* opened = nullptr;
+  if (auto trouble = to_error(rocksdb::DB::OpenForReadOnly(options, path, &opened), path))
+    return trouble;
+  return std::unique_ptr<rocksdb::DB>{opened};
+}
+
+expected<position> position_of(rocksdb::DB& copy, const std::string& path) {
+  auto bytes = std::string{};
+  const auto status = copy.Get({}, own_key(own_row::applied), &bytes);
+  if (status.IsNotFound())
+    return position{}; // Nothing was applied.
+  if (auto trouble = to_error(status, path))
+    return trouble;
+  const auto found = decode_applied(bytes);
+  return found ? expected<position>{found->at} : found.error();
+}
+
+expected<slot_book> slots_in(rocksdb::DB& copy, const std::string& path) {
+  auto bytes = std::string{};
+  const auto status = copy.Get({}, own_key(own_row::slots), &bytes);
+  if (auto trouble = status.IsNotFound() ? error{} : to_error(status, path))
+    return trouble;
+  return decode_slots(bytes);
+}
+
+} // namespace
+
+expected<store_copy> rocksdb_store::copy_to(const std::string& name) {
+  const auto path = directory_ + "/" + name;
+  auto result = store_copy{};
+  if (auto trouble = to_error(rows_->GetDbIdentity(result.database), directory_))
+    return trouble;
+  rocksdb::Checkpoint* made = nullptr;
+  if (auto trouble = to_error(rocksdb::Checkpoint::Create(rows_.get(), &made), path))
+    return trouble;
+  const auto checkpoint = std::unique_ptr<rocksdb::Checkpoint>{made};
+  // 0: flushes all rows first. Otherwise the copy would lack them, because RocksDB's own
+  // log is off.
+  if (auto trouble = to_error(checkpoint->CreateCheckpoint(path, 0), path))
+    return trouble;
+  // Records are applied during the checkpoint, so read the position from the copy.
+  const auto copy = open_copy(path);
+  if (!copy)
+    return copy.error();
+  const auto at = position_of(**copy, path);
+  if (!at)
+    return at.error();
+  result.at = *at;
+  return result;
+}
+
+expected<position> check_copy(const std::string& path) {
+  const auto copy = open_copy(path);
+  if (!copy)
+    return copy.error();
+  if (auto trouble = to_error((*copy)->VerifyChecksum(), path))
+    return trouble;
+  return position_of(**copy, path);
+}
+
+expected<slot_book> slots_of_copy(const std::string& path) {
+  const auto copy = open_copy(path);
+  return copy ? slots_in(**copy, path) : copy.error();
+}
+
+error read_copy(const std::string& path, const copied_row_visitor& visit) {
+  const auto copy = open_copy(path);
+  if (!copy)
+    return copy.error();
+  const auto slots = slots_in(**copy, path);
+  if (!slots)
+    return slots.error();
+  const auto end = own_key(own_row::epochs);
+  const auto i = std::unique_ptr<rocksdb::Iterator>{(*copy)->NewIterator({})};
+  for (i->SeekToFirst(); i->Valid() && i->key().ToString() < end; i->Next()) {
+    auto value = row{};
+    const auto key = std::string_view{i->key().data(), i->key().size()};
+    const auto in = place_of(key);
+    if (!in || !read_row({i->value().data(), i->value().size()}, value))
+      return fail(ec::corrupt, path + ": a row is malformed");
+    if (!slots->serves(in->slot))
+      continue;
+    if (auto why = visit(*in, key_in_slot(key), std::move(value)))
+      return why;
+  }
+  return to_error(i->status(), path);
+}
+
+} // namespace troupe::storage

@@ -1,0 +1,98 @@
+#include "storage/store/rocksdb_engine.hpp"
+
+#include "actors/os/posix_disk.hpp"
+#include "storage/store/directory.hpp"
+#include "storage/store/rocksdb_changes.hpp"
+#include "storage/store/rocksdb_store.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include <rocksdb/cache.h>
+#include <rocksdb/env.h>
+#include <rocksdb/filter_policy.h>
+#include <rocksdb/options.h>
+#include <rocksdb/table.h>
+#include <rocksdb/write_buffer_manager.h>
+
+namespace troupe::storage {
+
+namespace {
+
+void share_memory(rocksdb::Options& out, const store_config& config) {
+  auto table = rocksdb::BlockBasedTableOptions{};
+  table.block_cache = rocksdb::NewLRUCache(config.block_cache_bytes);
+  // Otherwise they take memory outside of the cache: about 2 % of all data.
+  table.cache_index_and_filter_blocks = true;
+  table.pin_l0_filter_and_index_blocks_in_cache = true;
+  table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(10));
+  table.format_version = 5;
+  out.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
+
+  out.write_buffer_manager
+    = std::make_shared<rocksdb::WriteBufferManager>(config.write_buffer_bytes);
+  out.write_buffer_size = std::clamp(
+    config.write_buffer_bytes / 2, std::size_t{1} << 20, std::size_t{64} << 20);
+  out.max_write_buffer_number = 4; // Applying continues during a flush or two.
+  // The memory that a store takes for its first row. A node may have a thousand stores.
+  out.arena_block_size = std::size_t{64} << 10;
+}
+
+void share_threads(rocksdb::Options& out, const store_config& config) {
+  out.max_background_jobs = static_cast<int>(config.background_thread_count);
+  // Statistics that nobody reads and that need threads.
+  out.stats_dump_period_sec = 0;
+  out.stats_persist_period_sec = 0;
+}
+
+/// Switches off everything that RocksDB would write or repeat on its own account.
+void leave_durability_to_us(rocksdb::Options& out) {
+  out.avoid_flush_during_shutdown = true; // The shard's log has it.
+  out.max_bgerror_resume_count = 0;
+}
+
+void bound_files(rocksdb::Options& out) {
+  out.max_open_files = 256;
+  out.max_manifest_file_size = std::size_t{16} << 20;
+  out.info_log_level = rocksdb::WARN_LEVEL;
+  out.max_log_file_size = std::size_t{1} << 20;
+  out.keep_log_file_num = 2;
+  out.compression = rocksdb::kLZ4Compression;
+  out.bottommost_compression = rocksdb::kZSTD;
+  out.level_compaction_dynamic_level_bytes = true;
+}
+
+} // namespace
+
+rocksdb_engine::rocksdb_engine(const store_config& config, rocksdb::Env* env)
+    : options_{std::make_unique<rocksdb::Options>()} {
+  if (env != nullptr)
+    options_->env = env;
+  share_memory(*options_, config);
+  rocksdb_changes::speed_up(*options_);
+  share_threads(*options_, config);
+  leave_durability_to_us(*options_);
+  bound_files(*options_);
+}
+
+rocksdb_engine::~rocksdb_engine() = default;
+
+expected<std::shared_ptr<store>>
+rocksdb_engine::open_store(const std::string& directory, store_number number) const {
+  auto files = posix_disk{directory};
+  auto result = std::shared_ptr<store>{};
+  auto open = [&](const std::string& name, bool is_new) -> error {
+    auto options = *options_;
+    options.create_if_missing = is_new;
+    auto opened = rocksdb_store::open(std::move(options), directory, name);
+    if (!opened)
+      return std::move(opened.error());
+    result = std::move(*opened);
+    return {};
+  };
+  if (auto trouble = open_current_store(files, {}, number, open))
+    return trouble;
+  return result;
+}
+
+} // namespace troupe::storage

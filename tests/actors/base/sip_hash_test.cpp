@@ -1,0 +1,18 @@
+#include "actors/base/sip_hash.hpp"
+
+#include <string>
+
+#include <doctest/doctest.h>
+
+using namespace troupe::router;
+
+TEST_CASE("sip_hash: gives the values of the paper's reference program") {
+  const auto key = sip_key{0x0706050403020100, 0x0f0e0d0c0b0a0908};
+  auto text = std::string{};
+  CHECK(sip_hash(key, text) == 0x726fdb47dd0e0e31);
+  for (auto i = char{0}; i < 15; ++i)
+    text += i;
+  CHECK(sip_hash(key, text.substr(0, 1)) == 0x74f839c593dc67fd);
+  CHECK(sip_hash(key, text.substr(0, 8)) == 0x93f5f5799a932462);
+  CHECK(sip_hash(key, text) == 0xa129ca6149be45e5); // Appendix A.
+}

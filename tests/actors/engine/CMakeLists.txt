@@ -1,0 +1,22 @@
+troupe_test(RING unit
+  SOURCES
+    supervisor_config_test.cpp
+    supervisor_model_test.cpp
+    supervisor_test.cpp
+  DEPS troupe::actors_engine)
+
+troupe_test(RING actor
+  SOURCES
+    ask_each_test.cpp
+    behavior_test.cpp
+    inprocess_transport_test.cpp
+    node_clock_test.cpp
+    supervisor_actor_test.cpp
+    wake_timer_test.cpp
+  DEPS troupe::actors_sim)
+
+troupe_test(RING integration
+  SOURCES
+    asio_loop_test.cpp
+    boottime_clock_test.cpp
+  DEPS troupe::actors_engine)

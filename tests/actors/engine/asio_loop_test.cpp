@@ -1,0 +1,319 @@
+#include "actors/engine/asio_loop.hpp"
+#include "actors/engine/asio_watchdog.hpp"
+#include "actors/engine/engine_config.hpp"
+#include "actors/engine/home.hpp"
+#include "actors/engine/system_config.hpp"
+
+#include <atomic>
+#include <chrono>
+#include <future>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include <boost/asio/post.hpp>
+#include <boost/asio/steady_timer.hpp>
+#include <caf/actor_system.hpp>
+#include <caf/event_based_actor.hpp>
+#include <caf/scoped_actor.hpp>
+#include <caf/send.hpp>
+#include <caf/stateful_actor.hpp>
+#include <doctest/doctest.h>
+
+namespace troupe::actors {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr auto patience = 30s;
+
+/// Two loops with an actor system.
+struct loops_fixture {
+  event_loops loops{2};
+  system_config config{loops};
+  caf::actor_system system{config};
+
+  [[nodiscard]] event_loop& first() const { return *loops.all()[0]; }
+  [[nodiscard]] event_loop& second() const { return *loops.all()[1]; }
+};
+
+/// Answers any number with the loop that runs the actor.
+caf::behavior tell_home(caf::event_based_actor*) {
+  return {[](int) { return reinterpret_cast<std::uintptr_t>(event_loop::current()); }};
+}
+
+const event_loop* home_of(caf::actor_system& system, const caf::actor& who) {
+  auto result = std::uintptr_t{0};
+  caf::scoped_actor {
+    system
+    } -> request(who, patience, 1)
+      .receive(
+        [&](std::uintptr_t x) { result = x; },
+        [](const caf::error&) { FAIL("the actor did not answer"); });
+  return reinterpret_cast<const event_loop*>(result);
+}
+
+/// Sends itself messages for as long as it lives.
+caf::behavior never_rest(caf::event_based_actor* self) {
+  self->send(self, 1);
+  return {[self](int x) { self->send(self, x); }};
+}
+
+/// An actor of the node that passes each message to `other`.
+caf::behavior pass_on(caf::event_based_actor* self, const caf::actor& other) {
+  return {[self, other](int x) { self->delegate(other, x); }};
+}
+
+struct worker_state {
+  static inline constexpr const char* name = "worker";
+};
+
+} // namespace
+
+TEST_CASE_FIXTURE(loops_fixture, "event_loop: actors live on the node's loop") {
+  const auto subject = system.spawn(tell_home);
+  CHECK(home_of(system, subject) == &first());
+  CHECK(home_of(system, subject) == &first());
+}
+
+TEST_CASE_FIXTURE(loops_fixture, "event_loop: an actor stays where it was spawned") {
+  const auto subject = spawn_at(&second(), system, tell_home);
+  for (auto i = 0; i < 10; ++i)
+    CHECK(home_of(system, subject) == &second());
+}
+
+TEST_CASE_FIXTURE(loops_fixture, "event_loop: a child gets the home of its parent") {
+  auto child = std::promise<caf::actor>{};
+  spawn_at(&second(), system, [&child](caf::event_based_actor* self) {
+    child.set_value(self->spawn(tell_home));
+  });
+  CHECK(home_of(system, child.get_future().get()) == &second());
+}
+
+TEST_CASE_FIXTURE(loops_fixture, "event_loop: a child of a detached actor has a home") {
+  auto child = std::promise<caf::actor>{};
+  system.spawn<caf::detached>([&child](caf::event_based_actor* self) {
+    child.set_value(self->spawn<caf::lazy_init>(tell_home));
+  });
+  CHECK(home_of(system, child.get_future().get()) == &first());
+}
+
+TEST_CASE_FIXTURE(loops_fixture, "event_loops: actors of the app avoid the node's loop") {
+  for (auto i = 0; i < 3; ++i)
+    CHECK(home_for_app(&loops) == &second());
+  CHECK(home_for_app(nullptr) == nullptr);
+}
+
+TEST_CASE("event_loops: data and the app have different loops") {
+  auto loops = event_loops{4, 2};
+  const auto& all = loops.all();
+  for (std::size_t i = 0; i < 4; ++i) {
+    CHECK(home_for_data(&loops, i) == all[i % 2].get());
+    CHECK(home_for_app(&loops) == all[2 + i % 2].get());
+  }
+  CHECK(home_for_data(nullptr, 1) == nullptr);
+}
+
+TEST_CASE(
+  "event_loops: a data loop goes on while an actor of the app that it woke computes") {
+  auto loops = event_loops{3, 2};
+  auto config = system_config{loops};
+  auto system = caf::actor_system{config};
+  const auto replica = spawn_at(home_for_data(&loops, 1), system, tell_home);
+  auto begun = std::promise<void>{};
+  auto may_end = std::promise<void>{};
+  const auto begin = begun.get_future();
+  const auto end = may_end.get_future();
+  loops.of_data(1).post([&] {
+    loops.next_of_app().post([&] {
+      begun.set_value();
+      end.wait();
+    });
+  });
+  begin.wait();
+  CHECK(home_of(system, replica) == &loops.of_data(1));
+  may_end.set_value();
+  loops.next_of_app().run_and_settle([] {});
+}
+
+TEST_CASE("engine_config: half of the chosen loops are for data, and the app keeps one") {
+  const auto data_loops = [](std::uint32_t all, std::uint32_t data, std::size_t cores) {
+    return engine_config{.loop_count = all, .data_loop_count = data}.data_loops_for(
+      cores);
+  };
+  CHECK(data_loops(0, 0, 1) == 1);
+  CHECK(data_loops(0, 0, 2) == 1);
+  CHECK(data_loops(0, 0, 64) == 1);
+  CHECK(data_loops(64, 0, 64) == 4);
+  CHECK(data_loops(1, 0, 2) == 1);
+  CHECK(data_loops(4, 0, 2) == 2);
+  CHECK(data_loops(0, 8, 64) == 8);
+  CHECK(data_loops(4, 8, 2) == 3);
+  CHECK(data_loops(1, 8, 2) == 1);
+}
+
+TEST_CASE_FIXTURE(
+  loops_fixture, "event_loop: the node's thread runs short turns of the app") {
+  auto thread_of_node = std::atomic<std::thread::id>{};
+  const auto on_app = spawn_at(&second(), system, [&] {
+    return caf::behavior{[&](int) {
+      CHECK(event_loop::current() == &second());
+      return std::this_thread::get_id() == thread_of_node ? 1 : 0;
+    }};
+  });
+  const auto on_node = system.spawn([&](caf::event_based_actor* self) {
+    return caf::behavior{[&, self](int x) {
+      thread_of_node = std::this_thread::get_id();
+      return self->delegate(on_app, x);
+    }};
+  });
+  auto self = caf::scoped_actor{system};
+  auto count = 0;
+  for (const auto end = std::chrono::steady_clock::now() + patience;
+       count < 100 && std::chrono::steady_clock::now() < end;)
+    self->request(on_node, patience, 1)
+      .receive(
+        [&](int same) { count += same; }, [](const caf::error&) { FAIL("no answer"); });
+  CHECK(count == 100);
+}
+
+// The node's thread runs the first turn of the app, and is held there.
+TEST_CASE_FIXTURE(
+  loops_fixture, "event_loop: an app that blocks does not hold the node") {
+  for (auto i = 0; i < 20; ++i) {
+    auto is_held = std::promise<void>{};
+    auto release = std::promise<void>{};
+    const auto on_app = spawn_at(&second(), system, [&] {
+      return caf::behavior{[&](int) {
+        is_held.set_value();
+        return release.get_future().wait_for(patience) == std::future_status::ready;
+      }};
+    });
+    const auto on_node = system.spawn(pass_on, on_app);
+    auto self = caf::scoped_actor{system};
+    auto answer = self->request(on_node, 2 * patience, 1);
+    is_held.get_future().wait();
+    first().post([&] { release.set_value(); });
+    std::move(answer).receive(
+      [](bool was_released) { CHECK(was_released); },
+      [](const caf::error&) { FAIL("no answer"); });
+  }
+}
+
+TEST_CASE_FIXTURE(loops_fixture, "event_loop: busy actors leave time for sockets") {
+  const auto busy = std::vector{system.spawn(never_rest), system.spawn(never_rest)};
+  auto rounds = std::atomic<int>{0};
+  auto done = std::promise<void>{};
+  std::function<void()> again = [&] {
+    if (++rounds == 100)
+      done.set_value();
+    else
+      boost::asio::post(first().sockets(), again);
+  };
+  boost::asio::post(first().sockets(), again);
+  CHECK(done.get_future().wait_for(patience) == std::future_status::ready);
+  auto posted = std::promise<void>{};
+  first().post([&] { first().at_turn_end([&] { posted.set_value(); }); });
+  CHECK(posted.get_future().wait_for(patience) == std::future_status::ready);
+  for (const auto& x : busy)
+    caf::anon_send_exit(x, caf::exit_reason::user_shutdown);
+}
+
+TEST_CASE("event_loop: the end of a turn comes after everything else") {
+  const auto loops = event_loops{};
+  auto& loop = loops.of_node();
+  auto order = std::string{};
+  loop.run_and_settle([&] {
+    loop.at_turn_end([&] { order += 'c'; });
+    loop.post([&] {
+      order += 'a';
+      loop.post([&] { order += 'b'; });
+    });
+  });
+  CHECK(order == "abc");
+}
+
+TEST_CASE("event_loop: it has settled when cancelled handlers have run") {
+  const auto loops = event_loops{};
+  auto& loop = loops.of_node();
+  auto timer = boost::asio::steady_timer{loop.sockets(), 1h};
+  auto order = std::string{};
+  loop.run_and_settle([&] {
+    timer.async_wait([&](boost::system::error_code why) {
+      order += why ? "cancelled " : "expired ";
+      loop.at_turn_end([&] {
+        order += "told ";
+        loop.at_turn_end([&] { order += "twice"; });
+      });
+    });
+  });
+  loop.run_and_settle([&] { timer.cancel(); });
+  CHECK(order == "cancelled told twice");
+}
+
+TEST_CASE("event_loop: no wake-up is lost") {
+  const auto loops = event_loops{};
+  auto& loop = loops.of_node();
+  for (auto i = 0; i < 20'000; ++i) {
+    auto done = std::promise<void>{};
+    loop.post([&] { done.set_value(); });
+    REQUIRE(done.get_future().wait_for(patience) == std::future_status::ready);
+  }
+}
+
+// A loop that already waits for a later timer must notice the earlier one.
+TEST_CASE_FIXTURE(loops_fixture, "event_loop: timers of all threads fire in time") {
+  auto self = caf::scoped_actor{system};
+  const auto begin = std::chrono::steady_clock::now();
+  self->delayed_send(self, 1h, 2);
+  self->delayed_send(self, 20ms, 1);
+  self->receive([](int x) { CHECK(x == 1); });
+  const auto took = std::chrono::steady_clock::now() - begin;
+  CHECK(took >= 20ms);
+  CHECK(took < patience);
+  spawn_at(&second(), system, [&](caf::event_based_actor* child) {
+    child->delayed_send(child, 1ms, 3);
+    return caf::behavior{[&, child](int x) {
+      caf::anon_send(caf::actor_cast<caf::actor>(self), x);
+      child->quit();
+    }};
+  });
+  self->receive([](int x) { CHECK(x == 3); });
+}
+
+TEST_CASE("event_loop: an actor system can end with timers and messages under way") {
+  auto loops = event_loops{2};
+  for (auto i = 0; i < 50; ++i) {
+    auto config = system_config{loops};
+    auto system = caf::actor_system{config};
+    const auto subject = system.spawn(never_rest);
+    const auto other = spawn_at(loops.all()[1].get(), system, never_rest);
+    caf::scoped_actor { system } -> delayed_send(subject, 1h, 1);
+    caf::anon_send_exit(subject, caf::exit_reason::user_shutdown);
+    caf::anon_send_exit(other, caf::exit_reason::user_shutdown);
+  }
+}
+
+TEST_CASE_FIXTURE(loops_fixture, "turn_watchdog: an actor that holds its loop is named") {
+  auto named = std::promise<std::string>{};
+  auto count = std::atomic<int>{0};
+  auto release = std::promise<void>{};
+  {
+    const auto watchdog = turn_watchdog{loops, 40ms, [&](const char* actor) {
+                                          if (++count == 1)
+                                            named.set_value(actor);
+                                        }};
+    spawn_at(&second(), system, [&](caf::stateful_actor<worker_state>*) {
+      release.get_future().wait();
+    });
+    auto name = named.get_future();
+    REQUIRE(name.wait_for(patience) == std::future_status::ready);
+    CHECK(name.get() == "worker");
+    std::this_thread::sleep_for(200ms);
+    release.set_value();
+  }
+  CHECK(count == 1);
+}
+
+} // namespace troupe::actors

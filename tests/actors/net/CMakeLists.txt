@@ -1,0 +1,6 @@
+troupe_test(RING integration
+  SOURCES
+    asio_name_lookup_test.cpp
+    port_server_io_test.cpp
+    socket_poller_test.cpp
+  DEPS troupe::actors_net)

@@ -1,0 +1,5 @@
+troupe_test(RING unit
+  SOURCES
+    parts_test.cpp
+    readable_test.cpp
+  DEPS troupe::actors_parts)

@@ -1,0 +1,3 @@
+troupe_test(RING unit
+  SOURCES byte_queue_test.cpp
+  DEPS troupe::actors_remote)

@@ -1,0 +1,3 @@
+troupe_test(RING unit
+  SOURCES entry_test.cpp
+  DEPS troupe::entry)

@@ -1,0 +1,12 @@
+troupe_test(RING unit
+  SOURCES
+    checkers_test.cpp
+    counters_test.cpp
+    history_file_test.cpp
+    linearizability_test.cpp
+    lists_test.cpp
+    lost_records_test.cpp
+    masterships_test.cpp
+    register_sessions_test.cpp
+    registers_test.cpp
+  DEPS troupe::apps_lab_check)

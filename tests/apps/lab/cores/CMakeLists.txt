@@ -1,0 +1,3 @@
+troupe_test(RING unit
+  SOURCES key_histories_test.cpp
+  DEPS troupe::apps_lab_cores)

@@ -1,0 +1,249 @@
+#include "apps/node/admin.pb.h"
+#include "apps/shell/interpreter.hpp"
+#include "registry/admin.pb.h"
+#include "router/calls/admin.pb.h"
+#include "tests/apps/shell/fake_client.hpp"
+
+#include <chrono>
+#include <memory>
+#include <sstream>
+#include <string>
+#include <vector>
+
+#include <doctest/doctest.h>
+
+namespace troupe::apps::shell {
+namespace {
+
+using namespace std::chrono_literals;
+
+/// Two nodes; the shell was told to connect to n1.
+struct shell_interpreter_fixture {
+  shell_interpreter_fixture() {
+    for (const auto& [address, name, id] :
+         {std::tuple{"a:1", "n1", 1U}, {"b:1", "n2", 2U}}) {
+      auto& node = nodes->add(address, name, id);
+      auto tree = v1::TreeQuery::Reply{};
+      tree.mutable_root()->set_name(name);
+      tree.mutable_root()->set_state("running");
+      node.answer<v1::TreeQuery>(tree);
+      node.answer_by<v1::LeaveCommand>([this, name = std::string{name}](const auto& x) {
+        left.push_back(x.node().empty() ? name : x.node());
+        auto reply = v1::LeaveCommand::Reply{};
+        reply.set_node(left.back());
+        return reply;
+      });
+      node.answer_by<router::v1::CallCommand>([this](const auto& x) {
+        called.push_back(x);
+        return call_reply;
+      });
+    }
+  }
+
+  interpreter make(bool as_json = false) {
+    auto ask = [this](const std::string& question) {
+      questions.push_back(question);
+      return says_yes;
+    };
+    return {where, {as_json, false}, ask, out, errors};
+  }
+
+  std::shared_ptr<fake_cluster> nodes = std::make_shared<fake_cluster>();
+  fake_client client{nodes};
+  std::ostringstream out;
+  std::ostringstream errors;
+  place where{client, "a:1", 5s, errors};
+  std::vector<std::string> questions;
+  bool says_yes = true;
+  std::vector<std::string> left;               ///< The nodes that were told to leave.
+  std::vector<router::v1::CallCommand> called; ///< Also in vain.
+  expected<router::v1::CallCommand::Reply> call_reply{router::v1::CallCommand::Reply{}};
+};
+
+} // namespace
+
+TEST_CASE_FIXTURE(
+  shell_interpreter_fixture, "interpreter: prints the answer to a question") {
+  CHECK(make().run("tree") == exit_status::ok);
+  CHECK(out.str() == "ACTOR  STATE    RESTARTS\nn1     running         0\n");
+  CHECK(errors.str().empty());
+}
+
+TEST_CASE_FIXTURE(
+  shell_interpreter_fixture, "interpreter: JSON is one value in one line") {
+  nodes->nodes["a:1"].answer<registry::v1::ServicesQuery>({});
+  auto shell = make(true);
+  CHECK(shell.run("tree") == exit_status::ok);
+  CHECK(shell.run("services") == exit_status::ok);
+  CHECK(
+    out.str()
+    == "{\"name\":\"n1\",\"state\":\"running\",\"restarts\":0,\"children\":[]}\n[]\n");
+}
+
+TEST_CASE_FIXTURE(
+  shell_interpreter_fixture, "interpreter: a node can have commands that are new here") {
+  auto commands = parts::v1::CommandsQuery::Reply{};
+  commands.add_commands()->set_name("brew");
+  nodes->nodes["a:1"].answer<parts::v1::CommandsQuery>(commands);
+  auto brewed = parts::v1::RunCommand::Reply{};
+  brewed.set_json(R"("tea")");
+  nodes->nodes["a:1"].answer<parts::v1::RunCommand>(brewed);
+  CHECK(make(true).run("brew") == exit_status::ok);
+  CHECK(out.str() == "\"tea\"\n");
+  CHECK(make().run("tree") == exit_status::misuse); // This node does not have it.
+}
+
+TEST_CASE_FIXTURE(shell_interpreter_fixture, "interpreter: misuse is named") {
+  CHECK(make().run("tre") == exit_status::misuse);
+  CHECK(
+    errors.str()
+    == "error: invalid_argument: unknown command 'tre'; did you mean tree?\n");
+  errors.str("");
+  CHECK(make().run("stats --minutes 61") == exit_status::misuse); // The node says so.
+  CHECK(
+    errors.str()
+    == "error: invalid_argument: '61' is not a number of minutes from 1 to 60\n");
+  CHECK(out.str().empty());
+}
+
+TEST_CASE_FIXTURE(shell_interpreter_fixture, "interpreter: help and quit need no node") {
+  nodes->kill("a:1");
+  nodes->kill("b:1");
+  auto shell = make();
+  CHECK(shell.run("help") == exit_status::ok);
+  CHECK(
+    out.str().find("members [NAME]                         list the members")
+    != std::string::npos);
+  CHECK_FALSE(shell.finished());
+  CHECK(shell.run("exit") == exit_status::ok); // The same as quit.
+  CHECK(shell.finished());
+}
+
+TEST_CASE_FIXTURE(
+  shell_interpreter_fixture, "interpreter: help on a command shows usage and details") {
+  CHECK(make().run("help status") == exit_status::ok);
+  CHECK(
+    out.str()
+    == "status\n"
+       "  show the node that the shell is connected to.\n"
+       "  PHASE is founding, joining, ready or leaving.\n"
+       "  Further lines say what does not work in the cluster, what moves, and what waits.\n");
+}
+
+TEST_CASE_FIXTURE(
+  shell_interpreter_fixture, "interpreter: no reachable node has a status of its own") {
+  nodes->kill("a:1");
+  CHECK(make().run("tree") == exit_status::unconnected);
+  CHECK(errors.str() == "error: unreachable: nobody listens at a:1\n");
+}
+
+TEST_CASE_FIXTURE(
+  shell_interpreter_fixture, "interpreter: a refusal is the command's failure") {
+  nodes->nodes["a:1"].answer_by<v1::TreeQuery>([](const auto&) {
+    return expected<v1::TreeQuery::Reply>{fail(ec::wrong_state, "not joined\x1b[2J")};
+  });
+  CHECK(make().run("tree") == exit_status::failed);
+  CHECK(errors.str() == "error: wrong_state: not joined?[2J\n");
+}
+
+TEST_CASE_FIXTURE(
+  shell_interpreter_fixture, "interpreter: a question moves on when its node dies") {
+  auto shell = make();
+  CHECK(shell.run("tree") == exit_status::ok);
+  nodes->kill("a:1");
+  out.str("");
+  CHECK(shell.run("tree") == exit_status::ok);
+  CHECK(out.str() == "ACTOR  STATE    RESTARTS\nn2     running         0\n");
+  CHECK(errors.str() == "note: n1 is gone; connected to n2\n");
+}
+
+TEST_CASE_FIXTURE(
+  shell_interpreter_fixture, "interpreter: call asks the service as it was told to") {
+  call_reply->set_json("{\"left\": 3}");
+  call_reply->set_attempts(1);
+  auto shell = make();
+  CHECK(shell.run("call shop.Stock Take {\"item\": \"a b\"}") == exit_status::ok);
+  CHECK(shell.run("call shop.Stock Show --idempotent") == exit_status::ok);
+  REQUIRE(called.size() == 2);
+  CHECK(called[0].service() == "shop.Stock");
+  CHECK(called[0].method() == "Take");
+  CHECK(called[0].json() == "{\"item\": \"a b\"}");
+  CHECK_FALSE(called[0].idempotent());
+  CHECK(called[1].json() == "{}");
+  CHECK(called[1].idempotent());
+  CHECK(questions.empty());
+  CHECK(out.str().find("\"left\": 3") != std::string::npos);
+}
+
+TEST_CASE_FIXTURE(
+  shell_interpreter_fixture, "interpreter: a call that failed is not repeated") {
+  call_reply = fail(ec::link_lost, "the provider has ended");
+  CHECK(make().run("call s m --idempotent") == exit_status::failed);
+  CHECK(called.size() == 1);
+  CHECK(errors.str() == "error: link_lost: the provider has ended\n");
+}
+
+TEST_CASE_FIXTURE(
+  shell_interpreter_fixture,
+  "interpreter: leave asks for confirmation, and is then done") {
+  CHECK(make().run("leave") == exit_status::ok);
+  CHECK(
+    questions
+    == std::vector<std::string>{"n1 will leave the cluster and end. Continue?"});
+  CHECK(left == std::vector<std::string>{"n1"});
+  CHECK(out.str() == "n1 has left the cluster\n");
+}
+
+TEST_CASE_FIXTURE(
+  shell_interpreter_fixture, "interpreter: another node can leave, and ours stays") {
+  auto shell = make();
+  CHECK(shell.run("leave n2") == exit_status::ok);
+  CHECK(
+    questions
+    == std::vector<std::string>{"n2 will leave the cluster and end. Continue?"});
+  CHECK(left == std::vector<std::string>{"n2"});
+  REQUIRE(where.node());
+  CHECK(where.node()->name == node_name{"n1"});
+}
+
+TEST_CASE_FIXTURE(
+  shell_interpreter_fixture, "interpreter: leave is not done when the answer is no") {
+  says_yes = false;
+  CHECK(make().run("leave") == exit_status::failed);
+  CHECK(left.empty());
+  CHECK(out.str().empty());
+  CHECK(errors.str() == "nothing was done\n");
+}
+
+TEST_CASE_FIXTURE(
+  shell_interpreter_fixture, "interpreter: leave with --yes needs no confirmation") {
+  says_yes = false;
+  CHECK(make(true).run("leave --yes") == exit_status::ok);
+  CHECK(out.str() == "{\"node\":\"n1\"}\n");
+  CHECK(questions.empty());
+}
+
+TEST_CASE_FIXTURE(
+  shell_interpreter_fixture, "interpreter: leave never ends a node that nobody meant") {
+  auto shell = make();
+  CHECK(shell.run("tree") == exit_status::ok);
+  nodes->kill("a:1");
+  CHECK(shell.run("leave --yes") == exit_status::failed);
+  CHECK(left.empty());
+  CHECK(
+    errors.str()
+    == "note: n1 is gone; connected to n2\n"
+       "error: wrong_state: leave was meant for n1, which is gone; repeat it to run it on "
+       "n2\n");
+  CHECK(shell.run("leave --yes") == exit_status::ok);
+  CHECK(left == std::vector<std::string>{"n2"});
+}
+
+TEST_CASE_FIXTURE(
+  shell_interpreter_fixture, "interpreter: output that cannot be written is a failure") {
+  out.setstate(std::ios::badbit);
+  CHECK(make().run("help") == exit_status::failed);
+  CHECK(errors.str() == "error: system: the answer could not be written to stdout\n");
+}
+
+} // namespace troupe::apps::shell

@@ -1,0 +1,7 @@
+troupe_test(RING unit
+  SOURCES
+    issuer_file_test.cpp
+    keys_test.cpp
+    tls_channel_test.cpp
+    token_test.cpp
+  DEPS troupe::cluster_keys)

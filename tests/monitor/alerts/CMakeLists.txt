@@ -1,0 +1,3 @@
+troupe_test(RING unit
+  SOURCES alerts_test.cpp
+  DEPS troupe::monitor_alerts)

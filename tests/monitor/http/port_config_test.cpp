@@ -1,0 +1,28 @@
+#include "monitor/http/port_config.hpp"
+
+#include <chrono>
+#include <string>
+
+#include <doctest/doctest.h>
+
+namespace troupe::monitor {
+namespace {
+
+using namespace std::chrono_literals;
+
+TEST_CASE("http_door_config: a value out of its range is named") {
+  CHECK_FALSE(http_door_config{}.validate());
+  CHECK(
+    render(http_door_config{.connections_max = 0}.validate()).find("http.connections_max")
+    != std::string::npos);
+  CHECK(
+    render(http_door_config{.client_deadline = 99ms}.validate())
+      .find("http.client_deadline")
+    != std::string::npos);
+  CHECK(
+    render(http_door_config{.header_max = mib(2)}.validate()).find("http.header_max")
+    != std::string::npos);
+}
+
+} // namespace
+} // namespace troupe::monitor

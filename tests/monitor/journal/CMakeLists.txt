@@ -1,0 +1,3 @@
+troupe_test(RING unit
+  SOURCES journal_test.cpp
+  DEPS troupe::monitor_journal)

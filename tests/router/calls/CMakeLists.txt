@@ -1,0 +1,21 @@
+troupe_test(RING unit
+  SOURCES
+    call_lines_test.cpp
+    call_table_failover_test.cpp
+    call_table_modes_test.cpp
+    call_table_test.cpp
+    call_wire_test.cpp
+    keyed_calls_test.cpp
+    request_fields_test.cpp
+    service_http_test.cpp
+    service_test.cpp
+  DEPS troupe::router_calls)
+
+troupe_test(RING actor
+  SOURCES
+    external_calls_actor_test.cpp
+    service_access_test.cpp
+    service_host_actor_test.cpp
+    service_limits_test.cpp
+    service_router_actor_test.cpp
+  DEPS troupe::actors_sim troupe::router_calls)

@@ -1,0 +1,186 @@
+/// One service host, with a registry that only listens, and a caller played by hand.
+#include "registry/registry_wire.hpp"
+#include "router/calls/service_host_actor.hpp"
+#include "tests/support/test_context.hpp"
+
+#include <chrono>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <caf/actor_cast.hpp>
+#include <caf/event_based_actor.hpp>
+#include <doctest/doctest.h>
+
+namespace troupe::router {
+namespace {
+
+using namespace std::chrono_literals;
+
+caf::behavior
+make_registry(caf::event_based_actor*, std::vector<registry::provider_entry>* entries) {
+  return {[entries](const registry::put_entry& x) {
+    entries->push_back(registry::decode_provider(x.value).value());
+    return caf::ok_atom_v;
+  }};
+}
+
+/// Knows no providers.
+caf::behavior make_router(caf::event_based_actor*) {
+  return {[](const watch_routes&) {}, [](const unwatch_routes&) {}};
+}
+
+/// Sends calls to the host, and notes what comes back.
+caf::behavior make_caller(
+  caf::event_based_actor* self, const service_host_actor& host,
+  std::vector<invocation_result>* results) {
+  return {
+    [self, host](const std::string& method, const std::string& content) {
+      auto what = invocation{};
+      what.id = {caller_id{uuid{0, 1}}, std::stoull(content)};
+      what.remaining = 1min;
+      what.method = method;
+      what.content = content;
+      what.keyed = method == "KeepAgain";
+      self->send(host, std::move(what));
+    },
+    [results](const invocation_result& x) { results->push_back(x); },
+  };
+}
+
+struct host_fixture {
+  host_fixture() {
+    auto keep = [this](const invocation& x, const responder& respond) {
+      kept.emplace_back(x.content, respond);
+    };
+    const auto cancel = [this](const call_id& x) { cancelled.push_back(x.number); };
+    calls.context = &context;
+    calls.router = caf::actor_cast<service_router_actor>(system.spawn(make_router));
+    environment.calls = &calls;
+    environment.registry
+      = caf::actor_cast<registry::registry_actor>(system.spawn(make_registry, &entries));
+    environment.node = node_id{uuid{0, 1}};
+    environment.incarnation = incarnation{1};
+    host = system.spawn(
+      make_service_host, &environment,
+      service_definition{
+        {"", "test.Kept", ""},
+        {{"Keep", false, keep, cancel}, {"KeepAgain", true, keep, cancel}}},
+      1U, random_source{1});
+    caller = system.spawn(make_caller, host, &results);
+    system.settle();
+  }
+
+  void call(int number, const std::string& method = "Keep") {
+    caf::anon_send(caller, method, std::to_string(number));
+    system.settle();
+  }
+
+  ~host_fixture() {
+    calls.router = nullptr;
+    environment.registry = nullptr;
+  }
+
+  void answer_first() {
+    kept.front().second(kept.front().first);
+    kept.erase(kept.begin());
+    system.settle();
+  }
+
+  troupe::test::deterministic_system system;
+  troupe::test::test_context context{system};
+  service_client_environment calls;
+  service_host_environment environment;
+  std::vector<registry::provider_entry> entries;
+  std::vector<std::uint64_t> cancelled;
+  std::vector<std::pair<std::string, responder>> kept;
+  std::vector<invocation_result> results;
+  service_host_actor host;
+  caf::actor caller;
+};
+
+} // namespace
+
+TEST_CASE_FIXTURE(
+  host_fixture,
+  "service_host: one that drains says so, and executes what still arrives") {
+  REQUIRE(entries.size() == 1);
+  CHECK_FALSE(entries[0].draining);
+  auto drained = system.self()->request(host, caf::infinite, atom::drain_v);
+  system.settle();
+  drained.receive([](caf::ok_atom) {}, [](const error& why) { FAIL(render(why)); });
+  REQUIRE(entries.size() == 2);
+  CHECK(entries[1].draining);
+  call(1);
+  REQUIRE(kept.size() == 1);
+  answer_first();
+  REQUIRE(results.size() == 1);
+  CHECK(results[0].outcome == outcome::answered);
+}
+
+TEST_CASE_FIXTURE(
+  host_fixture,
+  "service_host: it has finished when the last call has, and takes no more") {
+  call(1);
+  call(2);
+  auto finished
+    = system.self()->request(host, caf::infinite, atom::finish_v, duration{10s});
+  system.advance(1s);
+  call(3);
+  REQUIRE(results.size() == 1);
+  CHECK(results[0].id.number == 3);
+  CHECK(results[0].outcome == outcome::not_executed);
+  answer_first();
+  CHECK_FALSE(system.self()->has_next_message());
+  answer_first();
+  CHECK(results.size() == 3);
+  finished.receive([](caf::ok_atom) {}, [](const error& why) { FAIL(render(why)); });
+  system.advance(20s);
+  CHECK(results.size() == 3);
+}
+
+TEST_CASE_FIXTURE(
+  host_fixture, "service_host: who calls for too long is told that nobody will know") {
+  call(1);
+  auto finished
+    = system.self()->request(host, caf::infinite, atom::finish_v, duration{10s});
+  system.advance(10s);
+  finished.receive([](caf::ok_atom) {}, [](const error& why) { FAIL(render(why)); });
+  REQUIRE(results.size() == 1);
+  CHECK(results[0].outcome == outcome::abandoned);
+  CHECK(results[0].code == ec::link_lost);
+  answer_first(); // Too late.
+  CHECK(results.size() == 1);
+}
+
+TEST_CASE_FIXTURE(
+  host_fixture, "service_host: a repeat of a call with a key gets the same result") {
+  call(1, "KeepAgain");
+  call(1, "KeepAgain");
+  REQUIRE(kept.size() == 1);
+  CHECK(results.empty());
+  answer_first();
+  CHECK(results.size() == 2);
+  call(1, "KeepAgain");
+  CHECK(kept.empty());
+  REQUIRE(results.size() == 3);
+  CHECK(results[2].content == results[0].content);
+}
+
+TEST_CASE_FIXTURE(
+  host_fixture, "service_host: a method hears that its call is cancelled") {
+  call(1);
+  caf::anon_send(host, cancellation{{caller_id{uuid{0, 1}}, 1}});
+  caf::anon_send(host, cancellation{{caller_id{uuid{0, 1}}, 2}});
+  system.settle();
+  CHECK(cancelled == std::vector<std::uint64_t>{1});
+}
+
+TEST_CASE_FIXTURE(host_fixture, "service_host: an unknown method is an error") {
+  call(1, "Kep");
+  REQUIRE(results.size() == 1);
+  CHECK(results[0].outcome == outcome::failed);
+  CHECK(results[0].code == ec::not_found);
+}
+
+} // namespace troupe::router

@@ -1,0 +1,80 @@
+#include "router/data/lost_replay.hpp"
+#include "storage/model/families.hpp"
+#include "tests/storage/model/records.hpp"
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <doctest/doctest.h>
+
+namespace troupe::router {
+namespace {
+
+using storage::end_of_family;
+using storage::has_version;
+using storage::is_absent;
+using storage::precondition;
+using storage::row;
+using storage::row_place;
+using storage::write_record;
+using versions = std::vector<std::optional<std::uint64_t>>;
+
+constexpr auto last_common = std::uint64_t{10};
+constexpr auto lost_at = lsn{12};
+
+write_record set(const std::vector<std::string>& keys) {
+  auto result = write_record{};
+  result.in = slot{7};
+  for (const auto& key : keys)
+    result.effects.push_back({key, row{1, lost_at.value(), 0, "v"}});
+  return result;
+}
+
+} // namespace
+
+TEST_CASE("lost_replay: a row that nobody has changed is written again") {
+  const auto core = lost_replay{lsn{last_common}};
+  const auto write
+    = core.again(set({"a", "b"}), lost_at, versions{last_common, std::nullopt});
+  REQUIRE(write);
+  CHECK(write->effects == set({"a", "b"}).effects);
+  REQUIRE(write->when.size() == 2);
+  // In case that somebody changes it now.
+  CHECK(write->when[0].what == decltype(precondition::what){has_version{last_common}});
+  CHECK(write->when[1].what == decltype(precondition::what){is_absent{}});
+  CHECK(write->reply != write->refusal);
+}
+
+TEST_CASE("lost_replay: one changed row keeps the whole record back") {
+  const auto core = lost_replay{lsn{last_common}};
+  CHECK(!core.again(set({"a", "b"}), lost_at, versions{3, last_common + 1}));
+}
+
+TEST_CASE("lost_replay: versions count from the base of a slot that has moved") {
+  const auto core = lost_replay{lsn{last_common}};
+  auto record = set({"a"});
+  record.effects[0].value->version += 1'000;
+  CHECK(core.again(record, lost_at, versions{1'000 + last_common}));
+  CHECK(!core.again(record, lost_at, versions{1'001 + last_common}));
+}
+
+TEST_CASE("lost_replay: the next record may change a row that was written again") {
+  auto core = lost_replay{lsn{last_common}};
+  core.written(set({"a"}), 40);
+  CHECK(core.again(set({"a"}), lost_at, versions{40}));
+  CHECK(!core.again(set({"a"}), lost_at, versions{41}));
+  CHECK(!core.again(set({"b"}), lost_at, versions{40}));
+}
+
+TEST_CASE("lost_replay: the end of a family needs no condition of its own") {
+  const auto core = lost_replay{lsn{last_common}};
+  auto record = set({"h"});
+  record.effects.push_back(end_of_family("familyid"));
+  CHECK(lost_replay::rows_of(record) == std::vector<row_place>{{slot{7}, "h"}});
+  const auto write = core.again(record, lost_at, versions{3});
+  REQUIRE(write);
+  CHECK(write->effects.size() == 2);
+}
+
+} // namespace troupe::router

@@ -1,0 +1,7 @@
+troupe_test(RING unit
+  SOURCES
+    activation_test.cpp
+    entity_model_test.cpp
+    entity_values_test.cpp
+    outbox_queue_test.cpp
+  DEPS troupe::router_entities)

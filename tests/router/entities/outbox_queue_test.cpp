@@ -1,0 +1,247 @@
+#include "router/entities/outbox_queue.hpp"
+
+#include <chrono>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <doctest/doctest.h>
+
+using namespace troupe;
+using namespace troupe::router;
+using namespace std::chrono_literals;
+
+namespace {
+
+struct outbox_fixture {
+  explicit outbox_fixture(outbox_config x = {}) : config{x} {
+    out = queue.tick(now);
+    REQUIRE(out.read); // What earlier masters have left.
+    out = queue.page_read({}, std::nullopt, now);
+  }
+
+  static outbox_queue::place place(const std::string& key) { return {slot{7}, key}; }
+
+  static outbox_queue::stored_message mail(const std::string& key) {
+    return {
+      place(key), encode({.service = "shop.Mail", .method = "Send", .content = key})};
+  }
+  static outbox_queue::stored_message event(const std::string& key) {
+    return {place(key), encode({.content = key, .event = "shop.Sold"}), 3};
+  }
+
+  void add(outbox_queue::stored_message x) { out = queue.added({std::move(x)}, now); }
+  void acknowledge(const std::string& key) { out = queue.acknowledged(place(key), now); }
+  void refuse(const std::string& key, ec why = ec::busy) {
+    out = queue.failed(place(key), fail(why, "no"), now);
+  }
+  void know(const subscriptions& all) { out = queue.subscriptions_read(all, now); }
+  void wait(duration time) {
+    now += time;
+    out = queue.tick(now);
+  }
+
+  /// Returns "shop.Mail.Send(a) " for the deliveries.
+  [[nodiscard]] std::string delivered() const {
+    auto result = std::string{};
+    for (const auto& x : out.deliveries)
+      result
+        += x.message->service + "." + x.message->method + "(" + x.message->content + ") ";
+    return result;
+  }
+
+  outbox_config config;
+  outbox_queue queue{config};
+  outbox_queue::output out;
+  time_point now{1h};
+};
+
+outbox_config small_memory() {
+  auto result = outbox_config{};
+  result.messages_max = 10;
+  return result;
+}
+
+struct full_outbox_fixture : outbox_fixture {
+  full_outbox_fixture() : outbox_fixture{small_memory()} {}
+};
+
+} // namespace
+
+TEST_CASE_FIXTURE(
+  outbox_fixture, "outbox_queue: a message is deleted when it has arrived") {
+  add(mail("a"));
+  CHECK(delivered() == "shop.Mail.Send(a) ");
+  CHECK(out.removals.empty());
+  acknowledge("a");
+  REQUIRE(out.removals.size() == 1);
+  CHECK(out.removals[0] == place("a"));
+  out = queue.removed(place("a"), true, now);
+  CHECK(queue.size() == 0);
+  CHECK(queue.wake_at() == time_point::max());
+}
+
+TEST_CASE_FIXTURE(outbox_fixture, "outbox_queue: pauses between attempts become longer") {
+  add(mail("a"));
+  for (const auto pause : {100ms, 200ms, 400ms, 800ms}) {
+    refuse("a");
+    CHECK(out.deliveries.empty());
+    CHECK(queue.wake_at() == now + pause);
+    wait(pause);
+    REQUIRE(delivered() == "shop.Mail.Send(a) ");
+  }
+}
+
+TEST_CASE_FIXTURE(
+  outbox_fixture, "outbox_queue: a message that has arrived is not sent again") {
+  add(mail("a"));
+  acknowledge("a");
+  out = queue.removed(place("a"), false, now);
+  wait(100ms);
+  CHECK(out.deliveries.empty());
+  CHECK(out.removals.size() == 1);
+}
+
+TEST_CASE_FIXTURE(
+  outbox_fixture, "outbox_queue: an event becomes a message for each subscriber") {
+  add(event("e"));
+  CHECK(out.deliveries.empty());
+  REQUIRE(out.subscriptions);
+  add(event("f")); // The present lookup began before it.
+  CHECK_FALSE(out.subscriptions);
+  const auto both = subscriptions{
+    {"shop.Sold", {{"shop.Audit", "OnSold"}, {"shop.Mail", "Tell"}}}, {"shop.Late", {}}};
+  know(both);
+  CHECK(out.subscriptions); // For the other event.
+  REQUIRE(out.splits.size() == 1);
+  const auto [from, version, rows] = out.splits[0];
+  CHECK(from == place("e"));
+  CHECK(version == 3);
+  REQUIRE(rows.size() == 2);
+  know({}); // Nobody wants it any more.
+  REQUIRE(out.splits.size() == 1);
+  CHECK(out.splits[0].rows.empty());
+  out = queue.removed(from, true, now);
+  out = queue.added({{place(rows[0].first), rows[0].second}}, now);
+  REQUIRE(out.subscriptions);
+  know(both);
+  CHECK(delivered() == "shop.Audit.OnSold(e) ");
+}
+
+TEST_CASE_FIXTURE(
+  outbox_fixture, "outbox_queue: each attempt uses the present method of a subscriber") {
+  add({place("a"), encode({.service = "shop.Mail", .event = "shop.Sold"})});
+  out = queue.subscriptions_read(std::nullopt, now); // The catalog cannot be read.
+  CHECK(out.removals.empty());
+  wait(100ms);
+  know({{"shop.Sold", {{"shop.Mail", "Tell"}}}});
+  CHECK(delivered() == "shop.Mail.Tell() ");
+  refuse("a", ec::not_found);
+  wait(200ms);
+  know({{"shop.Sold", {{"shop.Mail", "Inform"}}}});
+  CHECK(delivered() == "shop.Mail.Inform() ");
+  refuse("a", ec::not_found);
+  wait(400ms);
+  know({}); // It has unsubscribed.
+  CHECK(out.deliveries.empty());
+  CHECK(out.removals.size() == 1);
+}
+
+TEST_CASE_FIXTURE(
+  outbox_fixture, "outbox_queue: a service that is gone does not hold up the others") {
+  for (auto i = 0U; i < config.under_way_max; ++i)
+    add(mail(std::to_string(i)));
+  now += config.deadline;
+  for (auto i = 0U; i < config.under_way_max; ++i)
+    refuse(std::to_string(i), ec::unreachable);
+  wait(1s);
+  CHECK(out.deliveries.size() == 1); // Tries it again.
+  const auto probe = out.deliveries.at(0).what;
+  add({place("x"), encode({.service = "shop.Desk", .method = "Order"})});
+  CHECK(delivered() == "shop.Desk.Order() ");
+  out = queue.failed(probe, fail(ec::unreachable, "no"), now);
+  wait(10s);
+  REQUIRE(out.deliveries.size() == 1);
+  CHECK(out.deliveries[0].what != probe);
+  out = queue.acknowledged(out.deliveries[0].what, now);
+  CHECK(out.deliveries.size() == config.under_way_max - 1); // All others.
+}
+
+TEST_CASE_FIXTURE(
+  outbox_fixture, "outbox_queue: a dropped message does not keep its service waiting") {
+  add(mail("a"));
+  refuse("a", ec::unreachable);
+  wait(1s);
+  REQUIRE(delivered() == "shop.Mail.Send(a) ");
+  static_cast<void>(queue.drop(queue.list(1, now).at(0).id, now));
+  refuse("a", ec::unreachable);
+  add(mail("b"));
+  wait(1s);
+  CHECK(delivered() == "shop.Mail.Send(b) ");
+}
+
+TEST_CASE_FIXTURE(
+  outbox_fixture,
+  "outbox_queue: a message in an unknown format is neither sent nor lost") {
+  add({place("a"), "\xff\xff"});
+  CHECK(out.deliveries.empty());
+  CHECK(out.removals.empty());
+  CHECK(queue.wake_at() == time_point::max());
+  CHECK(queue.list(10, now).at(0).last_error.find("newer version") != std::string::npos);
+}
+
+TEST_CASE_FIXTURE(
+  full_outbox_fixture, "outbox_queue: messages that fail make room, and are read again") {
+  for (auto i = 0; i < 10; ++i)
+    add(mail(std::to_string(i)));
+  add(mail("x"));
+  CHECK(out.deliveries.empty()); // No room.
+  for (auto i = 0; i < 10; ++i)
+    refuse(std::to_string(i));
+  add(mail("y"));
+  CHECK(delivered() == "shop.Mail.Send(y) ");
+  CHECK(queue.size() == 10);
+  now += config.retry_after_max;
+  auto read = std::optional<outbox_queue::place>{};
+  for (const auto& x : queue.tick(now).deliveries) { // All are under way again.
+    refuse(x.what.key);
+    read = out.read ? out.read : read;
+  }
+  CHECK(read == outbox_queue::place{});
+  out = queue.page_read({mail("x")}, std::nullopt, now);
+  CHECK(delivered() == "shop.Mail.Send(x) ");
+}
+
+TEST_CASE_FIXTURE(outbox_fixture, "outbox_queue: people can drop a message") {
+  add(mail("a"));
+  const auto id = queue.list(10, now).at(0).id;
+  CHECK_FALSE(queue.drop("0", now));
+  CHECK(queue.drop(id, now)->removals.empty()); // An attempt is under way.
+  refuse("a");
+  CHECK(out.removals.size() == 1);
+  out = queue.removed(place("a"), false, now);
+  now += 1s;
+  out = queue.tick(now);
+  CHECK(out.removals.size() == 1);
+}
+
+TEST_CASE_FIXTURE(outbox_fixture, "outbox_queue: a call that has failed expires") {
+  const auto expires = std::chrono::duration_cast<std::chrono::milliseconds>(
+    (now + 1s).time_since_epoch());
+  add(
+    {place("a"), encode(
+                   {.service = "shop.Mail",
+                    .method = "Send",
+                    .call = call_id{caller_id{uuid{1, 2}}, 3},
+                    .expires_at_ms = static_cast<std::uint64_t>(expires.count())})});
+  REQUIRE(out.deliveries.size() == 1);
+  CHECK(out.deliveries[0].message->call == call_id{caller_id{uuid{1, 2}}, 3});
+  refuse("a");
+  wait(999ms);
+  CHECK(out.deliveries.size() == 1);
+  refuse("a");
+  wait(1s);
+  CHECK(out.deliveries.empty());
+  CHECK(out.expired == std::vector<std::string>{"shop.Mail.Send"});
+  CHECK(out.removals.size() == 1);
+}

@@ -1,0 +1,7 @@
+troupe_test(RING integration
+  SOURCES
+    address_actor_test.cpp
+    calls_test.cpp
+    groups_test.cpp
+    port_io_test.cpp
+  DEPS troupe::actors_sim troupe::router_front_proxy)

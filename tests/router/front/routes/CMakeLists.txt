@@ -1,0 +1,17 @@
+troupe_test(RING unit
+  SOURCES
+    access_line_test.cpp
+    address_lease_test.cpp
+    balancer_names_test.cpp
+    forwarding_test.cpp
+    front_file_test.cpp
+    registration_test.cpp
+    routes_test.cpp
+    rules_test.cpp
+    server_group_test.cpp
+  DEPS troupe::router_rules troupe::router_front_routes)
+
+troupe_fuzzer(http_fuzz.cpp
+  router/front/routes/forwarding.cpp router/front/routes/path.cpp router/http/body.cpp
+  router/http/characters.cpp router/http/head.cpp router/http/response.cpp
+  actors/base/letter_case.cpp)

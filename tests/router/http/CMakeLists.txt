@@ -1,0 +1,14 @@
+troupe_test(RING unit
+  SOURCES
+    body_test.cpp
+    head_test.cpp
+    smuggling_test.cpp
+    trace_parent_test.cpp
+  DEPS troupe::router_http)
+
+troupe_test(RING integration
+  SOURCES port_io_test.cpp
+  DEPS troupe::router_http)
+
+troupe_fuzzer(preface_fuzz.cpp
+  router/http/proxy_header_io.cpp actors/base/letter_case.cpp actors/net/tls_io.cpp)

@@ -1,0 +1,9 @@
+troupe_test(RING unit
+  SOURCES
+    command_rights_test.cpp
+    command_table_test.cpp
+    data_command_test.cpp
+    dump_test.cpp
+    hash_commands_test.cpp
+    string_evaluator_test.cpp
+  DEPS troupe::router_redis_commands)

@@ -1,0 +1,23 @@
+troupe_test(RING unit
+  SOURCES
+    cluster_replies_test.cpp
+    cluster_view_test.cpp
+    command_replies_test.cpp
+    command_watch_test.cpp
+    info_test.cpp
+    pipeline_call_test.cpp
+    pipeline_near_rows_test.cpp
+    pipeline_readonly_test.cpp
+    pipeline_test.cpp
+    pipeline_unfinished_test.cpp
+    port_commands_test.cpp
+    port_config_test.cpp
+  DEPS troupe::router_redis_port)
+
+troupe_test(RING integration
+  SOURCES
+    clients_test.cpp
+    fake_shard.cpp
+    port_io_test.cpp
+    resp_door_fixture.cpp
+  DEPS troupe::router_redis_port)

@@ -1,0 +1,49 @@
+/// One connection to the door of node 1, for tests.
+#pragma once
+
+#include "router/redis/port/pipeline.hpp"
+#include "router/redis/protocol/reply.hpp"
+#include "tests/router/data/cluster_fixture.hpp"
+
+#include <algorithm>
+#include <string>
+#include <string_view>
+#include <utility>
+
+namespace troupe::test {
+
+struct pipeline_fixture : cluster_fixture {
+  router::resp_pipeline_config config;
+  router::resp_pipeline pipeline{config, 17, "127.0.0.1:50000"};
+  router::cluster_view view = seen_by(1);
+  router::door_facts facts;
+  const router::near_rows* rows = nullptr;
+  router::resp_pipeline::output out; ///< Of all events so far.
+
+  void restart() { pipeline = {config, 17, "127.0.0.1:50000"}; }
+
+  void receive(std::string_view bytes) {
+    std::ranges::copy(bytes, pipeline.space(bytes.size()).begin());
+    pipeline.received(bytes.size(), {view, facts, rows}, out);
+  }
+
+  /// Sends one inline request, and returns what is to be written.
+  std::string ask(const std::string& line) {
+    receive(line + "\r\n");
+    return pipeline.take_replies();
+  }
+
+  void end(std::uint64_t ticket, router::data_outcome outcome) {
+    pipeline.ended(ticket, std::move(outcome), out);
+    pipeline.resume({view, facts, rows}, out);
+  }
+
+  /// The shard has answered with this reply.
+  void answer(std::uint64_t ticket, std::string reply) {
+    end(ticket, {router::data_status::done, shard_id{1}, std::move(reply), {}, {}});
+  }
+
+  [[nodiscard]] std::size_t request_count() const { return out.requests.size(); }
+};
+
+} // namespace troupe::test

@@ -1,0 +1,12 @@
+troupe_test(RING unit
+  SOURCES
+    access_rules_test.cpp
+    authorizations_test.cpp
+    call_settings_test.cpp
+    caller_routes_test.cpp
+    choose_test.cpp
+    condition_test.cpp
+    lua_script_test.cpp
+    overload_sim_test.cpp
+    rule_file_test.cpp
+  DEPS troupe::router_rules)

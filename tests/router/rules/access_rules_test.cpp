@@ -1,0 +1,61 @@
+#include "router/rules/authorizer.hpp"
+#include "router/rules/rule.hpp"
+
+#include <string>
+#include <vector>
+
+#include <doctest/doctest.h>
+
+using namespace troupe;
+using namespace troupe::router;
+
+namespace {
+
+routing_rule
+admit(std::vector<std::string> callers, std::vector<std::string> methods = {}) {
+  return {
+    .name = "only some", .what = access_rule{std::move(callers), std::move(methods)}};
+}
+
+} // namespace
+
+TEST_CASE("access rules: without one for a method, all may call it") {
+  CHECK_FALSE(check_access({}, "Greet", ""));
+  CHECK_FALSE(check_access({admit({"hello.Lobby"}, {"Set*"})}, "Greet", ""));
+}
+
+TEST_CASE("access rules: one of those for a method must name the caller") {
+  const auto rules
+    = std::vector{admit({"hello.Lobby"}), admit({"shop.*", "anonymous"}, {"Get"})};
+  CHECK_FALSE(check_access(rules, "Greet", "hello.Lobby"));
+  CHECK(check_access(rules, "Greet", "shop.Desk") == ec::unauthorized);
+  CHECK_FALSE(check_access(rules, "Get", "shop.Desk"));
+  CHECK_FALSE(check_access(rules, "Get", ""));
+  CHECK(
+    render(check_access(rules, "Greet", ""))
+    == "unauthorized: the rule 'only some' does not allow anonymous to call Greet");
+}
+
+TEST_CASE("access rules: patterns for services and keys do not admit users of tokens") {
+  const auto rules = std::vector{admit({"shop.*", "*Lobby", "ann@login"})};
+  CHECK_FALSE(check_access(rules, "Get", "ann@login"));
+  for (const auto* name : {"shop.Desk@login", "my.Lobby@login", "ann@login@other", "ann"})
+    CHECK(check_access(rules, "Get", name) == ec::unauthorized);
+  CHECK_FALSE(check_access({admit({"*"})}, "Get", "ann@login"));
+}
+
+TEST_CASE("access rules: authorizers are named only for the methods of their rules") {
+  const auto rules = std::vector{
+    admit({"shop", "ask:iam.Access"}, {"Set*"}), admit({"ask:iam.Access", "ask:b"})};
+  CHECK(authorizers_of(rules, "Set") == std::vector<std::string>{"iam.Access", "b"});
+  CHECK(authorizers_of({rules[0]}, "Get").empty());
+  CHECK(check_access(rules, "Get", "ask:b") == ec::unauthorized);
+}
+
+TEST_CASE("access rules: they are taken from the rules that choose providers") {
+  auto all = std::vector{
+    admit({"a"}), routing_rule{.name = "lane", .what = tag_rule{"lane"}}, admit({"b"})};
+  CHECK(take_access_rules(all).size() == 2);
+  REQUIRE(all.size() == 1);
+  CHECK(all[0].name == "lane");
+}

@@ -1,0 +1,9 @@
+troupe_test(RING unit
+  SOURCES
+    answer_test.cpp
+    group_test.cpp
+    login_test.cpp
+    roles_test.cpp
+    session_test.cpp
+    statement_test.cpp
+  DEPS troupe::router_sql_protocol)

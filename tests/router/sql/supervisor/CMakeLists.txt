@@ -1,0 +1,8 @@
+troupe_test(RING unit
+  SOURCES
+    group_world.cpp
+    relay_log_test.cpp
+    server_model.cpp
+    statements_test.cpp
+    supervisor_sim_test.cpp
+  DEPS troupe::router_sql_supervisor)

@@ -1,0 +1,372 @@
+#include "tests/router/sql/supervisor/group_world.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace troupe::router {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr auto step_time = duration{10ms};
+constexpr auto check_deadline = duration{2s};
+
+} // namespace
+
+group_world::group_world(std::uint64_t seed, std::size_t servers) : random_{seed} {
+  auto& record = stored_.record;
+  record.epoch = 1;
+  record.what = sql_record::state::switching;
+  record.master = record.former = 1;
+  record.holders = {1};
+  for (std::size_t i = 1; i <= servers; ++i) {
+    const auto id = static_cast<sql_server_id>(i);
+    servers_.emplace_back(id);
+    auto member = sql_member{};
+    member.id = id;
+    member.address = address_of(id);
+    record.members.push_back(std::move(member));
+  }
+  stored_.version = 1;
+  for (std::size_t i = 0; i < nodes_.size(); ++i)
+    nodes_[i].core.emplace(
+      "shop", "node" + std::to_string(i), sql_supervisor_rules{.disk_free_min = 100});
+  lead(0);
+}
+
+// -- time
+
+void group_world::after(duration delay, std::function<void()> what) {
+  events_.emplace(now_ + delay, std::move(what));
+}
+
+void group_world::run(duration time) {
+  for (const auto end = now_ + time; now_ < end;)
+    step();
+}
+
+void group_world::step() {
+  now_ += step_time;
+  while (!events_.empty() && events_.begin()->first <= now_) {
+    const auto what = std::move(events_.begin()->second);
+    events_.erase(events_.begin());
+    what();
+  }
+  for (std::size_t i = 0; i < nodes_.size(); ++i)
+    step_node(i);
+  step_clients();
+  step_servers();
+}
+
+void group_world::step_servers() {
+  for (auto& x : servers_) {
+    if (x.master() != 0)
+      x.receive(server(x.master()), random_);
+    x.apply(random_);
+  }
+  for (auto& x : servers_)
+    if (x.answers())
+      for (const auto& write : x.take_acknowledged())
+        acknowledged_.insert(write.id);
+}
+
+// Some clients use an old address, or the server itself.
+void group_world::step_clients() {
+  const auto& record = stored_.record;
+  if (record.what == sql_record::state::serving && !server(record.master).is_isolated)
+    (void)server(record.master).write(++last_write_);
+  if (random_.chance(0.1))
+    (void)servers_[random_.below(servers_.size())].write(++last_write_);
+}
+
+// -- supervisors
+
+void group_world::lead(std::size_t i) {
+  leader_ = i;
+  tell(i, [this](sql_supervisor& x) { return x.leads(true, now_); });
+  // The other one may believe for a while that it still leads.
+  after(some(0ms, 3s), [this, i] {
+    if (leader_ == i)
+      tell(1 - i, [this](sql_supervisor& x) { return x.leads(false, now_); });
+  });
+}
+
+void group_world::tell(std::size_t i, std::function<output(sql_supervisor&)> event) {
+  auto& node = nodes_[i];
+  if (node.is_paused)
+    node.held.push_back([this, i, event] { perform(i, event(*nodes_[i].core)); });
+  else
+    perform(i, event(*node.core));
+}
+
+void group_world::step_node(std::size_t i) {
+  auto& node = nodes_[i];
+  if (node.is_paused)
+    return;
+  for (auto& event : std::exchange(node.held, {}))
+    event();
+  if (now_ >= node.core->wakes_at())
+    tell(i, [this](sql_supervisor& x) { return x.tick(now_); });
+  for (auto& x : servers_) {
+    auto& channel = node.channels[x.id()];
+    if (node.core->is_leading() && !node.core->record())
+      continue; // It reads the record again.
+    if (!node.core->is_in_charge()) {
+      if (channel.number != 0 && x.controller == channel.number)
+        x.controller = 0;
+      if (channel.number != 0)
+        lose(i, x.id(), false);
+      continue;
+    }
+    if (channel.number != 0 && (!x.is_up || x.controller != channel.number))
+      lose(i, x.id(), false);
+    if (channel.number != 0 || now_ < channel.again_at)
+      continue;
+    channel.again_at = now_ + 200ms;
+    if (x.answers() && !x.is_isolated) {
+      x.controller = channel.number = ++last_connection_;
+      tell(i, [this, id = x.id()](sql_supervisor& y) { return y.connected(id, now_); });
+    } else {
+      lose(i, x.id(), !x.is_up && !x.is_isolated);
+    }
+  }
+}
+
+void group_world::lose(std::size_t i, sql_server_id id, bool is_refused) {
+  nodes_[i].channels[id].number = 0;
+  tell(i, [=, this](sql_supervisor& x) { return x.lost(id, is_refused, "lost", now_); });
+}
+
+void group_world::perform(std::size_t i, output out) {
+  if (out.put)
+    write(i, *out.put);
+  if (out.read)
+    after(some(1ms, 30ms), [this, i] {
+      tell(i, [this, now = stored_](sql_supervisor& x) { return x.seen(now, now_); });
+    });
+  for (const auto& x : out.orders)
+    send(i, x);
+  for (const auto& x : out.jobs)
+    work(i, x);
+  for (const auto id : out.disks)
+    after(some(1ms, 20ms), [=, this] {
+      const auto& x = server(id);
+      const auto free = x.is_isolated ? std::nullopt : std::optional{x.disk_free_bytes};
+      tell(i, [=, this](sql_supervisor& y) { return y.measured(id, free, now_); });
+    });
+  for (auto& x : out.answers)
+    answers_.push_back(std::move(x));
+}
+
+void group_world::write(std::size_t i, const sql_supervisor::write& x) {
+  after(some(1ms, 30ms), [this, i, x] {
+    const auto is_lost = random_.chance(0.02); // On the way there, or back.
+    const auto arrives = !is_lost || random_.chance(0.5);
+    const auto succeeds = arrives && x.expected == stored_.version;
+    if (succeeds)
+      stored_ = {x.next, stored_.version + 1};
+    after(some(1ms, 30ms), [=, this, version = stored_.version] {
+      tell(i, [=, this](sql_supervisor& y) {
+        return succeeds && !is_lost ? y.written(version, now_) : y.not_written(now_);
+      });
+    });
+  });
+}
+
+void group_world::send(std::size_t i, const sql_order& x) {
+  const auto number = nodes_[i].channels[x.to].number;
+  const auto epoch = nodes_[i].core->record()->epoch;
+  // A node can stand still between the decision and the order.
+  const auto delay = random_.chance(0.01) ? some(0ms, 3s) : some(1ms, 20ms);
+  after(delay, [=, this] { execute(i, x, number, epoch); });
+}
+
+void group_world::execute(
+  std::size_t i, const sql_order& x, std::uint64_t number, std::uint64_t epoch) {
+  auto& to = server(x.to);
+  const auto give_up = [=, this] {
+    if (number != 0 && nodes_[i].channels[x.to].number == number)
+      lose(i, x.to, false);
+  };
+  if (to.controller != number || to.is_isolated || !to.is_up)
+    return after(check_deadline, give_up);
+  if (to.is_paused) { // The order waits there, and the supervisor does not.
+    after(check_deadline, give_up);
+    return after(100ms, [=, this] { execute(i, x, number, epoch); });
+  }
+  const auto succeeds = to.execute(x);
+  if (x.what == sql_order_kind::open)
+    if (const auto [other, is_new] = opened_.emplace(epoch, x.to);
+        !is_new && other->second != x.to)
+      violations.push_back("two masters in epoch " + std::to_string(epoch));
+  const auto facts = to.facts();
+  after(some(1ms, 20ms), [=, this] {
+    if (nodes_[i].channels[x.to].number != number)
+      return;
+    tell(i, [=, this](sql_supervisor& y) {
+      if (x.what == sql_order_kind::check)
+        return y.checked(x.to, facts, now_);
+      return y.ordered(x.to, succeeds ? error{} : fail(ec::busy, "refused"), now_);
+    });
+  });
+}
+
+// -- jobs
+
+void group_world::work(std::size_t i, const sql_job& x) {
+  const auto term = nodes_[i].core->record()->term;
+  after(some(20ms, 500ms), [=, this] {
+    const auto trouble = do_job(x, term);
+    tell(i, [=, this](sql_supervisor& y) { return y.finished(x, trouble, now_); });
+  });
+}
+
+error group_world::do_job(const sql_job& x, std::uint64_t term) {
+  using enum sql_job_kind;
+  auto& to = server(x.to);
+  if (to.is_isolated)
+    return fail(ec::unreachable, "its node does not answer");
+  if (term < to.newest_term)
+    return fail(ec::wrong_state, "another node supervises the server");
+  to.newest_term = term;
+  switch (x.what) {
+    case install:
+      break;
+    case start:
+      if (!to.is_up)
+        to.start();
+      break;
+    case restart:
+      to.cuts_log = true;
+      if (to.is_up)
+        to.crash(random_);
+      to.start();
+      break;
+    case replay:
+      if (!to.answers())
+        return fail(ec::unreachable, "it does not answer");
+      to.replay();
+      break;
+    case copy:
+      if (!server(x.from).answers() || server(x.from).is_isolated)
+        return fail(ec::unreachable, "the other one does not answer");
+      if (to.is_up)
+        to.crash(random_);
+      to.start();
+      to.copy(server(x.from));
+      to.cuts_log = false;
+      break;
+    case cut_log:
+    case keep_log:
+      to.cuts_log = x.what == cut_log;
+      break;
+  }
+  return {};
+}
+
+// -- faults
+
+void group_world::crash(sql_server_id id) { server(id).crash(random_); }
+
+void group_world::start(sql_server_id id) {
+  auto& x = server(id);
+  if (!x.is_up)
+    x.start();
+  x.is_paused = x.is_isolated = false;
+}
+
+void group_world::suffer(duration time) {
+  for (const auto end = now_ + time; now_ < end; step())
+    if (random_.chance(0.01))
+      fault();
+}
+
+void group_world::fault() {
+  const auto id = static_cast<sql_server_id>(1 + random_.below(servers_.size()));
+  auto& x = server(id);
+  const auto node = random_.below(nodes_.size());
+  switch (random_.below(7)) {
+    case 0:
+    case 1:
+      if (x.is_up)
+        x.crash(random_);
+      if (random_.chance(0.5))
+        after(some(100ms, 5s), [this, id] { start(id); });
+      break;
+    case 2:
+      x.is_paused = x.is_up;
+      after(some(100ms, 10s), [&x] { x.is_paused = false; });
+      break;
+    case 3:
+      x.is_isolated = true;
+      after(some(100ms, 10s), [&x] { x.is_isolated = false; });
+      break;
+    case 4:
+      lead(node);
+      break;
+    case 5:
+      nodes_[node].is_paused = true;
+      after(some(100ms, 5s), [this, node] { nodes_[node].is_paused = false; });
+      break;
+    default:
+      tell(node, [this](sql_supervisor& y) { return y.ask({}, now_); });
+  }
+}
+
+bool group_world::recover(duration at_most) {
+  for (auto& x : servers_)
+    start(x.id());
+  for (auto& x : nodes_)
+    x.is_paused = false;
+  run(4s); // The former supervisor learns that it is not in charge.
+  lead(0);
+  const auto is_done = [this] {
+    const auto& r = stored_.record;
+    return r.what == sql_record::state::serving && r.former == 0
+           && !server(r.master).is_read_only() && nodes_[0].core->is_in_charge()
+           && std::ranges::all_of(servers_, [&](const modelled_server& x) {
+                return x.log().size() + 20 >= server(r.master).log().size()
+                       && (x.id() == r.master || x.master() == r.master)
+                       && r.find(x.id())->task == sql_task::none;
+              });
+  };
+  for (const auto end = now_ + at_most; now_ < end && !is_done();) {
+    run(1s);
+    for (const auto& x : stored_.record.members)
+      if (x.task == sql_task::ask_copy || x.task == sql_task::ask_restart)
+        tell(0, [&, id = x.id](sql_supervisor& y) {
+          return y.ask({0, sql_group_change::kind::rejoin, id, false, {}}, now_);
+        });
+  }
+  check_writes();
+  return is_done();
+}
+
+void group_world::check_writes() {
+  if (stored_.record.master == 0) {
+    violations.push_back("there is no master: " + stored_.record.trouble);
+    return;
+  }
+  auto present = std::set<std::uint64_t>{};
+  for (const auto& x : server(stored_.record.master).log())
+    present.insert(x.id);
+  auto lost = std::size_t{0};
+  for (const auto id : acknowledged_)
+    lost += present.contains(id) ? 0 : 1;
+  if (lost > 0)
+    violations.push_back(std::to_string(lost) + " acknowledged writes are lost");
+}
+
+sql_supervisor::answer group_world::ask(sql_group_change x, duration at_most) {
+  answers_.clear();
+  x.ticket = 7;
+  tell(0, [&](sql_supervisor& y) { return y.ask(x, now_); });
+  for (const auto end = now_ + at_most; now_ < end; step())
+    for (const auto& answer : answers_)
+      if (answer.ticket == x.ticket)
+        return answer;
+  return {x.ticket, fail(ec::deadline_exceeded, "no answer"), {}};
+}
+
+} // namespace troupe::router

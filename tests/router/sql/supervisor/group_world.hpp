@@ -1,0 +1,95 @@
+/// A group of modelled servers with two supervisors, clients and faults, in virtual time.
+#pragma once
+
+#include "router/sql/supervisor/supervisor.hpp"
+#include "tests/router/sql/supervisor/server_model.hpp"
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+namespace troupe::router {
+
+class group_world {
+public:
+  group_world(std::uint64_t seed, std::size_t servers);
+
+  /// Runs with random faults.
+  void suffer(duration time);
+
+  /// Ends all faults, and runs until all servers have the same writes. Returns false if
+  /// that does not happen.
+  [[nodiscard]] bool recover(duration at_most);
+
+  /// Runs without further faults.
+  void run(duration time);
+
+  void crash(sql_server_id id);
+  void start(sql_server_id id);
+  [[nodiscard]] modelled_server& server(sql_server_id id) { return servers_.at(id - 1); }
+  [[nodiscard]] const sql_record& record() const { return stored_.record; }
+  [[nodiscard]] sql_supervisor::answer ask(sql_group_change x, duration at_most);
+
+  /// What must never happen, and has.
+  std::vector<std::string> violations;
+  std::size_t acknowledged_count() const { return acknowledged_.size(); }
+
+  /// Checks that the master has all acknowledged writes.
+  void check_writes();
+
+private:
+  using output = sql_supervisor::output;
+
+  struct control_channel {
+    std::uint64_t number = 0; // 0: not connected.
+    time_point again_at{};
+  };
+
+  struct supervising_node {
+    std::optional<sql_supervisor> core;
+    std::map<sql_server_id, control_channel> channels;
+    bool is_paused = false;
+    std::vector<std::function<void()>> held{}; // Events for a paused node.
+  };
+
+  void step();
+  void step_servers();
+  void step_clients();
+  void step_node(std::size_t i);
+  void fault();
+  void after(duration delay, std::function<void()> what);
+  void tell(std::size_t i, std::function<output(sql_supervisor&)> event);
+  void perform(std::size_t i, output out);
+  void write(std::size_t i, const sql_supervisor::write& x);
+  void send(std::size_t i, const sql_order& x);
+  void
+  execute(std::size_t i, const sql_order& x, std::uint64_t number, std::uint64_t epoch);
+  void work(std::size_t i, const sql_job& x);
+  [[nodiscard]] error do_job(const sql_job& x, std::uint64_t term);
+  void lose(std::size_t i, sql_server_id id, bool is_refused);
+  void lead(std::size_t i);
+  [[nodiscard]] duration some(duration low, duration high) {
+    return random_.between(low, high);
+  }
+
+  random_source random_;
+  time_point now_{std::chrono::hours{1}};
+  std::vector<modelled_server> servers_;
+  std::array<supervising_node, 2> nodes_;
+  std::size_t leader_ = 0; // It is the master of the catalog.
+  sql_stored_record stored_;
+  std::multimap<time_point, std::function<void()>> events_;
+  std::uint64_t last_connection_ = 0;
+  std::uint64_t last_write_ = 0;
+  std::set<std::uint64_t> acknowledged_;
+  std::map<std::uint64_t, sql_server_id> opened_; // By epoch.
+  std::vector<sql_supervisor::answer> answers_;
+};
+
+} // namespace troupe::router

@@ -1,0 +1,206 @@
+#include "tests/router/sql/supervisor/server_model.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace troupe::router {
+
+namespace {
+
+// Transactions that a slave receives or applies at once.
+constexpr auto batch_max = std::uint64_t{8};
+
+sql_position position_of(const modelled_server::writes& log, std::size_t count) {
+  return count == 0
+           ? sql_position{}
+           : sql_position{
+             "0-" + std::to_string(log[count - 1].server) + "-" + std::to_string(count)};
+}
+
+} // namespace
+
+actors::address address_of(sql_server_id id) {
+  return {"10.0.0." + std::to_string(id), 3306};
+}
+
+// -- its process
+
+void modelled_server::crash(random_source& random) {
+  is_up = is_paused = false;
+  controller = 0;
+  // InnoDB has flushed some of the commits. It finds the others in the binlog.
+  flushed_ = random.between(std::min(flushed_, committed_), committed_);
+}
+
+void modelled_server::start() {
+  is_up = true;
+  if (cuts_log)
+    log_.resize(flushed_);
+  // Nobody waits for an answer any more.
+  committed_ = flushed_ = told_ = log_.size();
+  is_read_only_ = confirms_ = true;
+  waits_ = has_diverged_ = false;
+  stop_threads();
+}
+
+void modelled_server::stop_threads() { receives_ = is_connected_ = applies_ = false; }
+
+// -- orders
+
+bool modelled_server::execute(const sql_order& x) {
+  using enum sql_order_kind;
+  switch (x.what) {
+    case check:
+      return true;
+    case seal:
+      receives_ = is_connected_ = false;
+      return true;
+    case open:
+      stop_threads();
+      relay_.clear();
+      master_ = 0;
+      has_diverged_ = false;
+      waits_ = x.flag;
+      slaves_ = x.slaves;
+      is_read_only_ = false;
+      if (!waits_)
+        commit(log_.size());
+      return true;
+    case close:
+      if (committed_ < log_.size())
+        return false; // It waits for them.
+      is_read_only_ = true;
+      return true;
+    case admit:
+      slaves_ = x.slaves;
+      return true;
+    case follow:
+      relay_.clear(); // MariaDB does so when both threads start.
+      waits_ = false;
+      commit(log_.size());
+      master_ = x.master;
+      confirms_ = x.flag;
+      receives_ = applies_ = true;
+      is_connected_ = has_diverged_ = false;
+      return true;
+    case confirm:
+      confirms_ = true;
+      is_connected_ = false;
+      return true;
+    case wait_for_slaves:
+      waits_ = true;
+      return true;
+    case go_alone:
+      waits_ = false;
+      commit(log_.size());
+      return true;
+    case dismiss:
+      stop_threads();
+      relay_.clear();
+      master_ = 0;
+      confirms_ = false;
+      return true;
+  }
+  return false;
+}
+
+sql_member_facts modelled_server::facts() const {
+  auto all = log_;
+  all.insert(all.end(), relay_.begin(), relay_.end());
+  auto result = sql_member_facts{};
+  result.is_read_only = is_read_only_;
+  result.waits_for_slaves = waits_;
+  result.confirms = confirms_;
+  if (master_ != 0)
+    result.master = address_of(master_);
+  result.receives = receives_;
+  result.is_connected = is_connected_;
+  result.applies = applies_;
+  result.applied = position_of(log_, log_.size());
+  // After a restart, a server does not know what its relay log has.
+  result.received = applies_ ? position_of(all, all.size()) : result.applied;
+  result.obstacle = has_diverged_ ? sql_obstacle::diverged : sql_obstacle::none;
+  return result;
+}
+
+// -- jobs
+
+void modelled_server::replay() {
+  log_.insert(log_.end(), relay_.begin(), relay_.end());
+  relay_.clear();
+  committed_ = told_ = log_.size();
+}
+
+void modelled_server::copy(const modelled_server& from) {
+  log_ = from.log_;
+  log_.resize(from.committed_);
+  relay_.clear();
+  committed_ = flushed_ = told_ = log_.size();
+  is_read_only_ = confirms_ = true;
+  waits_ = has_diverged_ = false;
+  master_ = 0;
+  stop_threads();
+}
+
+// -- clients
+
+bool modelled_server::write(std::uint64_t id) {
+  if (is_read_only_ || !answers())
+    return false;
+  log_.push_back({id_, id});
+  if (!waits_)
+    commit(log_.size());
+  return true;
+}
+
+void modelled_server::commit(std::size_t count) {
+  committed_ = std::max(committed_, std::min(count, log_.size()));
+}
+
+modelled_server::writes modelled_server::take_acknowledged() {
+  auto result = writes{};
+  for (; told_ < committed_; ++told_)
+    if (log_[told_].server == id_)
+      result.push_back(log_[told_]);
+  return result;
+}
+
+// -- replication
+
+void modelled_server::receive(modelled_server& master, random_source& random) {
+  if (!receives_ || !reach(*this, master) || !master.slaves_.contains(id_)) {
+    is_connected_ = false;
+    return;
+  }
+  const auto count = received();
+  if (!is_connected_) {
+    const auto& own = relay_.empty() ? log_ : relay_;
+    if (
+      count > master.log_.size() || (count > 0 && master.log_[count - 1] != own.back())) {
+      has_diverged_ = true;
+      receives_ = false;
+      return;
+    }
+    is_connected_ = true;
+  }
+  const auto wanted
+    = std::min<std::size_t>(count + random.below(batch_max), master.log_.size());
+  for (auto i = count; i < wanted; ++i)
+    relay_.push_back(master.log_[i]);
+  if (confirms_ && master.waits_ && random.chance(0.8)) // Else the answer is late.
+    master.commit(received());
+}
+
+void modelled_server::apply(random_source& random) {
+  if (answers() && random.chance(0.02)) // InnoDB does so every second.
+    flushed_ = committed_;
+  if (!applies_ || !answers())
+    return;
+  const auto count = std::min<std::size_t>(relay_.size(), random.below(batch_max));
+  log_.insert(
+    log_.end(), relay_.begin(), relay_.begin() + static_cast<std::ptrdiff_t>(count));
+  relay_.erase(relay_.begin(), relay_.begin() + static_cast<std::ptrdiff_t>(count));
+  committed_ = told_ = log_.size();
+}
+
+} // namespace troupe::router

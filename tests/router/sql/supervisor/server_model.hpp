@@ -1,0 +1,96 @@
+/// A MariaDB server as far as its supervisor can tell: binlog, relay log, semi-synchronous
+/// replication, and what a crash leaves of them. The rules are those that MariaDB 10.11 was
+/// seen to follow.
+#pragma once
+
+#include "actors/base/random.hpp"
+#include "router/sql/supervisor/orders.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <set>
+#include <string>
+#include <vector>
+
+namespace troupe::router {
+
+/// A transaction. Its number is its place in the log.
+struct modelled_write {
+  sql_server_id server = 0; ///< Where it was made.
+  std::uint64_t id = 0;     ///< Its own in the whole simulation.
+  bool operator==(const modelled_write&) const = default;
+};
+
+class modelled_server {
+public:
+  using writes = std::vector<modelled_write>;
+
+  explicit modelled_server(sql_server_id id) : id_{id} {}
+
+  // -- its process
+  void crash(random_source& random);
+  void start();
+  bool is_up = true;
+  bool is_paused = false;
+  bool is_isolated = false;
+  bool cuts_log
+    = false; ///< In its settings: a restart drops what no slave has confirmed.
+  std::uint64_t disk_free_bytes = 1'000;
+
+  [[nodiscard]] bool answers() const { return is_up && !is_paused; }
+  [[nodiscard]] static bool reach(const modelled_server& a, const modelled_server& b) {
+    return a.answers() && b.answers() && !a.is_isolated && !b.is_isolated;
+  }
+
+  // -- orders. False: it refuses.
+  [[nodiscard]] bool execute(const sql_order& x);
+  [[nodiscard]] sql_member_facts facts() const;
+  std::uint64_t controller = 0; ///< The connection that may send orders.
+
+  // -- jobs
+  std::uint64_t newest_term = 0; ///< That its node has worked for.
+  void replay();
+  void copy(const modelled_server& from);
+
+  // -- clients
+  /// Returns false if it refuses writes.
+  bool write(std::uint64_t id);
+
+  /// Writes that have been acknowledged since the last call.
+  [[nodiscard]] writes take_acknowledged();
+
+  // -- replication
+  void receive(modelled_server& master, random_source& random);
+  void apply(random_source& random);
+
+  [[nodiscard]] sql_server_id id() const { return id_; }
+  [[nodiscard]] const writes& log() const { return log_; }
+  [[nodiscard]] bool is_read_only() const { return is_read_only_; }
+  [[nodiscard]] sql_server_id master() const { return master_; }
+
+private:
+  void commit(std::size_t count);
+  void stop_threads();
+  [[nodiscard]] std::size_t received() const { return log_.size() + relay_.size(); }
+
+  sql_server_id id_;
+  writes log_;
+  writes relay_;              // Received, and not applied.
+  std::size_t committed_ = 0; // Of the log. The rest waits for a slave.
+  std::size_t flushed_ = 0;   // Survives a restart that drops the rest.
+  std::size_t told_ = 0;      // Of the committed writes, to `take_acknowledged`.
+  bool is_read_only_ = true;
+  bool waits_ = false;
+  bool confirms_ = true;
+  sql_server_id master_ = 0;
+  bool receives_ = false;
+  bool is_connected_ = false;
+  bool applies_ = false;
+  bool has_diverged_ = false;
+  sql_server_ids slaves_; // That may connect.
+};
+
+/// Where the others reach a modelled server.
+[[nodiscard]] actors::address address_of(sql_server_id id);
+
+} // namespace troupe::router

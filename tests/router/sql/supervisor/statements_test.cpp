@@ -1,0 +1,166 @@
+#include "router/sql/supervisor/options_file.hpp"
+#include "router/sql/supervisor/record_wire.hpp"
+#include "router/sql/supervisor/statements.hpp"
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include <doctest/doctest.h>
+
+namespace troupe::router {
+namespace {
+
+using namespace std::chrono_literals;
+
+sql_record three_members() {
+  auto result = sql_record{};
+  result.epoch = 3;
+  result.master = 1;
+  result.holders = {2, 3};
+  result.newest = sql_position{"0-1-17"};
+  for (const auto id : {1U, 2U, 3U}) {
+    auto member = sql_member{};
+    member.id = id;
+    member.address = {"10.0.0." + std::to_string(id), 3306};
+    member.process.command = {"/usr/sbin/mariadbd"};
+    result.members.push_back(member);
+  }
+  result.members[2].task = sql_task::copy;
+  return result;
+}
+
+sql_script script(const sql_order& x) {
+  const auto group = three_members();
+  return script_of(x, {&group, "troupe", "it's", 3s});
+}
+
+std::size_t place_of(const std::vector<std::string>& all, const std::string& wanted) {
+  const auto found = std::ranges::find(all, wanted);
+  REQUIRE(found != all.end());
+  return static_cast<std::size_t>(found - all.begin());
+}
+
+TEST_CASE("sql orders: a new master waits for slaves before it accepts writes") {
+  const auto all
+    = script({.to = 2, .what = sql_order_kind::open, .slaves = {3}, .flag = true})
+        .statements;
+  const auto opened = place_of(all, "SET GLOBAL read_only = 0");
+  CHECK(place_of(all, "SET GLOBAL rpl_semi_sync_master_enabled = 1") < opened);
+  CHECK(place_of(all, "KILL USER 'troupe_1'@'%'") < opened);
+  CHECK(opened + 1 == all.size());
+}
+
+TEST_CASE("sql orders: copies of a new master begin where it is") {
+  const auto all = script({.to = 2, .what = sql_order_kind::open}).statements;
+  const auto position = place_of(
+    all, "SET GLOBAL gtid_slave_pos = IF(@@global.gtid_binlog_pos = '', "
+         "@@global.gtid_slave_pos, @@global.gtid_binlog_pos)");
+  CHECK(place_of(all, "STOP SLAVE") < position);
+  CHECK(position < place_of(all, "SET GLOBAL read_only = 0"));
+}
+
+TEST_CASE("sql orders: a slave that is not admitted must be gone, not only locked") {
+  const auto all = script({.to = 1, .what = sql_order_kind::admit, .slaves = {2}});
+  CHECK(all.until_zero.find("('troupe_3')") != std::string::npos);
+}
+
+TEST_CASE("sql orders: a former master gets its own transactions back") {
+  const auto all
+    = script({.to = 1, .what = sql_order_kind::follow, .master = 2}).statements;
+  CHECK(place_of(all, "SET GLOBAL server_id = 30001") < place_of(all, "START SLAVE"));
+}
+
+TEST_CASE("sql orders: texts are quoted") {
+  CHECK(sql_text(R"(it's \)") == R"('it\'s \\')");
+}
+
+sql_row slave_row(const std::string& io_number, const std::string& io_error) {
+  return {{"Master_Host", "10.0.0.1"},  {"Master_Port", "3306"},
+          {"Slave_IO_Running", "No"},   {"Slave_SQL_Running", "Yes"},
+          {"Last_IO_Errno", io_number}, {"Last_IO_Error", io_error},
+          {"Gtid_IO_Pos", "0-1-9"}};
+}
+
+TEST_CASE("sql facts: what a slave has received includes what it has applied") {
+  const auto facts
+    = read_facts({{"read_only", "1"}, {"binlog_position", "0-1-12"}}, slave_row("0", ""));
+  CHECK(facts.received == sql_position{"0-1-12"});
+  CHECK(facts.master == actors::address{"10.0.0.1", 3306});
+  CHECK(facts.obstacle == sql_obstacle::none);
+}
+
+TEST_CASE("sql facts: deleted binlogs differ from writes that only the slave has") {
+  const auto purged = read_facts(
+    {},
+    slave_row(
+      "1236", "Could not find GTID state requested by slave in any binlog files. "
+              "Probably the slave state is too old and required binlog files have been "
+              "purged."));
+  CHECK(purged.obstacle == sql_obstacle::purged);
+  const auto diverged = read_facts(
+    {}, slave_row(
+          "1236", "Error: connecting slave requested to start from GTID 0-1-9, which is "
+                  "not in the master's binlog"));
+  CHECK(diverged.obstacle == sql_obstacle::diverged);
+}
+
+TEST_CASE("sql facts: a slave that replays its relay log does not tell all it has") {
+  const auto slave = [](const std::string& with_gtids) {
+    return sql_row{
+      {"Master_Host", "10.0.0.1"},
+      {"Slave_SQL_Running", "Yes"},
+      {"Using_Gtid", with_gtids}};
+  };
+  CHECK(read_facts({}, slave("Slave_Pos")).applies);
+  CHECK_FALSE(read_facts({}, slave("No")).applies);
+}
+
+TEST_CASE("sql record: the catalog gives back what was stored") {
+  const auto group = three_members();
+  const auto read = decode_sql_record(encode(group));
+  REQUIRE(read);
+  CHECK(*read == group);
+}
+
+TEST_CASE("sql options: they are where the server reads them last") {
+  using command = std::vector<std::string>;
+  CHECK(
+    *options_place_of(command{"/usr/sbin/mariadbd"})
+    == sql_options_place{"/etc/mysql/mariadb.conf.d/90-troupe.cnf", "", "mariadbd"});
+  CHECK(
+    *options_place_of(command{"mariadbd", "--defaults-group-suffix=.b"})
+    == sql_options_place{"/etc/mysql/mariadb.conf.d/91-troupe.b.cnf", "", "mariadbd.b"});
+  const auto own = options_place_of(command{"mariadbd", "--defaults-file=/x/my.cnf"});
+  CHECK(*own == sql_options_place{"/x/my.cnf.troupe", "/x/my.cnf", "mariadbd"});
+  const auto once = with_include("[mariadbd]", *own);
+  CHECK(once == "[mariadbd]\n!include /x/my.cnf.troupe\n");
+  CHECK(with_include(once, *own) == once);
+  CHECK(options_place_of(command{"mariadbd", "--no-defaults"}) == ec::wrong_state);
+}
+
+TEST_CASE("sql options: a relative defaults file is refused") {
+  const auto command = std::vector<std::string>{"mariadbd", "--defaults-file=my.cnf"};
+  CHECK(options_place_of(command) == ec::wrong_state);
+}
+
+TEST_CASE("sql options: the file of a server with a suffix sorts after the plain one") {
+  using command = std::vector<std::string>;
+  const auto plain = options_place_of(command{"mariadbd"});
+  const auto suffixed
+    = options_place_of(command{"mariadbd", "--defaults-group-suffix=.b"});
+  REQUIRE(plain);
+  REQUIRE(suffixed);
+  CHECK(plain->file < suffixed->file);
+}
+
+TEST_CASE("sql options: an include that is commented out does not count") {
+  const auto place = sql_options_place{"/x/my.cnf.troupe", "/x/my.cnf", "mariadbd"};
+  const auto line = std::string{"!include /x/my.cnf.troupe\n"};
+  const auto comment = "# " + line;
+  CHECK(with_include(comment, place) == comment + line);
+  CHECK(with_include(line, place) == line);
+}
+
+} // namespace
+} // namespace troupe::router

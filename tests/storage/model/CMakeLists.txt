@@ -1,0 +1,11 @@
+troupe_test(RING unit
+  SOURCES
+    dedup_test.cpp
+    epoch_history_test.cpp
+    evaluator_test.cpp
+    key_slot_test.cpp
+    record_bytes_test.cpp
+    slot_book_test.cpp
+    storage_wire_test.cpp
+    store_rows_test.cpp
+  DEPS troupe::storage_store)

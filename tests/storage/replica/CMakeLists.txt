@@ -1,0 +1,26 @@
+troupe_test(RING unit
+  SOURCES
+    beat_bundles_test.cpp
+    election_test.cpp
+    formats_test.cpp
+    freshness_test.cpp
+    log_tail_test.cpp
+    master_test.cpp
+    membership_test.cpp
+    moves_test.cpp
+    reads_test.cpp
+    replica_wire_test.cpp
+    resync_test.cpp
+    row_loads_test.cpp
+    row_table_test.cpp
+    shipment_bytes_test.cpp
+    shipping_test.cpp
+    slave_reads_test.cpp
+    slave_test.cpp
+    start_test.cpp
+    writes_test.cpp
+  DEPS troupe::storage_log troupe::storage_replica)
+
+troupe_fuzzer(record_fuzz.cpp
+  storage/model/record.cpp storage/model/record_bytes.cpp storage/model/shard_config.cpp
+  storage/replica/shipment_bytes.cpp)

@@ -1,0 +1,146 @@
+#include "storage/replica/slave_reads.hpp"
+#include "tests/storage/replica/replica_fixture.hpp"
+
+#include <cstdint>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace troupe::storage::test {
+namespace {
+
+constexpr auto moving_slots = slot_range{slot{0}, slot{9}};
+constexpr auto mover_ticket = ticket{1'000};
+
+/// A master whose shard can move slots.
+struct moving_master : replica_fixture {
+  std::vector<answer> answers; ///< All since `ask` was called.
+
+  explicit moving_master(std::uint32_t format_max = slot_moves_format) {
+    rule();
+    for (const auto slave : {2U, 3U}) {
+      const auto& log = core.state().log;
+      hear(
+        slave, 2,
+        subscribe{1, log.end(), log.history().tail_from(lsn{1}), 1'000'000, format_max});
+    }
+    ask(prepare_move{});
+    settle();
+  }
+
+  void note() { answers.insert(answers.end(), out.answers.begin(), out.answers.end()); }
+
+  void ask(slot_request x) {
+    out = core.move_slots({mover_ticket, std::move(x)}, now);
+    answers = out.answers;
+    for (const auto& cold : out.cold_reads)
+      answers.push_back(read_as_of(cold, nullptr, store));
+  }
+
+  void write(std::uint64_t number, const std::string& key = "k") {
+    auto x = some_write(number);
+    std::get<conditional_write>(x.what).effects[0].key = key;
+    out = core.write(std::move(x), now);
+    note();
+  }
+
+  /// Commits and applies everything, also what that appends.
+  void settle() {
+    while (core.state().applied < end_of(*this).seq) {
+      sync();
+      acked(2, end_of(*this).seq.value());
+      note();
+      REQUIRE(out.apply);
+      REQUIRE(!store.apply(*out.apply));
+      out = core.applied_to(out.apply->last().seq, now);
+      note();
+    }
+  }
+
+  slot_reply reply_to(slot_request x) {
+    ask(std::move(x));
+    settle();
+    REQUIRE(!answers.empty());
+    REQUIRE(answers.front().status == answer_status::ok);
+    return *decode_slot_reply(answers.front().reply);
+  }
+};
+
+} // namespace
+
+TEST_CASE(
+  "slot moves: the first one raises the format level, if all replicas support it") {
+  CHECK(moving_master{}.reply_to(prepare_move{}).status == slot_status::done);
+  CHECK(moving_master{1}.reply_to(prepare_move{}).status == slot_status::old_format);
+}
+
+TEST_CASE_FIXTURE(
+  moving_master, "slot moves: rows and later changes are exported in pages") {
+  write(1, "a");
+  write(2, "b");
+  settle();
+  const auto begin = reply_to(prepare_move{}).next;
+  const auto first = reply_to(slot_export{export_kind::rows, moving_slots, begin, 1});
+  CHECK(first.more);
+  CHECK(first.page.data.rows.at(0).effects.at(0).key == "a");
+  write(3, "a");
+  settle();
+  const auto second
+    = reply_to(slot_export{export_kind::rows, moving_slots, first.next, 1});
+  CHECK(!second.more);
+  CHECK(second.page.data.rows.at(0).effects.at(0).key == "b");
+  const auto changes
+    = reply_to(slot_export{export_kind::changes, moving_slots, second.next, 1});
+  REQUIRE(changes.page.data.rows.at(0).effects.size() == 1);
+  CHECK(changes.page.data.rows[0].effects[0].value == store.get(slot{0}, "a"));
+  CHECK(changes.next.after == core.state().applied);
+}
+
+TEST_CASE_FIXTURE(
+  moving_master, "slot moves: writes wait from the append of the freeze on") {
+  ask(slot_move_record{1, move_step::freeze, moving_slots});
+  write(1);
+  write(2);
+  CHECK(out.append.empty());
+  settle();
+  CHECK(answers.size() == 1);
+
+  SUBCASE("and are executed in their order after a thaw") {
+    CHECK(
+      reply_to(slot_move_record{1, move_step::thaw, moving_slots}).status
+      == slot_status::done);
+    REQUIRE(answers.size() == 3);
+    CHECK(answers[1].to == ticket{1});
+    CHECK(answers[1].at.seq.next() == answers[2].at.seq);
+  }
+  SUBCASE("and are refused after a drop") {
+    CHECK(
+      reply_to(slot_move_record{1, move_step::drop, moving_slots}).status
+      == slot_status::done);
+    REQUIRE(answers.size() == 3);
+    CHECK(answers[1].status == answer_status::moved);
+  }
+}
+
+TEST_CASE_FIXTURE(moving_master, "slot moves: the new owner knows replies and versions") {
+  write(1);
+  settle();
+  auto page = reply_to(slot_export{export_kind::clients, moving_slots, {}, 1'000}).page;
+  auto target = moving_master{};
+  target.reply_to(slot_move_record{1, move_step::freeze, moving_slots});
+  target.reply_to(slot_move_record{1, move_step::drop, moving_slots});
+  page.move = 2;
+  target.reply_to(page);
+  target.reply_to(slot_move_record{2, move_step::own, moving_slots, 0, 500});
+  target.write(1);
+  CHECK(target.out.append.empty());
+  CHECK(target.answers.back().reply == "done");
+  target.write(2);
+  target.settle();
+  CHECK(target.answers.back().version_base == 500);
+  CHECK(
+    target.store.get(slot{0}, "k")->version
+    == 500 + target.answers.back().at.seq.value());
+}
+
+} // namespace troupe::storage::test

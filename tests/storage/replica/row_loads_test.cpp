@@ -1,0 +1,182 @@
+// Requests for rows that are only on disk.
+
+#include "tests/storage/replica/data_samples.hpp"
+#include "tests/storage/replica/replica_fixture.hpp"
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <doctest/doctest.h>
+
+using namespace troupe;
+using namespace troupe::storage;
+using namespace troupe::storage::test;
+using namespace std::chrono_literals;
+
+namespace {
+
+std::vector<row_place> places(const std::vector<std::string>& keys) {
+  auto result = std::vector<row_place>{};
+  for (const auto& key : keys)
+    result.push_back({slot{0}, key});
+  return result;
+}
+
+/// A master whose store has its rows on disk only.
+struct cold_fixture : replica_fixture {
+  cold_fixture() {
+    rule();
+    rows.cold = true;
+  }
+
+  write_request append(std::uint64_t number, const std::string& text) {
+    auto result = some_write(number);
+    result.what = command{"append k " + text};
+    return result;
+  }
+
+  read_request read_of(std::uint64_t from, const std::string& keys, slot in = slot{0}) {
+    auto result = some_read(read_level::lease);
+    result.from = ticket{from};
+    result.in = in;
+    result.what = command{"get " + keys};
+    return result;
+  }
+
+  /// The host has loaded what the output has asked for.
+  void loaded(const row_load& asked, const std::string& value) {
+    out = core.rows_loaded(
+      asked, std::vector{asked.rows.size(), std::optional{row{1, 0, 0, value}}}, now);
+  }
+
+  const answer* find(std::uint64_t from) const {
+    const auto found = std::ranges::find(out.answers, ticket{from}, &answer::to);
+    return found == out.answers.end() ? nullptr : &*found;
+  }
+};
+
+} // namespace
+
+TEST_CASE_FIXTURE(cold_fixture, "row_loads: requests for a slot wait in their order") {
+  out = core.ask({append(1, "b"), read_of(2, "k"), append(3, "c")}, now);
+  CHECK(out.append.empty());
+  CHECK(!out.reads_taken);
+  REQUIRE(out.loads.size() == 1);
+  CHECK(out.loads[0].rows == places({"k"}));
+  loaded(out.loads[0], "a");
+  CHECK(out.loads.empty()); // The row is in memory since the first write.
+  CHECK(out.append.size() == 2);
+  sync();
+  acked(2, 5);
+  REQUIRE(find(1));
+  CHECK(find(1)->reply == "ab");
+  CHECK(find(3)->reply == "abc");
+  out = core.confirm_reads(now);
+  REQUIRE(find(2));
+  CHECK(find(2)->reply == "ab");
+}
+
+TEST_CASE_FIXTURE(cold_fixture, "row_loads: other slots do not wait") {
+  out = core.read(read_of(1, "k"), now);
+  CHECK(out.loads.size() == 1);
+  rows.cold = false;
+  out = core.read(read_of(2, "k", slot{1}), now);
+  CHECK(out.reads_taken);
+  out = core.read(read_of(3, "k"), now);
+  CHECK(!out.reads_taken);
+}
+
+TEST_CASE_FIXTURE(cold_fixture, "row_loads: all rows of a command are loaded at once") {
+  out = core.read(read_of(1, "a b c"), now);
+  REQUIRE(out.loads.size() == 1);
+  CHECK(out.loads[0].rows == places({"a", "b", "c"}));
+  loaded(out.loads[0], "x");
+  out = core.confirm_reads(now);
+  REQUIRE(find(1));
+  CHECK(find(1)->reply == "x x x");
+}
+
+TEST_CASE_FIXTURE(cold_fixture, "row_loads: the host may load a part of the rows") {
+  out = core.read(read_of(1, "a b a"), now);
+  const auto first = out.loads.at(0);
+  CHECK(first.rows == places({"a", "b"}));
+  out = core.rows_loaded(first, {row{1, 0, 0, "x"}}, now);
+  REQUIRE(out.loads.size() == 1);
+  CHECK(out.loads[0].rows == places({"b"}));
+  loaded(out.loads[0], "y");
+  out = core.confirm_reads(now);
+  REQUIRE(find(1));
+  CHECK(find(1)->reply == "x y x");
+}
+
+TEST_CASE_FIXTURE(cold_fixture, "row_loads: a command that reads many rows is not slow") {
+  rows.cold = false;
+  auto keys = std::string{"k0"};
+  for (auto i = 1; i < 1'001; ++i)
+    keys += " k" + std::to_string(i);
+  out = core.read(read_of(1, keys), now);
+  CHECK(!out.reads_taken);
+  CHECK(out.loads.size() == 1);
+}
+
+TEST_CASE_FIXTURE(cold_fixture, "row_loads: rows of an earlier mastership are ignored") {
+  out = core.read(read_of(1, "k"), now);
+  const auto old = out.loads.at(0);
+  hear(2, 3, beat{});
+  REQUIRE(!core.state().master);
+  REQUIRE(find(1));
+  CHECK(find(1)->status == answer_status::not_master);
+  loaded(old, "old");
+  CHECK(out.answers.empty());
+}
+
+TEST_CASE_FIXTURE(cold_fixture, "row_loads: only the rows asked for last are used") {
+  out = core.read(read_of(1, "k"), now);
+  auto other = out.loads.at(0);
+  --other.number;
+  loaded(other, "old");
+  CHECK(!out.reads_taken);
+}
+
+TEST_CASE_FIXTURE(cold_fixture, "row_loads: a request can expire while it waits") {
+  auto read = read_of(1, "k");
+  read.deadline = now + 20ms;
+  out = core.read(read, now);
+  const auto asked = out.loads.at(0);
+  CHECK(out.wake_at <= now + 20ms);
+  now += 20ms;
+  tick();
+  REQUIRE(find(1));
+  CHECK(find(1)->status == answer_status::busy);
+  loaded(asked, "x");
+  out = core.read(read_of(2, "k"), now);
+  CHECK(out.loads.size() == 1); // It does not wait behind anything.
+}
+
+TEST_CASE_FIXTURE(cold_fixture, "row_loads: expired rows of the slot are deleted later") {
+  out = core.read(read_of(1, "k"), now);
+  const auto found = expired_rows{core.state().applied, {{slot{0}, "k"}}};
+  const auto asked = out.loads.at(0);
+  out = core.rows_expired(found, now);
+  CHECK(out.append.empty());
+  loaded(asked, "x");
+  out = core.rows_expired(found, now);
+  CHECK(out.append.size() == 1);
+}
+
+TEST_CASE_FIXTURE(
+  cold_fixture,
+  "row_loads: a read also loads what the deletion of an expired row needs") {
+  auto read = read_of(1, "k");
+  read.wall_ms = 1;
+  out = core.read(read, now);
+  const auto first = out.loads.at(0);
+  out = core.rows_loaded(first, {row{1, 0, 1, "expired"}}, now);
+  REQUIRE(out.loads.size() == 1);
+  CHECK(out.loads[0].rows == places({"deletions"}));
+  loaded(out.loads[0], "");
+  CHECK(out.loads.empty());
+  CHECK(out.append.size() == 1);
+}

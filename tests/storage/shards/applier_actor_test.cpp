@@ -1,0 +1,195 @@
+/// The applier and the flusher.
+#include "storage/shards/applier_actor.hpp"
+#include "tests/storage/model/records.hpp"
+#include "tests/storage/replica/data_samples.hpp"
+#include "tests/storage/shards/actor_doubles.hpp"
+#include "tests/storage/shards/wrapped_store.hpp"
+#include "tests/support/test_context.hpp"
+
+#include <map>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include <doctest/doctest.h>
+
+namespace troupe::storage::test {
+
+namespace {
+
+/// A store whose disk can fail.
+class failing_store final : public wrapped_store {
+public:
+  error apply(const apply_batch& batch) override {
+    return trouble ? fail(*trouble, "no space") : rows.apply(batch);
+  }
+  expected<expired_rows>
+  find_expired(std::uint64_t wall_ms, std::size_t count_max) override {
+    ++search_count;
+    return rows.find_expired(wall_ms, count_max);
+  }
+  expected<position> flush() override {
+    ++flush_count;
+    if (trouble)
+      return fail(*trouble, "no space");
+    return rows.flush();
+  }
+
+  std::optional<ec> trouble;
+  int flush_count = 0;
+  int search_count = 0;
+};
+
+apply_listener::behavior_type make_feed(apply_listener::pointer, std::vector<lsn>* log) {
+  return {
+    [log](const apply_start& x) { log->push_back(x.at.seq); },
+    [log](const apply_job& x) { log->push_back(x.batch.last().seq); }};
+}
+
+struct applier_fixture {
+  troupe::test::deterministic_system system;
+  troupe::test::test_context context{system};
+  std::shared_ptr<failing_store> rows = std::make_shared<failing_store>();
+  std::vector<completion> told;
+  std::vector<lsn> fed;
+  flusher_actor flusher = system.spawn(make_flusher, &context);
+  applier_actor applier = system.spawn(
+    make_applier, &context, flusher,
+    applier_config{.flush_bytes = 5'000, .flush_after = 30s});
+  replica_actor owner;
+  std::uint64_t last = 0;
+
+  applier_fixture() { serve(); }
+
+  void serve() {
+    owner = system.spawn(make_owner, &told);
+    caf::anon_send(
+      applier, serve_store{shard_id{1}, rows, owner, system.spawn(make_feed, &fed)});
+    system.settle();
+  }
+
+  void apply(std::size_t value_bytes) {
+    apply(make_write(1, last + 1, "k", std::string(value_bytes, 'x')));
+  }
+
+  void apply(record_ptr what) {
+    last = what->at.seq.value();
+    auto batch = apply_batch{};
+    batch.records = {std::move(what)};
+    caf::anon_send(applier, apply_job{shard_id{1}, std::move(batch)});
+    system.settle();
+  }
+
+  /// Puts a row that expires after `life`.
+  void apply(const std::string& key, duration life) {
+    auto write = write_record{};
+    auto until = to_wall_ms(system.clock()->wall_time() + life);
+    write.effects = {{key, row{1, 0, until, "v"}}};
+    apply(make_record(1, last + 1, std::move(write)));
+  }
+};
+
+} // namespace
+
+TEST_CASE_FIXTURE(applier_fixture, "applier: a batch is seen, told and fed") {
+  apply(10);
+  apply(20);
+  CHECK(rows->get(slot{7}, "k")->bytes.size() == 20);
+  auto applied = all_of<batch_applied>(told);
+  REQUIRE(applied.size() == 2);
+  CHECK(applied[1].seq == lsn{2});
+  CHECK(fed == std::vector{lsn{0}, lsn{1}, lsn{2}});
+  CHECK(rows->flush_count == 0);
+}
+
+TEST_CASE_FIXTURE(applier_fixture, "applier: so many bytes are flushed at once") {
+  apply(4'000);
+  CHECK(rows->flush_count == 0);
+  apply(2'000);
+  CHECK(rows->flush_count == 1);
+  CHECK(all_of<store_flushed>(told).at(0).seq == lsn{2});
+  apply(2'000);
+  CHECK(rows->flush_count == 1);
+}
+
+TEST_CASE_FIXTURE(applier_fixture, "applier: little is flushed after a while, once") {
+  apply(10);
+  system.advance(29s);
+  apply(10);
+  CHECK(rows->flush_count == 0);
+  system.advance(1s);
+  CHECK(rows->flush_count == 1);
+  CHECK(all_of<store_flushed>(told).at(0).seq == lsn{2});
+  system.advance(100s);
+  CHECK(rows->flush_count == 1);
+}
+
+TEST_CASE_FIXTURE(applier_fixture, "applier: a store that cannot apply ends it, untold") {
+  auto ended = error{};
+  applier->attach_functor([&](const error& why) { ended = why; });
+  rows->trouble = ec::system;
+  apply(10);
+  CHECK(ended == ec::system);
+  CHECK(told.empty());
+  CHECK(fed == std::vector{lsn{0}});
+}
+
+TEST_CASE_FIXTURE(applier_fixture, "applier: a store that cannot flush ends it") {
+  auto ended = error{};
+  applier->attach_functor([&](const error& why) { ended = why; });
+  apply(10);
+  rows->trouble = ec::system;
+  system.advance(30s);
+  CHECK(ended == ec::system);
+  CHECK(all_of<store_flushed>(told).empty());
+}
+
+TEST_CASE_FIXTURE(applier_fixture, "applier: a damaged store ends only its replica") {
+  auto ended = error{};
+  owner->attach_functor([&](const error& why) { ended = why; });
+  SUBCASE("when it applies") {
+    rows->trouble = ec::corrupt;
+    apply(10);
+  }
+  SUBCASE("when it flushes") {
+    apply(10);
+    rows->trouble = ec::corrupt;
+    system.advance(30s);
+  }
+  CHECK(ended == ec::corrupt);
+  caf::anon_send(applier, forget_replica{shard_id{1}});
+  apply(10); // Late.
+  rows->trouble = {};
+  last = rows->load()->at.seq.value();
+  serve();
+  const auto count = told.size();
+  apply(10);
+  CHECK(told.size() == count + 1);
+}
+
+TEST_CASE_FIXTURE(
+  applier_fixture, "applier: a store where no row expires costs nothing") {
+  apply(10);
+  system.advance(10s);
+  CHECK(rows->search_count == 0);
+}
+
+TEST_CASE_FIXTURE(
+  applier_fixture, "applier: a replica is told of expired rows until it deletes them") {
+  apply("k", 1s);
+  system.advance(999ms);
+  CHECK(rows->search_count == 0);
+  system.advance(200ms);
+  auto found = all_of<expired_rows>(told);
+  REQUIRE(found.size() == 2);
+  CHECK(found[1].as_of == lsn{1});
+  CHECK(found[1].rows == std::vector{row_place{slot{0}, "k"}});
+  auto remove = write_record{};
+  remove.effects = {{"k", std::nullopt}};
+  apply(make_record(1, 2, remove));
+  system.advance(10s);
+  CHECK(all_of<expired_rows>(told).size() == 2);
+  CHECK(rows->search_count == 3);
+}
+
+} // namespace troupe::storage::test
