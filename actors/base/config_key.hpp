@@ -104,7 +104,7 @@ constexpr key_kind key_kind_of() {
   else if constexpr (std::same_as<T, double>)
     return key_kind::ratio;
   else if constexpr (std::same_as<T, std::string>)
-    return key_kind::text;
+    return key_kind::text; // NOLINT(bugprone-branch-clone): a string has push_back, too.
   else if constexpr (requires(T x) { x.push_back(x.front()); })
     return key_kind::list;
   else

@@ -43,6 +43,7 @@ public:
 
   /// Returns null if there is no such number, or if it was erased.
   [[nodiscard]] T* find(std::uint64_t number) {
+    // NOLINTNEXTLINE(cppcoreguidelines-pro-type-const-cast): this table is not const.
     return const_cast<T*>(std::as_const(*this).find(number));
   }
   [[nodiscard]] const T* find(std::uint64_t number) const {

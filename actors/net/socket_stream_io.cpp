@@ -23,6 +23,7 @@ constexpr std::size_t peek_bytes_max = 1'024;
 bool would_block() { return errno == EAGAIN || errno == EWOULDBLOCK; }
 
 iovec vector_of(std::string_view text) {
+  // NOLINTNEXTLINE(cppcoreguidelines-pro-type-const-cast): sendmsg only reads it.
   return {const_cast<char*>(text.data()), text.size()};
 }
 

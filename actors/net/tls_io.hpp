@@ -14,8 +14,9 @@
 #include <string_view>
 #include <vector>
 
-using SSL = struct ssl_st;
-using SSL_CTX = struct ssl_ctx_st;
+// OpenSSL names them so.
+using SSL = struct ssl_st;         // NOLINT(readability-identifier-naming)
+using SSL_CTX = struct ssl_ctx_st; // NOLINT(readability-identifier-naming)
 
 namespace troupe::router {
 

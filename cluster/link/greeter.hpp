@@ -65,7 +65,7 @@ public:
   };
 
   greeter(link_config config, local_identity self)
-      : config_{config}, self_{std::move(self)} {}
+      : config_{std::move(config)}, self_{std::move(self)} {}
 
   /// Reports a connection that was accepted.
   [[nodiscard]] output accepted(connection_id connection, time_point now);

@@ -119,9 +119,8 @@ public:
   [[nodiscard]] expected<std::vector<record_ptr>> lost() const;
 
 private:
-  replica_files(
-    disk& files, const node_log_ptr& log, std::string directory, const log_key& key)
-      : files_{&files}, log_{log}, directory_{std::move(directory)}, key_{key} {}
+  replica_files(disk& files, node_log_ptr log, std::string path, const log_key& key)
+      : files_{&files}, log_{std::move(log)}, directory_{std::move(path)}, key_{key} {}
 
   /// The log always has the replica, or `open` would have failed.
   [[nodiscard]] const replica_log& own() const { return **log_->find(key_); }

@@ -15,9 +15,9 @@ namespace troupe::router {
 
 /// What all parts of a door use, on all its loops.
 struct resp_shared {
-  resp_shared(const resp_door_settings& given, resp_environment below)
-      : settings{given}, environment{std::move(below)}, metrics{*environment.metrics},
-        started{environment.clock->now()} {}
+  resp_shared(resp_door_settings given, resp_environment below)
+      : settings{std::move(given)}, environment{std::move(below)},
+        metrics{*environment.metrics}, started{environment.clock->now()} {}
 
   const resp_door_settings settings;
   const resp_environment environment;
