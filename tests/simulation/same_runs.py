@@ -17,7 +17,7 @@ import tempfile
 from collections.abc import Iterator
 from pathlib import Path
 
-MODES = ([], ["--cores-only"])
+MODES: tuple[list[str], ...] = ([], ["--cores-only"])
 RUN_SECONDS_MAX = 600
 
 # The only line of a report that depends on the speed of the machine.

@@ -3,9 +3,12 @@
 
     console_bundle.py BUILD_DIRECTORY
 
-Needs npm, and its registry for the first run. Exits with 77 where they are missing."""
+Needs npm, and its registry for the first run. Exits with 77 where they are missing, which
+is a failure with CI=true."""
 
+import fcntl
 import gzip
+import os
 import shutil
 import subprocess
 import sys
@@ -13,7 +16,8 @@ from pathlib import Path
 
 SOURCE = Path(__file__).resolve().parents[2] / "monitor" / "console"
 BYTES_MAX = 60_000  # Gzipped, of all files together.
-SKIPPED = 77
+SKIPPED = 1 if os.environ.get("CI") == "true" else 77
+PACKAGE_FILES = ("package.json", "package-lock.json")
 UNREACHABLE = ("ENOTFOUND", "ECONNREFUSED", "ETIMEDOUT", "EAI_AGAIN", "ECONNRESET")
 
 
@@ -25,15 +29,25 @@ def npm(folder, *words):
 
 def install(folder):
     """The packages stay in the build directory until the lock file changes."""
-    lock = (SOURCE / "package-lock.json").read_bytes()
-    mark = folder / "installed"
-    if mark.exists() and mark.read_bytes() == lock:
-        return
-    code, output = npm(folder, "ci", "--no-audit", "--no-fund")
-    if code != 0:
-        print(output)
-        sys.exit(SKIPPED if any(x in output for x in UNREACHABLE) else 1)
-    mark.write_bytes(lock)
+    if shutil.which("npm") is None:
+        print("npm is not there: nothing was checked. Run 'make setup-tests'.")
+        sys.exit(SKIPPED)
+    folder.mkdir(parents=True, exist_ok=True)
+    wanted = b"".join((SOURCE / name).read_bytes() for name in PACKAGE_FILES)
+    # The linter uses these packages, too. The time limit of npm bounds the wait for the lock.
+    with open(folder / "installed", "a+b") as mark:
+        fcntl.flock(mark, fcntl.LOCK_EX)
+        mark.seek(0)
+        if mark.read() == wanted:
+            return
+        mark.truncate(0)
+        for name in PACKAGE_FILES:
+            shutil.copy(SOURCE / name, folder)
+        code, output = npm(folder, "ci", "--no-audit", "--no-fund")
+        if code != 0:
+            print(output)
+            sys.exit(SKIPPED if any(x in output for x in UNREACHABLE) else 1)
+        mark.write(wanted)
 
 
 def files(folder):
@@ -42,17 +56,14 @@ def files(folder):
 
 
 def main(build):
-    if shutil.which("npm") is None:
-        print("npm is not there: nothing was checked")
-        sys.exit(SKIPPED)
     folder = build / "console"
+    install(folder)
     for part in ("src", "test", "dist", "licenses"):
         shutil.rmtree(folder / part, ignore_errors=True)
     for part in ("src", "test"):
         shutil.copytree(SOURCE / part, folder / part)
-    for name in ("package.json", "package-lock.json", "tsconfig.json", "build.mjs"):
+    for name in ("tsconfig.json", "build.mjs"):
         shutil.copy(SOURCE / name, folder)
-    install(folder)
     for script in ("check", "test", "build"):
         code, output = npm(folder, "run", script)
         if code != 0:
