@@ -4,15 +4,20 @@ SHELL := /bin/bash
 .SHELLFLAGS := -euo pipefail -c
 .DEFAULT_GOAL := help
 JOBS ?= $(shell nproc)
-# One more than there are cores, for the test that mostly waits (tests/integration).
-test_jobs := $(shell expr $(JOBS) + 1)
+# Most tests wait, so ctest counts in quarters of a core: see PROCESSORS in the tests.
+test_jobs := $(shell expr 4 '*' $(JOBS))
+CHECKS ?= yes
 SEEDS ?= 1..50
 PREFIX ?= /usr/local
 
 rings := tidy unit actor simulation integration
-ctest := ctest --test-dir build --output-on-failure --no-tests=error
+ctest := ctest --output-on-failure --no-tests=error -j $(test_jobs)
+# Sets the shell's variable `folder` to the path of the folder that FEATURE names.
+find_feature = folder=$$(python3 tools/feature.py build/folders.txt '$(FEATURE)')
+in_feature = -L "^folder:$$folder(/|\$$)"
 
-.PHONY: help setup setup-tests run test sim sim-coverage timers chaos mutants model bench check build everything console install docs form format tidy asan tsan clean
+.PHONY: help setup setup-tests run test unit samples sim sim-coverage timers chaos mutants model \
+  bench check build everything console install docs form format tidy gcc asan tsan clean
 
 help: ## List the targets
 	@sed -nE 's/^([a-z-]+):.*## (.*)/\1|\2/p' $(MAKEFILE_LIST) \
@@ -27,16 +32,36 @@ setup-tests: ## Install what the tests need, too
 run: build ## Build, start three nodes, sell through a kill, open a shell
 	@tools/run.sh
 
-test: form build/build.ninja ## Check form, build, run every ring of tests
+test: form build/build.ninja ## Check form, build, run all tests; FEATURE=NAME: those of one folder
+ifdef FEATURE
+	$(find_feature); \
+	cmake --build build -j $(JOBS) --target "tests-of-$${folder//\//-}"; \
+	$(ctest) --test-dir build --output-junit "$(CURDIR)/build/tests.xml" $(in_feature)
+	@python3 tools/skipped.py build/tests.xml
+else
 	cmake --build build -j $(JOBS)
-	@JOBS=$(JOBS) python3 tests/tidy/clang_tidy.py build changed
 	@for ring in $(rings); do \
 	  count=$$(ctest --test-dir build -N -L "^$$ring$$" | sed -n 's/^Total Tests: //p'); \
 	  if [ "$$count" -gt 0 ]; then echo "ring $$ring: $$count cases"; fi; \
 	done
-	$(ctest) -j $(test_jobs)
-	python3 tests/mutants/run.py build --jobs $(JOBS) --if-changed
-	python3 tests/model/run.py --jobs $(JOBS) --if-changed
+	$(ctest) --test-dir build --output-junit "$(CURDIR)/build/tests.xml"
+	@python3 tools/skipped.py build/tests.xml
+ifneq ($(CHECKS),no)
+	@$(MAKE) --no-print-directory samples
+endif
+endif
+
+unit: build/build.ninja ## Build and run only the unit and actor tests of the folder FEATURE=NAME
+	@$(find_feature); \
+	cmake --build build -j $(JOBS) --target "unit-tests-of-$${folder//\//-}"; \
+	$(ctest) --test-dir build --progress -L '^(unit|actor)$$' $(in_feature)
+
+samples: setup-tests everything ## A part of each long check; `make test CHECKS=no` leaves it out
+	JOBS=$(JOBS) python3 tests/tidy/headers_alone.py build changed
+	JOBS=$(JOBS) python3 tests/tidy/gcc_sources.py build
+	JOBS=$(JOBS) python3 tests/tidy/clang_tidy.py build changed
+	python3 tests/mutants/run.py build --jobs $(JOBS) --sample
+	python3 tests/model/run.py --jobs $(JOBS) --sample build
 
 sim: build ## Simulate five nodes under all faults, seeds SEEDS
 	build/bin/troupe sim --seeds $(SEEDS) --nodes 5 --seconds 60 --faults all --jobs $(JOBS)
@@ -56,8 +81,6 @@ chaos: build ## Run every scenario of tests/chaos on real processes
 	done
 
 mutants: build/build.ninja ## Break the code in known ways; the simulation must notice each
-	cmake --build build -j $(JOBS) --target troupe mall crash_simulation storage_unit \
-	  storage_integration
 	python3 tests/mutants/run.py build --jobs $(JOBS)
 
 model: setup-tests ## Search the model of the replication protocol; each broken rule must show
@@ -70,7 +93,7 @@ bench: build/build.ninja ## Measure against yardsticks for docs/performance.md; 
 check: form build/build.ninja ## The loop at the desk: form, tidy of what changed, unit, actor
 	cmake --build build -j $(JOBS)
 	@JOBS=$(JOBS) python3 tests/tidy/clang_tidy.py build changed
-	$(ctest) -j $(JOBS) -L '^(unit|actor)$$'
+	$(ctest) --test-dir build -L '^(unit|actor)$$'
 
 build: build/build.ninja ## Build the release programs into build/bin
 	cmake --build build -j $(JOBS) --target programs
@@ -88,12 +111,13 @@ install: build/build.ninja ## Install what apps are built with into PREFIX
 docs: build ## Generate the pages that follow from the sources
 	python3 tools/reference.py build/bin/troupe
 
-form: setup-tests ## Check format, layering and the other rules of form
+form: setup-tests ## Check format, layering and the other rules of form, and run the linters
 	@failed=0; \
 	tools/format.sh --check || failed=1; \
 	for rule in layering conventions dead_files messages_without_sender; do \
 	  python3 tests/tidy/$$rule.py || failed=1; \
 	done; \
+	python3 tests/tidy/linters.py build || failed=1; \
 	exit $$failed
 
 format: setup-tests ## Format every source file
@@ -101,23 +125,26 @@ format: setup-tests ## Format every source file
 
 tidy: setup-tests build/build.ninja ## Compile every header alone, and run clang-tidy on every source file
 	cmake --build build -j $(JOBS)
-	python3 tests/tidy/headers_alone.py build
+	JOBS=$(JOBS) python3 tests/tidy/headers_alone.py build all
 	@JOBS=$(JOBS) python3 tests/tidy/clang_tidy.py build all
+
+gcc: build ## Build everything with g++; each seed must give the same simulation as with clang
+	cmake --preset gcc
+	cmake --build build-gcc -j $(JOBS)
+	python3 tests/simulation/same_runs.py build/bin/troupe build-gcc/bin/troupe
 
 asan: setup-tests ## Run unit, actor and simulation tests with address and undefined sanitizers
 	cmake --preset asan
 	cmake --build --preset asan -j $(JOBS)
-	UBSAN_OPTIONS=print_stacktrace=1 ctest --test-dir build-asan -j $(JOBS) \
-	  --output-on-failure --no-tests=error -L '^(unit|actor|simulation)$$'
+	UBSAN_OPTIONS=print_stacktrace=1 $(ctest) --test-dir build-asan -L '^(unit|actor|simulation)$$'
 
 tsan: setup-tests ## Run unit and actor tests with the thread sanitizer
 	cmake --preset tsan
 	cmake --build --preset tsan -j $(JOBS)
-	ctest --test-dir build-tsan -j $(JOBS) \
-	  --output-on-failure --no-tests=error -L '^(unit|actor)$$'
+	$(ctest) --test-dir build-tsan -L '^(unit|actor)$$'
 
 clean: ## Remove everything that was built
-	rm -rf build build-dev build-asan build-tsan build-coverage
+	rm -rf build build-dev build-gcc build-asan build-tsan build-coverage
 
 build/build.ninja: CMakePresets.json | setup
 	cmake --preset release

@@ -9,6 +9,7 @@ import re
 import shlex
 import subprocess
 
+ROOT = pathlib.Path(__file__).resolve().parent.parent
 INCLUDED = re.compile(r'^#include "(.*)"$', re.MULTILINE)
 
 
@@ -22,8 +23,34 @@ def singles(entry):
     batch = entry["file"]
     if "/Unity/unity_" not in batch:
         return [entry]
-    return [{**entry, "file": source, "command": entry["command"].replace(batch, source)}
-            for source in INCLUDED.findall(pathlib.Path(batch).read_text())]
+    words = shlex.split(entry["command"])
+    place = words.index("-c") + 1
+    names = INCLUDED.findall(pathlib.Path(entry["directory"], batch).read_text())
+    return [{**entry, "file": source,
+             "command": shlex.join([*words[:place], source, *words[place + 1:]])}
+            for source in (str(ROOT / name) for name in names)]
+
+
+def commands_by_source(build):
+    """The words of the command for each source, by its absolute path.
+
+    Fuzzers compile some sources once more, with sanitizers. The programs have the other object."""
+    entries = sorted(build_commands(build), key=lambda entry: "-fsanitize" not in entry["command"])
+    return {entry["file"]: shlex.split(entry["command"]) for entry in entries}
+
+
+def portable_flags(words):
+    """What another compiler needs of a command: the standard, macros, and where headers are.
+
+    It can neither read the precompiled header, nor does it know all warnings."""
+    result = []
+    rest = iter(words)
+    for word in rest:
+        if word in ("-I", "-isystem", "-iquote"):
+            result += [word, next(rest)]
+        elif word.startswith(("-D", "-U", "-I", "-std=", "-pthread")):
+            result.append(word)
+    return result
 
 
 def link_command(build, program, objects, output):
@@ -31,7 +58,7 @@ def link_command(build, program, objects, output):
 
     `objects` come before the libraries, which have the same code."""
     done = subprocess.run(["ninja", "-t", "commands", program], cwd=build, text=True,
-                          capture_output=True, check=True)
+                          capture_output=True, check=True, timeout=120)
     steps = done.stdout.splitlines()[-1].split(" && ")
     old = f"-o {program} "
     command = next((step for step in steps if old in step), None)

@@ -1,7 +1,6 @@
-"""Remembers that a long check has passed, by a digest of the sources that decide it.
+"""Remembers in the build directory what a long check has passed, by a digest of what decides it.
 
-A check commits the digest in a file next to itself. `make test` skips the check while the
-digest matches. The digest covers code only: a change of comments or blank lines keeps it.
+Digests cover code only: a change of comments or blank lines keeps them.
 """
 
 import hashlib
@@ -9,7 +8,6 @@ import pathlib
 import re
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
-SUFFIXES = (".cpp", ".hpp", ".proto", ".patch", ".pml", ".py")
 
 # Literals come first, so that a "//" inside of one is not taken for a comment. clang-tidy
 # reads NOLINT comments, so they count as code.
@@ -27,30 +25,18 @@ def without_comments(text):
     return "\n".join(line.rstrip() for line in code.split("\n") if line.strip())
 
 
-class Proof:
-    """The file `path`, about all sources below `folders`, and `also` some files."""
+class Passed:
+    """The digests that have passed one check, as empty files in `folder`."""
 
-    def __init__(self, path, folders, suffixes=SUFFIXES, also=()):
-        self.path = path
-        sources = [source for folder in folders
-                   for source in sorted((ROOT / folder).rglob("*"))
-                   if source.suffix in suffixes]
-        self.digest = self._digest([*sources, *(ROOT / name for name in also)])
+    def __init__(self, folder):
+        self.folder = pathlib.Path(folder)
 
-    @staticmethod
-    def _digest(sources):
-        result = hashlib.sha256()
-        for path in sources:
-            result.update(f"{path.relative_to(ROOT)}\n".encode())
-            text = path.read_text()
-            code = path.suffix in (".cpp", ".hpp", ".proto")
-            result.update((without_comments(text) if code else text).encode())
-        return result.hexdigest()
+    def _path(self, digest):
+        return self.folder / hashlib.sha256(digest.encode()).hexdigest()
 
-    def holds(self):
-        """Whether the check has passed with these very sources."""
-        return self.path.exists() and self.path.read_text().strip() == self.digest
+    def __contains__(self, digest):
+        return self._path(digest).exists()
 
-    def write(self):
-        """Notes that it has passed with the sources that were there in the beginning."""
-        self.path.write_text(self.digest + "\n")
+    def add(self, digest):
+        self.folder.mkdir(parents=True, exist_ok=True)
+        self._path(digest).touch()

@@ -6,19 +6,22 @@
 set -euo pipefail
 
 packages=(
-  g++ cmake ninja-build ccache mold pkg-config git python3
+  clang-19 g++ cmake ninja-build ccache mold pkg-config git python3
   libcaf-dev protobuf-compiler libprotobuf-dev libprotoc-dev librocksdb-dev libspdlog-dev
   libboost-dev libboost-context-dev libedit-dev libcli11-dev libtomlplusplus-dev nlohmann-json3-dev
   liblua5.4-dev libssl-dev libisal-dev libmimalloc-dev libre2-dev robin-map-dev
-  doctest-dev tzdata
+  libfmt-dev libcctz-dev doctest-dev tzdata
 )
 for_tests=(
   clang-format-14 clang-tidy-14 patch curl redis-tools python3-redis strace spin openssl python3-croniter
-  iproute2 iputils-arping
+  libclang-rt-19-dev flake8 mypy shellcheck iproute2 iputils-arping
   tomcat10-user tomcat10-examples nginx openjdk-17-jdk-headless php-redis php-cli
   chromium chromium-driver python3-selenium
   mariadb-server-core mariadb-client-core mariadb-backup python3-pymysql sysbench libmariadb-java
 )
+# Many machines have a Node.js from elsewhere, which conflicts with Debian's.
+command -v node > /dev/null || for_tests+=(nodejs)
+command -v npm > /dev/null || for_tests+=(npm)
 for_benchmarks=(libgrpc++-dev protobuf-compiler-grpc nginx wrk)
 for purpose in "$@"; do
   case $purpose in

@@ -4,14 +4,15 @@
 A model as it is must keep its properties in every state. With any one of its rules
 broken (`-DBREAK_x`) one must fail: a line for each. docs/models/README.md is about it.
 
-    run.py [--jobs N] [--if-changed] [--show BREAK] [--run FLAGS]
+    run.py [--jobs N] [--sample BUILD] [--show BREAK] [--run FLAGS]
 
-When all is as it should be, `proved` beside this keeps a digest of the models;
-with --if-changed nothing runs while that is still true.
+With --sample only a few searches run: of the model that has changed most recently, and others
+in rotation. The folder BUILD remembers those that have passed with the present model.
 """
 
 import argparse
 import concurrent.futures
+import functools
 import os
 import pathlib
 import re
@@ -24,13 +25,12 @@ import time
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent))
-from proof import ROOT, Proof
+from proof import ROOT, Passed
+from sample import History, announce, choose
 
-REPLICATION = ROOT / "docs" / "models" / "shard_replication.pml"
-MEMBERS = ROOT / "docs" / "models" / "shard_members.pml"
-SLOT_MOVES = ROOT / "docs" / "models" / "slot_moves.pml"
-# The search reads nothing else, so changes of the C++ code cannot change its result.
-FOLDERS = ("docs/models", "tests/model")
+REPLICATION = ROOT / "docs/models/shard_replication.pml"
+MEMBERS = ROOT / "docs/models/shard_members.pml"
+SLOT_MOVES = ROOT / "docs/models/slot_moves.pml"
 
 WHOLE = ("-DMAXE=2 -DMAXL=2", "-DMAXE=4 -DMAXL=2 -DNARROW=2")
 WHOLE_MEMBERS = ("", "-DCOPIES -DEPOCHS=3")
@@ -42,6 +42,9 @@ DEEP = {"ACK_OF_THE_WHOLE_LOG": "-DMAXE=3 -DMAXL=2 -DNARROW=1",
 COPIES = dict.fromkeys(
     ("OLD_COPY_INSTALLED", "ACKS_FORGOTTEN_WHILE_COPYING", "SOURCE_EPOCH_IGNORED"), "-DCOPIES")
 
+SEARCHES_MAX = 4  # Of a sample. Most take 2 to 10 s; the two largest about a minute each.
+SEARCHES_ROTATING = 2
+SECONDS_MAX = 900
 MEMORY_MIB = 4096
 DEPTH_MAX = 10_000
 HASH_BITS_WHOLE = 26
@@ -64,7 +67,11 @@ class Verdict:
 
 
 def run(command, directory):
-    done = subprocess.run(command, cwd=directory, capture_output=True, text=True, check=False)
+    try:
+        done = subprocess.run(command, cwd=directory, capture_output=True, text=True,
+                              check=False, timeout=SECONDS_MAX)
+    except subprocess.TimeoutExpired as late:
+        raise Failure(late) from None
     if done.returncode != 0:
         raise Failure(f"{shlex.join(command)} failed:\n{done.stdout}{done.stderr}")
     return done.stdout
@@ -129,30 +136,61 @@ def check_whole(model, flags):
 
 def check_broken(name):
     """Whether the broken rule is missed."""
+    began = time.monotonic()
     verdict = search(breaks()[name], flags_to_break(name), shortest=True)
     if not verdict.property:
         print(f"broken {words(name)}: survived", flush=True)
         return False
-    print(f"broken {words(name)}: caught by {verdict.property} in {len(verdict.steps)} steps",
-          flush=True)
+    print(f"broken {words(name)}: caught by {verdict.property} in {len(verdict.steps)} steps; "
+          f"{time.monotonic() - began:.0f} s", flush=True)
     return True
 
 
-def check_all(jobs):
+def searches():
+    """Each search by its name: its model, and a function that makes it."""
+    whole = [*((REPLICATION, flags) for flags in WHOLE),
+             *((MEMBERS, flags) for flags in WHOLE_MEMBERS), (SLOT_MOVES, "")]
+    result = {f"{model.stem} {flags}".strip(): (model, functools.partial(check_whole, model, flags))
+              for model, flags in whole}
+    for name, model in breaks().items():
+        result[f"broken {words(name)}"] = (model, functools.partial(check_broken, name))
+    return result
+
+
+def sample(known):
+    """The names of a few searches. A changed model must above all still hold."""
+    def whole_searches(paths):
+        return [name for name, (model, _) in known.items()
+                if str(model.relative_to(ROOT)) in paths and not name.startswith("broken ")]
+
+    chosen = choose(History(["*.pml"]), list(known), whole_searches, SEARCHES_MAX,
+                    SEARCHES_ROTATING)
+    announce("searches of the models", chosen, len(known))
+    return list(chosen)
+
+
+def check_all(jobs, build):
     """How many of the checks fail. Threads wait for spin's processes."""
+    known = searches()
+    names = sample(known) if build else list(known)
+    passed = Passed(build / "passed" / "models") if build else set()
+
+    def check(name):
+        model, make = known[name]
+        # A search reads nothing else, so changes of the C++ code cannot change its result.
+        digest = name + model.read_text() + pathlib.Path(__file__).read_text()
+        try:
+            if digest not in passed and not make():
+                return False
+        except Failure as trouble:
+            print(f"{name}: {trouble}", flush=True)
+            return False
+        passed.add(digest)
+        return True
+
     with concurrent.futures.ThreadPoolExecutor(jobs) as pool:
-        waiting = [pool.submit(check_whole, REPLICATION, flags) for flags in WHOLE]
-        waiting += [pool.submit(check_whole, MEMBERS, flags) for flags in WHOLE_MEMBERS]
-        waiting.append(pool.submit(check_whole, SLOT_MOVES, ""))
-        waiting += [pool.submit(check_broken, name) for name in breaks()]
-        failed = 0
-        for each in waiting:
-            try:
-                failed += not each.result()
-            except Failure as trouble:
-                failed += 1
-                print(f"model: {trouble}", flush=True)
-    print(f"{len(waiting)} checks of the model, {failed} failed")
+        failed = sum(not good for good in pool.map(check, names))
+    print(f"{len(names)} checks of the model, {failed} failed")
     return failed
 
 
@@ -171,7 +209,7 @@ def show_broken(name):
 def main():
     parser = argparse.ArgumentParser(description=__doc__.split("\n", maxsplit=1)[0])
     parser.add_argument("--jobs", type=int, default=os.cpu_count())
-    parser.add_argument("--if-changed", action="store_true")
+    parser.add_argument("--sample", metavar="BUILD", type=pathlib.Path)
     parser.add_argument("--show", metavar="BREAK", help="how breaking that rule ends")
     parser.add_argument("--run", metavar="FLAGS", help="search the model of replication with these flags")
     options = parser.parse_args()
@@ -179,14 +217,7 @@ def main():
         return show_broken(options.show)
     if options.run:
         return 0 if check_whole(REPLICATION, options.run) else 1
-    proof = Proof(HERE / "proved", FOLDERS)
-    if options.if_changed and proof.holds():
-        print("model: holds, with these sources")
-        return 0
-    failed = check_all(options.jobs)
-    if not failed:
-        proof.write()
-    return 1 if failed else 0
+    return 1 if check_all(options.jobs, options.sample) else 0
 
 
 if __name__ == "__main__":

@@ -6,34 +6,52 @@ one link; then `troupe sim` runs seeds until one fails, or a test program runs. 
 program must pass the same, or nothing is proved. A mutant that survives, or a patch that no
 longer applies, fails.
 
-    run.py BUILD [--jobs N] [--seeds N] [--if-changed] [NUMBER ...]
+    run.py BUILD [--jobs N] [--seeds N] [--sample] [--name-checks] [NUMBER ...]
 
 A patch begins with what it breaks, and a line "Run: FLAGS" with the flags of `troupe sim`,
 "Run: mall FLAGS" for `mall sim`, or "Run: NAME" with the name of a test program.
-`proved` beside them keeps a digest of each mutant that was caught: of its patch, and of the
-source that it breaks. With --if-changed, only those run whose digest has changed.
+
+A line "Check: TEXT" says how the violation must begin; a * stands for anything. Other violations
+do not count, so the mutant survives when that check is switched off, even if another check
+notices it. --name-checks writes these lines anew, from the first violation of each mutant.
+
+--sample takes a bounded number: mutants of the checks and of the sources that have changed most
+recently, and one mutant for each of the checks whose turn it is.
 """
 
 import argparse
-import hashlib
 import json
+import math
 import os
 import pathlib
 import re
 import shlex
+import signal
 import subprocess
 import sys
 import tempfile
+import threading
+import time
+import zlib
+from concurrent.futures import ThreadPoolExecutor
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent))
-from build_commands import build_commands, link_command
-from proof import ROOT, Proof, without_comments
+from build_commands import commands_by_source, link_command
+from proof import ROOT
+from sample import History, announce, recent
 
-FOLDERS = ("actors", "cluster", "registry", "storage", "router", "apps/kit", "apps/lab",
-           "apps/mall", "tests/mutants", "tests/simulation/crashes")
-PROVED = HERE / "proved"
-ALSO = ("tests/build_commands.py", "tests/support/crashes.hpp")
+# The places in a sample.
+OF_CHANGED_CHECKS = 4
+OF_CHANGED_SOURCES = 3
+ROTATING = 8
+
+CHECKERS = ("apps/lab/check/*.cpp", "apps/lab/cores/*.cpp", "apps/lab/world/*.cpp",
+            "storage/**/*_invariants.cpp")
+PROPERTY = re.compile(r'"(I\d+|[a-z+]+): ')
+REPORTS = re.compile(r"violat|\bmust\(")
+CHECK_WORDS_MAX = 7
+SECONDS_MAX = 1_200  # Of each step; 500 seeds of whole nodes take up to half of it.
 
 
 class Failure(Exception):
@@ -51,11 +69,24 @@ class Mutant:
         self.program = ("tests-bin/" + self.run if not self.is_simulation
                         else "bin/mall" if app else "bin/troupe")
         self.source = re.search(r"^\+\+\+ b/(.*)$", text, re.MULTILINE)[1]
-        broken = without_comments((ROOT / self.source).read_text())
-        self.digest = hashlib.sha256(f"{text}\0{broken}".encode()).hexdigest()
+        check = re.search(r"^Check: (.*)$", text, re.MULTILINE)
+        self.check = check[1] if check else None
 
     def __str__(self):
         return f"mutant {int(self.number)} {self.name}"
+
+    def is_caught_by(self, violation):
+        return re.match(".*".join(map(re.escape, (self.check or "").split("*"))), violation)
+
+    def name_check(self, violation):
+        """Writes into the patch how `violation` begins, without what differs between seeds."""
+        line = re.split(r"[\n('\"]", violation)[0]
+        general = " ".join(re.sub(r"\S*\d\S*", "*", word) if index or word[-1] != ":" else word
+                           for index, word in enumerate(line.split()[:CHECK_WORDS_MAX]))
+        self.check = general.rstrip(" *")
+        text = re.sub(r"^Check: .*\n", "", self.path.read_text(), flags=re.MULTILINE)
+        self.path.write_text(
+            text.replace(f"Run: {self.run}\n", f"Run: {self.run}\nCheck: {self.check}\n", 1))
 
 
 class Build:
@@ -63,22 +94,19 @@ class Build:
 
     def __init__(self, directory):
         self.directory = pathlib.Path(directory).resolve()
-        self.commands = {entry["file"]: entry["command"]
-                         for entry in build_commands(self.directory)}
+        self.commands = commands_by_source(self.directory)
 
-    def run(self, command, **more):
+    def run(self, command):
         done = subprocess.run(command, cwd=self.directory, capture_output=True, text=True,
-                              check=False, **more)
+                              check=False, timeout=SECONDS_MAX)
         if done.returncode != 0:
             raise Failure(f"{command} failed:\n{done.stdout}{done.stderr}")
-        return done.stdout
 
     def compile(self, source, mutated, output):
         """Compiles the file `mutated` as the build compiles `source`."""
-        command = self.commands.get(str(ROOT / source))
-        if command is None:
+        if str(ROOT / source) not in self.commands:
             raise Failure(f"the build does not compile {source}")
-        words = shlex.split(command)
+        words = list(self.commands[str(ROOT / source)])
         words[words.index("-o") + 1] = str(output)
         words[words.index("-c") + 1] = str(mutated)
         words.append("-w")  # What is broken may well be unused.
@@ -94,7 +122,7 @@ def make(mutant, build, directory):
     source = directory / pathlib.Path(mutant.source).name
     source.write_bytes((ROOT / mutant.source).read_bytes())
     done = subprocess.run(["patch", "--quiet", "--fuzz=0", str(source), str(mutant.path)],
-                          capture_output=True, text=True, check=False)
+                          capture_output=True, text=True, check=False, timeout=SECONDS_MAX)
     if done.returncode != 0:
         raise Failure(f"{mutant.path.name} no longer applies: {done.stdout}{done.stderr}")
     build.compile(mutant.source, source, directory / "mutant.o")
@@ -103,73 +131,130 @@ def make(mutant, build, directory):
     return program
 
 
-def first_failure(program, mutant, seeds, jobs):
-    """What failed first, and at which seed; None when all passes."""
-    if mutant.is_simulation:
-        return first_violation(program, mutant.flags, seeds, jobs)
-    done = subprocess.run([program], capture_output=True, text=True, check=False)
+def failed_case(program):
+    """The first case of a test program that fails; None when all pass."""
+    done = subprocess.run([program, "--abort-after=1"], capture_output=True, text=True,
+                          errors="replace", check=False, timeout=SECONDS_MAX)
     if done.returncode == 0:
         return None
     # Cases that pass may print something, too.
     cases = re.findall(r"^TEST CASE:\s+(.*)$", done.stdout.split("ERROR")[0], re.MULTILINE)
-    return f"'{cases[-1]}'" if cases else f"exit code {done.returncode}", 1
+    return f"'{cases[-1]}'" if cases else f"exit code {done.returncode}"
 
 
-def first_violation(program, flags, seeds, jobs):
-    command = [program, "sim", *shlex.split(flags), "--seeds", f"1..{seeds}", "--json",
-               "--jobs", str(jobs)]
+def first_violation(program, flags, seeds, counts):
+    """The first violation that `counts` in the range `seeds`, and its seed; None if none."""
+    command = [program, "sim", *shlex.split(flags), "--seeds", f"{seeds[0]}..{seeds[-1]}",
+               "--json", "--jobs", "1"]
+    done_count = 0
+    began = time.monotonic()
+    # Each seed has a process of its own, so the whole group must end.
     with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL,
-                          text=True) as run:
-        for line in run.stdout:
-            result = json.loads(line)
-            if result["violations"]:
-                run.kill()
-                return result["violations"][0].split(":")[0], result["seed"]
-    if run.returncode != 0:
-        raise Failure(f"the simulation ended with {run.returncode}")
+                          text=True, start_new_session=True) as run:
+        deadline = threading.Timer(SECONDS_MAX, os.killpg, [run.pid, signal.SIGKILL])
+        deadline.start()
+        try:
+            for line in run.stdout:
+                result = json.loads(line)
+                done_count += 1
+                if violation := next(filter(counts, result["violations"]), None):
+                    return violation, result["seed"]
+        finally:
+            deadline.cancel()
+            os.killpg(run.pid, signal.SIGKILL)
+    # The exit code does not tell: it is also 1 if some kind of fault has not struck.
+    if done_count < len(seeds):
+        raise Failure(f"the simulation has ended after {done_count} of {len(seeds)} seeds and "
+                      f"{time.monotonic() - began:.0f} s; the limit is {SECONDS_MAX} s")
     return None
 
 
-class Unbroken:
-    """The programs as they are, and how many seeds they pass with which flags.
-
-    That is kept in a file of the build, while the sources have the digest that they had.
-    """
-
-    def __init__(self, build, digest):
-        self.directory = build.directory
-        self.digest = digest
-        self.path = build.directory / "mutants-unbroken.json"
-        try:
-            known = json.loads(self.path.read_text())
-        except (OSError, ValueError):
-            known = {}
-        self.passed = known["passed"] if known.get("digest") == digest else {}
-
-    def must_pass(self, mutant, seeds, jobs):
-        """Fails unless the first `seeds` seeds pass; those known to pass do not run."""
-        if self.passed.get(mutant.run, 0) >= seeds:
-            return
-        found = first_failure(self.directory / mutant.program, mutant, seeds, jobs)
-        if found is not None:
-            raise Failure(f"proves nothing: the unbroken program violates {found[0]} at seed "
-                          f"{found[1]}, too")
-        self.passed[mutant.run] = seeds
-        self.path.write_text(json.dumps({"digest": self.digest, "passed": self.passed}))
+def catch(mutant, broken, unbroken, options):
+    """What has caught the program `broken`, in words."""
+    if not mutant.is_simulation:
+        if not (case := failed_case(broken)):
+            raise Failure("survived")
+        if also := failed_case(unbroken):
+            raise Failure(f"proves nothing: the unbroken program fails, too: {also}")
+        return case
+    counts = bool if options.name_checks else mutant.is_caught_by
+    found = first_violation(broken, mutant.flags, range(1, options.seeds + 1), counts)
+    if not found:
+        raise Failure(f"survived: no seed violates '{mutant.check}'" if mutant.check
+                      else "survived")
+    violation, seed = found
+    if also := first_violation(unbroken, mutant.flags, [seed], bool):
+        raise Failure(f"proves nothing: the unbroken program fails at seed {seed}, too: {also[0]}")
+    if options.name_checks:
+        mutant.name_check(violation)
+    return f"{violation.split(':')[0]} at seed {seed}"
 
 
-def judge(mutant, build, unbroken, options):
+def judge(mutant, build, options):
     """Whether the mutant was caught."""
-    with tempfile.TemporaryDirectory(prefix="troupe-mutant-") as directory:
-        program = make(mutant, build, pathlib.Path(directory))
-        found = first_failure(program, mutant, options.seeds, options.jobs)
-    if found is None:
-        print(f"{mutant}: survived", flush=True)
-        return False
-    unbroken.must_pass(mutant, found[1], options.jobs)
-    where = f" at seed {found[1]}" if mutant.is_simulation else ""
-    print(f"{mutant}: caught by {found[0]}{where}", flush=True)
-    return True
+    began = time.monotonic()
+    try:
+        with tempfile.TemporaryDirectory(prefix="troupe-mutant-") as directory:
+            program = make(mutant, build, pathlib.Path(directory))
+            verdict = "caught by " + catch(mutant, program, build.directory / mutant.program,
+                                           options)
+        caught = True
+    except (Failure, subprocess.TimeoutExpired) as trouble:
+        caught, verdict = False, str(trouble)
+    print(f"{mutant}: {verdict}; {time.monotonic() - began:.0f} s", flush=True)
+    return caught
+
+
+def by_check(mutants):
+    """The mutants that test each check. A run stands for the checks that no patch names."""
+    result = {}
+    for mutant in mutants:
+        result.setdefault(mutant.check or mutant.run, []).append(mutant)
+    # By a hash, because the checks of whole nodes are slow and would be neighbours otherwise.
+    return dict(sorted(result.items(), key=lambda item: zlib.crc32(item[0].encode())))
+
+
+def checker_texts(root):
+    return {str(path.relative_to(root)): path.read_text()
+            for pattern in CHECKERS for path in root.glob(pattern)}
+
+
+def checks_in(paths, checks, texts):
+    """The checks that these files make: a file has their name, and their words if any file has."""
+    result = []
+    for check in checks:
+        name, _, words = check.partition(": ")
+        longest = max(words.split("*"), key=len).strip()
+        start = f'"{name}:' if words else f'"{name}'
+        named = [path for path, text in texts.items() if start in text]
+        if paths.intersection([path for path in named if longest in texts[path]] or named):
+            result.append(check)
+    return result
+
+
+def sample(mutants, root=ROOT):
+    """A few mutants, each with the reason."""
+    history = History(["*.cpp", "*.patch"], root)
+    groups = by_check(mutants)
+    checks = list(groups)
+    texts = checker_texts(root)
+    chosen = {}
+    for check, when in recent(history, lambda paths: checks_in(paths, checks, texts),
+                              OF_CHANGED_CHECKS).items():
+        chosen[groups[check][history.turn % len(groups[check])]] = f"its check {when}"
+    names = {x.path.name: x for x in mutants if x not in chosen}
+
+    def touched(paths):
+        return [name for name, x in names.items()
+                if x.source in paths or str(x.path.relative_to(root)) in paths]
+
+    for name, when in recent(history, touched, OF_CHANGED_SOURCES).items():
+        chosen[names[name]] = when
+    for place in range(history.turn * ROTATING, (history.turn + 1) * ROTATING):
+        lap, index = divmod(place, len(checks))
+        group = groups[checks[index]]
+        chosen.setdefault(group[lap % len(group)], "in rotation")
+    return chosen
 
 
 def main():
@@ -178,28 +263,31 @@ def main():
     parser.add_argument("numbers", nargs="*", type=int)
     parser.add_argument("--jobs", type=int, default=os.cpu_count())
     parser.add_argument("--seeds", type=int, default=500)
-    parser.add_argument("--if-changed", action="store_true")
+    parser.add_argument("--sample", action="store_true")
+    parser.add_argument("--name-checks", action="store_true")
     options = parser.parse_intermixed_args()
     mutants = [Mutant(path) for path in sorted(HERE.glob("*.patch"))]
-    proved = {line.split()[0] for line in PROVED.read_text().splitlines()}
+    if unknown := set(options.numbers) - {int(x.number) for x in mutants}:
+        parser.error(f"no such mutant: {', '.join(map(str, sorted(unknown)))}")
     chosen = [x for x in mutants if not options.numbers or int(x.number) in options.numbers]
-    if options.if_changed:
-        chosen = [x for x in chosen if x.digest not in proved]
+    if options.sample:
+        count = len(by_check(chosen))
+        chosen = sample(chosen)
+        announce("mutants", {str(x): why for x, why in chosen.items()}, len(mutants))
+        print(f"{math.ceil(count / ROTATING)} commits in a row try each of {count} checks",
+              flush=True)
 
+    subprocess.run(["cmake", "--build", options.build, "-j", str(options.jobs), "--target",
+                    *sorted({x.program for x in chosen})], check=True, timeout=3 * SECONDS_MAX)
     build = Build(options.build)
-    unbroken = Unbroken(build, Proof(PROVED, FOLDERS, also=ALSO).digest)
-    failed = 0
-    for mutant in chosen:
-        try:
-            caught = judge(mutant, build, unbroken, options)
-        except Failure as trouble:
-            caught = False
-            print(f"{mutant}: {trouble}", flush=True)
-        failed += not caught
-        (proved.add if caught else proved.discard)(mutant.digest)
-        PROVED.write_text("".join(
-            f"{x.digest} {x.path.stem}\n" for x in mutants if x.digest in proved))
+    with ThreadPoolExecutor(options.jobs) as pool:
+        failed = sum(not caught for caught in pool.map(lambda x: judge(x, build, options), chosen))
     print(f"{len(chosen)} of {len(mutants)} mutants ran, {failed} not caught")
+    if len(chosen) == len(mutants):
+        names = set(PROPERTY.findall("".join(
+            text for text in checker_texts(ROOT).values() if REPORTS.search(text))))
+        names -= {x.check.split(":")[0] for x in mutants if x.check}
+        print("properties that no mutant names:", ", ".join(sorted(names)) or "none")
     return 1 if failed else 0
 
 

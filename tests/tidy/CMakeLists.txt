@@ -5,7 +5,7 @@ function(troupe_tidy_test NAME)
   add_test(NAME "tidy: ${NAME}" COMMAND ${TROUPE_LAST} ${Python3_EXECUTABLE} ${ARGN}
     WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
   set_tests_properties("tidy: ${NAME}" PROPERTIES LABELS tidy TIMEOUT 1200
-    ENVIRONMENT "CXX=${CMAKE_CXX_COMPILER};PYTHONDONTWRITEBYTECODE=1")
+    ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
 endfunction()
 
 troupe_tidy_test("includes follow the layering" layering.py)
@@ -15,7 +15,8 @@ troupe_tidy_test("every message has a sender" messages_without_sender.py)
 troupe_tidy_test("no result depends on the order of evaluation" evaluation_order.py)
 troupe_tidy_test("the rule on the order of evaluation can fail" evaluation_order_test.py)
 troupe_tidy_test("mutants apply" mutants_apply.py)
-troupe_tidy_test("headers compile alone" headers_alone.py "${PROJECT_BINARY_DIR}" 180)
 troupe_tidy_test("every rule can fail" rules_test.py)
+troupe_tidy_test("long checks take what has changed, and can fail" checks_test.py)
+troupe_tidy_test("every linter can fail" linters_test.py "${PROJECT_BINARY_DIR}")
 troupe_tidy_test("the console is built of its sources" console_bundle.py "${PROJECT_BINARY_DIR}")
 set_tests_properties("tidy: the console is built of its sources" PROPERTIES SKIP_RETURN_CODE 77)

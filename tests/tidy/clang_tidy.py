@@ -1,97 +1,92 @@
 #!/usr/bin/env python3
-"""Runs clang-tidy on what changed since the merge base with the main branch, or on all.
+"""Runs clang-tidy on what has changed, or on all.
 
     clang_tidy.py BUILD_DIR changed|all
+
+`changed` takes the sources that differ from the main branch. If there are none, and always with
+CI=true, it takes a bounded number: those changed most recently, then others in rotation.
 
 A changed header is checked through the source of its name, or through the first source that
 includes it. What passed is remembered in the build directory until it, a header of ours that
 it includes, or .clang-tidy changes; so an unfinished run goes on where it stopped.
 """
 
-import json
 import os
 import subprocess
 import sys
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from tree import ROOT, Tree, build_commands, built_sources
+from tree import Tree, built_sources
+
+from build_commands import commands_by_source, portable_flags
+from proof import Passed
+from sample import History, announce, choose
 
 TOOL = "clang-tidy-14"
-
-
-def git(*arguments):
-    """What git prints, or None when it fails."""
-    run = subprocess.run(["git", *arguments], cwd=ROOT, capture_output=True, text=True,
-                         check=False)
-    return run.stdout.strip() if run.returncode == 0 else None
-
-
-def merge_base():
-    """Where this branch left the main one; HEAD on the main branch itself."""
-    for branch in ("origin/main", "main"):
-        base = git("merge-base", "HEAD", branch)
-        if base:
-            return base
-    return None
-
-
-def changed_files(base):
-    committed = git("diff", "--name-only", base) or ""
-    untracked = git("ls-files", "--others", "--exclude-standard") or ""
-    return set(committed.split("\n")) | set(untracked.split("\n"))
+SOURCES_MAX = 12  # One takes 10 to 30 s.
+SECONDS_MAX = 600
 
 
 def sources_for(tree, built, changed):
     """The sources of `built` that show the changed sources and headers to clang-tidy."""
-    result = changed & set(built)
+    result = set(changed) & set(built)
     for header in changed & set(tree.having(".hpp")):
         own = header.removesuffix(".hpp") + ".cpp"
-        users = (path for path in built
-                 if any(include.target == header for include in tree.includes(path)))
-        source = own if own in built else next(users, None)
+        users = (path for path in built if f'"{header}"' in tree.text(path))
+        far_users = (path for path in built if header in tree.closure(path))
+        source = own if own in built else next(users, None) or next(far_users, None)
         if source:
             result.add(source)
     return sorted(result)
 
 
-def check(tree, commands, passed, source):
+def changed_sources(tree, built):
+    """The sources to check, each with the reason."""
+    history = History(["*.cpp", "*.hpp"], tree.root)
+    work = sources_for(tree, built, history.work.paths)
+    if work and os.environ.get("CI") != "true":
+        return dict.fromkeys(work, history.work.when)
+    return choose(history, built, lambda paths: sources_for(tree, built, paths), SOURCES_MAX)
+
+
+def check(tree, build, command, source):
     """Checks one source; returns whether it is clean, and what there is to say."""
-    rules = (tree.root / ".clang-tidy").read_text()
-    stamp = passed / tree.digest(source, rules)
-    if stamp.exists():
+    passed = Passed(build / "passed" / "clang-tidy")
+    flags = portable_flags(command)
+    digest = tree.digest(source, (tree.root / ".clang-tidy").read_text(), *flags)
+    if digest in passed:
         return True, ""
-    # The build's flags are the compiler's, which knows warnings that this tool does not.
-    run = subprocess.run([TOOL, "--quiet", "--extra-arg=-Wno-unknown-warning-option",
-                          "-p", str(commands), source], cwd=tree.root,
-                         capture_output=True, text=True, check=False)
+    run = subprocess.run([TOOL, "--quiet", str(tree.root / source), "--", *flags], cwd=build,
+                         capture_output=True, text=True, check=False, timeout=SECONDS_MAX)
     if run.returncode != 0:
-        return False, run.stdout
-    stamp.touch()
+        return False, run.stdout + run.stderr
+    passed.add(digest)
     return True, f"clang-tidy: {source} is clean"
 
 
-def main():
-    build, what = Path(sys.argv[1]).resolve(), sys.argv[2]
-    tree = Tree()
+def check_all(tree, build, what):
+    """Whether all is clean."""
     sources = built_sources(tree, build)
     if what == "changed":
-        base = merge_base()
-        if base is None:
-            print("clang-tidy: skipped, no main branch to compare with; 'make tidy' checks all")
-            return 0
-        sources = sources_for(tree, sources, changed_files(base))
-        print(f"clang-tidy: {len(sources)} sources to check, by what changed since {base[:9]}")
-    passed = build / "clang-tidy"
-    passed.mkdir(exist_ok=True)
-    (passed / "compile_commands.json").write_text(json.dumps(build_commands(build)))
+        chosen = changed_sources(tree, sources)
+        announce("clang-tidy", chosen, len(sources))
+        sources = list(chosen)
+    commands = commands_by_source(build)
     failures = 0
     with ThreadPoolExecutor(int(os.environ.get("JOBS", os.cpu_count()))) as pool:
-        for clean, text in pool.map(lambda path: check(tree, passed, passed, path), sources):
+        for clean, text in pool.map(
+                lambda path: check(tree, build, commands[str(tree.root / path)], path), sources):
             failures += not clean
             if text:
                 print(text, flush=True)
-    return 1 if failures else 0
+    return failures == 0
+
+
+def main():
+    if len(sys.argv) != 3 or sys.argv[2] not in ("changed", "all"):
+        return __doc__
+    return 0 if check_all(Tree(), Path(sys.argv[1]).resolve(), sys.argv[2]) else 1
 
 
 if __name__ == "__main__":

@@ -2,27 +2,32 @@
 """Each header compiles alone: it includes what it uses.
 
 The build compiles sources in batches, where one may see what another has included. This
-compiles each header for itself, on all cores. `headers_proved` remembers those that passed. One
-is compiled again when its code has changed, or the list of files that it includes, directly or
-not. After a large change, that is most of them: SECONDS limits the time, and the next run goes on.
+compiles headers for themselves, with g++, which apps use. The build directory remembers those
+that passed. One is compiled again when its code has changed, or the list of files that it
+includes, directly or not.
 
-    headers_alone.py BUILD_DIR [SECONDS [ROOT]]
+    headers_alone.py BUILD_DIR changed|all
+
+`changed` takes a bounded number: those changed most recently, and others in rotation.
 """
 
 import hashlib
 import os
-import shlex
 import subprocess
 import sys
-import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from tree import PUBLIC, ROOT, Tree
+from tree import PUBLIC, Tree
 
-from proof import without_comments
+from proof import Passed, without_comments
+from sample import History, announce, choose, with_includes
 
-PROVED = Path(__file__).resolve().parent / "headers_proved"
+GCC = ("g++", "-fsyntax-only", "-Wall", "-Wextra", "-Wpedantic", "-Wshadow", "-Wconversion",
+       "-Werror")
+HEADERS_MAX = 20  # One takes 1 to 4 s.
+HEADERS_ROTATING = 6
+SECONDS_MAX = 300
 
 
 def digest_of(tree, path):
@@ -35,41 +40,46 @@ def compile_alone(tree, path, command):
     if path.startswith("apps/kit/"):
         command = ["env", f"CPATH={tree.root / PUBLIC}", *command]
     run = subprocess.run(command, input=f'#include "{path}"\n', cwd=tree.root,
-                         capture_output=True, text=True, check=False)
+                         capture_output=True, text=True, check=False, timeout=SECONDS_MAX)
     if run.returncode == 0:
         return ""
     return f"{path} does not compile alone:\n{run.stderr}"
 
 
 def command_of(tree, build):
-    compiler = os.environ.get("CXX", "c++")
-    return [*shlex.split(compiler), "-std=c++20", "-fsyntax-only", "-Wall", "-Wextra",
-            "-Wpedantic", "-Wshadow", "-Wconversion", "-Werror", "-I", str(tree.root),
-            "-isystem", str(build / "generated"), "-x", "c++", "-"]
+    return [*GCC, "-std=c++20", "-I", str(tree.root), "-isystem", str(build / "generated"),
+            "-x", "c++", "-"]
+
+
+def check_all(tree, build, what):
+    """Whether all compile."""
+    passed = Passed(build / "passed" / "headers")
+    digests = {path: digest_of(tree, path) for path in tree.having(".hpp")}
+    headers = [path for path, digest in digests.items() if digest not in passed]
+    if what == "changed":
+        chosen = choose(History(["*.hpp"], tree.root, with_includes), headers,
+                        lambda paths: paths, HEADERS_MAX, HEADERS_ROTATING)
+        announce("headers that have not compiled alone yet", chosen, len(headers))
+        headers = list(chosen)
+    command = command_of(tree, build)
+    failures = 0
+    with ThreadPoolExecutor(int(os.environ.get("JOBS", os.cpu_count()))) as pool:
+        for path, trouble in zip(headers, pool.map(
+                lambda path: compile_alone(tree, path, command), headers)):
+            if trouble:
+                failures += 1
+                print(trouble, flush=True)
+            else:
+                passed.add(digests[path])
+    print(f"{len(headers) - failures} headers compile alone, {failures} do not")
+    return failures == 0
 
 
 def main():
-    build = Path(sys.argv[1]).resolve()
-    deadline = time.monotonic() + float(sys.argv[2] if len(sys.argv) > 2 else "inf")
-    tree = Tree(sys.argv[3] if len(sys.argv) > 3 else ROOT)
-    proved = set(PROVED.read_text().splitlines())
-    command = command_of(tree, build)
-    digests = {path: digest_of(tree, path) for path in tree.having(".hpp")}
-    changed = [path for path, digest in digests.items() if digest not in proved]
-
-    def check(path):
-        return compile_alone(tree, path, command) if time.monotonic() < deadline else None
-
-    with ThreadPoolExecutor(os.cpu_count()) as pool:
-        found = dict(zip(changed, pool.map(check, changed)))
-    PROVED.write_text("".join(
-        f"{digest}\n" for path, digest in sorted(digests.items()) if found.get(path, "") == ""))
-    late = sum(what is None for what in found.values())
-    print("\n".join(filter(None, found.values())) or f"{len(changed) - late} headers compile alone")
-    if late:
-        print(f"{late} more have changed: `make tidy` compiles them all")
-    sys.exit(any(found.values()))
+    if len(sys.argv) != 3 or sys.argv[2] not in ("changed", "all"):
+        return __doc__
+    return 0 if check_all(Tree(), Path(sys.argv[1]).resolve(), sys.argv[2]) else 1
 
 
 if __name__ == "__main__":
-    main()
+    sys.exit(main())

@@ -1,0 +1,275 @@
+#!/usr/bin/env python3
+"""The long checks choose what has changed, and each is seen to fail, in small repositories."""
+
+import contextlib
+import importlib.util
+import io
+import json
+import os
+import subprocess
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+from types import SimpleNamespace
+from unittest import mock
+
+import clang_tidy
+import gcc_sources
+import headers_alone
+from tree import ROOT, Tree
+
+import build_commands
+import sample
+
+
+def load(name):
+    """The runners of mutants and of models have the same name."""
+    spec = importlib.util.spec_from_file_location(name, ROOT / "tests" / name / "run.py")
+    module = importlib.util.module_from_spec(spec)
+    spec.loader.exec_module(module)
+    return module
+
+
+mutants = load("mutants")
+model = load("model")
+
+
+class InRepository(unittest.TestCase):
+    def setUp(self):
+        self.root = Path(self.enterContext(tempfile.TemporaryDirectory())).resolve()
+        self.printed = self.enterContext(contextlib.redirect_stdout(io.StringIO()))
+        self.enterContext(mock.patch.dict(os.environ, CI="", GIT_CONFIG_GLOBAL="/dev/null"))
+        self.git("init", "--initial-branch=main")
+        self.commit({".gitignore": "/build/\n"})
+
+    def git(self, *words):
+        subprocess.run(["git", "-c", "user.name=test", "-c", "user.email=test@localhost", *words],
+                       cwd=self.root, check=True, capture_output=True, timeout=60)
+
+    def write(self, files):
+        """None removes a file."""
+        for name, text in files.items():
+            path = self.root / name
+            path.parent.mkdir(parents=True, exist_ok=True)
+            if text is None:
+                path.unlink()
+            else:
+                path.write_text(text)
+
+    def commit(self, files):
+        self.write(files)
+        self.git("add", "--all")
+        self.git("commit", "--allow-empty", "--message=Change")
+
+    def run_tool(self, name, *words, **variables):
+        return subprocess.run([ROOT / "tools" / name, *words], cwd=self.root, timeout=60,
+                              env=os.environ | variables, capture_output=True, text=True)
+
+
+class SampleTest(InRepository):
+    names = [f"{letter}.cpp" for letter in "abcdefg"]
+
+    def setUp(self):
+        super().setUp()
+        self.commit({name: f'#include "x.hpp"\nint {name[0]}; // Grüße.\n' for name in self.names})
+
+    def choose(self, count, rotating=0, names=names):
+        return sample.choose(sample.History(["*.cpp"], self.root), names, lambda paths: paths,
+                             count, rotating)
+
+    def test_the_newest_changes_go_first_although_the_last_commit_changes_only_docs(self):
+        for files in ({"c.cpp": "int c2;"}, {"f.cpp": "int f2;"}, {"README.md": "Text."}):
+            self.commit(files)
+        self.assertEqual(list(self.choose(2)), ["f.cpp", "c.cpp"])
+
+    def test_uncommitted_and_new_files_go_before_commits(self):
+        self.commit({"c.cpp": "int c2;"})
+        self.write({"e.cpp": "int e2;", "h.cpp": "int h;"})
+        chosen = list(self.choose(3, names=[*self.names, "h.cpp"]))
+        self.assertEqual((sorted(chosen[:2]), chosen[2]), (["e.cpp", "h.cpp"], "c.cpp"))
+
+    def test_moves_includes_and_comments_are_no_change_and_hide_none(self):
+        self.commit({"c.cpp": '#include "x.hpp"\nint c2;\n'})
+        self.commit({"c.cpp": None, "new/z.cpp": '#include "new/y.hpp"\nint c2;\n',
+                     "a.cpp": '#include "new/y.hpp"\n/// Another.\nint  a;\n'})
+        changes = sample.History(["*.cpp"], self.root).commits
+        self.assertEqual([set(x.paths) for x in changes[:2]], [set(), {"new/z.cpp"}])
+
+    def test_a_patch_that_follows_a_move_has_not_changed(self):
+        patch = "Run: x\n\n--- a/{0}\n+++ b/{0}\n@@ -{1} +{1} @@\n-a\n+{2}\n"
+        old, moved, changed = (sample.without_includes("m.patch", patch.format(*x))
+                               for x in (("a.cpp", 1, "b"), ("z.cpp", 9, "b"), ("a.cpp", 1, "c")))
+        self.assertEqual(old, moved)
+        self.assertNotEqual(old, changed)
+
+    def test_commits_in_a_row_see_every_item(self):
+        seen = set()
+        for number in range(4):
+            self.commit({"a.cpp": f"int a{number};"})
+            chosen = self.choose(3, rotating=2)
+            self.assertEqual(len(chosen), 3)
+            seen.update(chosen)
+        self.assertEqual(sorted(seen), self.names)
+
+    def test_old_changes_leave_their_places_to_the_rotation(self):
+        self.commit({"c.cpp": "int c2;"})
+        with mock.patch.object(sample, "COMMITS_MAX", 1):
+            self.assertEqual(list(self.choose(3).values())[1:], ["in rotation"] * 2)
+
+    def test_clang_tidy_takes_all_of_a_branch_but_a_bounded_number_in_ci(self):
+        self.git("switch", "--create", "work")
+        self.commit({name: f"long {name[0]};" for name in self.names[:3]})
+        with mock.patch.object(clang_tidy, "SOURCES_MAX", 2):
+            self.assertEqual(list(clang_tidy.changed_sources(Tree(self.root), self.names)),
+                             self.names[:3])
+            os.environ["CI"] = "true"
+            self.assertEqual(len(clang_tidy.changed_sources(Tree(self.root), self.names)), 2)
+
+
+class CompilersTest(InRepository):
+    def setUp(self):
+        super().setUp()
+        self.enterContext(mock.patch.object(build_commands, "ROOT", self.root))
+        self.build = self.root / "build"
+        batch = self.build / "Unity/unity_0_cxx.cxx"
+        command = (f"env A=b ccache clang++-19 -I{self.root} -DANSWER=42 -O2 -std=c++20 "
+                   f"-include-pch none.pch -ffile-prefix-map={self.root}/= -o a.o -c {batch}")
+        self.commit({
+            ".clang-tidy": (ROOT / ".clang-tidy").read_text(),
+            "actors/a.hpp": "#pragma once\nint answer();\n",
+            "actors/a.cpp": '#include "actors/a.hpp"\nint answer() { return ANSWER; }\n',
+            batch: '#include "actors/a.cpp"\n',
+            "build/compile_commands.json": json.dumps(
+                [{"directory": str(self.build), "file": str(batch), "command": command}])})
+
+    def notices(self, check, files, words):
+        self.assertTrue(check(Tree(self.root)), self.printed.getvalue())
+        self.commit(files)
+        self.commit({"README.md": "Text."})
+        for _ in range(2):  # A failure is not remembered as a success.
+            self.assertFalse(check(Tree(self.root)))
+        self.assertIn(words, self.printed.getvalue())
+
+    def test_a_finding_of_clang_tidy_on_a_clean_main_fails(self):
+        self.notices(lambda tree: clang_tidy.check_all(tree, self.build, "changed"),
+                     {"actors/a.hpp": "#pragma once\nint BadName();\n"}, "BadName")
+
+    def test_a_header_that_does_not_compile_alone_fails(self):
+        self.notices(lambda tree: headers_alone.check_all(tree, self.build, "changed"),
+                     {"actors/a.hpp": "#pragma once\nstd::string f();\n"}, "not compile alone")
+
+    def test_a_source_that_only_clang_compiles_fails(self):
+        self.notices(lambda tree: gcc_sources.check_all(tree, self.build),
+                     {"actors/a.cpp": "int* _Nonnull answer();\n"}, "with g++")
+
+    def test_mutants_keep_the_precompiled_header(self):
+        words = build_commands.commands_by_source(self.build)[str(self.root / "actors/a.cpp")]
+        self.assertIn("-include-pch", words)
+        self.assertEqual(words[-2:], ["-c", str(self.root / "actors/a.cpp")])
+
+
+class MutantsTest(InRepository):
+    def mutant(self, number, check=None):
+        name = f"{number:02}-bug.patch"
+        self.write({name: "A bug.\n\nRun: --cores-only\n" + (f"Check: {check}\n" if check else "")
+                    + f"\n+++ b/s{number}.cpp\n"})
+        return mutants.Mutant(self.root / name)
+
+    def simulator(self, name, violations, first=""):
+        """A program that reports `violations`, a list for each seed."""
+        self.write({name: f"""#!{sys.executable}
+import json, sys, time
+{first}
+low, high = sys.argv[sys.argv.index("--seeds") + 1].split("..")
+for seed in range(int(low), int(high) + 1):
+    print(json.dumps(dict(seed=seed, violations={violations}.get(seed, []))), flush=True)
+"""})
+        (self.root / name).chmod(0o755)
+        return self.root / name
+
+    def catch(self, mutant, broken, unbroken=None, first="", name_checks=False):
+        return mutants.catch(mutant, self.simulator("broken", broken, first),
+                             self.simulator("unbroken", unbroken or {}),
+                             SimpleNamespace(seeds=5, name_checks=name_checks))
+
+    def test_only_the_named_check_catches_a_mutant(self):
+        mutant = self.mutant(1, "I9: replica * votes")
+        others = {1: ["I1: two masters"], 2: ["I9: replica 2 acknowledges"]}
+        self.assertEqual(self.catch(mutant, others | {4: ["I9: replica 3 votes early"]}),
+                         "I9 at seed 4")
+        with self.assertRaisesRegex(mutants.Failure, "survived"):
+            self.catch(mutant, others)
+
+    def test_the_unbroken_program_must_pass_the_seed(self):
+        with self.assertRaisesRegex(mutants.Failure, "proves nothing"):
+            self.catch(self.mutant(1), {2: ["I1: x"]}, {2: ["I2: y"]})
+
+    def test_a_simulation_that_hangs_catches_nothing(self):
+        with mock.patch.object(mutants, "SECONDS_MAX", 0.2):
+            with self.assertRaisesRegex(mutants.Failure, "after 0 of 5 seeds"):
+                self.catch(self.mutant(1), {1: ["I1: x"]}, first="time.sleep(60)")
+
+    def test_the_check_is_written_without_what_differs_between_seeds(self):
+        mutant = self.mutant(1, "I1: old")
+        self.catch(mutant, {1: ["I9: replica 2 votes in 4/7 (shard 1)\nmore"]}, name_checks=True)
+        self.assertEqual(mutants.Mutant(mutant.path).check, "I9: replica * votes in")
+
+    def test_a_changed_checker_and_a_changed_source_bring_their_mutants(self):
+        known = [self.mutant(x, f"I{x}: broken") for x in range(1, 31)]
+        probe = "apps/lab/world/probe.cpp"
+        self.commit({probe: 'if (x) violated("I17: broken");', "s23.cpp": "int a;"})
+        self.commit({probe: 'if (false) violated("I17: broken");'})
+        self.commit({"s23.cpp": "int b;"})
+        chosen = mutants.sample(known, self.root)
+        self.assertRegex(chosen[known[16]], "^its check changed")
+        self.assertRegex(chosen[known[22]], "^changed")
+        self.assertLess(len(chosen), len(known))
+
+    def test_commits_in_a_row_try_every_check(self):
+        known = [self.mutant(x, f"I{x % (3 * mutants.ROTATING)}: broken") for x in range(60)]
+        seen = set()
+        for _ in range(3):
+            self.commit({})
+            seen.update(x.check for x, why in mutants.sample(known, self.root).items()
+                        if why == "in rotation" or why.startswith("changed"))
+        self.assertEqual(seen, {x.check for x in known})
+
+
+class ModelTest(InRepository):
+    def test_a_search_that_fails_is_counted_and_is_made_again(self):
+        failing = mock.Mock(side_effect=[False, model.Failure("no time"), True])
+        with mock.patch.object(model, "searches", lambda: {"x": (model.SLOT_MOVES, failing)}), \
+                mock.patch.object(model, "sample", list):
+            self.assertEqual([model.check_all(1, self.root) for _ in range(4)], [1, 1, 0, 0])
+
+
+class ToolsTest(InRepository):
+    def test_a_command_that_changes_the_checkout_fails(self):
+        self.commit({"kept": "1", "gone": "1"})
+        for script, code in [("mkdir build; touch build/x", 0), ("exit 3", 3), ("echo 2 > kept", 1),
+                             ("echo 3 > kept", 1), ("touch new", 1), ("rm gone", 1), ("true", 0)]:
+            with self.subTest(script=script):
+                self.assertEqual(self.run_tool("unchanged.sh", "sh", "-c", script).returncode, code)
+
+    def test_a_test_that_did_not_run_fails_only_in_ci(self):
+        for status, ci, code in [("run", "true", 0), ("notrun", "", 0), ("notrun", "true", 1),
+                                 ("disabled", "true", 1)]:
+            with self.subTest(status=status, ci=ci):
+                self.write({"t.xml": f'<testsuite><testcase status="{status}"/></testsuite>'})
+                self.assertEqual(self.run_tool("skipped.py", "t.xml", CI=ci).returncode, code)
+
+    def test_a_feature_is_named_by_the_end_of_its_path(self):
+        self.write({"folders": "router/front/routes\nrouter/http\nmonitor/http\n"})
+        for name, folder in [("front", "router/front"), ("router/front/", "router/front"),
+                             ("front/routes", "router/front/routes"), ("router", "router")]:
+            self.assertEqual(self.run_tool("feature.py", "folders", name).stdout, f"{folder}\n")
+        for name, words in [("http", "ambiguous. Take one of: monitor/http, router/http"),
+                            ("ont", "router/front/routes"), ("", "is missing")]:
+            run = self.run_tool("feature.py", "folders", name)
+            self.assertEqual(run.returncode, 1)
+            self.assertIn(words, run.stderr)
+
+
+if __name__ == "__main__":
+    unittest.main()
