@@ -2,7 +2,7 @@
 """Checks the models of replication, members and slot moves with spin, and their own checks.
 
 A model as it is must keep its properties in every state. With any one of its rules
-broken (`-DBREAK_x`) one must fail: a line for each. docs/models/README.md is about it.
+broken (`-DBREAK_x`) one must fail: a line for each. See docs/internals/models.md.
 
     run.py [--jobs N] [--sample BUILD] [--show BREAK] [--run FLAGS]
 
@@ -28,9 +28,9 @@ sys.path.insert(0, str(HERE.parent))
 from proof import ROOT, Passed
 from sample import History, announce, choose
 
-REPLICATION = ROOT / "docs/models/shard_replication.pml"
-MEMBERS = ROOT / "docs/models/shard_members.pml"
-SLOT_MOVES = ROOT / "docs/models/slot_moves.pml"
+REPLICATION = ROOT / "tests/model/shard_replication.pml"
+MEMBERS = ROOT / "tests/model/shard_members.pml"
+SLOT_MOVES = ROOT / "tests/model/slot_moves.pml"
 
 WHOLE = ("-DMAXE=2 -DMAXL=2", "-DMAXE=4 -DMAXL=2 -DNARROW=2")
 WHOLE_MEMBERS = ("", "-DCOPIES -DEPOCHS=3")

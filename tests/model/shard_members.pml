@@ -6,7 +6,7 @@
  * acknowledgements may still arrive arbitrarily late.
  *
  * With -DCOPIES, the voters are fixed, and one replica may replace its log by a copy.
- * -DBREAK_x removes one rule. README.md says how to run it.
+ * -DBREAK_x removes one rule. docs/internals/models.md says how to run it.
  */
 
 #ifdef COPIES

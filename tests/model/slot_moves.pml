@@ -4,7 +4,7 @@
  * at once, and each may give up or lose an answer at any time. A request that was sent may
  * arrive at any later time, and repeatedly. The data is a counter of acknowledged writes.
  *
- * -DBREAK_x removes one rule. README.md says how to run it.
+ * -DBREAK_x removes one rule. docs/internals/models.md says how to run it.
  */
 
 #define MOVES 3  /* There, back, and one that is aborted. */

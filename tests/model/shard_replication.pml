@@ -1,6 +1,6 @@
 /* The replication of one shard: votes, epochs, log shipping, commit by majority.
  *
- * Three replicas, MAXE epochs, MAXL records. README.md beside this file says what is
+ * Three replicas, MAXE epochs, MAXL records. docs/internals/models.md says what is
  * modelled, what is left out, and how to read a counterexample; `make model` runs it.
  *
  * The network loses, doubles, reorders and delays at will: what was said in an epoch is
@@ -12,7 +12,7 @@
  * an action, and only sharpens an assertion.
  *
  * -DBREAK_x takes one rule away; an assertion must fail then. A comment behind an
- * assertion has the name of its property (docs/simulation.md). */
+ * assertion has the name of its property (docs/internals/architecture.md). */
 
 #define SLAVE 0
 #define CANDIDATE 1
