@@ -50,6 +50,7 @@ CHECKERS = ("apps/lab/check/*.cpp", "apps/lab/cores/*.cpp", "apps/lab/world/*.cp
             "storage/**/*_invariants.cpp")
 PROPERTY = re.compile(r'"(I\d+|[a-z+]+): ')
 REPORTS = re.compile(r"violat|\bmust\(")
+OUTCOMES = {"fails", "refused", "repeated", "unknown"}  # They look like properties.
 CHECK_WORDS_MAX = 7
 SECONDS_MAX = 1_200  # Of each step; 500 seeds of whole nodes take up to half of it.
 
@@ -286,7 +287,7 @@ def main():
     if len(chosen) == len(mutants):
         names = set(PROPERTY.findall("".join(
             text for text in checker_texts(ROOT).values() if REPORTS.search(text))))
-        names -= {x.check.split(":")[0] for x in mutants if x.check}
+        names -= OUTCOMES | {x.check.split(":")[0] for x in mutants if x.check}
         print("properties that no mutant names:", ", ".join(sorted(names)) or "none")
     return 1 if failed else 0
 

@@ -2,7 +2,7 @@
 // that, and a broken replica usually violates several properties at once.
 
 #include "apps/lab/check/replication_checker.hpp"
-#include "tests/storage/replica_fixture.hpp"
+#include "tests/storage/replica/replica_fixture.hpp"
 
 #include <string>
 #include <utility>

@@ -1,6 +1,6 @@
 #include "apps/lab/check/replication_checker.hpp"
 #include "apps/lab/check/slot_checker.hpp"
-#include "tests/storage/records.hpp"
+#include "tests/storage/model/records.hpp"
 
 #include <cstdint>
 
