@@ -14,6 +14,11 @@ if(MOLD_PROGRAM)
   add_link_options(-fuse-ld=mold)
 endif()
 
+# The order is the layering: each folder may use those before it (tests/tidy/layering.py).
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS cmake/folders.txt)
+file(STRINGS cmake/folders.txt TROUPE_FOLDERS)
+configure_file(cmake/folders.txt folders.txt COPYONLY)
+
 include(dependencies)
 include(troupe_library)
 include(troupe_app)
@@ -21,13 +26,11 @@ include(troupe_test)
 
 enable_testing()
 
-# The order is the layering: each folder may use those before it (tests/tidy/layering.py).
-add_subdirectory(actors)
-add_subdirectory(cluster)
-add_subdirectory(registry)
-add_subdirectory(storage)
-add_subdirectory(router)
-add_subdirectory(monitor)
-add_subdirectory(apps)
+foreach(folder IN LISTS TROUPE_FOLDERS)
+  # The console is a page, which monitor/http embeds.
+  if(NOT folder STREQUAL "monitor/console")
+    add_subdirectory(${folder})
+  endif()
+endforeach()
 add_subdirectory(integrations/tomcat)
 add_subdirectory(tests)

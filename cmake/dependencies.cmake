@@ -1,20 +1,25 @@
 # What troupe is built from, all of it packaged by Debian 12 (tools/setup.sh installs it).
 # Targets: CAF::core protobuf::libprotobuf RocksDB::rocksdb spdlog::spdlog Boost::headers
 # Boost::context mimalloc LibEdit::libedit CLI11::CLI11 tomlplusplus::tomlplusplus OpenSSL::SSL
-# ISAL::isal Lua::lua RE2::re2 tsl::robin_map
+# fmt::fmt cctz::cctz ISAL::isal Lua::lua RE2::re2 tsl::robin_map
 # nlohmann_json::nlohmann_json doctest::doctest Threads::Threads
+
+# The compiler is faster when malloc asks the system for huge pages.
+set(TROUPE_COMPILER_ENVIRONMENT env GLIBC_TUNABLES=glibc.malloc.hugetlb=1)
 
 # All checkouts on a machine share the results of ccache: paths count relative to the build.
 find_program(CCACHE_PROGRAM ccache)
 if(CCACHE_PROGRAM AND NOT DEFINED CMAKE_CXX_COMPILER_LAUNCHER)
-  set(CMAKE_CXX_COMPILER_LAUNCHER
-      env "CCACHE_BASEDIR=${PROJECT_SOURCE_DIR}" CCACHE_NOHASHDIR=1 "${CCACHE_PROGRAM}")
+  set(CMAKE_CXX_COMPILER_LAUNCHER ${TROUPE_COMPILER_ENVIRONMENT}
+    "CCACHE_BASEDIR=${PROJECT_SOURCE_DIR}" CCACHE_NOHASHDIR=1 CCACHE_PCH_EXTSUM=1
+    CCACHE_SLOPPINESS=pch_defines,time_macros "${CCACHE_PROGRAM}")
 endif()
 
 find_package(PkgConfig REQUIRED)
 find_package(Threads REQUIRED)
 find_package(CAF 0.17.6 REQUIRED)
 find_package(Protobuf 3.21 REQUIRED)
+find_package(fmt 9 REQUIRED)
 find_package(spdlog 1.10 REQUIRED)
 find_package(Boost 1.74 REQUIRED COMPONENTS context)
 find_package(CLI11 2.1 REQUIRED)
@@ -35,6 +40,10 @@ set_target_properties(RocksDB::rocksdb PROPERTIES
   IMPORTED_LOCATION "${TROUPE_ROCKSDB_LIBRARY}"
   INTERFACE_INCLUDE_DIRECTORIES "${TROUPE_ROCKSDB_HEADERS}"
   INTERFACE_LINK_LIBRARIES "snappy;z;bz2;lz4;zstd")
+
+find_library(TROUPE_CCTZ_LIBRARY cctz REQUIRED)
+add_library(cctz::cctz UNKNOWN IMPORTED GLOBAL)
+set_target_properties(cctz::cctz PROPERTIES IMPORTED_LOCATION "${TROUPE_CCTZ_LIBRARY}")
 
 # Makes an imported target NAME of the pkg-config module MODULE.
 function(troupe_pkg_config NAME MODULE)

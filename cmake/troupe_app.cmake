@@ -69,7 +69,11 @@ function(troupe_generate TARGET)
     # The warnings of the program are not meant for Protobuf's code.
     set_source_files_properties(${outputs} PROPERTIES
       SKIP_UNITY_BUILD_INCLUSION ON COMPILE_OPTIONS -w)
-    target_sources(${TARGET} PRIVATE ${outputs})
+    if(COMMAND troupe_compile) # In the source tree of troupe.
+      troupe_compile(${TARGET} 1 ${outputs})
+    else()
+      target_sources(${TARGET} PRIVATE ${outputs})
+    endif()
   endforeach()
   target_include_directories(${TARGET} SYSTEM PUBLIC "${generated_dir}")
 endfunction()

@@ -1,107 +1,163 @@
-# troupe_library(NAME x [SOURCES a.cpp ...] [DEPS troupe::y ...] [PROTOS x.proto ...])
+# troupe_library(NAME x [LEVEL 1] [SOURCES a.cpp x.proto ...] [COLD ...] [ALONE ...] [DEPS ...])
 #
 # Adds the library troupe_x, alias troupe::x. Headers are included from the source root
-# ("x/a.hpp"), generated ones from the same path ("x/x.pb.h"). A folder that has only headers,
-# or nothing yet, names no SOURCES and becomes an interface library.
+# ("x/a.hpp"), generated ones from the same path ("x/x.pb.h").
+#
+# SOURCES are compiled with -O2, or with -O1 if LEVEL says that no client waits for them. COLD is
+# for code that runs when a node starts or a person asks. It is not optimised, which takes half
+# the time. ALONE is for sources that need an object of their own.
+
+set(TROUPE_GENERATED_DIR "${PROJECT_BINARY_DIR}/generated")
+file(MAKE_DIRECTORY "${TROUPE_GENERATED_DIR}")
+
+include(troupe_batches)
 
 add_library(troupe_warnings INTERFACE)
 target_compile_options(troupe_warnings INTERFACE
   -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Werror)
-if(CMAKE_UNITY_BUILD)
+if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+  # The first two are no part of these groups in g++. And libstdc++ 12 calls a function that it
+  # has deprecated itself, in std::stable_sort.
+  target_compile_options(troupe_warnings INTERFACE
+    -Wno-sign-conversion -Wno-missing-designated-field-initializers -Wno-deprecated-declarations)
+else()
   # A batch includes sources, whose own types look to the compiler as if they were a header's.
-  # And g++ 12 takes some variants for uninitialized when it inlines much. The dev preset
-  # compiles each source alone, with all warnings.
+  # And g++ 12 takes some variants for uninitialized when it inlines.
   target_compile_options(troupe_warnings INTERFACE
     -Wno-subobject-linkage -Wno-maybe-uninitialized)
 endif()
 
-# What a mutant breaks (tests/mutants) is compiled alone, so that a mutant costs one object.
-set(TROUPE_BROKEN_SOURCES "")
-file(GLOB patches CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/tests/mutants/*.patch")
-foreach(patch IN LISTS patches)
-  file(STRINGS "${patch}" line REGEX "^\\+\\+\\+ b/")
-  string(REGEX REPLACE "^\\+\\+\\+ b/" "${PROJECT_SOURCE_DIR}/" source "${line}")
-  list(APPEND TROUPE_BROKEN_SOURCES "${source}")
-endforeach()
+# All generated headers, for checks that compile single files.
+add_custom_target(protos)
 
-set(TROUPE_GENERATED_DIR "${PROJECT_BINARY_DIR}/generated")
-
-# Compiles .proto files into a library of their own, so that our warnings do not meet
-# generated code.
-function(troupe_protos TARGET)
-  set(sources "")
-  foreach(proto IN LISTS ARGN)
-    cmake_path(ABSOLUTE_PATH proto OUTPUT_VARIABLE path)
-    cmake_path(RELATIVE_PATH path BASE_DIRECTORY "${PROJECT_SOURCE_DIR}")
-    cmake_path(REMOVE_EXTENSION path OUTPUT_VARIABLE stem)
-    set(stem "${TROUPE_GENERATED_DIR}/${stem}")
-    add_custom_command(
-      OUTPUT "${stem}.pb.cc" "${stem}.pb.h"
-      COMMAND protobuf::protoc "--cpp_out=${TROUPE_GENERATED_DIR}"
-        "--dependency_out=${stem}.d" -I "${PROJECT_SOURCE_DIR}" "${path}"
-      WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}"
-      DEPENDS "${PROJECT_SOURCE_DIR}/${path}"
-      DEPFILE "${stem}.d"
-      COMMENT "Generating ${path}"
-      VERBATIM)
-    list(APPEND sources "${stem}.pb.cc")
-  endforeach()
-  file(MAKE_DIRECTORY "${TROUPE_GENERATED_DIR}")
-  add_library(${TARGET} STATIC ${sources})
-  target_include_directories(${TARGET} SYSTEM PUBLIC "${TROUPE_GENERATED_DIR}")
+# Adds the classes of a .proto file to the target, and to those that link to it.
+function(troupe_proto TARGET LEVEL PROTO)
+  cmake_path(ABSOLUTE_PATH PROTO OUTPUT_VARIABLE path)
+  cmake_path(RELATIVE_PATH path BASE_DIRECTORY "${PROJECT_SOURCE_DIR}")
+  cmake_path(REMOVE_EXTENSION path OUTPUT_VARIABLE stem)
+  set(stem "${TROUPE_GENERATED_DIR}/${stem}")
+  add_custom_command(
+    OUTPUT "${stem}.pb.cc" "${stem}.pb.h"
+    COMMAND protobuf::protoc "--cpp_out=${TROUPE_GENERATED_DIR}"
+      "--dependency_out=${stem}.d" -I "${PROJECT_SOURCE_DIR}" "${path}"
+    WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}"
+    DEPENDS "${PROJECT_SOURCE_DIR}/${path}"
+    DEPFILE "${stem}.d"
+    COMMENT "Generating ${path}"
+    VERBATIM)
+  # Without a target of its own, the command would wait until all libraries below are built.
+  string(MAKE_C_IDENTIFIER "${path}" name)
+  add_custom_target(${name} DEPENDS "${stem}.pb.h")
+  add_dependencies(protos ${name})
+  troupe_compile(${TARGET} ${LEVEL} "${stem}.pb.cc")
+  # Our warnings are not meant for Protobuf's code.
+  set_property(SOURCE "${stem}.pb.cc" APPEND PROPERTY COMPILE_OPTIONS -w)
   target_link_libraries(${TARGET} PUBLIC protobuf::libprotobuf)
-  set_target_properties(${TARGET} PROPERTIES UNITY_BUILD OFF)
-  set_property(GLOBAL APPEND PROPERTY TROUPE_ARCHIVES ${TARGET})
+endfunction()
+
+# Adds a static library that sees the source root and the generated headers.
+function(troupe_archive TARGET)
+  add_library(${TARGET} STATIC)
+  target_include_directories(${TARGET} PUBLIC "${PROJECT_SOURCE_DIR}")
+  target_include_directories(${TARGET} SYSTEM PUBLIC "${TROUPE_GENERATED_DIR}")
+endfunction()
+
+# troupe_protos(TARGET x.proto): a library of nothing else, for tests.
+function(troupe_protos TARGET PROTO)
+  troupe_archive(${TARGET})
+  troupe_proto(${TARGET} 2 ${PROTO})
+endfunction()
+
+function(troupe_library_sources TARGET LEVEL)
+  set(protos ${ARGN})
+  list(FILTER protos INCLUDE REGEX "\\.proto$")
+  foreach(proto IN LISTS protos)
+    troupe_proto(${TARGET} ${LEVEL} ${proto})
+  endforeach()
+  list(FILTER ARGN EXCLUDE REGEX "\\.proto$")
+  troupe_sources(${TARGET} ${LEVEL} ${ARGN})
 endfunction()
 
 function(troupe_library)
-  cmake_parse_arguments(PARSE_ARGV 0 arg "" "NAME" "SOURCES;DEPS;PROTOS")
+  cmake_parse_arguments(PARSE_ARGV 0 arg "" "NAME;LEVEL" "SOURCES;PROTOS;COLD;ALONE;DEPS")
   if(arg_UNPARSED_ARGUMENTS OR NOT arg_NAME)
     message(FATAL_ERROR "troupe_library: NAME missing, or unknown: ${arg_UNPARSED_ARGUMENTS}")
   endif()
+  if(NOT arg_LEVEL)
+    set(arg_LEVEL 2)
+  endif()
   set(target troupe_${arg_NAME})
-
-  if(arg_PROTOS)
-    troupe_protos(${target}_proto ${arg_PROTOS})
-    list(APPEND arg_DEPS ${target}_proto)
-  endif()
-
-  if(arg_SOURCES)
-    add_library(${target} STATIC ${arg_SOURCES})
-    foreach(source IN LISTS arg_SOURCES)
-      if("${CMAKE_CURRENT_SOURCE_DIR}/${source}" IN_LIST TROUPE_BROKEN_SOURCES)
-        set_source_files_properties("${source}" PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
-      endif()
-    endforeach()
-    set_property(GLOBAL APPEND PROPERTY TROUPE_ARCHIVES ${target})
-    set(visibility PUBLIC)
-    target_link_libraries(${target} PRIVATE troupe_warnings)
-  else()
-    add_library(${target} INTERFACE)
-    set(visibility INTERFACE)
-  endif()
+  troupe_archive(${target})
   add_library(troupe::${arg_NAME} ALIAS ${target})
-  target_include_directories(${target} ${visibility} "${PROJECT_SOURCE_DIR}")
-  target_link_libraries(${target} ${visibility} ${arg_DEPS})
+  troupe_library_sources(${target} ${arg_LEVEL} ${arg_SOURCES} ${arg_PROTOS})
+  troupe_library_sources(${target} 0 ${arg_COLD})
+  if(arg_ALONE)
+    troupe_compile(${target} 0 ${arg_ALONE})
+  endif()
+  target_link_libraries(${target} PUBLIC ${arg_DEPS} PRIVATE troupe_warnings)
+  set_property(GLOBAL APPEND PROPERTY TROUPE_ARCHIVES ${target})
+  troupe_libraries_of(below ${arg_DEPS})
+  set_property(TARGET ${target} PROPERTY TROUPE_LIBRARIES ${below} ${target})
+endfunction()
+
+# Sets RESULT to our libraries among DEPS and below them, lowest first.
+function(troupe_libraries_of RESULT)
+  set(result "")
+  foreach(dependency IN LISTS ARGN)
+    if(dependency MATCHES "^troupe::")
+      get_property(libraries TARGET ${dependency} PROPERTY TROUPE_LIBRARIES)
+      list(APPEND result ${libraries})
+    endif()
+  endforeach()
+  list(REMOVE_DUPLICATES result)
+  set(${RESULT} ${result} PARENT_SCOPE)
+endfunction()
+
+# Sets RESULT to the optimised batches of these libraries.
+#
+# Many objects have a copy of the same template, and the linker takes the first one. So these
+# objects must come before all others, or hot code would call copies that are not optimised.
+function(troupe_optimised_objects RESULT)
+  set(result "")
+  foreach(level IN ITEMS 2 1)
+    foreach(library IN LISTS ARGN)
+      list(APPEND result "$<FILTER:$<TARGET_OBJECTS:${library}>,INCLUDE,/unity_[a-z_]*_O${level}_>")
+    endforeach()
+  endforeach()
+  set(${RESULT} ${result} PARENT_SCOPE)
+endfunction()
+
+# troupe_executable(NAME SOURCES main.cpp ... [DEPS troupe::x ...])
+#
+# Adds a program that is linked as those are that we ship.
+function(troupe_executable NAME)
+  cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "SOURCES;DEPS")
+  if(arg_UNPARSED_ARGUMENTS OR NOT arg_SOURCES)
+    message(FATAL_ERROR "${NAME}: SOURCES missing, or unknown: ${arg_UNPARSED_ARGUMENTS}")
+  endif()
+  add_executable(${NAME})
+  troupe_sources(${NAME} 2 ${arg_SOURCES})
+  troupe_libraries_of(libraries ${arg_DEPS})
+  troupe_optimised_objects(objects ${libraries})
+  target_sources(${NAME} PRIVATE ${objects})
+  target_include_directories(${NAME} PRIVATE "${PROJECT_SOURCE_DIR}")
+  target_link_libraries(${NAME} PRIVATE ${arg_DEPS} troupe_warnings)
+  if(NOT CMAKE_CXX_FLAGS MATCHES "-fsanitize")
+    target_link_libraries(${NAME} PRIVATE mimalloc) # Replaces malloc.
+  endif()
 endfunction()
 
 # All programs, and nothing else: what `make build` makes.
 add_custom_target(programs)
 
-# troupe_program(NAME troupe SOURCES main.cpp [DEPS troupe::apps ...])
+# troupe_program(NAME troupe SOURCES main.cpp [DEPS troupe::entry ...])
 #
 # Adds the program build/bin/NAME.
 function(troupe_program)
-  cmake_parse_arguments(PARSE_ARGV 0 arg "" "NAME" "SOURCES;DEPS")
-  if(arg_UNPARSED_ARGUMENTS OR NOT arg_NAME OR NOT arg_SOURCES)
-    message(FATAL_ERROR
-      "troupe_program: NAME or SOURCES missing, or unknown: ${arg_UNPARSED_ARGUMENTS}")
+  cmake_parse_arguments(PARSE_ARGV 0 arg "" "NAME" "")
+  if(NOT arg_NAME)
+    message(FATAL_ERROR "troupe_program: NAME missing")
   endif()
-  add_executable(${arg_NAME} ${arg_SOURCES})
-  target_include_directories(${arg_NAME} PRIVATE "${PROJECT_SOURCE_DIR}")
-  target_link_libraries(${arg_NAME} PRIVATE ${arg_DEPS} troupe_warnings)
-  if(NOT CMAKE_CXX_FLAGS MATCHES "-fsanitize")
-    target_link_libraries(${arg_NAME} PRIVATE mimalloc) # Replaces malloc.
-  endif()
+  troupe_executable(${arg_NAME} ${arg_UNPARSED_ARGUMENTS})
   add_dependencies(programs ${arg_NAME})
 endfunction()

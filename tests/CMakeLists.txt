@@ -1,13 +1,14 @@
-add_library(troupe_test_main STATIC
-  support/inprocess_transport.cpp support/test_main.cpp)
-target_include_directories(troupe_test_main PRIVATE "${PROJECT_SOURCE_DIR}")
+troupe_archive(troupe_test_main)
+troupe_compile(troupe_test_main 0 support/source_path.cpp support/inprocess_transport.cpp)
+troupe_compile(troupe_test_main 1 support/test_main.cpp)
+# The one object that differs between checkouts.
+set_source_files_properties(support/source_path.cpp PROPERTIES
+  COMPILE_DEFINITIONS TROUPE_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 target_link_libraries(troupe_test_main
-  PUBLIC doctest::doctest troupe::actors PRIVATE troupe_warnings)
-set_target_properties(troupe_test_main PROPERTIES UNITY_BUILD OFF)
+  PUBLIC doctest::doctest troupe::actors_remote PRIVATE troupe_warnings)
 
 # A folder's tests appear with the folder's first test.
-foreach(folder IN ITEMS actors cluster registry storage router monitor apps
-                        simulation integration bench tidy)
+foreach(folder IN LISTS TROUPE_FOLDERS ITEMS simulation integration bench tidy)
   if(EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt")
     add_subdirectory(${folder})
   endif()

@@ -58,10 +58,10 @@ struct environment {
   T* make(Arguments&&... arguments) {
     auto object = std::make_shared<T>(std::forward<Arguments>(arguments)...);
     auto* result = object.get();
-    keep(object, [result] {
-      if constexpr (requires { result->release(); })
-        result->release();
-    });
+    if constexpr (requires { result->release(); })
+      keep(object, [result] { result->release(); });
+    else
+      keep(object, [] {});
     return result;
   }
 

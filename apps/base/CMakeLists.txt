@@ -3,8 +3,8 @@ troupe_library(NAME apps_base
     connection.cpp
     connection_actor.cpp
   COLD
-    build_words.cpp
     key_command.cpp
+  ALONE build_words.cpp
   DEPS troupe::cluster_tcp troupe::cluster_membership)
 
 # The commit is looked up at each build, and compiled into one object.

@@ -9,13 +9,15 @@ add_custom_command(
   WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}"
   DEPENDS include/troupe/options.proto
   VERBATIM)
-add_library(troupe_options STATIC "${options_dir}/troupe/options.pb.cc")
+troupe_archive(troupe_options)
+troupe_compile(troupe_options 0 "${options_dir}/troupe/options.pb.cc")
 target_include_directories(troupe_options SYSTEM PUBLIC "${options_dir}")
 target_link_libraries(troupe_options PUBLIC protobuf::libprotobuf)
 set_property(GLOBAL APPEND PROPERTY TROUPE_ARCHIVES troupe_options)
 
 find_library(PROTOC_LIBRARY protoc REQUIRED)
-add_executable(protoc-gen-troupe generator_main.cpp)
+add_executable(protoc-gen-troupe)
+troupe_compile(protoc-gen-troupe 0 generator_main.cpp)
 target_link_libraries(protoc-gen-troupe PRIVATE
   "${PROTOC_LIBRARY}" troupe_options protobuf::libprotobuf troupe_warnings)
 add_executable(troupe::generator ALIAS protoc-gen-troupe)
@@ -33,26 +35,28 @@ troupe_library(NAME kit
     service_object.cpp
     subscribe.cpp
     table_rows.cpp
-    test_cluster.cpp
-  DEPS troupe::entry troupe::entity troupe::jobs troupe_options doctest::doctest)
+  # Only the tests of apps link doctest.
+  ALONE test_cluster.cpp
+  DEPS troupe::entry troupe_options doctest::doctest)
 target_include_directories(troupe_kit PUBLIC include)
-# Alone in its object, because only the tests of apps link doctest.
-set_source_files_properties(test_cluster.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
-# One archive with all that an app needs of troupe.
+# One archive with all that an app needs of troupe. The optimised batches come first, as one
+# object: a linker loads the members of an archive in the order in which it needs them.
 get_property(parts GLOBAL PROPERTY TROUPE_ARCHIVES)
-set(archive "${PROJECT_BINARY_DIR}/libtroupe.a")
-set(script "create ${archive}\n")
+troupe_optimised_objects(optimised ${parts})
+set(others "")
 foreach(part IN LISTS parts)
-  string(APPEND script "addlib $<TARGET_FILE:${part}>\n")
+  list(APPEND others "$<FILTER:$<TARGET_OBJECTS:${part}>,EXCLUDE,/unity_[a-z_]*_O[12]_>")
 endforeach()
-file(GENERATE OUTPUT "${archive}.mri" CONTENT "${script}save\nend\n")
+set(archive "${PROJECT_BINARY_DIR}/libtroupe.a")
 add_custom_command(
   OUTPUT "${archive}"
-  COMMAND "${CMAKE_AR}" -M < "${archive}.mri"
-  DEPENDS ${parts} "${archive}.mri"
+  COMMAND "${CMAKE_COMMAND}" -E rm -f "${archive}"
+  COMMAND "${CMAKE_LINKER}" -r -o optimised.o ${optimised}
+  COMMAND "${CMAKE_AR}" qcs "${archive}" optimised.o ${others}
+  DEPENDS ${parts}
   COMMENT "Joining the libraries of troupe"
-  VERBATIM)
+  COMMAND_EXPAND_LISTS VERBATIM)
 add_custom_target(package ALL DEPENDS "${archive}" protoc-gen-troupe troupe)
 
 install(PROGRAMS $<TARGET_FILE:troupe> $<TARGET_FILE:protoc-gen-troupe> DESTINATION bin)

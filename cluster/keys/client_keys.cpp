@@ -8,7 +8,7 @@ namespace troupe::cluster {
 namespace {
 
 // A client without a key must not make the node read megabytes as keys.
-constexpr auto key_bytes_max = std::size_t{512};
+constexpr auto client_key_bytes_max = std::size_t{512};
 
 constexpr auto seconds_between_checks = 5;
 
@@ -93,7 +93,7 @@ expected<key_owner> client_gate::judge_token(std::string_view text) const {
 expected<key_owner> client_gate::judge(std::string_view text, bool is_private) const {
   if (is_token(text))
     return judge_token(text);
-  if (text.size() > key_bytes_max)
+  if (text.size() > client_key_bytes_max)
     return fail(ec::unauthorized, "this is too long for a key");
   const auto theirs = key_ring::parse(text);
   if (!theirs)

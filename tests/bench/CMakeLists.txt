@@ -10,15 +10,7 @@ add_dependencies(bench_programs programs)
 
 # bench_program(NAME SOURCES a.cpp ... DEPS x ...). All have the allocator of our programs.
 function(bench_program NAME)
-  cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "SOURCES;DEPS")
-  add_executable(${NAME} ${arg_SOURCES})
-  target_include_directories(${NAME} PRIVATE "${PROJECT_SOURCE_DIR}")
-  target_link_libraries(${NAME} PRIVATE ${arg_DEPS} troupe_warnings)
-  if(NOT CMAKE_CXX_FLAGS MATCHES "-fsanitize")
-    target_link_libraries(${NAME} PRIVATE mimalloc)
-  endif()
-  set_target_properties(${NAME} PROPERTIES
-    RUNTIME_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}/tests-bin")
+  troupe_test_tool(${NAME} ${ARGN})
   add_dependencies(bench_programs ${NAME})
 endfunction()
 
@@ -35,10 +27,10 @@ bench_program(resp_load
   DEPS Boost::headers Threads::Threads)
 bench_program(membership_bench
   SOURCES membership_bench.cpp ../simulation/membership_world.cpp
-  DEPS troupe::cluster CLI11::CLI11 nlohmann_json::nlohmann_json)
+  DEPS troupe::cluster_membership CLI11::CLI11 nlohmann_json::nlohmann_json)
 bench_program(choice_bench
   SOURCES choice_bench.cpp
-  DEPS troupe::choice)
+  DEPS troupe::router_rules)
 
 if(GRPC_FOUND AND GRPC_PLUGIN)
   set(stem "${TROUPE_GENERATED_DIR}/tests/bench/bench.grpc.pb")
@@ -58,11 +50,16 @@ endif()
 add_test(NAME "bench: membership is measured"
   COMMAND membership_bench --nodes 10 --node-hours 0.1 --crashes 2)
 set_tests_properties("bench: membership is measured" PROPERTIES
-  LABELS simulation TIMEOUT 60 PASS_REGULAR_EXPRESSION "starved.*crashes\":2,.*missed\":0")
+  TIMEOUT 60 PASS_REGULAR_EXPRESSION "starved.*crashes\":2,.*missed\":0")
+troupe_label_test("bench: membership is measured" RING simulation
+  FOLDERS cluster/membership NEEDS membership_bench)
 add_test(NAME "bench: the engine answers raw requests"
   COMMAND sh -c "echo 1000 8 | $<TARGET_FILE:caf_yardstick> local")
 set_tests_properties("bench: the engine answers raw requests" PROPERTIES
-  LABELS integration TIMEOUT 60 RUN_SERIAL ON PASS_REGULAR_EXPRESSION " 0\n$")
+  TIMEOUT 60 PASS_REGULAR_EXPRESSION " 0\n$")
+troupe_label_test("bench: the engine answers raw requests" RING integration
+  FOLDERS actors/engine NEEDS caf_yardstick)
 add_test(NAME "bench: choices are measured" COMMAND choice_bench 1000)
 set_tests_properties("bench: choices are measured" PROPERTIES
-  LABELS unit TIMEOUT 60 PASS_REGULAR_EXPRESSION "1000 providers, p2c: [0-9]+")
+  PASS_REGULAR_EXPRESSION "1000 providers, p2c: [0-9]+")
+troupe_label_test("bench: choices are measured" RING unit FOLDERS router/rules NEEDS choice_bench)

@@ -37,10 +37,8 @@ endfunction()
 
 # A program with a service and a command that loads it, for tests of calls.
 troupe_protos(troupe_counter_proto counter.proto)
-add_executable(counter_app counter_app.cpp counter_load.cpp)
-target_link_libraries(counter_app PRIVATE troupe::entry troupe_counter_proto troupe_warnings)
-set_target_properties(counter_app PROPERTIES
-  RUNTIME_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}/tests-bin")
+troupe_test_tool(counter_app SOURCES counter_app.cpp counter_load.cpp
+  DEPS troupe::entry troupe_counter_proto)
 
 # Nodes, the shell and access.
 troupe_script_test(helpers_test 1 2 FOLDERS apps/local)

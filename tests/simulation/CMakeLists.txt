@@ -1,4 +1,4 @@
-troupe_test(NAME simulation RING simulation
+troupe_test(NAME simulation RING simulation FOLDERS cluster registry storage/replica
   SOURCES
     byte_network.cpp
     link_promises.cpp
@@ -13,19 +13,26 @@ troupe_test(NAME simulation RING simulation
     registry_world.cpp
     regressions/answer_behind_the_end.cpp
     replication_sim.cpp
-  DEPS troupe::entry troupe::sim)
+  DEPS troupe::entry troupe::actors_sim)
 
-# As a user runs it: the cores of a shard's replicas under all faults, each seed twice. With
-# another TROUPE_SEEDS each range is as long as it says.
+# troupe_sim_test(NAME PROGRAM COST FOLDERS ARGUMENT...): `PROGRAM sim`, as a user runs it.
+function(troupe_sim_test NAME PROGRAM COST FOLDERS)
+  add_test(NAME "simulation: ${NAME}" COMMAND ${TROUPE_LAST} $<TARGET_FILE:${PROGRAM}> sim ${ARGN}
+    WORKING_DIRECTORY "${PROJECT_BINARY_DIR}")
+  set_tests_properties("simulation: ${NAME}" PROPERTIES COST ${COST})
+  troupe_label_test("simulation: ${NAME}" RING simulation FOLDERS ${FOLDERS} NEEDS ${PROGRAM})
+endfunction()
+
+set(cores "storage/model;storage/replica;storage/slots;apps/lab")
+set(nodes "cluster;registry;storage;router/data;router/calls;router/entities;apps/node;apps/lab")
+
+# The cores of a shard's replicas under all faults, each seed twice. With another TROUPE_SEEDS
+# each range is as long as it says.
 set(TROUPE_SEEDS 200 CACHE STRING "Seeds of each range of simulations")
 foreach(first IN ITEMS 1000000 2000000 3000000 4000000)
   math(EXPR last "${first} + ${TROUPE_SEEDS} - 1")
-  set(name "simulation: cores, seeds from ${first}")
-  add_test(NAME "${name}"
-    COMMAND ${TROUPE_LAST} $<TARGET_FILE:troupe> sim --cores-only --seeds ${first}..${last} --seconds 30 --twice --jobs 1
-    WORKING_DIRECTORY "${PROJECT_BINARY_DIR}")
-  set_tests_properties("${name}" PROPERTIES LABELS simulation COST 100
-    TIMEOUT ${TROUPE_TIMEOUT_simulation})
+  troupe_sim_test("cores, seeds from ${first}" troupe 100 "${cores}"
+    --cores-only --seeds ${first}..${last} --seconds 30 --twice --jobs 1)
 endforeach()
 
 # Whole nodes: a tenth as many, and the mall's sale on them half as often.
@@ -33,12 +40,8 @@ math(EXPR node_seeds "${TROUPE_SEEDS} / 10")
 foreach(program IN ITEMS troupe mall)
   foreach(first IN ITEMS 1000 2000)
     math(EXPR last "${first} + ${node_seeds} - 1")
-    set(name "simulation: nodes of ${program}, seeds from ${first}")
-    add_test(NAME "${name}"
-      COMMAND ${TROUPE_LAST} $<TARGET_FILE:${program}> sim --seeds ${first}..${last} --seconds 30 --twice --jobs 1
-      WORKING_DIRECTORY "${PROJECT_BINARY_DIR}")
-    set_tests_properties("${name}" PROPERTIES LABELS simulation COST 100
-      TIMEOUT ${TROUPE_TIMEOUT_simulation})
+    troupe_sim_test("nodes of ${program}, seeds from ${first}" ${program} 100 "${nodes};apps/${program}"
+      --seeds ${first}..${last} --seconds 30 --twice --jobs 1)
   endforeach()
   math(EXPR node_seeds "${node_seeds} / 2")
 endforeach()
@@ -48,39 +51,29 @@ foreach(seed_and_seconds IN ITEMS 95,30 113,30 94,60)
   string(REPLACE "," ";" seed_and_seconds ${seed_and_seconds})
   list(GET seed_and_seconds 0 seed)
   list(GET seed_and_seconds 1 seconds)
-  add_test(NAME "simulation: nodes, found by seed ${seed}"
-    COMMAND ${TROUPE_LAST} $<TARGET_FILE:troupe> sim --seed ${seed} --seconds ${seconds}
-      --nodes 5
-    WORKING_DIRECTORY "${PROJECT_BINARY_DIR}")
-  set_tests_properties("simulation: nodes, found by seed ${seed}" PROPERTIES
-    LABELS simulation TIMEOUT ${TROUPE_TIMEOUT_simulation})
+  troupe_sim_test("nodes, found by seed ${seed}" troupe 5 "${nodes}"
+    --seed ${seed} --seconds ${seconds} --nodes 5)
 endforeach()
-add_test(NAME "simulation: nodes, disks that fail just before all faults end"
-  COMMAND ${TROUPE_LAST} $<TARGET_FILE:troupe> sim --seeds 1..40
-    --scenario "${CMAKE_CURRENT_SOURCE_DIR}/regressions/late_disk_failure.toml"
-  WORKING_DIRECTORY "${PROJECT_BINARY_DIR}")
-set_tests_properties("simulation: nodes, disks that fail just before all faults end"
-  PROPERTIES LABELS simulation TIMEOUT ${TROUPE_TIMEOUT_simulation})
+troupe_sim_test("nodes, disks that fail just before all faults end" troupe 50 "${nodes}"
+  --seeds 1..40 --scenario "${CMAKE_CURRENT_SOURCE_DIR}/regressions/late_disk_failure.toml")
 foreach(seed IN ITEMS 2000008 2000282 4000084)
-  add_test(NAME "simulation: cores, found by seed ${seed}"
-    COMMAND ${TROUPE_LAST} $<TARGET_FILE:troupe> sim --cores-only --seed ${seed} --seconds 30
-    WORKING_DIRECTORY "${PROJECT_BINARY_DIR}")
-  set_tests_properties("simulation: cores, found by seed ${seed}" PROPERTIES
-    LABELS simulation TIMEOUT ${TROUPE_TIMEOUT_simulation})
+  troupe_sim_test("cores, found by seed ${seed}" troupe 1 "${cores}"
+    --cores-only --seed ${seed} --seconds 30)
 endforeach()
 
 troupe_test(NAME node_simulation RING simulation
+  FOLDERS apps/node apps/lab registry router/calls monitor/series
   SOURCES
     leave_sim.cpp
     node_sim.cpp
     outside_client.cpp
     push_sim.cpp
     series_sim.cpp
-  DEPS troupe::entry troupe::sim)
+  DEPS troupe::entry troupe::actors_sim)
 
 # Mutants of the log and of its files run this program by its name.
-troupe_test(NAME crash_simulation RING simulation
+troupe_test(NAME crash_simulation RING simulation FOLDERS storage/log storage/store
   SOURCES
     crashes/log_sim.cpp
     crashes/node_logs.cpp
-  DEPS troupe::storage troupe::sim)
+  DEPS troupe::storage_shards troupe::actors_sim)

@@ -3,6 +3,7 @@
 #include "apps/node/config_keys.hpp"
 #include "apps/node/load_config.hpp"
 #include "apps/node/node_command.hpp"
+#include "tests/support/source_path.hpp"
 
 #include <algorithm>
 #include <sstream>
@@ -15,7 +16,7 @@ namespace troupe::apps {
 namespace {
 
 constexpr auto released_example
-  = TROUPE_SOURCE_DIR "/tests/data/0c2b9207/troupe.toml.example";
+  = troupe::test::source_path("tests/data/0c2b9207/troupe.toml.example");
 
 /// The value of resp.clients_max that these sources give, or why they are refused.
 std::string clients_max_of(const config_sources& sources) {

@@ -8,6 +8,7 @@
 #include "apps/node/node_command.hpp"
 #include "apps/node/node_config.hpp"
 #include "cluster/membership/membership_config.hpp"
+#include "tests/support/source_path.hpp"
 
 #include <chrono>
 #include <fstream>
@@ -47,7 +48,7 @@ load(const std::string& toml, const std::vector<std::string>& environment = {}) 
 }
 
 std::string text_of(const std::string& path) {
-  auto file = std::ifstream{TROUPE_SOURCE_DIR "/" + path};
+  auto file = std::ifstream{troupe::test::source_path(path)};
   auto text = std::ostringstream{};
   text << file.rdbuf();
   return text.str();
@@ -63,7 +64,8 @@ TEST_CASE("config_keys: the generated files are those that make docs makes") {
 }
 
 TEST_CASE("config_file: the example shows every key with its default") {
-  const auto settings = read_config_file(TROUPE_SOURCE_DIR "/troupe.toml.example");
+  const auto settings
+    = read_config_file(troupe::test::source_path("troupe.toml.example"));
   REQUIRE_MESSAGE(settings, (settings ? "" : render(settings.error())));
   auto shown = config_set{};
   REQUIRE_FALSE(settings->apply_to(shown));
@@ -223,7 +225,7 @@ TEST_CASE("load_config: environment overrides file, and flags override both") {
   auto flags = config_settings{};
   flags.put(*find_key("cluster.name"), "from-flag", "--cluster");
   const auto loaded = load_config(
-    {.file = TROUPE_SOURCE_DIR "/tests/apps/node/three_settings.toml",
+    {.file = troupe::test::source_path("tests/apps/node/three_settings.toml"),
      .environment
      = {"TROUPE_CLUSTER_NAME=from-environment", "TROUPE_NODE_DATA_DIR=from-environment"},
      .flags = flags,

@@ -2,6 +2,7 @@
 #include "router/rules/rule_check.hpp"
 #include "router/rules/rule_file.hpp"
 #include "tests/router/rules/choice_fixture.hpp"
+#include "tests/support/source_path.hpp"
 
 #include <string>
 #include <vector>
@@ -15,7 +16,7 @@ using namespace troupe::router;
 namespace {
 
 std::string file_text(const std::string& path) {
-  const auto text = read_text("the file", TROUPE_SOURCE_DIR "/" + path);
+  const auto text = read_text("the file", troupe::test::source_path(path));
   REQUIRE(text);
   return *text;
 }

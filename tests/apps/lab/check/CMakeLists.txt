@@ -9,4 +9,6 @@ troupe_test(RING unit
     masterships_test.cpp
     register_sessions_test.cpp
     registers_test.cpp
+    replication_checker_test.cpp
+    slot_checker_test.cpp
   DEPS troupe::apps_lab_check)

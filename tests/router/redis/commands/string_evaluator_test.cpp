@@ -1,4 +1,5 @@
 #include "tests/router/redis/commands/evaluator_fixture.hpp"
+#include "tests/support/source_path.hpp"
 
 #include <fstream>
 #include <optional>
@@ -37,8 +38,8 @@ std::string summary(const std::vector<storage::effect>& effects) {
 } // namespace
 
 TEST_CASE("string_evaluator: replies what Redis 7 was recorded to reply") {
-  auto file
-    = std::ifstream{TROUPE_SOURCE_DIR "/tests/router/redis/commands/redis_replies.txt"};
+  auto file = std::ifstream{
+    troupe::test::source_path("tests/router/redis/commands/redis_replies.txt")};
   auto shard = std::optional<string_evaluator_fixture>{};
   auto section = std::string{};
   auto command = std::string{};
