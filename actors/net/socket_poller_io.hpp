@@ -2,7 +2,7 @@
 ///
 /// Asio needs a system call for each time that somebody waits. Here a socket is registered
 /// once. All sockets of a poller share an epoll instance, and Asio watches that one. A proxy
-/// saves a third of its system calls so, and so does the RESP door.
+/// saves a third of its system calls so, and so does the RESP port.
 ///
 /// Runs on the loop of the context.
 #pragma once

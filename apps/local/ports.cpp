@@ -50,10 +50,10 @@ error check_port_free(const actors::address& x) {
 }
 
 error check_ports_free(const local_node& node) {
-  const auto doors = std::array{
+  const auto ports = std::array{
     std::pair{"link", node.link}, std::pair{"resp", node.resp},
     std::pair{"http", node.http}};
-  for (const auto& [use, place] : doors)
+  for (const auto& [use, place] : ports)
     if (const auto trouble = check_port_free(place))
       return fail(
         code_of(trouble),

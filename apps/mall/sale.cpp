@@ -33,7 +33,7 @@ namespace {
 using namespace std::chrono_literals;
 using clock_type = std::chrono::steady_clock;
 
-// After the doors close: answers that are still under way.
+// After the ports close: answers that are still under way.
 constexpr auto last_answers = 20s;
 constexpr auto tick = 20ms;
 constexpr auto line_interval = 500ms;

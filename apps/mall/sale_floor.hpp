@@ -48,7 +48,7 @@ public:
   /// The order of buyer `who` was answered. An error leaves it to be asked for again.
   void answered(std::size_t who, const expected<reservation>& result, time_point now);
 
-  /// The doors are closed: orders without an answer go into the journal as unknown.
+  /// The ports are closed: orders without an answer go into the journal as unknown.
   [[nodiscard]] journal close();
 
   [[nodiscard]] const sale_totals& totals() const { return totals_; }

@@ -49,7 +49,7 @@ void sale_simulation::put_on_sale(const std::string& item) {
   stock(item, stocked_.at(item), [this, item](const auto& found) {
     if (found) {
       if (--stocking_count_ == 0)
-        open_doors();
+        open_ports();
       return;
     }
     on_->after(random_.between(duration{}, config_.retry_max), [this, item] {
@@ -59,7 +59,7 @@ void sale_simulation::put_on_sale(const std::string& item) {
   });
 }
 
-void sale_simulation::open_doors() {
+void sale_simulation::open_ports() {
   floor_.emplace(stocked_, config_.buyer_count, random_.fork(), now());
   serve();
 }

@@ -48,7 +48,7 @@ private:
 
   [[nodiscard]] time_point now() const { return time_point{on_->now()}; }
   void put_on_sale(const std::string& item);
-  void open_doors();
+  void open_ports();
   void serve();
   void serve_later();
 

@@ -251,9 +251,9 @@ caf::result<caf::ok_atom> lifecycle_state::leave() {
 
 void lifecycle_state::announce() {
   self_->send(board_->get<cluster::links_actor>(), cluster::atom::announce_v);
-  doors_closed_ = std::make_shared<std::atomic<bool>>(!config_.close_doors);
-  if (config_.close_doors)
-    config_.close_doors(left_to_finish(), [closed = doors_closed_] { *closed = true; });
+  ports_closed_ = std::make_shared<std::atomic<bool>>(!config_.close_ports);
+  if (config_.close_ports)
+    config_.close_ports(left_to_finish(), [closed = ports_closed_] { *closed = true; });
   actors::ask_each(
     self_, hosts(), at_most(step_deadline),
     [this](const error& why) {
@@ -370,7 +370,7 @@ std::vector<router::service_host_actor> lifecycle_state::hosts() const {
 }
 
 bool lifecycle_state::is_used() const {
-  return clients_.size() > asking_clients_ || !*doors_closed_;
+  return clients_.size() > asking_clients_ || !*ports_closed_;
 }
 
 duration lifecycle_state::left_to_finish() const {

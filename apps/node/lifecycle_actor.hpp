@@ -44,7 +44,7 @@ namespace troupe::apps {
 /// Closes the ports for outside clients: refuses new connections and finishes the
 /// requests in progress. Calls `done` when all connections are closed, after `within` at
 /// the latest.
-using door_closer = std::function<void(duration within, std::function<void()> done)>;
+using port_closer = std::function<void(duration within, std::function<void()> done)>;
 
 struct lifecycle_config {
   node_id self;
@@ -58,7 +58,7 @@ struct lifecycle_config {
   duration leave_max{};    ///< node.leave_max
   const actors::directory* directory
     = nullptr;               ///< Contains the hosts of the node's services.
-  door_closer close_doors{}; ///< Null: the node has no ports for outside clients.
+  port_closer close_ports{}; ///< Null: the node has no ports for outside clients.
   /// Returns the children to start once the cluster is known, in this order:
   /// membership, the registry, and the parts that need them.
   std::function<std::vector<actors::child_spec>(const cluster::charter&)> late_children;
@@ -144,7 +144,7 @@ private:
 
   std::vector<caf::typed_response_promise<caf::ok_atom>> leaving_;
   std::size_t asking_clients_ = 0; // Clients that wait for the reply to a leave.
-  std::shared_ptr<std::atomic<bool>> doors_closed_;
+  std::shared_ptr<std::atomic<bool>> ports_closed_;
   time_point leave_by_;                // The end of `leave_max`.
   time_point finish_by_;               // The end of `finish_calls`.
   std::optional<time_point> close_by_; // Set once the node has left.

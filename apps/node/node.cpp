@@ -40,9 +40,9 @@ member_of(const config_set& config, const cluster::stored_identity& identity) {
     .endpoints
     = {to_string(config.of<cluster::link_config>().advertise),
        own.has(cluster::node_role::access)
-         ? to_string(config.of<router::resp_door_config>().advertise)
+         ? to_string(config.of<router::resp_port_config>().advertise)
          : "",
-       to_string(config.of<monitor::http_door_config>().advertise)},
+       to_string(config.of<monitor::http_port_config>().advertise)},
     .protocols = {cluster::link_version_min, cluster::link_version_max},
     .meta
     = encode(cluster::member_meta{config.of<inject_config>().allow, own.zone, own.roles}),
@@ -267,7 +267,7 @@ expected<actors::child_handle> node::start_lifecycle() {
     .hand_over = duration{own.hand_over},
     .leave_max = duration{own.leave_max},
     .directory = &directory_,
-    .close_doors =
+    .close_ports =
       [this](duration within, const std::function<void()>& done) {
         drain_ports(within, done);
       },

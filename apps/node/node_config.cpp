@@ -19,8 +19,8 @@ namespace {
 
 using namespace std::chrono_literals;
 using cluster::link_config;
-using monitor::http_door_config;
-using router::resp_door_config;
+using monitor::http_port_config;
+using router::resp_port_config;
 
 bool is_wildcard(const std::string& host) {
   return host == "0.0.0.0" || host == "::" || host == "*";
@@ -61,8 +61,8 @@ error check_ports(const config_set& config) {
     const actors::address& advertise;
   };
   const auto& link = config.of<link_config>();
-  const auto& resp = config.of<resp_door_config>();
-  const auto& http = config.of<http_door_config>();
+  const auto& resp = config.of<resp_port_config>();
+  const auto& http = config.of<http_port_config>();
   const auto ports = std::array{
     port{"link", link.listen, link.advertise}, port{"resp", resp.listen, resp.advertise},
     port{"http", http.listen, http.advertise}};
@@ -316,8 +316,8 @@ void complete(config_set& config, std::string_view host_name) {
       port.advertise = port.listen;
   };
   fill(config.of<link_config>());
-  fill(config.of<resp_door_config>());
-  fill(config.of<http_door_config>());
+  fill(config.of<resp_port_config>());
+  fill(config.of<http_port_config>());
 }
 
 error check_together(const config_set& config) {

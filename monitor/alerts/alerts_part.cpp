@@ -255,7 +255,7 @@ void check_cluster(
       to(std::move(reply));
     });
   all->state.facts.read_lag_max
-    = in.node->config_of<router::resp_door_config>().read_lag_max;
+    = in.node->config_of<router::resp_port_config>().read_lag_max;
   const auto take = [all](auto add) {
     return [all, add](const auto& x) {
       if (x)

@@ -75,8 +75,8 @@ private:
 event_streams::event_streams(const parts::environment& in)
     : in_{in},
       book_{
-        in.config_of<http_door_config>().events_interval,
-        in.config_of<http_door_config>().watches_max},
+        in.config_of<http_port_config>().events_interval,
+        in.config_of<http_port_config>().watches_max},
       timer_{in.loops->of_node().sockets()} {}
 
 std::unique_ptr<router::http_exchange> event_streams::open(const port_request& x) {
@@ -88,7 +88,7 @@ std::unique_ptr<router::http_exchange> event_streams::open(const port_request& x
     return refuse(x, fail(ec::invalid_argument, "streams are requested with GET"));
   if (closed_)
     return refuse(x, fail(ec::stopping, "this node is leaving; use another one"));
-  if (clients_.size() >= in_.config_of<http_door_config>().event_streams_max)
+  if (clients_.size() >= in_.config_of<http_port_config>().event_streams_max)
     return refuse(
       x, fail(ec::busy, "this node has http.event_streams_max streams; use another one"));
   return begin(x, *what, rights);

@@ -56,7 +56,7 @@ log_in(const parts::environment& in, const port_request& x) {
   const auto done = gate->log_in(
     bearer_in(x.head), is_private(x.client), "a browser",
     std::chrono::duration_cast<std::chrono::seconds>(
-      in.config_of<http_door_config>().login_life));
+      in.config_of<http_port_config>().login_life));
   if (!done)
     return answer(x, answer_of(done.error(), 401));
   in.context.log.info("login", "who", done->who.name, "from", x.client.address());

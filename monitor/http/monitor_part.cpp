@@ -22,7 +22,7 @@ std::vector<actors::child_spec> children(parts::environment& in) {
       make_api, &in.context, in.names,
       api_config{
         in.board->get<cluster::stored_identity>().name.value(),
-        in.config_of<http_door_config>().command_deadline});
+        in.config_of<http_port_config>().command_deadline});
     in.board->put(api);
     return actors::child_handle{api};
   };
@@ -204,7 +204,7 @@ metric_names(const v1::StatsQuery::Reply& x, std::string_view typed) {
 parts::part monitor_part() {
   return {
     .name = "monitor",
-    .config = {schema_of<http_door_config>()},
+    .config = {schema_of<http_port_config>()},
     .children = children,
     .open_port = open_http_port,
     .questions = {parts::seeing(parts::answering(stats))},

@@ -4,8 +4,8 @@ namespace troupe::monitor {
 
 using namespace std::chrono_literals;
 
-const std::vector<config_key>& http_door_config::keys() {
-  using c = http_door_config;
+const std::vector<config_key>& http_port_config::keys() {
+  using c = http_port_config;
   constexpr auto key = config_section<c>{"http"};
   static const auto result = std::vector{
     key(
@@ -55,6 +55,6 @@ const std::vector<config_key>& http_door_config::keys() {
   return result;
 }
 
-error http_door_config::validate() const { return check_ranges(keys(), *this); }
+error http_port_config::validate() const { return check_ranges(keys(), *this); }
 
 } // namespace troupe::monitor

@@ -12,7 +12,7 @@
 
 namespace troupe::monitor {
 
-struct http_door_config {
+struct http_port_config {
   actors::address listen{"127.0.0.1", 8400};
   actors::address advertise{};
   std::size_t connections_max = 256;

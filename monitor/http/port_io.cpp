@@ -92,7 +92,7 @@ public:
 private:
   /// Returns an error if the page of another site may have sent the request.
   [[nodiscard]] error check_origin(const router::request_head& x) const {
-    const auto& config = in_.config_of<http_door_config>();
+    const auto& config = in_.config_of<http_port_config>();
     const auto is_known = !cluster::is_loopback(config.listen.host) || x.host.empty()
                           || is_own_machine(x.host) || x.host == config.advertise.host
                           || x.host == to_string(config.advertise);
@@ -114,14 +114,14 @@ private:
   std::vector<port_path> paths_;
 };
 
-class http_port final : public parts::port {
+class http_port_of_node final : public parts::port {
 public:
-  explicit http_port(const parts::environment& in)
+  explicit http_port_of_node(const parts::environment& in)
       : loop_{in.loops->of_node()}, events_{std::make_shared<event_streams>(in)},
         service_{in, *events_} {}
 
-  ~http_port() override {
-    door_.reset();
+  ~http_port_of_node() override {
+    port_.reset();
     loop_.run_and_settle([this] {
       events_->close();
       events_.reset();
@@ -129,11 +129,11 @@ public:
   }
 
   error open(const parts::environment& in) {
-    const auto& config = in.config_of<http_door_config>();
+    const auto& config = in.config_of<http_port_config>();
     auto certificates = router::client_certificates(in);
     if (!certificates)
       return certificates.error();
-    auto door = router::http_door::open(
+    auto port = router::http_port::open(
       config.listen, "http.listen",
       {.head = {.bytes_max = config.header_max.bytes},
        .connections_max = config.connections_max,
@@ -141,14 +141,14 @@ public:
        .client_deadline = config.client_deadline},
       {&loop_, in.context.clock, in.context.log}, service_,
       {.certificates = std::move(*certificates)});
-    if (!door)
-      return door.error();
-    door_ = std::move(*door);
+    if (!port)
+      return port.error();
+    port_ = std::move(*port);
     return {};
   }
 
   void drain(duration within, std::function<void()> done) override {
-    door_->drain(within, std::move(done));
+    port_->drain(within, std::move(done));
     loop_.post([events = events_] { events->close(); });
   }
 
@@ -156,13 +156,13 @@ private:
   actors::event_loop& loop_;
   std::shared_ptr<event_streams> events_;
   port_service service_;
-  std::unique_ptr<router::http_door> door_;
+  std::unique_ptr<router::http_port> port_;
 };
 
 } // namespace
 
 expected<std::unique_ptr<parts::port>> open_http_port(parts::environment& in) {
-  auto result = std::make_unique<http_port>(in);
+  auto result = std::make_unique<http_port_of_node>(in);
   if (auto why = result->open(in))
     return why;
   return {std::move(result)};

@@ -47,7 +47,7 @@ auto serving(
   return [&in, serve](const port_request& x) {
     return router::collect_request(
       x.head, x.client, in.loops->of_node(),
-      in.config_of<http_door_config>().body_max.bytes,
+      in.config_of<http_port_config>().body_max.bytes,
       [&in, serve, who = x.who](http_request request, const http_responder& respond) {
         serve(in, who, std::move(request), respond);
       });
@@ -74,7 +74,7 @@ void call_service(
   router::call_by_path(
     in.board->get<router::external_calls_actor>(), std::move(x),
     {who.role, who.name, parts::rights_of(who.name, in.board)},
-    to_text(in.config_of<http_door_config>().body_max) + " (http.body_max)", respond);
+    to_text(in.config_of<http_port_config>().body_max) + " (http.body_max)", respond);
 }
 
 void serve_session(

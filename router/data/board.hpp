@@ -1,6 +1,6 @@
-/// Publishes the latest snapshot of the data router to other threads: those of the doors.
+/// Publishes the latest snapshot of the data router to other threads: those of the ports.
 ///
-/// A `data_watcher` tells a door of each new one. Thread-safe.
+/// A `data_watcher` tells a port of each new one. Thread-safe.
 #pragma once
 
 #include "router/data/messages.hpp"

@@ -1,4 +1,4 @@
-/// A request from a door or an actor to a shard, and its outcome.
+/// A request from a port or an actor to a shard, and its outcome.
 #pragma once
 
 #include "actors/base/error.hpp"

@@ -10,7 +10,7 @@
 /// Reads that slaves may answer go to one of them. A replica that is too far behind refuses
 /// them; then others are asked, and the master last (`calls_slaves.cpp`).
 ///
-/// Pure: the caller performs the output. Each thread of a door and each actor owns one.
+/// Pure: the caller performs the output. Each thread of a port and each actor owns one.
 /// Not thread-safe.
 /// Order: calls to one shard leave in the order in which they were made, and held calls
 /// leave before later ones. When a slot moves, its calls go to the new owner in that

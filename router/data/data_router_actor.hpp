@@ -1,6 +1,6 @@
 /// Knows where the shards are, and forwards requests to other nodes.
 ///
-/// Requests to replicas of this node do not pass through it. Doors and actors read the
+/// Requests to replicas of this node do not pass through it. Ports and actors read the
 /// snapshot that it publishes (`data_board`, or `subscribe_data`), and send to the
 /// replica directly. For a replica on another node they send a `forward` to this actor,
 /// which passes the answers back to their sink. When the link to a node breaks, every
@@ -45,7 +45,7 @@ using data_router_actor = caf::typed_actor<
   caf::reacts_to<storage::replica_opened>, caf::reacts_to<storage::replica_news>,
   // Subscribes to changes of the map.
   caf::reacts_to<subscribe_data>,
-  // Forwards requests to another node; from doors and actors of this node.
+  // Forwards requests to another node; from ports and actors of this node.
   caf::reacts_to<forward>,
   // From replicas of other nodes.
   caf::reacts_to<storage::remote_answers>,

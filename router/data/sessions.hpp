@@ -1,7 +1,7 @@
 /// Sessions of this node, which make sure that no write is executed twice.
 ///
 /// A session is a client of the shards' deduplication (`storage/model/dedup.hpp`): one
-/// connection of a door, or one actor. `write_session` numbers its writes. `session_book`
+/// connection of a port, or one actor. `write_session` numbers its writes. `session_book`
 /// assigns ids to the sessions of a node, and knows which are closed, so that the masters
 /// can delete their replies. Open a session at the first write of a client: until it is
 /// closed, it costs a row in each shard that it writes to.

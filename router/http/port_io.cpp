@@ -10,9 +10,9 @@ namespace troupe::router {
 
 namespace {
 
-class asio_http_door final : public http_door {
+class asio_http_port final : public http_port {
 public:
-  asio_http_door(
+  asio_http_port(
     const http_client_limits& limits, const http_environment& environment,
     http_service& service, http_preface preface)
       : limits_{limits},
@@ -42,15 +42,15 @@ private:
 
 } // namespace
 
-expected<std::unique_ptr<http_door>> http_door::open(
+expected<std::unique_ptr<http_port>> http_port::open(
   const actors::address& where, std::string_view setting,
   const http_client_limits& limits, const http_environment& environment,
   http_service& service, http_preface preface) {
-  auto door
-    = std::make_unique<asio_http_door>(limits, environment, service, std::move(preface));
-  if (auto why = door->start(where, setting))
+  auto port
+    = std::make_unique<asio_http_port>(limits, environment, service, std::move(preface));
+  if (auto why = port->start(where, setting))
     return why;
-  return std::unique_ptr<http_door>{std::move(door)};
+  return std::unique_ptr<http_port>{std::move(port)};
 }
 
 } // namespace troupe::router

@@ -31,26 +31,26 @@ struct http_environment {
   logger log;
 };
 
-class http_door {
+class http_port {
 public:
-  /// Listens at `where` until the door is destroyed, which closes all connections.
+  /// Listens at `where` until the port is destroyed, which closes all connections.
   /// `setting` names the address in error messages. Fails with ec::in_use or ec::system,
   /// naming address and remedy.
-  /// @pre `service` outlives the door.
-  [[nodiscard]] static expected<std::unique_ptr<http_door>> open(
+  /// @pre `service` outlives the port.
+  [[nodiscard]] static expected<std::unique_ptr<http_port>> open(
     const actors::address& where, std::string_view setting,
     const http_client_limits& limits, const http_environment& environment,
     http_service& service, http_preface preface = {});
 
-  http_door() = default;
-  http_door(const http_door&) = delete;
-  http_door& operator=(const http_door&) = delete;
+  http_port() = default;
+  http_port(const http_port&) = delete;
+  http_port& operator=(const http_port&) = delete;
 
   /// @pre not called on the loop's thread.
-  virtual ~http_door() = default;
+  virtual ~http_port() = default;
 
   /// Refuses new connections, and closes each one after its present response, all of them
-  /// after `within`. Then calls `done` on the loop's thread, unless the door is destroyed
+  /// after `within`. Then calls `done` on the loop's thread, unless the port is destroyed
   /// before. Call it once, on any thread.
   virtual void drain(duration within, std::function<void()> done) = 0;
 

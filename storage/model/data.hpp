@@ -1,6 +1,6 @@
 /// The requests of clients to a shard, and the answers.
 ///
-/// Requests come from a door on the same node, or from another node through a remote
+/// Requests come from a port on the same node, or from another node through a remote
 /// reference. They are addressed to a shard's replica. Slaves answer
 /// only reads of some levels (`is_for_slaves`). They refuse all other requests with
 /// `not_master`, and name the master's node if they know it.

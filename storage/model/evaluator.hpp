@@ -56,7 +56,7 @@ struct evaluation {
   std::string reply;
 };
 
-/// A command in the encoding of a door, such as INCR or SET NX. Only its evaluator can
+/// A command in the encoding of a port, such as INCR or SET NX. Only its evaluator can
 /// read it.
 struct command {
   std::string bytes;
@@ -64,7 +64,7 @@ struct command {
   friend bool operator==(const command&, const command&) = default;
 };
 
-/// Executes commands. The folder with the doors implements it.
+/// Executes commands. The folder with the ports implements it.
 class evaluator {
 public:
   evaluator() = default;

@@ -139,7 +139,7 @@ using replica_actor = caf::typed_actor<
   // From the other replicas of the shard.
   caf::reacts_to<cluster::peer_identity, message>,
   caf::reacts_to<cluster::peer_identity, shipment>,
-  // From doors and actors of this node. Answered through the sink.
+  // From ports and actors of this node. Answered through the sink.
   caf::reacts_to<local_requests>,
   // From another node. The sender is answered with `remote_answers`.
   caf::reacts_to<remote_requests>,

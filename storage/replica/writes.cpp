@@ -35,7 +35,7 @@ answer_status obstacle(const turn& t, slot in) {
 }
 
 /// Names a write that no client asked for. It belongs to a session of this node that no
-/// door uses and that is never closed. Each incarnation of the node costs the shard one
+/// port uses and that is never closed. Each incarnation of the node costs the shard one
 /// row for it.
 request_id next_own_request(replica_state& s) {
   const auto& node = s.config().find(s.id())->node;

@@ -31,7 +31,7 @@ struct waiting_answers_config {
   /// same time, and costs memory if the asker's node is slow.
   std::size_t bytes_max = 32U << 20;
 
-  /// How long an answer waits: as long as doors wait. If it were as short as the time
+  /// How long an answer waits: as long as ports wait. If it were as short as the time
   /// after which an asker repeats a request, the last of many answers would be dropped
   /// each time.
   duration patience = std::chrono::seconds{5};

@@ -64,7 +64,7 @@ troupe_script_test(examples_test 4 145 FOLDERS apps/kit apps/entry router/entiti
 troupe_script_test(tutorial_test 4 35 FOLDERS apps/local apps/shell apps/kit NEEDS package)
 
 # Redis and sessions.
-troupe_script_test(resp_door_test 1 20 FOLDERS router/redis)
+troupe_script_test(resp_port_test 1 20 FOLDERS router/redis)
 troupe_script_test(redis_clients_test 3 25 FOLDERS router/redis)
 troupe_script_test(redis_comparison_test 2 8 FOLDERS router/redis)
 troupe_script_test(slave_reads_test 1 15 FOLDERS router/redis router/data storage)

@@ -27,7 +27,7 @@ from run import Build
 FOLDERS = ("actors", "cluster", "registry", "storage", "router", "apps/node")
 
 # A simulation does not run these, or only before its nodes start.
-OUTSIDE = re.compile(r"asio_|resp|rocksdb_|posix_|_door|_wire\.|config|_invariants\."
+OUTSIDE = re.compile(r"asio_|redis/(port|protocol)|rocksdb_|posix_|_io\.|_wire\.|config|_invariants\."
                      r"|actors/(base|sim|parts)/|storage/log/|run_node|data_directory|masterships")
 
 COMPARISON = re.compile(r"\s(?:<|<=|>|>=)\s")

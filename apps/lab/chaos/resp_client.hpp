@@ -1,4 +1,4 @@
-/// A client's connection to the RESP door of a node, for one command at a time.
+/// A client's connection to the RESP port of a node, for one command at a time.
 ///
 /// Calls block, each at most for its deadline. Used by one thread.
 #pragma once

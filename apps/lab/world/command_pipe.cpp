@@ -57,7 +57,7 @@ void command_pipe::send(const std::vector<std::string>& words, callback done) {
 void command_pipe::send_input() {
   // Only redirections need them, and the client does not ask for any.
   const auto cluster = router::cluster_view{std::make_shared<router::data_map>(), {}};
-  const auto facts = router::door_facts{};
+  const auto facts = router::port_facts{};
   auto out = router::resp_pipeline::output{};
   pipeline_.resume({cluster, facts}, out);
   while (!input_.empty() && pipeline_.wants_input()) {

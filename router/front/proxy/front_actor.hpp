@@ -41,41 +41,41 @@ public:
   /// Of the node's own file. Written before any actor starts.
   router::front_rules file_rules;
 
-  void is(router::front_door* door) {
+  void is(router::front_port* port) {
     const auto lock = std::lock_guard{mutex_};
-    door_ = door;
+    port_ = port;
   }
 
   /// Does nothing if the port is closed.
   void change(router::checked_rules_ptr rules) const {
     const auto lock = std::lock_guard{mutex_};
-    if (door_ != nullptr)
-      door_->change(std::move(rules));
+    if (port_ != nullptr)
+      port_->change(std::move(rules));
   }
 
   void suspect(const actors::address& server) const {
     const auto lock = std::lock_guard{mutex_};
-    if (door_ != nullptr)
-      door_->suspect(server);
+    if (port_ != nullptr)
+      port_->suspect(server);
   }
 
-  /// As `front_door::drain`.
+  /// As `front_port::drain`.
   void drain(duration within, const std::function<void()>& done) const {
     const auto lock = std::lock_guard{mutex_};
-    if (door_ != nullptr)
-      door_->drain(within, done);
+    if (port_ != nullptr)
+      port_->drain(within, done);
   }
 
   /// Empty if the port is closed.
   /// @pre called on the loop of the node.
   [[nodiscard]] std::vector<router::front_server_row> servers() const {
     const auto lock = std::lock_guard{mutex_};
-    return door_ != nullptr ? door_->servers() : std::vector<router::front_server_row>{};
+    return port_ != nullptr ? port_->servers() : std::vector<router::front_server_row>{};
   }
 
 private:
   mutable std::mutex mutex_;
-  router::front_door* door_ = nullptr;
+  router::front_port* port_ = nullptr;
 };
 
 struct check_front_rules {

@@ -37,15 +37,15 @@ void withdraw_servers(const parts::board& board) {
     caf::anon_send(registry, registry::erase_entry{registered_servers_key()});
 }
 
-class front_port final : public parts::port {
+class front_port_of_node final : public parts::port {
 public:
-  front_port(
+  front_port_of_node(
     open_front& front, const parts::board& board,
-    std::unique_ptr<router::front_door> door)
-      : front_{front}, board_{board}, door_{std::move(door)} {
-    front_.is(door_.get());
+    std::unique_ptr<router::front_port> port)
+      : front_{front}, board_{board}, port_{std::move(port)} {
+    front_.is(port_.get());
   }
-  ~front_port() override { front_.is(nullptr); }
+  ~front_port_of_node() override { front_.is(nullptr); }
   void drain(duration deadline, std::function<void()> done) override {
     withdraw_servers(board_);
     // New clients must find the next holder of the public address before this port closes.
@@ -61,7 +61,7 @@ public:
 private:
   open_front& front_;
   const parts::board& board_;
-  std::unique_ptr<router::front_door> door_;
+  std::unique_ptr<router::front_port> port_;
 };
 
 /// The port of a node without a load balancer.
@@ -127,13 +127,13 @@ expected<std::unique_ptr<parts::port>> open_port(parts::environment& in) {
   auto checked = router::check_rules(std::move(*rules));
   if (!checked)
     return checked.error();
-  auto door = router::front_door::open(
+  auto port = router::front_port::open(
     config, std::move(*checked), {&in.loops->of_node(), in.context.clock, in.context.log},
     *in.context.metrics, in.random(), callbacks_of(in));
-  if (!door)
-    return door.error();
-  return {std::make_unique<front_port>(
-    *in.board->get<open_front*>(), *in.board, std::move(*door))};
+  if (!port)
+    return port.error();
+  return {std::make_unique<front_port_of_node>(
+    *in.board->get<open_front*>(), *in.board, std::move(*port))};
 }
 
 actors::child_spec address_holder(parts::environment& in) {

@@ -36,7 +36,7 @@ front_server_row row_of(const std::string& name, front_servers& group, std::size
     .seconds = metrics.seconds->snapshot()};
 }
 
-class asio_front final : public front_door {
+class asio_front final : public front_port {
 public:
   asio_front(
     const http_environment& environment, metrics_registry& metrics, std::uint64_t seed,
@@ -58,7 +58,7 @@ public:
         timer_{loop().sockets()} {}
 
   ~asio_front() override {
-    doors_.clear();
+    ports_.clear();
     loop().run_and_settle([this] {
       timer_.cancel();
       switch_to(nullptr);
@@ -79,7 +79,7 @@ public:
     change(std::move(rules));
     auto preface = http_preface{.proxies = config.proxy_protocol ? &trusted_ : nullptr};
     if (!config.listen.host.empty())
-      if (auto why = open_door(config.listen, "front.listen", config, preface))
+      if (auto why = open_port(config.listen, "front.listen", config, preface))
         return why;
     if (!config.tls_listen.host.empty()) {
       auto certificates = front_certificates::open(
@@ -88,7 +88,7 @@ public:
         return certificates.error();
       certificates_ = std::move(*certificates);
       preface.certificates = [this] { return certificates_->current(); };
-      if (auto why = open_door(config.tls_listen, "front.tls_listen", config, preface))
+      if (auto why = open_port(config.tls_listen, "front.tls_listen", config, preface))
         return why;
     }
     loop().post([this] { sweep_later(); });
@@ -117,8 +117,8 @@ public:
   }
 
   void drain(duration within, std::function<void()> done) override {
-    auto left = std::make_shared<std::atomic<std::size_t>>(doors_.size());
-    for (const auto& x : doors_)
+    auto left = std::make_shared<std::atomic<std::size_t>>(ports_.size());
+    for (const auto& x : ports_)
       x->drain(within, [left, done] {
         if (--*left == 0)
           done();
@@ -126,25 +126,25 @@ public:
   }
 
   [[nodiscard]] const actors::address& where() const override {
-    return doors_.front()->where();
+    return ports_.front()->where();
   }
 
 private:
   [[nodiscard]] actors::event_loop& loop() const { return *environment_.loop; }
 
-  error open_door(
+  error open_port(
     const actors::address& where, std::string_view setting, const front_config& config,
     const http_preface& preface) {
-    auto door = http_door::open(
+    auto port = http_port::open(
       where, setting,
       {.head = {.bytes_max = config.header_max.bytes},
        .connections_max = config.connections_max,
        .idle_max = config.idle_max,
        .client_deadline = config.client_deadline},
       environment_, service_, preface);
-    if (!door)
-      return door.error();
-    doors_.push_back(std::move(*door));
+    if (!port)
+      return port.error();
+    ports_.push_back(std::move(*port));
     return {};
   }
 
@@ -184,20 +184,20 @@ private:
   std::vector<std::shared_ptr<front_servers>> retired_; // Until their last request.
   std::unique_ptr<front_certificates> certificates_;
   boost::asio::steady_timer timer_;
-  std::vector<std::unique_ptr<http_door>> doors_;
+  std::vector<std::unique_ptr<http_port>> ports_;
 };
 
 } // namespace
 
-expected<std::unique_ptr<front_door>> front_door::open(
+expected<std::unique_ptr<front_port>> front_port::open(
   const front_config& config, checked_rules_ptr rules,
   const http_environment& environment, metrics_registry& metrics, std::uint64_t seed,
   front_callbacks callbacks) {
-  auto door
+  auto port
     = std::make_unique<asio_front>(environment, metrics, seed, std::move(callbacks));
-  if (auto why = door->start(config, std::move(rules)))
+  if (auto why = port->start(config, std::move(rules)))
     return why;
-  return std::unique_ptr<front_door>{std::move(door)};
+  return std::unique_ptr<front_port>{std::move(port)};
 }
 
 } // namespace troupe::router

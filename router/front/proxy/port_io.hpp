@@ -42,23 +42,23 @@ struct front_callbacks {
   front_caller call{};
 };
 
-class front_door {
+class front_port {
 public:
-  /// Listens until the door is destroyed, which closes all connections. Fails with
+  /// Listens until the port is destroyed, which closes all connections. Fails with
   /// ec::in_use, ec::system or ec::invalid_config, naming the remedy.
   /// @param seed for the choice of servers.
   /// @pre `config` is valid, and `callbacks` has `call` if a route has a service.
-  [[nodiscard]] static expected<std::unique_ptr<front_door>> open(
+  [[nodiscard]] static expected<std::unique_ptr<front_port>> open(
     const front_config& config, checked_rules_ptr rules,
     const http_environment& environment, metrics_registry& metrics, std::uint64_t seed,
     front_callbacks callbacks = {});
 
-  front_door() = default;
-  front_door(const front_door&) = delete;
-  front_door& operator=(const front_door&) = delete;
+  front_port() = default;
+  front_port(const front_port&) = delete;
+  front_port& operator=(const front_port&) = delete;
 
   /// @pre not called on the loop's thread.
-  virtual ~front_door() = default;
+  virtual ~front_port() = default;
 
   /// Uses other rules for all requests that arrive later. No connection is closed, and
   /// requests in progress keep their rules. Any thread may call this.
@@ -71,7 +71,7 @@ public:
   /// @pre called on the loop of the front.
   [[nodiscard]] virtual std::vector<front_server_row> servers() const = 0;
 
-  /// As `http_door::drain`.
+  /// As `http_port::drain`.
   virtual void drain(duration within, std::function<void()> done) = 0;
 
   /// The address in use, with the real port if 0 was asked for.

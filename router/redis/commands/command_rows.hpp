@@ -45,6 +45,6 @@ constexpr command_spec data_spec(
 [[nodiscard]] std::span<const command_spec> hash_scan_commands();
 
 /// Those that need no shard.
-[[nodiscard]] std::span<const command_spec> door_commands();
+[[nodiscard]] std::span<const command_spec> port_commands();
 
 } // namespace troupe::router

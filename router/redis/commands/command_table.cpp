@@ -16,7 +16,7 @@ public:
   command_index() {
     for (auto part :
          {string_commands(), key_commands(), copy_commands(), hash_commands(),
-          hash_scan_commands(), door_commands()})
+          hash_scan_commands(), port_commands()})
       by_name_.insert(by_name_.end(), part.begin(), part.end());
     std::ranges::sort(by_name_, {}, &command_spec::name);
     for (const auto& x : by_name_)

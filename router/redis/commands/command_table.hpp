@@ -1,4 +1,4 @@
-/// The commands that the RESP door knows, found by name or number.
+/// The commands that the RESP port knows, found by name or number.
 ///
 /// A command is described once, by its row: `command_rows.hpp` says where rows are.
 #pragma once
@@ -18,7 +18,7 @@ struct string_evaluator_config;
 /// Identifies a command. Reads (1 to 31) and writes (32 to 127) have no names here; their
 /// rows give the numbers. These are sent between nodes, so none is ever reused.
 enum class command_id : std::uint8_t {
-  // Answered at the door.
+  // Answered at the port.
   auth = 128,
   call,
   client,
@@ -106,7 +106,7 @@ struct command_spec {
   /// How many arguments after the name are sent verbatim, keys first; 0: all. `parse`
   /// reads the others.
   std::size_t verbatim_count = 0;
-  /// The reply is random. The door sends a different number with each request, as a seed.
+  /// The reply is random. The port sends a different number with each request, as a seed.
   bool is_random = false;
 
   /// Whether a request may have that many arguments, including the name.

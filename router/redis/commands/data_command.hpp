@@ -1,6 +1,6 @@
-/// Commands on data, as a door sends them to the master of a shard.
+/// Commands on data, as a port sends them to the master of a shard.
 ///
-/// The door checks all that can be checked without a row, so that a mistyped command
+/// The port checks all that can be checked without a row, so that a mistyped command
 /// costs no record of the log. docs/internals/formats/command.md describes the encoding.
 #pragma once
 
@@ -18,7 +18,7 @@
 
 namespace troupe::router {
 
-/// Options of a command. The door checks which of them may be combined. They are sent
+/// Options of a command. The port checks which of them may be combined. They are sent
 /// between nodes, so no value is ever reused.
 enum class data_flag : std::uint16_t {
   if_absent = 1,    ///< NX

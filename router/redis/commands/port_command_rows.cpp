@@ -87,7 +87,7 @@ constexpr auto config_subcommands = std::array{
     kind::server, "server", "2.0.0", "Get the values of configuration parameters"),
 };
 
-constexpr auto door_rows = std::array{
+constexpr auto port_rows = std::array{
   spec(
     "auth", id::auth, -2, greeting_flags, no_keys, kind::connection, "connection",
     "1.0.0", "Authenticate to the server"),
@@ -140,6 +140,6 @@ constexpr auto door_rows = std::array{
 
 } // namespace
 
-std::span<const command_spec> door_commands() { return door_rows; }
+std::span<const command_spec> port_commands() { return port_rows; }
 
 } // namespace troupe::router

@@ -76,7 +76,7 @@ void resp_clients::serve(tcp::socket socket, std::size_t listener) {
   auto& metrics = shared_.metrics;
   metrics.accepted.add();
   // One step, because other loops count their connections at the same time.
-  if (shared_.client_count++ >= shared_.settings.door.clients_max) {
+  if (shared_.client_count++ >= shared_.settings.port.clients_max) {
     --shared_.client_count;
     metrics.refused.add();
     refuse(std::move(socket));
@@ -196,14 +196,14 @@ void resp_clients::call(resp_connection& asker, const resp_call& call, data_call
 
 std::optional<near_reply>
 resp_clients::read(const data_command& what, slot in, const seen_records* seen) const {
-  const auto& door = shared_.settings.door;
+  const auto& port = shared_.settings.port;
   const auto shard = snapshot_->map->shard_of(in);
   const auto found = shard ? snapshot_->readers.find(*shard) : snapshot_->readers.end();
   if (
     found == snapshot_->readers.end() || !found->second
     || !found->second->lives_on(loop_))
     return std::nullopt;
-  auto terms = storage::read_terms{door.reads};
+  auto terms = storage::read_terms{port.reads};
   if (seen != nullptr) {
     // A replica that was removed from the shard cannot measure its lag.
     const auto& members = snapshot_->map->find(*shard)->replicas;
@@ -211,7 +211,7 @@ resp_clients::read(const data_command& what, slot in, const seen_records* seen) 
       return std::nullopt;
     terms = {
       storage::read_level::slave, snapshot_->map->needed_of(*shard, seen->of(*shard)),
-      door.read_lag_max};
+      port.read_lag_max};
   }
   const auto& with = shared_.environment;
   const auto query = [&](const storage::row_view& rows) {

@@ -1,4 +1,4 @@
-/// The connections of the RESP door that live on one loop, and their calls to shards.
+/// The connections of the RESP port that live on one loop, and their calls to shards.
 ///
 /// At the end of each turn of the loop, one message goes to each shard that was asked, and
 /// one system call sends the replies of each connection.
@@ -67,7 +67,7 @@ public:
 
   /// Returns what a pipeline needs to execute commands. The result is valid until the next
   /// event. The latency of direct reads is measured from this call.
-  [[nodiscard]] door_environment facts() {
+  [[nodiscard]] port_environment facts() {
     began_ = now();
     auto result = facts_.at(began_);
     result.rows = this;

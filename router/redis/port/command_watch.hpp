@@ -2,7 +2,7 @@
 ///
 /// An unfinished command occupies a connection and its buffer. The limit is on the time
 /// for the whole command, so that a client cannot extend it by sending one byte at a
-/// time. Time in which the door does not read from the client does not count.
+/// time. Time in which the port does not read from the client does not count.
 ///
 /// Pure. Not thread-safe; each connection owns one.
 #pragma once
@@ -19,7 +19,7 @@ public:
   explicit command_watch(duration patience) : patience_{patience} {}
 
   /// Reports which command is unfinished at `now`, by a number that is unique in the
-  /// connection. None: there is no unfinished command, or the door does not read from the
+  /// connection. None: there is no unfinished command, or the port does not read from the
   /// client.
   void sees(std::optional<std::uint64_t> command, time_point now) {
     if (command && command != command_)

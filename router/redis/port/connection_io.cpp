@@ -55,14 +55,14 @@ resp_connection::resp_connection(
   resp_clients& clients, std::uint64_t id, std::string peer, bool readonly)
     : clients_{clients}, stream_{clients.poller(), *this},
       pipeline_{clients.shared().settings.pipeline, id, std::move(peer)},
-      watch_{clients.shared().settings.door.command_deadline}, timer_{clients.context()} {
+      watch_{clients.shared().settings.port.command_deadline}, timer_{clients.context()} {
   if (readonly)
     pipeline_.begin_readonly();
 }
 
 void resp_connection::start(boost::asio::ip::tcp::socket socket) {
   if (
-    !probe_after(socket.native_handle(), clients_.shared().settings.door.keepalive)
+    !probe_after(socket.native_handle(), clients_.shared().settings.port.keepalive)
     || !stream_.open(std::move(socket)))
     return close();
   if (auto certificates = clients_.certificates())
@@ -133,7 +133,7 @@ void resp_connection::perform(resp_pipeline::output& out) {
 void resp_connection::ask(pipeline_request& x, time_point now) {
   const auto& shared = clients_.shared();
   auto call = resp_call{x.ticket, 0, now};
-  auto what = data_call{std::nullopt, x.in, {}, now + shared.settings.door.deadline};
+  auto what = data_call{std::nullopt, x.in, {}, now + shared.settings.port.deadline};
   if (x.writes) {
     if (!writes_)
       writes_.emplace(shared.environment.sessions->open());
@@ -143,10 +143,10 @@ void resp_connection::ask(pipeline_request& x, time_point now) {
       request, writes_->answered_below(), std::move(x.what), std::nullopt};
   } else {
     auto read = storage::data_read{
-      shared.settings.door.reads, std::move(x.keys), std::move(x.what)};
+      shared.settings.port.reads, std::move(x.keys), std::move(x.what)};
     if (x.for_slaves) {
       read.level = storage::read_level::slave;
-      read.lag_max = shared.settings.door.read_lag_max;
+      read.lag_max = shared.settings.port.read_lag_max;
       what.seen = x.seen;
       what.older_without_master = true;
     }
@@ -156,11 +156,11 @@ void resp_connection::ask(pipeline_request& x, time_point now) {
   clients_.call(*this, call, std::move(what));
 }
 
-// Shards get less time than the door itself has, so that their answers arrive before its
+// Shards get less time than the port itself has, so that their answers arrive before its
 // deadline.
 void resp_connection::ask(const pipeline_wait& x, time_point now) {
   TROUPE_ASSERT(!x.written.empty());
-  const auto deadline = duration{clients_.shared().settings.door.deadline};
+  const auto deadline = duration{clients_.shared().settings.port.deadline};
   const auto patience = std::min(x.timeout.value_or(deadline), deadline * 9 / 10);
   waits_[x.ticket] = {x.written.size(), std::numeric_limits<std::uint32_t>::max(), {}};
   for (const auto& [shard, at] : x.written) {
@@ -267,7 +267,7 @@ void resp_connection::flush() {
   if (phase_ == phase::closed)
     return;
   const auto unread = stream_.unsent_bytes() + pipeline_.reply_bytes();
-  if (unread > clients_.shared().settings.door.unread_max.bytes) {
+  if (unread > clients_.shared().settings.port.unread_max.bytes) {
     clients_.too_slow(pipeline_.client(), unread);
     return close();
   }

@@ -1,8 +1,8 @@
-/// One connection to the RESP door: its socket, its pipeline of commands, and their calls
+/// One connection to the RESP port: its socket, its pipeline of commands, and their calls
 /// to shards.
 ///
-/// Runs on the loop of the door. When a client quits, breaks the protocol or shuts down
-/// its side of the connection, it still gets all replies. Then the door shuts down its
+/// Runs on the loop of the port. When a client quits, breaks the protocol or shuts down
+/// its side of the connection, it still gets all replies. Then the port shuts down its
 /// own side, and discards further input for a while before it closes the socket: closing
 /// at once could destroy the last reply on its way. If the client is gone while calls are
 /// under way, the object lives until they have ended, because they belong to its write

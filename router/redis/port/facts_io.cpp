@@ -33,7 +33,7 @@ resp_facts::resp_facts(const resp_shared& shared)
     : shared_{shared}, snapshot_{std::make_shared<data_snapshot>()} {
   facts_.version = shared.environment.version;
   facts_.process_id = static_cast<std::uint64_t>(::getpid());
-  facts_.connection_count_max = shared.settings.door.clients_max;
+  facts_.connection_count_max = shared.settings.port.clients_max;
 }
 
 void resp_facts::snapshot_is(const data_snapshot_ptr& now) {
@@ -41,10 +41,10 @@ void resp_facts::snapshot_is(const data_snapshot_ptr& now) {
   view_.reset();
 }
 
-door_environment resp_facts::at(time_point now) {
+port_environment resp_facts::at(time_point now) {
   if (!view_)
     view_.emplace(
-      snapshot_->map, snapshot_->self, shared_.settings.door.slave_port_offset);
+      snapshot_->map, snapshot_->self, shared_.settings.port.slave_port_offset);
   if (refreshed_ == time_point::min() || now - refreshed_ >= refresh_interval)
     refresh(now);
   return {*view_, facts_};

@@ -13,17 +13,17 @@
 
 namespace troupe::router {
 
-/// What all parts of a door use, on all its loops.
+/// What all parts of a port use, on all its loops.
 struct resp_shared {
-  resp_shared(resp_door_settings given, resp_environment below)
+  resp_shared(resp_port_settings given, resp_environment below)
       : settings{std::move(given)}, environment{std::move(below)},
         metrics{*environment.metrics}, started{environment.clock->now()} {}
 
-  const resp_door_settings settings;
+  const resp_port_settings settings;
   const resp_environment environment;
   resp_metrics metrics;
   const time_point started;
-  std::uint16_t port = 0; ///< Set before the door starts.
+  std::uint16_t port = 0; ///< Set before the port starts.
   std::atomic<std::size_t> client_count = 0;
   std::atomic<std::uint64_t> last_client_id = 0;
 };
@@ -36,7 +36,7 @@ public:
   void snapshot_is(const data_snapshot_ptr& now);
 
   /// Valid until the next call.
-  [[nodiscard]] door_environment at(time_point now);
+  [[nodiscard]] port_environment at(time_point now);
 
 private:
   void refresh(time_point now);
@@ -44,7 +44,7 @@ private:
   const resp_shared& shared_;
   data_snapshot_ptr snapshot_;
   std::optional<cluster_view> view_; // Of the snapshot.
-  door_facts facts_;
+  port_facts facts_;
   time_point refreshed_ = time_point::min();
   time_point memory_due_ = time_point::min();
 };

@@ -25,7 +25,7 @@ void put(std::string& out, std::string_view name, std::uint64_t value) {
   put(out, name, to_string(value));
 }
 
-std::string server_section(const cluster_view&, const door_facts& facts) {
+std::string server_section(const cluster_view&, const port_facts& facts) {
   auto seconds = std::chrono::duration_cast<std::chrono::seconds>(facts.uptime).count();
   auto out = std::string{"# Server\r\n"};
   put(out, "redis_version", redis_version);
@@ -38,35 +38,35 @@ std::string server_section(const cluster_view&, const door_facts& facts) {
   return out;
 }
 
-std::string clients_section(const cluster_view&, const door_facts& facts) {
+std::string clients_section(const cluster_view&, const port_facts& facts) {
   auto out = std::string{"# Clients\r\n"};
   put(out, "connected_clients", facts.connection_count);
   put(out, "maxclients", facts.connection_count_max);
   return out;
 }
 
-std::string memory_section(const cluster_view&, const door_facts& facts) {
+std::string memory_section(const cluster_view&, const port_facts& facts) {
   auto out = std::string{"# Memory\r\n"};
   put(out, "used_memory", facts.memory_bytes);
   put(out, "maxmemory", "0");
   return out;
 }
 
-std::string persistence_section(const cluster_view&, const door_facts&) {
+std::string persistence_section(const cluster_view&, const port_facts&) {
   auto out = std::string{"# Persistence\r\n"};
   put(out, "loading", "0");
   put(out, "async_loading", "0");
   return out;
 }
 
-std::string stats_section(const cluster_view&, const door_facts& facts) {
+std::string stats_section(const cluster_view&, const port_facts& facts) {
   auto out = std::string{"# Stats\r\n"};
   put(out, "total_connections_received", facts.connections_total);
   put(out, "total_commands_processed", facts.commands_total);
   return out;
 }
 
-std::string replication_section(const cluster_view& cluster, const door_facts&) {
+std::string replication_section(const cluster_view& cluster, const port_facts&) {
   auto out = std::string{"# Replication\r\n"};
   const auto* self = cluster.find(cluster.self());
   const auto* master
@@ -84,13 +84,13 @@ std::string replication_section(const cluster_view& cluster, const door_facts&) 
   return out;
 }
 
-std::string cluster_section(const cluster_view&, const door_facts&) {
+std::string cluster_section(const cluster_view&, const port_facts&) {
   return "# Cluster\r\ncluster_enabled:1\r\n";
 }
 
 struct section {
   std::string_view name;
-  std::string (*text)(const cluster_view&, const door_facts&);
+  std::string (*text)(const cluster_view&, const port_facts&);
 };
 
 constexpr auto sections_known = std::to_array<section>({
@@ -116,7 +116,7 @@ bool wants_all(request_arguments sections) {
 } // namespace
 
 std::string info_reply(
-  request_arguments sections, const cluster_view& cluster, const door_facts& facts) {
+  request_arguments sections, const cluster_view& cluster, const port_facts& facts) {
   auto all = wants_all(sections);
   auto text = std::string{};
   for (const auto& known : sections_known) {
@@ -130,7 +130,7 @@ std::string info_reply(
   return bulk_reply(text);
 }
 
-std::string config_get_reply(request_arguments patterns, const door_facts& facts) {
+std::string config_get_reply(request_arguments patterns, const port_facts& facts) {
   auto known = facts.config;
   known.emplace_back("appendonly", "yes"); // Acknowledged writes are on disk.
   known.emplace_back("cluster-enabled", "yes");

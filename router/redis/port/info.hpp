@@ -14,11 +14,11 @@
 
 namespace troupe::router {
 
-/// The version of Redis that the door claims to be. Its commands behave as in this
+/// The version of Redis that the port claims to be. Its commands behave as in this
 /// version.
 inline constexpr auto redis_version = "7.0.15";
 
-struct door_facts {
+struct port_facts {
   std::string version; ///< Of troupe.
   std::uint64_t process_id = 0;
   std::uint16_t port = 0;
@@ -36,10 +36,10 @@ struct door_facts {
 /// Returns the named sections, or all if `sections` is empty. Like Redis, ignores unknown
 /// names.
 [[nodiscard]] std::string info_reply(
-  request_arguments sections, const cluster_view& cluster, const door_facts& facts);
+  request_arguments sections, const cluster_view& cluster, const port_facts& facts);
 
 /// Returns the settings whose names match one of the patterns.
 [[nodiscard]] std::string
-config_get_reply(request_arguments patterns, const door_facts& facts);
+config_get_reply(request_arguments patterns, const port_facts& facts);
 
 } // namespace troupe::router

@@ -1,11 +1,11 @@
-/// Passes events from actors to the loop of the RESP door: answers, broken links to
+/// Passes events from actors to the loop of the RESP port: answers, broken links to
 /// nodes, and new maps.
 ///
-/// Actors add events from any thread, without waiting. The door takes all of
+/// Actors add events from any thread, without waiting. The port takes all of
 /// them at once, and is woken only for the first one since it last did so. Replicas keep
-/// the mailbox until they have answered, which may be after the end of the door; after
+/// the mailbox until they have answered, which may be after the end of the port; after
 /// `close` it ignores events. The number of events is bounded by the requests of the
-/// door.
+/// port.
 #pragma once
 
 #include "router/data/board.hpp"
@@ -30,7 +30,7 @@ public:
     void clear();
   };
 
-  /// `wake` is called from any thread. It must make the door call `take_all` soon, on its
+  /// `wake` is called from any thread. It must make the port call `take_all` soon, on its
   /// loop.
   explicit resp_mailbox(std::function<void()> wake) : wake_{std::move(wake)} {}
 

@@ -22,7 +22,7 @@ constexpr std::size_t kept_argument_count_max = 1'024;
 /// Reads that may be under way before the size of any reply is known.
 constexpr std::size_t first_read_count = 8;
 
-/// The first words of HTTP requests. A web page could make a browser connect to the door;
+/// The first words of HTTP requests. A web page could make a browser connect to the port;
 /// the rest of its request must not be executed as commands.
 bool is_http(std::string_view name) {
   return equals_ignoring_case(name, "post") || equals_ignoring_case(name, "host:");
@@ -92,12 +92,12 @@ resp_pipeline::resp_pipeline(
   client_.peer = std::move(peer);
 }
 
-void resp_pipeline::received(std::size_t bytes, const door_environment& in, output& out) {
+void resp_pipeline::received(std::size_t bytes, const port_environment& in, output& out) {
   parser_.received(bytes);
   resume(in, out);
 }
 
-void resp_pipeline::resume(const door_environment& in, output& out) {
+void resp_pipeline::resume(const port_environment& in, output& out) {
   while (may_take()) {
     is_stranger_ = in.keys != nullptr && client_.who.role == actors::key_role::none;
     parser_.restrict_size(is_stranger_);
@@ -148,7 +148,7 @@ bool resp_pipeline::may_take() const {
 }
 
 void resp_pipeline::execute(
-  request_arguments request, const door_environment& in, output& out) {
+  request_arguments request, const port_environment& in, output& out) {
   if (is_http(request[0])) {
     closing_ = true;
     return;
@@ -171,12 +171,12 @@ void resp_pipeline::execute(
     answer_now(simple_reply("OK"));
     closing_ = true;
   } else {
-    answer_now(answer_at_door(*found.spec, request, client_, in));
+    answer_now(answer_at_port(*found.spec, request, client_, in));
   }
 }
 
 void resp_pipeline::execute_data(
-  const command_spec& spec, request_arguments request, const door_environment& in,
+  const command_spec& spec, request_arguments request, const port_environment& in,
   output& out) {
   auto parsed = parse_data_command(spec, request);
   if (const auto* wrong = std::get_if<command_syntax_error>(&parsed)) {

@@ -1,4 +1,4 @@
-/// The commands of one connection to the RESP door: parses them, makes requests to shards
+/// The commands of one connection to the RESP port: parses them, makes requests to shards
 /// of those on data, and returns the replies in the order of the commands.
 ///
 /// Shards may answer in any order; a reply waits until those before it are there.
@@ -97,7 +97,7 @@ struct pipeline_request {
 struct pipeline_wait {
   std::uint64_t ticket = 0;
   std::uint32_t replica_count = 0; ///< How many slaves the client wants.
-  std::optional<duration> timeout; ///< None: the door's own deadline.
+  std::optional<duration> timeout; ///< None: the port's own deadline.
   /// The last write of the connection to each shard; not empty.
   std::vector<std::pair<shard_id, storage::position>> written;
 };
@@ -135,17 +135,17 @@ public:
   [[nodiscard]] std::span<char> space(std::size_t bytes) { return parser_.space(bytes); }
 
   /// Takes `bytes` of input from the buffer of the last `space`.
-  void received(std::size_t bytes, const door_environment& in, output& out);
+  void received(std::size_t bytes, const port_environment& in, output& out);
 
   /// Reports the outcome of a request or wait. Late and repeated reports are ignored.
   /// Call `resume` after the last of several reports.
   void ended(std::uint64_t ticket, data_outcome outcome, output& out);
 
   /// Continues with input that arrived earlier. Call it after `ended` and `take_replies`.
-  void resume(const door_environment& in, output& out);
+  void resume(const port_environment& in, output& out);
 
   /// The number of the command of which only a part has arrived, or of the login. None if
-  /// there is no such command, or if the door must not read from the client now.
+  /// there is no such command, or if the port must not read from the client now.
   [[nodiscard]] std::optional<std::uint64_t> unfinished_command() const;
 
   /// Ends the connection because that command takes too long. The client gets an error
@@ -199,9 +199,9 @@ private:
     std::size_t slave_count = 0; // The reply if the connection has written nothing.
   };
 
-  void execute(request_arguments request, const door_environment& in, output& out);
+  void execute(request_arguments request, const port_environment& in, output& out);
   void execute_data(
-    const command_spec& spec, request_arguments request, const door_environment& in,
+    const command_spec& spec, request_arguments request, const port_environment& in,
     output& out);
   void execute_wait(request_arguments request, const cluster_view& cluster, output& out);
   void send(pipeline_request request, output& out);

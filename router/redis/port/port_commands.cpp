@@ -72,7 +72,7 @@ std::string client_info(const client_state& x) {
     + " lib-ver=" + x.library_version + '\n');
 }
 
-std::string greeting(const client_state& client, const door_environment& in) {
+std::string greeting(const client_state& client, const port_environment& in) {
   const auto* self = in.cluster.find(in.cluster.self());
   auto is_replica = self != nullptr && self->is_replica();
   auto out = std::string{};
@@ -97,7 +97,7 @@ std::string greeting(const client_state& client, const door_environment& in) {
 /// Returns an error, or nothing.
 std::string log_in(
   std::string_view user, std::string_view key, client_state& client,
-  const door_environment& in) {
+  const port_environment& in) {
   constexpr auto wrong
     = std::string_view{"WRONGPASS invalid username-password pair or user is disabled."};
   if (in.keys == nullptr) // Like a Redis without a password.
@@ -115,7 +115,7 @@ std::string log_in(
 
 /// AUTH [user] key
 std::string
-auth(request_arguments request, client_state& client, const door_environment& in) {
+auth(request_arguments request, client_state& client, const port_environment& in) {
   if (request.size() > 3)
     return error_reply("ERR syntax error");
   if (in.keys == nullptr && request.size() == 2)
@@ -129,7 +129,7 @@ auth(request_arguments request, client_state& client, const door_environment& in
 
 /// HELLO [2 [AUTH user password] [SETNAME name]]
 std::string
-hello(request_arguments request, client_state& client, const door_environment& in) {
+hello(request_arguments request, client_state& client, const port_environment& in) {
   if (request.size() > 1) {
     auto protocol = parse_integer(request[1]);
     if (!protocol)
@@ -186,7 +186,7 @@ std::string answer_for_cluster(
 }
 
 std::string answer_for_server(
-  const command_spec& spec, request_arguments request, const door_environment& in) {
+  const command_spec& spec, request_arguments request, const port_environment& in) {
   switch (spec.id) {
     case id::command:
       return command_info_reply({});
@@ -211,7 +211,7 @@ std::string answer_for_server(
 } // namespace
 
 std::string
-refusal_of(const command_spec& spec, client_state& client, const door_environment& in) {
+refusal_of(const command_spec& spec, client_state& client, const port_environment& in) {
   using actors::key_role;
   if (
     in.keys == nullptr || spec.id == id::auth || spec.id == id::hello
@@ -232,9 +232,9 @@ refusal_of(const command_spec& spec, client_state& client, const door_environmen
   return {};
 }
 
-std::string answer_at_door(
+std::string answer_at_port(
   const command_spec& spec, request_arguments request, client_state& client,
-  const door_environment& in) {
+  const port_environment& in) {
   if (spec.kind == command_kind::cluster)
     return answer_for_cluster(spec, request, client, in.cluster);
   if (spec.kind == command_kind::server)

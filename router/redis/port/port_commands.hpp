@@ -1,4 +1,4 @@
-/// Commands that the door answers without a shard: about the connection, the cluster and
+/// Commands that the port answers without a shard: about the connection, the cluster and
 /// the node.
 #pragma once
 
@@ -31,7 +31,7 @@ struct client_state {
   /// Its role is `none` until it has named a key.
   actors::client_identity who{};
   std::string key;              ///< Checked again when it may have become invalid.
-  std::uint64_t checked_at = 0; ///< See `door_environment::key_version`.
+  std::uint64_t checked_at = 0; ///< See `port_environment::key_version`.
 };
 
 /// Returns whose key or token `text` is. Fails with ec::unauthorized.
@@ -63,9 +63,9 @@ protected:
 };
 
 /// What the commands report. Valid during the call only.
-struct door_environment {
+struct port_environment {
   const cluster_view& cluster;
-  const door_facts& facts;
+  const port_facts& facts;
   const near_rows* rows = nullptr; ///< May be null.
   const key_check* keys = nullptr; ///< Null: clients need no key.
   std::uint64_t key_version = 0;   ///< Changes when keys or rights may have changed.
@@ -73,12 +73,12 @@ struct door_environment {
 
 /// Returns the error for a client whose key does not permit the command; else nothing.
 [[nodiscard]] std::string
-refusal_of(const command_spec& spec, client_state& client, const door_environment& in);
+refusal_of(const command_spec& spec, client_state& client, const port_environment& in);
 
 /// Returns the reply in RESP2.
 /// @pre `spec` is the command of `request`. It is not a data command, WAIT or QUIT.
-[[nodiscard]] std::string answer_at_door(
+[[nodiscard]] std::string answer_at_port(
   const command_spec& spec, request_arguments request, client_state& client,
-  const door_environment& in);
+  const port_environment& in);
 
 } // namespace troupe::router

@@ -6,8 +6,8 @@ namespace troupe::router {
 
 using namespace std::chrono_literals;
 
-const std::vector<config_key>& resp_door_config::keys() {
-  using c = resp_door_config;
+const std::vector<config_key>& resp_port_config::keys() {
+  using c = resp_port_config;
   using storage::read_level;
   constexpr auto key = config_section<c>{"resp"};
   static const auto result = std::vector{
@@ -72,7 +72,7 @@ const std::vector<config_key>& resp_door_config::keys() {
   return result;
 }
 
-error resp_door_config::validate() const {
+error resp_port_config::validate() const {
   constexpr auto port_max = std::uint32_t{65'535};
   const auto port = std::max(listen.port, advertise.port);
   return first_error(

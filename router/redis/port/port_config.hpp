@@ -15,7 +15,7 @@
 
 namespace troupe::router {
 
-struct resp_door_config {
+struct resp_port_config {
   actors::address listen{"127.0.0.1", 6400};
   actors::address advertise{};
   std::uint32_t slave_port_offset = 0;

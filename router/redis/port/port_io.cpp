@@ -15,9 +15,9 @@ namespace troupe::router {
 
 namespace {
 
-class asio_door final : public resp_door {
+class asio_port final : public resp_port {
 public:
-  asio_door(const resp_door_settings& settings, resp_environment environment)
+  asio_port(const resp_port_settings& settings, resp_environment environment)
       : shared_{settings, std::move(environment)}, server_{
                                                      *shared_.environment.loop,
                                                      add_clients(
@@ -37,7 +37,7 @@ public:
     if (auto why = server_.listen(where, "resp.listen"))
       return why;
     shared_.port = server_.where().port;
-    if (const auto offset = shared_.settings.door.slave_port_offset; offset > 0) {
+    if (const auto offset = shared_.settings.port.slave_port_offset; offset > 0) {
       const auto port = static_cast<std::uint16_t>(shared_.port + offset);
       if (auto why = server_.listen({where.host, port}, "resp.slave_port_offset"))
         return why;
@@ -59,13 +59,13 @@ private:
 
 } // namespace
 
-expected<std::unique_ptr<resp_door>> resp_door::open(
-  const actors::address& where, const resp_door_settings& settings,
+expected<std::unique_ptr<resp_port>> resp_port::open(
+  const actors::address& where, const resp_port_settings& settings,
   resp_environment environment) {
-  auto door = std::make_unique<asio_door>(settings, std::move(environment));
-  if (auto why = door->start(where))
+  auto result = std::make_unique<asio_port>(settings, std::move(environment));
+  if (auto why = result->start(where))
     return why;
-  return std::unique_ptr<resp_door>{std::move(door)};
+  return std::unique_ptr<resp_port>{std::move(result)};
 }
 
 } // namespace troupe::router

@@ -1,13 +1,13 @@
 /// The node's RESP port: serves Redis clients and sends their commands to the shards.
 ///
-/// New connections are assigned to the door's loops in turn, and stay there.
-/// In each turn of a loop, the door collects all complete commands that have arrived. It
+/// New connections are assigned to the port's loops in turn, and stay there.
+/// In each turn of a loop, the port collects all complete commands that have arrived. It
 /// then sends one message to each shard concerned, and for shards on other nodes one to the
 /// data router. Replies that are ready in the same turn leave with one system call for each
 /// connection.
 ///
 /// For each connection there are limits on unanswered commands, on their size, and on
-/// replies that the client has not read. Beyond them the door stops reading from the
+/// replies that the client has not read. Beyond them the port stops reading from the
 /// client, so that TCP slows it down.
 /// Source: docs/internals/decisions/0011-one-loop.md.
 #pragma once
@@ -38,13 +38,13 @@ namespace troupe::router {
 
 class tls_certificates;
 
-struct resp_door_settings {
-  resp_door_config door;
+struct resp_port_settings {
+  resp_port_config port;
   resp_pipeline_config pipeline;
   data_calls_config calls;
 };
 
-/// What a door needs of its node. Everything pointed to must outlive the door. All its loops
+/// What a port needs of its node. Everything pointed to must outlive the port. All its loops
 /// call the functions, so these must be thread-safe and must not block.
 struct resp_environment {
   actors::event_loop* loop = nullptr; ///< Accepts connections, and serves its share.
@@ -57,11 +57,11 @@ struct resp_environment {
   /// Sends requests to replicas of other nodes.
   std::function<void(forward)> forward_to;
   /// Calls a service. `done` takes the reply in RESP2, once, on any thread.
-  /// Null: the door calls no services.
+  /// Null: the port calls no services.
   std::function<void(pipeline_call, std::function<void(std::string)> done)> call{};
   /// Checks the keys of clients. Empty: they need none.
   key_check keys{};
-  std::function<std::uint64_t()> key_version{}; ///< See `door_environment`.
+  std::function<std::uint64_t()> key_version{}; ///< See `port_environment`.
   /// Returns the certificates for a new connection. Null: no TLS.
   std::function<std::shared_ptr<const tls_certificates>()> certificates{};
   logger log;
@@ -69,26 +69,26 @@ struct resp_environment {
   std::uint64_t seed = 0;
 };
 
-class resp_door {
+class resp_port {
 public:
-  /// Listens at `where` until the door is destroyed, which closes all connections. Fails
+  /// Listens at `where` until the port is destroyed, which closes all connections. Fails
   /// with ec::in_use or ec::system, naming address and remedy.
   /// @pre all settings are valid.
-  [[nodiscard]] static expected<std::unique_ptr<resp_door>> open(
-    const actors::address& where, const resp_door_settings& settings,
+  [[nodiscard]] static expected<std::unique_ptr<resp_port>> open(
+    const actors::address& where, const resp_port_settings& settings,
     resp_environment environment);
 
-  resp_door() = default;
-  resp_door(const resp_door&) = delete;
-  resp_door& operator=(const resp_door&) = delete;
+  resp_port() = default;
+  resp_port(const resp_port&) = delete;
+  resp_port& operator=(const resp_port&) = delete;
 
   /// @pre not called on one of its loops.
-  virtual ~resp_door() = default;
+  virtual ~resp_port() = default;
 
-  /// Closes the door without losing commands. Refuses new connections, executes all
+  /// Closes the port without losing commands. Refuses new connections, executes all
   /// commands that have arrived, even in part, and closes each connection after its last
   /// reply. Closes the remaining ones after `within`. Then calls `done` on one of its
-  /// loops, unless the door is destroyed first. Call it once, on any thread.
+  /// loops, unless the port is destroyed first. Call it once, on any thread.
   virtual void drain(duration within, std::function<void()> done) = 0;
 
   /// The address in use, with the real port if 0 was asked for.

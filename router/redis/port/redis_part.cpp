@@ -44,15 +44,15 @@ void prepare_redis(parts::environment& in) {
   in.board->put(static_cast<const storage::evaluator*>(evaluator));
 }
 
-class resp_port final : public parts::port {
+class resp_port_of_node final : public parts::port {
 public:
-  explicit resp_port(std::unique_ptr<resp_door> door) : door_{std::move(door)} {}
+  explicit resp_port_of_node(std::unique_ptr<resp_port> port) : port_{std::move(port)} {}
   void drain(duration deadline, std::function<void()> done) override {
-    door_->drain(deadline, std::move(done));
+    port_->drain(deadline, std::move(done));
   }
 
 private:
-  std::unique_ptr<resp_door> door_;
+  std::unique_ptr<resp_port> port_;
 };
 
 /// The reply in RESP2. An error begins with its code in upper case, as those of Redis do.
@@ -89,7 +89,7 @@ key_check check_for(const parts::environment& in) {
   if (!gate)
     return {};
   const auto is_private
-    = cluster::is_loopback(in.config_of<resp_door_config>().listen.host)
+    = cluster::is_loopback(in.config_of<resp_port_config>().listen.host)
       || !in.config_of<client_tls_config>().certificates.empty();
   return
     [gate = std::move(gate), is_private, board = in.board](
@@ -122,11 +122,11 @@ expected<std::unique_ptr<parts::port>> open_port(parts::environment& in) {
   auto certificates = client_certificates(in);
   if (!certificates)
     return certificates.error();
-  const auto& door = in.config_of<resp_door_config>();
+  const auto& port = in.config_of<resp_port_config>();
   auto pipeline = in.config_of<resp_pipeline_config>();
   pipeline.limits = in.config_of<resp_limits>();
-  auto opened = resp_door::open(
-    door.listen, {door, pipeline, in.config_of<data_calls_config>()},
+  auto opened = resp_port::open(
+    port.listen, {port, pipeline, in.config_of<data_calls_config>()},
     {.loop = &in.loops->of_node(),
      .more_loops = further_data_loops(*in.loops),
      .clock = in.context.clock,
@@ -153,7 +153,7 @@ expected<std::unique_ptr<parts::port>> open_port(parts::environment& in) {
      .seed = in.random()});
   if (!opened)
     return opened.error();
-  return {std::make_unique<resp_port>(std::move(*opened))};
+  return {std::make_unique<resp_port_of_node>(std::move(*opened))};
 }
 
 // -- questions
@@ -325,7 +325,7 @@ parts::part redis_part() {
     .stage = parts::part_stage::member,
     .needs = {"data"},
     .config
-    = {schema_of<resp_door_config>(), schema_of<resp_pipeline_config>(), schema_of<resp_limits>()},
+    = {schema_of<resp_port_config>(), schema_of<resp_pipeline_config>(), schema_of<resp_limits>()},
     .prepare = prepare_redis,
     .open_port = open_port,
     .questions = {parts::using_services(parts::answering(execute))},

@@ -1,4 +1,4 @@
-/// Metrics of the RESP door.
+/// Metrics of the RESP port.
 #pragma once
 
 #include "actors/base/metrics.hpp"

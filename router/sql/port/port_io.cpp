@@ -12,9 +12,9 @@ namespace troupe::router {
 
 namespace {
 
-class asio_sql_door final : public sql_door {
+class asio_sql_port final : public sql_port {
 public:
-  asio_sql_door(const sql_config& config, sql_environment environment)
+  asio_sql_port(const sql_config& config, sql_environment environment)
       : environment_{std::move(environment)},
         servers_{
           loop().sockets(),
@@ -73,12 +73,12 @@ private:
 
 } // namespace
 
-expected<std::unique_ptr<sql_door>>
-sql_door::open(const sql_config& config, sql_environment environment) {
-  auto door = std::make_unique<asio_sql_door>(config, std::move(environment));
-  if (auto why = door->start(config.listen))
+expected<std::unique_ptr<sql_port>>
+sql_port::open(const sql_config& config, sql_environment environment) {
+  auto port = std::make_unique<asio_sql_port>(config, std::move(environment));
+  if (auto why = port->start(config.listen))
     return why;
-  return std::unique_ptr<sql_door>{std::move(door)};
+  return std::unique_ptr<sql_port>{std::move(port)};
 }
 
 } // namespace troupe::router

@@ -55,20 +55,20 @@ struct sql_status_row {
   std::uint64_t writes = 0;
 };
 
-class sql_door {
+class sql_port {
 public:
-  /// Listens at `config.listen` until the door is destroyed, which closes all
+  /// Listens at `config.listen` until the port is destroyed, which closes all
   /// connections. Fails with ec::in_use or ec::system, naming address and remedy.
-  /// @pre `config` is valid and outlives the door.
-  [[nodiscard]] static expected<std::unique_ptr<sql_door>>
+  /// @pre `config` is valid and outlives the port.
+  [[nodiscard]] static expected<std::unique_ptr<sql_port>>
   open(const sql_config& config, sql_environment environment);
 
-  sql_door() = default;
-  sql_door(const sql_door&) = delete;
-  sql_door& operator=(const sql_door&) = delete;
+  sql_port() = default;
+  sql_port(const sql_port&) = delete;
+  sql_port& operator=(const sql_port&) = delete;
 
   /// @pre not called on the loop's thread.
-  virtual ~sql_door() = default;
+  virtual ~sql_port() = default;
 
   /// @pre called on the loop of the port.
   [[nodiscard]] virtual std::vector<sql_status_row> status() = 0;

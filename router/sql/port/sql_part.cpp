@@ -19,45 +19,45 @@ namespace {
 /// The port of the node, as long as it is open. Thread-safe.
 class open_sql {
 public:
-  void is(sql_door* door) {
+  void is(sql_port* port) {
     const auto lock = std::lock_guard{mutex_};
-    door_ = door;
+    port_ = port;
   }
 
   void follow(sql_published_roles roles) const {
     const auto lock = std::lock_guard{mutex_};
-    if (door_ != nullptr)
-      door_->follow(std::move(roles));
+    if (port_ != nullptr)
+      port_->follow(std::move(roles));
   }
 
   /// @pre called on the loop of the node.
   [[nodiscard]] std::vector<sql_status_row> status() const {
     const auto lock = std::lock_guard{mutex_};
-    return door_ != nullptr ? door_->status() : std::vector<sql_status_row>{};
+    return port_ != nullptr ? port_->status() : std::vector<sql_status_row>{};
   }
 
 private:
   mutable std::mutex mutex_;
-  sql_door* door_ = nullptr;
+  sql_port* port_ = nullptr;
 };
 
-class sql_port final : public parts::port {
+class sql_port_of_node final : public parts::port {
 public:
-  sql_port(open_sql& open, std::unique_ptr<sql_door> door)
-      : open_{open}, door_{std::move(door)} {
-    open_.is(door_.get());
+  sql_port_of_node(open_sql& open, std::unique_ptr<sql_port> port)
+      : open_{open}, port_{std::move(port)} {
+    open_.is(port_.get());
   }
-  ~sql_port() override { open_.is(nullptr); }
+  ~sql_port_of_node() override { open_.is(nullptr); }
   void drain(duration deadline, std::function<void()> done) override {
-    if (door_)
-      door_->drain(deadline, std::move(done));
+    if (port_)
+      port_->drain(deadline, std::move(done));
     else
       done();
   }
 
 private:
   open_sql& open_;
-  std::unique_ptr<sql_door> door_; // Null without `sql.listen`.
+  std::unique_ptr<sql_port> port_; // Null without `sql.listen`.
 };
 
 void prepare(parts::environment& in) { in.board->put(in.make<open_sql>()); }
@@ -66,14 +66,14 @@ expected<std::unique_ptr<parts::port>> open_port(parts::environment& in) {
   const auto& config = in.config_of<sql_config>();
   auto& open = *in.board->get<open_sql*>();
   if (!config.is_on())
-    return {std::make_unique<sql_port>(open, nullptr)};
+    return {std::make_unique<sql_port_of_node>(open, nullptr)};
   auto password = read_sql_password(config.password_file);
   if (!password)
     return password.error();
   auto certificates = client_certificates(in);
   if (!certificates)
     return certificates.error();
-  auto door = sql_door::open(
+  auto port = sql_port::open(
     config, {.loop = &in.loops->of_node(),
              .clock = in.context.clock,
              .metrics = in.context.metrics,
@@ -81,9 +81,9 @@ expected<std::unique_ptr<parts::port>> open_port(parts::environment& in) {
              .password = std::move(*password),
              .certificates = std::move(*certificates),
              .seed = in.random()});
-  if (!door)
-    return door.error();
-  return {std::make_unique<sql_port>(open, std::move(*door))};
+  if (!port)
+    return port.error();
+  return {std::make_unique<sql_port_of_node>(open, std::move(*port))};
 }
 
 std::vector<actors::child_spec> children(parts::environment& in) {

@@ -33,8 +33,8 @@ TEST_CASE("layout: node i has its ports at base, base + 100 and base + 200, plus
 TEST_CASE("layout: no two ports of the largest cluster at the highest base are equal") {
   auto ports = std::set<std::uint16_t>{};
   for (const auto& x : layout_of("/d", {node_count_max, 65'235, 4, 3, "p"}))
-    for (const auto& door : {x.link, x.resp, x.http})
-      CHECK(ports.insert(door.port).second);
+    for (const auto& port : {x.link, x.resp, x.http})
+      CHECK(ports.insert(port.port).second);
   CHECK(ports.size() == 3 * std::size_t{node_count_max});
   CHECK(*ports.begin() == 65'236);
 }
@@ -52,8 +52,8 @@ TEST_CASE("layout: each node's file makes it founder or joiner at its place") {
     CHECK(config->of<node_config>().name.value() == nodes[i].name);
     CHECK(config->of<node_config>().data_dir == nodes[i].data_dir);
     CHECK(config->of<cluster::link_config>().advertise == nodes[i].link);
-    CHECK(config->of<router::resp_door_config>().advertise == nodes[i].resp);
-    CHECK(config->of<monitor::http_door_config>().advertise == nodes[i].http);
+    CHECK(config->of<router::resp_port_config>().advertise == nodes[i].resp);
+    CHECK(config->of<monitor::http_port_config>().advertise == nodes[i].http);
     CHECK(config->of<storage::storage_config>().shard_count == 8);
     CHECK(config->of<storage::storage_config>().replica_count == 2);
     CHECK(config->of<storage::storage_config>().ack == storage::ack_mode::semi);

@@ -25,8 +25,8 @@ namespace {
 
 using actors::address;
 using cluster::link_config;
-using monitor::http_door_config;
-using router::resp_door_config;
+using monitor::http_port_config;
+using router::resp_port_config;
 
 config_set config_of(const std::string& name) {
   auto result = config_set{};
@@ -58,8 +58,8 @@ TEST_CASE("node_config: the defaults are valid once completed") {
   CHECK_FALSE(validate(config));
   CHECK(config.of<node_config>().name == node_name{"alpha"});
   CHECK(config.of<link_config>().advertise == address{"127.0.0.1", 7400});
-  CHECK(config.of<resp_door_config>().advertise == address{"127.0.0.1", 6400});
-  CHECK(config.of<http_door_config>().advertise == address{"127.0.0.1", 8400});
+  CHECK(config.of<resp_port_config>().advertise == address{"127.0.0.1", 6400});
+  CHECK(config.of<http_port_config>().advertise == address{"127.0.0.1", 8400});
 }
 
 TEST_CASE("node_config: what is given is not derived") {
@@ -93,17 +93,17 @@ TEST_CASE("node_config: each contradiction is refused by a sentence that names t
      [](config_set& x) { x.of<node_config>().cluster_name.clear(); }},
     {"link.listen is empty", [](config_set& x) { x.of<link_config>().listen = {}; }},
     {"resp.listen is 127.0.0.1:0; the port",
-     [](config_set& x) { x.of<resp_door_config>().listen.port = 0; }},
+     [](config_set& x) { x.of<resp_port_config>().listen.port = 0; }},
     {"http.advertise is a:0; the port",
      [](config_set& x) {
-       x.of<http_door_config>().advertise = {"a", 0};
+       x.of<http_port_config>().advertise = {"a", 0};
      }},
     {"link.advertise is 0.0.0.0:7400, which nobody can dial",
      [](config_set& x) { x.of<link_config>().advertise.host = "0.0.0.0"; }},
     {"link.advertise is [::]:7400, which nobody can dial",
      [](config_set& x) { x.of<link_config>().advertise.host = "::"; }},
     {"http.listen is 127.0.0.1:7400, the same as link.listen",
-     [](config_set& x) { x.of<http_door_config>().listen = x.of<link_config>().listen; }},
+     [](config_set& x) { x.of<http_port_config>().listen = x.of<link_config>().listen; }},
     {"cluster.founders lists n1=127.0.0.1:7409, but this node advertises 127.0.0.1:7400",
      [](config_set& x) { x.of<node_config>().founders[0].link.port = 7409; }},
     {"cluster.founders lists n1=127.0.0.1:7400, the address of this node, whose name is "
@@ -137,7 +137,7 @@ TEST_CASE("node_config: each contradiction is refused by a sentence that names t
      [](config_set& x) { x.of<cluster::membership_config>().probe_interval = {}; }},
     {"registry.gossip_fanout",
      [](config_set& x) { x.of<registry::registry_config>().gossip_fanout = 0; }},
-    {"resp.deadline is", [](config_set& x) { x.of<resp_door_config>().deadline = {}; }},
+    {"resp.deadline is", [](config_set& x) { x.of<resp_port_config>().deadline = {}; }},
     {"resp.in_flight_max",
      [](config_set& x) { x.of<router::resp_pipeline_config>().in_flight_max = 0; }},
     {"resp.bulk_max", [](config_set& x) { x.of<router::resp_limits>().bulk_max = {}; }},

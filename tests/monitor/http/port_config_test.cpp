@@ -10,17 +10,17 @@ namespace {
 
 using namespace std::chrono_literals;
 
-TEST_CASE("http_door_config: a value out of its range is named") {
-  CHECK_FALSE(http_door_config{}.validate());
+TEST_CASE("http_port_config: a value out of its range is named") {
+  CHECK_FALSE(http_port_config{}.validate());
   CHECK(
-    render(http_door_config{.connections_max = 0}.validate()).find("http.connections_max")
+    render(http_port_config{.connections_max = 0}.validate()).find("http.connections_max")
     != std::string::npos);
   CHECK(
-    render(http_door_config{.client_deadline = 99ms}.validate())
+    render(http_port_config{.client_deadline = 99ms}.validate())
       .find("http.client_deadline")
     != std::string::npos);
   CHECK(
-    render(http_door_config{.header_max = mib(2)}.validate()).find("http.header_max")
+    render(http_port_config{.header_max = mib(2)}.validate()).find("http.header_max")
     != std::string::npos);
 }
 

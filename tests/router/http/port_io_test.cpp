@@ -31,22 +31,22 @@ constexpr auto large_bytes = std::size_t{32} << 20; // More than sockets buffer.
 
 /// A port that answers /health, echoes what is sent to /echo, and does so a little later
 /// for /later. /large has a large answer.
-class http_door_fixture {
+class http_port_fixture {
 public:
   void open(http_client_limits limits = {}) {
-    auto opened = http_door::open(
+    auto opened = http_port::open(
       {"127.0.0.1", 0}, "http.listen", limits, {&loops.of_node(), &clock, {}}, service);
     REQUIRE(opened);
-    door = std::move(*opened);
+    listening = std::move(*opened);
   }
 
   [[nodiscard]] tcp_peer connect() const {
-    auto result = tcp_peer::connected_to(door->where().port);
+    auto result = tcp_peer::connected_to(listening->where().port);
     result.give_up_after(30s);
     return result;
   }
 
-  /// All that the door says to `request`, up to the end of the connection.
+  /// All that the port says to `request`, up to the end of the connection.
   [[nodiscard]] std::string exchange(std::string_view request) const {
     auto peer = connect();
     REQUIRE(peer.send(request));
@@ -74,7 +74,7 @@ public:
       else
         respond({404, "text/plain", "no\n", {}});
     }};
-  std::unique_ptr<http_door> door;
+  std::unique_ptr<http_port> listening;
   std::jthread later;
 };
 
@@ -95,7 +95,7 @@ std::string last_get(const std::string& path) {
 }
 
 TEST_CASE_FIXTURE(
-  http_door_fixture, "http_door: a path is answered, its query left out") {
+  http_port_fixture, "http_port: a path is answered, its query left out") {
   open();
   const auto answer = exchange(last_get("/health?verbose=1"));
   CHECK(has_status(answer, "200"));
@@ -103,7 +103,7 @@ TEST_CASE_FIXTURE(
   CHECK(has_status(exchange(last_get("/")), "404"));
 }
 
-TEST_CASE_FIXTURE(http_door_fixture, "http_door: HEAD gets the header alone") {
+TEST_CASE_FIXTURE(http_port_fixture, "http_port: HEAD gets the header alone") {
   open();
   const auto answer
     = exchange("HEAD /health HTTP/1.1\r\nHost: n1\r\nConnection: close\r\n\r\n");
@@ -113,7 +113,7 @@ TEST_CASE_FIXTURE(http_door_fixture, "http_door: HEAD gets the header alone") {
 }
 
 TEST_CASE_FIXTURE(
-  http_door_fixture, "http_door: a HEAD that is refused gets the header alone") {
+  http_port_fixture, "http_port: a HEAD that is refused gets the header alone") {
   open();
   for (const auto* request :
        {"HEAD /health HTTP/1.1\r\n\r\n", "HEAD /health HTTP/1.1\r\nno colon\r\n\r\n"}) {
@@ -126,7 +126,7 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(
-  http_door_fixture, "http_door: requests of one connection are pipelined") {
+  http_port_fixture, "http_port: requests of one connection are pipelined") {
   open();
   const auto answer = exchange(get("/health") + get("/") + last_get("/health"));
   CHECK(has_status(answer, "200"));
@@ -135,7 +135,7 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(
-  http_door_fixture, "http_door: what is no request is answered with 400") {
+  http_port_fixture, "http_port: what is no request is answered with 400") {
   open();
   for (const auto* request :
        {"*1\r\n$4\r\nPING\r\n", "GET /health HTTP/9.9\r\n\r\n",
@@ -151,7 +151,7 @@ TEST_CASE_FIXTURE(
   }
 }
 
-TEST_CASE_FIXTURE(http_door_fixture, "http_door: half a request and an end gets 400") {
+TEST_CASE_FIXTURE(http_port_fixture, "http_port: half a request and an end gets 400") {
   open();
   auto peer = connect();
   REQUIRE(peer.send("GET /health HT"));
@@ -160,7 +160,7 @@ TEST_CASE_FIXTURE(http_door_fixture, "http_door: half a request and an end gets 
 }
 
 TEST_CASE_FIXTURE(
-  http_door_fixture, "http_door: a body arrives whole, by length or in chunks") {
+  http_port_fixture, "http_port: a body arrives whole, by length or in chunks") {
   open();
   const auto body = std::string(body_bytes_max, 'x');
   const auto head
@@ -174,7 +174,7 @@ TEST_CASE_FIXTURE(
   CHECK(in_chunks.ends_with("\r\n\r\nabcd"));
 }
 
-TEST_CASE_FIXTURE(http_door_fixture, "http_door: a larger body gets 413 and an end") {
+TEST_CASE_FIXTURE(http_port_fixture, "http_port: a larger body gets 413 and an end") {
   open();
   const auto post = std::string{"POST /echo HTTP/1.1\r\nHost: n1\r\n"};
   const auto too_much = std::to_string(body_bytes_max + 1);
@@ -188,7 +188,7 @@ TEST_CASE_FIXTURE(http_door_fixture, "http_door: a larger body gets 413 and an e
 }
 
 TEST_CASE_FIXTURE(
-  http_door_fixture, "http_door: who waits for 100 Continue is told to send the body") {
+  http_port_fixture, "http_port: who waits for 100 Continue is told to send the body") {
   open();
   const auto peer = connect();
   const auto head
@@ -203,7 +203,7 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(
-  http_door_fixture, "http_door: an answer from another thread keeps its turn") {
+  http_port_fixture, "http_port: an answer from another thread keeps its turn") {
   open();
   const auto answer = exchange(
     "POST /later HTTP/1.1\r\nHost: n1\r\nContent-Length: 4\r\n\r\nlate"
@@ -212,7 +212,7 @@ TEST_CASE_FIXTURE(
   CHECK(answer.ends_with("well\n"));
 }
 
-TEST_CASE_FIXTURE(http_door_fixture, "http_door: an answer to nobody is dropped") {
+TEST_CASE_FIXTURE(http_port_fixture, "http_port: an answer to nobody is dropped") {
   auto responder = http_responder{};
   auto asked = std::promise<void>{};
   auto keeper = http_handler_service{
@@ -220,7 +220,7 @@ TEST_CASE_FIXTURE(http_door_fixture, "http_door: an answer to nobody is dropped"
       responder = std::move(respond);
       asked.set_value();
     }};
-  auto opened = http_door::open(
+  auto opened = http_port::open(
     {"127.0.0.1", 0}, "http.listen", {}, {&loops.of_node(), &clock, {}}, keeper);
   REQUIRE(opened);
   const auto peer = tcp_peer::connected_to((*opened)->where().port);
@@ -232,7 +232,7 @@ TEST_CASE_FIXTURE(http_door_fixture, "http_door: an answer to nobody is dropped"
 }
 
 TEST_CASE_FIXTURE(
-  http_door_fixture, "http_door: a client that reads slowly gets all of a response") {
+  http_port_fixture, "http_port: a client that reads slowly gets all of a response") {
   open();
   const auto peer = connect();
   auto requests = std::string{};
@@ -252,7 +252,7 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(
-  http_door_fixture, "http_door: the last response is sent whole, however slowly") {
+  http_port_fixture, "http_port: the last response is sent whole, however slowly") {
   open();
   const auto last = connect();
   REQUIRE(last.send(last_get("/large")));
@@ -281,33 +281,33 @@ std::string kernel_timer(std::uint16_t port) {
 }
 
 TEST_CASE_FIXTURE(
-  http_door_fixture, "http_door: the kernel checks whether silent clients exist") {
+  http_port_fixture, "http_port: the kernel checks whether silent clients exist") {
   open();
   const auto silent = connect();
-  while (kernel_timer(door->where().port) != "02")
+  while (kernel_timer(listening->where().port) != "02")
     std::this_thread::sleep_for(1ms);
 }
 
 TEST_CASE_FIXTURE(
-  http_door_fixture, "http_door: a port that drains ends idle connections") {
+  http_port_fixture, "http_port: a port that drains ends idle connections") {
   open();
   const auto idle = connect();
   REQUIRE(idle.send(get("/health")));
   CHECK(has_status(idle.receive(12), "200"));
   auto drained = std::promise<void>{};
-  door->drain(30s, [&] { drained.set_value(); });
+  listening->drain(30s, [&] { drained.set_value(); });
   CHECK(idle.receive_all().ends_with("well\n"));
   drained.get_future().wait();
 }
 
-TEST_CASE_FIXTURE(http_door_fixture, "http_door: a header above the limit gets 431") {
+TEST_CASE_FIXTURE(http_port_fixture, "http_port: a header above the limit gets 431") {
   open();
   const auto line = "X-Long: " + std::string(std::size_t{17} << 10, 'x') + "\r\n";
   const auto answer = exchange("GET /health HTTP/1.1\r\nHost: n1\r\n" + line + "\r\n");
   CHECK(has_status(answer, "431"));
 }
 
-TEST_CASE_FIXTURE(http_door_fixture, "http_door: the size of a head is limited") {
+TEST_CASE_FIXTURE(http_port_fixture, "http_port: the size of a head is limited") {
   open({.head = {.bytes_max = 1'024}});
   CHECK(has_status(exchange(last_get("/health")), "200"));
   const auto line = "X-Long: " + std::string(std::size_t{1} << 10, 'x') + "\r\n";
@@ -316,7 +316,7 @@ TEST_CASE_FIXTURE(http_door_fixture, "http_door: the size of a head is limited")
 }
 
 TEST_CASE_FIXTURE(
-  http_door_fixture, "http_door: who is too slow is closed, drip or not") {
+  http_port_fixture, "http_port: who is too slow is closed, drip or not") {
   open({.connections_max = 4, .idle_max = 2s, .client_deadline = 2s});
   auto idle = connect(); // Sends before anything else takes of its time.
   REQUIRE(idle.send(get("/health")));
@@ -335,7 +335,7 @@ TEST_CASE_FIXTURE(
   CHECK(std::chrono::steady_clock::now() - begun < 10s);
 }
 
-TEST_CASE_FIXTURE(http_door_fixture, "http_door: silent clients give way to new ones") {
+TEST_CASE_FIXTURE(http_port_fixture, "http_port: silent clients give way to new ones") {
   open({.connections_max = 4});
   auto silent = std::vector<tcp_peer>{};
   for (auto i = 0; i < 4; ++i)
@@ -347,8 +347,8 @@ TEST_CASE_FIXTURE(http_door_fixture, "http_door: silent clients give way to new 
 }
 
 TEST_CASE_FIXTURE(
-  http_door_fixture,
-  "http_door: clients above the limit wait while all others have requests") {
+  http_port_fixture,
+  "http_port: clients above the limit wait while all others have requests") {
   open({.connections_max = 1});
   const auto first = connect();
   REQUIRE(first.send("POST /echo HTTP/1.1\r\nHost: n1\r\nContent-Length: 2\r\n\r\na"));
@@ -363,7 +363,7 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(
-  http_door_fixture, "http_door: a new client does not cut off the answer of another") {
+  http_port_fixture, "http_port: a new client does not cut off the answer of another") {
   open({.connections_max = 1});
   const auto first = connect();
   REQUIRE(first.send(last_get("/large")));

@@ -183,7 +183,7 @@ TEST_CASE_FIXTURE(
     CHECK(decode_placement(as_bytes(*value))->shard == shard);
   }
   CHECK(there.value(slot_map_key));
-  // Each request was a new one, of a client that no door uses.
+  // Each request was a new one, of a client that no port uses.
   REQUIRE(there.requests.size() == 4);
   CHECK(there.requests.begin()->client.incarnation == incarnation{4});
   CHECK(there.requests.begin()->client.connection == std::uint64_t{1} << 63);

@@ -40,7 +40,7 @@ private:
   std::optional<front_call> last_;
 };
 
-TEST_CASE_FIXTURE(calls_fixture, "front_door: a route can lead to a service") {
+TEST_CASE_FIXTURE(calls_fixture, "front_port: a route can lead to a service") {
   add_service("/cart/").attached_fields = {"authorization", "x-none"};
   rules.routes.back().response_fields = {{"x-rule", "2"}};
   open();
@@ -63,7 +63,7 @@ TEST_CASE_FIXTURE(calls_fixture, "front_door: a route can lead to a service") {
   CHECK(call.sender == "authorization=me\n");
 }
 
-TEST_CASE_FIXTURE(calls_fixture, "front_door: a route can name the method") {
+TEST_CASE_FIXTURE(calls_fixture, "front_port: a route can name the method") {
   add_service("/add").how = front_route::match::exact;
   rules.routes.back().method = "Add";
   open();
@@ -73,7 +73,7 @@ TEST_CASE_FIXTURE(calls_fixture, "front_door: a route can name the method") {
 }
 
 TEST_CASE_FIXTURE(
-  calls_fixture, "front_door: the body for a service has a limit, with chunks too") {
+  calls_fixture, "front_port: the body for a service has a limit, with chunks too") {
   add_service("/cart/").body_max = kib(1);
   open();
   const auto large = std::string(1'025, 'x');

@@ -93,14 +93,14 @@ public:
     config.client_deadline = patient.client_deadline;
     auto checked = check_rules(rules);
     REQUIRE(checked);
-    auto opened = front_door::open(
+    auto opened = front_port::open(
       config, std::move(*checked), {&loops.of_node(), &clock, {}}, metrics, 1, callbacks);
     REQUIRE(opened);
-    door = std::move(*opened);
+    listening = std::move(*opened);
   }
 
   [[nodiscard]] tcp_peer connect() const {
-    auto result = tcp_peer::connected_to(door->where().port);
+    auto result = tcp_peer::connected_to(listening->where().port);
     result.give_up_after(patience);
     return result;
   }
@@ -120,16 +120,16 @@ public:
        = std::move(name)](const http_request& request, const http_responder& respond) {
         respond({200, "text/plain", name + request.path + " " + request.body, {}});
       });
-    auto opened = http_door::open(
+    auto opened = http_port::open(
       {"127.0.0.1", 0}, "", patient, {&loops.of_node(), &clock, {}}, *x.service);
     REQUIRE(opened);
-    x.door = std::move(*opened);
-    return x.door->where().port;
+    x.listening = std::move(*opened);
+    return x.listening->where().port;
   }
 
   struct running_server {
     std::unique_ptr<http_handler_service> service;
-    std::unique_ptr<http_door> door;
+    std::unique_ptr<http_port> listening;
   };
 
   actors::event_loops loops;
@@ -140,7 +140,7 @@ public:
   front_rules rules;
   front_callbacks callbacks;
   std::vector<std::unique_ptr<running_server>> servers;
-  std::unique_ptr<front_door> door;
+  std::unique_ptr<front_port> listening;
 };
 
 } // namespace troupe::router

@@ -9,7 +9,7 @@ namespace troupe::router {
 namespace {
 
 TEST_CASE_FIXTURE(
-  front_fixture, "front_door: a cookie binds clients to their server while it is up") {
+  front_fixture, "front_port: a cookie binds clients to their server while it is up") {
   add("a", start_server("one"));
   add("a", start_server("two"));
   rules.groups["a"].sticky_cookie = "route";
@@ -25,14 +25,14 @@ TEST_CASE_FIXTURE(
     CHECK(says(answer, mine + "/a/ "));
     CHECK_FALSE(says(answer, "Set-Cookie"));
   }
-  servers[mine == "one" ? 0 : 1]->door.reset();
+  servers[mine == "one" ? 0 : 1]->listening.reset();
   const auto moved = exchange(ask("/a/", fields));
   CHECK(says(moved, (mine == "one" ? "two" : "one") + std::string{"/a/ "}));
   CHECK(says(moved, "Set-Cookie: route="));
 }
 
 TEST_CASE_FIXTURE(
-  front_fixture, "front_door: requests wait while the servers have no room") {
+  front_fixture, "front_port: requests wait while the servers have no room") {
   const auto server = plain_server{};
   add("a", server.port());
   rules.groups["a"].servers[0].requests_max = 1;
@@ -62,7 +62,7 @@ TEST_CASE_FIXTURE(
 
 TEST_CASE_FIXTURE(
   front_fixture,
-  "front_door: a failed probe takes a server out before it costs requests") {
+  "front_port: a failed probe takes a server out before it costs requests") {
   const auto broken = plain_server{};
   add("a", broken.port());
   add("a", start_server("two"));
@@ -87,25 +87,25 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(
-  front_fixture, "front_door: a server that another front suspects is probed") {
+  front_fixture, "front_port: a server that another front suspects is probed") {
   const auto port = [] { return plain_server{}.port(); }(); // Nobody listens any more.
   add("a", port);
   add("a", start_server("two"));
   open();
   const auto state_of = [&](std::size_t server) {
     auto result = std::string{};
-    loops.of_node().run_and_settle([&] { result = door->servers()[server].state; });
+    loops.of_node().run_and_settle([&] { result = listening->servers()[server].state; });
     return result;
   };
-  door->suspect({"127.0.0.1", port});
-  door->suspect(rules.groups["a"].servers[1].address);
+  listening->suspect({"127.0.0.1", port});
+  listening->suspect(rules.groups["a"].servers[1].address);
   while (state_of(0) != "down")
     std::this_thread::sleep_for(1ms);
   CHECK(state_of(1) == "ready");
 }
 
 TEST_CASE_FIXTURE(
-  front_fixture, "front_door: rules change without closing a connection") {
+  front_fixture, "front_port: rules change without closing a connection") {
   const auto server = plain_server{};
   add("a", server.port());
   open();
@@ -123,7 +123,7 @@ TEST_CASE_FIXTURE(
   add("b", start_server("two"));
   auto checked = check_rules(rules);
   REQUIRE(checked);
-  door->change(std::move(*checked));
+  listening->change(std::move(*checked));
   loops.of_node().run_and_settle([] {});
   REQUIRE(client.send(ask("/b/") + ask("/a/")));
   CHECK(says(client.receive_all(), "two/b/ "));
@@ -134,7 +134,7 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(
-  front_fixture, "front_door: files come from their folder and nowhere else") {
+  front_fixture, "front_port: files come from their folder and nowhere else") {
   auto name = (std::filesystem::temp_directory_path() / "front-XXXXXX").string();
   REQUIRE(::mkdtemp(name.data()) != nullptr);
   const auto above = std::filesystem::path{name};
@@ -160,7 +160,7 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(
-  front_fixture, "front_door: a server that is removed leaves no metrics") {
+  front_fixture, "front_port: a server that is removed leaves no metrics") {
   add("a", start_server("one"));
   add("a", start_server("two"));
   open();
@@ -174,7 +174,7 @@ TEST_CASE_FIXTURE(
   };
   CHECK(servers_measured() == 2);
   rules.groups["a"].servers.pop_back();
-  door->change(*check_rules(rules));
+  listening->change(*check_rules(rules));
   const auto until = std::chrono::steady_clock::now() + patience;
   while (servers_measured() > 1 && std::chrono::steady_clock::now() < until)
     CHECK(says(exchange(ask("/a/")), " 200 "));
@@ -182,7 +182,7 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(
-  front_fixture, "front_door: servers read the path that has decided about the route") {
+  front_fixture, "front_port: servers read the path that has decided about the route") {
   add("a", start_server("one"));
   open();
   CHECK(says(exchange(ask("/b/..%2fa/x%2Fy?z")), "one/a/x/y "));
@@ -193,7 +193,7 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(
-  front_fixture, "front_door: IPv4 clients keep their address on a port for IPv6") {
+  front_fixture, "front_port: IPv4 clients keep their address on a port for IPv6") {
   const auto server = plain_server{};
   add("a", server.port());
   open({.listen = {"::", 0}});

@@ -4,7 +4,7 @@ namespace troupe::router {
 namespace {
 
 TEST_CASE_FIXTURE(
-  front_fixture, "front_door: requests reach the servers of their route") {
+  front_fixture, "front_port: requests reach the servers of their route") {
   add("a", start_server("one"));
   add("a", start_server("two"));
   add("b", start_server("three"));
@@ -23,7 +23,7 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(
-  front_fixture, "front_door: bodies of any size pass in both directions") {
+  front_fixture, "front_port: bodies of any size pass in both directions") {
   add("a", start_server("one"));
   open();
   auto body = std::string(std::size_t{8} << 20, ' ');
@@ -35,7 +35,7 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(
-  front_fixture, "front_door: parameters in a path do not lead past its route") {
+  front_fixture, "front_port: parameters in a path do not lead past its route") {
   add("all", start_server("all"));
   rules.routes.back().location = "/";
   add("admin", start_server("admin"));
@@ -46,7 +46,7 @@ TEST_CASE_FIXTURE(
   CHECK(says(exchange(ask("/x;admin/")), "all/x;admin/"));
 }
 
-TEST_CASE_FIXTURE(front_fixture, "front_door: a route can limit bodies") {
+TEST_CASE_FIXTURE(front_fixture, "front_port: a route can limit bodies") {
   add("a", start_server("one"));
   rules.routes.back().body_max = {4};
   open();
@@ -58,7 +58,7 @@ TEST_CASE_FIXTURE(front_fixture, "front_door: a route can limit bodies") {
   CHECK(exchange(chunks).starts_with("HTTP/1.1 413 Content Too Large\r\n"));
 }
 
-TEST_CASE_FIXTURE(front_fixture, "front_door: a group may have no servers yet") {
+TEST_CASE_FIXTURE(front_fixture, "front_port: a group may have no servers yet") {
   rules.groups["a"].registered.emplace();
   rules.routes.emplace_back().group = "a";
   open();
@@ -66,7 +66,7 @@ TEST_CASE_FIXTURE(front_fixture, "front_door: a group may have no servers yet") 
 }
 
 TEST_CASE_FIXTURE(
-  front_fixture, "front_door: a registered server with an unknown name is left out") {
+  front_fixture, "front_port: a registered server with an unknown name is left out") {
   add("a", start_server("one"));
   rules.groups["a"].servers.insert(
     rules.groups["a"].servers.begin(),
@@ -77,7 +77,7 @@ TEST_CASE_FIXTURE(
   CHECK_FALSE(check_rules(rules));
 }
 
-TEST_CASE_FIXTURE(front_fixture, "front_door: a large head may have a body") {
+TEST_CASE_FIXTURE(front_fixture, "front_port: a large head may have a body") {
   const auto server = plain_server{};
   add("a", server.port());
   open({.header_max = kib(256)});
@@ -91,7 +91,7 @@ TEST_CASE_FIXTURE(front_fixture, "front_door: a large head may have a body") {
 }
 
 TEST_CASE_FIXTURE(
-  front_fixture, "front_door: a response without a length is sent in chunks") {
+  front_fixture, "front_port: a response without a length is sent in chunks") {
   const auto server = plain_server{};
   add("a", server.port());
   open();
@@ -110,7 +110,7 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(
-  front_fixture, "front_door: chunks pass in both directions, and HEAD has no body") {
+  front_fixture, "front_port: chunks pass in both directions, and HEAD has no body") {
   const auto server = plain_server{};
   add("a", server.port());
   open();
@@ -135,7 +135,7 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(
-  front_fixture, "front_door: a safe request is repeated at another server") {
+  front_fixture, "front_port: a safe request is repeated at another server") {
   const auto broken = plain_server{};
   add("a", broken.port());
   add("a", start_server("two"));
@@ -146,7 +146,7 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(
-  front_fixture, "front_door: a request that may have been executed is not repeated") {
+  front_fixture, "front_port: a request that may have been executed is not repeated") {
   const auto broken = plain_server{};
   add("a", broken.port());
   add("a", start_server("two"));
@@ -158,7 +158,7 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(
-  front_fixture, "front_door: a request that no server has received is repeated") {
+  front_fixture, "front_port: a request that no server has received is repeated") {
   const auto port = [] { return plain_server{}.port(); }(); // Nobody listens any more.
   add("a", port);
   add("a", start_server("two"));
@@ -172,7 +172,7 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(
-  front_fixture, "front_door: a response that breaks off breaks off for the client") {
+  front_fixture, "front_port: a response that breaks off breaks off for the client") {
   const auto server = plain_server{};
   add("a", server.port());
   add("a", start_server("two"));
@@ -189,7 +189,7 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(
-  front_fixture, "front_door: a kept connection that the server closes costs nothing") {
+  front_fixture, "front_port: a kept connection that the server closes costs nothing") {
   const auto server = plain_server{};
   add("a", server.port());
   open();
@@ -206,7 +206,7 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(
-  front_fixture, "front_door: a kept connection that ends does not move its client") {
+  front_fixture, "front_port: a kept connection that ends does not move its client") {
   const auto server = plain_server{};
   add("a", server.port());
   add("a", start_server("two"));
@@ -228,7 +228,7 @@ TEST_CASE_FIXTURE(
   CHECK(client.receive_all().ends_with("same"));
 }
 
-TEST_CASE_FIXTURE(front_fixture, "front_door: a server that takes too long gets 504") {
+TEST_CASE_FIXTURE(front_fixture, "front_port: a server that takes too long gets 504") {
   const auto server = plain_server{};
   add("a", server.port());
   rules.groups["a"].read_deadline = 300ms;
@@ -238,7 +238,7 @@ TEST_CASE_FIXTURE(front_fixture, "front_door: a server that takes too long gets 
 }
 
 TEST_CASE_FIXTURE(
-  front_fixture, "front_door: a client that takes long is no failure of the server") {
+  front_fixture, "front_port: a client that takes long is no failure of the server") {
   const auto server = plain_server{};
   add("a", server.port());
   rules.groups["a"].read_deadline = 1s;
@@ -259,7 +259,7 @@ TEST_CASE_FIXTURE(
   CHECK(client.receive_all().ends_with("\r\n\r\n" + body));
 }
 
-TEST_CASE_FIXTURE(front_fixture, "front_door: an upgrade makes a tunnel") {
+TEST_CASE_FIXTURE(front_fixture, "front_port: an upgrade makes a tunnel") {
   const auto server = plain_server{};
   add("a", server.port());
   open();
@@ -283,7 +283,7 @@ TEST_CASE_FIXTURE(front_fixture, "front_door: an upgrade makes a tunnel") {
 }
 
 TEST_CASE_FIXTURE(
-  front_fixture, "front_door: a request whose client is gone is given up") {
+  front_fixture, "front_port: a request whose client is gone is given up") {
   const auto server = plain_server{};
   add("a", server.port());
   open();
@@ -299,7 +299,7 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(
-  front_fixture, "front_door: a client that leaves before the response makes room") {
+  front_fixture, "front_port: a client that leaves before the response makes room") {
   const auto server = plain_server{};
   add("a", server.port());
   rules.groups["a"].servers[0].requests_max = 1;

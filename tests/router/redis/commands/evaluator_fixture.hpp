@@ -80,7 +80,7 @@ private:
   mutable std::size_t read_bytes_ = 0;
 };
 
-/// A shard, and the door before it.
+/// A shard, and the port before it.
 struct string_evaluator_fixture {
   string_evaluator commands;
   rows_in_memory rows;
@@ -111,7 +111,7 @@ struct string_evaluator_fixture {
     return commands.query(encoded(line), in, rows, now);
   }
 
-  /// As a door would have it answered.
+  /// As a port would have it answered.
   std::string reply_to(const std::string& line) {
     auto copy = line;
     auto parts = std::vector<std::string_view>{};

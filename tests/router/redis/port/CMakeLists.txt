@@ -19,5 +19,5 @@ troupe_test(RING integration
     clients_test.cpp
     fake_shard.cpp
     port_io_test.cpp
-    resp_door_fixture.cpp
+    resp_port_fixture.cpp
   DEPS troupe::router_redis_port)

@@ -78,7 +78,7 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(
-  cluster_fixture, "cluster_view: a replica that is gone, or has no door, is not shown") {
+  cluster_fixture, "cluster_view: a replica that is gone, or has no port, is not shown") {
   nodes.at(node_of(3)).present = false;
   CHECK(seen_by(1).shards()[0].replicas.empty());
   nodes.at(node_of(3)).present = true;

@@ -17,8 +17,8 @@ namespace {
 
 using words = std::vector<std::string_view>;
 
-struct door_info_fixture : cluster_fixture {
-  door_facts facts{
+struct port_info_fixture : cluster_fixture {
+  port_facts facts{
     .version = "0.1.0",
     .process_id = 42,
     .port = 7'501,
@@ -45,7 +45,7 @@ bool holds(const std::string& text, std::string_view part) {
 
 } // namespace
 
-TEST_CASE_FIXTURE(door_info_fixture, "door_info: INFO says what clients look for") {
+TEST_CASE_FIXTURE(port_info_fixture, "port_info: INFO says what clients look for") {
   auto text = info({});
   CHECK(holds(text, "# Server\r\nredis_version:7.0.15\r\n"));
   CHECK(holds(text, "\r\nrole:master\r\n"));
@@ -58,7 +58,7 @@ TEST_CASE_FIXTURE(door_info_fixture, "door_info: INFO says what clients look for
   CHECK(text == info({"stats", "DEFAULT"}));
 }
 
-TEST_CASE_FIXTURE(door_info_fixture, "door_info: INFO has the sections that are named") {
+TEST_CASE_FIXTURE(port_info_fixture, "port_info: INFO has the sections that are named") {
   CHECK(
     info({"STATS", "cluster", "nosuch"})
     == "$100\r\n# Stats\r\ntotal_connections_received:7\r\n"
@@ -67,14 +67,14 @@ TEST_CASE_FIXTURE(door_info_fixture, "door_info: INFO has the sections that are 
 }
 
 TEST_CASE_FIXTURE(
-  door_info_fixture, "door_info: a node that masters nothing is a slave") {
+  port_info_fixture, "port_info: a node that masters nothing is a slave") {
   auto text = info({"replication"}, 3);
   CHECK(holds(text, "\r\nrole:slave\r\nmaster_host:127.0.0.1\r\nmaster_port:7501\r\n"));
   CHECK(holds(text, "\r\nmaster_link_status:up\r\n"));
 }
 
 TEST_CASE_FIXTURE(
-  door_info_fixture, "door_info: CONFIG GET finds by name and by pattern") {
+  port_info_fixture, "port_info: CONFIG GET finds by name and by pattern") {
   CHECK(config({"save"}) == "*2\r\n$4\r\nsave\r\n$0\r\n\r\n");
   CHECK(config({"nosuch"}) == "*0\r\n");
   CHECK(
@@ -85,7 +85,7 @@ TEST_CASE_FIXTURE(
     == "*2\r\n$18\r\nproto-max-bulk-len\r\n$7\r\n6291456\r\n");
 }
 
-TEST_CASE("door_info: patterns match as those of Redis") {
+TEST_CASE("port_info: patterns match as those of Redis") {
   CHECK(matches_pattern("", ""));
   CHECK(matches_pattern("*", ""));
   CHECK(matches_pattern("**a*", "xxa"));
@@ -106,7 +106,7 @@ TEST_CASE("door_info: patterns match as those of Redis") {
   CHECK_FALSE(matches_pattern(std::string(50, '*') + "b", std::string(10'000, 'a')));
 }
 
-TEST_CASE("door_info: a pattern that takes too long is given up") {
+TEST_CASE("port_info: a pattern that takes too long is given up") {
   const auto text = std::string(10'000, 'a');
   auto steps_left = std::size_t{100'000};
   CHECK(matches_pattern("*aa", text, steps_left));

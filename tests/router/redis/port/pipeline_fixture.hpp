@@ -1,4 +1,4 @@
-/// One connection to the door of node 1, for tests.
+/// One connection to the port of node 1, for tests.
 #pragma once
 
 #include "router/redis/port/pipeline.hpp"
@@ -16,7 +16,7 @@ struct pipeline_fixture : cluster_fixture {
   router::resp_pipeline_config config;
   router::resp_pipeline pipeline{config, 17, "127.0.0.1:50000"};
   router::cluster_view view = seen_by(1);
-  router::door_facts facts;
+  router::port_facts facts;
   const router::near_rows* rows = nullptr;
   router::resp_pipeline::output out; ///< Of all events so far.
 

@@ -9,21 +9,21 @@ using namespace troupe;
 using namespace troupe::router;
 using namespace troupe::test;
 
-TEST_CASE_FIXTURE(pipeline_fixture, "door_commands: PING and ECHO give back what came") {
+TEST_CASE_FIXTURE(pipeline_fixture, "port_commands: PING and ECHO give back what came") {
   CHECK(ask("PING") == "+PONG\r\n");
   CHECK(ask("ping hi") == "$2\r\nhi\r\n");
   CHECK(ask("PING a b") == "-ERR wrong number of arguments for 'ping' command\r\n");
   CHECK(ask("ECHO \"a\\r\\nb\"") == "$4\r\na\r\nb\r\n");
 }
 
-TEST_CASE_FIXTURE(pipeline_fixture, "door_commands: there is one database, 0") {
+TEST_CASE_FIXTURE(pipeline_fixture, "port_commands: there is one database, 0") {
   CHECK(ask("SELECT 0") == "+OK\r\n");
   CHECK(ask("SELECT 1") == "-ERR SELECT is not allowed in cluster mode\r\n");
   CHECK(ask("SELECT x") == "-ERR value is not an integer or out of range\r\n");
   CHECK(ask("SELECT 2147483648") == "-ERR value is not an integer or out of range\r\n");
 }
 
-TEST_CASE_FIXTURE(pipeline_fixture, "door_commands: HELLO greets in protocol 2 only") {
+TEST_CASE_FIXTURE(pipeline_fixture, "port_commands: HELLO greets in protocol 2 only") {
   auto greeting = ask("HELLO");
   CHECK(
     greeting
@@ -37,7 +37,7 @@ TEST_CASE_FIXTURE(pipeline_fixture, "door_commands: HELLO greets in protocol 2 o
 }
 
 TEST_CASE_FIXTURE(
-  pipeline_fixture, "door_commands: HELLO takes a name and the default user") {
+  pipeline_fixture, "port_commands: HELLO takes a name and the default user") {
   CHECK(ask("HELLO 2 AUTH default any SETNAME me").starts_with("*14"));
   CHECK(pipeline.client().name == "me");
   CHECK(
@@ -52,7 +52,7 @@ TEST_CASE_FIXTURE(
   CHECK(pipeline.client().name == "me");
 }
 
-TEST_CASE_FIXTURE(pipeline_fixture, "door_commands: a client can have a name") {
+TEST_CASE_FIXTURE(pipeline_fixture, "port_commands: a client can have a name") {
   CHECK(ask("CLIENT GETNAME") == "$-1\r\n");
   CHECK(ask("CLIENT SETNAME one") == "+OK\r\n");
   CHECK(ask("client getname") == "$3\r\none\r\n");
@@ -65,7 +65,7 @@ TEST_CASE_FIXTURE(pipeline_fixture, "door_commands: a client can have a name") {
   CHECK(ask("CLIENT GETNAME") == "$-1\r\n");
 }
 
-TEST_CASE_FIXTURE(pipeline_fixture, "door_commands: a client can tell of its library") {
+TEST_CASE_FIXTURE(pipeline_fixture, "port_commands: a client can tell of its library") {
   CHECK(ask("CLIENT SETINFO LIB-NAME ioredis") == "+OK\r\n");
   CHECK(ask("CLIENT SETINFO lib-ver 5.3.2") == "+OK\r\n");
   CHECK(ask("CLIENT SETINFO FOO x") == "-ERR Unrecognized option 'FOO'\r\n");
@@ -81,7 +81,7 @@ TEST_CASE_FIXTURE(pipeline_fixture, "door_commands: a client can tell of its lib
 }
 
 TEST_CASE_FIXTURE(
-  pipeline_fixture, "door_commands: CLUSTER tells of slots and of the node") {
+  pipeline_fixture, "port_commands: CLUSTER tells of slots and of the node") {
   CHECK(ask("CLUSTER KEYSLOT foo") == ":12182\r\n");
   CHECK(ask("CLUSTER MYID") == "$40\r\n0000000000000000000000000000000100000000\r\n");
   CHECK(ask("CLUSTER INFO").find("cluster_state:ok") != std::string::npos);
@@ -93,7 +93,7 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(
-  pipeline_fixture, "door_commands: COMMAND, CONFIG and INFO tell of the node") {
+  pipeline_fixture, "port_commands: COMMAND, CONFIG and INFO tell of the node") {
   auto count = std::to_string(all_commands().size());
   CHECK(ask("COMMAND COUNT") == ":" + count + "\r\n");
   CHECK(ask("COMMAND").starts_with("*" + count + "\r\n*10\r\n"));
@@ -106,7 +106,7 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(
-  pipeline_fixture, "door_commands: every command of the table is executed or refused") {
+  pipeline_fixture, "port_commands: every command of the table is executed or refused") {
   for (const auto& spec : all_commands()) {
     restart();
     auto line = std::string{spec.name};

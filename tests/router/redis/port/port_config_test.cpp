@@ -13,12 +13,12 @@ namespace {
 
 using namespace std::chrono_literals;
 
-TEST_CASE("resp_door_config: the defaults are valid") {
-  CHECK(!resp_door_config{}.validate());
+TEST_CASE("resp_port_config: the defaults are valid") {
+  CHECK(!resp_port_config{}.validate());
 }
 
-TEST_CASE("resp_door_config: names the key whose value is out of range") {
-  using change = std::function<void(resp_door_config&)>;
+TEST_CASE("resp_port_config: names the key whose value is out of range") {
+  using change = std::function<void(resp_port_config&)>;
   const auto changes = std::vector<std::pair<std::string, change>>{
     {"resp.deadline", [](auto& x) { x.deadline = 99ms; }},
     {"resp.command_deadline", [](auto& x) { x.command_deadline = 99ms; }},
@@ -29,7 +29,7 @@ TEST_CASE("resp_door_config: names the key whose value is out of range") {
     {"resp.slave_port_offset", [](auto& x) { x.slave_port_offset = 60'000; }},
   };
   for (const auto& [key, apply] : changes) {
-    auto config = resp_door_config{};
+    auto config = resp_port_config{};
     apply(config);
     const auto trouble = config.validate();
     REQUIRE(trouble);

@@ -1,4 +1,4 @@
-#include "tests/router/redis/port/resp_door_fixture.hpp"
+#include "tests/router/redis/port/resp_port_fixture.hpp"
 
 #include <chrono>
 #include <numeric>
@@ -19,14 +19,14 @@ std::string repeated(std::string_view text, int count) {
   return result;
 }
 
-resp_door_settings impatient() {
-  auto result = resp_door_settings{};
-  result.door.deadline = 200ms;
+resp_port_settings impatient() {
+  auto result = resp_port_settings{};
+  result.port.deadline = 200ms;
   return result;
 }
 
-resp_door_settings redirecting(redirect_mode mode) {
-  auto result = resp_door_settings{};
+resp_port_settings redirecting(redirect_mode mode) {
+  auto result = resp_port_settings{};
   result.pipeline.redirect = mode;
   return result;
 }
@@ -35,8 +35,8 @@ std::string bulk(std::string_view bytes) {
   return "$" + std::to_string(bytes.size()) + "\r\n" + std::string{bytes} + "\r\n";
 }
 
-TEST_CASE("resp_door: a pipeline's replies keep its order, whichever shards take part") {
-  auto t = resp_door_fixture{};
+TEST_CASE("resp_port: a pipeline's replies keep its order, whichever shards take part") {
+  auto t = resp_port_fixture{};
   auto client = t.connect();
   const auto expected = std::string_view{"+OK\r\n+OK\r\n+PONG\r\n$1\r\n1\r\n$1\r\n2\r\n"
                                          "-ERR unknown command 'nosuch', with args "
@@ -49,8 +49,8 @@ TEST_CASE("resp_door: a pipeline's replies keep its order, whichever shards take
   CHECK(!t.here->batches().empty());
 }
 
-TEST_CASE("resp_door: commands that came together go to their shard in one message") {
-  auto t = resp_door_fixture{};
+TEST_CASE("resp_port: commands that came together go to their shard in one message") {
+  auto t = resp_port_fixture{};
   auto client = t.connect();
   const auto expected = repeated("+OK\r\n", 100);
   CHECK(client.ask(repeated("SET b 1\r\n", 100), expected) == expected);
@@ -59,8 +59,8 @@ TEST_CASE("resp_door: commands that came together go to their shard in one messa
   CHECK(batches.size() < 10); // As many as the system made of the bytes.
 }
 
-TEST_CASE("resp_door: large values come whole, in and out") {
-  auto t = resp_door_fixture{};
+TEST_CASE("resp_port: large values come whole, in and out") {
+  auto t = resp_port_fixture{};
   auto client = t.connect();
   const auto value = std::string(5 << 20, 'x');
   CHECK(
@@ -68,8 +68,8 @@ TEST_CASE("resp_door: large values come whole, in and out") {
   CHECK(client.ask("GET a\r\n", bulk(value)) == bulk(value));
 }
 
-TEST_CASE("resp_door: a shard that is silent until the deadline is named") {
-  auto t = resp_door_fixture{impatient()};
+TEST_CASE("resp_port: a shard that is silent until the deadline is named") {
+  auto t = resp_port_fixture{impatient()};
   t.here->fall_silent();
   auto client = t.connect();
   const auto read = std::string_view{"-TRYAGAIN shard 1 did not answer in time\r\n"};
@@ -79,8 +79,8 @@ TEST_CASE("resp_door: a shard that is silent until the deadline is named") {
   CHECK(client.ask("SET b 1\r\n", write) == write);
 }
 
-TEST_CASE("resp_door: a shard without master is named at the deadline") {
-  auto t = resp_door_fixture{impatient()};
+TEST_CASE("resp_port: a shard without master is named at the deadline") {
+  auto t = resp_port_fixture{impatient()};
   t.publish(std::nullopt, std::nullopt);
   auto client = t.connect();
   const auto here = std::string_view{"-CLUSTERDOWN NOQUORUM shard 1 has no master\r\n"};
@@ -89,8 +89,8 @@ TEST_CASE("resp_door: a shard without master is named at the deadline") {
   CHECK(client.ask("GET a\r\n", there) == there);
 }
 
-TEST_CASE("resp_door: commands wait for a master, and are served by the next one") {
-  auto t = resp_door_fixture{};
+TEST_CASE("resp_port: commands wait for a master, and are served by the next one") {
+  auto t = resp_port_fixture{};
   t.publish(std::nullopt, t.other);
   auto client = t.connect();
   client.send("SET b 1\r\nGET b\r\nGET a\r\n");
@@ -101,8 +101,8 @@ TEST_CASE("resp_door: commands wait for a master, and are served by the next one
   CHECK(client.receive(expected.size()) == expected);
 }
 
-TEST_CASE("resp_door: a write that is sent again keeps its name") {
-  auto t = resp_door_fixture{};
+TEST_CASE("resp_port: a write that is sent again keeps its name") {
+  auto t = resp_port_fixture{};
   t.here->refuse_with(answer_status::unknown);
   auto client = t.connect();
   client.send("SET b 1\r\n");
@@ -118,8 +118,8 @@ TEST_CASE("resp_door: a write that is sent again keeps its name") {
 }
 
 TEST_CASE(
-  "resp_door: auto redirects those that have asked for the map, and serves others") {
-  auto t = resp_door_fixture{redirecting(redirect_mode::automatic)};
+  "resp_port: auto redirects those that have asked for the map, and serves others") {
+  auto t = resp_port_fixture{redirecting(redirect_mode::automatic)};
   auto plain = t.connect();
   CHECK(plain.ask("SET a 1\r\n", "+OK\r\n") == "+OK\r\n");
   auto knowing = t.connect();
@@ -130,13 +130,13 @@ TEST_CASE(
   CHECK(rest.ends_with("-MOVED 15495 127.0.0.1:7502\r\n+OK\r\n"));
 }
 
-TEST_CASE("resp_door: always redirects everybody, never nobody") {
+TEST_CASE("resp_port: always redirects everybody, never nobody") {
   const auto moved = std::string_view{"-MOVED 15495 127.0.0.1:7502\r\n"};
-  auto always = resp_door_fixture{redirecting(redirect_mode::always)};
+  auto always = resp_port_fixture{redirecting(redirect_mode::always)};
   CHECK(always.connect().ask("GET a\r\n", moved) == moved);
   CHECK(always.connect().ask("GET b\r\n", "$-1\r\n") == "$-1\r\n");
   CHECK(always.forwards().empty());
-  auto never = resp_door_fixture{redirecting(redirect_mode::never)};
+  auto never = resp_port_fixture{redirecting(redirect_mode::never)};
   auto client = never.connect();
   const auto begin = std::string_view{"*2\r\n"};
   CHECK(client.ask("CLUSTER SLOTS\r\n", begin) == begin);
@@ -144,19 +144,19 @@ TEST_CASE("resp_door: always redirects everybody, never nobody") {
   CHECK(client.peer().receive_all().ends_with("$-1\r\n+OK\r\n"));
 }
 
-TEST_CASE("resp_door: reads are made sure of as resp.reads says, here and elsewhere") {
+TEST_CASE("resp_port: reads are made sure of as resp.reads says, here and elsewhere") {
   for (const auto level : {storage::read_level::lease, storage::read_level::master}) {
-    auto settings = resp_door_settings{};
-    settings.door.reads = level;
-    auto t = resp_door_fixture{settings};
+    auto settings = resp_port_settings{};
+    settings.port.reads = level;
+    auto t = resp_port_fixture{settings};
     CHECK(t.connect().ask("GET b\r\nGET a\r\n", "$-1\r\n$-1\r\n") == "$-1\r\n$-1\r\n");
     CHECK(t.here->read_levels() == std::vector{level});
     CHECK(t.there->read_levels() == std::vector{level});
   }
 }
 
-TEST_CASE("resp_door: WAIT tells the least of the shards that were written to") {
-  auto t = resp_door_fixture{};
+TEST_CASE("resp_port: WAIT tells the least of the shards that were written to") {
+  auto t = resp_port_fixture{};
   auto client = t.connect();
   const auto expected = std::string_view{"+OK\r\n+OK\r\n:1\r\n:2\r\n"};
   CHECK(
@@ -164,8 +164,8 @@ TEST_CASE("resp_door: WAIT tells the least of the shards that were written to") 
     == expected);
 }
 
-TEST_CASE("resp_door: a connection's session ends with it, and after its last call") {
-  auto t = resp_door_fixture{impatient()};
+TEST_CASE("resp_port: a connection's session ends with it, and after its last call") {
+  auto t = resp_port_fixture{impatient()};
   {
     auto client = t.connect();
     CHECK(client.ask("GET b\r\n", "$-1\r\n") == "$-1\r\n");

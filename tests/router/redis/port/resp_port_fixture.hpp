@@ -1,4 +1,4 @@
-/// A RESP door with real sockets over two shards: one whose master is this node, and one
+/// A RESP port with real sockets over two shards: one whose master is this node, and one
 /// of another node, to which requests are forwarded. Clients that speak to it.
 #pragma once
 
@@ -40,7 +40,7 @@ public:
   void send(std::string_view bytes) const { REQUIRE(peer_.send(bytes)); }
   [[nodiscard]] const troupe::test::tcp_peer& peer() const { return peer_; }
 
-  /// So many bytes of what the door answers; fewer when it closes before.
+  /// So many bytes of what the port answers; fewer when it closes before.
   [[nodiscard]] std::string receive(std::size_t count) const {
     return peer_.receive(count);
   }
@@ -56,17 +56,19 @@ private:
   troupe::test::tcp_peer peer_;
 };
 
-class resp_door_fixture {
+class resp_port_fixture {
 public:
-  explicit resp_door_fixture(
-    resp_door_settings settings = {}, std::size_t loop_count = 1);
-  ~resp_door_fixture();
-  resp_door_fixture(const resp_door_fixture&) = delete;
-  resp_door_fixture& operator=(const resp_door_fixture&) = delete;
+  explicit resp_port_fixture(
+    resp_port_settings settings = {}, std::size_t loop_count = 1);
+  ~resp_port_fixture();
+  resp_port_fixture(const resp_port_fixture&) = delete;
+  resp_port_fixture& operator=(const resp_port_fixture&) = delete;
 
-  [[nodiscard]] resp_client connect() const { return resp_client{door->where().port}; }
+  [[nodiscard]] resp_client connect() const {
+    return resp_client{listening->where().port};
+  }
 
-  /// Tells the door who is master of the shard here, and who of the other. The door knows
+  /// Tells the port who is master of the shard here, and who of the other. The port knows
   /// it when this returns.
   void publish(std::optional<node_id> here_master, std::optional<node_id> there_master);
 
@@ -103,7 +105,7 @@ public:
   std::shared_ptr<fake_rows> here = std::make_shared<fake_rows>();
   std::shared_ptr<fake_rows> there = std::make_shared<fake_rows>();
   storage::replica_actor replica = spawn_fake_shard(engine, here);
-  std::unique_ptr<resp_door> door;
+  std::unique_ptr<resp_port> listening;
 
 private:
   void forward_to(forward x);

@@ -1,4 +1,4 @@
-#include "tests/router/redis/port/resp_door_fixture.hpp"
+#include "tests/router/redis/port/resp_port_fixture.hpp"
 
 #include <utility>
 
@@ -15,13 +15,13 @@ data_node node_called(std::string name, std::string resp) {
 
 } // namespace
 
-resp_door_fixture::resp_door_fixture(resp_door_settings settings, std::size_t loop_count)
+resp_port_fixture::resp_port_fixture(resp_port_settings settings, std::size_t loop_count)
     : loops{loop_count + 1, loop_count} {
   publish(self, other);
   auto more_loops = std::vector<actors::event_loop*>{};
   for (std::size_t i = 1; i < loop_count; ++i)
     more_loops.push_back(&loops.of_data(i));
-  auto opened = resp_door::open(
+  auto opened = resp_port::open(
     {"127.0.0.1", 0}, settings,
     {.loop = &loops.of_node(),
      .more_loops = more_loops,
@@ -34,17 +34,17 @@ resp_door_fixture::resp_door_fixture(resp_door_settings settings, std::size_t lo
      .version = "0.0.0",
      .seed = 1});
   REQUIRE(opened);
-  door = std::move(*opened);
+  listening = std::move(*opened);
 }
 
-resp_door_fixture::~resp_door_fixture() {
-  door.reset();
+resp_port_fixture::~resp_port_fixture() {
+  listening.reset();
   board.clear();
   caf::anon_send_exit(replica, caf::exit_reason::user_shutdown);
   replica = nullptr;
 }
 
-void resp_door_fixture::publish(
+void resp_port_fixture::publish(
   std::optional<node_id> here_master, std::optional<node_id> there_master) {
   auto next = std::make_shared<data_snapshot>();
   next->version = ++version_;
@@ -66,7 +66,7 @@ void resp_door_fixture::publish(
     loops.of_data(i).run_and_settle([] {}); // Behind the function that takes the map.
 }
 
-void resp_door_fixture::forward_to(forward x) {
+void resp_port_fixture::forward_to(forward x) {
   {
     auto lock = std::lock_guard{mutex_};
     forwards_.push_back(x.requests.size());
@@ -80,7 +80,7 @@ void resp_door_fixture::forward_to(forward x) {
     x.to->take(x.shard, std::move(answers));
 }
 
-double resp_door_fixture::metrics_of(std::string_view name) const {
+double resp_port_fixture::metrics_of(std::string_view name) const {
   for (const auto& family : metrics.snapshot())
     if (family.name == name) {
       const auto& value = family.samples.front().value;
@@ -91,12 +91,12 @@ double resp_door_fixture::metrics_of(std::string_view name) const {
   return 0;
 }
 
-std::size_t resp_door_fixture::forwarding_loop_count() const {
+std::size_t resp_port_fixture::forwarding_loop_count() const {
   auto lock = std::lock_guard{mutex_};
   return forwarding_loops_.size();
 }
 
-std::vector<std::size_t> resp_door_fixture::forwards() const {
+std::vector<std::size_t> resp_port_fixture::forwards() const {
   auto lock = std::lock_guard{mutex_};
   return forwards_;
 }
