@@ -4,8 +4,8 @@
     run.py BUILD [--jobs N]
 
 Compiles the sources of `FOLDERS` again with counters, into `build-coverage/`, and links
-`troupe` with them. The rest comes from BUILD, which must be up to date. Then runs some seeds
-of both simulators.
+`troupe` with them. The rest comes from BUILD, which must be up to date, and made by g++, because
+gcov reads the counters. Then runs some seeds of both simulators.
 
 Prints for each source the lines where unreached functions begin, or one line if none is
 reached. Functions that the compiler has made are left out.
@@ -49,31 +49,36 @@ extern "C" [[noreturn]] void __wrap__exit(int status) {
 
 
 def compile_counted(build, entry):
-    """Compiles a batch of sources as the build does, but with counters."""
+    """Compiles a batch of sources as the build does, but with counters.
+
+    Returns the object of the build and the one that replaces it."""
     words = shlex.split(entry["command"])
     place = words.index("-o") + 1
-    result = OUTPUT / words[place]
+    original, result = (build / words[place]).resolve(), OUTPUT / words[place]
     result.parent.mkdir(parents=True, exist_ok=True)
     words[place] = str(result)
     subprocess.run([*CCACHE, *words, *FLAGS], cwd=build, check=True)
-    return result
+    return original, result
 
 
 def make_program(build, jobs):
     for old in OUTPUT.rglob("*.gc*"):
         old.unlink()
-    libraries = re.compile("|".join(f"/troupe_{x}.dir/" for x in FOLDERS))
+    libraries = re.compile(rf"/troupe_({'|'.join(FOLDERS)})(_\w+)?\.dir/")
     batches = [entry for entry in json.loads((build / "compile_commands.json").read_text())
-               if libraries.search(entry["command"])]
+               if libraries.search(entry["command"]) and not entry["file"].endswith(".pb.cc")]
+    if not batches or "clang" in pathlib.Path(shlex.split(batches[0]["command"])[0]).name:
+        sys.exit(f"{build} is no build of troupe by g++, which gcov needs")
     with concurrent.futures.ThreadPoolExecutor(jobs) as pool:
-        objects = list(pool.map(lambda entry: compile_counted(build, entry), batches))
+        objects = dict(pool.map(lambda entry: compile_counted(build, entry), batches))
     at_exit = OUTPUT / "at_exit.o"
     subprocess.run(["c++", "-x", "c++", "-c", "-", "-o", at_exit], input=WRITE_AT_EXIT,
                    text=True, check=True)
     program = OUTPUT / "troupe"
-    command = link_command(build, "bin/troupe", [*objects, at_exit], program)
-    subprocess.run(["bash", "-c", command + " --coverage -Wl,--wrap=_exit"], cwd=build,
-                   check=True)
+    command = link_command(build, "bin/troupe", [*objects.values(), at_exit], program)
+    # The command names the optimised batches one by one, and none may be there twice.
+    words = [x for x in shlex.split(command) if (build / x).resolve() not in objects]
+    subprocess.run([*words, "--coverage", "-Wl,--wrap=_exit"], cwd=build, check=True)
     return program
 
 
@@ -90,7 +95,7 @@ def functions_of(notes):
     """File, line, column and number of calls of all functions in an object."""
     done = subprocess.run(["gcov", "--json-format", "--stdout", notes], cwd=notes.parent,
                           capture_output=True, check=True)
-    return [(os.path.relpath(file["file"], ROOT), x["start_line"], x["start_column"],
+    return [(os.path.relpath(ROOT / file["file"], ROOT), x["start_line"], x["start_column"],
              x["execution_count"])
             for line in done.stdout.splitlines()
             for file in json.loads(line)["files"]

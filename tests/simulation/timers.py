@@ -21,14 +21,19 @@ import sys
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE.parent), str(HERE.parent / "mutants")]
+from build_commands import link_command
 from proof import ROOT
 from run import Build
 
 FOLDERS = ("actors", "cluster", "registry", "storage", "router", "apps/node")
 
 # A simulation does not run these, or only before its nodes start.
-OUTSIDE = re.compile(r"asio_|redis/(port|protocol)|rocksdb_|posix_|_io\.|_wire\.|config|_invariants\."
-                     r"|actors/(base|sim|parts)/|storage/log/|run_node|data_directory|masterships")
+OUTSIDE = re.compile(r"asio_|redis/(port|protocol)|rocksdb_|posix_|_io\.|_wire\.|config"
+                     r"|_invariants\.|actors/(base|os|toml|net|sim|parts)/|storage/log/"
+                     r"|run_node|data_directory|masterships|own_keys")
+
+# Fuzzers compile some sources once more, but not for a library.
+LIBRARY = re.compile(r"/troupe_\w+\.dir/")
 
 COMPARISON = re.compile(r"\s(?:<|<=|>|>=)\s")
 SUBJECT = re.compile(r"\bnow\b(?!->|\.)|\buntil\b|_after\b(?!\()")
@@ -116,33 +121,39 @@ class MarkedProgram:
                 copies[str(source)].write_text(text)
                 self.places += places
         (folder / "note.hpp").write_text(NOTE)
-        entries = json.loads((build.directory / "compile_commands.json").read_text())
+        entries = [x for x in json.loads((build.directory / "compile_commands.json").read_text())
+                   if LIBRARY.search(x["command"])]
         with concurrent.futures.ThreadPoolExecutor(jobs) as pool:
-            objects = [x for x in pool.map(lambda x: self.compile(x, copies), entries) if x]
-        (folder / "objects").write_text("\n".join(map(str, objects)))
+            objects = dict(x for x in pool.map(lambda x: self.compile(x, copies), entries) if x)
         self.path = folder / "troupe"
-        build.link(f"@{folder / 'objects'}", self.path)
+        command = link_command(build.directory, "bin/troupe", objects.values(), self.path)
+        # The command names the optimised batches one by one, and none may be there twice.
+        build.run([x for x in shlex.split(command)
+                   if (build.directory / x).resolve() not in objects])
 
     def compile(self, entry, copies):
-        """Compiles a batch, or a single source, with the copies instead of the sources."""
+        """Compiles a batch, or a single source, with the copies instead of the sources.
+
+        Returns the object of the build and the one that replaces it."""
         batch = pathlib.Path(entry["file"])
         source = copies.get(str(batch))
         if "/Unity/unity_" in str(batch):
             text = batch.read_text()
-            known = [x for x in copies if f'"{x}"' in text]
+            known = [x for x in copies if f'"{os.path.relpath(x, ROOT)}"' in text]
             if known:
                 source = self.folder / batch.relative_to(self.build.directory)
                 source.parent.mkdir(parents=True, exist_ok=True)
                 for x in known:
-                    text = text.replace(f'"{x}"', f'"{copies[x]}"')
+                    text = text.replace(f'"{os.path.relpath(x, ROOT)}"', f'"{copies[x]}"')
                 source.write_text(text)
         if source is None:
             return None
         words = shlex.split(entry["command"])
         words[words.index("-c") + 1] = str(source)
+        original = (self.build.directory / words[words.index("-o") + 1]).resolve()
         words[words.index("-o") + 1] = str(source.with_suffix(".o"))
         self.build.run([*words, "-w", "-include", str(self.folder / "note.hpp")])
-        return source.with_suffix(".o")
+        return original, source.with_suffix(".o")
 
 
 def seeds_by_place(program, seeds, jobs):
