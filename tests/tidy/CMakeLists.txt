@@ -1,11 +1,11 @@
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 
-# The rules of form. `make form` runs the first four before the build, too.
+# The rules of form.
 function(troupe_tidy_test NAME)
   add_test(NAME "tidy: ${NAME}" COMMAND ${TROUPE_LAST} ${Python3_EXECUTABLE} ${ARGN}
     WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
-  set_tests_properties("tidy: ${NAME}" PROPERTIES LABELS tidy TIMEOUT 1200
-    ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
+  set_tests_properties("tidy: ${NAME}" PROPERTIES LABELS tidy TIMEOUT ${TROUPE_TIMEOUT_tidy}
+    PROCESSORS ${TROUPE_WEIGHT_tidy} ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
 endfunction()
 
 troupe_tidy_test("includes follow the layering" layering.py)
@@ -18,5 +18,7 @@ troupe_tidy_test("mutants apply" mutants_apply.py)
 troupe_tidy_test("every rule can fail" rules_test.py)
 troupe_tidy_test("long checks take what has changed, and can fail" checks_test.py)
 troupe_tidy_test("every linter can fail" linters_test.py "${PROJECT_BINARY_DIR}")
+troupe_tidy_test("the reference is what the program says"
+  "${PROJECT_SOURCE_DIR}/tools/reference.py" $<TARGET_FILE:troupe> --check)
 troupe_tidy_test("the console is built of its sources" console_bundle.py "${PROJECT_BINARY_DIR}")
 set_tests_properties("tidy: the console is built of its sources" PROPERTIES SKIP_RETURN_CODE 77)

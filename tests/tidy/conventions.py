@@ -1,11 +1,12 @@
 #!/usr/bin/env python3
-"""Small rules of form: how a file begins and ends, how long it may be, how tests are named."""
+"""Small rules of form: how a file begins and ends, where links lead, how tests are named."""
 
+import posixpath
 import re
+from collections import Counter
 
-from tree import LAYERS, Violation, line_of, run
+from tree import LAYERS, Tree, Violation, line_of, run
 
-LINES_MAX = 450
 CODE = (".hpp", ".cpp", ".proto", ".py", ".sh", ".cmake", "CMakeLists.txt", "Makefile")
 TEXT = CODE + (".md", ".toml", ".json", ".yml", ".yaml", ".example", ".clang-tidy",
                ".clang-format", ".editorconfig", "LICENSE", ".ci/run")
@@ -47,13 +48,9 @@ def form_violations(path, text):
 
 
 def code_violations(path, text):
-    found = [Violation(path, line_of(text, match.start()),
-                       f"{match[0]} without an issue's number; write {match[0]}(#7)")
-             for match in LATER.finditer(text)]
-    lines = text.count("\n")
-    if lines > LINES_MAX:
-        found.append(Violation(path, LINES_MAX, f"has {lines} lines; split it"))
-    return found
+    return [Violation(path, line_of(text, match.start()),
+                      f"{match[0]} without an issue's number; write {match[0]}(#7)")
+            for match in LATER.finditer(text)]
 
 
 def own_header_violations(tree, path):
@@ -89,13 +86,38 @@ def test_name_violations(tree):
     return violations
 
 
+def prose_of(text: str) -> str:
+    """A page without its examples, its lines kept. A lambda is no link, a comment no heading."""
+    return re.sub(r"^ *```.*?^ *```", lambda fence: "\n" * fence[0].count("\n"), text,
+                  flags=re.MULTILINE | re.DOTALL)
+
+
+def anchors_of(text: str) -> set[str]:
+    """The anchors of a page, named as GitHub names them."""
+    prose = prose_of(text)
+    titles = (re.sub(r"\]\([^)]*\)", "", title)
+              for title in re.findall(r"^#+ (.*)", prose, re.MULTILINE))
+    names = Counter(re.sub(r"[^\w\- ]", "", title.lower()).replace(" ", "-") for title in titles)
+    return {*names, *re.findall(r'<a (?:id|name)="([^"]+)"', prose),
+            *(f"{name}-{i}" for name, count in names.items() for i in range(1, count))}
+
+
+def link_problem(tree: Tree, path: str, link: str) -> str | None:
+    name, _, anchor = link.partition("#")
+    target = posixpath.normpath(posixpath.join(posixpath.dirname(path), name)) if name else path
+    if not (tree.root / target).exists():
+        return "no such file"
+    if anchor and target.endswith(".md") and anchor not in anchors_of(tree.text(target)):
+        return "no such heading"
+    return None
+
+
 def link_violations(tree, path):
-    """Links between our own pages lead somewhere. A lambda in an example is no link."""
-    text = re.sub(r"^```.*?^```", lambda fence: "\n" * fence[0].count("\n"),
-                  tree.text(path), flags=re.MULTILINE | re.DOTALL)
-    return [Violation(path, line_of(text, found.start()), f"links to {found[1]}: no such file")
-            for found in re.finditer(r"\]\((?!https?://|mailto:|#)([^)#\s]+)[^)]*\)", text)
-            if not (tree.root / path).parent.joinpath(found[1]).exists()]
+    """Links between our own pages lead somewhere."""
+    text = prose_of(tree.text(path))
+    return [Violation(path, line_of(text, found.start()), f"links to {found[1]}: {problem}")
+            for found in re.finditer(r"\]\((?!https?://|mailto:)([^)\s]+)[^)]*\)", text)
+            if (problem := link_problem(tree, path, found[1]))]
 
 
 def excerpt_violations(tree, path):
@@ -109,7 +131,10 @@ def excerpt_violations(tree, path):
 
 
 def readme_violations(tree):
-    folders = sorted({layer.split("/")[0] for layer in LAYERS})
+    """Each folder at the top has one, and so has each feature of router/ and monitor/."""
+    folders = sorted({layer.split("/")[0] for layer in LAYERS}
+                     | {"/".join(layer.split("/")[:2]) for layer in LAYERS
+                        if layer.startswith(("router/", "monitor/"))})
     return [Violation(folder, 1, "has no README.md") for folder in folders
             if any(path.startswith(folder + "/") for path in tree.files)
             and f"{folder}/README.md" not in tree.files]

@@ -4,14 +4,16 @@
 import posixpath
 import re
 
-from tree import Violation, run
+from tree import FORWARDING, PRECOMPILED, Violation, run
 
 
 def check(tree):
     listed = listed_files(tree)
+    # A source includes what it uses itself, so the precompiled headers keep nothing alive.
     included = {include.target
-                for path in tree.having(".hpp", ".cpp")
+                for path in tree.having(".hpp", ".cpp") if path not in PRECOMPILED
                 for include in tree.includes(path) if include.target != path}
+    included |= set(FORWARDING) | named_by_modules(tree)
     dead = [Violation(path, 1, "is listed in no CMakeLists.txt")
             for path in tree.having(".cpp", ".proto")
             if path not in listed]
@@ -32,6 +34,13 @@ def listed_files(tree):
         for word in re.findall(r"[^\s()\"]+", text):
             result.add(posixpath.normpath(posixpath.join(folder, word)))
     return result
+
+
+def named_by_modules(tree):
+    """The files that a module in cmake/ names by their paths from the root."""
+    return {name for path in tree.having(".cmake") if path.startswith("cmake/")
+            for name in re.findall(r"\$\{PROJECT_SOURCE_DIR\}/([\w/.]+)",
+                                   re.sub(r"#[^\n]*", "", tree.text(path)))}
 
 
 def imported(tree):

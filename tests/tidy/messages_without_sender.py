@@ -11,9 +11,10 @@ from tree import Violation, code_of, line_of, run
 TYPES = r"<((?:[^<>]|<[^<>]*>)*)>"
 HANDLER = re.compile(rf"\b(?:reacts_to|replies_to){TYPES}(?:::with{TYPES})?")
 
-# Messages that await their sender, each with the reason.
+# Messages whose sender is missing or cannot be seen, each with the reason.
 EXCEPTIONS = {
     "delete_atom": "a supervisor's children are data, and will be removed at run time",
+    "document_text": "the actor of the documents makes it of braces, without its name",
 }
 
 

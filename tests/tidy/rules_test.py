@@ -4,6 +4,7 @@
 import tempfile
 import unittest
 from pathlib import Path
+from unittest import mock
 
 import clang_tidy
 import conventions
@@ -15,8 +16,12 @@ import mutants_apply
 from proof import without_comments
 from tree import LAYERS, Tree
 
-# A header for each layer, none of which includes anything.
-EMPTY = {f"{layer}/thing.hpp": "#pragma once\n" for layer in LAYERS}
+HEADER = "#pragma once\n"
+
+
+def sources(tree):
+    """The layering without its search for stale entries, of which a small tree has many."""
+    return layering.source_violations(tree, layering.Permits())
 
 
 class RuleTest(unittest.TestCase):
@@ -39,98 +44,179 @@ class RuleTest(unittest.TestCase):
 
 
 class LayeringTest(RuleTest):
-    def including(self, path, target, quoted=True):
-        line = f'#include "{target}"\n' if quoted else f"#include <{target}>\n"
-        return {**EMPTY, path: "#pragma once\n" + line}
+    def including(self, path, target):
+        return {target: HEADER, path: f'#include "{target}"\n'}
 
     def test_a_folder_may_include_itself_and_earlier_ones_only(self):
-        for i, own in enumerate(LAYERS):
-            for k, other in enumerate(LAYERS):
-                files = self.including(f"{own}/user.hpp", f"{other}/thing.hpp")
-                with self.subTest(own=own, other=other):
-                    if k > i:
-                        self.assert_fails(layering.check, files, f'"{other}/thing.hpp"')
-                    elif other == "actors/sim" and own not in (other, "apps/lab"):
-                        self.assert_fails(layering.check, files, "simulated world")
-                    else:
-                        self.assert_passes(layering.check, files)
+        files = {f"{layer}/thing.hpp": HEADER for layer in LAYERS}
+        everything = "".join(f'#include "{path}"\n' for path in files)
+        files |= {f"{layer}/user.hpp": everything for layer in LAYERS}
+        self.assertEqual(
+            {line for line in self.found(sources, files) if "must do without" not in line},
+            {f'{own}/user.hpp:{k + 1}: "{other}/thing.hpp": {own} may not include the later {other}'
+             for i, own in enumerate(LAYERS) for k, other in enumerate(LAYERS) if k > i})
 
-    def test_tests_and_the_lab_see_the_simulated_world(self):
-        for path in ("tests/cluster/x_test.cpp", "apps/lab/runner.cpp"):
-            self.assert_passes(
-                layering.check, self.including(path, "actors/sim/thing.hpp"))
+    def test_angle_brackets_do_not_hide_a_later_folder(self):
+        self.assert_fails(sources, {"registry/a.hpp": "#include <router/data/b.hpp>\n",
+                                    "router/data/b.hpp": HEADER}, "the later router/data")
 
-    def test_nothing_includes_tests(self):
-        files = self.including("cluster/user.hpp", "tests/support/fixture.hpp")
-        files["tests/support/fixture.hpp"] = "#pragma once\n"
-        self.assert_fails(layering.check, files, "outside of the layering")
+    def test_imports_follow_the_order(self):
+        files = {"registry/a.proto": 'import "google/protobuf/any.proto";\n',
+                 "router/data/b.proto": 'import "registry/a.proto";\n'}
+        self.assert_passes(sources, files)
+        for target, message in [("router/data/b.proto", "the later"), ("a.proto", "not a file")]:
+            self.assert_fails(sources, {**files, "registry/c.proto": f'import "{target}";\n'},
+                              message)
+
+    def test_optional_folders_have_few_users(self):
+        for target, user, message in [
+            ("actors/sim/a.hpp", "actors/sim/b.cpp", "the simulated world"),
+            ("router/sql/protocol/a.hpp", "router/sql/port/b.cpp", "SQL"),
+            ("router/sql/port/a.hpp", "apps/node/parts.cpp", "SQL"),
+            ("router/front/routes/a.hpp", "router/front/proxy/b.cpp", "the load balancer"),
+            ("router/front/proxy/a.hpp", "apps/node/parts.cpp", "the load balancer"),
+        ]:
+            with self.subTest(target=target):
+                for path in (user, "tests/registry/x_test.cpp", "apps/lab/world/b.cpp"):
+                    self.assert_passes(sources, self.including(path, target))
+                for path in ("router/jobs/b.cpp", "apps/node/b.cpp", "cmake/precompiled.hpp"):
+                    self.assert_fails(sources, self.including(path, target),
+                                      f"must do without {message}")
+
+    def test_no_chain_leads_to_a_private_header(self):
+        for private, near, user in [
+            ("storage/replica/state.hpp", "storage/shards/a.hpp", "apps/lab/cores/b.cpp"),
+            ("storage/replica/row_table.hpp", "storage/replica/a.hpp", "storage/shards/b.cpp"),
+            ("cluster/link/link.hpp", "cluster/link/a.hpp", "apps/base/connection.cpp"),
+        ]:
+            files = self.including(near, private)
+            line = f'#include "{near}"\n'
+            with self.subTest(private=private):
+                self.assert_passes(sources, {**files, user: line, "tests/support/b.cpp": line})
+                for path in ("router/data/b.cpp", "cmake/precompiled.hpp"):
+                    self.assert_fails(sources, {**files, path: line}, f"{near} -> {private}")
+
+    def test_nothing_includes_tests_or_headers_outside_of_the_folders(self):
+        for target in ("tests/support/a.hpp", "cmake/precompiled.hpp", "apps/lab/workload.hpp"):
+            self.assert_fails(sources, self.including("apps/mall/user.hpp", target),
+                              "outside of the layering")
 
     def test_includes_are_written_from_the_root(self):
-        self.assert_fails(layering.check, self.including("cluster/user.hpp", "thing.hpp"),
-                          "not a file")
+        self.assert_fails(sources, {"registry/a.hpp": '#include "b.hpp"\n',
+                                    "registry/b.hpp": HEADER}, "not a file")
 
     def test_generated_headers_have_a_proto(self):
-        files = self.including("cluster/frame_wire.cpp", "cluster/cluster.pb.h")
-        self.assert_fails(layering.check, files, "no .proto file")
-        self.assert_passes(layering.check,
-                           {**files, "cluster/cluster.proto": 'syntax = "proto3";\n'})
+        for suffix in ("pb.h", "grpc.pb.h"):
+            files = {"registry/a_wire.cpp": f'#include "registry/a.{suffix}"\n'}
+            self.assert_fails(sources, files, "no .proto file")
+            self.assert_passes(sources, {**files, "registry/a.proto": "\n"})
 
-    def test_headers_of_grpc_have_a_proto(self):
-        files = self.including("tests/cluster/echo.cpp", "tests/cluster/echo.grpc.pb.h")
-        self.assert_fails(layering.check, files, "no .proto file")
-        self.assert_passes(layering.check,
-                           {**files, "tests/cluster/echo.proto": 'syntax = "proto3";\n'})
+    def test_each_file_has_its_place(self):
+        for path, message in [
+            ("misc/a.hpp", "is in no folder"), ("misc/a.proto", "is in no folder"),
+            ("cmake/a.hpp", "is in no folder"), ("router/a.hpp", "not both"),
+            ("apps/lab/a.hpp", "not both"), ("registry/more/a.hpp", "not both"),
+            ("tests/router/a_test.cpp", "mirrors no folder"), ("tests/a.cpp", "mirrors no folder"),
+            ("tests/misc/a.py", "mirrors no folder"),
+        ]:
+            with self.subTest(path=path):
+                self.assert_fails(sources, {path: HEADER}, message)
+        self.assert_passes(sources, dict.fromkeys(
+            ["apps/kit/include/troupe/a.hpp", "cmake/precompiled.hpp", "router/README.md",
+             "tests/router/data/a.cpp", "tests/simulation/crashes/a.cpp", "tests/a.py"], HEADER))
 
-    def test_code_lives_in_a_layer(self):
-        self.assert_fails(layering.check, {"misc/thing.hpp": "#pragma once\n"}, "no folder")
+    def test_a_forwarding_header_only_forwards(self):
+        files = self.including("apps/lab/workload.hpp", "apps/lab/plan/workload.hpp")
+        self.assert_passes(sources, files)
+        files["apps/lab/workload.hpp"] += "int x;\n"
+        self.assert_fails(sources, files, "may only include")
+
+    def test_an_entry_without_a_reason_is_found(self):
+        for files, message in [
+            ({"actors/toml/reader.cpp": "#include <toml++/toml.h>\n"}, "exception for toml++"),
+            ({"actors/base/random.cpp": "std::mt19937 x;\n"}, "exception for random"),
+            (self.including("apps/node/parts.cpp", "router/sql/port/a.hpp"),
+             "parts.cpp needs no exception for SQL"),
+            (self.including("apps/base/connection.cpp", "cluster/link/link.hpp"),
+             "exception for the core of a link"),
+        ]:
+            with self.subTest(message=message):
+                self.assertNotIn(message, str(self.found(layering.check, files)))
+                self.assertIn(message, str(self.found(layering.check, dict.fromkeys(files, ""))))
+        for path, message in [("apps/lab/workload.hpp", "workload.hpp does not exist"),
+                              ("tests/bench/a.cpp", "tests/bench does not exist"),
+                              ("registry/a.cpp", "registry has no file")]:
+            with self.subTest(message=message):
+                self.assertNotIn(message, str(self.found(layering.check, {path: HEADER})))
+                self.assertIn(message, str(self.found(layering.check, {})))
+
+    def test_no_listed_folder_is_in_another(self):
+        with mock.patch.object(layering, "LAYERS", ("a", "a/b")):
+            self.assertIn("cmake/folders.txt:1: a has sources and folders",
+                          self.found(layering.check, {}))
 
     def test_each_library_has_its_files(self):
         cases = [
-            ("caf/all.hpp", "cluster/peer_actor.cpp", "cluster/peer.cpp"),
-            ("caf/all.hpp", "registry/messages.hpp", "registry/registry_messages.hpp"),
-            ("caf/all.hpp", "actors/supervisor.hpp", "actors/base/time.hpp"),
-            ("caf/error.hpp", "actors/base/error.hpp", "storage/shard.hpp"),
-            ("caf/send.hpp", "cluster/asio_transport.cpp", "cluster/posix_file.cpp"),
-            ("google/protobuf/message.h", "cluster/frame_wire.hpp", "cluster/frame.hpp"),
-            ("boost/asio.hpp", "cluster/asio_transport.cpp", "cluster/transport.cpp"),
-            ("boost/asio.hpp", "router/resp_door.cpp", "router/resp.cpp"),
-            ("rocksdb/db.h", "storage/rocksdb_engine.cpp", "storage/engine.cpp"),
-            ("lua5.4/lua.hpp", "router/lua_rule.cpp", "router/rule.cpp"),
+            ("caf/all.hpp", "registry/peer_actor.cpp", "registry/peer.cpp"),
+            ("caf/all.hpp", "registry/messages.hpp", "registry/mymessages.hpp"),
+            ("caf/all.hpp", "registry/log_messages.hpp", "registry/log_commands.cpp"),
+            ("caf/all.hpp", "registry/a_part.cpp", "registry/a_wire.cpp"),
+            ("caf/all.hpp", "actors/engine/supervisor.hpp", "actors/access/rights.hpp"),
+            ("caf/error.hpp", "actors/base/error.hpp", "actors/base/time_actor.hpp"),
+            ("caf/send.hpp", "cluster/tcp/asio_dial.cpp", "actors/os/posix_file.cpp"),
+            ("google/protobuf/message.h", "registry/a_wire.hpp", "registry/a.hpp"),
+            ("google/protobuf/message.h", "registry/a_commands.cpp", "registry/a_actor.cpp"),
+            ("google/protobuf/message.h", "registry/a_questions.cpp", "registry/a_io.cpp"),
+            ("boost/asio.hpp", "cluster/tcp/asio_dial.cpp", "cluster/tcp/dial.cpp"),
+            ("boost/asio.hpp", "router/http/port_io.cpp", "apps/node/port.cpp"),
+            ("boost/context/fiber.hpp", "apps/lab/world/virtual_engine.cpp", "registry/a_io.cpp"),
+            ("boost/container/small_vector.hpp", "storage/replica/majority.hpp", "registry/a.hpp"),
+            ("rocksdb/db.h", "storage/store/rocksdb_engine.cpp", "storage/store/engine.cpp"),
+            ("lua5.4/lua.hpp", "router/rules/lua_rule.cpp", "router/rules/rule.cpp"),
+            ("re2/re2.h", "router/rules/re2_rule.cpp", "router/rules/rule.cpp"),
+            ("openssl/ssl.h", "actors/net/tls_io.cpp", "actors/net/port_io.cpp"),
             ("spdlog/spdlog.h", "actors/base/log.cpp", "actors/base/log.hpp"),
-            ("isa-l/crc.h", "actors/base/bytes.cpp", "storage/log.cpp"),
-            ("toml++/toml.h", "apps/node/config_file.cpp", "cluster/config.cpp"),
-            ("CLI/CLI.hpp", "apps/troupe_main.cpp", "monitor/thing.cpp"),
-            ("histedit.h", "apps/shell/prompt.cpp", "apps/node/prompt.cpp"),
-            ("nlohmann/json.hpp", "apps/shell/print.cpp", "monitor/print.cpp"),
-            ("sys/socket.h", "storage/posix_file.cpp", "storage/file.cpp"),
-            ("unistd.h", "cluster/asio_transport.cpp", "cluster/peer_actor.cpp"),
-            ("thread", "storage/posix_log_writer.cpp", "storage/log_writer.cpp"),
+            ("mimalloc.h", "apps/node/run_node.cpp", "apps/node/node.cpp"),
+            ("isa-l/crc.h", "actors/base/bytes.cpp", "storage/log/log.cpp"),
+            ("tsl/robin_map.h", "storage/replica/row_table.hpp", "storage/replica/a.hpp"),
+            ("toml++/toml.h", "actors/toml/reader.cpp", "apps/node/config_file.cpp"),
+            ("cctz/time_zone.h", "router/jobs/time_zone.hpp", "router/jobs/schedule.cpp"),
+            ("CLI/CLI.hpp", "apps/entry/command_line.cpp", "apps/node/flags.cpp"),
+            ("histedit.h", "apps/shell/line_editor.cpp", "apps/node/prompt.cpp"),
+            ("nlohmann/json.hpp", "apps/shell/print.cpp", "monitor/http/print.cpp"),
+            ("sys/socket.h", "actors/os/posix_file.cpp", "actors/os/file.cpp"),
+            ("unistd.h", "router/http/port_io.cpp", "router/http/port_io.hpp"),
+            ("thread", "storage/log/posix_writer.cpp", "storage/log/writer.cpp"),
         ]
         for library, allowed, forbidden in cases:
+            line = f"#include <{library}>\n"
             with self.subTest(library=library, forbidden=forbidden):
-                self.assert_passes(layering.check, self.including(allowed, library, False))
-                self.assert_fails(layering.check, self.including(forbidden, library, False),
-                                  "may not touch")
-                self.assert_passes(
-                    layering.check, self.including("tests/x_test.cpp", library, False))
+                self.assert_passes(sources, {allowed: line, "tests/registry/x_test.cpp": line})
+                self.assert_fails(sources, {forbidden: line}, "may not touch")
 
     def test_cores_and_shells_have_no_clock_chance_or_thread_of_their_own(self):
         for word in ("std::chrono::steady_clock::now()", "clock_gettime(CLOCK_REALTIME, &t)",
                      "time(nullptr)", "std::random_device{}", "rand()", "std::mt19937{1}",
                      "std::thread{run}", "self->clock().now()",
                      "self->delayed_send(self, 1s, x)"):
-            body = {"cluster/core.cpp": f"auto x = {word};\n"}
             with self.subTest(word=word):
-                self.assert_fails(layering.check, {**EMPTY, **body}, "cluster/core.cpp:1")
+                self.assert_fails(sources, {"registry/core.cpp": f"auto x = {word};\n"},
+                                  "registry/core.cpp:1")
 
     def test_comments_and_literals_may_say_anything(self):
         text = '// Not steady_clock.\n/* std::thread */ auto x = "rand()";\n'
-        self.assert_passes(layering.check, {**EMPTY, "cluster/core.cpp": text})
+        self.assert_passes(sources, {"registry/core.cpp": text})
 
     def test_edges_may_use_clocks_and_threads(self):
         text = "auto x = std::chrono::steady_clock::now(); std::thread y;\n"
-        for path in ("cluster/asio_transport.cpp", "storage/posix_file.cpp", "apps/x.cpp"):
-            self.assert_passes(layering.check, {**EMPTY, path: text})
+        for path in ("cluster/tcp/asio_dial.cpp", "actors/os/posix_file.cpp", "apps/local/x.cpp"):
+            self.assert_passes(sources, {path: text})
+
+    def test_not_even_edges_have_a_resolver_or_an_acceptor_of_their_own(self):
+        for path in ("router/http/port_io.cpp", "apps/local/x.cpp"):
+            self.assert_fails(sources, {path: "tcp::resolver x;\n"}, "use name_query")
+            self.assert_fails(sources, {path: "tcp::acceptor x;\n"}, "use port_listener")
+        self.assert_passes(sources, {"actors/net/port_listener_io.hpp": "tcp::acceptor x;\n"})
 
 
 class ConventionsTest(RuleTest):
@@ -153,12 +239,27 @@ class ConventionsTest(RuleTest):
             ("misc/a.cpp", "", "is empty"),
             ("misc/a.hpp", "int x;\n", "no #pragma once"),
             ("misc/a.cpp", f"// {todo}: later\n", "without an issue's number"),
-            ("misc/a.cpp", "int x;\n" * 451, "has 451 lines"),
             ("misc/a.md", "See [b](b.md).\n", "links to b.md"),
+            ("misc/a.md", "# A\n[b](#b)\n", "links to #b: no such heading"),
             ("cluster/a.cpp", "int x;\n", "has no README.md"),
         ]:
             with self.subTest(text=text[:30]):
                 self.assert_fails(conventions.check, {path: text}, message)
+
+    def test_anchors_are_headings(self):
+        files = {"b.md": "# The `x.y` of [z](b.md)\n## Two\n## Two\n```sh\n# comment\n```\n"}
+        for anchor in ("the-xy-of-z", "two", "two-1"):
+            self.assert_passes(conventions.check, {**files, "x/a.md": f"[b](../b.md#{anchor})\n"})
+        for anchor in ("two-2", "comment"):
+            self.assert_fails(conventions.check, {**files, "x/a.md": f"[b](../b.md#{anchor})\n"},
+                              "no such heading")
+
+    def test_each_feature_has_a_readme(self):
+        for path, feature in [("router/sql/port/a.cpp", "router/sql"),
+                              ("monitor/alerts/a.cpp", "monitor/alerts")]:
+            files = {path: "int x;\n", path.split("/")[0] + "/README.md": "x\n"}
+            self.assert_fails(conventions.check, files, f"{feature}:1: has no README.md")
+            self.assert_passes(conventions.check, {**files, f"{feature}/README.md": "x\n"})
 
     def test_examples_that_name_their_file_are_in_it(self):
         page = "<!-- from misc/a.cpp -->\n```cpp\nint x;\n  ...\nint y;\n```\n"
@@ -170,8 +271,7 @@ class ConventionsTest(RuleTest):
     def test_allowed_forms(self):
         todo = "TO" + "DO(#7)"
         for path, text in [("Makefile", "all:\n\ttrue\n"), ("misc/a.cpp", f"// {todo}: x\n"),
-                           ("misc/a.cpp", "int x;\n" * 450),
-                           ("a.md", "[x](https://example.org/y) [z](#z)\n")]:
+                           ("a.md", "# Z\n[x](https://example.org/y#w) [z](#z)\n")]:
             self.assert_passes(conventions.check, {path: text})
 
     def test_a_source_includes_its_own_header_first(self):
@@ -215,6 +315,12 @@ class MessagesWithoutSenderTest(RuleTest):
         files = {**self.tree(sends_word), "tests/x_test.cpp": sends_stop}
         self.assert_fails(messages_without_sender.check, files, "'stop'")
 
+    def test_an_exception_for_what_is_sent_is_found(self):
+        with mock.patch.dict(messages_without_sender.EXCEPTIONS, word="none"):
+            self.assert_passes(messages_without_sender.check, self.tree("f(atom::stop_v);\n"))
+            self.assert_fails(messages_without_sender.check,
+                              self.tree("f(word{}, atom::stop_v);\n"), "remove the exception")
+
 
 class DeadFilesTest(RuleTest):
     alive = {"CMakeLists.txt": "add_subdirectory(x)\n",
@@ -232,6 +338,14 @@ class DeadFilesTest(RuleTest):
                               ("tests/tidy/b.py", "run by no test")]:
             with self.subTest(path=path):
                 self.assert_fails(dead_files.check, {**self.alive, path: "\n"}, message)
+
+    def test_a_precompiled_header_lives_by_the_build_and_keeps_nothing_alive(self):
+        files = {**self.alive, "cmake/precompiled.hpp": '#include "x/b.hpp"\n'}
+        self.assert_fails(dead_files.check, files, "precompiled.hpp:1: is included nowhere")
+        files["cmake/a.cmake"] = 'set(header "${PROJECT_SOURCE_DIR}/cmake/precompiled.hpp")\n'
+        self.assert_passes(dead_files.check, files)
+        self.assert_fails(dead_files.check, {**files, "x/b.hpp": HEADER},
+                          "x/b.hpp:1: is included nowhere")
 
 
 class HeadersAloneTest(RuleTest):

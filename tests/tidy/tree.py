@@ -14,15 +14,20 @@ from build_commands import build_commands
 from proof import without_comments
 
 # The order is the layering: a folder may include itself and those before it.
-LAYERS = ("actors/base", "actors", "actors/parts", "actors/sim", "cluster", "registry",
-          "storage", "router", "monitor", "apps/base", "apps/inject", "apps/jobs", "apps/node",
-          "apps/local", "apps/shell", "apps/lab", "apps/entry", "apps/kit",
-          "apps")
+FOLDERS_FILE = "cmake/folders.txt"
+LAYERS = tuple((ROOT / FOLDERS_FILE).read_text().split())
+
+# Paths by which apps include a header that is elsewhere.
+FORWARDING = ("apps/lab/workload.hpp",)
+
+# The build puts one of these before each source.
+PRECOMPILED = ("cmake/precompiled.hpp", "cmake/precompiled_base.hpp")
 
 # Apps include the headers of this folder as <troupe/x.hpp>.
 PUBLIC = "apps/kit/include/"
 
 INCLUDE = re.compile(r'^[ \t]*#[ \t]*include[ \t]*([<"])([^>"]+)[>"]', re.MULTILINE)
+IMPORT = re.compile(r'^[ \t]*import[ \t]+(?:public[ \t]+)?(")([^"]+)"', re.MULTILINE)
 
 
 @dataclass(frozen=True)
@@ -59,11 +64,13 @@ class Tree:
         return sorted(path for path in self.files if path.endswith(suffixes))
 
     def includes(self, path):
+        """What a source includes, or a .proto file imports."""
         text = self.text(path)
-        return [Include(line_of(text, found.start(1)), found[1] == '"', found[2])
+        return [Include(line_of(text, found.start(1)),
+                        found[1] == '"' and not found[2].startswith("google/"), found[2])
                 if not found[2].startswith("troupe/")
                 else Include(line_of(text, found.start(1)), True, PUBLIC + found[2])
-                for found in INCLUDE.finditer(text)]
+                for found in (IMPORT if path.endswith(".proto") else INCLUDE).finditer(text)]
 
     def closure(self, path):
         """`path` and all of our files that it includes, directly or not."""
@@ -107,8 +114,7 @@ def built_sources(tree, build):
 
 def layer_of(path):
     """The layer that `path` belongs to, or None when it is outside of the layers."""
-    owners = [layer for layer in LAYERS if path.startswith(layer + "/")]
-    return max(owners, key=len, default=None)
+    return next((layer for layer in LAYERS if path.startswith(layer + "/")), None)
 
 
 COMMENT_OR_LITERAL = re.compile(
