@@ -1,7 +1,7 @@
 # What troupe is built from, all of it packaged by Debian 12 (tools/setup.sh installs it).
 # Targets: CAF::core protobuf::libprotobuf RocksDB::rocksdb spdlog::spdlog Boost::headers
 # Boost::context mimalloc LibEdit::libedit CLI11::CLI11 tomlplusplus::tomlplusplus OpenSSL::SSL
-# fmt::fmt cctz::cctz ISAL::isal Lua::lua RE2::re2 tsl::robin_map
+# fmt::fmt absl::time ISAL::isal Lua::lua RE2::re2 tsl::robin_map
 # nlohmann_json::nlohmann_json doctest::doctest Threads::Threads
 
 # The compiler is faster when malloc asks the system for huge pages.
@@ -29,6 +29,7 @@ find_package(nlohmann_json 3.11 REQUIRED)
 find_package(doctest 2.4 REQUIRED)
 find_package(mimalloc 2.0 REQUIRED)
 find_package(tsl-robin-map 1.2 REQUIRED)
+find_package(absl REQUIRED) # Without a version, because it accepts only its exact one.
 
 # RocksDB is linked statically. It counts each comparison of keys in a thread-local variable,
 # and in a shared library that makes writes a third slower. Debian's CMake package for RocksDB
@@ -40,10 +41,6 @@ set_target_properties(RocksDB::rocksdb PROPERTIES
   IMPORTED_LOCATION "${TROUPE_ROCKSDB_LIBRARY}"
   INTERFACE_INCLUDE_DIRECTORIES "${TROUPE_ROCKSDB_HEADERS}"
   INTERFACE_LINK_LIBRARIES "snappy;z;bz2;lz4;zstd")
-
-find_library(TROUPE_CCTZ_LIBRARY cctz REQUIRED)
-add_library(cctz::cctz UNKNOWN IMPORTED GLOBAL)
-set_target_properties(cctz::cctz PROPERTIES IMPORTED_LOCATION "${TROUPE_CCTZ_LIBRARY}")
 
 # Makes an imported target NAME of the pkg-config module MODULE.
 function(troupe_pkg_config NAME MODULE)

@@ -18,6 +18,6 @@ add_library(troupe::kit STATIC IMPORTED)
 set_target_properties(troupe::kit PROPERTIES
   IMPORTED_LOCATION "${troupe_prefix}/lib/libtroupe.a"
   INTERFACE_INCLUDE_DIRECTORIES "${troupe_prefix}/include"
-  INTERFACE_LINK_LIBRARIES "mimalloc;CAF::core;doctest::doctest;protobuf::libprotobuf;RocksDB::rocksdb;spdlog::spdlog;fmt::fmt;cctz::cctz;Boost::context;LibEdit::libedit;tomlplusplus::tomlplusplus;OpenSSL::SSL;OpenSSL::Crypto;ISAL::isal;Lua::lua;RE2::re2;Threads::Threads")
+  INTERFACE_LINK_LIBRARIES "mimalloc;CAF::core;doctest::doctest;protobuf::libprotobuf;RocksDB::rocksdb;spdlog::spdlog;fmt::fmt;absl::time;Boost::context;LibEdit::libedit;tomlplusplus::tomlplusplus;OpenSSL::SSL;OpenSSL::Crypto;ISAL::isal;Lua::lua;RE2::re2;Threads::Threads")
 
 enable_testing() # For the TESTS of troupe_app().

@@ -10,7 +10,7 @@ packages=(
   libcaf-dev protobuf-compiler libprotobuf-dev libprotoc-dev librocksdb-dev libspdlog-dev
   libboost-dev libboost-context-dev libedit-dev libcli11-dev libtomlplusplus-dev nlohmann-json3-dev
   liblua5.4-dev libssl-dev libisal-dev libmimalloc-dev libre2-dev robin-map-dev
-  libfmt-dev libcctz-dev doctest-dev tzdata
+  libfmt-dev libabsl-dev doctest-dev tzdata
 )
 for_tests=(
   clang-format-14 clang-tidy-14 patch curl redis-tools python3-redis strace spin openssl python3-croniter

@@ -19,4 +19,4 @@ troupe_library(NAME router_jobs LEVEL 1
     job_commands.cpp
     jobs.proto
     jobs_part.cpp
-  DEPS troupe::router_entities cctz::cctz)
+  DEPS troupe::router_entities absl::time)

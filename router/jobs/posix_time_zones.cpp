@@ -1,7 +1,10 @@
 #include "router/jobs/posix_time_zones.hpp"
 
+#include "router/jobs/time_zone_rules.hpp"
+
 #include <algorithm>
 #include <filesystem>
+#include <fstream>
 #include <string_view>
 #include <system_error>
 
@@ -26,7 +29,7 @@ bool is_name(const std::string& x) {
 std::string plain_name(std::string x) {
   const auto both_slashes = [](char a, char b) { return a == '/' && b == '/'; };
   x.erase(std::unique(x.begin(), x.end(), both_slashes), x.end());
-  // These files are the same zones for clocks that count leap seconds. Ours do not, and cctz
+  // These files are the same zones for clocks that count leap seconds. Ours do not, and Abseil
   // refuses the files.
   constexpr auto with_leap_seconds = std::string_view{"right/"};
   if (x.starts_with(with_leap_seconds) && x != with_leap_seconds)
@@ -43,11 +46,41 @@ std::string zone_file_of(const std::string& name) {
   return !trouble && std::filesystem::is_regular_file(path, trouble) ? path.string() : "";
 }
 
+/// Whether a rule like "CET-1CEST,M3.5.0,M10.5.0/3" has all its parts. Abseil checks those
+/// that are there, but takes missing dates from memory that it has not initialised.
+bool is_whole_rule(std::string_view rule) {
+  if (rule.find(',') == rule.npos) {
+    // Without dates there is no summer time, so only an offset follows the name.
+    const auto name_end = rule.starts_with('<') ? rule.find('>') + 1 : 0;
+    const auto offset = rule.find_first_of("+-0123456789", name_end);
+    return rule.find_first_not_of("+-0123456789:", offset) == rule.npos;
+  }
+  const auto is_whole_date = [](std::string_view x) {
+    return !x.starts_with('M') || std::ranges::count(x, '.') == 2;
+  };
+  const auto dates = rule.substr(rule.find(',') + 1);
+  const auto comma = dates.find(',');
+  return comma != dates.npos && is_whole_date(dates.substr(0, comma))
+         && is_whole_date(dates.substr(comma + 1));
+}
+
+/// The last line, which is the rule for times after the listed changes. Empty if there is none.
+std::string final_rule_of(const std::string& path) {
+  auto file = std::ifstream{path, std::ios::binary};
+  auto head = std::string(5, '\0');
+  file.read(head.data(), std::ssize(head));
+  auto result = std::string{};
+  if (head.back() != '\0') // The first version of the format has no rule.
+    for (auto line = std::string{}; std::getline(file, line);)
+      result = line;
+  return result;
+}
+
 } // namespace
 
 expected<time_zone> read_time_zone(const std::string& path) {
-  auto rules = cctz::time_zone{};
-  if (!cctz::load_time_zone(path, &rules))
+  auto rules = time_zone::rules{};
+  if (!is_whole_rule(final_rule_of(path)) || !absl::LoadTimeZone(path, &rules.zone))
     return fail(ec::corrupt, fmt::format("{}: this is no time zone file", path));
   return time_zone{rules};
 }

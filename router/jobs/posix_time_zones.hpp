@@ -12,9 +12,8 @@ namespace troupe::jobs {
 
 using time_zone_ptr = std::shared_ptr<const time_zone>;
 
-/// Reads a file in the format of /usr/share/zoneinfo. Fails with ec::corrupt. If only
-/// the rule for times after the listed changes is malformed, cctz warns and ignores the rule.
-/// @pre `path` is absolute, and one of a bounded set: cctz remembers each path and its result,
+/// Reads a file in the format of /usr/share/zoneinfo. Fails with ec::corrupt.
+/// @pre `path` is absolute, and one of a bounded set: Abseil remembers each path and its result,
 /// also a failure, until the process ends.
 [[nodiscard]] expected<time_zone> read_time_zone(const std::string& path);
 

@@ -1,5 +1,7 @@
 #include "router/jobs/time_zone.hpp"
 
+#include "router/jobs/time_zone_rules.hpp"
+
 namespace troupe::jobs {
 
 namespace {
@@ -13,21 +15,32 @@ using std::chrono::year;
 constexpr auto first_moment = sys_seconds{sys_days{year{1} / 1 / 1}};
 constexpr auto last_moment = sys_seconds{sys_days{year{9999} / 1 / 1}};
 
+sys_seconds moment_of(absl::Time x) {
+  return sys_seconds{seconds{absl::ToUnixSeconds(x)}};
+}
+
 } // namespace
 
+time_zone::time_zone() : time_zone{rules{absl::UTCTimeZone()}} {}
+
+time_zone::time_zone(const rules& x) : rules_{std::make_shared<rules>(x)} {}
+
 time_zone::span time_zone::at(sys_seconds x) const {
-  auto result = span{first_moment, last_moment, seconds{rules_.lookup(x).offset}};
+  const auto& zone = rules_->zone;
+  const auto when = absl::FromUnixSeconds(x.time_since_epoch().count());
+  auto result = span{first_moment, last_moment, seconds{zone.At(when).offset}};
   // Both functions skip a change at the very time that they are given.
-  auto change = cctz::time_zone::civil_transition{};
-  if (rules_.prev_transition(x + seconds{1}, &change))
-    result.begin = rules_.lookup(change.to).trans;
-  if (rules_.next_transition(x, &change))
-    result.end = rules_.lookup(change.to).trans;
+  auto change = absl::TimeZone::CivilTransition{};
+  if (zone.PrevTransition(when + absl::Seconds(1), &change))
+    result.begin = moment_of(zone.At(change.to).trans);
+  if (zone.NextTransition(when, &change))
+    result.end = moment_of(zone.At(change.to).trans);
   return result;
 }
 
 sys_seconds time_zone::to_utc(std::chrono::local_seconds x) const {
-  return cctz::convert(cctz::civil_second{1970} + x.time_since_epoch().count(), rules_);
+  const auto local = absl::CivilSecond{1970} + x.time_since_epoch().count();
+  return moment_of(absl::FromCivil(local, rules_->zone));
 }
 
 } // namespace troupe::jobs

@@ -1,12 +1,11 @@
 /// Local time: how far it is ahead of UTC, and when that changes.
 ///
-/// The library cctz knows the zones. This is what schedules need of it, in the types of
+/// The library Abseil knows the zones. This is what schedules need of it, in the types of
 /// std::chrono. `posix_time_zones.hpp` finds a zone by its name.
 #pragma once
 
 #include <chrono>
-
-#include <cctz/time_zone.h>
+#include <memory>
 
 namespace troupe::jobs {
 
@@ -20,10 +19,12 @@ public:
     std::chrono::seconds offset;
   };
 
-  /// UTC.
-  time_zone() = default;
+  struct rules; // In `time_zone_rules.hpp`.
 
-  explicit time_zone(cctz::time_zone rules) : rules_{rules} {}
+  /// UTC.
+  time_zone();
+
+  explicit time_zone(const rules& x);
 
   [[nodiscard]] span at(std::chrono::sys_seconds x) const;
 
@@ -32,7 +33,7 @@ public:
   [[nodiscard]] std::chrono::sys_seconds to_utc(std::chrono::local_seconds x) const;
 
 private:
-  cctz::time_zone rules_;
+  std::shared_ptr<const rules> rules_;
 };
 
 } // namespace troupe::jobs

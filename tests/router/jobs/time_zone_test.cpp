@@ -27,7 +27,7 @@ time_zone zone(const std::string& name) {
   return **result;
 }
 
-/// Reads zones from files of the test. Each has a new path, because cctz reads a path once.
+/// Reads zones from files of the test. Each has a new path, because Abseil reads a path once.
 class zone_files {
 public:
   zone_files() { REQUIRE(::mkdtemp(folder_.data()) != nullptr); }
@@ -136,7 +136,7 @@ TEST_CASE("time_zones: a file that is no zone is refused") {
   CHECK(time_zones{}.find("leapseconds").error() == ec::corrupt);
 }
 
-TEST_CASE("time_zones: names that mean something only to cctz are refused") {
+TEST_CASE("time_zones: names that mean something only to Abseil are refused") {
   for (const auto* name : {"Fixed/UTC+01:00:00", "libc:localtime", "file:UTC", "right/"})
     CHECK(time_zones{}.find(name).error() == ec::not_found);
 }
@@ -191,4 +191,58 @@ TEST_CASE("time_zone: rules have all forms of dates and times") {
     {{spring, -3h, false, "AAA"}, {autumn, -4h - 30min, true, "BBB"}},
     "AAA3BBB4:30,J300/0,59/0", july);
   CHECK(by_counted_day.begin == sys_days{2024y / 2 / 29} + 4h + 30min);
+
+  // These two dates swap their order in leap years.
+  const auto swapped = in_2024(
+    {{spring, -3h, false, "AAA"}}, "AAA3BBB4:30,J60/0,59/0", std::chrono::March / 1);
+  CHECK(swapped.offset == -3h); // Since 2023, so 29 February changes nothing.
+  CHECK(swapped.end == sys_days{2024y / 3 / 1} + 3h);
+}
+
+TEST_CASE("time_zone: a file with a damaged rule is refused") {
+  auto files = zone_files{};
+  const auto read = [&](std::string_view rule) {
+    return files.read(
+      file_with_rule({{sys_days{2020y / 11 / 1}, 1h, false, "CET"}}, rule));
+  };
+  REQUIRE(read("CET-1CEST,M3.5.0,M10.5.0/3"));
+  for (const std::string wrong :
+       {"CET", "CET-1CEST", "CET-1CEST,M3.5.0", "CET-1CEST,M13.5.0,M1.1.0",
+        "CET-1CEST,M3.5.0,M10.5.0/3x", "CET-1CEST,J0,J5", "CET-1CEST,M3.5.x,M10.5.0/3",
+        "CET-1CEST,M3.5,M10.5.0", "CET-1CEST,M3.5.0,M10", "<+01>-1<+02>"}) {
+    const auto result = read(wrong);
+    REQUIRE_FALSE_MESSAGE(result, wrong);
+    CHECK_MESSAGE(result.error() == ec::corrupt, wrong);
+  }
+  // An empty line is no rule: the last listed offset stays.
+  const auto without = read("");
+  REQUIRE(without);
+  CHECK(without->at(sys_days{2024y / 7 / 1}).offset == 1h);
+}
+
+// `zic -b slim` lists only the changes that the rule does not give. These are the last ones.
+TEST_CASE("time_zone: in a slim file the rule decides, not the last listed offsets") {
+  auto files = zone_files{};
+  const auto lisbon = files.read(file_with_rule(
+    {{sys_days{1995y / 3 / 26} + 1h, 2h, true, "CEST"},
+     {sys_days{1995y / 9 / 24} + 1h, 1h, false, "CET"},
+     {sys_days{1996y / 3 / 31} + 1h, 1h, true, "WEST"}},
+    "WET0WEST,M3.5.0/1,M10.5.0"));
+  const auto nuuk = files.read(file_with_rule(
+    {{sys_days{2022y / 10 / 30} + 1h, -3h, false, "-03"},
+     {sys_days{2023y / 3 / 26} + 1h, -2h, false, "-02"},
+     {sys_days{2023y / 10 / 29} + 1h, -2h, false, "-02"}},
+    "<-02>2<-01>,M3.5.0/-1,M10.5.0/0"));
+  REQUIRE(lisbon);
+  REQUIRE(nuuk);
+  const auto winter = sys_days{2030y / 1 / 1};
+  const auto summer = sys_days{2030y / 7 / 1};
+  CHECK(lisbon->at(winter).offset == 0h);
+  CHECK(lisbon->at(summer).offset == 1h);
+  CHECK(nuuk->at(winter).offset == -2h);
+  CHECK(nuuk->at(summer).offset == -1h);
+  for (const auto& x : {*lisbon, *nuuk}) {
+    CHECK(x.at(summer).begin == sys_days{2030y / 3 / 31} + 1h);
+    CHECK(x.at(summer).end == sys_days{2030y / 10 / 27} + 1h);
+  }
 }
