@@ -59,7 +59,8 @@ public:
   /// Closes each connection when its present work is done.
   virtual void leave() = 0;
 
-  /// Closes all connections at once, because the deadline of a drain has passed.
+  /// Closes all connections at once, because the deadline of a drain has passed. A protocol
+  /// whose connections can still finish their work may leave them to `close`.
   virtual void close_connections() = 0;
 
   /// Closes all connections and cancels all timers. Once the loop has settled, no handler
@@ -113,9 +114,9 @@ public:
   /// Starts the protocols, and accepts connections. Call it once.
   void start();
 
-  /// Refuses new connections, lets the others finish their work, and closes the remaining
-  /// ones after `within`. Then calls `done` on one of its loops, unless the server is
-  /// destroyed first. Call it once, after `start`, on any thread.
+  /// Refuses new connections, lets the others finish their work, and calls
+  /// `close_connections` if some remain after `within`. Then calls `done` on one of its loops,
+  /// unless the server is destroyed first. Call it once, after `start`, on any thread.
   void drain(duration within, std::function<void()> done);
 
   /// The first address, with the real port if 0 was asked for.

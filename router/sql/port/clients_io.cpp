@@ -124,14 +124,10 @@ void sql_clients::leave() {
     x->leave();
 }
 
-void sql_clients::close_connections() {
-  for (const auto& [_, x] : std::unordered_map{all_})
-    x->close();
-}
-
 void sql_clients::close() {
   unanswered_.clear();
-  close_connections();
+  for (const auto& [_, x] : std::unordered_map{all_})
+    x->close();
   servers_.close();
 }
 

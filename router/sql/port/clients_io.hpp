@@ -42,7 +42,10 @@ public:
   [[nodiscard]] duration sweep_interval() const override;
   [[nodiscard]] bool has_connections() const override { return !all_.empty(); }
   void leave() override;
-  void close_connections() override;
+
+  /// Closes none: a transaction needs only its server, not this node's shards. So clients stay
+  /// until `close`, and a COMMIT can succeed while the node hands over.
+  void close_connections() override {}
 
   /// These two include the connections to the servers.
   void sweep() override;
