@@ -163,7 +163,8 @@ private:
   void sweep_later() {
     timer_.expires_after(sweep_interval);
     timer_.async_wait([this](boost::system::error_code cancelled) {
-      if (cancelled)
+      // Cancelling does not stop a timer that has expired already. No plan: shutting down.
+      if (cancelled || !service_.plan)
         return;
       for (const auto& [_, group] : service_.plan->groups())
         group->sweep();

@@ -269,10 +269,12 @@ void sql_control::sweep() {
   if (links_.empty())
     return;
   timer_.expires_after(sweep_interval);
-  timer_.async_wait([this](boost::system::error_code cancelled) {
-    if (!cancelled)
-      sweep();
-  });
+  // Cancelling does not stop a timer that has expired already, so it can outlive this object.
+  timer_.async_wait(
+    [this, alive = std::weak_ptr{alive_}](boost::system::error_code cancelled) {
+      if (!cancelled && !alive.expired())
+        sweep();
+    });
 }
 
 } // namespace troupe::router

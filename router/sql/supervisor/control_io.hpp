@@ -85,6 +85,7 @@ private:
   sql_control_environment environment_;
   socket_poller poller_;
   boost::asio::steady_timer timer_;
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>(); // Handlers watch it expire.
   std::map<sql_server_id, std::shared_ptr<link>> links_;
   std::uint64_t last_number_ = 0;
 };
