@@ -17,7 +17,6 @@ endif()
 # The order is the layering: each folder may use those before it (tests/tidy/layering.py).
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS cmake/folders.txt)
 file(STRINGS cmake/folders.txt TROUPE_FOLDERS)
-configure_file(cmake/folders.txt folders.txt COPYONLY)
 
 include(dependencies)
 include(troupe_library)

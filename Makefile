@@ -13,7 +13,7 @@ PREFIX ?= /usr/local
 rings := tidy unit actor simulation integration
 ctest := ctest --output-on-failure --no-tests=error -j $(test_jobs)
 # Sets the shell's variable `folder` to the path of the folder that FEATURE names.
-find_feature = folder=$$(python3 tools/feature.py build/folders.txt '$(FEATURE)')
+find_feature = folder=$$(python3 tools/feature.py cmake/folders.txt '$(FEATURE)')
 in_feature = -L "^folder:$$folder(/|\$$)"
 
 .PHONY: help setup setup-tests run test unit samples sim sim-coverage timers chaos mutants model \
@@ -51,10 +51,10 @@ ifneq ($(CHECKS),no)
 endif
 endif
 
-unit: build/build.ninja ## Build and run only the unit and actor tests of the folder FEATURE=NAME
+unit: build-dev/build.ninja ## Build and run only the unit and actor tests of the folder FEATURE=NAME
 	@$(find_feature); \
-	cmake --build build -j $(JOBS) --target "unit-tests-of-$${folder//\//-}"; \
-	$(ctest) --test-dir build --progress -L '^(unit|actor)$$' $(in_feature)
+	cmake --build build-dev -j $(JOBS) --target "unit-tests-of-$${folder//\//-}"; \
+	$(ctest) --test-dir build-dev --progress -L '^(unit|actor)$$' $(in_feature)
 
 samples: setup-tests everything ## A part of each long check; `make test CHECKS=no` leaves it out
 	JOBS=$(JOBS) python3 tests/tidy/headers_alone.py build changed
@@ -66,10 +66,10 @@ samples: setup-tests everything ## A part of each long check; `make test CHECKS=
 sim: build ## Simulate five nodes under all faults, seeds SEEDS
 	build/bin/troupe sim --seeds $(SEEDS) --nodes 5 --seconds 60 --faults all --jobs $(JOBS)
 
-sim-coverage: build/build.ninja ## List the functions that no simulated run reaches
-	cmake --build build -j $(JOBS) --target troupe
+sim-coverage: build-gcc/build.ninja ## List the functions that no simulated run reaches
+	cmake --build build-gcc -j $(JOBS) --target troupe
 	@mkdir -p build-coverage
-	python3 tests/coverage/run.py build --jobs $(JOBS) | tee build-coverage/unreached.txt
+	python3 tests/coverage/run.py build-gcc --jobs $(JOBS) | tee build-coverage/unreached.txt
 
 timers: build/build.ninja ## List the timers that never expire in simulations
 	cmake --build build -j $(JOBS) --target troupe
@@ -128,8 +128,7 @@ tidy: setup-tests build/build.ninja ## Compile every header alone, and run clang
 	JOBS=$(JOBS) python3 tests/tidy/headers_alone.py build all
 	@JOBS=$(JOBS) python3 tests/tidy/clang_tidy.py build all
 
-gcc: build ## Build everything with g++; each seed must give the same simulation as with clang
-	cmake --preset gcc
+gcc: build build-gcc/build.ninja ## Build everything with g++; each seed must give the same simulation as with clang
 	cmake --build build-gcc -j $(JOBS)
 	python3 tests/simulation/same_runs.py build/bin/troupe build-gcc/bin/troupe
 
@@ -146,5 +145,9 @@ tsan: setup-tests ## Run unit and actor tests with the thread sanitizer
 clean: ## Remove everything that was built
 	rm -rf build build-dev build-gcc build-asan build-tsan build-coverage
 
+# --fresh, because CMake forgets the rest of a preset when its compiler changes.
 build/build.ninja: CMakePresets.json | setup
-	cmake --preset release
+	cmake --preset release --fresh
+
+build-%/build.ninja: CMakePresets.json | setup-tests
+	cmake --preset $* --fresh

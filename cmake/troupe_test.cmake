@@ -21,6 +21,12 @@ set(TROUPE_WEIGHT_actor 2)
 set(TROUPE_WEIGHT_simulation 3)
 set(TROUPE_WEIGHT_integration 2)
 
+add_library(troupe_test_warnings INTERFACE)
+target_compile_options(troupe_test_warnings INTERFACE
+  $<TARGET_PROPERTY:troupe_warnings,INTERFACE_COMPILE_OPTIONS> -Wno-missing-braces
+  # In a batch, each local variable would shadow the constants of the other files.
+  $<$<BOOL:${TROUPE_BATCHES}>:-Wno-shadow>)
+
 foreach(folder IN LISTS TROUPE_FOLDERS)
   while(NOT folder STREQUAL "")
     string(REPLACE "/" "-" name "${folder}")
@@ -87,16 +93,16 @@ function(troupe_test_tool NAME)
     RUNTIME_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}/tests-bin")
 endfunction()
 
-# troupe_test(RING unit [NAME x] [FOLDERS ...] [ALONE] SOURCES a_test.cpp ... DEPS troupe::x ...)
+# troupe_test(RING unit [NAME x] [FOLDERS ...] [ALONE REGEX] SOURCES a_test.cpp ... DEPS troupe::x ...)
 #
 # Adds one test program, by default named after folder and ring: storage_log_unit. Each of its
 # TEST_CASEs is a ctest case. Tests run in the build directory, so that bin/troupe is the
-# program under test. ALONE is for cases that measure time: nothing runs beside them.
+# program under test. Nothing runs beside the cases that match ALONE: they measure time.
 #
 # The cases are not optimised, and what they test is compiled as it is shipped. Only
 # simulations compute so long in their own code that they need -O1.
 function(troupe_test)
-  cmake_parse_arguments(PARSE_ARGV 0 arg "ALONE" "NAME;RING" "FOLDERS;SOURCES;DEPS")
+  cmake_parse_arguments(PARSE_ARGV 0 arg "" "NAME;RING;ALONE" "FOLDERS;SOURCES;DEPS")
   if(arg_UNPARSED_ARGUMENTS OR NOT arg_SOURCES)
     message(FATAL_ERROR "troupe_test: SOURCES missing, or unknown: ${arg_UNPARSED_ARGUMENTS}")
   endif()
@@ -115,7 +121,7 @@ function(troupe_test)
   else()
     troupe_sources(${arg_NAME} 0 ${arg_SOURCES})
   endif()
-  target_link_libraries(${arg_NAME} PRIVATE troupe_test_main ${arg_DEPS} troupe_warnings)
+  target_link_libraries(${arg_NAME} PRIVATE troupe_test_main ${arg_DEPS} troupe_test_warnings)
   set_target_properties(${arg_NAME} PROPERTIES
     RUNTIME_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}/tests-bin")
 
@@ -126,7 +132,6 @@ function(troupe_test)
     PROPERTIES
       TIMEOUT ${TROUPE_TIMEOUT_${arg_RING}}
       PROCESSORS ${TROUPE_WEIGHT_${arg_RING}}
-      RUN_SERIAL ${arg_ALONE}
       FAIL_REGULAR_EXPRESSION "test cases: +0 [|]")
   # The discovery cannot pass a list on.
   troupe_test_labels(labels "${arg_RING}" "${arg_FOLDERS}" ${arg_NAME})
@@ -134,6 +139,11 @@ function(troupe_test)
   file(CONFIGURE OUTPUT "${script}" @ONLY CONTENT [[
 if(@arg_NAME@_cases)
   set_tests_properties(${@arg_NAME@_cases} PROPERTIES LABELS "@labels@")
+  foreach(case IN LISTS @arg_NAME@_cases)
+    if(NOT "@arg_ALONE@" STREQUAL "" AND case MATCHES "@arg_ALONE@")
+      set_tests_properties("${case}" PROPERTIES RUN_SERIAL ON)
+    endif()
+  endforeach()
 endif()
 ]])
   set_property(DIRECTORY APPEND PROPERTY TEST_INCLUDE_FILES "${script}")
@@ -151,7 +161,9 @@ function(troupe_fuzzer MAIN)
   target_link_libraries(${NAME} PRIVATE
     troupe::actors_base Boost::headers OpenSSL::SSL troupe_warnings)
   target_compile_options(${NAME} PRIVATE -fsanitize=address,undefined -fno-sanitize-recover=all)
-  target_link_options(${NAME} PRIVATE -fsanitize=address,undefined)
+  # A source of actors/base is in its library, too. The copy with sanitizers comes first.
+  target_link_options(${NAME} PRIVATE
+    -fsanitize=address,undefined LINKER:--allow-multiple-definition)
   set_target_properties(${NAME} PROPERTIES
     RUNTIME_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}/tests-bin")
   add_test(NAME "${NAME}: random input is read in one way" COMMAND ${NAME} 3)

@@ -35,10 +35,11 @@ troupe_library(NAME kit
     service_object.cpp
     subscribe.cpp
     table_rows.cpp
-  # Only the tests of apps link doctest.
   ALONE test_cluster.cpp
   DEPS troupe::entry troupe_options doctest::doctest)
 target_include_directories(troupe_kit PUBLIC include)
+# Only the tests of apps link doctest, but a linker may take this object for its templates.
+set_source_files_properties(test_cluster.cpp PROPERTIES COMPILE_DEFINITIONS DOCTEST_CONFIG_DISABLE)
 
 # One archive with all that an app needs of troupe. The optimised batches come first, as one
 # object: a linker loads the members of an archive in the order in which it needs them.

@@ -35,11 +35,12 @@ void entity_calls::send() {
     sent_.emplace(number, 0);
     what.attachments.emplace(mark_, "");
     const auto sent = host_.call(
-      std::move(what), resuming<outcome<std::string>>(
-                         [this, number, done = std::move(done)](outcome<std::string> x) {
-                           sent_.erase(number);
-                           done(std::move(x));
-                         }));
+      std::move(what),
+      resuming<outcome<std::string>>(
+        [this, number, resume = std::move(done)](outcome<std::string> x) {
+          sent_.erase(number);
+          resume(std::move(x));
+        }));
     if (const auto waiting = sent_.find(number); waiting != sent_.end())
       waiting->second = sent;
   }

@@ -39,11 +39,11 @@ public:
 
   expected<findings> read(mall_client& client) {
     for (const auto& [item, count] : book_.stocked)
-      ask([&, item = item](auto done) {
-        client.stock(item, std::nullopt, [this, item, done](const auto& x) {
+      ask([&, name = item](auto done) {
+        client.stock(name, std::nullopt, [this, name, done](const auto& x) {
           auto guard = std::lock_guard{mutex_};
           if (x && *x)
-            found_.stocks[item] = **x;
+            found_.stocks[name] = **x;
           done(x ? error{} : x.error());
         });
       });

@@ -99,7 +99,7 @@ void sale_simulation::check() {
   for (std::size_t i = 0; i < book_.attempts.size(); ++i)
     to_read_.emplace_back([this, i] { read_order(i); });
   for (const auto& [item, count] : book_.stocked)
-    to_read_.emplace_back([this, item = item] { read_stock(item); });
+    to_read_.emplace_back([this, name = item] { read_stock(name); });
   read_next();
 }
 

@@ -15,7 +15,7 @@ troupe_library(NAME monitor_http LEVEL 1
     port_path_io.cpp
     watch_book.cpp
   COLD monitor_part.cpp
-  DEPS troupe::router_calls troupe::router_sessions troupe::router_front_routes
+  DEPS troupe::router_calls troupe::router_sessions
     troupe::monitor_stats)
 
 # The console's pages are compiled into the program. A build needs no npm, because they are

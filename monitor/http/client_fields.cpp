@@ -1,7 +1,6 @@
 #include "monitor/http/client_fields.hpp"
 
-#include "router/front/routes/forwarding.hpp"
-#include "router/front/routes/request_key.hpp"
+#include "router/http/cookies.hpp"
 
 namespace troupe::monitor {
 

@@ -4,7 +4,7 @@
 #include "monitor/http/api_answer.hpp"
 #include "monitor/http/client_fields.hpp"
 #include "monitor/http/port_config.hpp"
-#include "router/front/routes/forwarding.hpp"
+#include "router/http/cookies.hpp"
 #include "router/http/handler_io.hpp"
 
 #include <chrono>

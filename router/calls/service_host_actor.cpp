@@ -231,13 +231,13 @@ void service_host_state::run(const invocation& x, const method_definition& metho
   const auto [number, call] = running_.add();
   call = {x.id, asking, {}, now(), x.trace, &method, x.keyed, std::move(counted)};
   auto respond = responder{[this, self = caf::actor_cast<service_host_actor>(self_),
-                            number = number](expected<std::string> answer) {
+                            entry = number](expected<std::string> answer) {
     if (host_of_thread == this)
-      answered(number, std::move(answer));
+      answered(entry, std::move(answer));
     else if (answer)
-      caf::anon_send(self, call_finished{number, std::move(*answer), {}});
+      caf::anon_send(self, call_finished{entry, std::move(*answer), {}});
     else
-      caf::anon_send(self, call_finished{number, {}, std::move(answer.error())});
+      caf::anon_send(self, call_finished{entry, {}, std::move(answer.error())});
   }};
   // A handler of an app that throws fails its call, not the host of all others.
   try {

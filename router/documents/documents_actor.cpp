@@ -41,11 +41,11 @@ std::uint64_t documents_state::on(const registry::push& x) {
     if (!change.entry.owner.is_catalog() || change.removed)
       continue;
     const auto version = change.entry.written.number;
-    followed_.at(document).apply(
-      {document, std::string{as_text(change.entry.value)}, version,
-       [self, document, version](const error& why) {
-         caf::anon_send(self, document_applied{document, version, why});
-       }});
+    followed_.at(document).apply(parts::document_text{
+      document, std::string{as_text(change.entry.value)}, version,
+      [self, document, version](const error& why) {
+        caf::anon_send(self, document_applied{document, version, why});
+      }});
   }
   return x.number;
 }

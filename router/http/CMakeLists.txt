@@ -7,6 +7,7 @@ troupe_library(NAME router_http
     client_tls_config.cpp
     connection_io.cpp
     handler_io.cpp
+    cookies.cpp
     head.cpp
     networks_io.cpp
     port_io.cpp

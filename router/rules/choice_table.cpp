@@ -15,8 +15,8 @@ constexpr auto lists_max = std::size_t{1'000};
 
 choice_table::choice_table(route_facts facts) : facts_{std::move(facts)} {
   TROUPE_ASSERT(facts_.retries && find_balancer(facts_.settings.all.balancer));
-  for (const auto& [method, settings] : facts_.settings.methods)
-    TROUPE_ASSERT(find_balancer(settings.balancer));
+  for (const auto& [method, of_method] : facts_.settings.methods)
+    TROUPE_ASSERT(find_balancer(of_method.balancer));
   facts_.rules = rules_for(facts_.service, std::move(facts_.rules));
   access_ = take_access_rules(facts_.rules);
 }

@@ -32,7 +32,7 @@ constexpr auto key_forms = std::array{
 /// Characters that are in no word.
 const auto word_ends = std::string{"=!&,\"$ \t\r\n"};
 
-std::string quoted(std::string_view text) {
+std::string in_quotes(std::string_view text) {
   auto result = std::string{'"'};
   for (const auto x : text)
     result += (x == '"' || x == '\\' ? "\\" : "") + std::string(1, x);
@@ -239,7 +239,7 @@ std::string to_string(const condition_term& x) {
       || value.text.find_first_of(word_ends + "*\\") == std::string::npos)
       result += value.text;
     else
-      result += quoted(value.text);
+      result += in_quotes(value.text);
   }
   return result;
 }

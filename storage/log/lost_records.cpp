@@ -156,9 +156,9 @@ read_lost_records(disk& files, const std::string& directory) {
 }
 
 expected<std::vector<lost_range>>
-list_lost_records(disk& files, const std::string& shards_directory) {
+list_lost_records(disk& files, const std::string& shards_folder) {
   constexpr auto prefix = std::string_view{"shard-"};
-  const auto names = files.list(shards_directory);
+  const auto names = files.list(shards_folder);
   if (!names)
     return names.error();
   auto result = std::vector<lost_range>{};
@@ -170,7 +170,7 @@ list_lost_records(disk& files, const std::string& shards_directory) {
       continue;
     if (
       auto trouble
-      = add_ranges(files, lost_path(shards_directory + "/" + name), of, result))
+      = add_ranges(files, lost_path(shards_folder + "/" + name), of, result))
       return trouble;
   }
   std::ranges::stable_sort(result, {}, &lost_range::cut_ms);
@@ -179,17 +179,17 @@ list_lost_records(disk& files, const std::string& shards_directory) {
 
 namespace {
 
-std::string lost_path_of(const std::string& shards_directory, const log_key& of) {
+std::string lost_path_of(const std::string& shards_folder, const log_key& of) {
   return lost_path(
-    shards_directory + "/shard-" + to_string(of.shard) + "-" + to_string(of.replica));
+    shards_folder + "/shard-" + to_string(of.shard) + "-" + to_string(of.replica));
 }
 
 } // namespace
 
 expected<std::vector<record_ptr>> read_lost_range(
-  disk& files, const std::string& shards_directory, const lost_range& range, lsn first,
+  disk& files, const std::string& shards_folder, const lost_range& range, lsn first,
   std::size_t count_max) {
-  const auto directory = lost_path_of(shards_directory, range.of);
+  const auto directory = lost_path_of(shards_folder, range.of);
   auto result = std::vector<record_ptr>{};
   auto at = range.first.at;
   for (auto seq = std::max(first, range.first.seq);
@@ -208,9 +208,9 @@ expected<std::vector<record_ptr>> read_lost_range(
 }
 
 error remove_lost_record(
-  disk& files, const std::string& shards_directory, const log_key& of,
+  disk& files, const std::string& shards_folder, const log_key& of,
   const position& which) {
-  const auto directory = lost_path_of(shards_directory, of);
+  const auto directory = lost_path_of(shards_folder, of);
   // The note of a range goes with its last record.
   for (const auto ending : {note_ending, record_ending})
     if (auto trouble = files.remove(directory + "/" + lost_name(which, ending)))

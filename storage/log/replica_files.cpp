@@ -32,19 +32,19 @@ expected<byte_buffer> read_block(
 }
 
 /// Outside the directory, so that it is not lost together with what it speaks of.
-std::string list_path(const std::string& shards_directory) {
-  return join(parent_of(shards_directory), "REPLICAS");
+std::string list_path(const std::string& shards_folder) {
+  return join(parent_of(shards_folder), "REPLICAS");
 }
 
 error write_replicas(
-  disk& files, const std::string& shards_directory, std::vector<replica_entry> all,
+  disk& files, const std::string& shards_folder, std::vector<replica_entry> all,
   const replica_entry& changed) {
   auto same = [&](const replica_entry& x) {
     return x.shard == changed.shard && x.replica == changed.replica;
   };
   std::erase_if(all, same);
   all.push_back(changed);
-  return replace_file(files, list_path(shards_directory), seal(encode(all)));
+  return replace_file(files, list_path(shards_folder), seal(encode(all)));
 }
 
 error create_file(disk& files, const std::string& path, byte_view bytes) {
@@ -84,8 +84,8 @@ std::vector<record_ptr> founding_records(const founding& with) {
 
 /// Only a complete directory ever has the final name.
 error create_directory(
-  disk& files, const std::string& shards_directory, const identity& who) {
-  const auto directory = replica_directory(shards_directory, who);
+  disk& files, const std::string& shards_folder, const identity& who) {
+  const auto directory = replica_directory(shards_folder, who);
   const auto unfinished = directory + ".tmp";
   for (const auto& leftover : {unfinished, directory})
     if (auto trouble = files.remove(leftover))
@@ -99,7 +99,7 @@ error create_directory(
     return trouble;
   if (auto trouble = files.rename(unfinished, directory))
     return trouble;
-  return files.sync_directory(shards_directory);
+  return files.sync_directory(shards_folder);
 }
 
 /// In a directory that was created, what is missing is as bad as what is damaged. Trouble
@@ -121,14 +121,14 @@ replica_entry entry_of(const std::vector<replica_entry>& all, const identity& wh
 
 } // namespace
 
-std::string replica_directory(const std::string& shards_directory, const identity& who) {
+std::string replica_directory(const std::string& shards_folder, const identity& who) {
   return join(
-    shards_directory, "shard-" + to_string(who.shard) + "-" + to_string(who.replica));
+    shards_folder, "shard-" + to_string(who.shard) + "-" + to_string(who.replica));
 }
 
 expected<std::vector<replica_entry>>
-list_replicas(disk& files, const std::string& shards_directory) {
-  auto bytes = read_block(files, list_path(shards_directory));
+list_replicas(disk& files, const std::string& shards_folder) {
+  auto bytes = read_block(files, list_path(shards_folder));
   if (!bytes) {
     if (code_of(bytes.error()) == ec::not_found)
       return std::vector<replica_entry>{};
@@ -138,11 +138,11 @@ list_replicas(disk& files, const std::string& shards_directory) {
 }
 
 error create_replica(
-  disk& files, const node_log_ptr& log, const std::string& shards_directory,
+  disk& files, const node_log_ptr& log, const std::string& shards_folder,
   const node_id& node, const identity& who, const std::optional<founding>& with) {
   if (auto trouble = with ? check_founding(node, who, *with) : error{})
     return trouble;
-  auto all = list_replicas(files, shards_directory);
+  auto all = list_replicas(files, shards_folder);
   if (!all)
     return std::move(all.error());
   auto is_listed = std::ranges::any_of(*all, [&](const replica_entry& x) {
@@ -151,13 +151,13 @@ error create_replica(
   auto entry = entry_of(*all, who);
   if (!is_listed) {
     // REPLICAS is lost, or an old copy: this replica may have voted.
-    auto names = files.list(shards_directory);
+    auto names = files.list(shards_folder);
     if (!names)
       return std::move(names.error());
     auto name = replica_directory({}, who);
     if (std::ranges::find(*names, name) != names->end())
       return fail(
-        ec::corrupt, join(shards_directory, name)
+        ec::corrupt, join(shards_folder, name)
                        + " is there, but REPLICAS does not name it; it is not made anew");
   }
   if (entry.stage == replica_stage::removed)
@@ -166,12 +166,12 @@ error create_replica(
                          + to_string(who.shard)
                          + " was removed from this node, and is not created again");
   if (entry.stage == replica_stage::created) {
-    auto there = replica_files::open(files, log, shards_directory, who);
+    auto there = replica_files::open(files, log, shards_folder, who);
     return there ? error{} : std::move(there.error());
   }
-  if (auto trouble = write_replicas(files, shards_directory, *all, entry))
+  if (auto trouble = write_replicas(files, shards_folder, *all, entry))
     return trouble;
-  if (auto trouble = create_directory(files, shards_directory, who))
+  if (auto trouble = create_directory(files, shards_folder, who))
     return trouble;
   const auto key = log_key{who.shard, who.replica};
   log->create(key, {epoch{1}, std::nullopt});
@@ -185,19 +185,19 @@ error create_replica(
   if (auto trouble = log->sync())
     return trouble;
   entry.stage = replica_stage::created;
-  return write_replicas(files, shards_directory, *all, entry);
+  return write_replicas(files, shards_folder, *all, entry);
 }
 
 error remove_replica(
-  disk& files, const node_log_ptr& log, const std::string& shards_directory,
+  disk& files, const node_log_ptr& log, const std::string& shards_folder,
   const identity& who) {
-  const auto all = list_replicas(files, shards_directory);
+  const auto all = list_replicas(files, shards_folder);
   if (!all)
     return all.error();
   auto entry = entry_of(*all, who);
   // First of all, so that nothing that is left of it is ever used.
   if (std::exchange(entry.stage, replica_stage::removed) != replica_stage::removed)
-    if (auto trouble = write_replicas(files, shards_directory, *all, entry))
+    if (auto trouble = write_replicas(files, shards_folder, *all, entry))
       return trouble;
   const auto key = log_key{who.shard, who.replica};
   if (!log->find(key))
@@ -240,20 +240,20 @@ error check_identity(disk& files, const std::string& directory, const identity& 
 }
 
 expected<std::unique_ptr<replica_files>> replica_files::open(
-  disk& files, const node_log_ptr& log, const std::string& shards_directory,
+  disk& files, const node_log_ptr& log, const std::string& shards_folder,
   const identity& who) {
-  auto all = list_replicas(files, shards_directory);
+  auto all = list_replicas(files, shards_folder);
   if (!all)
     return std::move(all.error());
   // A killed process may have left them in the page cache only.
-  for (const auto& names : {parent_of(shards_directory), shards_directory})
+  for (const auto& names : {parent_of(shards_folder), shards_folder})
     if (auto trouble = files.sync_directory(names))
       return trouble;
   if (entry_of(*all, who).stage != replica_stage::created)
     return fail(
       ec::not_found, "replica " + to_string(who.replica) + " of shard "
                        + to_string(who.shard) + " was not created here");
-  auto directory = replica_directory(shards_directory, who);
+  auto directory = replica_directory(shards_folder, who);
   if (auto damage = check_mark(files, directory))
     return damage;
   if (auto trouble = check_identity(files, directory, who))

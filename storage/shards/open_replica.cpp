@@ -75,14 +75,14 @@ opened_replica damaged_replica(const error& why) {
 }
 
 expected<opened_replica> open_replica(
-  disk& files, const node_log_ptr& log, const std::string& shards_directory,
+  disk& files, const node_log_ptr& log, const std::string& shards_folder,
   const identity& who, const store_opener& open_store) {
   auto result = opened_replica{};
-  auto opened = replica_files::open(files, log, shards_directory, who);
+  auto opened = replica_files::open(files, log, shards_folder, who);
   if (!opened)
     return result_of({}, opened.error());
   result.files = std::move(*opened);
-  const auto directory = replica_directory(shards_directory, who);
+  const auto directory = replica_directory(shards_folder, who);
   auto why = open_rows(result, directory, open_store);
   if (!why)
     why = remove_leftovers(files, directory, result);
@@ -92,12 +92,12 @@ expected<opened_replica> open_replica(
 }
 
 expected<opened_replica> create_without_rows(
-  disk& files, const node_log_ptr& log, const std::string& shards_directory,
+  disk& files, const node_log_ptr& log, const std::string& shards_folder,
   const node_id& node, const identity& who, const std::optional<founding>& with) {
-  if (auto why = create_replica(files, log, shards_directory, node, who, with))
+  if (auto why = create_replica(files, log, shards_folder, node, who, with))
     return result_of({}, why);
   auto result = opened_replica{};
-  auto opened = replica_files::open(files, log, shards_directory, who);
+  auto opened = replica_files::open(files, log, shards_folder, who);
   if (!opened)
     return result_of({}, opened.error());
   result.files = std::move(*opened);

@@ -55,7 +55,7 @@ LIBRARIES = [
     Rule("isa-l", r"isa-l", (), ("actors/base/bytes.cpp",)),
     Rule("robin-map", r"tsl/", (), ("storage/replica/row_table.hpp",)),
     Rule("toml++", r"toml\+\+/", (), ("actors/toml/reader.cpp",)),
-    Rule("cctz", r"cctz/", (), ("router/jobs/time_zone.?pp",)),
+    Rule("Abseil", r"absl/", (), ("router/jobs/time_zone_rules.hpp",)),
     Rule("CLI11", r"CLI/", (), ("apps/entry/command_line.cpp",)),
     Rule("libedit", r"histedit\.h|editline/", (), ("apps/shell/line_editor.cpp",)),
     Rule("a JSON library", r"nlohmann/", ("apps/*",),
@@ -98,8 +98,7 @@ OPTIONAL = [
           "monitor/alerts/alerts_part.cpp")),  # Asks for the status of the databases.
     Rule("the load balancer", r"router/front/", ("router/front/*", "apps/lab/*"),
          ("apps/node/parts.cpp",
-          "monitor/alerts/alerts_part.cpp",  # Counts the servers that are down.
-          "monitor/http/client_fields.cpp", "monitor/http/login_io.cpp")),  # Read HTTP's fields.
+          "monitor/alerts/alerts_part.cpp")),  # Counts the servers that are down.
 ]
 
 # Headers that no chain of includes may bring to others, whom each change would compile again.

@@ -13,7 +13,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr auto kinds
+constexpr auto order_kinds
   = std::array{fault_kind::partition, fault_kind::halves,      fault_kind::isolate,
                fault_kind::one_way,   fault_kind::single_link, fault_kind::ring,
                fault_kind::loss,      fault_kind::delay,       fault_kind::reset,
@@ -149,12 +149,12 @@ private:
 
 } // namespace
 
-std::span<const fault_kind> ordered_faults() { return kinds; }
+std::span<const fault_kind> ordered_faults() { return order_kinds; }
 
 fault_orders make_orders(
   fault_kind kind, std::size_t target, const std::vector<std::string>& names,
   random_source& random) {
-  TROUPE_ASSERT(std::ranges::find(kinds, kind) != kinds.end());
+  TROUPE_ASSERT(std::ranges::find(order_kinds, kind) != order_kinds.end());
   return order_maker{kind, target, names, random}.make();
 }
 

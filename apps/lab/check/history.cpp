@@ -10,7 +10,7 @@ namespace troupe::lab {
 
 namespace {
 
-constexpr auto calls
+constexpr auto call_names
   = std::array<std::string_view, 5>{"read", "write", "swap", "append", "add"};
 constexpr auto outcomes = std::array<std::string_view, 3>{"done", "refused", "unknown"};
 
@@ -66,7 +66,7 @@ std::vector<std::string_view> elements_of(std::string_view value) {
 }
 
 std::string_view to_string(operation_call x) {
-  return calls[static_cast<std::size_t>(x)];
+  return call_names[static_cast<std::size_t>(x)];
 }
 
 std::string_view to_string(operation_outcome x) {
@@ -74,7 +74,7 @@ std::string_view to_string(operation_outcome x) {
 }
 
 std::optional<operation_call> parse_call(std::string_view text) {
-  return find_name<operation_call>(calls, text);
+  return find_name<operation_call>(call_names, text);
 }
 
 std::optional<operation_outcome> parse_outcome(std::string_view text) {

@@ -50,9 +50,9 @@ void agreement_check::compare(std::size_t service_count) {
       ask<std::vector<registry::view_entry>>(
         in_.engine->system(), of.find<registry::registry_actor>(), length_max,
         registry::lookup{kind, {}},
-        [this, &of, compare = compare](const std::vector<registry::view_entry>& seen) {
+        [this, &of, method = compare](const std::vector<registry::view_entry>& seen) {
           --answers_missing_;
-          (this->*compare)(of, seen);
+          (this->*method)(of, seen);
         },
         failed);
   }

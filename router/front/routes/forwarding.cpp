@@ -1,6 +1,7 @@
 #include "router/front/routes/forwarding.hpp"
 
 #include "actors/base/letter_case.hpp"
+#include "router/http/cookies.hpp"
 #include "router/http/response.hpp"
 
 #include <algorithm>

@@ -12,10 +12,6 @@
 
 namespace troupe::router {
 
-/// The cookie with which people use the pages of a node. Browsers send it to all ports of
-/// the host, but servers never get it.
-inline constexpr auto login_cookie = std::string_view{"troupe-key"};
-
 /// Sets a field, whatever it was before. An empty value removes it.
 struct field_rule {
   std::string name; ///< In lower case.

@@ -1,6 +1,7 @@
 #include "router/front/routes/request_key.hpp"
 
 #include "actors/base/letter_case.hpp"
+#include "router/http/cookies.hpp"
 
 #include <algorithm>
 #include <array>
@@ -25,28 +26,7 @@ bool has_name(part x) {
   return x == part::header || x == part::cookie || x == part::argument;
 }
 
-/// Returns the value of `name` in "a=1; b=2", or in "a=1&b=2".
-std::string_view value_in(std::string_view list, std::string_view name, char separator) {
-  while (!list.empty()) {
-    const auto end = std::min(list.find(separator), list.size());
-    auto item = list.substr(0, end);
-    list.remove_prefix(std::min(end + 1, list.size()));
-    item.remove_prefix(std::min(item.find_first_not_of(' '), item.size()));
-    if (item.size() > name.size() && item.starts_with(name) && item[name.size()] == '=')
-      return item.substr(name.size() + 1);
-  }
-  return {};
-}
-
 } // namespace
-
-std::string_view cookie_of(const request_head& x, std::string_view name) {
-  for (const auto& field : x.fields)
-    if (field.name.size() == 6 && equals_ignoring_case(field.name, "cookie"))
-      if (const auto found = value_in(field.value, name, ';'); !found.empty())
-        return found;
-  return {};
-}
 
 std::string_view
 value_of(const request_key& key, const request_head& x, std::string_view client) {

@@ -23,9 +23,6 @@ struct request_key {
 [[nodiscard]] std::string_view
 value_of(const request_key& key, const request_head& x, std::string_view client);
 
-/// Returns the value of a cookie, or nothing.
-[[nodiscard]] std::string_view cookie_of(const request_head& x, std::string_view name);
-
 /// For settings (base/config_value.hpp): "address", "url", "host", "header X-User",
 /// "cookie JSESSIONID" or "argument id".
 [[nodiscard]] error read_value(std::string_view text, request_key& result);

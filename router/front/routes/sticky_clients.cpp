@@ -1,6 +1,7 @@
 #include "router/front/routes/sticky_clients.hpp"
 
 #include "router/balance/target_set.hpp"
+#include "router/http/cookies.hpp"
 #include "router/http/response.hpp"
 
 #include <algorithm>

@@ -15,7 +15,7 @@ troupe_test(RING actor
     wake_timer_test.cpp
   DEPS troupe::actors_sim)
 
-troupe_test(RING integration
+troupe_test(RING integration ALONE "turn_watchdog"
   SOURCES
     asio_loop_test.cpp
     boottime_clock_test.cpp

@@ -17,6 +17,14 @@ troupe_test(RING simulation
 troupe_generate(apps_kit_unit shop.proto)
 troupe_generate(apps_kit_simulation shop.proto)
 
-troupe_test_tool(miscompiled_method SOURCES miscompiled_method.cpp DEPS troupe::kit)
-add_test(NAME "kit: a miscompiled method is recognised" COMMAND miscompiled_method)
-troupe_label_test("kit: a miscompiled method is recognised" RING unit NEEDS miscompiled_method)
+# With the compiler of apps, whichever one builds troupe.
+set(program "${PROJECT_BINARY_DIR}/tests-bin/miscompiled_method")
+add_custom_command(OUTPUT "${program}"
+  COMMAND g++ -std=c++20 -O2 -I "${PROJECT_SOURCE_DIR}/apps/kit/include" -MD -MF "${program}.d"
+    -o "${program}" "${CMAKE_CURRENT_SOURCE_DIR}/miscompiled_method.cpp"
+  DEPENDS miscompiled_method.cpp
+  DEPFILE "${program}.d"
+  VERBATIM)
+add_custom_target(miscompiled ALL DEPENDS "${program}")
+add_test(NAME "kit: a miscompiled method is recognised" COMMAND "${program}")
+troupe_label_test("kit: a miscompiled method is recognised" RING unit NEEDS miscompiled)

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include <doctest/doctest.h>
-#include <kit/shop.troupe.h>
+#include <shop.troupe.h>
 
 namespace troupe::router {
 namespace {

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include <doctest/doctest.h>
-#include <kit/shop.troupe.h>
+#include <shop.troupe.h>
 
 namespace troupe::apps {
 namespace {

@@ -19,7 +19,7 @@
 #include <utility>
 
 #include <doctest/doctest.h>
-#include <kit/shop.troupe.h>
+#include <shop.troupe.h>
 
 using namespace std::chrono_literals;
 using troupe::jobs::job_order;

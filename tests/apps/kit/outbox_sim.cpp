@@ -2,7 +2,7 @@
 #include <chrono>
 #include <cstdint>
 
-#include <kit/shop.troupe.h>
+#include <shop.troupe.h>
 #include <troupe/test.hpp>
 
 using namespace std::chrono_literals;

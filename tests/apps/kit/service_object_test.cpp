@@ -8,7 +8,7 @@
 #include <vector>
 
 #include <doctest/doctest.h>
-#include <kit/shop.troupe.h>
+#include <shop.troupe.h>
 
 namespace troupe::apps {
 namespace {

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include <doctest/doctest.h>
-#include <kit/shop.troupe.h>
+#include <shop.troupe.h>
 #include <troupe/table.hpp>
 
 namespace troupe::apps {

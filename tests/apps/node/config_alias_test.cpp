@@ -15,7 +15,7 @@
 namespace troupe::apps {
 namespace {
 
-constexpr auto released_example
+const auto released_example
   = troupe::test::source_path("tests/data/0c2b9207/troupe.toml.example");
 
 /// The value of resp.clients_max that these sources give, or why they are refused.

@@ -6,6 +6,7 @@
 #include "monitor/journal/journal.pb.h"
 #include "router/calls/external_calls_actor.hpp"
 #include "router/documents/admin.pb.h"
+#include "storage/replica/replica.hpp"
 #include "storage/shards/storage_config.hpp"
 #include "storage/store/memory_store.hpp"
 #include "tests/support/deterministic_system.hpp"

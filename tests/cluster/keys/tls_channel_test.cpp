@@ -14,8 +14,8 @@ std::shared_ptr<tls_keys> keys_of(const std::string& text) {
   return std::make_shared<tls_keys>(std::move(*ring), [] { return std::int64_t{1'000}; });
 }
 
-const auto line = cluster_key_line(std::string(32, 'a'));
-const auto other_line = cluster_key_line(std::string(32, 'b'));
+const auto own_key_line = cluster_key_line(std::string(32, 'a'));
+const auto other_key_line = cluster_key_line(std::string(32, 'b'));
 
 /// Both ends of a connection.
 struct channel_pair {
@@ -50,7 +50,8 @@ struct channel_pair {
 
 TEST_CASE("tls_channel: both ends learn whose key the other has") {
   auto pair = channel_pair{
-    line, other_line + "\ntroupe-former-cluster-key:" + std::string{line}.substr(19)};
+    own_key_line, other_key_line + "\ntroupe-former-cluster-key:"
+                    + std::string{own_key_line}.substr(19)};
   pair.exchange();
   REQUIRE(pair.client.is_open());
   REQUIRE(pair.server.is_open());
@@ -64,8 +65,8 @@ TEST_CASE("tls_channel: both ends learn whose key the other has") {
 }
 
 TEST_CASE("tls_channel: the role comes from the key") {
-  auto alice = key_ring::parse(line)->make({key_role::viewer, "alice", 1, 0});
-  auto pair = channel_pair{*alice, line};
+  auto alice = key_ring::parse(own_key_line)->make({key_role::viewer, "alice", 1, 0});
+  auto pair = channel_pair{*alice, own_key_line};
   pair.exchange();
   REQUIRE(pair.server.is_open());
   CHECK(pair.server.peer().role == key_role::viewer);
@@ -73,13 +74,13 @@ TEST_CASE("tls_channel: the role comes from the key") {
 }
 
 TEST_CASE("tls_channel: a wrong key is refused, and both ends say why") {
-  auto forged = *key_ring::parse(line)->make({key_role::viewer, "bob", 1, 0});
+  auto forged = *key_ring::parse(own_key_line)->make({key_role::viewer, "bob", 1, 0});
   forged.replace(forged.find("viewer"), 6, "operator");
   for (const auto& [key, why] :
-       {std::pair{other_line, "another cluster"},
+       {std::pair{other_key_line, "another cluster"},
         std::pair{forged, "that it does not have"}}) {
     CAPTURE(why);
-    auto pair = channel_pair{key, line};
+    auto pair = channel_pair{key, own_key_line};
     pair.exchange();
     CHECK_FALSE(pair.server.is_open());
     CHECK(sentence_of(pair.server_trouble).find(why) != std::string::npos);
@@ -88,7 +89,7 @@ TEST_CASE("tls_channel: a wrong key is refused, and both ends say why") {
 }
 
 TEST_CASE("tls_keys: a key ends with its time, its revocation and its cluster key") {
-  const auto keys = keys_of(line); // It is the time 1,000.
+  const auto keys = keys_of(own_key_line); // It is the time 1,000.
   const auto id = keys->keys()->cluster_keys()[0];
   const auto alice = key_owner{key_role::op, "alice", 100, 0, id};
   CHECK_FALSE(keys->refusal_of(alice));
@@ -100,13 +101,13 @@ TEST_CASE("tls_keys: a key ends with its time, its revocation and its cluster ke
   CHECK(keys->refusal_of(alice) == ec::unauthorized);
   const auto newer = key_owner{key_role::op, "alice", 201, 0, id};
   CHECK_FALSE(keys->refusal_of(newer));
-  keys->replace(*key_ring::parse(other_line));
+  keys->replace(*key_ring::parse(other_key_line));
   CHECK(keys->refusal_of(newer) == ec::unauthorized);
   CHECK(keys->refusal_of({.cluster_key = id}) == ec::unauthorized);
 }
 
 TEST_CASE("tls_channel: a peer without TLS is told apart") {
-  auto server = tls_channel{keys_of(line), false};
+  auto server = tls_channel{keys_of(own_key_line), false};
   auto out = byte_buffer{};
   const auto why = server.receive(as_bytes("GET / HTTP/1.1\r\n\r\n"), out);
   CHECK(sentence_of(why).find("uses no key") != std::string::npos);
@@ -114,7 +115,7 @@ TEST_CASE("tls_channel: a peer without TLS is told apart") {
 
 TEST_CASE("tls_channel: somebody with a certificate is not taken for a node") {
   // The other end of the connection ends the handshake without a key.
-  auto pair = channel_pair{line, other_line};
+  auto pair = channel_pair{own_key_line, other_key_line};
   pair.exchange();
   CHECK_FALSE(pair.client.is_open());
   CHECK(pair.client_trouble == ec::unauthorized);

@@ -6,7 +6,7 @@ troupe_test(RING unit
     trace_parent_test.cpp
   DEPS troupe::router_http)
 
-troupe_test(RING integration
+troupe_test(RING integration ALONE "who is too slow"
   SOURCES port_io_test.cpp
   DEPS troupe::router_http)
 

@@ -28,7 +28,7 @@ std::vector<routing_rule> rules_in(const std::string& path) {
   return std::move(*rules);
 }
 
-std::string mistake(const std::string& text) {
+std::string mistake_in(const std::string& text) {
   const auto rules = parse_rule_file(text, "a.toml");
   REQUIRE(!rules);
   CHECK(rules.error() == ec::invalid_argument);
@@ -93,39 +93,40 @@ TEST_CASE("rule_file: each fault is found in its example, with place and remedy"
 TEST_CASE("rule_file: a mistake is reported with its place") {
   const auto head = std::string{"[[rule]]\nname = \"a\"\n"};
   CHECK(
-    mistake(head + "condition = \"mehtod=a =>\"")
+    mistake_in(head + "condition = \"mehtod=a =>\"")
     == "a.toml:3:14: unknown key 'mehtod'; did you mean 'method'?");
   CHECK(
-    mistake(head + "condition = '''\nmethod=a\n  & b => '''")
+    mistake_in(head + "condition = '''\nmethod=a\n  & b => '''")
     == "a.toml:5:5: unknown key 'b'; use one of method, service, node, host, tag.NAME, "
        "request.NAME");
   CHECK(
-    mistake(head + "conditon = \"=>\"")
+    mistake_in(head + "conditon = \"=>\"")
     == "a.toml:3:1: unknown key 'conditon'; did you mean 'condition'?");
   CHECK(
-    mistake(head)
+    mistake_in(head)
     == "a.toml:1:1: the rule needs one of condition, tag, script, type and callers");
   CHECK(
-    mistake(head + "tag = \"x\"\n" + head + "tag = \"x\"")
+    mistake_in(head + "tag = \"x\"\n" + head + "tag = \"x\"")
     == "a.toml:4:1: there is another rule 'a'; names are unique");
-  CHECK(mistake(head + "tag = 3") == "a.toml:3:7: tag must be a text in quotes");
+  CHECK(mistake_in(head + "tag = 3") == "a.toml:3:7: tag must be a text in quotes");
   CHECK(
-    mistake("[rule]") == "a.toml:1:2: only rules can be here; each begins with [[rule]]");
+    mistake_in("[rule]")
+    == "a.toml:1:2: only rules can be here; each begins with [[rule]]");
   CHECK(
-    mistake(head + "script = '''\nlocal x = 1\nreturn x +'''")
+    mistake_in(head + "script = '''\nlocal x = 1\nreturn x +'''")
     == "a.toml:5:1: unexpected symbol near <eof>");
-  CHECK(mistake("[[rule").starts_with("a.toml:1:"));
+  CHECK(mistake_in("[[rule").starts_with("a.toml:1:"));
   CHECK(
-    mistake(head + "tag = \"x\"\npriority = 3000000000")
+    mistake_in(head + "tag = \"x\"\npriority = 3000000000")
     == "a.toml:4:12: priority is too large");
   CHECK(
-    mistake(head + "callers = [\"s\"]\nforce = true")
+    mistake_in(head + "callers = [\"s\"]\nforce = true")
     == "a.toml:4:9: force has no effect on a rule with callers; remove it");
 }
 
 TEST_CASE("rule_file: a mistake in a script has the same place with CRLF") {
   CHECK(
-    mistake("[[rule]]\r\nname = 'a'\r\nscript = '''\r\nlocal x = 1\r\nreturn x +'''")
+    mistake_in("[[rule]]\r\nname = 'a'\r\nscript = '''\r\nlocal x = 1\r\nreturn x +'''")
     == "a.toml:5:1: unexpected symbol near <eof>");
 }
 

@@ -17,7 +17,7 @@ epoch_history history(std::initializer_list<position> ends, position base = {}) 
   return result;
 }
 
-position parts(const epoch_history& slave, const epoch_history& master) {
+position parting(const epoch_history& slave, const epoch_history& master) {
   return common(slave.tail_from(lsn{0}), slave.end(), master);
 }
 
@@ -93,25 +93,25 @@ TEST_CASE("epoch_history: the tail from a record begins with that record's epoch
 
 TEST_CASE("common: two logs part where the newest shared epoch ends first") {
   auto master = history({at(1, 4), at(3, 8)});
-  CHECK(parts(history({at(1, 3)}), master) == at(1, 3));
-  CHECK(parts(history({at(1, 6)}), master) == at(1, 4));
-  CHECK(parts(history({at(1, 4), at(2, 9)}), master) == at(1, 4));
-  CHECK(parts(history({at(1, 4), at(3, 7)}), master) == at(3, 7));
-  CHECK(parts(history({at(1, 2), at(2, 5)}), master) == at(1, 2));
-  CHECK(parts(history({at(2, 5)}), master) == at(0, 0));
-  CHECK(parts(epoch_history{}, master) == at(0, 0));
+  CHECK(parting(history({at(1, 3)}), master) == at(1, 3));
+  CHECK(parting(history({at(1, 6)}), master) == at(1, 4));
+  CHECK(parting(history({at(1, 4), at(2, 9)}), master) == at(1, 4));
+  CHECK(parting(history({at(1, 4), at(3, 7)}), master) == at(3, 7));
+  CHECK(parting(history({at(1, 2), at(2, 5)}), master) == at(1, 2));
+  CHECK(parting(history({at(2, 5)}), master) == at(0, 0));
+  CHECK(parting(epoch_history{}, master) == at(0, 0));
 }
 
 TEST_CASE("common: logs can be compared where the master's records are deleted") {
   auto master = history({at(1, 4), at(3, 8), at(4, 20)});
   master.release_to(lsn{15});
-  CHECK(parts(history({at(1, 3)}), master) == at(1, 3));
-  CHECK(parts(history({at(1, 4), at(2, 9)}), master) == at(1, 4));
-  CHECK(parts(history({at(1, 4), at(3, 8), at(4, 10)}), master) == at(4, 10));
+  CHECK(parting(history({at(1, 3)}), master) == at(1, 3));
+  CHECK(parting(history({at(1, 4), at(2, 9)}), master) == at(1, 4));
+  CHECK(parting(history({at(1, 4), at(3, 8), at(4, 10)}), master) == at(4, 10));
 }
 
 TEST_CASE("common: a master that begins later still knows the epoch of its base") {
   auto master = history({at(4, 12)}, at(3, 10));
-  CHECK(parts(history({at(1, 2), at(3, 11)}), master) == at(3, 10));
-  CHECK(parts(history({at(1, 2), at(3, 9)}), master) == at(3, 9));
+  CHECK(parting(history({at(1, 2), at(3, 11)}), master) == at(3, 10));
+  CHECK(parting(history({at(1, 2), at(3, 9)}), master) == at(3, 9));
 }

@@ -70,16 +70,16 @@ TEST_CASE("client_words: only an answer that states it makes an operation refuse
 
 TEST_CASE("key_supply: a key is used up by operations, or by unknown ones") {
   auto keys = key_supply{2};
-  const auto first = keys.take(key_kind::reg, 0);
-  CHECK(keys.take(key_kind::reg, 0) == first);
-  CHECK(keys.take(key_kind::reg, 1) != first);
-  CHECK(keys.take(key_kind::list, 0) != first);
+  const auto first = keys.take(lab::key_kind::reg, 0);
+  CHECK(keys.take(lab::key_kind::reg, 0) == first);
+  CHECK(keys.take(lab::key_kind::reg, 1) != first);
+  CHECK(keys.take(lab::key_kind::list, 0) != first);
   for (std::uint32_t i = 2; i < key_supply::operations_max; ++i)
-    CHECK(keys.take(key_kind::reg, 0) == first);
-  const auto second = keys.take(key_kind::reg, 0);
+    CHECK(keys.take(lab::key_kind::reg, 0) == first);
+  const auto second = keys.take(lab::key_kind::reg, 0);
   CHECK(second != first);
   for (std::uint32_t i = 0; i < key_supply::unknown_max; ++i)
     keys.unknown(second);
-  CHECK(keys.take(key_kind::reg, 0) != second);
+  CHECK(keys.take(lab::key_kind::reg, 0) != second);
   CHECK(keys.all().size() == 5);
 }

@@ -1,4 +1,4 @@
-troupe_test(RING integration
+troupe_test(RING integration ALONE "a client that takes long"
   SOURCES
     address_actor_test.cpp
     calls_test.cpp

@@ -14,7 +14,7 @@ troupe_test(RING unit
     port_config_test.cpp
   DEPS troupe::router_redis_port)
 
-troupe_test(RING integration
+troupe_test(RING integration ALONE "end a command in time"
   SOURCES
     clients_test.cpp
     fake_shard.cpp

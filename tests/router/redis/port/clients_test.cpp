@@ -132,7 +132,7 @@ TEST_CASE("resp_port: a reset connection costs nobody else anything") {
   auto t = resp_port_fixture{};
   auto steady = t.connect();
   for (auto i = 0; i < 20; ++i) {
-    auto peer = troupe::test::tcp_peer::connected_to(t.port->where().port);
+    auto peer = troupe::test::tcp_peer::connected_to(t.listening->where().port);
     CHECK(peer.send("SET a 1\r\nGET b\r\n*3\r\n$3\r\nSE"));
     peer.reset();
   }
@@ -148,7 +148,7 @@ TEST_CASE("resp_port: its end closes connections, also those with calls under wa
   client.send("PING\r\nSET b 1\r\n");
   CHECK(client.receive(7) == "+PONG\r\n");
   CHECK(t.comes_true([&] { return !t.here->batches().empty(); }));
-  t.port.reset();
+  t.listening.reset();
   CHECK(client.peer().receive_all().empty());
 }
 
@@ -156,7 +156,7 @@ TEST_CASE("resp_port: its end closes connections, also those with calls under wa
 std::deque<resp_client> served_clients(const resp_port_fixture& t, int count) {
   auto result = std::deque<resp_client>{};
   for (auto i = 0; i < count; ++i) {
-    const auto& client = result.emplace_back(t.port->where().port);
+    const auto& client = result.emplace_back(t.listening->where().port);
     CHECK(client.ask("PING\r\n", "+PONG\r\n") == "+PONG\r\n");
   }
   return result;
@@ -186,17 +186,17 @@ TEST_CASE("resp_port: a drain ends once, when all loops have closed their connec
   clients.back().send("SET b 1\r\n");
   CHECK(t.comes_true([&] { return !t.here->batches().empty(); }));
   const auto begun = std::chrono::steady_clock::now();
-  t.port->drain(200ms, [&] { ++done_count; });
+  t.listening->drain(200ms, [&] { ++done_count; });
   CHECK(t.comes_true([&] { return done_count > 0; }));
   CHECK(std::chrono::steady_clock::now() - begun >= 200ms);
-  t.port.reset();
+  t.listening.reset();
   CHECK(done_count == 1);
 }
 
 TEST_CASE("resp_port: its end closes the connections of all loops") {
   auto t = resp_port_fixture{{}, 3};
   const auto clients = served_clients(t, 3);
-  t.port.reset();
+  t.listening.reset();
   for (const auto& client : clients)
     CHECK(client.peer().receive_all().empty());
 }
@@ -204,7 +204,7 @@ TEST_CASE("resp_port: its end closes the connections of all loops") {
 TEST_CASE("resp_port: a port in use is refused, naming it and the remedy") {
   auto t = resp_port_fixture{};
   const auto again = resp_port::open(
-    t.port->where(), {},
+    t.listening->where(), {},
     {.loop = &t.loops.of_node(),
      .clock = &t.clock,
      .board = &t.board,
@@ -239,11 +239,11 @@ TEST_CASE("resp_port: one that drains answers what is under way, and closes betw
   busy.send("SET b 1\r\nGET b\r\n*2\r\n$4\r\nECHO\r\n");
   CHECK(busy.receive(12) == "+OK\r\n$1\r\n1\r\n");
   auto drained = std::atomic<bool>{false};
-  t.port->drain(30s, [&] { drained = true; });
+  t.listening->drain(30s, [&] { drained = true; });
   CHECK(idle.receive(1).empty()); // The end of the connection.
   busy.send("$4\r\nlast\r\nSET b 2\r\n");
   CHECK(busy.receive(100) == "$4\r\nlast\r\n");
-  CHECK_FALSE(troupe::test::tcp_peer{}.connect(t.port->where().port));
+  CHECK_FALSE(troupe::test::tcp_peer{}.connect(t.listening->where().port));
   CHECK(t.comes_true([&] { return drained.load(); }));
 }
 
@@ -252,7 +252,7 @@ TEST_CASE("resp_port: one that drains closes what is left when its time is over"
   auto client = t.connect();
   CHECK(client.ask("PING\r\nGET", "+PONG\r\n") == "+PONG\r\n");
   auto drained = std::atomic<bool>{false};
-  t.port->drain(50ms, [&] { drained = true; });
+  t.listening->drain(50ms, [&] { drained = true; });
   CHECK(client.receive(1).empty());
   CHECK(t.comes_true([&] { return drained.load(); }));
 }

@@ -1,0 +1,29 @@
+#include "router/http/cookies.hpp"
+
+#include "actors/base/letter_case.hpp"
+
+#include <algorithm>
+
+namespace troupe::router {
+
+std::string_view value_in(std::string_view list, std::string_view name, char separator) {
+  while (!list.empty()) {
+    const auto end = std::min(list.find(separator), list.size());
+    auto item = list.substr(0, end);
+    list.remove_prefix(std::min(end + 1, list.size()));
+    item.remove_prefix(std::min(item.find_first_not_of(' '), item.size()));
+    if (item.size() > name.size() && item.starts_with(name) && item[name.size()] == '=')
+      return item.substr(name.size() + 1);
+  }
+  return {};
+}
+
+std::string_view cookie_of(const request_head& x, std::string_view name) {
+  for (const auto& field : x.fields)
+    if (field.name.size() == 6 && equals_ignoring_case(field.name, "cookie"))
+      if (const auto found = value_in(field.value, name, ';'); !found.empty())
+        return found;
+  return {};
+}
+
+} // namespace troupe::router

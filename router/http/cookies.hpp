@@ -1,0 +1,21 @@
+/// The cookies of a request.
+#pragma once
+
+#include "router/http/head.hpp"
+
+#include <string_view>
+
+namespace troupe::router {
+
+/// The cookie with which people use the pages of a node. Browsers send it to all ports of
+/// the host, but servers never get it.
+inline constexpr auto login_cookie = std::string_view{"troupe-key"};
+
+/// Returns the value of `name` in "a=1; b=2", or in "a=1&b=2".
+[[nodiscard]] std::string_view
+value_in(std::string_view list, std::string_view name, char separator);
+
+/// Returns the value of a cookie, or nothing.
+[[nodiscard]] std::string_view cookie_of(const request_head& x, std::string_view name);
+
+} // namespace troupe::router
