@@ -3,11 +3,12 @@ troupe_library(NAME mall LEVEL 1
     inventory.cpp
     inventory_calls.cpp
     mall_client.cpp
-    sale.cpp
     sale_book.cpp
-    sale_check.cpp
     sale_floor.cpp
     sale_simulation.cpp
+  COLD
+    sale.cpp
+    sale_check.cpp
     sale_watch.cpp
   DEPS troupe::kit)
 troupe_generate(troupe_mall mall.proto)

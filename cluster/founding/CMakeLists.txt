@@ -1,8 +1,8 @@
-troupe_library(NAME cluster_founding LEVEL 1
-  SOURCES
+troupe_library(NAME cluster_founding
+  COLD
     founding.cpp
     founding_actor.cpp
+    founding_part.cpp
     founding_wire.cpp
     identity_store.cpp
-  COLD founding_part.cpp
   DEPS troupe::cluster_link)

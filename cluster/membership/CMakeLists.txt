@@ -12,9 +12,9 @@ troupe_library(NAME cluster_membership
     membership_wire.cpp
     probe.cpp
     probe_ring.cpp
-    seed_keeper_actor.cpp
     suspicion.cpp
   COLD
     admin.proto
     membership_part.cpp
+    seed_keeper_actor.cpp
   DEPS troupe::cluster_founding)

@@ -7,14 +7,15 @@ troupe_library(NAME monitor_http LEVEL 1
     api_wire.cpp
     changed_value.cpp
     client_fields.cpp
-    console_io.cpp
     event_streams_io.cpp
-    login_io.cpp
-    port_config.cpp
     port_io.cpp
     port_path_io.cpp
     watch_book.cpp
-  COLD monitor_part.cpp
+  COLD
+    console_io.cpp
+    login_io.cpp
+    monitor_part.cpp
+    port_config.cpp
   DEPS troupe::router_calls troupe::router_sessions
     troupe::monitor_stats)
 

@@ -9,12 +9,10 @@ troupe_library(NAME router_calls
     call_table_joint.cpp
     call_wire.cpp
     consumer_nodes.cpp
-    description_wire.cpp
     entity_key.cpp
     external_calls_actor.cpp
     joint_call.cpp
     keyed_calls.cpp
-    raised_weight.cpp
     request_fields_wire.cpp
     router.proto
     routing_config.cpp
@@ -33,6 +31,8 @@ troupe_library(NAME router_calls
     call_policy_actor.cpp
     call_policy_part.cpp
     calls_part.cpp
+    description_wire.cpp
     explain_part.cpp
+    raised_weight.cpp
     service_commands.cpp
   DEPS troupe::router_http troupe::router_documents troupe::router_rules)

@@ -10,22 +10,22 @@ troupe_library(NAME router_data
     data_router_actor.cpp
     entity_master.cpp
     forwards.cpp
-    lost_records_actor.cpp
-    lost_replay.cpp
     map.cpp
     map_builder.cpp
     replica_choice.cpp
     router_config.cpp
     session_closings.cpp
     sessions.cpp
-    slot_mover_actor.cpp
   COLD
     backups_part.cpp
     data_part.cpp
+    lost_records_actor.cpp
     lost_records_part.cpp
+    lost_replay.cpp
     operations.proto
     operations_part.cpp
     order_nodes.cpp
+    slot_mover_actor.cpp
     slots.proto
     slots_command_part.cpp
     slots_part.cpp

@@ -4,11 +4,8 @@ troupe_library(NAME router_jobs LEVEL 1
     job.cpp
     job_changes.cpp
     job_rows.cpp
-    job_text.cpp
     job_wire.cpp
-    job_words.cpp
     jobs_actor.cpp
-    jobs_config.cpp
     posix_time_zones.cpp
     running_job.cpp
     schedule.cpp
@@ -17,6 +14,9 @@ troupe_library(NAME router_jobs LEVEL 1
   COLD
     job.proto
     job_commands.cpp
+    job_text.cpp
+    job_words.cpp
     jobs.proto
+    jobs_config.cpp
     jobs_part.cpp
   DEPS troupe::router_entities absl::time)

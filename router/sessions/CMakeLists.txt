@@ -3,7 +3,6 @@ troupe_library(NAME router_sessions LEVEL 1
     http_session.cpp
     session_exchange.cpp
     session_search.cpp
-    session_search_actor.cpp
     session_stores.cpp
     stored_value_wire.cpp
     troupe_session.cpp
@@ -11,6 +10,7 @@ troupe_library(NAME router_sessions LEVEL 1
     web_session_actor.cpp
     web_session_io.cpp
   COLD
+    session_search_actor.cpp
     web_sessions.proto
     web_sessions_part.cpp
   DEPS troupe::router_http troupe::router_data troupe::router_redis_commands)

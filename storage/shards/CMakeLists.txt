@@ -4,32 +4,32 @@ troupe_library(NAME storage_shards
     beat_bundler_actor.cpp
     client_table.cpp
     data_wire.cpp
-    handover.cpp
-    listing.cpp
     log_writer_actor.cpp
     open_replica.cpp
     outbox_actor.cpp
-    registry.cpp
     replica_actor.cpp
     replica_askers_actor.cpp
     replica_clients_actor.cpp
     replica_copies_actor.cpp
     replica_metrics.cpp
     replica_peers_actor.cpp
-    replica_reconciler.cpp
-    replicas.cpp
     replication_waits.cpp
     row_loader_actor.cpp
-    scrubber_actor.cpp
-    shards_actor.cpp
-    storage_config.cpp
     waiting_answers.cpp
   COLD
     admin.proto
+    handover.cpp
+    listing.cpp
     placement_part.cpp
+    registry.cpp
     rejoin_part.cpp
+    replica_reconciler.cpp
+    replicas.cpp
+    scrubber_actor.cpp
     shard_digest_part.cpp
     shard_lost_part.cpp
     shard_rows_wire.cpp
+    shards_actor.cpp
     shards_part.cpp
+    storage_config.cpp
   DEPS troupe::storage_checkpoint troupe::storage_catalog)
