@@ -308,6 +308,20 @@ error read_toml(
   }
 }
 
+std::string normalised_text(std::string_view text) {
+  auto result = std::string{};
+  for (auto rest = without_byte_order_mark(text); !rest.empty(); rest.remove_prefix(1))
+    if (!rest.starts_with("\r\n"))
+      result += rest.front();
+  return result;
+}
+
+expected<std::string> checked_text(std::string_view text, const toml_report& report) {
+  if (auto trouble = check_encoding(text, report))
+    return trouble;
+  return normalised_text(text);
+}
+
 std::string unknown_key(
   std::string_view key, const toml_entry::names& known, std::string_view quote) {
   const auto guess = nearest(key, known);

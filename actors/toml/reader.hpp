@@ -162,6 +162,14 @@ private:
 [[nodiscard]] error read_toml(
   std::string_view text, const toml_report& report, const toml_entry::reader& read);
 
+/// `text` without a byte order mark, and with LF for each CRLF.
+[[nodiscard]] std::string normalised_text(std::string_view text);
+
+/// The same for a file that is parsed elsewhere. Refuses the encodings that `read_toml`
+/// refuses, with the same words.
+[[nodiscard]] expected<std::string>
+checked_text(std::string_view text, const toml_report& report);
+
 /// "unknown key 'nmae'; did you mean 'name'?", or with all `known` keys if none is similar.
 [[nodiscard]] std::string unknown_key(
   std::string_view key, const toml_entry::names& known, std::string_view quote = "'");

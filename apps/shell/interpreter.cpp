@@ -2,6 +2,7 @@
 
 #include "actors/os/read_text.hpp"
 #include "actors/parts/readable.hpp"
+#include "actors/toml/reader.hpp"
 #include "apps/inject/inject_commands.hpp"
 #include "apps/shell/text_table.hpp"
 #include "apps/shell/user_name.hpp"
@@ -15,6 +16,15 @@ namespace troupe::apps::shell {
 namespace {
 
 using parts::v1::Effect;
+
+/// Checked here, because a request can contain only UTF-8.
+expected<std::string> file_argument(const std::string& path) {
+  const auto text = read_text("the file", path);
+  if (!text)
+    return text.error();
+  return checked_text(
+    *text, {.path = path, .code = ec::invalid_argument, .with_column = true});
+}
 
 /// Whether the node was lost, so that another node may answer instead.
 bool is_lost(const error& why) {
@@ -129,7 +139,7 @@ expected<parts::v1::RunCommand::Reply> interpreter::ask(const typed_command& x) 
     // The node cannot read the files of the shell.
     const auto index = static_cast<std::size_t>(request.arguments_size());
     const auto is_file = find_parameter(x.what, index)->kind() == file_parameter;
-    const auto content = is_file ? read_text("the file", word) : word;
+    const auto content = is_file ? file_argument(word) : word;
     if (!content)
       return content.error();
     request.add_arguments(*content);

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include <caf/send.hpp>
+#include <fmt/format.h>
 
 namespace troupe::monitor {
 
@@ -151,9 +152,22 @@ parts::shown view_events(const EventsQuery::Reply& x, const parts::invocation&) 
   return {parts::to_json_array(x.events()), std::move(text)};
 }
 
+std::string journal_details() {
+  auto kinds = std::vector<std::string>{};
+  for (const auto x : all_event_kinds()) {
+    const auto is_return = x == event_kind::alive || x == event_kind::started;
+    kinds.push_back(fmt::format("{}{}", to_string(x), is_return ? " (again)" : ""));
+  }
+  return fmt::format(
+    "Shows the last {} events; with --minutes, all of the last N minutes. It is the same "
+    "on all nodes, and survives restarts.\nThe kinds are {} and {}.",
+    shown_count, fmt::join(kinds.begin(), kinds.end() - 1, ", "), kinds.back());
+}
+
 } // namespace
 
 parts::part journal_part() {
+  static const auto details = journal_details(); // A command has only a view of it.
   return {
     .name = "journal",
     .stage = parts::part_stage::member,
@@ -162,16 +176,7 @@ parts::part journal_part() {
     .children = journal_children,
     .questions = {parts::seeing(parts::answering(events))},
     .commands
-    = {{.name = "journal",
-        .flags = {{minutes_flag, "N"}, {kind_flag, "KIND"}, {node_flag, "NODE"}},
-        .about = "show what happened in the cluster, and who did what",
-        .details
-        = "Shows the last 200 events; with --minutes, all of the last N minutes. It is the "
-          "same on all nodes, and survives restarts.\n"
-          "The kinds are joined, suspect, dead, alive (again), started (again), leaving, "
-          "left, master, front, rules, service, provider, keys, fault, alert_raised, "
-          "alert_ended, server_down, server_up, capacity and sessions.",
-        .run = parts::showing(ask_events, view_events)}},
+    = {{.name = "journal", .flags = {{minutes_flag, "N"}, {kind_flag, "KIND"}, {node_flag, "NODE"}}, .about = "show what happened in the cluster, and who did what", .details = details, .run = parts::showing(ask_events, view_events)}},
   };
 }
 

@@ -1,5 +1,7 @@
 #include "router/documents/line_diff.hpp"
 
+#include "actors/toml/reader.hpp"
+
 #include <algorithm>
 #include <cstddef>
 #include <iterator>
@@ -227,8 +229,10 @@ std::vector<bool> near_changes(const edit_script& script, std::size_t context) {
 
 std::vector<diff_line>
 diff_of(std::string_view before, std::string_view after, std::size_t context) {
-  const auto old_lines = lines_of(before);
-  const auto new_lines = lines_of(after);
+  const auto old_text = normalised_text(before);
+  const auto new_text = normalised_text(after);
+  const auto old_lines = lines_of(old_text);
+  const auto new_lines = lines_of(new_text);
   auto known = std::map<std::string_view, std::size_t>{};
   const auto old_ids = ids_of(old_lines, known);
   const auto script = script_of(old_ids, ids_of(new_lines, known));

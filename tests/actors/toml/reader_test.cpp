@@ -174,6 +174,13 @@ TEST_CASE("toml: a byte order mark, CRLF and no last line break change nothing")
   read_good_toml(mark, [](entry root) { CHECK(root.entries().empty()); });
 }
 
+TEST_CASE("toml: a normalised text lacks only the byte order mark and the CR of CRLF") {
+  const auto mark = std::string{"\xef\xbb\xbf"};
+  CHECK(normalised_text(mark + "a\r\n\r\nb\n") == "a\n\nb\n");
+  CHECK(normalised_text("a\rb" + mark + "\r") == "a\rb" + mark + "\r");
+  CHECK(normalised_text(mark).empty());
+}
+
 TEST_CASE("toml: a file in UTF-16 is refused as such") {
   const auto little = std::string{"#\0\n\0", 4};
   const auto big = std::string{"\0#\0\n", 4};

@@ -1,10 +1,14 @@
 #include "apps/node/admin.pb.h"
 #include "apps/shell/interpreter.hpp"
+#include "monitor/journal/event.hpp"
 #include "registry/admin.pb.h"
 #include "router/calls/admin.pb.h"
+#include "router/documents/admin.pb.h"
 #include "tests/apps/shell/fake_client.hpp"
+#include "tests/support/temporary_directory.hpp"
 
 #include <chrono>
+#include <fstream>
 #include <memory>
 #include <sstream>
 #include <string>
@@ -67,6 +71,45 @@ TEST_CASE_FIXTURE(
   CHECK(make().run("tree") == exit_status::ok);
   CHECK(out.str() == "ACTOR  STATE    RESTARTS\nn1     running         0\n");
   CHECK(errors.str().empty());
+}
+
+TEST_CASE_FIXTURE(
+  shell_interpreter_fixture, "interpreter: a file is sent as UTF-8 with LF, or refused") {
+  const auto directory = troupe::test::temporary_directory{};
+  const auto path = directory.path() + "/a.toml";
+  auto sent = std::vector<std::string>{};
+  nodes->nodes["a:1"].answer_by<v1::SetDocument>([&sent](const auto& x) {
+    sent.push_back(x.text());
+    return v1::SetDocument::Reply{};
+  });
+  const auto run_with = [&](const std::string& command, const std::string& content) {
+    std::ofstream{path, std::ios::binary} << content;
+    errors.str("");
+    return make().run(command + " " + path);
+  };
+  const auto has_said = [&](const std::string& words) {
+    return errors.str().find(path + words) != std::string::npos;
+  };
+  const auto utf16 = std::string{"#\0\n\0", 4};
+  for (const auto* command : {"rules set", "rules diff", "front check", "issuers set"}) {
+    CAPTURE(command);
+    for (const auto& content : {utf16, "\xff\xfe" + utf16}) {
+      CHECK(run_with(command, content) == exit_status::failed);
+      CHECK(has_said(":1:1: the file is in UTF-16; save it as UTF-8"));
+    }
+    CHECK(run_with(command, "#\n# Z\xfcrich\n") == exit_status::failed);
+    CHECK(has_said(":2:4: the byte 0xfc is not UTF-8"));
+  }
+  CHECK(run_with("rules set", "\xef\xbb\xbf# a\r\n# b\r\n") == exit_status::ok);
+  CHECK(sent == std::vector<std::string>{"# a\n# b\n"});
+}
+
+TEST_CASE_FIXTURE(
+  shell_interpreter_fixture,
+  "interpreter: help on the journal names all kinds of events") {
+  CHECK(make().run("help journal") == exit_status::ok);
+  for (const auto x : monitor::all_event_kinds())
+    CHECK(out.str().find(" " + std::string{to_string(x)}) != std::string::npos);
 }
 
 TEST_CASE_FIXTURE(

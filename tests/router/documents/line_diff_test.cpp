@@ -28,6 +28,13 @@ TEST_CASE("line_diff: shows what has changed, and the lines around it") {
   CHECK(marked("a\nb\nc", "c") == "-a|-b| c|");
 }
 
+TEST_CASE("line_diff: a byte order mark and CRLF are neither changes nor shown") {
+  const auto stored = std::string{"\xef\xbb\xbf"} + "a\r\nb\r\n";
+  CHECK(marked(stored, "a\nb\n").empty());
+  CHECK(marked("a\nc\n", stored) == " a|-c|+b|");
+  CHECK(marked("", stored) == "+a|+b|");
+}
+
 using numbered_lines = std::vector<std::size_t>;
 
 constexpr auto all_context = std::numeric_limits<std::size_t>::max();
