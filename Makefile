@@ -11,7 +11,7 @@ SEEDS ?= 1..50
 PREFIX ?= /usr/local
 
 rings := tidy unit actor simulation integration
-ctest := ctest --output-on-failure --no-tests=error -j $(test_jobs)
+ctest := ctest --output-on-failure --no-tests=error --no-label-summary -j $(test_jobs)
 # Sets the shell's variable `folder` to the path of the folder that FEATURE names.
 find_feature = folder=$$(python3 tools/feature.py cmake/folders.txt '$(FEATURE)')
 in_feature = -L "^folder:$$folder(/|\$$)"

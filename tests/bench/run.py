@@ -40,7 +40,7 @@ def machine():
     model = re.search(r"model name\s*: (.*)", Path("/proc/cpuinfo").read_text(encoding="utf-8"))
     commit = subprocess.run(["git", "-C", str(ROOT), "rev-parse", "--short", "HEAD"],
                             capture_output=True, text=True, check=False).stdout.strip()
-    compiler = run("c++", "--version").split("\n", 1)[0]
+    compiler = run("clang++-19", "--version").split("\n", 1)[0]
     return (f"{os.cpu_count()} cores ({model[1] if model else platform.machine()}), {compiler}, "
             f"RelWithDebInfo with assertions, commit {commit or 'none'}")
 

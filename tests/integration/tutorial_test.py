@@ -20,8 +20,8 @@ SKIPPED = 77  # Tells CTest.
 def examples(page):
     """Each command of the page, and what it prints. '...' stands for any text."""
     result = []
-    for block in re.findall(r"^```\n(.*?)^```", page, re.MULTILINE | re.DOTALL):
-        for line in block.splitlines():
+    for language, block in re.findall(r"^```(\w*)\n(.*?)^```", page, re.MULTILINE | re.DOTALL):
+        for line in [] if language else block.splitlines():
             if line.startswith("$ "):
                 result.append((line[2:], []))
             else:
