@@ -178,8 +178,8 @@ void registry_state::perform(registry_core::output out) {
   for (auto& [to, what] : out.sends)
     self_->send(
       links_, cluster::post{to, registry_name, caf::make_message(std::move(what))});
-  for (auto& x : out.pushes)
-    send_push(std::move(x));
+  for (const auto& x : out.pushes)
+    send_push(x);
   for (const auto& x : out.probes)
     probe(x);
   for (const auto& x : out.reports)
@@ -189,7 +189,7 @@ void registry_state::perform(registry_core::output out) {
   alarm_.plan(self_, *context_->clock, out.wake);
 }
 
-void registry_state::send_push(push x) {
+void registry_state::send_push(const push& x) {
   const auto found = subscribers_.find(x.to);
   if (found == subscribers_.end())
     return;

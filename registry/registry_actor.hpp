@@ -87,7 +87,7 @@ private:
 
   caf::result<caf::ok_atom> settle(expected<registry_core::output> out);
   void perform(registry_core::output out);
-  void send_push(push x);
+  void send_push(const push& x);
   void probe(const owner_watch::probe& x);
   void ended(const caf::down_msg& x);
   [[nodiscard]] time_point now() const { return context_->clock->now(); }

@@ -26,13 +26,11 @@ error check_bytes(const registry_config& config) {
   return {};
 }
 
-} // namespace
-
-const std::vector<config_key>& registry_config::keys() {
+std::vector<config_key> exchange_keys() {
   using c = registry_config;
   constexpr auto key = config_section<c>{"registry"};
   constexpr auto any = std::size_t{1'000'000'000};
-  static const auto result = std::vector{
+  return {
     key(
       "gossip_interval", &c::gossip_interval, {1ms, 1h},
       "Interval between two exchanges of registry entries. A change that is not pushed "
@@ -76,7 +74,14 @@ const std::vector<config_key>& registry_config::keys() {
     key(
       "owners_max", &c::owners_max, {1, any},
       "Largest number of known nodes, including dead ones within registry.retention. It "
-      "bounds the memory of the registry to about owners_max * owner_bytes_max * 2."),
+      "bounds the memory of the registry to about owners_max * owner_bytes_max * 2.")};
+}
+
+std::vector<config_key> subscriber_and_probe_keys() {
+  using c = registry_config;
+  constexpr auto key = config_section<c>{"registry"};
+  constexpr auto any = std::size_t{1'000'000'000};
+  return {
     key(
       "subscribers_max", &c::subscribers_max, {1, any},
       "Largest number of subscribers on this node."),
@@ -103,6 +108,17 @@ const std::vector<config_key>& registry_config::keys() {
       "probe_interval", &c::probe_interval, {1ms, 24h},
       "Interval between probes of a node that stays listed although membership reports "
       "it dead.")};
+}
+
+} // namespace
+
+const std::vector<config_key>& registry_config::keys() {
+  static const auto result = [] {
+    auto all = exchange_keys();
+    for (auto& x : subscriber_and_probe_keys())
+      all.push_back(std::move(x));
+    return all;
+  }();
   return result;
 }
 

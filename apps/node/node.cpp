@@ -96,11 +96,10 @@ void register_all_codecs(actors::message_codecs& codecs) {
 }
 
 node::node(
-  const node_environment& environment, config_set config,
-  cluster::stored_identity identity, service_maker services,
-  std::function<void(const error&)> ended)
-    : in_{environment}, config_{std::move(config)}, identity_{std::move(identity)},
-      ended_{std::move(ended)} {
+  node_environment environment, config_set config, cluster::stored_identity identity,
+  service_maker services, std::function<void(const error&)> ended)
+    : in_{std::move(environment)}, config_{std::move(config)},
+      identity_{std::move(identity)}, ended_{std::move(ended)} {
   publish_facts(std::move(services));
   for (const auto& part : *in_.part_list) {
     const auto name = std::string{part.name};

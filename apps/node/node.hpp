@@ -67,9 +67,8 @@ public:
   /// with the reason.
   /// @pre `validate(config)` returns none.
   node(
-    const node_environment& environment, config_set config,
-    cluster::stored_identity identity, service_maker services,
-    std::function<void(const error&)> ended);
+    node_environment environment, config_set config, cluster::stored_identity identity,
+    service_maker services, std::function<void(const error&)> ended);
   node(const node&) = delete;
   node& operator=(const node&) = delete;
 

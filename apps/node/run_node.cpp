@@ -190,6 +190,22 @@ void keep_free_memory_longer() {
     mi_option_set_default(mi_option_decommit_delay, delay_ms);
 }
 
+/// @pre The arguments outlive the result.
+storage::shards_tools tools_for_shards(
+  const storage::rocksdb_engine& stores, storage::posix_disk& disk,
+  mastership_recorder& masterships) {
+  return {
+    .open_store =
+      [&](const std::string& directory, storage::store_number number) {
+        return stores.open_store(disk.path_of(directory), number);
+      },
+    .check_copy =
+      [&](const std::string& directory) {
+        return storage::check_copy(disk.path_of(directory));
+      },
+    .observer = &masterships};
+}
+
 int run(
   const config_set& config, service_maker services,
   std::shared_ptr<cluster::tls_keys> keys, storage::posix_disk& disk,
@@ -232,16 +248,7 @@ int run(
       .transport = &transport,
       .codecs = &codecs,
       .disk = &disk,
-      .shards = {
-        .open_store =
-          [&](const std::string& directory, storage::store_number number) {
-            return stores.open_store(disk.path_of(directory), number);
-          },
-        .check_copy =
-          [&](const std::string& directory) {
-            return storage::check_copy(disk.path_of(directory));
-          },
-        .observer = &masterships},
+      .shards = tools_for_shards(stores, disk, masterships),
       .log = log->get(),
       .seed = random(),
       .pid = static_cast<std::uint64_t>(getpid()),

@@ -20,8 +20,9 @@
 #include <utility>
 #include <vector>
 
-using SSL = struct ssl_st;
-using SSL_CTX = struct ssl_ctx_st;
+// OpenSSL names them so.
+using SSL = struct ssl_st;         // NOLINT(readability-identifier-naming)
+using SSL_CTX = struct ssl_ctx_st; // NOLINT(readability-identifier-naming)
 
 namespace troupe::cluster {
 

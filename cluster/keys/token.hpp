@@ -14,6 +14,7 @@
 #include <string_view>
 #include <vector>
 
+// NOLINTNEXTLINE(readability-identifier-naming): OpenSSL names it so.
 using EVP_PKEY = struct evp_pkey_st;
 
 namespace troupe::cluster {

@@ -3,6 +3,8 @@
 #include <string>
 #include <tuple>
 
+#include <fmt/format.h>
+
 namespace troupe::router {
 
 namespace {
@@ -23,7 +25,8 @@ std::optional<std::size_t> pick_rendezvous(const target_set& from, pick_request&
     if (!x.allows(from[i]))
       continue;
     const auto& name = from[i].name;
-    const auto rank = std::tuple{is_at(name, x.near), hash_of(name + '/' + key), i};
+    const auto rank
+      = std::tuple{is_at(name, x.near), hash_of(fmt::format("{}/{}", name, key)), i};
     if (!result || highest < rank) {
       highest = rank;
       result = i;

@@ -79,8 +79,8 @@ void target_set::prepare_rotation() const {
                : static_cast<double>(config_.rotation_max) / static_cast<double>(total);
   auto turns = std::vector<std::pair<double, std::uint32_t>>{};
   for (auto i = std::uint32_t{0}; i < targets_.size(); ++i) {
-    const auto reduced = static_cast<double>(targets_[i].weight / factor);
-    const auto count = std::max(1.0, std::round(reduced * scale));
+    const auto reduced = targets_[i].weight / factor;
+    const auto count = std::max(1.0, std::round(static_cast<double>(reduced) * scale));
     const auto offset = (i + 0.5) / static_cast<double>(targets_.size());
     for (auto turn = 0.0; turn < count; ++turn)
       turns.emplace_back((turn + offset) / count, i);

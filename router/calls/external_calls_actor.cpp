@@ -72,6 +72,24 @@ struct begun_call {
   }
 };
 
+/// Translates the reply of `method`, which is part of `description`, before `end` gets it.
+call_ended with_json_reply(
+  description_ptr description, const google::protobuf::MethodDescriptor* method,
+  call_ended end) {
+  return [description = std::move(description), method,
+          end = std::move(end)](expected<call_answer> answer) {
+    if (answer) {
+      auto json = description->reply_to_json(*method, answer->content);
+      if (!json) {
+        end(std::move(json.error()));
+        return;
+      }
+      answer->content = std::move(*json);
+    }
+    end(std::move(answer));
+  };
+}
+
 } // namespace
 
 void external_calls_state::start(
@@ -152,17 +170,7 @@ void external_calls_state::call(
     order.idempotent = order.idempotent || is_idempotent(**method);
     send(
       call.service, call.key, std::move(order),
-      [description, method = *method, end](expected<call_answer> answer) {
-        if (answer) {
-          auto json = description->reply_to_json(*method, answer->content);
-          if (!json) {
-            end(std::move(json.error()));
-            return;
-          }
-          answer->content = std::move(*json);
-        }
-        end(std::move(answer));
-      });
+      with_json_reply(description, *method, end));
   };
   describe(what.service, request(), translate);
 }

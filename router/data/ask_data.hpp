@@ -12,7 +12,7 @@ namespace troupe::router {
 /// `Request` is a data_read_request or a data_write_request. `done` runs in `self`.
 template <class Self, class Request>
 void ask_data(
-  Self* self, const data_client_actor& client, Request x, rows_answered done) {
+  Self* self, const data_client_actor& client, Request x, const rows_answered& done) {
   // The client keeps the deadline. This one only covers its death.
   const auto patience = 2 * x.time_left;
   self->request(client, patience, std::move(x))

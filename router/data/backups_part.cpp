@@ -42,7 +42,7 @@ void copy_store(
   if (std::holds_alternative<storage::copy_wanted>(question.what))
     in.node->context.log.info(
       "a copy is made for a backup", "who", in.who, "shard", question.shard);
-  in.self->request(source, in.deadline, std::move(question))
+  in.self->request(source, in.deadline, question)
     .then(
       [to](const storage::copy_answer& answer) {
         auto reply = wire::CopyQuery::Reply{};

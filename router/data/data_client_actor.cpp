@@ -98,7 +98,7 @@ void data_client::read(data_read_request x, callback done) {
   auto what
     = storage::data_read{x.level, std::move(x.keys), std::move(x.what), {}, x.lag_max};
   begin(
-    {x.shard, x.in, std::move(what), now() + x.time_left, std::move(seen)},
+    {x.shard, x.in, std::move(what), now() + x.time_left, seen},
     {std::move(done), std::nullopt});
 }
 

@@ -110,7 +110,7 @@ void find_own_lost(
     wanted.shard = shard_id{x.shard()};
   wanted.read_max = with_rows ? rows_max : 0;
   const auto node = in.node->board->get<cluster::stored_identity>().name.value();
-  in.self->request(actor, in.deadline, std::move(wanted))
+  in.self->request(actor, in.deadline, wanted)
     .then(
       [to, node](const lost_found& found) {
         auto reply = typename Query::Reply{};

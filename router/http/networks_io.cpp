@@ -76,10 +76,11 @@ client_behind(const network_set& proxies, std::string_view peer, const request_h
       is_address(said) && x.find("x-forwarded-for").empty())
     return said;
   auto result = peer;
-  for (auto field = x.fields.rbegin(); field != x.fields.rend(); ++field) {
-    if (field->id != field_id::x_forwarded_for)
+  for (auto i = x.fields.size(); i > 0; --i) {
+    const auto& field = x.fields[i - 1];
+    if (field.id != field_id::x_forwarded_for)
       continue;
-    for (auto rest = field->value; !rest.empty();) {
+    for (auto rest = field.value; !rest.empty();) {
       const auto comma = rest.rfind(',');
       auto last = comma == std::string_view::npos ? rest : rest.substr(comma + 1);
       rest = comma == std::string_view::npos ? std::string_view{} : rest.substr(0, comma);

@@ -92,11 +92,11 @@ void jobs_state::start(const jobs_environment* environment, random_source random
       "troupe_jobs_failures_total", "Runs of jobs that have failed or are unknown."),
     metrics.make_histogram(
       "troupe_jobs_lateness_seconds", "How much later than planned runs have begun.")});
-  rows_.read = [this](router::data_read_request x, router::rows_answered done) {
-    ask_data(self_, environment_->data, std::move(x), std::move(done));
+  rows_.read = [this](router::data_read_request x, const router::rows_answered& done) {
+    ask_data(self_, environment_->data, std::move(x), done);
   };
-  rows_.write = [this](router::data_write_request x, router::rows_answered done) {
-    ask_data(self_, environment_->data, std::move(x), std::move(done));
+  rows_.write = [this](router::data_write_request x, const router::rows_answered& done) {
+    ask_data(self_, environment_->data, std::move(x), done);
   };
   self_->send(
     environment->courier,

@@ -12,6 +12,8 @@
 #include <utility>
 #include <vector>
 
+#include <fmt/format.h>
+
 namespace troupe::router {
 
 namespace {
@@ -158,7 +160,7 @@ std::string settings_changes::text() const {
   for (const auto& [target, changes] : all_) {
     result += target;
     for (const auto& [name, value] : changes)
-      result += ' ' + name + '=' + value;
+      result += fmt::format(" {}={}", name, value);
     result += '\n';
   }
   return result;

@@ -299,7 +299,7 @@ private:
         continue;
       for (const auto& [zone, nodes] : zones) {
         const auto to = std::ranges::find_if(
-          nodes, [&](const node_id& id) { return is_free(x, id); });
+          nodes, [&, &planned = x](const node_id& id) { return is_free(planned, id); });
         if (to == nodes.end())
           continue;
         for (const auto& leaving : x.wanted.members)

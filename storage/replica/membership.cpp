@@ -53,7 +53,7 @@ std::optional<replica_id> successor(const turn& t) {
 void add(shard_config& to, member x) {
   const auto where
     = std::ranges::upper_bound(to.members, x.replica, {}, &member::replica);
-  to.members.insert(where, std::move(x));
+  to.members.insert(where, x);
 }
 
 } // namespace

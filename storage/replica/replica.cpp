@@ -69,7 +69,7 @@ time_point next_wake(const turn& t) {
 
 replica::replica(replica_config self, const row_view& stored, const evaluator* commands) {
   state_.random = random_source{self.seed};
-  state_.self = std::move(self);
+  state_.self = self;
   state_.stored = &stored;
   state_.commands = commands;
 }

@@ -36,7 +36,7 @@ void answer_rejoin(
 
 error run_rejoin(
   const parts::asked& in, const parts::invocation& call,
-  parts::receiver<parts::shown> done) {
+  const parts::receiver<parts::shown>& done) {
   const auto usage = std::string{"write '"} + rejoin_usage + "'";
   if (call.arguments.size() != 3)
     return fail(ec::invalid_argument, usage);

@@ -306,7 +306,7 @@ replica_actor::behavior_type make_replica(
   const replica_limits& limits, replica_config config, opened_replica opened) {
   actors::install_defaults(self, environment.context);
   auto* shell = &self->state;
-  shell->start(std::move(environment), limits, std::move(config), std::move(opened));
+  shell->start(std::move(environment), limits, config, std::move(opened));
   return {
     [shell](const cluster::peer_identity& from, const message& x) { shell->on(from, x); },
     [shell](const cluster::peer_identity& from, const shipment& x) {

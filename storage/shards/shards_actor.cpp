@@ -19,15 +19,16 @@ constexpr auto local_deadline = 10s;
 } // namespace
 
 shards_state::~shards_state() {
-  for (auto x = children_.rbegin(); x != children_.rend(); ++x)
-    caf::anon_send_exit(*x, caf::exit_reason::user_shutdown);
+  std::for_each(children_.rbegin(), children_.rend(), [](const caf::strong_actor_ptr& x) {
+    caf::anon_send_exit(x, caf::exit_reason::user_shutdown);
+  });
 }
 
 error shards_state::start(
   shards_environment environment, const storage_config& config, random_source random) {
   in_ = std::move(environment);
   config_ = config;
-  random_.emplace(std::move(random));
+  random_.emplace(random);
   self_->set_down_handler([this](const caf::down_msg& x) { on(x); });
   if (auto why = in_.files->make_directory(shards_directory))
     return why;
@@ -194,7 +195,7 @@ shards_actor::behavior_type make_shards(
   const storage_config& config, random_source random) {
   actors::install_defaults(self, environment.context);
   auto* state = &self->state;
-  if (auto why = state->start(std::move(environment), config, std::move(random)))
+  if (auto why = state->start(std::move(environment), config, random))
     self->quit(std::move(why));
   return {
     [state](const registry::push& x) { return state->on(x); },

@@ -17,12 +17,10 @@ error check_lease(const storage_config& x) {
   return check_range("storage.lease", x.lease, 3 * x.beat, x.election_timeout);
 }
 
-} // namespace
-
-const std::vector<config_key>& storage_config::keys() {
+std::vector<config_key> shard_group_keys() {
   using c = storage_config;
   constexpr auto key = config_section<c>{"storage"};
-  static const auto result = std::vector{
+  return {
     key(
       "shards", &c::shard_count, {1, 1'024},
       "Number of shards that the keys are distributed over. More shards spread the load "
@@ -70,7 +68,13 @@ const std::vector<config_key>& storage_config::keys() {
       "After an update of all nodes, a shard begins to use the new formats of its log when "
       "its replicas have supported them for this long. Until then, the nodes can return to "
       "the earlier version; afterwards, that version cannot read the data. Longer leaves "
-      "more time to notice that an update was a mistake."),
+      "more time to notice that an update was a mistake.")};
+}
+
+std::vector<config_key> log_and_shipping_keys() {
+  using c = storage_config;
+  constexpr auto key = config_section<c>{"storage"};
+  return {
     key.bytes(
       "segment_bytes", &c::segment_bytes, {segment_bytes_min, gib(1)},
       "Size of a file of the node's log, which contains the records of all its shards. "
@@ -107,7 +111,13 @@ const std::vector<config_key>& storage_config::keys() {
       "Largest amount of committed records of a shard that its store has not applied yet. "
       "Beyond it, clients are asked to retry their writes, and a slave makes its master "
       "wait. Larger tolerates longer pauses of the store; smaller bounds memory. At least "
-      "storage.batch_bytes."),
+      "storage.batch_bytes.")};
+}
+
+std::vector<config_key> store_keys() {
+  using c = storage_config;
+  constexpr auto key = config_section<c>{"storage"};
+  return {
     key(
       "apply_interval", &c::apply_interval, {0ms, 10s},
       "Time that committed writes wait in memory until they are written to RocksDB together. "
@@ -139,7 +149,13 @@ const std::vector<config_key>& storage_config::keys() {
     key.bytes(
       "reply_bytes_max", &c::reply_bytes_max, {kib(64), gib(4)},
       "The same for all clients of a shard together. The oldest replies are dropped "
-      "first."),
+      "first.")};
+}
+
+std::vector<config_key> upkeep_keys() {
+  using c = storage_config;
+  constexpr auto key = config_section<c>{"storage"};
+  return {
     key(
       "flush_after", &c::flush_after, {10ms, 1h},
       "Longest time until applied records are flushed to the store's files. Shorter frees "
@@ -165,6 +181,18 @@ const std::vector<config_key>& storage_config::keys() {
       "expiry_rows_max", &c::expiry_rows_max, {1, 1'000'000},
       "Largest number of expired keys that one search deletes. Larger keeps up with more "
       "expiring keys, smaller delays other work less.")};
+}
+
+} // namespace
+
+const std::vector<config_key>& storage_config::keys() {
+  static const auto result = [] {
+    auto all = shard_group_keys();
+    for (auto* more : {&log_and_shipping_keys, &store_keys, &upkeep_keys})
+      for (auto& x : more())
+        all.push_back(std::move(x));
+    return all;
+  }();
   return result;
 }
 

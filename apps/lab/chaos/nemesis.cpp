@@ -57,9 +57,9 @@ error nemesis::act() {
     const auto now = clock_.now();
     const auto over = std::ranges::min_element(grips_, {}, &grip::end);
     if (over != grips_.end() && over->end <= now) {
-      auto held = std::move(*over);
+      const auto held = std::move(*over);
       grips_.erase(over);
-      if (auto trouble = end(std::move(held)))
+      if (auto trouble = end(held))
         return trouble;
     } else if (next_fault_ < plan_.size() && plan_[next_fault_].at <= now) {
       if (auto trouble = begin(plan_[next_fault_++]))
@@ -73,9 +73,9 @@ error nemesis::act() {
 error nemesis::heal() {
   next_fault_ = plan_.size();
   auto ordered = false;
-  for (auto& held : std::exchange(grips_, {})) {
+  for (const auto& held : std::exchange(grips_, {})) {
     ordered = ordered || !held.orders.empty();
-    if (auto trouble = end(std::move(held)))
+    if (auto trouble = end(held))
       return trouble;
   }
   for (std::size_t i = 0; i < world_.nodes().size(); ++i) {
@@ -144,7 +144,7 @@ nemesis::prepare(const planned_fault& fault, random_source& random, grip& held) 
   return std::move(made.targets);
 }
 
-error nemesis::end(grip held) {
+error nemesis::end(const grip& held) {
   for (const auto node : held.taken)
     if (auto trouble = release(held.kind, node))
       return trouble;

@@ -59,7 +59,7 @@ private:
   [[nodiscard]] error begin(const planned_fault& fault);
   [[nodiscard]] std::vector<std::size_t>
   prepare(const planned_fault& fault, random_source& random, grip& held) const;
-  [[nodiscard]] error end(grip held);
+  [[nodiscard]] error end(const grip& held);
   [[nodiscard]] error take(fault_kind kind, std::size_t node);
   [[nodiscard]] error release(fault_kind kind, std::size_t node);
 

@@ -7,6 +7,8 @@
 
 #include <utility>
 
+#include <fmt/format.h>
+
 namespace troupe::lab {
 
 namespace {
@@ -28,7 +30,7 @@ storage::catalog_command change_of(random_source& random) {
 std::string list_of(const std::map<std::string, std::string>& x) {
   auto result = std::string{};
   for (const auto& [key, value] : x)
-    result += " " + key + "=" + value;
+    result += fmt::format(" {}={}", key, value);
   return result;
 }
 

@@ -13,7 +13,7 @@ void life_clock::schedule(
     if (!gate->alive)
       return;
     if (gate->paused)
-      gate->held.push_back(deliver);
+      gate->held.emplace_back(deliver);
     else
       deliver();
   });

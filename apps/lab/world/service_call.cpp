@@ -21,7 +21,7 @@ bool takes_calls(const machine& x) {
 
 void call_service(
   caf::actor_system& system, const machine& through, const std::string& service,
-  router::call_request what, router::call_ended done, std::string key) {
+  router::call_request what, const router::call_ended& done, std::string key) {
   ask<router::external_answer>(
     system, through.find<router::external_calls_actor>(), answer_max,
     router::external_call{

@@ -18,6 +18,6 @@ namespace troupe::lab {
 /// @pre `takes_calls(through)`.
 void call_service(
   caf::actor_system& system, const machine& through, const std::string& service,
-  router::call_request what, router::call_ended done, std::string key = {});
+  router::call_request what, const router::call_ended& done, std::string key = {});
 
 } // namespace troupe::lab

@@ -140,7 +140,7 @@ bool is_refusal(const error& why) {
 } // namespace
 
 world_clients::world_clients(
-  environment in, const world_clients_config& config, random_source random)
+  const environment& in, const world_clients_config& config, random_source random)
     : in_{in}, config_{config}, random_{random}, clients_(config.client_count) {
   connecting_.engine = in.engine;
   connecting_.violated = in.violated;

@@ -51,7 +51,8 @@ public:
     const calm_book* calm = nullptr;
   };
 
-  world_clients(environment in, const world_clients_config& config, random_source random);
+  world_clients(
+    const environment& in, const world_clients_config& config, random_source random);
 
   /// Starts all clients.
   void start();

@@ -66,7 +66,7 @@ std::string_view access_clock::text_of(wall_point x) {
   text_.clear();
   append_number(unsigned{date.day()}, 2, text_);
   text_.append("/")
-    .append(months.substr(3 * (unsigned{date.month()} - 1), 3))
+    .append(months.substr(std::size_t{3} * (unsigned{date.month()} - 1), 3))
     .append("/");
   append_number(static_cast<std::uint64_t>(int{date.year()}), 4, text_);
   for (const auto part :

@@ -141,9 +141,9 @@ std::string http_date(wall_point x) {
     return text.size() < 2 ? "0" + text : text;
   };
   auto result = std::string{};
-  result += days_of_week.substr(3 * weekday{sys_days{day}}.c_encoding(), 3);
+  result += days_of_week.substr(std::size_t{3} * weekday{sys_days{day}}.c_encoding(), 3);
   result += ", " + two(unsigned{date.day()}) + " ";
-  result += months.substr(3 * (unsigned{date.month()} - 1), 3);
+  result += months.substr(std::size_t{3} * (unsigned{date.month()} - 1), 3);
   result += " " + std::to_string(int{date.year()}) + " " + two(time.hours().count()) + ":"
             + two(time.minutes().count()) + ":" + two(time.seconds().count()) + " GMT";
   return result;

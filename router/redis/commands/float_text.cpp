@@ -10,7 +10,7 @@
 namespace troupe::router {
 
 std::optional<long double> parse_float(std::string_view text) {
-  constexpr auto text_bytes_max = std::size_t{5 * 1'024};
+  constexpr auto text_bytes_max = std::size_t{5} * 1'024;
   constexpr auto white = std::string_view{" \t\n\v\f\r"};
   if (
     text.empty() || text.size() >= text_bytes_max

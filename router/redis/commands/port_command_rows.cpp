@@ -93,7 +93,7 @@ constexpr auto port_rows = std::array{
     "1.0.0", "Authenticate to the server"),
   spec(
     "call", id::call, -3, "noscript", no_keys, kind::connection, "generic", "7.0.0",
-    "Call a method of a service: CALL hello.Greeter Greet {\"name\":\"x\"}"),
+    R"(Call a method of a service: CALL hello.Greeter Greet {"name":"x"})"),
   spec(
     "client", id::client, -2, "", no_keys, kind::connection, "connection", "2.4.0",
     "A container for client connection commands", client_subcommands),

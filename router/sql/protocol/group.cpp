@@ -139,6 +139,8 @@ void sql_group::judge(std::size_t i, time_point now) {
   const auto set = [&x](sql_server_state state, std::string remedy) {
     x.row = {state, std::move(remedy), x.facts.lag, x.facts.position};
   };
+  // Whom such a server replicates from does not matter: it may just get another master.
+  const auto is_reader = decision_ && decision_->master != i && x.facts.is_read_only;
   if (roles_.master == i)
     set(sql_server_state::master, {});
   else if (is_duplicate(i))
@@ -149,8 +151,8 @@ void sql_group::judge(std::size_t i, time_point now) {
     set(
       sql_server_state::excluded,
       "the supervisor of its group does not use it; it may have to rejoin");
-  else if (decision_ && decision_->master != i && x.facts.is_read_only)
-    judge_slave(x, now); // It may just get another master.
+  else if (is_reader || (x.facts.is_slave && x.facts.is_read_only && !is_foreign(x)))
+    judge_slave(x, now);
   else if (!x.facts.is_slave && x.facts.is_read_only)
     set(
       sql_server_state::alone,
@@ -166,13 +168,11 @@ void sql_group::judge(std::size_t i, time_point now) {
       sql_server_state::writable,
       "it is a slave and accepts writes; set read_only=1, or use RESET SLAVE ALL if it is "
       "the new master");
-  else if (is_foreign(x))
+  else
     set(
       sql_server_state::foreign,
       "it replicates from a server that is not in sql.servers or has never answered; "
       "correct the list, or use CHANGE MASTER TO");
-  else
-    judge_slave(x, now);
 }
 
 // Without a master there is nothing newer than what the slaves have.

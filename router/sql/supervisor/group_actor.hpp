@@ -90,7 +90,7 @@ public:
   void start(std::string group, const sql_group_environment* environment);
 
   void on(const data_changed& x);
-  caf::result<sql_group_view> on(const sql_group_query& x) const;
+  [[nodiscard]] caf::result<sql_group_view> on(const sql_group_query& x) const;
   caf::result<std::string> on(const sql_group_request& x);
   void on(const sql_server_event& x);
   void on(const sql_work& x);

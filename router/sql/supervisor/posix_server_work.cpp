@@ -116,15 +116,15 @@ public:
     struct stat about {};
     if (file >= 0 && ::fstat(file, &about) == 0 && about.st_size > 0) {
       const auto size = static_cast<std::size_t>(about.st_size);
-      auto* const start = ::mmap(nullptr, size, PROT_READ, MAP_PRIVATE, file, 0);
-      if (start != MAP_FAILED)
-        bytes_ = {static_cast<const char*>(start), size};
+      start_ = ::mmap(nullptr, size, PROT_READ, MAP_PRIVATE, file, 0);
+      if (start_ != MAP_FAILED)
+        bytes_ = {static_cast<const char*>(start_), size};
     }
     ::close(file);
   }
   ~mapped_file() {
     if (!bytes_.empty())
-      ::munmap(const_cast<char*>(bytes_.data()), bytes_.size());
+      ::munmap(start_, bytes_.size());
   }
   mapped_file(const mapped_file&) = delete;
   mapped_file& operator=(const mapped_file&) = delete;
@@ -132,6 +132,7 @@ public:
   [[nodiscard]] std::string_view bytes() const { return bytes_; }
 
 private:
+  void* start_ = nullptr;
   std::string_view bytes_;
 };
 
