@@ -6,6 +6,7 @@
 #include "actors/base/text.hpp"
 
 #include <algorithm>
+#include <sstream>
 
 #include <fmt/format.h>
 #include <toml++/toml.h>
@@ -205,6 +206,18 @@ std::string toml_entry::setting(key_kind kind, std::string_view name) const {
   if (auto result = as_setting(kind))
     return std::move(*result);
   reject_kind(*this, name, kind);
+}
+
+std::string toml_entry::json() const {
+  using flags = toml::format_flags;
+  auto out = std::ostringstream{};
+  out << toml::json_formatter{
+    table_of(*this, *value_), flags::quote_infinities_and_nans
+                                | flags::allow_unicode_strings
+                                | flags::terse_key_value_pairs};
+  auto result = out.str();
+  std::erase(result, '\n'); // Those within texts are escaped.
+  return result;
 }
 
 bool toml_entry::is_table() const { return value_->is_table(); }

@@ -98,6 +98,10 @@ public:
 
   // -- Tables and lists --
 
+  /// A table as a JSON object, on one line, sorted by key. Dates, times, infinity and NaN
+  /// become texts.
+  [[nodiscard]] std::string json() const;
+
   [[nodiscard]] bool is_table() const;
 
   /// The entries of a table, sorted by key.

@@ -77,7 +77,7 @@ parts::part call_policy_part() {
     .commands
     = {{.name = "rules",
         .parameters = {{"ACTION", "", true}, {"FILE", file_parameter}},
-        .flags = {document_version_flag()},
+        .flags = {document_version_flag(), document_parsed_flag()},
         .about = "show or change the rules for calls on all nodes",
         .details
         = "rules set FILE       replaces the rules\n"
@@ -86,6 +86,7 @@ parts::part call_policy_part() {
           "rules rollback       goes back to the version before, or to --version N\n"
           "rules show           shows the rules, or those of --version N\n"
           "rules history        lists their versions\n"
+          "With --parsed, 'show' prints what the rules contain as JSON.\n"
           "Rules choose the providers of calls, and say who may call. 'explain' shows "
           "what they do.",
         .effect = parts::command_effect::cluster,

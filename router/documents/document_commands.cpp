@@ -1,5 +1,7 @@
 #include "router/documents/document_commands.hpp"
 
+#include "actors/base/text.hpp"
+#include "actors/toml/reader.hpp"
 #include "router/documents/admin.pb.h"
 #include "router/documents/line_diff.hpp"
 
@@ -17,6 +19,7 @@ using versions = v1::DocumentQuery::Reply;
 using receiver = parts::receiver<parts::shown>;
 
 constexpr auto version_flag = std::string_view{"--version"};
+constexpr auto parsed_flag = std::string_view{"--parsed"};
 
 error misuse(std::string what) { return fail(ec::invalid_argument, std::move(what)); }
 
@@ -147,6 +150,17 @@ error run_rollback(
   return {};
 }
 
+expected<parts::shown> view_parsed(const catalog_document& of, std::string_view text) {
+  auto json = std::string{};
+  const auto read = [&](const toml_entry& root) { json = root.json(); };
+  if (auto trouble = read_toml(text, {.path = of.name}, read))
+    return trouble;
+  auto table = parts::text_table{{{}}, {}, {}};
+  for (const auto& line : split(parts::indented_json(json), '\n'))
+    table.rows.push_back({{line}});
+  return parts::shown{std::move(json), std::move(table)};
+}
+
 error run_show(
   const catalog_document& of, const parts::asked& in, const parts::invocation& x,
   const receiver& to) {
@@ -157,6 +171,8 @@ error run_show(
     if (found == nullptr)
       return to(no_version(of));
     const auto& text = found->text();
+    if (x.has_flag(parsed_flag))
+      return to(view_parsed(of, text));
     auto table = parts::text_table{{{}}, {}, {}};
     for (const auto& line : diff_of("", text))
       table.rows.push_back({{line.text}});
@@ -243,5 +259,7 @@ std::optional<error> run_document_action(
 }
 
 parts::flag document_version_flag() { return {version_flag, "N"}; }
+
+parts::flag document_parsed_flag() { return {parsed_flag}; }
 
 } // namespace troupe::apps

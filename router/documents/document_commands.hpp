@@ -35,4 +35,7 @@ void edit_document(
 /// The flag of `rollback`.
 [[nodiscard]] parts::flag document_version_flag();
 
+/// The flag that lets `show` print JSON, for documents in TOML.
+[[nodiscard]] parts::flag document_parsed_flag();
+
 } // namespace troupe::apps

@@ -77,6 +77,10 @@ class RulesTest(LocalClusterTest):
         first = json.loads(self.succeeds(self.shell("rules history", as_json=True)).stdout)[1]
         former = self.succeeds(self.shell(f"rules show --version {first['version']}")).stdout
         self.assertIn('name = "near"', former)
+        parsed = self.shell(f"rules show --parsed --version {first['version']}", as_json=True)
+        self.assertEqual(json.loads(self.succeeds(parsed).stdout), {"rule": [
+            {"name": "near", "service": "test.Counter", "condition": "=> node=n1",
+             "force": True}]})
         diff = self.succeeds(self.shell("rules diff")).stdout
         self.assertIn('- name = "near"', diff)
         self.succeeds(self.shell("rules rollback"))

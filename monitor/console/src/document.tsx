@@ -6,7 +6,7 @@ import { get, run } from "./api";
 import { count, many } from "./format";
 import { mayChange, useFeed } from "./live";
 import { Missing, Section } from "./parts";
-import type { Version } from "./types";
+import type { Parsed, Version } from "./types";
 
 export interface DocumentKind {
   /** The word of the shell. */
@@ -41,6 +41,12 @@ export function useDocument(name: string) {
     absent,
     versions: history.value ?? [],
   };
+}
+
+/** What the text contains, as the node reads it. Undefined until the node has answered. */
+export function useParsed(name: DocumentKind["name"]): Parsed | undefined {
+  const { value, code } = useFeed<Parsed>(name, ["show"], { parsed: true });
+  return value ?? (code === "not_found" ? {} : undefined);
 }
 
 export function Document({ kind }: { kind: DocumentKind }) {

@@ -1,6 +1,6 @@
 // What the rules for calls say, for people. See docs/calls.md.
 import { list } from "./format";
-import { readToml, type Table } from "./toml";
+import type { Parsed } from "./types";
 
 export interface Rule {
   name: string;
@@ -15,8 +15,8 @@ export interface Rule {
 const texts = (x: unknown): string[] | undefined =>
   Array.isArray(x) ? x.map(String) : undefined;
 
-export function readRules(text: string): Rule[] {
-  return ((readToml(text).rule ?? []) as Table[]).map(x => ({
+export function readRules(parsed: Parsed): Rule[] {
+  return ((parsed.rule ?? []) as Parsed[]).map(x => ({
     name: String(x.name),
     service: String(x.service ?? "*"),
     does: describe(x),
@@ -27,7 +27,7 @@ export function readRules(text: string): Rule[] {
   }));
 }
 
-function describe(x: Table): string {
+function describe(x: Parsed): string {
   const callers = texts(x.callers);
   if (callers)
     return `only ${list(callers) || "nobody"} may call ${texts(x.methods)?.join(", ") ?? "it"}`;

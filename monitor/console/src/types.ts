@@ -1,5 +1,12 @@
 // The answers of the commands, as docs/reference/commands.md describes them.
 
+/** A table of TOML, from `rules show --parsed` or `front show --parsed`. */
+export interface Parsed {
+  [key: string]: ParsedValue;
+}
+
+type ParsedValue = string | number | boolean | ParsedValue[] | Parsed;
+
 export interface Member {
   name: string;
   state: "alive" | "suspect" | "dead" | "left";

@@ -3,58 +3,28 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { withState } from "../src/front_rules";
 import { callersOf, readRules } from "../src/rules";
-import { readToml } from "../src/toml";
 
-test("toml: all kinds of values are read", () => {
-  const text = `
-# A comment with "quotes" and [brackets]
-title = "a \\"b\\" \\u00e9"   # Another one
-path = 'C:\\new'
-"quoted key" = 1_000
-on = true
-[groups.shop]
-servers = [
-  {address = "10.0.0.1:80", weight = 2}, # The first
-  {address = "10.0.0.2:80"},
-]
-[[routes]]
-prefix = "/"
-request_fields = {"X-Api" = "1"}
-[[routes]]
-script = """
-a
-b"""
-`;
-  assert.deepEqual(readToml(text), {
-    title: 'a "b" é',
-    path: "C:\\new",
-    "quoted key": 1000,
-    on: true,
-    groups: {
-      shop: {
-        servers: [{ address: "10.0.0.1:80", weight: 2 }, { address: "10.0.0.2:80" }],
-      },
+const rules = readRules({
+  rule: [
+    {
+      name: "only the lobby",
+      service: "hello.*",
+      methods: ["Greet*"],
+      callers: ["hello.Lobby"],
     },
-    routes: [{ prefix: "/", request_fields: { "X-Api": "1" } }, { script: "a\nb" }],
-  });
+    {
+      name: "nobody",
+      service: "hello.Greeter",
+      methods: ["GreetAll"],
+      callers: ["hello.Admin"],
+    },
+    { name: "off", callers: [], enabled: false },
+  ],
 });
 
-const rules = readRules(`
-[[rule]]
-name = "only the lobby"
-service = "hello.*"
-methods = ["Greet*"]
-callers = ["hello.Lobby"]
-[[rule]]
-name = "nobody"
-service = "hello.Greeter"
-methods = ["GreetAll"]
-callers = ["hello.Admin"]
-[[rule]]
-name = "off"
-callers = []
-enabled = false
-`);
+test("rules: a text without rules admits everybody", () => {
+  assert.equal(callersOf(readRules({}), "hello.Greeter", "Greet"), undefined);
+});
 
 test("rules: one of the rules that apply must name the caller", () => {
   assert.deepEqual(callersOf(rules, "hello.Greeter", "Greet"), ["hello.Lobby"]);

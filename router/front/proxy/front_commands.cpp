@@ -132,7 +132,8 @@ parts::command front_command() {
   return {
     .name = "front",
     .parameters = {{"ACTION", "", true}, {"FILE", file_parameter}},
-    .flags = {document_version_flag(), {server_flag, "GROUP=ADDRESS"}},
+    .flags
+    = {document_version_flag(), {server_flag, "GROUP=ADDRESS"}, document_parsed_flag()},
     .about = "show or change the rules of the load balancer on all nodes",
     .details
     = "front set FILE       replaces the rules\n"
@@ -144,6 +145,7 @@ parts::command front_command() {
       "front servers        lists the servers as this node sees them\n"
       "front add --server GROUP=ADDRESS     adds a server to a group that accepts it\n"
       "front remove --server GROUP=ADDRESS  removes it\n"
+      "With --parsed, 'show' prints what the rules contain as JSON.\n"
       "New rules apply on all nodes at once. No connection is closed.",
     .effect = parts::command_effect::cluster,
     .run = run_front};

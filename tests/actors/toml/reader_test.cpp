@@ -181,6 +181,40 @@ TEST_CASE("toml: a normalised text lacks only the byte order mark and the CR of 
   CHECK(normalised_text(mark).empty());
 }
 
+std::string toml_as_json(std::string_view text) {
+  auto result = std::string{};
+  read_good_toml(text, [&](entry root) { result = root.json(); });
+  return result;
+}
+
+TEST_CASE("toml: JSON has the keys sorted, and the elements of lists in their order") {
+  CHECK(toml_as_json("# nothing") == "{}");
+  CHECK(
+    toml_as_json(
+      "z = 1\n[[r]]\nn = 'b'\n[[r]]\nn = 'a'\n[g.h]\ns = [{w = 2}, {}]\ne = []")
+    == R"({"g":{"h":{"e":[],"s":[{"w":2},{}]}},"r":[{"n":"b"},{"n":"a"}],"z":1})");
+}
+
+TEST_CASE("toml: values that JSON writes differently or lacks are converted") {
+  CHECK(
+    toml_as_json("a = 0x10\nb = -1_000\nc = 0.5\nd = true\ne = inf\nf = 2024-02-29")
+    == R"({"a":16,"b":-1000,"c":0.5,"d":true,"e":"Infinity","f":"2024-02-29"})");
+}
+
+TEST_CASE("toml: JSON escapes keys and texts, and keeps letters beyond ASCII") {
+  const auto escaped = std::string{R"({"a\"b":"C:\\new","c":"x\n\ty\u0001"})"};
+  CHECK(toml_as_json("'a\"b' = 'C:\\new'\nc = \"\"\"\nx\n\ty\\u0001\"\"\"") == escaped);
+  CHECK(toml_as_json("'ü' = \"\\u00e9\\U0001D11E\"") == R"({"ü":"é𝄞"})");
+}
+
+TEST_CASE("toml: JSON nests as deeply as a file may") {
+  const auto nested
+    = [](std::size_t depth) { return std::string(depth, '[') + std::string(depth, ']'); };
+  CHECK(toml_as_json("a = " + nested(200)) == R"({"a":)" + nested(200) + "}");
+  const auto said = toml_complaint("a = " + nested(300), [](entry) {});
+  CHECK(said.find("depth") != std::string::npos);
+}
+
 TEST_CASE("toml: a file in UTF-16 is refused as such") {
   const auto little = std::string{"#\0\n\0", 4};
   const auto big = std::string{"\0#\0\n", 4};

@@ -1,14 +1,13 @@
 // The load balancer, as in HAProxy's table: a row for each server, below its group.
 import { useState } from "preact/hooks";
 import { ActionButton, type Action } from "../action";
-import { Document, rollBack, useDocument, type DocumentKind } from "../document";
+import { Document, rollBack, useDocument, useParsed, type DocumentKind } from "../document";
 import { count, list, many, millis, percent } from "../format";
 import { withState } from "../front_rules";
 import { self, useFeed } from "../live";
 import { Missing, Section, Stale, State, Trouble } from "../parts";
 import { Table, type TableColumn } from "../table";
-import { readToml, type Table as Toml } from "../toml";
-import type { FrontServer, Version } from "../types";
+import type { FrontServer, Parsed, Version } from "../types";
 
 const kind: DocumentKind = {
   name: "front",
@@ -77,6 +76,7 @@ const idOf = (x: FrontServer) => `${x.group} ${x.server}`;
 export function Front() {
   const { value: servers, failure } = useFeed<FrontServer[]>("front", ["servers"]);
   const { text, versions } = useDocument("front");
+  const parsed = useParsed("front");
   const [chosen, choose] = useState(new Set<string>());
   if (!servers)
     return (
@@ -147,7 +147,7 @@ export function Front() {
           </Section>
         );
       })}
-      {text && <Routes text={text} />}
+      {text && parsed && <Routes parsed={parsed} />}
       <Document kind={kind} />
     </>
   );
@@ -197,11 +197,11 @@ function stateAction(
   };
 }
 
-function Routes({ text }: { text: string }) {
-  const routes = (readToml(text).routes ?? []) as Toml[];
-  const path = (x: Toml) =>
+function Routes({ parsed }: { parsed: Parsed }) {
+  const routes = (parsed.routes ?? []) as Parsed[];
+  const path = (x: Parsed) =>
     x.exact ? `= ${x.exact}` : x.regex ? `~ ${x.regex}` : `${x.prefix ?? "/"}…`;
-  const target = (x: Toml) =>
+  const target = (x: Parsed) =>
     x.group
       ? `group ${x.group}`
       : x.service
@@ -211,7 +211,7 @@ function Routes({ text }: { text: string }) {
           : `redirect to ${x.redirect ?? "https"}`;
   return (
     <Section title="Routes" note={String(routes.length)}>
-      <Table<Toml>
+      <Table<Parsed>
         rows={routes}
         what="routes"
         empty="No routes."

@@ -1,4 +1,4 @@
-import { Document, useDocument, type DocumentKind } from "../document";
+import { Document, useDocument, useParsed, type DocumentKind } from "../document";
 import { Section, to } from "../parts";
 import { readRules, type Rule } from "../rules";
 import { Table } from "../table";
@@ -16,6 +16,7 @@ const kind: DocumentKind = {
 
 export function Rules() {
   const { text } = useDocument("rules");
+  const parsed = useParsed("rules");
   return (
     <>
       <h1>Rules</h1>
@@ -24,10 +25,10 @@ export function Rules() {
         call, explain it on the page of its <a href={to("services")}>service</a>.
       </p>
       <Document kind={kind} />
-      {text && (
+      {text && parsed && (
         <Section title="In words">
           <Table<Rule>
-            rows={readRules(text)}
+            rows={readRules(parsed)}
             what="rules"
             empty="No rules."
             id={x => x.name}

@@ -1,7 +1,7 @@
 // One service: who provides it, who uses it, what its methods do, and who may call them.
 import { Capacity, ProbeButton } from "../capacity";
 import { range, Ranges, useEachMinute } from "../chart";
-import { useDocument } from "../document";
+import { useParsed } from "../document";
 import { count, list, millis, percent, rate } from "../format";
 import { useFeed } from "../live";
 import { Missing, Section, State, to, Trouble } from "../parts";
@@ -165,8 +165,8 @@ function Consumers({ name, of }: { name: string; of: Consumer[] }) {
 
 function Methods({ service, methods }: { service: string; methods: string[] }) {
   const usage = useEachMinute<Usage>("usage", [service], range.value.flags).value;
-  const { text } = useDocument("rules");
-  const rules = text ? readRules(text) : [];
+  const parsed = useParsed("rules");
+  const rules = parsed && readRules(parsed);
   const rows = methods.map(
     method =>
       usage?.rows.find(x => x.method === method) ??
@@ -180,7 +180,7 @@ function Methods({ service, methods }: { service: string; methods: string[] }) {
       } as unknown as UsageRow),
   );
   const callers = (method: string) => {
-    if (text === undefined) return "–";
+    if (!rules) return "–";
     const found = callersOf(rules, service, method);
     return found ? list(found) || "nobody" : <span class="soft">everybody</span>;
   };
