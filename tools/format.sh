@@ -7,7 +7,8 @@ cd "$(dirname "$0")/.."
 files=()
 while IFS= read -r -d '' file; do
   [ -e "$file" ] && files+=("$file")
-done < <(git ls-files -z --cached --others --exclude-standard -- '*.cpp' '*.hpp')
+done < <(tools/files.sh '*.cpp' '*.hpp')
+wait $! # Without files, clang-format would read its input, and pass.
 
 if [ "${1-}" != --check ]; then
   clang-format-14 -i "${files[@]}"

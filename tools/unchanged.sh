@@ -6,7 +6,7 @@ set -euo pipefail
 
 # A line for each file, with the digest of its content.
 files() {
-  git ls-files -z --cached --others --exclude-standard | while IFS= read -r -d '' file; do
+  "$(dirname "$0")/files.sh" | while IFS= read -r -d '' file; do
     if [ -f "$file" ]; then printf '%s\0' "$file"; fi
   done | sort -zu | xargs -0 -r sha256sum --
 }

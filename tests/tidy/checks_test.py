@@ -6,6 +6,7 @@ import importlib.util
 import io
 import json
 import os
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -116,6 +117,14 @@ class SampleTest(InRepository):
         self.commit({"c.cpp": "int c2;"})
         with mock.patch.object(sample, "COMMITS_MAX", 1):
             self.assertEqual(list(self.choose(3).values())[1:], ["in rotation"] * 2)
+
+    def test_an_unpacked_archive_has_the_rotation_and_leaves_out_its_build(self):
+        shutil.rmtree(self.root / ".git")
+        self.write({"build/x.cpp": "int x;"})
+        self.assertEqual(Tree(self.root).having(".cpp"), self.names)
+        self.assertEqual(list(self.choose(2).values()), ["in rotation"] * 2)
+        for path, code in (("build/y.cpp", 0), ("y.cpp", 1)):
+            self.assertEqual(self.run_tool("unchanged.sh", "touch", path).returncode, code)
 
     def test_clang_tidy_takes_all_of_a_branch_but_a_bounded_number_in_ci(self):
         self.git("switch", "--create", "work")

@@ -93,13 +93,10 @@ class Tree:
 
 
 def list_files(root):
-    """What git knows or would add; every file when `root` is not a checkout."""
-    if (root / ".git").exists():
-        names = subprocess.run(
-            ["git", "ls-files", "-z", "--cached", "--others", "--exclude-standard"],
-            cwd=root, check=True, capture_output=True, text=True).stdout.split("\0")
-        return [name for name in names if name and (root / name).is_file()]
-    return [str(path.relative_to(root)) for path in root.rglob("*") if path.is_file()]
+    """What git knows or would add, also when `root` is not a checkout."""
+    names = subprocess.run([ROOT / "tools" / "files.sh"], cwd=root, check=True,
+                           capture_output=True, text=True, timeout=120).stdout.split("\0")
+    return [name for name in names if name and (root / name).is_file()]
 
 
 def line_of(text, position):
