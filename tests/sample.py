@@ -62,6 +62,9 @@ class History:
         self.commits: list[Change] = []
         if (root / ".git").exists():  # An unpacked archive has only the rotation.
             self.turn = int(self.git("rev-list", "--count", "HEAD"))
+            if self.git("rev-parse", "--is-shallow-repository").strip() == "true":
+                # Such a clone has the same count at each commit.
+                self.turn = int(self.git("rev-parse", "HEAD")[:8], 16)
             base = self.base()
             self.work = self.change(self.work.when, self.differences_from(base))
             log = self.git("rev-list", "--no-merges", "--topo-order", f"-{COMMITS_MAX}", base)

@@ -118,6 +118,14 @@ class SampleTest(InRepository):
         with mock.patch.object(sample, "COMMITS_MAX", 1):
             self.assertEqual(list(self.choose(3).values())[1:], ["in rotation"] * 2)
 
+    def test_the_rotation_turns_in_shallow_clones(self):
+        turns = set()
+        for number in range(2):
+            self.commit({"a.cpp": f"int a{number};"})
+            self.git("clone", "--depth=1", self.root.as_uri(), f"build/{number}")
+            turns.add(sample.History(["*.cpp"], self.root / f"build/{number}").turn)
+        self.assertEqual(len(turns), 2)
+
     def test_an_unpacked_archive_has_the_rotation_and_leaves_out_its_build(self):
         shutil.rmtree(self.root / ".git")
         self.write({"build/x.cpp": "int x;"})
