@@ -56,7 +56,7 @@ unit: build-dev/build.ninja ## Build and run only the unit and actor tests of th
 	cmake --build build-dev -j $(JOBS) --target "unit-tests-of-$${folder//\//-}"; \
 	$(ctest) --test-dir build-dev --progress -L '^(unit|actor)$$' $(in_feature)
 
-samples: setup-tests everything ## A part of each long check; `make test CHECKS=no` leaves it out
+samples: everything ## A part of each long check; `make test CHECKS=no` leaves it out
 	JOBS=$(JOBS) python3 tests/tidy/headers_alone.py build changed
 	JOBS=$(JOBS) python3 tests/tidy/gcc_sources.py build
 	JOBS=$(JOBS) python3 tests/tidy/clang_tidy.py build changed
@@ -80,7 +80,7 @@ chaos: build ## Run every scenario of tests/chaos on real processes
 	  build/bin/mall chaos run "$$file"; \
 	done
 
-mutants: build/build.ninja ## Break the code in known ways; the simulation must notice each
+mutants: setup-tests build/build.ninja ## Break the code in known ways; the simulation must notice each
 	python3 tests/mutants/run.py build --jobs $(JOBS)
 
 model: setup-tests ## Search the model of the replication protocol; each broken rule must show
@@ -98,7 +98,7 @@ check: form build/build.ninja ## The loop at the desk: form, tidy of what change
 build: build/build.ninja ## Build the release programs into build/bin
 	cmake --build build -j $(JOBS) --target programs
 
-everything: build/build.ninja ## Build the programs and their tests
+everything: setup-tests build/build.ninja ## Build the programs and their tests
 	cmake --build build -j $(JOBS)
 
 console: ## Bundle the console's page anew, with npm
@@ -132,13 +132,11 @@ gcc: build build-gcc/build.ninja ## Build everything with g++; each seed must gi
 	cmake --build build-gcc -j $(JOBS)
 	python3 tests/simulation/same_runs.py build/bin/troupe build-gcc/bin/troupe
 
-asan: setup-tests ## Run unit, actor and simulation tests with address and undefined sanitizers
-	cmake --preset asan
+asan: build-asan/build.ninja ## Run unit, actor and simulation tests with address and undefined sanitizers
 	cmake --build --preset asan -j $(JOBS)
 	UBSAN_OPTIONS=print_stacktrace=1 $(ctest) --test-dir build-asan -L '^(unit|actor|simulation)$$'
 
-tsan: setup-tests ## Run unit and actor tests with the thread sanitizer
-	cmake --preset tsan
+tsan: build-tsan/build.ninja ## Run unit and actor tests with the thread sanitizer
 	cmake --build --preset tsan -j $(JOBS)
 	$(ctest) --test-dir build-tsan -L '^(unit|actor)$$'
 

@@ -152,6 +152,9 @@ endfunction()
 # troupe_fuzzer(NAME.cpp SOURCES...): random input for the parsers in these sources,
 # which it compiles again, with sanitizers. NAME [SECONDS [SEED]] runs for longer.
 function(troupe_fuzzer MAIN)
+  if(CMAKE_CXX_FLAGS MATCHES "-fsanitize=thread") # It excludes the address sanitizer.
+    return()
+  endif()
   get_filename_component(NAME ${MAIN} NAME_WE)
   list(TRANSFORM ARGN PREPEND "${PROJECT_SOURCE_DIR}/")
   add_executable(${NAME})

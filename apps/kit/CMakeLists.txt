@@ -49,12 +49,16 @@ set(others "")
 foreach(part IN LISTS parts)
   list(APPEND others "$<FILTER:$<TARGET_OBJECTS:${part}>,EXCLUDE,/unity_[a-z_]*_O[12]_>")
 endforeach()
+if(TROUPE_BATCHES)
+  set(join_optimised COMMAND "${CMAKE_LINKER}" -r -o optimised.o ${optimised})
+  list(PREPEND others optimised.o)
+endif()
 set(archive "${PROJECT_BINARY_DIR}/libtroupe.a")
 add_custom_command(
   OUTPUT "${archive}"
   COMMAND "${CMAKE_COMMAND}" -E rm -f "${archive}"
-  COMMAND "${CMAKE_LINKER}" -r -o optimised.o ${optimised}
-  COMMAND "${CMAKE_AR}" qcs "${archive}" optimised.o ${others}
+  ${join_optimised}
+  COMMAND "${CMAKE_AR}" qcs "${archive}" ${others}
   DEPENDS ${parts}
   COMMENT "Joining the libraries of troupe"
   COMMAND_EXPAND_LISTS VERBATIM)
