@@ -18,6 +18,9 @@ endif()
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS cmake/folders.txt)
 file(STRINGS cmake/folders.txt TROUPE_FOLDERS)
 
+# For the precompiled header. Apps do not get these: ccache would return an old __DATE__.
+set(TROUPE_CCACHE_SETTINGS CCACHE_PCH_EXTSUM=1 CCACHE_SLOPPINESS=pch_defines,time_macros)
+
 include(dependencies)
 include(troupe_library)
 include(troupe_app)
