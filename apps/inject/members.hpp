@@ -36,7 +36,7 @@ public:
   /// Asks the node `row`. Opens a new connection unless the client is connected to that
   /// node.
   template <class Query>
-  expected<typename Query::Reply>
+  [[nodiscard]] expected<typename Query::Reply>
   ask(const cluster::v1::MemberRow& row, const Query& x) const {
     auto reply = ask_unnamed(row, x);
     if (!reply)
@@ -46,7 +46,7 @@ public:
 
 private:
   template <class Query>
-  expected<typename Query::Reply>
+  [[nodiscard]] expected<typename Query::Reply>
   ask_unnamed(const cluster::v1::MemberRow& row, const Query& x) const {
     if (row.id() == to_string(client_->node().id))
       return client_->ask(x, deadline_);

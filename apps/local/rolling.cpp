@@ -24,6 +24,7 @@
 #include <utility>
 #include <vector>
 
+#include <fmt/format.h>
 #include <unistd.h>
 
 namespace troupe::apps {
@@ -168,9 +169,10 @@ private:
         is_last && !now.methods.contains({service, method})
         && std::ranges::count(request_.removes, service) == 0)
         return fail(
-          ec::wrong_state, nodes_[i].name + " no longer provides " + service + '.'
-                             + method + "; if this is intended, add --removes "
-                             + service);
+          ec::wrong_state,
+          fmt::format(
+            "{0} no longer provides {1}.{2}; if this is intended, add --removes {1}",
+            nodes_[i].name, service, method));
     return {};
   }
 

@@ -119,7 +119,7 @@ error wait_ready(
   const auto deadline = std::chrono::steady_clock::now() + timeout;
   auto client = connection{reach::one_node};
   for (;;) {
-    const auto missing = look(client, nodes, shard_count);
+    auto missing = look(client, nodes, shard_count);
     if (!missing || missing == ec::foreign_cluster)
       return missing;
     if (auto trouble = find_ended(started))

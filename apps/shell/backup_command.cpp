@@ -73,7 +73,7 @@ struct copy_source {
   template <class Answer>
   [[nodiscard]] expected<Answer> ask(decltype(copy_question::what) what) const {
     auto query = storage::v1::CopyQuery{};
-    to_wire(copy_question{shard, copy, std::move(what)}, *query.mutable_question());
+    to_wire(copy_question{shard, copy, what}, *query.mutable_question());
     auto reply = client->ask(query, deadline);
     if (!reply)
       return reply.error();

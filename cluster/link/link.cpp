@@ -22,7 +22,7 @@ bool is_request(const payload& x) { return x.kind == payload_kind::request; }
 } // namespace
 
 link::link(
-  link_config config, local_identity self, node_id peer, std::string address,
+  const link_config& config, local_identity self, node_id peer, std::string address,
   random_source random)
     : config_{config}, self_{std::move(self)}, peer_{peer}, address_{std::move(address)},
       random_{random}, backoff_{config.redial_min} {}

@@ -114,7 +114,7 @@ public:
   /// `address` is where `peer` can be dialled, or empty if it cannot. The link dials when
   /// it has something to send.
   link(
-    link_config config, local_identity self, node_id peer, std::string address,
+    const link_config& config, local_identity self, node_id peer, std::string address,
     random_source random);
 
   /// Sends `x` on `lane`, or queues it. `claimed_bytes` is the queue space that the

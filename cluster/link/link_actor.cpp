@@ -223,7 +223,7 @@ void link_state::on(const actors::disconnected& x) {
     perform(core_->broke(x.connection, x.why, now()));
 }
 
-void link_state::write(std::vector<link::frame_out> frames) {
+void link_state::write(std::vector<link::frame_out>&& frames) {
   auto buffers = std::map<connection_id, byte_buffer>{};
   for (auto& [connection, frame] : frames)
     append_frame(buffers[connection], std::move(frame));
@@ -304,8 +304,8 @@ void link_state::perform(link::output out) {
       open.mapped().connection->close();
   for (auto& x : out.dials)
     self_->send(owner_, link_dial{peer_, std::move(x)});
-  for (auto& x : out.arrivals)
-    deliver(std::move(x));
+  for (const auto& x : out.arrivals)
+    deliver(x);
   for (const auto& x : out.watches)
     watch_here(x);
   metrics_->failed_calls.add(out.failures.size());
@@ -353,8 +353,8 @@ caf::strong_actor_ptr link_state::target_of(const link_target& x) const {
   return environment_.directory->find(std::get<std::string>(x));
 }
 
-void link_state::deliver(link::arrival x) {
-  auto& message = x.payload;
+void link_state::deliver(const link::arrival& x) {
+  const auto& message = x.payload;
   auto cost = credit_cost(message);
   auto book = receipt_for(x.association, x.lane);
   auto target = target_of(message.to);

@@ -176,8 +176,8 @@ public:
 private:
   void check_keys();
   void perform(link::output out);
-  void write(std::vector<link::frame_out> frames);
-  void deliver(link::arrival x);
+  void write(std::vector<link::frame_out>&& frames);
+  void deliver(const link::arrival& x);
   [[nodiscard]] caf::strong_actor_ptr target_of(const link_target& x) const;
   void watch_here(const link_target& target);
   void return_to_peer(const payload& note);

@@ -6,10 +6,12 @@ namespace troupe::cluster {
 
 using namespace std::chrono_literals;
 
-const std::vector<config_key>& link_config::keys() {
+namespace {
+
+std::vector<config_key> connection_keys() {
   using c = link_config;
   constexpr auto key = config_section<c>{"link"};
-  static const auto result = std::vector{
+  return {
     key(
       "listen", &c::listen,
       "Address and port on which other nodes and shells connect. The default accepts "
@@ -71,7 +73,13 @@ const std::vector<config_key>& link_config::keys() {
       "renewal_max", &c::renewal_max, {0ms, 1h},
       "When the cluster key was replaced, a link connects again with the new one, and "
       "no call notices. If the other node does not agree to this for so long, the "
-      "connection is cut, and calls in progress are interrupted."),
+      "connection is cut, and calls in progress are interrupted.")};
+}
+
+std::vector<config_key> capacity_keys() {
+  using c = link_config;
+  constexpr auto key = config_section<c>{"link"};
+  return {
     key.bytes(
       "window_control_bytes", &c::window_control_bytes, {kib(64), gib(1)},
       "Flow control window of the control connection, which carries small and urgent "
@@ -94,6 +102,17 @@ const std::vector<config_key>& link_config::keys() {
       "Largest number of connections that have not completed their handshake. A "
       "further one closes the oldest. Larger copes with many nodes reconnecting at once; "
       "smaller bounds what unidentified peers can cost.")};
+}
+
+} // namespace
+
+const std::vector<config_key>& link_config::keys() {
+  static const auto result = [] {
+    auto all = connection_keys();
+    for (auto& x : capacity_keys())
+      all.push_back(std::move(x));
+    return all;
+  }();
   return result;
 }
 

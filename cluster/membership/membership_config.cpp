@@ -51,12 +51,10 @@ config_key preset_key() {
   return result.with_flag("--preset");
 }
 
-} // namespace
-
-const std::vector<config_key>& membership_config::keys() {
+std::vector<config_key> detection_keys() {
   using c = membership_config;
   constexpr auto key = config_section<c>{"membership"};
-  static const auto result = std::vector{
+  return {
     preset_key(),
     key(
       "probe_interval", &c::probe_interval, {10ms, 1min},
@@ -90,7 +88,13 @@ const std::vector<config_key>& membership_config::keys() {
       "late_wake", &c::late_wake, {1ms, 1min},
       "A timer that fires later than this shows that the node itself was paused. The node "
       "then extends the deadlines of others by the lost time. Set it above the usual "
-      "scheduling delays of the machine."),
+      "scheduling delays of the machine.")};
+}
+
+std::vector<config_key> gossip_keys() {
+  using c = membership_config;
+  constexpr auto key = config_section<c>{"membership"};
+  return {
     key(
       "gossip_interval", &c::gossip_interval, {1ms, 1min},
       "Interval between gossip messages while there is news. Shorter spreads news sooner "
@@ -133,6 +137,17 @@ const std::vector<config_key>& membership_config::keys() {
     key(
       "leave_timeout", &c::leave_timeout, {1ms, 1min},
       "Longest time that a leaving node waits until the others have been told.")};
+}
+
+} // namespace
+
+const std::vector<config_key>& membership_config::keys() {
+  static const auto result = [] {
+    auto all = detection_keys();
+    for (auto& x : gossip_keys())
+      all.push_back(std::move(x));
+    return all;
+  }();
   return result;
 }
 

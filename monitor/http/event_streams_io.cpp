@@ -14,6 +14,8 @@
 #include <chrono>
 #include <utility>
 
+#include <fmt/format.h>
+
 namespace troupe::monitor {
 
 namespace {
@@ -44,7 +46,8 @@ watches_in(const port_request& x, const std::string& listener) {
   for (const auto& [name, value] : *query) {
     if (name != "watch" || !read_api_request(value))
       return fail(
-        ec::invalid_argument, "'" + name + "=" + value + "' does not say what to watch");
+        ec::invalid_argument,
+        fmt::format("'{}={}' does not say what to watch", name, value));
     result.push_back({x.who.role, value, listener});
   }
   if (result.empty())

@@ -43,8 +43,7 @@ void series_query::directories_read(
             runs_.push_back(std::move(run));
   // A run of several days is in several directories. The first one has its true beginning.
   std::ranges::sort(runs_, {}, order_of);
-  const auto repeated = std::ranges::unique(runs_, is_same);
-  runs_.erase(repeated.begin(), repeated.end());
+  runs_.erase(std::unique(runs_.begin(), runs_.end(), is_same), runs_.end());
   for (std::size_t i = 0; i < runs_.size(); ++i) {
     // A node that restarts can have two incarnations within one minute.
     const auto is_followed = i + 1 < runs_.size() && runs_[i + 1].node == runs_[i].node;

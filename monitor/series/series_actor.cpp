@@ -59,7 +59,7 @@ router::data_read_request to_request(slot in, std::string key) {
 
 void series_state::start(const series_environment* environment, random_source random) {
   environment_ = environment;
-  random_.emplace(std::move(random));
+  random_.emplace(random);
   const auto& context = *environment->context;
   recorder_.emplace(now(), context.clock->wall_time());
   writer_.emplace(
@@ -206,7 +206,7 @@ series_actor::behavior_type make_series(
   const series_environment* environment, random_source random) {
   actors::install_defaults(self, environment->context);
   auto* state = &self->state;
-  state->start(environment, std::move(random));
+  state->start(environment, random);
   return {
     [state](const finish_series&) { return state->finish(); },
     [state](caf::tick_atom, std::uint64_t number) { state->tick(number); },

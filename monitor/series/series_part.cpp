@@ -102,7 +102,7 @@ expected<chart> chart_of(const v1::SeriesQuery& x) {
     auto found = find_series(name);
     if (!found)
       return std::move(found.error());
-    result.definitions.push_back(std::move(*found));
+    result.definitions.push_back(*found);
   }
   if (result.definitions.empty())
     return invalid("name a series, such as calls");
@@ -137,7 +137,7 @@ chart_reply(const series_answer& x, const chart& what, const series_window& wind
   auto result = v1::SeriesQuery::Reply{};
   const auto step_seconds = minutes_of(window.step) * 60;
   const auto time_of = [&](std::size_t cell) {
-    return std::int64_t{step_seconds} * (window.first + cell);
+    return std::int64_t{step_seconds} * static_cast<std::int64_t>(window.first + cell);
   };
   result.set_step_seconds(step_seconds);
   for (std::size_t i = 0; i < window.count; ++i)

@@ -7,6 +7,8 @@
 #include <set>
 #include <utility>
 
+#include <fmt/format.h>
+
 namespace troupe::monitor {
 
 namespace {
@@ -93,7 +95,8 @@ private:
   void finish() {
     auto result = series_answer{};
     for (const auto& [node, why] : silent_)
-      result.problems.push_back("not all metrics of " + node + " could be read: " + why);
+      result.problems.push_back(
+        fmt::format("not all metrics of {} could be read: {}", node, why));
     if (query_.next())
       result.problems.emplace_back(
         "there was no time to read everything; ask for a shorter time or for hours");

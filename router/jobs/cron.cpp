@@ -173,7 +173,7 @@ expected<std::uint64_t> read_weekday(const field_rule& of, std::string_view text
     which = std::uint64_t{1} << last_weekday;
     days.remove_suffix(1);
   }
-  const auto found = read_item(of, days);
+  auto found = read_item(of, days);
   if (!found)
     return found;
   auto result = std::uint64_t{0};

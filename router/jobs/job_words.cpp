@@ -82,7 +82,7 @@ const std::vector<job_action>& all_actions() {
 
 /// Reads what the job does: the words behind its time.
 error read_action(const std::vector<std::string>& words, job_order& to) {
-  const auto misuse = fail(ec::invalid_argument, std::string{usage});
+  auto misuse = fail(ec::invalid_argument, std::string{usage});
   if (auto why = read_choice(words[0], to.action, all_actions()))
     return std::ranges::any_of(
              words,

@@ -264,7 +264,7 @@ void jobs_state::request(shard_id shard, const shard_jobs::request& x) {
 }
 
 void jobs_state::ask_service(
-  const shard_jobs::request& x, std::function<void(const error&)> done) {
+  const shard_jobs::request& x, const std::function<void(const error&)>& done) {
   const auto limit = x.order->timeout;
   auto call = router::external_call{
     .service = x.order->service,

@@ -149,7 +149,8 @@ private:
   void read_page(shard_id shard, const storage::outbox_place& from);
   void write(shard_id shard, const shard_jobs::write& x);
   void request(shard_id shard, const shard_jobs::request& x);
-  void ask_service(const shard_jobs::request& x, std::function<void(const error&)> done);
+  void ask_service(
+    const shard_jobs::request& x, const std::function<void(const error&)>& done);
   void ask_server(const shard_jobs::request& x, std::function<void(const error&)> done);
   void tell(const shard_jobs::finished_run& x);
 

@@ -74,10 +74,11 @@ std::optional<lsn> end_of(const epoch_history& master, epoch e) {
 position common(
   std::span<const epoch_start> slave, position slave_end, const epoch_history& master) {
   auto end = slave_end.seq;
-  for (auto i = slave.rbegin(); i != slave.rend(); ++i) {
-    if (auto theirs = end_of(master, i->at))
-      return {i->at, std::min(end, *theirs)};
-    end = before(i->first);
+  for (auto i = slave.size(); i > 0; --i) {
+    const auto& start = slave[i - 1];
+    if (auto theirs = end_of(master, start.at))
+      return {start.at, std::min(end, *theirs)};
+    end = before(start.first);
   }
   return {};
 }

@@ -64,8 +64,9 @@ std::vector<row_change> last_changes(const std::vector<record_ptr>& records) {
   const auto place = [](const row_change& x) { return std::tie(x.in, x.key); };
   std::ranges::reverse(result);
   std::ranges::stable_sort(result, {}, place);
-  const auto older = std::ranges::unique(result, {}, place);
-  result.erase(older.begin(), older.end());
+  const auto same_place
+    = [&place](const row_change& x, const row_change& y) { return place(x) == place(y); };
+  result.erase(std::unique(result.begin(), result.end(), same_place), result.end());
   return result;
 }
 

@@ -18,7 +18,7 @@ void replication_nemesis::disturb(const blow& x, disturbance what) {
   what.kind = x.what.kind;
   what.links
     = length && x.random.chance(0.5) ? some_links(x.random, true) : link_set::all();
-  const auto number = in_.network->begin(std::move(what));
+  const auto number = in_.network->begin(what);
   if (length)
     later(*length, [this, number] { in_.network->end(number); });
 }

@@ -25,7 +25,7 @@ bool is_of_elections(const message_body& x) {
 } // namespace
 
 std::uint64_t replication_network::begin(disturbance what) {
-  disturbances_.emplace(next_number_, std::move(what));
+  disturbances_.emplace(next_number_, what);
   return next_number_++;
 }
 

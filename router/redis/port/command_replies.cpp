@@ -37,7 +37,7 @@ std::vector<std::string_view> categories_of(const command_spec& x) {
   };
   auto result = std::vector<std::string_view>{};
   if (x.is_data())
-    result.push_back(
+    result.emplace_back(
       x.group == "string" ? "@string"
       : x.group == "hash" ? "@hash"
                           : "@keyspace");

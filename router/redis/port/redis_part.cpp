@@ -232,7 +232,7 @@ void execute(const parts::asked& in, const v1::DataCommand& x, const execute_ans
 // -- output for people
 
 /// Makes a Redis command from a shell command, which has the same name and arguments.
-template <const char* Name>
+template <const char* const& Name>
 expected<v1::DataCommand> ask_data(const parts::invocation& call) {
   auto result = v1::DataCommand{};
   result.add_words(Name);
@@ -291,9 +291,9 @@ view_data(const v1::DataCommand::Reply& x, const parts::invocation&) {
   return parts::shown{json_of(scalar), std::move(text)};
 }
 
-constexpr char get_word[] = "get";
-constexpr char set_word[] = "set";
-constexpr char del_word[] = "del";
+constexpr const char* get_word = "get";
+constexpr const char* set_word = "set";
+constexpr const char* del_word = "del";
 
 std::vector<parts::command> commands() {
   using parts::command_effect;

@@ -142,7 +142,7 @@ TEST_CASE("line_diff: in a long text, only what has changed or moved is a change
   auto after = before;
   after[10] = after[90'000] = many_lines;
   CHECK(checked_changes(before, after) == 4);
-  std::ranges::rotate(after, after.end() - 5'000);
+  std::rotate(after.begin(), after.end() - 5'000, after.end());
   CHECK(checked_changes(before, after) == 4 + 2 * 5'000);
 }
 
