@@ -62,10 +62,10 @@ function(troupe_archive TARGET)
   target_include_directories(${TARGET} SYSTEM PUBLIC "${TROUPE_GENERATED_DIR}")
 endfunction()
 
-# troupe_protos(TARGET x.proto): a library of nothing else, for tests.
-function(troupe_protos TARGET PROTO)
+# troupe_protos(TARGET x.proto ...): a library of nothing else.
+function(troupe_protos TARGET)
   troupe_archive(${TARGET})
-  troupe_proto(${TARGET} 2 ${PROTO})
+  troupe_library_sources(${TARGET} 2 ${ARGN})
 endfunction()
 
 function(troupe_library_sources TARGET LEVEL)
@@ -87,6 +87,13 @@ function(troupe_library)
     set(arg_LEVEL 2)
   endif()
   set(target troupe_${arg_NAME})
+  if(NOT (arg_SOURCES OR arg_PROTOS OR arg_COLD OR arg_ALONE)) # The folder has only headers.
+    add_library(${target} INTERFACE)
+    add_library(troupe::${arg_NAME} ALIAS ${target})
+    target_include_directories(${target} INTERFACE "${PROJECT_SOURCE_DIR}")
+    target_link_libraries(${target} INTERFACE ${arg_DEPS})
+    return()
+  endif()
   troupe_archive(${target})
   add_library(troupe::${arg_NAME} ALIAS ${target})
   troupe_library_sources(${target} ${arg_LEVEL} ${arg_SOURCES} ${arg_PROTOS})
