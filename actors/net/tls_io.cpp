@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <string_view>
 #include <utility>
 
 #include <openssl/err.h>
@@ -34,10 +35,11 @@ int choose_certificate(SSL* ssl, int*, void*) {
 int choose_protocol(
   SSL*, const unsigned char** chosen, unsigned char* chosen_bytes,
   const unsigned char* offered, unsigned offered_bytes, void*) {
-  static constexpr unsigned char ours[] = "\x08http/1.1";
+  constexpr auto ours = std::string_view{"\x08http/1.1"};
   auto* found = static_cast<unsigned char*>(nullptr);
   const auto how = SSL_select_next_proto(
-    &found, chosen_bytes, ours, sizeof(ours) - 1, offered, offered_bytes);
+    &found, chosen_bytes, reinterpret_cast<const unsigned char*>(ours.data()),
+    static_cast<unsigned>(ours.size()), offered, offered_bytes);
   *chosen = found;
   return how == OPENSSL_NPN_NEGOTIATED ? SSL_TLSEXT_ERR_OK : SSL_TLSEXT_ERR_NOACK;
 }
@@ -124,6 +126,7 @@ std::vector<std::string> tls_certificates::hosts() const {
 
 tls_session::tls_session(std::shared_ptr<const tls_certificates> keys, int descriptor)
     : keys_{std::move(keys)}, ssl_{SSL_new(keys_->find({})), SSL_free} {
+  // NOLINTNEXTLINE(cppcoreguidelines-pro-type-const-cast): OpenSSL only hands it back.
   SSL_set_app_data(ssl_.get(), const_cast<tls_certificates*>(keys_.get()));
   SSL_set_fd(ssl_.get(), descriptor);
   SSL_set_accept_state(ssl_.get());

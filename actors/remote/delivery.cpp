@@ -23,9 +23,11 @@ public:
   receipted_element& operator=(const receipted_element&) = delete;
 
   caf::type_erased_tuple& content() override { return content_; }
-  const caf::type_erased_tuple& content() const override { return content_; }
+  [[nodiscard]] const caf::type_erased_tuple& content() const override {
+    return content_;
+  }
   caf::message move_content_to_message() override { return std::move(content_); }
-  caf::message copy_content_to_message() const override { return content_; }
+  [[nodiscard]] caf::message copy_content_to_message() const override { return content_; }
 
 private:
   caf::message content_;

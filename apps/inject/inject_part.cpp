@@ -170,7 +170,7 @@ void run_for_all(
   order.given.flags.insert(x.flags().begin(), x.flags().end());
   order.given.user = parts::author_of(in, x.author());
   if (auto why = check_inject(order.name, order.given))
-    return to.fail(std::move(why));
+    return to.fail(why);
   ask_client(in, std::move(order), to);
 }
 

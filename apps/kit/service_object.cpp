@@ -57,8 +57,9 @@ public:
     object_ = create_service(*this, make);
   }
 
-  void
-  run(const detail::method& what, const router::invocation& x, router::responder respond);
+  void run(
+    const detail::method& what, const router::invocation& x,
+    const router::responder& respond);
 
   /// The caller no longer wants the answer of a method.
   void give_up(const router::call_id& x);
@@ -130,7 +131,8 @@ private:
 };
 
 void service_object::run(
-  const detail::method& what, const router::invocation& x, router::responder respond) {
+  const detail::method& what, const router::invocation& x,
+  const router::responder& respond) {
   auto request = std::shared_ptr<detail::Message>{what.request->New()};
   if (auto why = router::read_content(x.form, x.content, *request)) {
     respond(std::move(why));
@@ -253,8 +255,8 @@ router::service_definition define_service(
     for (const auto& each : methods.methods)
       table.push_back(
         {each.name, each.idempotent,
-         [object, &each](const router::invocation& x, router::responder respond) {
-           object->run(each, x, std::move(respond));
+         [object, &each](const router::invocation& x, const router::responder& respond) {
+           object->run(each, x, respond);
          },
          [object](const router::call_id& x) { object->give_up(x); }});
     return table;

@@ -49,9 +49,10 @@ storage::conditional_write to_write(const std::string& key, detail::row_change w
     result.effects[0].value = storage::row{0, 0, 0, std::move(*what.bytes)};
   if (what.always)
     return result;
-  auto& when = result.when.emplace_back(key, storage::is_absent{}, space::app);
+  auto when = storage::precondition{key, storage::is_absent{}, space::app};
   if (what.version)
     when.what = storage::has_version{*what.version};
+  result.when.push_back(std::move(when));
   return result;
 }
 

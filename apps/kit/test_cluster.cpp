@@ -3,6 +3,7 @@
 #include "apps/lab/world/node_cluster.hpp"
 #include "router/calls/external_calls_actor.hpp"
 
+#include <array>
 #include <chrono>
 #include <cstdint>
 #include <deque>
@@ -28,9 +29,9 @@ constexpr auto lost_after = duration{30s};
 apps::service_maker services_of(int (*app)(int, char**)) {
   auto result = apps::service_maker{};
   auto name = std::string{"test"};
-  char* arguments[] = {name.data(), nullptr};
+  auto arguments = std::array<char*, 2>{name.data(), nullptr};
   apps::wanted_services = &result;
-  app(1, arguments);
+  app(1, arguments.data());
   apps::wanted_services = nullptr;
   if (!result)
     throw std::runtime_error{

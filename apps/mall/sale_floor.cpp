@@ -10,7 +10,7 @@ namespace troupe::mall {
 sale_floor::sale_floor(
   std::map<std::string, std::uint64_t> stocked, std::uint32_t buyer_count,
   random_source random, time_point now)
-    : random_{std::move(random)}, last_order_{now} {
+    : random_{random}, last_order_{now} {
   TROUPE_ASSERT(!stocked.empty());
   for (const auto& [item, count] : stocked)
     on_sale_.push_back(item);

@@ -8,6 +8,8 @@
 #include <map>
 #include <utility>
 
+#include <fmt/format.h>
+
 namespace troupe::monitor {
 
 namespace {
@@ -58,17 +60,18 @@ void find_in_shards(
     if (!shard.has_master)
       out.push_back(
         {alert_condition::shard_without_master, "shard " + number,
-         "shard " + number + " has no master: its data can neither be read nor changed. "
-           + remedy});
+         fmt::format(
+           "shard {} has no master: its data can neither be read nor changed. {}", number,
+           remedy)});
     else if (
       x.read_lag_max.count() > 0 && shard.shard != storage::catalog_shard.value()
       && all_slaves_are_old(shard, x.read_lag_max))
       out.push_back(
         {alert_condition::slaves_behind, "shard " + number,
-         "no slave of shard " + number
-           + " is recent enough to answer reads (resp.read_lag_max), so the master answers "
-             "all of them. "
-           + remedy});
+         fmt::format(
+           "no slave of shard {} is recent enough to answer reads (resp.read_lag_max), "
+           "so the master answers all of them. {}",
+           number, remedy)});
   }
   for (const auto& [node, shards] : shards_behind)
     out.push_back(
@@ -94,9 +97,10 @@ void find_errors(
     if (share > config.errors_max)
       out.push_back(
         {alert_condition::error_rate, service,
-         percent(share) + " of the calls of " + service
-           + " have failed within a minute. 'traffic " + service
-           + "' shows the errors that a node has met."});
+         fmt::format(
+           "{0} of the calls of {1} have failed within a minute. 'traffic {1}' shows the "
+           "errors that a node has met.",
+           percent(share), service)});
   }
 }
 
@@ -156,10 +160,11 @@ void find_jobs(const cluster_facts& x, std::vector<finding>& out) {
     for (const auto& [job, why] : jobs.reasons)
       out.push_back(
         {alert_condition::job_failed, job,
-         "the last run of the job " + job + " was not successful: " + why
-           + ". 'jobs history " + job
-           + "' shows its runs. The alert ends with a good run ('jobs run " + job
-           + "'), or when the job is paused."});
+         fmt::format(
+           "the last run of the job {0} was not successful: {1}. 'jobs history {0}' shows "
+           "its runs. The alert ends with a good run ('jobs run {0}'), or when the job "
+           "is paused.",
+           job, why)});
   }
   if (others > 0)
     out.push_back(
@@ -176,8 +181,10 @@ find_conditions(const cluster_facts& x, const alerts_config& config) {
   for (const auto& node : x.dead_nodes)
     result.push_back(
       {alert_condition::node_dead, node,
-       node + " is dead. Start it again. If it will not come back, 'drain " + node
-         + "' moves its replicas to other nodes."});
+       fmt::format(
+         "{0} is dead. Start it again. If it will not come back, 'drain {0}' moves its "
+         "replicas to other nodes.",
+         node)});
   find_errors(x, config, result);
   for (const auto& node : x.nodes)
     find_in_node(node, config, result);

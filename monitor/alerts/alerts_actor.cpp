@@ -165,7 +165,7 @@ void alerts_actor_state::check() {
   const auto go_on = [this](findings found) {
     read(check_deadline, [this, found = std::move(found)](expected<stored_state> before) {
       if (before && is_master_)
-        return take(found, std::move(*before));
+        return take(found, *before);
       checking_ = false;
       check_again_at_ = {};
     });
@@ -197,7 +197,7 @@ void alerts_actor_state::read(
 }
 
 /// Compares the cluster with what is stored about it, and stores the difference.
-void alerts_actor_state::take(const findings& found, stored_state before) {
+void alerts_actor_state::take(const findings& found, const stored_state& before) {
   auto next = before.state;
   if (!reported_)
     reported_ = before.state.known;

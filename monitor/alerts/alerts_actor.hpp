@@ -105,7 +105,7 @@ private:
   void report_news();
   void check();
   void read(duration deadline, std::function<void(expected<stored_state>)> done);
-  void take(const findings& found, stored_state before);
+  void take(const findings& found, const stored_state& before);
   void drop_notices(alert_state& x);
   void acknowledge(
     const acknowledge_alert& x, int attempts, caf::typed_response_promise<alert> to);

@@ -41,7 +41,7 @@ std::optional<change> change_of(const known_member* before, const known_member& 
   return change{event_kind::alive, " is alive again"};
 }
 
-journal_event event_of(const node_id& id, const known_member& x, change what) {
+journal_event event_of(const node_id& id, const known_member& x, const change& what) {
   return {
     .kind = what.kind,
     .node = x.name,
@@ -81,7 +81,7 @@ std::vector<journal_event> news_of(known_cluster& known, const known_cluster& no
     const auto before = known.members.find(id);
     const auto is_known = before != known.members.end();
     if (auto what = change_of(is_known ? &before->second : nullptr, member))
-      result.push_back(event_of(id, member, std::move(*what)));
+      result.push_back(event_of(id, member, *what));
     if (!is_known || rank_of(member) > rank_of(before->second))
       known.members[id] = member;
   }

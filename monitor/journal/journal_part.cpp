@@ -27,7 +27,7 @@ using parts::tone;
 constexpr auto minutes_flag = std::string_view{"--minutes"};
 constexpr auto kind_flag = std::string_view{"--kind"};
 constexpr auto node_flag = std::string_view{"--node"};
-constexpr auto minutes_max = std::uint64_t{10 * 365 * 24 * 60};
+constexpr auto minutes_max = std::uint64_t{10} * 365 * 24 * 60;
 
 constexpr auto shown_count = std::uint32_t{200}; // Without --minutes.
 

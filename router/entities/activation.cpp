@@ -22,7 +22,7 @@ std::string describe(const entity_name& x) {
 
 // -- rounds
 
-void activation::round::add(entity_call&& call, entity_result&& result) {
+void activation::round::add(const entity_call& call, entity_result&& result) {
   auto& from = result.changes;
   const auto has_changes = !result.failed && !from.empty();
   if (has_changes) {
@@ -43,7 +43,7 @@ void activation::round::add(entity_call&& call, entity_result&& result) {
   const auto keeps_reply
     = !call.idempotent && !result.temporary && (has_changes || call.repeated);
   changes = changes || keeps_reply;
-  calls.push_back({std::move(call), std::move(result.reply), keeps_reply});
+  calls.push_back({call, std::move(result.reply), keeps_reply});
 }
 
 time_point activation::round::deadline() const {
@@ -70,7 +70,7 @@ activation::output activation::call(entity_call x, time_point now) {
   }
   known_.insert(x.id);
   const auto may_be_stored = x.repeated && !x.idempotent;
-  waiting_.push_back({std::move(x), may_be_stored});
+  waiting_.push_back({x, may_be_stored});
   run_next(out, now);
   return out;
 }
@@ -96,13 +96,13 @@ activation::output activation::ended(entity_result x, time_point now) {
   auto out = output{};
   auto call = *std::exchange(running_, std::nullopt);
   if (std::exchange(outdated_, false)) {
-    waiting_.push_front({std::move(call)});
+    waiting_.push_front({call});
   } else {
     exceptions_ = 0;
     renewed_ = x.failed;
     if (!x.failed && x.changes.state)
       copy_->bytes = *x.changes.state;
-    ended_.add(std::move(call), std::move(x));
+    ended_.add(call, std::move(x));
     alone_ -= std::min<std::size_t>(alone_, 1);
   }
   go_on(out, now);
@@ -115,7 +115,7 @@ activation::output activation::threw(error why, time_point now) {
   auto call = *std::exchange(running_, std::nullopt);
   renewed_ = true;
   if (std::exchange(outdated_, false)) {
-    waiting_.push_front({std::move(call)}); // The wrong state may be the cause.
+    waiting_.push_front({call}); // The wrong state may be the cause.
   } else {
     last_exception_ = sentence_of(why);
     reply(out, call.id, std::move(why));
@@ -166,7 +166,7 @@ void activation::run_next(output& out, time_point now) {
     start_fetch(out);
     return;
   }
-  running_ = std::move(waiting_.front().call);
+  running_ = waiting_.front().call;
   waiting_.pop_front();
   out.run = run{running_->id, std::exchange(renewed_, false)};
 }
@@ -297,7 +297,7 @@ void activation::drop_copy() {
 void activation::run_again(round&& what, bool was_sent) {
   auto calls = std::vector<waiting_call>{};
   for (auto& x : what.calls)
-    calls.push_back({std::move(x.call), was_sent && x.keeps_reply});
+    calls.push_back({x.call, was_sent && x.keeps_reply});
   waiting_.insert(
     waiting_.begin(), std::move_iterator{calls.begin()}, std::move_iterator{calls.end()});
 }

@@ -142,7 +142,7 @@ private:
     std::vector<outbox_message> messages;
     std::size_t bytes = 0;
 
-    void add(entity_call&& call, entity_result&& result);
+    void add(const entity_call& call, entity_result&& result);
     [[nodiscard]] time_point deadline() const;
   };
 

@@ -63,7 +63,7 @@ messages_of(std::vector<storage::outbox_row>& x) {
 
 void courier_state::start(const courier_environment* environment, random_source random) {
   environment_ = environment;
-  random_.emplace(std::move(random));
+  random_.emplace(random);
   auto& metrics = *environment->calls->context->metrics;
   metrics_.emplace(counters{
     metrics.make_counter(
@@ -362,7 +362,7 @@ courier_actor::behavior_type make_courier(
   const courier_environment* environment, random_source random) {
   actors::install_defaults(self, environment->calls->context);
   auto* state = &self->state;
-  state->start(environment, std::move(random));
+  state->start(environment, random);
   return {
     [state](const storage::outbox_owned& x) { state->on(x); },
     [state](storage::outbox_grew& x) { state->on(x); },

@@ -325,7 +325,7 @@ parts::shown view_outbox(const v1::OutboxQuery::Reply& x) {
 
 error run_outbox(
   const parts::asked& in, const parts::invocation& x,
-  parts::receiver<parts::shown> done) {
+  const parts::receiver<parts::shown>& done) {
   if (x.arguments.empty()) {
     in.ask(v1::OutboxQuery{}, [done](const expected<v1::OutboxQuery::Reply>& y) {
       if (y)
@@ -359,7 +359,7 @@ parts::shown view_subscriptions(const v1::SubscriptionsQuery::Reply& x) {
 
 error run_subscriptions(
   const parts::asked& in, const parts::invocation& x,
-  parts::receiver<parts::shown> done) {
+  const parts::receiver<parts::shown>& done) {
   if (x.arguments.empty()) {
     in.ask(
       v1::SubscriptionsQuery{}, [done](const expected<v1::SubscriptionsQuery::Reply>& y) {

@@ -72,7 +72,7 @@ template <class Query>
 void search(
   const parts::asked& in, const v1::SessionFilter& wanted, std::size_t kept_max,
   const parts::answer<Query>& to,
-  std::function<void(const sessions_found&, std::uint64_t wall_ms)> done) {
+  const std::function<void(const sessions_found&, std::uint64_t wall_ms)>& done) {
   const auto actor = in.node->board->get<session_search_actor>();
   if (!actor) {
     to.fail(fail(ec::wrong_state, "this node has not joined its cluster yet"));

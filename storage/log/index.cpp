@@ -39,10 +39,11 @@ epoch_history log_index::history() const {
 
 lsn log_index::last_beyond(std::uint64_t bytes_max) const {
   auto bytes = std::uint64_t{0};
-  for (auto x = stretches_.rbegin(); x != stretches_.rend(); ++x) {
-    bytes += x->live_bytes;
+  for (auto i = stretches_.size(); i > 0; --i) {
+    const auto& x = stretches_[i - 1];
+    bytes += x.live_bytes;
     if (bytes > bytes_max)
-      return x->last;
+      return x.last;
   }
   return base_.seq;
 }

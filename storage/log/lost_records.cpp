@@ -12,6 +12,8 @@
 #include <string_view>
 #include <utility>
 
+#include <fmt/format.h>
+
 namespace troupe::storage {
 
 namespace {
@@ -147,7 +149,7 @@ read_lost_records(disk& files, const std::string& directory) {
   for (const auto& name : *names) {
     if (!name.ends_with(record_ending))
       continue; // A note, or a crash left it unfinished.
-    auto one = read_record(files, lost + "/" + name);
+    auto one = read_record(files, fmt::format("{}/{}", lost, name));
     if (!one)
       return std::move(one.error());
     result.push_back(std::move(*one));
@@ -169,8 +171,8 @@ list_lost_records(disk& files, const std::string& shards_folder) {
       || !read_pair(std::string_view{name}.substr(prefix.size()), of.shard, of.replica))
       continue;
     if (
-      auto trouble
-      = add_ranges(files, lost_path(shards_folder + "/" + name), of, result))
+      auto trouble = add_ranges(
+        files, lost_path(fmt::format("{}/{}", shards_folder, name)), of, result))
       return trouble;
   }
   std::ranges::stable_sort(result, {}, &lost_range::cut_ms);

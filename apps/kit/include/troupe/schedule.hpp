@@ -74,6 +74,7 @@ public:
 /// stored as soon as the cluster accepts writes.
 template <std::derived_from<client> Client, class Request, class Reply>
 scheduled schedule(
+  // NOLINTNEXTLINE(performance-unnecessary-value-param): both are moved below.
   service& owner, std::string name, detail::job_time when,
   result<Reply> (Client::*method)(const Request&, const call_options&),
   const Request& request, const call_options& options = {}) {
