@@ -8,6 +8,8 @@
 #include <sstream>
 #include <utility>
 
+#include <fmt/format.h>
+
 namespace troupe::actors {
 
 namespace {
@@ -97,7 +99,7 @@ std::string rights_list::text() const {
   for (const auto& [name, line] : lines_) {
     result += name;
     for (const auto& [right, patterns] : line.values)
-      result += ' ' + right + '=' + patterns;
+      result += fmt::format(" {}={}", right, patterns);
     result += '\n';
   }
   return result;

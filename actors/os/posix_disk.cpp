@@ -46,7 +46,7 @@ public:
     return {};
   }
 
-  expected<std::size_t>
+  [[nodiscard]] expected<std::size_t>
   read(std::uint64_t offset, std::span<std::byte> out) const override {
     auto total = std::size_t{0};
     while (total < out.size()) {
@@ -64,7 +64,7 @@ public:
     return total;
   }
 
-  expected<std::uint64_t> size() const override {
+  [[nodiscard]] expected<std::uint64_t> size() const override {
     struct stat found = {};
     if (::fstat(descriptor_, &found) != 0)
       return failed("fstat", path_, errno);

@@ -144,9 +144,11 @@ memory_descriptor::~memory_descriptor() { ::close(descriptor_); }
 std::string memory_descriptor::content() const { return content_of(descriptor_); }
 
 expected<int> launch(const program_start& x) {
+  auto words = x.command; // The system wants them writable.
   auto arguments = std::vector<char*>{};
-  for (const auto& each : x.command)
-    arguments.push_back(const_cast<char*>(each.c_str()));
+  arguments.reserve(words.size() + 1);
+  for (auto& each : words)
+    arguments.push_back(each.data());
   arguments.push_back(nullptr);
   const auto nothing = ::open("/dev/null", O_RDWR | O_CLOEXEC);
   // If that fails, `become` tries again: it also runs scripts without "#!", and reports

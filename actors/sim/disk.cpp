@@ -167,7 +167,7 @@ public:
     return {};
   }
 
-  expected<std::size_t>
+  [[nodiscard]] expected<std::size_t>
   read(std::uint64_t offset, std::span<std::byte> out) const override {
     const auto& data = file_->data;
     if (offset >= data.size())
@@ -177,7 +177,9 @@ public:
     return length;
   }
 
-  expected<std::uint64_t> size() const override { return file_->data.size(); }
+  [[nodiscard]] expected<std::uint64_t> size() const override {
+    return file_->data.size();
+  }
 
   error truncate(std::uint64_t size) override {
     if (auto trouble = owner_->count_change())

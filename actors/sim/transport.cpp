@@ -143,7 +143,7 @@ private:
 
 ticker_actor::behavior_type
 make_ticker(ticker_actor::pointer /*self*/, std::weak_ptr<fabric_state> state) {
-  return {[state](caf::tick_atom) {
+  return {[state = std::move(state)](caf::tick_atom) {
     if (auto alive = state.lock())
       alive->on_tick();
   }};

@@ -34,9 +34,15 @@ std::string class_of(const Descriptor& x) {
   auto result = x.name();
   for (const auto* outer = x.containing_type(); outer != nullptr;
        outer = outer->containing_type())
-    result = outer->name() + "_" + result;
+    result.insert(0, outer->name() + "_");
   const auto& package = x.file()->package();
   return "::" + (package.empty() ? "" : replaced(package, ".", "::") + "::") + result;
+}
+
+std::string lacks_key(const Descriptor& request, const std::string& key) {
+  return request.full_name() + " needs a field 'string " + key
+         + "', because it is the key of the entity; it has the same number in all "
+           "requests of the service";
 }
 
 bool is_idempotent(const MethodDescriptor& x) {
@@ -104,9 +110,7 @@ std::string problem_of(const ServiceDescriptor& x) {
       continue;
     const auto number = key_number(*method.input_type(), key);
     if (number == 0 || number != key_number(*x.method(0)->input_type(), key))
-      return where + method.input_type()->full_name() + " needs a field 'string " + key
-             + "', because it is the key of the entity; it has the same number in all "
-               "requests of the service";
+      return where + lacks_key(*method.input_type(), key);
   }
   return {};
 }

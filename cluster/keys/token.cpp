@@ -108,7 +108,7 @@ std::optional<token_parts> parts_of(std::string_view token) {
 /// Tokens have both numbers of a signature one after the other, OpenSSL wants them in DER.
 std::string ecdsa_in_der(std::string_view x) {
   constexpr auto number_bytes = 32;
-  if (x.size() != 2 * number_bytes)
+  if (x.size() != std::size_t{2} * number_bytes)
     return {};
   const auto both = ecdsa_ptr{ECDSA_SIG_new()};
   ECDSA_SIG_set0( // Takes over the numbers.

@@ -302,7 +302,7 @@ tcp_stream::flow tcp_stream::send_some() {
   auto places = std::array<iovec, buffers_max>{};
   const auto count = leaving_.peek(views);
   for (std::size_t i = 0; i < count; ++i)
-    // The interface predates const; it only reads.
+    // NOLINTNEXTLINE(cppcoreguidelines-pro-type-const-cast): sendmsg only reads it.
     places[i] = {const_cast<std::byte*>(views[i].data()), views[i].size()};
   auto message = msghdr{};
   message.msg_iov = places.data();

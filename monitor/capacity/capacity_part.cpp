@@ -52,7 +52,7 @@ void find_service(
 }
 
 void find_load(
-  capacity_pointer self, const actors::directory& names, LoadQuery query,
+  capacity_pointer self, const actors::directory& names, const LoadQuery& query,
   duration deadline, const parts::receiver<instance_load>& done) {
   parts::ask_admin(
     self, names, query, deadline, [done](const expected<LoadQuery::Reply>& x) {
@@ -85,7 +85,7 @@ capacity_environment environment_of(const parts::environment& in) {
         query.set_provider_id(of.id);
         for (const auto& id : consumers)
           query.add_consumer_ids(id);
-        find_load(self, *names, std::move(query), deadline, done);
+        find_load(self, *names, query, deadline, done);
       };
   result.registry = in.board->get<registry::registry_actor>();
   result.router = in.board->get<const router::service_client_environment*>()->router;

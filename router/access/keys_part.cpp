@@ -195,7 +195,7 @@ void revoke(
 
 error run_revoke(
   const parts::asked& in, const parts::invocation& x,
-  parts::receiver<parts::shown> done) {
+  const parts::receiver<parts::shown>& done) {
   auto question = v1::RevokeKeys{};
   question.set_name(x.arguments[0]);
   in.ask(

@@ -10,6 +10,8 @@
 #include <string>
 #include <utility>
 
+#include <fmt/format.h>
+
 namespace troupe::apps {
 
 namespace {
@@ -196,10 +198,9 @@ error run_history(
       const auto is_used = all.has_used() && all.used() == x.version();
       table.rows.push_back(
         {{version}, {changed}, {x.author()}, {is_used ? "used by this node" : ""}});
-      json += std::string{i > 0 ? "," : ""} + R"({"version":)" + version
-              + R"(,"changed_lines":)" + changed + R"(,"author":)"
-              + parts::json_text(x.author()) + R"(,"used":)"
-              + (is_used ? "true}" : "false}");
+      json += fmt::format(
+        R"({}{{"version":{},"changed_lines":{},"author":{},"used":{}}})",
+        i > 0 ? "," : "", version, changed, parts::json_text(x.author()), is_used);
     }
     to(parts::shown{json + "]", std::move(table)});
   });

@@ -28,7 +28,7 @@ constexpr auto retired_interval = duration{1s};
 void copy_fetcher_state::start(
   copy_fetcher_environment environment, random_source random) {
   in_ = std::move(environment);
-  random_.emplace(std::move(random));
+  random_.emplace(random);
 }
 
 void copy_fetcher_state::on(fetch_copy& x) {
@@ -214,7 +214,7 @@ copy_fetcher_actor::behavior_type make_copy_fetcher(
   copy_fetcher_environment environment, random_source random) {
   actors::install_defaults(self, environment.context);
   auto* state = &self->state;
-  state->start(std::move(environment), std::move(random));
+  state->start(std::move(environment), random);
   return {
     [state](fetch_copy& x) { state->on(x); },
     [state](const forget_replica& x) { state->on(x); },

@@ -7,6 +7,8 @@
 #include <span>
 #include <variant>
 
+#include <fmt/format.h>
+
 namespace troupe::storage {
 
 namespace {
@@ -21,7 +23,7 @@ expected<std::vector<copied_file>> list_files(disk& files, const std::string& pa
     return names.error();
   auto result = std::vector<copied_file>{};
   for (const auto& name : *names) {
-    const auto file = files.open(path + "/" + name);
+    const auto file = files.open(fmt::format("{}/{}", path, name));
     if (!file)
       return file.error();
     const auto size = (*file)->size();

@@ -114,7 +114,7 @@ error incoming_copy::finish_file() {
 }
 
 expected<store_number> incoming_copy::adopt() {
-  const auto number = next_store(*files_, directory_);
+  auto number = next_store(*files_, directory_);
   if (!number)
     return number;
   if (auto trouble = files_->remove(path_ + "/" + source_name))

@@ -226,10 +226,10 @@ void link_world::cut(std::size_t a, std::size_t b, bool both_ways, duration leng
     paths.emplace_back(b, a);
   for (auto [from, to] : paths) {
     network_.stall(from, to);
-    queue_.after(length, [this, from, to] {
+    queue_.after(length, [this, sender = from, receiver = to] {
       // `heal` may have ended it already.
-      if (!network_.flows(from, to))
-        network_.resume(from, to);
+      if (!network_.flows(sender, receiver))
+        network_.resume(sender, receiver);
     });
   }
 }

@@ -300,7 +300,7 @@ void link_world::close(std::size_t i, connection_id at) {
 
 // -- outputs
 
-void link_world::perform(std::size_t i, cluster::greeter::output out) {
+void link_world::perform(std::size_t i, const cluster::greeter::output& out) {
   for (const auto& x : out.frames)
     write(i, x.connection, x.frame);
   for (auto id : out.closes)

@@ -148,7 +148,7 @@ private:
   void frame_error(std::size_t i, cluster::connection_id at, const error& why);
   void write(std::size_t i, cluster::connection_id at, const cluster::link_frame& frame);
   void close(std::size_t i, cluster::connection_id at);
-  void perform(std::size_t i, cluster::greeter::output out);
+  void perform(std::size_t i, const cluster::greeter::output& out);
   void perform(std::size_t i, std::size_t peer, cluster::link::output out);
   void dial(std::size_t i, const cluster::greeting_dial& what, const std::string& where);
   void dial_over(

@@ -118,7 +118,7 @@ void registry_world::tell(std::size_t i, bool from_start) {
   perform(i, expect(core.catalog_changed(from, to, changes, local(i))));
 }
 
-void registry_world::perform(std::size_t i, registry_core::output out) {
+void registry_world::perform(std::size_t i, const registry_core::output& out) {
   nodes_[i].core->check_invariants();
   for (const auto& x : out.sends)
     send(i, x);
@@ -259,7 +259,7 @@ void registry_world::subscribe(
   all.push_back({wanted, ack_delay_max, 0, {}});
   auto out = expect(nodes_[i].core->subscribe(id, wanted, local(i)));
   TROUPE_ASSERT(out.pushes.size() == 1 && out.pushes.front().snapshot);
-  perform(i, std::move(out));
+  perform(i, out);
 }
 
 void registry_world::remind() {

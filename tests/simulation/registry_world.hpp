@@ -115,7 +115,7 @@ private:
   [[nodiscard]] time_point local(std::size_t i) const;
   [[nodiscard]] bool reachable(std::size_t a, std::size_t b) const;
   [[nodiscard]] std::size_t index_of(const node_id& id) const;
-  void perform(std::size_t i, registry::registry_core::output out);
+  void perform(std::size_t i, const registry::registry_core::output& out);
   void send(std::size_t i, const registry::registry_core::send& x);
   void arrive(
     std::size_t from, std::size_t to, troupe::incarnation incarnation,

@@ -2,6 +2,7 @@
 
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include <doctest/doctest.h>
 
@@ -9,21 +10,22 @@ namespace troupe::actors {
 namespace {
 
 TEST_CASE("address: reads host and port, IPv6 in brackets") {
-  struct {
+  struct row {
     std::string_view text;
     address expected;
-  } table[] = {
+  };
+  const auto table = std::vector<row>{
     {"localhost:7400", {"localhost", 7400}},
     {"127.0.0.1:0", {"127.0.0.1", 0}},
     {"[::1]:7400", {"::1", 7400}},
     {"[n1]:65535", {"n1", 65535}},
     {"n1.example.org:1", {"n1.example.org", 1}},
   };
-  for (const auto& [text, expected] : table) {
-    CAPTURE(text);
-    auto result = parse_address(text);
+  for (const auto& x : table) {
+    CAPTURE(x.text);
+    auto result = parse_address(x.text);
     REQUIRE(result);
-    CHECK(*result == expected);
+    CHECK(*result == x.expected);
   }
 }
 
