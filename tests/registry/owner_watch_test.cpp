@@ -30,7 +30,9 @@ struct owner_watch_fixture {
     return changed;
   }
 
-  owner_state state(std::uint64_t n) const { return watch.find(node(n))->state; }
+  [[nodiscard]] owner_state state(std::uint64_t n) const {
+    return watch.find(node(n))->state;
+  }
 
   owner_watch watch{registry_config{}};
   provider_census census;

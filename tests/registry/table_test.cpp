@@ -77,7 +77,7 @@ public:
       random_.chance(0.7) ? write() : spread();
   }
 
-  const table& replica(std::size_t i) const { return replicas_[i]; }
+  [[nodiscard]] const table& replica(std::size_t i) const { return replicas_[i]; }
 
 private:
   void write() {

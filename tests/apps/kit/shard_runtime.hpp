@@ -74,11 +74,11 @@ public:
   void read(router::data_read_request x, router::rows_answered done) override {
     ++reads_count;
     last_terms = {x.level, {}, x.lag_max};
-    under_way_.push_back([this, x = std::move(x), done] { done(rows_.execute(x)); });
+    under_way_.emplace_back([this, x = std::move(x), done] { done(rows_.execute(x)); });
   }
   void write(router::data_write_request x, router::rows_answered done) override {
     ++writes_count;
-    under_way_.push_back([this, x = std::move(x), done] { done(rows_.execute(x)); });
+    under_way_.emplace_back([this, x = std::move(x), done] { done(rows_.execute(x)); });
   }
 
   /// Lets the shard execute one request. Returns whether there was one.

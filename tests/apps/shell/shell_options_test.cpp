@@ -12,7 +12,7 @@ error read(const std::string& flag, const std::string& value) {
   const auto command = shell_command();
   const auto found = std::ranges::find(command.flags, flag, &app_flag::name);
   REQUIRE(found != command.flags.end());
-  const auto wrong = found->into.read(value);
+  auto wrong = found->into.read(value);
   if (wrong)
     return wrong;
   const auto code = command.run();

@@ -9,7 +9,7 @@
 namespace troupe::cluster {
 namespace {
 
-using enum link::news_kind;
+using enum link_news_kind;
 
 // -- failures
 

@@ -10,7 +10,7 @@
 namespace troupe::cluster {
 namespace {
 
-using enum link::news_kind;
+using enum link_news_kind;
 
 std::vector<std::string> contents(const link::output& out) {
   auto result = std::vector<std::string>{};

@@ -8,7 +8,7 @@
 namespace troupe::cluster {
 namespace {
 
-using enum link::news_kind;
+using enum link_news_kind;
 
 TEST_CASE("link: it is renewed while a call is open, whose answer arrives afterwards") {
   const auto why = fail(ec::unauthorized, "the key was replaced");

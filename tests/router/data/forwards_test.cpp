@@ -22,7 +22,7 @@ struct silent_sink final : data_sink {
 };
 
 std::vector<storage::data_request>
-requests(std::vector<std::uint64_t> ids, duration time_left = 5s) {
+requests(const std::vector<std::uint64_t>& ids, duration time_left = 5s) {
   auto result = std::vector<storage::data_request>{};
   for (auto id : ids)
     result.push_back(

@@ -26,14 +26,15 @@ using state = proxy_header::state;
 
 // -- the PROXY protocol
 
-constexpr std::string_view headers[] = {
-  "PROXY TCP4 10.0.0.7 10.0.0.1 5000 80\r\n"sv, "PROXY TCP6 2001::9 ::1 5000 80\r\n"sv,
-  "PROXY UNKNOWN\r\n"sv,
-  "\r\n\r\n\0\r\nQUIT\n\x21\x11\0\x0c\x0a\0\0\x07\x0a\0\0\x01\x10\0\0\x50"sv,
-  "\r\n\r\n\0\r\nQUIT\n\x20\0\0\0"sv};
+constexpr auto headers = std::to_array<std::string_view>(
+  {"PROXY TCP4 10.0.0.7 10.0.0.1 5000 80\r\n"sv, "PROXY TCP6 2001::9 ::1 5000 80\r\n"sv,
+   "PROXY UNKNOWN\r\n"sv,
+   "\r\n\r\n\0\r\nQUIT\n\x21\x11\0\x0c\x0a\0\0\x07\x0a\0\0\x01\x10\0\0\x50"sv,
+   "\r\n\r\n\0\r\nQUIT\n\x20\0\0\0"sv});
 
-constexpr std::string_view parts[] = {"PROXY "sv, "TCP4 "sv,    " "sv,  "\r\n"sv, "\0"sv,
-                                      "\x21"sv,   "\xff\xff"sv, "::"sv, "9999"sv};
+constexpr auto parts = std::to_array<std::string_view>(
+  {"PROXY "sv, "TCP4 "sv, " "sv, "\r\n"sv, "\0"sv, "\x21"sv, "\xff\xff"sv, "::"sv,
+   "9999"sv});
 
 void check_proxy_header(random_source& random) {
   const auto input

@@ -27,7 +27,7 @@ struct jobs_fixture {
     });
   }
 
-  void add(job what) {
+  void add(const job& what) {
     row = {"beat", encode(what), ++version};
     start();
     out = jobs->read({row}, at);

@@ -76,8 +76,9 @@ file_with_rule(const std::vector<listed_change>& changes, std::string_view rule)
       names += x.name + '\0';
     }
     const auto count = number(changes.size(), 4);
-    result += "TZif3" + std::string(27, '\0') + count + count + number(names.size(), 4);
-    result += times + indexes + types + names;
+    result.append("TZif3").append(27, '\0');
+    result.append(count).append(count).append(number(names.size(), 4));
+    result.append(times).append(indexes).append(types).append(names);
   }
   return result + "\n" + std::string{rule} + "\n";
 }

@@ -1,11 +1,14 @@
 #include "router/rules/prefix_index.hpp"
 #include "tests/router/rules/choice_fixture.hpp"
 
+#include <algorithm>
 #include <array>
 #include <set>
 #include <string>
 #include <string_view>
 #include <vector>
+
+#include <fmt/format.h>
 
 using namespace troupe;
 using namespace troupe::router;
@@ -54,7 +57,8 @@ struct many_rules : choice_fixture {
       const auto name = "p" + std::to_string(i);
       provide(name, "h");
       const auto more = random.below(2) == 0 ? "" : " & " + random_term();
-      facts.rules.push_back(rule_of(name, random_term() + more + " => node!=" + name));
+      facts.rules.push_back(
+        rule_of(name, fmt::format("{}{} => node!={}", random_term(), more, name)));
     }
     publish();
   }

@@ -170,9 +170,10 @@ private:
       if (missing != x.wanted.members.end()) {
         present.push_back(*missing);
       } else {
-        const auto extra = std::ranges::find_if(present, [&](const member& y) {
-          return std::ranges::find(x.wanted.members, y) == x.wanted.members.end();
-        });
+        const auto extra
+          = std::ranges::find_if(present, [&kept = x.wanted.members](const member& y) {
+              return std::ranges::find(kept, y) == kept.end();
+            });
         if (extra->replica == x.master->replica)
           lead(x, x.wanted.members.back());
         x.damaged.erase(extra->replica);

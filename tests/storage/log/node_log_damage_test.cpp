@@ -69,7 +69,8 @@ struct damaged_log_fixture : node_log_fixture {
 TEST_CASE_FIXTURE(
   damaged_log_fixture, "node_log: a flipped bit harms at most the replica that it hits") {
   auto harmed = 0;
-  for (const auto& [path, frame] : frames()) {
+  for (const auto& [path, given_frame] : frames()) {
+    const auto& frame = given_frame;
     INFO("frame ", frame.header.number);
     const auto hit = frame.header.of;
     for (auto offset = frame.offset; offset < frame.end(); offset += 13) {

@@ -48,7 +48,7 @@ struct node_log_fixture {
     log = std::move(*opened);
   }
 
-  const replica_log& log_of(const log_key& key) const {
+  [[nodiscard]] const replica_log& log_of(const log_key& key) const {
     const auto found = log->find(key);
     REQUIRE_MESSAGE(found, render(found.error()));
     return **found;

@@ -52,11 +52,11 @@ void restore(dedup_table& table, const dedup_changes& changes) {
 }
 
 /// Adds later changes to `all`.
-void merge(dedup_changes& all, dedup_changes next) {
-  for (auto& [who, row] : next.clients)
-    all.clients.insert_or_assign(who, std::move(row));
-  for (auto& [node, row] : next.nodes)
-    all.nodes.insert_or_assign(node, std::move(row));
+void merge(dedup_changes& all, const dedup_changes& next) {
+  for (const auto& [who, row] : next.clients)
+    all.clients.insert_or_assign(who, row);
+  for (const auto& [node, row] : next.nodes)
+    all.nodes.insert_or_assign(node, row);
   if (next.limits)
     all.limits = next.limits;
 }

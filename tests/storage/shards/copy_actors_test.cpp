@@ -6,6 +6,8 @@
 #include <optional>
 #include <string>
 
+#include <fmt/format.h>
+
 namespace troupe::storage::test {
 
 namespace {
@@ -38,7 +40,7 @@ struct late_slave_fixture : shard_fixture {
       const auto value = std::to_string(written) + std::string(5'000, 'x');
       const auto key = "k" + std::to_string(written % 30);
       const auto answer
-        = answer_to(master, write_of(written, "put " + key + " " + value));
+        = answer_to(master, write_of(written, fmt::format("put {} {}", key, value)));
       REQUIRE(answer.status == answer_status::ok);
     }
   }

@@ -18,8 +18,8 @@ log_key key(replica_id x) { return {shard, x}; }
 
 /// Members on the nodes with these numbers. A replica has the number of its node, except
 /// for the one that was added last.
-std::vector<member>
-members(std::vector<std::uint64_t> nodes, std::optional<std::uint64_t> added = {}) {
+std::vector<member> members(
+  const std::vector<std::uint64_t>& nodes, std::optional<std::uint64_t> added = {}) {
   auto result = std::vector<member>{};
   for (auto x : nodes)
     result.push_back({replica_id{x}, node_number(x), member_role::voter});

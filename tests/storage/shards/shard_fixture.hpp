@@ -89,7 +89,7 @@ private:
   auto spawn_on(node& on, Ts&&... xs) {
     auto handle = system.spawn(std::forward<Ts>(xs)...);
     auto plain = caf::actor_cast<caf::actor>(handle);
-    plain->attach_functor([&on, here = std::weak_ptr{here}](const error& why) {
+    plain->attach_functor([&on, here = std::weak_ptr{here_}](const error& why) {
       if (!here.expired() && !on.ended)
         on.ended = why;
     });
@@ -97,7 +97,7 @@ private:
     return handle;
   }
 
-  std::shared_ptr<bool> here = std::make_shared<bool>(true); // The last member.
+  std::shared_ptr<bool> here_ = std::make_shared<bool>(true); // The last member.
 };
 
 } // namespace troupe::storage::test

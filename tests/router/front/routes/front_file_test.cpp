@@ -115,7 +115,8 @@ method = "Pay"
 TEST_CASE("front_file: mistakes are named with their line") {
   const auto group = std::string{"[groups.a]\nservers = [{address = \"b:1\"}]\n"};
   for (
-    const auto& [text, message] : std::vector<std::pair<std::string, std::string_view>>{
+    const auto& [given_text, message] :
+    std::vector<std::pair<std::string, std::string_view>>{
       {"[groups.a]\nservers = []", "f:1: a group needs servers"},
       {"[groups.a]\nserver = []", "f:2: unknown key server; did you mean servers?"},
       {"[groups.a]\nservers = [{address = \"b\"}]", "f:2: "},
@@ -142,6 +143,7 @@ TEST_CASE("front_file: mistakes are named with their line") {
        "f:1: method and attached_fields need"},
       {"[route]", "f:1: unknown key route; did you mean routes?"},
       {"x =", "f:1: "}}) {
+    const auto& text = given_text;
     CAPTURE(text);
     const auto rules = parse_front_rules(text, "f");
     REQUIRE_FALSE(rules);

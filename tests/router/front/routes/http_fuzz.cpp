@@ -7,6 +7,7 @@
 #include "tests/support/fuzz.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cstddef>
 #include <string>
 #include <string_view>
@@ -17,49 +18,49 @@ namespace {
 
 constexpr auto limits = head_limits{.bytes_max = 300, .fields_max = 8};
 
-constexpr std::string_view parts[] = {
-  "GET ",
-  "POST ",
-  "HEAD ",
-  "/",
-  "/a?b ",
-  "* ",
-  "http://h/x ",
-  " HTTP/1.1\r\n",
-  "HTTP/1.1\r\n",
-  "HTTP/1.0\r\n",
-  "Host: a\r\n",
-  "Content-Length: 4\r\n",
-  "Content-Length: 0\r\n",
-  "Transfer-Encoding: chunked\r\n",
-  "Connection: close\r\n",
-  "Connection: upgrade, x\r\n",
-  "Upgrade: websocket\r\n",
-  "Expect: 100-continue\r\n",
-  "X: y\r\n",
-  "\r\n",
-  "\n",
-  "\r",
-  "4\r\nabcd\r\n",
-  "0\r\n",
-  "0\r\n\r\n",
-  "1;x=y\r\na\r\n",
-  "abcd",
-  "/../",
-  "/..;/",
-  ";x/",
-  "%2e",
-  " ",
-  ":",
-  "\t",
-  ","};
+constexpr auto parts = std::to_array<std::string_view>(
+  {"GET ",
+   "POST ",
+   "HEAD ",
+   "/",
+   "/a?b ",
+   "* ",
+   "http://h/x ",
+   " HTTP/1.1\r\n",
+   "HTTP/1.1\r\n",
+   "HTTP/1.0\r\n",
+   "Host: a\r\n",
+   "Content-Length: 4\r\n",
+   "Content-Length: 0\r\n",
+   "Transfer-Encoding: chunked\r\n",
+   "Connection: close\r\n",
+   "Connection: upgrade, x\r\n",
+   "Upgrade: websocket\r\n",
+   "Expect: 100-continue\r\n",
+   "X: y\r\n",
+   "\r\n",
+   "\n",
+   "\r",
+   "4\r\nabcd\r\n",
+   "0\r\n",
+   "0\r\n\r\n",
+   "1;x=y\r\na\r\n",
+   "abcd",
+   "/../",
+   "/..;/",
+   ";x/",
+   "%2e",
+   " ",
+   ":",
+   "\t",
+   ","});
 
-constexpr std::string_view requests[] = {
-  "GET /a HTTP/1.1\r\nHost: a\r\nX: y\r\n\r\n",
-  "POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 4\r\n\r\nabcd",
-  "POST / HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n"
-  "4\r\nabcd\r\n1;x\r\na\r\n0\r\nX: y\r\n\r\n",
-  "GET http://b/ HTTP/1.0\r\nConnection: keep-alive\r\n\r\n"};
+constexpr auto requests = std::to_array<std::string_view>(
+  {"GET /a HTTP/1.1\r\nHost: a\r\nX: y\r\n\r\n",
+   "POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 4\r\n\r\nabcd",
+   "POST / HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n"
+   "4\r\nabcd\r\n1;x\r\na\r\n0\r\nX: y\r\n\r\n",
+   "GET http://b/ HTTP/1.0\r\nConnection: keep-alive\r\n\r\n"});
 
 std::string make_input(random_source& random) {
   auto result = std::string{};

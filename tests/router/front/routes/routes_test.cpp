@@ -91,7 +91,7 @@ TEST_CASE("front path: a path has one form, however it is written") {
 
 TEST_CASE("front path: some servers do not see parameters") {
   auto space = std::string{};
-  for (const auto& [path, bare] :
+  for (const auto& [given_path, bare] :
        std::vector<std::pair<std::string_view, std::string_view>>{
          {"/admin;x/", "/admin/"},
          {"/admin/;x=y", "/admin/"},
@@ -99,6 +99,7 @@ TEST_CASE("front path: some servers do not see parameters") {
          {"/a;x=1;y=2/b;z", "/a/b"},
          {"/;", "/"},
          {"/a/b", "/a/b"}}) {
+    const auto& path = given_path;
     CAPTURE(path);
     CHECK(without_parameters(path, space) == bare);
   }

@@ -37,7 +37,8 @@ struct parsed_request {
 TEST_CASE("request_key: every part of a request can decide") {
   const auto x = parsed_request{
     "X-User: ann\r\nCookie: a=1; id=7\r\nCookie: b=2\r\n", "/path?x=1&id=8"};
-  for (const auto& [name, value] : std::vector<std::pair<std::string, std::string_view>>{
+  for (const auto& [given_name, value] :
+       std::vector<std::pair<std::string, std::string_view>>{
          {"address", "10.0.0.7"},
          {"url", "/path?x=1&id=8"},
          {"host", "a"},
@@ -47,6 +48,7 @@ TEST_CASE("request_key: every part of a request can decide") {
          {"cookie c", ""},
          {"argument id", "8"},
          {"argument i", ""}}) {
+    const auto& name = given_name;
     CAPTURE(name);
     auto key = request_key{};
     CHECK_FALSE(read_value(name, key));
@@ -119,7 +121,7 @@ TEST_CASE("static_file: conditions and ranges decide what is sent") {
     std::uint64_t first;
     std::uint64_t bytes;
   };
-  for (const auto& [range, status, first, bytes] : std::vector<expectation>{
+  for (const auto& [given_range, status, first, bytes] : std::vector<expectation>{
          {"bytes=0-99", 206, 0, 100},
          {"bytes=900-", 206, 900, 100},
          {"bytes=-100", 206, 900, 100},
@@ -129,6 +131,7 @@ TEST_CASE("static_file: conditions and ranges decide what is sent") {
          {"bytes=5-1", 200, 0, 1'000},
          {"bytes=0-1,5-6", 200, 0, 1'000},
          {"lines=0-1", 200, 0, 1'000}}) {
+    const auto& range = given_range;
     CAPTURE(range);
     const auto x = answer("Range: " + std::string{range} + "\r\n");
     CHECK(x.status == status);
@@ -149,13 +152,15 @@ TEST_CASE("proxy_header: both versions name the client") {
   constexpr auto v4 = std::string_view{"\x0a\0\0\x07\x0a\0\0\x01\x10\0\0\x50", 12};
   const auto v6
     = std::string{"\x20\x01", 2} + std::string(13, '\0') + "\x09" + std::string(20, '\0');
-  for (const auto& [text, client] : std::vector<std::pair<std::string, std::string_view>>{
+  for (const auto& [given_text, client] :
+       std::vector<std::pair<std::string, std::string_view>>{
          {"PROXY TCP4 10.0.0.7 10.0.0.1 5000 80\r\n", "10.0.0.7"},
          {"PROXY TCP6 2001::9 ::1 5000 80\r\n", "2001::9"},
          {"PROXY UNKNOWN\r\n", ""},
          {binary('\x21', '\x11', v4), "10.0.0.7"},
          {binary('\x21', '\x21', v6), "2001::9"},
          {binary('\x20', '\0', ""), ""}}) {
+    const auto& text = given_text;
     CAPTURE(text);
     const auto found = parse_proxy_header(text + "GET /");
     CHECK(found.is == state::complete);

@@ -69,7 +69,8 @@ TEST_CASE("command_table: earlier versions know data commands by the same number
     {"dump", 21},      {"hset", 53},    {"hmset", 54},        {"hsetnx", 55},
     {"hdel", 56},      {"hincrby", 57}, {"hincrbyfloat", 58}, {"rename", 59},
     {"renamenx", 60},  {"restore", 61}, {"hextend", 62}};
-  for (const auto& [name, number] : numbers) {
+  for (const auto& [given_name, number] : numbers) {
+    const auto& name = given_name;
     CHECK_MESSAGE(find_command(name)->id == command_id{number}, name);
     CHECK(find_data_command(command_id{number}) == find_command(name));
   }

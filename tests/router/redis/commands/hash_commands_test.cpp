@@ -44,7 +44,7 @@ struct hash_fixture : string_evaluator_fixture {
     auto reply = std::string_view{whole};
     REQUIRE(reply.starts_with("*2\r\n$"));
     reply.remove_prefix(reply.find("\r\n", 5) + 2);
-    const auto next = std::string{reply.substr(0, reply.find("\r\n"))};
+    auto next = std::string{reply.substr(0, reply.find("\r\n"))};
     reply.remove_prefix(next.size() + 2);
     const auto fields = read_reply(reply);
     REQUIRE(fields);
@@ -207,8 +207,8 @@ TEST_CASE_FIXTURE(hash_fixture, "hash: random fields are spread over all of them
       for (const auto& x : texts("HRANDFIELD {k}h -" + std::to_string(at_once)))
         ++count[x];
     CHECK(count.size() == 100);
-    for (const auto& [field, times] : count)
-      CHECK_MESSAGE((times > 50 && times < 160), field);
+    for (const auto& x : count)
+      CHECK_MESSAGE((x.second > 50 && x.second < 160), x.first);
   }
   for (const auto wanted : {1, 20, 60, 100}) {
     const auto some = texts("HRANDFIELD {k}h " + std::to_string(wanted));

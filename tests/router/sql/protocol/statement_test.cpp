@@ -23,7 +23,7 @@ TEST_CASE("sql statement: reads go to slaves") {
     {"select 1", "SELECT * FROM t", "  /* hint */ Select 1", "-- a\nselect 1",
      "#a\nselect 1", "(select 1) union (select 2)",
      "with x as (select 1) select * from x", "show tables", "SHOW FULL COLUMNS FROM t",
-     "describe t", "/*!50000 select */ 1", "select '@a', \"get_lock\", '\\'@a'",
+     "describe t", "/*!50000 select */ 1", R"(select '@a', "get_lock", '\'@a')",
      "select 1;", "select `update` from t", "select @@version_comment limit 1"});
 }
 

@@ -92,10 +92,11 @@ void group_world::lead(std::size_t i) {
   });
 }
 
-void group_world::tell(std::size_t i, std::function<output(sql_supervisor&)> event) {
+void group_world::tell(
+  std::size_t i, const std::function<output(sql_supervisor&)>& event) {
   auto& node = nodes_[i];
   if (node.is_paused)
-    node.held.push_back([this, i, event] { perform(i, event(*nodes_[i].core)); });
+    node.held.emplace_back([this, i, event] { perform(i, event(*nodes_[i].core)); });
   else
     perform(i, event(*node.core));
 }

@@ -38,7 +38,7 @@ public:
 
   /// What must never happen, and has.
   std::vector<std::string> violations;
-  std::size_t acknowledged_count() const { return acknowledged_.size(); }
+  [[nodiscard]] std::size_t acknowledged_count() const { return acknowledged_.size(); }
 
   /// Checks that the master has all acknowledged writes.
   void check_writes();
@@ -64,7 +64,7 @@ private:
   void step_node(std::size_t i);
   void fault();
   void after(duration delay, std::function<void()> what);
-  void tell(std::size_t i, std::function<output(sql_supervisor&)> event);
+  void tell(std::size_t i, const std::function<output(sql_supervisor&)>& event);
   void perform(std::size_t i, output out);
   void write(std::size_t i, const sql_supervisor::write& x);
   void send(std::size_t i, const sql_order& x);
