@@ -132,9 +132,9 @@ TEST_CASE("config_file: each form of mistake is refused with line, key and remed
     {"[registry]\nvanished_ratio_max = \"x\"\n",
      "t.toml:2: registry.vanished_ratio_max must be a number without quotes"},
     {"[cluster]\njoin = \"a:1\"\n",
-     "t.toml:2: cluster.join must be a list of texts: [\"a\", \"b\"]"},
+     R"(t.toml:2: cluster.join must be a list of texts: ["a", "b"])"},
     {"[cluster]\njoin = [1]\n",
-     "t.toml:2: cluster.join must be a list of texts: [\"a\", \"b\"]"},
+     R"(t.toml:2: cluster.join must be a list of texts: ["a", "b"])"},
   };
   for (const auto& x : rows)
     CHECK(refusal(x.toml) == "invalid_config: " + x.refusal);

@@ -76,9 +76,10 @@ TEST_CASE("tls_channel: the role comes from the key") {
 TEST_CASE("tls_channel: a wrong key is refused, and both ends say why") {
   auto forged = *key_ring::parse(own_key_line)->make({key_role::viewer, "bob", 1, 0});
   forged.replace(forged.find("viewer"), 6, "operator");
-  for (const auto& [key, why] :
+  for (const auto& [key, given_why] :
        {std::pair{other_key_line, "another cluster"},
         std::pair{forged, "that it does not have"}}) {
+    const auto& why = given_why;
     CAPTURE(why);
     auto pair = channel_pair{key, own_key_line};
     pair.exchange();

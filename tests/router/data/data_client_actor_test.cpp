@@ -86,7 +86,7 @@ TEST_CASE_FIXTURE(
   answer_here(0, answer_status::ok);
   const auto seen_by = [&](storage::read_level level, std::optional<seen_record> seen) {
     auto read = data_read_request{{},    slot{1}, {"k"}, storage::command{"GET"},
-                                  level, 5s,      1s,    std::move(seen)};
+                                  level, 5s,      1s,    seen};
     system.self()->send(client, std::move(read));
     system.settle();
     const auto& asked = log_of(n1, s1).local.back().requests.at(0);

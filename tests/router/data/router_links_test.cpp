@@ -101,8 +101,8 @@ struct data_router_links_fixture {
       storage::shard_name(s1), caf::actor_cast<caf::strong_actor_ptr>(handle));
   }
 
-  void forward(const node_id& node, std::vector<std::uint64_t> ids) {
-    world.forward(node, std::move(ids), sink);
+  void forward(const node_id& node, const std::vector<std::uint64_t>& ids) {
+    world.forward(node, ids, sink);
     world.system.advance(100ms); // For the handshake.
   }
 

@@ -86,7 +86,7 @@ private:
 
   void later(node& to, report what) { later(to, to.life, std::move(what)); }
   void later(node& to, std::uint64_t life, report what) {
-    events_.push_back([this, &to, life, what = std::move(what)] {
+    events_.emplace_back([this, &to, life, what = std::move(what)] {
       if (to.life == life)
         perform(to, what(*to.core));
     });
@@ -98,13 +98,13 @@ private:
     if (out.write)
       write(at, to_write(some_entity, std::move(out.write->what), 1));
     if (out.check)
-      events_.push_back([this, &at, life = at.life] {
+      events_.emplace_back([this, &at, life = at.life] {
         later(at, life, [this, found = rows_.version()](activation& x) {
           return x.checked(found, now_);
         });
       });
     if (out.fetch)
-      events_.push_back([this, &at, life = at.life, asked = *out.fetch] {
+      events_.emplace_back([this, &at, life = at.life, asked = *out.fetch] {
         later(at, life, [this, found = rows_.read(asked)](activation& x) {
           return x.fetched(found.state, found.replies, now_);
         });
@@ -131,10 +131,10 @@ private:
         return x.failed(fail(ec::deadline_exceeded, "lost"), now_);
       });
       if (random_.chance(0.7))
-        events_.push_back([this, what] { rows_.execute(what); });
+        events_.emplace_back([this, what] { rows_.execute(what); });
       return;
     }
-    events_.push_back([this, &at, life = at.life, what] {
+    events_.emplace_back([this, &at, life = at.life, what] {
       const auto version = rows_.execute(what);
       const auto known = random_.chance(0.9);
       later(at, life, [this, version, known](activation& x) {

@@ -33,7 +33,7 @@ constexpr auto headers = std::to_array<std::string_view>(
    "\r\n\r\n\0\r\nQUIT\n\x20\0\0\0"sv});
 
 constexpr auto parts = std::to_array<std::string_view>(
-  {"PROXY "sv, "TCP4 "sv, " "sv, "\r\n"sv, "\0"sv, "\x21"sv, "\xff\xff"sv, "::"sv,
+  {"PROXY "sv, "TCP4 "sv, " "sv, "\r\n"sv, "\0"sv, "!"sv, "\xff\xff"sv, "::"sv,
    "9999"sv});
 
 void check_proxy_header(random_source& random) {

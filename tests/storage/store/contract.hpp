@@ -25,6 +25,7 @@
 #include <vector>
 
 #include <doctest/doctest.h>
+#include <fmt/format.h>
 
 namespace troupe::test {
 
@@ -216,7 +217,7 @@ TEST_CASE_TEMPLATE_DEFINE(
     t.log.add(write_of(here, {end_of_family(first), field(second, 2)}));
     t.log.add(write_of(slot{8}, {field(first, 3)}));
     t.log.apply_rest(t.rows());
-    CHECK(scanned(t.rows(), fields) == second + "f1= " + second + "f2= last= ");
+    CHECK(scanned(t.rows(), fields) == fmt::format("{0}f1= {0}f2= last= ", second));
     CHECK(scanned(t.rows(), {slot{8}, space::fields}) == first + "f3= ");
     CHECK(!t.rows().get(fields, first + "f0"));
   }

@@ -110,7 +110,7 @@ std::vector<storage::request_id> fake_rows::writes() const {
 storage::replica_actor
 spawn_fake_shard(caf::actor_system& engine, std::shared_ptr<fake_rows> rows) {
   return engine.spawn(
-    [](storage::replica_actor::pointer, std::shared_ptr<fake_rows> held)
+    [](storage::replica_actor::pointer, const std::shared_ptr<fake_rows>& held)
       -> storage::replica_actor::behavior_type {
       return {
         [](const cluster::peer_identity&, const storage::message&) {},

@@ -15,7 +15,8 @@ data_node node_called(std::string name, std::string resp) {
 
 } // namespace
 
-resp_port_fixture::resp_port_fixture(resp_port_settings settings, std::size_t loop_count)
+resp_port_fixture::resp_port_fixture(
+  const resp_port_settings& settings, std::size_t loop_count)
     : loops{loop_count + 1, loop_count} {
   publish(self, other);
   auto more_loops = std::vector<actors::event_loop*>{};

@@ -59,7 +59,7 @@ private:
 class resp_port_fixture {
 public:
   explicit resp_port_fixture(
-    resp_port_settings settings = {}, std::size_t loop_count = 1);
+    const resp_port_settings& settings = {}, std::size_t loop_count = 1);
   ~resp_port_fixture();
   resp_port_fixture(const resp_port_fixture&) = delete;
   resp_port_fixture& operator=(const resp_port_fixture&) = delete;
