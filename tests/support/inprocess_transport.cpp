@@ -171,7 +171,7 @@ public:
   void stop();
 
 private:
-  expected<address> free_place(address where) const;
+  [[nodiscard]] expected<address> free_place(address where) const;
   connection_id draw_id() { return last_id_ = last_id_.next(); }
   std::shared_ptr<wire> make_wire(const address& where);
 

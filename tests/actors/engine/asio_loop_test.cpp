@@ -51,6 +51,7 @@ const event_loop* home_of(caf::actor_system& system, const caf::actor& who) {
       .receive(
         [&](std::uintptr_t x) { result = x; },
         [](const caf::error&) { FAIL("the actor did not answer"); });
+  // NOLINTNEXTLINE(performance-no-int-to-ptr): messages of CAF cannot contain pointers.
   return reinterpret_cast<const event_loop*>(result);
 }
 
@@ -195,7 +196,7 @@ TEST_CASE_FIXTURE(
     auto answer = self->request(on_node, 2 * patience, 1);
     is_held.get_future().wait();
     first().post([&] { release.set_value(); });
-    std::move(answer).receive(
+    answer.receive(
       [](bool was_released) { CHECK(was_released); },
       [](const caf::error&) { FAIL("no answer"); });
   }

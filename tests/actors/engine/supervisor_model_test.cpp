@@ -101,6 +101,7 @@ private:
     return *place;
   }
 
+  // NOLINTNEXTLINE(performance-unnecessary-value-param): it may be what gets erased.
   void end_one(std::string name, bool normal) {
     alive_.erase(name);
     asked_.erase(name);

@@ -3,6 +3,7 @@
 #include "tests/support/temporary_directory.hpp"
 
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <csignal>
 #include <fstream>
@@ -54,8 +55,8 @@ TEST_CASE("process: a detached one has its own session, directory and environmen
 
 TEST_CASE("process: a detached one has no descriptor of ours") {
   const auto folder = temporary_directory{};
-  int ends[2];
-  REQUIRE(::pipe(ends) == 0);
+  auto ends = std::array<int, 2>{};
+  REQUIRE(::pipe(ends.data()) == 0);
   const auto number = start_detached(shell_of(folder, "sleep 60"));
   REQUIRE(number);
   REQUIRE(::close(ends[1]) == 0);

@@ -41,7 +41,7 @@ struct sim_network_fixture {
       events.push_back(std::move(x));
   }
 
-  std::size_t received_bytes() const {
+  [[nodiscard]] std::size_t received_bytes() const {
     auto result = std::size_t{0};
     for (const auto& x : events)
       if (const auto* bytes = std::get_if<network::received>(&x))

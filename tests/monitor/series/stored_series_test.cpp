@@ -28,7 +28,7 @@ constexpr auto first_minute = std::uint32_t{600};
 /// The rows of all shards.
 class stored_rows final : public storage::row_view {
 public:
-  std::optional<storage::row>
+  [[nodiscard]] std::optional<storage::row>
   get(storage::slot_space in, std::string_view key) const override {
     const auto found = rows_.find({in, std::string{key}});
     return found == rows_.end() ? std::nullopt : std::optional{found->second};
@@ -52,7 +52,7 @@ public:
     return done.reply;
   }
 
-  std::vector<std::optional<storage::row>>
+  [[nodiscard]] std::vector<std::optional<storage::row>>
   fetch(slot in, const std::vector<std::string>& keys, bool without_bytes) const {
     return *storage::decode_rows(
       storage::fetch_rows({space::app, without_bytes}, in, keys, *this));

@@ -267,7 +267,8 @@ TEST_CASE("rendezvous: a key moves only when its target leaves or a new one take
     ++counts[new_place];
   }
   CHECK(counts.size() == 11);
-  for (const auto& [name, count] : counts) {
+  for (const auto& [given_name, count] : counts) {
+    const auto& name = given_name;
     CAPTURE(name);
     CHECK(count > 850);
     CHECK(count < 1'150);
