@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <cmath>
 #include <cstdint>
 #include <cstdlib>
 #include <iostream>
@@ -49,7 +50,7 @@ nlohmann::json at(std::vector<double> samples, double share) {
     return nullptr;
   std::ranges::sort(samples);
   return samples[static_cast<std::size_t>(
-    share * static_cast<double>(samples.size() - 1) + 0.5)];
+    std::lround(share * static_cast<double>(samples.size() - 1)))];
 }
 
 class membership_bench {

@@ -123,8 +123,9 @@ public:
     REQUIRE(nodes_.run_until(30s, [&] { return added; }));
   }
 
-  shop::Item call(const std::string& service, const std::string& method, shop::Item x) {
-    const auto answer = try_call(service, method, std::move(x));
+  shop::Item
+  call(const std::string& service, const std::string& method, const shop::Item& x) {
+    const auto answer = try_call(service, method, x);
     REQUIRE_FALSE(answer.why);
     auto result = shop::Item{};
     REQUIRE(result.ParseFromString(answer.content));
@@ -132,7 +133,7 @@ public:
   }
 
   troupe::router::external_answer
-  try_call(const std::string& service, const std::string& method, shop::Item x) {
+  try_call(const std::string& service, const std::string& method, const shop::Item& x) {
     auto result = std::optional<troupe::router::external_answer>{};
     troupe::lab::ask<troupe::router::external_answer>(
       nodes_.engine().system(), nodes_.at(0).find<troupe::router::external_calls_actor>(),

@@ -1,12 +1,12 @@
 #include "apps/shell/history_file.hpp"
 #include "tests/support/temporary_directory.hpp"
 
+#include <cstdlib>
 #include <filesystem>
 #include <string>
 #include <vector>
 
 #include <doctest/doctest.h>
-#include <stdlib.h>
 
 namespace troupe::apps::shell {
 namespace {

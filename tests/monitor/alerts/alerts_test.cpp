@@ -193,7 +193,7 @@ TEST_CASE("alert_rules: the last slave that can answer reads is missed") {
 TEST_CASE("cluster_news: reports each change of a member once") {
   auto known = known_cluster{};
   const auto kinds = [&](const known_cluster& now) {
-    const auto result = kinds_of(news_of(known, now));
+    auto result = kinds_of(news_of(known, now));
     CHECK(news_of(known, now).empty());
     return result;
   };

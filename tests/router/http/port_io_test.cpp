@@ -58,7 +58,8 @@ public:
   caf::actor_system engine{engine_config};
   actors::boottime_clock clock{engine};
   http_handler_service service{
-    loops.of_node(), body_bytes_max, [this](http_request x, http_responder respond) {
+    loops.of_node(), body_bytes_max,
+    [this](const http_request& x, const http_responder& respond) {
       if (x.is_too_large)
         respond({413, "text/plain", "too large\n", {}});
       else if (x.path == "/health")

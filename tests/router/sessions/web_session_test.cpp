@@ -41,7 +41,7 @@ TEST_CASE("stored_value: a variable of a PHP session is found behind others") {
 }
 
 TEST_CASE("stored_value: damaged PHP sessions have no values") {
-  const auto session = "cart|a:1:{i:0;s:3:\"tea\";}user|s:3:\"ann\";"s;
+  const auto session = R"(cart|a:1:{i:0;s:3:"tea";}user|s:3:"ann";)"s;
   for (std::size_t size = 0; size + 1 < session.size(); ++size)
     CHECK_FALSE(php_value(session.substr(0, size), "user"));
   CHECK_FALSE(php_value("user|s:99999999999999999999:\"ann\";", "user"));
