@@ -35,9 +35,10 @@ side_rows_of(const expected<router::data_reply>& x) {
 router::data_write_request
 write_side_rows(std::vector<side_row> rows, std::uint64_t version, duration time_left) {
   auto what = storage::conditional_write{{}, {}, written, refused};
-  auto& when = what.when.emplace_back(rows.front().key, storage::is_absent{});
+  auto when = storage::precondition{rows.front().key, storage::is_absent{}};
   if (version > 0)
     when.what = storage::has_version{version};
+  what.when.push_back(std::move(when));
   for (auto& x : rows)
     what.effects.push_back({std::move(x.key), storage::row{0, 0, 0, std::move(x.bytes)}});
   auto result = router::data_write_request{};

@@ -63,9 +63,10 @@ to_write(const entity_name& of, entity_write what, std::uint64_t replies_expire_
   result.effects.push_back(
     {state, storage::row{0, 0, 0, std::move(what.state)}, space::app});
   for (auto& [name, value] : what.rows) {
-    auto& to = result.effects.emplace_back(row_key(of, name), std::nullopt, space::app);
+    auto change = storage::effect{row_key(of, name), std::nullopt, space::app};
     if (value)
-      to.value = storage::row{0, 0, 0, std::move(*value)};
+      change.value = storage::row{0, 0, 0, std::move(*value)};
+    result.effects.push_back(std::move(change));
   }
   for (auto& [call, reply] : what.replies) {
     const auto key = reply_key(of, call);
