@@ -18,7 +18,6 @@ namespace {
 
 constexpr auto level_names
   = std::array<std::string_view, 6>{"trace", "debug", "info", "warn", "error", "off"};
-constexpr auto format_names = std::array<std::string_view, 2>{"text", "json"};
 
 template <class Enum, std::size_t N>
 bool parse_name(

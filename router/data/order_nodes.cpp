@@ -1,5 +1,6 @@
 #include "router/data/order_nodes.hpp"
 
+#include "actors/parts/part.hpp"
 #include "cluster/membership/member_choice.hpp"
 #include "cluster/membership/messages.hpp"
 #include "router/data/ask_data.hpp"

@@ -9,6 +9,7 @@
 /// copy, for example because it is full, the replica tries again later.
 #pragma once
 
+#include "actors/base/disk.hpp"
 #include "actors/base/random.hpp"
 #include "actors/engine/behavior.hpp"
 #include "actors/engine/wake_timer.hpp"

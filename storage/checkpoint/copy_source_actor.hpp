@@ -9,6 +9,7 @@
 /// or read, only its receiver is told.
 #pragma once
 
+#include "actors/base/disk.hpp"
 #include "actors/engine/behavior.hpp"
 #include "actors/engine/wake_timer.hpp"
 #include "storage/checkpoint/messages.hpp"

@@ -3,6 +3,7 @@
 #include "apps/lab/plan/sim_options.hpp"
 #include "apps/lab/world/ask.hpp"
 #include "cluster/membership/messages.hpp"
+#include "registry/registry_actor.hpp"
 
 #include <algorithm>
 

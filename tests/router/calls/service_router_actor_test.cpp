@@ -15,6 +15,8 @@
 namespace troupe::router {
 namespace {
 
+using namespace std::chrono_literals;
+
 const auto far_node = node_id{uuid{0, 2}};
 const auto service = std::string{"test.Echo"};
 
