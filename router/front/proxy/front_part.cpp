@@ -41,8 +41,8 @@ class front_port_of_node final : public parts::port {
 public:
   front_port_of_node(
     open_front& front, const parts::board& board,
-    std::unique_ptr<router::front_port> port)
-      : front_{front}, board_{board}, port_{std::move(port)} {
+    std::unique_ptr<router::front_port> opened)
+      : front_{front}, board_{board}, port_{std::move(opened)} {
     front_.is(port_.get());
   }
   ~front_port_of_node() override { front_.is(nullptr); }

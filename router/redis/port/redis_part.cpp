@@ -46,7 +46,8 @@ void prepare_redis(parts::environment& in) {
 
 class resp_port_of_node final : public parts::port {
 public:
-  explicit resp_port_of_node(std::unique_ptr<resp_port> port) : port_{std::move(port)} {}
+  explicit resp_port_of_node(std::unique_ptr<resp_port> opened)
+      : port_{std::move(opened)} {}
   void drain(duration deadline, std::function<void()> done) override {
     port_->drain(deadline, std::move(done));
   }

@@ -43,8 +43,8 @@ private:
 
 class sql_port_of_node final : public parts::port {
 public:
-  sql_port_of_node(open_sql& open, std::unique_ptr<sql_port> port)
-      : open_{open}, port_{std::move(port)} {
+  sql_port_of_node(open_sql& open, std::unique_ptr<sql_port> opened)
+      : open_{open}, port_{std::move(opened)} {
     open_.is(port_.get());
   }
   ~sql_port_of_node() override { open_.is(nullptr); }
