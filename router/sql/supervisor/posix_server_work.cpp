@@ -182,13 +182,13 @@ error replay(const sql_member& on) {
   const auto wait = "SELECT COUNT(*) FROM information_schema.processlist "
                     "WHERE command = 'Slave_SQL'; SELECT MASTER_GTID_WAIT("
                     + sql_text(to_string(last)) + ", 1);";
-  auto state = expected<std::string>{std::string{}};
+  auto progress = expected<std::string>{std::string{}};
   do
-    state = ask_sql_server(x, wait);
-  while (state && *state == "1\n-1\n");
-  if (!state)
-    return state.error();
-  if (!state->ends_with("\n0\n"))
+    progress = ask_sql_server(x, wait);
+  while (progress && *progress == "1\n-1\n");
+  if (!progress)
+    return progress.error();
+  if (!progress->ends_with("\n0\n"))
     return fail(
       ec::wrong_state, "it cannot apply its relay log; SHOW SLAVE STATUS there says why");
   const auto ended = ask_sql_server(
