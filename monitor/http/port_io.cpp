@@ -133,7 +133,7 @@ public:
     auto certificates = router::client_certificates(in);
     if (!certificates)
       return certificates.error();
-    auto port = router::http_port::open(
+    auto opened = router::http_port::open(
       config.listen, "http.listen",
       {.head = {.bytes_max = config.header_max.bytes},
        .connections_max = config.connections_max,
@@ -141,9 +141,9 @@ public:
        .client_deadline = config.client_deadline},
       {&loop_, in.context.clock, in.context.log}, service_,
       {.certificates = std::move(*certificates)});
-    if (!port)
-      return port.error();
-    port_ = std::move(*port);
+    if (!opened)
+      return opened.error();
+    port_ = std::move(*opened);
     return {};
   }
 
