@@ -24,6 +24,8 @@ except ImportError:  # Debian's interpreter has Debian's python3-selenium.
 
 SERVICE = "test.Counter"
 NEAR = '[[rule]]\nname = "near"\nservice = "test.Counter"\ncondition = "=> node=n1"\n'
+ROUTES = ('[groups.shop]\nservers = [{address = "127.0.0.1:9"}]\n'
+          '[[routes]]\nprefix = "/basket"\ngroup = "shop"\n')
 PICTURES = Path.cwd() / "console_test"
 
 
@@ -116,6 +118,7 @@ class ConsoleTest(LocalClusterTest):
             self.sees(node, "tbody")
         self.drain_a_provider()
         self.change_the_rules()
+        self.read_the_routes()
         self.end_a_session()
         self.schedule_a_job()
         self.cut_the_node_off()
@@ -147,11 +150,18 @@ class ConsoleTest(LocalClusterTest):
         self.click("Set…")
         self.picture("rules")
         self.confirm("Set")
+        self.sees("=> node=n1", "tbody")
         self.explains("near: keeps n1")
+        self.sees("=> node=n1", "tbody")
         self.picture("explain")
         self.click("Undo…", "//body")
         self.confirm("Go back")
         self.explains("balancer", without="near")
+
+    def read_the_routes(self):
+        self.ask("api/front/set", body={"args": [ROUTES]})
+        self.go("front")
+        self.sees("/basket", "tbody")
 
     def explains(self, text, without="never"):
         self.go("services/" + SERVICE)
