@@ -51,6 +51,11 @@ public:
   [[nodiscard]] virtual error sync() = 0;
 };
 
+struct disk_space {
+  std::uint64_t bytes = 0;
+  std::uint64_t free_bytes = 0; ///< What this process may still use.
+};
+
 /// A file system. Paths are relative to its root and use '/' as the separator.
 class disk {
 public:
@@ -83,6 +88,9 @@ public:
 
   /// Blocks until the names in the directory are durable.
   [[nodiscard]] virtual error sync_directory(const std::string& path) = 0;
+
+  /// Like every other call, it blocks for as long as the disk hangs.
+  [[nodiscard]] virtual expected<disk_space> space() = 0;
 };
 
 /// Reads a whole file. Fails with `ec::not_found` if it does not exist, and with

@@ -142,4 +142,12 @@ error posix_disk::sync_directory(const std::string& path) {
   return reason == 0 ? error{} : failed("fsync", path_of(path), reason);
 }
 
+expected<disk_space> posix_disk::space() {
+  auto reason = std::error_code{};
+  const auto found = std::filesystem::space(root_, reason);
+  if (reason)
+    return failed("statvfs", root_, reason.value());
+  return disk_space{.bytes = found.capacity, .free_bytes = found.available};
+}
+
 } // namespace troupe::storage

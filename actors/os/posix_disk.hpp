@@ -22,6 +22,7 @@ public:
   [[nodiscard]] error make_directory(const std::string& path) override;
   [[nodiscard]] expected<std::vector<std::string>> list(const std::string& path) override;
   [[nodiscard]] error sync_directory(const std::string& path) override;
+  [[nodiscard]] expected<disk_space> space() override;
 
   /// Returns the full path, for libraries that open files themselves.
   [[nodiscard]] std::string path_of(const std::string& path) const {

@@ -90,6 +90,13 @@ struct memory_disk::node {
     }
   }
 
+  [[nodiscard]] std::uint64_t used_bytes() const {
+    auto result = std::uint64_t{data.size()};
+    for (const auto& x : names)
+      result += x.second->used_bytes();
+    return result;
+  }
+
   void make_durable() {
     durable_size = data.size();
     unsynced.clear();
@@ -158,6 +165,8 @@ public:
       return trouble;
     auto end = offset + bytes.size();
     auto old_size = file_->data.size();
+    if (auto trouble = owner_->check_room(old_size, end))
+      return trouble;
     file_->touch(std::min<std::uint64_t>(offset, old_size), end);
     if (end > old_size)
       file_->data.resize(static_cast<std::size_t>(end));
@@ -185,6 +194,8 @@ public:
     if (auto trouble = owner_->count_change())
       return trouble;
     auto old_size = file_->data.size();
+    if (auto trouble = owner_->check_room(old_size, size))
+      return trouble;
     file_->touch(
       std::min<std::uint64_t>(size, old_size), std::max<std::uint64_t>(size, old_size));
     file_->data.resize(static_cast<std::size_t>(size));
@@ -209,8 +220,8 @@ private:
 memory_disk::memory_disk() { wipe(); }
 
 memory_disk::memory_disk(const memory_disk& other)
-    : troupe::disk{}, changes_left_{other.changes_left_}, has_failed_{other.has_failed_},
-      sync_count_{other.sync_count_} {
+    : troupe::disk{}, changes_left_{other.changes_left_}, files_max_{other.files_max_},
+      has_failed_{other.has_failed_}, sync_count_{other.sync_count_} {
   // A file may have several names: the present, the durable, and those in between.
   auto made = node::copies{};
   root_ = node::copy(other.root_, made);
@@ -221,6 +232,24 @@ memory_disk::~memory_disk() = default;
 void memory_disk::wipe() {
   root_ = std::make_shared<node>();
   root_->is_directory = true;
+}
+
+void memory_disk::leave_free(std::uint64_t bytes) {
+  files_max_ = root_->used_bytes() + bytes;
+}
+
+expected<disk_space> memory_disk::space() {
+  const auto used = root_->used_bytes();
+  const auto limit = files_max_.value_or(capacity_bytes);
+  return disk_space{.bytes = capacity_bytes, .free_bytes = limit - std::min(limit, used)};
+}
+
+error memory_disk::check_room(std::uint64_t old_size, std::uint64_t size) const {
+  if (
+    !files_max_ || size <= old_size
+    || root_->used_bytes() + size - old_size <= *files_max_)
+    return {};
+  return fail(ec::system, "no space left on the simulated disk");
 }
 
 error memory_disk::count_change() {

@@ -53,6 +53,8 @@ public:
 
 class memory_disk final : public troupe::disk {
 public:
+  static constexpr std::uint64_t capacity_bytes = std::uint64_t{16} << 30U;
+
   memory_disk();
 
   /// Copies the content, and what is durable of it.
@@ -68,6 +70,7 @@ public:
   [[nodiscard]] error make_directory(const std::string& path) override;
   [[nodiscard]] expected<std::vector<std::string>> list(const std::string& path) override;
   [[nodiscard]] error sync_directory(const std::string& path) override;
+  [[nodiscard]] expected<disk_space> space() override;
 
   /// Loses unsynced data, as described above. Files that are open must not be used
   /// afterwards.
@@ -91,6 +94,13 @@ public:
   /// @pre the file exists and is longer than `offset`.
   void flip_bit(const std::string& path, std::uint64_t offset, unsigned bit);
 
+  /// Lets the files grow by `bytes` from their present size, as if another program had taken
+  /// the rest of the disk. A change that needs more fails with `ec::system`.
+  void leave_free(std::uint64_t bytes);
+
+  /// Ends `leave_free`.
+  void make_room() { files_max_.reset(); }
+
   /// Removes all files, as if the disk had been replaced.
   void wipe();
 
@@ -100,6 +110,8 @@ public:
 
   /// Called for each change. Returns an error if `fail_after` makes it fail.
   [[nodiscard]] error count_change();
+  /// Returns an error if a file of `old_size` bytes has no room to grow to `size`.
+  [[nodiscard]] error check_room(std::uint64_t old_size, std::uint64_t size) const;
   void count_sync() { ++sync_count_; }
 
   struct node;
@@ -109,6 +121,7 @@ private:
 
   std::shared_ptr<node> root_;
   std::optional<std::uint64_t> changes_left_;
+  std::optional<std::uint64_t> files_max_; ///< The bytes of all files together.
   bool has_failed_ = false;
   std::uint64_t sync_count_ = 0;
 };

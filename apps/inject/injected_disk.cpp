@@ -77,4 +77,6 @@ error injected_disk::sync_directory(const std::string& path) {
   return inner_->sync_directory(path);
 }
 
+expected<disk_space> injected_disk::space() { return inner_->space(); }
+
 } // namespace troupe::apps

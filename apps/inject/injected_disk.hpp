@@ -27,6 +27,7 @@ public:
   [[nodiscard]] error make_directory(const std::string& path) override;
   [[nodiscard]] expected<std::vector<std::string>> list(const std::string& path) override;
   [[nodiscard]] error sync_directory(const std::string& path) override;
+  [[nodiscard]] expected<disk_space> space() override;
 
 private:
   disk* inner_;

@@ -139,4 +139,6 @@ error life_disk::sync_directory(const std::string& path) {
   });
 }
 
+expected<disk_space> life_disk::space() { return in_->machine->space(); }
+
 } // namespace troupe::lab

@@ -48,6 +48,7 @@ public:
   [[nodiscard]] error make_directory(const std::string& path) override;
   [[nodiscard]] expected<std::vector<std::string>> list(const std::string& path) override;
   [[nodiscard]] error sync_directory(const std::string& path) override;
+  [[nodiscard]] expected<disk_space> space() override;
 
 private:
   std::shared_ptr<life_disk_environment> in_;

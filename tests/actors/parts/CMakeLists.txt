@@ -1,5 +1,2 @@
-troupe_test(RING unit
-  SOURCES
-    parts_test.cpp
-    readable_test.cpp
-  DEPS troupe::actors_parts)
+troupe_test(RING unit SOURCES parts_test.cpp readable_test.cpp troubles_test.cpp DEPS
+              troupe::actors_parts)

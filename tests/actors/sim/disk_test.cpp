@@ -127,3 +127,19 @@ TEST_CASE("sim_disk: fail_after makes changes fail until recover") {
   CHECK_FALSE(files.has_failed());
   CHECK(!(*file)->write(0, of('a', 1)));
 }
+
+TEST_CASE("memory_disk: files grow only into the room that is left") {
+  auto files = sim::memory_disk{};
+  auto file = files.create("f");
+  REQUIRE(file);
+  REQUIRE(!(*file)->write(0, of('a', 100)));
+  files.leave_free(10);
+  CHECK(files.space()->free_bytes == 10);
+  CHECK(!(*file)->write(0, of('b', 110)));
+  CHECK((*file)->write(110, of('c', 1)));
+  CHECK((*file)->truncate(111));
+  CHECK(!(*file)->truncate(50));
+  CHECK(files.space()->free_bytes == 60);
+  files.make_room();
+  CHECK(!(*file)->truncate(1000));
+}
