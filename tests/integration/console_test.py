@@ -152,7 +152,7 @@ class ConsoleTest(LocalClusterTest):
         self.confirm("Set")
         self.sees("=> node=n1", "tbody")
         self.explains("near: keeps n1")
-        self.sees("=> node=n1", "tbody")
+        self.sees("Count everybody", "tbody")  # Who may call it follows from the rules.
         self.picture("explain")
         self.click("Undo…", "//body")
         self.confirm("Go back")
