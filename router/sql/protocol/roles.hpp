@@ -25,7 +25,8 @@ struct sql_published_roles {
   std::optional<actors::address> master{}; ///< None unless `serving`.
   /// Those that are, or will be, slaves of the master. Some of them may be late or down.
   std::vector<actors::address> readers{};
-  std::string trouble{}; ///< For people, if `lost`.
+  std::string trouble{};     ///< For people, if `lost`.
+  bool checks_hosts = false; ///< The default of `sql.check_hosts` for this group.
   bool operator==(const sql_published_roles&) const = default;
 };
 

@@ -42,6 +42,7 @@ expected<sql_published_roles> read_sql_roles(std::string_view value) {
   result.epoch = record.epoch();
   result.what = static_cast<sql_published_roles::state>(record.state());
   result.trouble = record.trouble();
+  result.checks_hosts = record.check_hosts();
   for (const auto& x : record.members()) {
     result.servers.push_back(address_in(x));
     if (x.id() == record.master() && result.what == sql_published_roles::state::serving)
@@ -57,6 +58,7 @@ std::string print_sql_roles(const sql_published_roles& x) {
   record.set_epoch(x.epoch);
   record.set_state(static_cast<GroupRecord::State>(x.what));
   record.set_trouble(x.trouble);
+  record.set_check_hosts(x.checks_hosts);
   for (const auto& server : x.servers) {
     auto& member = *record.add_members();
     member.set_id(static_cast<std::uint32_t>(record.members_size()));
