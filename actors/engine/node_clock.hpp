@@ -11,6 +11,7 @@
 
 #include "actors/base/time.hpp"
 
+#include <cstdint>
 #include <type_traits>
 #include <utility>
 
@@ -22,6 +23,14 @@
 #include <caf/response_type.hpp>
 
 namespace troupe::actors {
+
+/// Whether a node that has just started may expire keys and start jobs by its wall clock. Once
+/// it is `trusted`, it stays so.
+enum class wall_trust : std::uint8_t {
+  comparing, ///< Other nodes may say in a moment that the clock is wrong.
+  alone,     ///< No other node has answered for a while.
+  trusted,
+};
 
 class node_clock {
 public:
@@ -35,6 +44,9 @@ public:
   /// Returns the wall-clock time, for timestamps and expiry dates only. It can jump, so
   /// never use it for time-outs or to order events.
   [[nodiscard]] virtual wall_point wall_time() const = 0;
+
+  /// Call it before the `wall_time` that it is about.
+  [[nodiscard]] virtual wall_trust trust() const { return wall_trust::trusted; }
 
   /// Sends `content` to `receiver` when `delay` has passed on this clock. The message has
   /// no sender.

@@ -9,6 +9,7 @@ namespace troupe::cluster {
 namespace {
 
 constexpr auto inject_word = std::string_view{"inject"};
+constexpr auto clocks_word = std::string_view{"clocks"};
 constexpr auto zone_word = std::string_view{"zone="};
 constexpr auto roles_word = std::string_view{"roles="};
 
@@ -56,6 +57,8 @@ std::string encode(const member_meta& x) {
     words.push_back(std::string{zone_word} + x.zone);
   if (x.roles != all_node_roles())
     words.push_back(std::string{roles_word} + print_value(x.roles));
+  if (x.compares_clocks)
+    words.emplace_back(clocks_word);
   auto result = std::string{};
   for (const auto& word : words)
     result += (result.empty() ? "" : " ") + word;
@@ -69,6 +72,8 @@ member_meta decode_member_meta(std::string_view text) {
     const auto word = text.substr(0, end);
     if (word == inject_word)
       result.inject = true;
+    else if (word == clocks_word)
+      result.compares_clocks = true;
     else if (word.starts_with(zone_word))
       result.zone = word.substr(zone_word.size());
     else if (word.starts_with(roles_word))

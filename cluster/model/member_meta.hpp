@@ -29,6 +29,7 @@ struct member_meta {
   bool inject = false;
   std::string zone; ///< Machines that can fail together. Empty: none was configured.
   std::vector<node_role> roles = all_node_roles();
+  bool compares_clocks = false; ///< Earlier versions do not.
 
   [[nodiscard]] bool has(node_role x) const;
 

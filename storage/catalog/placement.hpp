@@ -90,8 +90,9 @@ struct shard_role_entry {
   replica_id replica;
   node_id node;
   troupe::incarnation incarnation;
-  lsn as_of{};                   ///< A committed record.
-  std::vector<member> members{}; ///< When it was; empty from earlier versions.
+  lsn as_of{};                         ///< A committed record.
+  std::vector<member> members{};       ///< When it was; empty from earlier versions.
+  std::vector<replica_id> reluctant{}; ///< Slaves that should not become master.
 
   friend bool operator==(const shard_role_entry&, const shard_role_entry&) = default;
 };

@@ -330,7 +330,8 @@ private:
       if (!rests && (!limits_.balances_masterships || shard == catalog_shard))
         continue;
       for (const auto& to : x.wanted.members) {
-        if (to.node == from || !can_take(to.node, shard))
+        const auto is_reluctant = std::ranges::count(x.master->reluctant, to.replica) > 0;
+        if (to.node == from || is_reluctant || !can_take(to.node, shard))
           continue;
         const auto gain = static_cast<int>(count_of(master_counts_, from))
                           - static_cast<int>(count_of(master_counts_, to.node));

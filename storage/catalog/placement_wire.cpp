@@ -217,6 +217,8 @@ byte_buffer encode(const shard_role_entry& x) {
   out.set_node(to_bytes(x.node.value()));
   out.set_incarnation(x.incarnation.value());
   out.set_as_of(x.as_of.value());
+  for (const auto slave : x.reluctant)
+    out.add_reluctant(slave.value());
   for (const auto& from : x.members)
     put(from, *out.add_members());
   return entry_bytes(out);
@@ -235,6 +237,8 @@ expected<shard_role_entry> decode_shard_role(byte_view bytes) {
   result.replica = replica_id{in.replica()};
   result.incarnation = incarnation{in.incarnation()};
   result.as_of = lsn{in.as_of()};
+  for (const auto slave : in.reluctant())
+    result.reluctant.emplace_back(slave);
   return result;
 }
 

@@ -69,6 +69,7 @@ struct expired_rows {
   lsn as_of; ///< The last record that was applied when they were found.
   std::vector<row_place> rows;
   std::map<row_place, std::string> families{}; ///< Of the rows that own one.
+  std::uint64_t wall_ms = 0;                   ///< The time of day of the search.
 
   void add(row_place which, const row& value) {
     if (const auto family = family_of(value); !family.empty())

@@ -10,6 +10,7 @@
 #include "storage/replica/shipping.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace troupe::storage {
 
@@ -38,17 +39,18 @@ time_point quorum_deadline(const replica_state& s, time_point now) {
 }
 
 /// Returns the voter with the most of this log among those heard recently; none when
-/// there is none outside of `failed`.
+/// there is none outside of `failed`. Reluctant ones are the last choice.
 std::optional<replica_id>
 best_slave(const turn& t, const std::set<replica_id>& failed = {}) {
   auto result = std::optional<replica_id>{};
-  auto match = lsn{0};
+  auto best = std::pair{false, lsn{0}};
   auto heard_after = t.now - t.s.timing().election_timeout;
   for (const auto& [id, p] : t.s.master->peers) {
     auto is_there = p.heard && p.acked_sent_at > heard_after && !failed.contains(id);
-    if (is_there && t.s.config().is_voter(id) && (!result || p.match > match)) {
+    const auto rank = std::pair{!p.reluctant, p.match};
+    if (is_there && t.s.config().is_voter(id) && (!result || rank > best)) {
       result = id;
-      match = p.match;
+      best = rank;
     }
   }
   return result;
@@ -81,6 +83,20 @@ void try_next_slave(turn& t) {
   advance_transfer(t);
 }
 
+/// Writes wait during a handover. So the slave must be close behind, and an attempt that has
+/// failed is not repeated soon.
+void leave_to_willing_slave(turn& t) {
+  constexpr auto timeouts_between_attempts = 5;
+  auto& m = *t.s.master;
+  if (!t.s.reluctant || !m.announced || m.handover || t.now < m.handover_after)
+    return;
+  const auto to = best_slave(t);
+  if (!to || m.peers.at(*to).reluctant || m.peers.at(*to).match < t.s.applied)
+    return;
+  m.handover_after = t.now + timeouts_between_attempts * t.s.timing().election_timeout;
+  start_transfer(t, to);
+}
+
 } // namespace
 
 void send_beats(turn& t, bool for_read) {
@@ -108,7 +124,7 @@ void on(turn& t, replica_id from, const beat& m) {
   t.s.age.acknowledges(t.s.at, m, t.now, t.s.timing().beat);
   if (!t.s.stream.established)
     subscribe_unless_open(t);
-  send(t, from, beat_ack{m.round, t.s.durable, t.s.applied, m.for_read});
+  send(t, from, beat_ack{m.round, t.s.durable, t.s.applied, m.for_read, t.s.reluctant});
 }
 
 void on(turn& t, replica_id from, const beat_ack& m) {
@@ -124,6 +140,8 @@ void on(turn& t, replica_id from, const beat_ack& m) {
   p.acked_sent_at = std::max(p.acked_sent_at, sent->second);
   p.durable = m.durable;
   p.applied = m.applied;
+  if (std::exchange(p.reluctant, m.reluctant) != m.reluctant)
+    ++t.s.reluctance_changes;
   resend_if_stuck(t, from);
   rounds_advanced(t);
 }
@@ -164,6 +182,7 @@ void master_tick(turn& t) {
   if (t.now >= m.beat_at) {
     raise_format(t);
     advance_members(t);
+    leave_to_willing_slave(t);
     send_beats(t, false);
   }
 }

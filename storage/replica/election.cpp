@@ -94,6 +94,11 @@ void election_timeout(turn& t) {
     t.s.election_at = t.s.sticky_until + some_beats(t);
     return;
   }
+  if (t.s.reluctant && !t.s.has_yielded) {
+    t.s.has_yielded = true;
+    restart_election_timer(t);
+    return;
+  }
   start_asking(t);
 }
 

@@ -60,6 +60,7 @@ void follow(turn& t, replica_id master) {
   t.s.asking.reset();
   t.s.known_master = master;
   t.s.stand_please_count = 0;
+  t.s.has_yielded = false;
   t.s.sticky_until = std::max(t.s.sticky_until, t.now + t.s.timing().stick());
   restart_election_timer(t);
 }

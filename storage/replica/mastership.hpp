@@ -44,6 +44,7 @@ struct peer {
   lsn applied;
   std::uint32_t format_max = 0; ///< The latest format level that it supports; 0: unknown.
   bool takes_copies = false;    ///< Can replace its store by a copy.
+  bool reluctant = false;       ///< See `replica::set_reluctant`.
   int close_beats = 0;          ///< For so many beats, it has lacked one batch at most.
   std::optional<outgoing_stream> stream;
 };

@@ -92,7 +92,8 @@ struct beat_ack {
   /// master does not have.
   lsn durable;
   lsn applied;
-  bool for_read = false; ///< As in the beat.
+  bool for_read = false;  ///< As in the beat.
+  bool reluctant = false; ///< See `replica::set_reluctant`.
 
   friend bool operator==(const beat_ack&, const beat_ack&) = default;
 };

@@ -174,7 +174,17 @@ replica_output replica::rows_expired(const expired_rows& found, time_point now) 
 }
 
 replica_output replica::transfer_to(std::optional<replica_id> to, time_point now) {
-  return handle(now, [&](turn& t) { start_transfer(t, to); });
+  return handle(now, [&](turn& t) {
+    if (
+      to && t.s.master && t.s.master->peers.contains(*to)
+      && t.s.master->peers.at(*to).reluctant)
+      return;
+    start_transfer(t, to);
+  });
+}
+
+replica_output replica::set_reluctant(bool x, time_point now) {
+  return handle(now, [&](turn& t) { t.s.reluctant = x; });
 }
 
 replica_output replica::synced_to(std::uint64_t cut, lsn seq, time_point now) {

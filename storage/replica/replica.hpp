@@ -59,6 +59,11 @@ public:
   /// Hands the mastership over to `to`, or to the best slave.
   [[nodiscard]] replica_output transfer_to(std::optional<replica_id> to, time_point now);
 
+  /// A reluctant replica is master only while no other one can be. As master, it hands over
+  /// to a slave that is not reluctant. As slave, it stands one election timeout later than
+  /// the others, and a `transfer_to` that names it has no effect.
+  [[nodiscard]] replica_output set_reluctant(bool x, time_point now);
+
   /// The catalog says which members the shard should have. A master changes the CONFIG
   /// accordingly, one step at a time. Older versions are ignored.
   [[nodiscard]] replica_output members_wanted(const wanted_members& x, time_point now);

@@ -58,6 +58,7 @@ struct body_writer {
     out.set_durable(x.durable.value());
     out.set_applied(x.applied.value());
     out.set_for_read(x.for_read);
+    out.set_reluctant(x.reluctant);
   }
   void operator()(const subscribe& x) const {
     auto& out = *message.mutable_subscribe();
@@ -153,7 +154,7 @@ std::optional<message_body> read(const v1::BeatAck& in) {
   auto applied = read_lsn(in.applied());
   if (!durable || !applied)
     return std::nullopt;
-  return beat_ack{in.round(), *durable, *applied, in.for_read()};
+  return beat_ack{in.round(), *durable, *applied, in.for_read(), in.reluctant()};
 }
 
 /// A history ascends, and ends with the epoch of the log's end. Only an empty log has an

@@ -97,6 +97,9 @@ struct replica_state {
   time_point sticky_until; ///< No vote is given before this time.
   time_point election_at;
   int stand_please_count = 0; ///< Since a master was last heard.
+  bool reluctant = false;     ///< See `replica::set_reluctant`.
+  bool has_yielded = false;   ///< It has let an election timeout pass since then.
+  std::uint64_t reluctance_changes = 0; ///< How often a `peer::reluctant` has changed.
 
   incoming_stream stream;
   freshness age; ///< Of a slave's rows.

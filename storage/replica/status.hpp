@@ -64,6 +64,7 @@ struct replica_status {
   std::vector<peer_status> peers;        ///< All members; only from a master.
   std::optional<copy_progress> resync{}; ///< While a copy of another store is fetched.
   std::optional<duration> age{};         ///< Of the rows of a slave, if it is known.
+  std::vector<replica_id> reluctant{};   ///< Slaves that are; only from a master.
 };
 
 [[nodiscard]] replica_status status_of(const replica& x);

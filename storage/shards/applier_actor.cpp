@@ -113,6 +113,7 @@ void applier_state::search_if_due(shard_id shard, entry& x) {
         give_up(x, std::move(found.error()));
         return;
       }
+      found->wall_ms = wall_ms;
       if (!found->rows.empty())
         self_->send(x.owner, std::move(*found));
     }

@@ -65,7 +65,8 @@ void shards_state::announce(shard_id shard) {
     const auto& x = here->second.news->status;
     if (x.announced)
       role = encode(shard_role_entry{
-        shard, x.at, x.replica, in_.self, in_.incarnation, x.commit, x.members});
+        shard, x.at, x.replica, in_.self, in_.incarnation, x.commit, x.members,
+        x.reluctant});
     if (x.quarantined && !x.outdated)
       damage = encode(damage_entry{shard, x.replica, x.damage});
   }

@@ -71,6 +71,30 @@ void replica_shell::on(const node_suspected& x) {
   handle(&replica::master_suspected);
 }
 
+void replica_shell::follow_reluctance() {
+  const auto& s = core_->state();
+  if (environment_.reluctant && environment_.reluctant->any() != s.reluctant)
+    enqueue(core_->set_reluctant(!s.reluctant, now()));
+  if (std::exchange(shown_reluctance_, s.reluctance_changes) != s.reluctance_changes)
+    tell_listener();
+}
+
+// A master with slaves has reached other nodes, so its node can compare clocks with them.
+// Nothing expires in the catalog.
+bool replica_shell::doubts_clock() const {
+  const auto trust = environment_.context->clock->trust();
+  if (trust == actors::wall_trust::trusted || who_.shard == catalog_shard)
+    return false;
+  return trust == actors::wall_trust::comparing || core_->state().config().majority() > 1;
+}
+
+// The applier finds the rows again if they have really expired.
+void replica_shell::on(const expired_rows& x) {
+  if (
+    !doubts_clock() && x.wall_ms <= to_wall_ms(environment_.context->clock->wall_time()))
+    handle(&replica::rows_expired, x);
+}
+
 caf::result<caf::ok_atom> replica_shell::on(const transfer_mastership& x) {
   transfers_.push_back(self_->make_response_promise<caf::ok_atom>());
   auto result = transfers_.back();
@@ -229,7 +253,7 @@ void replica_shell::tell_whom_it_follows() {
 // Only now the store has all messages of earlier masters.
 void replica_shell::tell_outbox() {
   const auto& s = core_->state();
-  const auto open = s.master && s.applied >= s.master->start;
+  const auto open = s.master && s.applied >= s.master->start && !doubts_clock();
   const auto has_stepped = std::exchange(outbox_move_, s.slots.last) != s.slots.last;
   const auto has_moved = open && has_stepped && s.slots.ranges() != outbox_slots_;
   if (!environment_.outbox || (open == outbox_open_ && !has_moved))
@@ -256,6 +280,7 @@ void replica_shell::on(actors::room_came) {
 }
 
 void replica_shell::finish() {
+  follow_reluctance();
   answer_waits();
   answer_transfers();
   begin_digest();
@@ -334,7 +359,7 @@ replica_actor::behavior_type make_replica(
     [shell](atom::go_on, std::uint64_t hold) { shell->go_on(hold); },
     [shell](const batch_applied& x) { shell->handle(&replica::applied_to, x.seq); },
     [shell](const store_flushed& x) { shell->handle(&replica::flushed_to, x.seq); },
-    [shell](const expired_rows& x) { shell->handle(&replica::rows_expired, x); },
+    [shell](const expired_rows& x) { shell->on(x); },
     [shell](const rows_found& x) {
       shell->handle(&replica::rows_loaded, x.asked, x.rows);
     },

@@ -29,6 +29,7 @@
 #include "storage/shards/log_writer_actor.hpp"
 #include "storage/shards/open_replica.hpp"
 #include "storage/shards/outbox_actor.hpp"
+#include "storage/shards/reluctance.hpp"
 #include "storage/shards/replica_askers_actor.hpp"
 #include "storage/shards/replica_metrics.hpp"
 #include "storage/shards/replica_observer.hpp"
@@ -72,6 +73,7 @@ struct replica_environment {
   replica_observer* observer = nullptr;   ///< May be null. Must outlive the actor.
   std::shared_ptr<replica_reader> reader; ///< May be null.
   std::shared_ptr<used_stores> stores;    ///< May be null. Only the actor changes it.
+  std::shared_ptr<const reluctance> reluctant; ///< May be null.
 };
 
 struct replica_limits {
@@ -120,6 +122,7 @@ public:
   held_rows hold();
   caf::result<rows_digest> on(const digest_rows& x);
   void go_on(std::uint64_t hold);
+  void on(const expired_rows& x);
   void on(read_answered& x);
   void on(actors::room_came);
   void tick(std::uint64_t number);
@@ -171,6 +174,8 @@ private:
   void answer_waits();
   void tell_whom_it_follows();
   void tell_outbox();
+  void follow_reluctance();
+  [[nodiscard]] bool doubts_clock() const;
   void answer_transfers();
 
   [[nodiscard]] bool overloaded() const;
@@ -211,6 +216,7 @@ private:
   actors::wake_timer alarm_;
   replica_role shown_role_ = replica_role::slave;
   std::optional<shard_master> shown_master_; // What the listener was told last.
+  std::uint64_t shown_reluctance_ = 0;       // `reluctance_changes` at that time.
   bool outbox_open_ = false;
   std::vector<slot_range> outbox_slots_; // What the outbox was told last.
   move_mark outbox_move_;                // Only after another step can the slots differ.

@@ -23,11 +23,12 @@ void replica_shell::on(remote_requests& x) {
 void replica_shell::take(
   std::vector<data_request>& requests, const std::shared_ptr<answer_sink>& to) {
   const auto since = now();
+  const auto is_too_early = doubts_clock();
   const auto wall_ms = to_wall_ms(environment_.context->clock->wall_time());
   asked_.reserve(requests.size());
   for (auto& x : requests) {
     auto from = waiting_client{to, x.id, since, false};
-    if (overloaded() || clients_.size() >= limits_.clients_max)
+    if (is_too_early || overloaded() || clients_.size() >= limits_.clients_max)
       answer_now(
         from,
         {.id = x.id, .status = answer_status::busy, .reply = {}, .at = {}, .master = {}});
@@ -91,6 +92,8 @@ void replica_shell::take_closings(const waiting_client& from, dedup_trim_record&
 // A row that cannot be read ends the actor. So the actor must read it, and not the port.
 std::optional<direct_reply>
 replica_shell::read_directly(slot in, const read_terms& terms, const row_query& query) {
+  if (doubts_clock())
+    return std::nullopt;
   try {
     auto reply = read_here(core_->state(), in, terms, query, [this] { return now(); });
     if (reply)

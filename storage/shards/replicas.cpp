@@ -125,6 +125,7 @@ void shards_state::start_replica(const identity& who, opened_replica opened) {
   environment.directory = replica_directory(shards_directory, who);
   environment.listener = caf::actor_cast<replica_listener>(self_);
   environment.observer = in_.observer;
+  environment.reluctant = in_.reluctant;
   if (!is_catalog)
     environment.outbox = outbox_;
   if (opened.files) {

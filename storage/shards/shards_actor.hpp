@@ -31,6 +31,7 @@
 #include "storage/shards/messages.hpp"
 #include "storage/shards/open_replica.hpp"
 #include "storage/shards/outbox_actor.hpp"
+#include "storage/shards/reluctance.hpp"
 #include "storage/shards/replica_actor.hpp"
 #include "storage/shards/replica_reconciler.hpp"
 #include "storage/shards/row_loader_actor.hpp"
@@ -68,7 +69,8 @@ struct shards_environment {
   cluster::charter charter;
   const actors::event_loops* loops = nullptr; ///< For the replicas; may be null.
   bool threads = true; ///< Whether to spawn actors that block as detached.
-  replica_observer* observer = nullptr; ///< Of all replicas; may be null.
+  replica_observer* observer = nullptr;          ///< Of all replicas; may be null.
+  std::shared_ptr<const reluctance> reluctant{}; ///< May be null.
 };
 
 class shards_state {

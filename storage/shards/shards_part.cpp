@@ -40,6 +40,7 @@ std::vector<actors::child_spec> children(parts::environment& in) {
     environment.loops = in.loops;
     environment.threads = in.loops != nullptr;
     environment.observer = tools.observer;
+    environment.reluctant = reluctance_of(*in.board);
     const auto actor = in.spawn_blocking(
       make_shards, std::move(environment), in.config_of<storage_config>(),
       in.random.fork());
