@@ -8,6 +8,7 @@ JOBS ?= $(shell nproc)
 test_jobs := $(shell expr 4 '*' $(JOBS))
 CHECKS ?= yes
 SEEDS ?= 1..50
+MINUTES ?= 60
 PREFIX ?= /usr/local
 
 rings := tidy unit actor simulation integration
@@ -16,7 +17,7 @@ ctest := ctest --output-on-failure --no-tests=error --no-label-summary -j $(test
 find_feature = folder=$$(python3 tools/feature.py cmake/folders.txt '$(FEATURE)')
 in_feature = -L "^folder:$$folder(/|\$$)"
 
-.PHONY: help setup setup-tests run test unit samples sim sim-coverage timers chaos mutants model \
+.PHONY: help setup setup-tests run test unit samples sim sim-coverage timers chaos soak mutants model \
   bench check build everything console install docs form format tidy gcc asan tsan clean
 
 help: ## List the targets
@@ -79,6 +80,9 @@ chaos: build ## Run every scenario of tests/chaos on real processes
 	@for file in tests/chaos/*.toml; do \
 	  build/bin/mall chaos run "$$file"; \
 	done
+
+soak: setup-tests build ## Run nodes with every part under light load and random faults, for MINUTES
+	cd build && MINUTES=$(MINUTES) python3 -B ../tests/integration/soak_test.py
 
 mutants: setup-tests build/build.ninja ## Break the code in known ways; the simulation must notice each
 	python3 tests/mutants/run.py build --jobs $(JOBS)
