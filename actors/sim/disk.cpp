@@ -229,6 +229,11 @@ memory_disk::memory_disk(const memory_disk& other)
 
 memory_disk::~memory_disk() = default;
 
+void memory_disk::roll_back(const memory_disk& earlier) {
+  auto made = node::copies{};
+  root_ = node::copy(earlier.root_, made);
+}
+
 void memory_disk::wipe() {
   root_ = std::make_shared<node>();
   root_->is_directory = true;

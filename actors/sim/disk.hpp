@@ -101,6 +101,10 @@ public:
   /// Ends `leave_free`.
   void make_room() { files_max_.reset(); }
 
+  /// Replaces all files by those of `earlier`. Files that are open must not be used
+  /// afterwards.
+  void roll_back(const memory_disk& earlier);
+
   /// Removes all files, as if the disk had been replaced.
   void wipe();
 

@@ -58,8 +58,18 @@ disk_weather fault_book::disk() const {
   for (const auto& x : faults_) {
     result.stalled = result.stalled || x.what.kind == fault_kind::stall_disk;
     result.full = result.full || x.what.kind == fault_kind::full_disk;
+    result.filled = result.filled || x.what.kind == fault_kind::disk_fills;
     result.each_sync = std::max(result.each_sync, x.what.stall);
   }
+  return result;
+}
+
+duration fault_book::wall_error() const {
+  auto result = duration{};
+  for (const auto& x : faults_)
+    if (x.what.kind == fault_kind::wall_jump)
+      result = std::clamp<duration>(
+        result + x.what.jump, -injected_jump_max, injected_jump_max);
   return result;
 }
 

@@ -31,6 +31,7 @@ struct disk_weather {
   bool stalled = false; ///< No sync returns.
   bool full = false;    ///< No write succeeds.
   duration each_sync{}; ///< Added to each sync.
+  bool filled = false;  ///< Only a few megabytes seem to be free.
 
   friend bool operator==(const disk_weather&, const disk_weather&) = default;
 };
@@ -55,6 +56,9 @@ public:
 
   [[nodiscard]] link_weather over(const node_name& peer) const;
   [[nodiscard]] disk_weather disk() const;
+
+  /// The sum of all jumps.
+  [[nodiscard]] duration wall_error() const;
 
   /// In the order in which they were added.
   [[nodiscard]] std::vector<standing_fault> standing(time_point now) const;

@@ -51,7 +51,8 @@ constexpr auto faults = [] {
     {wipe, "wipe", "", "The node loses all its data."},
     {clock_rate, "clock_rate", "", "A clock runs too fast or too slow."},
     {clock_jump, "clock_jump", "", "A monotonic clock jumps forward."},
-    {wall_jump, "wall_jump", "", "The time of day jumps by up to an hour."},
+    {wall_jump, "wall_jump", "TIME",
+     "The time of day of one node jumps, and returns when the fault ends."},
     {slow_apply, "slow_apply", "", "A replica applies committed writes slowly."},
     {transfer, "transfer", "", "A master hands over to another replica."},
     {hint, "hint", "", "A replica is told that its master may have failed."},
@@ -64,22 +65,23 @@ constexpr auto faults = [] {
     {short_log, "short_log", "",
      "The log deletes records that slaves still need, so they get a copy of the data."},
     {move_slots, "move_slots", "", "Slots move to another shard."},
+    {lost_end, "lost_end", "",
+     "The log loses its last records, although they were synced."},
+    {rollback, "rollback", "", "The disk is replaced by an earlier copy of itself."},
+    {disk_fills, "disk_fills", "",
+     "Another program takes the disk, except for a few megabytes."},
   });
 }();
 
-/// The names before a fault had one name in all tools.
-constexpr auto former_names
-  = std::to_array<std::pair<std::string_view, std::string_view>>({
-    {"disk_full", "full_disk"},
-    {"disk_stall", "stall_disk, or slow_disk with a time"},
-    {"drop", "loss, or reset where connections break"},
-  });
+/// Of several faults with one former name, a tool takes the first that it supports.
+constexpr auto former_names = std::to_array<std::pair<std::string_view, fault_kind>>({
+  {"disk_full", fault_kind::full_disk},
+  {"disk_stall", fault_kind::stall_disk},
+  {"drop", fault_kind::reset},
+  {"drop", fault_kind::loss},
+});
 
 std::string guess_for(std::string_view name, const std::vector<std::string>& known) {
-  const auto renamed
-    = std::ranges::find(former_names, name, &decltype(former_names)::value_type::first);
-  if (renamed != former_names.end())
-    return "; it is now called " + std::string{renamed->second} + ".";
   const auto guess = nearest(name, known);
   return guess.empty() ? "." : "; did you mean " + guess + "?";
 }
@@ -106,6 +108,9 @@ find_fault(std::string_view name, std::span<const fault_kind> supported) {
     known.emplace_back(to_string(kind));
     list += (list.empty() ? "" : ", ") + known.back();
   }
+  for (const auto& [former, kind] : former_names)
+    if (former == name && std::ranges::find(supported, kind) != supported.end())
+      return kind;
   const auto elsewhere
     = std::ranges::find(faults, name, &fault_description::name) != faults.end();
   return fail(

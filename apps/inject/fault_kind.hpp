@@ -61,6 +61,9 @@ enum class fault_kind : std::uint8_t {
   members,
   short_log,
   move_slots,
+  lost_end,
+  rollback,
+  disk_fills,
 };
 
 using fault_kinds = std::vector<fault_kind>;
@@ -79,9 +82,9 @@ struct fault_description {
 
 [[nodiscard]] std::string_view to_string(fault_kind x);
 
-/// Finds the fault called `name` among those that a tool supports. Fails with
-/// ec::invalid_argument. The message lists the supported faults, and says what the user
-/// probably meant: a similar name, or the present name of a fault that was renamed.
+/// Finds the fault called `name` among those that a tool supports, also by a former name.
+/// Fails with ec::invalid_argument. The message lists the supported faults, and names a
+/// similar one.
 [[nodiscard]] expected<fault_kind>
 find_fault(std::string_view name, std::span<const fault_kind> supported);
 

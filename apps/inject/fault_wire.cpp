@@ -13,6 +13,7 @@ void to_wire(const injected_fault& x, inject_v1::InjectedFault& out) {
   out.set_jitter_ns(x.jitter.count());
   out.set_stall_ns(x.stall.count());
   out.set_length_ns(x.length.count());
+  out.set_jump_ns(x.jump.count());
 }
 
 bool from_wire(const inject_v1::InjectedFault& in, injected_fault& out) {
@@ -29,6 +30,7 @@ bool from_wire(const inject_v1::InjectedFault& in, injected_fault& out) {
   out.jitter = duration{in.jitter_ns()};
   out.stall = duration{in.stall_ns()};
   out.length = duration{in.length_ns()};
+  out.jump = duration{in.jump_ns()};
   return true;
 }
 

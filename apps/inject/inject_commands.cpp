@@ -43,6 +43,8 @@ std::string json_of(const std::string& node, const standing_fault& x) {
                  + seconds(x.what.jitter);
   if (x.what.kind == fault_kind::slow_disk)
     parameters = R"("stall_seconds":)" + seconds(x.what.stall);
+  if (x.what.kind == fault_kind::wall_jump)
+    parameters = R"("jump_seconds":)" + seconds(x.what.jump);
   return json_of(node, x.id.value(), x.what) + R"(,"peers":[)" + peers
          + R"(],"parameters":{)" + parameters + R"(},"remaining_seconds":)"
          + seconds(x.remaining) + "}";

@@ -93,6 +93,8 @@ error read_value_of(const std::string& text, injected_fault& fault) {
     return take_time(text, fault.delay);
   if (fault.kind == fault_kind::slow_disk)
     return take_time(text, fault.stall);
+  if (fault.kind == fault_kind::wall_jump)
+    return take_time(text, fault.jump);
   return wrong_order(std::string{to_string(fault.kind)} + " takes no value");
 }
 
@@ -164,7 +166,9 @@ expected<inject_order> read_order(const parts::invocation& call) {
   const auto kind = find_fault(call.first_argument(), injectable_faults);
   if (!kind)
     return kind.error();
-  result.what.kind = *kind;
+  // This former name stands for two faults.
+  const auto is_slow = words.front() == "disk_stall" && words.size() > 2;
+  result.what.kind = is_slow ? fault_kind::slow_disk : *kind;
   if (words.size() < 2)
     return wrong_order("name the target: inject " + words.front() + " n1 ...");
   if (auto trouble = read_target(words[1], result))

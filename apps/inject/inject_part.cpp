@@ -31,7 +31,7 @@ std::vector<actors::child_spec> children(parts::environment& in) {
       make_injector, &in.context,
       injector_config{
         &seams->transport->below(), seams->disk, seams->pause,
-        in.config_of<inject_config>().longest},
+        in.config_of<inject_config>().longest, seams->clock},
       in.random.fork());
     seams->transport->attach(injector);
     in.board->put(injector);

@@ -1,5 +1,6 @@
 #include "apps/inject/injected_disk.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace troupe::apps {
@@ -77,6 +78,12 @@ error injected_disk::sync_directory(const std::string& path) {
   return inner_->sync_directory(path);
 }
 
-expected<disk_space> injected_disk::space() { return inner_->space(); }
+expected<disk_space> injected_disk::space() {
+  constexpr auto left_bytes = std::uint64_t{8} << 20U;
+  auto result = inner_->space();
+  if (result && gate_->is_filled())
+    result->free_bytes = std::min(result->free_bytes, left_bytes);
+  return result;
+}
 
 } // namespace troupe::apps

@@ -47,6 +47,11 @@ error check_values(const injected_fault& x) {
     return x.stall == none
              ? refused("slow_disk needs a time, as 200ms")
              : as_argument(check_range("slow_disk", x.stall, none, injected_delay_max));
+  if (x.kind == fault_kind::wall_jump)
+    return x.jump == none ? refused("wall_jump needs a time, as 24h")
+           : x.jump < -injected_jump_max || x.jump > injected_jump_max
+             ? refused("wall_jump is given more than a year")
+             : error{};
   return std::ranges::find(injectable_faults, x.kind) != injectable_faults.end()
            ? error{}
            : refused("a live node cannot be ordered to have the fault " + name);
@@ -70,6 +75,8 @@ std::string parameters_of(const injected_fault& x) {
   if (x.kind == fault_kind::delay)
     return to_text(x.delay)
            + (x.jitter > none ? ", up to " + to_text(x.jitter) + " more" : "");
+  if (x.kind == fault_kind::wall_jump)
+    return x.jump < none ? to_text(-x.jump) + " behind" : to_text(x.jump) + " ahead";
   return x.kind == fault_kind::slow_disk ? to_text(x.stall) + " each sync" : "";
 }
 

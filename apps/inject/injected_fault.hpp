@@ -1,7 +1,7 @@
 /// A fault that somebody orders of a live node: its values and their ranges.
 ///
 /// A fault belongs to one node. It disturbs the links of that node to other nodes, its
-/// disk, or the whole process. Shells and Redis clients are never cut off.
+/// disk, its clock, or the whole process. Shells and Redis clients are never cut off.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -30,7 +30,8 @@ namespace troupe::apps {
 inline constexpr auto injectable_faults
   = std::array{fault_kind::partition,  fault_kind::one_way,   fault_kind::delay,
                fault_kind::loss,       fault_kind::reset,     fault_kind::slow_disk,
-               fault_kind::stall_disk, fault_kind::full_disk, fault_kind::pause};
+               fault_kind::stall_disk, fault_kind::full_disk, fault_kind::pause,
+               fault_kind::disk_fills, fault_kind::wall_jump};
 
 /// Names a fault within one life of its node; never reused there.
 using injection_id = strong<struct injection_id_tag, std::uint64_t>;
@@ -43,6 +44,7 @@ struct injected_fault {
   duration jitter{};            ///< Of `delay`: a random addition, up to this.
   duration stall{};             ///< Of `slow_disk`: added to each sync.
   duration length{};            ///< Until it ends; 0: as long as the node allows.
+  duration jump{};              ///< Of `wall_jump`: added to the time of day.
 
   friend bool operator==(const injected_fault&, const injected_fault&) = default;
 };
@@ -58,6 +60,9 @@ struct standing_fault {
 
 /// The longest `delay` and `stall`. A partition has the effect of a longer one.
 inline constexpr auto injected_delay_max = std::chrono::minutes{1};
+
+/// The farthest `jump`, in each direction.
+inline constexpr auto injected_jump_max = std::chrono::hours{365 * 24};
 
 /// Whether the fault disturbs links, and so may have `peers`.
 [[nodiscard]] bool disturbs_links(fault_kind x);

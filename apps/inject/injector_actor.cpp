@@ -122,6 +122,8 @@ void injector_state::tell_ended(const std::vector<standing_fault>& faults) const
 
 void injector_state::weather_changed() {
   config_.disk->set(book_->disk());
+  if (config_.clock != nullptr)
+    config_.clock->set_wall_error(book_->wall_error());
   metrics_->standing.set(static_cast<double>(book_->standing(now()).size()));
   if (auto end = book_->next_end())
     wake_at(*end);

@@ -11,6 +11,7 @@
 #include "actors/remote/transport.hpp"
 #include "apps/inject/fault_book.hpp"
 #include "apps/inject/held_bytes.hpp"
+#include "apps/inject/injected_clock.hpp"
 #include "apps/inject/messages.hpp"
 #include "apps/inject/stall_gate.hpp"
 #include "cluster/link/frame.hpp"
@@ -88,7 +89,8 @@ struct injector_config {
   stall_gate* disk = nullptr;
   /// Stops the process for this time.
   std::function<error(duration)> pause;
-  duration longest{}; ///< Length of a fault.
+  duration longest{};              ///< Length of a fault.
+  injected_clock* clock = nullptr; ///< May be null.
 };
 
 struct injector_metrics {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "actors/parts/part.hpp"
+#include "apps/inject/injected_clock.hpp"
 #include "apps/inject/injected_transport.hpp"
 #include "apps/inject/stall_gate.hpp"
 
@@ -27,6 +28,7 @@ struct fault_seams {
   injected_transport* transport = nullptr; ///< Also the node's transport.
   stall_gate* disk = nullptr;              ///< The node's disk passes it.
   std::function<error(duration)> pause;    ///< Stops the process for so long.
+  injected_clock* clock = nullptr;         ///< Also the node's clock.
 };
 
 /// Needs `std::optional<fault_seams>` on the board; publishes `injector_actor`.

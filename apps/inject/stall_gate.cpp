@@ -23,4 +23,9 @@ error stall_gate::check_room() const {
                        : error{};
 }
 
+bool stall_gate::is_filled() const {
+  auto guard = std::lock_guard{mutex_};
+  return weather_.filled;
+}
+
 } // namespace troupe::apps

@@ -22,6 +22,9 @@ public:
   /// Fails with ec::system while the disk is full.
   [[nodiscard]] error check_room() const;
 
+  /// Whether only a few megabytes shall seem to be free.
+  [[nodiscard]] bool is_filled() const;
+
 private:
   mutable std::mutex mutex_;
   std::condition_variable changed_;

@@ -140,23 +140,25 @@ void stop_or_exit(process_signals& signals, node& node, const log_sink& log) {
     static_cast<void>(signals.wait(duration{-1}));
 }
 
-/// Wraps the transport and the disk of this process so that faults can be injected.
+/// Wraps the transport, the disk and the clock of this process so that faults can be injected.
 class injection {
 public:
   injection(actors::transport& transport, troupe::disk& disk)
       : transport_{transport}, disk_{disk, gate_} {}
 
-  /// Makes `x` use the wrapped transport and disk.
+  /// Makes `x` use the wrapped ones.
   void enter(node_environment& x) {
     x.transport = &transport_;
     x.disk = &disk_;
-    x.faults = {&transport_, &gate_, pause_process};
+    x.clock = &clock_.emplace(*x.clock);
+    x.faults = {&transport_, &gate_, pause_process, &*clock_};
   }
 
 private:
   injected_transport transport_;
   stall_gate gate_;
   injected_disk disk_;
+  std::optional<injected_clock> clock_;
 };
 
 actors::turn_watchdog watch_turns(

@@ -40,6 +40,13 @@ public:
   /// Returns a store with the same content, which is durable.
   [[nodiscard]] std::shared_ptr<memory_store> clone() const;
 
+  /// Returns a store with what a crash would leave of this one.
+  [[nodiscard]] std::shared_ptr<memory_store> clone_flushed() const {
+    auto result = std::make_shared<memory_store>();
+    result->now_ = result->flushed_ = flushed_;
+    return result;
+  }
+
   /// Returns to the last flush, as a store on disk does in a crash.
   void crash() { now_ = flushed_; }
 

@@ -109,5 +109,6 @@ troupe_script_test(api_test 1 12 FOLDERS monitor/http monitor/console router/htt
 troupe_script_test(alerts_test 1 15 FOLDERS monitor/alerts monitor/journal)
 troupe_script_test(console_test 4 35 FOLDERS monitor/console monitor/http NEEDS counter_app)
 troupe_script_test(inject_test 3 28 FOLDERS apps/inject)
-troupe_script_test(chaos_test 3 230 FOLDERS apps/lab apps/inject apps/mall storage)
+troupe_script_test(chaos_test 3 260 FOLDERS apps/lab apps/inject apps/mall storage)
+troupe_script_test(soak_test 3 50 FOLDERS apps/node apps/mall router/sql)
 troupe_script_test(sim_scenario_test 4 15 FOLDERS apps/lab)

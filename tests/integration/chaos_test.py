@@ -143,6 +143,12 @@ class ChaosTest(unittest.TestCase):
     def test_full_disks(self):
         self.passes("full_disk.toml")
 
+    def test_a_filled_disk_a_wrong_clock_and_a_shortened_log(self):
+        self.passes("worst_day.toml")
+
+    def test_a_disk_that_is_rolled_back(self):
+        self.passes("rollback.toml")
+
     def test_slow_disks(self):
         self.passes("slow_disk.toml")
 

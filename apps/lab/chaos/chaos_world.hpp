@@ -2,6 +2,7 @@
 #pragma once
 
 #include "actors/base/error.hpp"
+#include "actors/base/random.hpp"
 #include "apps/inject/injected_fault.hpp"
 #include "apps/local/layout.hpp"
 
@@ -42,6 +43,16 @@ public:
   /// Leaves the process a tenth of its CPU time until `feed`.
   virtual void starve(std::size_t node) = 0;
   virtual void feed(std::size_t node) = 0;
+
+  /// Takes the end of the node's log away. @pre it does not run.
+  [[nodiscard]] virtual error cut_log(std::size_t node, random_source& random) = 0;
+
+  /// Copies the data directory of the node, which stands still meanwhile.
+  [[nodiscard]] virtual error copy_data(std::size_t node) = 0;
+
+  /// Kills the node, and replaces its data directory by the copy. Returns when the other
+  /// nodes have had time to elect masters.
+  [[nodiscard]] virtual error roll_back(std::size_t node) = 0;
 
   /// Orders the node to have the fault. As `heal`, waits for a node that has just
   /// started.

@@ -14,10 +14,12 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr auto order_kinds
-  = std::array{fault_kind::partition, fault_kind::halves,      fault_kind::isolate,
-               fault_kind::one_way,   fault_kind::single_link, fault_kind::ring,
-               fault_kind::loss,      fault_kind::delay,       fault_kind::reset,
-               fault_kind::slow_disk, fault_kind::stall_disk,  fault_kind::full_disk};
+  = std::array{fault_kind::partition,  fault_kind::halves,      fault_kind::isolate,
+               fault_kind::one_way,    fault_kind::single_link, fault_kind::ring,
+               fault_kind::loss,       fault_kind::delay,       fault_kind::reset,
+               fault_kind::slow_disk,  fault_kind::stall_disk,  fault_kind::full_disk,
+               fault_kind::disk_fills, fault_kind::wall_jump,   fault_kind::duplicate,
+               fault_kind::reorder};
 
 class order_maker {
 public:
@@ -42,6 +44,8 @@ public:
       case fault_kind::loss:
       case fault_kind::delay:
       case fault_kind::reset:
+      case fault_kind::duplicate:
+      case fault_kind::reorder:
         return disturb_all();
       default: // One node has it alone.
         result_.orders.push_back({target_, fault()});
@@ -137,6 +141,15 @@ private:
     }
     if (kind_ == fault_kind::slow_disk)
       result.stall = random_.between(duration{20ms}, duration{500ms});
+    if (kind_ == fault_kind::wall_jump) {
+      const auto distance = random_.between(duration{10s}, duration{24h});
+      result.jump = random_.chance(0.75) ? distance : -distance;
+    }
+    // TCP drops copies of packets and restores their order, which costs only time.
+    if (kind_ == fault_kind::duplicate || kind_ == fault_kind::reorder) {
+      result.kind = fault_kind::delay;
+      result.jitter = kind_ == fault_kind::reorder ? 60ms : 1ms;
+    }
     return result;
   }
 

@@ -16,7 +16,12 @@ constexpr auto fault_length_max = duration{3s};
 
 /// Whether the fault is caused from outside of the process.
 bool is_of_process(fault_kind x) {
-  return kills(x) || x == fault_kind::pause || x == fault_kind::starve;
+  return kills(x) || x == fault_kind::pause || x == fault_kind::starve
+         || x == fault_kind::rollback;
+}
+
+bool loses_data(fault_kind x) {
+  return x == fault_kind::lost_end || x == fault_kind::rollback;
 }
 
 duration length_of(const planned_fault& fault, random_source& random) {
@@ -34,6 +39,8 @@ const fault_kinds& chaos_faults() {
       fault_kind::starve};
     for (const auto x : ordered_faults())
       kinds.push_back(x);
+    kinds.push_back(fault_kind::lost_end);
+    kinds.push_back(fault_kind::rollback);
     return kinds;
   }();
   return result;
@@ -106,7 +113,7 @@ error nemesis::begin(const planned_fault& fault) {
   held.end = begun + length;
   if (is_of_process(fault.kind)) {
     for (const auto node : held.taken)
-      if (auto trouble = take(fault.kind, node))
+      if (auto trouble = take(fault.kind, node, random))
         return trouble;
   } else {
     auto count = 0;
@@ -154,7 +161,15 @@ error nemesis::end(const grip& held) {
   return {};
 }
 
-error nemesis::take(fault_kind kind, std::size_t node) {
+error nemesis::take(fault_kind kind, std::size_t node, random_source& random) {
+  if (loses_data(kind))
+    damaged_ = node;
+  if (kind == fault_kind::rollback)
+    return world_.copy_data(node);
+  if (kind == fault_kind::lost_end) {
+    auto trouble = world_.kill(node);
+    return trouble ? trouble : world_.cut_log(node, random);
+  }
   if (kills(kind))
     return world_.kill(node);
   if (kind == fault_kind::pause)
@@ -172,6 +187,9 @@ error nemesis::release(fault_kind kind, std::size_t node) {
   }
   if (kind == fault_kind::full_disk) // It has ended, or will after its next write.
     if (auto trouble = world_.kill(node))
+      return trouble;
+  if (kind == fault_kind::rollback)
+    if (auto trouble = world_.roll_back(node))
       return trouble;
   auto trouble = kind == fault_kind::pause ? world_.resume(node) : world_.start(node);
   if (!trouble)
@@ -202,7 +220,9 @@ bool nemesis::order(const grip& held, const fault_order& x) {
 
 std::optional<std::size_t>
 nemesis::target_of(const planned_fault& fault, random_source& random) const {
-  const auto free = free_nodes();
+  auto free = free_nodes();
+  if (loses_data(fault.kind) && damaged_)
+    std::erase_if(free, [this](std::size_t node) { return node != *damaged_; });
   if (free.empty())
     return std::nullopt;
   if (!fault.target)

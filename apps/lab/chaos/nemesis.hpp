@@ -60,7 +60,7 @@ private:
   [[nodiscard]] std::vector<std::size_t>
   prepare(const planned_fault& fault, random_source& random, grip& held) const;
   [[nodiscard]] error end(const grip& held);
-  [[nodiscard]] error take(fault_kind kind, std::size_t node);
+  [[nodiscard]] error take(fault_kind kind, std::size_t node, random_source& random);
   [[nodiscard]] error release(fault_kind kind, std::size_t node);
 
   bool order(const grip& held, const fault_order& x);
@@ -81,6 +81,7 @@ private:
   listener tell_;
   std::vector<strike> strikes_;
   std::vector<grip> grips_;
+  std::optional<std::size_t> damaged_; // One at most: a majority must keep its disks.
 };
 
 } // namespace troupe::lab

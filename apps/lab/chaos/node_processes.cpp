@@ -1,15 +1,23 @@
 #include "apps/lab/chaos/node_processes.hpp"
 
 #include "actors/base/assert.hpp"
+#include "actors/os/posix_disk.hpp"
 #include "actors/os/process.hpp"
+#include "apps/lab/plan/cut_log_end.hpp"
 #include "apps/local/cluster_directory.hpp"
 #include "apps/local/ports.hpp"
 #include "apps/local/start_node.hpp"
+#include "storage/shards/messages.hpp"
+#include "storage/store/directory.hpp"
 
 #include <chrono>
 #include <csignal>
+#include <filesystem>
 #include <limits>
+#include <system_error>
 #include <thread>
+
+#include <fmt/format.h>
 
 namespace troupe::lab {
 
@@ -19,6 +27,8 @@ using namespace std::chrono_literals;
 
 constexpr auto look_again = 5ms;
 constexpr auto start_deadline = 5s; // Until then, a new process need not answer.
+constexpr auto election_time = 3s;
+constexpr auto stop_time = 100ms; // For all threads of a process to stand still.
 
 /// From util-linux. The kernel kills the node when this thread ends, however it ends.
 const auto until_we_end
@@ -29,6 +39,15 @@ error check_ports(const std::vector<apps::local_node>& nodes) {
     if (auto trouble = apps::check_ports_free(node))
       return trouble;
   return {};
+}
+
+std::string copy_path_of(const apps::local_node& node) {
+  return node.data_dir + ".earlier";
+}
+
+error data_trouble(const apps::local_node& node, const std::error_code& reason) {
+  return reason ? fail(ec::system, fmt::format("{}: {}", node.data_dir, reason.message()))
+                : error{};
 }
 
 /// Moves `options.base_port` to the first free ports.
@@ -145,6 +164,37 @@ error node_processes::resume(std::size_t node) {
 void node_processes::starve(std::size_t node) {
   if (auto running = process_of(node))
     starving_[node] = std::make_unique<starvation>(std::move(*running));
+}
+
+error node_processes::cut_log(std::size_t node, random_source& random) {
+  auto files = storage::posix_disk{nodes_[node].data_dir};
+  return cut_log_end(files, storage::log_directory, log_cut::shorter, random)
+           ? error{}
+           : fail(
+             ec::system, fmt::format("the log of {} cannot be cut", nodes_[node].name));
+}
+
+error node_processes::copy_data(std::size_t node) {
+  if (auto trouble = pause(node))
+    return trouble;
+  std::this_thread::sleep_for(stop_time);
+  auto reason = std::error_code{};
+  std::filesystem::copy(
+    nodes_[node].data_dir, copy_path_of(nodes_[node]),
+    std::filesystem::copy_options::recursive, reason);
+  return first_error({resume(node), data_trouble(nodes_[node], reason)});
+}
+
+error node_processes::roll_back(std::size_t node) {
+  if (auto trouble = kill(node))
+    return trouble;
+  const auto& what = nodes_[node];
+  auto reason = std::error_code{};
+  std::filesystem::remove_all(what.data_dir, reason);
+  if (!reason)
+    std::filesystem::rename(copy_path_of(what), what.data_dir, reason);
+  std::this_thread::sleep_for(election_time);
+  return data_trouble(what, reason);
 }
 
 error node_processes::connect(std::size_t node) {

@@ -46,6 +46,9 @@ public:
   [[nodiscard]] error resume(std::size_t node) override;
   void starve(std::size_t node) override;
   void feed(std::size_t node) override { starving_.erase(node); }
+  [[nodiscard]] error cut_log(std::size_t node, random_source& random) override;
+  [[nodiscard]] error copy_data(std::size_t node) override;
+  [[nodiscard]] error roll_back(std::size_t node) override;
   [[nodiscard]] error inject(std::size_t node, const apps::injected_fault& x) override;
   [[nodiscard]] error heal(std::size_t node) override;
 

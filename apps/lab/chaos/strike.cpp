@@ -3,7 +3,8 @@
 namespace troupe::lab {
 
 bool kills(fault_kind x) {
-  return x == fault_kind::kill || x == fault_kind::kill_all || x == fault_kind::restart;
+  return x == fault_kind::kill || x == fault_kind::kill_all || x == fault_kind::restart
+         || x == fault_kind::lost_end;
 }
 
 std::string to_string(const strike& x) {

@@ -96,6 +96,12 @@ void replication_checker::stopped(replica_id who, std::optional<lsn> log_durable
   f.requests.clear();
 }
 
+void replication_checker::damaged(replica_id who) {
+  auto& f = followers_[who];
+  f.durable = lsn{0};
+  f.hard = {};
+}
+
 void replication_checker::installing(replica_id who, position at) {
   followers_[who].copy = at;
 }

@@ -36,6 +36,10 @@ public:
   /// none if its files were damaged.
   void stopped(replica_id who, std::optional<lsn> log_durable);
 
+  /// The disk of a replica that does not run has lost what was durable. Its next incarnation
+  /// may begin with less, and with an older epoch.
+  void damaged(replica_id who);
+
   /// A replica begins to replace its log by a copy of the state at `at`. A crash leaves the
   /// old log or the new one.
   void installing(replica_id who, storage::position at);

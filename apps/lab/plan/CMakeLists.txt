@@ -1,5 +1,6 @@
 troupe_library(NAME apps_lab_plan LEVEL 1
   SOURCES
+    cut_log_end.cpp
     fault_plan.cpp
     flip_log_bit.cpp
     memory_file.cpp

@@ -6,6 +6,7 @@ troupe_library(NAME apps_lab_world LEVEL 1
     catalog_probe.cpp
     command_pipe.cpp
     data_connection.cpp
+    expiry_probe.cpp
     life_clock.cpp
     life_disk.cpp
     machine.cpp
@@ -22,6 +23,7 @@ troupe_library(NAME apps_lab_world LEVEL 1
     world_clients.cpp
     world_knobs.cpp
     world_nemesis.cpp
+    world_nemesis_disks.cpp
     world_nemesis_links.cpp
     world_nemesis_orders.cpp
     world_options.cpp

@@ -206,6 +206,35 @@ bool machine::flip_a_bit() {
   return true;
 }
 
+bool machine::cut_log(log_cut how) {
+  TROUPE_ASSERT(!up());
+  const auto where = cut_log_end(disk_, storage::log_directory, how, random_);
+  if (!where)
+    return false;
+  trace(how == log_cut::shorter ? "log-cut" : "log-zeroed", *where);
+  in_.groups->damaged(name());
+  damaged_ = true;
+  return true;
+}
+
+std::shared_ptr<const disk_copy> machine::copy_disk() const {
+  auto result = std::make_shared<disk_copy>(disk_);
+  for (const auto& [path, rows] : stores_)
+    result->stores[path] = rows->clone_flushed();
+  return result;
+}
+
+void machine::roll_back(const disk_copy& earlier) {
+  TROUPE_ASSERT(!up());
+  trace("rollback", {});
+  disk_.roll_back(earlier.files);
+  stores_.clear();
+  for (const auto& [path, rows] : earlier.stores)
+    stores_[path] = rows->clone();
+  in_.groups->damaged(name());
+  damaged_ = true;
+}
+
 void machine::wipe() {
   TROUPE_ASSERT(!up());
   trace("wipe", {});

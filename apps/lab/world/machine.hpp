@@ -9,6 +9,7 @@
 #include "actors/sim/clock.hpp"
 #include "actors/sim/disk.hpp"
 #include "actors/sim/transport.hpp"
+#include "apps/lab/plan/cut_log_end.hpp"
 #include "apps/lab/plan/run_trace.hpp"
 #include "apps/lab/world/life_clock.hpp"
 #include "apps/lab/world/life_disk.hpp"
@@ -44,6 +45,14 @@ struct machine_environment {
 };
 
 enum class crash_kind { process, power };
+
+/// What a machine had on its disk at one moment.
+struct disk_copy {
+  explicit disk_copy(const sim::memory_disk& original) : files{original} {}
+
+  sim::memory_disk files;
+  std::map<std::string, std::shared_ptr<storage::memory_store>> stores;
+};
 
 class machine {
 public:
@@ -81,6 +90,16 @@ public:
   bool flip_a_bit();
   /// Removes everything from the disk.
   void wipe();
+  /// Takes the end of the log away. Returns false when the log is empty.
+  bool cut_log(log_cut how);
+  void roll_back(const disk_copy& earlier);
+
+  /// Also of a node that runs, like a snapshot of a virtual machine's disk.
+  [[nodiscard]] std::shared_ptr<const disk_copy> copy_disk() const;
+
+  /// See `sim::memory_disk`.
+  void leave_free(std::uint64_t bytes) { disk_.leave_free(bytes); }
+  void make_room() { disk_.make_room(); }
 
   /// Ends the process in the middle of a change to the disk, after `changes` other ones.
   void fail_disk_after(std::uint64_t changes) { disk_.fail_after(changes); }

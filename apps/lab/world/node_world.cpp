@@ -86,7 +86,11 @@ node_world::node_world(const sim_request& request, simulated_app app)
       stage_{{&engine_, &machines_, &trace_}, random_.fork()},
       user_{
         {&engine_, &machines_, [this](const std::string& what) { violated(what); }},
-        random_.fork()} {
+        random_.fork()},
+      expiries_{
+        {&engine_, &machines_, [this](const std::string& what) { violated(what); },
+         [this](duration since) { return nemesis_.were_clocks_unchecked(since); }},
+        random_source{request.seed}} {
   apps::register_all_codecs(codecs_);
   network_.set_trace([this](
                        time_point, const std::string& from, const std::string& to,
@@ -104,6 +108,7 @@ node_world::node_world(const sim_request& request, simulated_app app)
 node_world::~node_world() {
   clients_.stop();
   user_.stop();
+  expiries_.stop();
   calls_.stop();
   views_.stop();
   sights_.stop();
@@ -208,6 +213,8 @@ sim_result node_world::run() {
   calls_.start();
   catalog_.start();
   user_.start();
+  if (std::ranges::count(options_.plan, fault_kind::wall_jump, &planned_fault::kind) > 0)
+    expiries_.start();
   views_.start();
   sights_.start();
   references_.start();
@@ -220,8 +227,8 @@ sim_result node_world::run() {
   if (violations_.empty() && !request_.until) {
     nemesis_.heal();
     if (
-      must_be_ready() && must_write() && must_rest() && must_agree() && must_serve()
-      && must_please_app())
+      must_be_ready() && must_write() && must_survive_hidden_damage() && must_rest()
+      && must_agree() && must_serve() && must_please_app())
       judge_histories();
   }
   auto result = sim_result{};
@@ -251,6 +258,7 @@ sim_result node_world::run() {
   counters_["references ended"] = references_.ended_count();
   for (const auto& [level, count] : user_.read_counts())
     counters_[level + " reads"] = count;
+  counters_["expiries judged"] = expiries_.judged_count();
   counters_["steps"] = engine_.step_count();
   result.counters = counters_;
   result.options = {
@@ -297,6 +305,14 @@ bool node_world::must_write() {
   return violations_.empty();
 }
 
+bool node_world::must_survive_hidden_damage() {
+  const auto away = nemesis_.cause_hidden_damage();
+  if (away == duration::zero())
+    return true;
+  run_until(engine_.now() + away, [] { return false; });
+  return violations_.empty() && must_be_ready() && must_write();
+}
+
 bool node_world::must_rest() {
   run_until(engine_.now() + 1s, [] { return false; }); // Clients read once more.
   // The faults may have kept the app from doing anything. Now it can.
@@ -307,6 +323,7 @@ bool node_world::must_rest() {
   calls_.stop();
   catalog_.stop();
   user_.stop();
+  expiries_.stop();
   if (workload_)
     workload_->stop();
   const auto app_idle = [this] { return !workload_ || workload_->idle(); };

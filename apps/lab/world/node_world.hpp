@@ -10,6 +10,7 @@
 #include "apps/lab/world/agreement_check.hpp"
 #include "apps/lab/world/call_probe.hpp"
 #include "apps/lab/world/catalog_probe.hpp"
+#include "apps/lab/world/expiry_probe.hpp"
 #include "apps/lab/world/machine.hpp"
 #include "apps/lab/world/reference_probe.hpp"
 #include "apps/lab/world/replica_watch.hpp"
@@ -63,6 +64,7 @@ private:
   // The second phase. Each returns whether the run can continue.
   bool must_be_ready();
   bool must_write();
+  bool must_survive_hidden_damage();
   bool must_rest();
   bool must_agree();
   bool must_serve();
@@ -95,6 +97,7 @@ private:
   reference_probe references_;
   world_stage stage_;
   session_probe user_;
+  expiry_probe expiries_;
   std::unique_ptr<workload> workload_; // Null when the app has none.
   std::size_t service_count_ = 0;      // Of each node.
   std::set<cluster_id> founded_;       // Of all charters so far.

@@ -49,6 +49,11 @@ void group_checks::acknowledged(shard_id shard, position at) {
   check(shard, [&](const replication_checker& x) { x.acknowledged(at); });
 }
 
+void group_checks::damaged(const std::string& node) {
+  for (const auto& x : hosted_[node])
+    groups_[x.first].damaged(x.second);
+}
+
 void group_checks::check_leases(shard_id shard) {
   if (!leases_checked_)
     return;
@@ -158,6 +163,7 @@ void replica_watch::started(const replica& core, const opened_replica& found) {
     return;
   const auto shard = core.state().self.who.shard;
   replicas_[shard] = {&core, found.files, found.rows.get()};
+  groups_->hosted_[node_].emplace(shard, core.state().id());
   trace_("replica", "starts, shard " + to_string(shard));
   if (!found.files)
     return;

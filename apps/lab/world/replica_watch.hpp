@@ -16,6 +16,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace troupe::lab {
@@ -33,6 +34,9 @@ public:
   /// Whether two lease holders at one moment are a violation. That must be off when
   /// clocks drift more than leases allow.
   void expect_leases(bool x) { leases_checked_ = x; }
+
+  /// The disk of `node`, which does not run, has lost what was durable.
+  void damaged(const std::string& node);
 
   /// A client was told that its write is done.
   void acknowledged(shard_id shard, storage::position at);
@@ -71,6 +75,8 @@ private:
   violated_hook violated_;
   bool leases_checked_ = true;
   std::map<shard_id, replication_checker> groups_;
+  /// The replicas that each node has ever had.
+  std::map<std::string, std::set<std::pair<shard_id, replica_id>>> hosted_;
   slot_checker slots_;
   std::vector<const replica_watch*> watches_; // In order of their lives.
 };

@@ -3,6 +3,7 @@
 #include "actors/base/assert.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace troupe::lab {
 
@@ -56,6 +57,9 @@ const std::vector<world_nemesis::known_kind>& world_nemesis::table() {
     {lost_reply, &self::lost_reply},
     {members, &self::members},
     {move_slots, &self::move_slots},
+    {lost_end, &self::lost_end},
+    {rollback, &self::rollback},
+    {disk_fills, &self::disk_fills},
   };
   return result;
 }
@@ -84,6 +88,12 @@ void world_nemesis::strike(const planned_fault& what) {
   TROUPE_ASSERT(found != table().end());
   if ((this->*found->strike)(x))
     ++counts_[what.kind];
+  // A node that leaves stays away for up to 30 s, and then needs time to join.
+  if (what.kind != fault_kind::wall_jump)
+    others_until_ = std::max(others_until_, in_.engine->now() + x.length + 40s);
+  const auto lacks_majority = in_.node_count < 3 || in_.engine->now() < others_until_;
+  if (wrong_clock_ != nullptr && lacks_majority)
+    clocks_unchecked_until_ = duration::max();
 }
 
 void world_nemesis::heal() {
@@ -91,9 +101,11 @@ void world_nemesis::heal() {
   in_.trace->add(in_.engine->now(), "nemesis", "heal");
   in_.network->strike(sim::heal_all{});
   calm_.heal(in_.engine->now());
+  mend_wall_clock();
   for (const auto& x : *in_.machines) {
     x->pace() = {};
     x->mend_disk();
+    x->make_room();
     x->clock().set_rate(1.0);
     x->resume();
     if (!x->up())
@@ -262,33 +274,6 @@ bool world_nemesis::write_crash(blow& x) {
   return true;
 }
 
-/// A shard without replicas would wait for a lost founder. So all shards must be placed.
-bool world_nemesis::may_damage(const machine& x) const {
-  return damaged_ == nullptr && x.ready() && in_.replica_count >= 3
-         && in_.groups->shards().size() > in_.shard_count;
-}
-
-bool world_nemesis::bit_flip(blow& x) {
-  auto& one = pick(x);
-  if (!may_damage(one))
-    return false;
-  end(one, crash_kind::process, x.length);
-  if (!one.flip_a_bit())
-    return false;
-  damaged_ = &one;
-  return true;
-}
-
-bool world_nemesis::wipe(blow& x) {
-  auto& one = pick(x);
-  if (!may_damage(one))
-    return false;
-  end(one, crash_kind::process, x.length);
-  one.wipe();
-  damaged_ = &one;
-  return true;
-}
-
 // -- the clock
 
 /// The rate stays in the range that leases allow.
@@ -299,11 +284,26 @@ bool world_nemesis::clock_rate(blow& x) {
   return true;
 }
 
-/// Changes the time of day by up to an hour, and not the monotonic clock.
+/// Changes the time of day by up to a day, mostly ahead, and not the monotonic clock.
 bool world_nemesis::wall_jump(blow& x) {
   auto& one = pick(x);
-  one.clock().set_wall_offset(x.random.between(duration{0}, duration{2h}) - duration{1h});
+  if (wrong_clock_ != nullptr)
+    return false;
+  wrong_clock_ = &one;
+  const auto distance = x.random.between(duration{10s}, duration{24h});
+  one.clock().set_wall_offset(x.random.chance(0.75) ? distance : -distance);
+  // It hands its masterships over.
+  calm_.disturb_node(index_of(one), in_.engine->now() + x.length);
+  in_.engine->after(x.length, [this] { mend_wall_clock(); });
   return true;
+}
+
+void world_nemesis::mend_wall_clock() {
+  if (wrong_clock_ == nullptr)
+    return;
+  std::exchange(wrong_clock_, nullptr)->clock().set_wall_offset(1s);
+  if (clocks_unchecked_until_ == duration::max())
+    clocks_unchecked_until_ = in_.engine->now();
 }
 
 } // namespace troupe::lab

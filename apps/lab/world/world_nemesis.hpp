@@ -9,6 +9,7 @@
 #include "apps/lab/world/machine.hpp"
 #include "apps/lab/world/replica_watch.hpp"
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -46,6 +47,18 @@ public:
 
   /// Ends all faults, drops the rest of the plan, and starts all nodes.
   void heal();
+
+  /// Causes the damage that only a living master can notice: a rollback, or zeros in place of
+  /// the log's end. The promises do not cover other faults at the same time, so call it after
+  /// `heal`, when the cluster works. Returns the time until the node starts again; 0 if no
+  /// such fault has struck.
+  duration cause_hidden_damage();
+
+  /// Whether, since `since`, a wall clock was wrong during another fault. Then the nodes may
+  /// have lacked a majority to compare their clocks.
+  [[nodiscard]] bool were_clocks_unchecked(duration since) const {
+    return clocks_unchecked_until_ >= since;
+  }
 
   /// Causes no more faults, and starts no node.
   void stop() { healed_ = stopped_ = true; }
@@ -106,6 +119,9 @@ private:
   bool wall_jump(blow& x);
   bool members(blow& x);
   bool move_slots(blow& x);
+  bool lost_end(blow& x);
+  bool rollback(blow& x);
+  bool disk_fills(blow& x);
 
   [[nodiscard]] machine& pick(blow& x);
   [[nodiscard]] machine& other_than(const machine& x, random_source& random);
@@ -117,6 +133,8 @@ private:
   void end(machine& x, crash_kind how, duration back_after);
   void boot_later(machine& x, duration delay);
   [[nodiscard]] bool may_damage(const machine& x) const;
+  void hide_damage(blow& x, std::function<void()> damage);
+  void mend_wall_clock();
   /// Writes an entry of the catalog, as an operator's command would. It may fail.
   bool order(const std::string& key, std::string value, random_source& random);
 
@@ -128,7 +146,13 @@ private:
   std::map<const machine*, duration> away_; // How long nodes that leave stay away.
   duration replies_lost_until_{};
   random_source reply_random_{0};
-  const machine* damaged_ = nullptr; // One at most: a majority must keep its disks.
+  machine* damaged_ = nullptr;          // One at most: a majority must keep its disks.
+  std::function<void()> hidden_damage_; // Of `damaged_`.
+  duration hidden_pause_{};
+  bool is_a_disk_full_ = false;
+  machine* wrong_clock_ = nullptr; // One at most: a majority must know the time.
+  duration others_until_ = std::chrono::seconds{5}; // Other faults, or the first starts.
+  duration clocks_unchecked_until_ = duration::min();
   fault_counts counts_;
   std::uint64_t crash_count_ = 0;
 };

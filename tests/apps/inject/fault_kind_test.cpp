@@ -48,14 +48,19 @@ TEST_CASE("fault_kind: a name is found among the supported ones") {
   CHECK(find_fault("pause", some) == fault_kind::pause);
 }
 
+TEST_CASE("fault_kind: a former name stands for what the tool supports") {
+  using enum fault_kind;
+  CHECK(find_fault("disk_full", some) == full_disk);
+  CHECK(find_fault("drop", fault_kinds{loss, reset}) == reset);
+  CHECK(find_fault("drop", fault_kinds{loss}) == loss);
+  CHECK(complaint("drop").starts_with("there is no fault 'drop'"));
+}
+
 TEST_CASE("fault_kind: a wrong name is refused with what would be right") {
   CHECK(
     complaint("kil")
     == "there is no fault 'kil'; did you mean kill? Known: kill, pause, full_disk");
   CHECK(complaint("meteor").starts_with("there is no fault 'meteor'. Known: "));
-  CHECK(
-    complaint("disk_full")
-      .starts_with("there is no fault 'disk_full'; it is now called full_disk. Known: "));
   CHECK(complaint("wipe").starts_with("the fault 'wipe' is not supported here. Known: "));
 }
 

@@ -88,6 +88,13 @@ struct shell_inject_fixture {
 
 } // namespace
 
+TEST_CASE("inject: the former names of faults mean what they meant") {
+  const auto all = of({"n1", "n2"});
+  CHECK(told_by("inject drop n1:n2 0.01", all) == texts{"reset n1:n2"});
+  CHECK(told_by("inject disk_stall n1 2s", all) == texts{"slow_disk n1"});
+  CHECK(told_by("inject disk_stall n1", all) == texts{"stall_disk n1"});
+}
+
 TEST_CASE("inject: each side of a partition is told about the other groups") {
   const auto members = of({"n1", "n2", "n3"});
   CHECK(

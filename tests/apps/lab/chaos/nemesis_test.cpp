@@ -53,6 +53,19 @@ public:
   }
   void starve(std::size_t node) override { starving.insert(node); }
   void feed(std::size_t node) override { starving.erase(node); }
+  error cut_log(std::size_t node, random_source&) override {
+    CHECK_FALSE(running.contains(node));
+    damage.push_back("cut " + nodes_[node].name);
+    return {};
+  }
+  error copy_data(std::size_t node) override {
+    damage.push_back("copy " + nodes_[node].name);
+    return {};
+  }
+  error roll_back(std::size_t node) override {
+    damage.push_back("roll back " + nodes_[node].name);
+    return kill(node);
+  }
   error inject(std::size_t node, const apps::injected_fault& x) override {
     CHECK(running.contains(node));
     CHECK_FALSE(paused.contains(node));
@@ -78,6 +91,7 @@ public:
   std::set<std::size_t> paused;
   std::set<std::size_t> starving;
   std::set<std::size_t> crashed;
+  std::vector<std::string> damage;
   std::map<std::size_t, std::vector<apps::injected_fault>> injected;
 
 private:
@@ -113,6 +127,25 @@ TEST_CASE_FIXTURE(fixture, "nemesis: healing starts a killed node") {
   CHECK(world.running == set{0, 1, 2});
   CHECK(x.strikes().front().ended);
   CHECK_FALSE(x.next());
+}
+
+TEST_CASE_FIXTURE(
+  fixture, "nemesis: a disk is copied at first, and rolled back at the end") {
+  auto x = start({fault(fault_kind::rollback, "n2", 1h)});
+  CHECK_FALSE(x.act());
+  CHECK(world.running == set{0, 1, 2});
+  CHECK(world.damage == std::vector<std::string>{"copy n2"});
+  CHECK_FALSE(x.heal());
+  CHECK(world.damage == std::vector<std::string>{"copy n2", "roll back n2"});
+  CHECK(world.running == set{0, 1, 2});
+}
+
+TEST_CASE_FIXTURE(fixture, "nemesis: only one node loses data") {
+  auto x = start(
+    {fault(fault_kind::lost_end, "n2", 1h), fault(fault_kind::rollback, "n3", 1h)});
+  CHECK_FALSE(x.act());
+  CHECK(world.damage == std::vector<std::string>{"cut n2"});
+  CHECK_FALSE(x.strikes().back().struck());
 }
 
 TEST_CASE_FIXTURE(fixture, "nemesis: a fault ends after its length") {
