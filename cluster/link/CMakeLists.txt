@@ -1,6 +1,7 @@
 troupe_library(NAME cluster_link
   SOURCES
     association.cpp
+    first_version.cpp
     frame.cpp
     framing.cpp
     greeter.cpp

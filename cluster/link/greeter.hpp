@@ -5,6 +5,9 @@
 /// connection to the link with that peer. Otherwise, or after a time-out, it sends a
 /// refusal that says how to fix the problem and closes the connection.
 ///
+/// A peer with link version 1 may be of either of two releases. The greeter finds out which
+/// one before it offers the connection (first_version.hpp).
+///
 /// Pure. One instance per process. Not thread-safe.
 #pragma once
 
@@ -18,6 +21,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <string>
 #include <vector>
 
 namespace troupe::cluster {
@@ -29,6 +33,11 @@ struct greeting_dial {
   association_id association;
   actors::lane lane = actors::lane::control;
   std::optional<node_id> expected; ///< None if the peer is unknown, as for seeds.
+  std::string where{};
+  bool falls_back = false; ///< The peer has refused version 2, and is not of 7d9aa6a.
+
+  /// Not for a link: it finds out the release of this node, whose hello waits.
+  std::optional<peer_identity> probes{};
 };
 
 class greeter {
@@ -62,6 +71,7 @@ public:
     std::vector<connection_id> closes; ///< Close these after sending their frames.
     std::vector<ready> offers;         ///< Pass these connections to their links.
     std::vector<failure> failures;
+    std::vector<greeting_dial> dials; ///< Report each with `dialled` or `not_reached`.
   };
 
   greeter(link_config config, local_identity self)
@@ -73,6 +83,9 @@ public:
   /// Reports a connection that this process dialled.
   [[nodiscard]] output
   dialled(connection_id connection, const greeting_dial& dial, time_point now);
+
+  /// Reports that a dial with `probes` has failed.
+  [[nodiscard]] output not_reached(const greeting_dial& dial);
 
   /// Handles a frame. `who` is what the peer has proven with its key, and `invalid` says why
   /// this key is not valid any more. Ignored if the handshake on this connection is over.
@@ -97,7 +110,20 @@ private:
     time_point since;
     std::optional<greeting_dial> dial; // None for accepted connections.
     hello sent;
+    std::optional<link_offer> waiting{}; // Until the peer's release is known.
   };
+
+  /// What is known of the last incarnation of a node with link version 1.
+  struct release {
+    troupe::incarnation incarnation;
+    bool is_refused = false;
+  };
+
+  /// Returns whether the frame was an answer that tells releases apart, and is handled.
+  bool
+  take_version_answer(output& out, connection_id connection, const link_frame& frame);
+  void admit(output& out, connection_id connection, link_offer offer);
+  void end_probe(output& out, const peer_identity& of, bool is_refused);
 
   void refuse_with(output& out, connection_id connection, const error& why);
   void give_up(output& out, connection_id connection, const error& why);
@@ -107,6 +133,7 @@ private:
   link_config config_;
   local_identity self_;
   std::map<connection_id, greeting> greetings_;
+  std::map<node_id, release> releases_;
 };
 
 } // namespace troupe::cluster

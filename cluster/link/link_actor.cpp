@@ -1,6 +1,7 @@
 #include "cluster/link/link_actor.hpp"
 
 #include "actors/base/assert.hpp"
+#include "cluster/link/first_version.hpp"
 #include "cluster/link/link_carrier_actor.hpp"
 #include "cluster/link/link_wire.hpp"
 
@@ -360,6 +361,8 @@ void link_state::deliver(const link::arrival& x) {
   auto target = target_of(message.to);
   auto mid = mid_of(message);
   auto content = environment_.codecs->decode(message.type, message.content);
+  if (!content && core_->peer()->role == link_role::client)
+    content = explain_unknown_type(message.type, content.error());
   if (
     content && core_->peer()->role == link_role::client
     && !environment_.codecs->sign(message.type, *content, who_))

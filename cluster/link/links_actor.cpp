@@ -289,6 +289,7 @@ void links_state::on(const actors::connected& x) {
   if (dial.empty())
     return;
   take(x.connection);
+  dial.mapped().dial.where = dial.mapped().where;
   perform(greeter_->dialled(x.connection->id(), dial.mapped().dial, now()));
 }
 
@@ -299,6 +300,8 @@ void links_state::on(const actors::dial_failed& x) {
 }
 
 void links_state::dial_has_failed(const greeting_dial& dial, const error& why) {
+  if (dial.probes)
+    return perform(greeter_->not_reached(dial));
   if (auto waiting = contacts_.extract(dial.association); !waiting.empty())
     waiting.mapped().promise.deliver(error{why});
   if (dial.expected)
@@ -385,6 +388,8 @@ void links_state::perform(greeter::output out) {
     offer(x);
   for (const auto& x : out.failures)
     dial_has_failed(x.dial, x.why);
+  for (const auto& x : out.dials)
+    dial(x, x.where);
 }
 
 void links_state::offer(const greeter::ready& x) {

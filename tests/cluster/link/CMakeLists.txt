@@ -2,6 +2,7 @@ troupe_test(RING unit
   SOURCES
     association_test.cpp
     ending_test.cpp
+    first_version_test.cpp
     framing_test.cpp
     greeter_test.cpp
     handshake_test.cpp

@@ -24,11 +24,11 @@ peer_identity greeting_identity(std::uint64_t id) {
 local_identity greeting_self() { return {"mall", {}, greeting_identity(1), "n1:7400"}; }
 
 hello their_hello() {
-  return {"mall",        {}, greeting_identity(2), "n2:7400", 1, 1, association_id{9},
+  return {"mall",        {}, greeting_identity(2), "n2:7400", 2, 2, association_id{9},
           lane::control, 77};
 }
 
-welcome their_welcome() { return {{}, greeting_identity(2), "n2:7400", 1, 55}; }
+welcome their_welcome() { return {{}, greeting_identity(2), "n2:7400", 2, 55}; }
 
 greeting_dial dial_to(std::uint64_t id) {
   return {association_id{9}, lane::bulk, node_id{uuid{0, id}}};

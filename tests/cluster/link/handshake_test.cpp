@@ -39,9 +39,10 @@ TEST_CASE("common_version: the highest version that both support, or none") {
   for (const auto& [low, high, result] : std::vector<row>{
          {1, 1, 1},
          {0, 1, 1},
-         {1, 9, 1},
+         {1, 9, 2},
          {0, 0, std::nullopt},
-         {2, 9, std::nullopt},
+         {2, 2, 2},
+         {3, 9, std::nullopt},
          {1, 0, std::nullopt}}) {
     CAPTURE(low);
     CAPTURE(high);
@@ -81,7 +82,7 @@ TEST_CASE("handshake: the offer has the common version") {
   theirs.version_max = 9;
   auto offer = judge(shaking_self(), theirs);
   REQUIRE(offer);
-  CHECK(offer->version == 1);
+  CHECK(offer->version == 2);
   auto answer = judge(shaking_self(), theirs, good_welcome());
   REQUIRE(answer);
   CHECK(answer->version == 1);
@@ -111,8 +112,8 @@ TEST_CASE("handshake: the rules of a hello") {
      std::nullopt, ""},
     {"only newer versions",
      [](auto&, auto& x) {
-       x.version_min = 2;
-       x.version_max = 3;
+       x.version_min = 3;
+       x.version_max = 4;
      },
      ec::version_mismatch, "upgrade"},
     {"only older versions",
