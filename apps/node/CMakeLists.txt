@@ -21,4 +21,4 @@ troupe_library(NAME apps_node
     tree_view.cpp
   DEPS troupe::router_access troupe::router_front_proxy troupe::router_sql_supervisor
     troupe::router_jobs troupe::monitor_series troupe::monitor_alerts
-    troupe::monitor_capacity troupe::monitor_http troupe::apps_inject)
+    troupe::monitor_capacity troupe::monitor_http troupe::apps_inject troupe::apps_migration)

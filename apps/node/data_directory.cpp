@@ -3,6 +3,7 @@
 #include "actors/base/bytes.hpp"
 #include "actors/base/disk.hpp"
 #include "actors/os/posix_disk.hpp"
+#include "apps/migration/marker.hpp"
 
 #include <algorithm>
 #include <array>
@@ -16,9 +17,10 @@ namespace troupe::apps {
 
 namespace {
 
+using migration::marker_name;
+using migration::marker_text;
+
 constexpr auto lock_name = std::string_view{"LOCK"};
-constexpr auto marker_name = std::string_view{"troupe-data"};
-constexpr auto marker_text = std::string_view{"troupe data directory, format 1\n"};
 constexpr auto marker_bytes_max = std::size_t{4'096};
 
 /// `data_directory_locked` holds the lock for an instant while it checks, so wait longer
@@ -45,7 +47,7 @@ error check_marker(storage::posix_disk& files, const std::string& path) {
   auto bytes = read_file(files, std::string{marker_name}, marker_bytes_max);
   if (!bytes)
     return bytes.error();
-  if (as_text(*bytes) == marker_text)
+  if (as_text(*bytes) == marker_text || as_text(*bytes) == migration::migrating_text)
     return {};
   return fail(
     ec::version_mismatch,

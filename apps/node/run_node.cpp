@@ -10,6 +10,7 @@
 #include "apps/inject/injected_disk.hpp"
 #include "apps/inject/injected_transport.hpp"
 #include "apps/inject/pause_process.hpp"
+#include "apps/migration/at_start.hpp"
 #include "apps/node/data_directory.hpp"
 #include "apps/node/masterships.hpp"
 #include "apps/node/node.hpp"
@@ -217,6 +218,11 @@ int run(
     return complain(log.error());
   const auto rescue = flush_on_failed_assertion{**log};
   const auto& settings = config.of<node_config>();
+  if (
+    auto why = migration::migrate_at_start(
+      disk, config, logger{log->get(), settings.name.value(), "migration"},
+      [&] { return signals.wait(duration{0}) != process_signals::event::deadline; }))
+    return complain(why);
   auto random = random_source{entropy_seed()};
   auto identity
     = cluster::begin_incarnation(disk, settings.name, settings.cluster_name, random);

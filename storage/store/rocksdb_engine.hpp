@@ -42,6 +42,9 @@ public:
   [[nodiscard]] expected<std::shared_ptr<store>>
   open_store(const std::string& directory, store_number number = {}) const;
 
+  /// The options of every store, for code that fills one without records.
+  [[nodiscard]] const rocksdb::Options& options() const { return *options_; }
+
 private:
   std::unique_ptr<rocksdb::Options> options_; ///< For every store.
 };

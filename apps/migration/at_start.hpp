@@ -1,0 +1,20 @@
+/// Runs the migration on the real disk, before a node starts.
+#pragma once
+
+#include "actors/base/config_set.hpp"
+#include "actors/base/error.hpp"
+#include "actors/base/log.hpp"
+#include "actors/os/posix_disk.hpp"
+
+#include <functional>
+
+namespace troupe::migration {
+
+/// Does nothing unless the data directory is of 7d9aa6a. Blocks. Fails with `ec::stopping`
+/// soon after `is_interrupted` has returned true. The error names the directory.
+/// @pre the directory is locked.
+[[nodiscard]] error migrate_at_start(
+  storage::posix_disk& files, const config_set& config, const logger& log,
+  const std::function<bool()>& is_interrupted);
+
+} // namespace troupe::migration

@@ -1,0 +1,47 @@
+/// What the records and rows of 7d9aa6a become.
+///
+/// The replicas of a shard are migrated independently. One has a write in its store, another
+/// only in its log, and a third not at all. So every rule here must commute with applying:
+/// to convert a store that has applied a record gives the same rows as to apply the converted
+/// record. Positions never change, so elections and truncation work as after any restart.
+#pragma once
+
+#include "apps/migration/old_wire.hpp"
+#include "storage/model/dedup.hpp"
+#include "storage/model/record.hpp"
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace troupe::migration {
+
+/// Converts one replica: first the rows of its store in the order of their keys, then its
+/// records in their order.
+class conversion {
+public:
+  explicit conversion(shard_id shard) : shard_{shard} {}
+
+  /// Returns the changes of today's rows, all in the slot of `x`.
+  [[nodiscard]] std::vector<storage::effect> convert(storage::effect x);
+
+  [[nodiscard]] storage::record_ptr convert(old_record x);
+
+  /// Stored replies lack the slot that today's have, so none is kept. Nobody waits for one,
+  /// because all nodes have stopped. Their requests count as answered, and are never
+  /// executed again.
+  [[nodiscard]] static storage::client_row convert(const storage::client_row& x);
+
+private:
+  void convert_catalog_row(const std::string& key, storage::row& value);
+
+  shard_id shard_;
+
+  // By how many bytes each placement has grown, by its version and key. 7d9aa6a wrote each
+  // one once.
+  std::map<std::pair<std::uint64_t, std::string>, std::int64_t> growth_;
+};
+
+} // namespace troupe::migration

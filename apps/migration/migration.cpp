@@ -1,0 +1,244 @@
+#include "apps/migration/migration.hpp"
+
+#include "apps/migration/marker.hpp"
+#include "apps/migration/old_log.hpp"
+#include "apps/migration/replica_migration.hpp"
+#include "storage/log/replica_files.hpp"
+#include "storage/shards/messages.hpp"
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <fmt/format.h>
+
+namespace troupe::migration {
+
+namespace {
+
+using storage::identity;
+using storage::shards_directory;
+
+constexpr auto list_name = "REPLICAS";
+constexpr auto mebibyte = std::uint64_t{1} << 20;
+
+// An empty RocksDB database reserves about 4 MiB.
+constexpr auto replica_overhead_bytes = 8 * mebibyte;
+
+/// The old files, before or after they are renamed.
+struct old_files {
+  std::string shards;
+  std::string list;
+};
+
+/// The replicas of 7d9aa6a, by their directories.
+using old_replicas = std::map<std::string, identity>;
+
+expected<bool> is_marked(disk& files) {
+  const auto text = read_file(files, std::string{marker_name}, mebibyte);
+  if (!text && text.error() != ec::not_found)
+    return text.error();
+  return text && as_text(*text) == migrating_text;
+}
+
+error mark(disk& files, std::string_view text) {
+  return replace_file(files, std::string{marker_name}, as_bytes(text));
+}
+
+expected<bool> exists(disk& files, const std::string& name) {
+  const auto names = files.list("");
+  if (!names)
+    return names.error();
+  return std::ranges::find(*names, name) != names->end();
+}
+
+/// Returns the replicas whose IDENT is of 7d9aa6a; none if one is of a later release.
+expected<old_replicas> identified_in(disk& files, const std::string& shards) {
+  auto result = old_replicas{};
+  const auto names = files.list(shards);
+  if (!names)
+    return names.error() == ec::not_found ? expected<old_replicas>{result}
+                                          : names.error();
+  for (const auto& name : *names) {
+    if (!name.starts_with("shard-") || name.ends_with(".tmp"))
+      continue;
+    const auto directory = fmt::format("{}/{}", shards, name);
+    const auto bytes = read_old_block(files, directory + "/IDENT");
+    const auto who = bytes ? decode_old_identity(*bytes) : bytes.error();
+    if (!who && who.error() != ec::not_found && who.error() != ec::corrupt)
+      return who.error();
+    if (who && !*who)
+      return old_replicas{};
+    if (who && directory == storage::replica_directory(shards, **who))
+      result.emplace(directory, **who);
+  }
+  return result;
+}
+
+/// The list adds replicas that have lost their IDENT or all their files: they may have voted,
+/// and must not be created empty. It removes those that were never completed.
+expected<old_replicas> replicas_in(disk& files, const old_files& old) {
+  auto result = identified_in(files, old.shards);
+  if (!result)
+    return result;
+  if (result->empty())
+    return fail(
+      ec::corrupt,
+      fmt::format(
+        "its migration was interrupted, and {} has no replicas any more; put "
+        "them back, or start with an empty data directory as a new node",
+        old_shards_name));
+  const auto cluster = result->begin()->second.cluster;
+  const auto bytes = read_old_block(files, old.list);
+  if (!bytes && bytes.error() != ec::not_found)
+    return bytes.error();
+  const auto listed = storage::decode_replicas(bytes ? *bytes : byte_buffer{});
+  if (!listed)
+    return listed.error();
+  for (const auto& x : *listed) {
+    const auto who = identity{cluster, x.shard, x.replica};
+    const auto directory = storage::replica_directory(old.shards, who);
+    if (x.stage == storage::replica_stage::created)
+      result->emplace(directory, who);
+    else
+      result->erase(directory);
+  }
+  return result;
+}
+
+error check_room(const migration_tools& tools, const old_files& old) {
+  const auto replicas = replicas_in(*tools.files, old);
+  if (!replicas)
+    return replicas.error();
+  // The last segment, and the one that is prepared behind it.
+  auto needed = 2 * tools.log_config.segment_bytes;
+  for (const auto& [directory, who] : *replicas) {
+    const auto bytes = bytes_needed_for(tools, directory, who.shard);
+    if (!bytes)
+      return bytes.error();
+    needed += *bytes + replica_overhead_bytes;
+  }
+  const auto space = tools.files->space();
+  if (!space)
+    return space.error();
+  if (space->free_bytes >= needed)
+    return {};
+  return fail(
+    ec::too_large,
+    fmt::format(
+      "its migration from release 7d9aa6a writes a second copy of the data, which needs {} "
+      "MiB, but the disk has {} MiB free; make room, or move the directory to a larger "
+      "disk, and start the node again; the old data is unchanged",
+      needed / mebibyte + 1, space->free_bytes / mebibyte));
+}
+
+/// Renames `from` durably, if it exists.
+error rename_if_there(disk& files, const std::string& from, const std::string& to) {
+  const auto there = exists(files, from);
+  if (!there || !*there)
+    return there ? error{} : there.error();
+  if (auto trouble = files.rename(from, to))
+    return trouble;
+  return files.sync_directory("");
+}
+
+/// Somebody may have gone back to 7d9aa6a with copies of what an earlier migration had kept.
+error make_way_for(disk& files, const std::string& name) {
+  for (auto number = 1;; ++number) {
+    const auto other = fmt::format("{}.{}", name, number);
+    const auto taken = exists(files, other);
+    if (!taken)
+      return taken.error();
+    if (!*taken)
+      return rename_if_there(files, name, other);
+  }
+}
+
+error begin_migration(const migration_tools& tools) {
+  if (auto trouble = check_room(tools, {shards_directory, list_name}))
+    return trouble;
+  for (const auto* name : {old_shards_name, old_list_name})
+    if (auto trouble = make_way_for(*tools.files, name))
+      return trouble;
+  return mark(*tools.files, migrating_text);
+}
+
+/// Afterwards the old files have their new names, and there are no new files. `shards` is
+/// renamed last. So once it is, whatever has one of the old names is new.
+error set_aside(disk& files) {
+  // If only the process has died, the last change of a name may not be on disk.
+  if (auto trouble = files.sync_directory(""))
+    return trouble;
+  const auto done = exists(files, old_shards_name);
+  if (!done)
+    return done.error();
+  if (!*done) {
+    if (auto trouble = rename_if_there(files, list_name, old_list_name))
+      return trouble;
+    return rename_if_there(files, shards_directory, old_shards_name);
+  }
+  for (const auto* name : {list_name, shards_directory})
+    if (auto trouble = files.remove(name))
+      return trouble;
+  return files.sync_directory("");
+}
+
+error create_replicas(const migration_tools& tools) {
+  auto& files = *tools.files;
+  const auto replicas = replicas_in(files, {old_shards_name, old_list_name});
+  if (!replicas)
+    return replicas.error();
+  if (auto trouble = files.make_directory(shards_directory))
+    return trouble;
+  if (auto trouble = files.sync_directory(""))
+    return trouble;
+  const auto log
+    = storage::node_log::open(files, storage::log_directory, tools.log_config);
+  if (!log)
+    return log.error();
+  for (const auto& [directory, who] : *replicas)
+    if (auto trouble = migrate_replica(tools, *log, directory, who))
+      return trouble;
+  // With all states behind them, a later start recognises damage of the last records.
+  (*log)->state_all();
+  return (*log)->sync();
+}
+
+} // namespace
+
+expected<bool> needs_migration(disk& files) {
+  auto marked = is_marked(files);
+  if (!marked || *marked)
+    return marked;
+  const auto found = identified_in(files, shards_directory);
+  return found ? expected<bool>{!found->empty()} : found.error();
+}
+
+error migrate(const migration_tools& tools) {
+  auto& files = *tools.files;
+  const auto repeats = is_marked(files);
+  if (!repeats)
+    return repeats.error();
+  tools.log.info("migrating the data of release 7d9aa6a", "repeated", *repeats);
+  if (auto trouble = *repeats ? error{} : begin_migration(tools))
+    return trouble;
+  if (auto trouble = set_aside(files))
+    return trouble;
+  if (
+    auto trouble
+    = *repeats ? check_room(tools, {old_shards_name, old_list_name}) : error{})
+    return trouble;
+  if (auto trouble = create_replicas(tools))
+    return trouble;
+  if (auto trouble = mark(files, marker_text))
+    return trouble;
+  tools.log.info(
+    "data migrated", "kept", old_shards_name, "remedy",
+    "delete it when the whole cluster works");
+  return {};
+}
+
+} // namespace troupe::migration

@@ -1,0 +1,30 @@
+/// Migrates a data directory of the release 7d9aa6a.
+///
+/// 1. Check that the disk has room for a second copy of the data.
+/// 2. Mark the directory as being migrated. No earlier release starts on it then: it would
+///    find no replicas, create empty ones, and vote with them.
+/// 3. Rename `REPLICAS` and `shards` to `*.7d9aa6a`. They are only read from then on.
+/// 4. Create each replica again, with the functions that a node creates replicas with.
+/// 5. Restore the mark.
+///
+/// A start that finds the mark deletes what step 4 has written, and repeats it. Nothing of
+/// that was ever used, because the node starts only after step 5.
+#pragma once
+
+#include "apps/migration/tools.hpp"
+
+namespace troupe::migration {
+
+/// Where the files of 7d9aa6a remain.
+inline constexpr auto old_shards_name = "shards.7d9aa6a";
+inline constexpr auto old_list_name = "REPLICAS.7d9aa6a";
+
+/// Whether the directory is of 7d9aa6a, or its migration was interrupted. Changes nothing.
+[[nodiscard]] expected<bool> needs_migration(disk& files);
+
+/// Fails with `ec::too_large` if the disk has too little room. The files of 7d9aa6a are
+/// unchanged then. After any error, another call continues.
+/// @pre `needs_migration`, and the directory is locked.
+[[nodiscard]] error migrate(const migration_tools& tools);
+
+} // namespace troupe::migration
