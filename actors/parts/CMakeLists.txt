@@ -1,5 +1,15 @@
-troupe_library(
-  NAME actors_parts LEVEL 1 SOURCES admin_actor.cpp codecs_wire.cpp json_wire.cpp part
-    .cpp question_wire.cpp readable.cpp troubles.cpp COLD
-      command.cpp command_form_wire.cpp parts.proto shell_wire.cpp DEPS
-        troupe::actors_engine troupe::actors_remote nlohmann_json::nlohmann_json)
+troupe_library(NAME actors_parts LEVEL 1
+  SOURCES
+    admin_actor.cpp
+    codecs_wire.cpp
+    json_wire.cpp
+    part.cpp
+    question_wire.cpp
+    readable.cpp
+    troubles.cpp
+  COLD
+    command.cpp
+    command_form_wire.cpp
+    parts.proto
+    shell_wire.cpp
+  DEPS troupe::actors_engine troupe::actors_remote nlohmann_json::nlohmann_json)

@@ -1,2 +1,6 @@
-troupe_test(RING unit SOURCES parts_test.cpp readable_test.cpp troubles_test.cpp DEPS
-              troupe::actors_parts)
+troupe_test(RING unit
+  SOURCES
+    parts_test.cpp
+    readable_test.cpp
+    troubles_test.cpp
+  DEPS troupe::actors_parts)
