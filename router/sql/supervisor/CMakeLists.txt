@@ -1,6 +1,8 @@
 troupe_library(NAME router_sql_supervisor LEVEL 1
   SOURCES
     choice.cpp
+    commits.cpp
+    global_settings.cpp
     holders.cpp
     next_orders.cpp
     orders.cpp
@@ -9,6 +11,7 @@ troupe_library(NAME router_sql_supervisor LEVEL 1
     relay_log.cpp
     requests.cpp
     statements.cpp
+    stored_programs.cpp
     supervisor.cpp
   COLD
     agent_actor.cpp
@@ -24,4 +27,5 @@ troupe_library(NAME router_sql_supervisor LEVEL 1
     record_wire.cpp
     server_questions.cpp
     sql_commands.cpp
-  DEPS troupe::router_data troupe::router_sql_port)
+    tls_certificate.cpp
+  DEPS troupe::router_data troupe::router_sql_port OpenSSL::Crypto)

@@ -59,16 +59,9 @@ caf::result<sql_copy_part> sql_worker_state::on(const sql_copy_read& x) {
   auto bytes = source_->read();
   if (!bytes || bytes->empty())
     source_.reset();
-  environment_->context->clock->after(
-    self_, read_pause_max, caf::tick_atom_v, next_part_);
   if (!bytes)
     return bytes.error();
   return sql_copy_part{std::move(*bytes)};
-}
-
-void sql_worker_state::tick(std::uint64_t part) {
-  if (part == next_part_)
-    self_->quit();
 }
 
 void sql_worker_state::on(const sql_run_script& x) {
@@ -100,7 +93,6 @@ sql_worker_actor::behavior_type make_sql_worker(
       return free.error();
     },
     [self](const sql_run_script& x) { self->state.on(x); },
-    [self](caf::tick_atom, std::uint64_t part) { self->state.tick(part); },
   };
 }
 
@@ -108,10 +100,37 @@ sql_worker_actor::behavior_type make_sql_worker(
 
 sql_worker_actor sql_agent_state::worker_of(const std::string& key) {
   auto& result = workers_[key];
-  if (!result)
+  if (!result && environment_->has_threads)
     result = self_->spawn<caf::detached + caf::linked>(
       make_sql_worker, environment_, sql_agent_actor{self_});
+  else if (!result)
+    result
+      = self_->spawn<caf::linked>(make_sql_worker, environment_, sql_agent_actor{self_});
   return result;
+}
+
+sql_worker_actor sql_agent_state::reader_of(const std::string& ticket) {
+  auto& clock = *environment_->context->clock;
+  const auto end = readers_[ticket] = clock.now() + read_pause_max;
+  alarm_.plan(self_, clock, end);
+  return worker_of(ticket);
+}
+
+void sql_agent_state::tick(std::uint64_t number) {
+  if (!alarm_.rings(number))
+    return;
+  auto& clock = *environment_->context->clock;
+  for (const auto& [ticket, end] : std::map{readers_}) {
+    if (end > clock.now()) {
+      alarm_.plan(self_, clock, end);
+      continue;
+    }
+    const auto worker = workers_.at(ticket);
+    self_->unlink_from(worker); // Or its end would be that of the agent.
+    self_->send_exit(worker, caf::exit_reason::user_shutdown);
+    workers_.erase(ticket);
+    readers_.erase(ticket);
+  }
 }
 
 caf::result<sql_work_state> sql_agent_state::on(const sql_work& x) {
@@ -151,7 +170,7 @@ sql_agent_actor::behavior_type make_sql_agent(
   return {
     [self](const sql_work& x) { return self->state.on(x); },
     [self](const sql_copy_read& x) {
-      return self->delegate(self->state.worker_of(x.ticket), x);
+      return self->delegate(self->state.reader_of(x.ticket), x);
     },
     [self](const sql_inspect& x) {
       return self->delegate(self->state.worker_of(std::to_string(x.port)), x);
@@ -161,6 +180,7 @@ sql_agent_actor::behavior_type make_sql_agent(
     },
     [self](const sql_run_script& x) { self->send(self->state.worker_of("script"), x); },
     [self](const sql_work_ended& x) { self->state.on(x); },
+    [self](caf::tick_atom, std::uint64_t number) { self->state.tick(number); },
   };
 }
 

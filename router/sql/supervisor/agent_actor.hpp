@@ -6,6 +6,7 @@
 #pragma once
 
 #include "actors/engine/behavior.hpp"
+#include "actors/engine/wake_timer.hpp"
 #include "router/sql/supervisor/orders.hpp"
 #include "router/sql/supervisor/posix_server.hpp"
 #include "router/sql/supervisor/posix_server_work.hpp"
@@ -73,9 +74,7 @@ struct sql_work_ended {
 using sql_worker_actor = caf::typed_actor<
   caf::reacts_to<sql_work>, caf::replies_to<sql_copy_read>::with<sql_copy_part>,
   caf::replies_to<sql_inspect>::with<sql_instance>,
-  caf::replies_to<sql_measure>::with<sql_disk>, caf::reacts_to<sql_run_script>,
-  // Private: nobody may want the next part any more.
-  caf::reacts_to<caf::tick_atom, std::uint64_t>>;
+  caf::replies_to<sql_measure>::with<sql_disk>, caf::reacts_to<sql_run_script>>;
 
 using sql_agent_actor = caf::typed_actor<
   // Begins the work, or says whether it is done. Fails if it has failed.
@@ -86,7 +85,9 @@ using sql_agent_actor = caf::typed_actor<
   // Runs one after the other.
   caf::reacts_to<sql_run_script>,
   // From its workers.
-  caf::reacts_to<sql_work_ended>>;
+  caf::reacts_to<sql_work_ended>,
+  // Private: the actor's own timer.
+  caf::reacts_to<caf::tick_atom, std::uint64_t>>;
 
 class sql_worker_state;
 using sql_worker_pointer = sql_worker_actor::stateful_pointer<sql_worker_state>;
@@ -100,6 +101,8 @@ struct sql_agent_environment {
     sql_worker_pointer self, const std::string& node, const sql_copy_read& x,
     std::function<void(expected<sql_copy_part>)> done)>
     read_part;
+
+  bool has_threads = true; ///< For its workers. Tests in virtual time have none.
 };
 
 class sql_worker_state {
@@ -115,7 +118,6 @@ public:
   void on(const sql_work& x);
   caf::result<sql_copy_part> on(const sql_copy_read& x);
   void on(const sql_run_script& x);
-  void tick(std::uint64_t part);
 
 private:
   void copy(const sql_work& x, std::uint64_t number);
@@ -140,6 +142,12 @@ public:
   caf::result<sql_work_state> on(const sql_work& x);
   void on(const sql_work_ended& x);
 
+  /// Ends the workers of copies that nobody reads any more.
+  void tick(std::uint64_t number);
+
+  /// The worker that reads the copy with this ticket.
+  [[nodiscard]] sql_worker_actor reader_of(const std::string& ticket);
+
   /// @param key the port of a server, the ticket of a copy that is read, or a task.
   [[nodiscard]] sql_worker_actor worker_of(const std::string& key);
 
@@ -155,6 +163,8 @@ private:
   const sql_agent_environment* environment_ = nullptr;
   std::map<std::uint16_t, progress> works_; // The last one for each server.
   std::map<std::string, sql_worker_actor> workers_;
+  std::map<std::string, time_point> readers_; // By ticket: when the worker ends.
+  actors::wake_timer alarm_;
 };
 
 /// Spawn functions.

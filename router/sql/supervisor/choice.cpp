@@ -9,8 +9,9 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// A planned switch is given up if the next master does not catch up.
-constexpr auto planned_max = duration{7s};
+// A planned switch is given up if the next master has not caught up this long after the
+// wait for transactions.
+constexpr auto catch_up_max = duration{4s};
 
 using state = sql_record::state;
 
@@ -83,7 +84,7 @@ void sql_supervisor::choose(sql_record& next, time_point now) const {
   const auto is_planned = former->task == sql_task::none;
   const auto fails
     = is_planned && old != nullptr
-      && (now - phase_since_ >= planned_max || find(next.former)->has_refused_close);
+      && (now - phase_since_ >= rules_.drain_max + catch_up_max || find(next.former)->has_refused_close);
   // Commits that wait for room on the disk never end.
   const auto is_stuck = is_open && fails && is_short_of_disk(next.former);
   if (is_planned && (is_stuck || is_down(next.former, now))) {
@@ -91,7 +92,7 @@ void sql_supervisor::choose(sql_record& next, time_point now) const {
     return;
   }
   auto missing = sql_server_ids{};
-  auto is_ready = !is_planned || (old != nullptr && old->is_read_only);
+  auto is_ready = !is_planned || (old != nullptr && !must_close_former());
   auto all = sql_position{};
   for (const auto id : next.holders) {
     if (is_missing(id, now))
@@ -101,7 +102,8 @@ void sql_supervisor::choose(sql_record& next, time_point now) const {
     else
       all.add(facts_of(id)->received);
   }
-  if (is_open && (fails || !missing.empty() || next.holders.contains(next.former)))
+  const auto has_returned = !is_planned && next.holders.contains(next.former);
+  if (is_open && (fails || !missing.empty() || has_returned))
     return give_back(next);
   if (fails) // It is closed, and may have been restarted. Any holder will do.
     next.wanted = 0;

@@ -5,6 +5,7 @@
 #include "router/sql/protocol/login.hpp"
 #include "router/sql/protocol/password.hpp"
 #include "router/sql/protocol/table.hpp"
+#include "router/sql/supervisor/stored_programs.hpp"
 
 #include <chrono>
 #include <utility>
@@ -24,11 +25,83 @@ constexpr auto connect_interval = 200ms;
 // Longer than any order of a healthy server, even if it stops a large transaction.
 constexpr auto order_deadline = duration{30s};
 
+// The server goes on with the commit. Later heartbeats wait for its lock, and fail.
+constexpr auto heartbeat_deadline = duration{1min};
+
 constexpr auto charset = std::uint8_t{45}; // utf8mb4
 
 const auto lock_name = sql_text(sql_control_lock);
 
+std::string query_payload(std::string_view statement) {
+  return static_cast<char>(sql_command::query) + std::string{statement};
+}
+
 } // namespace
+
+// -- heartbeats
+
+class sql_control::heartbeat final : public sql_connection_user {
+public:
+  heartbeat(sql_control& all, std::function<void(error)> done)
+      : all_{all}, done_{std::move(done)} {}
+  ~heartbeat() { close(); }
+
+  void begin(const tcp::endpoint& where) {
+    deadline_ = all_.now() + heartbeat_deadline;
+    if (connection_)
+      return write();
+    connection_ = all_.make_connection();
+    connection_->connect(
+      where, all_.credentials(), time_point::max(),
+      [this](const std::optional<sql_error>& why) {
+        if (why)
+          return end(why->text);
+        connection_->use(this);
+        write();
+      });
+  }
+
+  void sweep(time_point now) {
+    if (now >= deadline_)
+      end("it has not ended within a minute");
+  }
+
+  /// Without a call of `done`.
+  void close() {
+    deadline_ = time_point::max();
+    if (const auto x = std::exchange(connection_, nullptr))
+      x->close();
+  }
+
+private:
+  void write() {
+    std::shared_ptr {
+      connection_
+      } -> ask(
+        query_payload(std::string{sql_session_settings} + "; " + sql_heartbeat()),
+        sql_answer_kind::result, [this](const sql_answer& answer, const std::string&) {
+          if (const auto& failure = answer.outcome().failure)
+            return end(failure->text);
+          deadline_ = time_point::max();
+          done_({});
+        });
+  }
+
+  /// The end of the connection rolls back what has been begun.
+  void end(std::string why) {
+    const auto was_beating = deadline_ != time_point::max();
+    close();
+    if (was_beating)
+      done_(troupe::fail(ec::wrong_state, std::move(why)));
+  }
+
+  void connection_lost(sql_connection&, const sql_error& why) override { end(why.text); }
+
+  sql_control& all_;
+  std::function<void(error)> done_;
+  std::shared_ptr<sql_connection> connection_; // Null while there is none.
+  time_point deadline_ = time_point::max();    // Of the heartbeat in progress.
+};
 
 // -- one server
 
@@ -38,11 +111,13 @@ public:
   using rows_callback = std::function<void(const std::vector<sql_row>& rows)>;
 
   link(sql_control& all, sql_server_id id, actors::address where)
-      : all_{all}, id_{id}, where_{std::move(where)}, name_{*all.environment_.context} {}
+      : all_{all}, id_{id}, where_{std::move(where)}, name_{*all.environment_.context},
+        heartbeat_{all, [this](error why) { tell(sql_beat_done{std::move(why)}); }} {}
 
   [[nodiscard]] const actors::address& where() const { return where_; }
 
   void sweep(time_point now) {
+    heartbeat_.sweep(now);
     if (now >= deadline_)
       fail(false, "it does not answer");
     else if (!connection_ && !name_.is_pending() && now >= connect_at_)
@@ -51,7 +126,7 @@ public:
 
   void check() {
     deadline_ = all_.now() + all_.environment_.silent_max;
-    ask(std::string{sql_variables_query}, [this](const std::vector<sql_row>& variables) {
+    ask(sql_variables_query(), [this](const std::vector<sql_row>& variables) {
       ask(std::string{sql_slave_query}, [this, variables](const auto& slave) {
         deadline_ = time_point::max();
         tell(read_facts(
@@ -68,8 +143,14 @@ public:
     run_next();
   }
 
+  void beat() {
+    if (connection_)
+      heartbeat_.begin(endpoint_);
+  }
+
   void close() {
     is_closed_ = true;
+    heartbeat_.close();
     name_.cancel();
     if (const auto x = std::exchange(connection_, nullptr))
       x->close();
@@ -99,14 +180,10 @@ private:
   }
 
   void connect(const tcp::endpoint& where) {
-    const auto& environment = all_.environment_;
-    connection_ = std::make_shared<sql_connection>(
-      *environment.context, all_.poller_, 0, ++all_.last_number_,
-      [](const sql_connection&) {});
+    endpoint_ = where;
+    connection_ = all_.make_connection();
     connection_->connect(
-      where,
-      {environment.user, sql_key(environment.password), sql_many_statements, charset},
-      time_point::max(),
+      where, all_.credentials(), time_point::max(),
       [self = shared_from_this()](const std::optional<sql_error>& why) {
         if (self->is_closed_)
           return;
@@ -121,6 +198,10 @@ private:
 
   void take_control() {
     connection_->use(this);
+    ask(std::string{sql_session_settings}, [this](const auto&) { take_lock(); });
+  }
+
+  void take_lock() {
     ask("SELECT IS_USED_LOCK(" + lock_name + ") AS owner", [this](const auto& rows) {
       const auto owner = rows.empty() ? std::string{} : value_of(rows.front(), "owner");
       const auto lock = [this](const auto&) {
@@ -150,6 +231,8 @@ private:
         text += "; " + all[next_statement_++];
       return ask(std::move(text), [this](const auto&) { run_next(); });
     }
+    if (!script_.last_command.empty())
+      return send_last_command();
     if (script_.until_zero.empty())
       return end_order({});
     ask(script_.until_zero, [this](const auto& rows) {
@@ -158,6 +241,15 @@ private:
       else
         end_order({});
     });
+  }
+
+  void send_last_command() {
+    if (const auto x = connection_)
+      x->ask(
+        script_.last_command, sql_answer_kind::result,
+        [self = shared_from_this()](const sql_answer&, const std::string&) {
+          self->fail(false, "the supervisor connects again");
+        });
   }
 
   void end_order(error why) {
@@ -170,7 +262,7 @@ private:
   void ask(std::string statement, rows_callback done) {
     if (!connection_)
       return;
-    const auto payload = std::string{static_cast<char>(sql_command::query)} + statement;
+    const auto payload = query_payload(statement);
     connection_->ask(
       payload, sql_answer_kind::result,
       [self = shared_from_this(), done = std::move(done),
@@ -199,6 +291,7 @@ private:
     deadline_ = time_point::max();
     may_fail_ = false;
     script_ = {};
+    heartbeat_.close();
     name_.cancel();
     if (const auto x = std::exchange(connection_, nullptr))
       x->close();
@@ -209,6 +302,8 @@ private:
   sql_server_id id_;
   actors::address where_;
   actors::name_query name_;
+  heartbeat heartbeat_;
+  tcp::endpoint endpoint_;                     // As it was looked up last.
   std::shared_ptr<sql_connection> connection_; // Null while there is none.
   sql_script script_;                          // Empty unless an order is in progress.
   std::size_t next_statement_ = 0;
@@ -260,6 +355,21 @@ void sql_control::order(const sql_order& x, const sql_record& group) {
   else
     found->second->run(script_of(
       x, {&group, environment_.user, environment_.password, environment_.drain_max}));
+}
+
+void sql_control::beat(sql_server_id id) {
+  if (const auto found = links_.find(id); found != links_.end())
+    found->second->beat();
+}
+
+std::shared_ptr<sql_connection> sql_control::make_connection() {
+  return std::make_shared<sql_connection>(
+    *environment_.context, poller_, 0, ++last_number_, [](const sql_connection&) {});
+}
+
+sql_credentials sql_control::credentials() const {
+  return {
+    environment_.user, sql_key(environment_.password), sql_many_statements, charset};
 }
 
 void sql_control::sweep() {

@@ -45,9 +45,16 @@ struct sql_order_done {
   error trouble;
 };
 
+/// A heartbeat has ended.
+struct sql_beat_done {
+  error trouble;
+};
+
 struct sql_server_event {
   sql_server_id server = 0;
-  std::variant<sql_controlled, sql_uncontrolled, sql_order_done, sql_member_facts> what;
+  std::variant<
+    sql_controlled, sql_uncontrolled, sql_order_done, sql_member_facts, sql_beat_done>
+    what;
 };
 
 struct sql_control_environment {
@@ -76,10 +83,17 @@ public:
   /// @pre the server is under control, and has no other order.
   void order(const sql_order& x, const sql_record& group);
 
+  /// Commits a write through a second connection.
+  /// @pre the server is under control, and has no other heartbeat.
+  void beat(sql_server_id id);
+
 private:
+  class heartbeat;
   class link;
 
   void sweep();
+  [[nodiscard]] std::shared_ptr<sql_connection> make_connection();
+  [[nodiscard]] sql_credentials credentials() const;
   [[nodiscard]] time_point now() const { return environment_.clock->now(); }
 
   sql_control_environment environment_;

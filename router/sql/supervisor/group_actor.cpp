@@ -10,6 +10,7 @@
 
 #include <caf/actor_cast.hpp>
 #include <caf/send.hpp>
+#include <fmt/format.h>
 
 namespace troupe::router {
 
@@ -22,6 +23,8 @@ constexpr auto catalog_deadline = duration{5s};
 
 constexpr auto work_interval = duration{200ms};
 
+constexpr auto commit_waits = "sql_commit_waits";
+
 template <class... Handlers>
 struct handlers : Handlers... {
   using Handlers::operator()...;
@@ -32,9 +35,15 @@ handlers(Handlers...) -> handlers<Handlers...>;
 
 } // namespace
 
+sql_group_state::~sql_group_state() {
+  if (!commit_trouble_.empty())
+    troubles_->end(commit_waits, group_);
+}
+
 void sql_group_state::start(std::string group, const sql_group_environment* environment) {
   environment_ = environment;
   group_ = std::move(group);
+  troubles_ = environment->troubles;
   core_.emplace(group_, environment_->process + "/" + group_, environment_->rules);
   control_ = std::make_unique<sql_control>(sql_control_environment{
     environment_->sockets, environment_->context->clock, environment_->owner.user,
@@ -66,6 +75,7 @@ void sql_group_state::on(const sql_server_event& x) {
     [&](const sql_controlled&) { return core_->connected(id, at); },
     [&](const sql_uncontrolled& y) { return core_->lost(id, y.is_refused, y.why, at); },
     [&](const sql_order_done& y) { return core_->ordered(id, y.trouble, at); },
+    [&](const sql_beat_done& y) { return core_->beaten(id, y.trouble, at); },
     [&](const sql_member_facts& y) { return core_->checked(id, y, at); }};
   perform(std::visit(take, x.what));
 }
@@ -80,6 +90,8 @@ void sql_group_state::perform(output out) {
     read();
   for (const auto& x : out.orders)
     control_->order(x, *core_->record());
+  if (out.heartbeat != 0)
+    control_->beat(out.heartbeat);
   for (const auto& x : out.jobs)
     begin(x);
   for (const auto x : out.disks)
@@ -92,6 +104,7 @@ void sql_group_state::perform(output out) {
         found.mapped().deliver(std::move(x.text));
     }
   tell_news();
+  report_commits();
   alarm_.plan(self_, *environment_->context->clock, core_->wakes_at());
 }
 
@@ -189,7 +202,7 @@ void sql_group_state::measure(sql_server_id id) {
 caf::result<sql_group_view> sql_group_state::on(const sql_group_query&) const {
   if (!core_->is_in_charge())
     return fail(ec::wrong_state, "nobody supervises the servers at the moment");
-  auto result = sql_group_view{group_, *core_->record(), {}};
+  auto result = sql_group_view{group_, *core_->record(), {}, core_->commit_wait(now())};
   for (const auto& x : result.record.members)
     result.servers.emplace(x.id, core_->view(x.id));
   return result;
@@ -208,6 +221,23 @@ void sql_group_state::tell(const std::string& text) const {
   environment_->context->log.warn(
     "a group of database servers has changed", "group", group_, "news", text);
   environment_->tell(group_, text);
+}
+
+void sql_group_state::report_commits() {
+  auto text = std::string{};
+  if (const auto wait = core_->commit_wait(now())) {
+    const auto& record = *core_->record();
+    text = fmt::format(
+      "commits wait at {}, the master of the databases {}: {}",
+      to_string(record.find(record.master)->address), group_, wait->why);
+  }
+  if (text == commit_trouble_)
+    return;
+  if (text.empty())
+    troubles_->end(commit_waits, group_);
+  else
+    troubles_->raise({commit_waits, group_, text, true});
+  commit_trouble_ = std::move(text);
 }
 
 void sql_group_state::tell_news() {

@@ -6,6 +6,7 @@
 
 #include "actors/engine/behavior.hpp"
 #include "actors/engine/wake_timer.hpp"
+#include "actors/parts/troubles.hpp"
 #include "router/data/data_client_actor.hpp"
 #include "router/sql/supervisor/agent_actor.hpp"
 #include "router/sql/supervisor/control_io.hpp"
@@ -35,6 +36,7 @@ struct sql_group_view {
   std::string group;
   sql_record record;
   std::map<sql_server_id, sql_supervisor::server_view> servers;
+  std::optional<sql_commit_wait> commit_wait{};
 };
 
 struct sql_group_request {
@@ -80,6 +82,8 @@ struct sql_group_environment {
 
   /// For the journal.
   std::function<void(const std::string& group, const std::string& text)> tell;
+
+  std::shared_ptr<parts::troubles> troubles;
 };
 
 class sql_group_state {
@@ -87,6 +91,9 @@ public:
   static inline constexpr const char* name = "sql-group";
 
   explicit sql_group_state(sql_group_pointer self) : self_{self} {}
+  ~sql_group_state();
+  sql_group_state(const sql_group_state&) = delete;
+  sql_group_state& operator=(const sql_group_state&) = delete;
   void start(std::string group, const sql_group_environment* environment);
 
   void on(const data_changed& x);
@@ -107,6 +114,7 @@ private:
   void measure(sql_server_id x);
   void tell(const std::string& text) const;
   void tell_news();
+  void report_commits();
   [[nodiscard]] time_point now() const { return environment_->context->clock->now(); }
 
   sql_group_pointer self_;
@@ -120,6 +128,8 @@ private:
   std::map<std::uint64_t, caf::typed_response_promise<std::string>> asked_;
   std::optional<sql_record> told_; // What the log and the journal know.
   sql_server_ids short_of_disk_;   // The same.
+  std::shared_ptr<parts::troubles> troubles_;
+  std::string commit_trouble_; // As it was raised. Empty: commits do not wait.
 };
 
 /// Spawn function.

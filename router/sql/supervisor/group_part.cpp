@@ -151,7 +151,8 @@ expected<actors::child_handle> start_groups(parts::environment& in) {
         *board, {.kind = "master",
                  .text = "databases " + group + ": " + text,
                  .subject = "sql " + group});
-    }});
+    },
+    parts::troubles_of(*in.board)});
   const auto actor = in.engine->spawn(
     router::make_sql_groups,
     router::sql_groups_environment{

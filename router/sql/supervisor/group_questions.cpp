@@ -17,6 +17,8 @@
 #include <string>
 #include <utility>
 
+#include <fmt/format.h>
+
 namespace troupe::apps {
 
 namespace {
@@ -83,6 +85,17 @@ std::string state_of(
   return server.facts && server.facts->is_connected ? "slave" : "joining";
 }
 
+/// What differs between the master and the others.
+void compare_with_master(
+  const router::sql_group_view& x, router::sql_server_id id, GroupServer& row) {
+  const auto master = x.servers.find(x.record.master);
+  const auto& facts = x.servers.at(id).facts;
+  if (facts && master != x.servers.end() && master->second.facts)
+    for (auto& text :
+         router::warn_of_globals(facts->globals, master->second.facts->globals))
+      row.add_warnings(std::move(text));
+}
+
 GroupView view_of(const router::sql_group_view& x) {
   auto result = GroupView{};
   result.set_group(x.group);
@@ -97,8 +110,17 @@ GroupView view_of(const router::sql_group_view& x) {
     row.set_remedy(member.why.empty() ? server.trouble : member.why);
     if (member.id == x.record.master && x.record.is_alone)
       row.set_remedy("no slave confirms its writes, so only it has the newest ones");
+    if (server.receives_nothing)
+      row.set_remedy("it receives nothing from the master; look at its disk and network");
     if (server.is_short_of_disk)
       row.set_remedy("its disk is almost full; delete files there, or enlarge it");
+    if (member.id == x.record.master && x.commit_wait) {
+      const auto seconds = std::chrono::duration<double>{x.commit_wait->time}.count();
+      row.set_commit_waits_seconds(seconds);
+      row.set_remedy(
+        fmt::format("commits have waited for {:.0f} s: {}", seconds, x.commit_wait->why));
+    }
+    compare_with_master(x, member.id, row);
     if (server.disk_free_bytes)
       row.set_disk_free_bytes(*server.disk_free_bytes);
     if (server.facts)
@@ -191,10 +213,15 @@ expected<server_place> read_place(const std::string& text) {
   return server_place{text.substr(0, colon), static_cast<std::uint16_t>(*port)};
 }
 
+struct found_member {
+  router::sql_member member;
+  bool runs_events = false;
+};
+
 /// Finds the server. `done` gets it without a server_id.
 void find_member(
   const parts::asked& in, const std::string& text, bool may_have_data,
-  const parts::receiver<router::sql_member>& done) {
+  const parts::receiver<found_member>& done) {
   const auto place = read_place(text);
   if (!place)
     return done(place.error());
@@ -225,7 +252,7 @@ void find_member(
       if (node.name.value() == place->node && member.address.host.empty())
         if (const auto link = actors::parse_address(node.endpoints.link))
           member.address.host = link->host;
-    done(std::move(member));
+    done(found_member{std::move(member), found->runs_events()});
   });
 }
 
@@ -259,33 +286,37 @@ void found(
       "set sql.password_file to it on all nodes"));
   if (x.servers().empty())
     return to.fail(fail(ec::invalid_argument, "a group needs at least one server"));
-  using members = std::vector<expected<router::sql_member>>;
+  using members = std::vector<expected<found_member>>;
   const auto count = static_cast<std::size_t>(x.servers_size());
   const auto all = parts::gathering<members>::make(count, [=](members& found_all) {
     auto record = router::sql_record{};
     for (auto& each : found_all) {
       if (!each)
         return to.fail(each.error());
+      auto& member = each->member;
       for (const auto& other : record.members)
-        if (other.address == each->address)
+        if (other.address == member.address)
           return to.fail(
             fail(ec::invalid_argument, to_string(other.address) + " is named twice"));
-      each->id = static_cast<router::sql_server_id>(record.members.size() + 1);
-      each->task
+      member.id = static_cast<router::sql_server_id>(record.members.size() + 1);
+      member.task
         = record.members.empty() ? router::sql_task::install : router::sql_task::copy;
-      record.members.push_back(std::move(*each));
+      record.members.push_back(std::move(member));
     }
     record.epoch = 1;
     record.what = router::sql_record::state::switching;
     record.master = record.former = 1;
     record.holders = {1};
+    record.is_alone = true; // A commit that waits for a slave would hold up its copy.
+    record.checks_hosts = true;
+    record.runs_events = found_all.front()->runs_events;
     write_group(in, x.group(), record, to);
   });
   all->state.resize(count, fail(ec::internal, "not asked"));
   for (auto i = std::size_t{0}; i < count; ++i)
     find_member(
       in, x.servers(static_cast<int>(i)), i == 0 || x.overwrite(),
-      [all, i](expected<router::sql_member> member) {
+      [all, i](expected<found_member> member) {
         all->state[i] = std::move(member);
         all->one_less();
       });
@@ -371,14 +402,13 @@ void change(
   }
   if (x.action() != ChangeGroup::ADD)
     return forward(in, x, to);
-  find_member(
-    in, x.server(), x.overwrite(), [=](const expected<router::sql_member>& member) {
-      if (!member)
-        return to.fail(member.error());
-      auto question = x;
-      to_wire(*member, *question.mutable_member());
-      forward(in, question, to);
-    });
+  find_member(in, x.server(), x.overwrite(), [=](const expected<found_member>& added) {
+    if (!added)
+      return to.fail(added.error());
+    auto question = x;
+    to_wire(added->member, *question.mutable_member());
+    forward(in, question, to);
+  });
 }
 
 } // namespace

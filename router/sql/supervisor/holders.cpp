@@ -26,6 +26,7 @@ void sql_supervisor::serve(sql_record& next, time_point now) const {
     return;
   next.what = sql_record::state::serving;
   next.trouble.clear();
+  next.runs_events = master->runs_events;
   judge_slaves(next);
   if (!add_holders(next))
     drop_holders(next, now);
@@ -82,7 +83,7 @@ bool sql_supervisor::is_attached(const sql_record& x, sql_server_id id) const {
 
 bool sql_supervisor::is_confirming(const sql_record& x, sql_server_id id) const {
   return x.holders.contains(id) && is_attached(x, id) && facts_of(id)->is_connected
-         && facts_of(id)->confirms;
+         && facts_of(id)->confirms && !find(id)->receives_nothing;
 }
 
 bool sql_supervisor::has_confirming_slave(const sql_record& x) const {

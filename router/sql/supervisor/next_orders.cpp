@@ -35,6 +35,11 @@ void sql_supervisor::order_next(const sql_member& x, output& out, time_point now
   if (!order)
     return;
   server.busy = order->what;
+  server.asked_at = now;
+  if (order->what == acknowledge)
+    server.acknowledge_at = now + rules_.silent_max;
+  if (order->what == adopt)
+    server.to_adopt.clear();
   if (order->what == open || order->what == admit) {
     admitted_.reset(); // Not known until the order has ended.
     admitting_ = order->slaves;
@@ -74,11 +79,13 @@ sql_supervisor::order_for_switch(const sql_member& x, time_point now) const {
     return std::nullopt;
   const auto* former = facts_of(r.former);
   const auto is_planned = r.find(r.former)->task == sql_task::none;
-  if (x.id == r.former && is_planned && !facts.is_read_only) {
-    const auto is_drained
-      = facts.transactions == 0 || now - phase_since_ >= rules_.drain_max;
-    return is_drained ? std::optional{sql_order{.to = x.id, .what = close}}
-                      : std::nullopt;
+  if (x.id == r.former && is_planned && must_close_former()) {
+    // An earlier count misses transactions that began before the ports knew of the switch.
+    const auto is_idle = facts.transactions == 0
+                         && find(x.id)->checked_at >= phase_since_ + count_interval;
+    if (!facts.is_read_only && !is_idle && now - phase_since_ < rules_.drain_max)
+      return std::nullopt;
+    return sql_order{.to = x.id, .what = close, .ends_clients = true};
   }
   if (!r.holders.contains(x.id) || !facts.receives)
     return std::nullopt;
@@ -86,9 +93,17 @@ sql_supervisor::order_for_switch(const sql_member& x, time_point now) const {
   const auto* next = facts_of(r.wanted);
   const auto waits
     = is_planned
-      && (former == nullptr || !former->is_read_only
+      && (former == nullptr || must_close_former()
           || (next != nullptr && !next->received.covers(former->applied)));
   return waits ? std::nullopt : std::optional{sql_order{.to = x.id, .what = seal}};
+}
+
+/// In a planned switch. A former supervisor may have made it read-only, and no more.
+/// @pre its facts are known.
+bool sql_supervisor::must_close_former() const {
+  const auto& former = *find(record_->former);
+  return !former.facts->is_read_only
+         || (record_->wanted != 0 && !former.has_ended_clients && !former.has_refused_close);
 }
 
 std::optional<sql_order>
@@ -111,7 +126,7 @@ sql_supervisor::order_for_master(const sql_member& x, time_point now) const {
          }));
   if ((has_newcomer || has_intruder) && admitted_ != wanted)
     return sql_order{.to = x.id, .what = admit, .slaves = wanted};
-  return std::nullopt;
+  return order_for_stalled(r, now);
 }
 
 std::optional<sql_order> sql_supervisor::order_for_slave(const sql_member& x) const {
@@ -119,15 +134,22 @@ std::optional<sql_order> sql_supervisor::order_for_slave(const sql_member& x) co
   const auto& facts = *facts_of(x.id);
   if (x.task == sql_task::leave && !r.holders.contains(x.id) && facts.master)
     return sql_order{.to = x.id, .what = dismiss};
+  if (facts.runs_events)
+    return sql_order{.to = x.id, .what = stop_events};
   if (x.task != sql_task::none)
     return std::nullopt;
   if (!facts.is_read_only)
     return sql_order{.to = x.id, .what = close};
+  if (const auto& changed = find(x.id)->to_adopt; !changed.empty())
+    return sql_order{.to = x.id, .what = adopt, .globals = changed};
+  auto to_follow = sql_order{.to = x.id, .what = follow, .master = r.master};
+  to_follow.flag = r.holders.contains(x.id);
+  to_follow.ends_clients = facts.waits_for_slaves;
   const auto attached = is_attached(r, x.id);
   if (r.holders.contains(x.id)) {
     // It loses what it has received but not applied, so the master must have it for good.
     if (!attached && r.holders.contains(r.master) && find(r.master)->cuts_log == false)
-      return sql_order{.to = x.id, .what = follow, .master = r.master, .flag = true};
+      return to_follow;
     if (attached && !facts.confirms)
       return sql_order{.to = x.id, .what = confirm};
     return std::nullopt;
@@ -135,7 +157,7 @@ std::optional<sql_order> sql_supervisor::order_for_slave(const sql_member& x) co
   if (facts.receives && facts.confirms)
     return sql_order{.to = x.id, .what = seal};
   if (!attached && contains(admitted_, x.id))
-    return sql_order{.to = x.id, .what = follow, .master = r.master};
+    return to_follow;
   return std::nullopt;
 }
 

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <fmt/format.h>
+
 namespace troupe::router {
 
 namespace {
@@ -64,11 +66,13 @@ std::string options_text(const sql_options_place& place, const sql_options& x) {
            "rpl-semi-sync-slave-kill-conn-timeout = 1\n"
            "rpl-semi-sync-master-wait-point = AFTER_SYNC\n"
            "rpl-semi-sync-master-timeout = 100000000000\n"
-           "# Only troupe starts replication and makes a master writable.\n"
+           "# Only troupe starts replication and events, and makes a master writable.\n"
+           "event-scheduler = OFF\n"
            "skip-slave-start = 1\n"
            "read-only = 1\n"
            "init-rpl-role = "
-         + (x.cuts_log ? "SLAVE" : "MASTER") + "\n";
+         + (x.cuts_log ? "SLAVE" : "MASTER") + "\n"
+         + (x.certificate.empty() ? std::string{} : fmt::format("ssl-cert = \"{0}\"\nssl-key = \"{0}\"\n", x.certificate));
 }
 
 std::string with_include(std::string text, const sql_options_place& place) {

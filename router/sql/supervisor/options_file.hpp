@@ -32,6 +32,7 @@ struct sql_options {
   sql_server_id id = 0;
   std::string binlog{};  ///< The option log-bin.
   bool cuts_log = false; ///< A restart drops transactions that no slave has confirmed.
+  std::string certificate{}; ///< A file with a key and a certificate. Empty: none.
 };
 
 [[nodiscard]] std::string

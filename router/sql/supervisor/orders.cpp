@@ -24,6 +24,12 @@ std::string_view to_string(sql_order_kind x) {
       return "go alone";
     case sql_order_kind::dismiss:
       return "dismiss";
+    case sql_order_kind::acknowledge:
+      return "acknowledge";
+    case sql_order_kind::stop_events:
+      return "stop events";
+    case sql_order_kind::adopt:
+      return "adopt";
   }
   return "?";
 }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "actors/base/time.hpp"
+#include "router/sql/supervisor/global_settings.hpp"
 #include "router/sql/supervisor/record.hpp"
 
 #include <cstdint>
@@ -19,6 +20,13 @@ enum class sql_obstacle : std::uint8_t {
   broken,   ///< It cannot execute a transaction of its master.
 };
 
+/// A place in the binlog of a master.
+struct sql_binlog_place {
+  std::string file{};
+  std::uint64_t offset = 0;
+  bool operator==(const sql_binlog_place&) const = default;
+};
+
 /// What a server says about itself.
 struct sql_member_facts {
   bool is_read_only = true;
@@ -33,20 +41,29 @@ struct sql_member_facts {
   std::uint64_t transactions = 0; ///< Of clients, in progress.
   std::optional<duration> lag{};
   sql_obstacle obstacle = sql_obstacle::none;
-  std::string trouble{}; ///< The server's own words about the obstacle.
+  std::string trouble{};             ///< The server's own words about the obstacle.
+  sql_binlog_place read_up_to{};     ///< The end of what it has received from its master.
+  std::uint64_t waiting_commits = 0; ///< For a slave's confirmation.
+  std::uint64_t confirmed_commits = 0; ///< Increases when such a wait ends.
+  bool runs_events = false;
+  sql_globals globals{};
 };
 
 enum class sql_order_kind : std::uint8_t {
   check, ///< Tell the facts.
   seal,  ///< Receive nothing more, but apply what has been received.
   open,  ///< Become the master: follow nobody, wait for slaves, accept writes.
-  close, ///< Accept no writes.
+  close, ///< Accept no writes, and run no events.
   admit, ///< Let only these slaves connect.
   follow,
   confirm,         ///< As a slave, confirm what is received from now on.
   wait_for_slaves, ///< With each commit.
   go_alone,        ///< Wait for no slaves.
   dismiss,         ///< Follow nobody any more.
+  /// Take it as confirmed that a slave has the binlog up to a place. It ends the connection.
+  acknowledge,
+  stop_events,
+  adopt, ///< Change global settings.
 };
 
 [[nodiscard]] std::string_view to_string(sql_order_kind x);
@@ -58,6 +75,11 @@ struct sql_order {
   sql_server_ids slaves{};  ///< For `open` and `admit`.
   sql_server_id master = 0; ///< For `follow`.
   bool flag = false; ///< `follow`: confirm what is received. `open`: wait for slaves.
+  /// For `close` and `follow`: it was the master, so end the connections of its clients.
+  /// `read_only` does not stop administrators, and `follow` answers commits that wait.
+  bool ends_clients = false;
+  sql_binlog_place up_to{}; ///< For `acknowledge`.
+  sql_globals globals{};    ///< For `adopt`.
   bool operator==(const sql_order&) const = default;
 };
 

@@ -2,6 +2,7 @@
 
 #include "actors/base/posix_folder.hpp"
 #include "actors/os/posix_program.hpp"
+#include "router/sql/supervisor/tls_certificate.hpp"
 
 #include <algorithm>
 #include <cerrno>
@@ -236,7 +237,44 @@ constexpr auto questions = std::string_view{
   "SELECT @@datadir, @@pid_file, @@server_id, @@version, IFNULL(@@report_host, ''), "
   "@@report_port, IFNULL(@@log_bin_basename, ''), IFNULL((SELECT GROUP_CONCAT(schema_name) "
   "FROM information_schema.schemata WHERE schema_name NOT IN ('mysql', 'sys', "
-  "'information_schema', 'performance_schema', 'test')), '')"};
+  "'information_schema', 'performance_schema', 'test')), ''), @@event_scheduler"};
+
+// -- TLS
+
+/// Also true if its options cannot be read, so that none of them is overridden.
+bool decides_about_tls(const sql_process& x) {
+  auto options = std::string{};
+  auto command = std::vector<std::string>{"my_print_defaults"};
+  for (const auto& each : x.command) {
+    options += each + "\n";
+    if (each.starts_with("--defaults-"))
+      command.push_back(each);
+  }
+  command.emplace_back("--mysqld");
+  const auto in_files = run_program({.command = command}, {}, answer_deadline);
+  return !in_files || has_own_tls(options + *in_files);
+}
+
+/// Returns the file, or nothing if it cannot be made: the server can work without TLS, but
+/// does not start with a missing or damaged file.
+std::string provide_certificate(const sql_process& x) {
+  const auto path = fs::path{x.data} / sql_certificate_file;
+  auto ignored = std::error_code{};
+  if (fs::exists(path, ignored))
+    return path.string();
+  const auto text = make_server_certificate();
+  auto temporary = path.string() + ".new-XXXXXX";
+  const auto file = text ? ::mkostemp(temporary.data(), O_CLOEXEC) : -1; // Mode 0600.
+  if (file < 0)
+    return {};
+  const auto is_written = (::geteuid() != 0 || ::fchown(file, x.user, x.group) == 0)
+                          && write_durably(file, *text) == 0;
+  ::close(file);
+  if (is_written && ::rename(temporary.c_str(), path.c_str()) == 0)
+    return sync_folder(path.parent_path()) == 0 ? path.string() : std::string{};
+  ::unlink(temporary.c_str());
+  return {};
+}
 
 } // namespace
 
@@ -260,7 +298,7 @@ expected<sql_instance> find_sql_server(std::uint16_t port) {
   auto in = std::istringstream{answer->substr(0, answer->find('\n')) + "\t"};
   for (auto value = std::string{}; std::getline(in, value, '\t');)
     values.push_back(value);
-  values.resize(8);
+  values.resize(9);
   const auto number_in = [](const std::string& text) {
     auto number = std::uint32_t{0};
     std::from_chars(text.data(), text.data() + text.size(), number);
@@ -275,6 +313,7 @@ expected<sql_instance> find_sql_server(std::uint16_t port) {
   result.report_host = values[4];
   result.report_port = static_cast<std::uint16_t>(number_in(values[5]));
   result.databases = values[7];
+  result.runs_events = values[8] == "ON";
   return result;
 }
 
@@ -349,10 +388,12 @@ expected<std::string> ask_sql_server(const sql_process& x, std::string_view stat
     statements, answer_deadline);
 }
 
-error write_sql_options(const sql_process& x, const sql_options& options) {
+error write_sql_options(const sql_process& x, sql_options options) {
   const auto place = options_place_of(x.command);
   if (!place)
     return place.error();
+  if (!decides_about_tls(x))
+    options.certificate = provide_certificate(x);
   const auto text = options_text(*place, options);
   if (read_file(place->file) != text)
     if (auto why = write_file(place->file, text))

@@ -22,6 +22,7 @@ struct sql_instance {
   std::string report_host{}; ///< Its option, for servers behind another address.
   std::uint16_t report_port = 0;
   std::string databases{}; ///< Those of users, with commas.
+  bool runs_events = false;
 };
 
 /// Fails with ec::not_found if none listens on this port, and with ec::unauthorized if it
@@ -46,6 +47,7 @@ struct sql_instance {
 [[nodiscard]] expected<std::string>
 ask_sql_server(const sql_process& x, std::string_view statements);
 
-[[nodiscard]] error write_sql_options(const sql_process& x, const sql_options& options);
+/// Also makes a certificate, unless the operator has decided about TLS.
+[[nodiscard]] error write_sql_options(const sql_process& x, sql_options options);
 
 } // namespace troupe::router

@@ -3,6 +3,7 @@
 #include "router/sql/supervisor/posix_server.hpp"
 #include "router/sql/supervisor/relay_log.hpp"
 #include "router/sql/supervisor/statements.hpp"
+#include "router/sql/supervisor/stored_programs.hpp"
 
 #include <array>
 #include <chrono>
@@ -99,10 +100,10 @@ error install(const sql_member& on, const sql_owner& owner) {
     return why;
   const auto account = sql_text(owner.user) + "@'%'";
   const auto done = ask_sql_server(
-    on.process, "SET sql_log_bin = 0; CREATE USER IF NOT EXISTS " + account
+    on.process, "SET sql_log_bin = 0, sql_mode = ''; CREATE USER IF NOT EXISTS " + account
                   + "; ALTER USER " + account + " IDENTIFIED BY "
                   + sql_text(owner.password) + "; GRANT ALL ON *.* TO " + account
-                  + " WITH GRANT OPTION;");
+                  + " WITH GRANT OPTION;" + sql_create_tables());
   return done ? error{} : done.error();
 }
 

@@ -70,12 +70,14 @@ struct sql_record {
   /// when each of them has told what it has.
   sql_server_ids holders{};
 
-  std::string supervisor{}; ///< Who makes the decisions.
-  std::uint64_t term = 0;   ///< Increases with each new supervisor.
-  sql_server_id wanted = 0; ///< The next master, if an operator has chosen it.
-  sql_server_id former = 0; ///< The master before the switch.
-  bool is_alone = false;    ///< The master does not wait for slaves.
-  sql_position newest{};    ///< Of the acknowledged transactions that were seen.
+  std::string supervisor{};  ///< Who makes the decisions.
+  std::uint64_t term = 0;    ///< Increases with each new supervisor.
+  sql_server_id wanted = 0;  ///< The next master, if an operator has chosen it.
+  sql_server_id former = 0;  ///< The master before the switch.
+  bool is_alone = false;     ///< The master does not wait for slaves.
+  sql_position newest{};     ///< Of the acknowledged transactions that were seen.
+  bool checks_hosts = false; ///< The default of `sql.check_hosts`.
+  bool runs_events = false;  ///< The master has `event_scheduler=ON`.
 
   bool operator==(const sql_record&) const = default;
 

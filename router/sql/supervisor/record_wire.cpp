@@ -69,6 +69,8 @@ std::string encode(const sql_record& x) {
   out.set_wanted(x.wanted);
   out.set_former(x.former);
   out.set_alone(x.is_alone);
+  out.set_check_hosts(x.checks_hosts);
+  out.set_run_events(x.runs_events);
   out.set_newest(to_string(x.newest));
   for (const auto& each : x.members)
     to_wire(each, *out.add_members());
@@ -91,6 +93,8 @@ expected<sql_record> decode_sql_record(std::string_view bytes) {
   result.wanted = in.wanted();
   result.former = in.former();
   result.is_alone = in.alone();
+  result.checks_hosts = in.check_hosts();
+  result.runs_events = in.run_events();
   result.newest = sql_position{in.newest()};
   for (const auto& each : in.members())
     result.members.push_back(from_wire(each));

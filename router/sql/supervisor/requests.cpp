@@ -123,7 +123,14 @@ void sql_supervisor::answer_switches(output& out) {
     const auto name = name_of(*record_, record_->master);
     if (record_->what == state::lost)
       out.answers.push_back({x.ticket, refuse(record_->trouble), {}});
-    else if (x.server != 0 && x.server != record_->master)
+    else if (record_->master != x.former && x.server != 0 && x.server != record_->master)
+      out.answers.push_back(
+        {x.ticket,
+         refuse(
+           name + " is the master, because " + name_of(*record_, x.server)
+           + " did not have all writes"),
+         {}});
+    else if (record_->master == x.former && x.server != x.former)
       out.answers.push_back(
         {x.ticket,
          refuse(

@@ -64,6 +64,7 @@ void inspect(
       reply.set_report_host(found.report_host);
       reply.set_report_port(found.report_port);
       reply.set_databases(found.databases);
+      reply.set_runs_events(found.runs_events);
       to(std::move(reply));
     });
 }

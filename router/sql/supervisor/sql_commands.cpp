@@ -29,6 +29,13 @@ tone tone_of_server(const std::string& state) {
                                                                 : tone::warning;
 }
 
+std::string remedies_of(const ServerRow& x) {
+  auto result = x.remedy();
+  for (const auto& warning : x.warnings())
+    result += (result.empty() ? "warning: " : ". Warning: ") + warning;
+  return result;
+}
+
 parts::shown view_servers(const std::vector<ServerRow>& rows) {
   auto text = parts::text_table{
     {{"SERVER"},
@@ -50,7 +57,8 @@ parts::shown view_servers(const std::vector<ServerRow>& rows) {
   for (const auto& row : rows) {
     auto cells = std::vector<parts::table_cell>{
       {row.server()},
-      {row.state(), tone_of_server(row.state())},
+      {row.state(),
+       row.has_commit_waits_seconds() ? tone::bad : tone_of_server(row.state())},
       {row.has_lag_seconds() ? parts::readable_seconds(row.lag_seconds()) : ""},
       {std::to_string(row.connections())},
       {std::to_string(row.reads() + row.writes())},
@@ -60,7 +68,7 @@ parts::shown view_servers(const std::vector<ServerRow>& rows) {
          ? parts::readable_bytes(static_cast<double>(row.disk_free_bytes()))
          : ""},
       {row.position()},
-      {row.remedy()}};
+      {remedies_of(row)}};
     if (has_groups)
       cells.insert(cells.begin(), {row.group()});
     text.rows.push_back(std::move(cells));
@@ -88,6 +96,9 @@ void add_group(const GroupView& group, std::vector<ServerRow>& rows) {
     found->set_state(x.state());
     found->set_position(x.position());
     found->set_remedy(x.remedy());
+    found->mutable_warnings()->MergeFrom(x.warnings());
+    if (x.has_commit_waits_seconds())
+      found->set_commit_waits_seconds(x.commit_waits_seconds());
     if (x.has_disk_free_bytes())
       found->set_disk_free_bytes(x.disk_free_bytes());
     if (x.has_lag_seconds())

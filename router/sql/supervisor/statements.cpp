@@ -1,7 +1,11 @@
 #include "router/sql/supervisor/statements.hpp"
 
+#include "router/sql/supervisor/stored_programs.hpp"
+
 #include <algorithm>
 #include <chrono>
+
+#include <fmt/format.h>
 
 namespace troupe::router {
 
@@ -9,6 +13,10 @@ namespace {
 
 // Of an error that a server reports about its replication.
 constexpr auto trouble_bytes_max = std::size_t{300};
+
+// A server with event_scheduler=DISABLED refuses any change of it.
+constexpr auto stop_scheduler
+  = "IF @@global.event_scheduler = 'ON' THEN SET GLOBAL event_scheduler = OFF; END IF";
 
 /// The account with which the server `id` replicates.
 std::string account_of(const sql_order_context& in, sql_server_id id) {
@@ -77,6 +85,38 @@ void follow_master(const sql_order& x, const sql_order_context& in, sql_script& 
       + sql_text(in.user + "_" + std::to_string(x.to)) + ", MASTER_PASSWORD = "
       + sql_text(in.password) + ", MASTER_USE_GTID = slave_pos, MASTER_CONNECT_RETRY = 1",
     "START SLAVE"};
+  if (x.ends_clients) // After `read_only`, and before commits stop waiting.
+    out.statements.insert(out.statements.begin() + 2, sql_end_clients());
+}
+
+/// The events stop after `read_only`, because that can fail and the server stay the master.
+void close_server(const sql_order& x, const sql_order_context& in, sql_script& out) {
+  using std::chrono::seconds;
+  const auto patience
+    = std::clamp(std::chrono::ceil<seconds>(in.patience), seconds{1}, seconds{3});
+  auto& all = out.statements;
+  all.push_back(fmt::format(
+    "SET SESSION lock_wait_timeout = {0}, innodb_lock_wait_timeout = {0}",
+    patience.count()));
+  if (x.ends_clients)
+    all.push_back(sql_list_events());
+  all.emplace_back("SET GLOBAL read_only = 1");
+  all.emplace_back(stop_scheduler);
+  if (x.ends_clients)
+    all.push_back(sql_end_clients());
+}
+
+/// A semi-synchronous slave that asks for the binlog from a place on confirms all before
+/// that place. Source: COM_BINLOG_DUMP in MariaDB's protocol, which is `[0x12][u32 offset]
+/// [u16 flags][u32 server_id][file]`, little-endian. The flag 1 ends it at the binlog's end.
+void acknowledge_up_to(const sql_binlog_place& place, sql_script& out) {
+  out.statements = {"SET @rpl_semi_sync_slave = 1, @mariadb_slave_capability = 4, "
+                    "@master_binlog_checksum = @@global.binlog_checksum"};
+  const auto offset = std::min<std::uint64_t>(place.offset, 0xffff'ffffU);
+  out.last_command = "\x12";
+  for (const auto shift : {0U, 8U, 16U, 24U})
+    out.last_command += static_cast<char>((offset >> shift) & 0xffU);
+  out.last_command += std::string{1, 0, 0, 0, 0, 0} + place.file;
 }
 
 bool has_one_of(std::string_view text, std::initializer_list<std::string_view> words) {
@@ -134,18 +174,19 @@ sql_script script_of(const sql_order& x, const sql_order_context& in) {
       // its own. After a replay or a restart, it can be too old.
       all = {"STOP SLAVE", "RESET SLAVE ALL", take_position};
       admit_slaves(x, in, result);
+      all.insert(
+        all.end(), {"SET SESSION sql_log_bin = 0", sql_take_events(),
+                    "SET SESSION sql_log_bin = 1"});
       // Before it accepts writes, so that it acknowledges none that only it has.
       all.push_back(
         std::string{"SET GLOBAL rpl_semi_sync_master_enabled = "} + (x.flag ? "1" : "0"));
       all.emplace_back("SET GLOBAL read_only = 0");
+      if (in.group->runs_events)
+        all.emplace_back("SET GLOBAL event_scheduler = ON");
       break;
-    case close: {
-      const auto seconds = std::chrono::ceil<std::chrono::seconds>(in.patience);
-      all = {
-        "SET SESSION lock_wait_timeout = " + std::to_string(seconds.count()),
-        "SET GLOBAL read_only = 1"};
+    case close:
+      close_server(x, in, result);
       break;
-    }
     case admit:
       admit_slaves(x, in, result);
       break;
@@ -167,8 +208,32 @@ sql_script script_of(const sql_order& x, const sql_order_context& in) {
       all
         = {"STOP SLAVE", "RESET SLAVE ALL", "SET GLOBAL rpl_semi_sync_slave_enabled = 0"};
       break;
+    case acknowledge:
+      acknowledge_up_to(x.up_to, result);
+      break;
+    case stop_events:
+      all = {stop_scheduler};
+      break;
+    case adopt:
+      all = set_globals(x.globals);
+      break;
   }
   return result;
+}
+
+std::string sql_variables_query() {
+  return fmt::format(
+    "SELECT @@global.read_only AS read_only, "
+    "@@global.rpl_semi_sync_master_enabled AS waits, "
+    "@@global.rpl_semi_sync_slave_enabled AS confirms, "
+    "@@global.gtid_binlog_pos AS binlog_position, "
+    "@@global.gtid_slave_pos AS slave_position, "
+    "@@global.event_scheduler AS runs_events, "
+    "(SELECT COUNT(*) FROM information_schema.innodb_trx) AS transactions, "
+    "({0} = 'RPL_SEMI_SYNC_MASTER_WAIT_SESSIONS') AS waiting_commits, "
+    "({0} = 'RPL_SEMI_SYNC_MASTER_YES_TX') AS confirmed_commits{1}",
+    "SELECT variable_value FROM information_schema.global_status WHERE variable_name",
+    global_columns());
 }
 
 sql_member_facts read_facts(const sql_row& variables, const sql_row& slave) {
@@ -177,6 +242,12 @@ sql_member_facts read_facts(const sql_row& variables, const sql_row& slave) {
   result.waits_for_slaves = is_true(variables, "waits");
   result.confirms = is_true(variables, "confirms");
   result.transactions = number_of<std::uint64_t>(variables, "transactions").value_or(0);
+  result.waiting_commits
+    = number_of<std::uint64_t>(variables, "waiting_commits").value_or(0);
+  result.confirmed_commits
+    = number_of<std::uint64_t>(variables, "confirmed_commits").value_or(0);
+  result.runs_events = is_true(variables, "runs_events");
+  result.globals = read_globals(variables);
   result.applied = sql_position{value_of(variables, "binlog_position")};
   result.applied.add(sql_position{value_of(variables, "slave_position")});
   result.received = result.applied;
@@ -192,6 +263,9 @@ sql_member_facts read_facts(const sql_row& variables, const sql_row& slave) {
   result.applies = value_of(slave, "Slave_SQL_Running") == "Yes"
                    && value_of(slave, "Using_Gtid") != "No";
   result.received.add(sql_position{value_of(slave, "Gtid_IO_Pos")});
+  result.read_up_to = {
+    value_of(slave, "Master_Log_File"),
+    number_of<std::uint64_t>(slave, "Read_Master_Log_Pos").value_or(0)};
   if (const auto lag = number_of<std::int64_t>(slave, "Seconds_Behind_Master"))
     result.lag = std::chrono::seconds{*lag};
   read_obstacle(slave, result);

@@ -27,19 +27,16 @@ struct sql_script {
 
   /// Then this query is repeated until its value is 0. Empty: it is not needed.
   std::string until_zero{};
+
+  /// Then this payload is sent, and the connection ends with the first answer. Empty: none.
+  std::string last_command{};
 };
 
 /// @pre `x` is no `check`.
 [[nodiscard]] sql_script script_of(const sql_order& x, const sql_order_context& in);
 
 /// The queries of a check. Their first rows go to `read_facts`.
-inline constexpr auto sql_variables_query = std::string_view{
-  "SELECT @@global.read_only AS read_only, "
-  "@@global.rpl_semi_sync_master_enabled AS waits, "
-  "@@global.rpl_semi_sync_slave_enabled AS confirms, "
-  "@@global.gtid_binlog_pos AS binlog_position, "
-  "@@global.gtid_slave_pos AS slave_position, "
-  "(SELECT COUNT(*) FROM information_schema.innodb_trx) AS transactions"};
+[[nodiscard]] std::string sql_variables_query();
 inline constexpr auto sql_slave_query = std::string_view{"SHOW SLAVE STATUS"};
 
 /// @param slave empty if the server follows nobody.

@@ -49,6 +49,7 @@ void sql_supervisor::forget_servers(time_point now) {
     fresh.connected_in = operations_;
     fresh.busy = x.busy;
     fresh.job = x.job;
+    fresh.is_beating = x.is_beating;
     x = std::move(fresh);
   }
 }
@@ -96,21 +97,30 @@ sql_supervisor::output sql_supervisor::written(std::uint64_t version, time_point
   version_ = version;
   if (before->what != record_->what || before->master != record_->master) {
     phase_since_ = had_slave_at_ = now;
-    for (auto& [_, x] : servers_)
-      x.has_refused_close = false;
+    for (auto& [_, x] : servers_) {
+      x.has_refused_close = x.has_ended_clients = false;
+      x.unproven_since.reset();
+    }
   }
-  if (before->master != record_->master)
+  if (before->master != record_->master) {
     admitted_.reset();
+    if (record_->master == 0)
+      servers_[before->master].check_at = now + count_interval;
+    else
+      servers_[record_->master].to_adopt.clear();
+  }
   for (auto& [id, x] : servers_) {
     x.is_controlled |= x.is_connected && x.connected_in < operations_;
     if (record_->holders.contains(id) && !before->holders.contains(id))
       x.confirmed_at = now; // It has not had the time to begin.
   }
-  if (const auto done = std::exchange(applying_, std::nullopt)) {
-    if (done->what == sql_group_change::kind::switchover)
+  if (auto done = std::exchange(applying_, std::nullopt)) {
+    if (done->what == sql_group_change::kind::switchover) {
+      done->former = before->master;
       switches_.push_back(*done);
-    else
+    } else {
       out.answers.push_back({done->ticket, {}, {}});
+    }
   }
   answer_switches(out);
   decide(out, now);
@@ -135,7 +145,7 @@ sql_supervisor::output sql_supervisor::connected(sql_server_id id, time_point no
   auto out = output{};
   auto& x = servers_[id];
   x.is_connected = true;
-  x.is_controlled = x.is_refused = x.is_fresh = false;
+  x.is_controlled = x.is_refused = x.is_fresh = x.is_beating = false;
   x.is_replayed = x.cannot_replay = false;
   x.connected_in = operations_;
   x.answered_at = x.check_at = now;
@@ -152,7 +162,7 @@ sql_supervisor::lost(sql_server_id id, bool is_refused, std::string why, time_po
   auto& x = servers_[id];
   if (x.answered_at == time_point{})
     x.answered_at = now;
-  x.is_connected = x.is_controlled = x.is_fresh = false;
+  x.is_connected = x.is_controlled = x.is_fresh = x.is_beating = false;
   x.is_refused = is_refused;
   x.trouble = std::move(why);
   x.facts.reset();
@@ -170,6 +180,11 @@ sql_supervisor::checked(sql_server_id id, sql_member_facts facts, time_point now
   x.answered_at = now;
   const auto hurries = record_ && record_->former != 0;
   x.check_at = now + (hurries ? hurried_interval : rules_.check_interval);
+  if (hurries && id == record_->former && !facts.is_read_only)
+    x.check_at = now + count_interval;
+  watch_commits(id, facts, now);
+  pass_on_globals(id, facts);
+  x.checked_at = x.asked_at;
   x.facts = std::move(facts);
   if (x.is_controlled && record_ && is_confirming(*record_, id)) {
     x.confirmed_at = had_slave_at_ = now;
@@ -179,6 +194,18 @@ sql_supervisor::checked(sql_server_id id, sql_member_facts facts, time_point now
     x.start = x.facts->received;
   decide(out, now);
   return out;
+}
+
+/// Only changes are passed on. If slaves got all values of the master, no change of the
+/// options could be made by restarting one server after the other.
+void sql_supervisor::pass_on_globals(sql_server_id id, const sql_member_facts& facts) {
+  const auto& before = servers_[id].facts;
+  if (!is_in_charge() || id != record_->master || !before)
+    return;
+  for (const auto& [name, value] : differing_globals(before->globals, facts.globals))
+    for (const auto& x : record_->members)
+      if (x.id != id)
+        servers_[x.id].to_adopt[name] = value;
 }
 
 sql_supervisor::output
@@ -191,8 +218,8 @@ sql_supervisor::ordered(sql_server_id id, const error& trouble, time_point now) 
   x.trouble = trouble ? sentence_of(trouble) : std::string{};
   if (what == sql_order_kind::follow)
     x.start.reset();
-  if (what == sql_order_kind::close && trouble)
-    x.has_refused_close = true;
+  if (what == sql_order_kind::close)
+    (trouble ? x.has_refused_close : x.has_ended_clients) = true;
   if (what == sql_order_kind::admit || what == sql_order_kind::open)
     admitted_ = trouble ? std::nullopt : std::exchange(admitting_, std::nullopt);
   decide(out, now);
@@ -261,6 +288,8 @@ void sql_supervisor::decide(output& out, time_point now) {
           out.disks.push_back(x.id);
         }
       }
+    if (is_in_charge())
+      beat_next(out, now);
   }
   plan_wake(now);
 }
@@ -371,9 +400,12 @@ sql_supervisor::server_view sql_supervisor::view(sql_server_id id) const {
     return {};
   // While its node works on it, others may not reach it.
   return {
-    x->is_connected, x->facts,
-    x->job_trouble.empty() && !x->job ? x->trouble : x->job_trouble, x->disk_free_bytes,
-    is_short_of_disk(id)};
+    x->is_connected,
+    x->facts,
+    x->job_trouble.empty() && !x->job ? x->trouble : x->job_trouble,
+    x->disk_free_bytes,
+    is_short_of_disk(id),
+    x->receives_nothing};
 }
 
 } // namespace troupe::router

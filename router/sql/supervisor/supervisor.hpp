@@ -16,8 +16,8 @@
 ///
 /// The record and what the servers say determine the next step, so a supervisor can take
 /// over at any time. `choice.cpp` chooses masters, `holders.cpp` says
-/// who has all writes, `next_orders.cpp` brings the servers to their roles, and
-/// `requests.cpp` serves operators.
+/// who has all writes, `next_orders.cpp` brings the servers to their roles,
+/// `commits.cpp` sees to it that the master commits, and `requests.cpp` serves operators.
 ///
 /// Does no I/O and is not thread-safe.
 #pragma once
@@ -54,12 +54,19 @@ struct sql_group_change {
   kind what = kind::switchover;
   sql_server_id server = 0; ///< 0: the best one, for `switchover`.
   bool accepts_loss = false;
-  sql_member member{}; ///< For `add`.
+  sql_member member{};      ///< For `add`.
+  sql_server_id former = 0; ///< The master before a `switchover`. The supervisor sets it.
 };
 
 struct sql_stored_record {
   sql_record record;
   std::uint64_t version = 0;
+};
+
+/// The master does not commit.
+struct sql_commit_wait {
+  duration time{};   ///< So far.
+  std::string why{}; ///< And what to do.
 };
 
 class sql_supervisor {
@@ -81,6 +88,9 @@ public:
     std::optional<write> put;
     bool read = false; ///< The record, from the catalog's master.
     std::vector<sql_order> orders;
+    /// Commit a write there, beside the orders, because it may wait. `beaten` or `lost`
+    /// follows. 0: nowhere.
+    sql_server_id heartbeat = 0;
     std::vector<sql_job> jobs;
     std::vector<sql_server_id> disks; ///< Measure how much room they have.
     std::vector<answer> answers;
@@ -93,6 +103,7 @@ public:
     std::string trouble;
     std::optional<std::uint64_t> disk_free_bytes;
     bool is_short_of_disk = false;
+    bool receives_nothing = false; ///< Although it is connected and behind.
   };
 
   /// @param self differs for each process and group.
@@ -125,6 +136,9 @@ public:
   /// Any other order has ended.
   [[nodiscard]] output ordered(sql_server_id id, const error& trouble, time_point now);
 
+  /// A heartbeat has been committed, or has failed.
+  [[nodiscard]] output beaten(sql_server_id id, const error& trouble, time_point now);
+
   // -- from the nodes
 
   [[nodiscard]] output finished(const sql_job& x, const error& trouble, time_point now);
@@ -150,7 +164,13 @@ public:
   }
   [[nodiscard]] server_view view(sql_server_id id) const;
 
+  /// None unless commits have waited for `silent_max`.
+  [[nodiscard]] std::optional<sql_commit_wait> commit_wait(time_point now) const;
+
 private:
+  /// InnoDB counts its transactions anew only if nobody has asked for 100 ms.
+  static constexpr auto count_interval = duration{std::chrono::milliseconds{120}};
+
   struct server_state {
     bool is_connected = false;
     bool is_controlled = false;     // Nobody else is in charge since it was connected.
@@ -162,11 +182,24 @@ private:
     bool is_fresh = false; // No order has changed the facts.
     std::optional<sql_order_kind> busy;
     time_point check_at{};
-    time_point confirmed_at{};         // When it replicated and confirmed last.
+    time_point asked_at{};     // When the last order was sent.
+    time_point checked_at{};   // When the check that has found the facts was sent.
+    time_point confirmed_at{}; // When it replicated and confirmed last.
     std::optional<sql_position> start; // What it had when it began to follow.
     bool has_refused_close = false;
+    bool has_ended_clients = false; // In this switch.
+    sql_globals to_adopt;           // What has changed at the master.
     std::optional<std::uint64_t> disk_free_bytes;
     time_point disk_at{}; // When it is measured next.
+
+    bool is_beating = false;
+    time_point beat_at{}; // Not before.
+    std::string beat_trouble;
+    std::optional<time_point> unproven_since; // The first heartbeat without success.
+    std::optional<time_point> stalled_since;  // Commits wait, and none is confirmed.
+    time_point acknowledge_at{};              // Not before.
+    std::optional<time_point> behind_since;   // It lacks writes, and receives no byte.
+    bool receives_nothing = false;
 
     std::optional<sql_job_kind> job;
     time_point job_at{}; // Not before.
@@ -181,6 +214,7 @@ private:
   void decide_record(output& out, time_point now);
   void put(output& out, sql_record next);
   void forget_servers(time_point now);
+  void pass_on_globals(sql_server_id id, const sql_member_facts& facts);
   void plan_wake(time_point now);
   [[nodiscard]] sql_record plan(time_point now) const;
   void finish_tasks(sql_record& next) const;
@@ -226,8 +260,15 @@ private:
   order_for_master(const sql_member& x, time_point now) const;
   [[nodiscard]] std::optional<sql_order> order_for_slave(const sql_member& x) const;
   [[nodiscard]] std::optional<sql_job> job_for(const sql_member& x, time_point now) const;
+  [[nodiscard]] bool must_close_former() const;
   [[nodiscard]] bool may_restart_former(sql_server_id id, time_point now) const;
   [[nodiscard]] sql_server_id donor_for(sql_server_id id) const;
+
+  // commits.cpp
+  void beat_next(output& out, time_point now);
+  void watch_commits(sql_server_id id, const sql_member_facts& facts, time_point now);
+  [[nodiscard]] std::optional<sql_order>
+  order_for_stalled(const sql_record& x, time_point now) const;
 
   // requests.cpp
   [[nodiscard]] error apply(const sql_group_change& x, sql_record& next) const;

@@ -6,3 +6,7 @@ troupe_test(RING unit
     statements_test.cpp
     supervisor_sim_test.cpp
   DEPS troupe::router_sql_supervisor)
+
+troupe_test(RING actor
+  SOURCES agent_actor_test.cpp
+  DEPS troupe::actors_sim troupe::router_sql_supervisor)

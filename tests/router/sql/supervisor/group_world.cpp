@@ -74,6 +74,11 @@ void group_world::step_servers() {
 // Some clients use an old address, or the server itself.
 void group_world::step_clients() {
   const auto& record = stored_.record;
+  if (!has_clients)
+    return;
+  for (auto& x : servers_)
+    if (x.is_read_only() && random_.chance(0.2))
+      (void)x.write_as_administrator(++last_write_);
   if (record.what == sql_record::state::serving && !server(record.master).is_isolated)
     (void)server(record.master).write(++last_write_);
   if (random_.chance(0.1))
@@ -148,6 +153,12 @@ void group_world::perform(std::size_t i, output out) {
     });
   for (const auto& x : out.orders)
     send(i, x);
+  if (out.heartbeat != 0)
+    after(
+      some(1ms, 20ms),
+      [this, i, id = out.heartbeat, number = nodes_[i].channels[out.heartbeat].number] {
+        beat(i, id, number, 0);
+      });
   for (const auto& x : out.jobs)
     work(i, x);
   for (const auto id : out.disks)
@@ -183,6 +194,20 @@ void group_world::send(std::size_t i, const sql_order& x) {
   after(delay, [=, this] { execute(i, x, number, epoch); });
 }
 
+/// @param place of the write in the log. 0: it is not there yet.
+void group_world::beat(
+  std::size_t i, sql_server_id id, std::uint64_t number, std::size_t place) {
+  auto& to = server(id);
+  if (number == 0 || nodes_[i].channels[id].number != number)
+    return;
+  const auto is_reached = to.answers() && !to.is_isolated;
+  if (is_reached && place == 0 && to.write(++last_write_))
+    place = to.log().size();
+  if (is_reached && (place == 0 ? to.is_read_only() : to.committed() >= place))
+    return tell(i, [=, this](sql_supervisor& y) { return y.beaten(id, {}, now_); });
+  after(step_time, [=, this] { beat(i, id, number, place); });
+}
+
 void group_world::execute(
   std::size_t i, const sql_order& x, std::uint64_t number, std::uint64_t epoch) {
   auto& to = server(x.to);
@@ -201,7 +226,12 @@ void group_world::execute(
     if (const auto [other, is_new] = opened_.emplace(epoch, x.to);
         !is_new && other->second != x.to)
       violations.push_back("two masters in epoch " + std::to_string(epoch));
-  const auto facts = to.facts();
+  if (x.what == sql_order_kind::acknowledge)
+    return; // The connection has ended.
+  if (x.what == sql_order_kind::open)
+    to.runs_events = stored_.record.runs_events;
+  const auto facts
+    = x.what == sql_order_kind::check ? to.facts(now_) : sql_member_facts{};
   after(some(1ms, 20ms), [=, this] {
     if (nodes_[i].channels[x.to].number != number)
       return;
@@ -287,7 +317,7 @@ void group_world::fault() {
   const auto id = static_cast<sql_server_id>(1 + random_.below(servers_.size()));
   auto& x = server(id);
   const auto node = random_.below(nodes_.size());
-  switch (random_.below(7)) {
+  switch (random_.below(8)) {
     case 0:
     case 1:
       if (x.is_up)
@@ -309,6 +339,9 @@ void group_world::fault() {
     case 5:
       nodes_[node].is_paused = true;
       after(some(100ms, 5s), [this, node] { nodes_[node].is_paused = false; });
+      break;
+    case 6:
+      x.disconnect();
       break;
     default:
       tell(node, [this](sql_supervisor& y) { return y.ask({}, now_); });
@@ -340,8 +373,14 @@ bool group_world::recover(duration at_most) {
           return y.ask({0, sql_group_change::kind::rejoin, id, false, {}}, now_);
         });
   }
+  const auto was_done = is_done();
+  run(5s);
+  const auto before = acknowledged_.size();
+  run(3s);
+  if (acknowledged_.size() == before)
+    violations.emplace_back("the master does not commit");
   check_writes();
-  return is_done();
+  return was_done;
 }
 
 void group_world::check_writes() {

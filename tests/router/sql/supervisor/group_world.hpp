@@ -36,6 +36,16 @@ public:
   [[nodiscard]] const sql_record& record() const { return stored_.record; }
   [[nodiscard]] sql_supervisor::answer ask(sql_group_change x, duration at_most);
 
+  /// What the first supervisor says.
+  [[nodiscard]] std::optional<sql_commit_wait> commit_wait() const {
+    return nodes_[0].core->commit_wait(now_);
+  }
+
+  /// Lets something happen while the world runs.
+  void after(duration delay, std::function<void()> what);
+
+  bool has_clients = true;
+
   /// What must never happen, and has.
   std::vector<std::string> violations;
   [[nodiscard]] std::size_t acknowledged_count() const { return acknowledged_.size(); }
@@ -63,13 +73,13 @@ private:
   void step_clients();
   void step_node(std::size_t i);
   void fault();
-  void after(duration delay, std::function<void()> what);
   void tell(std::size_t i, const std::function<output(sql_supervisor&)>& event);
   void perform(std::size_t i, output out);
   void write(std::size_t i, const sql_supervisor::write& x);
   void send(std::size_t i, const sql_order& x);
   void
   execute(std::size_t i, const sql_order& x, std::uint64_t number, std::uint64_t epoch);
+  void beat(std::size_t i, sql_server_id id, std::uint64_t number, std::size_t place);
   void work(std::size_t i, const sql_job& x);
   [[nodiscard]] error do_job(const sql_job& x, std::uint64_t term);
   void lose(std::size_t i, sql_server_id id, bool is_refused);

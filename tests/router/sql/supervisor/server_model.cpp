@@ -1,6 +1,7 @@
 #include "tests/router/sql/supervisor/server_model.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
 
 namespace troupe::router {
@@ -9,6 +10,13 @@ namespace {
 
 // Transactions that a slave receives or applies at once.
 constexpr auto batch_max = std::uint64_t{8};
+
+// One group of commits waits for a slave, and one more gets into the binlog. All others wait
+// behind them.
+constexpr auto waiting_max = std::size_t{4};
+
+// InnoDB answers from a cache unless nobody has asked for this long.
+constexpr auto count_cache_time = std::chrono::milliseconds{100};
 
 sql_position position_of(const modelled_server::writes& log, std::size_t count) {
   return count == 0
@@ -39,11 +47,18 @@ void modelled_server::start() {
   // Nobody waits for an answer any more.
   committed_ = flushed_ = told_ = log_.size();
   is_read_only_ = confirms_ = true;
-  waits_ = has_diverged_ = false;
+  waits_ = has_diverged_ = has_administrators_ = runs_events = false;
   stop_threads();
 }
 
 void modelled_server::stop_threads() { receives_ = is_connected_ = applies_ = false; }
+
+// Their commits go on, but nobody gets the answers.
+void modelled_server::end_clients() {
+  has_administrators_ = false;
+  transactions = 0;
+  told_ = log_.size();
+}
 
 // -- orders
 
@@ -63,19 +78,25 @@ bool modelled_server::execute(const sql_order& x) {
       waits_ = x.flag;
       slaves_ = x.slaves;
       is_read_only_ = false;
+      has_administrators_ = true;
       if (!waits_)
         commit(log_.size());
       return true;
     case close:
-      if (committed_ < log_.size())
+      if (!is_read_only_ && has_waiting_commits())
         return false; // It waits for them.
       is_read_only_ = true;
+      runs_events = false;
+      if (x.ends_clients)
+        end_clients();
       return true;
     case admit:
       slaves_ = x.slaves;
       return true;
     case follow:
       relay_.clear(); // MariaDB does so when both threads start.
+      if (x.ends_clients)
+        end_clients();
       waits_ = false;
       commit(log_.size());
       master_ = x.master;
@@ -100,11 +121,24 @@ bool modelled_server::execute(const sql_order& x) {
       master_ = 0;
       confirms_ = false;
       return true;
+    case acknowledge:
+      commit(x.up_to.offset);
+      controller = 0;
+      return true;
+    case stop_events:
+      runs_events = false;
+      return true;
+    case adopt:
+      for (const auto& [name, value] : x.globals)
+        globals[name] = value;
+      return true;
   }
   return false;
 }
 
-sql_member_facts modelled_server::facts() const {
+sql_member_facts modelled_server::facts(time_point now) {
+  if (now - std::exchange(counted_at_, now) >= count_cache_time)
+    counted_transactions_ = transactions;
   auto all = log_;
   all.insert(all.end(), relay_.begin(), relay_.end());
   auto result = sql_member_facts{};
@@ -119,6 +153,12 @@ sql_member_facts modelled_server::facts() const {
   result.applied = position_of(log_, log_.size());
   // After a restart, a server does not know what its relay log has.
   result.received = applies_ ? position_of(all, all.size()) : result.applied;
+  result.read_up_to = {"binlog", all.size()};
+  result.transactions = counted_transactions_;
+  result.waiting_commits = log_.size() - committed_;
+  result.confirmed_commits = committed_;
+  result.runs_events = runs_events;
+  result.globals = globals;
   result.obstacle = has_diverged_ ? sql_obstacle::diverged : sql_obstacle::none;
   return result;
 }
@@ -144,8 +184,14 @@ void modelled_server::copy(const modelled_server& from) {
 
 // -- clients
 
-bool modelled_server::write(std::uint64_t id) {
-  if (is_read_only_ || !answers())
+bool modelled_server::write(std::uint64_t id) { return !is_read_only_ && append(id); }
+
+bool modelled_server::write_as_administrator(std::uint64_t id) {
+  return has_administrators_ && append(id);
+}
+
+bool modelled_server::append(std::uint64_t id) {
+  if (!answers() || is_locked || log_.size() - committed_ >= waiting_max)
     return false;
   log_.push_back({id_, id});
   if (!waits_)
@@ -182,13 +228,19 @@ void modelled_server::receive(modelled_server& master, random_source& random) {
       return;
     }
     is_connected_ = true;
+    to_confirm_ = 0;
   }
+  if (is_deaf)
+    return;
   const auto wanted
     = std::min<std::size_t>(count + random.below(batch_max), master.log_.size());
   for (auto i = count; i < wanted; ++i)
     relay_.push_back(master.log_[i]);
-  if (confirms_ && master.waits_ && random.chance(0.8)) // Else the answer is late.
-    master.commit(received());
+  // It confirms a transaction when that arrives, and never again.
+  if (wanted > count && confirms_ && master.waits_)
+    to_confirm_ = wanted;
+  if (master.waits_ && random.chance(0.8)) // Else the answer is late.
+    master.commit(std::exchange(to_confirm_, 0));
 }
 
 void modelled_server::apply(random_source& random) {

@@ -36,6 +36,11 @@ public:
   bool cuts_log
     = false; ///< In its settings: a restart drops what no slave has confirmed.
   std::uint64_t disk_free_bytes = 1'000;
+  bool is_deaf = false;   ///< It stays connected to its master, but receives nothing.
+  bool is_locked = false; ///< Somebody holds a lock that all commits need.
+
+  /// The connection to its master breaks, with the confirmations on their way.
+  void disconnect() { is_connected_ = false; }
 
   [[nodiscard]] bool answers() const { return is_up && !is_paused; }
   [[nodiscard]] static bool reach(const modelled_server& a, const modelled_server& b) {
@@ -44,7 +49,7 @@ public:
 
   // -- orders. False: it refuses.
   [[nodiscard]] bool execute(const sql_order& x);
-  [[nodiscard]] sql_member_facts facts() const;
+  [[nodiscard]] sql_member_facts facts(time_point now);
   std::uint64_t controller = 0; ///< The connection that may send orders.
 
   // -- jobs
@@ -56,6 +61,14 @@ public:
   /// Returns false if it refuses writes.
   bool write(std::uint64_t id);
 
+  /// The commit of an administrator who connected while it accepted writes. `read_only`
+  /// does not stop it. Returns false if no such connection is left.
+  bool write_as_administrator(std::uint64_t id);
+
+  std::uint64_t transactions = 0; ///< Of clients, in progress.
+  bool runs_events = false;
+  sql_globals globals{};
+
   /// Writes that have been acknowledged since the last call.
   [[nodiscard]] writes take_acknowledged();
 
@@ -65,11 +78,15 @@ public:
 
   [[nodiscard]] sql_server_id id() const { return id_; }
   [[nodiscard]] const writes& log() const { return log_; }
+  [[nodiscard]] bool has_waiting_commits() const { return committed_ < log_.size(); }
+  [[nodiscard]] std::size_t committed() const { return committed_; }
   [[nodiscard]] bool is_read_only() const { return is_read_only_; }
   [[nodiscard]] sql_server_id master() const { return master_; }
 
 private:
   void commit(std::size_t count);
+  bool append(std::uint64_t id);
+  void end_clients();
   void stop_threads();
   [[nodiscard]] std::size_t received() const { return log_.size() + relay_.size(); }
 
@@ -87,6 +104,10 @@ private:
   bool is_connected_ = false;
   bool applies_ = false;
   bool has_diverged_ = false;
+  bool has_administrators_ = false;
+  std::size_t to_confirm_ = 0; // What has arrived on the present connection ends here.
+  std::uint64_t counted_transactions_ = 0;
+  time_point counted_at_{};
   sql_server_ids slaves_; // That may connect.
 };
 

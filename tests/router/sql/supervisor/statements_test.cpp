@@ -1,6 +1,8 @@
 #include "router/sql/supervisor/options_file.hpp"
 #include "router/sql/supervisor/record_wire.hpp"
 #include "router/sql/supervisor/statements.hpp"
+#include "router/sql/supervisor/stored_programs.hpp"
+#include "router/sql/supervisor/tls_certificate.hpp"
 
 #include <algorithm>
 #include <string>
@@ -17,6 +19,7 @@ sql_record three_members() {
   auto result = sql_record{};
   result.epoch = 3;
   result.master = 1;
+  result.checks_hosts = result.runs_events = true;
   result.holders = {2, 3};
   result.newest = sql_position{"0-1-17"};
   for (const auto id : {1U, 2U, 3U}) {
@@ -48,7 +51,9 @@ TEST_CASE("sql orders: a new master waits for slaves before it accepts writes") 
   const auto opened = place_of(all, "SET GLOBAL read_only = 0");
   CHECK(place_of(all, "SET GLOBAL rpl_semi_sync_master_enabled = 1") < opened);
   CHECK(place_of(all, "KILL USER 'troupe_1'@'%'") < opened);
-  CHECK(opened + 1 == all.size());
+  CHECK(place_of(all, sql_take_events()) < opened);
+  CHECK(place_of(all, "SET GLOBAL event_scheduler = ON") == opened + 1);
+  CHECK(opened + 2 == all.size());
 }
 
 TEST_CASE("sql orders: copies of a new master begin where it is") {
@@ -69,6 +74,47 @@ TEST_CASE("sql orders: a former master gets its own transactions back") {
   const auto all
     = script({.to = 1, .what = sql_order_kind::follow, .master = 2}).statements;
   CHECK(place_of(all, "SET GLOBAL server_id = 30001") < place_of(all, "START SLAVE"));
+}
+
+TEST_CASE("sql orders: clients are gone before their commits stop waiting") {
+  const auto all
+    = script({.to = 1, .what = sql_order_kind::follow, .master = 2, .ends_clients = true})
+        .statements;
+  const auto ended = place_of(all, sql_end_clients());
+  CHECK(place_of(all, "SET GLOBAL read_only = 1") < ended);
+  CHECK(ended < place_of(all, "SET GLOBAL rpl_semi_sync_master_enabled = 0"));
+}
+
+TEST_CASE("sql orders: an acknowledgement asks for the binlog from its place on") {
+  const auto all = script(
+    {.to = 1, .what = sql_order_kind::acknowledge, .up_to = {"bin.000002", 0x1'02f3}});
+  CHECK(all.last_command == std::string{"\x12\xf3\2\1\0\1\0\0\0\0\0bin.000002", 21});
+}
+
+TEST_CASE("sql globals: numbers are set without quotes, and texts with them") {
+  const auto globals = read_globals(
+    {{"read_only", "1"},
+     {"@@global.autocommit", "0"},
+     {"@@global.init_connect", "DO 'a'"}});
+  CHECK(
+    set_globals(globals)
+    == std::vector<std::string>{
+      "SET GLOBAL autocommit = 0", R"(SET GLOBAL init_connect = 'DO \'a\'')"});
+}
+
+TEST_CASE("sql globals: each difference gets a warning with its remedy") {
+  const auto warnings = warn_of_globals(
+    {{"autocommit", "1"}, {"system_time_zone", "UTC"}, {"time_zone", "SYSTEM"}},
+    {{"autocommit", "1"}, {"system_time_zone", "CST"}, {"time_zone", "+08:00"}});
+  REQUIRE(warnings.size() == 2);
+  CHECK(warnings[0].ends_with("start all servers with the same"));
+  CHECK(warnings[1].find("SET GLOBAL time_zone = '+08:00'") != std::string::npos);
+}
+
+TEST_CASE("sql options: the certificate of an operator stays") {
+  CHECK(has_own_tls("--port=1\n--ssl_cert=/etc/mysql/cert.pem\n"));
+  CHECK(has_own_tls("--skip-ssl\n"));
+  CHECK_FALSE(has_own_tls("--ssl-cipher=x\n--ssl-cert=/data/troupe-tls.pem\n"));
 }
 
 TEST_CASE("sql orders: texts are quoted") {

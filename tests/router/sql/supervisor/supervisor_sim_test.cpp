@@ -142,5 +142,108 @@ TEST_CASE("sql supervisor: a master goes on without slaves after a while") {
   CHECK(world.record().holders == sql_server_ids{2});
 }
 
+TEST_CASE("sql supervisor: switchovers lose no commit of an administrator") {
+  for (const auto servers : {2U, 3U, 4U}) {
+    CAPTURE(servers);
+    auto world = group_world{servers, servers};
+    world.run(10s);
+    for (auto i = 0; i < 5; ++i) {
+      const auto former = world.record().master;
+      CHECK_FALSE(world.ask({}, 20s).trouble);
+      CHECK(world.record().master != former);
+      world.run(10s);
+      CHECK(world.record().find(former)->task == sql_task::none);
+    }
+    world.check_writes();
+    check(world);
+  }
+}
+
+TEST_CASE("sql supervisor: writes go on when the only slave has returned") {
+  auto world = group_world{1, 2};
+  world.run(10s);
+  SUBCASE("after a switchover") { CHECK_FALSE(world.ask({}, 10s).trouble); }
+  SUBCASE("after a crash") { world.crash(1); }
+  world.run(5s);
+  const auto before = world.acknowledged_count();
+  world.run(1s);
+  CHECK(world.acknowledged_count() > before);
+  CHECK_FALSE(world.record().is_alone);
+  CHECK_FALSE(world.commit_wait());
+  world.check_writes();
+  check(world);
+}
+
+TEST_CASE("sql supervisor: a slave that receives nothing counts as none") {
+  auto world = group_world{1, 2};
+  world.run(10s);
+  world.server(2).is_deaf = true;
+  world.run(5s);
+  const auto wait = world.commit_wait();
+  CHECK(wait.value_or(sql_commit_wait{}).why.starts_with("no slave confirms them"));
+  world.run(10s);
+  CHECK(world.record().is_alone);
+  CHECK_FALSE(world.commit_wait());
+  world.server(2).is_deaf = false;
+  world.run(10s);
+  CHECK_FALSE(world.record().is_alone);
+}
+
+TEST_CASE_FIXTURE(
+  three_servers, "sql supervisor: checks find a master that does not commit") {
+  world.has_clients = false;
+  world.run(5s);
+  CHECK_FALSE(world.commit_wait());
+  world.server(1).is_locked = true;
+  world.run(4s);
+  const auto wait = world.commit_wait().value_or(sql_commit_wait{});
+  CHECK(wait.time >= 2s);
+  CHECK(wait.why.starts_with("a lock"));
+  world.server(1).is_locked = false;
+  world.run(1s);
+  CHECK_FALSE(world.commit_wait());
+}
+
+TEST_CASE_FIXTURE(three_servers, "sql supervisor: a switch waits for a transaction") {
+  auto& master = world.server(1);
+  auto was_open = false;
+  world.after(100ms, [&] { master.transactions = 1; }); // The ports do not know yet.
+  world.after(1500ms, [&] {
+    was_open = !master.is_read_only();
+    master.transactions = 0;
+  });
+  const auto answer = world.ask({.server = 3}, 2900ms); // Less than drain_max.
+  CHECK_FALSE(answer.trouble);
+  CHECK(was_open);
+}
+
+TEST_CASE_FIXTURE(
+  three_servers, "sql supervisor: a transaction cannot prevent a switch") {
+  world.server(1).transactions = 1;
+  CHECK_FALSE(world.ask({.server = 3}, 6s).trouble);
+}
+
+TEST_CASE_FIXTURE(three_servers, "sql supervisor: only the master runs events") {
+  world.server(1).runs_events = world.server(2).runs_events = true;
+  world.run(2s);
+  CHECK(world.server(1).runs_events);
+  CHECK_FALSE(world.server(2).runs_events);
+  CHECK_FALSE(world.ask({.server = 3}, 10s).trouble);
+  CHECK(world.server(3).runs_events);
+  CHECK_FALSE(world.server(1).runs_events);
+}
+
+TEST_CASE_FIXTURE(
+  three_servers,
+  "sql supervisor: slaves repeat changes of global settings, and no more") {
+  world.server(2).globals["sql_mode"] = "ANSI";
+  world.server(1).globals["time_zone"] = "+08:00";
+  world.run(2s);
+  CHECK(
+    world.server(2).globals
+    == sql_globals{{"sql_mode", "ANSI"}, {"time_zone", "+08:00"}});
+  CHECK(world.server(3).globals == world.server(1).globals);
+}
+
 } // namespace
 } // namespace troupe::router

@@ -1,0 +1,43 @@
+/// The actor that looks after the database servers of a machine.
+#include "router/sql/supervisor/agent_actor.hpp"
+#include "tests/support/deterministic_system.hpp"
+#include "tests/support/test_context.hpp"
+
+#include <chrono>
+#include <cstddef>
+
+#include <doctest/doctest.h>
+
+namespace troupe::test {
+
+using namespace std::chrono_literals;
+
+TEST_CASE("sql agent: it outlives the worker of a copy that nobody reads any more") {
+  auto environment = router::sql_agent_environment{.has_threads = false};
+  auto system = deterministic_system{};
+  auto context = test_context{system};
+  environment.context = &context;
+  const auto agent = system.spawn(router::make_sql_agent, &environment);
+  const auto running = [&system] { return system.engine().registry().running(); };
+  // Only part 0 starts a program.
+  const auto read_part = [&] {
+    auto answer
+      = system.self()->request(agent, caf::infinite, router::sql_copy_read{"a/1", 1, {}});
+    system.settle();
+    answer.receive(
+      [](const router::sql_copy_part&) { FAIL("expected an error"); },
+      [](const caf::error& why) { CHECK(why == ec::wrong_state); });
+  };
+  system.settle();
+  const auto before = running();
+  read_part();
+  system.advance(9min);
+  read_part();
+  system.advance(9min);
+  CHECK(running() == before + 1);
+  system.advance(24h);
+  CHECK(running() == before);
+  CHECK(system.timer_count() == 0);
+}
+
+} // namespace troupe::test
