@@ -9,7 +9,7 @@ packages=(
   clang-19 g++ cmake ninja-build ccache mold pkg-config git python3
   libcaf-dev protobuf-compiler libprotobuf-dev libprotoc-dev librocksdb-dev libspdlog-dev
   libboost-dev libboost-context-dev libedit-dev libcli11-dev libtomlplusplus-dev nlohmann-json3-dev
-  liblua5.4-dev libssl-dev libisal-dev libmimalloc-dev libre2-dev robin-map-dev
+  liblua5.4-dev libssl-dev zlib1g-dev libisal-dev libmimalloc-dev libre2-dev robin-map-dev
   libfmt-dev libabsl-dev doctest-dev tzdata
 )
 for_tests=(
@@ -22,7 +22,7 @@ for_tests=(
 # Many machines have a Node.js from elsewhere, which conflicts with Debian's.
 command -v node > /dev/null || for_tests+=(nodejs)
 command -v npm > /dev/null || for_tests+=(npm)
-for_benchmarks=(libgrpc++-dev protobuf-compiler-grpc nginx wrk)
+for_benchmarks=(haproxy libgrpc++-dev protobuf-compiler-grpc nginx wrk)
 for purpose in "$@"; do
   case $purpose in
     test) packages+=("${for_tests[@]}") ;;

@@ -57,6 +57,8 @@ public:
   void encrypt(std::shared_ptr<const tls_certificates> keys) {
     tls_.emplace(std::move(keys), descriptor_);
   }
+  /// The same as the client of a server. Takes over `ssl`.
+  void encrypt_as_client(SSL* ssl) { tls_.emplace(ssl, descriptor_); }
   [[nodiscard]] bool is_encrypted() const { return tls_.has_value(); }
 
   /// Calls `readable` once, when there is input, but not before this returns.

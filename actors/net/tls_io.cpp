@@ -132,6 +132,11 @@ tls_session::tls_session(std::shared_ptr<const tls_certificates> keys, int descr
   SSL_set_accept_state(ssl_.get());
 }
 
+tls_session::tls_session(SSL* ssl, int descriptor) : ssl_{ssl, SSL_free} {
+  SSL_set_fd(ssl_.get(), descriptor);
+  SSL_set_connect_state(ssl_.get());
+}
+
 tls_session::result tls_session::read(char* to, std::size_t size) {
   auto done = result{};
   reading_needs_output_ = false;

@@ -47,6 +47,9 @@ public:
   /// @param descriptor of a connected socket that does not block. Stays with the caller.
   tls_session(std::shared_ptr<const tls_certificates> keys, int descriptor);
 
+  /// The side of a client. Takes over `ssl`. `read` performs the handshake.
+  tls_session(SSL* ssl, int descriptor);
+
   struct result {
     std::size_t bytes = 0;
     bool ended = false;  ///< The peer sends no more.

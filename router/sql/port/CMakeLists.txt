@@ -7,6 +7,7 @@ troupe_library(NAME router_sql_port
     executor_io.cpp
     follower_actor.cpp
     port_io.cpp
+    server_tls_io.cpp
     servers_io.cpp
     sql_metrics.cpp
   COLD sql_part.cpp

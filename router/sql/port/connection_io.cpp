@@ -5,6 +5,8 @@
 
 #include <utility>
 
+#include <fmt/format.h>
+
 namespace troupe::router {
 
 namespace {
@@ -13,6 +15,13 @@ constexpr auto error_mark = '\xff';
 constexpr auto request_mark = '\xfe';
 
 sql_error unreachable(const std::string& why) { return {sql_unreachable, "08S01", why}; }
+
+/// Tells the server whose connection it is. Source: the PROXY protocol, version 1.
+std::string proxy_header(const std::string& client) {
+  return client.find(':') == std::string::npos
+           ? fmt::format("PROXY TCP4 {} 0.0.0.0 0 0\r\n", client)
+           : fmt::format("PROXY TCP6 {} :: 0 0\r\n", client);
+}
 
 } // namespace
 
@@ -23,6 +32,13 @@ sql_connection::sql_connection(
       stream_{poller, *this} {}
 
 // -- login
+
+void sql_connection::secure(
+  std::shared_ptr<const sql_server_tls> tls, std::string host, bool is_required) {
+  tls_ = std::move(tls);
+  host_ = std::move(host);
+  requires_tls_ = is_required;
+}
 
 void sql_connection::connect(
   const boost::asio::ip::tcp::endpoint& where, sql_credentials credentials,
@@ -35,9 +51,9 @@ void sql_connection::connect(
       if (self->phase_ != phase::connecting)
         return;
       if (failure)
-        self->fail(failure.message());
-      else
-        self->connected(self->stream_.open(std::move(self->socket_)));
+        return self->fail(failure.message());
+      self->own_address_ = self->socket_.local_endpoint(failure).address();
+      self->connected(self->stream_.open(std::move(self->socket_)));
     });
 }
 
@@ -73,15 +89,39 @@ void sql_connection::take_greeting(std::string_view payload, std::uint8_t number
   if (!greeting)
     return fail("it is not a MariaDB server");
   greeting_ = std::move(*greeting);
-  const auto reply = sql_login{
-    .features = credentials_.features,
+  if (requires_tls_ && !greeting_.offers_tls)
+    return finish_connect(sql_error{
+      2026, "HY000",
+      "The server offers no TLS. Give it a certificate (ssl_cert), or change "
+      "sql.server_tls"});
+  login_number_ = number;
+  if (!credentials_.address.empty() && !send(proxy_header(credentials_.address)))
+    return fail("the connection is broken");
+  if (!tls_ || !greeting_.offers_tls)
+    return send_login();
+  phase_ = phase::handshake;
+  if (!send(sql_packet(++login_number_, sql_tls_request_payload(own_login()))))
+    return fail("the connection is broken");
+  handshake_ = tls_->begin(host_);
+  stream_.encrypt_as_client(handshake_);
+  static_cast<void>(stream_.read()); // Begins the handshake. A failure is reported again.
+}
+
+sql_login sql_connection::own_login() const {
+  return {
+    .features = credentials_.features
+                | (phase_ == phase::handshake ? std::uint64_t{sql_with_tls} : 0),
     .charset = credentials_.charset,
     .user = credentials_.user,
     .proof = sql_proof(credentials_.key, greeting_.challenge),
     .database = {},
     .method = {}};
+}
+
+void sql_connection::send_login() {
+  const auto payload = sql_login_payload(own_login());
   phase_ = phase::login;
-  if (!send(sql_packet(static_cast<std::uint8_t>(number + 1), sql_login_payload(reply))))
+  if (!send(sql_packet(++login_number_, payload)))
     fail("the connection is broken");
 }
 
@@ -133,9 +173,14 @@ void sql_connection::readable() {
   if (paused_)
     return;
   const auto in = stream_.read();
+  if (in.end != socket_stream::ending::none && phase_ == phase::handshake)
+    return fail("TLS fails; its certificate must fit its host and sql.server_ca");
   if (in.end != socket_stream::ending::none)
     return fail("the server has closed the connection");
-  if (phase_ != phase::ready) {
+  if (phase_ == phase::handshake) {
+    if (sql_server_tls::is_established(handshake_))
+      send_login();
+  } else if (phase_ != phase::ready) {
     take_login_packets(in.bytes);
   } else if (!in.bytes.empty()) {
     answer_.read(in.bytes, output_);

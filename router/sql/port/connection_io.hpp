@@ -4,6 +4,7 @@
 
 #include "actors/base/time.hpp"
 #include "actors/net/socket_stream_io.hpp"
+#include "router/sql/port/server_tls_io.hpp"
 #include "router/sql/protocol/account.hpp"
 #include "router/sql/protocol/answer.hpp"
 #include "router/sql/protocol/packet.hpp"
@@ -68,6 +69,11 @@ public:
     boost::asio::io_context& context, socket_poller& poller, std::size_t server,
     std::uint64_t number, closed_callback closed);
 
+  /// Uses TLS if the server offers it. Call it before `connect`.
+  /// @param is_required otherwise the login fails.
+  void
+  secure(std::shared_ptr<const sql_server_tls> tls, std::string host, bool is_required);
+
   void connect(
     const boost::asio::ip::tcp::endpoint& where, sql_credentials credentials,
     time_point deadline, connect_callback done);
@@ -115,12 +121,22 @@ public:
   /// What the server has said first: its version, and its number of this connection.
   [[nodiscard]] const sql_greeting& greeting() const { return greeting_; }
 
+  /// The node's address on this connection.
+  [[nodiscard]] std::string own_address() const { return own_address_.to_string(); }
+
   sql_connection_state state; ///< Of the session that it serves.
   time_point idle_since;      ///< Set by its owner.
   time_point rights_since;    ///< When the server has looked at the client's rights.
 
 private:
-  enum class phase : std::uint8_t { connecting, greeting, login, ready, closed };
+  enum class phase : std::uint8_t {
+    connecting,
+    greeting,
+    handshake,
+    login,
+    ready,
+    closed
+  };
 
   void readable() override;
   void output_moved() override;
@@ -128,6 +144,8 @@ private:
   void connected(bool success);
   void take_login_packets(std::string_view bytes);
   void take_greeting(std::string_view payload, std::uint8_t number);
+  void send_login();
+  [[nodiscard]] sql_login own_login() const;
   void take_login_reply(std::string_view payload, std::uint8_t number);
   void finish_connect(const std::optional<sql_error>& why);
   void deliver();
@@ -143,6 +161,12 @@ private:
   connect_callback connect_done_;
   sql_credentials credentials_;
   sql_greeting greeting_;
+  std::shared_ptr<const sql_server_tls> tls_; // Null: none is wanted.
+  std::string host_;
+  bool requires_tls_ = false;
+  SSL* handshake_ = nullptr; // Belongs to `stream_`.
+  std::uint8_t login_number_ = 0;
+  boost::asio::ip::address own_address_;
   std::string login_input_;
   sql_connection_user* user_ = nullptr;
   sql_answer answer_;

@@ -21,4 +21,4 @@ troupe_library(NAME router_sql_protocol
   COLD
     admin.proto
     record.proto
-  DEPS troupe::actors_base OpenSSL::SSL)
+  DEPS troupe::actors_base OpenSSL::SSL ZLIB::ZLIB)

@@ -68,7 +68,8 @@ sql_account read_sql_account(const std::vector<sql_row>& rows) {
 
 std::string sql_credentials::text() const {
   return user + '\0' + key + '\0' + std::to_string(features) + '\0'
-         + std::to_string(charset) + '\0' + rights;
+         + std::to_string(charset) + '\0' + rights + '\0' + address
+         + (is_encrypted ? 'e' : 'p');
 }
 
 // Whoever has seen a challenge and its answer must not meet the same challenge again.

@@ -36,12 +36,17 @@ struct sql_account {
 struct sql_credentials {
   std::string user;
   std::string key; ///< See `password.hpp`.
-  std::uint32_t features = 0;
+  std::uint64_t features = 0;
   std::uint8_t charset = 0;
 
   /// Servers look at global rights only at the login, so a connection keeps those that it
   /// had. After a change, new clients must not get it.
   std::string rights{};
+
+  /// The client's IP address, which the servers take for that of the connection. Empty:
+  /// they see the node's.
+  std::string address{};
+  bool is_encrypted = false; ///< The client uses TLS.
 
   /// Connections with equal texts can be exchanged.
   [[nodiscard]] std::string text() const;

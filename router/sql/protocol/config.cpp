@@ -51,8 +51,34 @@ std::vector<config_key> keys_of_group() {
       "longer failovers from clients; shorter tells them sooner."),
     key(
       "own_writes_wait", &c::own_writes_wait, {1ms, 10s},
-      "How long a read waits until a slave has the client's own writes. Then the master "
+      "How long a read waits until a slave has the writes that it must see. Then the master "
       "answers it. Longer takes more load from the master; shorter answers sooner.")};
+}
+
+std::vector<config_key> keys_of_rules() {
+  using c = sql_config;
+  constexpr auto key = config_section<c>{"sql"};
+  const auto switches
+    = std::vector{sql_switch::automatic, sql_switch::on, sql_switch::off};
+  return {
+    key.choice(
+      "reads", &c::reads, {sql_reads::all, sql_reads::own, sql_reads::any},
+      "The writes that a read sees: all that are acknowledged, those of its own connection, "
+      "or any that a slave has. Weaker levels save a question to the master, and need no "
+      "master. A session or a statement can choose another level."),
+    key.choice(
+      "check_hosts", &c::check_hosts, switches,
+      "Lets the servers check the host of an account against the client's address instead of "
+      "the node's. Servers in sql.servers need the node in proxy_protocol_networks. "
+      "auto: as the supervised group was made; off for sql.servers."),
+    key.choice(
+      "server_tls", &c::server_tls, switches,
+      "TLS between the node and the servers. on: always, and a server without TLS is not "
+      "used. auto: for clients that use TLS themselves, if the server offers it."),
+    key(
+      "server_ca", &c::server_ca,
+      "A PEM file with the authorities of the servers' certificates. A certificate must then "
+      "be for the server's host. Empty: any certificate is accepted.")};
 }
 
 std::vector<config_key> keys_of_traffic() {
@@ -78,7 +104,7 @@ std::vector<config_key> keys_of_traffic() {
     key(
       "client_deadline", &c::client_deadline, {100ms, 24h},
       "Time limit for a client's login, and for each pause within a command or while it reads "
-      "a result."),
+      "a result. A session can extend it by net_write_timeout and net_read_timeout."),
     key(
       "idle_max", &c::idle_max, {1s, 365 * 24h},
       "Closes the connection of a client that has sent nothing for this long."),
@@ -102,6 +128,7 @@ std::vector<config_key> keys_of_traffic() {
 const std::vector<config_key>& sql_config::keys() {
   static const auto result = [] {
     auto all = keys_of_group();
+    std::ranges::move(keys_of_rules(), std::back_inserter(all));
     std::ranges::move(keys_of_traffic(), std::back_inserter(all));
     return all;
   }();
@@ -115,6 +142,11 @@ error sql_config::validate() const {
     return fail(
       ec::invalid_config,
       "sql.listen needs the servers behind the port: set sql.servers, or sql.group");
+  if (!server_ca.empty() && server_tls != sql_switch::on)
+    return fail(
+      ec::invalid_config,
+      "sql.server_ca protects nothing while connections can do without TLS: set "
+      "sql.server_tls to \"on\"");
   if (!servers.empty() && !group.empty())
     return fail(
       ec::invalid_config,

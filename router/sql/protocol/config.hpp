@@ -5,13 +5,23 @@
 #include "actors/base/config.hpp"
 #include "actors/base/config_key.hpp"
 #include "actors/base/error.hpp"
+#include "router/sql/protocol/reads.hpp"
 
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace troupe::router {
+
+/// A setting that troupe can decide itself.
+enum class sql_switch : std::uint8_t { automatic, on, off };
+
+[[nodiscard]] constexpr std::string_view to_string(sql_switch x) {
+  return x == sql_switch::automatic ? "auto" : x == sql_switch::on ? "on" : "off";
+}
 
 struct sql_config {
   actors::address listen{};
@@ -20,6 +30,10 @@ struct sql_config {
   std::string user = "troupe";
   std::string password_file{};
   bool require_tls = true;
+  sql_switch server_tls = sql_switch::automatic;
+  std::string server_ca{};
+  sql_switch check_hosts = sql_switch::automatic;
+  sql_reads reads = sql_reads::all;
   std::size_t clients_max = 10'000;
   std::size_t connections_max = 100;
   std::chrono::milliseconds connect_deadline{3'000};

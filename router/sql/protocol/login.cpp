@@ -13,23 +13,22 @@ constexpr auto request_mark = '\xfe';
 // A challenge is sent in two parts.
 constexpr std::size_t first_part_bytes = 8;
 
-constexpr std::size_t greeting_reserved_bytes = 10;
-constexpr std::size_t login_reserved_bytes = 23;
+constexpr std::size_t greeting_reserved_bytes = 6;
+constexpr std::size_t login_reserved_bytes = 19;
 
 // Of a packet that clients send to troupe, and troupe to servers.
 constexpr auto packet_bytes_max = std::uint64_t{1} << 30;
 
-// CLIENT_MYSQL, LONG_FLAG, NO_SCHEMA, ODBC, IGNORE_SPACE, INTERACTIVE, TRANSACTIONS,
-// MULTI_RESULTS and PS_MULTI_RESULTS need nothing of troupe. Without the first, clients
-// would expect the extensions of MariaDB.
+// LONG_FLAG, NO_SCHEMA, ODBC, IGNORE_SPACE, INTERACTIVE, TRANSACTIONS,
+// MULTI_RESULTS and PS_MULTI_RESULTS need nothing of troupe.
 constexpr auto plain_features = std::uint32_t{
-  1U << 0 | 1U << 2 | 1U << 4 | 1U << 6 | 1U << 8 | 1U << 10 | 1U << 13 | 1U << 17
-  | 1U << 18};
+  1U << 2 | 1U << 4 | 1U << 6 | 1U << 8 | 1U << 10 | 1U << 13 | 1U << 17 | 1U << 18};
 
-constexpr auto offered_features = std::uint32_t{
+constexpr auto offered_features = std::uint64_t{
   plain_features | sql_found_rows | sql_with_database | sql_local_files | sql_protocol_41
   | sql_secure_login | sql_many_statements | sql_plugin_login | sql_attributes
-  | sql_long_proof};
+  | sql_long_proof | sql_compression | sql_session_tracking | sql_progress | sql_bulk
+  | sql_extended_types};
 
 /// Reads what both replies of a client have in common: user, proof, database and method.
 void read_names(sql_reader& in, bool has_database, sql_login& result) {
@@ -49,7 +48,8 @@ void read_method(sql_reader& in, sql_login& result) {
 } // namespace
 
 std::string sql_greeting_payload(const sql_greeting& x) {
-  const auto features = offered_features | (x.offers_tls ? sql_with_tls : 0U);
+  const auto features
+    = offered_features | (x.offers_tls ? std::uint64_t{sql_with_tls} : 0);
   auto result = std::string{};
   put_sql_integer(result, protocol_version, 1);
   result += x.version + '\0';
@@ -57,10 +57,11 @@ std::string sql_greeting_payload(const sql_greeting& x) {
   result += x.challenge.substr(0, first_part_bytes) + '\0';
   put_sql_integer(result, features & 0xffff, 2);
   put_sql_integer(result, x.charset, 1);
-  put_sql_integer(result, sql_autocommit, 2);
+  put_sql_integer(result, x.status, 2);
   put_sql_integer(result, features >> 16, 2);
   put_sql_integer(result, sql_challenge_bytes + 1, 1);
   result.append(greeting_reserved_bytes, '\0');
+  put_sql_integer(result, features >> 32, 4);
   result += x.challenge.substr(first_part_bytes) + '\0';
   result += sql_login_method;
   return result + '\0';
@@ -74,9 +75,11 @@ std::optional<sql_greeting> read_sql_greeting(std::string_view payload) {
   result.version = in.text_to_zero();
   result.connection = static_cast<std::uint32_t>(in.integer(4));
   result.challenge = in.bytes(first_part_bytes);
-  in.bytes(3); // A zero, and the lower half of the features.
+  in.bytes(1);
+  result.offers_tls = (in.integer(2) & sql_with_tls) != 0;
   result.charset = static_cast<std::uint8_t>(in.integer(1));
-  in.bytes(5 + greeting_reserved_bytes); // Status, features, and the challenge's length.
+  result.status = static_cast<std::uint16_t>(in.integer(2));
+  in.bytes(3 + greeting_reserved_bytes + 4); // Features, and the challenge's length.
   result.challenge += in.bytes(sql_challenge_bytes - first_part_bytes);
   return in.failed() ? std::nullopt : std::optional{result};
 }
@@ -97,10 +100,13 @@ std::optional<bool> wants_sql_tls(std::string_view input) {
 std::optional<sql_login> read_sql_login(std::string_view payload) {
   auto in = sql_reader{payload};
   auto result = sql_login{};
-  result.features = static_cast<std::uint32_t>(in.integer(4)) & offered_features;
+  result.features = in.integer(4);
   in.integer(4); // The largest packet that the client accepts.
   result.charset = static_cast<std::uint8_t>(in.integer(1));
   in.bytes(login_reserved_bytes);
+  if (const auto upper = in.integer(4); (result.features & sql_is_mysql) == 0)
+    result.features |= upper << 32;
+  result.features &= offered_features;
   read_names(in, (result.features & sql_with_database) != 0, result);
   read_method(in, result);
   if (in.failed() || (result.features & sql_protocol_41) == 0)
@@ -113,7 +119,7 @@ read_sql_change_of_user(std::string_view payload, const sql_login& former) {
   auto in = sql_reader{payload};
   auto result = sql_login{};
   in.integer(1);
-  result.features = former.features & ~std::uint32_t{sql_long_proof}; // Of this packet.
+  result.features = former.features & ~std::uint64_t{sql_long_proof}; // Of this packet.
   read_names(in, true, result);
   result.charset
     = in.rest().empty() ? former.charset : static_cast<std::uint8_t>(in.integer(2));
@@ -122,10 +128,11 @@ read_sql_change_of_user(std::string_view payload, const sql_login& former) {
   return in.failed() ? std::nullopt : std::optional{result};
 }
 
-std::string sql_login_payload(const sql_login& x) {
-  const auto always = std::uint32_t{
+std::string sql_tls_request_payload(const sql_login& x) {
+  const auto always = std::uint64_t{
     sql_protocol_41 | sql_secure_login | sql_plugin_login | sql_session_tracking};
-  const auto never = std::uint32_t{sql_attributes | sql_long_proof | sql_with_database};
+  const auto never = std::uint64_t{
+    sql_compression | sql_attributes | sql_long_proof | sql_with_database};
   auto features = (x.features & ~never) | always;
   if (!x.database.empty())
     features |= sql_with_database;
@@ -134,6 +141,12 @@ std::string sql_login_payload(const sql_login& x) {
   put_sql_integer(result, packet_bytes_max, 4);
   put_sql_integer(result, x.charset, 1);
   result.append(login_reserved_bytes, '\0');
+  put_sql_integer(result, features >> 32, 4);
+  return result;
+}
+
+std::string sql_login_payload(const sql_login& x) {
+  auto result = sql_tls_request_payload(x);
   result += x.user + '\0';
   put_sql_integer(result, x.proof.size(), 1);
   result += x.proof;

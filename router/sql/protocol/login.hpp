@@ -11,10 +11,12 @@
 namespace troupe::router {
 
 /// Features that both sides can have. Those that are missing here are not offered to
-/// clients: compression, and forms of answers that would need another parser.
-enum sql_feature : std::uint32_t {
+/// clients: forms of answers that only save bytes. The upper half is MariaDB's.
+enum sql_feature : std::uint64_t {
+  sql_is_mysql = 1U << 0, ///< It has no upper half.
   sql_found_rows = 1U << 1,
   sql_with_database = 1U << 3,
+  sql_compression = 1U << 5,
   sql_local_files = 1U << 7,
   sql_protocol_41 = 1U << 9,
   sql_with_tls = 1U << 11,
@@ -24,6 +26,9 @@ enum sql_feature : std::uint32_t {
   sql_attributes = 1U << 20,
   sql_long_proof = 1U << 21,
   sql_session_tracking = 1U << 23,
+  sql_progress = 1ULL << 32,
+  sql_bulk = 1ULL << 34,
+  sql_extended_types = 1ULL << 35,
 };
 
 /// The only method of logins that works.
@@ -35,6 +40,7 @@ struct sql_greeting {
   std::string challenge;
   std::uint8_t charset = 0;
   bool offers_tls = false;
+  std::uint16_t status = 0;
 };
 
 /// Returns the payload of troupe's greeting.
@@ -50,7 +56,7 @@ inline constexpr std::size_t sql_tls_request_bytes = 36;
 [[nodiscard]] std::optional<bool> wants_sql_tls(std::string_view input);
 
 struct sql_login {
-  std::uint32_t features = 0;
+  std::uint64_t features = 0;
   std::uint8_t charset = 0;
   std::string user;
   std::string proof;
@@ -68,6 +74,9 @@ read_sql_change_of_user(std::string_view payload, const sql_login& former);
 
 /// Returns the payload of troupe's reply to a server.
 [[nodiscard]] std::string sql_login_payload(const sql_login& x);
+
+/// Returns the payload with which troupe asks a server for TLS. `x` needs `sql_with_tls`.
+[[nodiscard]] std::string sql_tls_request_payload(const sql_login& x);
 
 /// A request for a proof by another method, or for another challenge.
 struct sql_login_request {

@@ -1,0 +1,29 @@
+/// TLS between the node and the database servers, with OpenSSL.
+#pragma once
+
+#include "actors/base/error.hpp"
+#include "actors/net/tls_io.hpp"
+
+#include <memory>
+#include <string>
+
+namespace troupe::router {
+
+/// Immutable.
+class sql_server_tls {
+public:
+  /// `authorities`: the path of a PEM file, as `sql.server_ca`. Empty: any certificate is
+  /// accepted. Fails with ec::invalid_config.
+  [[nodiscard]] static expected<std::shared_ptr<const sql_server_tls>>
+  load(const std::string& authorities);
+
+  /// Returns the state for a new connection, which the caller owns.
+  [[nodiscard]] SSL* begin(const std::string& host) const;
+
+  [[nodiscard]] static bool is_established(const SSL* x);
+
+private:
+  std::shared_ptr<SSL_CTX> context_;
+};
+
+} // namespace troupe::router
