@@ -9,6 +9,7 @@ troupe_library(NAME apps_node
     config_settings.cpp
     data_directory.cpp
     lifecycle_actor.cpp
+    lifecycle_copies_actor.cpp
     load_config.cpp
     node.cpp
     node_command.cpp

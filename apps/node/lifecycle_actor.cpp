@@ -92,7 +92,7 @@ void lifecycle_state::listen() {
     .then(
       [this](const std::string& where) {
         context_->log.info("listening", "link", where);
-        await_charter();
+        seek_original();
       },
       [this](const error& why) { give_up(why); });
 }
@@ -155,11 +155,9 @@ void lifecycle_state::on(const cluster::member_news& x) {
   if (!is_self && present(x.about.state) && phase_ == node_phase::joining)
     become(node_phase::ready);
   seek_rival(x.about);
-  if (x.what == cluster::member_event::outlived)
-    give_up(fail(
-      ec::stale_incarnation,
-      "the cluster knows a later incarnation of this node; the data "
-      "directory is an old copy, start with an empty one"));
+  if (
+    x.what == cluster::member_event::outlived || x.what == cluster::member_event::cloned)
+    meet_copy(x);
 }
 
 // Two live members with the same name would be mixed up by everyone who uses names. A
@@ -189,11 +187,13 @@ void lifecycle_state::seek_rival(const cluster::member& x) {
       });
 }
 
+bool lifecycle_state::has_just_joined() const {
+  return phase_ == node_phase::joining || context_->clock->now() - became_at_ < new_for;
+}
+
 // A node that returns does not yield, nor does a founder: they may hold replicas.
 bool lifecycle_state::must_yield() const {
-  const auto is_new
-    = phase_ == node_phase::joining || context_->clock->now() - became_at_ < new_for;
-  return is_new && !config_.returns
+  return has_just_joined() && !config_.returns
          && std::ranges::find(charter_->founders, config_.self)
               == charter_->founders.end();
 }

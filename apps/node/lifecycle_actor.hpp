@@ -101,6 +101,14 @@ private:
   void seek_rival(const cluster::member& x);
   [[nodiscard]] bool must_yield() const;
   void met(const cluster::peer_identity& peer);
+  [[nodiscard]] bool has_just_joined() const;
+
+  // lifecycle_copies_actor.cpp: other processes with the identity of this node.
+  void seek_original();
+  void settle_here();
+  void meet_copy(const cluster::member_news& x);
+  void end_as_copy(const std::string& why);
+
   void become(node_phase phase);
   void give_up(const error& why);
 

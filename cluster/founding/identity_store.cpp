@@ -11,6 +11,7 @@ namespace {
 
 constexpr auto node_path = "NODE";
 constexpr auto charter_path = "CHARTER";
+constexpr auto address_path = "ADDRESS";
 
 // The files have a few hundred bytes.
 constexpr auto file_bytes_max = std::size_t{64} << 10;
@@ -19,7 +20,8 @@ error damaged(const std::string& path) {
   return fail(
     ec::corrupt,
     "the file " + path
-      + " is damaged; restore it, or start with an empty data directory as a new node");
+      + " is damaged or missing; restore it, or move the data directory away and start with an "
+        "empty data directory as a new node");
 }
 
 // Writes `[u32 crc32c LE][body]`.
@@ -112,5 +114,16 @@ error store_charter(disk& disk, const charter& x) {
     ec::foreign_cluster, "this node belongs to cluster " + to_string((*known)->cluster)
                            + " and cannot join " + to_string(x.cluster));
 }
+
+std::string read_address(disk& disk) {
+  auto body = read_checked(disk, address_path);
+  return body ? std::move(*body) : std::string{};
+}
+
+error store_address(disk& disk, const std::string& address) {
+  return write_checked(disk, address_path, address);
+}
+
+error mark_old_copy(disk& disk) { return replace_file(disk, old_copy_name, {}); }
 
 } // namespace troupe::cluster

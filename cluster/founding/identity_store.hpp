@@ -40,4 +40,17 @@ struct stored_identity {
 /// stored already, this fails with ec::foreign_cluster.
 [[nodiscard]] error store_charter(disk& disk, const charter& x);
 
+/// Returns the link address that `store_address` has stored; empty if there is none, or if the
+/// file is damaged.
+[[nodiscard]] std::string read_address(disk& disk);
+
+/// Stores the link address durably. A copy of the data directory finds its original there.
+[[nodiscard]] error store_address(disk& disk, const std::string& address);
+
+/// While the data directory has this file, none of its replicas may be believed.
+inline constexpr auto old_copy_name = "OLD_COPY";
+
+/// Creates that file, durably.
+[[nodiscard]] error mark_old_copy(disk& disk);
+
 } // namespace troupe::cluster

@@ -2,6 +2,7 @@ troupe_library(NAME cluster_link
   SOURCES
     association.cpp
     first_version.cpp
+    copies.cpp
     frame.cpp
     framing.cpp
     greeter.cpp

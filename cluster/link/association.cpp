@@ -1,5 +1,6 @@
 // The part of `link` that creates and ends associations.
 #include "actors/base/assert.hpp"
+#include "cluster/link/copies.hpp"
 #include "cluster/link/link.hpp"
 
 #include <algorithm>
@@ -36,6 +37,9 @@ link::output
 link::offered(connection_id connection, const link_offer& offer, time_point now) {
   TROUPE_ASSERT(offer.peer.id == peer_);
   auto out = output{};
+  if (
+    is_rival(offer) && (!rival_since_ || now - *rival_since_ > 10 * config_.silence_max))
+    rival_since_ = now;
   if (auto why = refusal(offer, now)) {
     out.frames.push_back({connection, refuse{code_of(why), sentence_of(why)}});
     out.closes.push_back(connection);
@@ -54,11 +58,8 @@ error link::refusal(const link_offer& offer, time_point now) const {
   auto is_next_lane = association_ && association_->id == offer.association;
   if (left_)
     return fail(ec::stopping, "node " + self_.self.name.value() + " is leaving");
-  if (known_ && offer.peer.incarnation < known_->incarnation)
-    return fail(
-      ec::stale_incarnation, "incarnation " + to_string(offer.peer.incarnation) + " of "
-                               + offer.peer.name.value() + " has ended; "
-                               + to_string(known_->incarnation) + " is known here");
+  if (auto why = judge_copy(offer))
+    return why;
   if (is_next_lane) {
     auto taken = association_->lanes[index(offer.lane)].connection.has_value();
     auto other_peer = offer.lane == lane::bulk && association_->peer != offer.peer;
@@ -85,6 +86,32 @@ error link::refusal(const link_offer& offer, time_point now) const {
   return {};
 }
 
+/// Whether a later incarnation comes from another address while the link is up.
+bool link::is_rival(const link_offer& offer) const {
+  return up() && offer.peer.incarnation > known_->incarnation && !address_.empty()
+         && offer.address != address_;
+}
+
+error link::judge_copy(const link_offer& offer) const {
+  if (!known_)
+    return {};
+  if (offer.peer.incarnation < known_->incarnation)
+    return refuse_copy(
+      offer.peer, copy_sign::ended, to_string(known_->incarnation) + " is known here");
+  if (offer.peer.incarnation == known_->incarnation && offer.process != known_process_)
+    return refuse_copy(
+      offer.peer, copy_sign::used_twice, "the other process is known here");
+  if (!is_rival(offer))
+    return {};
+  // If the node has moved, the link to its former process ends within `silence_max`.
+  if (
+    association_->lanes[index(lane::control)].last_heard
+    <= *rival_since_ + config_.silence_max)
+    return fail(ec::busy, offer.peer.name.value() + " has just answered at " + address_);
+  return refuse_copy(
+    offer.peer, copy_sign::still_lives, "the original runs at " + address_);
+}
+
 void link::take_inbound(
   output& out, connection_id connection, const link_offer& offer, time_point now) {
   if (association_ && association_->id != offer.association)
@@ -100,10 +127,11 @@ void link::take_inbound(
   auto& state = association_->lanes[index(offer.lane)];
   state.connection = connection;
   state.credit = credit_of(offer.credit);
+  association_->process = offer.process;
   out.frames.push_back(
     {connection, welcome{
                    self_.cluster, self_.self, self_.link_address, offer.version,
-                   config_.window_bytes(offer.lane)}});
+                   config_.window_bytes(offer.lane), self_.process}});
 }
 
 void link::take_ours(
@@ -124,6 +152,7 @@ void link::take_ours(
   auto& state = association_->lanes[index(offer.lane)];
   state.connection = connection;
   state.credit = credit_of(offer.credit);
+  association_->process = offer.process;
   put(out, offer.lane, confirm{}, now);
   if (offer.lane == lane::control)
     out.dials.push_back({association_->id, lane::bulk, association_->where});
@@ -154,6 +183,7 @@ void link::come_up(output& out, time_point now) {
   if (told_up_ && known_->incarnation != association_->peer.incarnation)
     go_down(out, fail(ec::stale_incarnation, "the peer has restarted"));
   known_ = association_->peer;
+  known_process_ = association_->process;
   association_->up = true;
   told_up_ = true;
   lost_at_.reset();

@@ -35,6 +35,7 @@ struct hello {
   association_id association;
   actors::lane lane = actors::lane::control;
   std::uint64_t window_bytes = 0; ///< The acceptor's initial credit on this lane.
+  std::uint64_t process = 0;      ///< See `local_identity`.
   friend bool operator==(const hello&, const hello&) = default;
 };
 
@@ -45,6 +46,7 @@ struct welcome {
   std::string link_address;
   std::uint32_t version = 0;
   std::uint64_t window_bytes = 0;
+  std::uint64_t process = 0;
   friend bool operator==(const welcome&, const welcome&) = default;
 };
 

@@ -64,7 +64,8 @@ greeter::dialled(connection_id connection, const greeting_dial& dial, time_point
     .version_max = link_version_max,
     .association = dial.association,
     .lane = dial.lane,
-    .window_bytes = config_.window_bytes(dial.lane)};
+    .window_bytes = config_.window_bytes(dial.lane),
+    .process = self_.process};
   greetings_.emplace(connection, greeting{now, dial, first});
   out.frames.push_back({connection, std::move(first)});
   return out;

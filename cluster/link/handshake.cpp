@@ -22,10 +22,13 @@ error judge_cluster(const local_identity& self, const cluster_id& theirs) {
   return {};
 }
 
-error judge_identity(const local_identity& self, const peer_identity& theirs) {
+error judge_identity(
+  const local_identity& self, const peer_identity& theirs, std::uint64_t process) {
   if (theirs.id != self.self.id)
     return {};
-  if (theirs.incarnation == self.self.incarnation)
+  if (
+    theirs.incarnation == self.self.incarnation
+    && (process == 0 || process == self.process))
     return fail(ec::already_exists, "this node dialled itself");
   return fail(
     ec::in_use, "node id " + to_string(theirs.id) + " is in use by "
@@ -59,11 +62,11 @@ expected<link_offer> judge(const local_identity& self, const hello& theirs) {
         + "; upgrade the older one");
   if (auto why = judge_cluster(self, theirs.cluster))
     return why;
-  if (auto why = judge_identity(self, theirs.from))
+  if (auto why = judge_identity(self, theirs.from, theirs.process))
     return why;
   return link_offer{
     theirs.lane,    theirs.association,  false,    theirs.from, theirs.link_address,
-    theirs.cluster, theirs.window_bytes, *version, {}};
+    theirs.cluster, theirs.window_bytes, *version, {},          theirs.process};
 }
 
 expected<link_offer>
@@ -75,11 +78,11 @@ judge(const local_identity& self, const hello& ours, const welcome& theirs) {
                               + ", which was not offered");
   if (auto why = judge_cluster(self, theirs.cluster))
     return why;
-  if (auto why = judge_identity(self, theirs.from))
+  if (auto why = judge_identity(self, theirs.from, theirs.process))
     return why;
-  return link_offer{ours.lane,           ours.association,    true,
-                    theirs.from,         theirs.link_address, theirs.cluster,
-                    theirs.window_bytes, theirs.version,      {}};
+  return link_offer{
+    ours.lane,      ours.association,    true,           theirs.from, theirs.link_address,
+    theirs.cluster, theirs.window_bytes, theirs.version, {},          theirs.process};
 }
 
 } // namespace troupe::cluster

@@ -21,6 +21,9 @@ struct local_identity {
   cluster_id cluster; ///< Nil until the process has joined a cluster. Never changes then.
   peer_identity self;
   std::string link_address; ///< Empty for clients.
+  /// Random for each start of a node, or 0. Two copies of a data directory count the same
+  /// incarnations, and only this tells them apart.
+  std::uint64_t process = 0;
 };
 
 /// A connection that passed these checks. The link with `peer` then decides whether to
@@ -35,6 +38,7 @@ struct link_offer {
   std::uint64_t credit = 0;  ///< Bytes that may be sent before the peer grants more.
   std::uint32_t version = 0; ///< The version of the link protocol to use.
   actors::peer_proof who{};  ///< Set by the greeter.
+  std::uint64_t process = 0; ///< See `local_identity`.
 };
 
 /// Checks the hello of a peer that dialled this process. Fails with the refusal to send.

@@ -229,6 +229,7 @@ private:
     time_point since;
     std::string where;
     std::array<lane_state, 2> lanes;
+    std::uint64_t process = 0; // Of the peer.
   };
 
   struct waiting {
@@ -255,6 +256,8 @@ private:
   void take_ours(
     output& out, connection_id connection, const link_offer& offer, time_point now);
   [[nodiscard]] error refusal(const link_offer& offer, time_point now) const;
+  [[nodiscard]] bool is_rival(const link_offer& offer) const;
+  [[nodiscard]] error judge_copy(const link_offer& offer) const;
   void on_confirm(output& out, actors::lane lane, time_point now);
   void come_up(output& out, time_point now);
   void end_association(output& out, const error& why, time_point now);
@@ -296,7 +299,9 @@ private:
 
   std::optional<live_association> association_;
   std::optional<peer_identity> known_;
-  bool told_up_ = false; // `up` was reported, and `down` not yet.
+  std::uint64_t known_process_ = 0;
+  std::optional<time_point> rival_since_; // When `is_rival` was true first.
+  bool told_up_ = false;                  // `up` was reported, and `down` not yet.
   std::optional<time_point> lost_at_;
   std::array<outbox, 2> queues_;
   std::map<std::pair<actor_number, std::uint64_t>, time_point> calls_;

@@ -6,6 +6,7 @@
 
 #include "actors/engine/behavior.hpp"
 #include "actors/engine/directory.hpp"
+#include "actors/parts/troubles.hpp"
 #include "actors/remote/codec.hpp"
 #include "actors/remote/delivery.hpp"
 #include "actors/remote/reference_table.hpp"
@@ -37,6 +38,7 @@ struct link_environment {
   actors::transport* transport = nullptr;
   const actors::message_codecs* codecs = nullptr;
   actors::directory* directory = nullptr;
+  std::shared_ptr<parts::troubles> troubles{}; ///< May be null.
 };
 
 /// Offers a connection to the link actor of its peer.

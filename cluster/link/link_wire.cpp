@@ -43,6 +43,7 @@ struct frame_writer {
     out.set_association(x.association.value());
     out.set_lane(static_cast<std::uint32_t>(x.lane));
     out.set_window_bytes(x.window_bytes);
+    out.set_process(x.process);
   }
   void operator()(welcome&& x) const {
     auto& out = *frame.mutable_welcome();
@@ -51,6 +52,7 @@ struct frame_writer {
     out.set_link_address(std::move(x.link_address));
     out.set_version(x.version);
     out.set_window_bytes(x.window_bytes);
+    out.set_process(x.process);
   }
   void operator()(confirm&&) const { frame.mutable_confirm(); }
   void operator()(refuse&& x) const {
@@ -128,6 +130,7 @@ std::optional<link_frame> read(v1::Hello& in) {
   out.association = association_id{in.association()};
   out.lane = static_cast<actors::lane>(in.lane());
   out.window_bytes = in.window_bytes();
+  out.process = in.process();
   return out;
 }
 
@@ -138,6 +141,7 @@ std::optional<link_frame> read(v1::Welcome& in) {
   out.link_address = std::move(*in.mutable_link_address());
   out.version = in.version();
   out.window_bytes = in.window_bytes();
+  out.process = in.process();
   return out;
 }
 

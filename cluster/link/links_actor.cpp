@@ -16,6 +16,9 @@ namespace {
 // The maximum size of a frame during the handshake, before the peer is known.
 constexpr std::size_t greeting_bytes_max = 8U << 10;
 
+// For how long a refused clone is reported.
+constexpr auto clone_trouble_time = std::chrono::minutes{10};
+
 /// Removes and returns the values in `map` for which `matches` returns true.
 template <class Map, class Matches>
 std::vector<typename Map::mapped_type> take_out(Map& map, Matches matches) {
@@ -65,6 +68,10 @@ links_state::~links_state() {
 }
 
 void links_state::tick() {
+  if (clone_trouble_until_ && now() >= *clone_trouble_until_) {
+    clone_trouble_until_.reset();
+    environment_->troubles->end("clone_refused", greeter_->self().self.name.value());
+  }
   perform(greeter_->tick(now()));
   auto late = take_out(contacts_, [&](const auto& x) { return now() >= x.deadline; });
   for (auto& waiting : late)
@@ -368,7 +375,24 @@ void links_state::on(const actors::disconnected& x) {
   connections_.erase(x.connection);
 }
 
+/// Another process has the identity of this one. It ends when it learns of that.
+void links_state::note_clone(const std::string& where) {
+  if (!environment_->troubles)
+    return;
+  const auto& node = greeter_->self().self.name.value();
+  clone_trouble_until_ = now() + clone_trouble_time;
+  environment_->troubles->raise(
+    {"clone_refused", node,
+     "A process at " + where + " was started with a copy of the data directory of " + node
+       + ", and was refused. Give it an empty directory and a name of its own.",
+     false});
+}
+
 void links_state::perform(greeter::output out) {
+  for (const auto& [connection, why] : out.refusals)
+    if (auto found = connections_.find(connection);
+        found != connections_.end() && why == ec::in_use)
+      note_clone(found->second.connection->peer());
   for (const auto& [connection, why] : out.refusals)
     if (auto found = connections_.find(connection); found != connections_.end())
       if (auto told = refusals_.refused(why, now()))
@@ -395,7 +419,7 @@ void links_state::perform(greeter::output out) {
 void links_state::offer(const greeter::ready& x) {
   auto open = connections_.extract(x.connection);
   auto& peer = entry_of(x.offer.peer.id);
-  if (!x.offer.address.empty())
+  if (!x.offer.address.empty() && !peer.up) // Else it may be a clone, which is refused.
     peer.address = x.offer.address;
   self_->send(peer.link, link_offered{open.mapped().connection, x.offer});
   auto waiting = contacts_.find(x.offer.association);

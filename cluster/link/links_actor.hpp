@@ -97,6 +97,7 @@ private:
   void unpin(const caf::actor_addr& owner, const node_id& peer);
   void dial(const greeting_dial& dial, const std::string& where);
   void dial_has_failed(const greeting_dial& dial, const error& why);
+  void note_clone(const std::string& where);
   void perform(greeter::output out);
   void offer(const greeter::ready& x);
   void take(const actors::connection_ptr& connection);
@@ -111,6 +112,7 @@ private:
   const link_environment* environment_ = nullptr;
   link_config config_;
   std::optional<greeter> greeter_;
+  std::optional<time_point> clone_trouble_until_;
   refusal_log refusals_;
   std::optional<random_source> random_;
   std::unique_ptr<actors::listener> listener_;

@@ -1,5 +1,7 @@
 #include "cluster/membership/membership_actor.hpp"
 
+#include "cluster/link/copies.hpp"
+
 #include <utility>
 
 #include <caf/actor_cast.hpp>
@@ -119,7 +121,20 @@ void membership_state::redial(const membership::contact& x) {
       },
       [this, dialled = x.address](const error& why) {
         context_->log.debug("dial failed", "address", dialled, "why", render(why));
+        note_refusal(why);
       });
+}
+
+// Without a link, no claim could tell this node that its data directory is a copy.
+void membership_state::note_refusal(const error& why) {
+  const auto& own = core_->self();
+  const auto sign = copy_sign_in(
+    why, {own.node.id, own.node.name, own.node.incarnation, link_role::node});
+  if (!sign)
+    return;
+  context_->log.warn("a member refuses this node as a copy", "why", render(why));
+  tell(
+    {*sign == copy_sign::ended ? member_event::outlived : member_event::cloned, own, {}});
 }
 
 membership_actor::behavior_type make_membership(

@@ -20,7 +20,9 @@ constexpr auto records_at_once = std::size_t{100};
 } // namespace
 
 void lost_records_state::start(
-  disk* files, std::string shards_directory, data_client_actor data) {
+  disk* files, std::string shards_directory, data_client_actor data,
+  std::shared_ptr<damage_alarm> alarm) {
+  alarm_ = std::move(alarm);
   files_ = files;
   shards_directory_ = std::move(shards_directory);
   data_ = std::move(data);
@@ -43,6 +45,22 @@ caf::result<lost_found> lost_records_state::on(const list_lost& x) {
   return result;
 }
 
+expected<std::uint64_t> lost_records_state::on(const dismiss_lost& x) {
+  const auto ranges = list_lost_records(*files_, shards_directory_);
+  if (!ranges)
+    return ranges.error();
+  auto result = std::uint64_t{0};
+  for (const auto& range : *ranges) {
+    if (range.dismissed || (x.shard && range.of.shard != *x.shard))
+      continue;
+    if (auto why = dismiss_lost_range(*files_, shards_directory_, range))
+      return why;
+    result += range.last.seq.value() - range.first.seq.value() + 1;
+  }
+  alarm_->look_for_lost_records();
+  return result;
+}
+
 caf::result<lost_replayed> lost_records_state::on(const replay_lost& x) {
   if (now_)
     return fail(
@@ -55,6 +73,7 @@ caf::result<lost_replayed> lost_records_state::on(const replay_lost& x) {
   std::ranges::reverse(*ranges);
   auto& started = now_.emplace(replay{});
   started.promise = self_->make_response_promise<lost_replayed>();
+  started.shard = x.shard;
   started.left = std::move(*ranges);
   auto result = started.promise;
   go_on();
@@ -158,6 +177,11 @@ void lost_records_state::finish_record(bool written, std::uint64_t version) {
 void lost_records_state::end(error why) {
   auto ended = std::move(*now_);
   now_.reset();
+  // What is left are the shard's own records, which have no content for people.
+  if (!why && ended.result.changed == 0)
+    if (auto dismissed = on(dismiss_lost{ended.shard}); !dismissed)
+      why = std::move(dismissed.error());
+  alarm_->look_for_lost_records();
   if (why)
     ended.promise.deliver(std::move(why));
   else
@@ -167,12 +191,13 @@ void lost_records_state::end(error why) {
 lost_records_actor::behavior_type make_lost_records(
   lost_records_actor::stateful_pointer<lost_records_state> self,
   const actors::actor_context* context, disk* files, std::string shards_directory,
-  data_client_actor data) {
+  data_client_actor data, std::shared_ptr<damage_alarm> alarm) {
   actors::install_defaults(self, context);
   auto* state = &self->state;
-  state->start(files, std::move(shards_directory), std::move(data));
+  state->start(files, std::move(shards_directory), std::move(data), std::move(alarm));
   return {
     [state](const list_lost& x) { return state->on(x); },
+    [state](const dismiss_lost& x) -> caf::result<std::uint64_t> { return state->on(x); },
     [state](const replay_lost& x) { return state->on(x); },
   };
 }

@@ -10,6 +10,7 @@
 #include "router/data/data_client_actor.hpp"
 #include "router/data/lost_replay.hpp"
 #include "storage/log/lost_records.hpp"
+#include "storage/shards/damage_alarm.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -49,9 +50,16 @@ struct lost_replayed {
   std::uint64_t changed = 0; ///< Somebody has changed their rows since.
 };
 
+/// End the alert about the lost records of a shard, or of all shards.
+struct dismiss_lost {
+  std::optional<shard_id> shard;
+};
+
 using lost_records_actor = caf::typed_actor<
   // Fails with ec::corrupt or ec::system if they cannot be read.
   caf::replies_to<list_lost>::with<lost_found>,
+  // Answers with the number of records that were not dismissed before. Fails with ec::system.
+  caf::replies_to<dismiss_lost>::with<std::uint64_t>,
   // Fails with ec::busy while there is another replay, and as writes do.
   caf::replies_to<replay_lost>::with<lost_replayed>>;
 
@@ -62,8 +70,11 @@ public:
 
   explicit lost_records_state(pointer self) : self_{self} {}
 
-  void start(disk* files, std::string shards_directory, data_client_actor data);
+  void start(
+    disk* files, std::string shards_directory, data_client_actor data,
+    std::shared_ptr<storage::damage_alarm> alarm);
 
+  expected<std::uint64_t> on(const dismiss_lost& x);
   caf::result<lost_found> on(const list_lost& x);
   caf::result<lost_replayed> on(const replay_lost& x);
 
@@ -75,6 +86,7 @@ private:
     std::vector<storage::record_ptr>
       records; // Some of the range. The next one is the last.
     lsn next;  // Behind them.
+    shard_id shard;
     lost_replayed result;
     std::vector<std::optional<std::uint64_t>> versions; // Of the rows of the next record.
   };
@@ -90,6 +102,7 @@ private:
   disk* files_ = nullptr;
   std::string shards_directory_;
   data_client_actor data_;
+  std::shared_ptr<storage::damage_alarm> alarm_;
   std::optional<replay> now_;
 };
 
@@ -98,7 +111,7 @@ private:
 lost_records_actor::behavior_type make_lost_records(
   lost_records_actor::stateful_pointer<lost_records_state> self,
   const actors::actor_context* context, disk* files, std::string shards_directory,
-  data_client_actor data);
+  data_client_actor data, std::shared_ptr<storage::damage_alarm> alarm);
 
 } // namespace troupe::router
 
@@ -106,3 +119,4 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::list_lost)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::lost_found)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::replay_lost)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::lost_replayed)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::dismiss_lost)

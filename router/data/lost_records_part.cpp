@@ -26,7 +26,8 @@ std::vector<actors::child_spec> lost_records_children(parts::environment& in) {
   const auto start = [&in](auto&) -> expected<actors::child_handle> {
     const auto actor = in.spawn_blocking(
       make_lost_records, &in.context, in.board->get<disk*>(),
-      std::string{storage::shards_directory}, in.board->get<data_client_actor>());
+      std::string{storage::shards_directory}, in.board->get<data_client_actor>(),
+      in.board->get<std::shared_ptr<storage::damage_alarm>>());
     in.board->put(actor);
     return actors::child_handle{actor};
   };
@@ -88,6 +89,7 @@ void fill_lost(const lost_records& x, const std::string& node, wire::LostRange& 
   out.set_epoch(x.range.first.at.value());
   out.set_first(x.range.first.seq.value());
   out.set_last(x.range.last.seq.value());
+  out.set_dismissed(x.range.dismissed);
   if (x.range.cut_ms != 0)
     out.set_cut_ms(x.range.cut_ms);
   for (const auto& record : x.records)
@@ -228,6 +230,56 @@ void replay_all(
     });
 }
 
+void dismiss_own(
+  const parts::asked& in, const wire::DismissOwnLost& x,
+  const parts::answer<wire::DismissOwnLost>& to) {
+  const auto actor = in.node->board->get<lost_records_actor>();
+  if (!actor) {
+    to.fail(fail(ec::wrong_state, "this node has not joined its cluster yet"));
+    return;
+  }
+  auto order = dismiss_lost{};
+  if (x.has_shard())
+    order.shard = shard_id{x.shard()};
+  in.self->request(actor, in.deadline, order)
+    .then(
+      [to](std::uint64_t count) {
+        auto reply = wire::DismissOwnLost::Reply{};
+        reply.set_records(count);
+        to(reply);
+      },
+      to.failed());
+}
+
+void dismiss_all(
+  const parts::asked& in, const wire::DismissLost& x,
+  const parts::answer<wire::DismissLost>& to) {
+  auto query = wire::DismissOwnLost{};
+  if (x.has_shard())
+    query.set_shard(x.shard());
+  const auto all = std::make_shared<wire::DismissLost::Reply>();
+  cluster::ask_all<wire::DismissOwnLost>(
+    in, query, in.deadline * 3 / 4,
+    [all](const std::string& node, const expected<wire::DismissOwnLost::Reply>& y) {
+      if (y)
+        all->set_records(all->records() + y->records());
+      else
+        all->add_silent_nodes(node);
+    },
+    [all, to, in, x](const error& why) {
+      if (why) {
+        to.fail(why);
+        return;
+      }
+      if (all->records() > 0)
+        parts::note(
+          in,
+          {"placement", "dismissed " + std::to_string(all->records()) + " lost records",
+           parts::author_of(in, x.author())});
+      to(std::move(*all));
+    });
+}
+
 } // namespace
 
 parts::part lost_records_part() {
@@ -240,7 +292,8 @@ parts::part lost_records_part() {
       parts::answering(list_own_lost), parts::answering(list_all_lost),
       parts::seeing(parts::answering(list_own_lost_ranges)),
       parts::seeing(parts::answering(list_all_lost_ranges)), parts::answering(replay_own),
-      parts::answering(replay_all)}};
+      parts::answering(replay_all), parts::answering(dismiss_own),
+      parts::answering(dismiss_all)}};
 }
 
 } // namespace troupe::router

@@ -20,6 +20,7 @@ namespace {
 
 constexpr auto record_ending = std::string_view{".rec"};
 constexpr auto note_ending = std::string_view{".cut"};
+constexpr auto dismissal_ending = std::string_view{".seen"};
 constexpr auto lost_file_bytes_max = std::size_t{16} << 20;
 
 std::string lost_path(const std::string& directory) { return directory + "/lost+found"; }
@@ -99,8 +100,11 @@ error add_ranges(
   }
   auto range = std::optional<lost_range>{};
   const auto end_range = [&] {
-    if (range)
-      result.push_back(*std::exchange(range, std::nullopt));
+    if (!range)
+      return;
+    range->dismissed
+      = std::ranges::binary_search(*names, lost_name(range->last, dismissal_ending));
+    result.push_back(*std::exchange(range, std::nullopt));
   };
   for (const auto& [at, ends] : found) {
     if (range && at.seq != range->last.seq.next())
@@ -119,8 +123,24 @@ error add_ranges(
 
 } // namespace
 
+std::optional<log_key> replica_of_directory(std::string_view name) {
+  constexpr auto prefix = std::string_view{"shard-"};
+  auto result = log_key{};
+  if (
+    !name.starts_with(prefix)
+    || !read_pair(name.substr(prefix.size()), result.shard, result.replica))
+    return std::nullopt;
+  return result;
+}
+
 error save_lost_records(
   disk& files, const std::string& directory, std::span<const record_ptr> records) {
+  if (!files.list(lost_path(directory))) { // Somebody has removed it.
+    if (auto trouble = files.make_directory(lost_path(directory)))
+      return trouble;
+    if (auto trouble = files.sync_directory(directory))
+      return trouble;
+  }
   for (const auto& x : records)
     if (
       auto trouble = write_whole(
@@ -159,20 +179,17 @@ read_lost_records(disk& files, const std::string& directory) {
 
 expected<std::vector<lost_range>>
 list_lost_records(disk& files, const std::string& shards_folder) {
-  constexpr auto prefix = std::string_view{"shard-"};
   const auto names = files.list(shards_folder);
   if (!names)
     return names.error();
   auto result = std::vector<lost_range>{};
   for (const auto& name : *names) {
-    auto of = log_key{};
-    if (
-      !name.starts_with(prefix)
-      || !read_pair(std::string_view{name}.substr(prefix.size()), of.shard, of.replica))
+    const auto of = replica_of_directory(name);
+    if (!of)
       continue;
     if (
       auto trouble = add_ranges(
-        files, lost_path(fmt::format("{}/{}", shards_folder, name)), of, result))
+        files, lost_path(fmt::format("{}/{}", shards_folder, name)), *of, result))
       return trouble;
   }
   std::ranges::stable_sort(result, {}, &lost_range::cut_ms);
@@ -209,12 +226,19 @@ expected<std::vector<record_ptr>> read_lost_range(
   return result;
 }
 
+error dismiss_lost_range(
+  disk& files, const std::string& shards_folder, const lost_range& range) {
+  const auto directory = lost_path_of(shards_folder, range.of);
+  return replace_file(
+    files, directory + "/" + lost_name(range.last, dismissal_ending), {});
+}
+
 error remove_lost_record(
   disk& files, const std::string& shards_folder, const log_key& of,
   const position& which) {
   const auto directory = lost_path_of(shards_folder, of);
   // The note of a range goes with its last record.
-  for (const auto ending : {note_ending, record_ending})
+  for (const auto ending : {dismissal_ending, note_ending, record_ending})
     if (auto trouble = files.remove(directory + "/" + lost_name(which, ending)))
       return trouble;
   return {};

@@ -12,11 +12,16 @@
 #include "storage/model/record.hpp"
 
 #include <cstddef>
+#include <optional>
 #include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace troupe::storage {
+
+/// Returns the replica that a directory with this name belongs to; none for other names.
+[[nodiscard]] std::optional<log_key> replica_of_directory(std::string_view name);
 
 // `directory` is that of a replica.
 
@@ -38,6 +43,7 @@ struct lost_range {
   position first;
   position last;
   std::uint64_t cut_ms = 0; ///< When, in milliseconds since 1970; 0 if it is unknown.
+  bool dismissed = false;   ///< An operator has dealt with them.
 
   friend bool operator==(const lost_range&, const lost_range&) = default;
 };
@@ -50,6 +56,10 @@ list_lost_records(disk& files, const std::string& shards_directory);
 [[nodiscard]] expected<std::vector<record_ptr>> read_lost_range(
   disk& files, const std::string& shards_directory, const lost_range& range, lsn first,
   std::size_t count_max);
+
+/// Notes that an operator has dealt with a range, durably. Its records stay.
+[[nodiscard]] error dismiss_lost_range(
+  disk& files, const std::string& shards_directory, const lost_range& range);
 
 /// Deletes a record, because its content was written again.
 [[nodiscard]] error remove_lost_record(

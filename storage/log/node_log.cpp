@@ -39,11 +39,11 @@ record_run next_run(std::span<const record_ptr> records, std::size_t bytes_max) 
 expected<const replica_log*> node_log::find(const log_key& of) const {
   if (const auto found = logs_.find(of); found != logs_.end())
     return &found->second;
-  const auto damage = damaged_.find(of);
-  return fail(
-    ec::corrupt,
-    directory_ + ": " + to_string(of) + ": "
-      + (damage == damaged_.end() ? "the log has nothing of it" : damage->second));
+  const auto* why = !damaged_.contains(of) ? "the log has nothing of it"
+                    : lost_end_
+                      ? "the log is shorter than it was; records or votes are missing"
+                      : "records or votes that were on disk are missing or damaged";
+  return fail(ec::corrupt, directory_ + ": " + to_string(of) + ": " + why);
 }
 
 std::vector<log_key> node_log::replicas() const {
@@ -59,7 +59,7 @@ void node_log::create(const log_key& of, const hard_state& hard) {
   damaged_.erase(of);
   auto& log = logs_[of];
   log.records = log_index{};
-  log.durable = log.released = {};
+  log.durable = log.released = log.stored = {};
   log.store = {};
   save(of, hard);
 }
@@ -96,6 +96,7 @@ void node_log::release(const log_key& of, lsn last) {
 }
 
 void node_log::release_if_full(const log_key& of, lsn last) {
+  logs_.at(of).stored = last;
   release(of, std::min(last, logs_.at(of).records.last_beyond(config_.keep_bytes)));
 }
 
@@ -139,9 +140,11 @@ void node_log::begin_segment_if_full(std::size_t bytes) {
 }
 
 void node_log::put_states() {
+  const auto last_change = last_change_;
   for (auto& [key, log] : logs_)
     put_state(key, log);
   stated_ = next_number_;
+  last_change_ = last_change;
 }
 
 void node_log::put_state(const log_key& of, replica_log& log) {
@@ -164,7 +167,7 @@ log_place node_log::put(
   const log_key& of, replica_log& log, frame_header x, const payload_writer& write) {
   auto& segment = open_.back();
   x.of = of;
-  x.number = next_number_++;
+  x.number = last_change_ = next_number_++;
   x.synced = synced_;
   x.prev_crc = log.crc;
   const auto begin = begin_frame(segment.unwritten);
@@ -200,6 +203,7 @@ error node_log::sync() {
   while (open_.size() > 1)
     open_.pop_front();
   synced_ = next_number_ - 1;
+  markable_ = last_change_;
   for (const auto& key : std::exchange(changed_, {})) {
     const auto found = logs_.find(key);
     if (found == logs_.end())
@@ -229,7 +233,10 @@ node_log::read(const log_key& of, lsn first, std::size_t bytes_max) {
   auto result = std::vector<record_ptr>{};
   auto total = std::size_t{0};
   for (auto next = first; next <= records.end().seq && total < bytes_max;) {
-    const auto some = read_stretch(of, *records.find(next), next);
+    const auto from = *records.find(next);
+    const auto some = read_stretch(of, from, next);
+    if (!some && drop_unreadable(of, from, some.error()))
+      return fail(ec::not_found, sentence_of(some.error()));
     if (!some)
       return some.error();
     for (const auto& x : *some) {

@@ -24,6 +24,7 @@
 #include "storage/log/index.hpp"
 #include "storage/log/recovery.hpp"
 #include "storage/log/segment.hpp"
+#include "storage/log/synced_mark.hpp"
 #include "storage/model/record.hpp"
 
 #include <cstddef>
@@ -33,6 +34,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <utility>
@@ -58,6 +60,7 @@ struct replica_log {
   log_index records;
   hard_state hard; ///< With changes that are not durable yet.
   lsn released;    ///< The records up to here may be deleted.
+  lsn stored;      ///< The store has the records up to here on disk.
   store_number store;
 
   // What a crash would leave.
@@ -103,7 +106,8 @@ public:
   /// Allows the log to delete the records up to `last`. It does so when their segment
   /// contains nothing else that is needed.
   void release(const log_key& of, lsn last);
-  /// The same, but only as far as the replica has more than `keep_bytes`.
+  /// The same, but only as far as the replica has more than `keep_bytes`, or its records are
+  /// damaged. @pre the store has them on disk.
   void release_if_full(const log_key& of, lsn last);
   /// Removes all records, and continues behind `base` with another store: a copy of another
   /// replica has replaced both. After a crash, the replica has either all of the old or all
@@ -127,10 +131,44 @@ public:
   /// Makes all changes durable.
   [[nodiscard]] error sync();
 
+  /// Notes beside the segments how far they are on disk, so that a start notices if they have
+  /// lost their end. Cost: one small write without a sync, if there were changes.
+  [[nodiscard]] error mark_synced() { return mark_.raise(markable_); }
+
   /// Reads records from `first` on: at least one, then more until they have `bytes_max`
-  /// bytes. Fails with `ec::not_found` if the log does not have `first`.
+  /// bytes. Fails with `ec::not_found` if the log does not have `first`. If records are damaged
+  /// that the store has, the log begins behind them from now on.
   [[nodiscard]] expected<std::vector<record_ptr>>
   read(const log_key& of, lsn first, std::size_t bytes_max);
+
+  // -- damage
+
+  /// Whether `open` has found that frames at the end are missing which were on disk.
+  [[nodiscard]] bool lost_its_end() const { return lost_end_; }
+
+  /// Returns what is left of a damaged replica; null if it is whole, or if nothing is left.
+  [[nodiscard]] const found_log* remains(const log_key& of) const;
+
+  /// Makes a damaged replica whole if it lacks only records that its store has: the log then
+  /// begins behind `stored`. Returns false if it lacks anything else.
+  [[nodiscard]] bool shorten_to(const log_key& of, const position& stored);
+
+  using record_sink = std::function<error(std::span<const record_ptr>)>;
+
+  /// Makes a replica whole whatever it lacks, and so breaks the promises that it has made. It
+  /// continues with the store `store`, and with the records that follow `stored` without a gap.
+  /// `behind_gap` gets the other ones. Returns the new end.
+  [[nodiscard]] expected<position> salvage(
+    const log_key& of, const position& stored, store_number store,
+    const record_sink& behind_gap);
+
+  /// A damaged replica is removed, so its segments are not kept any longer.
+  void forget_damaged(const log_key& of);
+
+  /// Returns the damage that has only shortened logs since the last call.
+  [[nodiscard]] std::map<log_key, error> take_harmless() {
+    return std::exchange(harmless_, {});
+  }
 
   // -- disk space
 
@@ -185,14 +223,21 @@ private:
   using payload_writer = std::function<void(byte_buffer&)>;
 
   node_log(disk& files, std::string directory, const node_log_config& config)
-      : files_{&files}, directory_{std::move(directory)}, config_{config} {}
+      : files_{&files},
+        directory_{std::move(directory)}, config_{config}, mark_{files, directory_} {}
 
   // Start.
   [[nodiscard]] error recover();
   [[nodiscard]] expected<std::vector<segment_number>> segments_on_disk();
+  /// What the lengths of the segments show.
+  struct short_segments {
+    std::uint64_t synced = 0; // The frames up to here were on disk.
+    std::map<segment_number, std::uint64_t> lengths{}; // What they should be.
+  };
   /// Returns where the last valid frame of the segment ends.
   [[nodiscard]] expected<std::uint64_t>
-  recover_segment(segment_number number, log_recovery& found) const;
+  recover_segment(segment_number number, log_recovery& found, short_segments& cut) const;
+  [[nodiscard]] error find_lost_end(log_recovery& found, short_segments cut);
   [[nodiscard]] error open_end(const log_place& last);
   void adopt(const log_recovery& found);
 
@@ -210,6 +255,10 @@ private:
   /// Returns the records of a stretch, from `first` on.
   [[nodiscard]] expected<std::vector<record_ptr>>
   read_stretch(const log_key& of, const stretch& from, lsn first) const;
+  [[nodiscard]] bool
+  drop_unreadable(const log_key& of, const stretch& from, const error& why);
+  void adopt_remains(const log_key& of, const found_log& x);
+  [[nodiscard]] std::set<segment_number> segments_of_damaged() const;
   void survey();
   void drop_records_in(segment_number number);
   [[nodiscard]] error
@@ -221,9 +270,10 @@ private:
   disk* files_;
   std::string directory_;
   node_log_config config_;
+  synced_mark mark_;
   std::map<log_key, replica_log> logs_;
-  std::map<log_key, std::string> damaged_; // With the reason.
-  std::vector<log_key> changed_;           // Since the last sync.
+  std::map<log_key, found_log> damaged_;
+  std::vector<log_key> changed_; // Since the last sync.
 
   std::deque<old_segment> old_;        // Ascending.
   std::vector<segment_number> unused_; // Ascending, all before `old_`.
@@ -233,12 +283,18 @@ private:
   std::uint64_t synced_ = 0;           // Frames up to here are durable.
   std::uint64_t stated_ = 0;           // `next_number_` after the last `state_all`.
 
+  // The mark ignores frames that only repeat states, because their loss is harmless.
+  std::uint64_t last_change_ = 0; // The number of the last other frame.
+  std::uint64_t markable_ = 0;    // The same, of the durable ones.
+  bool lost_end_ = false;
+
   bool working_ = false;       // A segment job is under way.
   bool files_changed_ = true;  // `next_job` may find something to do.
   bool needs_changed_ = false; // Fewer records are needed than at the last survey.
   bool cleaning_ = false;      // The oldest segment is being emptied.
   std::vector<log_key> shortened_;
   std::map<log_key, error> unreadable_;
+  std::map<log_key, error> harmless_;
 };
 
 } // namespace troupe::storage

@@ -15,6 +15,8 @@ error node_log::clean() {
       for (const auto& x : log.records.stretches())
         if (x.where.in == old_.front().number && x.last > log.released) {
           auto why = move_records(key, log, stretch{x});
+          if (why == ec::not_found) // They were damaged, and are dropped.
+            return {};
           if (why != ec::corrupt)
             return why;
           // Nobody needs what is left of them. The other replicas continue.
@@ -86,14 +88,21 @@ std::optional<segment_job> node_log::next_job() {
   for (const auto& [key, log] : logs_)
     for (const auto& x : log.records.stretches())
       used.insert(x.where.in);
+  // What is left of a damaged replica may be the only copy. Its segments stay in the log for
+  // `salvage` until the log is too long. Then they get another name.
+  auto job = segment_job{};
+  const auto damaged = segments_of_damaged();
+  const auto is_too_long = old_.size() * config_.segment_bytes > config_.keep_bytes;
   while (!old_.empty() && !used.contains(old_.front().number)) {
-    unused_.push_back(old_.front().number);
+    const auto is_kept = damaged.contains(old_.front().number);
+    if (is_kept && !is_too_long)
+      break;
+    (is_kept ? job.keep : unused_).push_back(old_.front().number);
     old_.pop_front();
     cleaning_ = false;
     needs_changed_ = true;
   }
 
-  auto job = segment_job{};
   if (!spare_)
     job.make = open_.back().number.next();
   // One is kept for the next segment. The oldest ones must go first, because the log has
@@ -104,7 +113,7 @@ std::optional<segment_job> node_log::next_job() {
   const auto end = unused_.begin() + static_cast<std::ptrdiff_t>(count);
   job.remove.assign(unused_.begin(), end);
   unused_.erase(unused_.begin(), end);
-  working_ = job.make || !job.remove.empty();
+  working_ = job.make || !job.remove.empty() || !job.keep.empty();
   return working_ ? std::optional{std::move(job)} : std::nullopt;
 }
 

@@ -21,12 +21,15 @@ error node_log::recover() {
   if (!numbers)
     return numbers.error();
   auto found = log_recovery{};
+  auto cut = short_segments{};
   for (auto number : *numbers) {
-    const auto end = recover_segment(number, found);
+    const auto end = recover_segment(number, found, cut);
     if (!end)
       return end.error();
     old_.push_back({number, *end});
   }
+  if (auto trouble = find_lost_end(found, std::move(cut)))
+    return trouble;
   const auto first = log_place{old_.front().number, 0, segment_header_bytes};
   if (auto trouble = open_end(found.last_place().value_or(first)))
     return trouble;
@@ -50,8 +53,8 @@ expected<std::vector<segment_number>> node_log::segments_on_disk() {
   return result;
 }
 
-expected<std::uint64_t>
-node_log::recover_segment(segment_number number, log_recovery& found) const {
+expected<std::uint64_t> node_log::recover_segment(
+  segment_number number, log_recovery& found, short_segments& cut) const {
   const auto path = path_of(number);
   const auto bytes = read_file(*files_, path, std::numeric_limits<std::size_t>::max());
   if (!bytes)
@@ -59,14 +62,46 @@ node_log::recover_segment(segment_number number, log_recovery& found) const {
   if (auto trouble = check_segment_header(*bytes, path))
     return trouble;
   auto result = std::uint64_t{segment_header_bytes};
+  auto last = std::uint64_t{0};
   found.begin(number);
   const auto frames
     = byte_view{*bytes}.subspan(std::min(segment_header_bytes, bytes->size()));
   scan_frames(frames, segment_header_bytes, number, [&](const found_frame& x) {
     found.take(x);
     result = x.end();
+    last = x.header.number;
   });
+  // Without a frame, a crash may have interrupted the making of the file.
+  if (const auto length = stated_length(*bytes); last > 0 && bytes->size() < length) {
+    cut.lengths.emplace(number, length);
+    // If the next header would still be in the file, only unused space is missing.
+    if (result + frame_header_bytes > bytes->size())
+      cut.synced = std::max(cut.synced, last + 1);
+  }
   return result;
+}
+
+// A crash and a disk that loses the end of the log leave the same frames. The mark, the lengths
+// of the segments and their number tell the two apart.
+error node_log::find_lost_end(log_recovery& found, short_segments cut) {
+  // A segment is made only after the one before it has frames on disk.
+  if (const auto& last = found.last_place(); last && old_.back().number > last->in.next())
+    cut.synced = std::max(cut.synced, found.next_number());
+  if (auto trouble = mark_.load())
+    return trouble;
+  lost_end_ = found.finish(std::max(cut.synced, mark_.number()));
+  // First the mark, because the start repairs the other evidence.
+  if (lost_end_)
+    if (auto trouble = mark_.raise_durably(cut.synced))
+      return trouble;
+  for (const auto& [number, length] : cut.lengths) {
+    auto file = files_->open(path_of(number));
+    if (!file)
+      return std::move(file.error());
+    if (auto trouble = (*file)->truncate(length))
+      return trouble;
+  }
+  return {};
 }
 
 // Nothing behind the end was ever synced. It is removed, because a later start could take
@@ -101,19 +136,22 @@ error node_log::open_end(const log_place& last) {
 
 void node_log::adopt(const log_recovery& found) {
   for (const auto& [key, x] : found.logs()) {
-    if (x.damaged()) {
-      damaged_.emplace(key, "records or votes that were on disk are missing or damaged");
-      continue;
-    }
-    auto& log = logs_[key];
-    log.records = x.records;
-    log.hard = log.durable_hard = x.hard;
-    log.durable = x.records.end().seq;
-    log.store = x.store;
-    log.crc = x.crc;
+    if (x.damaged())
+      damaged_.emplace(key, x);
+    else
+      adopt_remains(key, x);
   }
   next_number_ = std::max<std::uint64_t>(found.next_number(), 1);
   synced_ = next_number_ - 1;
+}
+
+void node_log::adopt_remains(const log_key& of, const found_log& x) {
+  auto& log = logs_[of];
+  log.records = x.records;
+  log.hard = log.durable_hard = x.hard;
+  log.durable = x.records.end().seq;
+  log.store = x.store;
+  log.crc = x.crc;
 }
 
 } // namespace troupe::storage

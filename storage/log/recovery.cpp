@@ -27,6 +27,17 @@ void log_recovery::take(const found_frame& x) {
   settle();
 }
 
+bool log_recovery::finish(std::uint64_t synced) {
+  const auto is_short = synced > 0 && next_number_ <= synced;
+  synced_ = std::max(synced_, synced);
+  settle();
+  if (is_short && next_number_ <= synced_) {
+    note_missing_frames();
+    next_number_ = synced_ + 1; // The gap stays, so that later starts find it, too.
+  }
+  return is_short;
+}
+
 /// Applies the frames that certainly belong to the log.
 void log_recovery::settle() {
   while (!waiting_.empty()) {

@@ -52,6 +52,10 @@ public:
   /// Takes in the next frame of this segment.
   void take(const found_frame& x);
 
+  /// Call it after the last segment. Something else than the frames shows that those up to
+  /// `synced` were on disk. Returns whether the log has lost its end, because it ends earlier.
+  [[nodiscard]] bool finish(std::uint64_t synced);
+
   // The results, after the last segment.
 
   [[nodiscard]] const std::map<log_key, found_log>& logs() const { return logs_; }

@@ -14,6 +14,7 @@ namespace {
 
 constexpr auto small_file_bytes_max = std::size_t{1} << 20;
 constexpr auto lost_directory = "lost+found";
+constexpr auto keep_store_name = "KEEP_STORE"; // In `lost_directory`.
 
 std::string join(const std::string& directory, const std::string& name) {
   return directory.empty() ? name : directory + "/" + name;
@@ -200,6 +201,7 @@ error remove_replica(
     if (auto trouble = write_replicas(files, shards_folder, *all, entry))
       return trouble;
   const auto key = log_key{who.shard, who.replica};
+  log->forget_damaged(key);
   if (!log->find(key))
     return {};
   log->remove(key);
@@ -213,11 +215,38 @@ error remove_directory(disk& files, const std::string& replica_directory) {
   const auto lost = files.list(join(replica_directory, lost_directory));
   if (!lost || lost->empty())
     return files.remove(replica_directory);
+  if (std::ranges::find(*lost, keep_store_name) != lost->end())
+    return set_stores_aside(files, replica_directory);
   for (const auto& name : *names)
     if (name != lost_directory)
       if (auto trouble = files.remove(join(replica_directory, name)))
         return trouble;
   return {};
+}
+
+error restore_identity(
+  disk& files, const std::string& shards_folder, const identity& who) {
+  const auto all = list_replicas(files, shards_folder);
+  if (!all)
+    return all.error();
+  const auto path = join(replica_directory(shards_folder, who), "IDENT");
+  if (auto trouble = replace_file(files, path, seal(encode(who))))
+    return trouble;
+  return write_replicas(
+    files, shards_folder, *all, {who.shard, who.replica, replica_stage::created});
+}
+
+expected<std::vector<log_key>>
+list_replica_directories(disk& files, const std::string& shards_folder) {
+  const auto names = files.list(shards_folder);
+  if (!names)
+    return names.error();
+  auto result = std::vector<log_key>{};
+  for (const auto& name : *names)
+    if (const auto key = replica_of_directory(name))
+      result.push_back(*key);
+  std::ranges::sort(result);
+  return result;
 }
 
 error check_identity(disk& files, const std::string& directory, const identity& who) {
@@ -280,6 +309,22 @@ error replica_files::save_lost(lsn first, wall_point now) {
     first = records->back()->at.seq.next();
   }
   return note_lost_records(*files_, directory_, records().end(), now);
+}
+
+error replica_files::save_diverged(lsn common, wall_point now) {
+  // Each attempt that finds damaged records shortens the log.
+  auto why = error{};
+  auto base = lsn{};
+  do {
+    base = records().base().seq;
+    why = save_lost(std::max(common, base).next(), now);
+  } while (why == ec::not_found && records().base().seq > base);
+  if (why || common >= base)
+    return why;
+  const auto lost = join(directory_, lost_directory);
+  if (auto trouble = files_->make_directory(lost))
+    return trouble;
+  return replace_file(*files_, join(lost, keep_store_name), {});
 }
 
 error replica_files::truncate_after(lsn last, wall_point now) {

@@ -64,6 +64,14 @@ replica_directory(const std::string& shards_directory, const identity& who);
 [[nodiscard]] error
 check_identity(disk& files, const std::string& directory, const identity& who);
 
+/// Writes IDENT again, and lists the replica in REPLICAS as `created`.
+[[nodiscard]] error
+restore_identity(disk& files, const std::string& shards_directory, const identity& who);
+
+/// The replicas that have a directory, whatever REPLICAS says.
+[[nodiscard]] expected<std::vector<log_key>>
+list_replica_directories(disk& files, const std::string& shards_directory);
+
 /// The replicas that the node has, had, or had begun to create.
 [[nodiscard]] expected<std::vector<replica_entry>>
 list_replicas(disk& files, const std::string& shards_directory);
@@ -104,6 +112,10 @@ public:
 
   /// Copies the records from `first` on to `lost+found`.
   [[nodiscard]] error save_lost(lsn first, wall_point now);
+
+  /// Copies the records behind `common` to `lost+found`. If only the store has some of them,
+  /// `remove_directory` will keep the store.
+  [[nodiscard]] error save_diverged(lsn common, wall_point now);
 
   /// Removes the records behind `last` from the log. They are saved in `lost+found` first.
   /// `now` is noted with them.

@@ -18,17 +18,23 @@ constexpr auto segment_ending = std::string_view{".seg"};
 // Offsets of the header's fields.
 constexpr auto header_at_format = std::size_t{8};
 constexpr auto header_at_crc = std::size_t{12};
+constexpr auto header_at_length = std::size_t{16};
+constexpr auto header_at_length_crc = std::size_t{24};
 
 std::uint32_t crc_of_segment_header(byte_view header) {
   return crc32c(header.first(header_at_crc));
 }
 
-byte_buffer encode_segment_header() {
+byte_buffer encode_segment_header(std::uint64_t length) {
   auto result = byte_buffer{};
   append(result, as_bytes(magic));
   result.resize(segment_header_bytes);
   store_u32(result.data() + header_at_format, segment_format);
   store_u32(result.data() + header_at_crc, crc_of_segment_header(result));
+  store_u64(result.data() + header_at_length, length);
+  store_u32(
+    result.data() + header_at_length_crc,
+    crc32c(byte_view{result}.first(header_at_length_crc)));
   return result;
 }
 
@@ -112,6 +118,13 @@ error check_segment_header(byte_view bytes, const std::string& path) {
                             + ". Start the later version again");
 }
 
+std::uint64_t stated_length(byte_view bytes) {
+  const auto is_stated = bytes.size() >= segment_header_bytes
+                         && load_u32(bytes.data() + header_at_length_crc)
+                              == crc32c(bytes.first(header_at_length_crc));
+  return is_stated ? load_u64(bytes.data() + header_at_length) : 0;
+}
+
 void scan_frames(
   byte_view bytes, std::uint64_t offset, segment_number in,
   const std::function<void(const found_frame&)>& visit) {
@@ -144,13 +157,16 @@ error perform(
       return std::move(file.error());
     if (auto trouble = fill_up(**file, bytes))
       return trouble;
-    if (auto trouble = (*file)->write(0, encode_segment_header()))
+    if (auto trouble = (*file)->write(0, encode_segment_header(bytes)))
       return trouble;
     if (auto trouble = (*file)->sync())
       return trouble;
   }
   for (auto number : old)
     if (auto trouble = files.remove(path_of(number)))
+      return trouble;
+  for (auto number : job.keep)
+    if (auto trouble = files.rename(path_of(number), path_of(number) + ".kept"))
       return trouble;
   return files.sync_directory(directory);
 }

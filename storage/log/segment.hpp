@@ -35,6 +35,10 @@ list_segments(disk& files, const std::string& directory);
 /// A damaged header is no error, because frames have checksums of their own.
 [[nodiscard]] error check_segment_header(byte_view bytes, const std::string& path);
 
+/// Returns the length with which the segment was made. A file never becomes shorter than that,
+/// unless it is damaged. 0 if the header is damaged or does not state it.
+[[nodiscard]] std::uint64_t stated_length(byte_view bytes);
+
 /// A frame at `offset` of a segment.
 struct found_frame {
   frame_header header;
@@ -54,6 +58,8 @@ void scan_frames(
 struct segment_job {
   std::optional<segment_number> make;
   std::vector<segment_number> remove; ///< Ascending. They contain nothing any more.
+  /// They leave the log, but have records of a damaged replica. So they are only renamed.
+  std::vector<segment_number> keep{};
 };
 
 /// Performs `job`, durably. The new segment has `bytes` bytes. Does not use the log, so it

@@ -113,11 +113,14 @@ void send_beats(turn& t, bool for_read) {
   body.confirmed = majority_round(t.s);
   for (const auto& [id, p] : m.peers) {
     body.heard = t.s.commit >= m.start ? p.acked_round : 0;
+    body.acked = p.match;
     send(t, id, body);
   }
 }
 
 void on(turn& t, replica_id from, const beat& m) {
+  if (quarantine_if_rolled_back(t, m.acked))
+    return;
   follow(t, from);
   t.s.keep_from = std::max(t.s.keep_from, m.keep_from);
   learn_commit(t, m.commit);

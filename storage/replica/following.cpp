@@ -7,6 +7,8 @@
 
 #include <algorithm>
 
+#include <fmt/format.h>
+
 namespace troupe::storage {
 
 namespace {
@@ -127,15 +129,35 @@ void on(turn& t, replica_id from, const diverged& m) {
     || from != t.s.known_master)
     return;
   t.s.stream.open = false;
-  if (m.common.seq < t.s.commit) {
-    quarantine(
-      t, "the master's log differs behind " + to_string(m.common)
-           + ", but this replica has committed up to " + to_string(t.s.commit));
+  if (quarantine_if_diverged(t, m.common))
     return;
-  }
   if (m.common.seq < t.s.log.end().seq)
     truncate_after(t, m.common.seq);
   subscribe_unless_open(t);
+}
+
+// What a slave has acknowledged is on its disk, and is never cut off in the same epoch.
+bool quarantine_if_rolled_back(turn& t, lsn acked) {
+  if (acked <= t.s.log.end().seq)
+    return false;
+  quarantine(
+    t,
+    {fmt::format(
+       "its log ends with record {}, but it has acknowledged record {}; the disk has lost "
+       "data, or is an old copy",
+       t.s.log.end().seq.value(), acked.value()),
+     true, std::nullopt});
+  return true;
+}
+
+bool quarantine_if_diverged(turn& t, const position& common) {
+  if (common.seq >= t.s.commit)
+    return false;
+  quarantine(
+    t, {"the master's log differs behind " + to_string(common)
+          + ", but this replica has committed up to " + to_string(t.s.commit),
+        false, common.seq});
+  return true;
 }
 
 } // namespace troupe::storage

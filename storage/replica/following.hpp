@@ -30,4 +30,12 @@ void acknowledge(turn& t, bool asks_commit = false);
 /// Lets the master go on after its stream was stopped, if there is room again.
 void reopen_stream(turn& t);
 
+/// Quarantines this replica if its log ends before `acked`, which it has acknowledged to the
+/// master of this epoch. Returns whether it did.
+[[nodiscard]] bool quarantine_if_rolled_back(turn& t, lsn acked);
+
+/// The same if the master's log lacks records that this replica has committed. The host saves
+/// them, because they may be nowhere else.
+[[nodiscard]] bool quarantine_if_diverged(turn& t, const position& common);
+
 } // namespace troupe::storage

@@ -64,6 +64,9 @@ struct became_master {
 };
 struct was_quarantined {
   std::string why;
+  bool rolled_back = false; ///< The disk lacks what the replica has acknowledged.
+  /// The master lacks the committed records behind this one. Save them in lost+found.
+  std::optional<lsn> diverged_behind{};
 };
 /// The records behind `last` were cut off and saved in lost+found.
 struct lost_records {

@@ -81,6 +81,9 @@ struct beat {
   std::uint64_t heard = 0;
   std::uint64_t confirmed = 0; ///< The newest round that a majority has acknowledged.
 
+  /// The receiver has acknowledged the log up to here. If it has less, its disk has lost data.
+  lsn acked{};
+
   friend bool operator==(const beat&, const beat&) = default;
 };
 

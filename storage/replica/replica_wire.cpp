@@ -51,6 +51,7 @@ struct body_writer {
     out.set_for_read(x.for_read);
     out.set_heard(x.heard);
     out.set_confirmed(x.confirmed);
+    out.set_acked(x.acked.value());
   }
   void operator()(const beat_ack& x) const {
     auto& out = *message.mutable_beat_ack();
@@ -144,9 +145,11 @@ std::optional<message_body> read(const v1::Vote& in, epoch at) {
 std::optional<message_body> read(const v1::Beat& in) {
   auto commit = read_lsn(in.commit());
   auto keep_from = read_lsn(in.keep_from());
-  if (!commit || !keep_from)
+  auto acked = read_lsn(in.acked());
+  if (!commit || !keep_from || !acked)
     return std::nullopt;
-  return beat{in.round(), *commit, *keep_from, in.for_read(), in.heard(), in.confirmed()};
+  return beat{in.round(), *commit,        *keep_from, in.for_read(),
+              in.heard(), in.confirmed(), *acked};
 }
 
 std::optional<message_body> read(const v1::BeatAck& in) {

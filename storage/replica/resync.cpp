@@ -2,6 +2,7 @@
 
 #include "actors/base/assert.hpp"
 #include "storage/replica/election.hpp"
+#include "storage/replica/following.hpp"
 #include "storage/replica/format_level.hpp"
 
 #include <algorithm>
@@ -14,6 +15,11 @@ void on(turn& t, replica_id from, const needs_checkpoint& m) {
   if (
     t.s.copying || m.stream != stream.id || !(stream.open || stream.established)
     || from != t.s.known_master)
+    return;
+  // As for `diverged`. Without a common record, the master may only have forgotten the epochs.
+  if (
+    stream.open && m.common != position{} && m.common.seq >= t.s.verified
+    && quarantine_if_diverged(t, m.common))
     return;
   // Everything that is committed or was acknowledged is in the master's log, too.
   t.s.copying = copying_state{std::max({m.common.seq, t.s.commit, t.s.verified})};

@@ -46,11 +46,15 @@ void adopt(turn& t, epoch newer) {
 }
 
 void quarantine(turn& t, std::string why) {
+  quarantine(t, was_quarantined{std::move(why)});
+}
+
+void quarantine(turn& t, was_quarantined why) {
   step_down(t);
   t.s.asking.reset();
   t.s.known_master.reset();
   t.s.quarantined = true;
-  t.out.told.emplace_back(was_quarantined{std::move(why)});
+  t.out.told.emplace_back(std::move(why));
 }
 
 } // namespace troupe::storage

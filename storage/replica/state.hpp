@@ -154,5 +154,6 @@ void adopt(turn& t, epoch newer);
 /// Takes this replica out of service because its data is damaged: it neither votes nor
 /// acknowledges from now on.
 void quarantine(turn& t, std::string why);
+void quarantine(turn& t, was_quarantined why);
 
 } // namespace troupe::storage

@@ -65,6 +65,7 @@ struct replica_status {
   std::optional<copy_progress> resync{}; ///< While a copy of another store is fetched.
   std::optional<duration> age{};         ///< Of the rows of a slave, if it is known.
   std::vector<replica_id> reluctant{};   ///< Slaves that are; only from a master.
+  bool rolled_back = false; ///< It is quarantined because its disk has lost data.
 };
 
 [[nodiscard]] replica_status status_of(const replica& x);

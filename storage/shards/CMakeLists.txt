@@ -18,8 +18,11 @@ troupe_library(NAME storage_shards
     waiting_answers.cpp
   COLD
     admin.proto
+    damage.cpp
+    damage_alarm.cpp
     handover.cpp
     listing.cpp
+    mend_replica.cpp
     placement_part.cpp
     registry.cpp
     rejoin_part.cpp

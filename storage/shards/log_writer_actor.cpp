@@ -2,6 +2,7 @@
 
 #include "actors/base/assert.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include <caf/actor_cast.hpp>
@@ -72,7 +73,10 @@ void log_writer_state::on(const check_record& x) {
   const auto found = logs_.find(x.shard);
   if (found == logs_.end() || found->second.files->records().find(x.seq) == nullptr)
     return;
-  if (const auto records = found->second.files->read(x.seq, 1); !records) {
+  const auto records = found->second.files->read(x.seq, 1);
+  if (!records && records.error() == ec::not_found) {
+    round(); // The log begins behind the damage now.
+  } else if (!records) {
     auto why = fail(ec::corrupt, sentence_of(records.error()));
     in_.context->log.error(
       "damage was found in the log", "shard", x.shard, "why", render(why));
@@ -121,6 +125,8 @@ void log_writer_state::round() {
   if (why)
     return settle(why);
   answer(jobs);
+  report_damage(jobs);
+  mark_if_due();
   idle_ = false;
   if (!std::exchange(armed_, true))
     in_.context->clock->after(self_, config_.state_after, caf::tick_atom_v);
@@ -131,7 +137,7 @@ error log_writer_state::change(entry& log, const log_job& job) {
   if (job.save)
     log.files->save(*job.save);
   if (job.show_behind)
-    if (auto why = log.files->save_lost(job.show_behind->next(), wall_time()))
+    if (auto why = log.files->save_diverged(*job.show_behind, wall_time()))
       return why;
   if (job.truncate_after) {
     if (auto why = log.files->truncate_after(*job.truncate_after, wall_time()))
@@ -202,8 +208,29 @@ void log_writer_state::answer(const std::vector<log_job>& jobs) {
         log->second.owner, log_released{log->second.files->records().base().seq});
 }
 
+void log_writer_state::report_damage(const std::vector<log_job>& jobs) {
+  for (const auto& [key, why] : in_.log->take_harmless())
+    in_.context->log.warn(
+      "damage was found in the log, in records that the database has; the log begins behind them",
+      "shard", key.shard, "why", render(why));
+  const auto may_lose
+    = [](const log_job& x) { return x.truncate_after || x.show_behind || x.install; };
+  if (in_.alarm && std::ranges::any_of(jobs, may_lose))
+    in_.alarm->look_for_lost_records();
+}
+
+// After the answers, and not in each round of a busy log, so that no write waits for it.
+void log_writer_state::mark_if_due() {
+  const auto now = in_.context->clock->now();
+  if (now < mark_at_)
+    return;
+  mark_at_ = now + config_.mark_interval;
+  settle(in_.log->mark_synced());
+}
+
 void log_writer_state::tick() {
   armed_ = false;
+  mark_if_due();
   in_.log->state_all();
   if (std::exchange(idle_, true))
     return settle(sync());

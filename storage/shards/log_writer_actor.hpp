@@ -13,6 +13,7 @@
 #pragma once
 
 #include "actors/engine/behavior.hpp"
+#include "storage/shards/damage_alarm.hpp"
 #include "storage/shards/log_messages.hpp"
 
 #include <map>
@@ -31,6 +32,9 @@ struct log_writer_config {
   /// interval what it contains. With that, recovery can tell damage at the end of the log
   /// from an unfinished write. Shorter costs a sync after each short pause.
   duration state_after = std::chrono::milliseconds{100};
+
+  /// Least time between two marks of how far the log is on disk (`storage/log/synced_mark.hpp`).
+  duration mark_interval = std::chrono::milliseconds{2};
 };
 
 using segment_maker_actor = caf::typed_actor<
@@ -71,6 +75,7 @@ struct log_writer_environment {
   std::string shards_directory;
   node_log_ptr log; ///< From now on, only this actor uses it.
   segment_maker_actor maker;
+  std::shared_ptr<damage_alarm> alarm{}; ///< May be null.
 };
 
 struct log_writer_metrics {
@@ -113,6 +118,8 @@ private:
   [[nodiscard]] error serve_reads(entry& log, const log_job& job);
   [[nodiscard]] error sync();
   void answer(const std::vector<log_job>& jobs);
+  void report_damage(const std::vector<log_job>& jobs);
+  void mark_if_due();
   /// Ends the actor if `why` is an error.
   void settle(const error& why);
 
@@ -122,6 +129,7 @@ private:
   std::optional<log_writer_metrics> metrics_;
   std::map<shard_id, entry> logs_;
   std::vector<log_job> waiting_;
+  time_point mark_at_ = time_point::min();
   bool armed_ = false; // The timer runs.
   bool idle_ = true;   // There was no round since the last tick.
 };

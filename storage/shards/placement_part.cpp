@@ -379,7 +379,8 @@ parts::part placement_part() {
           "replica, because its master did not have them.\n"
           "shard lost show SHARD         shows what they contain.\n"
           "shard lost replay SHARD       writes that again, except for keys that have changed "
-          "since.",
+          "since.\n"
+          "shard lost dismiss [SHARD]    ends the alert about them. They stay on the disk.",
         .effect = parts::command_effect::cluster,
         .run = run_shard_action}},
   };

@@ -60,6 +60,7 @@ void shards_state::take_role(const registry::view_entry& x) {
 void shards_state::announce(shard_id shard) {
   auto role = std::optional<byte_buffer>{};
   auto damage = std::optional<byte_buffer>{};
+  auto quarantine = std::optional<std::string>{};
   const auto here = replicas_.find(shard);
   if (here != replicas_.end() && here->second.news) {
     const auto& x = here->second.news->status;
@@ -69,7 +70,11 @@ void shards_state::announce(shard_id shard) {
         x.reluctant});
     if (x.quarantined && !x.outdated)
       damage = encode(damage_entry{shard, x.replica, x.damage});
+    if (x.quarantined)
+      quarantine = x.damage;
   }
+  if (in_.alarm)
+    in_.alarm->replica_is(shard, quarantine);
   if (const auto missing = reconciler_->missing(shard))
     damage = encode(damage_entry{shard, *missing, "its node has removed it"});
   tell_registry(shard, shard_name(shard), std::move(role));

@@ -205,6 +205,9 @@ void replica_shell::tell(const news& x) {
     log_.info("master no more", "shard", who_.shard);
   else if (const auto* damage = std::get_if<was_quarantined>(&x)) {
     damage_ = damage->why;
+    rolled_back_ = damage->rolled_back;
+    if (damage->diverged_behind)
+      save_records_behind(*damage->diverged_behind);
     log_.error(
       "replica is quarantined", "shard", who_.shard, "why", damage->why, "remedy",
       "none is needed while the shard has a master: the cluster replaces this replica");
@@ -230,6 +233,7 @@ void replica_shell::tell(const news& x) {
 replica_status replica_shell::status() const {
   auto result = status_of(*core_);
   result.damage = damage_;
+  result.rolled_back = rolled_back_;
   result.waits = waits();
   result.resync = resync_;
   result.age = age_of_rows(core_->state(), now());

@@ -145,6 +145,7 @@ private:
   void pin_members();
   [[nodiscard]] bool must_wait(const message& x);
   [[nodiscard]] bool waits() const;
+  void save_records_behind(lsn common);
 
   // Requests.
   void take(std::vector<data_request>& requests, const std::shared_ptr<answer_sink>& to);
@@ -222,6 +223,7 @@ private:
   move_mark outbox_move_;                // Only after another step can the slots differ.
   std::set<replica_id> fell_behind_;     // Slaves already reported in this mastership.
   std::string damage_;                   // Why it is quarantined.
+  bool rolled_back_ = false;
 
   /// Changes when CONFIG changes, or is committed.
   struct config_mark {

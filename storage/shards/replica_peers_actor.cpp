@@ -119,17 +119,21 @@ bool replica_shell::must_wait(const message& x) {
     return false;
   if (std::exchange(waits_at_, end) == end)
     return true;
-  auto copy = log_job{};
-  copy.shard = who_.shard;
-  copy.cut = core_->state().cut;
-  copy.show_behind = common;
-  self_->send(environment_.log_writer, std::move(copy));
+  save_records_behind(*common);
   log_.warn(
     "records that only this replica has keep it from rejoining", "shard", who_.shard,
     "behind", *common, "last", end.seq, "remedy",
     "see them with 'shard lost list', then let it join with 'shard rejoin'");
   tell_listener();
   return true;
+}
+
+void replica_shell::save_records_behind(lsn common) {
+  auto copy = log_job{};
+  copy.shard = who_.shard;
+  copy.cut = core_->state().cut;
+  copy.show_behind = common;
+  self_->send(environment_.log_writer, std::move(copy));
 }
 
 bool replica_shell::waits() const {

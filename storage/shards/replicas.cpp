@@ -50,6 +50,8 @@ error shards_state::open_existing(const node_log_ptr& log, opened_replicas& resu
         auto why = remove_directory(*in_.files, replica_directory(shards_directory, who)))
         return why;
     } else if (x.stage == replica_stage::created) {
+      if (auto why = mend(log, who))
+        return why;
       auto opened = open_replica(*in_.files, log, shards_directory, who, in_.open_store);
       if (!opened)
         return std::move(opened.error());

@@ -55,7 +55,8 @@ parts::shown view_lost(const v1::LostRangesQuery::Reply& x) {
        {std::to_string(range.epoch())},
        {std::to_string(range.first())},
        {std::to_string(range.last())},
-       {std::to_string(range.last() - range.first() + 1), tone::warning}});
+       {std::to_string(range.last() - range.first() + 1),
+        range.dismissed() ? tone::faint : tone::warning}});
   add_silent_nodes(x.silent_nodes(), text);
   return {parts::to_json(x), std::move(text)};
 }
@@ -88,6 +89,14 @@ parts::shown view_replay(const v1::ReplayLost::Reply& x) {
   return {parts::to_json(x), std::move(text)};
 }
 
+parts::shown view_dismissal(const v1::DismissLost::Reply& x) {
+  auto text = parts::text_table{{{}}, {}, {}};
+  text.rows.push_back(
+    {{"dismissed " + std::to_string(x.records()) + " records; they stay in lost+found"}});
+  add_silent_nodes(x.silent_nodes(), text);
+  return {parts::to_json(x), std::move(text)};
+}
+
 template <class Query>
 void ask_and_show(
   const parts::asked& in, const Query& query,
@@ -106,17 +115,18 @@ error run_lost(
   parts::receiver<parts::shown> done) {
   const auto& words = call.arguments; // They begin with "lost".
   const auto action = words.size() < 2 ? std::string{"list"} : words[1];
-  if (action != "list" && action != "show" && action != "replay")
+  if (action != "list" && action != "show" && action != "replay" && action != "dismiss")
     return fail(
       ec::invalid_argument,
-      "say 'shard lost list', 'shard lost show SHARD' or 'shard lost replay SHARD'");
+      "say 'shard lost list', 'shard lost show SHARD' or 'shard lost replay SHARD'; "
+      "'shard lost dismiss' ends their alert");
   auto query = v1::LostRangesQuery{};
   if (words.size() > 2) {
     const auto shard = shard_number(words[2]);
     if (!shard)
       return shard.error();
     query.set_shard(*shard);
-  } else if (action != "list") {
+  } else if (action != "list" && action != "dismiss") {
     return fail(ec::invalid_argument, "say which shard: 'shard lost " + action + " 1'");
   }
   if (action == "replay") {
@@ -124,6 +134,12 @@ error run_lost(
     order.set_shard(query.shard());
     order.set_author(call.user);
     ask_and_show(in, order, view_replay, std::move(done));
+  } else if (action == "dismiss") {
+    auto order = v1::DismissLost{};
+    if (query.has_shard())
+      order.set_shard(query.shard());
+    order.set_author(call.user);
+    ask_and_show(in, order, view_dismissal, std::move(done));
   } else if (action == "show") {
     auto rows = v1::LostQuery{};
     rows.set_shard(query.shard());
@@ -138,7 +154,7 @@ error run_lost(
 } // namespace
 
 shard_action lost_action() {
-  return {"lost", "shard lost [list | show | replay] [SHARD]", run_lost};
+  return {"lost", "shard lost [list | show | replay | dismiss] [SHARD]", run_lost};
 }
 
 } // namespace troupe::storage

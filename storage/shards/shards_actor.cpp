@@ -45,14 +45,20 @@ error shards_state::start(
     return genesis.error();
   genesis_ = *genesis;
   warn_of_differences();
+  if (auto why = look_at_damage(*log))
+    return why;
+  if (in_.alarm)
+    in_.alarm->look_for_lost_records();
   auto opened = opened_replicas{};
   if (auto why = open_existing(*log, opened))
     return why;
   if (auto why = found_catalog(*log, opened))
     return why;
   start_helpers(std::move(*log));
-  for (auto& [shard, replica] : opened)
+  for (auto& [shard, replica] : opened) {
+    replicas_[shard].from_earlier_start = !replica.second.found.damage;
     start_replica(replica.first, std::move(replica.second));
+  }
   self_->send(
     in_.links, cluster::subscribe_links{caf::actor_cast<cluster::link_listener>(self_)});
   self_->send(
@@ -86,7 +92,7 @@ void shards_state::start_helpers(node_log_ptr log) {
   log_writer_ = watched(spawn_waiting(
     make_log_writer,
     log_writer_environment{
-      in_.context, in_.files, shards_directory, std::move(log), maker},
+      in_.context, in_.files, shards_directory, std::move(log), maker, in_.alarm},
     log_writer_config{duration{config_.beat}}));
   flusher_ = watched(spawn_waiting(make_flusher, in_.context));
   auto applying = applier_config{};
@@ -159,6 +165,8 @@ void shards_state::on(const replica_news& x) {
   if (found == replicas_.end() || found->second.replica != x.status.replica)
     return;
   found->second.news = x;
+  if (x.status.rolled_back)
+    distrust_disk(x.status);
   announce(x.status.shard);
   for (const auto& [address, listener] : listeners_)
     self_->send(listener, x);

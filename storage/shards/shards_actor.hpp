@@ -28,6 +28,7 @@
 #include "storage/shards/applier_actor.hpp"
 #include "storage/shards/beat_bundler_actor.hpp"
 #include "storage/shards/log_writer_actor.hpp"
+#include "storage/shards/mend_replica.hpp"
 #include "storage/shards/messages.hpp"
 #include "storage/shards/open_replica.hpp"
 #include "storage/shards/outbox_actor.hpp"
@@ -70,6 +71,7 @@ struct shards_environment {
   const actors::event_loops* loops = nullptr; ///< For the replicas; may be null.
   bool threads = true; ///< Whether to spawn actors that block as detached.
   replica_observer* observer = nullptr;          ///< Of all replicas; may be null.
+  std::shared_ptr<damage_alarm> alarm;           ///< May be null.
   std::shared_ptr<const reluctance> reluctant{}; ///< May be null.
 };
 
@@ -111,6 +113,7 @@ private:
     std::shared_ptr<const replica_reader> reader;
     std::shared_ptr<const used_stores> stores;
     std::optional<replica_news> news; // The latest, for new listeners.
+    bool from_earlier_start = false;  // It runs with files that this process has found.
   };
 
   /// The files of a removed replica, until nobody uses its stores any more.
@@ -156,6 +159,15 @@ private:
   void replica_ended(shard_id shard, const error& why);
   [[nodiscard]] bool ends_too_often(const error& why);
   void give_up(const std::string& what, error why);
+
+  // damage.cpp: damage that concerns all replicas.
+
+  /// Reports what the log has lost, and acts on the files ACCEPT_LOSS and OLD_COPY.
+  [[nodiscard]] error look_at_damage(const node_log_ptr& log);
+  [[nodiscard]] error distrust_old_copy();
+  [[nodiscard]] error mend(const node_log_ptr& log, const identity& who) const;
+  /// Quarantines all replicas, because one has less than it has acknowledged.
+  void distrust_disk(const replica_status& witness);
 
   // registry.cpp: what the registry says, and what it is told.
   void take_placement(const registry::view_entry& x);

@@ -40,6 +40,10 @@ std::vector<actors::child_spec> children(parts::environment& in) {
     environment.loops = in.loops;
     environment.threads = in.loops != nullptr;
     environment.observer = tools.observer;
+    environment.alarm = std::make_shared<damage_alarm>(
+      parts::troubles_of(*in.board), self.name.value(), *environment.files,
+      shards_directory);
+    in.board->put(environment.alarm);
     environment.reluctant = reluctance_of(*in.board);
     const auto actor = in.spawn_blocking(
       make_shards, std::move(environment), in.config_of<storage_config>(),

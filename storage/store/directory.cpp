@@ -121,7 +121,7 @@ expected<store_number> next_store(disk& files, const std::string& directory) {
 }
 
 expected<std::string> make_first_store(disk& files, const std::string& directory) {
-  if (auto trouble = remove_other_stores(files, directory, {}))
+  if (auto trouble = set_stores_aside(files, directory))
     return trouble;
   auto result = store_name(first_store);
   if (auto trouble = files.make_directory(in(directory, result)))
@@ -129,6 +129,52 @@ expected<std::string> make_first_store(disk& files, const std::string& directory
   if (auto trouble = files.sync_directory(directory))
     return trouble;
   return result;
+}
+
+error set_stores_aside(disk& files, const std::string& directory) {
+  auto names = files.list(directory);
+  if (!names)
+    return std::move(names.error());
+  for (const auto& name : *names) {
+    if (!is_store(name))
+      continue;
+    auto aside = "aside-" + name;
+    while (std::ranges::find(*names, aside) != names->end())
+      aside += "~";
+    const auto path = in(directory, name);
+    const auto content = files.list(path);
+    if (
+      auto trouble = content && content->empty()
+                       ? files.remove(path)
+                       : files.rename(path, in(directory, aside)))
+      return trouble;
+  }
+  return {};
+}
+
+expected<std::optional<store_number>>
+newest_store(disk& files, const std::string& directory) {
+  const auto names = files.list(directory);
+  if (!names)
+    return names.error();
+  auto last = store_number{};
+  for (const auto& name : *names)
+    last = std::max(last, number_of_store(name));
+  if (last == store_number{})
+    return std::optional<store_number>{};
+  return std::optional{last == first_store ? store_number{} : last};
+}
+
+expected<bool> name_first_store(disk& files, const std::string& directory) {
+  const auto named = read_text(files, in(directory, "CURRENT_DB"));
+  if (!named && named.error() == ec::system)
+    return named.error();
+  const auto name = store_name(first_store);
+  if ((named && *named) || !files.list(in(directory, name)))
+    return false;
+  if (auto trouble = switch_store(files, directory, name))
+    return trouble;
+  return true;
 }
 
 error switch_store(disk& files, const std::string& directory, const std::string& name) {
@@ -157,6 +203,12 @@ error mark_damaged(disk& files, const std::string& directory, const std::string&
   if (*there)
     return {};
   return write_text(files, path, why.substr(0, note_bytes_max / 2));
+}
+
+error remove_mark(disk& files, const std::string& directory) {
+  if (auto trouble = files.remove(in(directory, "DAMAGED")))
+    return trouble;
+  return files.sync_directory(directory);
 }
 
 } // namespace troupe::storage

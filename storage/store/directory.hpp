@@ -42,10 +42,21 @@ current_store(disk& files, const std::string& directory, store_number number);
 [[nodiscard]] expected<store_number>
 next_store(disk& files, const std::string& directory);
 
-/// Creates an empty directory for the first store, durably, and returns its name. Removes
-/// leftovers. The store becomes the current one with `switch_store`.
+/// Creates an empty directory for the first store, durably, and returns its name. Sets
+/// other stores aside. The store becomes the current one with `switch_store`.
 [[nodiscard]] expected<std::string>
 make_first_store(disk& files, const std::string& directory);
+
+/// Renames each store that has files to `aside-db-<number>`, because it may be the only copy.
+[[nodiscard]] error set_stores_aside(disk& files, const std::string& directory);
+
+/// Returns the number that a log would have for the newest store; none if there is no store.
+[[nodiscard]] expected<std::optional<store_number>>
+newest_store(disk& files, const std::string& directory);
+
+/// Writes CURRENT_DB if it is missing or damaged and the first store exists. Returns whether it
+/// did. @pre the first store was created completely.
+[[nodiscard]] expected<bool> name_first_store(disk& files, const std::string& directory);
 
 /// Makes `name` the current store, durably.
 [[nodiscard]] error
@@ -62,5 +73,8 @@ switch_store(disk& files, const std::string& directory, const std::string& name)
 /// Marks the replica as damaged, durably. Does not change an existing mark.
 [[nodiscard]] error
 mark_damaged(disk& files, const std::string& directory, const std::string& why);
+
+/// Removes that mark, durably.
+[[nodiscard]] error remove_mark(disk& files, const std::string& directory);
 
 } // namespace troupe::storage

@@ -1,4 +1,5 @@
 // Tests how a link gets an association, and which one it keeps.
+#include "cluster/link/copies.hpp"
 #include "tests/cluster/link/link_fixture.hpp"
 
 #include <doctest/doctest.h>
@@ -316,6 +317,44 @@ TEST_CASE("link: an earlier incarnation of the peer is refused") {
   (void)x.breaks();
   x.incarnation = 1;
   CHECK(refusal_of(x.offered(lane::control, s2, false)) == ec::stale_incarnation);
+}
+
+/// The first offer of another process with the identity of node 3.
+link::output copy_dials(link_fixture& x, std::uint64_t incarnation) {
+  auto offer = link_offer{};
+  offer.association = s2;
+  offer.peer = identity(3, incarnation);
+  offer.address = "elsewhere:7400";
+  offer.process = 77;
+  return x.core.offered(connection_id{900}, offer, x.now);
+}
+
+std::optional<copy_sign> sign_of(const link::output& out, std::uint64_t incarnation) {
+  const auto refusal = frames_of<refuse>(out).at(0);
+  return copy_sign_in(fail(refusal.code, refusal.why), identity(3, incarnation));
+}
+
+TEST_CASE("link: another process with a known incarnation is refused") {
+  auto x = link_fixture{};
+  (void)x.peer_dials(s1);
+  (void)x.breaks();
+  CHECK(sign_of(copy_dials(x, 1), 1) == copy_sign::used_twice);
+}
+
+TEST_CASE("link: a later incarnation does not replace one that still answers") {
+  auto x = link_fixture{};
+  (void)x.peer_dials(s1);
+  CHECK(refusal_of(copy_dials(x, 2)) == ec::busy);
+  SUBCASE("it is a clone") {
+    x.now += 3s;
+    (void)x.hears(heartbeat{});
+    CHECK(sign_of(copy_dials(x, 2), 2) == copy_sign::still_lives);
+    CHECK(x.core.up());
+  }
+  SUBCASE("the node has moved") {
+    (void)x.pass(3s);
+    CHECK(frames_of<welcome>(copy_dials(x, 2)).size() == 1);
+  }
 }
 
 TEST_CASE("link: waiting messages are not sent to a later incarnation") {

@@ -155,3 +155,116 @@ TEST_CASE_FIXTURE(
   CHECK(has_everything(a));
   CHECK(has_everything(b));
 }
+
+TEST_CASE_FIXTURE(
+  damaged_log_fixture, "node_log: a lost end is damage at each later start") {
+  append(a, 13, 2);
+  sync();
+  const auto last = frames().back();
+  const auto file = std::move(*files.open(last.path));
+  const auto length = *file->size();
+  const auto zeros = byte_buffer(last.frame.header.bytes());
+  SUBCASE("the file ends in a frame") { REQUIRE(!file->truncate(last.frame.end() - 20)); }
+  SUBCASE("the file ends before a frame") { REQUIRE(!file->truncate(last.frame.offset)); }
+  SUBCASE("the file is empty") { REQUIRE(!file->truncate(0)); }
+  SUBCASE("zeros") {
+    REQUIRE(!log->mark_synced());
+    REQUIRE(!file->write(last.frame.offset, zeros));
+    CHECK(*file->size() == length);
+  }
+  const auto successor = log_key{a.shard, replica_id{2}};
+  for (auto i = 0; i < 3; ++i) {
+    reopen();
+    CHECK((i > 0 || log->lost_its_end()));
+    CHECK(!has_everything(a));
+    CHECK(!has_everything(b)); // The missing frames may have been its own.
+    CHECK(static_cast<bool>(log->find(successor)) == (i == 2));
+    if (i == 1)
+      log->create(successor, {epoch{1}, {}});
+    REQUIRE(!log->sync());
+  }
+}
+
+TEST_CASE_FIXTURE(
+  damaged_log_fixture, "node_log: the loss of unused space is no damage") {
+  const auto last = frames().back();
+  REQUIRE(!log->mark_synced());
+  REQUIRE(!(*files.open(last.path))->truncate(last.frame.end() + frame_header_bytes));
+  for (auto i = 0; i < 2; ++i) {
+    reopen();
+    CHECK(has_everything(a));
+    CHECK(has_everything(b));
+  }
+}
+
+TEST_CASE_FIXTURE(damaged_log_fixture, "node_log: the mark names only what was synced") {
+  append(a, 13, 2);
+  REQUIRE(!log->mark_synced());
+  expected.at(a).records.resize(48);
+  reopen();
+  CHECK(has_everything(a));
+}
+
+TEST_CASE_FIXTURE(
+  damaged_log_fixture, "node_log: damaged records that the store has only shorten it") {
+  const auto all = frames();
+  const auto hit = std::ranges::find_if(all, [this](const place& x) {
+    return x.frame.header.of == a && x.frame.header.first.seq == lsn{5};
+  });
+  files.flip_bit(hit->path, hit->frame.end() - 20, 1); // Records 5 to 8, of epoch 2.
+  SUBCASE("at the start") {
+    reopen();
+    CHECK(!log->shorten_to(a, {epoch{1}, lsn{4}}));
+    REQUIRE(log->shorten_to(a, {epoch{2}, lsn{8}}));
+  }
+  SUBCASE("when they are read") {
+    log->release_if_full(a, lsn{7});
+    CHECK(log->read(a, lsn{5}, 1).error() == ec::corrupt);
+    log->release_if_full(a, lsn{8});
+    CHECK(log->read(a, lsn{5}, 1).error() == ec::not_found);
+    CHECK(log->take_harmless().contains(a));
+  }
+  expected.at(a).released = lsn{8};
+  sync();
+  reopen();
+  CHECK(has_everything(a));
+  CHECK(log_of(a).records.base() == position{epoch{2}, lsn{8}});
+}
+
+TEST_CASE_FIXTURE(
+  damaged_log_fixture, "node_log: what is left of a damaged replica is never deleted") {
+  const auto all = frames();
+  const auto hit = std::ranges::find_if(all, [this](const place& x) {
+    return x.frame.header.of == a && x.frame.header.first.seq == lsn{5};
+  });
+  files.flip_bit(hit->path, hit->frame.end() - 20, 1);
+  reopen();
+  const auto write_on = [this](int rounds) {
+    for (auto i = 0; i < rounds; ++i) {
+      append(b, 2, 5);
+      release(b, log_of(b).records.end().seq);
+      sync();
+    }
+  };
+  SUBCASE("it can be salvaged") {
+    write_on(2);
+    reopen();
+    auto behind = std::size_t{0};
+    const auto end = log->salvage(a, {epoch{1}, lsn{2}}, {}, [&behind](auto records) {
+      behind += records.size();
+      return error{};
+    });
+    REQUIRE(end);
+    CHECK(*end == position{epoch{1}, lsn{4}});
+    CHECK(behind == 40);
+    sync();
+    reopen();
+    CHECK(log_of(a).records.end() == *end);
+    CHECK(log_of(a).hard == hard_state{epoch{13}, {}});
+  }
+  SUBCASE("a log that is too long renames its segments") {
+    write_on(100);
+    CHECK(!files.open(hit->path));
+    CHECK(files.open(hit->path + ".kept"));
+  }
+}

@@ -105,3 +105,12 @@ TEST_CASE_FIXTURE(
   REQUIRE(sent<ship>().size() == 1);
   CHECK(sent<ship>().at(0).records.size() == 1);
 }
+
+TEST_CASE_FIXTURE(fixture, "replica: a beat tells each slave what it has acknowledged") {
+  rule();
+  now += 100ms;
+  tick();
+  REQUIRE(sent<beat>().size() == 2);
+  CHECK(sent<beat>()[0].acked == lsn{3});
+  CHECK(sent<beat>()[1].acked == lsn{0});
+}

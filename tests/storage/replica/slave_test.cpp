@@ -104,3 +104,32 @@ TEST_CASE("replica: uncommitted records do not stop a slave's master") {
   f.sync();
   CHECK(f.sent<ship_ack>().at(0).credit_bytes == 1'000);
 }
+
+TEST_CASE("replica: a slave with less than it has acknowledged takes part in nothing") {
+  auto f = replica_fixture{3};
+  auto sign = beat{1, lsn{0}, lsn{0}};
+  sign.acked = lsn{5};
+  f.hear(2, 2, sign);
+  REQUIRE(!f.core.state().quarantined);
+  sign.acked = lsn{6};
+  f.hear(2, 2, sign);
+  CHECK(f.out.messages.empty());
+  REQUIRE(f.out.told.size() == 1);
+  CHECK(std::get<was_quarantined>(f.out.told[0]).rolled_back);
+  f.now += std::chrono::seconds{10};
+  f.hear(3, 3, vote{{epoch{2}, lsn{9}}});
+  CHECK(f.out.messages.empty());
+}
+
+TEST_CASE("replica: committed records that the master lacks are saved") {
+  auto f = replica_fixture{3};
+  f.hear(2, 1, ship{0, end_of(f), {}, lsn{5}});
+  f.hear(3, 2, beat{1, lsn{0}, lsn{0}});
+  const auto stream = f.sent<subscribe>().at(0).stream;
+  const auto shared = position{epoch{1}, lsn{3}};
+  SUBCASE("it has the next records") { f.hear(3, 2, diverged{stream, shared}); }
+  SUBCASE("it offers a copy") { f.hear(3, 2, needs_checkpoint{stream, shared}); }
+  CHECK(!f.out.fetch);
+  REQUIRE(f.out.told.size() == 1);
+  CHECK(std::get<was_quarantined>(f.out.told[0]).diverged_behind == lsn{3});
+}

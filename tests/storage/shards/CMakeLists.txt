@@ -1,5 +1,6 @@
 troupe_test(RING unit
   SOURCES
+    damage_alarm_test.cpp
     data_wire_test.cpp
     open_replica_test.cpp
     replica_reconciler_test.cpp

@@ -68,6 +68,7 @@ TEST_CASE_FIXTURE(
   auto names = files.list("r/db-1");
   REQUIRE(names);
   CHECK(names->empty());
+  CHECK(files.open("r/aside-db-1/half")); // It might have been the only copy.
 }
 
 TEST_CASE_FIXTURE(

@@ -1,0 +1,41 @@
+/// The file SYNCED beside the segments: the number of a frame that was on disk.
+///
+/// The segments alone cannot show that their last frames were replaced by zeros, because that
+/// is also what a crash leaves. The mark is written after the sync of its frame, so every value
+/// that a start finds is true, and the mark needs no sync of its own. An old or missing mark
+/// only detects less.
+#pragma once
+
+#include "actors/base/disk.hpp"
+
+#include <cstdint>
+#include <memory>
+#include <string>
+
+namespace troupe::storage {
+
+class synced_mark {
+public:
+  /// `directory` is that of the log.
+  synced_mark(disk& files, const std::string& directory)
+      : files_{&files}, path_{directory + "/SYNCED"} {}
+
+  /// Reads the file. If it is missing or damaged, the number is 0.
+  [[nodiscard]] error load();
+
+  [[nodiscard]] std::uint64_t number() const { return number_; }
+
+  /// Raises the number, with one small write and no sync.
+  [[nodiscard]] error raise(std::uint64_t to);
+
+  /// The same, durably.
+  [[nodiscard]] error raise_durably(std::uint64_t to);
+
+private:
+  disk* files_;
+  std::string path_;
+  std::unique_ptr<disk_file> file_; // Null before the first `raise`.
+  std::uint64_t number_ = 0;
+};
+
+} // namespace troupe::storage

@@ -1,0 +1,70 @@
+#include "storage/shards/damage_alarm.hpp"
+
+#include "storage/log/lost_records.hpp"
+
+#include <cstdint>
+
+#include <fmt/format.h>
+
+namespace troupe::storage {
+
+namespace {
+
+constexpr auto replica_damaged = "replica_damaged";
+constexpr auto records_lost = "records_lost";
+
+/// "shard 1", or "shards 1, 2".
+template <class Map>
+std::string shards_in(const Map& xs) {
+  auto result = std::string{xs.size() == 1 ? "shard " : "shards "};
+  for (const auto& [shard, value] : xs)
+    result += (shard == xs.begin()->first ? "" : ", ") + to_string(shard);
+  return result;
+}
+
+} // namespace
+
+void damage_alarm::replica_is(shard_id shard, const std::optional<std::string>& damage) {
+  const auto lock = std::scoped_lock{damaged_mutex_};
+  if (damage)
+    damaged_.insert_or_assign(shard, *damage);
+  else if (damaged_.erase(shard) == 0)
+    return;
+  if (damaged_.empty())
+    return troubles_->end(replica_damaged, node_);
+  troubles_->raise(
+    {replica_damaged, node_,
+     fmt::format(
+       "{} has damaged data of {} ({}). The cluster rebuilds it if a majority of the replicas is "
+       "whole. If not, as on a single node, see docs/damage.md.",
+       node_, shards_in(damaged_), damaged_.begin()->second),
+     true});
+}
+
+void damage_alarm::look_for_lost_records() {
+  const auto lock = std::scoped_lock{looking_};
+  const auto ranges = list_lost_records(*files_, shards_folder_);
+  if (!ranges)
+    return;
+  auto counts = std::map<shard_id, std::uint64_t>{};
+  auto total = std::uint64_t{0};
+  for (const auto& x : *ranges)
+    if (!x.dismissed) {
+      const auto count = x.last.seq.value() - x.first.seq.value() + 1;
+      counts[x.of.shard] += count;
+      total += count;
+    }
+  if (counts.empty())
+    return troubles_->end(records_lost, node_);
+  troubles_->raise(
+    {records_lost, node_,
+     fmt::format(
+       "{0} has moved {1} record{2} of {3} to lost+found. After a failover, that is usual for "
+       "writes that were not acknowledged. See them with 'shard lost show {4}'. Then write them "
+       "again with 'shard lost replay {4}', or end this with 'shard lost dismiss {4}'.",
+       node_, total, total == 1 ? "" : "s", shards_in(counts),
+       counts.begin()->first.value()),
+     false});
+}
+
+} // namespace troupe::storage

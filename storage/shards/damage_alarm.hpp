@@ -1,0 +1,45 @@
+/// Raises and ends the troubles `replica_damaged` and `records_lost` of a node.
+///
+/// Thread-safe.
+#pragma once
+
+#include "actors/base/disk.hpp"
+#include "actors/base/ids.hpp"
+#include "actors/parts/troubles.hpp"
+
+#include <map>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <utility>
+
+namespace troupe::storage {
+
+class damage_alarm {
+public:
+  /// @pre `files` outlives the alarm.
+  damage_alarm(
+    std::shared_ptr<parts::troubles> to, std::string node, disk& files,
+    std::string shards_folder)
+      : troubles_{std::move(to)}, node_{std::move(node)}, files_{&files},
+        shards_folder_{std::move(shards_folder)} {}
+
+  /// Why the node's replica of a shard is quarantined; none if it is not.
+  void replica_is(shard_id shard, const std::optional<std::string>& damage);
+
+  /// `records_lost` stands while `lost+found` has records that nobody has dismissed. Blocks on
+  /// the disk. If that cannot be read, the trouble stays as it is.
+  void look_for_lost_records();
+
+private:
+  std::shared_ptr<parts::troubles> troubles_;
+  std::string node_;
+  disk* files_;
+  std::string shards_folder_;
+  std::mutex damaged_mutex_;
+  std::map<shard_id, std::string> damaged_;
+  std::mutex looking_; // So that an older look never overwrites a newer one.
+};
+
+} // namespace troupe::storage

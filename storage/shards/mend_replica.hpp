@@ -1,0 +1,38 @@
+/// Repairs the files of replicas at the start of a node, before they are opened.
+///
+/// All functions block on the disk, and must be repeated after a crash. They fail only if the
+/// operating system refuses: what they cannot repair stays damaged. docs/damage.md describes the
+/// cases.
+#pragma once
+
+#include "storage/log/replica_files.hpp"
+#include "storage/model/store_opener.hpp"
+
+#include <string>
+#include <vector>
+
+namespace troupe::storage {
+
+/// An operator creates this file in the data directory to let `accept_loss` run once.
+inline constexpr auto accept_loss_name = "ACCEPT_LOSS";
+
+struct node_files {
+  disk* files = nullptr;
+  node_log_ptr log;
+  std::string shards_folder;
+  store_opener open_store;
+};
+
+/// What was done, one sentence for each repair.
+using repairs = std::vector<std::string>;
+
+/// Repairs the damage that has lost nothing: a missing CURRENT_DB, and damaged records that the
+/// store has.
+[[nodiscard]] expected<repairs> mend_replica(const node_files& in, const identity& who);
+
+/// Lets each damaged replica continue with what is left of it. It may lack acknowledged writes,
+/// and may have forgotten votes. Records behind a gap go to `lost+found`.
+[[nodiscard]] expected<repairs>
+accept_loss(const node_files& in, const cluster_id& cluster, wall_point now);
+
+} // namespace troupe::storage
