@@ -102,6 +102,7 @@ troupe_script_test(durable_write_test 2 6 FOLDERS storage)
 troupe_script_test(backup_test 1 10 FOLDERS storage router/data)
 troupe_script_test(damaged_replicas_test 1 35 FOLDERS storage)
 troupe_script_test(lost_records_test 1 6 FOLDERS storage router/data)
+troupe_script_test(earlier_data_test 3 30 FOLDERS apps/migration apps/mall storage)
 troupe_script_test(resync_test 2 18 FOLDERS storage)
 
 # Monitoring and faults.

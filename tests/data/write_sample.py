@@ -1,0 +1,170 @@
+#!/usr/bin/env python3
+"""Lets the program of a release write a sample of its data. See README.md."""
+
+import argparse
+import json
+import socket
+import subprocess
+import sys
+import tarfile
+import tempfile
+import time
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "integration"))
+
+from bare_nodes import BareNodes, run  # noqa: E402
+from local_cluster import wait_until  # noqa: E402
+from resp_client import Connection  # noqa: E402
+
+YEAR_2100_MS = 4_102_444_800_000
+
+
+class Writer:
+    """Writes through one connection, and notes the commands that must find it again."""
+
+    def __init__(self, options: argparse.Namespace) -> None:
+        self.options = options
+        self.replies: dict[tuple[str, ...], object] = {}
+
+    def write(self, address: str, phase: str) -> None:
+        """Adds keys of its own, and changes those of the earlier phases."""
+        with Connection(address) as client:
+            for i in range(self.options.keys):
+                client.command("SET", f"{phase}:{i}", f"value {i} of {phase} é\r\n")
+                self.replies["GET", f"{phase}:{i}"] = f"value {i} of {phase} é\r\n"
+            self.replies["GET", "counter"] = str(client.command("INCRBY", "counter", 7))
+            for key in ("a", "b"):  # One in each shard.
+                client.command("SET", key, phase)
+                self.replies["GET", key] = phase
+            self.write_expiring(client, phase)
+            client.command("SET", f"deleted:{phase}", "x")
+            for words in [x for x in self.replies if x[1].startswith("deleted:")]:
+                client.command("DEL", words[1])
+                self.replies[words] = None
+            self.replies["GET", f"deleted:{phase}"] = "x"
+            if self.options.hashes:
+                client.command("HSET", "hash", phase, phase.upper())
+                self.replies["HGET", "hash", phase] = phase.upper()
+
+    def write_expiring(self, client: Connection, phase: str) -> None:
+        session = f"session:{phase}"
+        client.command("SET", session, "cart=3", "PXAT", YEAR_2100_MS)
+        self.replies["GET", session] = "cart=3"
+        self.replies["PEXPIRETIME", session] = YEAR_2100_MS
+        client.command("SET", f"expired:{phase}", "x", "PX", 300)
+        self.replies["GET", f"expired:{phase}"] = None
+
+    def overwrite(self, address: str, key: str, megabytes: int) -> None:
+        """After 17 MB a store flushes, and after 34 MB its log may drop its beginning. The
+        values pack to almost nothing."""
+        with Connection(address) as client:
+            for _ in range(2 * megabytes):
+                client.command("SET", key, "x" * 500_000)
+        self.replies["STRLEN", key] = 500_000
+        time.sleep(2)
+
+
+def succeed(program: Path, *arguments: object) -> str:
+    result = run(program, *arguments)
+    if result.returncode != 0:
+        sys.exit(f"{program} {arguments[0]} has failed:\n{result.stdout}{result.stderr}")
+    return result.stdout
+
+
+def sale_flags(nodes: BareNodes, options: argparse.Namespace, seconds: int) -> list[str]:
+    return ["sale", "--connect", nodes.link(1), "--buyers", str(options.buyers), "--items", "4",
+            "--stock", "20", "--seconds", str(seconds), "--journal", str(nodes.folder / "sale")]
+
+
+def one_node(nodes: BareNodes, writer: Writer, options: argparse.Namespace) -> None:
+    nodes.start(options.program, 1, *options.flag)
+    nodes.wait_until_served(1)
+    writer.write(nodes.resp(1), "first")
+    writer.overwrite(nodes.resp(1), "{b}large", options.megabytes)
+    writer.write(nodes.resp(1), "second")
+    for command in options.shell:
+        succeed(options.program, "shell", "--connect", nodes.link(1), "-c", command)
+    if options.program.name == "mall":
+        succeed(options.program, *sale_flags(nodes, options, 1))
+    if options.backup:
+        succeed(options.program, "backup", "--connect", nodes.link(1),
+                "--to", nodes.folder / "backup")
+    nodes.stop(1)
+    if options.refused_by:
+        nodes.start(options.refused_by, 1)
+        if nodes.processes[1].wait(60) == 0 or "version_mismatch" not in nodes.log(1):
+            sys.exit(f"{options.refused_by} has not refused the directory")
+
+
+def three_killed_nodes(nodes: BareNodes, writer: Writer, options: argparse.Namespace) -> None:
+    """n3 is far behind, and n1 has records that no other node has."""
+    for number in nodes.numbers:
+        nodes.start(options.program, number, *options.flag)
+    for number in nodes.numbers:
+        nodes.wait_until_served(number)
+    writer.write(nodes.resp(1), "first")
+    with subprocess.Popen([options.program, *sale_flags(nodes, options, options.seconds)]):
+        end = time.monotonic() + options.seconds
+        writer.overwrite(nodes.resp(1), "{b}large", options.megabytes)
+        nodes.kill(3)
+        nodes.wait_until_served(1)
+        writer.overwrite(nodes.resp(1), "{a}large", 18)
+        writer.write(nodes.resp(1), "second")
+        time.sleep(max(0.0, end - 2 - time.monotonic()))
+        if time.monotonic() > end - 1:
+            sys.exit("the sale has ended before the nodes were killed; give more --seconds")
+        nodes.kill(2)
+        for tag in (b"a", b"b"):
+            with socket.create_connection(("127.0.0.1", nodes.base + 101)) as client:
+                client.sendall(b"SET {%s}unanswered x\r\n" % tag)
+                time.sleep(0.1)
+        # Without any node, the sale of 7d9aa6a aborts before it has written its journal.
+        wait_until((nodes.folder / "sale").exists, "the journal of the sale")
+        nodes.kill(1)
+
+
+def pack(folder: Path, to: Path) -> None:
+    def without_owner(entry: tarfile.TarInfo) -> tarfile.TarInfo | None:
+        entry.uid = entry.gid = 0
+        entry.uname = entry.gname = ""
+        entry.mtime = 0
+        return None if entry.name.endswith(".log") and "/" not in entry.name else entry
+
+    with tarfile.open(to, "w:xz") as archive:
+        for path in sorted(folder.iterdir()):
+            archive.add(path, path.name, filter=without_owner)
+
+
+def parse_options() -> argparse.Namespace:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("program", type=Path, help="troupe or mall of the release")
+    parser.add_argument("to", type=Path, help="writes TO.tar.xz and TO.json")
+    parser.add_argument("--three-killed", action="store_true", help="three nodes, during a sale")
+    parser.add_argument("--hashes", action="store_true", help="the release has hashes")
+    parser.add_argument("--backup", action="store_true", help="the release has backups")
+    parser.add_argument("--refused-by", type=Path, help="a program that then refuses to start")
+    parser.add_argument("--flag", action="append", default=[], help="for the nodes")
+    parser.add_argument("--shell", action="append", default=[], help="a command for one node")
+    parser.add_argument("--keys", type=int, default=20, help="in each of two phases")
+    parser.add_argument("--megabytes", type=int, default=36, help="written to one key")
+    parser.add_argument("--buyers", type=int, default=1)
+    parser.add_argument("--seconds", type=int, default=15, help="of the sale of three nodes")
+    return parser.parse_args()
+
+
+def main() -> None:
+    options = parse_options()
+    writer = Writer(options)
+    with tempfile.TemporaryDirectory() as name:
+        with BareNodes(Path(name), 3 if options.three_killed else 1) as nodes:
+            (three_killed_nodes if options.three_killed else one_node)(nodes, writer, options)
+        pack(Path(name), options.to.with_suffix(".tar.xz"))
+    lines = [json.dumps([words, reply], ensure_ascii=False)
+             for words, reply in writer.replies.items()]
+    options.to.with_suffix(".json").write_text("[\n" + ",\n".join(lines) + "\n]\n",
+                                               encoding="utf-8")
+
+
+if __name__ == "__main__":
+    main()
