@@ -66,6 +66,9 @@ error check_ours(storage::posix_disk& files, const std::string& path) {
                     + "; name one that this user may read and write");
   if (std::ranges::find(*names, marker_name) != names->end())
     return check_marker(files, path);
+  // It has lost only its marker, which is written again.
+  if (std::ranges::count(*names, "NODE") > 0 && std::ranges::count(*names, "CHARTER") > 0)
+    return {};
   const auto stranger = std::ranges::find_if_not(*names, may_precede_marker);
   if (stranger == names->end())
     return {};

@@ -95,6 +95,15 @@ TEST_CASE("data_directory: what a start that was cut short left is no obstacle")
   CHECK(data_directory::open(folder.path()));
 }
 
+TEST_CASE("data_directory: one that has lost only its marker gets it back") {
+  const auto folder = temporary_directory{};
+  write(folder.path() + "/NODE", "");
+  CHECK_FALSE(data_directory::open(folder.path()));
+  write(folder.path() + "/CHARTER", "");
+  CHECK(data_directory::open(folder.path()));
+  CHECK(fs::exists(folder.path() + "/troupe-data"));
+}
+
 TEST_CASE("data_directory: one of another format is refused") {
   const auto folder = temporary_directory{};
   write(folder.path() + "/troupe-data", "troupe data directory, format 2\n");
