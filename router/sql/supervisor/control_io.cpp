@@ -46,11 +46,11 @@ public:
       : all_{all}, done_{std::move(done)} {}
   ~heartbeat() { close(); }
 
-  void begin(const tcp::endpoint& where) {
+  void begin(const tcp::endpoint& where, const std::string& host) {
     deadline_ = all_.now() + heartbeat_deadline;
     if (connection_)
       return write();
-    connection_ = all_.make_connection();
+    connection_ = all_.make_connection(host);
     connection_->connect(
       where, all_.credentials(), time_point::max(),
       [this](const std::optional<sql_error>& why) {
@@ -145,7 +145,7 @@ public:
 
   void beat() {
     if (connection_)
-      heartbeat_.begin(endpoint_);
+      heartbeat_.begin(endpoint_, where_.host);
   }
 
   void close() {
@@ -181,7 +181,7 @@ private:
 
   void connect(const tcp::endpoint& where) {
     endpoint_ = where;
-    connection_ = all_.make_connection();
+    connection_ = all_.make_connection(where_.host);
     connection_->connect(
       where, all_.credentials(), time_point::max(),
       [self = shared_from_this()](const std::optional<sql_error>& why) {
@@ -354,7 +354,8 @@ void sql_control::order(const sql_order& x, const sql_record& group) {
     found->second->check();
   else
     found->second->run(script_of(
-      x, {&group, environment_.user, environment_.password, environment_.drain_max}));
+      x, {&group, environment_.user, environment_.password, environment_.drain_max,
+          environment_.tls != nullptr}));
 }
 
 void sql_control::beat(sql_server_id id) {
@@ -362,9 +363,12 @@ void sql_control::beat(sql_server_id id) {
     found->second->beat();
 }
 
-std::shared_ptr<sql_connection> sql_control::make_connection() {
-  return std::make_shared<sql_connection>(
+std::shared_ptr<sql_connection> sql_control::make_connection(const std::string& host) {
+  auto result = std::make_shared<sql_connection>(
     *environment_.context, poller_, 0, ++last_number_, [](const sql_connection&) {});
+  if (environment_.tls)
+    result->secure(environment_.tls, host, true);
+  return result;
 }
 
 sql_credentials sql_control::credentials() const {

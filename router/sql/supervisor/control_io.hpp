@@ -12,6 +12,7 @@
 #include "actors/engine/node_clock.hpp"
 #include "actors/net/socket_poller_io.hpp"
 #include "router/sql/port/connection_io.hpp"
+#include "router/sql/port/server_tls_io.hpp"
 #include "router/sql/protocol/account.hpp"
 #include "router/sql/supervisor/orders.hpp"
 #include "router/sql/supervisor/statements.hpp"
@@ -64,7 +65,8 @@ struct sql_control_environment {
   std::string password;
   duration silent_max{}; ///< For answers to checks, and for connecting.
   duration drain_max{};
-  std::function<void(sql_server_event)> tell; ///< May be called by `order`.
+  std::function<void(sql_server_event)> tell;  ///< May be called by `order`.
+  std::shared_ptr<const sql_server_tls> tls{}; ///< Null: no TLS.
 };
 
 class sql_control {
@@ -92,7 +94,7 @@ private:
   class link;
 
   void sweep();
-  [[nodiscard]] std::shared_ptr<sql_connection> make_connection();
+  [[nodiscard]] std::shared_ptr<sql_connection> make_connection(const std::string& host);
   [[nodiscard]] sql_credentials credentials() const;
   [[nodiscard]] time_point now() const { return environment_.clock->now(); }
 

@@ -48,10 +48,12 @@ void sql_group_state::start(std::string group, const sql_group_environment* envi
   control_ = std::make_unique<sql_control>(sql_control_environment{
     environment_->sockets, environment_->context->clock, environment_->owner.user,
     environment_->owner.password, environment_->rules.silent_max,
-    environment_->rules.drain_max, [this](sql_server_event x) {
+    environment_->rules.drain_max,
+    [this](sql_server_event x) {
       caf::anon_send(
         caf::actor_cast<sql_group_actor>(self_), sql_server_event{std::move(x)});
-    }});
+    },
+    environment_->tls});
   self_->send(
     environment_->router, subscribe_data{caf::actor_cast<data_listener>(self_)});
 }

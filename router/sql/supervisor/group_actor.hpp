@@ -84,6 +84,7 @@ struct sql_group_environment {
   std::function<void(const std::string& group, const std::string& text)> tell;
 
   std::shared_ptr<parts::troubles> troubles;
+  std::shared_ptr<const sql_server_tls> tls; ///< To the servers. Null: none.
 };
 
 class sql_group_state {

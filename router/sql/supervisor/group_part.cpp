@@ -126,6 +126,13 @@ expected<actors::child_handle> start_groups(parts::environment& in) {
   const auto password = router::read_sql_password(config.password_file);
   if (!password)
     return password.error();
+  auto tls = std::shared_ptr<const router::sql_server_tls>{};
+  if (config.server_tls == router::sql_switch::on) {
+    auto loaded = router::sql_server_tls::load(config.server_ca);
+    if (!loaded)
+      return loaded.error();
+    tls = std::move(*loaded);
+  }
   const auto& identity = in.board->get<cluster::stored_identity>();
   const auto* environment = in.make<group_environment>(router::sql_group_environment{
     &in.context,
@@ -152,7 +159,8 @@ expected<actors::child_handle> start_groups(parts::environment& in) {
                  .text = "databases " + group + ": " + text,
                  .subject = "sql " + group});
     },
-    parts::troubles_of(*in.board)});
+    parts::troubles_of(*in.board),
+    std::move(tls)});
   const auto actor = in.engine->spawn(
     router::make_sql_groups,
     router::sql_groups_environment{

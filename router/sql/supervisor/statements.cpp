@@ -83,7 +83,8 @@ void follow_master(const sql_order& x, const sql_order_context& in, sql_script& 
     "CHANGE MASTER TO MASTER_HOST = " + sql_text(master.host)
       + ", MASTER_PORT = " + std::to_string(master.port) + ", MASTER_USER = "
       + sql_text(in.user + "_" + std::to_string(x.to)) + ", MASTER_PASSWORD = "
-      + sql_text(in.password) + ", MASTER_USE_GTID = slave_pos, MASTER_CONNECT_RETRY = 1",
+      + sql_text(in.password) + ", MASTER_USE_GTID = slave_pos, MASTER_CONNECT_RETRY = 1"
+      + (in.uses_tls ? ", MASTER_SSL = 1" : ""),
     "START SLAVE"};
   if (x.ends_clients) // After `read_only`, and before commits stop waiting.
     out.statements.insert(out.statements.begin() + 2, sql_end_clients());

@@ -17,9 +17,10 @@ inline constexpr auto sql_control_lock = std::string_view{"troupe.control"};
 /// What the statements need besides the order.
 struct sql_order_context {
   const sql_record* group = nullptr;
-  std::string user;     ///< Accounts for replication are called `<user>_<server_id>`.
-  std::string password; ///< Of all these accounts.
-  duration patience{};  ///< For locks of the server.
+  std::string user;      ///< Accounts for replication are called `<user>_<server_id>`.
+  std::string password;  ///< Of all these accounts.
+  duration patience{};   ///< For locks of the server.
+  bool uses_tls = false; ///< For replication.
 };
 
 struct sql_script {
