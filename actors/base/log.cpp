@@ -179,7 +179,7 @@ void log_sink::write(
   log_level level, std::string_view node, std::string_view part, std::string_view text,
   std::span<const log_field> fields) const {
   const auto full = queue_ && queue_->is_full();
-  if (full && level < log_level::warn) {
+  if (full && (level < log_level::warn || queue_->has_no_room())) {
     dropped_.fetch_add(1, std::memory_order_relaxed);
     return;
   }
@@ -198,7 +198,8 @@ void log_sink::report_dropped(std::string_view node) const {
 }
 
 void log_sink::flush() const {
-  report_dropped({});
+  if (!queue_ || !queue_->has_no_room())
+    report_dropped({});
   if (queue_)
     queue_->flush(std::chrono::seconds{1});
 }

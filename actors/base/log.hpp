@@ -57,6 +57,7 @@ struct log_config {
   /// The file that lines are appended to. Empty means stderr.
   std::string file{};
   /// Lines that wait to be written. Beyond it, lines below `warn` are dropped and counted.
+  /// 256 lines later all are, so that nobody waits for a disk that hangs.
   /// Each takes some 500 bytes, from the start.
   std::size_t queue_lines_max = 4'096;
 };

@@ -14,6 +14,9 @@ namespace {
 
 constexpr auto reserved_lines = std::size_t{256}; // For warnings and errors.
 
+// For threads that have found room at the same time.
+constexpr auto racing_lines = std::size_t{256};
+
 /// Counts the lines that the sinks before it have written and flushed.
 class line_counter final : public spdlog::sinks::base_sink<spdlog::details::null_mutex> {
 public:
@@ -31,8 +34,8 @@ private:
 
 log_queue::log_queue(spdlog::sink_ptr out, std::size_t lines_max)
     : lines_max_{lines_max}, written_{std::make_shared<std::atomic<std::uint64_t>>(0)},
-      writer_{
-        std::make_shared<spdlog::details::thread_pool>(lines_max + reserved_lines, 1)} {
+      writer_{std::make_shared<spdlog::details::thread_pool>(
+        lines_max + reserved_lines + racing_lines, 1)} {
   out->set_formatter(std::make_unique<spdlog::pattern_formatter>("%v"));
   lines_ = std::make_shared<spdlog::async_logger>(
     "troupe",
@@ -42,6 +45,10 @@ log_queue::log_queue(spdlog::sink_ptr out, std::size_t lines_max)
 }
 
 bool log_queue::is_full() const { return writer_->queue_size() >= lines_max_; }
+
+bool log_queue::has_no_room() const {
+  return writer_->queue_size() >= lines_max_ + reserved_lines;
+}
 
 void log_queue::push(std::string_view line) {
   ++pushed_;

@@ -27,6 +27,9 @@ public:
   /// and errors.
   [[nodiscard]] bool is_full() const;
 
+  /// Whether `push` might have to wait, because the file takes nothing.
+  [[nodiscard]] bool has_no_room() const;
+
   /// Adds a line without its newline. Waits if there is no room at all.
   void push(std::string_view line);
 

@@ -5,9 +5,7 @@
 
 #include <algorithm>
 #include <chrono>
-#include <filesystem>
 #include <sstream>
-#include <system_error>
 #include <variant>
 
 namespace troupe::apps {
@@ -60,8 +58,9 @@ bool take_line(const std::string& line, std::vector<mastership>& result) {
 } // namespace
 
 mastership_recorder::mastership_recorder(const std::string& data_directory)
-    : path_{file_of(data_directory)}, file_{path_, std::ios::binary | std::ios::app} {
+    : file_{file_of(data_directory), bytes_max} {
   write(started_word);
+  file_.flush();
 }
 
 void mastership_recorder::handled(
@@ -76,17 +75,8 @@ void mastership_recorder::handled(
       write(std::string{slave_word} + " " + to_string(who.shard));
 }
 
-/// Ignores errors, because a running node does not depend on the file.
 void mastership_recorder::write(const std::string& line) {
-  const auto guard = std::lock_guard{mutex_};
-  if (file_.tellp() > static_cast<std::streamoff>(bytes_max)) {
-    file_.close();
-    auto ignored = std::error_code{};
-    std::filesystem::rename(path_, path_ + ".old", ignored);
-    file_.open(path_, std::ios::binary | std::ios::trunc);
-  }
-  file_ << now() << ' ' << line << '\n';
-  file_.flush();
+  file_.append(now() + " " + line);
 }
 
 expected<std::vector<mastership>> read_masterships(const std::string& data_directory) {

@@ -8,11 +8,10 @@
 #include "actors/base/error.hpp"
 #include "actors/base/ids.hpp"
 #include "actors/base/time.hpp"
+#include "apps/node/line_file.hpp"
 #include "storage/shards/replica_observer.hpp"
 
 #include <cstddef>
-#include <fstream>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <vector>
@@ -30,8 +29,8 @@ struct mastership {
   friend bool operator==(const mastership&, const mastership&) = default;
 };
 
-/// Writes the file. Thread-safe. A line is written before the new master answers
-/// requests, and is not lost when the process crashes.
+/// Writes the file. Thread-safe. A replica does not wait for its line, so a process that is
+/// killed may lose the last ones.
 class mastership_recorder final : public storage::replica_observer {
 public:
   /// Above this size the file is renamed to `masterships.old`, and a new one is started.
@@ -48,9 +47,7 @@ public:
 private:
   void write(const std::string& line);
 
-  std::string path_;
-  std::mutex mutex_;
-  std::ofstream file_;
+  line_file file_;
 };
 
 /// Reads the file, oldest entry first. Fails with ec::not_found when the file is missing,

@@ -55,8 +55,8 @@ config_schema log_schema() {
      key(
        "queue_lines_max", &c::queue_lines_max, {16, 1'000'000},
        "Log lines that wait to be written. When a slow disk or terminal makes more of them "
-       "wait, lines below warn are dropped, and a warning says how many. Each takes some "
-       "500 bytes of memory.")},
+       "wait, lines below warn are dropped, 256 lines later all, and a warning says how "
+       "many. Each takes some 500 bytes of memory.")},
     {}};
 }
 

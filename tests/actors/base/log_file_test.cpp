@@ -125,6 +125,22 @@ TEST_CASE_FIXTURE(fixture, "log: a slow file loses lines below warn, and says ho
   CHECK(count_of(text, "msg=common") + dropped == count);
 }
 
+TEST_CASE_FIXTURE(fixture, "log: nobody waits for a file that takes nothing") {
+  const auto path = (directory / "log").string();
+  const auto file = slow_file{path};
+  auto sink = log_sink::open({.file = path, .queue_lines_max = 16});
+  const auto log = logger{sink->get(), "n1", "test"};
+  constexpr auto count = std::size_t{4'000};
+  for (auto i = std::size_t{0}; i < count; ++i)
+    log.error("important");
+  auto read = std::async(std::launch::async, [&file] { return file.drain(); });
+  sink->reset();
+  file.end();
+  const auto text = read.get();
+  CHECK(count_of(text, "msg=important") < count);
+  CHECK(count_of(text, "msg=important") + sum_of(text, " count=") == count);
+}
+
 TEST_CASE_FIXTURE(fixture, "log: a failed assertion writes the waiting lines") {
   const auto path = directory / "log";
   const auto child = fork();

@@ -1,0 +1,30 @@
+/// A file of lines that a thread of its own appends to, so that no loop waits for the disk.
+#pragma once
+
+#include <cstddef>
+#include <memory>
+#include <string>
+
+namespace troupe::apps {
+
+/// Thread-safe. Lines are dropped if the disk is full, or if many wait for it.
+class line_file {
+public:
+  /// Above `bytes_max` the file gets the ending `.old`, and a new one is started.
+  line_file(std::string path, std::size_t bytes_max);
+  line_file(const line_file&) = delete;
+  line_file& operator=(const line_file&) = delete;
+  ~line_file();
+
+  /// Never blocks. `line` has no newline.
+  void append(const std::string& line);
+
+  /// Waits until all lines are written, but not longer than two seconds.
+  void flush();
+
+private:
+  struct queue;
+  std::shared_ptr<queue> queue_; // The thread keeps it, because it may hang for good.
+};
+
+} // namespace troupe::apps
