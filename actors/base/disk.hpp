@@ -8,7 +8,8 @@
 /// a file after `disk_file::sync`; a created, renamed or removed name after
 /// `disk::sync_directory`.
 ///
-/// After a failed write or sync, even because the disk is full, the file's content is
+/// A node's writes wait for room on a full disk (`storage/space/posix_ballast.hpp`).
+/// After a failed write or sync, the file's content is
 /// unknown: the kernel may have dropped the unwritten pages. The caller must end the
 /// process and must not retry (docs/internals/decisions/0002-log-as-durability.md).
 #pragma once

@@ -2,6 +2,8 @@ troupe_library(NAME actors_net
   SOURCES
     asio_error.cpp
     asio_name_lookup.cpp
+    memory_budget.cpp
+    port_budget.cpp
     port_listener_io.cpp
     port_server_io.cpp
     socket_poller_io.cpp

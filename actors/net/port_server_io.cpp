@@ -1,6 +1,7 @@
 #include "actors/net/port_server_io.hpp"
 
 #include "actors/engine/asio_loop.hpp"
+#include "actors/net/port_budget.hpp"
 #include "actors/net/port_listener_io.hpp"
 
 #include <atomic>
@@ -194,6 +195,10 @@ void port_server::drain(duration within, std::function<void()> done) {
 // The functions below run on the accepting loop.
 
 void port_server::assign(tcp::socket socket, std::size_t listener) {
+  if (account_ != nullptr && !account_->has_room()) {
+    account_->note_refusal();
+    return shares_.front()->protocol().refuse(std::move(socket));
+  }
   const auto& next = *shares_[accepted_count_++ % shares_.size()];
   auto& to = next.protocol();
   if (&next.loop() == &loop_) {
@@ -202,7 +207,11 @@ void port_server::assign(tcp::socket socket, std::size_t listener) {
       for (const auto& x : listeners_)
         x->pause();
   } else if (const auto moved = move_to_loop(std::move(socket), next.loop())) {
-    next.loop().post([&to, moved, listener] { to.serve(std::move(*moved), listener); });
+    // The other loop may be busy, so the descriptor counts on its way there.
+    next.loop().post(
+      [&to, moved, listener, lease = std::make_shared<descriptor_lease>(account_)] {
+        to.serve(std::move(*moved), listener);
+      });
   }
 }
 

@@ -24,6 +24,7 @@
 namespace troupe::actors {
 
 class event_loop;
+class port_account;
 class port_listener;
 
 /// The connections of a port on one loop.
@@ -43,6 +44,11 @@ public:
   /// Takes over a connection, whose socket belongs to this loop. `listener` tells where it
   /// has arrived: 0 is the address of the first `port_server::listen`.
   virtual void serve(boost::asio::ip::tcp::socket socket, std::size_t listener) = 0;
+
+  /// Takes a connection for which the node has no descriptors left, tells the client so, and
+  /// closes it at once. Called on the accepting loop only, and only after `port_server::limit`.
+  // NOLINTNEXTLINE(performance-unnecessary-value-param): the socket ends here.
+  virtual void refuse(boost::asio::ip::tcp::socket /*socket*/) {}
 
   /// Asked after each `serve`, on the accepting loop only. If it returns true, new
   /// connections wait in the system's queue until `report_room`.
@@ -111,6 +117,11 @@ public:
   /// ec::system, naming address and remedy.
   [[nodiscard]] error listen(const address& where, std::string_view setting);
 
+  /// Refuses connections while `account` has no room. It may be null. Protocols that close
+  /// idle connections instead ask the account themselves.
+  /// @pre it outlives the server's loops.
+  void limit(port_account* account) { account_ = account; }
+
   /// Starts the protocols, and accepts connections. Call it once.
   void start();
 
@@ -133,6 +144,7 @@ private:
   event_loop& loop_; // The accepting one.
   logger log_;
   address where_;
+  port_account* account_ = nullptr;
   std::vector<std::unique_ptr<share>> shares_; // The first is that of `loop_`.
   std::vector<std::unique_ptr<port_listener>> listeners_;
   std::size_t accepted_count_ = 0;

@@ -7,6 +7,8 @@
 /// Runs on the loop of the context.
 #pragma once
 
+#include "actors/net/port_budget.hpp"
+
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -41,6 +43,12 @@ public:
   socket_poller(const socket_poller&) = delete;
   socket_poller& operator=(const socket_poller&) = delete;
 
+  /// The descriptors and the memory of all streams count towards `account` from now on. It
+  /// may be null. @pre it outlives the streams.
+  void charge_to(actors::port_account* account) { account_ = account; }
+  [[nodiscard]] actors::port_account* account() const { return account_; }
+  [[nodiscard]] auto executor() { return events_.get_executor(); }
+
   /// Reports events of `descriptor` until `remove`. Returns false if the system refuses.
   [[nodiscard]] bool add(int descriptor, socket_owner& owner);
 
@@ -72,6 +80,7 @@ private:
   void handle_reports();
   [[nodiscard]] socket_owner* owner_of(ticket x) const;
 
+  actors::port_account* account_ = nullptr;
   std::vector<entry> entries_; // By descriptor.
   std::deque<ticket> reports_; // For `report_soon`.
   bool has_planned_ = false;   // `handle_reports` will run.

@@ -5,6 +5,7 @@
 #include <cerrno>
 #include <utility>
 
+#include <boost/asio/post.hpp>
 #include <sys/socket.h>
 #include <sys/uio.h>
 #include <unistd.h>
@@ -42,6 +43,10 @@ ssize_t send_plain(int descriptor, std::string_view first, std::string_view seco
 
 } // namespace
 
+struct socket_stream::memory_share {
+  std::optional<actors::memory_holder> budget;
+};
+
 bool socket_stream::open(tcp::socket socket) {
   auto trouble = boost::system::error_code{};
   socket.non_blocking(true, trouble);
@@ -52,6 +57,7 @@ bool socket_stream::open(tcp::socket socket) {
   if (trouble)
     return false;
   descriptor_ = socket.release(trouble); // Asio does not watch it any more.
+  lease_ = actors::descriptor_lease{trouble ? nullptr : poller_.account()};
   return !trouble && poller_.add(descriptor_, *this);
 }
 
@@ -139,7 +145,33 @@ bool socket_stream::send(std::string_view first, std::string_view second) {
   }
   keep(first, sent);
   keep(second, sent);
+  if (unsent_bytes() > 0)
+    report_memory();
   return true;
+}
+
+void socket_stream::report_memory() {
+  if (poller_.account() == nullptr || !is_open())
+    return;
+  if (!holder_) {
+    holder_ = std::make_shared<memory_share>();
+    const auto give_up = [this, alive = std::weak_ptr{holder_}] {
+      if (!alive.expired())
+        give_up_memory();
+    };
+    holder_->budget.emplace(
+      poller_.account()->memory(),
+      [loop = poller_.executor(), give_up] { boost::asio::post(loop, give_up); });
+  }
+  holder_->budget->set_blocked(unsent_bytes() > 0);
+  holder_->budget->set(unsent_.capacity() + owner_bytes_, expected_bytes_);
+}
+
+// A reset, because the kernel would keep its own buffers for a peer that does not read.
+void socket_stream::give_up_memory() {
+  const auto reset = linger{.l_onoff = 1, .l_linger = 0};
+  ::setsockopt(descriptor_, SOL_SOCKET, SO_LINGER, &reset, sizeof(reset));
+  owner_.broken();
 }
 
 /// Appends what is not sent yet. `sent` counts the bytes that are, from `text` on.
@@ -166,6 +198,9 @@ void socket_stream::output_possible() {
   } else if (sent_ > unsent_.size() / 2) { // So each byte is moved at most once.
     unsent_.erase(0, std::exchange(sent_, 0));
   }
+  if (holder_ && *count > 0)
+    holder_->budget->moved();
+  report_memory();
   owner_.output_moved();
 }
 
@@ -184,6 +219,10 @@ void socket_stream::close() {
   poller_.remove(descriptor_);
   tls_.reset();
   ::close(std::exchange(descriptor_, -1));
+  lease_ = {};
+  holder_.reset();
+  std::string{}.swap(unsent_); // The owner may live on, until its calls have ended.
+  sent_ = 0;
 }
 
 bool socket_stream::is_alive() const {

@@ -35,7 +35,8 @@ public:
   /// The socket has accepted output that had to wait.
   virtual void output_moved() = 0;
 
-  /// Output cannot be sent any more. Never called by `send` itself.
+  /// Output cannot be sent any more, or the node needs the memory of this connection. Never
+  /// called by `send` or `holds` itself.
   virtual void broken() = 0;
 
 protected:
@@ -89,6 +90,20 @@ public:
   /// Bytes that the socket has not accepted yet.
   [[nodiscard]] std::size_t unsent_bytes() const { return unsent_.size() - sent_; }
 
+  /// Reports the memory that the owner holds for this connection, and the size of the replies
+  /// that it expects. Both count towards the node's budget, as unsent output does.
+  void holds(std::size_t bytes, std::size_t expected_bytes = 0) {
+    owner_bytes_ = bytes;
+    expected_bytes_ = expected_bytes;
+    if (holder_ || bytes + expected_bytes >= actors::memory_holder::grain_bytes)
+      report_memory();
+  }
+
+  /// Whether the owner should buffer no more than it must (`actors::memory_budget`).
+  [[nodiscard]] bool is_memory_tight() const {
+    return poller_.account() != nullptr && poller_.account()->memory().is_tight();
+  }
+
   /// Shuts down our side of the connection, when all output is sent.
   void end_output();
 
@@ -103,6 +118,8 @@ private:
   void output_possible() override;
   [[nodiscard]] input read_encrypted(char* to, std::size_t size);
   void keep(std::string_view text, std::size_t& sent);
+  void report_memory();
+  void give_up_memory();
 
   /// Returns the number of bytes that the socket has accepted; none if it is broken.
   [[nodiscard]] std::optional<std::size_t>
@@ -118,6 +135,13 @@ private:
   bool ends_output_ = false;
   std::string unsent_;
   std::size_t sent_ = 0; // Bytes of `unsent_` that are sent.
+
+  actors::descriptor_lease lease_;
+  std::size_t owner_bytes_ = 0;
+  std::size_t expected_bytes_ = 0;
+  // Null until the connection needs much memory. What is posted for it refers to it weakly.
+  struct memory_share;
+  std::shared_ptr<memory_share> holder_;
 };
 
 } // namespace troupe::router

@@ -23,10 +23,24 @@ error failed(const std::string& call, const std::string& path, int number) {
     number == ENOENT ? ec::not_found : ec::system, call + " " + path + ": " + reason);
 }
 
+/// Calls `change`, which returns a negative number and sets `errno` if it fails.
+template <class Change>
+auto until_room(const room_maker& when_full, std::uint64_t bytes, Change change) {
+  for (;;) {
+    const auto result = change();
+    const auto reason = errno;
+    if (result >= 0 || reason != ENOSPC || !when_full || !when_full(bytes)) {
+      errno = reason;
+      return result;
+    }
+  }
+}
+
 class posix_file final : public disk_file {
 public:
-  posix_file(int descriptor, std::string path)
-      : descriptor_{descriptor}, path_{std::move(path)} {}
+  posix_file(int descriptor, std::string path, room_maker when_full)
+      : descriptor_{descriptor}, path_{std::move(path)}, when_full_{
+                                                           std::move(when_full)} {}
 
   // A failed close loses nothing: the data was synced before, and errors were reported
   // then.
@@ -34,8 +48,10 @@ public:
 
   error write(std::uint64_t offset, byte_view bytes) override {
     while (!bytes.empty()) {
-      auto done
-        = ::pwrite(descriptor_, bytes.data(), bytes.size(), static_cast<off_t>(offset));
+      auto done = until_room(when_full_, bytes.size(), [&] {
+        return ::pwrite(
+          descriptor_, bytes.data(), bytes.size(), static_cast<off_t>(offset));
+      });
       if (done < 0 && errno == EINTR)
         continue;
       if (done < 0)
@@ -88,27 +104,33 @@ public:
 private:
   int descriptor_;
   std::string path_;
+  room_maker when_full_;
 };
 
-expected<std::unique_ptr<disk_file>> open_with(const std::string& path, int flags) {
-  auto descriptor = ::open(path.c_str(), flags | O_RDWR | O_CLOEXEC, 0640);
+expected<std::unique_ptr<disk_file>>
+open_with(const std::string& path, int flags, const room_maker& when_full) {
+  auto descriptor = until_room(
+    when_full, 0, [&] { return ::open(path.c_str(), flags | O_RDWR | O_CLOEXEC, 0640); });
   if (descriptor < 0)
     return failed("open", path, errno);
-  return std::unique_ptr<disk_file>{std::make_unique<posix_file>(descriptor, path)};
+  return std::unique_ptr<disk_file>{
+    std::make_unique<posix_file>(descriptor, path, when_full)};
 }
 
 } // namespace
 
 expected<std::unique_ptr<disk_file>> posix_disk::open(const std::string& path) {
-  return open_with(path_of(path), 0);
+  return open_with(path_of(path), 0, when_full_);
 }
 
 expected<std::unique_ptr<disk_file>> posix_disk::create(const std::string& path) {
-  return open_with(path_of(path), O_CREAT | O_TRUNC);
+  return open_with(path_of(path), O_CREAT | O_TRUNC, when_full_);
 }
 
 error posix_disk::rename(const std::string& from, const std::string& to) {
-  if (::rename(path_of(from).c_str(), path_of(to).c_str()) != 0)
+  const auto change
+    = [&] { return ::rename(path_of(from).c_str(), path_of(to).c_str()); };
+  if (until_room(when_full_, 0, change) != 0)
     return failed("rename", path_of(from), errno);
   return {};
 }
@@ -120,7 +142,8 @@ error posix_disk::remove(const std::string& path) {
 }
 
 error posix_disk::make_directory(const std::string& path) {
-  if (::mkdir(path_of(path).c_str(), 0750) != 0 && errno != EEXIST)
+  const auto change = [&] { return ::mkdir(path_of(path).c_str(), 0750); };
+  if (until_room(when_full_, 0, change) != 0 && errno != EEXIST)
     return failed("mkdir", path_of(path), errno);
   return {};
 }

@@ -3,9 +3,16 @@
 
 #include "actors/base/disk.hpp"
 
+#include <cstdint>
+#include <functional>
 #include <string>
+#include <utility>
 
 namespace troupe::storage {
+
+/// Is called when a change of so many bytes has failed because the disk is full. It may block,
+/// and returns whether to repeat the change.
+using room_maker = std::function<bool(std::uint64_t bytes)>;
 
 /// All paths are relative to `root`, which must exist. Calls block. Different files may
 /// be used from different threads at the same time.
@@ -24,6 +31,9 @@ public:
   [[nodiscard]] error sync_directory(const std::string& path) override;
   [[nodiscard]] expected<disk_space> space() override;
 
+  /// Without it, a change fails if the disk is full. Call it before any file is opened.
+  void when_full(room_maker x) { when_full_ = std::move(x); }
+
   /// Returns the full path, for libraries that open files themselves.
   [[nodiscard]] std::string path_of(const std::string& path) const {
     return path.empty() ? root_ : root_ + "/" + path;
@@ -31,6 +41,7 @@ public:
 
 private:
   std::string root_;
+  room_maker when_full_;
 };
 
 } // namespace troupe::storage

@@ -110,6 +110,11 @@ public:
   /// Returns the size of the send queue in bytes.
   [[nodiscard]] virtual std::size_t unsent_bytes() const = 0;
 
+  /// Says that the peer is a client and no node, and how many bytes its link holds beside the
+  /// send queue. Call it periodically. The transport may end such a connection when the node
+  /// runs out of descriptors or memory.
+  virtual void serves_client(std::size_t /*held_bytes*/) {}
+
   /// Sends the queued bytes, then closes the connection. Bytes that cannot be sent within
   /// the transport's linger time (1 s) are dropped. No event follows, not even for a
   /// pending read. Repeated calls have no effect.

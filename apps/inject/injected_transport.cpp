@@ -35,6 +35,9 @@ public:
     caf::anon_send(injector_, injected_write{id(), std::move(bytes)});
   }
 
+  void serves_client(std::size_t held_bytes) override {
+    below_->serves_client(held_bytes);
+  }
   [[nodiscard]] std::size_t unsent_bytes() const override {
     return backlog_->bytes + below_->unsent_bytes();
   }

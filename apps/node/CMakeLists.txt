@@ -10,6 +10,7 @@ troupe_library(NAME apps_node
     data_directory.cpp
     lifecycle_actor.cpp
     lifecycle_copies_actor.cpp
+    line_file.cpp
     load_config.cpp
     node.cpp
     node_command.cpp
@@ -22,4 +23,4 @@ troupe_library(NAME apps_node
     tree_view.cpp
   DEPS troupe::router_access troupe::router_front_proxy troupe::router_sql_supervisor
     troupe::router_jobs troupe::monitor_series troupe::monitor_alerts
-    troupe::monitor_capacity troupe::monitor_http troupe::apps_inject troupe::apps_migration)
+    troupe::monitor_capacity troupe::monitor_http troupe::apps_inject troupe::storage_space troupe::apps_migration)

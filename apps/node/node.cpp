@@ -3,6 +3,7 @@
 #include "actors/engine/supervisor_actor.hpp"
 #include "actors/parts/admin_actor.hpp"
 #include "actors/parts/codecs_wire.hpp"
+#include "actors/parts/own_name.hpp"
 #include "apps/base/build_words.hpp"
 #include "apps/node/leave_event.hpp"
 #include "apps/node/lifecycle_actor.hpp"
@@ -126,6 +127,9 @@ void node::publish_facts(service_maker services) {
   board_.put(in_.shards);
   board_.put(in_.faults);
   board_.put(in_.keys);
+  board_.put(in_.budget);
+  board_.put(in_.ballast);
+  board_.put(parts::own_name{identity_.name.value()});
   board_.put(key_file_path{config_.of<node_config>().key_file});
   board_.put(identity_);
   board_.put(identity_.agreed.value_or(cluster::charter{}));

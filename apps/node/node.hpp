@@ -37,6 +37,14 @@
 
 #include <caf/actor_system.hpp>
 
+namespace troupe::actors {
+class port_budget;
+} // namespace troupe::actors
+
+namespace troupe::storage {
+class ballast;
+} // namespace troupe::storage
+
 namespace troupe::apps {
 
 /// What a node needs to run. Must outlive the node.
@@ -50,9 +58,11 @@ struct node_environment {
   log_sink* log = nullptr;
   std::uint64_t seed = 0;
   std::uint64_t pid = 0;
-  actors::event_loops* loops = nullptr; ///< Null in simulations.
-  std::optional<fault_seams> faults{};  ///< Only in nodes that accept injected faults.
-  cluster::tls_keys* keys = nullptr;    ///< Null: nobody needs a key.
+  actors::event_loops* loops = nullptr;  ///< Null in simulations.
+  std::optional<fault_seams> faults{};   ///< Only in nodes that accept injected faults.
+  cluster::tls_keys* keys = nullptr;     ///< Null: nobody needs a key.
+  actors::port_budget* budget = nullptr; ///< Null in simulations.
+  storage::ballast* ballast = nullptr;   ///< Null in simulations.
   /// Some or all of `node_parts()`, in start order.
   const std::vector<parts::part>* part_list = &node_parts();
 };

@@ -1,5 +1,6 @@
 #include "apps/node/parts.hpp"
 
+#include "actors/limits/parts.hpp"
 #include "apps/inject/parts.hpp"
 #include "cluster/founding/parts.hpp"
 #include "cluster/link/parts.hpp"
@@ -26,6 +27,7 @@
 #include "router/sql/port/parts.hpp"
 #include "router/sql/supervisor/parts.hpp"
 #include "storage/shards/parts.hpp"
+#include "storage/space/parts.hpp"
 
 namespace troupe::apps {
 
@@ -33,6 +35,8 @@ const std::vector<parts::part>& node_parts() {
   static const auto result = parts::in_start_order({
     node_part(),
     inject_part(),
+    actors::limits_part(),
+    storage::space_part(),
     cluster::links_part(),
     cluster::founding_part(),
     cluster::membership_part(),

@@ -6,6 +6,9 @@
 #include "actors/engine/engine_config.hpp"
 #include "actors/engine/node_clock.hpp"
 #include "actors/engine/system_config.hpp"
+#include "actors/limits/limits_config.hpp"
+#include "actors/limits/posix_descriptors.hpp"
+#include "actors/net/port_budget.hpp"
 #include "actors/os/posix_disk.hpp"
 #include "apps/inject/injected_disk.hpp"
 #include "apps/inject/injected_transport.hpp"
@@ -22,6 +25,9 @@
 #include "cluster/link/link_config.hpp"
 #include "cluster/tcp/asio_transport.hpp"
 #include "router/access/keys_actor.hpp"
+#include "storage/shards/storage_config.hpp"
+#include "storage/space/posix_ballast.hpp"
+#include "storage/space/rocksdb_waiting_files.hpp"
 #include "storage/store/rocksdb_copy.hpp"
 #include "storage/store/rocksdb_engine.hpp"
 #include "storage/store/store_config.hpp"
@@ -39,7 +45,6 @@
 #include <vector>
 
 #include <mimalloc.h>
-#include <sys/resource.h>
 #include <unistd.h>
 
 // Builds with a sanitizer use its allocator.
@@ -174,15 +179,39 @@ actors::turn_watchdog watch_turns(
     }};
 }
 
-// Each client needs a descriptor, and shells usually limit a process to 1024. If the
-// limit cannot be raised, the node runs with the current one.
-void raise_descriptor_limit() {
-  auto limit = rlimit{};
-  if (getrlimit(RLIMIT_NOFILE, &limit) == 0 && limit.rlim_cur < limit.rlim_max) {
-    limit.rlim_cur = limit.rlim_max;
-    static_cast<void>(setrlimit(RLIMIT_NOFILE, &limit));
+/// The budgets of this process, and what follows from them for its files.
+struct budgets {
+  budgets(const config_set& config, storage::posix_disk& disk, const logger& log)
+      : ports{
+        actors::plan_descriptors(
+          actors::raise_descriptor_limit(),
+          config.of<storage::storage_config>().shard_count + 1),
+        config.of<actors::limits_config>().client_memory.bytes},
+        space{plan_space(config, disk)}, ballast{disk.path_of(""), space, [log] {
+          log.error(
+            "a write waits, because the disk is full", "remedy",
+            "delete files of other programs, or enlarge the disk");
+        }},
+        stores{config.of<storage::store_config>()} {
+    when_full = [this](std::uint64_t bytes) { return ballast.make_room(bytes); };
+    store_files = storage::make_waiting_env(when_full);
+    stores.open_files_max = ports.plan().files_per_store;
+    stores.merge_bytes_max = space.work_bytes();
   }
-}
+
+  static storage::disk_plan plan_space(const config_set& config, troupe::disk& disk) {
+    const auto found = disk.space();
+    return storage::plan_disk(
+      found ? found->bytes : 0, config.of<actors::limits_config>().disk_reserve.bytes);
+  }
+
+  actors::port_budget ports;
+  storage::disk_plan space;
+  storage::ballast ballast;
+  storage::room_maker when_full;
+  storage::store_config stores;
+  std::shared_ptr<rocksdb::Env> store_files;
+};
 
 // mimalloc returns free memory to the system after 25 ms. But a node soon needs it for the
 // next batch of records, and would pay with a fault for each page. jemalloc waits 10 s, too.
@@ -223,11 +252,19 @@ int run(
       disk, config, logger{log->get(), settings.name.value(), "migration"},
       [&] { return signals.wait(duration{0}) != process_signals::event::deadline; }))
     return complain(why);
+  auto limits
+    = budgets{config, disk, logger{log->get(), settings.name.value(), "limits"}};
   auto random = random_source{entropy_seed()};
+  // This thread may have to wait for room, so it must look for signals itself.
+  disk.when_full([&](std::uint64_t bytes) {
+    return signals.wait(duration{0}) == process_signals::event::deadline
+           && limits.ballast.make_room(bytes);
+  });
   auto identity
     = cluster::begin_incarnation(disk, settings.name, settings.cluster_name, random);
   if (!identity)
     return complain(identity.error());
+  disk.when_full(limits.when_full);
   auto codecs = actors::message_codecs{};
   register_all_codecs(codecs);
   const auto& threads = config.of<actors::engine_config>();
@@ -239,14 +276,16 @@ int run(
   if (known_keys != nullptr)
     if (auto why = load_revocations(disk, known_keys->revoked()))
       return complain(why);
-  auto transport = cluster::asio_transport{loops.of_node(), {.keys = std::move(keys)}};
+  auto transport = cluster::asio_transport{
+    loops.of_node(),
+    {.keys = std::move(keys), .account = &limits.ports.open(actors::port_kind::link)}};
   auto faults = injection{transport, disk};
   auto masterships = mastership_recorder{disk.path_of("")};
   auto engine_config = actors::system_config{loops};
   auto engine = std::make_unique<caf::actor_system>(engine_config);
   const auto watchdog = watch_turns(loops, threads.turn_max, *log->get(), settings.name);
   auto clock = actors::boottime_clock{*engine};
-  const auto stores = storage::rocksdb_engine{config.of<storage::store_config>()};
+  const auto stores = storage::rocksdb_engine{limits.stores, limits.store_files.get()};
   auto verdict = apps::verdict{signals};
   auto result = error{};
   {
@@ -261,7 +300,9 @@ int run(
       .seed = random(),
       .pid = static_cast<std::uint64_t>(getpid()),
       .loops = &loops,
-      .keys = known_keys};
+      .keys = known_keys,
+      .budget = &limits.ports,
+      .ballast = &limits.ballast};
     if (config.of<inject_config>().allow)
       faults.enter(environment);
     auto node = apps::node{
@@ -271,6 +312,7 @@ int run(
       return complain(trouble);
     node.start();
     result = wait_for_end(signals, verdict, node, settings.leave_max);
+    limits.ballast.stop();
     stop_or_exit(signals, node, **log);
     // Actors use the node until they end; the engine's destructor waits for all of them.
     node.forget();
@@ -303,7 +345,6 @@ error check_keys(const cluster::tls_keys* keys, const config_set& config) {
 } // namespace
 
 int run_node(const config_set& config, service_maker services) {
-  raise_descriptor_limit();
   keep_free_memory_longer();
   auto signals = process_signals{};
   if (signals.trouble())

@@ -44,6 +44,8 @@ public:
   /// Returns true if no partial frame is buffered.
   [[nodiscard]] bool empty() const { return begin_ == buffer_.size(); }
 
+  [[nodiscard]] std::size_t buffered_bytes() const { return buffer_.size() - begin_; }
+
   /// Changes the size limit for the following frames.
   void limit(std::size_t body_bytes_max) { body_bytes_max_ = body_bytes_max; }
 

@@ -144,11 +144,23 @@ link_state::~link_state() {
 void link_state::tick() {
   perform(core_->tick(now()));
   check_keys();
+  report_memory();
   ticks_unused_ = core_->unused() ? ticks_unused_ + 1 : 0;
   if (ticks_unused_ >= ticks_unused_max)
     self_->send(owner_, link_unused{peer_});
   environment_.context->clock->after(
     self_, config_.heartbeat_interval / 2, caf::tick_atom_v);
+}
+
+/// Each connection of a client reports an equal part of what waits in the link's queues.
+void link_state::report_memory() {
+  if (!serves_client_)
+    return;
+  const auto queued
+    = core_->queued_bytes(lane::control) + core_->queued_bytes(lane::bulk);
+  for (const auto& [id, open] : connections_)
+    open.connection->serves_client(
+      queued / connections_.size() + open.reader.buffered_bytes());
 }
 
 /// Ends a connection whose key is not valid any more. Nodes get a chance to use their new one.
@@ -178,6 +190,7 @@ void link_state::on(const link_offered& x) {
   connections_.insert_or_assign(
     id, open_connection{x.connection, frame_reader{config_.frame_bytes_max}});
   who_ = x.offer.who;
+  serves_client_ = x.offer.peer.role == link_role::client;
   perform(core_->offered(id, x.offer, now()));
   // The core may have refused it.
   if (connections_.contains(id))

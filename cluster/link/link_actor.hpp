@@ -177,6 +177,7 @@ public:
 
 private:
   void check_keys();
+  void report_memory();
   void perform(link::output out);
   void write(std::vector<link::frame_out>&& frames);
   void deliver(const link::arrival& x);
@@ -201,6 +202,7 @@ private:
   link_environment environment_;
   std::optional<link> core_;
   node_id peer_;
+  bool serves_client_ = false;
   actors::peer_proof who_; // What the peer has proven.
   link_owner_actor owner_;
   link_config config_;

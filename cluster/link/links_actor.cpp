@@ -399,6 +399,10 @@ void links_state::perform(greeter::output out) {
         environment_->context->log.warn(
           "link refused", "peer", found->second.connection->peer(), "why", told->why,
           "suppressed", told->suppressed);
+  // Before the answer, or the transport would take the client for a node.
+  for (const auto& x : out.offers)
+    if (x.offer.peer.role == link_role::client)
+      connections_.at(x.connection).connection->serves_client(0);
   for (auto& x : out.frames)
     if (auto found = connections_.find(x.connection); found != connections_.end()) {
       auto bytes = byte_buffer{};

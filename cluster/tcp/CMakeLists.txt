@@ -1,5 +1,6 @@
 troupe_library(NAME cluster_tcp
   SOURCES
+    asio_admission.cpp
     asio_dial.cpp
     asio_listener.cpp
     asio_residents.cpp

@@ -96,6 +96,7 @@ void tcp_acceptor::on_accept(tcp::socket socket, const tcp::endpoint& peer) {
   auto stream = std::make_shared<tcp_stream>(
     setup_.home, std::move(socket), setup_.draw_id(), to_string(address_of(peer)),
     setup_.connections, false);
+  admission_.admit(stream);
   stream->start();
   caf::anon_send(
     owner, actors::accepted{std::make_shared<tcp_connection>(std::move(stream))});

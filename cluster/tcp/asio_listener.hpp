@@ -3,6 +3,7 @@
 
 #include "actors/net/port_listener_io.hpp"
 #include "actors/remote/transport.hpp"
+#include "cluster/tcp/asio_admission.hpp"
 #include "cluster/tcp/asio_residents.hpp"
 #include "cluster/tcp/asio_stream.hpp"
 
@@ -23,6 +24,7 @@ struct tcp_listener_setup {
   std::function<void(const error&)> accept_failed;
   std::chrono::milliseconds backoff;
   tcp_stream_config connections;
+  actors::port_account* account = nullptr; ///< Null: no limit.
 };
 
 class tcp_acceptor final : public io_resident,
@@ -51,6 +53,7 @@ private:
 
   tcp_listener_setup setup_;
   actors::port_listener listener_;
+  link_admission admission_{setup_.account};
   std::string where_;
 
   std::mutex mutex_; // Guards all below, and the life of the descriptor.

@@ -87,6 +87,7 @@ void tcp_stream::write(byte_buffer bytes) {
   auto lock = std::unique_lock{mutex_};
   if (closed_ || why_ || !writable_)
     return;
+  is_answered_ = true;
   unsent_.push(std::move(bytes));
   lock.unlock();
   flush_soon();
@@ -123,6 +124,24 @@ std::size_t tcp_stream::unsent_bytes() {
   return unsent_.size() + leaving_bytes_;
 }
 
+void tcp_stream::serves_client(std::size_t held_bytes) {
+  const auto lock = std::lock_guard{mutex_};
+  if (account_ == nullptr)
+    return;
+  if (!holder_)
+    holder_.emplace(account_->memory(), [home = home_, weak = weak_from_this()] {
+      home->post([weak] {
+        if (const auto self = weak.lock())
+          self->abort("the requests and replies of clients exceed limits.client_memory");
+      });
+    });
+  const auto bytes = held_bytes + unsent_.size() + leaving_bytes_;
+  if (std::exchange(held_bytes_, bytes) != bytes)
+    holder_->moved();
+  holder_->set_blocked(bytes > 0);
+  holder_->set(bytes, 0);
+}
+
 void tcp_stream::close() {
   auto lock = std::unique_lock{mutex_};
   if (std::exchange(closed_, true))
@@ -148,6 +167,30 @@ bool tcp_stream::wants_input() const {
   return !why_ && ahead_.size() < config_.read_ahead_bytes;
 }
 
+// --- admission, on the loop's thread ---
+
+void tcp_stream::charge_to(actors::port_account& account) {
+  lease_ = actors::descriptor_lease{&account};
+  const auto lock = std::lock_guard{mutex_};
+  account_ = &account;
+}
+
+tcp_standing tcp_stream::standing() {
+  const auto lock = std::lock_guard{mutex_};
+  if (!socket_.is_open())
+    return tcp_standing::gone;
+  if (closed_)
+    return tcp_standing::closing;
+  if (is_answered_)
+    return holder_ ? tcp_standing::client : tcp_standing::node;
+  return has_received_ ? tcp_standing::greeting : tcp_standing::silent;
+}
+
+void tcp_stream::abort(const char* why) {
+  if (socket_.is_open())
+    finish(fail(ec::link_lost, why));
+}
+
 // --- reading, on the loop's thread ---
 
 void tcp_stream::read_some() {
@@ -159,6 +202,9 @@ void tcp_stream::read_some() {
 }
 
 void tcp_stream::on_read(error_code code, std::size_t count) {
+  if (!socket_.is_open())
+    return; // It was aborted, or has lingered.
+  has_received_ = true;
   if (!code)
     take_in(count);
   else if (tls_ && !tls_->is_open())
@@ -381,6 +427,7 @@ void tcp_stream::close_socket() {
     return;
   auto ignored = error_code{}; // The descriptor is gone whatever this says.
   socket_.close(ignored);
+  lease_ = {};
   linger_timer_.cancel();
   home_->leave(this);
 }

@@ -8,6 +8,7 @@
 /// usually answered on the spot; then it stops, and TCP slows the peer down.
 #pragma once
 
+#include "actors/net/port_budget.hpp"
 #include "actors/remote/byte_queue.hpp"
 #include "actors/remote/read_reply.hpp"
 #include "actors/remote/transport.hpp"
@@ -16,6 +17,7 @@
 
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -30,6 +32,16 @@ struct tcp_stream_config {
   std::chrono::milliseconds linger;
   std::size_t read_ahead_bytes;
   std::shared_ptr<const tls_keys> keys; ///< Null: the connection is not encrypted.
+};
+
+/// What is known of the peer of an accepted connection, the least needed first.
+enum class tcp_standing : std::uint8_t {
+  closing,  ///< This side has closed the connection, which only lingers.
+  silent,   ///< It has sent nothing.
+  greeting, ///< It has not been answered.
+  client,
+  node,
+  gone, ///< The descriptor is closed.
 };
 
 class tcp_stream final : public io_resident,
@@ -53,7 +65,14 @@ public:
   void read(actors::connection_owner owner);
   void write(byte_buffer bytes);
   [[nodiscard]] std::size_t unsent_bytes();
+  void serves_client(std::size_t held_bytes);
   void close();
+
+  // For `link_admission`, on the loop's thread:
+  void charge_to(actors::port_account& account);
+  [[nodiscard]] tcp_standing standing();
+  /// Closes the descriptor at once. The reader gets ec::link_lost with `why`.
+  void abort(const char* why);
 
 private:
   using error_code = boost::system::error_code;
@@ -98,8 +117,14 @@ private:
   std::size_t small_reads_ = 0;      // In a row, that filled less than a quarter of it.
   actors::byte_queue leaving_;       // Taken from unsent_, and not sent yet.
   std::unique_ptr<tls_channel> tls_; // Null: the connection is not encrypted.
+  actors::descriptor_lease lease_;
+  bool has_received_ = false;
 
   std::mutex mutex_; // Guards all below.
+  actors::port_account* account_ = nullptr;
+  std::optional<actors::memory_holder> holder_; // Only of a client.
+  std::size_t held_bytes_ = 0;                  // As last reported.
+  bool is_answered_ = false;
   actors::byte_queue unsent_;
   std::size_t leaving_bytes_ = 0; // leaving_.size(), for other threads.
   bool flushing_ = false;         // The loop sends, or is about to.
@@ -127,6 +152,9 @@ public:
   void write(byte_buffer bytes) override { stream_->write(std::move(bytes)); }
   [[nodiscard]] std::size_t unsent_bytes() const override {
     return stream_->unsent_bytes();
+  }
+  void serves_client(std::size_t held_bytes) override {
+    stream_->serves_client(held_bytes);
   }
   void close() override { stream_->close(); }
 

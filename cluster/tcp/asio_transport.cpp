@@ -66,7 +66,8 @@ asio_transport::listen(const actors::address& where, actors::listener_owner owne
           shared->accept_failed(why);
       },
     .backoff = shared_->config.accept_backoff,
-    .connections = shared_->connections_config()};
+    .connections = shared_->connections_config(),
+    .account = shared_->config.account};
   auto acceptor = std::make_shared<tcp_acceptor>(std::move(setup), std::move(owner));
   auto place = acceptor->open(where);
   if (!place)

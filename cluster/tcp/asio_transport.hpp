@@ -21,6 +21,7 @@
 
 namespace troupe::actors {
 class event_loop;
+class port_account;
 } // namespace troupe::actors
 
 namespace troupe::cluster {
@@ -42,6 +43,9 @@ struct asio_transport_config {
   /// Both ends of a connection prove that they have a key. Null: neither has one, and nothing
   /// is encrypted.
   std::shared_ptr<const tls_keys> keys{};
+
+  /// Accepted connections count towards it. Null: no limit. It must outlive all handles.
+  actors::port_account* account = nullptr;
 
   /// None, or ec::invalid_config naming key, value and range.
   [[nodiscard]] error validate() const;

@@ -1,6 +1,7 @@
 #include "monitor/http/port_io.hpp"
 
 #include "actors/engine/asio_loop.hpp"
+#include "actors/net/port_budget.hpp"
 #include "cluster/keys/client_keys.hpp"
 #include "monitor/http/api_answer.hpp"
 #include "monitor/http/client_fields.hpp"
@@ -139,8 +140,10 @@ public:
        .connections_max = config.connections_max,
        .idle_max = config.client_deadline,
        .client_deadline = config.client_deadline},
-      {&loop_, in.context.clock, in.context.log}, service_,
-      {.certificates = std::move(*certificates)});
+      {&loop_, in.context.clock, in.context.log,
+       actors::open_account(
+         in.board->get<actors::port_budget*>(), actors::port_kind::http)},
+      service_, {.certificates = std::move(*certificates)});
     if (!opened)
       return opened.error();
     port_ = std::move(*opened);

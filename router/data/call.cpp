@@ -15,6 +15,8 @@ data_status status_of(data_refusal x) {
       return data_status::no_quorum;
     case data_refusal::record_lost:
       return data_status::record_lost;
+    case data_refusal::disk_full:
+      return data_status::disk_full;
     case data_refusal::too_many:
     case data_refusal::too_late:
     case data_refusal::busy:
@@ -70,6 +72,10 @@ std::string sentence_of(data_refusal why, const std::string& shard, slot in) {
              + " has lost data that this client has written or read, because a master "
                "failed before enough replicas had it (storage.ack); later reads show what "
                "is left";
+    case data_refusal::disk_full:
+      return "the disks of " + shard
+             + " are nearly full (limits.disk_reserve), so it refuses writes that add data; "
+               "delete data, or enlarge the disks";
     case data_refusal::unknown:
       break;
   }
@@ -130,6 +136,8 @@ std::string_view to_string(data_status x) {
       return "too_large";
     case data_status::record_lost:
       return "record_lost";
+    case data_status::disk_full:
+      return "disk_full";
   }
   return "invalid";
 }
@@ -145,6 +153,7 @@ error error_of(const data_outcome& x) {
     case data_status::no_quorum:
       return fail(ec::unreachable, x.why);
     case data_status::busy:
+    case data_status::disk_full:
       return fail(ec::busy, x.why);
     case data_status::too_large:
       return fail(ec::too_large, x.why);

@@ -43,6 +43,7 @@ enum class data_status : std::uint8_t {
   unknown = 4,     ///< The write may be executed, now or later. Do not retry.
   too_large = 5,   ///< Nothing was done: the request or reply exceeds a message.
   record_lost = 6, ///< Nothing was done: a failover has lost what the client has seen.
+  disk_full = 7, ///< Nothing was done: the write adds data, and too few disks have room.
 };
 
 [[nodiscard]] std::string_view to_string(data_status x);
@@ -82,12 +83,13 @@ enum class data_refusal : std::uint8_t {
   reply_lost,  ///< The write was executed, but its reply was too large to send or keep.
   too_old,     ///< No replica that can be reached is as recent as the read demands.
   record_lost, ///< The shard has lost a record that the client has seen.
+  disk_full,   ///< The write adds data, and too few replicas have room.
 };
 
 [[nodiscard]] data_outcome
 outcome_of(data_refusal why, std::optional<shard_id> shard, slot in);
 
-/// Converts a failure: ec::unreachable for `no_quorum`, ec::busy, ec::too_large,
+/// Converts a failure: ec::unreachable for `no_quorum`, ec::busy (also for `disk_full`), ec::too_large,
 /// ec::wrong_state for `record_lost`, or ec::deadline_exceeded for `unknown`.
 /// @pre `x` is not done.
 [[nodiscard]] error error_of(const data_outcome& x);

@@ -229,6 +229,9 @@ void data_calls::take(
       finish(
         x, x.is_write() ? data_refusal::reply_lost : data_refusal::reply_too_large, out);
       break;
+    case answer_status::disk_full:
+      finish(x, x.may_be_done ? data_refusal::unknown : data_refusal::disk_full, out);
+      break;
     case answer_status::session_expired:
       finish(x, x.may_be_done ? data_refusal::unknown : data_refusal::expired, out);
       break;

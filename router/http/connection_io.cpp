@@ -5,9 +5,13 @@
 #include "router/http/response.hpp"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include <boost/asio/post.hpp>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <sys/socket.h>
 
 namespace troupe::router {
 
@@ -27,6 +31,26 @@ std::string text_of(const boost::asio::ip::address& x) {
   return x.is_v6() && x.to_v6().is_v4_mapped()
            ? ip::make_address_v4(ip::v4_mapped, x.to_v6()).to_string()
            : x.to_string();
+}
+
+/// Returns for how long a client has been idle in the system's queue. That counts as waiting,
+/// or each of thousands of idle clients would hold up those behind it for `patience`.
+duration idle_before_accept(int descriptor, bool is_encrypted) {
+  auto facts = tcp_info{};
+  auto size = socklen_t{sizeof(facts)};
+  if (::getsockopt(descriptor, IPPROTO_TCP, TCP_INFO, &facts, &size) != 0)
+    return {};
+  auto buffer = std::array<char, 2'048>{};
+  const auto count
+    = ::recv(descriptor, buffer.data(), buffer.size(), MSG_PEEK | MSG_DONTWAIT);
+  const auto input
+    = std::string_view{buffer.data(), count > 0 ? static_cast<std::size_t>(count) : 0};
+  const auto waits_for_us = is_encrypted
+                              ? !input.empty()
+                              : input.size() == buffer.size()
+                                  || input.find("\n\r\n") != std::string_view::npos
+                                  || input.find("\n\n") != std::string_view::npos;
+  return waits_for_us ? duration{} : std::chrono::milliseconds{facts.tcpi_last_data_recv};
 }
 
 } // namespace
@@ -103,6 +127,7 @@ void http_connection::take(std::string_view input) {
   if (phase_ != phase::open)
     return;
   input_.assign(input);
+  holds(exchange_bytes_);
   read_on();
 }
 
@@ -170,6 +195,7 @@ void http_connection::take_body(std::string_view& input) {
 void http_connection::end_exchange() {
   finished_ = false;
   exchange_.reset();
+  holds(0);
   if (unsent_bytes() == 0) // Otherwise a new client could take its place too early.
     all_.request_ends(*this);
   input_deadline_ = all_.now() + all_.limits().idle_max;
@@ -218,6 +244,11 @@ void http_connection::send(std::string_view first, std::string_view second) {
     return close_soon();
   if (!had_to_wait && unsent_bytes() > 0)
     output_deadline_ = all_.now() + all_.limits().client_deadline;
+}
+
+void http_connection::holds(std::size_t bytes) {
+  exchange_bytes_ = bytes;
+  stream_.holds(bytes + input_.size());
 }
 
 void http_connection::output_moved() {
@@ -330,18 +361,29 @@ void http_connections::serve(
   const auto peer = socket.remote_endpoint(trouble);
   if (trouble)
     return; // It is gone already.
-  if (count() >= limits_.connections_max && !waiting_.empty())
+  const auto is_short = lacks_descriptors();
+  const auto is_crowded = is_short || count() >= limits_.connections_max;
+  if (is_short)
+    poller_.account()->note_refusal();
+  if (is_crowded && !waiting_.empty())
     std::shared_ptr { waiting_.front() } -> close();
   const auto connection
     = std::make_shared<http_connection>(*this, text_of(peer.address()));
   connection->waits_since = now();
+  if (is_crowded)
+    connection->waits_since -= idle_before_accept(
+      socket.native_handle(), static_cast<bool>(preface_.certificates));
   connection->list = &waiting_;
   connection->place = waiting_.insert(waiting_.end(), connection);
   connection->start(std::move(socket));
 }
 
+bool http_connections::lacks_descriptors() const {
+  return poller_.account() != nullptr && !poller_.account()->has_room();
+}
+
 bool http_connections::full() {
-  was_full_ = count() >= limits_.connections_max
+  was_full_ = (count() >= limits_.connections_max || lacks_descriptors())
               && (waiting_.empty() || now() < waiting_.front()->waits_since + patience);
   return was_full_;
 }
@@ -396,10 +438,10 @@ void http_connections::close() {
 
 duration http_connections::sweep_interval() const {
   const auto shortest = std::min(limits_.idle_max, limits_.client_deadline);
-  return std::clamp<std::chrono::milliseconds>(shortest / 4, 10ms, 1s);
+  return std::clamp<std::chrono::milliseconds>(shortest / 4, 10ms, 250ms);
 }
 
-// One look at each connection a second costs less than a timer for each.
+// A few looks at each connection a second cost less than a timer for each.
 void http_connections::sweep() {
   const auto at = now();
   auto late = http_connection_list{};

@@ -61,6 +61,7 @@ public:
   [[nodiscard]] std::size_t unsent_bytes() const override {
     return stream_.unsent_bytes();
   }
+  void holds(std::size_t bytes) override;
   [[nodiscard]] std::string_view connection_line() const override;
   void end_with_connection() override { keep_alive_ = false; }
   void resume() override;
@@ -109,7 +110,8 @@ private:
   std::string address_;
   std::string input_;    // Has arrived, but has to wait.
   std::size_t seen_ = 0; // Bytes of `input_` that are known to be no whole head.
-  body_reader body_;     // Of the present request.
+  std::size_t exchange_bytes_ = 0;
+  body_reader body_; // Of the present request.
   phase phase_ = phase::open;
   bool taking_ = false;   // `take` is running.
   bool finished_ = false; // The response is complete.
@@ -157,6 +159,7 @@ public:
 
 private:
   [[nodiscard]] std::size_t count() const { return waiting_.size() + serving_.size(); }
+  [[nodiscard]] bool lacks_descriptors() const;
   [[nodiscard]] http_connection_list all() const;
   void move(http_connection& x, http_connection_list& to);
   void look_for_room();

@@ -50,6 +50,9 @@ public:
   /// Bytes of the response that wait for the client. The exchange should stop at a limit.
   [[nodiscard]] virtual std::size_t unsent_bytes() const = 0;
 
+  /// Reports how much of the request the exchange keeps in memory.
+  virtual void holds(std::size_t /*bytes*/) {}
+
   /// Returns the line `Connection` that the response must have, or nothing.
   [[nodiscard]] virtual std::string_view connection_line() const = 0;
 

@@ -57,6 +57,7 @@ public:
     if (request_.is_too_large)
       return;
     request_.body += payload;
+    client_.holds(request_.body.capacity());
     if (request_.body.size() > body_bytes_max_)
       refuse();
     else if (last)

@@ -19,7 +19,9 @@ public:
         clients_{
           environment.loop->sockets(), *environment.clock, service, limits_,
           std::move(preface)},
-        server_{*environment.loop, clients_, environment.log} {}
+        server_{*environment.loop, clients_, environment.log} {
+    clients_.poller().charge_to(environment.account);
+  }
 
   [[nodiscard]] const actors::address& where() const override { return server_.where(); }
 

@@ -2,7 +2,8 @@
 ///
 /// What is not valid HTTP/1.1 is answered with 400, a head above its limits with 431, and
 /// the connection is closed. A client that takes too long is disconnected without an
-/// answer. Clients above `connections_max` wait until others leave.
+/// answer. Clients above `connections_max`, or for which the node has no descriptors, take
+/// the place of idle ones, or wait until others leave.
 #pragma once
 
 #include "actors/base/address.hpp"
@@ -20,6 +21,7 @@
 
 namespace troupe::actors {
 class event_loop;
+class port_account;
 } // namespace troupe::actors
 
 namespace troupe::router {
@@ -29,6 +31,7 @@ struct http_environment {
   actors::event_loop* loop = nullptr;
   const actors::node_clock* clock = nullptr;
   logger log;
+  actors::port_account* account = nullptr; ///< Null: only the port's own limits apply.
 };
 
 class http_port {

@@ -90,6 +90,13 @@ void copy_fetcher_state::on(const cluster::peer_identity& from, const copy_answe
     give_up(sentence_of(why), false);
 }
 
+error copy_fetcher_state::check_room(std::uint64_t bytes) const {
+  if (in_.room == nullptr || in_.room->has_room_for(*in_.files, bytes, now()))
+    return {};
+  return fail(
+    ec::busy, "the disk has no room for the copy; make room, or enlarge the disk");
+}
+
 /// Stores what has arrived. Fails if the disk does.
 error copy_fetcher_state::take(const copy_answer& x) {
   auto& [wanted, core, files, told_at] = *under_way_;
@@ -97,8 +104,15 @@ error copy_fetcher_state::take(const copy_answer& x) {
     auto missing = files.begin(*list);
     if (!missing)
       return std::move(missing.error());
+    auto bytes = std::uint64_t{0};
+    for (const auto place : *missing)
+      bytes += list->files[place].bytes;
+    if (auto why = check_room(bytes))
+      return why;
     perform(core.listed(*list, std::move(*missing), now()));
   } else if (const auto* piece = std::get_if<copy_piece>(&x.what)) {
+    if (auto why = check_room(piece->bytes.size()))
+      return why;
     if (auto why = files.write(*piece))
       return why;
     perform(core.stored(*piece, now()));

@@ -16,6 +16,7 @@
 #include "storage/checkpoint/copy_transfer.hpp"
 #include "storage/checkpoint/incoming_copy.hpp"
 #include "storage/checkpoint/messages.hpp"
+#include "storage/model/disk_room.hpp"
 #include "storage/model/store_opener.hpp"
 #include "storage/replica/messages.hpp"
 
@@ -69,6 +70,7 @@ struct copy_fetcher_environment {
   store_opener open_store;
   copy_checker check_copy;
   std::uint64_t bytes_per_second = 0;
+  disk_room* room = nullptr; ///< May be null.
 };
 
 class copy_fetcher_state {
@@ -103,6 +105,7 @@ private:
 
   void begin_next();
   void perform(const copy_transfer::output& out);
+  [[nodiscard]] error check_room(std::uint64_t bytes) const;
   [[nodiscard]] error take(const copy_answer& x);
   void tell_progress();
   void finish();

@@ -4,6 +4,7 @@ troupe_library(NAME storage_model
     block.cpp
     data.proto
     dedup.cpp
+    disk_room.cpp
     epoch_history.cpp
     evaluator.cpp
     key_slot.cpp

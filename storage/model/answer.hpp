@@ -25,6 +25,7 @@ enum class answer_status : std::uint8_t {
   too_large = 9,       ///< Executed, but the reply was too large to send or to keep.
   behind = 10,         ///< Nothing was done; these rows are too old. Ask another replica.
   record_lost = 11, ///< Nothing was done; a failover has lost what the client has seen.
+  disk_full = 12, ///< Nothing was done; the write adds data, and too few disks have room.
 };
 
 [[nodiscard]] const char* to_string(answer_status x);

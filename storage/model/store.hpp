@@ -125,6 +125,13 @@ public:
   /// Makes all applied batches durable, and returns the position of the last one.
   [[nodiscard]] virtual expected<position> flush() = 0;
 
+  /// Frees the space of deleted and overwritten rows, a part at a time. `from` is empty at
+  /// first, and then the last result. Returns an empty text after the last part. Any thread may
+  /// call it.
+  [[nodiscard]] virtual expected<std::string> compact(const std::string& /*from*/) {
+    return std::string{};
+  }
+
   /// Copies the store into the new directory `name` beside its own. Files are linked if
   /// possible, so the copy needs little space while the store does not change.
   [[nodiscard]] virtual expected<store_copy> copy_to(const std::string& name) = 0;

@@ -7,6 +7,7 @@ troupe_library(NAME storage_replica
     following.cpp
     format_level.cpp
     freshness.cpp
+    full_disk.cpp
     inbox.cpp
     log_tail.cpp
     membership.cpp

@@ -4,6 +4,7 @@
 #include "storage/replica/election.hpp"
 #include "storage/replica/following.hpp"
 #include "storage/replica/format_level.hpp"
+#include "storage/replica/full_disk.hpp"
 #include "storage/replica/majority.hpp"
 #include "storage/replica/membership.hpp"
 #include "storage/replica/reads.hpp"
@@ -20,7 +21,8 @@ namespace {
 lsn keep_from(const turn& t) {
   auto result = t.s.durable;
   for (const auto& [id, p] : t.s.master->peers)
-    result = std::min(result, p.match);
+    if (!gives_up_records_for(t, p))
+      result = std::min(result, p.match);
   return result;
 }
 
@@ -127,7 +129,9 @@ void on(turn& t, replica_id from, const beat& m) {
   t.s.age.acknowledges(t.s.at, m, t.now, t.s.timing().beat);
   if (!t.s.stream.established)
     subscribe_unless_open(t);
-  send(t, from, beat_ack{m.round, t.s.durable, t.s.applied, m.for_read, t.s.reluctant});
+  send(
+    t, from,
+    beat_ack{m.round, t.s.durable, t.s.applied, m.for_read, t.s.reluctant, t.s.disk});
 }
 
 void on(turn& t, replica_id from, const beat_ack& m) {
@@ -143,6 +147,7 @@ void on(turn& t, replica_id from, const beat_ack& m) {
   p.acked_sent_at = std::max(p.acked_sent_at, sent->second);
   p.durable = m.durable;
   p.applied = m.applied;
+  p.disk = m.disk;
   if (std::exchange(p.reluctant, m.reluctant) != m.reluctant)
     ++t.s.reluctance_changes;
   resend_if_stuck(t, from);

@@ -186,7 +186,9 @@ void release_more(turn& t) {
     t.s.released_if_full = t.s.flushed;
     t.out.release_if_full = t.s.flushed;
   }
-  auto last = std::min(t.s.flushed, t.s.keep_from);
+  auto last = t.s.disk == disk_level::exhausted && !t.s.master
+                ? t.s.flushed
+                : std::min(t.s.flushed, t.s.keep_from);
   if (last <= t.s.released)
     return;
   t.s.released = last;

@@ -4,6 +4,7 @@
 #include "storage/replica/commit.hpp"
 #include "storage/replica/election.hpp"
 #include "storage/replica/format_level.hpp"
+#include "storage/replica/full_disk.hpp"
 
 #include <algorithm>
 
@@ -20,6 +21,8 @@ std::size_t rest_of(std::size_t bytes_max, std::size_t used) {
 /// Counts only records that the disk and the store can finish without the master.
 /// Uncommitted records do not count: to commit them, the master may have to ship more.
 std::size_t credit(const turn& t) {
+  if (t.s.stream.lacks_room)
+    return 0;
   return std::min(
     rest_of(t.s.self.credit_bytes, t.s.log.bytes_after(t.s.durable)),
     rest_of(t.s.self.unapplied_bytes_max, unapplied_bytes(t.s)));
@@ -73,7 +76,7 @@ void subscribe_unless_open(turn& t) {
     return;
   if (s.open && t.now < s.opened_at + 3 * t.s.timing().beat)
     return;
-  s = {t.s.random(), true, false, false, t.now};
+  s = {t.s.random(), true, false, false, t.now, s.lacks_room};
   send(
     t, *t.s.known_master,
     subscribe{
@@ -99,10 +102,15 @@ void on(turn& t, replica_id from, const ship& m) {
     t.s.stream.open = false;
     t.s.stream.established = true;
   }
-  for (const auto& x : m.records)
-    take_in(t, x);
   // Records behind this batch may be those of another master.
-  auto last = m.records.empty() ? m.prev.seq : m.records.back()->at.seq;
+  auto last = m.prev.seq;
+  for (const auto& x : m.records) {
+    t.s.stream.lacks_room = !has_room_for(t.s, *x) && !t.s.log.has(x->at);
+    if (t.s.stream.lacks_room)
+      break;
+    take_in(t, x);
+    last = x->at.seq;
+  }
   t.s.verified = std::max(t.s.verified, last);
   learn_commit(t, m.commit);
   if (t.out.append.empty())

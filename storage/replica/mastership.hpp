@@ -2,6 +2,7 @@
 /// mastership ends.
 #pragma once
 
+#include "storage/model/disk_level.hpp"
 #include "storage/model/requests.hpp"
 #include "storage/replica/row_table.hpp"
 
@@ -45,7 +46,8 @@ struct peer {
   std::uint32_t format_max = 0; ///< The latest format level that it supports; 0: unknown.
   bool takes_copies = false;    ///< Can replace its store by a copy.
   bool reluctant = false;       ///< See `replica::set_reluctant`.
-  int close_beats = 0;          ///< For so many beats, it has lacked one batch at most.
+  disk_level disk = disk_level::ample;
+  int close_beats = 0; ///< For so many beats, it has lacked one batch at most.
   std::optional<outgoing_stream> stream;
 };
 

@@ -5,6 +5,7 @@
 /// receiver differ.
 #pragma once
 
+#include "storage/model/disk_level.hpp"
 #include "storage/model/epoch_history.hpp"
 #include "storage/model/record.hpp"
 
@@ -97,6 +98,7 @@ struct beat_ack {
   lsn applied;
   bool for_read = false;  ///< As in the beat.
   bool reluctant = false; ///< See `replica::set_reluctant`.
+  disk_level disk = disk_level::ample;
 
   friend bool operator==(const beat_ack&, const beat_ack&) = default;
 };

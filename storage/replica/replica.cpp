@@ -5,6 +5,7 @@
 #include "storage/replica/commit.hpp"
 #include "storage/replica/election.hpp"
 #include "storage/replica/format_level.hpp"
+#include "storage/replica/full_disk.hpp"
 #include "storage/replica/inbox.hpp"
 #include "storage/replica/membership.hpp"
 #include "storage/replica/reads.hpp"
@@ -185,6 +186,10 @@ replica_output replica::transfer_to(std::optional<replica_id> to, time_point now
 
 replica_output replica::set_reluctant(bool x, time_point now) {
   return handle(now, [&](turn& t) { t.s.reluctant = x; });
+}
+
+replica_output replica::disk_is(disk_level level, time_point now) {
+  return handle(now, [&](turn& t) { on_disk_level(t, level); });
 }
 
 replica_output replica::synced_to(std::uint64_t cut, lsn seq, time_point now) {

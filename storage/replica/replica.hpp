@@ -64,6 +64,9 @@ public:
   /// the others, and a `transfer_to` that names it has no effect.
   [[nodiscard]] replica_output set_reluctant(bool x, time_point now);
 
+  /// Reports how full the node's disk is (`replica/full_disk.hpp`).
+  [[nodiscard]] replica_output disk_is(disk_level level, time_point now);
+
   /// The catalog says which members the shard should have. A master changes the CONFIG
   /// accordingly, one step at a time. Older versions are ignored.
   [[nodiscard]] replica_output members_wanted(const wanted_members& x, time_point now);

@@ -60,6 +60,7 @@ struct body_writer {
     out.set_applied(x.applied.value());
     out.set_for_read(x.for_read);
     out.set_reluctant(x.reluctant);
+    out.set_disk(static_cast<std::uint32_t>(x.disk));
   }
   void operator()(const subscribe& x) const {
     auto& out = *message.mutable_subscribe();
@@ -157,7 +158,9 @@ std::optional<message_body> read(const v1::BeatAck& in) {
   auto applied = read_lsn(in.applied());
   if (!durable || !applied)
     return std::nullopt;
-  return beat_ack{in.round(), *durable, *applied, in.for_read(), in.reluctant()};
+  const auto level = static_cast<disk_level>(
+    std::min(in.disk(), static_cast<std::uint32_t>(disk_level::exhausted)));
+  return beat_ack{in.round(), *durable, *applied, in.for_read(), in.reluctant(), level};
 }
 
 /// A history ascends, and ends with the epoch of the log's end. Only an empty log has an

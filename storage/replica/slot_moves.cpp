@@ -2,6 +2,7 @@
 
 #include "storage/replica/beats.hpp"
 #include "storage/replica/format_level.hpp"
+#include "storage/replica/full_disk.hpp"
 #include "storage/replica/writes.hpp"
 
 #include <algorithm>
@@ -134,6 +135,10 @@ void take_step(turn& t, ticket from, slot_move_record&& x) {
     case slot_book::verdict::repeated:
       return confirm_step(t, from, x.slots);
     case slot_book::verdict::next:
+      if (
+        x.step == move_step::receive
+        && std::max(t.s.disk, level_of_majority(t)) != disk_level::ample)
+        return refuse(t, from, answer_status::disk_full);
       forget_loads(*t.s.master, x.slots);
       t.s.master->moving = pending_step{from, append_own(t, std::move(x))};
   }

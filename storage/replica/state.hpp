@@ -39,6 +39,7 @@ struct incoming_stream {
   bool established = false; ///< The master has answered, in this epoch.
   bool stopped = false;     ///< The last credit given was 0.
   time_point opened_at;
+  bool lacks_room = false; ///< For the next record.
 };
 
 /// A complete copy of the store of another replica.
@@ -100,6 +101,8 @@ struct replica_state {
   bool reluctant = false;     ///< See `replica::set_reluctant`.
   bool has_yielded = false;   ///< It has let an election timeout pass since then.
   std::uint64_t reluctance_changes = 0; ///< How often a `peer::reluctant` has changed.
+
+  disk_level disk = disk_level::ample; ///< Of this node.
 
   incoming_stream stream;
   freshness age; ///< Of a slave's rows.

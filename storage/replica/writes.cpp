@@ -3,6 +3,7 @@
 #include "actors/base/assert.hpp"
 #include "storage/replica/beats.hpp"
 #include "storage/replica/commit.hpp"
+#include "storage/replica/full_disk.hpp"
 #include "storage/replica/reads.hpp"
 #include "storage/replica/row_loads.hpp"
 #include "storage/replica/slave_reads.hpp"
@@ -71,6 +72,10 @@ std::uint64_t next_version(const replica_state& s, slot in) {
 
 void execute(turn& t, const write_request& request, const row_view& rows) {
   auto done = evaluate_now(t, request, rows);
+  if (auto why = room_for(t, done.effects, request.in, rows); why != answer_status::ok) {
+    refuse(t, request.from, why);
+    return;
+  }
   const auto version = next_version(t.s, request.in);
   for (auto& e : done.effects) {
     if (e.value)

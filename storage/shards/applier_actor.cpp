@@ -23,6 +23,17 @@ duration pause_before(std::uint64_t expiry_ms, std::uint64_t wall_ms, duration s
     shortest, std::chrono::milliseconds{std::min(left_ms, pause_max_ms)});
 }
 
+constexpr auto tight_flush_after = duration{std::chrono::seconds{1}};
+
+bool deletes_rows(const apply_batch& batch) {
+  return std::ranges::any_of(batch.records, [](const record_ptr& x) {
+    if (const auto* write = std::get_if<write_record>(&x->payload))
+      return std::ranges::any_of(
+        write->effects, [](const effect& y) { return !y.value; });
+    return std::holds_alternative<slot_move_record>(x->payload);
+  });
+}
+
 } // namespace
 
 flusher_actor::behavior_type
@@ -57,6 +68,8 @@ void applier_state::on(serve_store& x) {
   if (made.feed)
     self_->send(made.feed, apply_start{x.shard, x.at, made.what, made.what->snapshot()});
   const auto place = stores_.insert_or_assign(x.shard, std::move(made)).first;
+  if (config_.room != nullptr) // Rows may have been deleted before the node started.
+    config_.room->store_changed(x.shard, place->second.what, true);
   search_if_due(x.shard, place->second);
 }
 
@@ -79,6 +92,7 @@ void applier_state::on(apply_job& x) {
   }
   self_->send(to.owner, batch_applied{x.batch.last().seq});
   to.dirty_bytes += bytes_of(x.batch);
+  to.has_deleted = to.has_deleted || deletes_rows(x.batch);
   to.dirty_since = std::min(to.dirty_since, now());
   flush_if_due(x.shard, to);
   search_if_due(x.shard, to);
@@ -90,11 +104,16 @@ void applier_state::flush_if_due(shard_id shard, entry& x) {
   if (x.flushing || x.dirty_since == time_point::max())
     return;
   auto due = x.dirty_since + config_.flush_after;
+  if (config_.room != nullptr && config_.room->is_tight())
+    due = std::min(due, x.dirty_since + tight_flush_after);
   if (x.dirty_bytes < config_.flush_bytes && now() < due) {
+    if (config_.room != nullptr) // Space may become tight meanwhile.
+      due = std::min(due, now() + tight_flush_after);
     alarm_.plan(self_, *context_->clock, due);
     return;
   }
   x.flushing = true;
+  x.flushes_deletes = std::exchange(x.has_deleted, false);
   x.dirty_bytes = 0;
   x.dirty_since = time_point::max();
   self_->send(flusher_, flush_store{shard, x.what, self_});
@@ -137,6 +156,8 @@ void applier_state::on(const flush_done& x) {
     return; // It is not flushed again.
   }
   from.flushing = false;
+  if (config_.room != nullptr)
+    config_.room->store_changed(x.shard, from.what, from.flushes_deletes);
   self_->send(from.owner, store_flushed{x.seq});
   flush_if_due(x.shard, from);
 }

@@ -9,6 +9,7 @@
 
 #include "actors/engine/behavior.hpp"
 #include "actors/engine/wake_timer.hpp"
+#include "storage/model/disk_room.hpp"
 #include "storage/shards/store_messages.hpp"
 
 #include <cstddef>
@@ -36,6 +37,10 @@ struct applier_config {
 
   /// Rows that one search looks at.
   std::size_t expiry_rows_max = 1'000;
+
+  /// While it is tight, stores are flushed soon, so that the log can be deleted and deleted
+  /// rows be compacted. May be null.
+  disk_room* room = nullptr;
 };
 
 using flusher_actor = caf::typed_actor<
@@ -85,6 +90,8 @@ private:
     std::size_t dirty_bytes = 0; // Applied since the last flush began.
     time_point dirty_since = time_point::max();
     bool flushing = false;
+    bool has_deleted = false; // Rows, since the last flush began.
+    bool flushes_deletes = false;
     time_point search_at = time_point::max(); // When to search for expired rows.
   };
 

@@ -222,6 +222,8 @@ bool get(v1::DataAnswer& in, data_answer& out) {
     return false;
   out.id = in.id();
   out.status = static_cast<answer_status>(in.status());
+  if (out.status == answer_status::busy && in.disk_full())
+    out.status = answer_status::disk_full;
   out.reply = std::move(*in.mutable_reply());
   out.at = storage::get(in.at());
   out.at_most = storage::get(in.at_most());
@@ -250,7 +252,11 @@ std::string encode(const remote_answers& x) {
   for (const auto& from : x.answers) {
     auto& to = *out.add_answers();
     to.set_id(from.id);
-    to.set_status(static_cast<v1::DataAnswer::Status>(from.status));
+    // Earlier versions reject a status that they do not know.
+    to.set_disk_full(from.status == answer_status::disk_full);
+    to.set_status(
+      to.disk_full() ? v1::DataAnswer::BUSY
+                     : static_cast<v1::DataAnswer::Status>(from.status));
     to.set_reply(from.reply);
     storage::put(from.at, *to.mutable_at());
     if (from.at_most != position{})

@@ -1,6 +1,7 @@
 /// Messages to the actors that write and check the log of a node, and their answers.
 #pragma once
 
+#include "storage/model/disk_room.hpp"
 #include "storage/replica/messages.hpp"
 #include "storage/shards/open_replica.hpp"
 
@@ -114,6 +115,7 @@ struct do_segments {
   segment_job what;
   std::uint64_t segment_bytes = 0;
   segment_listener to;
+  disk_room* room = nullptr; ///< May be null.
 };
 
 } // namespace troupe::storage

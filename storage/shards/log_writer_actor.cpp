@@ -3,16 +3,37 @@
 #include "actors/base/assert.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
 
 #include <caf/actor_cast.hpp>
 
 namespace troupe::storage {
 
+namespace {
+
+constexpr auto segment_retry = duration{std::chrono::milliseconds{250}};
+
+/// Reusing an old segment needs no space. The disk is measured in any case: the log has just
+/// begun its last prepared segment, and must learn of a full disk before that one ends.
+bool has_room_for_segment(const do_segments& x, time_point now) {
+  return x.room == nullptr || x.room->has_room_for(*x.files, x.segment_bytes, now)
+         || !x.what.make || !x.what.remove.empty() || !x.what.keep.empty();
+}
+
+} // namespace
+
 segment_maker_actor::behavior_type make_segment_maker(
   segment_maker_actor::pointer self, const actors::actor_context* context) {
   actors::install_defaults(self, context);
   return {[self, context](const do_segments& x) {
+    if (!has_room_for_segment(x, context->clock->now())) {
+      // The job is done without a result, so the log asks again.
+      context->clock->schedule(
+        caf::actor_cast<caf::strong_actor_ptr>(x.to), segment_retry,
+        caf::make_message(segments_done{}));
+      return;
+    }
     if (auto why = perform(*x.files, x.directory, x.what, x.segment_bytes)) {
       context->log.error("a file for the log cannot be made", "why", why);
       self->quit(std::move(why));
@@ -179,8 +200,12 @@ error log_writer_state::serve_reads(entry& log, const log_job& job) {
 error log_writer_state::sync() {
   if (!in_.log->synced()) {
     const auto begin = in_.context->clock->now();
+    if (in_.room != nullptr)
+      in_.room->log_waits_since(begin);
     if (auto why = in_.log->sync())
       return why;
+    if (in_.room != nullptr)
+      in_.room->log_waits_since(std::nullopt);
     metrics_->sync_time.record(in_.context->clock->now() - begin);
   }
   if (auto job = in_.log->next_job())
@@ -188,7 +213,7 @@ error log_writer_state::sync() {
       in_.maker,
       do_segments{
         in_.files, in_.log->directory(), std::move(*job), in_.log->config().segment_bytes,
-        caf::actor_cast<segment_listener>(self_)});
+        caf::actor_cast<segment_listener>(self_), in_.room});
   return {};
 }
 

@@ -76,6 +76,7 @@ struct log_writer_environment {
   node_log_ptr log; ///< From now on, only this actor uses it.
   segment_maker_actor maker;
   std::shared_ptr<damage_alarm> alarm{}; ///< May be null.
+  disk_room* room = nullptr;             ///< May be null.
 };
 
 struct log_writer_metrics {

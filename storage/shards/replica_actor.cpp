@@ -1,6 +1,7 @@
 #include "storage/shards/replica_actor.hpp"
 
 #include "actors/base/assert.hpp"
+#include "storage/catalog/placement.hpp"
 #include "storage/replica/slave_reads.hpp"
 
 #include <algorithm>
@@ -69,6 +70,12 @@ void replica_shell::on(const node_suspected& x) {
   if (node_of(core_->state().known_master) != x.node)
     return;
   handle(&replica::master_suspected);
+}
+
+void replica_shell::follow_disk() {
+  const auto* room = environment_.room;
+  if (room != nullptr && room->level() != core_->state().disk)
+    enqueue(core_->disk_is(room->level(), now()));
 }
 
 void replica_shell::follow_reluctance() {
@@ -284,6 +291,7 @@ void replica_shell::on(actors::room_came) {
 }
 
 void replica_shell::finish() {
+  follow_disk();
   follow_reluctance();
   answer_waits();
   answer_transfers();

@@ -63,13 +63,14 @@ struct replica_environment {
   log_writer_actor log_writer;
   applier_actor applier;
   row_loader_actor loader;
-  scrubber_actor scrubber;    ///< May be null.
-  copy_source_actor copies;   ///< May be null.
-  copy_fetcher_actor fetcher; ///< If null, no copy of another replica ever arrives.
-  std::string directory;      ///< That of the replica.
-  replica_listener listener;  ///< May be null.
-  outbox_actor outbox;        ///< May be null.
-  apply_listener feed;        ///< Receives the records of this shard; may be null.
+  scrubber_actor scrubber;         ///< May be null.
+  copy_source_actor copies;        ///< May be null.
+  copy_fetcher_actor fetcher;      ///< If null, no copy of another replica ever arrives.
+  std::string directory;           ///< That of the replica.
+  replica_listener listener;       ///< May be null.
+  outbox_actor outbox;             ///< May be null.
+  apply_listener feed;             ///< Receives the records of this shard; may be null.
+  const disk_room* room = nullptr; ///< May be null. Must outlive the actor.
   replica_observer* observer = nullptr;   ///< May be null. Must outlive the actor.
   std::shared_ptr<replica_reader> reader; ///< May be null.
   std::shared_ptr<used_stores> stores;    ///< May be null. Only the actor changes it.
@@ -142,6 +143,7 @@ private:
   [[nodiscard]] bool may_be_at(replica_id x, const node_id& node);
   void send(message& x);
   void follow_config();
+  void follow_disk();
   void pin_members();
   [[nodiscard]] bool must_wait(const message& x);
   [[nodiscard]] bool waits() const;

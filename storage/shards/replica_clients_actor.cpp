@@ -25,6 +25,7 @@ void replica_shell::take(
   const auto since = now();
   const auto is_too_early = doubts_clock();
   const auto wall_ms = to_wall_ms(environment_.context->clock->wall_time());
+  follow_disk(); // A master without slaves may not have looked for a second.
   asked_.reserve(requests.size());
   for (auto& x : requests) {
     auto from = waiting_client{to, x.id, since, false};

@@ -128,6 +128,8 @@ void shards_state::start_replica(const identity& who, opened_replica opened) {
   environment.listener = caf::actor_cast<replica_listener>(self_);
   environment.observer = in_.observer;
   environment.reluctant = in_.reluctant;
+  // The cluster needs its own records to get out of trouble, and they are few.
+  environment.room = is_catalog ? nullptr : in_.room;
   if (!is_catalog)
     environment.outbox = outbox_;
   if (opened.files) {

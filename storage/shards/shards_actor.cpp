@@ -92,12 +92,14 @@ void shards_state::start_helpers(node_log_ptr log) {
   log_writer_ = watched(spawn_waiting(
     make_log_writer,
     log_writer_environment{
-      in_.context, in_.files, shards_directory, std::move(log), maker, in_.alarm},
+      in_.context, in_.files, shards_directory, std::move(log), maker, in_.alarm,
+      in_.room},
     log_writer_config{duration{config_.beat}}));
   flusher_ = watched(spawn_waiting(make_flusher, in_.context));
   auto applying = applier_config{};
   // The log must keep what is not flushed.
   applying.flush_bytes = std::min(applying.flush_bytes, config_.log_keep_bytes / 4);
+  applying.room = in_.room;
   applying.flush_after = config_.flush_after;
   applying.expiry_interval = config_.expiry_interval;
   applying.expiry_rows_max = config_.expiry_rows_max;
@@ -125,7 +127,8 @@ void shards_state::start_copying() {
   fetcher_ = watched(spawn_waiting(
     make_copy_fetcher,
     copy_fetcher_environment{
-      in_.context, in_.files, links, in_.open_store, in_.check_copy, config_.resync_rate},
+      in_.context, in_.files, links, in_.open_store, in_.check_copy, config_.resync_rate,
+      in_.room},
     random_->fork()));
   in_.directory->put(copy_fetcher_name, caf::actor_cast<caf::strong_actor_ptr>(fetcher_));
 }

@@ -62,6 +62,7 @@ struct shards_environment {
   cluster::membership_actor membership;
   registry::registry_actor registry;
   disk* files = nullptr;
+  disk_room* room = nullptr; ///< May be null.
   store_opener open_store;
   copy_checker check_copy;
   const evaluator* commands = nullptr; ///< For the shards with slots.

@@ -31,6 +31,7 @@ std::vector<actors::child_spec> children(parts::environment& in) {
     environment.membership = in.board->get<cluster::membership_actor>();
     environment.registry = in.board->get<registry::registry_actor>();
     environment.files = in.board->get<disk*>();
+    environment.room = in.board->get<disk_room*>();
     environment.open_store = tools.open_store;
     environment.check_copy = tools.check_copy;
     environment.commands = in.board->get<const evaluator*>();
@@ -45,9 +46,13 @@ std::vector<actors::child_spec> children(parts::environment& in) {
       shards_directory);
     in.board->put(environment.alarm);
     environment.reluctant = reluctance_of(*in.board);
-    const auto actor = in.spawn_blocking(
-      make_shards, std::move(environment), in.config_of<storage_config>(),
-      in.random.fork());
+    auto config = in.config_of<storage_config>();
+    // The sizes of segments and flushes follow from it.
+    if (environment.room != nullptr)
+      if (const auto most = environment.room->plan().work_bytes())
+        config.log_keep_bytes = std::min<std::size_t>(config.log_keep_bytes, *most);
+    const auto actor
+      = in.spawn_blocking(make_shards, std::move(environment), config, in.random.fork());
     in.board->put(actor);
     return actors::child_handle{actor};
   };

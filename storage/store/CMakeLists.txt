@@ -4,6 +4,7 @@ troupe_library(NAME storage_store
     memory_copies.cpp
     memory_store.cpp
     rocksdb_changes.cpp
+    rocksdb_compaction.cpp
     rocksdb_copy.cpp
     rocksdb_engine.cpp
     rocksdb_error.cpp

@@ -52,7 +52,6 @@ void leave_durability_to_us(rocksdb::Options& out) {
 }
 
 void bound_files(rocksdb::Options& out) {
-  out.max_open_files = 256;
   out.max_manifest_file_size = std::size_t{16} << 20;
   out.info_log_level = rocksdb::WARN_LEVEL;
   out.max_log_file_size = std::size_t{1} << 20;
@@ -60,6 +59,21 @@ void bound_files(rocksdb::Options& out) {
   out.compression = rocksdb::kLZ4Compression;
   out.bottommost_compression = rocksdb::kZSTD;
   out.level_compaction_dynamic_level_bytes = true;
+}
+
+/// A flush or a merge needs space for its result before it frees any.
+void fit_budgets(rocksdb::Options& out, const store_config& config) {
+  out.max_open_files = static_cast<int>(config.open_files_max);
+  // Otherwise a reader on a loop may be the one who deletes obsolete files.
+  out.avoid_unnecessary_blocking_io = true;
+  if (!config.merge_bytes_max)
+    return;
+  const auto bytes = *config.merge_bytes_max;
+  out.max_bytes_for_level_base = bytes;
+  out.max_compaction_bytes = bytes;
+  out.target_file_size_base = bytes / 4;
+  out.write_buffer_size = std::min<std::size_t>(out.write_buffer_size, bytes / 4);
+  out.max_manifest_file_size = std::min(out.max_manifest_file_size, bytes / 16);
 }
 
 } // namespace
@@ -73,6 +87,7 @@ rocksdb_engine::rocksdb_engine(const store_config& config, rocksdb::Env* env)
   share_threads(*options_, config);
   leave_durability_to_us(*options_);
   bound_files(*options_);
+  fit_budgets(*options_, config);
 }
 
 rocksdb_engine::~rocksdb_engine() = default;

@@ -46,6 +46,7 @@ public:
   [[nodiscard]] expected<expired_rows>
   find_expired(std::uint64_t wall_ms, std::size_t count_max) override;
   [[nodiscard]] expected<position> flush() override;
+  [[nodiscard]] expected<std::string> compact(const std::string& from) override;
   [[nodiscard]] expected<store_copy> copy_to(const std::string& name) override;
   [[nodiscard]] std::function<std::uint64_t()> digest_of_now() const override;
   [[nodiscard]] std::vector<store_file> files() const override;

@@ -7,6 +7,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 namespace troupe::storage {
@@ -15,6 +16,10 @@ struct store_config {
   std::size_t block_cache_bytes = std::size_t{64} << 20;
   std::size_t write_buffer_bytes = std::size_t{32} << 20;
   std::uint32_t background_thread_count = 2;
+
+  // No settings: they follow from the budgets of the node.
+  std::size_t open_files_max = 256;               ///< Of each store.
+  std::optional<std::uint64_t> merge_bytes_max{}; ///< None: RocksDB's own sizes.
 
   /// The settings with their descriptions and ranges.
   [[nodiscard]] static const std::vector<config_key>& keys();

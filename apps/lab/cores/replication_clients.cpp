@@ -244,6 +244,7 @@ void replication_clients::answered(const answer& x) {
       [[fallthrough]];
     case answer_status::no_quorum:
     case answer_status::busy:
+    case answer_status::disk_full:
       retry(c, number, x.to);
       return;
   }

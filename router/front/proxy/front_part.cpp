@@ -1,4 +1,5 @@
 #include "actors/engine/asio_loop.hpp"
+#include "actors/net/port_budget.hpp"
 #include "cluster/founding/identity_store.hpp"
 #include "cluster/keys/client_keys.hpp"
 #include "router/calls/service_http.hpp"
@@ -128,7 +129,10 @@ expected<std::unique_ptr<parts::port>> open_port(parts::environment& in) {
   if (!checked)
     return checked.error();
   auto port = router::front_port::open(
-    config, std::move(*checked), {&in.loops->of_node(), in.context.clock, in.context.log},
+    config, std::move(*checked),
+    {&in.loops->of_node(), in.context.clock, in.context.log,
+     actors::open_account(
+       in.board->get<actors::port_budget*>(), actors::port_kind::front)},
     *in.context.metrics, in.random(), callbacks_of(in));
   if (!port)
     return port.error();

@@ -55,7 +55,9 @@ public:
           *environment.clock,
           loop(),
           groups_.random.fork()},
-        timer_{loop().sockets()} {}
+        timer_{loop().sockets()} {
+    groups_.poller.charge_to(environment.account);
+  }
 
   ~asio_front() override {
     ports_.clear();

@@ -38,9 +38,11 @@ std::string peer_of(const tcp::socket& socket) {
 resp_clients::resp_clients(
   resp_shared& shared, actors::event_loop& loop, std::uint64_t seed)
     : shared_{shared}, loop_{loop}, poller_{loop_.sockets()}, timer_{loop_.sockets()},
-      mailbox_{
-        std::make_shared<resp_mailbox>([this] { loop_.post([this] { take_mail(); }); })},
-      calls_{shared.settings.calls, random_source{seed}}, facts_{shared} {}
+      memory_timer_{loop_.sockets()}, mailbox_{std::make_shared<resp_mailbox>(
+                                        [this] { loop_.post([this] { take_mail(); }); })},
+      calls_{shared.settings.calls, random_source{seed}}, facts_{shared} {
+  poller_.charge_to(shared.environment.account);
+}
 
 void resp_clients::start() {
   shared_.environment.board->watch(mailbox_);
@@ -55,6 +57,7 @@ void resp_clients::close() {
   close_connections();
   poller_.close();
   timer_.cancel();
+  memory_timer_.cancel();
 }
 
 void resp_clients::leave() {
@@ -74,14 +77,13 @@ void resp_clients::close_connections() {
 
 void resp_clients::serve(tcp::socket socket, std::size_t listener) {
   auto& metrics = shared_.metrics;
-  metrics.accepted.add();
   // One step, because other loops count their connections at the same time.
   if (shared_.client_count++ >= shared_.settings.port.clients_max) {
     --shared_.client_count;
-    metrics.refused.add();
     refuse(std::move(socket));
     return;
   }
+  metrics.accepted.add();
   metrics.connections.add(1);
   const auto peer = peer_of(socket);
   const auto readonly = listener > 0;
@@ -93,10 +95,27 @@ void resp_clients::serve(tcp::socket socket, std::size_t listener) {
 
 // Best effort: one non-blocking write, then the socket closes.
 void resp_clients::refuse(tcp::socket socket) {
+  shared_.metrics.accepted.add();
+  shared_.metrics.refused.add();
   auto ignored = boost::system::error_code{};
   socket.non_blocking(true, ignored);
   socket.write_some(
     boost::asio::buffer(client_refusal.data(), client_refusal.size()), ignored);
+}
+
+// Memory is full only until the connections that were chosen for it have closed.
+void resp_clients::waits_for_memory(resp_connection& x) {
+  paused_.push_back(x.weak_from_this());
+  if (paused_.size() > 1 || closed_)
+    return;
+  memory_timer_.expires_after(timer_grain);
+  memory_timer_.async_wait([this](boost::system::error_code cancelled) {
+    if (cancelled || closed_)
+      return;
+    for (const auto& each : std::exchange(paused_, {}))
+      if (const auto connection = each.lock())
+        connection->memory_may_be_free();
+  });
 }
 
 void resp_clients::too_slow(const client_state& client, std::size_t unread_bytes) {

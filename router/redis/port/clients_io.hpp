@@ -48,6 +48,7 @@ public:
 
   /// A connection of any listener but the first begins as after READONLY.
   void serve(boost::asio::ip::tcp::socket socket, std::size_t listener) override;
+  void refuse(boost::asio::ip::tcp::socket socket) override;
 
   [[nodiscard]] bool has_connections() const override { return !connections_.empty(); }
 
@@ -91,6 +92,17 @@ public:
   /// Calls `flush` of the connection at the end of the turn.
   void wants_turn_end(resp_connection& x);
 
+  /// How much of the node's memory for clients is in use.
+  [[nodiscard]] memory_pressure pressure() const {
+    const auto* account = shared_.environment.account;
+    if (account == nullptr || !account->memory().is_tight())
+      return memory_pressure::none;
+    return account->memory().is_full() ? memory_pressure::full : memory_pressure::tight;
+  }
+
+  /// Calls `resume` of the connection soon, because it has found the memory full.
+  void waits_for_memory(resp_connection& x);
+
   /// Reports a client that is disconnected because it does not read its replies.
   void too_slow(const client_state& client, std::size_t unread_bytes);
 
@@ -109,7 +121,6 @@ private:
 
   [[nodiscard]] std::optional<near_reply>
   read(const data_command& what, slot in, const seen_records* seen) const override;
-  void refuse(boost::asio::ip::tcp::socket socket);
   void take_mail();
   void take_snapshot(time_point now);
   void need_turn_end();
@@ -124,6 +135,8 @@ private:
   socket_poller poller_;
   boost::asio::steady_timer timer_;
   time_point armed_ = time_point::max();
+  boost::asio::steady_timer memory_timer_;
+  std::vector<std::weak_ptr<resp_connection>> paused_; // They wait for memory.
 
   std::shared_ptr<resp_mailbox> mailbox_;
   resp_mailbox::content mail_;

@@ -95,8 +95,10 @@ void resp_connection::received(std::string_view bytes) {
   std::ranges::copy(
     bytes, pipeline_.space(std::max(bytes.size(), input_bytes_min)).begin());
   auto out = resp_pipeline::output{};
+  note_pressure();
   pipeline_.received(bytes.size(), clients_.facts(), out);
   perform(out);
+  report_memory();
   clients_.wants_turn_end(*this);
 }
 
@@ -110,6 +112,35 @@ void resp_connection::input_ended() {
 void resp_connection::read_on() {
   if (wants_input() && !stream_.awaits_input())
     stream_.await_input();
+}
+
+// -- memory
+
+void resp_connection::take_commands() {
+  note_pressure();
+  auto out = resp_pipeline::output{};
+  pipeline_.resume(clients_.facts(), out);
+  perform(out);
+  report_memory();
+}
+
+void resp_connection::note_pressure() {
+  const auto pressure = clients_.pressure();
+  pipeline_.pressure_is(pressure);
+  if (pressure == memory_pressure::full && !std::exchange(waits_for_memory_, true))
+    clients_.waits_for_memory(*this);
+}
+
+void resp_connection::memory_may_be_free() {
+  waits_for_memory_ = false;
+  if (phase_ == phase::closed)
+    return;
+  take_commands();
+  clients_.wants_turn_end(*this);
+}
+
+void resp_connection::report_memory() {
+  stream_.holds(pipeline_.held_bytes(), pipeline_.expected_reply_bytes());
 }
 
 // -- calls
@@ -210,6 +241,8 @@ void resp_connection::settled(
   if (call.write_number != 0)
     writes_->ended(call.write_number);
   (call.write_number != 0 ? metrics.write_latency : metrics.read_latency).record(took);
+  if (phase_ == phase::closed)
+    return; // Nobody would read the reply.
   auto out = resp_pipeline::output{};
   pipeline_.ended(call.ticket, std::move(outcome), out);
   perform(out);
@@ -241,9 +274,7 @@ void resp_connection::resume() {
   in_settled_ = false;
   if (phase_ == phase::closed)
     return leave_if_idle();
-  auto out = resp_pipeline::output{};
-  pipeline_.resume(clients_.facts(), out);
-  perform(out);
+  take_commands();
   clients_.wants_turn_end(*this);
 }
 
@@ -251,9 +282,7 @@ void resp_connection::leave() {
   if (phase_ != phase::open)
     return;
   pipeline_.stop();
-  auto out = resp_pipeline::output{};
-  pipeline_.resume(clients_.facts(), out);
-  perform(out);
+  take_commands();
   clients_.wants_turn_end(*this);
 }
 
@@ -288,9 +317,7 @@ void resp_connection::send_replies() {
     output_.clear();
     if (output_.capacity() > kept_output_bytes)
       output_.shrink_to_fit();
-    auto out = resp_pipeline::output{};
-    pipeline_.resume(clients_.facts(), out);
-    perform(out);
+    take_commands();
   }
 }
 
@@ -332,7 +359,7 @@ void resp_connection::look_at_command() {
 
 // A client that has shut down its side still gets all replies.
 bool resp_connection::done() const {
-  if (stream_.unsent_bytes() > 0 || pipeline_.has_replies())
+  if (stream_.unsent_bytes() > 0 || pipeline_.has_replies() || waits_for_memory_)
     return false;
   return pipeline_.finished()
          || (phase_ == phase::half_closed && pipeline_.in_flight_count() == 0);
@@ -355,6 +382,8 @@ void resp_connection::close() {
     return;
   phase_ = phase::closed;
   stream_.close();
+  pipeline_.abandon();
+  std::string{}.swap(output_);
   timer_.cancel(); // Its handler would keep our memory until then.
   leave_if_idle();
 }

@@ -45,6 +45,9 @@ public:
   void settled(const resp_call& call, data_outcome outcome, time_point now);
   void resume();
 
+  /// Answers `resp_clients::waits_for_memory`.
+  void memory_may_be_free();
+
   /// Sends the replies that are ready, and reads from the socket if the pipeline allows
   /// it.
   void flush();
@@ -76,6 +79,10 @@ private:
   void received(std::string_view bytes);
   void input_ended();
 
+  /// Lets the pipeline go on with its input, as far as the node's memory allows.
+  void take_commands();
+  void note_pressure();
+  void report_memory();
   void perform(resp_pipeline::output& out);
   void ask(pipeline_request& x, time_point now);
   void ask(const pipeline_wait& x, time_point now);
@@ -121,6 +128,7 @@ private:
   command_watch watch_;
   boost::asio::steady_timer timer_; // For `remind`.
   bool reminder_due_ = false;       // `look_at_command` is scheduled.
+  bool waits_for_memory_ = false;
   bool in_flushing_ = false;
   bool in_settled_ = false;
 };

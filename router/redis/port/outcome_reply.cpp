@@ -20,6 +20,8 @@ std::string reply_of(data_outcome x) {
       return error_reply("ERR " + x.why);
     case data_status::record_lost:
       return error_reply("LOST " + x.why);
+    case data_status::disk_full:
+      return error_reply("DISKFULL " + x.why);
   }
   return error_reply("UNKNOWN the shard's answer was not understood");
 }

@@ -22,6 +22,9 @@ constexpr std::size_t kept_argument_count_max = 1'024;
 /// Reads that may be under way before the size of any reply is known.
 constexpr std::size_t first_read_count = 8;
 
+/// What a connection may have under way while memory is tight, beside one command.
+constexpr std::size_t tight_bytes_max = std::size_t{64} << 10;
+
 /// The first words of HTTP requests. A web page could make a browser connect to the port;
 /// the rest of its request must not be executed as commands.
 bool is_http(std::string_view name) {
@@ -111,6 +114,7 @@ void resp_pipeline::resume(const port_environment& in, output& out) {
           arguments_ = {};
         break;
       case resp_parser::outcome::more:
+        parser_.free_if_large();
         if (stopping_ && !last_command_)
           last_command_ = taken_count_ + (parser_.pending_bytes() > 0 ? 1 : 0);
         closing_ = closing_ || last_command_ == taken_count_;
@@ -140,7 +144,23 @@ void resp_pipeline::give_up_command() {
   closing_ = true;
 }
 
+void resp_pipeline::abandon() {
+  closing_ = true;
+  first_ticket_ += waiting_.size();
+  waiting_.clear();
+  held_wait_.reset();
+  held_call_.reset();
+  in_flight_bytes_ = held_reply_bytes_ = 0;
+  std::string{}.swap(replies_);
+  arguments_ = {};
+  parser_ = resp_parser{config_.limits};
+}
+
 bool resp_pipeline::may_take() const {
+  if (
+    pressure_ != memory_pressure::none
+    && (pressure_ == memory_pressure::full || in_flight_bytes_ + reply_bytes() + expected_reply_bytes() >= tight_bytes_max))
+    return false;
   return !closing_ && !held_wait_ && !held_call_ && !calling_
          && waiting_.size() < config_.in_flight_max
          && in_flight_bytes_ < config_.in_flight_bytes_max.bytes

@@ -58,6 +58,13 @@ enum class redirect_mode : std::uint8_t {
 /// "never", "auto" or "always".
 [[nodiscard]] std::string_view to_string(redirect_mode x);
 
+/// How much of the node's memory for clients is in use (`actors::memory_budget`).
+enum class memory_pressure : std::uint8_t {
+  none,
+  tight, ///< A pipeline has only a little under way, or one large command.
+  full,  ///< It takes no commands.
+};
+
 struct resp_pipeline_config {
   resp_limits limits{};
 
@@ -152,6 +159,23 @@ public:
   /// after the replies to its earlier commands.
   void give_up_command();
 
+  /// Applies from the next `received` or `resume` on.
+  void pressure_is(memory_pressure x) { pressure_ = x; }
+
+  /// Frees all buffers, because the client is gone. Later reports are ignored.
+  void abandon();
+
+  /// Memory of the input, of the commands under way, and of the replies that were not taken.
+  [[nodiscard]] std::size_t held_bytes() const {
+    // A command that is under way exists twice: as it was sent, and for sending it again.
+    return parser_.capacity_bytes() + 2 * in_flight_bytes_ + held_reply_bytes_
+           + (replies_.empty() ? 0 : replies_.capacity());
+  }
+
+  [[nodiscard]] std::size_t expected_reply_bytes() const {
+    return read_replies_.bytes() + write_replies_.bytes();
+  }
+
   /// Whether to read from the socket.
   [[nodiscard]] bool wants_input() const { return may_take(); }
 
@@ -218,9 +242,6 @@ private:
   void read_again(slot_of_reply& x, output& out);
 
   [[nodiscard]] bool may_take() const;
-  [[nodiscard]] std::size_t expected_reply_bytes() const {
-    return read_replies_.bytes() + write_replies_.bytes();
-  }
   void take_reply(slot_of_reply& to, std::string reply);
   [[nodiscard]] bool redirects(slot in, bool writes, const cluster_view& cluster) const;
 
@@ -247,6 +268,7 @@ private:
   std::map<shard_id, storage::position> written_;
   seen_records seen_;
   std::string replies_;
+  memory_pressure pressure_ = memory_pressure::none;
   bool stopping_ = false;
   std::optional<std::uint64_t>
     last_command_; // Once it stops; counts like `taken_count_`.

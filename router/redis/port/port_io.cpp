@@ -23,6 +23,7 @@ public:
                                                      add_clients(
                                                        *shared_.environment.loop),
                                                      shared_.environment.log} {
+    server_.limit(shared_.environment.account);
     for (auto* other : shared_.environment.more_loops)
       server_.add_loop(*other, add_clients(*other));
   }

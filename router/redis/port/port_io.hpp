@@ -8,7 +8,8 @@
 ///
 /// For each connection there are limits on unanswered commands, on their size, and on
 /// replies that the client has not read. Beyond them the port stops reading from the
-/// client, so that TCP slows it down.
+/// client, so that TCP slows it down. All connections together are limited by the node's
+/// `actors::port_budget`.
 /// Source: docs/internals/decisions/0011-one-loop.md.
 #pragma once
 
@@ -17,6 +18,7 @@
 #include "actors/base/log.hpp"
 #include "actors/base/metrics.hpp"
 #include "actors/engine/node_clock.hpp"
+#include "actors/net/port_budget.hpp"
 #include "router/data/board.hpp"
 #include "router/data/calls.hpp"
 #include "router/data/sessions.hpp"
@@ -67,6 +69,7 @@ struct resp_environment {
   logger log;
   std::string version; ///< Of the program.
   std::uint64_t seed = 0;
+  actors::port_account* account = nullptr; ///< Null: only the port's own limits apply.
 };
 
 class resp_port {

@@ -1,5 +1,6 @@
 #include "actors/base/letter_case.hpp"
 #include "actors/engine/asio_loop.hpp"
+#include "actors/net/port_budget.hpp"
 #include "actors/parts/rights_of.hpp"
 #include "actors/parts/view.hpp"
 #include "cluster/keys/client_keys.hpp"
@@ -151,7 +152,9 @@ expected<std::unique_ptr<parts::port>> open_port(parts::environment& in) {
      .certificates = std::move(*certificates),
      .log = in.context.log,
      .version = in.board->get<parts::program>().version,
-     .seed = in.random()});
+     .seed = in.random(),
+     .account = actors::open_account(
+       in.board->get<actors::port_budget*>(), actors::port_kind::resp)});
   if (!opened)
     return opened.error();
   return {std::make_unique<resp_port_of_node>(std::move(*opened))};
@@ -244,11 +247,11 @@ expected<v1::DataCommand> ask_data(const parts::invocation& call) {
 
 error error_in(std::string_view line) {
   const auto word = line.substr(0, line.find(' '));
-  const auto code = word == "CLUSTERDOWN" ? ec::unreachable
-                    : word == "TRYAGAIN"  ? ec::busy
-                    : word == "UNKNOWN"   ? ec::deadline_exceeded
-                    : word == "NOPERM"    ? ec::unauthorized
-                                          : ec::invalid_argument;
+  const auto code = word == "CLUSTERDOWN"                      ? ec::unreachable
+                    : word == "TRYAGAIN" || word == "DISKFULL" ? ec::busy
+                    : word == "UNKNOWN"                        ? ec::deadline_exceeded
+                    : word == "NOPERM"                         ? ec::unauthorized
+                                                               : ec::invalid_argument;
   return fail(code, std::string{line});
 }
 

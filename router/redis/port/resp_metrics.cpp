@@ -11,7 +11,7 @@ resp_metrics::resp_metrics(metrics_registry& registry)
         "troupe_router_resp_accepted_total", "Connections that were accepted.")},
       refused{registry.make_counter(
         "troupe_router_resp_refused_total",
-        "Connections refused because of resp.clients_max.")},
+        "Connections refused because of resp.clients_max, or for lack of file descriptors.")},
       overflows{registry.make_counter(
         "troupe_router_resp_overflows_total",
         "Connections closed because the client did not read its replies.")},
@@ -37,7 +37,7 @@ resp_metrics::resp_metrics(metrics_registry& registry)
         "Time from a command of a Redis client to its reply.", {{"kind", "write"}})} {
   for (auto status :
        {data_status::no_quorum, data_status::busy, data_status::unknown,
-        data_status::too_large})
+        data_status::too_large, data_status::record_lost, data_status::disk_full})
     failures[static_cast<std::size_t>(status)] = &registry.make_counter(
       "troupe_router_resp_failures_total", "Commands that no shard answered.",
       {{"outcome", std::string{to_string(status)}}});

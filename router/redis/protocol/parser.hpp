@@ -83,6 +83,14 @@ public:
   /// parser's buffer, until the next call. After `broken`, every call returns `broken`.
   [[nodiscard]] outcome next(std::vector<std::string_view>& arguments);
 
+  /// Frees the buffer if it is empty and a large request has made it grow. Invalidates the
+  /// arguments of earlier requests.
+  void free_if_large() {
+    constexpr auto kept_bytes_max = std::size_t{256} << 10;
+    if (capacity_ > kept_bytes_max && pending_bytes() == 0)
+      reallocate(0);
+  }
+
   /// "ERR Protocol error: ...".
   /// @pre the last outcome was `broken`.
   [[nodiscard]] const std::string& trouble() const { return trouble_; }

@@ -54,6 +54,14 @@ void sql_clients::serve(boost::asio::ip::tcp::socket socket, std::size_t /*liste
   client->start(std::move(socket));
 }
 
+void sql_clients::refuse(boost::asio::ip::tcp::socket socket) {
+  std::make_shared<sql_client>(*this, 0, address_of(socket))
+    ->refuse(
+      std::move(socket),
+      {1040, "08004",
+       "Too many connections to troupe; raise the node's limit of file descriptors"});
+}
+
 void sql_clients::find_account(
   const std::string& user, bool must_be_new, account_callback done) {
   const auto found = accounts_.find(user);

@@ -39,6 +39,7 @@ public:
       : servers_{servers}, random_{seed}, metrics_{metrics}, tls_{std::move(tls)} {}
 
   void serve(boost::asio::ip::tcp::socket socket, std::size_t listener) override;
+  void refuse(boost::asio::ip::tcp::socket socket) override;
   [[nodiscard]] duration sweep_interval() const override;
   [[nodiscard]] bool has_connections() const override { return !all_.empty(); }
   void leave() override;

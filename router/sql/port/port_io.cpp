@@ -25,7 +25,10 @@ public:
           environment_.log},
         clients_{
           servers_, *environment_.metrics, environment_.seed, environment_.certificates},
-        port_{loop(), clients_, environment_.log} {}
+        port_{loop(), clients_, environment_.log} {
+    servers_.poller().charge_to(environment_.account);
+    port_.limit(environment_.account);
+  }
 
   error start(const actors::address& where) {
     if (auto why = port_.listen(where, "sql.listen"))

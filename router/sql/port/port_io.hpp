@@ -11,6 +11,7 @@
 #include "actors/base/metrics.hpp"
 #include "actors/base/time.hpp"
 #include "actors/engine/node_clock.hpp"
+#include "actors/net/port_budget.hpp"
 #include "router/sql/protocol/config.hpp"
 #include "router/sql/protocol/roles.hpp"
 
@@ -41,6 +42,7 @@ struct sql_environment {
   /// Gives the certificates for a new connection. Empty: no TLS.
   std::function<std::shared_ptr<const tls_certificates>()> certificates{};
   std::uint64_t seed = 0;
+  actors::port_account* account = nullptr; ///< Null: only the port's own limits apply.
 };
 
 /// A database server, for operators.

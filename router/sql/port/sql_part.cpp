@@ -1,4 +1,5 @@
 #include "actors/engine/asio_loop.hpp"
+#include "actors/net/port_budget.hpp"
 #include "router/http/client_certificates_io.hpp"
 #include "router/sql/port/follower_actor.hpp"
 #include "router/sql/port/parts.hpp"
@@ -80,7 +81,9 @@ expected<std::unique_ptr<parts::port>> open_port(parts::environment& in) {
              .log = in.context.log,
              .password = std::move(*password),
              .certificates = std::move(*certificates),
-             .seed = in.random()});
+             .seed = in.random(),
+             .account = actors::open_account(
+               in.board->get<actors::port_budget*>(), actors::port_kind::sql)});
   if (!port)
     return port.error();
   return {std::make_unique<sql_port_of_node>(open, std::move(*port))};

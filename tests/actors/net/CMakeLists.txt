@@ -4,3 +4,9 @@ troupe_test(RING integration
     port_server_io_test.cpp
     socket_poller_test.cpp
   DEPS troupe::actors_net)
+
+troupe_test(RING unit
+  SOURCES
+    memory_budget_test.cpp
+    port_budget_test.cpp
+  DEPS troupe::actors_net)

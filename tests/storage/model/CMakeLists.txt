@@ -1,6 +1,7 @@
 troupe_test(RING unit
   SOURCES
     dedup_test.cpp
+    disk_room_test.cpp
     epoch_history_test.cpp
     evaluator_test.cpp
     key_slot_test.cpp

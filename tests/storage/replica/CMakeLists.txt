@@ -4,6 +4,7 @@ troupe_test(RING unit
     election_test.cpp
     formats_test.cpp
     freshness_test.cpp
+    full_disk_test.cpp
     log_tail_test.cpp
     master_test.cpp
     membership_test.cpp

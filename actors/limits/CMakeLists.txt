@@ -1,0 +1,7 @@
+troupe_library(NAME actors_limits
+  COLD
+    limits_config.cpp
+    limits_part.cpp
+    posix_descriptors.cpp
+    ticker_actor.cpp
+  DEPS troupe::actors_net troupe::actors_parts)

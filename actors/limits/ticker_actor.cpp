@@ -1,0 +1,46 @@
+#include "actors/limits/ticker_actor.hpp"
+
+#include "actors/engine/behavior.hpp"
+
+#include <utility>
+
+#include <caf/stateful_actor.hpp>
+#include <caf/typed_event_based_actor.hpp>
+
+namespace troupe::actors {
+
+namespace {
+
+using ticker_actor = caf::typed_actor<caf::reacts_to<caf::tick_atom>>;
+
+struct ticker_state {
+  ticker_state() = default;
+  static inline constexpr const char* name = "ticker";
+  periodic_task task;
+};
+
+ticker_actor::behavior_type make_ticker(
+  ticker_actor::stateful_pointer<ticker_state> self, const actor_context* context,
+  periodic_task task) {
+  install_defaults(self, context);
+  self->state.task = std::move(task);
+  self->send(self, caf::tick_atom_v);
+  return {[self, context](caf::tick_atom) {
+    context->clock->after(self, self->state.task(), caf::tick_atom_v);
+  }};
+}
+
+} // namespace
+
+child_spec
+ticker(parts::environment& in, std::string name, task_kind kind, periodic_task task) {
+  const auto start = [&in, kind, task = std::move(task)](
+                       caf::actor_system& engine) -> expected<child_handle> {
+    if (kind == task_kind::blocking)
+      return child_handle{in.spawn_blocking(make_ticker, &in.context, task)};
+    return child_handle{engine.spawn(make_ticker, &in.context, task)};
+  };
+  return {.name = std::move(name), .start = start};
+}
+
+} // namespace troupe::actors

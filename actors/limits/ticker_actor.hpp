@@ -1,0 +1,23 @@
+/// An actor that does nothing but call a function again and again.
+#pragma once
+
+#include "actors/base/time.hpp"
+#include "actors/parts/part.hpp"
+
+#include <cstdint>
+#include <functional>
+#include <string>
+
+namespace troupe::actors {
+
+/// Returns the time until its next call.
+using periodic_task = std::function<duration()>;
+
+enum class task_kind : std::uint8_t { quick, blocking };
+
+/// Returns a child that calls `task` when it starts, and then as `task` says.
+/// @pre `in` outlives the child.
+[[nodiscard]] child_spec
+ticker(parts::environment& in, std::string name, task_kind kind, periodic_task task);
+
+} // namespace troupe::actors

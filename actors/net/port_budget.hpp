@@ -1,0 +1,130 @@
+/// The file descriptors and the memory that the clients of all ports of a node share.
+///
+/// Clients get the descriptors that storage and links leave. Each open port is guaranteed a
+/// sixteenth of them, so that the clients of one port cannot lock out those of another. The
+/// rest goes to whoever comes first.
+///
+/// Thread-safe.
+#pragma once
+
+#include "actors/net/memory_budget.hpp"
+
+#include <algorithm>
+#include <array>
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <string_view>
+#include <utility>
+
+namespace troupe::actors {
+
+enum class port_kind : std::uint8_t { link, resp, http, front, sql };
+
+inline constexpr auto port_kinds = std::array{
+  port_kind::link, port_kind::resp, port_kind::http, port_kind::front, port_kind::sql};
+
+/// The section of the port's settings.
+[[nodiscard]] std::string_view to_string(port_kind x);
+
+/// How a node divides its descriptors.
+struct descriptor_plan {
+  std::size_t limit = 0;           ///< Of the process.
+  std::size_t files_per_store = 0; ///< That one database keeps open at most.
+  std::size_t reserved = 0;        ///< For storage, links to nodes, and the process.
+};
+
+[[nodiscard]] descriptor_plan
+plan_descriptors(std::size_t limit, std::size_t store_count);
+
+class port_budget;
+
+/// The share of one port.
+class port_account {
+public:
+  /// Whether the port may take one more connection.
+  [[nodiscard]] bool has_room() const { return may_use(used_ + 1); }
+
+  /// Whether the port would be within its share without `count` of its descriptors.
+  [[nodiscard]] bool has_room_instead_of(std::size_t count) const {
+    return may_use(used_ - std::min(count, used()));
+  }
+
+  /// Counts a client that was refused or closed because there was no room.
+  void note_refusal() { ++refusal_count_; }
+
+  [[nodiscard]] memory_budget& memory() const;
+  [[nodiscard]] std::size_t used() const { return used_; }
+  [[nodiscard]] std::uint64_t refusal_count() const { return refusal_count_; }
+
+private:
+  friend class port_budget;
+  friend class descriptor_lease;
+
+  [[nodiscard]] bool may_use(std::size_t count) const;
+
+  port_budget* budget_ = nullptr;
+  std::atomic<bool> is_open_ = false;
+  std::atomic<std::size_t> used_ = 0;
+  std::atomic<std::uint64_t> refusal_count_ = 0;
+};
+
+/// Counts one descriptor for as long as it lives.
+class descriptor_lease {
+public:
+  descriptor_lease() = default;
+
+  /// Counts nothing if `account` is null. Never fails: ask `has_room` first.
+  explicit descriptor_lease(port_account* account) : account_{account} {
+    if (account_ != nullptr)
+      ++account_->used_;
+  }
+  descriptor_lease(descriptor_lease&& other) noexcept
+      : account_{std::exchange(other.account_, nullptr)} {}
+  descriptor_lease& operator=(descriptor_lease&& other) noexcept {
+    std::swap(account_, other.account_);
+    return *this;
+  }
+  ~descriptor_lease() {
+    if (account_ != nullptr)
+      --account_->used_;
+  }
+
+private:
+  port_account* account_ = nullptr;
+};
+
+class port_budget {
+public:
+  port_budget(const descriptor_plan& plan, std::size_t memory_bytes);
+
+  /// Returns the account of a port, which has its guarantee from now on.
+  [[nodiscard]] port_account& open(port_kind kind);
+  [[nodiscard]] const port_account& of(port_kind kind) const {
+    return accounts_.at(static_cast<std::size_t>(kind));
+  }
+
+  /// Reports how many descriptors the process has open. If storage and links need more than
+  /// was planned, clients get fewer.
+  void measured(std::size_t open_count);
+
+  [[nodiscard]] const descriptor_plan& plan() const { return plan_; }
+  [[nodiscard]] std::size_t clients_max() const { return clients_max_; }
+  [[nodiscard]] std::size_t clients_used() const;
+  [[nodiscard]] memory_budget& memory() { return memory_; }
+
+private:
+  friend class port_account;
+
+  const descriptor_plan plan_;
+  std::atomic<std::size_t> clients_max_;
+  std::array<port_account, port_kinds.size()> accounts_;
+  memory_budget memory_;
+};
+
+/// Returns null if `budget` is null: the port has no limits beside its own then.
+[[nodiscard]] inline port_account* open_account(port_budget* budget, port_kind kind) {
+  return budget != nullptr ? &budget->open(kind) : nullptr;
+}
+
+} // namespace troupe::actors

@@ -1,0 +1,12 @@
+/// The name of this node, on the board, for parts that cannot see the folder `cluster`.
+#pragma once
+
+#include <string>
+
+namespace troupe::parts {
+
+struct own_name {
+  std::string text;
+};
+
+} // namespace troupe::parts

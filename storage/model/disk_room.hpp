@@ -1,0 +1,98 @@
+/// What the actors of a node that use its disk tell each other about its free space.
+///
+/// `storage/space` measures the disk and frees space. Replicas, the log and the applier look
+/// here when they have work anyway, so they need no messages. Thread-safe.
+#pragma once
+
+#include "actors/base/disk.hpp"
+#include "actors/base/time.hpp"
+#include "storage/model/disk_level.hpp"
+#include "storage/model/store.hpp"
+
+#include <atomic>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <optional>
+
+namespace troupe::storage {
+
+/// How a node uses a disk of a given size.
+struct disk_plan {
+  /// With this reserve or a larger one, log and stores have their usual sizes.
+  static constexpr std::uint64_t usual_reserve_bytes = std::uint64_t{1} << 30U;
+
+  std::uint64_t reserve_bytes = usual_reserve_bytes; ///< With less, the level is `low`.
+
+  /// With less, the level is `exhausted`.
+  [[nodiscard]] std::uint64_t floor_bytes() const { return reserve_bytes / 8; }
+
+  /// The largest piece of work that needs space before it frees some: a merge of files, or the
+  /// records of a replica that the log keeps. None: their usual sizes fit the reserve.
+  [[nodiscard]] std::optional<std::uint64_t> work_bytes() const {
+    return reserve_bytes < usual_reserve_bytes ? std::optional{reserve_bytes / 4}
+                                               : std::nullopt;
+  }
+};
+
+/// `wanted_reserve_bytes` is the setting; 0 lets the size of the disk decide.
+[[nodiscard]] disk_plan
+plan_disk(std::uint64_t disk_bytes, std::uint64_t wanted_reserve_bytes);
+
+class disk_room {
+public:
+  explicit disk_room(const disk_plan& plan) : plan_{plan} {}
+
+  [[nodiscard]] const disk_plan& plan() const { return plan_; }
+  [[nodiscard]] disk_level level() const {
+    return level_.load(std::memory_order_relaxed);
+  }
+
+  /// Whether space should be freed soon: the level is not ample, or was not minutes ago.
+  [[nodiscard]] bool is_tight() const {
+    return is_tight_.load(std::memory_order_relaxed);
+  }
+
+  /// Sets the level. It falls only when clearly more is free than its threshold.
+  void measured(std::uint64_t free_bytes, time_point now);
+
+  /// Measures the disk, and returns whether new files of `bytes` would leave half of the
+  /// floor. Blocks. If the disk cannot be measured, the write has to find out.
+  [[nodiscard]] bool has_room_for(disk& files, std::uint64_t bytes, time_point now);
+
+  // -- garbage in stores
+
+  /// Reports that a store was opened or flushed. `has_deleted`: rows, since the last report.
+  void
+  store_changed(shard_id shard, const std::shared_ptr<store>& rows, bool has_deleted);
+
+  /// Returns a store that should be compacted now, or null. Stores take turns.
+  [[nodiscard]] std::shared_ptr<store> take_store_to_compact();
+
+  // -- a disk that hangs
+
+  /// Reports since when the log writer waits for the disk; none when it does not.
+  void log_waits_since(std::optional<time_point> x) {
+    log_waits_since_.store(x.value_or(time_point::max()), std::memory_order_relaxed);
+  }
+  [[nodiscard]] time_point log_waits_since() const { return log_waits_since_; }
+
+private:
+  struct garbage {
+    std::weak_ptr<store> rows;
+    bool has_deleted = false;
+  };
+
+  const disk_plan plan_;
+  std::atomic<disk_level> level_ = disk_level::ample;
+  std::atomic<bool> is_tight_ = false;
+  std::atomic<time_point> log_waits_since_ = time_point::max();
+
+  std::mutex mutex_; // Guards all below, and changes of the level.
+  time_point tight_until_ = time_point::min();
+  std::map<shard_id, garbage> changed_; // Since their last compaction.
+  shard_id last_compacted_;
+};
+
+} // namespace troupe::storage

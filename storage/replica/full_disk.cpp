@@ -1,0 +1,118 @@
+#include "storage/replica/full_disk.hpp"
+
+#include "storage/replica/following.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace troupe::storage {
+
+namespace {
+
+// Such as the head of a hash whose fields are deleted.
+constexpr auto counting_bytes_max = std::size_t{256};
+
+bool deletes_a_row(const std::vector<effect>& changes) {
+  return std::ranges::any_of(changes, [](const effect& x) { return !x.value; });
+}
+
+// An evaluator has read the rows that it shortens, so one that is not at hand is written
+// blindly. Loading it only to refuse the write would cost more than it is worth.
+std::optional<row> row_at_hand(const effect& x, slot in, const row_view& rows) {
+  try {
+    return rows.get({in, x.space}, x.key);
+  } catch (const cold_row&) {
+    return std::nullopt;
+  }
+}
+
+bool is_silent_for(const turn& t, const peer& slave, int election_timeouts) {
+  return t.now >= std::max(slave.acked_sent_at, t.s.master->since)
+                    + election_timeouts * t.s.timing().election_timeout;
+}
+
+} // namespace
+
+bool only_deletes(const std::vector<effect>& changes) {
+  auto bytes = std::size_t{0};
+  for (const auto& x : changes)
+    if (x.value)
+      bytes += 1 + x.key.size() + x.value->bytes.size();
+  return bytes == 0 || (bytes <= counting_bytes_max && deletes_a_row(changes));
+}
+
+bool adds_data(const std::vector<effect>& changes, slot in, const row_view& rows) {
+  if (only_deletes(changes))
+    return false;
+  const auto deletes = deletes_a_row(changes);
+  return std::ranges::any_of(changes, [&](const effect& x) {
+    if (!x.value)
+      return false;
+    const auto before = row_at_hand(x, in, rows);
+    if (!before || x.value->bytes.size() > before->bytes.size())
+      return true;
+    return x.value->bytes.size() == before->bytes.size() && !deletes
+           && x.value->bytes != before->bytes;
+  });
+}
+
+disk_level level_of_majority(const turn& t) {
+  const auto& peers = t.s.master->peers;
+  auto fullest = t.s.disk;
+  for (const auto& [id, p] : peers)
+    fullest = std::max(fullest, p.disk);
+  if (fullest == disk_level::ample)
+    return fullest;
+  auto levels = std::vector<disk_level>{};
+  if (t.s.config().is_voter(t.s.id()))
+    levels.push_back(t.s.disk);
+  for (const auto& [id, p] : peers)
+    if (t.s.config().is_voter(id) && !is_silent_for(t, p, 1))
+      levels.push_back(p.disk);
+  if (levels.empty())
+    return t.s.disk;
+  std::ranges::sort(levels);
+  return levels[std::min<std::size_t>(t.s.config().majority(), levels.size()) - 1];
+}
+
+answer_status room_for(
+  const turn& t, const std::vector<effect>& changes, slot in, const row_view& rows) {
+  const auto level = level_of_majority(t);
+  if (
+    (level == disk_level::ample && t.s.disk != disk_level::exhausted)
+    || only_deletes(changes))
+    return answer_status::ok;
+  if (
+    level == disk_level::exhausted
+    || (level == disk_level::low && adds_data(changes, in, rows)))
+    return answer_status::disk_full;
+  if (t.s.disk != disk_level::exhausted)
+    return answer_status::ok;
+  // With room on a majority, another replica is about to take over.
+  return level == disk_level::ample ? answer_status::busy : answer_status::disk_full;
+}
+
+bool has_room_for(const replica_state& s, const record& x) {
+  if (s.disk != disk_level::exhausted)
+    return true;
+  if (const auto* write = std::get_if<write_record>(&x.payload))
+    return only_deletes(write->effects);
+  const auto* move = std::get_if<slot_move_record>(&x.payload);
+  return move == nullptr || move->step != move_step::receive;
+}
+
+bool gives_up_records_for(const turn& t, const peer& slave) {
+  constexpr auto timeouts_for_restart = 10;
+  const auto is_stuck = slave.disk == disk_level::exhausted && slave.stream
+                        && slave.stream->credit_bytes == 0;
+  return (is_stuck || is_silent_for(t, slave, timeouts_for_restart))
+         && std::max(t.s.disk, level_of_majority(t)) != disk_level::ample;
+}
+
+void on_disk_level(turn& t, disk_level level) {
+  t.s.disk = level;
+  if (level != disk_level::exhausted && std::exchange(t.s.stream.lacks_room, false))
+    reopen_stream(t);
+}
+
+} // namespace troupe::storage

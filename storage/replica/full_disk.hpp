@@ -1,0 +1,41 @@
+/// What a replica does when disks are nearly full.
+///
+/// Slaves state the level of their disks in each BeatAck. The master takes a write only if a
+/// majority has room for it, so one full disk stops nothing. A slave whose disk is exhausted
+/// stops before the first record that adds data, and goes on when it has room again. A master
+/// without room leaves its role to another replica (`replica::set_reluctant`).
+///
+/// Owns `disk`, `stream.lacks_room` and `peer::disk`.
+#pragma once
+
+#include "storage/replica/state.hpp"
+
+#include <vector>
+
+namespace troupe::storage {
+
+/// Whether the changes only delete rows, apart from a few small rows that keep count of them.
+[[nodiscard]] bool only_deletes(const std::vector<effect>& changes);
+
+/// Whether the changes add data. Shortening a row or changing its expiry does not.
+[[nodiscard]] bool
+adds_data(const std::vector<effect>& changes, slot in, const row_view& rows);
+
+/// Returns the level of the fullest disk that the master needs for a majority.
+/// @pre this replica is the master.
+[[nodiscard]] disk_level level_of_majority(const turn& t);
+
+/// Returns `ok` if the master has room for the changes, or else the answer to their client.
+[[nodiscard]] answer_status room_for(
+  const turn& t, const std::vector<effect>& changes, slot in, const row_view& rows);
+
+/// Whether a slave has room for the record.
+[[nodiscard]] bool has_room_for(const replica_state& s, const record& x);
+
+/// Whether the log stops keeping records for a slave, because the space is needed more. The
+/// slave then gets a copy of the store when it can go on.
+[[nodiscard]] bool gives_up_records_for(const turn& t, const peer& slave);
+
+void on_disk_level(turn& t, disk_level level);
+
+} // namespace troupe::storage

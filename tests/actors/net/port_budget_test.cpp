@@ -1,0 +1,53 @@
+#include "actors/net/port_budget.hpp"
+
+#include <vector>
+
+#include <doctest/doctest.h>
+
+namespace troupe::actors {
+namespace {
+
+std::vector<descriptor_lease> take_all(port_account& account) {
+  auto result = std::vector<descriptor_lease>{};
+  while (account.has_room())
+    result.emplace_back(&account);
+  return result;
+}
+
+TEST_CASE("port budget: the files of all stores fit beside the clients") {
+  const auto small = plan_descriptors(1'024, 5);
+  CHECK(small.files_per_store == 51);
+  CHECK(small.reserved == 383);
+  CHECK(plan_descriptors(1'024, 65).reserved == 896);
+  CHECK(plan_descriptors(1'000'000, 65).files_per_store == 256);
+}
+
+TEST_CASE("port budget: one port takes all but the guarantees of the others") {
+  auto budget = port_budget{{.limit = 1'000, .reserved = 360}, 1};
+  auto& resp = budget.open(port_kind::resp);
+  auto& http = budget.open(port_kind::http);
+  auto& link = budget.open(port_kind::link);
+  auto idle = take_all(resp);
+  CHECK(idle.size() == 560);
+  const auto pages = take_all(http);
+  CHECK(pages.size() == 40);
+  CHECK(link.has_room());
+  idle.clear();
+  CHECK(http.has_room());
+  CHECK(budget.clients_used() == 40);
+}
+
+TEST_CASE("port budget: clients get less while storage needs more than planned") {
+  auto budget = port_budget{{.limit = 1'000, .reserved = 360}, 1};
+  const auto client = descriptor_lease{&budget.open(port_kind::resp)};
+  budget.measured(601);
+  CHECK(budget.clients_max() == 336);
+  budget.measured(2'000);
+  CHECK(budget.clients_max() == 0);
+  CHECK(budget.open(port_kind::http).has_room());
+  budget.measured(100);
+  CHECK(budget.clients_max() == 640);
+}
+
+} // namespace
+} // namespace troupe::actors

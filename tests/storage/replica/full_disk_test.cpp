@@ -1,0 +1,101 @@
+// What replicas take when disks are nearly full.
+
+#include "storage/replica/full_disk.hpp"
+#include "tests/storage/replica/replica_fixture.hpp"
+
+#include <doctest/doctest.h>
+
+namespace troupe::storage::test {
+namespace {
+
+struct full_disk_fixture : replica_fixture {
+  std::uint64_t write_count = 0;
+
+  void slave_has(std::uint64_t slave, disk_level level) {
+    auto ack = beat_ack{};
+    ack.round = core.state().master->round;
+    ack.disk = level;
+    hear(slave, 2, ack);
+  }
+
+  /// Returns `ok` if the write is appended.
+  answer_status change(std::optional<row> value, const std::string& key = "k") {
+    auto request = some_write(++write_count);
+    std::get<conditional_write>(request.what).effects = {{key, std::move(value)}};
+    out = core.write(request, now);
+    return out.append.empty() ? out.answers.at(0).status : answer_status::ok;
+  }
+
+  answer_status set(const std::string& bytes) { return change(row{1, 0, 0, bytes}); }
+};
+
+TEST_CASE_FIXTURE(full_disk_fixture, "full disk: a write needs room on a majority") {
+  rule();
+  slave_has(3, disk_level::exhausted);
+  CHECK(set("a") == answer_status::ok);
+  slave_has(2, disk_level::low);
+  CHECK(set("ab") == answer_status::disk_full);
+  slave_has(3, disk_level::ample);
+  CHECK(set("ab") == answer_status::ok);
+}
+
+TEST_CASE_FIXTURE(
+  full_disk_fixture, "full disk: the room of a silent slave does not count") {
+  rule();
+  for (auto i = 0; i < 12; ++i) {
+    now += 100ms;
+    tick();
+    slave_has(2, disk_level::low);
+  }
+  CHECK(set("a") == answer_status::disk_full);
+}
+
+TEST_CASE_FIXTURE(full_disk_fixture, "full disk: what adds nothing goes on") {
+  rule();
+  REQUIRE(set("long") == answer_status::ok);
+  out = core.disk_is(disk_level::low, now);
+  slave_has(2, disk_level::low);
+  CHECK(change(row{1, 0, 0, "v"}, "new") == answer_status::disk_full);
+  CHECK(set("same") == answer_status::disk_full);
+  CHECK(change(row{1, 0, 99, "long"}) == answer_status::ok);
+  CHECK(set("few") == answer_status::ok);
+  out = core.disk_is(disk_level::exhausted, now);
+  slave_has(2, disk_level::exhausted);
+  CHECK(set("a") == answer_status::disk_full);
+  CHECK(change(std::nullopt) == answer_status::ok);
+}
+
+TEST_CASE_FIXTURE(
+  full_disk_fixture, "full disk: a master without room lets clients retry") {
+  rule();
+  out = core.disk_is(disk_level::exhausted, now);
+  CHECK(set("a") == answer_status::busy);
+}
+
+TEST_CASE_FIXTURE(
+  full_disk_fixture, "full disk: a slave stops before data, and goes on") {
+  const auto record_of = [](std::uint64_t seq, std::optional<row> value) {
+    auto write = write_record{};
+    write.effects = {{"k", std::move(value)}};
+    return make_record(2, seq, std::move(write));
+  };
+  const auto both = ship{
+    0,
+    end_of(*this),
+    {record_of(3, std::nullopt), record_of(4, row{1, 0, 0, "v"})},
+    lsn{4}};
+  out = core.disk_is(disk_level::exhausted, now);
+  hear(2, 2, both);
+  CHECK(out.append.size() == 1);
+  CHECK(core.state().commit == lsn{3});
+  sync();
+  CHECK(sent<ship_ack>().at(0).acked == lsn{3});
+  CHECK(sent<ship_ack>().at(0).credit_bytes == 0);
+  out = core.disk_is(disk_level::low, now);
+  CHECK(sent<ship_ack>().at(0).credit_bytes > 0);
+  hear(2, 2, both);
+  CHECK(end_of(*this).seq == lsn{4});
+}
+
+} // namespace
+} // namespace troupe::storage::test
