@@ -100,7 +100,10 @@ void founding_state::dial(const std::string& address) {
       },
       [this, address](const error& why) {
         dialling_.erase(address);
-        if (const auto suppressed = dial_failures_.take(context_->clock->now()))
+        if (why == ec::invalid_config) // Of this node, so further attempts cannot help.
+          for (auto& promise : std::exchange(waiting_, {}))
+            promise.deliver(error{why});
+        else if (const auto suppressed = dial_failures_.take(context_->clock->now()))
           context_->log.info(
             "no answer from a member to join; trying again", "address", address, "why",
             render(why), "suppressed", *suppressed);

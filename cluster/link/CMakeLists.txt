@@ -15,6 +15,7 @@ troupe_library(NAME cluster_link
     link_wire.cpp
     links_actor.cpp
     links_ending_actor.cpp
+    reachability.cpp
     refusal_log.cpp
   COLD links_part.cpp
   DEPS troupe::actors_parts troupe::cluster_keys)

@@ -2,6 +2,7 @@
 
 #include "cluster/keys/keys.hpp"
 #include "cluster/link/first_version.hpp"
+#include "cluster/link/reachability.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -73,6 +74,8 @@ greeter::dialled(connection_id connection, const greeting_dial& dial, time_point
 
 expected<link_offer>
 greeter::judge_frame(const greeting& state, const link_frame& frame) const {
+  if (const auto* refusal = std::get_if<refuse>(&frame))
+    return fail(refusal->code, "refused by the peer: " + refusal->why);
   if (state.waiting)
     return fail(ec::malformed, "a hello must wait for its answer");
   if (!state.dial) {
@@ -80,8 +83,6 @@ greeter::judge_frame(const greeting& state, const link_frame& frame) const {
       return judge(self_, *theirs);
     return fail(ec::malformed, "a connection must begin with a hello");
   }
-  if (const auto* refusal = std::get_if<refuse>(&frame))
-    return fail(refusal->code, "refused by the peer: " + refusal->why);
   const auto* theirs = std::get_if<welcome>(&frame);
   if (theirs == nullptr)
     return fail(ec::malformed, "a hello must be answered by a welcome");
@@ -105,6 +106,9 @@ greeter::output greeter::arrived(
     offer = invalid;
   if (offer)
     if (auto why = identify(*offer, who))
+      offer = std::move(why);
+  if (offer)
+    if (auto why = judge_addresses(self_, *offer, who.address))
       offer = std::move(why);
   if (offer) {
     admit(out, connection, std::move(*offer));

@@ -39,6 +39,32 @@ bool is_tls(const byte_buffer& bytes) {
          && bytes[1] == std::byte{3} && bytes[2] != std::byte{0};
 }
 
+/// Returns the frame that counts in the handshake, or none if more bytes are needed.
+///
+/// Each end sends one frame and waits for an answer. But it sends a refusal when it has waited
+/// too long, and an end that was slow then reads both at once. The refusal counts: an outdated
+/// hello would replace the link that the peer has opened since.
+expected<std::optional<link_frame>>
+read_greeting(frame_reader& reader, std::optional<link_frame>& first) {
+  for (;;) {
+    const auto body = reader.next();
+    if (!body)
+      return body.error();
+    if (!*body)
+      return std::optional<link_frame>{};
+    auto frame = decode_link_frame(**body);
+    if (!frame)
+      return frame.error();
+    const auto is_refusal = std::holds_alternative<refuse>(*frame);
+    if (first && !is_refusal)
+      return fail(
+        ec::malformed, "unexpected bytes after the first frame of a connection");
+    if (is_refusal || reader.empty())
+      return std::optional{std::move(*frame)};
+    first = std::move(*frame);
+  }
+}
+
 /// Returns the peer with a link to `address` that is up, or null.
 template <class Peers>
 const typename Peers::mapped_type*
@@ -343,20 +369,19 @@ void links_state::on(const actors::received& x) {
 void links_state::take_bytes(connection_id id, const byte_buffer& bytes) {
   auto& open = connections_.at(id);
   open.reader.feed(bytes);
-  auto body = open.reader.next();
+  auto frame = read_greeting(open.reader, open.first);
   if (is_tls(bytes))
-    body = fail(
+    frame = fail(
       ec::unauthorized,
       "the other end wants a key; name a file with --key-file, or set TROUPE_KEY");
-  if (body && !*body)
+  if (frame && !*frame)
     return;
-  auto frame = body ? decode_link_frame(**body) : expected<link_frame>{body.error()};
-  // Each end sends one frame and waits for an answer.
-  if (frame && !open.reader.empty())
-    frame = fail(ec::malformed, "unexpected bytes after the first frame of a connection");
   if (frame) {
     const auto& from = *open.connection;
-    perform(greeter_->arrived(id, *frame, from.proof(), from.refusal()));
+    if (const auto* refusal = std::get_if<refuse>(&**frame))
+      environment_->context->log.debug(
+        "the peer has ended a handshake", "peer", from.peer(), "why", refusal->why);
+    perform(greeter_->arrived(id, **frame, from.proof(), from.refusal()));
     return;
   }
   auto connection = open.connection;

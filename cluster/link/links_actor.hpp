@@ -77,6 +77,7 @@ private:
   struct open_connection {
     actors::connection_ptr connection;
     frame_reader reader;
+    std::optional<link_frame> first{}; ///< While the frame behind it is incomplete.
   };
 
   struct pending_dial {

@@ -9,7 +9,7 @@ namespace {
 
 bool needs_a_person(ec code) {
   return code == ec::foreign_cluster || code == ec::version_mismatch || code == ec::in_use
-         || code == ec::unauthorized;
+         || code == ec::unauthorized || code == ec::invalid_config;
 }
 
 } // namespace

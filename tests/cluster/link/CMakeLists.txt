@@ -9,6 +9,7 @@ troupe_test(RING unit
     link_config_test.cpp
     link_test.cpp
     link_wire_test.cpp
+    reachability_test.cpp
     refusal_log_test.cpp
     renewal_test.cpp
     send_room_test.cpp
