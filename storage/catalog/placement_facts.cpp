@@ -12,9 +12,6 @@ namespace {
 
 using registry::entry_kind;
 
-/// The name of a node that membership does not know.
-node_name short_name(const node_id& id) { return node_name{to_string(id).substr(0, 8)}; }
-
 error unread(const registry::view_entry& x, const error& why) {
   return fail(
     ec::malformed, "entry " + to_string(x.key) + " of " + to_string(x.owner)
@@ -89,6 +86,10 @@ error placement_facts::config(
     if (!orders)
       return orders.error();
     try_orders(x.removed ? node_orders{} : *orders, now, wall);
+  } else if (entry.key.name == node_names_key) {
+    auto names = decode_node_names(entry.value);
+    names_ = names && !x.removed ? std::move(*names) : node_names{};
+    return names ? error{} : names.error();
   } else if (const auto shard = shard_of_placement_key(entry.key.name)) {
     if (x.removed) {
       placements_.erase(*shard);
@@ -165,6 +166,46 @@ std::map<node_id, node_name> placement_facts::data_nodes() const {
   return result;
 }
 
+std::optional<node_names> placement_facts::names_to_write() const {
+  auto result = node_names{};
+  auto is_news = false;
+  const auto add = [&](const node_id& id) {
+    const auto stored = names_.of.find(id);
+    if (const auto known = nodes_.find(id); known != nodes_.end()) {
+      result.of.emplace(id, known->second.name);
+      is_news
+        = is_news || stored == names_.of.end() || stored->second != known->second.name;
+    } else if (stored != names_.of.end()) {
+      result.of.insert(*stored);
+    }
+  };
+  for (const auto& [shard, known] : placements_) {
+    if (known.what)
+      for (const auto& each : known.what->members)
+        add(each.node);
+    // A replica that is being replaced is only in the report of its master.
+    if (const auto master = master_of(shard))
+      for (const auto& each : master->members)
+        add(each.node);
+  }
+  return is_news ? std::optional{std::move(result)} : std::nullopt;
+}
+
+std::vector<node_id> placement_facts::retired_nodes() const {
+  auto result = std::vector<node_id>{};
+  for (const auto& [id, x] : nodes_)
+    if (const auto* order = orders_.find(id);
+        order != nullptr && !present(x.state) && x.incarnation <= order->leaving)
+      result.push_back(id);
+  return result;
+}
+
+/// For a node that membership does not know.
+node_name placement_facts::stored_name_of(const node_id& id) const {
+  const auto found = names_.of.find(id);
+  return found != names_.of.end() ? found->second : node_name{to_string(id).substr(0, 8)};
+}
+
 // -- judgement
 
 std::optional<shard_role_entry> placement_facts::master_of(shard_id shard) const {
@@ -191,6 +232,15 @@ bool placement_facts::has_successor(const node_id& id, const known_node& x) cons
   });
 }
 
+/// Whether another node of this name seems to run. One of them is usually a process that has
+/// ended, and is soon declared dead.
+bool placement_facts::has_namesake(const node_id& id, const known_node& x) const {
+  return std::ranges::any_of(nodes_, [&](const auto& other) {
+    return other.first != id && other.second.name == x.name
+           && present(other.second.state);
+  });
+}
+
 node_verdict placement_facts::verdict_on(
   const node_id& id, const known_node& x, time_point now) const {
   using enum node_use;
@@ -209,6 +259,8 @@ node_verdict placement_facts::verdict_on(
     return {empties, name + " is gone for more than " + to_text(replace_after_)};
   if (x.state != cluster::member_state::alive)
     return {keeps, name + " does not answer"};
+  if (has_namesake(id, x))
+    return {keeps, "two nodes have the name " + name};
   return {};
 }
 
@@ -242,7 +294,7 @@ plan_input placement_facts::input(time_point now) {
     planned = {*known.what, known.version, master_of(shard), {}};
     for (const auto& member : planned.wanted.members) {
       if (!result.nodes.contains(member.node)) {
-        auto missing = known_node{short_name(member.node), {}, {}, {}, {}};
+        auto missing = known_node{stored_name_of(member.node), {}, {}, {}, {}};
         missing.state = cluster::member_state::dead;
         missing.gone_since = missing_since_.try_emplace(member.node, now).first->second;
         result.nodes.emplace(member.node, judge(member.node, missing, now));

@@ -10,6 +10,7 @@
 #include "cluster/membership/member_table.hpp"
 #include "cluster/model/member_meta.hpp"
 #include "registry/subscriptions.hpp"
+#include "storage/catalog/node_names.hpp"
 #include "storage/catalog/node_orders.hpp"
 #include "storage/catalog/placement.hpp"
 #include "storage/catalog/placement_plan.hpp"
@@ -38,6 +39,13 @@ public:
   /// The catalog has accepted what this node has written. The registry reports it later.
   void placed(const placement& x, std::uint64_t version);
   void slot_map_written() { has_slot_map_ = true; }
+  void names_written(node_names x) { names_ = std::move(x); }
+
+  /// The names that the catalog should have; none if it lacks none of them.
+  [[nodiscard]] std::optional<node_names> names_to_write() const;
+
+  /// The nodes that have left, and were told not to come back.
+  [[nodiscard]] std::vector<node_id> retired_nodes() const;
 
   /// Whether the catalog has a placement of the shard, even if it does not parse.
   [[nodiscard]] bool is_placed(shard_id shard) const {
@@ -92,6 +100,8 @@ private:
   [[nodiscard]] node_verdict
   verdict_on(const node_id& id, const known_node& x, time_point now) const;
   [[nodiscard]] bool has_successor(const node_id& id, const known_node& x) const;
+  [[nodiscard]] bool has_namesake(const node_id& id, const known_node& x) const;
+  [[nodiscard]] node_name stored_name_of(const node_id& id) const;
   [[nodiscard]] bool in_maintenance(const node_id& id, time_point now) const;
 
   std::uint32_t replica_count_;
@@ -102,6 +112,7 @@ private:
   std::map<shard_id, known_placement> placements_;
   bool has_slot_map_ = false;
   node_orders orders_;
+  node_names names_;
   std::map<node_id, time_point> maintained_until_; ///< From `orders_`.
   std::map<shard_id, known_masters> masters_;
   std::map<std::pair<registry::owner_id, shard_id>, replica_id> damaged_;

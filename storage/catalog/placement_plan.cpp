@@ -58,6 +58,9 @@ public:
       if (x.master && !is_settled(x))
         ++under_way_;
     }
+    for (const auto& [id, node] : in_.nodes)
+      if (!node.alive && count_of(replica_counts_, id) > 0)
+        missed_names_.insert(node.name);
   }
 
   placement_plan run() {
@@ -252,9 +255,11 @@ private:
     friend auto operator<=>(const improvement&, const improvement&) = default;
   };
 
-  /// Whether the node could get one more replica of the shard.
+  /// Whether the node could get one more replica of the shard. One that replaces another node
+  /// seems empty only until it has got the lost replicas.
   [[nodiscard]] bool is_free(const planned_shard& x, const node_id& id) const {
-    return can_take(id, x.wanted.shard) && !is_on(x.wanted.members, id);
+    return can_take(id, x.wanted.shard) && !is_on(x.wanted.members, id)
+           && !missed_names_.contains(find(id)->name);
   }
 
   /// None: the move is not worth its costs.
@@ -353,7 +358,8 @@ private:
   placement_plan result_;
   std::map<node_id, std::size_t> replica_counts_; // As wanted.
   std::map<node_id, std::size_t> master_counts_;
-  std::set<shard_id> changing_; // Those in `result_`.
+  std::set<shard_id> changing_;      // Those in `result_`.
+  std::set<node_name> missed_names_; // Of nodes that are gone, and still have replicas.
   std::size_t under_way_ = 0;
 };
 

@@ -178,6 +178,30 @@ expected<slot_map> decode_slot_map(byte_view bytes) {
 
 // -- orders for nodes
 
+std::string encode(const node_names& x) {
+  auto out = v1::NodeNames{};
+  for (const auto& [id, name] : x.of) {
+    auto& to = *out.add_nodes();
+    to.set_id(to_bytes(id.value()));
+    to.set_name(name.value());
+  }
+  return out.SerializeAsString();
+}
+
+expected<node_names> decode_node_names(byte_view bytes) {
+  auto in = v1::NodeNames{};
+  if (!parse(bytes, in))
+    return unparsed("the names of nodes");
+  auto result = node_names{};
+  for (const auto& from : in.nodes()) {
+    auto id = node_id{};
+    if (!from_wire(from.id(), id) || from.name().empty())
+      return unparsed("the names of nodes");
+    result.of.emplace(id, node_name{from.name()});
+  }
+  return result;
+}
+
 std::string encode(const node_orders& x) {
   auto out = v1::NodeOrders{};
   for (const auto& from : x.nodes) {

@@ -5,6 +5,7 @@
 
 #include "actors/base/bytes.hpp"
 #include "actors/base/error.hpp"
+#include "storage/catalog/node_names.hpp"
 #include "storage/catalog/node_orders.hpp"
 #include "storage/catalog/placement.hpp"
 #include "storage/catalog/slot_plan.hpp"
@@ -33,6 +34,10 @@ namespace troupe::storage {
 /// The value of "nodes" in the catalog.
 [[nodiscard]] std::string encode(const node_orders& x);
 [[nodiscard]] expected<node_orders> decode_node_orders(byte_view bytes);
+
+/// The value of "node-names" in the catalog.
+[[nodiscard]] std::string encode(const node_names& x);
+[[nodiscard]] expected<node_names> decode_node_names(byte_view bytes);
 
 /// The value of the registry entry "shard/<shard>".
 [[nodiscard]] byte_buffer encode(const shard_role_entry& x);

@@ -79,6 +79,8 @@ placer::output placer::written(
     auto& put = writing_[i];
     if (versions[i] && put.what)
       facts_.placed(*put.what, *versions[i]);
+    else if (versions[i] && put.names)
+      facts_.names_written(std::move(*put.names));
     else if (versions[i])
       facts_.slot_map_written();
     // Only a written repair starts the pause between repairs; a failed one is retried.
@@ -134,6 +136,8 @@ placer::output placer::act(time_point now) {
     place_new(out, now);
     if (out.puts.empty() && all_placed())
       improve(out, now);
+    if (out.puts.empty() && all_placed())
+      store_names(out);
     answer_by_ = now + config_.answer_within;
   }
   out.wake_at = writing_.empty() ? look_at_ : answer_by_;
@@ -208,6 +212,14 @@ void placer::improve(output& out, time_point now) {
     look_at(x.at + x.pause);
 }
 
+// A put that overwrites that of another placer does no harm: what it lacks is written again.
+void placer::store_names(output& out) {
+  if (auto names = facts_.names_to_write()) {
+    out.puts.push_back({node_names_key, encode(*names), is_anything{}});
+    writing_.push_back({.what = std::nullopt, .names = std::move(names)});
+  }
+}
+
 std::string placer::waiting(bool for_founders) const {
   const auto text
     = [](const std::string& what, auto alive, auto needed, const std::string& outlook) {
@@ -271,6 +283,7 @@ placing_report placer::report(
   result.under_way = moves_under_way(in);
   for (const auto& [id, node] : in.nodes)
     result.names.emplace(id, node.name);
+  result.retired = facts.retired_nodes();
   result.next = forecast(std::move(in));
   return result;
 }

@@ -33,6 +33,7 @@ struct placing_report {
   std::vector<replica_move> under_way; ///< What has begun.
   placement_plan next;                 ///< All that follows if nothing else happens.
   std::map<node_id, node_name> names;  ///< Of all nodes in this report.
+  std::vector<node_id> retired{}; ///< They have left, and were told not to come back.
 };
 
 class placer {
@@ -95,6 +96,7 @@ private:
   [[nodiscard]] plan_input present_input(time_point now);
   void note_repair(shard_id shard, time_point now);
   void improve(output& out, time_point now);
+  void store_names(output& out);
   void tell(output& out, std::string trouble);
   /// Why shards cannot be placed yet; or empty.
   [[nodiscard]] std::string waiting(bool for_founders) const;
@@ -108,9 +110,10 @@ private:
   placement_facts facts_;
   bool is_master_ = false;
   struct pending_put {
-    std::optional<placement> what; ///< None: the slot map.
+    std::optional<placement> what; ///< None: the names, or else the slot map.
     std::string move{};            ///< For people; or empty.
     bool is_repair = false;
+    std::optional<node_names> names{};
   };
   std::vector<pending_put> writing_; ///< The puts under way, in their order.
   bool is_handing_over_ = false;

@@ -127,6 +127,8 @@ v1::PlanQuery::Reply reply_of(const placing_report& x) {
   }
   for (const auto& each : x.next.obstacles)
     result.add_obstacles(to_string(each));
+  for (const auto& node : x.retired)
+    result.add_retired(to_string(node));
   return result;
 }
 

@@ -33,18 +33,21 @@ using reports_by_replica = std::map<replica_id, report>;
 /// The nodes, as rows show them.
 class node_list {
 public:
-  explicit node_list(const std::vector<cluster::member>& members) {
-    for (const auto& x : members)
+  node_list(const std::vector<cluster::member>& members, const node_names& stored)
+      : names_{stored.of} {
+    for (const auto& x : members) {
       members_.emplace(x.node.id, &x);
+      names_.insert_or_assign(x.node.id, x.node.name);
+    }
   }
 
   [[nodiscard]] std::string name_of(const node_id& id) const {
-    const auto found = members_.find(id);
-    if (found == members_.end())
+    const auto found = names_.find(id);
+    if (found == names_.end())
       return to_string(id);
-    const auto& name = found->second->node.name.value();
-    return is_replaced(*found->second) ? name + " (" + to_string(id).substr(0, 8) + ")"
-                                       : name;
+    const auto& name = found->second.value();
+    return is_replaced(id, found->second) ? name + " (" + to_string(id).substr(0, 8) + ")"
+                                          : name;
   }
 
   [[nodiscard]] std::string state_of(const node_id& id) const {
@@ -55,13 +58,15 @@ public:
 
 private:
   /// Whether it is gone, and another node has its name.
-  [[nodiscard]] bool is_replaced(const cluster::member& x) const {
-    return !cluster::present(x.state)
+  [[nodiscard]] bool is_replaced(const node_id& id, const node_name& name) const {
+    const auto found = members_.find(id);
+    return (found == members_.end() || !cluster::present(found->second->state))
            && std::ranges::any_of(members_, [&](const auto& y) {
-                return y.first != x.node.id && y.second->node.name == x.node.name;
+                return y.first != id && y.second->node.name == name;
               });
   }
 
+  std::map<node_id, node_name> names_;
   std::map<node_id, const cluster::member*> members_;
 };
 
@@ -254,7 +259,7 @@ std::vector<v1::ShardRow> compose_shards(const shards_facts& x) {
   for (const auto& each : x.reported)
     for (const auto& status : each.replicas)
       by_shard[status.shard].insert_or_assign(status.replica, report{each.node, &status});
-  const auto nodes = node_list{x.members};
+  const auto nodes = node_list{x.members, x.names};
   auto result = std::vector<v1::ShardRow>{};
   for (const auto& [shard, reports] : by_shard) {
     const auto found = placed.find(shard);
@@ -262,6 +267,15 @@ std::vector<v1::ShardRow> compose_shards(const shards_facts& x) {
     result.push_back(compose(shard, reports, where, x.slots, nodes));
   }
   return result;
+}
+
+// Names have no spaces.
+bool is_on_replaced_node(const v1::ReplicaRow& x) {
+  return x.node().find(' ') != std::string::npos;
+}
+
+std::string plain_node_name(const v1::ReplicaRow& x) {
+  return x.node().substr(0, x.node().find(' '));
 }
 
 // -- between nodes

@@ -7,10 +7,12 @@
 
 #include "actors/base/ids.hpp"
 #include "cluster/model/member.hpp"
+#include "storage/catalog/node_names.hpp"
 #include "storage/catalog/placement.hpp"
 #include "storage/replica/status.hpp"
 #include "storage/shards/admin.pb.h"
 
+#include <string>
 #include <vector>
 
 namespace troupe::storage {
@@ -26,11 +28,18 @@ struct shards_facts {
   std::vector<node_shards> reported;
   std::vector<placement> placed; ///< Each shard once.
   slot_map slots;
-  std::vector<cluster::member> members; ///< Other nodes are shown by their id.
+  std::vector<cluster::member> members;
+  node_names names{}; ///< Nodes that are in neither list are shown by their id.
 };
 
 /// Ascending by shard, and by replica.
 [[nodiscard]] std::vector<v1::ShardRow> compose_shards(const shards_facts& x);
+
+/// Whether the node of this replica is gone, and another one has its name.
+[[nodiscard]] bool is_on_replaced_node(const v1::ReplicaRow& x);
+
+/// The name of the replica's node, without the id that a replaced node has behind it.
+[[nodiscard]] std::string plain_node_name(const v1::ReplicaRow& x);
 
 void to_wire(const replica_status& x, v1::ReplicaStatus& out);
 

@@ -104,6 +104,9 @@ struct answers {
       if (x.key.name == slot_map_key) {
         if (auto slots = decode_slot_map(x.value))
           facts.slots = std::move(*slots);
+      } else if (x.key.name == node_names_key) {
+        if (auto names = decode_node_names(x.value))
+          facts.names = std::move(*names);
       } else if (shard_of_placement_key(x.key.name)) {
         if (auto placed = decode_placement(x.value))
           facts.placed.push_back(std::move(*placed));

@@ -58,6 +58,14 @@ catalog_push(const std::string& key, const std::string& value, std::uint64_t ver
   return push_of(registry::entry_kind::config, std::move(entry));
 }
 
+/// The catalog has the names of the nodes 1 to 9.
+inline registry::push names_push() {
+  auto names = node_names{};
+  for (auto n = std::uint64_t{1}; n <= 9; ++n)
+    names.of.emplace(node_of(n), node_name{"n" + std::to_string(n)});
+  return catalog_push(node_names_key, encode(names), 1);
+}
+
 /// `master` reports that the shard has all members that are wanted.
 inline registry::push
 master_push(const placement& x, std::uint64_t at, const member& master) {

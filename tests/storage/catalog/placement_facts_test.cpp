@@ -82,6 +82,60 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(
+  facts_fixture,
+  "placement_facts: a node gets nothing while its predecessor seems alive") {
+  auto back = test::joined(5);
+  back.about.node.name = node_name{"n2"};
+  facts.member(back, facts_start);
+  CHECK(verdict(2).use == node_use::keeps);
+  CHECK(verdict(5).use == node_use::keeps);
+  facts.member(test::died(2), facts_start);
+  CHECK(verdict(5).use == node_use::full);
+}
+
+TEST_CASE_FIXTURE(
+  facts_fixture, "placement_facts: a successor is recognised after a restart of all") {
+  facts = placement_facts{3, 10min};
+  auto back = test::joined(5);
+  back.about.node.name = node_name{"n2"};
+  for (const auto& x : {test::joined(1), test::joined(3), back})
+    facts.member(x, facts_start);
+  take(test::catalog_push(placement_key(shard_id{1}), encode(placed), 7));
+  CHECK(verdict(2).use == node_use::keeps);
+  take(test::names_push());
+  CHECK(verdict(2).why == "n2 has lost its disk");
+  CHECK_FALSE(facts.names_to_write());
+}
+
+TEST_CASE_FIXTURE(
+  facts_fixture,
+  "placement_facts: a successor gets no healthy replica before the lost ones") {
+  for (auto shard = 2U; shard <= 4; ++shard) {
+    const auto other = new_placement(shard_id{shard}, test::founding_on({1, 3, 4}));
+    take(test::catalog_push(placement_key(other.shard), encode(other), 7));
+    take(test::master_push(other));
+  }
+  facts.member(test::died(2), facts_start);
+  auto back = test::joined(5);
+  back.about.node.name = node_name{"n2"};
+  facts.member(back, facts_start);
+  auto in = facts.input(facts_start);
+  in.shards.at(shard_id{1}).master.reset(); // So its replica cannot be replaced yet.
+  CHECK(next_steps(in).replicas.empty());
+}
+
+TEST_CASE_FIXTURE(
+  facts_fixture, "placement_facts: only a node that was told to leave is retired") {
+  order({node_of(2), false, incarnation{1}, 0});
+  CHECK(facts.retired_nodes().empty());
+  for (const auto n : {2U, 3U})
+    facts.member(
+      test::news_of(cluster::member_event::left, n, cluster::member_state::left),
+      facts_start);
+  CHECK(facts.retired_nodes() == std::vector{node_of(2)});
+}
+
+TEST_CASE_FIXTURE(
   facts_fixture, "placement_facts: in maintenance, a node is not replaced") {
   facts.member(test::died(2), facts_start);
   const auto until = to_wall_ms(wall_start + 1h);

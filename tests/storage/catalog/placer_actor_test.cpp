@@ -183,8 +183,10 @@ TEST_CASE_FIXTURE(
     CHECK(decode_placement(as_bytes(*value))->shard == shard);
   }
   CHECK(there.value(slot_map_key));
+  system.advance(100ms);
+  CHECK(there.value(node_names_key));
   // Each request was a new one, of a client that no port uses.
-  REQUIRE(there.requests.size() == 4);
+  REQUIRE(there.requests.size() == 5);
   CHECK(there.requests.begin()->client.incarnation == incarnation{4});
   CHECK(there.requests.begin()->client.connection == std::uint64_t{1} << 63);
   const auto batches = there.batch_count;

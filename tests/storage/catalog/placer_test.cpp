@@ -29,6 +29,8 @@ struct placer_fixture {
   std::uint64_t version = 100;
   std::map<shard_id, placement> placed; ///< What the catalog has.
 
+  placer_fixture() { (void)push(test::names_push()); }
+
   void join(std::uint64_t count) {
     for (auto n = std::uint64_t{1}; n <= count; ++n)
       (void)core.member(test::joined(n), now);
@@ -78,6 +80,20 @@ struct placer_fixture {
 };
 
 } // namespace
+
+TEST_CASE_FIXTURE(placer_fixture, "placer: it stores the names of nodes with replicas") {
+  place(4);
+  auto out = push(test::catalog_push(node_names_key, encode(node_names{}), 2));
+  if (out.puts.empty())
+    out = wait(1s);
+  REQUIRE(out.puts.size() == 1);
+  CHECK(out.puts[0].key == node_names_key);
+  const auto names = decode_node_names(as_bytes(out.puts[0].value));
+  REQUIRE(names);
+  CHECK(names->of.size() == 4);
+  CHECK(names->of.at(test::node_of(3)) == node_name{"n3"});
+  CHECK(accept(out).puts.empty());
+}
 
 TEST_CASE_FIXTURE(placer_fixture, "placer: it acts only while the mastership lasts") {
   join(3);
