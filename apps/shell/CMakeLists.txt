@@ -5,6 +5,7 @@ troupe_library(NAME apps_shell
     completion.cpp
     history_file.cpp
     interpreter.cpp
+    key_holders.cpp
     key_rotation.cpp
     line_editor.cpp
     place.cpp

@@ -4,10 +4,12 @@
 #include "apps/base/connection.hpp"
 #include "apps/base/key_command.hpp"
 #include "apps/inject/members.hpp"
+#include "apps/shell/key_holders.hpp"
 #include "apps/shell/text_table.hpp"
 #include "cluster/keys/own_keys.hpp"
 #include "router/access/admin.pb.h"
 
+#include <algorithm>
 #include <array>
 #include <chrono>
 #include <cstdlib>
@@ -18,6 +20,9 @@
 #include <set>
 #include <string>
 #include <utility>
+#include <vector>
+
+#include <fmt/format.h>
 
 namespace troupe::apps {
 
@@ -28,6 +33,7 @@ struct key_request {
   std::chrono::milliseconds deadline{5'000};
   bool force = false;
   bool undo = false;
+  std::vector<std::string> without; ///< Nodes that may be down.
 };
 
 // Longer than the pauses after which nodes check the keys of their clients again.
@@ -52,14 +58,12 @@ expected<key_users> users_of(const key_request& x) {
   const auto all = members_at(x, client);
   if (!all)
     return all.error();
+  const auto holders = find_key_holders(client, *all, x.deadline);
+  if (!holders)
+    return holders.error();
   auto result = key_users{};
-  for (const auto& row : all->rows()) {
-    if (row.state() == "dead")
-      continue;
-    const auto reply = all->ask(row, v1::KeyUsersQuery{});
-    if (!reply)
-      return reply.error();
-    for (const auto& user : reply->users()) {
+  for (const auto& node : holders->running) {
+    for (const auto& user : node.keys.users()) {
       const auto place = std::pair{user.name(), user.cluster_key()};
       const auto [known, is_new] = result.try_emplace(place, user);
       if (!is_new && user.idle_seconds() < known->second.idle_seconds())
@@ -69,7 +73,28 @@ expected<key_users> users_of(const key_request& x) {
   return result;
 }
 
-/// Gives the key file to all members, and to those that join meanwhile.
+/// Fails if a node could not get a new key.
+error check_holders(const key_request& x, const key_holders& all) {
+  auto down = all.absent;
+  std::erase_if(down, [&](const std::string& name) {
+    return x.force || std::ranges::count(x.without, name) > 0;
+  });
+  if (!down.empty())
+    return fail(
+      ec::unreachable,
+      fmt::format(
+        "{} {} down, and could not return with the old key; start {} first. With --without {}, "
+        "the others get the new key, and you copy the file",
+        fmt::join(down, ", "), down.size() == 1 ? "is" : "are",
+        down.size() == 1 ? "it" : "them", fmt::join(down, " --without ")));
+  for (const auto& node : all.running)
+    if (!node.keys.cannot_replace().empty())
+      return fail(ec::wrong_state, node.row.name() + ": " + node.keys.cannot_replace());
+  return {};
+}
+
+/// Gives the key file to all members, and to those that join meanwhile. Changes none if one of
+/// them could not get it.
 error give_to_all(const key_request& x, const std::string& file) {
   auto client = connection{};
   auto question = v1::ReplaceClusterKey{};
@@ -80,18 +105,17 @@ error give_to_all(const key_request& x, const std::string& file) {
     const auto all = members_at(x, client);
     if (!all)
       return all.error();
-    for (const auto& row : all->rows()) {
-      if (given.contains(row.id()) || (row.state() == "dead" && x.force))
+    const auto holders = find_key_holders(client, *all, x.deadline);
+    if (!holders)
+      return holders.error();
+    if (auto why = check_holders(x, *holders))
+      return why;
+    for (const auto& node : holders->running) {
+      if (given.contains(node.row.id()))
         continue;
-      if (row.state() == "dead")
-        return fail(
-          ec::unreachable,
-          row.name()
-            + " is down, and could not return with the old key; start it first. With "
-              "--force, the others get the new key, and you copy the file to it");
-      if (const auto reply = all->ask(row, question); !reply)
+      if (const auto reply = all->ask(node.row, question); !reply)
         return reply.error();
-      given.insert(row.id());
+      given.insert(node.row.id());
       is_complete = false;
     }
   }
@@ -228,6 +252,15 @@ app_command key_rotate_command() {
   flags.push_back(
     {"--force", "", "also if somebody still uses an old key, or if a node is down",
      &request->force});
+  flags.push_back(
+    {"--without",
+     "NODE",
+     "go on although this node is down; can be repeated",
+     {[request](const std::string& name) {
+        request->without.push_back(name);
+        return error{};
+      },
+      false, true}});
   flags.push_back(
     {"--undo", "", "go back to the former key, if a replacement was interrupted",
      &request->undo});

@@ -87,6 +87,20 @@ error create_key_file(const std::string& path, const std::string& text) {
   return result;
 }
 
+error check_key_file_replaceable(const std::string& path) {
+  if (path.empty())
+    return fail(
+      ec::wrong_state, std::string{"it has its key from the variable "} + key_variable
+                         + ", which it cannot change; start it with --key-file");
+  auto trouble = std::error_code{};
+  const auto folder = std::filesystem::canonical(path, trouble).parent_path().string();
+  if (trouble)
+    return fail(ec::not_found, "the key file " + path + " is gone");
+  if (::access(folder.c_str(), W_OK) != 0)
+    return system_error("cannot write to the folder of " + path, errno);
+  return {};
+}
+
 error replace_key_file(const std::string& link, const std::string& text) {
   auto trouble = std::error_code{};
   const auto path = std::filesystem::canonical(link, trouble).string();

@@ -39,6 +39,10 @@ load_keys(const std::string& file);
 /// Creates a file that only its owner can read. Fails with ec::already_exists if there is one.
 [[nodiscard]] error create_key_file(const std::string& path, const std::string& text);
 
+/// Says why this process could not replace its key file; none if nothing is in the way.
+/// @param path as in `key_file_path`.
+[[nodiscard]] error check_key_file_replaceable(const std::string& path);
+
 /// Replaces a key file, so that it has either the old or the new content after a crash.
 [[nodiscard]] error replace_key_file(const std::string& path, const std::string& text);
 

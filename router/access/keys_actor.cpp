@@ -47,10 +47,8 @@ error replace_cluster_key(
     return std::move(ring.error());
   if (!ring->is_of_node())
     return fail(ec::invalid_argument, "this is no cluster key");
-  if (path.empty())
-    return fail(
-      ec::wrong_state, std::string{"it has its key from the variable "} + key_variable
-                         + ", which it cannot change; start it with --key-file");
+  if (auto why = check_key_file_replaceable(path))
+    return why;
   // Nobody who uses the present key may be locked out.
   if (!ring->accepts({.cluster_key = keys.keys()->cluster_keys().front()}))
     return fail(

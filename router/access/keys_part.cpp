@@ -117,6 +117,8 @@ void list_users(
   if (keys == nullptr)
     return to.fail(no_key);
   auto reply = v1::KeyUsersQuery::Reply{};
+  if (auto why = check_key_file_replaceable(in.node->board->get<key_file_path>().path))
+    reply.set_cannot_replace(sentence_of(why));
   for (const auto& [x, used_at] : keys->uses()) {
     if (keys->refusal_of(x))
       continue;
