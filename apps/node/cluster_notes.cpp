@@ -1,6 +1,9 @@
 #include "apps/node/cluster_notes.hpp"
 
-#include "actors/parts/readable.hpp"
+#include "actors/parts/part.hpp"
+#include "actors/parts/troubles.hpp"
+#include "monitor/alerts/alerts.pb.h"
+#include "monitor/alerts/alerts_wire.hpp"
 #include "storage/catalog/placement.hpp"
 #include "storage/shards/admin.pb.h"
 
@@ -10,9 +13,11 @@ namespace troupe::apps {
 
 namespace {
 
+using alerts::v1::AlertsQuery;
 using parts::tone;
-using storage::v1::ReplicaRow;
-using storage::v1::ShardRow;
+
+// For reading the alerts in the catalog.
+constexpr auto alerts_patience_ms = 2'000U;
 
 std::string with_commas(const std::vector<std::string>& words) {
   auto result = std::string{};
@@ -21,44 +26,20 @@ std::string with_commas(const std::vector<std::string>& words) {
   return result;
 }
 
-bool is_missing_voter(const ReplicaRow& x) { return x.voter() && x.state() != "alive"; }
-
-bool lacks_majority(const ShardRow& x) {
-  const auto voters = std::ranges::count_if(x.replicas(), &ReplicaRow::voter);
-  return 2 * std::ranges::count_if(x.replicas(), is_missing_voter) >= voters;
-}
-
-/// The nodes whose absence keeps shards from electing a master.
-std::vector<std::string> missing_nodes(const storage::v1::ShardsQuery::Reply& x) {
-  auto result = std::vector<std::string>{};
-  for (const auto& shard : x.shards())
-    if (!shard.has_master() && lacks_majority(shard))
-      for (const auto& replica : shard.replicas())
-        if (is_missing_voter(replica) && std::ranges::count(result, replica.node()) == 0)
-          result.push_back(replica.node());
-  std::ranges::sort(result, parts::natural_less);
-  return result;
-}
-
-std::string remedy_for(const std::vector<std::string>& missing) {
-  if (missing.empty())
-    return "an election takes a few seconds; if this stays, look at the replicas with "
-           "'shards'";
-  return "a master needs a majority of the replicas: start " + with_commas(missing)
-         + " again with the same data, or repair the network";
-}
-
 std::string keys_problem(const std::vector<std::string>& shards) {
   return (shards.size() == 1 ? "shard " + shards.front() + " has no master: its"
                              : "shards " + with_commas(shards) + " have no master: their")
          + " keys cannot be read or written";
 }
 
-/// Says what does not work because shards have no master, and then what to do.
+/// Says what does not work because shards have no master, what to do about it, and which
+/// replicas the other shards miss.
 std::vector<std::string> problems_of(const storage::v1::ShardsQuery::Reply& x) {
   auto result = std::vector<std::string>{};
   auto shards = std::vector<std::string>{};
+  auto facts = std::vector<monitor::shard_facts>{};
   for (const auto& shard : x.shards()) {
+    facts.push_back(monitor::facts_of(shard));
     if (shard.has_master())
       continue;
     if (shard_id{shard.shard()} == storage::catalog_shard)
@@ -71,13 +52,30 @@ std::vector<std::string> problems_of(const storage::v1::ShardsQuery::Reply& x) {
   if (!shards.empty())
     result.push_back(keys_problem(shards));
   if (!result.empty())
-    result.push_back(remedy_for(missing_nodes(x)));
+    result.push_back(monitor::remedy_for(facts));
+  for (auto& text : monitor::missing_replicas(facts))
+    result.push_back(std::move(text));
   return result;
 }
 
+/// Adds the troubles of this node, which may be too new for an alert, and the other alerts.
+void add_alerts(
+  const std::vector<parts::trouble>& troubles, const AlertsQuery::Reply& x,
+  bool lacks_master, std::vector<std::string>& out) {
+  for (const auto& each : troubles)
+    out.push_back(each.text);
+  for (const auto& row : x.alerts()) {
+    const auto is_told
+      = (lacks_master && row.condition() == "shard_without_master")
+        || std::ranges::any_of(troubles, [&](const parts::trouble& each) {
+             return each.condition == row.condition() && each.subject == row.subject();
+           });
+    if (!is_told)
+      out.push_back("alert " + row.id() + ": " + row.text());
+  }
+}
+
 void add_notes(const storage::v1::ShardsQuery::Reply& x, parts::text_table& out) {
-  for (const auto& problem : problems_of(x))
-    out.rows.push_back({{"problem"}, {problem, tone::bad}});
   for (const auto& move : x.moving())
     out.rows.push_back(
       {{"moving"},
@@ -107,12 +105,14 @@ void add_notes(const storage::v1::SlotMoves& x, parts::text_table& out) {
        {"the last attempt to move slots has failed: " + x.trouble(), tone::warning}});
 }
 
-/// Adds the field `problems` to a JSON object that has other fields.
-void add_problems(const std::vector<std::string>& problems, std::string& json) {
+/// Adds rows, and the field `problems` to a JSON object that has other fields.
+void add_problems(const std::vector<std::string>& problems, parts::shown& out) {
   auto list = std::string{};
-  for (const auto& x : problems)
+  for (const auto& x : problems) {
+    out.text.rows.push_back({{"problem"}, {x, tone::bad}});
     list += (list.empty() ? "" : ",") + parts::json_text(x);
-  json.insert(json.rfind('}'), R"(,"problems":[)" + list + "]");
+  }
+  out.json.insert(out.json.rfind('}'), R"(,"problems":[)" + list + "]");
 }
 
 bool catalog_has_master(const storage::v1::ShardsQuery::Reply& x) {
@@ -132,6 +132,28 @@ void show_with_slot_moves(
   });
 }
 
+void show_with_alerts(
+  const parts::asked& in, const storage::v1::ShardsQuery::Reply& shards,
+  parts::shown result, const parts::receiver<parts::shown>& done) {
+  // Without a master, reading the catalog would only delay the answer.
+  const auto can_read = catalog_has_master(shards);
+  auto query = AlertsQuery{};
+  query.set_patience_ms(can_read ? alerts_patience_ms : 0);
+  in.ask(query, [=](const expected<AlertsQuery::Reply>& x) mutable {
+    auto problems = problems_of(shards);
+    add_alerts(
+      parts::troubles_of(*in.node->board)->list(), x ? *x : AlertsQuery::Reply{},
+      !std::ranges::all_of(shards.shards(), &storage::v1::ShardRow::has_master),
+      problems);
+    add_problems(problems, result);
+    add_notes(shards, result.text);
+    if (can_read)
+      show_with_slot_moves(in, std::move(result), done);
+    else
+      done(std::move(result));
+  });
+}
+
 } // namespace
 
 void show_with_cluster(
@@ -139,16 +161,15 @@ void show_with_cluster(
   const parts::receiver<parts::shown>& done) {
   using storage::v1::ShardsQuery;
   in.ask(ShardsQuery{}, [=](const expected<ShardsQuery::Reply>& x) mutable {
-    // This node has not joined yet, or the asker is an app and may not see the shards.
-    if (!x)
-      return done(std::move(result));
-    add_notes(*x, result.text);
-    add_problems(problems_of(*x), result.json);
-    // Without a master, reading the catalog would only delay the answer.
-    if (catalog_has_master(*x))
-      show_with_slot_moves(in, std::move(result), done);
-    else
-      done(std::move(result));
+    if (x)
+      return show_with_alerts(in, *x, std::move(result), done);
+    // This node has not joined yet, or else the asker is an app and may not see the cluster.
+    auto problems = std::vector<std::string>{};
+    if (x.error() == ec::wrong_state)
+      add_alerts(parts::troubles_of(*in.node->board)->list(), {}, false, problems);
+    if (!problems.empty())
+      add_problems(problems, result);
+    done(std::move(result));
   });
 }
 

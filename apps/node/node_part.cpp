@@ -376,7 +376,7 @@ std::vector<parts::command> commands() {
      .about = "show the node that the shell is connected to",
      .details
      = "PHASE is founding, joining, ready or leaving.\n"
-       "Further lines say what does not work in the cluster, what moves, and what waits.",
+       "Further lines say what does not work in the cluster, which alerts stand, what moves, and what waits.",
      .run = run_status},
     {.name = "tree",
      .parameters = {{"NODE", "member"}},

@@ -7,6 +7,7 @@
 #include "cluster/membership/parts.hpp"
 #include "monitor/alerts/parts.hpp"
 #include "monitor/capacity/parts.hpp"
+#include "monitor/health/parts.hpp"
 #include "monitor/http/parts.hpp"
 #include "monitor/journal/parts.hpp"
 #include "monitor/series/parts.hpp"
@@ -59,6 +60,7 @@ const std::vector<parts::part>& node_parts() {
     monitor::usage_part(),
     monitor::journal_part(),
     monitor::alerts_part(),
+    monitor::health_part(),
     monitor::capacity_part(),
     jobs::jobs_part(),
     front_part(),

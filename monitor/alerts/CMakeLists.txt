@@ -1,6 +1,8 @@
 troupe_library(NAME monitor_alerts
   COLD
+    alert.cpp
     alert_book.cpp
+    alert_gauges.cpp
     alert_rules.cpp
     alerts.proto
     alerts_actor.cpp
@@ -8,6 +10,8 @@ troupe_library(NAME monitor_alerts
     alerts_part.cpp
     alerts_wire.cpp
     cluster_news.cpp
+    own_alerts.cpp
+    shard_facts.cpp
     tls_expiry.cpp
   DEPS troupe::router_redis_port troupe::router_front_routes troupe::router_sql_protocol
     troupe::monitor_stats troupe::monitor_journal)

@@ -8,6 +8,10 @@
 #include <string_view>
 #include <vector>
 
+namespace troupe::parts {
+struct trouble;
+} // namespace troupe::parts
+
 namespace troupe::monitor {
 
 /// The numbers are stored.
@@ -20,6 +24,11 @@ enum class alert_condition : std::uint8_t {
   certificate_expires = 6,
   slaves_behind = 7,
   job_failed = 8,
+  peers_unreachable = 9,
+  /// What a part of a node reports (troubles.hpp). The subject begins with the name of the
+  /// condition and a space: a master of an earlier version would drop a further field.
+  trouble = 10,
+  critical_trouble = 11,
 };
 
 [[nodiscard]] std::string_view to_string(alert_condition x);
@@ -27,7 +36,7 @@ enum class alert_condition : std::uint8_t {
 /// Others are warnings.
 [[nodiscard]] constexpr bool is_critical(alert_condition x) {
   return x == alert_condition::shard_without_master || x == alert_condition::disk_full
-         || x == alert_condition::node_dead;
+         || x == alert_condition::node_dead || x == alert_condition::critical_trouble;
 }
 
 /// A condition that is met now.
@@ -35,12 +44,26 @@ struct finding {
   alert_condition condition{};
   std::string subject; ///< A shard, service, node, file or job.
   std::string text;    ///< What is wrong, and what to do.
+  /// The id with which a node has raised and posted it by itself. 0: none has. Not stored.
+  std::uint64_t raised_as = 0;
 
   friend bool operator==(const finding&, const finding&) = default;
 };
 
+[[nodiscard]] finding finding_of(const parts::trouble& x);
+
+/// As people and programs see them.
+[[nodiscard]] std::string condition_of(const finding& x);
+[[nodiscard]] std::string subject_of(const finding& x);
+[[nodiscard]] std::string_view severity_of(alert_condition x);
+
+/// Whether both belong to one alert.
+[[nodiscard]] inline bool is_same(const finding& a, const finding& b) {
+  return a.condition == b.condition && a.subject == b.subject;
+}
+
 struct alert {
-  std::uint64_t id = 0; ///< Never used for another one.
+  std::uint64_t id = 0; ///< Never used for another one, except by `own_alerts`.
   finding what;
   wall_point since{};            ///< When the condition was first met.
   std::string acknowledged_by{}; ///< Empty: nobody.

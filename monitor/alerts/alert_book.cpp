@@ -5,28 +5,6 @@
 
 namespace troupe::monitor {
 
-std::string_view to_string(alert_condition x) {
-  switch (x) {
-    case alert_condition::shard_without_master:
-      return "shard_without_master";
-    case alert_condition::replicas_missing:
-      return "replicas_missing";
-    case alert_condition::error_rate:
-      return "error_rate";
-    case alert_condition::disk_full:
-      return "disk_full";
-    case alert_condition::node_dead:
-      return "node_dead";
-    case alert_condition::certificate_expires:
-      return "certificate_expires";
-    case alert_condition::slaves_behind:
-      return "slaves_behind";
-    case alert_condition::job_failed:
-      return "job_failed";
-  }
-  return "unknown"; // Of a newer version.
-}
-
 bool alert_book::is_raised(const alert_state& state, const key& x) {
   return std::ranges::any_of(state.alerts, [&](const alert& each) {
     return x == key{each.what.condition, each.what.subject};
@@ -52,8 +30,13 @@ alert_state alert_book::checked(
       || now - began.at < config_.raise_after(x.condition)
       || state.alerts.size() >= alerts_max)
       continue;
-    state.alerts.push_back({++state.last_id, x, began.wall});
-    state.notices.push_back({state.alerts.back(), false, wall});
+    const auto is_new = x.raised_as == 0;
+    state.alerts.push_back(
+      {is_new ? ++state.last_id : x.raised_as,
+       {x.condition, x.subject, x.text},
+       began.wall});
+    if (is_new)
+      state.notices.push_back({state.alerts.back(), false, wall});
   }
   end_alerts(state, now, wall);
   return state;

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cmath>
 #include <map>
+#include <set>
 #include <utility>
 
 #include <fmt/format.h>
@@ -13,17 +14,6 @@
 namespace troupe::monitor {
 
 namespace {
-
-/// "a, b and 3 more"
-std::string list_of(const std::vector<std::string>& all) {
-  constexpr auto shown_max = std::size_t{8};
-  auto result = std::string{};
-  for (std::size_t i = 0; i < all.size() && i < shown_max; ++i)
-    result += (i > 0 ? ", " : "") + all[i];
-  if (all.size() > shown_max)
-    result += " and " + std::to_string(all.size() - shown_max) + " more";
-  return result;
-}
 
 std::string percent(double share) {
   return parts::readable_number(std::round(share * 100)) + " %";
@@ -45,24 +35,27 @@ bool all_slaves_are_old(const shard_facts& x, std::chrono::milliseconds age_max)
 void find_in_shards(
   const cluster_facts& x, const alerts_config& config, std::vector<finding>& out) {
   auto shards_behind = std::map<std::string, std::vector<std::string>>{}; // By node.
+  auto absent = std::set<std::string>{};
   for (const auto& shard : x.shards) {
     const auto number = std::to_string(shard.shard);
     auto missing = std::vector<std::string>{};
     for (const auto& replica : shard.replicas) {
-      if (replica.is_missing)
+      if (replica.loss == replica_loss::node_down)
         missing.push_back(replica.node);
-      if (replica.is_missing || replica.lag > config.lag_max)
+      if (replica.is_missing && replica.loss <= replica_loss::node_down)
+        absent.insert(replica.node);
+      if (replica.is_missing || replica.is_behind || replica.lag > config.lag_max)
         shards_behind[replica.node].push_back(number);
     }
     const auto remedy = missing.empty()
                           ? "'shards " + number + "' shows its replicas."
-                          : "Start these nodes again: " + list_of(missing) + ".";
+                          : "Start these nodes again: " + short_list(missing) + ".";
     if (!shard.has_master)
       out.push_back(
         {alert_condition::shard_without_master, "shard " + number,
          fmt::format(
-           "shard {} has no master: its data can neither be read nor changed. {}", number,
-           remedy)});
+           "shard {} has no master: its data can neither be read nor changed; {}.",
+           number, remedy_for({shard}))});
     else if (
       x.read_lag_max.count() > 0 && shard.shard != storage::catalog_shard.value()
       && all_slaves_are_old(shard, x.read_lag_max))
@@ -77,9 +70,9 @@ void find_in_shards(
     out.push_back(
       {alert_condition::replicas_missing, node,
        node + " lacks recent data of " + (shards.size() == 1 ? "shard " : "shards ")
-         + list_of(shards)
-         + ". Start it again if it is down: until it has caught up, the cluster survives "
-           "fewer failures."});
+         + short_list(shards)
+         + (absent.contains(node) ? ". Start it again if it is down" : ", although it runs. Look at 'shards' and at its log")
+         + ": until it has caught up, the cluster survives fewer failures."});
 }
 
 void find_errors(
@@ -117,6 +110,13 @@ void find_in_node(
            + " are free. Without room, the node stops. Delete something, or enlarge the "
              "disk."});
   }
+  if (!x.unreachable_peers.empty())
+    out.push_back(
+      {alert_condition::peers_unreachable, x.node,
+       fmt::format(
+         "{} cannot reach {}, with which it shares shards. These may get no master when "
+         "another node fails. Check the addresses in 'members' (--listen), and the network.",
+         x.node, short_list(x.unreachable_peers))});
   for (const auto& certificate : x.certificates)
     if (certificate.left < config.certificate_left)
       out.push_back(
@@ -148,7 +148,7 @@ void find_in_databases(const cluster_facts& x, std::vector<finding>& out) {
     out.push_back(
       {alert_condition::slaves_behind, "database " + master,
        "no slave of the database " + master
-         + " answers reads, so the master answers all of them: " + list_of(slaves)
+         + " answers reads, so the master answers all of them: " + short_list(slaves)
          + ". 'sql status' shows what to do."});
 }
 
@@ -172,6 +172,18 @@ void find_jobs(const cluster_facts& x, std::vector<finding>& out) {
        std::to_string(others) + " more jobs have failed. 'jobs' lists them."});
 }
 
+/// Reports of the same trouble by several nodes become one.
+void find_troubles(const cluster_facts& x, std::vector<finding>& out) {
+  auto all = std::map<std::pair<alert_condition, std::string>, finding>{};
+  for (const auto& node : x.nodes)
+    for (const auto& each : node.troubles) {
+      auto& known = all.try_emplace({each.condition, each.subject}, each).first->second;
+      known.raised_as = std::max(known.raised_as, each.raised_as);
+    }
+  for (auto& [key, each] : all)
+    out.push_back(std::move(each));
+}
+
 } // namespace
 
 std::vector<finding>
@@ -185,6 +197,7 @@ find_conditions(const cluster_facts& x, const alerts_config& config) {
          "{0} is dead. Start it again. If it will not come back, 'drain {0}' moves its "
          "replicas to other nodes.",
          node)});
+  find_troubles(x, result);
   find_errors(x, config, result);
   for (const auto& node : x.nodes)
     find_in_node(node, config, result);

@@ -3,6 +3,7 @@
 
 #include "monitor/alerts/alert.hpp"
 #include "monitor/alerts/alerts_config.hpp"
+#include "monitor/alerts/shard_facts.hpp"
 
 #include <chrono>
 #include <cstdint>
@@ -12,21 +13,6 @@
 #include <vector>
 
 namespace troupe::monitor {
-
-struct replica_facts {
-  std::string node;
-  bool is_missing = false; ///< The node is gone, or cannot use the replica.
-  std::uint64_t lag = 0;   ///< In records.
-  bool is_master = false;
-  /// How old the data of a slave is; none if the slave does not know.
-  std::optional<std::chrono::milliseconds> age{};
-};
-
-struct shard_facts {
-  std::uint32_t shard = 0;
-  bool has_master = false;
-  std::vector<replica_facts> replicas;
-};
 
 /// The calls that a node has made within a minute.
 struct traffic_facts {
@@ -64,6 +50,9 @@ struct node_facts {
   std::vector<certificate_facts> certificates;
   job_facts failing_jobs{};
   std::vector<database_facts> databases{};
+  std::vector<finding> troubles{};
+  /// They are alive and share a shard with it, but it has no link to them.
+  std::vector<std::string> unreachable_peers{};
 };
 
 struct cluster_facts {

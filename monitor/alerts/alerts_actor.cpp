@@ -29,6 +29,9 @@ constexpr auto pause_max = duration{1min};
 
 constexpr auto acknowledge_attempts = 5;
 
+// Of the notices that a node makes by itself. The oldest are dropped.
+constexpr auto own_posts_max = 2 * parts::troubles::count_max;
+
 std::string id_of(const notice& x) {
   return "alert " + std::to_string(x.about.id) + (x.has_ended ? " ended" : " raised");
 }
@@ -41,8 +44,7 @@ journal_event event_of(const notice& x) {
     .subject = std::to_string(x.about.id),
     .text = id_of(x) + ": "
             + (x.has_ended
-                 ? std::string{to_string(x.about.what.condition)} + ", "
-                     + x.about.what.subject
+                 ? condition_of(x.about.what) + ", " + subject_of(x.about.what)
                  : x.about.what.text),
     .id = id_of(x),
     .time = x.at};
@@ -68,7 +70,7 @@ alert unreadable(const error& why, wall_point now) {
     0,
     {alert_condition::shard_without_master, "shard 0",
      "the catalog (shard 0) cannot be read, and so the other alerts are not known: "
-       + sentence_of(why) + ". 'shards 0' shows its replicas: start their nodes again."},
+       + sentence_of(why) + ". 'status' says what to do."},
     now};
 }
 
@@ -77,6 +79,8 @@ alert unreadable(const error& why, wall_point now) {
 void alerts_actor_state::start(alerts_environment environment) {
   environment_ = std::move(environment);
   book_.emplace(environment_.config);
+  own_.emplace(environment_.config, environment_.node);
+  gauges_.emplace(*environment_.context->metrics);
   environment_.context->clock->after(
     self_, environment_.config.interval, caf::tick_atom_v);
 }
@@ -109,6 +113,12 @@ void alerts_actor_state::on(const router::data_changed& x) {
     if (node != x.now->map->nodes().end())
       seen_.masters[shard] = {route.at.value(), node->second.name.value(), wall};
   }
+  if (const auto* catalog = x.now->map->find(storage::catalog_shard)) {
+    known_.has_master = catalog->master.has_value();
+    known_.epoch = std::max(known_.epoch, catalog->at.value());
+  }
+  ask_again_at_ = {};
+  look_at_node();
   const auto was_master = std::exchange(
     is_master_,
     x.now->map->master_of(storage::catalog_shard) == std::optional{environment_.self});
@@ -117,7 +127,6 @@ void alerts_actor_state::on(const router::data_changed& x) {
     notices_.clear();
     in_journal_.clear();
     posted_.clear();
-    posting_.reset();
     book_.emplace(environment_.config);
   }
   check_again_at_ = {};
@@ -150,13 +159,94 @@ void alerts_actor_state::report_news() {
     self_->send(environment_.journal, std::move(x));
 }
 
+// -- this node
+
+void alerts_actor_state::look_at_node() {
+  known_.troubles.clear();
+  for (const auto& x : environment_.troubles->list())
+    known_.troubles.push_back(finding_of(x));
+  if (environment_.config.enabled) {
+    const auto out = own_->look(known_, now(), environment_.context->clock->wall_time());
+    for (const auto& x : out.notices)
+      tell_own(x);
+    if (out.has_new_trouble)
+      environment_.prompt_all(self_);
+  }
+  gauges_->show(own_->with(known_.stored, known_.has_master), known_.troubles);
+}
+
+void alerts_actor_state::tell_own(const notice& x) {
+  const auto& log = environment_.context->log;
+  const auto& what = x.about.what;
+  if (x.has_ended)
+    log.info(
+      "an alert is over", "alert", x.about.id, "condition", condition_of(what), "subject",
+      subject_of(what));
+  else if (is_critical(what.condition))
+    log.error(
+      "alert", "alert", x.about.id, "condition", condition_of(what), "text", what.text);
+  else
+    log.warn(
+      "alert", "alert", x.about.id, "condition", condition_of(what), "text", what.text);
+  // An id comes again if the condition does in the same epoch. That is no repeated message.
+  if (repeats_.size() > own_posts_max)
+    repeats_.clear();
+  auto& repeats = repeats_[x.about.id];
+  const auto suffix = repeats == 0 ? std::string{} : "-" + std::to_string(repeats);
+  repeats += x.has_ended ? 1 : 0;
+  auto event = event_of(x);
+  event.id += suffix;
+  self_->send(environment_.journal, std::move(event));
+  if (environment_.config.webhook.empty() || environment_.sockets == nullptr)
+    return;
+  if (own_posts_.size() == own_posts_max)
+    own_posts_.pop_front();
+  own_posts_.push_back({x, key_of(x) + suffix});
+}
+
+/// A node that has started during an outage has not heard of any master.
+void alerts_actor_state::learn_epoch() {
+  asking_ = true;
+  environment_.find_epoch(
+    self_, check_deadline, [this](const expected<std::uint64_t>& x) {
+      asking_ = false;
+      if (x && known_.epoch == 0)
+        known_.epoch = *x;
+    });
+}
+
+/// Reads the stored alerts, for the metrics, and to see whether the master knows the troubles.
+void alerts_actor_state::refresh() {
+  asking_ = true;
+  ask_again_at_ = now() + quiet_intervals * duration{environment_.config.interval};
+  read(check_deadline, [this](const expected<stored_state>&) { asking_ = false; });
+}
+
+void alerts_actor_state::remember(const stored_state& x) {
+  if (x.version < known_version_)
+    return;
+  known_version_ = x.version;
+  known_.stored = x.state.alerts.alerts;
+  look_at_node();
+}
+
 // -- checks
 
 void alerts_actor_state::tick() {
   environment_.context->clock->after(
     self_, environment_.config.interval, caf::tick_atom_v);
+  look_at_node();
   if (is_master_ && !checking_ && now() >= check_again_at_)
     check();
+  post_next();
+  if (asking_ || !environment_.config.enabled)
+    return;
+  const auto is_scraped = environment_.sockets != nullptr && !is_master_;
+  const auto is_due = now() >= ask_again_at_ || !known_.stored.empty();
+  if (!known_.has_master && known_.epoch == 0)
+    learn_epoch();
+  else if (known_.has_master && (own_->has_troubles() || (is_scraped && is_due)))
+    refresh();
 }
 
 void alerts_actor_state::check() {
@@ -181,7 +271,7 @@ void alerts_actor_state::read(
   duration deadline, std::function<void(expected<stored_state>)> done) {
   router::ask_data(
     self_, environment_.data, read_side_rows({alerts_row}, deadline),
-    [done = std::move(done)](const expected<router::data_reply>& x) {
+    [this, done = std::move(done)](const expected<router::data_reply>& x) {
       const auto rows = side_rows_of(x);
       if (!rows)
         return done(rows.error());
@@ -189,10 +279,11 @@ void alerts_actor_state::read(
       if (!row)
         return done(stored_state{});
       auto state = decode_watch_state(row->bytes);
-      if (state)
-        done(stored_state{std::move(*state), row->version});
-      else
-        done(state.error());
+      if (!state)
+        return done(state.error());
+      auto result = stored_state{std::move(*state), row->version};
+      remember(result);
+      done(std::move(result));
     });
 }
 
@@ -266,35 +357,56 @@ void alerts_actor_state::report(std::vector<notice> all) {
   post_next();
 }
 
+std::string alerts_actor_state::key_of(const notice& x) const {
+  return environment_.cluster + "-" + std::to_string(x.about.id)
+         + (x.has_ended ? "-ended" : "-raised");
+}
+
 void alerts_actor_state::post_next() {
   const auto& config = environment_.config;
+  if (
+    config.webhook.empty() || environment_.sockets == nullptr || posting_
+    || now() < post_again_at_)
+    return;
+  if (!own_posts_.empty())
+    return post(own_posts_.front().what, own_posts_.front().key, true);
   const auto next = std::ranges::find_if(notices_, [&](const notice& x) {
     return !posted_.contains({x.about.id, x.has_ended});
   });
-  if (
-    config.webhook.empty() || environment_.sockets == nullptr || posting_
-    || next == notices_.end() || now() < post_again_at_)
-    return;
+  if (next != notices_.end())
+    post(*next, key_of(*next), false);
+}
+
+void alerts_actor_state::post(const notice& x, const std::string& key, bool is_own) {
+  const auto& config = environment_.config;
   const auto to = webhook_url::parse(config.webhook);
   if (!to) // The node checks its settings when it starts.
     return;
-  const auto text = webhook_request{
-    .json = json_of(*next, environment_.cluster),
-    .id = environment_.cluster + "-" + std::to_string(next->about.id)
-          + (next->has_ended ? "-ended" : "-raised")};
+  const auto text = webhook_request{.json = json_of(x, environment_.cluster), .id = key};
   // The callback does not run within the actor, so it sends a message.
   posting_ = std::make_unique<webhook_post>(
     *environment_.sockets, *to, text, config.webhook_deadline,
-    [this, what = *next](const error& why) {
-      caf::anon_send(caf::actor_cast<alerts_actor>(self_), webhook_answer{what, why});
+    [this, x, is_own](const error& why) {
+      caf::anon_send(
+        caf::actor_cast<alerts_actor>(self_), webhook_answer{x, why, is_own});
     });
 }
 
 void alerts_actor_state::on(const webhook_answer& x) {
   posting_.reset();
-  if (!x.trouble) {
+  const auto age = environment_.context->clock->wall_time() - x.to.at;
+  const auto gives_up
+    = x.is_own && x.trouble && age >= duration{environment_.config.webhook_repeat};
+  if (gives_up)
+    environment_.context->log.error(
+      "an alert could not be posted; check alerts.webhook", "alert", x.to.about.id,
+      "text", x.to.about.what.text);
+  if (!x.trouble || gives_up) {
     pause_ = {};
-    posted_.emplace(x.to.about.id, x.to.has_ended);
+    if (!x.is_own)
+      posted_.emplace(x.to.about.id, x.to.has_ended);
+    else if (!own_posts_.empty() && own_posts_.front().what == x.to)
+      own_posts_.pop_front();
     return post_next();
   }
   pause_ = std::clamp(2 * pause_, pause_min, pause_max);
@@ -307,23 +419,29 @@ void alerts_actor_state::on(const webhook_answer& x) {
 // -- people
 
 caf::result<alert_list> alerts_actor_state::on(const list_alerts& x) {
+  look_at_node();
+  if (x.patience == duration{0} || (!known_.has_master && own_->tells_of_outage()))
+    return alert_list{own_->with(known_.stored, false)};
   auto promise = self_->make_response_promise<alert_list>();
-  read(x.patience, [this, promise](expected<stored_state> found) mutable {
-    if (!found) {
-      promise.deliver(alert_list{
-        {unreadable(found.error(), environment_.context->clock->wall_time())}});
-      return;
-    }
-    auto result = alert_list{std::move(found->state.alerts.alerts)};
-    std::ranges::stable_sort(result.alerts, [](const alert& a, const alert& b) {
-      return is_critical(a.what.condition) && !is_critical(b.what.condition);
-    });
+  read(x.patience, [this, promise](const expected<stored_state>& found) mutable {
+    auto result = alert_list{own_->with(known_.stored, static_cast<bool>(found))};
+    if (!found && !own_->tells_of_outage())
+      result.alerts.insert(
+        result.alerts.begin(),
+        unreadable(found.error(), environment_.context->clock->wall_time()));
     promise.deliver(std::move(result));
   });
   return promise;
 }
 
+trouble_list alerts_actor_state::on(list_troubles) {
+  look_at_node();
+  return {own_->troubles()};
+}
+
 caf::result<alert> alerts_actor_state::on(const acknowledge_alert& x) {
+  if (auto changed = own_->acknowledge(x.id, x.author))
+    return std::move(*changed);
   auto promise = self_->make_response_promise<alert>();
   acknowledge(x, acknowledge_attempts, promise);
   return promise;
@@ -371,6 +489,8 @@ alerts_actor::behavior_type make_alerts(
     [state](const router::data_changed& x) { state->on(x); },
     [state](const registry::push& x) { return state->on(x); },
     [state](const list_alerts& x) { return state->on(x); },
+    [state](list_troubles x) { return state->on(x); },
+    [state](check_soon x) { state->on(x); },
     [state](const acknowledge_alert& x) { return state->on(x); },
     [state](const webhook_answer& x) { state->on(x); },
     [state](caf::tick_atom) { state->tick(); },

@@ -3,21 +3,25 @@
 ///
 /// Each node has one, and that of the catalog's master does the work. It stores what it
 /// knows in the shard of the catalog, so that the next master continues where it has
-/// stopped.
+/// stopped. The others raise only what no master can: see own_alerts.hpp.
 #pragma once
 
 #include "actors/engine/behavior.hpp"
 #include "actors/parts/question.hpp"
+#include "actors/parts/troubles.hpp"
 #include "cluster/membership/messages.hpp"
 #include "monitor/alerts/alert_book.hpp"
+#include "monitor/alerts/alert_gauges.hpp"
 #include "monitor/alerts/alerts_wire.hpp"
 #include "monitor/alerts/cluster_news.hpp"
+#include "monitor/alerts/own_alerts.hpp"
 #include "monitor/journal/journal_actor.hpp"
 #include "registry/messages.hpp"
 #include "router/data/messages.hpp"
 #include "router/http/webhook_io.hpp"
 
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -34,11 +38,19 @@
 namespace troupe::monitor {
 
 struct list_alerts {
-  duration patience{}; ///< For reading the catalog.
+  duration patience{}; ///< For reading the catalog. 0: it is not read.
 };
 struct alert_list {
   std::vector<alert> alerts; ///< Critical ones first, then the oldest.
 };
+
+struct list_troubles {};
+struct trouble_list {
+  std::vector<finding> troubles; ///< As `own_alerts::troubles`.
+};
+
+/// A node has a new trouble.
+struct check_soon {};
 
 struct acknowledge_alert {
   std::uint64_t id = 0;
@@ -47,7 +59,8 @@ struct acknowledge_alert {
 
 struct webhook_answer {
   notice to;
-  error trouble; ///< None: it has accepted the notice.
+  error trouble;       ///< None: it has accepted the notice.
+  bool is_own = false; ///< This node has made the notice by itself.
 };
 
 using alerts_actor = caf::typed_actor<
@@ -56,6 +69,7 @@ using alerts_actor = caf::typed_actor<
   caf::replies_to<registry::push>::with<std::uint64_t>,
   // If the catalog cannot be read, the list says so.
   caf::replies_to<list_alerts>::with<alert_list>,
+  caf::replies_to<list_troubles>::with<trouble_list>, caf::reacts_to<check_soon>,
   // Fails with ec::not_found, and as writes to the catalog do.
   caf::replies_to<acknowledge_alert>::with<alert>,
   // Private: what the webhook has answered, and the actor's own timer.
@@ -64,13 +78,23 @@ using alerts_actor = caf::typed_actor<
 class alerts_actor_state;
 
 struct alerts_environment {
+  using pointer = alerts_actor::stateful_pointer<alerts_actor_state>;
+
   const actors::actor_context* context = nullptr;
   /// Asks all nodes which conditions are met. `done` runs in `self`.
   std::function<void(
-    alerts_actor::stateful_pointer<alerts_actor_state> self, duration deadline,
-    parts::receiver<std::vector<finding>> done)>
+    pointer self, duration deadline, parts::receiver<std::vector<finding>> done)>
     find_conditions;
+  /// Asks the replicas of the catalog for their epoch; 0 if they have a master.
+  /// `done` runs in `self`.
+  std::function<void(
+    pointer self, duration deadline, parts::receiver<std::uint64_t> done)>
+    find_epoch;
+  /// Sends `check_soon` to the actors of all nodes.
+  std::function<void(pointer self)> prompt_all;
+  std::shared_ptr<parts::troubles> troubles;
   node_id self;
+  std::string node;    ///< Its name.
   std::string cluster; ///< Its name.
   router::data_client_actor data;
   journal_actor journal;
@@ -91,6 +115,8 @@ public:
   std::uint64_t on(const registry::push& x);
   caf::result<alert_list> on(const list_alerts&);
   caf::result<alert> on(const acknowledge_alert& x);
+  trouble_list on(list_troubles);
+  void on(check_soon) { check_again_at_ = {}; }
   void on(const webhook_answer& x);
   void tick();
 
@@ -102,6 +128,17 @@ private:
   using findings = std::optional<std::vector<finding>>; // None: they are not known.
   using notice_id = std::pair<std::uint64_t, bool>; // Alert, and whether it has ended.
 
+  struct own_post {
+    notice what;
+    std::string key; ///< For the header Idempotency-Key.
+  };
+
+  void look_at_node();
+  void tell_own(const notice& x);
+  void learn_epoch();
+  void refresh();
+  void remember(const stored_state& x);
+
   void report_news();
   void check();
   void read(duration deadline, std::function<void(expected<stored_state>)> done);
@@ -112,6 +149,8 @@ private:
 
   void report(std::vector<notice> all);
   void post_next();
+  void post(const notice& x, const std::string& key, bool is_own);
+  [[nodiscard]] std::string key_of(const notice& x) const;
 
   [[nodiscard]] time_point now() const { return environment_.context->clock->now(); }
 
@@ -124,14 +163,24 @@ private:
   bool checking_ = false;
   time_point check_again_at_{}; // Not before.
 
+  std::optional<own_alerts> own_;
+  std::optional<alert_gauges> gauges_;
+  own_alerts::input known_{.has_master = false};
+  std::uint64_t known_version_ = 0; // Of `known_.stored`.
+  bool asking_ = false;             // For the epoch, or for the stored alerts.
+  time_point ask_again_at_{};
+  std::deque<own_post> own_posts_;
+  std::map<std::uint64_t, unsigned> repeats_; // How often an own alert has ended.
+
+  std::unique_ptr<webhook_post> posting_;
+  duration pause_{}; // After a post that has failed.
+  time_point post_again_at_{};
+
   // Only while this node is the master:
   std::optional<known_cluster> reported_; // Events about it are in the journal.
   std::vector<notice> notices_;
   std::set<notice_id> in_journal_;
   std::set<notice_id> posted_;
-  std::unique_ptr<webhook_post> posting_;
-  duration pause_{}; // After a post that has failed.
-  time_point post_again_at_{};
 };
 
 /// Spawn function.
@@ -144,6 +193,9 @@ alerts_actor::behavior_type make_alerts(
 
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::monitor::list_alerts)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::monitor::alert_list)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::monitor::list_troubles)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::monitor::trouble_list)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::monitor::check_soon)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::monitor::acknowledge_alert)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::monitor::alert)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::monitor::webhook_answer)

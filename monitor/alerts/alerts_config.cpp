@@ -24,8 +24,8 @@ std::vector<config_key> condition_keys() {
       "none."),
     key(
       "replicas_after", &c::replicas_after, {0ms, 24h},
-      "Raises an alert when replicas on a node have been missing or behind for this long. "
-      "Longer ignores restarts of nodes."),
+      "Raises an alert when replicas on a node have been missing, behind, or cut off from "
+      "other replicas for this long. Longer ignores restarts of nodes."),
     key(
       "lag_max", &c::lag_max, {1, 1'000'000'000},
       "A replica is behind when it lacks more records of its master's log than this."),
@@ -79,6 +79,7 @@ duration alerts_config::raise_after(alert_condition x) const {
     case alert_condition::shard_without_master:
       return master_after;
     case alert_condition::replicas_missing:
+    case alert_condition::peers_unreachable:
       return replicas_after;
     case alert_condition::error_rate:
       return errors_after;
@@ -90,6 +91,8 @@ duration alerts_config::raise_after(alert_condition x) const {
       return slaves_after;
     case alert_condition::certificate_expires:
     case alert_condition::job_failed:
+    case alert_condition::trouble:
+    case alert_condition::critical_trouble:
       return {};
   }
   return {};

@@ -12,6 +12,7 @@
 #include "monitor/alerts/parts.hpp"
 #include "monitor/alerts/tls_expiry.hpp"
 #include "monitor/stats/admin.pb.h"
+#include "router/data/board.hpp"
 #include "router/data/data_router_actor.hpp"
 #include "router/front/routes/down_servers.hpp"
 #include "router/http/client_tls_config.hpp"
@@ -43,7 +44,7 @@ using parts::tone;
 // A node that takes longer is left out.
 constexpr auto peer_deadline = duration{1s};
 
-using alerts_pointer = alerts_actor::stateful_pointer<alerts_actor_state>;
+using alerts_pointer = alerts_environment::pointer;
 
 /// Lets the node ask all others: see `check_cluster`.
 void ask_for_conditions(
@@ -61,6 +62,27 @@ void ask_for_conditions(
     });
 }
 
+void ask_for_epoch(
+  alerts_pointer self, const actors::directory& names, duration deadline,
+  const parts::receiver<std::uint64_t>& done) {
+  using storage::v1::ShardsQuery;
+  parts::ask_admin(
+    self, names, ShardsQuery{}, deadline, [done](const expected<ShardsQuery::Reply>& x) {
+      if (!x)
+        return done(x.error());
+      const auto is_orphan = !x->shards().empty() && !x->shards(0).has_master();
+      done(is_orphan ? x->shards(0).epoch() : std::uint64_t{0});
+    });
+}
+
+void ask_for_check(alerts_pointer self, const actors::directory& names) {
+  auto query = PromptCheck{};
+  query.set_pass_on(true);
+  // If this fails, the master checks a few seconds later.
+  parts::ask_admin(
+    self, names, query, 2 * peer_deadline, [](const expected<PromptCheck::Reply>&) {});
+}
+
 expected<actors::child_handle> start_alerts(parts::environment& in) {
   const auto& board = *in.board;
   const auto identity = board.get<cluster::local_identity>();
@@ -73,9 +95,17 @@ expected<actors::child_handle> start_alerts(parts::environment& in) {
         const parts::receiver<std::vector<finding>>& done) {
         ask_for_conditions(self, *names, deadline, done);
       },
-      identity.self.id, identity.cluster_name, board.get<router::data_client_actor>(),
+      [names = in.names](
+        alerts_pointer self, duration deadline,
+        const parts::receiver<std::uint64_t>& done) {
+        ask_for_epoch(self, *names, deadline, done);
+      },
+      [names = in.names](alerts_pointer self) { ask_for_check(self, *names); },
+      parts::troubles_of(*in.board), identity.self.id, identity.self.name.value(),
+      identity.cluster_name, board.get<router::data_client_actor>(),
       board.get<journal_actor>(), in.config_of<alerts_config>(),
       in.loops != nullptr ? &in.loops->of_node().sockets() : nullptr});
+  in.board->put(std::make_shared<replica_progress>()); // Only the admin actor uses it.
   in.board->put(actor);
   caf::anon_send(
     board.get<cluster::membership_actor>(),
@@ -148,6 +178,51 @@ void list_failing_jobs(
   });
 }
 
+/// Replicas keep links to each other open, so one that is down has failed.
+void add_unreachable_peers(
+  const router::data_snapshot& data, const std::vector<cluster::link_summary>& links,
+  NodeFactsQuery::Reply& out) {
+  auto peers = std::set<node_id>{};
+  for (const auto& [shard, route] : data.map->shards())
+    if (std::ranges::count(route.replicas, data.self) > 0)
+      peers.insert(route.replicas.begin(), route.replicas.end());
+  peers.erase(data.self);
+  for (const auto& x : links)
+    if (x.up)
+      peers.erase(x.peer.id);
+  for (const auto& [id, node] : data.map->nodes())
+    if (node.present && peers.contains(id))
+      out.add_unreachable_peers(node.name.value());
+}
+
+using node_gathering = std::shared_ptr<parts::gathering<NodeFactsQuery::Reply>>;
+
+void ask_own_actors(const parts::asked& in, const node_gathering& all) {
+  const auto& board = *in.node->board;
+  const auto actor = board.get<alerts_actor>();
+  if (!actor) // The node has not joined yet.
+    return;
+  const auto omitted = [all](const error&) { all->one_less(); };
+  all->missing += 2;
+  in.self->request(actor, in.deadline, list_troubles{})
+    .then(
+      [all](const trouble_list& x) {
+        for (const auto& each : x.troubles)
+          to_wire(each, *all->state.add_troubles());
+        all->one_less();
+      },
+      omitted);
+  in.self
+    ->request(board.get<cluster::links_actor>(), in.deadline, cluster::atom::list_links_v)
+    .then(
+      [all, data = board.get<const router::data_board*>()](
+        const std::vector<cluster::link_summary>& x) {
+        add_unreachable_peers(*data->read(), x, all->state);
+        all->one_less();
+      },
+      omitted);
+}
+
 void check_node(
   const parts::asked& in, const NodeFactsQuery&,
   const parts::answer<NodeFactsQuery>& to) {
@@ -172,6 +247,7 @@ void check_node(
   const auto all = parts::gathering<NodeFactsQuery::Reply>::make(
     3, [to](NodeFactsQuery::Reply& x) { to(std::move(x)); });
   all->state = std::move(reply);
+  ask_own_actors(in, all);
   auto traffic = v1::StatsQuery{};
   traffic.set_minutes(1);
   in.ask(traffic, [all](const expected<v1::StatsQuery::Reply>& x) {
@@ -206,24 +282,17 @@ node_facts facts_of(const std::string& name, const NodeFactsQuery::Reply& x) {
     result.failing_jobs.reasons.emplace(each.name(), each.why());
   for (const auto& each : x.databases())
     result.databases.push_back({each.server(), each.state()});
+  for (const auto& each : x.troubles())
+    result.troubles.push_back(from_wire(each));
+  result.unreachable_peers = {x.unreachable_peers().begin(), x.unreachable_peers().end()};
   return result;
 }
 
-shard_facts facts_of(const storage::v1::ShardRow& x) {
-  auto result = shard_facts{x.shard(), x.has_master(), {}};
-  for (const auto& replica : x.replicas()) {
-    const auto is_there = replica.state() == "alive" || replica.state() == "suspect";
-    const auto is_used = replica.role() != "quarantined" && replica.role() != "unknown";
-    auto& facts = result.replicas.emplace_back();
-    facts = {replica.node(), !is_there || !is_used, replica.lag()};
-    facts.is_master = replica.role() == "master";
-    if (replica.has_age_ms())
-      facts.age = std::chrono::milliseconds{replica.age_ms()};
-    // A busy node that has not answered may be the master. If it hangs, it is soon dead.
-    if (replica.state() == "alive" && replica.role() == "unknown")
-      result.has_master = true;
-  }
-  return result;
+/// A busy node that has not answered may be the master. If it hangs, it is soon dead.
+bool may_have_master(const storage::v1::ShardRow& x) {
+  return x.has_master() || std::ranges::any_of(x.replicas(), [](const auto& replica) {
+           return replica.state() == "alive" && replica.role() == "unknown";
+         });
 }
 
 /// The dead nodes. A node that lost its disk and has come back with its name is not one.
@@ -265,10 +334,16 @@ void check_cluster(
       all->one_less();
     };
   };
-  in.ask(storage::v1::ShardsQuery{}, take([](cluster_facts& facts, const auto& x) {
-           for (const auto& row : x.shards())
-             facts.shards.push_back(facts_of(row));
-         }));
+  const auto progress = in.node->board->get<std::shared_ptr<replica_progress>>();
+  in.ask(
+    storage::v1::ShardsQuery{}, take([progress](cluster_facts& facts, const auto& x) {
+      for (const auto& row : x.shards()) {
+        facts.shards.push_back(monitor::facts_of(row));
+        facts.shards.back().has_master = may_have_master(row);
+      }
+      if (progress)
+        progress->mark(facts.shards);
+    }));
   in.ask(cluster::v1::MembersQuery{}, take([](cluster_facts& facts, const auto& x) {
            facts.dead_nodes = dead_of(x);
          }));
@@ -291,12 +366,29 @@ const auto not_joined = fail(
   ec::wrong_state,
   "this node has not joined its cluster yet; try again when its status is ready");
 
+void prompt(
+  const parts::asked& in, const PromptCheck& x, const parts::answer<PromptCheck>& to) {
+  if (x.pass_on())
+    return cluster::ask_all<PromptCheck>(
+      in, {}, peer_deadline,
+      [](const std::string&, const expected<PromptCheck::Reply>&) {},
+      [to](const error&) { to({}); });
+  if (const auto actor = in.node->board->get<alerts_actor>())
+    caf::anon_send(actor, check_soon{});
+  to({});
+}
+
 void list(
-  const parts::asked& in, const AlertsQuery&, const parts::answer<AlertsQuery>& to) {
+  const parts::asked& in, const AlertsQuery& query,
+  const parts::answer<AlertsQuery>& to) {
   const auto actor = in.node->board->get<alerts_actor>();
   if (!actor)
     return to.fail(not_joined);
-  in.self->request(actor, in.deadline, list_alerts{in.deadline * 3 / 4})
+  auto patience = duration{in.deadline * 3 / 4};
+  if (query.has_patience_ms())
+    patience
+      = std::min<duration>(patience, std::chrono::milliseconds{query.patience_ms()});
+  in.self->request(actor, in.deadline, list_alerts{patience})
     .then(
       [to](const alert_list& x) {
         auto reply = AlertsQuery::Reply{};
@@ -392,7 +484,8 @@ parts::part alerts_part() {
     = {parts::seeing(parts::answering(list)), parts::answering(acknowledge),
        parts::seeing(parts::answering(check_cluster)),
        parts::seeing(parts::answering(check_node)),
- parts::seeing(parts::answering(list_failing_jobs))},
+ parts::seeing(parts::answering(list_failing_jobs)),
+ parts::seeing(parts::answering(prompt))},
     .commands
     = {{.name = "alerts",
         .parameters = {{"ACTION"}, {"ID"}},

@@ -4,9 +4,13 @@
 #include "actors/parts/command.hpp"
 #include "cluster/model/uuid_wire.hpp"
 #include "monitor/alerts/alerts.pb.h"
+#include "storage/shards/shard_rows_wire.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
+
+#include <fmt/format.h>
 
 namespace troupe::monitor {
 
@@ -76,10 +80,13 @@ void to_wire(const finding& x, alerts::v1::Finding& out) {
   out.set_condition(static_cast<std::uint32_t>(x.condition));
   out.set_subject(x.subject);
   out.set_text(x.text);
+  out.set_raised_as(x.raised_as);
 }
 
 finding from_wire(const alerts::v1::Finding& in) {
-  return {static_cast<alert_condition>(in.condition()), in.subject(), in.text()};
+  return {
+    static_cast<alert_condition>(in.condition()), in.subject(), in.text(),
+    in.raised_as()};
 }
 
 std::string encode(const watch_state& x) {
@@ -113,12 +120,38 @@ expected<watch_state> decode_watch_state(std::string_view bytes) {
   return result;
 }
 
+shard_facts facts_of(const storage::v1::ShardRow& x) {
+  auto result = shard_facts{x.shard(), x.has_master(), {}};
+  for (const auto& replica : x.replicas()) {
+    const auto is_there = replica.state() == "alive" || replica.state() == "suspect";
+    const auto is_used = replica.role() != "quarantined" && replica.role() != "unknown";
+    auto& facts = result.replicas.emplace_back();
+    facts = {storage::plain_node_name(replica), !is_there || !is_used, replica.lag()};
+    facts.is_master = replica.role() == "master";
+    if (replica.has_age_ms())
+      facts.age = std::chrono::milliseconds{replica.age_ms()};
+    facts.is_voter = replica.voter();
+    if (storage::is_on_replaced_node(replica))
+      facts.loss = replica_loss::disk_lost;
+    else if (replica.role() == "quarantined")
+      facts.loss = replica_loss::damaged;
+    else if (!is_there)
+      facts.loss = replica_loss::node_down;
+    else if (replica.state() == "suspect" || replica.role() == "unknown")
+      facts.loss = replica_loss::node_silent;
+    // The master's figure can be too high: a replica may have lost what it had acknowledged.
+    facts.committed = replica.has_commit() ? std::min(replica.commit(), replica.durable())
+                                           : replica.durable();
+  }
+  return result;
+}
+
 alerts::v1::AlertRow row_of(const alert& x) {
   auto result = alerts::v1::AlertRow{};
   result.set_id(std::to_string(x.id));
-  result.set_severity(is_critical(x.what.condition) ? "critical" : "warning");
-  result.set_condition(std::string{to_string(x.what.condition)});
-  result.set_subject(x.what.subject);
+  result.set_severity(std::string{severity_of(x.what.condition)});
+  result.set_condition(condition_of(x.what));
+  result.set_subject(subject_of(x.what));
   result.set_text(x.what.text);
   result.set_since(iso_time(x.since));
   result.set_acknowledged_by(x.acknowledged_by);
@@ -126,9 +159,13 @@ alerts::v1::AlertRow row_of(const alert& x) {
 }
 
 std::string json_of(const notice& x, const std::string& cluster) {
+  auto row = row_of(x.about);
+  if (x.has_ended) // Chats show nothing but the text.
+    row.set_text(
+      fmt::format("alert {} is over: {}, {}", row.id(), row.condition(), row.subject()));
   return R"({"event":)" + parts::json_text(x.has_ended ? "ended" : "raised")
          + R"(,"cluster":)" + parts::json_text(cluster) + ","
-         + parts::to_json(row_of(x.about)).substr(1); // Without its opening brace.
+         + parts::to_json(row).substr(1); // Without its opening brace.
 }
 
 } // namespace troupe::monitor

@@ -5,6 +5,7 @@
 #include "actors/base/error.hpp"
 #include "monitor/alerts/alert.hpp"
 #include "monitor/alerts/cluster_news.hpp"
+#include "monitor/alerts/shard_facts.hpp"
 
 #include <string>
 #include <string_view>
@@ -13,6 +14,10 @@ namespace troupe::alerts::v1 {
 class AlertRow;
 class Finding;
 } // namespace troupe::alerts::v1
+
+namespace troupe::storage::v1 {
+class ShardRow;
+} // namespace troupe::storage::v1
 
 namespace troupe::monitor {
 
@@ -31,11 +36,13 @@ struct watch_state {
 void to_wire(const finding& x, alerts::v1::Finding& out);
 [[nodiscard]] finding from_wire(const alerts::v1::Finding& in);
 
+[[nodiscard]] shard_facts facts_of(const storage::v1::ShardRow& x);
+
 /// For people and programs.
 [[nodiscard]] alerts::v1::AlertRow row_of(const alert& x);
 
 /// The text that the webhook gets: the fields of the row, the event and the cluster's
-/// name.
+/// name. At the end of an alert, the field `text` says that it is over.
 [[nodiscard]] std::string json_of(const notice& x, const std::string& cluster);
 
 } // namespace troupe::monitor

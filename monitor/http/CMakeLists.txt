@@ -8,6 +8,7 @@ troupe_library(NAME monitor_http LEVEL 1
     changed_value.cpp
     client_fields.cpp
     event_streams_io.cpp
+    health_io.cpp
     port_io.cpp
     port_path_io.cpp
     watch_book.cpp
@@ -17,7 +18,7 @@ troupe_library(NAME monitor_http LEVEL 1
     monitor_part.cpp
     port_config.cpp
   DEPS troupe::router_calls troupe::router_sessions
-    troupe::monitor_stats)
+    troupe::monitor_stats troupe::monitor_health)
 
 # The console's pages are compiled into the program. A build needs no npm, because they are
 # committed as the browser gets them.

@@ -3,9 +3,11 @@
 #include "actors/base/config_value.hpp"
 #include "actors/engine/asio_loop.hpp"
 #include "actors/parts/rights_of.hpp"
+#include "monitor/health/posix_figures.hpp"
 #include "monitor/http/api_io.hpp"
 #include "monitor/http/console_io.hpp"
 #include "monitor/http/event_streams_io.hpp"
+#include "monitor/http/health_io.hpp"
 #include "monitor/http/login_io.hpp"
 #include "monitor/http/port_config.hpp"
 #include "monitor/stats/prometheus.hpp"
@@ -54,18 +56,24 @@ auto serving(
   };
 }
 
-http_response show_health(const parts::environment& in) {
-  const auto health = in.board->get<parts::health>();
-  return {
-    health.ready ? 200U : 503U,
-    "application/json",
-    R"({"phase": )" + parts::json_text(health.phase) + "}\n",
-    {}};
+std::unique_ptr<router::http_exchange>
+answer_health(const parts::environment& in, const port_request& x) {
+  const auto is_get = x.head.method == "GET" || x.head.method == "HEAD";
+  if (!is_get || !asks_for_data(x.head.target))
+    return showing(in, show_health)(x);
+  return router::collect_request(
+    x.head, x.client, in.loops->of_node(), 0,
+    [&in](const http_request&, const http_responder& respond) {
+      show_data_health(in, respond);
+    });
 }
 
 http_response show_metrics(const parts::environment& in) {
   return {
-    200, prometheus_content_type, prometheus_text(in.context.metrics->snapshot()), {}};
+    200,
+    prometheus_content_type,
+    prometheus_text(process_metrics()) + prometheus_text(in.context.metrics->snapshot()),
+    {}};
 }
 
 void call_service(
@@ -90,7 +98,7 @@ void serve_session(
 std::vector<port_path> port_paths(const parts::environment& in, event_streams& events) {
   using enum port_access;
   return {
-    {health_path, everybody, showing(in, show_health)},
+    {health_path, everybody, [&](const port_request& x) { return answer_health(in, x); }},
     {"/metrics", viewers, showing(in, show_metrics)},
     {router::service_path, apps, serving(in, call_service)},
     {router::sessions_path, apps, serving(in, serve_session)},

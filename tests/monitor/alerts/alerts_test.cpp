@@ -153,7 +153,7 @@ TEST_CASE("alert_rules: finds each condition") {
       "certificate_expires: shop.pem on n3", "job_failed: clean",
       "job_failed: other jobs"});
   CHECK(found.back().text == "2 more jobs have failed. 'jobs' lists them.");
-  CHECK(found[0].text.ends_with("Start these nodes again: n2."));
+  CHECK(found[0].text.starts_with("shard 1 has no master"));
 }
 
 TEST_CASE("alert_rules: a database without a slave for reads raises one alert") {

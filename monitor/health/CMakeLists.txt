@@ -1,0 +1,9 @@
+troupe_library(NAME monitor_health
+  COLD
+    cluster_gauges.cpp
+    data_check_actor.cpp
+    gauges_actor.cpp
+    health.proto
+    health_part.cpp
+    posix_figures.cpp
+  DEPS troupe::monitor_alerts)

@@ -1,0 +1,36 @@
+/// Says whether this node reaches a master of each shard.
+///
+/// Everybody may ask, also without a key. So one question to the masters serves all who ask while
+/// it is under way, and for a moment after it.
+#pragma once
+
+#include "actors/engine/behavior.hpp"
+#include "actors/engine/directory.hpp"
+
+#include <cstdint>
+#include <functional>
+#include <vector>
+
+#include <caf/allowed_unsafe_message_type.hpp>
+#include <caf/typed_event_based_actor.hpp>
+
+namespace troupe::monitor {
+
+/// The shards whose master this node does not reach.
+using unreached_shards = expected<std::vector<std::uint32_t>>;
+
+struct check_data {
+  std::function<void(const unreached_shards&)> done; ///< Runs in the actor.
+};
+
+using data_check_actor = caf::typed_actor<caf::reacts_to<check_data>>;
+
+/// Spawn function.
+/// @pre `context` and `names` outlive the actor.
+data_check_actor::behavior_type make_data_check(
+  data_check_actor::pointer self, const actors::actor_context* context,
+  const actors::directory* names);
+
+} // namespace troupe::monitor
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::monitor::check_data)

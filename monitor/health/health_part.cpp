@@ -1,0 +1,107 @@
+#include "cluster/membership/ask_peer_actor.hpp"
+#include "monitor/alerts/parts.hpp"
+#include "monitor/health/data_check_actor.hpp"
+#include "monitor/health/gauges_actor.hpp"
+#include "monitor/health/health.pb.h"
+#include "monitor/health/parts.hpp"
+#include "router/data/board.hpp"
+#include "router/data/data_router_actor.hpp"
+#include "router/http/client_tls_config.hpp"
+#include "storage/shards/admin.pb.h"
+
+#include <chrono>
+#include <set>
+
+#include <caf/actor_cast.hpp>
+#include <caf/send.hpp>
+
+namespace troupe::monitor {
+
+namespace {
+
+// A master that takes longer is not reached.
+constexpr auto master_deadline = duration{std::chrono::seconds{1}};
+
+expected<actors::child_handle> start_gauges(parts::environment& in) {
+  const auto& board = *in.board;
+  const auto actor = in.spawn_blocking(
+    make_gauges,
+    gauges_environment{
+      &in.context, board.get<storage::shards_actor>(), board.get<data_path>().folder,
+      in.config_of<router::client_tls_config>().certificates});
+  caf::anon_send(
+    board.get<cluster::membership_actor>(),
+    cluster::subscribe_members{caf::actor_cast<cluster::member_listener>(actor)});
+  caf::anon_send(
+    board.get<router::data_router_actor>(),
+    router::subscribe_data{caf::actor_cast<router::data_listener>(actor)});
+  return actors::child_handle{actor};
+}
+
+expected<actors::child_handle> start_data_check(parts::environment& in) {
+  const auto actor = in.engine->spawn(make_data_check, &in.context, in.names);
+  in.board->put(actor);
+  return actors::child_handle{actor};
+}
+
+std::vector<actors::child_spec> health_children(parts::environment& in) {
+  if (in.loops == nullptr)
+    return {};
+  in.context.metrics
+    ->make_gauge(
+      "troupe_build_info", "Always 1. The label has the version of the program.",
+      {{"version", in.board->get<parts::program>().version}})
+    .set(1);
+  return {
+    {"gauges", [&in](auto&) { return start_gauges(in); }},
+    {"data-check", [&in](auto&) { return start_data_check(in); }}};
+}
+
+void check_masters(
+  const parts::asked& in, const health::v1::DataHealthQuery&,
+  const parts::answer<health::v1::DataHealthQuery>& to) {
+  using storage::v1::OwnShardsQuery;
+  using shard_numbers = std::set<std::uint32_t>;
+  const auto* data = in.node->board->get<const router::data_board*>();
+  const auto map = data != nullptr ? data->read()->map : nullptr;
+  if (!map || map->ranges().empty())
+    return to.fail(fail(ec::wrong_state, "this node knows no shards yet"));
+  const auto all = parts::gathering<shard_numbers>::make(1, [to](const shard_numbers& x) {
+    auto reply = health::v1::DataHealthQuery::Reply{};
+    reply.mutable_unreached()->Add(x.begin(), x.end());
+    to(std::move(reply));
+  });
+  all->state.insert(storage::catalog_shard.value());
+  for (const auto& range : map->ranges())
+    all->state.insert(range.shard.value());
+  auto masters = std::set<node_id>{};
+  for (const auto& [shard, route] : map->shards())
+    if (route.master)
+      masters.insert(*route.master);
+  for (const auto& node : masters) {
+    ++all->missing;
+    cluster::ask_peer<OwnShardsQuery>(
+      in, node, {}, master_deadline, [all](const expected<OwnShardsQuery::Reply>& x) {
+        if (x)
+          for (const auto& replica : x->replicas())
+            if (replica.announced())
+              all->state.erase(replica.shard());
+        all->one_less();
+      });
+  }
+  all->one_less();
+}
+
+} // namespace
+
+parts::part health_part() {
+  return {
+    .name = "health",
+    .stage = parts::part_stage::member,
+    .needs = {"data", "shards"},
+    .children = health_children,
+    .questions = {parts::seeing(parts::answering(check_masters))},
+  };
+}
+
+} // namespace troupe::monitor
