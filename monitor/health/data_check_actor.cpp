@@ -1,8 +1,5 @@
 #include "monitor/health/data_check_actor.hpp"
 
-#include "actors/parts/ask_admin_actor.hpp"
-#include "monitor/health/health.pb.h"
-
 #include <chrono>
 #include <memory>
 #include <utility>
@@ -10,8 +7,6 @@
 namespace troupe::monitor {
 
 namespace {
-
-using health::v1::DataHealthQuery;
 
 constexpr auto data_check_deadline = duration{std::chrono::seconds{2}};
 constexpr auto data_check_life = duration{std::chrono::milliseconds{250}};
@@ -24,11 +19,8 @@ struct data_check_state {
   time_point valid_until{};
   std::vector<check_data> waiting;
 
-  void take(const expected<DataHealthQuery::Reply>& x, time_point now) {
-    if (x)
-      last = std::vector<std::uint32_t>{x->unreached().begin(), x->unreached().end()};
-    else
-      last = x.error();
+  void take(const unreached_shards& x, time_point now) {
+    last = x;
     valid_until = now + data_check_life;
     for (const auto& each : std::exchange(waiting, {}))
       each.done(last);
@@ -39,7 +31,7 @@ struct data_check_state {
 
 data_check_actor::behavior_type make_data_check(
   data_check_actor::pointer self, const actors::actor_context* context,
-  const actors::directory* names) {
+  const masters_question& ask) {
   actors::install_defaults(self, context);
   const auto state = std::make_shared<data_check_state>();
   return {[=](const check_data& x) {
@@ -49,11 +41,9 @@ data_check_actor::behavior_type make_data_check(
       return x.done(state->last);
     state->waiting.push_back(x);
     if (state->waiting.size() == 1)
-      parts::ask_admin(
-        self, *names, DataHealthQuery{}, data_check_deadline,
-        [=](const expected<DataHealthQuery::Reply>& y) {
-          state->take(y, context->clock->now());
-        });
+      ask(self, data_check_deadline, {[=](const unreached_shards& y) {
+            state->take(y, context->clock->now());
+          }});
   }};
 }
 

@@ -5,7 +5,6 @@
 #pragma once
 
 #include "actors/engine/behavior.hpp"
-#include "actors/engine/directory.hpp"
 
 #include <cstdint>
 #include <functional>
@@ -25,11 +24,15 @@ struct check_data {
 
 using data_check_actor = caf::typed_actor<caf::reacts_to<check_data>>;
 
+/// Asks the masters, and answers within `deadline`. `x.done` runs in `self`.
+using masters_question = std::function<void(
+  data_check_actor::pointer self, duration deadline, const check_data& x)>;
+
 /// Spawn function.
-/// @pre `context` and `names` outlive the actor.
+/// @pre `context` outlives the actor.
 data_check_actor::behavior_type make_data_check(
   data_check_actor::pointer self, const actors::actor_context* context,
-  const actors::directory* names);
+  const masters_question& ask);
 
 } // namespace troupe::monitor
 

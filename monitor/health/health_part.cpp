@@ -1,3 +1,4 @@
+#include "actors/parts/ask_admin_actor.hpp"
 #include "cluster/membership/ask_peer_actor.hpp"
 #include "monitor/alerts/parts.hpp"
 #include "monitor/health/data_check_actor.hpp"
@@ -39,7 +40,21 @@ expected<actors::child_handle> start_gauges(parts::environment& in) {
 }
 
 expected<actors::child_handle> start_data_check(parts::environment& in) {
-  const auto actor = in.engine->spawn(make_data_check, &in.context, in.names);
+  using health::v1::DataHealthQuery;
+  const auto ask = masters_question{
+    [names
+     = in.names](data_check_actor::pointer self, duration deadline, const check_data& x) {
+      parts::ask_admin(
+        self, *names, DataHealthQuery{}, deadline,
+        [x](const expected<DataHealthQuery::Reply>& y) {
+          if (y)
+            x.done(
+              std::vector<std::uint32_t>{y->unreached().begin(), y->unreached().end()});
+          else
+            x.done(y.error());
+        });
+    }};
+  const auto actor = in.engine->spawn(make_data_check, &in.context, ask);
   in.board->put(actor);
   return actors::child_handle{actor};
 }
