@@ -23,6 +23,7 @@
 #include "apps/node/service_environment.hpp"
 #include "cluster/founding/identity_store.hpp"
 #include "cluster/keys/tls_channel.hpp"
+#include "storage/clocks/guarded_clock.hpp"
 #include "storage/shards/parts.hpp"
 
 #include <atomic>
@@ -125,6 +126,7 @@ private:
   [[nodiscard]] expected<actors::child_handle> start_admin();
 
   node_environment in_;
+  clocks::guarded_clock clock_{in_.clock};
   const config_set config_;
   cluster::stored_identity identity_;
   std::function<void(const error&)> ended_;

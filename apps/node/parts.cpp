@@ -27,6 +27,7 @@
 #include "router/sessions/parts.hpp"
 #include "router/sql/port/parts.hpp"
 #include "router/sql/supervisor/parts.hpp"
+#include "storage/clocks/parts.hpp"
 #include "storage/shards/parts.hpp"
 #include "storage/space/parts.hpp"
 
@@ -42,6 +43,7 @@ const std::vector<parts::part>& node_parts() {
     cluster::founding_part(),
     cluster::membership_part(),
     registry::registry_part(),
+    clocks::clocks_part(),
     storage::shards_part(),
     storage::placement_part(),
     router::client_tls_part(),

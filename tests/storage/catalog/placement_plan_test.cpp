@@ -349,6 +349,22 @@ TEST_CASE("placement_plan: a node in maintenance keeps replicas, but no mastersh
     CHECK(placed.master->node != plan_node(2));
 }
 
+TEST_CASE("placement_plan: a reluctant replica gets no mastership") {
+  auto x = planned_cluster::of_three(3, 6);
+  for (auto& [shard, placed] : x.in.shards)
+    for (const auto& each : placed.wanted.members) {
+      if (each.node == plan_node(1)) {
+        placed.master->node = each.node;
+        placed.master->replica = each.replica;
+      } else if (each.node == plan_node(2)) {
+        placed.master->reluctant = {each.replica};
+      }
+    }
+  const auto plan = next_steps(x.in, {2, true});
+  REQUIRE(plan.masterships.size() == 1);
+  CHECK(plan.masterships[0].to.node == plan_node(3));
+}
+
 TEST_CASE("placement_plan: the catalog of a single founder grows with the cluster") {
   auto x = planned_cluster{};
   for (auto n = std::uint64_t{1}; n <= 4; ++n)

@@ -10,6 +10,7 @@ troupe_test(RING unit
     membership_test.cpp
     moves_test.cpp
     reads_test.cpp
+    reluctance_test.cpp
     replica_wire_test.cpp
     resync_test.cpp
     row_loads_test.cpp

@@ -44,6 +44,7 @@ std::vector<message> samples() {
          beat{},
          beat_ack{wire_max, lsn_max, lsn{8}},
          beat_ack{1, lsn{2}, lsn{1}, true},
+         beat_ack{1, lsn{2}, lsn{1}, false, true},
          beat_ack{},
          subscribe{
            wire_max,

@@ -1,0 +1,10 @@
+troupe_library(NAME storage_clocks
+  SOURCES guarded_clock.cpp
+  COLD
+    clocks.proto
+    clocks_config.cpp
+    clocks_part.cpp
+    clocks_wire.cpp
+    comparison.cpp
+    comparison_actor.cpp
+  DEPS troupe::storage_shards)

@@ -1,0 +1,59 @@
+#include "cluster/founding/founding.hpp"
+#include "cluster/membership/parts.hpp"
+#include "cluster/membership/seed_keeper_actor.hpp"
+#include "storage/clocks/clocks_config.hpp"
+#include "storage/clocks/comparison_actor.hpp"
+#include "storage/clocks/parts.hpp"
+
+#include <utility>
+#include <vector>
+
+#include <caf/actor_cast.hpp>
+
+namespace troupe::clocks {
+
+namespace {
+
+bool expects_peers(const parts::board& values) {
+  return !values.get<cluster::seed_list>().addresses.empty()
+         || values.get<cluster::charter>().founders.size() > 1
+         || !cluster::read_seeds(*values.get<disk*>()).empty();
+}
+
+std::vector<actors::child_spec> clocks_children(parts::environment& in) {
+  const auto start = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
+    const auto& config = in.config_of<clocks_config>();
+    auto environment = comparison_environment{
+      .context = &in.context,
+      .clock = in.board->get<guarded_clock*>(),
+      .self = in.board->get<cluster::member>().node,
+      .links = in.board->get<cluster::links_actor>(),
+      .membership = in.board->get<cluster::membership_actor>(),
+      .troubles = parts::troubles_of(*in.board),
+      .replicas = storage::reluctance_of(*in.board),
+      .settings = {config.offset_max, config.compare_interval, expects_peers(*in.board)}};
+    // The replicas may run before the actor does.
+    if (environment.settings.expects_peers)
+      environment.clock->use(
+        environment.clock->read_system().skew(), actors::wall_trust::comparing);
+    const auto actor = engine.spawn(make_comparison, std::move(environment));
+    in.names->put(comparison_name, caf::actor_cast<caf::strong_actor_ptr>(actor));
+    return actors::child_handle{actor};
+  };
+  return {{"clocks", start}};
+}
+
+} // namespace
+
+parts::part clocks_part() {
+  return {
+    .name = "clocks",
+    .stage = parts::part_stage::member,
+    .needs = {"membership"},
+    .config = {schema_of<clocks_config>()},
+    .register_codecs = register_codecs,
+    .children = clocks_children,
+  };
+}
+
+} // namespace troupe::clocks

@@ -1,0 +1,136 @@
+/// Compares the wall clock of a node with those of the others, and decides which time the
+/// node uses.
+///
+/// A round asks the four members that follow this node in the order of ids, so its cost does
+/// not grow with the cluster, and it uses the same links each time. After a jump or a
+/// disagreement it asks sixteen. The majority is that of the asked nodes and this one.
+///
+/// | result | time that the node uses |
+/// |---|---|
+/// | the majority agrees with the own clock | the own clock |
+/// | the majority agrees on another time | that time |
+/// | no majority | the last one that a majority had, continued with the monotonic clock |
+///
+/// All times are kept as skews against this node's monotonic clock (`reading::skew`), so a
+/// jump during a round does not spoil the answers.
+///
+/// Pure: the caller performs the output. Not thread-safe. Cost: an event O(log members).
+/// Source: the offset and its error are those of Cristian, "Probabilistic clock
+/// synchronization" (1989).
+#pragma once
+
+#include "actors/base/ids.hpp"
+#include "storage/clocks/protocol.hpp"
+#include "storage/clocks/reading.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <vector>
+
+namespace troupe::clocks {
+
+enum class verdict : std::uint8_t {
+  agrees,   ///< Or nothing speaks against the clock.
+  differs,  ///< From the majority.
+  disputed, ///< From other nodes or from its own past, and there is no majority.
+};
+
+/// How far a node is that has just started.
+enum class startup : std::uint8_t {
+  waiting, ///< For the first answers.
+  alone,   ///< None has come for a while.
+  done,
+};
+
+/// What a member can contribute.
+enum class peer_kind : std::uint8_t {
+  answers,
+  too_old, ///< Runs a version that does not compare clocks.
+  dead,    ///< Or has left. It may return.
+  gone,    ///< Is forgotten.
+};
+
+class comparison {
+public:
+  struct settings {
+    duration offset_max{};
+    duration interval{};
+    bool expects_peers = false; ///< The node knows addresses of others.
+  };
+
+  /// What the caller must do. It also reads `skew`, `state` and `result` after each event.
+  struct output {
+    std::vector<node_id> ask; ///< Send `question` to each.
+    clock_question question{};
+    std::optional<duration> jump{}; ///< The system's clock has jumped by so much.
+    time_point wake_at;
+  };
+
+  comparison(const settings& config, const node_id& self, reading at);
+
+  [[nodiscard]] output member(const node_id& id, peer_kind kind, reading at);
+  [[nodiscard]] output asked(const clock_question& x, reading at);
+  [[nodiscard]] output answered(const node_id& from, const clock_answer& x, reading at);
+  [[nodiscard]] output tick(reading at);
+
+  [[nodiscard]] clock_answer answer_to(const clock_question& x, reading at) const;
+
+  /// Of the time that the node uses.
+  [[nodiscard]] duration skew() const { return used_; }
+  [[nodiscard]] startup state() const { return state_; }
+  [[nodiscard]] verdict result() const { return verdict_; }
+
+  /// How far the system's clock is ahead of the majority, or else of the other nodes.
+  [[nodiscard]] duration offset() const { return system_ - reference_; }
+
+private:
+  struct sample {
+    duration system{};
+    duration used{};
+    duration error_max{}; ///< Half the round trip.
+    bool confirmed = false;
+  };
+
+  struct open_round {
+    time_point began;
+    std::size_t asked_count = 0;
+    std::set<node_id> silent{};
+    std::vector<sample> samples{};
+    bool is_final = false; ///< No round with more nodes could follow.
+  };
+
+  [[nodiscard]] output observe(reading at);
+  [[nodiscard]] output finish(output out, time_point now);
+  void begin_round(output& out, time_point now);
+  void judge(time_point now, bool is_over);
+  void judge_without_majority(time_point now);
+  void settle(verdict x, duration used, duration reference);
+  [[nodiscard]] bool agree(const sample& a, const sample& b) const;
+  [[nodiscard]] bool is_far(duration a, duration b) const;
+
+  settings config_;
+  node_id self_;
+  std::set<node_id> peers_; // Those that answer.
+  std::set<node_id> too_old_;
+  std::set<node_id> dead_;
+
+  duration system_;    // Skew of the system's clock at the last event.
+  duration used_;      // Skew of the time that the node uses.
+  duration reference_; // Skew of the others.
+  bool confirmed_ = false;
+  verdict verdict_ = verdict::agrees;
+  startup state_;
+  time_point alone_at_;
+  std::optional<time_point> first_answer_at_;
+
+  std::optional<open_round> round_;
+  std::uint64_t round_number_ = 0;
+  time_point round_at_;
+  bool asks_widely_ = false;
+  bool has_jumped_ = false; // Since the last round began.
+};
+
+} // namespace troupe::clocks

@@ -1,0 +1,70 @@
+/// The actor around `comparison`. It sets the node's clock, and tells people and replicas
+/// when the system's clock is wrong.
+#pragma once
+
+#include "actors/engine/behavior.hpp"
+#include "actors/engine/wake_timer.hpp"
+#include "actors/parts/troubles.hpp"
+#include "cluster/link/messages.hpp"
+#include "cluster/membership/messages.hpp"
+#include "storage/clocks/comparison.hpp"
+#include "storage/clocks/guarded_clock.hpp"
+#include "storage/clocks/messages.hpp"
+#include "storage/shards/reluctance.hpp"
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include <caf/stateful_actor.hpp>
+#include <caf/typed_event_based_actor.hpp>
+
+namespace troupe::clocks {
+
+/// `context` and `clock` must outlive the actor.
+struct comparison_environment {
+  const actors::actor_context* context = nullptr;
+  guarded_clock* clock = nullptr;
+  cluster::node_identity self;
+  cluster::links_actor links;
+  cluster::membership_actor membership;
+  std::shared_ptr<parts::troubles> troubles;
+  std::shared_ptr<storage::reluctance> replicas;
+  comparison::settings settings;
+};
+
+class comparison_state {
+public:
+  static inline constexpr const char* name = "clocks";
+  using pointer = comparison_actor::stateful_pointer<comparison_state>;
+
+  explicit comparison_state(pointer self) : self_{self} {}
+
+  void start(comparison_environment environment);
+  void on(const cluster::member_news& x);
+  void on(const cluster::peer_identity& from, const clock_question& x);
+  void on(const cluster::peer_identity& from, const clock_answer& x);
+  void tick(std::uint64_t number);
+
+private:
+  void perform(const comparison::output& out);
+  void tell_result();
+  [[nodiscard]] std::string trouble_text() const;
+
+  pointer self_;
+  comparison_environment in_;
+  std::optional<comparison> core_;
+  gauge* offset_ = nullptr;
+  counter* jumps_ = nullptr;
+  verdict told_ = verdict::agrees;
+  duration told_offset_{};
+  actors::wake_timer alarm_;
+};
+
+/// Spawn function.
+comparison_actor::behavior_type make_comparison(
+  comparison_actor::stateful_pointer<comparison_state> self,
+  comparison_environment environment);
+
+} // namespace troupe::clocks
