@@ -83,6 +83,24 @@ expected<schedule> schedule_of(const job_order& x, time_zones& zones) {
   return schedule::by(*when, std::move(*where));
 }
 
+bool is_ahead(const job& x, const schedule& when, wall_point now) {
+  return x.next && !x.paused && when.is_too_far(*x.next, now);
+}
+
+void turn_back(job& x, const schedule& when, wall_point now) {
+  const auto from = std::chrono::floor<std::chrono::milliseconds>(now);
+  x.last = std::min<wall_point>(x.last, from);
+  x.queued_until = std::min<wall_point>(x.queued_until, from);
+  if (!x.order.cron.empty()) {
+    x.next = when.next_after(from);
+    return;
+  }
+  const auto shifts_phase = (from - x.order.at) % x.order.every != duration::zero();
+  x.order.at = shifts_phase ? from : from - std::chrono::milliseconds{2};
+  x.last = std::min(x.last, x.order.at);
+  x.next = x.order.at + x.order.every;
+}
+
 std::vector<wall_point> next_starts(
   std::string_view name, const job& x, std::size_t count_max, time_zones& zones) {
   auto result = std::vector<wall_point>{};

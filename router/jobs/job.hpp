@@ -98,7 +98,7 @@ struct job_run {
 struct job {
   job_order order{};
   std::optional<wall_point> next{}; ///< Due time of the next run.
-  wall_point last{};                ///< That of the last run; no earlier one ever begins.
+  wall_point last{};                ///< That of the last run; no earlier one begins.
   bool paused = false;
   bool removed = false;            ///< The row is about to expire.
   std::vector<wall_point> asked{}; ///< Runs that people want now.
@@ -141,6 +141,13 @@ run_id(std::string_view name, wall_point due, std::uint32_t attempt);
 
 /// Fails as `time_zones::find` and `cron_expression::parse`.
 [[nodiscard]] expected<schedule> schedule_of(const job_order& x, time_zones& zones);
+
+/// Whether the job waits for a time that a clock gave it while it was ahead.
+[[nodiscard]] bool is_ahead(const job& x, const schedule& when, wall_point now);
+
+/// Lets such a job go on from `now`. An interval begins anew, so that its runs get other ids
+/// than those that have taken place.
+void turn_back(job& x, const schedule& when, wall_point now);
 
 /// Returns the next `count_max` times at which the job will start. None if it is paused.
 [[nodiscard]] std::vector<wall_point> next_starts(

@@ -65,6 +65,8 @@ running_job::output running_job::written(std::uint64_t version, moment at) {
   auto done = *std::exchange(writing_, std::nullopt);
   what_ = std::move(done.what);
   version_ = version;
+  if (what_.order.cron.empty() && what_.order.every > duration::zero())
+    when_ = schedule::every(what_.order.every, what_.order.at); // See `turn_back`.
   auto out = output{};
   out.finished = std::move(done.finished);
   compare_runs(at, out);
@@ -335,6 +337,8 @@ void running_job::begin_runs(
   // The clock of whoever has ordered the job may be slow.
   while (x.next && *x.next <= x.last)
     x.next = when_.next_after(x.last);
+  if (is_ahead(x, when_, at.wall))
+    turn_back(x, when_, at.wall);
   while (has_room(x) && messages.size() < messages_max) {
     if (!x.asked.empty()) {
       begin(x.asked.front());

@@ -3,7 +3,8 @@
 /// A run is identified by the job and its due time. The master first writes that it
 /// starts, then makes the request with that id, and at last writes the result. Each write
 /// also has the next due time, and requires that nobody else has changed the job. So a
-/// run starts once, whatever the clocks of the nodes show.
+/// run starts once, whatever the clocks of the nodes show. Only after a clock was far ahead, an
+/// expression is due again at the times that it has passed (`turn_back`).
 ///
 /// If the master dies, the next one finds the run in the row. It repeats the request with
 /// the same id, for as long as the target recognises it.

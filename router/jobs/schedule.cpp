@@ -54,6 +54,17 @@ std::optional<wall_point> schedule::next_after(wall_point x) const {
   return x < first ? first : first + ((x - first) / length + 1) * length;
 }
 
+bool schedule::is_too_far(wall_point due, wall_point now) const {
+  using namespace std::chrono_literals;
+  if (const auto* times = std::get_if<local_times>(&what_)) {
+    const auto patience = times->when.is_frequency() ? duration{1min} : duration{3h};
+    return due > now + patience && due > next_of(*times, now + patience);
+  }
+  // The node that has added the job may be a little ahead of its master.
+  const auto* repeated = std::get_if<interval>(&what_);
+  return repeated != nullptr && due > now + repeated->length + 1s;
+}
+
 // Searches by halves, because there may be millions of due times since an outage began.
 wall_point schedule::last_until(wall_point due, wall_point end) const {
   for (auto low = due, high = end; low < high;) {

@@ -37,6 +37,13 @@ public:
   /// @pre `due` is one, and not after `end`.
   [[nodiscard]] wall_point last_until(wall_point due, wall_point end) const;
 
+  /// Whether a job can be due next at `due` only because a clock was ahead of `now`.
+  ///
+  /// An interval is never due later than one interval from now. An expression does not
+  /// repeat its runs if the clock is put back a little: by a minute for a frequency, by three
+  /// hours for a time of the day.
+  [[nodiscard]] bool is_too_far(wall_point due, wall_point now) const;
+
 private:
   struct local_times {
     cron_expression when;

@@ -1,6 +1,7 @@
 #include "router/jobs/shard_jobs.hpp"
 
 #include <algorithm>
+#include <chrono>
 
 namespace troupe::jobs {
 
@@ -66,7 +67,7 @@ void shard_jobs::take(jobs::iterator to, job_row x, moment at, output& out) {
     forget(to);
   } else if (!entry.running) {
     judge(to->first, *what);
-    plan(to, start_of(to->first, *what));
+    plan(to, is_ahead_at(*what, at) ? wall_point::min() : start_of(to->first, *what));
   } else if (auto when = schedule_for(to->first, *what, out)) {
     perform(
       to, entry.running->fetched(std::move(*what), x.version, std::move(*when), at), at,
@@ -85,7 +86,32 @@ shard_jobs::schedule_for(const std::string& name, const job& x, output& out) con
 
 // -- running
 
+bool shard_jobs::is_ahead_at(const job& x, moment at) const {
+  if (!x.next || (x.order.cron.empty() && x.order.every == duration::zero()))
+    return false;
+  const auto when = schedules_(x.order);
+  return when && is_ahead(x, *when, at.wall);
+}
+
+/// Starts the jobs that wait too long because the wall clock was put back. They correct their
+/// due times themselves.
+void shard_jobs::follow_clock(moment at) {
+  const auto skew = at.wall.time_since_epoch() - at.now.time_since_epoch();
+  skew_max_ = std::max(skew_max_.value_or(skew), skew);
+  if (*skew_max_ - skew <= std::chrono::seconds{1})
+    return;
+  skew_max_ = skew;
+  for (auto x = jobs_.begin(); x != jobs_.end(); ++x) {
+    const auto& entry = x->second;
+    const auto what
+      = entry.running ? std::optional{entry.running->what()} : decode_job(entry.bytes);
+    if (what && is_ahead_at(*what, at))
+      plan(x, wall_point::min());
+  }
+}
+
 void shard_jobs::start_due(moment at, output& out) {
+  follow_clock(at);
   while (!wakes_.empty() && wakes_.begin()->first <= at.now) {
     const auto x = jobs_.find(wakes_.begin()->second);
     note(x, x->second.is_busy, time_point::max());

@@ -5,7 +5,7 @@
 /// time.
 ///
 /// Pure: the caller performs the output. Not thread-safe.
-/// Cost: an event O(log jobs).
+/// Cost: an event O(log jobs), and O(jobs) if the wall clock was put back.
 #pragma once
 
 #include "router/jobs/running_job.hpp"
@@ -116,6 +116,8 @@ private:
   void run(jobs::iterator x, moment at, output& out);
   [[nodiscard]] std::optional<schedule>
   schedule_for(const std::string& name, const job& x, output& out) const;
+  [[nodiscard]] bool is_ahead_at(const job& x, moment at) const;
+  void follow_clock(moment at);
   void start_due(moment at, output& out);
   void perform(jobs::iterator x, running_job::output from, moment at, output& out);
   [[nodiscard]] write write_of(
@@ -135,6 +137,8 @@ private:
   start_times starts_;
   std::set<std::pair<time_point, std::string>> wakes_; // Of jobs that run.
   std::size_t busy_ = 0;
+  // The largest wall time minus monotonic time since all jobs were checked.
+  std::optional<duration> skew_max_;
   std::map<std::string, std::string> failing_;
 };
 

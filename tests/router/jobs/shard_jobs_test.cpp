@@ -360,3 +360,46 @@ TEST_CASE("job: everything is stored") {
   CHECK_FALSE(decode_job("nonsense"));
   CHECK_FALSE(decode_job(""));
 }
+
+TEST_CASE_FIXTURE(
+  jobs_fixture, "shard_jobs: an interval is never due later than one interval from now") {
+  order.cron.clear();
+  order.every = 10s;
+  order.at = noon;
+  const auto ahead = job{.order = order, .next = noon + 24h + 10s, .last = noon + 24h};
+  SUBCASE("a master with a wrong clock has stored it") { add(ahead); }
+  SUBCASE("the own clock is put back") {
+    at.wall += 24h;
+    add(ahead);
+    CHECK(out.writes.empty());
+    at.wall -= 24h;
+    pass(0s);
+  }
+  confirm();
+  CHECK(out.requests.empty());
+  REQUIRE(jobs->wait(at));
+  CHECK(*jobs->wait(at) <= 10s);
+  pass(10s);
+  confirm();
+  const auto run = asked();
+  CHECK((run.due - noon) % 10s != 0s); // Its id is not that of an earlier run.
+  CHECK(stored().next == run.due + 10s);
+}
+
+TEST_CASE_FIXTURE(jobs_fixture, "shard_jobs: an expression comes back from the future") {
+  add(job{.order = order, .next = noon + 24h + 1min, .last = noon + 24h});
+  confirm();
+  CHECK(stored().next == noon + 1min);
+  pass(1min);
+  confirm();
+  CHECK(asked().due == noon + 1min);
+}
+
+TEST_CASE_FIXTURE(
+  jobs_fixture,
+  "shard_jobs: a time of the day is not repeated after a small correction") {
+  order.cron = "0 14 * * *";
+  add(job{.order = order, .next = noon + 26h, .last = noon + 2h});
+  CHECK(out.writes.empty());
+  CHECK(jobs->wait(at) == 26h);
+}
