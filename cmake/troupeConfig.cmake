@@ -20,4 +20,10 @@ set_target_properties(troupe::kit PROPERTIES
   INTERFACE_INCLUDE_DIRECTORIES "${troupe_prefix}/include"
   INTERFACE_LINK_LIBRARIES "mimalloc;CAF::core;doctest::doctest;protobuf::libprotobuf;RocksDB::rocksdb;spdlog::spdlog;fmt::fmt;absl::time;Boost::context;LibEdit::libedit;tomlplusplus::tomlplusplus;OpenSSL::SSL;OpenSSL::Crypto;ISAL::isal;Lua::lua;RE2::re2;Threads::Threads")
 
+# For apps that were written for the release 7d9aa6a.
+add_library(troupe::legacy INTERFACE IMPORTED)
+set_target_properties(troupe::legacy PROPERTIES
+  INTERFACE_INCLUDE_DIRECTORIES "${troupe_prefix}/include/troupe-legacy"
+  INTERFACE_LINK_LIBRARIES troupe::kit)
+
 enable_testing() # For the TESTS of troupe_app().

@@ -23,6 +23,8 @@ class item final : public ::mall::Inventory {
   }
 
   result<::mall::ReserveReply> Reserve(const ::mall::ReserveRequest& x) override {
+    if (x.quantity() == 0)
+      co_return troupe::fail(code::invalid_argument, "the quantity is 0; buy at least 1");
     auto reply = ::mall::ReserveReply{};
     reply.set_outcome(::mall::ReserveReply::RESERVED);
     if (co_await orders_.get(x.order()))

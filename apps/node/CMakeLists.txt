@@ -18,9 +18,11 @@ troupe_library(NAME apps_node
     node_part.cpp
     parts.cpp
     process_signals.cpp
+    retired_keys.cpp
     run_node.cpp
     services_part.cpp
     tree_view.cpp
   DEPS troupe::router_access troupe::router_front_proxy troupe::router_sql_supervisor
     troupe::router_jobs troupe::monitor_series troupe::monitor_alerts troupe::monitor_health
-    troupe::monitor_capacity troupe::monitor_http troupe::apps_inject troupe::storage_space troupe::apps_migration)
+    troupe::monitor_capacity troupe::monitor_http troupe::storage_clocks
+    troupe::apps_inject troupe::storage_space troupe::apps_migration)

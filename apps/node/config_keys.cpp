@@ -3,6 +3,7 @@
 #include "actors/base/nearest.hpp"
 #include "apps/node/node_config.hpp"
 #include "apps/node/parts.hpp"
+#include "apps/node/retired_keys.hpp"
 
 #include <algorithm>
 
@@ -41,6 +42,7 @@ const std::vector<config_key>& keys_and_aliases() {
     for (const auto& x : config_keys())
       if (!x.alias.empty())
         result.push_back(x.as_alias());
+    result.insert(result.end(), retired_keys().begin(), retired_keys().end());
     return result;
   }();
   return keys;
@@ -60,6 +62,8 @@ std::string hint_for_key(std::string_view full) {
   const auto name = full.substr(full.find('.') + 1);
   auto names = std::vector<std::string>{};
   for (const auto& x : keys_and_aliases()) {
+    if (is_retired(x))
+      continue;
     if (x.name == name)
       return "; did you mean " + x.full() + "?";
     names.push_back(x.full());

@@ -12,7 +12,8 @@ namespace troupe::apps {
 
 [[nodiscard]] const std::vector<config_key>& config_keys();
 
-/// `config_keys()`, followed by a key for each alias: all names that a user may write.
+/// `config_keys()`, followed by a key for each alias and by the retired keys: all names that
+/// a user may write.
 [[nodiscard]] const std::vector<config_key>& keys_and_aliases();
 
 /// Returns the one of `keys_and_aliases()` whose section.name is `full`, or null.

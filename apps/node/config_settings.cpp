@@ -40,7 +40,7 @@ const setting* config_settings::find(std::string_view full) const {
 error config_settings::apply_to(config_set& config) const {
   if (conflict_)
     return conflict_;
-  for (const auto& key : config_keys())
+  for (const auto& key : keys_and_aliases()) // Aliases are stored under their main names.
     if (const auto* x = find(key.full()))
       if (const auto trouble = key.read(config, x->value))
         return fail(

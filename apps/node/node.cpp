@@ -5,10 +5,12 @@
 #include "actors/parts/codecs_wire.hpp"
 #include "actors/parts/own_name.hpp"
 #include "apps/base/build_words.hpp"
+#include "apps/node/config_keys.hpp"
 #include "apps/node/leave_event.hpp"
 #include "apps/node/lifecycle_actor.hpp"
 #include "apps/node/node_config.hpp"
 #include "apps/node/parts.hpp"
+#include "apps/node/retired_keys.hpp"
 #include "cluster/founding/founding.hpp"
 #include "cluster/keys/own_keys.hpp"
 #include "cluster/link/handshake.hpp"
@@ -46,7 +48,7 @@ member_of(const config_set& config, const cluster::stored_identity& identity) {
        to_string(config.of<monitor::http_port_config>().advertise)},
     .protocols = {cluster::link_version_min, cluster::link_version_max},
     .meta
-    = encode(cluster::member_meta{config.of<inject_config>().allow, own.zone, own.roles}),
+    = encode(cluster::member_meta{config.of<inject_config>().allow, own.zone, own.roles, true}),
     .refutation = {},
     .state = cluster::member_state::alive,
     .accuser = {}};
@@ -106,7 +108,7 @@ node::node(
     const auto name = std::string{part.name};
     environments_.push_back(
       {.engine = in_.engine,
-       .context = {in_.clock, &metrics_, logger{in_.log, identity_.name.value(), name}},
+       .context = {&clock_, &metrics_, logger{in_.log, identity_.name.value(), name}},
        .names = &directory_,
        .board = &board_,
        .config = &config_,
@@ -121,6 +123,7 @@ node::node(
 }
 
 void node::publish_facts(service_maker services) {
+  board_.put(&clock_);
   board_.put(in_.transport);
   board_.put(in_.codecs);
   board_.put(in_.disk);
@@ -175,6 +178,9 @@ error node::open_ports() {
 }
 
 void node::start() {
+  for (const auto& key : config_.of<retired_settings>().keys)
+    environment_of("node").context.log.warn(
+      "a setting is ignored", "key", key, "why", find_key(key)->about);
   // When a child ends, the node ends. Something outside must then restart the process.
   auto no_restarts = actors::supervisor_config{};
   no_restarts.strategy = actors::restart_strategy::one_for_all;

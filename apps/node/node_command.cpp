@@ -4,6 +4,7 @@
 #include "apps/node/config_file.hpp"
 #include "apps/node/config_keys.hpp"
 #include "apps/node/load_config.hpp"
+#include "apps/node/retired_keys.hpp"
 #include "apps/node/run_node.hpp"
 
 #include <algorithm>
@@ -86,7 +87,7 @@ app_flag flag_of(const config_key& key, const std::shared_ptr<node_flags>& flags
     key.flag.empty() ? full : std::string{key.flag} + "," + full, "",
     std::string{key.summary()},
     flag_target{read, key.kind == key_kind::truth, key.kind == key_kind::list},
-    key.flag.empty()};
+    key.flag.empty() || is_retired(key)};
 }
 
 } // namespace

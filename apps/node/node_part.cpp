@@ -358,7 +358,9 @@ parts::shown view_tree(const v1::TreeQuery::Reply& x, const parts::invocation&) 
 }
 
 parts::shown view_leave(const v1::LeaveCommand::Reply& x, const parts::invocation&) {
-  return {parts::to_json(x), {{{}}, {{{x.node() + " has left the cluster"}}}, {}}};
+  auto named = x;
+  named.set_left(x.node());
+  return {parts::to_json(named), {{{}}, {{{x.node() + " has left the cluster"}}}, {}}};
 }
 
 expected<v1::LeaveCommand> ask_leave(const parts::invocation& call) {

@@ -3,6 +3,7 @@
 
 #include "actors/base/config_set.hpp"
 #include "actors/engine/behavior.hpp"
+#include "actors/parts/part.hpp"
 #include "cluster/model/member.hpp"
 #include "router/calls/service.hpp"
 
@@ -16,6 +17,11 @@ struct service_environment {
   const actors::actor_context* context = nullptr;
   const config_set* config = nullptr;
   cluster::node_identity self;
+
+  // For apps/legacy.
+  parts::environment* part = nullptr;
+  /// Actors to start before the services. Valid only while the `service_maker` runs.
+  std::vector<actors::child_spec>* children = nullptr;
 };
 
 /// Creates the services of a node. Called once, after the node has joined its cluster, in

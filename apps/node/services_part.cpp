@@ -108,13 +108,13 @@ actors::child_spec hosts_of(
 std::vector<actors::child_spec> children(parts::environment& in) {
   const auto start = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
     const auto self = in.board->get<cluster::stored_identity>();
+    auto all = std::vector<actors::child_spec>{};
     const auto node = service_environment{
-      &in.context, in.config, {self.id, self.name, self.incarnation}};
+      &in.context, in.config, {self.id, self.name, self.incarnation}, &in, &all};
     const auto* tools = in.make<host_tools>(in);
     const auto make_services = in.board->get<service_maker>();
     const auto services
       = make_services ? make_services(node) : std::vector<router::service_definition>{};
-    auto all = std::vector<actors::child_spec>{};
     for (const auto& service : services)
       all.push_back(hosts_of(in, tools, router::with_description(service)));
     return actors::child_handle{engine.spawn(

@@ -47,6 +47,7 @@ log_writer_metrics::log_writer_metrics(metrics_registry& registry)
     : rounds{registry.make_counter(
       "troupe_storage_log_rounds_total",
       "Rounds of the log writer. Each writes the records of all shards with one sync.")},
+      syncs{registry.make_counter("troupe_storage_log_syncs_total", "Syncs of the log.")},
       sync_time{registry.make_histogram(
         "troupe_storage_log_sync_seconds",
         "Time until a round's records were durable.")} {}
@@ -206,6 +207,7 @@ error log_writer_state::sync() {
       return why;
     if (in_.room != nullptr)
       in_.room->log_waits_since(std::nullopt);
+    metrics_->syncs.add();
     metrics_->sync_time.record(in_.context->clock->now() - begin);
   }
   if (auto job = in_.log->next_job())

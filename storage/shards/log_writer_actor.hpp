@@ -83,6 +83,7 @@ struct log_writer_metrics {
   explicit log_writer_metrics(metrics_registry& registry);
 
   counter& rounds;
+  counter& syncs;
   histogram& sync_time;
 };
 

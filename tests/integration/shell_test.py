@@ -336,11 +336,11 @@ class ShellTest(LocalClusterTest):
 
     def test_leave_ends_the_node_and_nobody_calls_it_dead(self):
         self.first_up(3)
-        self.assertEqual(self.ask(2, "leave --yes"), {"node": "n2"})
+        self.assertEqual(self.ask(2, "leave --yes"), {"node": "n2", "left": "n2"})
         wait_until(lambda: self.states(1)["n2"] == "left", "n2 to be seen as left")
         self.assertEqual(self.states(3)["n2"], "left")
         self.fails(self.shell(3, "-c", "leave --yes"), 1, "without n3, no majority of")
-        self.assertEqual(self.ask(3, "leave --yes --force"), {"node": "n3"})
+        self.assertEqual(self.ask(3, "leave --yes --force"), {"node": "n3", "left": "n3"})
 
     def test_a_prompt_completes_recalls_and_takes_back(self):
         self.first_up(2)

@@ -35,7 +35,7 @@ const std::vector<config_key>& resp_limits::keys() {
     key(
       "argument_count_max", &c::argument_count_max, {1, 1'048'576},
       "Largest number of arguments of a command, including its name. A shard's master "
-      "executes a command in one piece. The longest MSET takes some 20 ms with this limit, "
+      "executes a command in one piece. The longest MSET takes some 80 ms with this limit, "
       "in which all other clients wait.")
       .with_alias("door.argument_count_max"),
     key(

@@ -34,7 +34,7 @@ struct resp_limits {
   /// Arguments of a request, including the command's name. Redis allows 1048576. Larger
   /// lets one MSET block its shard's master for longer: about a microsecond for each
   /// argument, in which it does nothing else, not even send Beats.
-  std::size_t argument_count_max = 32'768;
+  std::size_t argument_count_max = 131'072;
 
   /// Size of one argument. Larger allows larger values, and lets one request occupy a log
   /// and a link for longer.

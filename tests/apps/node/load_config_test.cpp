@@ -7,6 +7,7 @@
 #include "apps/node/load_config.hpp"
 #include "apps/node/node_command.hpp"
 #include "apps/node/node_config.hpp"
+#include "apps/node/retired_keys.hpp"
 #include "cluster/membership/membership_config.hpp"
 #include "tests/support/source_path.hpp"
 
@@ -89,6 +90,16 @@ TEST_CASE("config_keys: names, variables and flags are unique and well formed") 
   }
   CHECK(find_key("link.listen")->variable() == "TROUPE_LINK_LISTEN");
   CHECK(find_key("link.nothing") == nullptr);
+}
+
+TEST_CASE("load_config: the retired keys of 7d9aa6a are accepted, and checked") {
+  const auto loaded = load("[node]\nthreads = 4\n", {"TROUPE_DOOR_THREADS=2"});
+  REQUIRE(loaded);
+  CHECK(
+    loaded->of<retired_settings>().keys
+    == std::vector<std::string>{"node.threads", "door.threads"});
+  CHECK_FALSE(load("", {"TROUPE_DOOR_THREADS=many"}));
+  CHECK(hint_for_key("engine.threads").find("threads") == std::string::npos);
 }
 
 TEST_CASE("config_keys: every key reads what it prints") {

@@ -1,0 +1,14 @@
+/// What apps/entry.hpp and apps/service_environment.hpp of the release 7d9aa6a declare. A
+/// source that includes them cannot also include apps/entry/entry.hpp.
+#pragma once
+
+#include "apps/legacy/environment.hpp"
+
+namespace troupe::apps {
+
+using legacy::app;
+using legacy::run;
+using legacy::service_environment;
+using legacy::service_maker;
+
+} // namespace troupe::apps

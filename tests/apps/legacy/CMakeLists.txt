@@ -1,0 +1,3 @@
+troupe_test(RING unit
+  SOURCES former_names_test.cpp
+  DEPS troupe::legacy)
