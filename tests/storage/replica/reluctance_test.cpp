@@ -1,3 +1,4 @@
+#include "storage/replica/status.hpp"
 #include "tests/storage/replica/replica_fixture.hpp"
 
 namespace troupe::storage::test {
