@@ -32,6 +32,7 @@ export function findings(
   services: Service[],
   servers: FrontServer[],
   databases: Database[],
+  raised: Alert[],
 ): Finding[] {
   const result: Finding[] = [];
   const add = (tone: Tone, noun: string, names: string[], one: string, more: string) => {
@@ -47,13 +48,11 @@ export function findings(
         headless,
       )} ${headless.length === 1 ? "has" : "have"} no master`,
     });
-  add(
-    "bad",
-    "node",
-    nodes.filter(x => x.state === "dead").map(x => x.name),
-    "is dead",
-    "are dead",
-  );
+  // A node that has lost its disk is listed twice.
+  const dead = nodes
+    .filter(x => x.state === "dead" && !nodes.some(y => y.name === x.name && y.state === "alive"))
+    .map(x => x.name);
+  add("bad", "node", dead, "is dead", "are dead");
   add(
     "warn",
     "node",
@@ -82,6 +81,17 @@ export function findings(
     "answers no statements",
     "answer no statements",
   );
+  const missing = shards
+    .flatMap(x => x.replicas)
+    .filter(x => !/alive|suspect/.test(x.state) || x.role === "quarantined")
+    .filter(x => !dead.includes(x.node)).length;
+  if (missing > 0)
+    result.push({ tone: "warn", text: many(missing, "replica is", "replicas are") + " missing" });
+  if (raised.length > 0)
+    result.push({
+      tone: raised.some(x => x.severity === "critical") ? "bad" : "warn",
+      text: many(raised.length, "alert stands", "alerts stand"),
+    });
   return result;
 }
 
@@ -92,29 +102,32 @@ export function Overview() {
   const servers = useServerStates();
   const databases = useFeed<Database[]>("sql", ["status"]).value ?? [];
   const events = useJournal();
+  const raised = alerts.value.value;
   if (!nodes) return <Missing failure={members.value.failure} />;
-  const wrong = findings(nodes, shards, services, servers, databases);
+  const wrong = findings(nodes, shards, services, servers, databases, raised ?? []);
+  // Apps may see neither, and the answers may not have arrived yet.
+  const isKnown = raised && shards.length > 0;
   const present = nodes.filter(x => x.state !== "left");
   const alive = present.filter(x => x.state === "alive").length;
   const mastered = shards.filter(x => x.master).length;
 
   return (
     <>
-      <div class={"verdict-line " + (wrong[0]?.tone ?? "good")}>
+      <div class={"verdict-line " + (wrong[0]?.tone ?? (isKnown ? "good" : "warn"))}>
         <h1>
-          {wrong.length === 0
-            ? "All is well."
-            : wrong.slice(0, 3).map(x => x.text + ". ")}
+          {wrong.length > 0
+            ? wrong.slice(0, 3).map(x => x.text + ". ")
+            : isKnown
+              ? "All is well."
+              : "Shards or alerts are not known."}
         </h1>
         <p>
           {alive === present.length
             ? `${alive === 1 ? "1 node is" : `All ${count(alive)} nodes are`} alive`
             : `${alive} of ${many(present.length, "node")} are alive`}
           .{" "}
-          {mastered === shards.length
-            ? `All ${many(mastered, "shard")} have a master`
-            : `${mastered} of ${many(shards.length, "shard")} have a master`}
-          .
+          {shards.length > 0 &&
+            `${mastered === shards.length ? "All" : mastered + " of"} ${many(shards.length, "shard")} have a master.`}
         </p>
       </div>
       <Alerts />
