@@ -12,6 +12,5 @@ troupe_library(NAME monitor_alerts
     cluster_news.cpp
     own_alerts.cpp
     shard_facts.cpp
-    tls_expiry.cpp
   DEPS troupe::router_redis_port troupe::router_front_routes troupe::router_sql_protocol
     troupe::monitor_stats troupe::monitor_journal)

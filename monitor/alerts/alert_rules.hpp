@@ -26,6 +26,10 @@ struct disk_facts {
   std::uint64_t free_bytes = 0;
 };
 
+/// The gauge from which they come. Its label is `file`.
+inline constexpr auto certificate_end_metric
+  = "troupe_tls_certificate_end_timestamp_seconds";
+
 struct certificate_facts {
   std::string file;
   std::chrono::seconds left{}; ///< Negative: it has expired.

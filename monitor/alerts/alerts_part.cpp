@@ -10,25 +10,22 @@
 #include "monitor/alerts/alerts.pb.h"
 #include "monitor/alerts/alerts_actor.hpp"
 #include "monitor/alerts/parts.hpp"
-#include "monitor/alerts/tls_expiry.hpp"
 #include "monitor/stats/admin.pb.h"
 #include "router/data/board.hpp"
 #include "router/data/data_router_actor.hpp"
 #include "router/front/routes/down_servers.hpp"
-#include "router/http/client_tls_config.hpp"
 #include "router/redis/port/port_config.hpp"
 #include "router/sql/protocol/admin.pb.h"
 #include "storage/shards/admin.pb.h"
 
 #include <algorithm>
 #include <chrono>
-#include <filesystem>
 #include <limits>
 #include <map>
 #include <set>
 #include <string>
-#include <system_error>
 #include <utility>
+#include <variant>
 
 #include <caf/actor_cast.hpp>
 #include <caf/send.hpp>
@@ -223,27 +220,34 @@ void ask_own_actors(const parts::asked& in, const node_gathering& all) {
       omitted);
 }
 
+/// Takes disk and certificates from the metrics. Reading them here would stop the node's loop
+/// when the disk hangs.
+void add_measured(const actors::actor_context& context, NodeFactsQuery::Reply& out) {
+  const auto now = std::chrono::floor<std::chrono::seconds>(
+    context.clock->wall_time().time_since_epoch());
+  for (const auto& family : context.metrics->snapshot())
+    for (const auto& sample : family.samples) {
+      const auto* value = std::get_if<double>(&sample.value);
+      if (value == nullptr)
+        continue;
+      if (family.name == "troupe_limits_disk_bytes") {
+        out.set_disk_bytes(static_cast<std::uint64_t>(*value));
+      } else if (family.name == "troupe_limits_disk_free_bytes") {
+        out.set_disk_free_bytes(static_cast<std::uint64_t>(*value));
+      } else if (family.name == certificate_end_metric) {
+        auto& row = *out.add_certificates();
+        row.set_file(sample.labels.at("file"));
+        row.set_seconds(static_cast<std::int64_t>(*value) - now.count());
+      }
+    }
+}
+
 void check_node(
   const parts::asked& in, const NodeFactsQuery&,
   const parts::answer<NodeFactsQuery>& to) {
   auto reply = NodeFactsQuery::Reply{};
-  if (in.node->loops != nullptr) { // Simulated nodes have neither disk nor certificates.
-    auto trouble = std::error_code{};
-    const auto disk
-      = std::filesystem::space(in.node->board->get<data_path>().folder, trouble);
-    if (!trouble) {
-      reply.set_disk_bytes(disk.capacity);
-      reply.set_disk_free_bytes(disk.available);
-    }
-    const auto now = std::chrono::floor<std::chrono::seconds>(
-      in.node->context.clock->wall_time().time_since_epoch());
-    for (const auto& path : in.node->config_of<router::client_tls_config>().certificates)
-      if (const auto left = certificate_left(path, now.count())) {
-        auto& row = *reply.add_certificates();
-        row.set_file(path);
-        row.set_seconds(left->count());
-      }
-  }
+  if (in.node->loops != nullptr) // Simulated nodes have neither disk nor certificates.
+    add_measured(in.node->context, reply);
   const auto all = parts::gathering<NodeFactsQuery::Reply>::make(
     3, [to](NodeFactsQuery::Reply& x) { to(std::move(x)); });
   all->state = std::move(reply);

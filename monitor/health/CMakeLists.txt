@@ -6,4 +6,5 @@ troupe_library(NAME monitor_health
     health.proto
     health_part.cpp
     posix_figures.cpp
+    tls_expiry.cpp
   DEPS troupe::monitor_alerts)

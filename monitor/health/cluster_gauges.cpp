@@ -1,5 +1,7 @@
 #include "monitor/health/cluster_gauges.hpp"
 
+#include "monitor/alerts/alert_rules.hpp"
+
 #include <algorithm>
 #include <set>
 
@@ -95,8 +97,8 @@ void cluster_gauges::certificates(const std::map<std::string, std::int64_t>& end
   for (const auto& [file, end] : ends)
     times[file] = static_cast<double>(end);
   show(
-    "troupe_tls_certificate_end_timestamp_seconds",
-    "When a file of tls.certificates expires, since 1970.", "file", times);
+    certificate_end_metric, "When a file of tls.certificates expires, since 1970.",
+    "file", times);
 }
 
 } // namespace troupe::monitor

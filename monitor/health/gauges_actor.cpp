@@ -1,8 +1,8 @@
 #include "monitor/health/gauges_actor.hpp"
 
-#include "monitor/alerts/tls_expiry.hpp"
 #include "monitor/health/cluster_gauges.hpp"
 #include "monitor/health/posix_figures.hpp"
+#include "monitor/health/tls_expiry.hpp"
 
 #include <chrono>
 #include <map>

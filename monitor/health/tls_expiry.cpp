@@ -1,4 +1,4 @@
-#include "monitor/alerts/tls_expiry.hpp"
+#include "monitor/health/tls_expiry.hpp"
 
 #include <filesystem>
 #include <memory>
