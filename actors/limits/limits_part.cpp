@@ -21,6 +21,7 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr auto budget_interval = 250ms;
+constexpr auto idle_budget_interval = 2s;
 
 // The trouble stands for so long after the last refusal.
 constexpr auto refusal_memory = 10s;
@@ -46,7 +47,8 @@ public:
     sweep_memory();
     count_descriptors();
     watch_ports();
-    return budget_interval;
+    const auto is_idle = budget_.memory().held_bytes() == 0 && !refused_at_;
+    return is_idle ? duration{idle_budget_interval} : duration{budget_interval};
   }
 
 private:

@@ -25,6 +25,8 @@ constexpr auto farewell = 2s;
 // A new client has this time to send its request, even if others want its place.
 constexpr auto patience = 1s;
 
+constexpr auto room_interval = 50ms;
+
 /// A port for IPv6 and IPv4 sees IPv4 clients as ::ffff:1.2.3.4.
 std::string text_of(const boost::asio::ip::address& x) {
   namespace ip = boost::asio::ip;
@@ -353,7 +355,7 @@ http_connections::http_connections(
   boost::asio::io_context& context, const actors::node_clock& clock,
   http_service& service, const http_client_limits& limits, http_preface preface)
     : context_{context}, clock_{clock}, service_{service}, limits_{limits},
-      preface_{std::move(preface)}, poller_{context} {}
+      preface_{std::move(preface)}, poller_{context}, room_timer_{context} {}
 
 void http_connections::serve(
   boost::asio::ip::tcp::socket socket, std::size_t /*listener*/) {
@@ -385,6 +387,16 @@ bool http_connections::lacks_descriptors() const {
 bool http_connections::full() {
   was_full_ = (count() >= limits_.connections_max || lacks_descriptors())
               && (waiting_.empty() || now() < waiting_.front()->waits_since + patience);
+  // Patience ends and other ports free descriptors without telling this one.
+  if (was_full_ && !draining_ && !std::exchange(awaits_room_, true)) {
+    room_timer_.expires_after(room_interval);
+    room_timer_.async_wait([this](boost::system::error_code cancelled) {
+      if (cancelled)
+        return;
+      awaits_room_ = false;
+      look_for_room();
+    });
+  }
   return was_full_;
 }
 
@@ -432,16 +444,18 @@ void http_connections::close_connections() {
 }
 
 void http_connections::close() {
+  draining_ = true;
+  room_timer_.cancel();
   poller_.close();
   close_connections();
 }
 
 duration http_connections::sweep_interval() const {
   const auto shortest = std::min(limits_.idle_max, limits_.client_deadline);
-  return std::clamp<std::chrono::milliseconds>(shortest / 4, 10ms, 250ms);
+  return std::clamp<std::chrono::milliseconds>(shortest / 4, 10ms, 1s);
 }
 
-// A few looks at each connection a second cost less than a timer for each.
+// One look at each connection a second costs less than a timer for each.
 void http_connections::sweep() {
   const auto at = now();
   auto late = http_connection_list{};

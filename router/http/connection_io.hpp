@@ -25,6 +25,7 @@
 #include <string_view>
 
 #include <boost/asio/io_context.hpp>
+#include <boost/asio/steady_timer.hpp>
 
 namespace troupe::router {
 
@@ -170,6 +171,8 @@ private:
   const http_client_limits& limits_;
   http_preface preface_;
   socket_poller poller_;
+  boost::asio::steady_timer room_timer_;
+  bool awaits_room_ = false;     // The timer runs.
   http_connection_list waiting_; // Without a complete request, the oldest first.
   http_connection_list serving_;
   bool was_full_ = false; // And nobody has heard of room since.

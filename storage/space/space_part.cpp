@@ -25,6 +25,7 @@ constexpr auto disk_reserve = "disk_reserve";
 constexpr auto disk_hangs = "disk_hangs";
 
 constexpr auto hangs_after = 5s;
+constexpr auto idle_disk_interval = 2s;
 
 std::uint64_t whole_mib(std::uint64_t bytes) { return bytes >> 20U; }
 
@@ -52,7 +53,6 @@ public:
 
   /// Blocks.
   duration measure() {
-    constexpr auto longest = 250ms;
     measures_since_ = context_.clock->now();
     const auto space = files_.space();
     if (space && space->bytes > 0) {
@@ -60,10 +60,7 @@ public:
       report(*space);
     }
     measures_since_ = time_point::max();
-    // Clients can fill a small reserve faster than that.
-    const auto is_near = space && room_.level() != disk_level::exhausted
-                         && space->free_bytes < disk_plan::usual_reserve_bytes / 2;
-    return is_near ? 20ms : longest;
+    return space ? pause_at(space->free_bytes) : duration{idle_disk_interval};
   }
 
   /// Does not block, and may run beside `measure`.
@@ -71,7 +68,7 @@ public:
     const auto since = std::min(room_.log_waits_since(), measures_since_.load());
     const auto hangs = since < context_.clock->now() - hangs_after;
     if (std::exchange(hangs_, hangs) == hangs)
-      return 1s;
+      return idle_disk_interval;
     if (hangs) {
       const auto text = fmt::format(
         "The disk of {} has not finished a write for {}. Other replicas take over where "
@@ -83,10 +80,20 @@ public:
       context_.log.info("the disk works again");
       troubles_->end(disk_hangs, node_);
     }
-    return 1s;
+    return idle_disk_interval;
   }
 
 private:
+  /// The time in which writes at 1 GiB/s would take half of the free space, or reach the middle
+  /// of the reserve if that takes longer.
+  [[nodiscard]] duration pause_at(std::uint64_t free_bytes) const {
+    if (room_.level() == disk_level::exhausted)
+      return 250ms;
+    const auto half = std::min(free_bytes, room_.plan().reserve_bytes) / 2;
+    const auto mib = static_cast<std::int64_t>(whole_mib(free_bytes - half));
+    return std::clamp<duration>(mib * 1ms, 20ms, idle_disk_interval);
+  }
+
   void report(const disk_space& space) {
     const auto level = room_.level();
     size_.set(static_cast<double>(space.bytes));
@@ -144,7 +151,7 @@ public:
     auto rows = from_.empty() ? room_.take_store_to_compact() : under_way_.lock();
     if (!rows) {
       from_.clear();
-      return room_.is_tight() ? 250ms : 1s;
+      return room_.is_tight() ? duration{250ms} : duration{idle_disk_interval};
     }
     const auto begin = context_.clock->now();
     auto next = rows->compact(from_);
