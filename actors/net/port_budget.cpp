@@ -43,8 +43,15 @@ bool port_account::may_use(std::size_t count) const {
   auto taken = count;
   for (const auto& x : budget_->accounts_)
     if (x.is_open_ && &x != this)
-      taken += std::max(x.used(), guaranteed);
+      taken += std::max(x.claimed(), guaranteed);
   return taken <= all;
+}
+
+bool port_account::admits_server() {
+  const auto result = may_use(used_ + 1);
+  if (!result)
+    note_refusal();
+  return result;
 }
 
 memory_budget& port_account::memory() const { return budget_->memory(); }
@@ -53,6 +60,8 @@ port_budget::port_budget(const descriptor_plan& plan, std::size_t memory_bytes)
     : plan_{plan}, clients_max_{plan.limit - plan.reserved}, memory_{memory_bytes} {
   for (auto& x : accounts_)
     x.budget_ = this;
+  for (const auto kind : {port_kind::front, port_kind::sql})
+    accounts_.at(static_cast<std::size_t>(kind)).has_servers_ = true;
 }
 
 port_account& port_budget::open(port_kind kind) {

@@ -42,8 +42,12 @@ class port_budget;
 /// The share of one port.
 class port_account {
 public:
-  /// Whether the port may take one more connection.
-  [[nodiscard]] bool has_room() const { return may_use(used_ + 1); }
+  /// Whether the port may take one more client.
+  [[nodiscard]] bool has_room() const { return may_use(claimed() + 1); }
+
+  /// Whether the port may open one more connection to a server for a client that
+  /// it has. Counts a refusal if not.
+  [[nodiscard]] bool admits_server();
 
   /// Whether the port would be within its share without `count` of its descriptors.
   [[nodiscard]] bool has_room_instead_of(std::size_t count) const {
@@ -63,7 +67,13 @@ private:
 
   [[nodiscard]] bool may_use(std::size_t count) const;
 
+  /// Idle clients must leave descriptors for the servers of the others.
+  [[nodiscard]] std::size_t claimed() const {
+    return used() + (has_servers_ ? used() / 4 : 0);
+  }
+
   port_budget* budget_ = nullptr;
+  bool has_servers_ = false;
   std::atomic<bool> is_open_ = false;
   std::atomic<std::size_t> used_ = 0;
   std::atomic<std::uint64_t> refusal_count_ = 0;

@@ -68,8 +68,8 @@ void applier_state::on(serve_store& x) {
   if (made.feed)
     self_->send(made.feed, apply_start{x.shard, x.at, made.what, made.what->snapshot()});
   const auto place = stores_.insert_or_assign(x.shard, std::move(made)).first;
-  if (config_.room != nullptr) // Rows may have been deleted before the node started.
-    config_.room->store_changed(x.shard, place->second.what, true);
+  if (config_.room != nullptr)
+    config_.room->store_changed(x.shard, place->second.what, false);
   search_if_due(x.shard, place->second);
 }
 

@@ -13,7 +13,7 @@ namespace troupe::storage {
 
 namespace {
 
-constexpr auto ballast_bytes_max = std::uint64_t{16} << 20;
+constexpr auto ballast_bytes_max = std::uint64_t{64} << 20;
 constexpr auto ballast_step_bytes = std::uint64_t{64} << 10;
 constexpr auto full_disk_pause = std::chrono::milliseconds{50};
 
@@ -22,7 +22,7 @@ constexpr auto full_disk_pause = std::chrono::milliseconds{50};
 ballast::ballast(
   const std::string& directory, const disk_plan& plan, std::function<void()> on_wait)
     : path_{directory + "/BALLAST"}, full_bytes_{std::min(
-                                       plan.reserve_bytes / 4, ballast_bytes_max)},
+                                       plan.reserve_bytes / 2, ballast_bytes_max)},
       on_wait_{std::move(on_wait)} {
   constexpr auto block_bytes = std::uint64_t{512};
   struct stat found {};
@@ -31,7 +31,7 @@ ballast::ballast(
     bytes_ = std::min(
       static_cast<std::uint64_t>(found.st_size),
       static_cast<std::uint64_t>(found.st_blocks) * block_bytes);
-  kept_bytes_ = std::min(bytes_, full_bytes_) / 2;
+  kept_bytes_ = std::min(bytes_ / 2, full_bytes_ / 8);
 }
 
 bool ballast::make_room(std::uint64_t bytes) {
@@ -67,7 +67,7 @@ void ballast::refill() {
     return;
   if (::posix_fallocate(file, 0, static_cast<off_t>(full_bytes_)) == 0) {
     bytes_ = full_bytes_;
-    kept_bytes_ = full_bytes_ / 2;
+    kept_bytes_ = full_bytes_ / 8;
   }
   ::close(file);
 }

@@ -99,8 +99,8 @@ private:
     size_.set(static_cast<double>(space.bytes));
     free_.set(static_cast<double>(space.free_bytes));
     level_.set(static_cast<double>(level));
-    // The ballast is a quarter of the reserve at most, and must not make the level fall.
-    if (ballast_ != nullptr && space.free_bytes >= room_.plan().reserve_bytes / 4 * 5)
+    // The ballast is half of the reserve at most, so it never exhausts the disk.
+    if (ballast_ != nullptr && space.free_bytes >= room_.plan().reserve_bytes)
       ballast_->refill();
     if (std::exchange(told_, level) == level)
       return;

@@ -277,7 +277,7 @@ class Budgets(Nodes):
             self.repeat(client, "DEL", key)
         with self.in_time("writing resumes", TIMEOUT):
             self.wait_until_writable(client)
-        self.wait(lambda: all(self.metric(x, "disk_free_bytes") > DISK_BYTES * 0.7
+        self.wait(lambda: all(self.metric(x, "disk_free_bytes") > DISK_BYTES * 0.6
                               for x in self.numbers), "the space comes back")
 
     def test_clients_that_do_not_read_are_closed(self):

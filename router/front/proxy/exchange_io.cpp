@@ -149,9 +149,12 @@ void front_exchange::use(server_group::choice picked) {
     std::exchange(server_, nullptr)->release(false);
   connected_ = server_ != nullptr;
   if (connected_)
-    send_request();
-  else
-    server_ = servers_.connect(asked_.server, *this);
+    return send_request();
+  if (!servers_.may_connect()) { // That is no fault of the server.
+    servers_.ended(std::move(asked_), server_group::outcome::cancelled);
+    return refuse(503);
+  }
+  server_ = servers_.connect(asked_.server, *this);
 }
 
 void front_exchange::connected() {

@@ -18,6 +18,7 @@ front_connection::front_connection(front_servers& all, std::size_t server)
 void front_connection::connect(front_server_user& user) {
   user_ = &user;
   connecting_ = true;
+  lease_ = actors::descriptor_lease{all_.environment_.poller.account()};
   deadline_ = all_.now() + all_.config().connect_deadline;
   socket_.async_connect(
     all_.endpoints_[server_],
@@ -30,6 +31,7 @@ void front_connection::connect(front_server_user& user) {
 
 void front_connection::on_connect(bool success) {
   connecting_ = false;
+  lease_ = {};
   if (user_ == nullptr)
     return close();
   if (!success || !stream_.open(std::move(socket_)))

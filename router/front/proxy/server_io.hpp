@@ -113,6 +113,7 @@ private:
   bool paused_ = false;
   bool asked_ = false; // The request is complete.
   bool connecting_ = false;
+  actors::descriptor_lease lease_; // Until the stream has the socket.
   bool timeless_ = false;
 };
 
@@ -157,6 +158,12 @@ public:
   /// Returns an idle connection, or null.
   [[nodiscard]] std::shared_ptr<front_connection>
   take_idle(std::size_t server, front_server_user& user);
+
+  /// Whether the node has a descriptor for `connect`.
+  [[nodiscard]] bool may_connect() const {
+    auto* account = environment_.poller.account();
+    return account == nullptr || account->admits_server();
+  }
 
   /// Connects to the server. `user` hears of the outcome.
   [[nodiscard]] std::shared_ptr<front_connection>

@@ -113,6 +113,10 @@ bool sql_servers::serve(const std::shared_ptr<sql_seeker>& who) {
   using enum sql_pool::advice;
   const auto advice = pools_[*server].choose(wish.credentials.text(), wish.has_database);
   if (advice.what == open) {
+    // The client waits for one of the connections that there are.
+    auto* account = poller_.account();
+    if (pools_[*server].size() > 0 && account != nullptr && !account->admits_server())
+      return false;
     connect(*server, who);
     return true;
   }

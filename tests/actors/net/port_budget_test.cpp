@@ -37,6 +37,17 @@ TEST_CASE("port budget: one port takes all but the guarantees of the others") {
   CHECK(budget.clients_used() == 40);
 }
 
+TEST_CASE("port budget: idle clients of a proxy leave descriptors for its servers") {
+  auto budget = port_budget{{.limit = 1'000, .reserved = 360}, 1};
+  auto& front = budget.open(port_kind::front);
+  auto all = take_all(front);
+  CHECK(all.size() == 512);
+  while (front.admits_server())
+    all.emplace_back(&front);
+  CHECK(all.size() == 640);
+  CHECK(front.refusal_count() == 1);
+}
+
 TEST_CASE("port budget: clients get less while storage needs more than planned") {
   auto budget = port_budget{{.limit = 1'000, .reserved = 360}, 1};
   const auto client = descriptor_lease{&budget.open(port_kind::resp)};
