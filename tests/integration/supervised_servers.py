@@ -46,13 +46,15 @@ aria-pagecache-buffer-size = 1M
 class SupervisedServers:
     """Servers 0 to `count - 1`. troupe starts them again, so they are known by their files."""
 
-    def __init__(self, base, count=3, disk=None):
-        """`disk` is the size of a disk that only server 0 uses. That needs root."""
+    def __init__(self, base, count=3, disk=None, has_relays=True, options=""):
+        """`disk` is the size of a disk that only server 0 uses. That needs root. Without relays,
+        servers cannot be isolated. `options` are further lines of their files."""
         # In memory: each write waits until several servers have synchronised their files.
         memory = "/dev/shm" if os.access("/dev/shm", os.W_OK) else None
         self.folder = Path(tempfile.mkdtemp(prefix="troupe-sql-", dir=memory))
         self.ports = [base + i for i in range(count)]
-        self.relays = [base + 20 + i for i in range(count)]
+        self.relays = [base + 20 + i for i in range(count)] if has_relays else self.ports
+        self.options = options
         self.relay_processes = []
         self.disk = disk
 
@@ -100,9 +102,10 @@ class SupervisedServers:
                 shutil.copytree(first, folder / "data")
             (folder / "my.cnf").write_text(OPTIONS.format(
                 user=user, data=folder / "data", folder=folder, port=port,
-                relay=self.relays[server]), encoding="utf-8")
-            self.relay_processes.append(subprocess.Popen(
-                [sys.executable, HERE / "tcp_relay.py", str(self.relays[server]), str(port)]))
+                relay=self.relays[server]) + self.options, encoding="utf-8")
+            if self.relays != self.ports:
+                self.relay_processes.append(subprocess.Popen(
+                    [sys.executable, HERE / "tcp_relay.py", str(self.relays[server]), str(port)]))
         if self.disk:
             copy = shutil.copytree(first, self.folder / "copy")
             subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={self.disk}", "tmpfs", first],
@@ -163,16 +166,29 @@ class SupervisedServers:
 
 
 class SupervisedGroupTest(LocalClusterTest):
-    """A group `shop` of three servers. Server 0 has the tables of an application."""
+    """A group `shop` of up to `members` servers. Server 0 has the tables of an application."""
+
+    members = 3
 
     def start_group(self, nodes, servers=3, disk=None, **settings):
-        self.servers = self.enterContext(SupervisedServers(free_base_port(), servers, disk))
-        self.addCleanup(self.down)  # First, or the nodes could start a server again.
-        self.servers.sql(0, TABLES)
-        self.first_up(nodes, env=environment(**self.servers.settings(), **settings))
-        self.succeeds(self.shell("sql init shop " + " ".join(
-            f"n{1 + i % nodes}:{port}" for i, port in enumerate(self.servers.ports[:3]))))
+        self.start_processes(nodes, servers, disk, **settings)
+        self.init_group()
         self.wait_until_whole()
+
+    def start_processes(self, nodes, servers=3, disk=None, has_relays=True, options="",
+                        tables=TABLES, **settings):
+        self.members = min(self.members, servers)
+        self.servers = self.enterContext(
+            SupervisedServers(free_base_port(), servers, disk, has_relays, options))
+        self.addCleanup(self.down)  # First, or the nodes could start a server again.
+        self.servers.sql(0, tables)
+        self.first_up(nodes, env=environment(**self.servers.settings(), **settings))
+
+    def init_group(self):
+        nodes = len(self.nodes())
+        self.succeeds(self.shell("sql init shop " + " ".join(
+            f"n{1 + i % nodes}:{port}"
+            for i, port in enumerate(self.servers.ports[:self.members]))))
 
     def shell(self, command):
         return troupe("shell", "--connect", self.nodes()[0]["link"], "--json", "-c", command)
@@ -195,13 +211,13 @@ class SupervisedGroupTest(LocalClusterTest):
         return None
 
     def is_whole(self):
-        """Both slaves confirm the master's writes."""
+        """All slaves confirm the master's writes."""
         states = sorted(row["state"] for row in self.rows())
-        if states != ["master", "slave", "slave"]:
+        if states != ["master"] + ["slave"] * (self.members - 1):
             return False
         status = self.servers.client(
             self.master(), "show status like 'Rpl_semi_sync_master_clients'")
-        return status.stdout.split()[-1:] == ["2"]
+        return status.stdout.split()[-1:] == [str(self.members - 1)]
 
     def wait_until_whole(self):
         try:
@@ -213,7 +229,7 @@ class SupervisedGroupTest(LocalClusterTest):
         """The tables are equal, and have these numbers."""
         query = "select count(*), sum(id) from app.written"
         newest = self.servers.sql(self.master(), query)
-        for server in range(3):
+        for server in range(self.members):
             wait_until(lambda x=server: self.servers.sql(x, query) == newest, "equal tables")
         present = set(map(int, self.servers.sql(
             self.master(), "select id from app.written").split()))
