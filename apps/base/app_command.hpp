@@ -100,7 +100,7 @@ struct app_command {
   int failure_code = 1;
 
   std::string details{}; ///< Whole sentences with line breaks, at the end of the help.
-  std::vector<app_command> commands{}; ///< Sub-commands, instead of `run`.
+  std::vector<app_command> commands{}; ///< Sub-commands. `run` is optional then.
 };
 
 } // namespace troupe::apps

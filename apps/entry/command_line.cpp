@@ -44,7 +44,7 @@ public:
     if (auto trouble = check_all_known())
       return complain(trouble);
     for (const auto& x : commands_)
-      if (x.app->parsed() && x.what->run)
+      if (x.app == &used() && x.what->run)
         return run(x);
     std::cerr << used().help();
     return exit_misuse;
@@ -53,7 +53,7 @@ public:
 private:
   // CLI11 throws when two commands have the same name, which is a bug in the app's main.
   void add(CLI::App& parent, const app_command& x) {
-    TROUPE_ASSERT((x.run != nullptr) != !x.commands.empty());
+    TROUPE_ASSERT(x.run != nullptr || !x.commands.empty());
     auto& command = *parent.add_subcommand(x.name, x.about);
     // `check_all_known` rejects unknown arguments and suggests similar ones.
     command.allow_extras();

@@ -1,5 +1,6 @@
 #include "apps/entry/entry.hpp"
 
+#include "apps/backup/commands.hpp"
 #include "apps/base/build_words.hpp"
 #include "apps/base/key_command.hpp"
 #include "apps/entry/command_line.hpp"
@@ -7,7 +8,6 @@
 #include "apps/lab/run/sim_command.hpp"
 #include "apps/local/local_commands.hpp"
 #include "apps/node/node_command.hpp"
-#include "apps/shell/backup_command.hpp"
 #include "apps/shell/key_rotation.hpp"
 #include "apps/shell/rules_command.hpp"
 #include "apps/shell/shell_command.hpp"

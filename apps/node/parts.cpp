@@ -14,6 +14,7 @@
 #include "monitor/stats/parts.hpp"
 #include "registry/parts.hpp"
 #include "router/access/parts.hpp"
+#include "router/backups/parts.hpp"
 #include "router/calls/call_policy_part.hpp"
 #include "router/calls/parts.hpp"
 #include "router/data/operations_part.hpp"

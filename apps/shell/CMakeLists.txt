@@ -1,6 +1,5 @@
 troupe_library(NAME apps_shell
   COLD
-    backup_command.cpp
     command.cpp
     completion.cpp
     history_file.cpp

@@ -73,6 +73,14 @@ expected<std::optional<charter>> read_charter(disk& disk) {
   return std::optional{std::move(*result)};
 }
 
+expected<std::string> read_cluster_name(disk& disk) {
+  const auto body = read_checked(disk, node_path);
+  if (!body)
+    return body.error();
+  const auto node = decode_node_file(*body);
+  return node ? expected<std::string>{node->cluster_name} : damaged(node_path);
+}
+
 expected<stored_identity> begin_incarnation(
   disk& disk, const node_name& name, const std::string& cluster_name,
   random_source& random) {

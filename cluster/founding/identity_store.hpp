@@ -36,6 +36,9 @@ struct stored_identity {
 /// with ec::corrupt if the file is damaged, and with ec::system.
 [[nodiscard]] expected<std::optional<charter>> read_charter(disk& disk);
 
+/// Returns the name of the node's cluster, and changes nothing.
+[[nodiscard]] expected<std::string> read_cluster_name(disk& disk);
+
 /// Stores the charter durably. A node can never change its charter: if another one is
 /// stored already, this fails with ec::foreign_cluster.
 [[nodiscard]] error store_charter(disk& disk, const charter& x);

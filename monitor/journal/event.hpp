@@ -36,6 +36,7 @@ enum class event_kind : std::uint8_t {
   sessions = 20,  ///< Somebody has ended sessions of web servers.
   jobs = 21,      ///< Somebody has changed a scheduled job.
   placement = 22, ///< A replica moves, or somebody has drained or repairs a node.
+  backup = 23,    ///< Somebody has made a backup, or restores one.
 };
 
 [[nodiscard]] std::string_view to_string(event_kind x);

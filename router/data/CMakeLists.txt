@@ -17,7 +17,6 @@ troupe_library(NAME router_data
     session_closings.cpp
     sessions.cpp
   COLD
-    backups_part.cpp
     data_part.cpp
     lost_records_actor.cpp
     lost_records_part.cpp

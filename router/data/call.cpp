@@ -20,6 +20,7 @@ data_status status_of(data_refusal x) {
     case data_refusal::too_many:
     case data_refusal::too_late:
     case data_refusal::busy:
+    case data_refusal::restoring:
     case data_refusal::moved:
     case data_refusal::expired:
     case data_refusal::no_answer:
@@ -55,6 +56,8 @@ std::string sentence_of(data_refusal why, const std::string& shard, slot in) {
       return "the master of " + shard + " does not reach a majority of its replicas";
     case data_refusal::busy:
       return shard + " is overloaded";
+    case data_refusal::restoring:
+      return shard + " waits for the end of a restore";
     case data_refusal::moved:
       return "slot " + to_string(in) + " is moving; " + shard + " does not own it";
     case data_refusal::expired:

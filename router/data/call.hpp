@@ -84,6 +84,7 @@ enum class data_refusal : std::uint8_t {
   too_old,     ///< No replica that can be reached is as recent as the read demands.
   record_lost, ///< The shard has lost a record that the client has seen.
   disk_full,   ///< The write adds data, and too few replicas have room.
+  restoring,   ///< A backup is restored to the shard.
 };
 
 [[nodiscard]] data_outcome

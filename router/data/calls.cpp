@@ -415,6 +415,8 @@ void data_calls::expire(pending& x, output& out) {
   auto why = data_refusal::no_answer;
   if (x.is_write() && (x.may_be_done || x.unresolved))
     why = data_refusal::unknown;
+  else if (x.refusal == answer_status::restoring)
+    why = data_refusal::restoring;
   else if (x.stage == stage::held)
     why = !x.shard                                ? data_refusal::no_owner
           : x.refusal == answer_status::no_quorum ? data_refusal::no_quorum

@@ -70,8 +70,9 @@ void data_calls::refused_read(
     return;
   }
   // A master that is overloaded, or no longer owns the slot, is no missing master.
-  const auto is_there
-    = answer.status == answer_status::busy || answer.status == answer_status::moved;
+  const auto is_there = answer.status == answer_status::busy
+                        || answer.status == answer_status::moved
+                        || answer.status == answer_status::restoring;
   if (terms.is_last_try || (by_master && is_there)) {
     back_off(x, now);
     return;

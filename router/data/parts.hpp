@@ -16,7 +16,4 @@ namespace troupe::router {
 /// Lists the lost records of shards, and writes their content again.
 [[nodiscard]] parts::part lost_records_part();
 
-/// Sends copies of shards to `troupe backup`, and takes the rows of `troupe restore`.
-[[nodiscard]] parts::part backups_part();
-
 } // namespace troupe::router

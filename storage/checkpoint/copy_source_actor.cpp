@@ -16,6 +16,9 @@ namespace {
 // The replica is on this node.
 constexpr auto epoch_deadline = duration{std::chrono::seconds{10}};
 
+// Of one store. Each copy keeps files from being deleted.
+constexpr auto backup_copies_max = std::size_t{4};
+
 /// Returns the files in a directory, which has no others.
 expected<std::vector<copied_file>> list_files(disk& files, const std::string& path) {
   const auto names = files.list(path);
@@ -39,7 +42,7 @@ expected<std::vector<copied_file>> list_files(disk& files, const std::string& pa
 void copy_source_state::on(const forget_replica& x) {
   stores_.erase(x.shard);
   for (auto i = copies_.begin(); i != copies_.end();)
-    if (const auto& to = (i++)->first; to.first == x.shard)
+    if (const auto& to = (i++)->first; to.shard == x.shard)
       remove(receiver{to});
 }
 
@@ -56,7 +59,7 @@ caf::result<copy_answer> copy_source_state::on(const copy_question& x) {
   auto promise = self_->make_response_promise<copy_answer>();
   const auto deliver
     = [promise](copy_answer answer) mutable { promise.deliver(std::move(answer)); };
-  take({{x.shard, {}}, x.copy, deliver}, x);
+  take({{x.shard, {}, x.copy}, x.copy, deliver}, x);
   return promise;
 }
 
@@ -77,10 +80,12 @@ void copy_source_state::on(const asked_copy& in, const copy_wanted&) {
   if (find(in) != nullptr)
     return send_list(in);
   remove(in.by);
-  const auto shard = in.by.first;
+  const auto shard = in.by.shard;
   const auto found = stores_.find(shard);
   if (found == stores_.end())
     return in.answer(copy_refused{"this node has no replica of the shard"});
+  if (in.by.node == node_id{})
+    make_room_for_backup(shard);
   auto made = made_copy{};
   made.number = in.copy;
   made.path = found->second.directory + "/copy-" + std::to_string(in.copy);
@@ -111,7 +116,7 @@ error copy_source_state::make(made_copy& copy, const serve_copies& from) {
 // The epoch is asked for after the copy was made. So no record in the copy was committed in
 // a later one.
 void copy_source_state::send_list(const asked_copy& in) {
-  const auto replica = stores_.at(in.by.first).replica;
+  const auto replica = stores_.at(in.by.shard).replica;
   self_->request(replica, epoch_deadline, atom::status_v)
     .then(
       [this, in](const replica_status& x) {
@@ -133,7 +138,7 @@ void copy_source_state::on(const asked_copy& in, const piece_wanted& x) {
   if (piece)
     return in.answer(std::move(*piece));
   in_.context->log.warn(
-    "a copy cannot be read", "shard", in.by.first, "why", render(piece.error()));
+    "a copy cannot be read", "shard", in.by.shard, "why", render(piece.error()));
   in.answer(copy_refused{sentence_of(piece.error())});
 }
 
@@ -170,6 +175,20 @@ void copy_source_state::remove(const receiver& of) {
   if (auto why = in_.files->remove(found->second.path)) // The next start removes it.
     in_.context->log.warn("a copy cannot be removed", "why", render(why));
   copies_.erase(found);
+}
+
+/// Removes the copy that no backup has asked for the longest, if there are too many.
+void copy_source_state::make_room_for_backup(shard_id shard) {
+  const auto first = copies_.lower_bound({shard});
+  const auto end = std::find_if(first, copies_.end(), [&](const auto& x) {
+    return x.first.shard != shard || x.first.node != node_id{};
+  });
+  if (static_cast<std::size_t>(std::distance(first, end)) < backup_copies_max)
+    return;
+  const auto idlest = std::min_element(first, end, [](const auto& a, const auto& b) {
+    return a.second.asked_at < b.second.asked_at;
+  });
+  remove(receiver{idlest->first});
 }
 
 void copy_source_state::plan_removal() {

@@ -1,9 +1,9 @@
 /// Makes copies of this node's stores for other nodes and for backups, and sends them piece by
 /// piece.
 ///
-/// Each receiver has at most one copy of a store. It is removed when the receiver has it, or
-/// has not asked for so long that it will not come back. Also computes digests, because that
-/// takes as long as a copy.
+/// Each other node has at most one copy of a store, and all backups together have a few. A copy
+/// is removed when the receiver has it, or has not asked for so long that it will not come
+/// back. Also computes digests, because that takes as long as a copy.
 ///
 /// The actor blocks on the disk, so production spawns it detached. If a copy cannot be made
 /// or read, only its receiver is told.
@@ -54,7 +54,7 @@ using copy_source_actor = caf::typed_actor<
   caf::reacts_to<forget_replica>,
   // From other nodes. The fetcher of the sender is sent a `copy_answer`.
   caf::reacts_to<cluster::peer_identity, copy_question>,
-  // For a backup. There is one at a time.
+  // For backups.
   caf::replies_to<copy_question>::with<copy_answer>,
   // From a replica.
   caf::replies_to<digest_job>::with<rows_digest>,
@@ -95,7 +95,13 @@ private:
     time_point asked_at;
   };
 
-  using receiver = std::pair<shard_id, node_id>; // No node: a backup.
+  struct receiver {
+    shard_id shard;
+    node_id node{};           ///< None: a backup.
+    std::uint64_t backup = 0; ///< The number of its copy.
+
+    friend auto operator<=>(const receiver&, const receiver&) = default;
+  };
 
   /// A question, and where its answer goes.
   struct asked_copy {
@@ -105,7 +111,7 @@ private:
 
     template <class What>
     void answer(What what) const {
-      to({by.first, copy, std::move(what)});
+      to({by.shard, copy, std::move(what)});
     }
   };
 
@@ -122,6 +128,7 @@ private:
   /// Returns null if the copy does not exist any more.
   [[nodiscard]] made_copy* find(const asked_copy& in);
   void remove(const receiver& of);
+  void make_room_for_backup(shard_id shard);
   void plan_removal();
 
   pointer self_;

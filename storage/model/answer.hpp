@@ -26,6 +26,8 @@ enum class answer_status : std::uint8_t {
   behind = 10,         ///< Nothing was done; these rows are too old. Ask another replica.
   record_lost = 11, ///< Nothing was done; a failover has lost what the client has seen.
   disk_full = 12, ///< Nothing was done; the write adds data, and too few disks have room.
+  restoring
+  = 13, ///< Nothing was done; a backup is restored to the shard. Try again later.
 };
 
 [[nodiscard]] const char* to_string(answer_status x);

@@ -133,6 +133,25 @@ struct rows_digest {
   std::uint64_t digest = 0;
 };
 
+// -- about backups
+
+enum class cut_step : std::uint8_t {
+  pause = 1,  ///< Requests wait from now on, for `pause_max` at most.
+  copy = 2,   ///< They go on, and the store is copied as of the end of the log.
+  cancel = 3, ///< They go on.
+};
+
+/// One step of the cut that a backup makes through all shards.
+struct cut_request {
+  std::uint64_t cut = 0; ///< Also the number of the copy.
+  cut_step step = cut_step::pause;
+  duration pause_max{};
+};
+
+struct cut_reply {
+  copy_list copy{}; ///< Only for `cut_step::copy`.
+};
+
 // -- the actor
 
 using replica_actor = caf::typed_actor<
@@ -160,6 +179,9 @@ using replica_actor = caf::typed_actor<
   // get so far in time, and with ec::wrong_state if it is further.
   caf::replies_to<hold_rows>::with<held_rows>,
   caf::replies_to<digest_rows>::with<rows_digest>,
+  // From the node that makes a cut. Only a master takes part. `copy` fails unless the pause
+  // has lasted until then.
+  caf::replies_to<cut_request>::with<cut_reply>,
   // Private: the end of a hold.
   caf::reacts_to<atom::go_on, std::uint64_t>,
   // From the applier.
@@ -271,3 +293,5 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::hold_rows)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::held_rows)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::digest_rows)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::rows_digest)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::cut_request)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::cut_reply)

@@ -9,11 +9,13 @@ troupe_library(NAME storage_shards
     outbox_actor.cpp
     replica_actor.cpp
     replica_askers_actor.cpp
+    replica_backups_actor.cpp
     replica_clients_actor.cpp
     replica_copies_actor.cpp
     replica_metrics.cpp
     replica_peers_actor.cpp
     replication_waits.cpp
+    restore_gate.cpp
     row_loader_actor.cpp
     waiting_answers.cpp
   COLD

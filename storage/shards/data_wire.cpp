@@ -224,6 +224,8 @@ bool get(v1::DataAnswer& in, data_answer& out) {
   out.status = static_cast<answer_status>(in.status());
   if (out.status == answer_status::busy && in.disk_full())
     out.status = answer_status::disk_full;
+  if (out.status == answer_status::busy && in.restoring())
+    out.status = answer_status::restoring;
   out.reply = std::move(*in.mutable_reply());
   out.at = storage::get(in.at());
   out.at_most = storage::get(in.at_most());
@@ -254,9 +256,11 @@ std::string encode(const remote_answers& x) {
     to.set_id(from.id);
     // Earlier versions reject a status that they do not know.
     to.set_disk_full(from.status == answer_status::disk_full);
+    to.set_restoring(from.status == answer_status::restoring);
     to.set_status(
-      to.disk_full() ? v1::DataAnswer::BUSY
-                     : static_cast<v1::DataAnswer::Status>(from.status));
+      to.disk_full() || to.restoring()
+        ? v1::DataAnswer::BUSY
+        : static_cast<v1::DataAnswer::Status>(from.status));
     to.set_reply(from.reply);
     storage::put(from.at, *to.mutable_at());
     if (from.at_most != position{})

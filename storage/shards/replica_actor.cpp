@@ -32,6 +32,7 @@ void replica_shell::start(
     self_->send(environment_.log_writer, serve_log{who_.shard, opened.files, self});
     use_store(opened.found.applied.at);
   }
+  start_gate(opened.found.applied, opened.found.tail);
   enqueue(core_->start(std::move(opened.found), now()));
   follow_config();
   finish();
@@ -97,6 +98,8 @@ bool replica_shell::doubts_clock() const {
 
 // The applier finds the rows again if they have really expired.
 void replica_shell::on(const expired_rows& x) {
+  if (is_restoring())
+    return; // The rest of an expired hash may not be there yet.
   if (
     !doubts_clock() && x.wall_ms <= to_wall_ms(environment_.context->clock->wall_time()))
     handle(&replica::rows_expired, x);
@@ -131,6 +134,7 @@ bool replica_shell::overloaded() const {
 void replica_shell::enqueue(replica_output out) {
   if (environment_.observer != nullptr)
     environment_.observer->handled(*core_, out);
+  tell_gate(out);
   core_wake_ = out.wake_at;
   held_.push_back(std::move(out));
   pump();
@@ -189,7 +193,7 @@ void replica_shell::perform(replica_output& out) {
         rows_, rows_->snapshot(), std::move(x), environment_.commands,
         caf::actor_cast<replica_actor>(self_)});
   if (out.apply) {
-    if (environment_.outbox && core_->state().master)
+    if (environment_.outbox && core_->state().master && !is_restoring())
       if (auto messages = messages_in(*out.apply); !messages.empty())
         self_->send(environment_.outbox, outbox_grew{who_.shard, std::move(messages)});
     self_->send(environment_.applier, apply_job{who_.shard, std::move(*out.apply)});
@@ -264,7 +268,8 @@ void replica_shell::tell_whom_it_follows() {
 // Only now the store has all messages of earlier masters.
 void replica_shell::tell_outbox() {
   const auto& s = core_->state();
-  const auto open = s.master && s.applied >= s.master->start && !doubts_clock();
+  const auto open
+    = s.master && s.applied >= s.master->start && !is_restoring() && !doubts_clock();
   const auto has_stepped = std::exchange(outbox_move_, s.slots.last) != s.slots.last;
   const auto has_moved = open && has_stepped && s.slots.ranges() != outbox_slots_;
   if (!environment_.outbox || (open == outbox_open_ && !has_moved))
@@ -293,6 +298,7 @@ void replica_shell::on(actors::room_came) {
 void replica_shell::finish() {
   follow_disk();
   follow_reluctance();
+  follow_cut();
   answer_waits();
   answer_transfers();
   begin_digest();
@@ -308,7 +314,9 @@ void replica_shell::finish() {
   metrics_->clients.set(static_cast<double>(clients_.size()));
   alarm_.plan(
     self_, *environment_.context->clock,
-    std::min({core_wake_, waits_.next_deadline(), askers_->wake_at()}));
+    std::min(
+      {core_wake_, waits_.next_deadline(), askers_->wake_at(),
+       cut_ ? cut_->until : time_point::max()}));
 }
 
 void replica_shell::answer_waits() {
@@ -368,6 +376,7 @@ replica_actor::behavior_type make_replica(
     [shell](const copy_progress& x) { shell->on(x); },
     [shell](const hold_rows&) { return shell->hold(); },
     [shell](const digest_rows& x) { return shell->on(x); },
+    [shell](const cut_request& x) { return shell->on(x); },
     [shell](atom::go_on, std::uint64_t hold) { shell->go_on(hold); },
     [shell](const batch_applied& x) { shell->handle(&replica::applied_to, x.seq); },
     [shell](const store_flushed& x) { shell->handle(&replica::flushed_to, x.seq); },

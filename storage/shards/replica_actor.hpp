@@ -10,6 +10,7 @@
 /// Everything that the actor holds is bounded:
 ///
 /// - waiting clients by `clients_max`,
+/// - requests that wait for a cut by the same number,
 /// - answers to other nodes by `waiting_answers_config`,
 /// - records by the limits in `replica_config` and by the credit that slaves give,
 /// - outputs that wait for a hard state by `held_max`. Beyond it, messages of other
@@ -34,6 +35,7 @@
 #include "storage/shards/replica_metrics.hpp"
 #include "storage/shards/replica_observer.hpp"
 #include "storage/shards/replication_waits.hpp"
+#include "storage/shards/restore_gate.hpp"
 #include "storage/shards/row_loader_actor.hpp"
 #include "storage/shards/scrubber_actor.hpp"
 
@@ -123,6 +125,7 @@ public:
   held_rows hold();
   caf::result<rows_digest> on(const digest_rows& x);
   void go_on(std::uint64_t hold);
+  caf::result<cut_reply> on(const cut_request& x);
   void on(const expired_rows& x);
   void on(read_answered& x);
   void on(actors::room_came);
@@ -157,6 +160,24 @@ private:
   void take_closings(const waiting_client& from, dedup_trim_record& what);
   [[nodiscard]] std::optional<direct_reply>
   read_directly(slot in, const read_terms& terms, const row_query& query);
+
+  // Backups and restores.
+  [[nodiscard]] error obstacle_to_cut() const;
+  /// Keeps the requests, and returns true, if a cut pauses them.
+  [[nodiscard]] bool
+  pauses(std::vector<data_request>& requests, const std::shared_ptr<answer_sink>& to);
+  void resume(std::vector<local_requests> paused);
+  void mark_cut();
+  void follow_cut();
+  void copy_cut();
+  void end_cut(const error& why);
+  void hold_applying();
+  void start_gate(const applied_state& applied, const std::vector<record_ptr>& tail);
+  void tell_gate(const replica_output& out);
+  [[nodiscard]] answer_status ask_gate(const data_request& x) const;
+  [[nodiscard]] bool is_restoring() const {
+    return gate_.is_closed(core_->state().applied);
+  }
 
   // Output.
   void enqueue(replica_output out);
@@ -202,6 +223,21 @@ private:
   };
   std::optional<awaited_digest> digest_;
   std::uint64_t hold_count_ = 0;
+  std::optional<lsn> digest_hold_; // The store stops here for a digest.
+
+  struct cut_under_way {
+    std::uint64_t number = 0;
+    epoch of_master;
+    time_point until; ///< When the pause ends, and then the wait for the copy.
+    std::optional<position> at{}; ///< Its record. Requests are paused until there is one.
+    std::vector<local_requests> paused{};
+    std::size_t paused_count = 0;
+    bool is_copying = false;
+    caf::typed_response_promise<cut_reply> promise{};
+  };
+  std::optional<cut_under_way> cut_;
+  restore_gate gate_;
+
   std::optional<rows_in_memory> rows_in_memory_; // What the core reads.
   std::optional<replica> core_;
   std::optional<replica_metrics> metrics_;

@@ -22,6 +22,8 @@ void replica_shell::on(remote_requests& x) {
 /// Passes reads and writes to the core together, in their order.
 void replica_shell::take(
   std::vector<data_request>& requests, const std::shared_ptr<answer_sink>& to) {
+  if (pauses(requests, to))
+    return;
   const auto since = now();
   const auto is_too_early = doubts_clock();
   const auto wall_ms = to_wall_ms(environment_.context->clock->wall_time());
@@ -29,10 +31,11 @@ void replica_shell::take(
   asked_.reserve(requests.size());
   for (auto& x : requests) {
     auto from = waiting_client{to, x.id, since, false};
-    if (is_too_early || overloaded() || clients_.size() >= limits_.clients_max)
-      answer_now(
-        from,
-        {.id = x.id, .status = answer_status::busy, .reply = {}, .at = {}, .master = {}});
+    const auto is_full
+      = is_too_early || overloaded() || clients_.size() >= limits_.clients_max;
+    if (const auto why = is_full ? answer_status::busy : ask_gate(x);
+        why != answer_status::ok)
+      answer_now(from, {.id = x.id, .status = why, .reply = {}, .at = {}, .master = {}});
     else if (std::holds_alternative<data_write>(x.what))
       take_write(std::move(from), x, wall_ms);
     else if (std::holds_alternative<data_read>(x.what))
@@ -94,6 +97,8 @@ void replica_shell::take_closings(const waiting_client& from, dedup_trim_record&
 std::optional<direct_reply>
 replica_shell::read_directly(slot in, const read_terms& terms, const row_query& query) {
   if (doubts_clock())
+    return std::nullopt;
+  if (is_restoring())
     return std::nullopt;
   try {
     auto reply = read_here(core_->state(), in, terms, query, [this] { return now(); });

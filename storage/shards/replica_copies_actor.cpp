@@ -68,6 +68,7 @@ void replica_shell::on(log_installed) {
   retire(std::exchange(rows_, std::move(copy.rows)), std::exchange(store_, copy.store));
   rows_in_memory_->show(*rows_);
   use_store(copy.applied.at);
+  start_gate(copy.applied, {});
   log_.info(
     "the store was replaced by a copy of another replica", "shard", who_.shard, "at",
     copy.applied.at);
@@ -81,7 +82,8 @@ void replica_shell::on(log_installed) {
 
 void replica_shell::hold_at(lsn last) {
   environment_.context->clock->after(self_, hold_max, atom::go_on_v, ++hold_count_);
-  enqueue(core_->hold_applying(last, now()));
+  digest_hold_ = last;
+  hold_applying();
 }
 
 held_rows replica_shell::hold() {
@@ -128,7 +130,8 @@ void replica_shell::go_on(std::uint64_t hold) {
       ->promise.deliver(fail(
         ec::deadline_exceeded,
         "the replica has applied only record " + to_string(core_->state().applied)));
-  enqueue(core_->hold_applying(std::nullopt, now()));
+  digest_hold_.reset();
+  hold_applying();
   finish();
 }
 

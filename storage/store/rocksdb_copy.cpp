@@ -44,6 +44,53 @@ expected<slot_book> slots_in(rocksdb::DB& copy, const std::string& path) {
   return decode_slots(bytes);
 }
 
+class rows_of_copy final : public row_view {
+public:
+  rows_of_copy(rocksdb::DB& copy, std::string path)
+      : copy_{&copy}, path_{std::move(path)} {}
+
+  [[nodiscard]] std::optional<row>
+  get(slot_space in, std::string_view key) const override {
+    auto bytes = std::string{};
+    const auto status = copy_->Get({}, row_key(in, key), &bytes);
+    if (status.IsNotFound())
+      return std::nullopt;
+    check(status);
+    return row_of(bytes);
+  }
+
+  void
+  scan(slot_space in, std::string_view from, const row_visitor& visit) const override {
+    const auto end = row_end(in);
+    const auto bound = rocksdb::Slice{end};
+    auto options = rocksdb::ReadOptions{};
+    options.iterate_upper_bound = &bound;
+    const auto i = std::unique_ptr<rocksdb::Iterator>{copy_->NewIterator(options)};
+    for (i->Seek(row_key(in, from)); i->Valid(); i->Next())
+      if (!visit(
+            key_in_slot({i->key().data(), i->key().size()}),
+            row_of({i->value().data(), i->value().size()})))
+        return;
+    check(i->status());
+  }
+
+private:
+  void check(const rocksdb::Status& status) const {
+    if (!status.ok())
+      throw unreadable_row{to_error(status, path_)};
+  }
+
+  [[nodiscard]] row row_of(std::string_view stored) const {
+    auto result = row{};
+    if (!read_row(stored, result))
+      throw unreadable_row{fail(ec::corrupt, path_ + ": a row is malformed")};
+    return result;
+  }
+
+  rocksdb::DB* copy_;
+  std::string path_;
+};
+
 } // namespace
 
 expected<store_copy> rocksdb_store::copy_to(const std::string& name) {
@@ -105,6 +152,18 @@ error read_copy(const std::string& path, const copied_row_visitor& visit) {
       return why;
   }
   return to_error(i->status(), path);
+}
+
+error with_rows_of_copy(
+  const std::string& path, const std::function<error(const row_view&)>& use) {
+  const auto copy = open_copy(path);
+  if (!copy)
+    return copy.error();
+  try {
+    return use(rows_of_copy{**copy, path});
+  } catch (const unreadable_row& failure) {
+    return failure.why();
+  }
 }
 
 } // namespace troupe::storage

@@ -5,6 +5,7 @@
 #pragma once
 
 #include "actors/base/error.hpp"
+#include "storage/model/evaluator.hpp"
 #include "storage/model/position.hpp"
 #include "storage/model/record.hpp"
 #include "storage/model/slot_book.hpp"
@@ -29,5 +30,10 @@ using copied_row_visitor
 /// Visits the rows of all slots that the copy in `path` serves, in the order of slots, spaces
 /// and keys.
 [[nodiscard]] error read_copy(const std::string& path, const copied_row_visitor& visit);
+
+/// Calls `use` with the rows of the copy in `path`, and returns its error. A row that cannot be
+/// read ends `use`, and is the error.
+[[nodiscard]] error with_rows_of_copy(
+  const std::string& path, const std::function<error(const row_view&)>& use);
 
 } // namespace troupe::storage

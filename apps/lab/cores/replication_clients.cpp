@@ -243,6 +243,7 @@ void replication_clients::answered(const answer& x) {
       found->second.unknown = true;
       [[fallthrough]];
     case answer_status::no_quorum:
+    case answer_status::restoring:
     case answer_status::busy:
     case answer_status::disk_full:
       retry(c, number, x.to);

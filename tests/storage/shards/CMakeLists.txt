@@ -12,6 +12,7 @@ troupe_test(RING unit
 troupe_test(RING actor
   SOURCES
     applier_actor_test.cpp
+    backups_actor_test.cpp
     beat_bundler_actor_test.cpp
     copy_actors_test.cpp
     log_writer_actor_test.cpp

@@ -41,6 +41,7 @@ make_owner(replica_actor::pointer, std::vector<completion>* told) {
     [](const copy_progress&) {},
     [](const hold_rows&) { return held_rows{}; },
     [](const digest_rows&) { return rows_digest{}; },
+    [](const cut_request&) { return cut_reply{}; },
     [](atom::go_on, std::uint64_t) {},
     [](const wanted_members&) {},
     [](atom::rejoin) { return caf::ok_atom_v; },

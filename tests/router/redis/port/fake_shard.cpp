@@ -139,6 +139,7 @@ spawn_fake_shard(caf::actor_system& engine, std::shared_ptr<fake_rows> rows) {
         [](const storage::copy_progress&) {},
         [](const storage::hold_rows&) { return storage::held_rows{}; },
         [](const storage::digest_rows&) { return storage::rows_digest{}; },
+        [](const storage::cut_request&) { return storage::cut_reply{}; },
         [](storage::atom::go_on, std::uint64_t) {},
         [](const storage::batch_applied&) {},
         [](const storage::store_flushed&) {},

@@ -1,0 +1,12 @@
+troupe_library(NAME apps_backup
+  COLD
+    commands.cpp
+    files.cpp
+    last_resort.cpp
+    live_backup.cpp
+    manifest.cpp
+    progress.cpp
+    restore.cpp
+    shard_copies.cpp
+    verify.cpp
+  DEPS troupe::apps_shell troupe::router_backups OpenSSL::Crypto)

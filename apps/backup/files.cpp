@@ -1,0 +1,154 @@
+#include "apps/backup/files.hpp"
+
+#include "actors/base/assert.hpp"
+#include "actors/base/bytes.hpp"
+#include "actors/os/posix_disk.hpp"
+#include "actors/os/system_error.hpp"
+
+#include <array>
+#include <cerrno>
+#include <filesystem>
+#include <fstream>
+#include <memory>
+#include <span>
+#include <utility>
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <openssl/evp.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+namespace troupe::apps::backup {
+
+namespace {
+
+/// OpenSSL fails only without memory or without the algorithm.
+class sha256_hash {
+public:
+  sha256_hash() {
+    const auto has_begun
+      = state_ && EVP_DigestInit_ex(state_.get(), EVP_sha256(), nullptr) == 1;
+    TROUPE_ASSERT(has_begun);
+  }
+
+  void add(std::string_view bytes) {
+    const auto status = EVP_DigestUpdate(state_.get(), bytes.data(), bytes.size());
+    TROUPE_ASSERT(status == 1);
+  }
+
+  std::string finish() {
+    auto digest = std::array<unsigned char, 32>{};
+    const auto status = EVP_DigestFinal_ex(state_.get(), digest.data(), nullptr);
+    TROUPE_ASSERT(status == 1);
+    return fmt::format("{:02x}", fmt::join(digest, ""));
+  }
+
+private:
+  std::unique_ptr<EVP_MD_CTX, decltype(&EVP_MD_CTX_free)> state_{
+    EVP_MD_CTX_new(), &EVP_MD_CTX_free};
+};
+
+/// Also syncs a directory.
+error make_private_and_durable(const std::string& path, mode_t mode) {
+  const auto descriptor = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
+  if (descriptor < 0)
+    return system_error("cannot open " + path, errno);
+  // Some file systems have no modes. Their mount decides who may read.
+  static_cast<void>(::fchmod(descriptor, mode));
+  const auto number = ::fsync(descriptor) == 0 ? 0 : errno;
+  ::close(descriptor);
+  return number == 0 ? error{} : system_error("cannot write " + path, number);
+}
+
+error seal_shard(const std::string& path, listed_shard& x, progress& shown) {
+  for (auto& file : x.files) {
+    const auto name = fmt::format("{}/{}", path, file.name);
+    auto checksum = sha256_of_file(name, shown);
+    if (!checksum)
+      return checksum.error();
+    file.sha256 = std::move(*checksum);
+    if (auto why = make_private_and_durable(name, S_IRUSR | S_IWUSR))
+      return why;
+  }
+  return make_private_and_durable(path, S_IRWXU);
+}
+
+} // namespace
+
+std::string sha256_of(std::string_view bytes) {
+  auto hash = sha256_hash{};
+  hash.add(bytes);
+  return hash.finish();
+}
+
+expected<std::string> sha256_of_file(const std::string& path, progress& shown) {
+  constexpr auto piece_bytes = std::size_t{256} << 10;
+  auto in = std::ifstream{path, std::ios::binary};
+  auto piece = std::string(piece_bytes, '\0');
+  auto hash = sha256_hash{};
+  while (in) {
+    in.read(piece.data(), static_cast<std::streamsize>(piece.size()));
+    const auto count = static_cast<std::size_t>(in.gcount());
+    hash.add({piece.data(), count});
+    shown.add(count);
+  }
+  if (!in.eof() || in.bad())
+    return system_error("cannot read " + path, errno);
+  return hash.finish();
+}
+
+expected<std::vector<std::string>> names_in(const std::string& directory) {
+  return storage::posix_disk{directory}.list("");
+}
+
+expected<std::vector<listed_file>> files_in(const std::string& directory) {
+  const auto names = names_in(directory);
+  if (!names)
+    return names.error();
+  auto result = std::vector<listed_file>{};
+  for (const auto& name : *names) {
+    const auto path = fmt::format("{}/{}", directory, name);
+    auto trouble = std::error_code{};
+    const auto bytes = std::filesystem::file_size(path, trouble);
+    if (trouble)
+      return system_error("cannot read " + path, trouble.value());
+    result.push_back({name, bytes, {}});
+  }
+  return result;
+}
+
+error remove_tree(const std::string& path) {
+  auto trouble = std::error_code{};
+  std::filesystem::remove_all(path, trouble);
+  return trouble ? system_error("cannot remove " + path, trouble.value()) : error{};
+}
+
+std::string full_path(const std::string& path) {
+  auto trouble = std::error_code{};
+  const auto result = std::filesystem::weakly_canonical(path, trouble);
+  return trouble ? path : result.string();
+}
+
+error seal(const std::string& directory, manifest& x) {
+  for (auto& shard : x.shards) {
+    auto files = files_in(shard_path(directory, shard.shard));
+    if (!files)
+      return files.error();
+    shard.files = std::move(*files);
+  }
+  auto shown = progress{"computing checksums", x.bytes()};
+  for (auto& shard : x.shards)
+    if (auto why = seal_shard(shard_path(directory, shard.shard), shard, shown))
+      return why;
+  auto files = storage::posix_disk{directory};
+  if (auto why = files.sync_directory(""))
+    return why;
+  if (auto why = replace_file(files, "backup.json", as_bytes(to_json(x))))
+    return why;
+  // The directory above may be one that this user can write to, but not read.
+  static_cast<void>(files.sync_directory(".."));
+  return {};
+}
+
+} // namespace troupe::apps::backup

@@ -1,0 +1,35 @@
+/// The files of a backup: their checksums, and how they become durable. All functions block.
+#pragma once
+
+#include "apps/backup/manifest.hpp"
+#include "apps/backup/progress.hpp"
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace troupe::apps::backup {
+
+[[nodiscard]] std::string sha256_of(std::string_view bytes);
+
+/// Reads the file, and adds its size to `shown`.
+[[nodiscard]] expected<std::string>
+sha256_of_file(const std::string& path, progress& shown);
+
+/// Returns the names in a directory, ascending.
+[[nodiscard]] expected<std::vector<std::string>> names_in(const std::string& directory);
+
+/// Returns the files in a directory with their sizes, but without checksums.
+[[nodiscard]] expected<std::vector<listed_file>> files_in(const std::string& directory);
+
+/// Succeeds if `path` does not exist.
+[[nodiscard]] error remove_tree(const std::string& path);
+
+/// Returns the path from the root, for the journal and for alerts.
+[[nodiscard]] std::string full_path(const std::string& path);
+
+/// Completes a backup: lists the files of its shards in `x`, and makes them private and durable.
+/// Then writes the manifest.
+[[nodiscard]] error seal(const std::string& directory, manifest& x);
+
+} // namespace troupe::apps::backup

@@ -1,0 +1,64 @@
+/// The file `backup.json`, which says what a backup consists of. Only a complete backup has one.
+/// docs/internals/formats/backup.md describes it.
+#pragma once
+
+#include "actors/base/error.hpp"
+#include "storage/model/record.hpp"
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+namespace troupe::apps::backup {
+
+/// Format 1 has nothing but the numbers and positions of the shards.
+inline constexpr auto manifest_format = std::uint64_t{2};
+
+struct listed_file {
+  std::string name;
+  std::uint64_t bytes = 0;
+  std::string sha256; ///< In hex digits.
+
+  friend bool operator==(const listed_file&, const listed_file&) = default;
+};
+
+struct listed_shard {
+  shard_id shard;
+  storage::position at;
+  std::vector<listed_file> files{};
+
+  friend bool operator==(const listed_shard&, const listed_shard&) = default;
+};
+
+struct manifest {
+  std::uint64_t format = manifest_format;
+  std::string time{}; ///< ISO 8601.
+  std::string cluster_name{};
+  std::string cluster_id{};
+  std::string version{}; ///< Of the program that has written it.
+  bool one_cut = false;
+  bool partial = false; ///< It may lack the catalog, and lacks `missing_slots`.
+  std::vector<storage::slot_range> missing_slots{};
+  std::vector<listed_shard> shards{}; ///< Ascending.
+
+  [[nodiscard]] std::uint64_t bytes() const;
+  [[nodiscard]] bool has(shard_id shard) const;
+
+  friend bool operator==(const manifest&, const manifest&) = default;
+};
+
+[[nodiscard]] std::string to_json(const manifest& x);
+
+/// Fails with ec::corrupt, or with ec::version_mismatch for a later format.
+[[nodiscard]] expected<manifest> parse_manifest(const std::string& text);
+
+[[nodiscard]] std::string manifest_path(const std::string& directory);
+[[nodiscard]] std::string shard_path(const std::string& directory, shard_id shard);
+
+/// Returns "0-99, 200".
+[[nodiscard]] std::string slots_text(const std::vector<storage::slot_range>& x);
+
+/// Returns one line for people, without a full stop.
+[[nodiscard]] std::string description_of(const manifest& x);
+
+} // namespace troupe::apps::backup

@@ -1,0 +1,404 @@
+// Writes a backup to a cluster, which may have other nodes and another number of shards.
+//
+// The restore closes all shards, so their rows change only by its own writes. It fetches a copy of
+// one shard after the other, and compares each of its slots with the backup
+// (router/backups/slot_restore.hpp). Then it writes the settings, and opens the shards.
+#include "actors/os/system_error.hpp"
+#include "actors/parts/readable.hpp"
+#include "apps/backup/files.hpp"
+#include "apps/backup/orders.hpp"
+#include "apps/backup/shard_copies.hpp"
+#include "apps/backup/verify.hpp"
+#include "apps/base/connection.hpp"
+#include "apps/shell/user_name.hpp"
+#include "monitor/series/rows.hpp"
+#include "router/backups/backups.pb.h"
+#include "router/backups/entries.hpp"
+#include "router/backups/slot_restore.hpp"
+#include "storage/catalog/node_orders.hpp"
+#include "storage/catalog/placement.hpp"
+#include "storage/catalog/rows.hpp"
+#include "storage/model/record_wire.hpp"
+#include "storage/store/rocksdb_copy.hpp"
+
+#include <cerrno>
+#include <cstdlib>
+#include <filesystem>
+#include <limits>
+#include <map>
+#include <utility>
+
+#include <fmt/format.h>
+
+namespace troupe::apps::backup {
+
+namespace {
+
+using router::v1::RestoreEntry;
+
+/// Well below `router::restore_silence_max`.
+constexpr auto pulse_interval = std::chrono::seconds{2};
+
+/// The longest `entities.retention`: the messages of the backup are delivered long before.
+constexpr auto reply_lifetime = std::chrono::hours{24};
+
+/// A cut through one shard waits for no other, so its pause ends within a round trip.
+constexpr auto one_shard_pause_max = duration{std::chrono::seconds{1}};
+
+/// Whether the entry of the catalog describes the old cluster, and not what people have set.
+bool is_of_old_cluster(std::string_view key) {
+  return key.starts_with(storage::placement_prefix) || key == storage::slot_map_key
+         || key == storage::wanted_slots_key || key == storage::node_orders_key
+         || key == router::backup_entry_key || key == router::restore_entry_key;
+}
+
+/// Collects the writes of a restore, and sends them in larger requests.
+class row_writer {
+public:
+  row_writer(admin_client& client, duration deadline, std::uint64_t number)
+      : client_{&client}, deadline_{deadline} {
+    next_.set_number(number);
+  }
+
+  [[nodiscard]] error add(slot in, const std::vector<storage::effect>& effects) {
+    auto& to = *next_.mutable_rows()->add_slots();
+    to.set_slot(in.value());
+    for (const auto& x : effects)
+      put(x, *to.add_effects());
+    return count(to.ByteSizeLong());
+  }
+
+  [[nodiscard]] error add_setting(std::string_view key, const std::string& value) {
+    auto& to = *next_.mutable_rows()->add_settings();
+    to.set_key(std::string{key});
+    to.set_value(value);
+    return count(to.ByteSizeLong());
+  }
+
+  /// Tells the cluster that the restore runs, if that is due.
+  [[nodiscard]] error pulse() { return is_pulse_due() ? flush() : error{}; }
+
+  [[nodiscard]] error flush() {
+    auto why = keep_trying(deadline_, [this] {
+      // Only a pulse finds out that another restore has taken over. The catalog has no gate, so
+      // settings always come with one.
+      next_.set_pulse(is_pulse_due() || !next_.rows().settings().empty());
+      const auto reply = client_->ask(next_, deadline_);
+      if (reply && next_.pulse())
+        pulsed_at_ = std::chrono::steady_clock::now();
+      return reply ? error{} : reply.error();
+    });
+    next_.clear_rows();
+    bytes_ = write_count_ = 0;
+    return why;
+  }
+
+private:
+  static constexpr auto request_bytes = std::size_t{1} << 20;
+  static constexpr auto request_writes = std::size_t{1'024};
+
+  [[nodiscard]] bool is_pulse_due() const {
+    return std::chrono::steady_clock::now() >= pulsed_at_ + pulse_interval;
+  }
+
+  error count(std::size_t bytes) {
+    bytes_ += bytes;
+    return bytes_ < request_bytes && ++write_count_ < request_writes ? error{} : flush();
+  }
+
+  admin_client* client_;
+  duration deadline_;
+  router::v1::RestorePart next_;
+  std::size_t bytes_ = 0;
+  std::size_t write_count_ = 0;
+  std::chrono::steady_clock::time_point pulsed_at_ = std::chrono::steady_clock::now();
+};
+
+/// Whether the copy has rows that clients or services have written. A new cluster has metrics
+/// and scheduled jobs already.
+expected<bool> has_data(const std::string& path) {
+  auto result = false;
+  const auto why = storage::read_copy(
+    path, [&](storage::slot_space in, std::string_view key, const storage::row&) {
+      result
+        |= in.space != storage::space::outbox && !monitor::is_of_series(in.space, key);
+      return error{};
+    });
+  return why ? expected<bool>{why} : result;
+}
+
+error open_shards(admin_client& client, const order& x, std::uint64_t number) {
+  auto end = router::v1::RestoreEnd{};
+  end.set_number(number);
+  end.set_author(shell::user_name());
+  const auto reply = ask_patiently(client, end, x.deadline);
+  return reply ? error{} : reply.error();
+}
+
+/// Returns what the cluster remembers of its last restore.
+expected<RestoreEntry> last_restore(admin_client& client, const order& x) {
+  const auto about = ask_patiently(client, router::v1::BackupsQuery{}, x.deadline);
+  if (!about && about.error() != ec::not_found)
+    return about.error();
+  if (about && about->old_nodes().empty())
+    return about->restore();
+  return fail(
+    ec::version_mismatch,
+    fmt::format(
+      "an earlier version runs on {}, which would not keep clients and jobs away; nothing "
+      "was written. Upgrade all nodes first",
+      about ? fmt::to_string(fmt::join(about->old_nodes(), ", "))
+            : client.node().name.value()));
+}
+
+class running_restore {
+public:
+  /// `scratch` is an empty directory.
+  running_restore(
+    const order& what, const verified_backup& from, admin_client& client,
+    const std::string& scratch)
+      : order_{&what}, from_{&from}, client_{&client}, copies_{client, what.deadline},
+        copy_path_{scratch + "/shard"} {}
+
+  error run() {
+    const auto last = last_restore(*client_, *order_);
+    if (!last)
+      return last.error();
+    const auto is_repeated
+      = last->stage() != RestoreEntry::NONE && last->backup() == from_->id;
+    if (last->stage() == RestoreEntry::OPENING) {
+      if (auto why = open_shards(*client_, *order_, last->number()))
+        return why;
+      if (is_repeated) {
+        say("all rows were restored already; the cluster is open");
+        return {};
+      }
+    } else if (last->stage() != RestoreEntry::NONE && !is_repeated && !order_->force) {
+      return fail(
+        ec::wrong_state,
+        fmt::format(
+          "the restore of another backup, {}, has not ended; nothing was written. Repeat "
+          "that one, or add --force",
+          parts::printable(last->from())));
+    }
+    if (auto why = check_at_rest())
+      return why;
+    if (auto why = order_->force || is_repeated ? error{} : check_unused())
+      return why;
+    auto why = write_backup();
+    if (why && why != ec::cancelled)
+      return fail(
+        why == ec::invalid_argument ? ec::wrong_state : code_of(why),
+        sentence_of(why)
+          + ". The restore has not ended, and clients may wait: run it again, or give it "
+            "up with --abandon");
+    return why;
+  }
+
+private:
+  error check_at_rest() {
+    const auto moves
+      = ask_patiently(*client_, storage::v1::SlotMovesQuery{}, order_->deadline);
+    if (!moves)
+      return moves.error();
+    if (moves->left().moves().empty())
+      return {};
+    return fail(
+      ec::wrong_state,
+      "slots are moving; nothing was written. Wait until 'slots moves' shows none, or use "
+      "'slots cancel'");
+  }
+
+  /// Fetches the present rows of a shard, unless they take more than `bytes_max`. Returns whether
+  /// it has.
+  expected<bool> fetch_shard(
+    shard_id shard, std::uint64_t bytes_max,
+    const std::function<error(std::uint64_t)>& meanwhile) {
+    auto fits = false;
+    const auto why = keep_trying(order_->deadline, [&] {
+      if (auto stopped = meanwhile(0))
+        return stopped;
+      const auto cluster = find_shards(*client_, order_->deadline);
+      if (!cluster)
+        return cluster.error();
+      if (const auto made = copies_.cut(*cluster, {shard}, one_shard_pause_max); !made)
+        return made.error();
+      const auto& copy = copies_.made().front();
+      fits = copy.bytes() <= bytes_max;
+      return fits ? copies_.fetch(copy, copy_path_, meanwhile) : error{};
+    });
+    return why ? expected<bool>{why} : fits;
+  }
+
+  /// One wrong --connect must neither overwrite nor close a cluster that is in use.
+  error check_unused() {
+    constexpr auto new_shard_bytes_max = std::uint64_t{64} << 20;
+    const auto cluster
+      = ask_patiently(*client_, storage::v1::ShardsQuery{}, order_->deadline);
+    if (!cluster)
+      return cluster.error();
+    for (const auto& x : cluster->shards()) {
+      if (shard_id{x.shard()} == storage::catalog_shard)
+        continue;
+      const auto is_small = fetch_shard(
+        shard_id{x.shard()}, new_shard_bytes_max, [](std::uint64_t) { return error{}; });
+      if (!is_small)
+        return is_small.error();
+      const auto is_used = *is_small ? has_data(copy_path_) : expected<bool>{true};
+      if (!is_used)
+        return is_used.error();
+      if (*is_used)
+        return fail(
+          ec::wrong_state,
+          fmt::format(
+            "the cluster of {} has data; nothing was written. Restore to a new cluster, or "
+            "add --force to overwrite keys",
+            order_->address()));
+    }
+    return {};
+  }
+
+  error write_backup() {
+    auto begin = router::v1::RestoreBeginning{};
+    begin.set_backup(from_->id);
+    begin.set_from(full_path(order_->directory));
+    begin.set_author(shell::user_name());
+    const auto begun = ask_patiently(*client_, begin, order_->deadline);
+    if (!begun)
+      return begun.error();
+    say("clients, jobs and messages wait until the restore has ended");
+    auto to = row_writer{*client_, order_->deadline, begun->number()};
+    auto shown = progress{"restoring", storage::slot_count};
+    for (const auto shard : begun->shards()) {
+      if (auto why = restore_shard(shard_id{shard}, to, shown))
+        return why;
+      say(fmt::format("shard {} is restored", shard));
+    }
+    if (slot_count_ != storage::slot_count)
+      return fail(ec::wrong_state, "slots have moved when the restore began");
+    if (auto why = restore_settings(to))
+      return why;
+    if (auto why = open_shards(*client_, *order_, begun->number()))
+      return why;
+    say(fmt::format("restored {} rows", row_count_));
+    return {};
+  }
+
+  error restore_shard(shard_id shard, row_writer& to, progress& shown) {
+    const auto fetched
+      = fetch_shard(shard, std::numeric_limits<std::uint64_t>::max(), [&](std::uint64_t) {
+          return to.pulse();
+        });
+    if (!fetched)
+      return fetched.error();
+    const auto slots = storage::slots_of_copy(copy_path_);
+    if (!slots)
+      return slots.error();
+    auto by_source = std::map<shard_id, std::vector<slot>>{};
+    for (auto x = slot{0}; x < slot{storage::slot_count}; x = x.next())
+      if (slots->serves(x)) {
+        ++slot_count_;
+        if (const auto& source = from_->sources[x.value()])
+          by_source[*source].push_back(x);
+      }
+    const auto restore_all = [&](const storage::row_view& present) {
+      for (const auto& source : by_source)
+        if (
+          auto why = storage::with_rows_of_copy(
+            shard_path(order_->directory, source.first),
+            [&](const storage::row_view& rows) {
+              return restore_slots(source.second, rows, present, to, shown);
+            }))
+          return why;
+      return to.flush();
+    };
+    return storage::with_rows_of_copy(copy_path_, restore_all);
+  }
+
+  error restore_slots(
+    const std::vector<slot>& slots, const storage::row_view& rows,
+    const storage::row_view& present, row_writer& to, progress& shown) {
+    const auto replies_until = storage::to_wall_ms(time_of_day() + reply_lifetime);
+    for (const auto in : slots) {
+      const auto count = router::restore_slot(
+        {in, &rows, &present, replies_until},
+        [&](const std::vector<storage::effect>& x) { return to.add(in, x); });
+      if (auto why = count ? to.pulse() : count.error())
+        return why;
+      row_count_ += *count;
+      shown.add(1);
+    }
+    return {};
+  }
+
+  error restore_settings(row_writer& to) {
+    if (!from_->listed.has(storage::catalog_shard))
+      return {};
+    auto why = error{};
+    const auto add = [&](std::string_view row_key, const storage::row& value) {
+      if (const auto key = storage::key_of_entry(row_key);
+          key && !is_of_old_cluster(*key))
+        why = to.add_setting(*key, value.bytes);
+      return !why;
+    };
+    return storage::with_rows_of_copy(
+      shard_path(order_->directory, storage::catalog_shard),
+      [&](const storage::row_view& rows) {
+        rows.scan(storage::catalog_slot, {}, add);
+        return why ? why : to.flush();
+      });
+  }
+
+  const order* order_;
+  const verified_backup* from_;
+  admin_client* client_;
+  shard_copies copies_;
+  std::string copy_path_;
+  std::size_t slot_count_ = 0; // Of the shards that were restored.
+  std::size_t row_count_ = 0;
+};
+
+} // namespace
+
+error restore(const order& x) {
+  const auto from = verify(x.directory);
+  if (!from)
+    return fail(
+      code_of(from.error()), sentence_of(from.error()) + "; nothing was written");
+  say(fmt::format("{} is intact: {}", x.directory, description_of(from->listed)));
+  warn_of_limits(from->listed);
+  auto client = connection{};
+  if (auto why = client.connect(x.address(), x.deadline))
+    return why;
+  auto trouble = std::error_code{};
+  auto scratch
+    = (std::filesystem::temp_directory_path(trouble) / "troupe-XXXXXX").string();
+  if (::mkdtemp(scratch.data()) == nullptr)
+    return system_error("cannot create " + scratch, errno);
+  auto why = running_restore{x, *from, client, scratch}.run();
+  if (const auto left = remove_tree(scratch))
+    warn(sentence_of(left));
+  return why;
+}
+
+error abandon_restore(const order& x) {
+  auto client = connection{};
+  if (auto why = client.connect(x.address(), x.deadline))
+    return why;
+  const auto about = ask_patiently(client, router::v1::BackupsQuery{}, x.deadline);
+  if (!about)
+    return about.error();
+  if (about->restore().stage() == RestoreEntry::NONE) {
+    say("no restore is under way");
+    return {};
+  }
+  const auto is_written = about->restore().stage() == RestoreEntry::OPENING;
+  if (auto why = open_shards(client, x, is_written ? about->restore().number() : 0))
+    return why;
+  say("the cluster is open");
+  if (!is_written)
+    warn("it has a part of the backup; some hashes and entities may be incomplete");
+  return {};
+}
+
+} // namespace troupe::apps::backup

@@ -1,0 +1,97 @@
+/// Gets copies of shards from the masters of a cluster.
+#pragma once
+
+#include "apps/backup/progress.hpp"
+#include "apps/base/admin_client.hpp"
+#include "apps/shell/shard_places.hpp"
+#include "storage/model/copy_protocol.hpp"
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+namespace troupe::apps::backup {
+
+/// Whether the error may end by itself, for example with an election.
+[[nodiscard]] bool is_passing(const error& why);
+
+/// Calls `attempt` until it succeeds, its error is not passing, or `patience` is over. The pauses
+/// are random, so that two programs do not keep getting in each other's way.
+[[nodiscard]] error keep_trying(duration patience, const std::function<error()>& attempt);
+
+/// Asks again after passing errors. @pre the question may be executed twice.
+template <class Query>
+[[nodiscard]] expected<typename Query::Reply>
+ask_patiently(admin_client& client, const Query& query, duration patience) {
+  auto result = expected<typename Query::Reply>{typename Query::Reply{}};
+  const auto why = keep_trying(patience, [&] {
+    result = client.ask(query, patience);
+    return result ? error{} : result.error();
+  });
+  return why ? why : result;
+}
+
+/// A copy that a node keeps for a minute after the last question about it.
+struct remote_copy {
+  shard_id shard;
+  std::string node; ///< Its link address.
+  std::uint64_t number = 0;
+  storage::copy_list list;
+
+  [[nodiscard]] std::uint64_t bytes() const;
+};
+
+class shard_copies {
+public:
+  /// @pre `client` outlives the object.
+  shard_copies(admin_client& client, duration deadline)
+      : client_{&client}, deadline_{deadline} {}
+  shard_copies(const shard_copies&) = delete;
+  shard_copies& operator=(const shard_copies&) = delete;
+  ~shard_copies() { give_back(); }
+
+  /// Lets the masters copy these shards as of one cut, and returns its time in milliseconds since
+  /// 1970. Gives earlier copies back.
+  [[nodiscard]] expected<std::uint64_t> cut(
+    const shard_places& cluster, const std::vector<shard_id>& shards, duration pause_max);
+
+  /// The same for all shards without a cut, as nodes of earlier versions can do it. Each copy has
+  /// at least what was committed in `cluster`.
+  [[nodiscard]] error copy_each(const shard_places& cluster);
+
+  /// The copies that were made last, ascending.
+  [[nodiscard]] const std::vector<remote_copy>& made() const { return made_; }
+
+  /// Fetches a copy to the directory `path`. Files of an earlier copy stay if they are part of
+  /// this one. `meanwhile` is called with the size of each piece; its error ends the transfer.
+  [[nodiscard]] error fetch(
+    const remote_copy& what, const std::string& path,
+    const std::function<error(std::uint64_t)>& meanwhile);
+
+private:
+  template <class Answer>
+  [[nodiscard]] expected<Answer>
+  ask(const remote_copy& about, decltype(storage::copy_question::what) what);
+
+  [[nodiscard]] error copy_one(remote_copy& x, lsn committed);
+  [[nodiscard]] error keep_usable_files(const remote_copy& what, const std::string& path);
+  [[nodiscard]] error fetch_file(
+    const remote_copy& what, std::uint32_t number, const std::string& path,
+    const std::function<error(std::uint64_t)>& meanwhile);
+  [[nodiscard]] error keep_alive();
+  void give_back();
+
+  admin_client* client_;
+  duration deadline_;
+  std::map<std::string, std::unique_ptr<admin_client>> nodes_; // By address.
+  std::vector<remote_copy> made_;
+  std::map<shard_id, std::uint64_t> fetched_;    // The number of the last copy.
+  std::map<std::string, std::string> databases_; // Of the files in each path.
+  std::chrono::steady_clock::time_point kept_at_;
+};
+
+} // namespace troupe::apps::backup

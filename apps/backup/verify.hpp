@@ -1,0 +1,46 @@
+/// Checks a backup without a cluster, and finds out which of its shards has which slot.
+#pragma once
+
+#include "apps/backup/manifest.hpp"
+#include "storage/model/slot_book.hpp"
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace troupe::apps::backup {
+
+/// For each slot, the shard whose rows count. None: no shard has the slot.
+using slot_sources = std::vector<std::optional<shard_id>>;
+
+/// At the end of a move, two shards own a slot. The target has the higher versions then, and all
+/// rows. Before that, the source has all rows, also if it has frozen the slot.
+[[nodiscard]] slot_sources
+sources_of(const std::map<shard_id, storage::slot_book>& books);
+
+[[nodiscard]] std::vector<storage::slot_range> slots_without(const slot_sources& x);
+
+/// What the databases of a backup say about themselves.
+struct shard_contents {
+  std::map<shard_id, storage::slot_book> books;
+  bool is_half_restored = false; ///< A restore to the cluster had not ended.
+};
+
+/// Reads all databases, and compares their own checksums, and their positions with `listed`.
+[[nodiscard]] expected<shard_contents>
+check_shards(const std::string& directory, const std::vector<listed_shard>& listed);
+
+struct verified_backup {
+  manifest listed;
+  std::string id; ///< The SHA-256 of the manifest.
+  slot_sources sources;
+};
+
+/// Reads all files, and changes none. An error names the file that is wrong.
+[[nodiscard]] expected<verified_backup> verify(const std::string& directory);
+
+/// Tells the user if the backup lacks something, or is not of one moment.
+void warn_of_limits(const manifest& x);
+
+} // namespace troupe::apps::backup

@@ -1,0 +1,85 @@
+#include "router/backups/backups_actor.hpp"
+
+#include "actors/base/bytes.hpp"
+#include "actors/parts/readable.hpp"
+#include "router/backups/entries.hpp"
+
+#include <utility>
+
+#include <caf/actor_cast.hpp>
+#include <fmt/format.h>
+
+namespace troupe::router {
+
+namespace {
+
+constexpr auto subscribe_deadline = std::chrono::seconds{10};
+constexpr auto unfinished_condition = "restore_unfinished";
+constexpr auto unfinished_subject = "cluster";
+
+} // namespace
+
+void backups_state::start(
+  const actors::actor_context* context, const registry::registry_actor& entries,
+  std::shared_ptr<parts::troubles> troubles) {
+  context_ = context;
+  troubles_ = std::move(troubles);
+  last_backup_ = &context->metrics->make_gauge(
+    "troupe_router_last_backup_timestamp_seconds",
+    "Time of the cluster's last complete backup, since 1970; 0 if there is none.");
+  for (const auto* key : {backup_entry_key, restore_entry_key}) {
+    auto wanted = registry::subscribe_entries{
+      {registry::entry_kind::config, key},
+      caf::actor_cast<registry::registry_listener>(self_)};
+    self_->request(entries, subscribe_deadline, std::move(wanted))
+      .then([](caf::ok_atom) {}, [this](error& why) { self_->quit(std::move(why)); });
+  }
+}
+
+std::uint64_t backups_state::on(const registry::push& x) {
+  for (const auto& change : *x.changes) {
+    if (!change.entry.owner.is_catalog() || change.removed)
+      continue;
+    const auto entry = as_text(change.entry.value);
+    if (x.wanted.name == backup_entry_key)
+      last_backup_->set(static_cast<double>(time_of_backup(entry)) / 1'000);
+    else
+      restore_changed(entry);
+  }
+  return x.number;
+}
+
+void backups_state::restore_changed(std::string_view entry) {
+  ++change_count_;
+  troubles_->end(unfinished_condition, unfinished_subject);
+  if (const auto from = restore_under_way(entry)) {
+    restored_from_ = parts::printable(*from);
+    context_->clock->after(self_, restore_silence_max, caf::tick_atom_v, change_count_);
+  }
+}
+
+void backups_state::tick(std::uint64_t change_count) {
+  if (change_count != change_count_)
+    return;
+  troubles_->raise(
+    {unfinished_condition, unfinished_subject,
+     fmt::format(
+       "The restore of {} has stopped before its end. Clients, jobs and messages wait. "
+       "Run 'troupe restore' again, or give it up with 'troupe restore --abandon'.",
+       restored_from_),
+     true});
+}
+
+backups_actor::behavior_type make_backups(
+  backups_actor::stateful_pointer<backups_state> self,
+  const actors::actor_context* context, const registry::registry_actor& entries,
+  std::shared_ptr<parts::troubles> troubles) {
+  actors::install_defaults(self, context);
+  auto* state = &self->state;
+  state->start(context, entries, std::move(troubles));
+  return {
+    [state](const registry::push& x) { return state->on(x); },
+    [state](caf::tick_atom, std::uint64_t change_count) { state->tick(change_count); }};
+}
+
+} // namespace troupe::router

@@ -1,0 +1,59 @@
+/// Follows what the catalog says about backups: exports the time of the last one, and raises
+/// the trouble `restore_unfinished` when a restore has stopped before its end.
+#pragma once
+
+#include "actors/engine/behavior.hpp"
+#include "actors/parts/troubles.hpp"
+#include "registry/registry_actor.hpp"
+
+#include <chrono>
+#include <cstdint>
+#include <memory>
+#include <string>
+
+#include <caf/stateful_actor.hpp>
+#include <caf/typed_event_based_actor.hpp>
+
+namespace troupe::router {
+
+/// A restore that runs writes its entry more often than this.
+inline constexpr auto restore_silence_max = duration{std::chrono::seconds{10}};
+
+using backups_actor = caf::typed_actor<
+  // From the registry.
+  caf::replies_to<registry::push>::with<std::uint64_t>,
+  // Private: the entry of the restore has had this many changes, a while ago.
+  caf::reacts_to<caf::tick_atom, std::uint64_t>>;
+
+class backups_state {
+public:
+  static inline constexpr const char* name = "backups";
+  using pointer = backups_actor::stateful_pointer<backups_state>;
+
+  explicit backups_state(pointer self) : self_{self} {}
+
+  void start(
+    const actors::actor_context* context, const registry::registry_actor& entries,
+    std::shared_ptr<parts::troubles> troubles);
+  std::uint64_t on(const registry::push& x);
+  void tick(std::uint64_t change_count);
+
+private:
+  void restore_changed(std::string_view entry);
+
+  pointer self_;
+  const actors::actor_context* context_ = nullptr;
+  std::shared_ptr<parts::troubles> troubles_;
+  gauge* last_backup_ = nullptr;
+  std::uint64_t change_count_ = 0;
+  std::string restored_from_;
+};
+
+/// Spawn function.
+/// @pre `context` outlives the actor.
+backups_actor::behavior_type make_backups(
+  backups_actor::stateful_pointer<backups_state> self,
+  const actors::actor_context* context, const registry::registry_actor& entries,
+  std::shared_ptr<parts::troubles> troubles);
+
+} // namespace troupe::router

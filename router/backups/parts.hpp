@@ -1,0 +1,11 @@
+/// The part of a node that this folder has.
+#pragma once
+
+#include "actors/parts/part.hpp"
+
+namespace troupe::router {
+
+/// Makes copies of shards for `troupe backup`, and takes the rows of `troupe restore`.
+[[nodiscard]] parts::part backups_part();
+
+} // namespace troupe::router

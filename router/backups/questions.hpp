@@ -1,0 +1,24 @@
+/// The questions of the part `backups`.
+#pragma once
+
+#include "actors/parts/question.hpp"
+#include "router/data/data_client_actor.hpp"
+
+#include <vector>
+
+namespace troupe::router {
+
+/// On the board. The node's common data client holds all requests to a shard that has refused
+/// one, and a closed shard refuses all but those of the restore. So restores have their own.
+struct restore_client {
+  data_client_actor actor;
+};
+
+[[nodiscard]] std::vector<parts::question> cut_questions();
+[[nodiscard]] std::vector<parts::question> restore_questions();
+
+[[nodiscard]] inline error not_ready_for_backups() {
+  return fail(ec::wrong_state, "this node has not joined its cluster yet");
+}
+
+} // namespace troupe::router

@@ -1,0 +1,229 @@
+#include "router/backups/slot_restore.hpp"
+
+#include "router/entities/outbox_keys.hpp"
+#include "storage/model/families.hpp"
+#include "storage/shards/restore_gate.hpp"
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+namespace troupe::router {
+
+namespace {
+
+using storage::family_id_bytes;
+using storage::row;
+using storage::space;
+
+/// What a change takes in a record besides its key and value, roughly.
+constexpr auto effect_bytes = std::size_t{32};
+
+std::uint64_t read_big_endian(std::string_view x) {
+  auto result = std::uint64_t{0};
+  for (const auto byte : x)
+    result = result << 8 | static_cast<std::uint8_t>(byte);
+  return result;
+}
+
+std::string family_id(std::uint64_t number) {
+  auto result = std::string(family_id_bytes, '\0');
+  for (auto i = result.rbegin(); i != result.rend(); ++i, number >>= 8)
+    *i = static_cast<char>(static_cast<std::uint8_t>(number));
+  return result;
+}
+
+/// Returns the key of the entity's state, if `key` is of one of its rows or messages.
+/// router/entities/entity_rows.hpp describes the keys.
+std::string_view entity_of(std::string_view key) {
+  constexpr auto size_bytes = std::size_t{4};
+  const auto slash = key.find('/');
+  if (!key.starts_with('e') || slash == std::string_view::npos)
+    return {};
+  const auto end
+    = slash + 1 + size_bytes + read_big_endian(key.substr(slash + 1, size_bytes));
+  return end <= key.size() ? key.substr(0, end) : std::string_view{};
+}
+
+bool is_entity_reply(std::string_view key) {
+  const auto entity = entity_of(key);
+  return !entity.empty() && key.substr(entity.size()).starts_with('c');
+}
+
+/// Returns the key of the job of a message: "m" name "/" due ["/" attempt]. Names may have
+/// slashes.
+std::string job_of(std::string_view key) {
+  constexpr auto attempt_digits_max = std::size_t{10}; // A time has more.
+  if (const auto last = key.rfind('/'); key.size() - last - 1 <= attempt_digits_max)
+    key = key.substr(0, last);
+  return job_mark + std::string{key.substr(0, key.rfind('/')).substr(1)};
+}
+
+class slot_changes {
+public:
+  slot_changes(const slot_restore& what, const restore_writer& write)
+      : what_{&what}, write_{&write} {}
+
+  expected<std::size_t> run() {
+    number_families();
+    end_families();
+    for (const auto in : {space::app, space::outbox})
+      delete_leftovers(in);
+    for (const auto in : {space::keys, space::app, space::outbox, space::fields})
+      copy_rows(in);
+    flush();
+    return why_ ? expected<std::size_t>{why_} : row_count_;
+  }
+
+private:
+  template <class Visit>
+  void scan(const storage::row_view& rows, space in, const Visit& visit) {
+    rows.scan({what_->in, in}, {}, [&](std::string_view key, const row& value) {
+      visit(key, value);
+      return !why_;
+    });
+  }
+
+  [[nodiscard]] bool is_in_backup(space in, std::string_view key) const {
+    return what_->backup->get({what_->in, in}, key).has_value();
+  }
+
+  [[nodiscard]] std::optional<row> last_family_of(const storage::row_view& rows) const {
+    return rows.get({what_->in, space::fields}, storage::last_family_key);
+  }
+
+  /// The families of the backup follow the last one of the slot, without gaps.
+  void number_families() {
+    if (const auto last = last_family_of(*what_->present))
+      last_family_ = read_big_endian(last->bytes);
+    if (!last_family_of(*what_->backup))
+      return;
+    scan(*what_->backup, space::keys, [&](std::string_view, const row& value) {
+      if (const auto id = storage::family_of(value); !id.empty())
+        restored_.push_back(read_big_endian(id));
+    });
+    std::ranges::sort(restored_);
+  }
+
+  /// Returns none if no key of the backup owns the family.
+  [[nodiscard]] std::optional<std::string> renumbered(std::string_view id) const {
+    const auto number = read_big_endian(id);
+    const auto found = std::ranges::lower_bound(restored_, number);
+    if (found == restored_.end() || *found != number)
+      return std::nullopt;
+    return family_id(
+      last_family_ + 1 + static_cast<std::uint64_t>(found - restored_.begin()));
+  }
+
+  /// Also ends the families that an interrupted restore has left without an owner.
+  void end_families() {
+    if (!last_family_of(*what_->present))
+      return;
+    auto kept = std::vector<std::uint64_t>{};
+    scan(*what_->present, space::keys, [&](std::string_view key, const row& value) {
+      const auto id = storage::family_of(value);
+      if (id.empty())
+        return;
+      last_family_ = std::max(last_family_, read_big_endian(id));
+      if (!is_in_backup(space::keys, key))
+        kept.push_back(read_big_endian(id));
+    });
+    std::ranges::sort(kept);
+    auto previous = std::optional<std::uint64_t>{};
+    scan(*what_->present, space::fields, [&](std::string_view key, const row&) {
+      if (key.size() <= family_id_bytes)
+        return;
+      const auto id = key.substr(0, family_id_bytes);
+      const auto number = read_big_endian(id);
+      // The restore of an earlier version may have set the row `last` back.
+      last_family_ = std::max(last_family_, number);
+      if (
+        std::exchange(previous, number) != number
+        && !std::ranges::binary_search(kept, number))
+        add(storage::end_of_family(id), false);
+    });
+  }
+
+  /// Whether the row belongs to an entity or job that the backup has.
+  [[nodiscard]] bool is_replaced(space in, std::string_view key) const {
+    if (const auto entity = entity_of(key); !entity.empty())
+      return is_in_backup(space::app, entity);
+    return in == space::outbox && key.starts_with(job_message_mark)
+           && is_in_backup(in, job_of(key));
+  }
+
+  void delete_leftovers(space in) {
+    scan(*what_->present, in, [&](std::string_view key, const row&) {
+      if (is_replaced(in, key) && !is_in_backup(in, key))
+        add({std::string{key}, std::nullopt, in}, false);
+    });
+  }
+
+  void copy_rows(space in) {
+    scan(*what_->backup, in, [&](std::string_view key, const row& value) {
+      auto change = storage::effect{std::string{key}, value, in};
+      const auto is_family = in == space::fields
+                             || (in == space::keys && !storage::family_of(value).empty());
+      if (is_family) {
+        auto& begins_with_id = in == space::fields ? change.key : change.value->bytes;
+        const auto id
+          = key.size() > family_id_bytes || in == space::keys
+              ? renumbered(std::string_view{begins_with_id}.substr(0, family_id_bytes))
+              : std::nullopt;
+        if (!id)
+          return;
+        begins_with_id.replace(0, family_id_bytes, *id);
+      } else if (in == space::app && key == storage::restore_mark_key) {
+        return;
+      } else if (in == space::app && value.expire_at_ms != 0 && is_entity_reply(key)) {
+        change.value->expire_at_ms
+          = std::max(value.expire_at_ms, what_->replies_expire_at_ms);
+      }
+      ++row_count_;
+      add(std::move(change), is_family);
+    });
+  }
+
+  void add(storage::effect x, bool has_new_family) {
+    const auto bytes
+      = effect_bytes + x.key.size() + (x.value ? x.value->bytes.size() : 0);
+    if (bytes_ + bytes > what_->write_bytes_max)
+      flush();
+    bytes_ += bytes;
+    next_.push_back(std::move(x));
+    // In each write that uses a new number, because any of them may be the only one executed.
+    if (has_new_family && !std::exchange(has_last_, true))
+      next_.push_back(
+        {std::string{storage::last_family_key},
+         row{0, 0, 0, family_id(last_family_ + restored_.size())}, space::fields});
+  }
+
+  void flush() {
+    if (!next_.empty() && !why_)
+      why_ = (*write_)(std::move(next_));
+    next_.clear();
+    bytes_ = 0;
+    has_last_ = false;
+  }
+
+  const slot_restore* what_;
+  const restore_writer* write_;
+  std::vector<std::uint64_t> restored_; // The families of the backup, ascending.
+  std::uint64_t last_family_ = 0;       // Of the slot, before the restore.
+  std::vector<storage::effect> next_;
+  std::size_t bytes_ = 0; // Of `next_`.
+  bool has_last_ = false; // `next_` has the row `last`.
+  std::size_t row_count_ = 0;
+  error why_;
+};
+
+} // namespace
+
+expected<std::size_t>
+restore_slot(const slot_restore& what, const restore_writer& write) {
+  return slot_changes{what, write}.run();
+}
+
+} // namespace troupe::router

@@ -1,0 +1,45 @@
+/// Decides what a restore changes in one slot.
+///
+/// A value of the backup replaces the cluster's value of the same name as a whole, and all other
+/// values stay. Three kinds of values have several rows:
+///
+/// - A hash gets a family that the slot has never had. The family that it replaces ends.
+/// - An entity loses the rows, replies and unsent messages that the backup does not have.
+/// - A job loses the unsent messages that the backup does not have.
+///
+/// Each row is changed once at most, so the changes may be executed in any order and repeated.
+/// After an interruption, the plan for the rows as they are then leads to the same values.
+///
+/// Pure. Memory: 16 bytes for each hash of the slot.
+#pragma once
+
+#include "actors/base/error.hpp"
+#include "storage/model/evaluator.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <vector>
+
+namespace troupe::router {
+
+/// Receives the changes of one write. An error ends the plan.
+using restore_writer = std::function<error(std::vector<storage::effect>)>;
+
+struct slot_restore {
+  slot in;
+  const storage::row_view* backup = nullptr;
+  const storage::row_view* present = nullptr; ///< Does not change during the plan.
+
+  /// Replies of entities expire no earlier. A message in the backup may have been executed
+  /// already, and only the reply prevents that it is executed again.
+  std::uint64_t replies_expire_at_ms = 0;
+
+  std::size_t write_bytes_max = std::size_t{256} << 10; ///< A single row may be larger.
+};
+
+/// Returns how many rows of the backup it has passed to `write`.
+[[nodiscard]] expected<std::size_t>
+restore_slot(const slot_restore& what, const restore_writer& write);
+
+} // namespace troupe::router

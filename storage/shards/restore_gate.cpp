@@ -1,0 +1,138 @@
+#include "storage/shards/restore_gate.hpp"
+
+#include <algorithm>
+#include <charconv>
+#include <string>
+#include <utility>
+#include <variant>
+
+namespace troupe::storage {
+
+namespace {
+
+/// A write of a restore has no preconditions. So its refusal is free to name the restore.
+constexpr auto restore_prefix = std::string_view{"restore "};
+
+std::uint64_t restore_number(std::string_view text) {
+  auto result = std::uint64_t{0};
+  std::from_chars(text.data(), text.data() + text.size(), result);
+  return result;
+}
+
+bool changes_mark(const std::vector<effect>& x) {
+  return x.size() == 1 && x.front().space == space::app
+         && x.front().key == restore_mark_key;
+}
+
+conditional_write mark_write(std::uint64_t number, std::optional<row> mark) {
+  auto result = restoring_write(
+    number, {{std::string{restore_mark_key}, std::move(mark), space::app}});
+  result.reply = std::to_string(number); // The log has the reply, but not the refusal.
+  return result;
+}
+
+const conditional_write* conditional_write_in(const data_request& x) {
+  const auto* write = std::get_if<data_write>(&x.what);
+  return write == nullptr ? nullptr : std::get_if<conditional_write>(&write->what);
+}
+
+bool is_of_metrics(space in, std::string_view key) {
+  return in == space::app && key.starts_with('m');
+}
+
+/// Nodes keep storing their metrics, and a move that was aborted must be able to end.
+bool passes_closed_gate(const data_request& x) {
+  if (const auto* write = conditional_write_in(x))
+    return !write->effects.empty()
+           && std::ranges::all_of(write->effects, [](const effect& each) {
+                return is_of_metrics(each.space, each.key);
+              });
+  if (const auto* read = std::get_if<data_read>(&x.what)) {
+    const auto* fetch = std::get_if<row_fetch>(&read->what);
+    return fetch != nullptr && std::ranges::all_of(read->keys, [&](const auto& key) {
+             return is_of_metrics(fetch->space, key);
+           });
+  }
+  if (const auto* move = std::get_if<slot_request>(&x.what)) {
+    const auto* step = std::get_if<slot_move_record>(move);
+    return step != nullptr && step->step != move_step::receive
+           && step->step != move_step::freeze;
+  }
+  return !std::holds_alternative<data_write>(x.what);
+}
+
+} // namespace
+
+conditional_write closing_write(std::uint64_t number) {
+  return mark_write(number, row{0, 0, 0, std::to_string(number)});
+}
+
+conditional_write opening_write(std::uint64_t number) {
+  return mark_write(number, std::nullopt);
+}
+
+conditional_write restoring_write(std::uint64_t number, std::vector<effect> effects) {
+  return {
+    {}, std::move(effects), {}, std::string{restore_prefix} + std::to_string(number)};
+}
+
+std::optional<std::uint64_t> restore_in(const row_view& rows, const slot_book& slots) {
+  if (slots.owned.empty())
+    return std::nullopt;
+  const auto mark = rows.get({slots.owned.front().first, space::app}, restore_mark_key);
+  return mark ? std::optional{restore_number(mark->bytes)} : std::nullopt;
+}
+
+void restore_gate::reset(std::optional<std::uint64_t> closed_by) {
+  changes_.clear();
+  if (closed_by)
+    changes_.push_back({lsn{0}, *closed_by, true});
+}
+
+void restore_gate::appended(const record& x, lsn applied) {
+  const auto* write = std::get_if<write_record>(&x.payload);
+  if (write == nullptr || !changes_mark(write->effects))
+    return;
+  while (changes_.size() > 1 && changes_[1].at <= applied)
+    changes_.erase(changes_.begin());
+  changes_.push_back(
+    {x.at.seq, restore_number(write->reply), write->effects.front().value.has_value()});
+}
+
+void restore_gate::truncated(lsn last) {
+  std::erase_if(changes_, [&](const change& x) { return x.at > last; });
+}
+
+bool restore_gate::is_closed(lsn applied) const {
+  return !changes_.empty() && (changes_.back().closes || changes_.back().at > applied);
+}
+
+answer_status
+restore_gate::admit(const data_request& x, const replica_facts& replica) const {
+  const auto* write = conditional_write_in(x);
+  if (write != nullptr && write->refusal.starts_with(restore_prefix))
+    return admit_restore(
+      restore_number(std::string_view{write->refusal}.substr(restore_prefix.size())),
+      *write, x.in, replica);
+  return !is_closed(replica.applied) || passes_closed_gate(x) ? answer_status::ok
+                                                              : answer_status::restoring;
+}
+
+answer_status restore_gate::admit_restore(
+  std::uint64_t number, const conditional_write& x, slot in,
+  const replica_facts& replica) const {
+  const auto last = changes_.empty() ? change{} : changes_.back();
+  const auto is_under_way = last.closes && last.restore == number;
+  if (!changes_mark(x.effects))
+    return is_under_way ? answer_status::ok : answer_status::session_expired;
+  const auto closes = x.effects.front().value.has_value();
+  if (number < last.restore || (closes && number == last.restore && !is_under_way))
+    return answer_status::session_expired;
+  const auto& slots = *replica.slots;
+  if (!replica.slots_are_current || (closes && slots.last.is_open()))
+    return answer_status::busy;
+  return !slots.owned.empty() && slots.owned.front().first == in ? answer_status::ok
+                                                                 : answer_status::moved;
+}
+
+} // namespace troupe::storage

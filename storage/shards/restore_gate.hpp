@@ -1,0 +1,76 @@
+/// Keeps clients, jobs and the outbox away from a shard while a backup is restored to it.
+///
+/// A restore closes each shard by writing a *mark*: one row in the shard's first slot. It opens
+/// the shard by deleting the row. Both are ordinary records, so a restart or a new master finds
+/// the shard as it was. A closed shard begins no move of slots, so its first slot stays the same.
+///
+/// Restores are numbered. A shard accepts only the writes of the restore that has closed it
+/// last, so a late write of an earlier one changes nothing.
+///
+/// Does no I/O and is not thread-safe. Cost: O(1) for a request or a record.
+/// Source: docs/internals/decisions/0019-backups.md.
+#pragma once
+
+#include "storage/model/data.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+namespace troupe::storage {
+
+/// The key of the mark, in `space::app`. Its bytes are the number of the restore, in decimal.
+inline constexpr auto restore_mark_key = std::string_view{"restore"};
+
+/// Return the writes of the restore `number`. The first two go to the shard's first slot.
+[[nodiscard]] conditional_write closing_write(std::uint64_t number);
+[[nodiscard]] conditional_write opening_write(std::uint64_t number);
+[[nodiscard]] conditional_write
+restoring_write(std::uint64_t number, std::vector<effect> effects);
+
+/// Returns the number of the restore that has closed the shard with these rows, if one has.
+[[nodiscard]] std::optional<std::uint64_t>
+restore_in(const row_view& rows, const slot_book& slots);
+
+class restore_gate {
+public:
+  /// What `admit` must know of the replica.
+  struct replica_facts {
+    lsn applied;
+    const slot_book* slots = nullptr; ///< As of `applied`.
+    bool slots_are_current = false;   ///< No record behind `applied` can change them.
+  };
+
+  /// Begins anew with a store, in which `restore_in` has found `closed_by`.
+  void reset(std::optional<std::uint64_t> closed_by);
+
+  /// The log has got a record.
+  void appended(const record& x, lsn applied);
+
+  /// The log has lost its records behind `last`.
+  void truncated(lsn last);
+
+  /// A shard is closed as soon as its log has the mark, and open again only when its store has
+  /// everything that the restore has written.
+  [[nodiscard]] bool is_closed(lsn applied) const;
+
+  /// Returns `ok` if the replica may handle the request, or else the answer to it.
+  [[nodiscard]] answer_status
+  admit(const data_request& x, const replica_facts& replica) const;
+
+private:
+  struct change {
+    lsn at;
+    std::uint64_t restore = 0;
+    bool closes = false;
+  };
+
+  [[nodiscard]] answer_status admit_restore(
+    std::uint64_t number, const conditional_write& x, slot in,
+    const replica_facts& replica) const;
+
+  std::vector<change> changes_; // Ascending.
+};
+
+} // namespace troupe::storage
