@@ -15,7 +15,7 @@ FIRST = Path(os.environ.get("FIRST_MALL", "")).resolve()
 REMEDY = "stop all its nodes"
 
 
-class FirstReleaseTest(SampleTest):
+class MixedReleasesTest(SampleTest):
     def test_a_cluster_is_killed_during_a_large_sale_and_migrated(self):
         sample = self.folder / "sample"
         self.succeeds(run(SAMPLES / "write_sample.py", FIRST, sample, "--three-killed",
