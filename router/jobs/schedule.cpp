@@ -57,8 +57,8 @@ std::optional<wall_point> schedule::next_after(wall_point x) const {
 bool schedule::is_too_far(wall_point due, wall_point now) const {
   using namespace std::chrono_literals;
   if (const auto* times = std::get_if<local_times>(&what_)) {
-    const auto patience = times->when.is_frequency() ? duration{1min} : duration{3h};
-    return due > now + patience && due > next_of(*times, now + patience);
+    const auto tolerance = times->when.is_frequency() ? duration{1min} : duration{3h};
+    return due > now + tolerance && due > next_of(*times, now + tolerance);
   }
   // The node that has added the job may be a little ahead of its master.
   const auto* repeated = std::get_if<interval>(&what_);
