@@ -49,6 +49,7 @@ troupe_script_test(idle_nodes_test ALONE 22 FOLDERS apps/node actors/engine clus
 troupe_script_test(shell_test 1 85 FOLDERS apps/shell apps/base cluster registry
   NEEDS counter_app)
 troupe_script_test(keys_test 2 20 FOLDERS router/access cluster/keys)
+troupe_script_test(joining_test 1 8 FOLDERS cluster/link cluster/founding)
 troupe_script_test(access_test 1 12 FOLDERS router/access actors/access cluster/keys
   NEEDS counter_app)
 
@@ -106,11 +107,13 @@ troupe_script_test(backup_test 1 10 FOLDERS storage router/data)
 troupe_script_test(damaged_replicas_test 1 35 FOLDERS storage)
 troupe_script_test(lost_records_test 1 6 FOLDERS storage router/data)
 troupe_script_test(earlier_data_test 3 30 FOLDERS apps/migration apps/mall storage)
+troupe_script_test(replaced_node_test 1 50 FOLDERS storage/catalog apps/shell router/access)
 troupe_script_test(resync_test 2 18 FOLDERS storage)
 
 # Monitoring and faults.
 troupe_script_test(api_test 1 12 FOLDERS monitor/http monitor/console router/http)
 troupe_script_test(alerts_test 1 15 FOLDERS monitor/alerts monitor/journal)
+troupe_script_test(outage_test 1 90 FOLDERS monitor/alerts monitor/health monitor/http apps/node)
 troupe_script_test(console_test 4 35 FOLDERS monitor/console monitor/http NEEDS counter_app)
 troupe_script_test(inject_test 3 28 FOLDERS apps/inject)
 troupe_script_test(chaos_test 3 260 FOLDERS apps/lab apps/inject apps/mall storage)

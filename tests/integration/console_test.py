@@ -232,6 +232,10 @@ class ConsoleTest(LocalClusterTest):
         self.confirm("Leave")
         self.sees("n3 has left the cluster", ".result")
         self.sees("n3 begins to leave the cluster console@127.0.0.1", ".events")
+        self.go("")
+        self.sees("2 nodes are alive", ".verdict-line")
+        self.assertNotIn("All is well", self.text("h1"))
+        self.sees("replicas are missing", "h1")
         self.succeeds(self.up())
 
     def lose_a_node(self):
