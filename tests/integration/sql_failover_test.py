@@ -7,6 +7,7 @@ end, an operator accepts a loss. With `--fault NAME`, only one of the three happ
 import argparse
 import json
 import os
+import re
 import signal
 import statistics
 import subprocess
@@ -23,6 +24,10 @@ HERE = Path(__file__).parent
 FAULTS = ("killed", "paused", "isolated")
 PAUSE_AFTER_KILL_MAX = 3  # The median, in seconds.
 options = argparse.Namespace(rounds=0, fault=None)  # 0 rounds: the short version.
+
+
+def number_in(gtid):
+    return int(gtid.rpartition("-")[2] or 0)
 
 
 class SqlFailover(SupervisedGroupTest):
@@ -136,16 +141,18 @@ class SqlFailover(SupervisedGroupTest):
         self.servers.sql(left, "stop slave")
         kept = self.servers.sql(left, "select @@gtid_current_pos")
         self.succeeds(self.insert(self.port, -2))
-        newest = self.servers.sql(master, "select @@gtid_current_pos")
-        wait_until(lambda: [row.get("position") for row in self.rows()].count(newest) == 2,
+        written = number_in(self.servers.sql(master, "select @@gtid_current_pos"))
+        wait_until(lambda: sum(number_in(row["position"]) >= written for row in self.rows()) == 2,
                    "a check after the write")
         for server in (other, master):
             self.servers.signal(server, signal.SIGSTOP)
         self.servers.isolate(left, False)
         wait_until(lambda: any(row["state"] == "lost" for row in self.rows()), "a refusal")
         refused = self.fails(
-            self.shell(f"sql switchover shop {name}"), 1, f"{name} has {kept}.",
-            f"The newest acknowledged write that was seen is {newest}.", "--accept-loss")
+            self.shell(f"sql switchover shop {name}"), 1, f"{name} has {kept}.", "--accept-loss")
+        # Heartbeats have followed the write.
+        newest = re.search(r"acknowledged write that was seen is ([\d-]+)\.", refused.stderr)[1]
+        self.assertGreaterEqual(number_in(newest), written)
         print(refused.stderr)
         accepted = self.succeeds(self.shell(f"sql switchover shop {name} --accept-loss"))
         self.assertEqual(self.master(), left)
