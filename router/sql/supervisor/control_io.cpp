@@ -28,6 +28,9 @@ constexpr auto order_deadline = duration{30s};
 // The server goes on with the commit. Later heartbeats wait for its lock, and fail.
 constexpr auto heartbeat_deadline = duration{1min};
 
+// CLIENT_MULTI_RESULTS. Without it, a server refuses compound statements with EXECUTE.
+constexpr auto many_results = std::uint64_t{1} << 17;
+
 constexpr auto charset = std::uint8_t{45}; // utf8mb4
 
 const auto lock_name = sql_text(sql_control_lock);
@@ -373,7 +376,8 @@ std::shared_ptr<sql_connection> sql_control::make_connection(const std::string& 
 
 sql_credentials sql_control::credentials() const {
   return {
-    environment_.user, sql_key(environment_.password), sql_many_statements, charset};
+    environment_.user, sql_key(environment_.password), sql_many_statements | many_results,
+    charset};
 }
 
 void sql_control::sweep() {

@@ -108,7 +108,7 @@ GroupView view_of(const router::sql_group_view& x) {
     row.set_server(to_string(member.address));
     row.set_state(state_of(x.record, member, server));
     row.set_remedy(member.why.empty() ? server.trouble : member.why);
-    if (member.id == x.record.master && x.record.is_alone)
+    if (member.id == x.record.master && x.record.is_alone && row.remedy().empty())
       row.set_remedy("no slave confirms its writes, so only it has the newest ones");
     if (server.receives_nothing)
       row.set_remedy("it receives nothing from the master; look at its disk and network");

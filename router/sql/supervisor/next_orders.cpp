@@ -29,7 +29,7 @@ void sql_supervisor::order_next(const sql_member& x, output& out, time_point now
   auto& server = found->second;
   if (!server.is_controlled || server.busy)
     return;
-  auto order = order_for(x, now);
+  auto order = now >= server.order_at ? order_for(x, now) : std::nullopt;
   if (!order && (!server.is_fresh || now >= server.check_at))
     order = sql_order{.to = x.id};
   if (!order)

@@ -51,10 +51,11 @@ END)",
 }
 
 // Without a heartbeat, no master has made the list. ALTER EVENT replaces the definer and the
-// character set by those of the session, so it names the one and the other is put back.
+// character set by those of the session, so it names the one and the other is put back. No
+// error may keep a master from opening.
 std::string sql_take_events() {
   return R"(BEGIN NOT ATOMIC
-DECLARE EXIT HANDLER FOR 1146 BEGIN END;
+DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN END;
 FOR x IN (
   SELECT e.db, e.name, e.definer, SUBSTRING_INDEX(e.definer, '@', -1) AS host, e.created,
     e.modified, e.character_set_client, e.collation_connection, e.db_collation,

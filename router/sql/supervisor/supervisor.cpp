@@ -15,7 +15,10 @@ constexpr auto catalog_pause = duration{500ms};
 // the time.
 constexpr auto displaced_pause = duration{2s};
 
+// After a failure.
+constexpr auto order_pause = duration{100ms};
 constexpr auto job_pause = duration{5s};
+
 constexpr auto disk_interval = duration{5s};
 
 // While a master is chosen, clients wait.
@@ -176,7 +179,6 @@ sql_supervisor::checked(sql_server_id id, sql_member_facts facts, time_point now
   auto out = output{};
   auto& x = servers_[id];
   x.busy.reset();
-  x.is_fresh = true;
   x.answered_at = now;
   const auto hurries = record_ && record_->former != 0;
   x.check_at = now + (hurries ? hurried_interval : rules_.check_interval);
@@ -186,6 +188,7 @@ sql_supervisor::checked(sql_server_id id, sql_member_facts facts, time_point now
   pass_on_globals(id, facts);
   x.checked_at = x.asked_at;
   x.facts = std::move(facts);
+  x.is_fresh = true;
   if (x.is_controlled && record_ && is_confirming(*record_, id)) {
     x.confirmed_at = had_slave_at_ = now;
     newest_.add(x.facts->received);
@@ -216,6 +219,7 @@ sql_supervisor::ordered(sql_server_id id, const error& trouble, time_point now) 
   x.is_fresh = false;
   x.answered_at = x.check_at = now;
   x.trouble = trouble ? sentence_of(trouble) : std::string{};
+  x.order_at = trouble ? now + order_pause : now;
   if (what == sql_order_kind::follow)
     x.start.reset();
   if (what == sql_order_kind::close)

@@ -182,6 +182,7 @@ private:
     bool is_fresh = false; // No order has changed the facts.
     std::optional<sql_order_kind> busy;
     time_point check_at{};
+    time_point order_at{};     // Not before.
     time_point asked_at{};     // When the last order was sent.
     time_point checked_at{};   // When the check that has found the facts was sent.
     time_point confirmed_at{}; // When it replicated and confirmed last.
