@@ -93,7 +93,7 @@ expected<old_replicas> replicas_in(disk& files, const old_files& old) {
         old_shards_name));
   const auto cluster = result->begin()->second.cluster;
   const auto bytes = read_old_block(files, old.list);
-  if (!bytes && bytes.error() != ec::not_found)
+  if (!bytes && bytes.error() != ec::not_found && bytes.error() != ec::corrupt)
     return bytes.error();
   const auto listed = storage::decode_replicas(bytes ? *bytes : byte_buffer{});
   if (!listed)

@@ -226,6 +226,12 @@ TEST_CASE_FIXTURE(old_node, "migration: what an earlier one has kept remains") {
   CHECK(files.open(std::string{old_shards_name} + ".1/kept"));
 }
 
+TEST_CASE_FIXTURE(old_node, "migration: a damaged list of replicas is written anew") {
+  files.flip_bit("REPLICAS", 10, 0);
+  REQUIRE_FALSE(start(files));
+  check_migrated(files, record_at(3, 14));
+}
+
 TEST_CASE_FIXTURE(old_node, "migration: a torn end that was never durable is dropped") {
   files.flip_bit(last_segment, offset_of_13 + 50, 0);
   REQUIRE_FALSE(start(files));
