@@ -2,19 +2,23 @@
 """Lets the program of a release write a sample of its data. See README.md."""
 
 import argparse
+import contextlib
 import json
+import os
+import signal
 import socket
 import subprocess
 import sys
 import tarfile
 import tempfile
 import time
+from collections.abc import Iterator
 from pathlib import Path
+from typing import IO
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "integration"))
 
 from bare_nodes import BareNodes, run  # noqa: E402
-from local_cluster import wait_until  # noqa: E402
 from resp_client import Connection  # noqa: E402
 
 YEAR_2100_MS = 4_102_444_800_000
@@ -77,6 +81,18 @@ def sale_flags(nodes: BareNodes, options: argparse.Namespace, seconds: int) -> l
             "--stock", "20", "--seconds", str(seconds), "--journal", str(nodes.folder / "sale")]
 
 
+@contextlib.contextmanager
+def running_sale(nodes: BareNodes, options: argparse.Namespace) -> Iterator[IO[str]]:
+    """Gives its output. Ends it together with its check, which would wait for the dead nodes."""
+    with subprocess.Popen([options.program, *sale_flags(nodes, options, options.seconds)],
+                          stdout=subprocess.PIPE, text=True, start_new_session=True) as sale:
+        try:
+            assert sale.stdout
+            yield sale.stdout
+        finally:
+            os.killpg(sale.pid, signal.SIGKILL)
+
+
 def one_node(nodes: BareNodes, writer: Writer, options: argparse.Namespace) -> None:
     nodes.start(options.program, 1, *options.flag)
     nodes.wait_until_served(1)
@@ -104,7 +120,7 @@ def three_killed_nodes(nodes: BareNodes, writer: Writer, options: argparse.Names
     for number in nodes.numbers:
         nodes.wait_until_served(number)
     writer.write(nodes.resp(1), "first")
-    with subprocess.Popen([options.program, *sale_flags(nodes, options, options.seconds)]):
+    with running_sale(nodes, options) as report:
         end = time.monotonic() + options.seconds
         writer.overwrite(nodes.resp(1), "{b}large", options.megabytes)
         nodes.kill(3)
@@ -120,7 +136,7 @@ def three_killed_nodes(nodes: BareNodes, writer: Writer, options: argparse.Names
                 client.sendall(b"SET {%s}unanswered x\r\n" % tag)
                 time.sleep(0.1)
         # Without any node, the sale of 7d9aa6a aborts before it has written its journal.
-        wait_until((nodes.folder / "sale").exists, "the journal of the sale")
+        print(next(line for line in report if " orders in " in line), end="")
         nodes.kill(1)
 
 

@@ -95,8 +95,7 @@ class SampleTest(LocalClusterTest):
             return result.returncode == 0 and json.loads(result.stdout)
 
         digests = wait_until(are_equal, "all replicas have a digest")
-        print(digests, flush=True)
-        self.assertEqual([x["equal"] for x in digests], [True] * 3)
+        self.assertEqual([x["equal"] for x in digests], [True] * 3, digests)
         self.assertEqual([files_in(nodes.data(x) / "shards.7d9aa6a") for x in nodes.numbers],
                          before)
         for number in nodes.numbers:

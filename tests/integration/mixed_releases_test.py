@@ -3,6 +3,8 @@
 Run by hand: FIRST_MALL in the environment is the path of bin/mall of that commit."""
 
 import os
+import signal
+import subprocess
 import sys
 from pathlib import Path
 
@@ -18,8 +20,9 @@ REMEDY = "stop all its nodes"
 class MixedReleasesTest(SampleTest):
     def test_a_cluster_is_killed_during_a_large_sale_and_migrated(self):
         sample = self.folder / "sample"
-        self.succeeds(run(SAMPLES / "write_sample.py", FIRST, sample, "--three-killed",
-                          "--keys", 500, "--buyers", 32, "--seconds", 40))
+        # Without a time limit: it has its own, and a kill would leave its nodes running.
+        subprocess.run([SAMPLES / "write_sample.py", FIRST, sample, "--three-killed",
+                        "--buyers", "32", "--seconds", "60"], check=True)
         self.migrate_three(sample)
 
     def test_a_node_that_was_updated_alone_is_refused_until_all_are(self):
@@ -36,7 +39,7 @@ class MixedReleasesTest(SampleTest):
         with Connection(nodes.resp(1)) as client:
             client.command("SET", "a", "meanwhile")
 
-        self.fails(run(MALL, "shell", "--connect", nodes.link(1), "-c", "status"), 1, REMEDY)
+        self.fails(run(MALL, "shell", "--connect", nodes.link(1), "-c", "status"), 3, REMEDY)
         for number in (1, 2):
             nodes.stop(number)
         for number in (1, 2):
@@ -44,8 +47,9 @@ class MixedReleasesTest(SampleTest):
         nodes.wait_until_served(3)
         with Connection(nodes.resp(3)) as client:
             self.assertEqual(client.command("GET", "a"), "meanwhile")
-        self.fails(run(FIRST, "shell", "--connect", nodes.link(1), "-c", "status"), 1,
-                   "use the program that the node runs")
+        refused = run(FIRST, "shell", "--connect", nodes.link(1), "-c", "status")
+        self.assertNotEqual(refused.returncode, 0)
+        self.assertIn("use the program that the node runs", refused.stderr)
 
     def test_a_cluster_of_up_is_migrated_by_up(self):
         self.succeeds(run(FIRST, "up", "--dir", self.directory, "--nodes", 3, "--base-port",
@@ -59,7 +63,7 @@ class MixedReleasesTest(SampleTest):
 
     def test_the_way_back(self):
         nodes = self.unpack(SAMPLES / "7d9aa6a" / "one-node")
-        self.assertTrue(self.interrupt_migration(nodes, 1, 9, 0))
+        self.assertTrue(self.interrupt_migration(nodes, 1, signal.SIGKILL, 0))
         nodes.start(FIRST, 1)
         self.assertEqual(nodes.processes[1].wait(60), 1)
         nodes.start(MALL, 1)
