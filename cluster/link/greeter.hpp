@@ -87,6 +87,12 @@ public:
   /// Reports that a dial with `probes` has failed.
   [[nodiscard]] output not_reached(const greeting_dial& dial);
 
+  /// Whether the connection's hello waits for a probe. It is offered or closed later.
+  [[nodiscard]] bool waits_for_probe(connection_id connection) const {
+    const auto found = greetings_.find(connection);
+    return found != greetings_.end() && found->second.waiting;
+  }
+
   /// Handles a frame. `who` is what the peer has proven with its key, and `invalid` says why
   /// this key is not valid any more. Ignored if the handshake on this connection is over.
   [[nodiscard]] output arrived(

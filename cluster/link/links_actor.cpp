@@ -361,8 +361,10 @@ void links_state::on(const actors::received& x) {
   if (!connections_.contains(x.connection))
     return;
   take_bytes(x.connection, x.bytes);
-  // The connection may have been passed to its link, or closed.
-  if (auto found = connections_.find(x.connection); found != connections_.end())
+  // The connection may have been passed to its link, or closed. If its hello waits, the
+  // next read is that of its link.
+  if (const auto found = connections_.find(x.connection);
+      found != connections_.end() && !greeter_->waits_for_probe(x.connection))
     found->second.connection->read(caf::actor_cast<actors::connection_owner>(self_));
 }
 

@@ -1,4 +1,5 @@
 /// Tests messages between actors on two linked nodes.
+#include "cluster/link/link_wire.hpp"
 #include "tests/cluster/link/links_fixture.hpp"
 
 namespace troupe::cluster::links_test {
@@ -15,6 +16,40 @@ TEST_CASE_FIXTURE(
   REQUIRE(b.news.size() == 1);
   CHECK(b.news[0].peer.id == a.id);
   CHECK(b.news[0].address == a.address);
+}
+
+/// Says hello as a node with link version 1, and records the answer.
+caf::behavior make_earlier_node(caf::event_based_actor* self, byte_buffer* answer) {
+  auto open = std::make_shared<actors::connection_ptr>();
+  return {
+    [self, open](const actors::connected& x) {
+      auto first = hello{};
+      first.cluster_name = "mall";
+      first.from
+        = {node_id{uuid{0, 3}}, node_name{"n3"}, incarnation{1}, link_role::node};
+      first.link_address = "n3:7400";
+      first.version_min = first.version_max = 1;
+      auto bytes = byte_buffer{};
+      append_frame(bytes, std::move(first));
+      *open = x.connection;
+      x.connection->write(std::move(bytes));
+      x.connection->read(caf::actor_cast<actors::connection_owner>(self));
+    },
+    [answer](const actors::received& x) { *answer = x.bytes; },
+  };
+}
+
+TEST_CASE_FIXTURE(
+  fixture, "links_actor: a node of version 1 is welcomed after its probe") {
+  auto answer = byte_buffer{};
+  const auto earlier = system.spawn(make_earlier_node, &answer);
+  transport.dial(
+    {"n1", 7400}, actors::dial_id{1}, 1s, caf::actor_cast<actors::dial_owner>(earlier));
+  system.settle();
+  REQUIRE(answer.size() > frame_header_bytes);
+  const auto frame = decode_link_frame(as_text(answer).substr(frame_header_bytes));
+  REQUIRE(frame);
+  CHECK(std::get<welcome>(*frame).version == 1);
 }
 
 TEST_CASE_FIXTURE(fixture, "links_actor: a contact uses an existing link") {
