@@ -198,14 +198,12 @@ void comparison::judge(time_point now, bool is_over) {
 
 void comparison::judge_without_majority(time_point now) {
   const auto& samples = round_->samples;
-  if (round_->asked_count == 0) {
-    // No comparison will come in a cluster of one, or among nodes of an earlier version.
-    const auto is_only_node = confirmed_ && too_old_.empty() && dead_.empty();
-    if (is_only_node || (!confirmed_ && !too_old_.empty())) {
-      settle(verdict::agrees, system_, system_);
-      return;
-    }
+  if (round_->asked_count == 0 && confirmed_ && too_old_.empty() && dead_.empty()) {
+    settle(verdict::agrees, system_, system_); // It is the only node of its cluster.
+    return;
   }
+  if (round_->asked_count == 0 && !too_old_.empty())
+    state_ = startup::done; // No answer will come.
   const auto witness = std::ranges::find(samples, true, &sample::confirmed);
   if (!confirmed_ && witness != samples.end()) {
     confirmed_ = true;

@@ -217,8 +217,11 @@ TEST_CASE("comparison: nodes of an earlier version are neither asked nor waited 
   x.tell(1, 0, peer_kind::too_old);
   x.pass(20ms);
   CHECK(x.nodes[0].core->state() == startup::done);
+  x.nodes[0].wrong_by = 24h;
   x.pass(30s);
   CHECK(x.question_count == 0);
+  CHECK(x.result(0) == verdict::disputed);
+  CHECK(x.used_error(0) == 0s);
 }
 
 TEST_CASE("comparison: a node that hears nobody after its start is alone") {
