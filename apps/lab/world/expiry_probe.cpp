@@ -44,8 +44,7 @@ void expiry_probe::act() {
 
 void expiry_probe::write(const router::data_client_actor& through) {
   const auto place = static_cast<std::uint16_t>(random_.below(storage::slot_count));
-  const auto row = lasting_row{
-    fmt::format("lasting-{}", ++sent_count_), slot{place}, in_.engine->now()};
+  const auto row = lasting_row{fmt::format("lasting-{}", ++sent_count_), slot{place}};
   auto request = router::data_write_request{};
   request.in = row.in;
   request.what = storage::conditional_write{
@@ -74,7 +73,7 @@ void expiry_probe::read(const router::data_client_actor& through) {
   ask<router::data_reply>(
     in_.engine->system(), through, 2 * lasting_deadline, request,
     [this, row](const router::data_reply& x) {
-      if (!in_.is_excused(row.sent_at)) {
+      if (!in_.is_excused()) {
         ++judged_count_;
         const auto rows = storage::decode_rows(x.reply);
         if (!rows || rows->size() != 1 || !rows->front())

@@ -23,9 +23,8 @@ public:
     virtual_engine* engine = nullptr;
     const std::vector<std::unique_ptr<machine>>* machines = nullptr;
     std::function<void(const std::string& what)> violated;
-    /// Whether, since this time, a clock was wrong that the nodes may not have been able to
-    /// compare.
-    std::function<bool(duration since)> is_excused;
+    /// Whether a node may have used a wrong clock, because it could not compare it.
+    std::function<bool()> is_excused;
   };
 
   expiry_probe(environment in, random_source random)
@@ -41,7 +40,6 @@ private:
   struct lasting_row {
     std::string key;
     slot in;
-    duration sent_at{};
   };
 
   void act_later();

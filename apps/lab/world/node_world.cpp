@@ -89,7 +89,7 @@ node_world::node_world(const sim_request& request, simulated_app app)
         random_.fork()},
       expiries_{
         {&engine_, &machines_, [this](const std::string& what) { violated(what); },
-         [this](duration since) { return nemesis_.were_clocks_unchecked(since); }},
+         [this] { return nemesis_.were_clocks_unchecked(); }},
         random_source{request.seed}} {
   apps::register_all_codecs(codecs_);
   network_.set_trace([this](

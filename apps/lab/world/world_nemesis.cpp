@@ -88,12 +88,6 @@ void world_nemesis::strike(const planned_fault& what) {
   TROUPE_ASSERT(found != table().end());
   if ((this->*found->strike)(x))
     ++counts_[what.kind];
-  // A node that leaves stays away for up to 30 s, and then needs time to join.
-  if (what.kind != fault_kind::wall_jump)
-    others_until_ = std::max(others_until_, in_.engine->now() + x.length + 40s);
-  const auto lacks_majority = in_.node_count < 3 || in_.engine->now() < others_until_;
-  if (wrong_clock_ != nullptr && lacks_majority)
-    clocks_unchecked_until_ = duration::max();
 }
 
 void world_nemesis::heal() {
@@ -290,6 +284,8 @@ bool world_nemesis::wall_jump(blow& x) {
   if (wrong_clock_ != nullptr)
     return false;
   wrong_clock_ = &one;
+  life_with_right_clock_ = one.ready() ? one.life_count() : 0;
+  were_all_ready_ &= std::ranges::all_of(*in_.machines, &machine::ready);
   const auto distance = x.random.between(duration{10s}, duration{24h});
   one.clock().set_wall_offset(x.random.chance(0.75) ? distance : -distance);
   // It hands its masterships over.
@@ -301,9 +297,20 @@ bool world_nemesis::wall_jump(blow& x) {
 void world_nemesis::mend_wall_clock() {
   if (wrong_clock_ == nullptr)
     return;
+  were_clocks_unchecked_ = were_clocks_unchecked();
   std::exchange(wrong_clock_, nullptr)->clock().set_wall_offset(1s);
-  if (clocks_unchecked_until_ == duration::max())
-    clocks_unchecked_until_ = in_.engine->now();
+}
+
+bool world_nemesis::were_clocks_unchecked() const {
+  if (were_clocks_unchecked_ || wrong_clock_ == nullptr)
+    return were_clocks_unchecked_;
+  if (in_.node_count == 1)
+    return true;
+  const auto has_restarted = [this](const std::unique_ptr<machine>& x) {
+    return x.get() != wrong_clock_ && x->life_count() > 1;
+  };
+  return wrong_clock_->life_count() != life_with_right_clock_
+         && (in_.replica_count == 1 || !were_all_ready_ || std::ranges::any_of(*in_.machines, has_restarted));
 }
 
 } // namespace troupe::lab

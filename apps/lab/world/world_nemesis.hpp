@@ -54,11 +54,10 @@ public:
   /// such fault has struck.
   duration cause_hidden_damage();
 
-  /// Whether, since `since`, a wall clock was wrong during another fault. Then the nodes may
-  /// have lacked a majority to compare their clocks.
-  [[nodiscard]] bool were_clocks_unchecked(duration since) const {
-    return clocks_unchecked_until_ >= since;
-  }
+  /// Whether a node may have used a wrong wall clock because nobody could tell it the time: it
+  /// is the only node, or it has started with that clock, and either has shards for itself or
+  /// may have met only nodes that have started, too.
+  [[nodiscard]] bool were_clocks_unchecked() const;
 
   /// Causes no more faults, and starts no node.
   void stop() { healed_ = stopped_ = true; }
@@ -150,9 +149,10 @@ private:
   std::function<void()> hidden_damage_; // Of `damaged_`.
   duration hidden_pause_{};
   bool is_a_disk_full_ = false;
-  machine* wrong_clock_ = nullptr; // One at most: a majority must know the time.
-  duration others_until_ = std::chrono::seconds{5}; // Other faults, or the first starts.
-  duration clocks_unchecked_until_ = duration::min();
+  machine* wrong_clock_ = nullptr;          // One at most: a majority must know the time.
+  std::uint64_t life_with_right_clock_ = 0; // Of that machine; 0: its node was not ready.
+  bool were_all_ready_ = true;              // At each jump.
+  bool were_clocks_unchecked_ = false;      // During an earlier jump.
   fault_counts counts_;
   std::uint64_t crash_count_ = 0;
 };
