@@ -34,7 +34,8 @@ duration median_of(std::vector<duration> all) {
 } // namespace
 
 comparison::comparison(const settings& config, const node_id& self, reading at)
-    : config_{config}, self_{self}, system_{at.skew()}, used_{system_},
+    : config_{config}, self_{self},
+      is_only_node_{!config.expects_peers}, system_{at.skew()}, used_{system_},
       reference_{system_}, confirmed_{!config.expects_peers},
       state_{config.expects_peers ? startup::waiting : startup::done},
       alone_at_{at.now + startup_patience}, round_at_{at.now + config.interval} {}
@@ -50,7 +51,7 @@ comparison::output comparison::member(const node_id& id, peer_kind kind, reading
   };
   const auto changes_peers = keep(peers_, peer_kind::answers);
   const auto changes_old = keep(too_old_, peer_kind::too_old);
-  keep(dead_, peer_kind::dead);
+  is_only_node_ = false;
   const auto is_in_doubt = state_ != startup::done || !confirmed_ || asks_widely_;
   if (
     ((changes_peers || changes_old) && is_in_doubt)
@@ -198,8 +199,8 @@ void comparison::judge(time_point now, bool is_over) {
 
 void comparison::judge_without_majority(time_point now) {
   const auto& samples = round_->samples;
-  if (round_->asked_count == 0 && confirmed_ && too_old_.empty() && dead_.empty()) {
-    settle(verdict::agrees, system_, system_); // It is the only node of its cluster.
+  if (is_only_node_) {
+    settle(verdict::agrees, system_, system_);
     return;
   }
   if (round_->asked_count == 0 && !too_old_.empty())

@@ -49,8 +49,7 @@ enum class startup : std::uint8_t {
 enum class peer_kind : std::uint8_t {
   answers,
   too_old, ///< Runs a version that does not compare clocks.
-  dead,    ///< Or has left. It may return.
-  gone,    ///< Is forgotten.
+  absent,  ///< Has died or left.
 };
 
 class comparison {
@@ -115,7 +114,7 @@ private:
   node_id self_;
   std::set<node_id> peers_; // Those that answer.
   std::set<node_id> too_old_;
-  std::set<node_id> dead_;
+  bool is_only_node_; // It has never heard of another one.
 
   duration system_;    // Skew of the system's clock at the last event.
   duration used_;      // Skew of the time that the node uses.

@@ -18,10 +18,8 @@ constexpr auto condition = "clock_differs";
 double in_seconds(duration x) { return std::chrono::duration<double>{x}.count(); }
 
 peer_kind kind_of(const cluster::member_news& x) {
-  if (x.what == cluster::member_event::reclaimed)
-    return peer_kind::gone;
   if (!present(x.about.state))
-    return peer_kind::dead;
+    return peer_kind::absent;
   return cluster::decode_member_meta(x.about.meta).compares_clocks ? peer_kind::answers
                                                                    : peer_kind::too_old;
 }

@@ -167,9 +167,9 @@ TEST_CASE("comparison: all nodes follow when the majority of the clocks is set")
 TEST_CASE("comparison: a node that has lost all others does not follow a jump") {
   auto x = clock_cluster{{0s, 0s, 0s}};
   x.pass(2s);
-  x.silence(1, peer_kind::dead);
+  x.silence(1, peer_kind::absent);
   SUBCASE("one is left") {}
-  SUBCASE("none is left") { x.silence(2, peer_kind::dead); }
+  SUBCASE("none is left") { x.silence(2, peer_kind::absent); }
   SUBCASE("one does not answer") { x.silence(2, peer_kind::answers); }
   x.nodes[0].wrong_by = 24h;
   x.pass(30s);
@@ -181,7 +181,7 @@ TEST_CASE("comparison: a node that has lost all others does not follow a jump") 
 TEST_CASE("comparison: without a majority, a node that starts believes one that had it") {
   auto x = clock_cluster{{0s, 0s, 0s}};
   x.pass(2s);
-  x.silence(2, peer_kind::dead);
+  x.silence(2, peer_kind::absent);
   x.nodes[0].wrong_by = 24h;
   x.start(0);
   x.pass(20ms);
