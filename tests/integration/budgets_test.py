@@ -36,6 +36,11 @@ def value_of(key):
     return key.encode() + VALUE
 
 
+class BinaryConnection(Connection):
+    def read_bulk(self, size):
+        return self.reader.read(size + 2)[:-2]
+
+
 class Nodes(LocalClusterTest):
     """Nodes of the mall with default settings, each on a disk of its own."""
 
@@ -101,12 +106,12 @@ class Nodes(LocalClusterTest):
         return wait_until(lambda: self.check_all_run() or condition(), what)
 
     def client(self, number):
-        return self.enterContext(Connection(self.address(number, "resp"), 30))
+        return self.enterContext(BinaryConnection(self.address(number, "resp"), 30))
 
     def wait_until_served(self, number):
         def serves():
             with contextlib.suppress(OSError, RespError):
-                with Connection(self.address(number, "resp")) as client:
+                with BinaryConnection(self.address(number, "resp")) as client:
                     return [client.command("GET", key) for key in "abcd"]
         self.wait(serves, f"n{number} serves")
 
