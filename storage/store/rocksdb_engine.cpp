@@ -64,6 +64,9 @@ void bound_files(rocksdb::Options& out) {
 /// A flush or a merge needs space for its result before it frees any.
 void fit_budgets(rocksdb::Options& out, const store_config& config) {
   out.max_open_files = static_cast<int>(config.open_files_max);
+  // Each part of the table cache keeps at least one file open, and there are 64 by default.
+  if (config.open_files_max < store_config{}.open_files_max)
+    out.table_cache_numshardbits = 0;
   // Otherwise a reader on a loop may be the one who deletes obsolete files.
   out.avoid_unnecessary_blocking_io = true;
   if (!config.merge_bytes_max)

@@ -102,7 +102,10 @@ std::optional<row> rocksdb_store::get(
   auto status = rows_->Get(when, rows_->DefaultColumnFamily(), row_key(in, key), &value);
   if (status.IsNotFound())
     return std::nullopt;
-  if (status.IsIncomplete())
+  // If the file with the key is not open, RocksDB reports success and no value.
+  if (
+    status.IsIncomplete()
+    || (status.ok() && value.empty() && when.read_tier == rocksdb::kBlockCacheTier))
     throw cold_row{};
   if (!status.ok())
     give_up(failure_->note(status, "reading a row"));

@@ -1,3 +1,4 @@
+#include "actors/base/random.hpp"
 #include "storage/model/storage.pb.h"
 #include "storage/model/store_rows.hpp"
 #include "storage/store/rocksdb_copy.hpp"
@@ -72,6 +73,41 @@ TEST_CASE_FIXTURE(flushed_store, "rocksdb_store: rows on disk are not read by su
     static_cast<void>(rows().get_from_memory(here, "a")), storage::cold_row);
   CHECK(rows().get(here, "a")->bytes == "1");
   CHECK(rows().get_from_memory(here, "a")->bytes == "1");
+}
+
+TEST_CASE("rocksdb_store: a row in a file that is not open is cold, and not damaged") {
+  auto config = small_stores();
+  config.open_files_max = 20;
+  config.merge_bytes_max = std::uint64_t{1} << 20;
+  const auto directory = temporary_directory{};
+  const auto rows = storage::rocksdb_engine{config}.open_store(directory.path()).value();
+  auto log = applied_log{};
+  auto random = random_source{1};
+  auto value = std::string(std::size_t{300} << 10, ' ');
+  std::ranges::generate(value, [&] { return static_cast<char>(random()); });
+  constexpr auto count = 30;
+  for (auto i = 0; i < count; ++i) {
+    log.add(write_of(here, {put(std::to_string(i), value)}));
+    log.apply_rest(*rows);
+  }
+  REQUIRE(rows->compact({}));
+  REQUIRE(rows->files().size() > config.open_files_max);
+  for (auto i = 0; i < count; ++i)
+    CHECK_THROWS_AS(
+      static_cast<void>(rows->get_from_memory(here, std::to_string(i))),
+      storage::cold_row);
+  CHECK(rows->get(here, "0")->bytes == value);
+
+  SUBCASE("and a compaction frees the space of deleted rows") {
+    for (auto i = 0; i < count; ++i)
+      log.add(write_of(here, {remove(std::to_string(i))}));
+    log.apply_rest(*rows);
+    CHECK(rows->compact({}).value().empty());
+    auto bytes = std::uint64_t{0};
+    for (const auto& x : rows->files())
+      bytes += x.bytes;
+    CHECK(bytes < value.size());
+  }
 }
 
 TEST_CASE("rocksdb_store: equal logs make equal digests, however they were applied") {
