@@ -186,9 +186,10 @@ void release_more(turn& t) {
     t.s.released_if_full = t.s.flushed;
     t.out.release_if_full = t.s.flushed;
   }
-  auto last = t.s.disk == disk_level::exhausted && !t.s.master
-                ? t.s.flushed
-                : std::min(t.s.flushed, t.s.keep_from);
+  // Without slaves, `keep_from` moves only once a second, in which a small disk can fill.
+  const auto keeps_nothing
+    = t.s.master ? t.s.master->peers.empty() : t.s.disk == disk_level::exhausted;
+  auto last = keeps_nothing ? t.s.flushed : std::min(t.s.flushed, t.s.keep_from);
   if (last <= t.s.released)
     return;
   t.s.released = last;

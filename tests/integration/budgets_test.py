@@ -99,8 +99,15 @@ class Nodes(LocalClusterTest):
     def check_all_run(self):
         for number, process in self.processes.items():
             if process.poll() is not None:
-                self.fail(f"n{number} has ended:\n"
-                          + (self.folder / f"n{number}.log").read_text()[-3000:])
+                self.fail(f"n{number} has ended:\n{self.log(number)[-3000:]}")
+
+    def log(self, number):
+        return (self.folder / f"n{number}.log").read_text()
+
+    def tearDown(self):
+        self.check_all_run()
+        for number in self.numbers:
+            self.assertNotIn("quarantined", self.log(number))
 
     def wait(self, condition, what):
         return wait_until(lambda: self.check_all_run() or condition(), what)
@@ -329,7 +336,7 @@ class Budgets(Nodes):
     def test_a_single_node_starts_on_a_full_disk_and_deletes(self):
         self.found(DISK_BYTES)
         client = self.client(1)
-        keys = [f"key{i}" for i in range(300)]
+        keys = [f"key{i}" for i in range(200)]
         for key in keys:
             self.repeat(client, "SET", key, value_of(key))
         self.kill(1)

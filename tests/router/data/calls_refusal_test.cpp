@@ -256,6 +256,14 @@ TEST_CASE("data_calls: a write that is done but whose reply is lost says so") {
   CHECK(a.ending().why.find("shard 1 has executed the write") != std::string::npos);
 }
 
+TEST_CASE("data_calls: a write to full disks ends at once, with a remedy") {
+  auto a = asker{};
+  CHECK(a.call(write_call(1)).value() > 0);
+  a.answer(a.only(n1), answer_status::disk_full, 1ms);
+  CHECK(a.ending().status == data_status::disk_full);
+  CHECK(a.ending().why.find("delete data") != std::string::npos);
+}
+
 TEST_CASE("data_calls: hints are followed for ever as long as they lead somewhere") {
   auto a = asker{};
   auto at = n1;

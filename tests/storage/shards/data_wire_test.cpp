@@ -1,3 +1,4 @@
+#include "storage/model/data.pb.h"
 #include "storage/shards/data_wire.hpp"
 #include "tests/storage/replica/data_samples.hpp"
 
@@ -104,11 +105,19 @@ TEST_CASE("data_wire: answers come back as they were") {
     shard_id{3},
     {{1, answer_status::ok, "v", {epoch{1}, lsn{2}}, std::nullopt},
      {2, answer_status::session_expired, "", {}, node_number(4)},
-     {3, answer_status::too_large, "", {}, {}}}};
+     {3, answer_status::too_large, "", {}, {}},
+     {4, answer_status::disk_full, "", {}, {}}}};
   auto back = decode_answers(encode(all));
   REQUIRE(back);
   CHECK(back->shard == shard_id{3});
   CHECK(back->answers == all.answers);
+}
+
+TEST_CASE("data_wire: earlier versions take a full disk for a busy shard") {
+  auto message = v1::DataAnswers{};
+  REQUIRE(message.ParseFromString(
+    encode(remote_answers{shard_id{3}, {{1, answer_status::disk_full, "", {}, {}}}})));
+  CHECK(message.answers(0).status() == v1::DataAnswer::BUSY);
 }
 
 TEST_CASE("data_wire: what nobody asks is malformed") {

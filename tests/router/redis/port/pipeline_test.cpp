@@ -82,6 +82,29 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(
+  pipeline_fixture, "resp_pipeline: with little memory, large reads go one at a time") {
+  pipeline.pressure_is(memory_pressure::tight);
+  receive("GET b\r\nGET b\r\nGET b\r\n");
+  CHECK(request_count() == 1);
+  answer(1, std::string(100'000, 'x'));
+  CHECK(request_count() == 1);
+  CHECK(pipeline.held_bytes() >= 100'000);
+  CHECK(pipeline.take_replies().size() == 100'000);
+  CHECK(pipeline.wants_input());
+  pipeline.pressure_is(memory_pressure::full);
+  CHECK_FALSE(pipeline.wants_input());
+}
+
+TEST_CASE_FIXTURE(
+  pipeline_fixture, "resp_pipeline: a client that is gone holds no memory") {
+  receive("GET b\r\nGET b\r\n");
+  answer(2, std::string(100'000, 'x'));
+  pipeline.abandon();
+  answer(1, std::string(100'000, 'x'));
+  CHECK(pipeline.held_bytes() == 0);
+}
+
+TEST_CASE_FIXTURE(
   pipeline_fixture, "resp_pipeline: endings that come late or twice change nothing") {
   receive("GET b\r\nGET bar\r\n");
   answer(2, ":2\r\n");
