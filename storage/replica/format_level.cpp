@@ -8,6 +8,8 @@ namespace troupe::storage {
 
 namespace {
 
+constexpr auto later_version_remedy = std::string_view{"; run the later version again"};
+
 /// Returns the latest level that all members support; 0 while one was not heard.
 std::uint32_t common_format(const replica_state& s) {
   auto result = s.self.format_max;
@@ -63,7 +65,11 @@ unsupported_format(const replica_state& s, const shard_config& x) {
     return std::nullopt;
   return "the shard has format level " + std::to_string(x.format)
          + ", and this program supports only " + std::to_string(s.self.format_max)
-         + "; run the later version again";
+         + std::string{later_version_remedy};
+}
+
+bool needs_later_version(std::string_view why) {
+  return why.ends_with(later_version_remedy);
 }
 
 } // namespace troupe::storage

@@ -10,6 +10,7 @@
 
 #include <optional>
 #include <string>
+#include <string_view>
 
 namespace troupe::storage {
 
@@ -31,5 +32,8 @@ unsupported_format(const replica_state& s, const record& x);
 /// The same for a CONFIG.
 [[nodiscard]] std::optional<std::string>
 unsupported_format(const replica_state& s, const shard_config& x);
+
+/// Whether `why` is one of these reasons. Such a replica is whole, and must not be replaced.
+[[nodiscard]] bool needs_later_version(std::string_view why);
 
 } // namespace troupe::storage

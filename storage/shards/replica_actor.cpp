@@ -2,6 +2,7 @@
 
 #include "actors/base/assert.hpp"
 #include "storage/catalog/placement.hpp"
+#include "storage/replica/format_level.hpp"
 #include "storage/replica/slave_reads.hpp"
 
 #include <algorithm>
@@ -244,6 +245,7 @@ void replica_shell::tell(const news& x) {
 replica_status replica_shell::status() const {
   auto result = status_of(*core_);
   result.damage = damage_;
+  result.outdated = needs_later_version(damage_);
   result.rolled_back = rolled_back_;
   result.waits = waits();
   result.resync = resync_;

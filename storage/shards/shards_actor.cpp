@@ -170,6 +170,11 @@ void shards_state::on(const replica_news& x) {
   found->second.news = x;
   if (x.status.rolled_back)
     distrust_disk(x.status);
+  if (
+    x.status.quarantined && !x.status.outdated) { // It must make room for its successor.
+    reconciler_->opened({x.status.shard, x.status.replica}, true);
+    self_->send(self_, caf::tick_atom_v);
+  }
   announce(x.status.shard);
   for (const auto& [address, listener] : listeners_)
     self_->send(listener, x);

@@ -352,7 +352,7 @@ TEST_CASE("link: a later incarnation does not replace one that still answers") {
     CHECK(x.core.up());
   }
   SUBCASE("the node has moved") {
-    (void)x.pass(3s);
+    (void)x.pass(3s, 3s);
     CHECK(frames_of<welcome>(copy_dials(x, 2)).size() == 1);
   }
 }

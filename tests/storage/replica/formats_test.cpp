@@ -1,6 +1,7 @@
 // Which formats a shard uses while its nodes run different versions, and how the versions of
 // rows continue when slots move.
 
+#include "storage/replica/format_level.hpp"
 #include "tests/storage/replica/replica_fixture.hpp"
 
 #include <doctest/doctest.h>
@@ -96,6 +97,7 @@ TEST_CASE_FIXTURE(
   CHECK(
     std::get<was_quarantined>(out.told.at(0)).why.find("run the later version")
     != std::string::npos);
+  CHECK(needs_later_version(std::get<was_quarantined>(out.told.at(0)).why));
 }
 
 TEST_CASE("replica: it does not start on a log whose format level it does not support") {
