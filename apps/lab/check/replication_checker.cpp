@@ -88,6 +88,9 @@ void replication_checker::started(
   must(
     f.log.size() >= f.durable.value(),
     "I9: " + named(who) + " begins with less than was durable");
+  must(
+    f.log.size() >= std::exchange(f.lost, lsn{0}).value(),
+    "I13: " + named(who) + " takes part although its log has lost its end");
 }
 
 void replication_checker::stopped(replica_id who, std::optional<lsn> log_durable) {
@@ -96,8 +99,9 @@ void replication_checker::stopped(replica_id who, std::optional<lsn> log_durable
   f.requests.clear();
 }
 
-void replication_checker::damaged(replica_id who) {
+void replication_checker::damaged(replica_id who, bool is_visible) {
   auto& f = followers_[who];
+  f.lost = is_visible ? f.durable : lsn{0};
   f.durable = lsn{0};
   f.hard = {};
 }

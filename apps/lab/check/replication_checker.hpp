@@ -37,8 +37,8 @@ public:
   void stopped(replica_id who, std::optional<lsn> log_durable);
 
   /// The disk of a replica that does not run has lost what was durable. Its next incarnation
-  /// may begin with less, and with an older epoch.
-  void damaged(replica_id who);
+  /// may begin with less, and with an older epoch, unless the damage `is_visible` in its files.
+  void damaged(replica_id who, bool is_visible);
 
   /// A replica begins to replace its log by a copy of the state at `at`. A crash leaves the
   /// old log or the new one.
@@ -99,6 +99,7 @@ private:
     storage::hard_state hard;
     lsn commit;  ///< Of this incarnation.
     lsn durable; ///< At the end of the last incarnation.
+    lsn lost;    ///< Was durable before damage that the files show.
     epoch ruled;
     std::optional<storage::position> copy; ///< Replaces the log now.
     std::set<storage::ticket> requests;    ///< Without an answer.

@@ -212,7 +212,7 @@ bool machine::cut_log(log_cut how) {
   if (!where)
     return false;
   trace(how == log_cut::shorter ? "log-cut" : "log-zeroed", *where);
-  in_.groups->damaged(name());
+  in_.groups->damaged(name(), how == log_cut::shorter);
   damaged_ = true;
   return true;
 }
@@ -231,7 +231,7 @@ void machine::roll_back(const disk_copy& earlier) {
   stores_.clear();
   for (const auto& [path, rows] : earlier.stores)
     stores_[path] = rows->clone();
-  in_.groups->damaged(name());
+  in_.groups->damaged(name(), false);
   damaged_ = true;
 }
 

@@ -49,9 +49,9 @@ void group_checks::acknowledged(shard_id shard, position at) {
   check(shard, [&](const replication_checker& x) { x.acknowledged(at); });
 }
 
-void group_checks::damaged(const std::string& node) {
+void group_checks::damaged(const std::string& node, bool is_visible) {
   for (const auto& x : hosted_[node])
-    groups_[x.first].damaged(x.second);
+    groups_[x.first].damaged(x.second, is_visible);
 }
 
 void group_checks::check_leases(shard_id shard) {
@@ -126,10 +126,10 @@ bool group_checks::converged() const {
     auto end = std::optional<position>{};
     for (const auto* watch : watches_) {
       auto found = watch->replicas_.find(shard);
-      if (found == watch->replicas_.end() || found->second.core->state().quarantined)
+      if (found == watch->replicas_.end())
         continue;
       const auto& s = found->second.core->state();
-      if (s.applied != s.log.end().seq || (end && *end != s.log.end()))
+      if (s.quarantined || s.applied != s.log.end().seq || (end && *end != s.log.end()))
         return false;
       end = s.log.end();
     }

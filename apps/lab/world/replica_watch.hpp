@@ -35,8 +35,9 @@ public:
   /// clocks drift more than leases allow.
   void expect_leases(bool x) { leases_checked_ = x; }
 
-  /// The disk of `node`, which does not run, has lost what was durable.
-  void damaged(const std::string& node);
+  /// The disk of `node`, which does not run, has lost what was durable. `is_visible`: its
+  /// files show that.
+  void damaged(const std::string& node, bool is_visible);
 
   /// A client was told that its write is done.
   void acknowledged(shard_id shard, storage::position at);

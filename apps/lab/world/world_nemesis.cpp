@@ -112,7 +112,9 @@ bool world_nemesis::explain_end(machine& of, const error& why) {
     boot_later(of, healed_ ? duration::zero() : away.mapped());
     return true;
   }
-  if (!of.ended_of_its_disk())
+  // The others refuse an old copy until its starts have reached a new incarnation.
+  const auto is_old_copy = &of == damaged_ && why == ec::stale_incarnation;
+  if (!of.ended_of_its_disk() && !is_old_copy)
     return false;
   ++crash_count_;
   boot_later(of, 300ms);
