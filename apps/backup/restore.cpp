@@ -15,6 +15,7 @@
 #include "router/backups/backups.pb.h"
 #include "router/backups/entries.hpp"
 #include "router/backups/slot_restore.hpp"
+#include "storage/catalog/node_names.hpp"
 #include "storage/catalog/node_orders.hpp"
 #include "storage/catalog/placement.hpp"
 #include "storage/catalog/rows.hpp"
@@ -49,7 +50,8 @@ constexpr auto one_shard_pause_max = duration{std::chrono::seconds{1}};
 bool is_of_old_cluster(std::string_view key) {
   return key.starts_with(storage::placement_prefix) || key == storage::slot_map_key
          || key == storage::wanted_slots_key || key == storage::node_orders_key
-         || key == router::backup_entry_key || key == router::restore_entry_key;
+         || key == storage::node_names_key || key == router::backup_entry_key
+         || key == router::restore_entry_key;
 }
 
 /// Collects the writes of a restore, and sends them in larger requests.

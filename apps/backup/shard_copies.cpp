@@ -55,8 +55,9 @@ bool is_passing(const error& why) {
 }
 
 error keep_trying(duration patience, const std::function<error()>& attempt) {
-  const auto until = steady_clock::now() + patience;
   auto why = attempt();
+  // From the first failure on: a long transfer that breaks must be tried again, too.
+  const auto until = steady_clock::now() + patience;
   while (is_passing(why) && steady_clock::now() < until) {
     pause_randomly();
     why = attempt();

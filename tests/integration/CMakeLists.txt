@@ -40,6 +40,10 @@ troupe_protos(troupe_counter_proto counter.proto)
 troupe_test_tool(counter_app SOURCES counter_app.cpp counter_load.cpp
   DEPS troupe::entry troupe_counter_proto)
 
+# A shop whose entities send each other messages, for tests of backups.
+troupe_test_tool(till_app SOURCES till_app.cpp DEPS troupe::kit)
+troupe_generate(till_app till.proto)
+
 # Nodes, the shell and access.
 troupe_script_test(helpers_test 1 2 FOLDERS apps/local)
 troupe_script_test(up_down_test 2 75 FOLDERS apps/local apps/node cluster)
@@ -106,7 +110,9 @@ troupe_script_test(grow_and_shrink_test 4 30 FOLDERS storage router/data)
 troupe_script_test(slot_moves_test 3 30 FOLDERS storage router/data router/jobs)
 troupe_script_test(kill_all_test 3 12 FOLDERS storage)
 troupe_script_test(durable_write_test 2 6 FOLDERS storage)
-troupe_script_test(backup_test 1 10 FOLDERS storage router/data)
+troupe_script_test(backup_test 2 60 FOLDERS storage router/backups apps/backup)
+troupe_script_test(backup_sale_test 4 30 FOLDERS router/backups apps/backup NEEDS till_app)
+troupe_script_test(last_resort_test 1 30 FOLDERS apps/backup)
 troupe_script_test(damaged_replicas_test 1 35 FOLDERS storage)
 troupe_script_test(lost_data_test 1 70 FOLDERS storage cluster/link cluster/founding apps/node)
 troupe_script_test(lost_records_test 1 6 FOLDERS storage router/data)

@@ -1,0 +1,165 @@
+"""Backups during a sale whose entities send messages across shards, while masters die and slots
+move. Each restores to a cluster whose books add up.
+
+BACKUPS=full makes 20 backups instead of 4, and limits the pause of writes to 100 ms. That needs
+a machine with nothing else to do."""
+
+import json
+import os
+import random
+import shutil
+import subprocess
+import sys
+import threading
+import time
+
+from backed_up import BackedUpTest, send_all
+from local_cluster import (PROGRAMS, TROUPE, environment, free_base_port, main, troupe,
+                           wait_until)
+from resp_client import Connection
+
+IS_FULL = os.environ.get("BACKUPS") == "full"
+BACKUPS = 20 if IS_FULL else 4
+TILL = PROGRAMS / "till_app"
+ITEMS = [f"item{i}" for i in range(8)]
+BUYERS = [f"buyer{i}" for i in range(16)]
+JOB_DELAYS_MS = (100, 200, 400, 800)  # Some run before the cut, and some after it.
+JOB_ORDER = json.dumps({"item": "ITEM-OF-JOB", "buyer": BUYERS[0]})
+
+
+class Buyers(threading.Thread):
+    """Buy through a shell, one order after the other."""
+
+    def __init__(self, link):
+        super().__init__(daemon=True)
+        self.link = link
+        self.stopping = threading.Event()
+
+    def run(self):
+        while not self.stopping.is_set():  # A shell ends with its first error.
+            orders = ({"item": random.choice(ITEMS), "buyer": random.choice(BUYERS)}
+                      for _ in range(200))
+            subprocess.run([TROUPE, "shell", "--connect", self.link], text=True, check=False,
+                           input="".join(f"call till.Item Buy {json.dumps(x)}\n" for x in orders),
+                           capture_output=True, env=environment())
+
+
+class Writer(threading.Thread):
+    """Writes to each shard in turn, and notes how long the slowest write took."""
+
+    def __init__(self, address):
+        super().__init__(daemon=True)
+        self.client = Connection(address, 60)
+        self.slowest = 0
+        self.stopping = threading.Event()
+
+    def run(self):
+        with self.client:
+            while not self.stopping.wait(0.001):
+                for key in "abcd":
+                    began = time.monotonic()
+                    self.client.command("INCR", key)
+                    self.slowest = max(self.slowest, time.monotonic() - began)
+
+    def __enter__(self):
+        self.start()
+        return self
+
+    def __exit__(self, *_):
+        self.stopping.set()
+        self.join()
+
+
+class BackupSaleTest(BackedUpTest):
+    def books(self, node):
+        calls = [f'call till.Item Read {{"item": "{x}"}}' for x in ("ITEM-OF-JOB", *ITEMS)]
+        calls += [f'call till.Account Read {{"buyer": "{x}"}}' for x in BUYERS]
+        run = troupe("shell", "--connect", node["link"], "--json", input="\n".join(calls))
+        return [json.loads(x)["reply"] for x in self.succeeds(run).stdout.splitlines()]
+
+    def total(self, node, field):
+        return sum(x.get(field, 0) for x in self.books(node))
+
+    def check_restored(self, backup, sold_before, job_count, base):
+        node = self.another_cluster("restored", 1, "--shards", 3, "--program", TILL, base=base)[0]
+        self.succeeds(self.restore(node, backup))
+        states = [None]
+
+        def is_at_rest():
+            time.sleep(0.3)
+            states.append((len(self.ask(node, "outbox")), self.books(node)))
+            return (states[-1][0] == 0 and states[-1] == states[-2]
+                    and not any(x.get("next") for x in self.ask(node, "jobs")))
+
+        wait_until(is_at_rest, "all messages are delivered")
+        books = states[-1][1]
+        items = books[:len(ITEMS) + 1]
+        sold = sum(x.get("sold", 0) for x in items)
+        self.assertGreaterEqual(sold, sold_before)
+        self.assertEqual(sum(x.get("charged", 0) for x in books), sold)
+        for item in items:
+            self.assertEqual(item.get("confirmed", 0), item.get("sold", 0))
+            self.assertTrue(item["orders_match"])
+        self.assertEqual(items[0].get("sold", 0), job_count)
+        self.succeeds(troupe("down", "--dir", self.folder / "restored"))
+        shutil.rmtree(self.folder / "restored")
+        return sold
+
+    def back_up_while_a_master_dies(self, node, backup):
+        last = self.ask(node, "shards")[-1]
+        victim = next(x for x in self.nodes() if x["name"] == last["master"])
+        if victim["name"] == node["name"]:
+            self.ask(node, f"shard transfer {last['shard']} n2")
+            victim = self.nodes()[1]
+        process = self.start("backup", "--connect", node["link"], "--to", backup)
+        self.stop_at(process, "shard 0")
+        self.end(victim["pid"])
+        self.assertIn("the backup makes new copies", self.finish(process))
+        self.succeeds(self.up())
+        self.wait_for_masters(node)
+
+    def test_the_books_of_each_backup_add_up(self):
+        self.first_up(3, "--program", TILL)
+        node = self.nodes()[0]
+        # So that a transfer lasts long enough for a master to die during it.
+        send_all(node["resp"], [("SET", f"k{i}", os.urandom(2000).hex()) for i in range(1000)])
+        buyers = [Buyers(node["link"]) for _ in range(2)]
+        for x in buyers:
+            x.start()
+            self.addCleanup(x.join)
+            self.addCleanup(x.stopping.set)
+        wait_until(lambda: self.total(node, "confirmed") > 20, "the sale")
+
+        made, pauses = [], []
+        for number in range(BACKUPS):
+            backup = self.folder / f"backup{number}"
+            made.append((backup, self.total(node, "sold"), (number + 1) * len(JOB_DELAYS_MS)))
+            self.succeeds(troupe("shell", "--connect", node["link"], input="".join(
+                f'jobs add job{number}-{x} "in {x} ms" message till.Item Buy {JOB_ORDER}\n'
+                for x in JOB_DELAYS_MS)))
+            if number % 4 == 3:
+                self.back_up_while_a_master_dies(node, backup)
+            elif number % 4 == 2:
+                self.ask(node, f"slots move 0-2047 {2 if number % 8 == 2 else 1}")
+                self.back_up(node, backup.name)
+                wait_until(lambda: not self.ask(node, "slots moves")["moves"], "the move")
+            else:
+                with Writer(node["resp"]) as writer:
+                    self.back_up(node, backup.name)
+                pauses.append(round(writer.slowest * 1000))
+        for x in buyers:
+            x.stopping.set()
+        for x in buyers:
+            x.join()
+        self.succeeds(self.down())
+
+        base = free_base_port()
+        sold = [self.check_restored(*x, base) for x in made]
+        print(f"sold in each backup: {sold}\nslowest writes in ms: {pauses}", flush=True)
+        self.assertGreater(sold[-1], sold[0])
+        if IS_FULL:
+            self.assertLessEqual(max(pauses), 100)
+
+
+if __name__ == "__main__":
+    sys.exit(main())

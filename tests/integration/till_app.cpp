@@ -1,0 +1,54 @@
+// A shop in which each purchase is followed by two messages between entities. No method notices
+// a repetition, so the books add up only if each message is executed exactly once.
+#include <string>
+
+#include <till.troupe.h>
+#include <troupe/app.hpp>
+#include <troupe/entity.hpp>
+
+namespace {
+
+class item final : public till::Item {
+  troupe::result<till::Books> Buy(const till::Order& x) override {
+    books_.change().set_sold(books_->sold() + 1);
+    orders_.put(std::to_string(books_->sold()), x);
+    later(accounts_.Charge(x));
+    return *books_;
+  }
+
+  troupe::result<till::Books> Confirm(const till::Order&) override {
+    books_.change().set_confirmed(books_->confirmed() + 1);
+    return *books_;
+  }
+
+  troupe::result<till::Books> Read(const till::Order&) override {
+    auto result = *books_;
+    const auto last = co_await orders_.get(std::to_string(result.sold()));
+    const auto next = co_await orders_.get(std::to_string(result.sold() + 1));
+    result.set_orders_match(last.has_value() == (result.sold() > 0) && !next);
+    co_return result;
+  }
+
+  troupe::state<till::Books> books_{*this};
+  troupe::rows<till::Order> orders_{*this, "order"};
+  till::Account::client accounts_{*this};
+};
+
+class account final : public till::Account {
+  troupe::result<till::Books> Charge(const till::Order& x) override {
+    books_.change().set_charged(books_->charged() + 1);
+    later(items_.Confirm(x));
+    return *books_;
+  }
+
+  troupe::result<till::Books> Read(const till::Order&) override { return *books_; }
+
+  troupe::state<till::Books> books_{*this};
+  till::Item::client items_{*this};
+};
+
+} // namespace
+
+int main(int argc, char** argv) {
+  return troupe::app{"till"}.serve<item>().serve<account>().run(argc, argv);
+}
