@@ -59,9 +59,10 @@ private:
   int descriptor_;
 };
 
-/// Copies that were made for others, and records that no shard has accepted.
+/// Large files that have no rows of a replica.
 bool is_not_needed(const std::string& name) {
-  return name.starts_with("copy-") || name == "incoming" || name == "lost+found";
+  return name.starts_with("copy-") || name == "incoming" || name == "lost+found"
+         || name == "BALLAST" || name == migration::old_shards_name;
 }
 
 /// A file that cannot be read is left out: what it belongs to counts as damaged then.
@@ -285,7 +286,7 @@ private:
       return names.error();
     const auto path = work_ + "/database";
     for (const auto& name : *names) {
-      if (!name.starts_with("db-"))
+      if (!name.starts_with("db-") && !name.starts_with("aside-db-"))
         continue;
       auto why = remove_tree(path);
       if (!why)

@@ -29,6 +29,9 @@ constexpr auto keep_alive_interval = 10s;
 /// A node that does not confirm removes its copy later.
 constexpr auto give_back_deadline = duration{2s};
 
+/// The shards of a node that takes longer have other masters by then.
+constexpr auto connect_deadline = duration{5s};
+
 std::uint64_t new_copy_number() {
   auto random = std::random_device{};
   return std::uniform_int_distribution<std::uint64_t>{1}(random);
@@ -72,27 +75,36 @@ std::uint64_t remote_copy::bytes() const {
   return result;
 }
 
+expected<storage::v1::CopyQuery::Reply> shard_copies::ask_node(
+  const std::string& address, const storage::v1::CopyQuery& query, duration deadline) {
+  if (!nodes_.contains(address)) {
+    auto node = client_->at(address, std::min(deadline, connect_deadline));
+    if (!node)
+      return node.error();
+    nodes_.emplace(address, std::move(*node));
+  }
+  return nodes_.at(address)->ask(query, deadline);
+}
+
 template <class Answer>
 expected<Answer>
 shard_copies::ask(const remote_copy& about, decltype(storage::copy_question::what) what) {
   const auto is_given_back = std::holds_alternative<storage::copy_done>(what);
   const auto deadline = is_given_back ? give_back_deadline : deadline_;
-  if (!nodes_.contains(about.node)) {
-    auto node = client_->at(about.node, deadline);
-    if (!node)
-      return node.error();
-    nodes_.emplace(about.node, std::move(*node));
-  }
   auto query = storage::v1::CopyQuery{};
   to_wire(
     storage::copy_question{about.shard, about.number, what}, *query.mutable_question());
-  auto reply = nodes_.at(about.node)->ask(query, deadline);
+  auto reply = ask_node(about.node, query, deadline);
+  if (!reply && reply.error() == ec::link_lost) { // The node may still have the copy.
+    nodes_.erase(about.node);
+    reply = ask_node(about.node, query, deadline);
+  }
   auto answer = storage::copy_answer{};
   if (reply && !from_wire(*reply->mutable_answer(), answer))
     return fail(ec::malformed, "the node's answer is malformed");
   if (auto* found = reply ? std::get_if<Answer>(&answer.what) : nullptr)
     return std::move(*found);
-  nodes_.erase(about.node); // The connection may have switched to another node.
+  nodes_.erase(about.node); // The next question connects anew.
   if (!reply)
     return reply.error();
   const auto* refused = std::get_if<storage::copy_refused>(&answer.what);

@@ -73,6 +73,9 @@ public:
     const std::function<error(std::uint64_t)>& meanwhile);
 
 private:
+  [[nodiscard]] expected<storage::v1::CopyQuery::Reply> ask_node(
+    const std::string& address, const storage::v1::CopyQuery& query, duration deadline);
+
   template <class Answer>
   [[nodiscard]] expected<Answer>
   ask(const remote_copy& about, decltype(storage::copy_question::what) what);

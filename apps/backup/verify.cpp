@@ -75,6 +75,8 @@ error check_shard(const std::string& path, const listed_shard& x, shard_contents
         "is as of record {}, but backup.json says {}: its MANIFEST is damaged, or it "
         "is of another backup",
         to_string(*at), to_string(x.at)));
+  if (x.shard == storage::catalog_shard)
+    return {}; // Its slot is not the one of that number for clients' keys.
   auto slots = storage::slots_of_copy(path);
   if (!slots)
     return slots.error();

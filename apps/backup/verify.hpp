@@ -23,7 +23,7 @@ sources_of(const std::map<shard_id, storage::slot_book>& books);
 
 /// What the databases of a backup say about themselves.
 struct shard_contents {
-  std::map<shard_id, storage::slot_book> books;
+  std::map<shard_id, storage::slot_book> books; ///< Without the catalog.
   bool is_half_restored = false; ///< A restore to the cluster had not ended.
 };
 

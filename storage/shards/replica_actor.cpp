@@ -301,6 +301,7 @@ void replica_shell::finish() {
   follow_disk();
   follow_reluctance();
   follow_cut();
+  follow_gate();
   answer_waits();
   answer_transfers();
   begin_digest();

@@ -174,6 +174,7 @@ private:
   void hold_applying();
   void start_gate(const applied_state& applied, const std::vector<record_ptr>& tail);
   void tell_gate(const replica_output& out);
+  void follow_gate();
   [[nodiscard]] answer_status ask_gate(const data_request& x) const;
   [[nodiscard]] bool is_restoring() const {
     return gate_.is_closed(core_->state().applied);
@@ -237,6 +238,7 @@ private:
   };
   std::optional<cut_under_way> cut_;
   restore_gate gate_;
+  std::optional<lsn> gate_opens_at_; // What the core was told last.
 
   std::optional<rows_in_memory> rows_in_memory_; // What the core reads.
   std::optional<replica> core_;

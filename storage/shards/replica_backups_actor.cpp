@@ -150,11 +150,13 @@ void replica_shell::end_cut(const error& why) {
   resume(std::move(ended.paused));
 }
 
-/// A digest and a cut may both want the store to stop at a record.
+/// A digest, a cut and the end of a restore each want the store to get to a record at once.
 void replica_shell::hold_applying() {
-  auto last = digest_hold_;
-  if (cut_ && cut_->at)
-    last = std::min(last.value_or(cut_->at->seq), cut_->at->seq);
+  const auto of_cut = cut_ && cut_->at ? std::optional{cut_->at->seq} : std::nullopt;
+  auto last = std::optional<lsn>{};
+  for (const auto& x : {digest_hold_, of_cut, gate_opens_at_})
+    if (x)
+      last = std::min(last.value_or(*x), *x);
   enqueue(core_->hold_applying(last, now()));
 }
 
@@ -172,6 +174,12 @@ void replica_shell::tell_gate(const replica_output& out) {
     gate_.truncated(*out.truncate_after);
   for (const auto& x : out.append)
     gate_.appended(*x, core_->state().applied);
+}
+
+void replica_shell::follow_gate() {
+  const auto at = gate_.opens_at(core_->state().applied);
+  if (std::exchange(gate_opens_at_, at) != at)
+    hold_applying();
 }
 
 answer_status replica_shell::ask_gate(const data_request& x) const {

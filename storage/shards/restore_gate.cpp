@@ -107,6 +107,12 @@ bool restore_gate::is_closed(lsn applied) const {
   return !changes_.empty() && (changes_.back().closes || changes_.back().at > applied);
 }
 
+std::optional<lsn> restore_gate::opens_at(lsn applied) const {
+  if (!is_closed(applied) || changes_.back().closes)
+    return std::nullopt;
+  return changes_.back().at;
+}
+
 answer_status
 restore_gate::admit(const data_request& x, const replica_facts& replica) const {
   const auto* write = conditional_write_in(x);

@@ -55,6 +55,9 @@ public:
   /// everything that the restore has written.
   [[nodiscard]] bool is_closed(lsn applied) const;
 
+  /// Returns the record that opens the shard, while the store lacks it.
+  [[nodiscard]] std::optional<lsn> opens_at(lsn applied) const;
+
   /// Returns `ok` if the replica may handle the request, or else the answer to it.
   [[nodiscard]] answer_status
   admit(const data_request& x, const replica_facts& replica) const;

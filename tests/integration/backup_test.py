@@ -14,7 +14,7 @@ from backed_up import MALL, BackedUpTest, send_all
 from local_cluster import environment, main, troupe, wait_until
 from resp_client import Connection, RespError
 
-KEYS = 500
+KEYS = 600  # k596 is in slot 0, as the rows of the catalog are.
 INVENTORY = "mall.Inventory"
 VALUE = "x" * 10_000
 

@@ -17,7 +17,7 @@ from resp_client import slot_of
 from skipping import skip_script
 
 PAGE = Path(__file__).resolve().parents[2] / "docs" / "operations.md"
-KEYS = [f"k{i}" for i in range(600)]
+KEYS = [f"k{i}" for i in range(600)]  # k596 is in slot 0, as the rows of the catalog are.
 SET_INTERFACE_FLAGS = 0x8914
 
 

@@ -164,6 +164,7 @@ TEST_CASE("restore_gate: a mark counts as long as the log has it") {
   CHECK(gate.is_closed(lsn{4}));
   gate.appended(record_of(9, opening_write(1)), lsn{6});
   CHECK(gate.is_closed(lsn{8}));
+  CHECK(gate.opens_at(lsn{8}) == lsn{9});
   CHECK(!gate.is_closed(lsn{9}));
   gate.truncated(lsn{8});
   CHECK(gate.is_closed(lsn{9}));
