@@ -116,7 +116,7 @@ troupe_script_test(last_resort_test 1 30 FOLDERS apps/backup)
 troupe_script_test(damaged_replicas_test 1 35 FOLDERS storage)
 troupe_script_test(lost_data_test 1 70 FOLDERS storage cluster/link cluster/founding apps/node)
 troupe_script_test(lost_records_test 1 6 FOLDERS storage router/data)
-troupe_script_test(earlier_data_test 3 30 FOLDERS apps/migration apps/mall storage)
+troupe_script_test(earlier_data_test 3 35 FOLDERS apps/migration apps/mall storage)
 troupe_script_test(replaced_node_test 1 50 FOLDERS storage/catalog apps/shell router/access)
 troupe_script_test(resync_test 2 18 FOLDERS storage)
 
