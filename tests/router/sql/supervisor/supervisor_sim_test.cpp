@@ -207,14 +207,18 @@ TEST_CASE_FIXTURE(
 TEST_CASE_FIXTURE(three_servers, "sql supervisor: a switch waits for a transaction") {
   auto& master = world.server(1);
   auto was_open = false;
+  auto is_closed = false;
   world.after(100ms, [&] { master.transactions = 1; }); // The ports do not know yet.
   world.after(1500ms, [&] {
     was_open = !master.is_read_only();
     master.transactions = 0;
   });
-  const auto answer = world.ask({.server = 3}, 2900ms); // Less than drain_max.
-  CHECK_FALSE(answer.trouble);
+  world.after(2500ms, [&] { is_closed = master.is_read_only(); }); // Before drain_max.
+  (void)world.ask({.server = 3}, 0ms);
+  world.run(10s);
   CHECK(was_open);
+  CHECK(is_closed);
+  CHECK(world.record().master == 3);
 }
 
 TEST_CASE_FIXTURE(
