@@ -389,6 +389,21 @@ class HangingDisk(Nodes):
         thawer.communicate()
         self.wait(lambda: "disk_hangs" not in self.shell(2, "alerts").stdout, "the alert ends")
 
+    def test_a_single_node_answers_with_an_error(self):
+        self.mount_ext4(1)
+        self.found(None)
+        client = self.client(1)
+        self.repeat(client, "SET", "a", "first")
+        thawer = self.freeze(1)
+        with self.in_time("a write", 5 + ANSWERS_WITHIN):
+            with self.assertRaisesRegex(RespError, "^(UNKNOWN|CLUSTERDOWN|TRYAGAIN)"):
+                client.command("SET", "a", "second")
+        with self.in_time("PING and /health"):
+            self.assertEqual(client.command("PING"), "PONG")
+            self.request(1, "/health")
+        thawer.communicate()
+        self.assertEqual(self.repeat(client, "SET", "a", "third"), "OK")
+
 
 if __name__ == "__main__":
     continue_with_own_mounts()

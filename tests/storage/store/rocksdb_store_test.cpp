@@ -85,7 +85,7 @@ TEST_CASE("rocksdb_store: a row in a file that is not open is cold, and not dama
   auto random = random_source{1};
   auto value = std::string(std::size_t{300} << 10, ' ');
   std::ranges::generate(value, [&] { return static_cast<char>(random()); });
-  constexpr auto count = 30;
+  constexpr auto count = 50;
   for (auto i = 0; i < count; ++i) {
     log.add(write_of(here, {put(std::to_string(i), value)}));
     log.apply_rest(*rows);
