@@ -127,6 +127,7 @@ export interface Database {
   writes: number;
   position: string;
   remedy: string;
+  warnings: string[];
 }
 
 export interface Sessions {

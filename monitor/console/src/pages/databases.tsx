@@ -80,7 +80,7 @@ export function Databases() {
               number("Reads", x => x.reads),
               number("Writes", x => x.writes),
               { name: "Last transaction", cell: x => x.position, minor: true },
-              { name: "Remedy", cell: x => x.remedy },
+              { name: "Remedy", cell: x => [x.remedy, ...x.warnings].join(" ") },
               {
                 name: "",
                 cell: x =>

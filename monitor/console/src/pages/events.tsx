@@ -19,6 +19,7 @@ const kinds: Record<string, string[]> = {
     "fault",
     "capacity",
     "sessions",
+    "backup",
   ],
 };
 
