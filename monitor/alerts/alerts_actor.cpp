@@ -80,6 +80,7 @@ void alerts_actor_state::start(alerts_environment environment) {
   environment_ = std::move(environment);
   book_.emplace(environment_.config);
   own_.emplace(environment_.config, environment_.node);
+  learn_epoch_at_ = now() + duration{environment_.config.master_after};
   gauges_.emplace(*environment_.context->metrics);
   environment_.context->clock->after(
     self_, environment_.config.interval, caf::tick_atom_v);
@@ -114,7 +115,8 @@ void alerts_actor_state::on(const router::data_changed& x) {
       seen_.masters[shard] = {route.at.value(), node->second.name.value(), wall};
   }
   if (const auto* catalog = x.now->map->find(storage::catalog_shard)) {
-    known_.has_master = catalog->master.has_value();
+    master_ = catalog->master;
+    known_.has_master = master_.has_value();
     known_.epoch = std::max(known_.epoch, catalog->at.value());
   }
   ask_again_at_ = {};
@@ -169,8 +171,8 @@ void alerts_actor_state::look_at_node() {
     const auto out = own_->look(known_, now(), environment_.context->clock->wall_time());
     for (const auto& x : out.notices)
       tell_own(x);
-    if (out.has_new_trouble)
-      environment_.prompt_all(self_);
+    if (out.has_new_trouble && master_)
+      environment_.prompt(self_, *master_);
   }
   gauges_->show(own_->with(known_.stored, known_.has_master), known_.troubles);
 }
@@ -204,8 +206,10 @@ void alerts_actor_state::tell_own(const notice& x) {
   own_posts_.push_back({x, key_of(x) + suffix});
 }
 
-/// A node that has started during an outage has not heard of any master.
+/// A node that has started during an outage has not heard of any master. The question goes to all
+/// nodes, so it is rare: many nodes that start together would otherwise all link to each other.
 void alerts_actor_state::learn_epoch() {
+  learn_epoch_at_ = now() + quiet_intervals * duration{environment_.config.interval};
   asking_ = true;
   environment_.find_epoch(
     self_, check_deadline, [this](const expected<std::uint64_t>& x) {
@@ -243,7 +247,7 @@ void alerts_actor_state::tick() {
     return;
   const auto is_scraped = environment_.sockets != nullptr && !is_master_;
   const auto is_due = now() >= ask_again_at_ || !known_.stored.empty();
-  if (!known_.has_master && known_.epoch == 0)
+  if (!known_.has_master && known_.epoch == 0 && now() >= learn_epoch_at_)
     learn_epoch();
   else if (known_.has_master && (own_->has_troubles() || (is_scraped && is_due)))
     refresh();

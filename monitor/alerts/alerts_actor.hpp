@@ -90,8 +90,8 @@ struct alerts_environment {
   std::function<void(
     pointer self, duration deadline, parts::receiver<std::uint64_t> done)>
     find_epoch;
-  /// Sends `check_soon` to the actors of all nodes.
-  std::function<void(pointer self)> prompt_all;
+  /// Sends `check_soon` to the actor of that node.
+  std::function<void(pointer self, const node_id& master)> prompt;
   std::shared_ptr<parts::troubles> troubles;
   node_id self;
   std::string node;    ///< Its name.
@@ -169,6 +169,8 @@ private:
   std::uint64_t known_version_ = 0; // Of `known_.stored`.
   bool asking_ = false;             // For the epoch, or for the stored alerts.
   time_point ask_again_at_{};
+  time_point learn_epoch_at_{};
+  std::optional<node_id> master_; // Of the catalog.
   std::deque<own_post> own_posts_;
   std::map<std::uint64_t, unsigned> repeats_; // How often an own alert has ended.
 

@@ -6,6 +6,7 @@
 #include "cluster/link/handshake.hpp"
 #include "cluster/membership/admin.pb.h"
 #include "cluster/membership/ask_peer_actor.hpp"
+#include "cluster/model/uuid_wire.hpp"
 #include "monitor/alerts/alert_rules.hpp"
 #include "monitor/alerts/alerts.pb.h"
 #include "monitor/alerts/alerts_actor.hpp"
@@ -72,9 +73,10 @@ void ask_for_epoch(
     });
 }
 
-void ask_for_check(alerts_pointer self, const actors::directory& names) {
+void ask_for_check(
+  alerts_pointer self, const actors::directory& names, const node_id& master) {
   auto query = PromptCheck{};
-  query.set_pass_on(true);
+  query.set_master(cluster::uuid_to_wire(master.value()));
   // If this fails, the master checks a few seconds later.
   parts::ask_admin(
     self, names, query, 2 * peer_deadline, [](const expected<PromptCheck::Reply>&) {});
@@ -97,7 +99,9 @@ expected<actors::child_handle> start_alerts(parts::environment& in) {
         const parts::receiver<std::uint64_t>& done) {
         ask_for_epoch(self, *names, deadline, done);
       },
-      [names = in.names](alerts_pointer self) { ask_for_check(self, *names); },
+      [names = in.names](alerts_pointer self, const node_id& master) {
+        ask_for_check(self, *names, master);
+      },
       parts::troubles_of(*in.board), identity.self.id, identity.self.name.value(),
       identity.cluster_name, board.get<router::data_client_actor>(),
       board.get<journal_actor>(), in.config_of<alerts_config>(),
@@ -372,11 +376,11 @@ const auto not_joined = fail(
 
 void prompt(
   const parts::asked& in, const PromptCheck& x, const parts::answer<PromptCheck>& to) {
-  if (x.pass_on())
-    return cluster::ask_all<PromptCheck>(
-      in, {}, peer_deadline,
-      [](const std::string&, const expected<PromptCheck::Reply>&) {},
-      [to](const error&) { to({}); });
+  if (auto master = node_id{};
+      !x.master().empty() && cluster::uuid_from_wire(x.master(), master))
+    return cluster::ask_peer<PromptCheck>(
+      in, master, {}, peer_deadline,
+      [to](const expected<PromptCheck::Reply>&) { to({}); });
   if (const auto actor = in.node->board->get<alerts_actor>())
     caf::anon_send(actor, check_soon{});
   to({});
