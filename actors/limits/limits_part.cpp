@@ -21,7 +21,7 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr auto budget_interval = 250ms;
-constexpr auto idle_budget_interval = 2s;
+constexpr auto idle_budget_interval = 4s;
 
 // The trouble stands for so long after the last refusal.
 constexpr auto refusal_memory = 10s;

@@ -151,7 +151,7 @@ public:
     auto rows = from_.empty() ? room_.take_store_to_compact() : under_way_.lock();
     if (!rows) {
       from_.clear();
-      return room_.is_tight() ? duration{250ms} : duration{idle_disk_interval};
+      return room_.is_tight() ? duration{250ms} : duration{2 * idle_disk_interval};
     }
     const auto begin = context_.clock->now();
     auto next = rows->compact(from_);
