@@ -126,7 +126,7 @@ void sql_agent_state::tick(std::uint64_t number) {
       continue;
     }
     const auto worker = workers_.at(ticket);
-    self_->unlink_from(worker); // Or its end would be that of the agent.
+    // This message also ends the link. A worker that quit by itself would end the agent.
     self_->send_exit(worker, caf::exit_reason::user_shutdown);
     workers_.erase(ticket);
     readers_.erase(ticket);

@@ -51,11 +51,8 @@ std::uint64_t sql_groups_state::on(const registry::push& x) {
     if (group.empty() || !entry.owner.is_catalog())
       continue;
     if (removed) {
-      if (const auto found = groups_.extract(group)) {
-        self_->unlink_from(
-          found.mapped().actor); // Or its end would be that of this actor.
+      if (const auto found = groups_.extract(group))
         self_->send_exit(found.mapped().actor, caf::exit_reason::user_shutdown);
-      }
       continue;
     }
     auto& known = groups_[group];
