@@ -15,8 +15,6 @@
 #include "router/backups/backups.pb.h"
 #include "router/backups/entries.hpp"
 #include "router/backups/slot_restore.hpp"
-#include "storage/catalog/node_names.hpp"
-#include "storage/catalog/node_orders.hpp"
 #include "storage/catalog/placement.hpp"
 #include "storage/catalog/rows.hpp"
 #include "storage/model/record_wire.hpp"
@@ -45,14 +43,6 @@ constexpr auto reply_lifetime = std::chrono::hours{24};
 
 /// A cut through one shard waits for no other, so its pause ends within a round trip.
 constexpr auto one_shard_pause_max = duration{std::chrono::seconds{1}};
-
-/// Whether the entry of the catalog describes the old cluster, and not what people have set.
-bool is_of_old_cluster(std::string_view key) {
-  return key.starts_with(storage::placement_prefix) || key == storage::slot_map_key
-         || key == storage::wanted_slots_key || key == storage::node_orders_key
-         || key == storage::node_names_key || key == router::backup_entry_key
-         || key == router::restore_entry_key;
-}
 
 /// Collects the writes of a restore, and sends them in larger requests.
 class row_writer {
@@ -339,7 +329,7 @@ private:
     auto why = error{};
     const auto add = [&](std::string_view row_key, const storage::row& value) {
       if (const auto key = storage::key_of_entry(row_key);
-          key && !is_of_old_cluster(*key))
+          key && !router::is_of_old_cluster(*key))
         why = to.add_setting(*key, value.bytes);
       return !why;
     };

@@ -94,8 +94,12 @@ shard_copies::ask(const remote_copy& about, decltype(storage::copy_question::wha
   auto query = storage::v1::CopyQuery{};
   to_wire(
     storage::copy_question{about.shard, about.number, what}, *query.mutable_question());
+  const auto was_connected = nodes_.contains(about.node);
   auto reply = ask_node(about.node, query, deadline);
-  if (!reply && reply.error() == ec::link_lost) { // The node may still have the copy.
+  // If only the connection was lost, the node still has the copy.
+  if (
+    was_connected && !reply
+    && (reply.error() == ec::link_lost || reply.error() == ec::unreachable)) {
     nodes_.erase(about.node);
     reply = ask_node(about.node, query, deadline);
   }

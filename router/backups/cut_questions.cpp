@@ -128,11 +128,26 @@ void ask_masters(
   }
 }
 
+/// Copies that nobody fetches would take the place of those of other backups.
+void remove_copies(const running_cut& cut) {
+  for (const auto& master : cut.masters) {
+    auto query = storage::v1::CopyQuery{};
+    to_wire(
+      storage::copy_question{master.first, cut.order.cut(), storage::copy_done{}},
+      *query.mutable_question());
+    cluster::ask_peer<storage::v1::CopyQuery>(
+      cut.in, master.second, query, pause_patience,
+      [](const expected<storage::v1::CopyQuery::Reply>&) {});
+  }
+}
+
 void copy_paused(const running_cut& cut, const parts::answer<v1::MakeCut>& to) {
   const auto time_ms = storage::to_wall_ms(cut.in.node->context.clock->wall_time());
-  ask_masters(cut, cut_step::copy, cut.in.deadline * 3 / 4, [to, time_ms](cut_round& x) {
-    if (x.why)
+  ask_masters(cut, cut_step::copy, cut.in.deadline * 3 / 4, [=](cut_round& x) {
+    if (x.why) {
+      remove_copies(cut);
       return to.fail(x.why);
+    }
     x.reply.set_time_ms(time_ms);
     to(std::move(x.reply));
   });

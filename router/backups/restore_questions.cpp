@@ -235,11 +235,12 @@ writes_of(storage::v1::RestoreRows x, std::optional<std::uint64_t> number) {
                           : std::move(write);
   }
   for (auto& each : *x.mutable_settings())
-    result.push_back(write_catalog(
-      storage::catalog_put{
-        std::move(*each.mutable_key()), std::move(*each.mutable_value()),
-        storage::is_anything{}},
-      restore_deadline));
+    if (!is_of_old_cluster(each.key())) // Earlier programs do not know all of these.
+      result.push_back(write_catalog(
+        storage::catalog_put{
+          std::move(*each.mutable_key()), std::move(*each.mutable_value()),
+          storage::is_anything{}},
+        restore_deadline));
   return result;
 }
 
