@@ -5,12 +5,14 @@ import json
 import shutil
 import stat
 import sys
+import tarfile
 import threading
 import time
 import urllib.request
 from datetime import datetime
 
 from backed_up import MALL, BackedUpTest, send_all
+from data_samples import SAMPLES
 from local_cluster import environment, main, troupe, wait_until
 from resp_client import Connection, RespError
 
@@ -106,6 +108,17 @@ class BackupTest(BackedUpTest):
         wait_until(lambda: len(self.ask(node, "journal --kind backup")) == 3, "the journal")
         for event in self.ask(node, "journal --kind backup"):
             self.assertIn(str(backup), event["text"])
+
+    def test_the_sample_of_format_2_is_restored(self):
+        with tarfile.open(SAMPLES / "backup-format-2.tar.xz") as archive:
+            archive.extractall(self.folder)
+        self.first_up(1, "--program", MALL)
+        node = self.nodes()[0]
+        self.succeeds(self.restore(node, self.folder / "backup"))
+        self.assertEqual(
+            send_all(node["resp"], [("GET", "a"), ("HGETALL", "b"), ("PEXPIRETIME", "k596")]),
+            ["text", ["field", "value"], 4_102_444_800_000])
+        self.assertEqual(self.sold(node, "tea"), 2)
 
     def test_force_replaces_whole_values(self):
         self.first_up(1, "--program", MALL)
