@@ -108,6 +108,7 @@ class SqlCommits(SupervisedGroupTest):
         self.check_faults(1, min(ROUNDS, 2) or 1, kills=bool(ROUNDS))
         self.check_lost_confirmation()
         self.check_waiting_commits()
+        self.check_heartbeats()
 
     def test_three_servers(self):
         self.start_with_writer(1, 3, "event-scheduler = ON\n", TROUPE_SQL_SERVER_TLS="on")
@@ -203,6 +204,16 @@ class SqlCommits(SupervisedGroupTest):
         locker.close()
         wait_until(lambda: not self.row_of(master).get("commit_waits_seconds"), "a commit")
         wait_until(lambda: "sql_commit_waits" not in self.alerts(), "the end of the alert")
+
+    def check_heartbeats(self):
+        """A crashed master can cut only those transactions from its binlog that end with Xid."""
+        master = self.master()
+        log, start = self.servers.sql(master, "show master status").split()[:2]
+        query = f"show binlog events in '{log}' from {start}"
+        wait_until(lambda: "troupe_heartbeat" in self.servers.sql(master, query), "a heartbeat")
+        events = self.servers.sql(master, query)
+        self.assertIn("\tXid\t", events)
+        self.assertNotIn("\tQuery\t", events)
 
     def check_tls(self):
         for slave in 1, 2:

@@ -239,7 +239,9 @@ error do_sql_job(sql_job_kind what, const sql_member& on, const sql_owner& owner
         ec::wrong_state,
         "somebody has stopped it; start it, or remove it from the group");
     case restart:
-      return restart_with(on, true, true);
+      // MariaDB does not start if it would have to cut DDL or a write to a table without
+      // transactions. With its whole binlog, it follows the master or waits for an operator.
+      return restart_with(on, true, true) ? restart_with(on, false, true) : error{};
     case sql_job_kind::replay:
       return router::replay(on);
     case cut_log:

@@ -6,12 +6,16 @@ namespace troupe::router {
 
 namespace {
 
-// Writes nothing to the binlog if the list is right.
+// Writes nothing to the binlog if the list is right. No transaction that writes may also read
+// mysql.event: with an Aria table it has no two-phase commit, and a crashed master that has
+// such a transaction at the end of its binlog cannot cut it.
 constexpr auto update_event_list = std::string_view{R"(
-  DELETE FROM mysql.troupe_disabled_events WHERE (db, name) NOT IN
-    (SELECT db, name FROM mysql.event WHERE status <> 'ENABLED');
-  INSERT IGNORE INTO mysql.troupe_disabled_events
-    SELECT db, name FROM mysql.event WHERE status <> 'ENABLED';)"};
+  FOR x IN (SELECT db, name FROM mysql.troupe_disabled_events WHERE (db, name) NOT IN
+    (SELECT db, name FROM mysql.event WHERE status <> 'ENABLED'))
+  DO DELETE FROM mysql.troupe_disabled_events WHERE db = x.db AND name = x.name; END FOR;
+  FOR x IN (SELECT db, name FROM mysql.event WHERE status <> 'ENABLED' AND (db, name) NOT IN
+    (SELECT db, name FROM mysql.troupe_disabled_events))
+  DO INSERT IGNORE INTO mysql.troupe_disabled_events VALUES (x.db, x.name); END FOR;)"};
 
 } // namespace
 
@@ -31,10 +35,8 @@ std::string sql_heartbeat() {
 IF @@global.read_only = 0 THEN
   IF (SELECT COUNT(*) FROM information_schema.tables WHERE table_schema = 'mysql'
       AND table_name IN ('troupe_heartbeat', 'troupe_disabled_events')) < 2 THEN {}
-  END IF;
-  START TRANSACTION; {}
+  END IF; {}
   INSERT INTO mysql.troupe_heartbeat VALUES (1, 1) ON DUPLICATE KEY UPDATE beats = beats + 1;
-  COMMIT;
 END IF;
 END)",
     sql_create_tables(), update_event_list);
