@@ -7,6 +7,8 @@
 #include <chrono>
 #include <map>
 #include <memory>
+#include <utility>
+#include <variant>
 
 #include <fmt/format.h>
 
@@ -17,16 +19,44 @@ namespace {
 // Shorter than the usual time between two scrapes.
 constexpr auto measure_interval = duration{std::chrono::seconds{5}};
 
-void measure_replicas(
-  const storage::node_replicas& x, const std::string& data_folder, cluster_gauges& out) {
-  auto sizes = std::map<shard_id, std::uint64_t>{};
-  for (const auto& each : x.replicas)
-    sizes[each.shard] = database_bytes(fmt::format(
-      "{}/{}/shard-{}-{}", data_folder, storage::shards_directory, each.shard.value(),
-      each.replica.value()));
-  out.replicas(x.replicas);
-  out.shard_bytes(sizes);
-}
+// The files of an idle shard still change, when its store flushes and merges.
+constexpr auto idle_measure_interval = duration{std::chrono::minutes{1}};
+
+/// Asking the replicas wakes several threads. So it looks at their metrics first.
+class replica_meter {
+public:
+  explicit replica_meter(std::string data_folder)
+      : data_folder_{std::move(data_folder)} {}
+
+  [[nodiscard]] bool is_due(const metrics_snapshot& metrics, time_point now) {
+    auto signs = std::vector<double>{};
+    for (const auto& family : metrics)
+      if (family.name == "troupe_storage_end_lsn" || family.name == "troupe_storage_role")
+        for (const auto& x : family.samples)
+          signs.push_back(std::get<double>(x.value));
+    return std::exchange(signs_, signs) != signs || now >= due_at_;
+  }
+
+  void measure(const storage::node_replicas& x, time_point now, cluster_gauges& out) {
+    auto sizes = std::map<shard_id, std::uint64_t>{};
+    auto lags = false;
+    for (const auto& each : x.replicas) {
+      sizes[each.shard] = database_bytes(fmt::format(
+        "{}/{}/shard-{}-{}", data_folder_, storage::shards_directory, each.shard.value(),
+        each.replica.value()));
+      for (const auto& peer : each.peers)
+        lags = lags || peer.durable < each.end;
+    }
+    due_at_ = lags ? now : now + idle_measure_interval;
+    out.replicas(x.replicas);
+    out.shard_bytes(sizes);
+  }
+
+private:
+  std::string data_folder_;
+  std::vector<double> signs_;
+  time_point due_at_{};
+};
 
 void measure_certificates(const std::vector<std::string>& files, cluster_gauges& out) {
   auto ends = std::map<std::string, std::int64_t>{};
@@ -44,13 +74,16 @@ make_gauges(gauges_actor::pointer self, const gauges_environment& environment) {
   const auto gauges = std::make_shared<cluster_gauges>(*environment.context->metrics);
   auto* clock = environment.context->clock;
   clock->after(self, measure_interval / 5, caf::tick_atom_v);
+  const auto meter = std::make_shared<replica_meter>(environment.data_folder);
   const auto measure = [=](caf::tick_atom) {
     clock->after(self, measure_interval, caf::tick_atom_v);
     measure_certificates(environment.certificates, *gauges);
+    if (!meter->is_due(environment.context->metrics->snapshot(), clock->now()))
+      return;
     self->request(environment.shards, measure_interval, storage::atom::list_shards_v)
       .then(
-        [gauges, folder = environment.data_folder](const storage::node_replicas& x) {
-          measure_replicas(x, folder, *gauges);
+        [=](const storage::node_replicas& x) {
+          meter->measure(x, clock->now(), *gauges);
         },
         [gauges](const error&) {
           gauges->replicas({});
