@@ -182,6 +182,8 @@ void link::on_confirm(output& out, lane lane, time_point now) {
 void link::come_up(output& out, time_point now) {
   if (told_up_ && known_->incarnation != association_->peer.incarnation)
     go_down(out, fail(ec::stale_incarnation, "the peer has restarted"));
+  if (!known_ || known_->incarnation != association_->peer.incarnation)
+    rival_since_.reset();
   known_ = association_->peer;
   known_process_ = association_->process;
   association_->up = true;

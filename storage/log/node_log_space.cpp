@@ -92,10 +92,13 @@ std::optional<segment_job> node_log::next_job() {
   // `salvage` until the log is too long. Then they get another name.
   auto job = segment_job{};
   const auto damaged = segments_of_damaged();
-  const auto is_too_long = old_.size() * config_.segment_bytes > config_.keep_bytes;
+  // Without a whole replica, the log does not grow.
+  const auto is_too_long = [this] {
+    return !logs_.empty() && old_.size() * config_.segment_bytes > config_.keep_bytes;
+  };
   while (!old_.empty() && !used.contains(old_.front().number)) {
     const auto is_kept = damaged.contains(old_.front().number);
-    if (is_kept && !is_too_long)
+    if (is_kept && !is_too_long())
       break;
     (is_kept ? job.keep : unused_).push_back(old_.front().number);
     old_.pop_front();

@@ -105,7 +105,7 @@ void on(turn& t, replica_id from, const ship& m) {
   // Records behind this batch may be those of another master.
   auto last = m.prev.seq;
   for (const auto& x : m.records) {
-    t.s.stream.lacks_room = !has_room_for(t.s, *x) && !t.s.log.has(x->at);
+    t.s.stream.lacks_room = !t.s.log.has(x->at) && !makes_room_for(t.s, *x, m.commit);
     if (t.s.stream.lacks_room)
       break;
     take_in(t, x);

@@ -11,6 +11,7 @@ namespace {
 
 // Such as the head of a hash whose fields are deleted.
 constexpr auto counting_bytes_max = std::size_t{256};
+constexpr auto grace_bytes_max = std::size_t{1} << 20U;
 
 bool deletes_a_row(const std::vector<effect>& changes) {
   return std::ranges::any_of(changes, [](const effect& x) { return !x.value; });
@@ -101,6 +102,15 @@ bool has_room_for(const replica_state& s, const record& x) {
   return move == nullptr || move->step != move_step::receive;
 }
 
+bool makes_room_for(replica_state& s, const record& x, lsn masters_commit) {
+  if (has_room_for(s, x))
+    return true;
+  if (x.at.seq <= masters_commit || s.grace_bytes == 0)
+    return false;
+  s.grace_bytes -= std::min(s.grace_bytes, bytes_of(x));
+  return true;
+}
+
 bool gives_up_records_for(const turn& t, const peer& slave) {
   constexpr auto timeouts_for_restart = 10;
   const auto is_stuck = slave.disk == disk_level::exhausted && slave.stream
@@ -110,6 +120,8 @@ bool gives_up_records_for(const turn& t, const peer& slave) {
 }
 
 void on_disk_level(turn& t, disk_level level) {
+  if (level == disk_level::exhausted && t.s.disk != level)
+    t.s.grace_bytes = grace_bytes_max;
   t.s.disk = level;
   if (level != disk_level::exhausted && std::exchange(t.s.stream.lacks_room, false))
     reopen_stream(t);

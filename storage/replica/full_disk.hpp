@@ -32,6 +32,11 @@ adds_data(const std::vector<effect>& changes, slot in, const row_view& rows);
 /// Whether a slave has room for the record.
 [[nodiscard]] bool has_room_for(const replica_state& s, const record& x);
 
+/// Whether a slave takes the record, which is not in its log. Without room, it still takes a few
+/// that are not committed: the master may have appended them before it heard of this disk, and no
+/// delete behind them could commit.
+[[nodiscard]] bool makes_room_for(replica_state& s, const record& x, lsn masters_commit);
+
 /// Whether the log stops keeping records for a slave, because the space is needed more. The
 /// slave then gets a copy of the store when it can go on.
 [[nodiscard]] bool gives_up_records_for(const turn& t, const peer& slave);

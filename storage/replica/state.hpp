@@ -103,6 +103,8 @@ struct replica_state {
   std::uint64_t reluctance_changes = 0; ///< How often a `peer::reluctant` has changed.
 
   disk_level disk = disk_level::ample; ///< Of this node.
+  std::size_t grace_bytes
+    = 0; ///< What `makes_room_for` may still take of an exhausted disk.
 
   incoming_stream stream;
   freshness age; ///< Of a slave's rows.
