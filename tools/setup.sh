@@ -15,7 +15,7 @@ packages=(
 )
 for_tests=(
   clang-format-14 clang-tidy-14 patch curl redis-tools python3-redis strace spin openssl python3-croniter
-  libclang-rt-19-dev flake8 mypy shellcheck iproute2 iputils-arping
+  libclang-rt-19-dev libfaketime flake8 mypy shellcheck iproute2 iputils-arping
   tomcat10-user tomcat10-examples nginx openjdk-17-jdk-headless php-redis php-cli
   chromium chromium-driver python3-selenium
   mariadb-server-core mariadb-client-core mariadb-backup python3-pymysql sysbench libmariadb-java

@@ -212,8 +212,13 @@ void comparison::judge_without_majority(time_point now) {
   }
   if (confirmed_ || (first_answer_at_ && now >= *first_answer_at_ + startup_patience))
     state_ = startup::done;
+  // A majority may come in a moment, and would make this a false alarm.
+  if (state_ == startup::waiting)
+    return;
   const auto opponent = std::ranges::find_if(samples, [&](const sample& x) {
-    return std::chrono::abs(x.used - used_) > config_.offset_max + x.error_max;
+    const auto will_yield = confirmed_ && !x.confirmed;
+    return !will_yield
+           && std::chrono::abs(x.used - used_) > config_.offset_max + x.error_max;
   });
   reference_ = opponent != samples.end() ? opponent->used : used_;
   if (!is_far(system_, used_))

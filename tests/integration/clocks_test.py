@@ -22,7 +22,8 @@ class Clocks(LocalClusterTest):
         self.variables = environment(
             LD_PRELOAD=str(FAKETIME), FAKETIME_TIMESTAMP_FILE="clock", FAKETIME_CACHE_DURATION="1",
             FAKETIME_DONT_FAKE_MONOTONIC="1", FAKETIME_FORCE_MONOTONIC_FIX="0", NO_FAKE_STAT="1",
-            TROUPE_ALERTS_INTERVAL="200ms", TROUPE_STORAGE_BALANCE_AFTER="1s")
+            TROUPE_ALERTS_INTERVAL="200ms", TROUPE_ALERTS_END_AFTER="1s",
+            TROUPE_STORAGE_BALANCE_AFTER="1s")
         self.first_up(nodes, env=self.variables)
         self.asked = self.nodes()[-1]
         wait_until(lambda: "n1" in self.masters(), "a master on n1")
@@ -116,6 +117,8 @@ class Clocks(LocalClusterTest):
         self.check_keys()
         wait_until(lambda: self.complaints() == ["n1"], "the alert")
         self.wait_for_no_master_on_n1()
+        for name in ("n2", "n3"):  # Also if one of them has met n1 first.
+            self.assertNotIn("clock differs", (self.directory / name / "log").read_text("utf-8"))
 
     def test_without_a_majority_the_node_stays_master_and_keeps_its_time(self):
         self.start(2)

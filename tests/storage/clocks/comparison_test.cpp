@@ -195,6 +195,7 @@ TEST_CASE(
   auto x = clock_cluster{{24h, 0s}};
   x.pass(2s);
   CHECK(x.nodes[0].core->state() == startup::waiting);
+  CHECK(x.result(1) == verdict::agrees);
   x.pass(3s);
   CHECK(x.nodes[0].core->state() == startup::done);
   CHECK(x.result(0) == verdict::disputed);
