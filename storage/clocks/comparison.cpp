@@ -19,6 +19,9 @@ constexpr auto round_deadline = duration{1s};
 // Between two looks at the system's clock, and between rounds while something is wrong.
 constexpr auto look_interval = duration{1s};
 
+// The only node of a cluster has nobody to warn, and should hardly wake up while it is idle.
+constexpr auto lone_look_interval = duration{5s};
+
 // Members are reported one by one. One round should ask all of them.
 constexpr auto news_delay = duration{5ms};
 
@@ -113,7 +116,8 @@ comparison::output comparison::finish(output out, time_point now) {
     begin_round(out, now);
   if (state_ == startup::waiting && now >= alone_at_ && !first_answer_at_)
     state_ = startup::alone;
-  out.wake_at = std::min(round_at_, now + look_interval);
+  out.wake_at
+    = std::min(round_at_, now + (is_only_node_ ? lone_look_interval : look_interval));
   if (round_)
     out.wake_at = std::min(out.wake_at, round_->began + round_deadline);
   return out;

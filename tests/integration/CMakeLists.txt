@@ -67,7 +67,7 @@ troupe_script_test(call_failover_test ALONE 5 FOLDERS router/calls registry NEED
 troupe_script_test(leave_under_load_test 2 22 FOLDERS router/calls apps/node NEEDS counter_app)
 troupe_script_test(rolling_test 2 39 FOLDERS router/calls apps/local NEEDS counter_app)
 troupe_script_test(jobs_test 2 20 FOLDERS router/jobs)
-troupe_script_test(clocks_test 1 45 FOLDERS storage/clocks router/jobs)
+troupe_script_test(clocks_test 1 60 FOLDERS storage/clocks router/jobs)
 troupe_script_test(first_release_test 4 40 FOLDERS apps/legacy apps/node NEEDS package)
 troupe_script_test(examples_test 4 145 FOLDERS apps/kit apps/entry router/entities NEEDS package)
 troupe_script_test(tutorial_test 4 35 FOLDERS apps/local apps/shell apps/kit NEEDS package)

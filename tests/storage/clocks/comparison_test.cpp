@@ -207,7 +207,7 @@ TEST_CASE("comparison: the only node of a cluster follows its clock") {
   auto x = clock_cluster{{0s}};
   CHECK(x.nodes[0].core->state() == startup::done);
   x.nodes[0].wrong_by = 1h;
-  x.pass(1100ms);
+  x.pass(5100ms);
   CHECK(x.used_error(0) == 1h);
   CHECK(x.result(0) == verdict::agrees);
 }
