@@ -49,6 +49,7 @@ LIBRARIES = [
     Rule("RE2", r"re2/", ("*/re2_*",)),
     Rule("OpenSSL", r"openssl/", ("*/tls_*",),
          ("cluster/keys/keys.cpp", "cluster/keys/own_keys.cpp", "cluster/keys/token.cpp",
+          "router/sql/port/server_tls_io.cpp",
           "router/sql/protocol/password.cpp", "apps/backup/files.cpp",
           "apps/lab/plan/run_trace.cpp")),
     Rule("spdlog", r"spdlog/", (), ("actors/base/log.cpp", "actors/base/log_queue.?pp")),

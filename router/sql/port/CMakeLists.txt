@@ -4,11 +4,12 @@ troupe_library(NAME router_sql_port
     client_io.cpp
     clients_io.cpp
     connection_io.cpp
+    directory_io.cpp
     executor_io.cpp
     follower_actor.cpp
     port_io.cpp
     server_tls_io.cpp
     servers_io.cpp
     sql_metrics.cpp
-  COLD sql_part.cpp
+  COLD clients_wire.cpp sql_part.cpp
   DEPS troupe::registry troupe::router_http troupe::router_sql_protocol)

@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <chrono>
 
+#include <fmt/format.h>
+
 namespace troupe::router {
 
 namespace {
@@ -18,7 +20,14 @@ constexpr auto check_overdue = "it does not answer a check within sql.check_dead
 
 constexpr auto facts_query
   = "SELECT @@global.read_only AS read_only, @@global.server_id AS id, "
-    "@@global.gtid_current_pos AS position";
+    "@@global.gtid_current_pos AS position, @@global.proxy_protocol_networks AS proxies, "
+    "SUBSTRING_INDEX(USER(), '@', -1) AS own_host, "
+    "CONCAT('lower_case_table_names=', @@global.lower_case_table_names, "
+    "' and the system time zone ', TIME_FORMAT(TIMEDIFF(CONVERT_TZ(UTC_TIMESTAMP(), "
+    "'+00:00', 'SYSTEM'), UTC_TIMESTAMP()), '%H:%i')) AS fixed_settings, "
+    "(SELECT SUM(variable_value) FROM information_schema.global_status WHERE variable_name "
+    "IN ('COM_CREATE_VIEW', 'COM_DROP_VIEW', 'COM_RENAME_TABLE', 'COM_ALTER_TABLE', "
+    "'COM_DROP_TABLE', 'COM_CREATE_FUNCTION', 'COM_CREATE_PROCEDURE')) AS definitions";
 
 constexpr auto replication_query = "SHOW ALL SLAVES STATUS";
 
@@ -68,6 +77,7 @@ void sql_checker::look_up() {
 
 void sql_checker::connect() {
   connecting_ = all_.make_connection(server_, [](const sql_connection&) {});
+  all_.secure(*connecting_, all_.own_credentials());
   connecting_->connect(
     where_, all_.own_credentials(), time_point::max(),
     [this](const std::optional<sql_error>& why) {
@@ -95,16 +105,46 @@ void sql_checker::check() {
 
 void sql_checker::take_facts(const std::vector<sql_row>& rows) {
   const auto& row = rows.front();
+  if (all_.checks_hosts() && !all_.config().group.empty() && !admits_node(row))
+    return;
+  const auto definitions = value_of(row, "definitions");
+  if (std::exchange(definitions_, definitions) != definitions)
+    all_.known_tables().forget();
   const auto read_only = value_of(row, "read_only");
   facts_ = {
     .version = connection_->greeting().version,
     .id = number_of<std::uint32_t>(row, "id").value_or(0),
     .is_read_only = read_only != "0" && read_only != "OFF",
-    .position = sql_position{value_of(row, "position")}};
+    .position = sql_position{value_of(row, "position")},
+    .fixed_settings = value_of(row, "fixed_settings")};
   ask(replication_query, [this](const auto& slaves) {
     if (checking_)
       take_replication(slaves);
   });
+}
+
+/// Whether the server believes this node where its clients come from. If not, tells it to,
+/// and checks again. A server forgets that when it restarts.
+bool sql_checker::admits_node(const sql_row& facts) {
+  auto failure = boost::system::error_code{};
+  const auto seen = boost::asio::ip::make_address(value_of(facts, "own_host"), failure);
+  const auto own = failure ? connection_->own_address() : seen.to_string();
+  auto proxies = value_of(facts, "proxies");
+  std::ranges::replace(proxies, ' ', ',');
+  if (proxies == "*" || (',' + proxies + ',').find(',' + own + ',') != std::string::npos)
+    return true;
+  ask(
+    fmt::format(
+      "SET GLOBAL proxy_protocol_networks = CONCAT_WS(',', "
+      "NULLIF(@@global.proxy_protocol_networks, ''), '{}')",
+      own),
+    [this](const auto& rows) {
+      if (checking_ && rows)
+        check();
+      else if (checking_)
+        fail("it refuses to set proxy_protocol_networks: " + last_error_, false);
+    });
+  return false;
 }
 
 /// There is one row for each master that the server follows.
@@ -171,6 +211,7 @@ void sql_checker::connection_lost(sql_connection& /*x*/, const sql_error& why) {
 
 void sql_checker::fail(const std::string& why, bool is_lost) {
   checking_ = busy_ = false;
+  definitions_.clear();
   name_.cancel();
   for (const auto& x :
        {std::exchange(connection_, nullptr), std::exchange(connecting_, nullptr)})

@@ -50,6 +50,7 @@ private:
   void check();
   void take_facts(const std::vector<sql_row>& rows);
   void take_replication(const std::optional<std::vector<sql_row>>& rows);
+  [[nodiscard]] bool admits_node(const sql_row& facts);
   void run_next();
   void fail(const std::string& why, bool is_lost);
   void connection_lost(sql_connection& x, const sql_error& why) override;
@@ -63,7 +64,8 @@ private:
   time_point next_;
   time_point deadline_ = time_point::max();
   sql_server_facts facts_;
-  std::string last_error_; // Of the server, about the last query.
+  std::string definitions_; // Changes when the server defines a view or a routine.
+  std::string last_error_;  // Of the server, about the last query.
   std::deque<std::pair<std::string, rows_callback>> questions_;
   bool busy_ = false; // The connection executes something.
   bool checking_ = false;

@@ -4,6 +4,7 @@
 #include "router/sql/protocol/command.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <optional>
 #include <utility>
 #include <variant>
@@ -13,6 +14,9 @@ namespace troupe::router {
 namespace {
 
 constexpr std::size_t login_bytes_max = std::size_t{64} << 10;
+
+// As at a server, which limits the guessing of passwords so.
+constexpr std::size_t refusals_max = 3;
 
 const auto malformed_login = sql_error{
   1043, "08S01", "Bad handshake: this port needs the protocol of MySQL 4.1 or later"};
@@ -29,6 +33,17 @@ sql_error unknown_command(sql_command x) {
       + " of the MySQL protocol; connect to a database server for it"};
 }
 
+/// A socket for both versions of IP has the addresses of version 4 in another form.
+std::string sql_host_of(const boost::asio::ip::tcp::endpoint& x) {
+  namespace ip = boost::asio::ip;
+  if (!x.address().is_v6())
+    return x.address().to_string();
+  const auto address
+    = ip::address_v6{x.address().to_v6().to_bytes()}; // Without its scope.
+  return address.is_v4_mapped() ? ip::make_address_v4(ip::v4_mapped, address).to_string()
+                                : address.to_string();
+}
+
 /// Whether the executor handles it.
 bool needs_server(sql_command x) {
   switch (x) {
@@ -42,6 +57,11 @@ bool needs_server(sql_command x) {
     case sql_command::close_statement:
     case sql_command::reset_statement:
     case sql_command::fetch:
+    case sql_command::execute_bulk:
+    case sql_command::refresh:
+    case sql_command::shutdown:
+    case sql_command::debug:
+    case sql_command::ping:
       return true;
     default:
       return false;
@@ -50,14 +70,14 @@ bool needs_server(sql_command x) {
 
 } // namespace
 
-sql_client::sql_client(sql_clients& all, std::uint32_t number, std::string address)
+sql_client::sql_client(
+  sql_clients& all, std::uint32_t number, boost::asio::ip::tcp::endpoint address)
     : all_{all}, number_{number}, address_{std::move(address)},
       stream_{all.servers().poller(), *this}, login_{all.random()} {}
 
 void sql_client::start(boost::asio::ip::tcp::socket socket) {
   moved_at_ = all_.servers().now();
-  const auto& version = all_.servers().group().version();
-  if (version.empty())
+  if (all_.servers().group().version().empty())
     return refuse(
       std::move(socket),
       {1105, "08S01",
@@ -65,16 +85,27 @@ void sql_client::start(boost::asio::ip::tcp::socket socket) {
        "says why"});
   if (!stream_.open(std::move(socket)))
     return close();
+  // Drivers choose their first statements by the status in the greeting.
+  all_.servers().ask_defaults([weak = weak_from_this()](const sql_defaults*) {
+    if (const auto self = weak.lock(); self && self->phase_ == phase::greeting)
+      self->greet();
+  });
+}
+
+void sql_client::greet() {
+  phase_ = phase::login;
   certificates_ = all_.certificates();
   may_ask_for_tls_ = certificates_ != nullptr;
-  reply(login_.greeting(version, number_, may_ask_for_tls_));
+  reply(login_.greeting(
+    all_.servers().group().version(), number_, may_ask_for_tls_,
+    all_.servers().defaults().status));
   if (phase_ != phase::closed)
     stream_.await_input();
 }
 
 void sql_client::refuse(boost::asio::ip::tcp::socket socket, const sql_error& why) {
   if (stream_.open(std::move(socket)))
-    static_cast<void>(stream_.send(sql_error_packet(0, why), {}));
+    static_cast<void>(stream_.send(sql_refusal_packet(why), {}));
   close();
 }
 
@@ -109,7 +140,10 @@ void sql_client::readable() {
     return close();
   if (phase_ != phase::login) // A slow login must not extend its time limit.
     moved_at_ = all_.servers().now();
-  input_.add(in.bytes);
+  if (compressor_)
+    compressor_->add(in.bytes);
+  else
+    input_.add(in.bytes);
   process();
 }
 
@@ -118,13 +152,36 @@ void sql_client::process() {
   const auto self = shared_from_this();
   if (std::exchange(is_processing_, true))
     return;
-  while (phase_ != phase::closed && take_some()) {
+  while (phase_ != phase::closed && (take_some() || unpack())) {
   }
   is_processing_ = false;
+  if (phase_ == phase::closed)
+    return;
+  stream_.holds(
+    input_.view().size() + (compressor_ ? compressor_->held_bytes() : 0)
+    + (executor_ ? executor_->held_bytes() : 0));
+  if (phase_ != phase::closed && has_room())
+    stream_.await_input();
+}
+
+bool sql_client::has_room() const {
   const auto payload_max
     = executor_ ? all_.servers().config().statement_buffer.bytes : login_bytes_max;
-  if (phase_ != phase::closed && input_.view().size() <= sql_header_bytes + payload_max)
-    stream_.await_input();
+  return input_.view().size() <= sql_header_bytes + payload_max;
+}
+
+/// One frame at a time, because a small one may have much content.
+bool sql_client::unpack() {
+  if (!compressor_ || !has_room())
+    return false;
+  auto content = std::string{};
+  if (compressor_->unpack(content)) {
+    input_.add(content);
+    return true;
+  }
+  if (compressor_->is_malformed())
+    close();
+  return false;
 }
 
 /// Returns false if nothing can be taken before something else happens.
@@ -144,12 +201,12 @@ bool sql_client::take_some() {
   if (input.size() < sql_header_bytes + buffered)
     return false;
   last_number_ = static_cast<std::uint8_t>(input[sql_header_bytes - 1]);
-  auto payload = std::string{input.substr(sql_header_bytes, buffered)};
+  const auto payload = std::string{input.substr(sql_header_bytes, buffered)};
   input_.take(sql_header_bytes + buffered);
   if (is_login)
     take_login(payload);
   else
-    take_command(std::move(payload), size);
+    take_command(payload, size);
   return true;
 }
 
@@ -194,92 +251,143 @@ void sql_client::look_up_account(bool must_be_new) {
 }
 
 void sql_client::take_account(const sql_account& x, bool is_new) {
-  auto checked = login_.check(x, address_);
-  if (auto* credentials = std::get_if<sql_credentials>(&checked))
+  const auto host = sql_host_of(address_);
+  // A server cannot tell that the client has no TLS if the node always has.
+  const auto may_need_tls
+    = stream_.is_encrypted() || all_.servers().config().server_tls != sql_switch::on;
+  auto checked = login_.check(x, host, may_need_tls);
+  if (auto* credentials = std::get_if<sql_credentials>(&checked)) {
+    credentials->is_encrypted = stream_.is_encrypted();
+    if (all_.servers().checks_hosts())
+      credentials->address = host;
     return begin_session(std::move(*credentials), !x.ignores_read_only);
+  }
   if (!is_new) // The password may have been changed.
     return look_up_account(true);
+  refuse_login(std::get<sql_error>(checked));
+}
+
+// After a failed change of the user, a server goes on with the former one, in a new session.
+void sql_client::refuse_login(const sql_error& why) {
   all_.metrics().refused_logins.add();
-  end(&std::get<sql_error>(checked));
+  if (!former_)
+    return end(&why);
+  ++refusals_;
+  refusal_ = why;
+  auto former = *std::exchange(former_, std::nullopt);
+  login_.restore(std::move(former.login));
+  begin_session(std::move(former.credentials), former.uses_slaves);
 }
 
 void sql_client::begin_session(sql_credentials credentials, bool uses_slaves) {
-  if (executor_)
+  const auto is_change = executor_ != nullptr;
+  if (is_change)
     executor_->leave();
   const auto& login = login_.login();
+  auto& servers = all_.servers();
+  uses_slaves_ = uses_slaves;
   executor_ = std::make_shared<sql_executor>(
-    all_.servers(), *this, std::move(credentials), uses_slaves,
-    sql_session{number_, login.database, (login.features & sql_many_statements) != 0});
+    servers, *this, std::move(credentials), uses_slaves,
+    sql_session{
+      {.client = number_,
+       .database = login.database,
+       .takes_many = (login.features & sql_many_statements) != 0,
+       .reads_reports = (login.features & sql_session_tracking) != 0,
+       .tracking = servers.defaults().tracking,
+       .version = sql_version_number(servers.group().version())}});
   is_logged_in_ = false;
   phase_ = phase::executing;
-  executor_->open();
+  executor_->open(is_change);
+}
+
+void sql_client::opened(const sql_error* why) {
+  const auto self = shared_from_this();
+  if (why != nullptr)
+    return refuse_login(*why);
+  const auto next = static_cast<std::uint8_t>(last_number_ + 1);
+  const auto& session = executor_->session();
+  former_.reset();
+  if (refusal_)
+    reply(sql_error_packet(next, *std::exchange(refusal_, std::nullopt)));
+  else
+    reply(is_logged_in_ ? sql_ok_packet(next, session.status()) : session.welcome(next));
+  is_logged_in_ = true;
+  if (!compressor_ && (login_.login().features & sql_compression) != 0)
+    compressor_ = std::make_unique<sql_compressor>();
+  executed();
 }
 
 // -- commands
 
-void sql_client::take_command(std::string payload, std::size_t size) {
+void sql_client::take_command(std::string_view payload, std::size_t size) {
   if (payload.empty())
     return close();
   const auto command = static_cast<sql_command>(payload.front());
-  auto& session = executor_->session();
+  const auto execute = [this](const std::string& text) {
+    executor_->execute(static_cast<char>(sql_command::query) + text, text.size() + 1);
+  };
   phase_ = phase::executing;
-  if (needs_server(command) || (command == sql_command::reset && session.keeps_writer()))
-    return executor_->execute(std::move(payload), size);
+  if (needs_server(command))
+    return executor_->execute(payload, size);
+  if (size > payload.size()) // No other command is that long.
+    return close();
   switch (command) {
     case sql_command::quit:
       return close();
-    case sql_command::kill: {
-      auto in = sql_reader{std::string_view{payload}.substr(1)};
-      return kill("KILL " + std::to_string(in.integer(4)));
-    }
+    case sql_command::kill:
+      return execute("KILL " + std::to_string(sql_reader{payload.substr(1)}.integer(4)));
+    case sql_command::list_processes:
+      return execute("SHOW PROCESSLIST");
     case sql_command::change_user:
-      phase_ = phase::login;
-      if (const auto question = login_.change_user(payload, last_number_))
-        return reply(*question);
-      return end(&malformed_login);
+      return change_user(payload);
     case sql_command::set_option:
-      session.set_takes_many(payload.size() > 1 && payload[1] == '\0');
-      reply(sql_eof_packet(1, session.status()));
+      executor_->session().set_takes_many(payload.size() > 1 && payload[1] == '\0');
+      reply(sql_eof_packet(1, executor_->session().status()));
       return executed();
     case sql_command::reset:
-      executor_->reset();
-      return reply_ok();
-    case sql_command::ping:
-      return reply_ok();
+      return executor_->reset();
     default:
       reply(sql_error_packet(1, unknown_command(command)));
       executed();
   }
 }
 
-void sql_client::reply_ok() {
-  const auto number = static_cast<std::uint8_t>(last_number_ + 1);
-  reply(sql_ok_packet(number, executor_->session().status()));
-  executed();
+void sql_client::change_user(std::string_view payload) {
+  if (refusals_ >= refusals_max) {
+    reply(sql_error_packet(
+      1, {1047, "08S01", "Three changes of the user have failed; connect again"}));
+    return executed();
+  }
+  former_ = former_user{login_.login(), executor_->credentials(), uses_slaves_};
+  former_->login.database = executor_->session().database();
+  phase_ = phase::login;
+  if (const auto question = login_.change_user(payload, last_number_))
+    return reply(*question);
+  end(&malformed_login);
 }
 
-void sql_client::kill(std::string_view statement) {
-  const auto target = read_sql_kill(statement);
-  auto why = std::optional<sql_error>{sql_error{
-    1094, "HY000",
-    "Through troupe, KILL takes the number of a connection of this port. Connect to a "
-    "database server for others"}};
-  if (target)
-    why = all_.kill(*this, *target);
-  if (phase_ == phase::closed) // It was its own.
-    return;
-  if (!why)
-    return reply_ok();
-  reply(sql_error_packet(1, *why));
-  executed();
+void sql_client::kill(
+  const sql_kill& x, std::function<void(const std::optional<sql_error>&)> done) {
+  all_.directory().kill(executor_->credentials(), x, std::move(done));
+}
+
+void sql_client::list_clients(
+  bool only_locking, std::function<void(sql_process_list)> done) {
+  all_.directory().list(executor_->credentials(), only_locking, std::move(done));
+}
+
+sql_client_row sql_client::row() const {
+  auto result = sql_client_row{
+    .number = number_,
+    .host = sql_host_of(address_) + ':' + std::to_string(address_.port())};
+  executor_->describe(result);
+  return result;
 }
 
 void sql_client::executed() {
   if (phase_ == phase::closed)
     return;
   phase_ = phase::ready;
-  if (!std::exchange(is_logged_in_, true))
-    return reply_ok();
   if (is_leaving_)
     leave();
   process();
@@ -291,7 +399,8 @@ void sql_client::reply(std::string_view bytes) {
   if (phase_ == phase::closed || bytes.empty())
     return;
   moved_at_ = all_.servers().now();
-  if (!stream_.send(bytes, {}))
+  if (!(compressor_ ? stream_.send(compressor_->pack(bytes), {})
+                    : stream_.send(bytes, {})))
     close();
 }
 
@@ -315,17 +424,31 @@ void sql_client::end(const sql_error* why) {
 void sql_client::leave() {
   is_leaving_ = true;
   const auto is_idle = phase_ == phase::ready && !executor_->session().in_transaction();
-  if (is_idle || phase_ == phase::login)
+  if (is_idle || phase_ == phase::login || phase_ == phase::greeting)
     close();
 }
 
-void sql_client::check(time_point now) {
+/// A session can shorten the time for being idle, and extend the others.
+duration sql_client::patience(bool is_idle) const {
   const auto& config = all_.servers().config();
+  const auto limit = duration{is_idle ? config.idle_max : config.client_deadline};
+  if (!executor_)
+    return limit;
+  const auto* name = is_idle                      ? "wait_timeout"
+                     : stream_.unsent_bytes() > 0 ? "net_write_timeout"
+                                                  : "net_read_timeout";
+  const auto own
+    = duration{executor_->session().timeout(name).value_or(std::chrono::seconds{0})};
+  return is_idle && own > duration{0} ? std::min(limit, own) : std::max(limit, own);
+}
+
+void sql_client::check(time_point now) {
+  if (now - moved_at_ < std::chrono::milliseconds{100}) // No limit is shorter.
+    return;
   const auto is_idle = phase_ == phase::ready && input_.view().empty();
   const auto is_client_late = phase_ != phase::executing || stream_.unsent_bytes() > 0
                               || (executor_ && executor_->expects_upload());
-  const auto limit = is_idle ? config.idle_max : config.client_deadline;
-  if (is_client_late && now - moved_at_ >= limit)
+  if (is_client_late && now - moved_at_ >= patience(is_idle))
     close();
 }
 

@@ -6,11 +6,14 @@
 #include "actors/net/socket_stream_io.hpp"
 #include "router/sql/port/executor_io.hpp"
 #include "router/sql/protocol/account.hpp"
+#include "router/sql/protocol/compression.hpp"
 #include "router/sql/protocol/upload.hpp"
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -24,8 +27,9 @@ class sql_client final : public socket_stream_owner,
                          public sql_executor_owner,
                          public std::enable_shared_from_this<sql_client> {
 public:
-  /// @param number its own in the process.
-  sql_client(sql_clients& all, std::uint32_t number, std::string address);
+  /// @param number its own in the cluster.
+  sql_client(
+    sql_clients& all, std::uint32_t number, boost::asio::ip::tcp::endpoint address);
 
   void start(boost::asio::ip::tcp::socket socket);
 
@@ -39,13 +43,17 @@ public:
   /// Closes it if the client takes too long.
   void check(time_point now);
 
-  [[nodiscard]] std::uint32_t number() const { return number_; }
+  [[nodiscard]] std::uint32_t number() const override { return number_; }
 
   /// Null before the login.
-  [[nodiscard]] const sql_executor* executor() const { return executor_.get(); }
+  [[nodiscard]] sql_executor* executor() const { return executor_.get(); }
+
+  /// @pre it has an executor.
+  [[nodiscard]] sql_client_row row() const;
 
 private:
   enum class phase : std::uint8_t {
+    greeting,  // Waits for the settings of the master.
     login,     // Expects packets of the login.
     checking,  // Waits for the account.
     ready,     // Expects a command.
@@ -63,28 +71,49 @@ private:
   }
   void executed() override;
   void wants_upload() override { process(); }
-  void kill(std::string_view statement) override;
+  void opened(const sql_error* why) override;
+  void kill(const sql_kill& x, std::function<void(const std::optional<sql_error>&)> done)
+    override;
+  void
+  list_clients(bool only_locking, std::function<void(sql_process_list)> done) override;
   void end(const sql_error* why) override;
 
   [[nodiscard]] bool look_for_tls();
   void process();
+  [[nodiscard]] bool has_room() const;
+  [[nodiscard]] bool unpack();
   [[nodiscard]] bool take_some();
   [[nodiscard]] bool upload();
   void take_login(std::string_view payload);
-  void take_command(std::string payload, std::size_t size);
+  void take_command(std::string_view payload, std::size_t size);
   void look_up_account(bool must_be_new);
   void take_account(const sql_account& x, bool is_new);
   void begin_session(sql_credentials credentials, bool uses_slaves);
-  void reply_ok();
+  void refuse_login(const sql_error& why);
+  void change_user(std::string_view payload);
+  void greet();
+  [[nodiscard]] duration patience(bool is_idle) const;
 
   sql_clients& all_;
   std::uint32_t number_;
-  std::string address_;
+  boost::asio::ip::tcp::endpoint address_;
   socket_stream stream_;
-  phase phase_ = phase::login;
+  phase phase_ = phase::greeting;
   sql_input input_;
   sql_client_login login_;
   std::shared_ptr<sql_executor> executor_;
+
+  /// What the client goes on with if its change of the user fails.
+  struct former_user {
+    sql_login login;
+    sql_credentials credentials;
+    bool uses_slaves = false;
+  };
+  std::optional<former_user> former_;
+  std::optional<sql_error> refusal_; // Of that change, until the former user is back.
+  std::size_t refusals_ = 0;
+  bool uses_slaves_ = false;
+  std::unique_ptr<sql_compressor> compressor_;           // Null without compression.
   std::uint8_t last_number_ = 0;                         // Of the client's packets.
   std::shared_ptr<const tls_certificates> certificates_; // Null without TLS.
   bool may_ask_for_tls_ = false;

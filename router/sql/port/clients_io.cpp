@@ -1,7 +1,5 @@
 #include "router/sql/port/clients_io.hpp"
 
-#include "router/sql/protocol/command.hpp"
-
 #include <chrono>
 #include <utility>
 
@@ -11,45 +9,25 @@ namespace {
 
 constexpr std::size_t accounts_max = 10'000;
 
-std::string address_of(const boost::asio::ip::tcp::socket& socket) {
-  auto failure = boost::system::error_code{};
-  const auto peer = socket.remote_endpoint(failure);
-  return failure ? std::string{} : peer.address().to_string();
-}
-
-/// Ends what a connection executes, by another connection of the same user, if it is still
-/// needed when that one is ready.
-void end_statement(
-  sql_servers& servers, const sql_connection& x, const std::string& verb,
-  std::function<bool()> is_needed) {
-  const auto statement = std::string{static_cast<char>(sql_command::query)} + verb
-                         + std::to_string(x.greeting().connection);
-  servers.connect_once(
-    x.server(), x.credentials(),
-    [statement, is_needed = std::move(is_needed)](
-      const std::shared_ptr<sql_connection>& connection) {
-      if (connection && !is_needed())
-        connection->close();
-      else if (connection)
-        connection->ask(
-          statement, sql_answer_kind::result,
-          [connection](const sql_answer&, const std::string&) { connection->close(); });
-    });
+boost::asio::ip::tcp::endpoint address_of(const boost::asio::ip::tcp::socket& socket) {
+  auto failure = boost::system::error_code{}; // Then its first read fails, too.
+  return socket.remote_endpoint(failure);
 }
 
 } // namespace
 
 void sql_clients::serve(boost::asio::ip::tcp::socket socket, std::size_t /*listener*/) {
-  do
-    ++last_number_;
-  while (last_number_ == 0 || all_.contains(last_number_));
-  const auto client
-    = std::make_shared<sql_client>(*this, last_number_, address_of(socket));
+  auto number = std::uint32_t{0};
+  do {
+    last_number_ = (last_number_ + 1) % sql_range_size;
+    number = sql_first_number + range_ * sql_range_size + last_number_;
+  } while (all_.contains(number));
+  const auto client = std::make_shared<sql_client>(*this, number, address_of(socket));
   if (all_.size() >= servers_.config().clients_max)
     return client->refuse(
       std::move(socket),
       {1040, "08004", "Too many connections to troupe; raise sql.clients_max"});
-  all_.emplace(last_number_, client);
+  all_.emplace(number, client);
   metrics_.clients.set(static_cast<double>(all_.size()));
   client->start(std::move(socket));
 }
@@ -89,25 +67,33 @@ void sql_clients::ask(account_question x) {
   });
 }
 
-std::optional<sql_error> sql_clients::kill(const sql_client& by, sql_kill x) {
-  const auto found = all_.find(x.connection);
-  if (found == all_.end() || found->second->executor() == nullptr)
-    return sql_error{1094, "HY000", "Unknown thread id: " + std::to_string(x.connection)};
-  const auto target = found->second;
-  if (target->executor()->credentials().user != by.executor()->credentials().user)
-    return sql_error{
-      1095, "HY000", "You are not owner of thread " + std::to_string(x.connection)};
-  if (const auto* connection = target->executor()->active()) {
-    // Meanwhile another client may have got the connection.
-    const auto is_needed = [target, x, number = connection->number()] {
-      const auto* now = target->executor()->active();
-      return !x.is_query || (now != nullptr && now->number() == number);
-    };
-    end_statement(servers_, *connection, x.is_query ? "KILL QUERY " : "KILL ", is_needed);
+sql_process_list sql_clients::answer(const sql_clients_question& x) {
+  auto result = sql_process_list{};
+  if (x.servers != directory_.servers_name())
+    return result;
+  if (!x.kill && !x.only_locking)
+    result.threads = servers_.threads_at(x.master);
+  auto named = std::vector<std::shared_ptr<sql_client>>{};
+  for (const auto& [number, client] : all_) {
+    auto* executor = client->executor();
+    if (executor == nullptr)
+      continue;
+    const auto& session = executor->session();
+    if (x.only_locking && !session.keeps_state() && session.routines().empty())
+      continue;
+    const auto& user = executor->credentials().user;
+    if (x.kill && (x.kill->number != 0 ? x.kill->number != number : x.kill->user != user))
+      continue;
+    result.clients.push_back(client->row());
+    if (x.kill && x.only_of.value_or(user) == user)
+      named.push_back(client);
   }
-  if (!x.is_query)
-    target->close();
-  return std::nullopt;
+  for (const auto& client : named) {
+    client->executor()->interrupt(!x.kill->is_query);
+    if (!x.kill->is_query)
+      client->close();
+  }
+  return result;
 }
 
 void sql_clients::forget(const sql_client& x) {
@@ -120,6 +106,8 @@ duration sql_clients::sweep_interval() const { return std::chrono::milliseconds{
 
 void sql_clients::sweep() {
   servers_.sweep();
+  if (on_sweep_)
+    on_sweep_();
   const auto now = servers_.now();
   for (const auto& [_, x] : std::unordered_map{all_})
     x->check(now);

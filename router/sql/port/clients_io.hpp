@@ -5,10 +5,11 @@
 #include "actors/base/time.hpp"
 #include "actors/net/port_server_io.hpp"
 #include "router/sql/port/client_io.hpp"
+#include "router/sql/port/directory_io.hpp"
 #include "router/sql/port/servers_io.hpp"
 #include "router/sql/port/sql_metrics.hpp"
 #include "router/sql/protocol/account.hpp"
-#include "router/sql/protocol/statement.hpp"
+#include "router/sql/protocol/process_list.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -35,8 +36,11 @@ public:
   /// @param tls may be empty: no TLS.
   sql_clients(
     sql_servers& servers, metrics_registry& metrics, std::uint64_t seed,
-    certificates_source tls)
-      : servers_{servers}, random_{seed}, metrics_{metrics}, tls_{std::move(tls)} {}
+    certificates_source tls, sql_directory::asker ask_all)
+      : servers_{servers}, random_{seed}, metrics_{metrics}, tls_{std::move(tls)},
+        directory_{servers, std::move(ask_all)},
+        last_number_{static_cast<std::uint32_t>(random_.between(0, sql_range_size - 1))},
+        range_{static_cast<std::uint32_t>(random_.between(0, sql_range_count - 1))} {}
 
   void serve(boost::asio::ip::tcp::socket socket, std::size_t listener) override;
   void refuse(boost::asio::ip::tcp::socket socket) override;
@@ -52,17 +56,24 @@ public:
   void sweep() override;
   void close() override;
 
+  /// New clients get their numbers from this range. See `sql_range_of`.
+  void use_range(std::uint32_t x) { range_ = x % sql_range_count; }
+
+  void each_sweep(std::function<void()> what) { on_sweep_ = std::move(what); }
+
+  /// Lists or ends clients of this node.
+  [[nodiscard]] sql_process_list answer(const sql_clients_question& x);
+
   // For `sql_client`:
 
   /// Finds an account in memory or at a server. None: no server answers within
   /// `sql.wait_max`.
   void find_account(const std::string& user, bool must_be_new, account_callback done);
 
-  /// Ends a statement or a connection of the same user. Returns an error if it cannot.
-  [[nodiscard]] std::optional<sql_error> kill(const sql_client& by, sql_kill x);
   void forget(const sql_client& x);
 
   [[nodiscard]] sql_servers& servers() { return servers_; }
+  [[nodiscard]] sql_directory& directory() { return directory_; }
   [[nodiscard]] random_source& random() { return random_; }
   [[nodiscard]] sql_client_metrics& metrics() { return metrics_; }
   [[nodiscard]] std::shared_ptr<const tls_certificates> certificates() const {
@@ -88,7 +99,10 @@ private:
   sql_client_metrics metrics_;
   certificates_source tls_;
   std::unordered_map<std::uint32_t, std::shared_ptr<sql_client>> all_;
-  std::uint32_t last_number_ = 0;
+  sql_directory directory_;
+  std::uint32_t last_number_; // Within the range.
+  std::uint32_t range_;
+  std::function<void()> on_sweep_;
   std::unordered_map<std::string, known_account> accounts_;
   std::vector<account_question> unanswered_; // Asked again by `sweep`.
 };

@@ -95,12 +95,13 @@ void sql_connection::take_greeting(std::string_view payload, std::uint8_t number
       "The server offers no TLS. Give it a certificate (ssl_cert), or change "
       "sql.server_tls"});
   login_number_ = number;
-  if (!credentials_.address.empty() && !send(proxy_header(credentials_.address)))
-    return fail("the connection is broken");
+  // One send: a server that refuses the header closes the connection at once.
+  const auto header
+    = credentials_.address.empty() ? std::string{} : proxy_header(credentials_.address);
   if (!tls_ || !greeting_.offers_tls)
-    return send_login();
+    return send_login(header);
   phase_ = phase::handshake;
-  if (!send(sql_packet(++login_number_, sql_tls_request_payload(own_login()))))
+  if (!send(header + sql_packet(++login_number_, sql_tls_request_payload(own_login()))))
     return fail("the connection is broken");
   handshake_ = tls_->begin(host_);
   stream_.encrypt_as_client(handshake_);
@@ -118,10 +119,10 @@ sql_login sql_connection::own_login() const {
     .method = {}};
 }
 
-void sql_connection::send_login() {
+void sql_connection::send_login(const std::string& header) {
   const auto payload = sql_login_payload(own_login());
   phase_ = phase::login;
-  if (!send(sql_packet(++login_number_, payload)))
+  if (!send(header + sql_packet(++login_number_, payload)))
     fail("the connection is broken");
 }
 
@@ -160,12 +161,15 @@ void sql_connection::ask(
   begin(kind, 0, 0);
   if (!send(sql_packet(0, payload)))
     fail("the connection is broken");
+  else if (kind == sql_answer_kind::none)
+    deliver();
 }
 
 void sql_connection::begin(
-  sql_answer_kind kind, std::uint8_t last_number, std::uint32_t statement) {
+  sql_answer_kind kind, std::uint8_t last_number, std::uint32_t statement,
+  sql_reports reports) {
   output_.clear();
-  answer_.begin(kind, last_number, statement);
+  answer_.begin(kind, last_number, statement, reports);
 }
 
 void sql_connection::readable() {
@@ -179,7 +183,7 @@ void sql_connection::readable() {
     return fail("the server has closed the connection");
   if (phase_ == phase::handshake) {
     if (sql_server_tls::is_established(handshake_))
-      send_login();
+      send_login({});
   } else if (phase_ != phase::ready) {
     take_login_packets(in.bytes);
   } else if (!in.bytes.empty()) {
@@ -198,7 +202,7 @@ void sql_connection::deliver() {
       user_->answer_moved(*this);
   } else if (answer_.ended()) {
     const auto done = std::exchange(answer_done_, {});
-    const auto answer = answer_; // `done` may ask again.
+    const auto answer = std::exchange(answer_, {}); // `done` may ask again.
     const auto bytes = std::exchange(output_, {});
     done(answer, bytes);
   }

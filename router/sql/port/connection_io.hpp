@@ -44,6 +44,17 @@ public:
   /// The connection is closed, and not by its user.
   virtual void connection_lost(sql_connection& x, const sql_error& why) = 0;
 
+  /// Whether `save` has to be called before another client gets this idle connection.
+  [[nodiscard]] virtual bool must_save(const sql_connection& /*x*/) const {
+    return false;
+  }
+
+  /// Reads from the connection what its user may still need. `done` says whether another
+  /// client may have it then.
+  virtual void save(sql_connection& /*x*/, const std::function<void(bool)>& done) {
+    done(true);
+  }
+
   /// Another client has got the connection while it was idle.
   virtual void connection_taken(sql_connection& /*x*/) {}
 
@@ -88,7 +99,9 @@ public:
 
   /// A command of the client follows, in any number of `send`.
   /// @pre no command is in progress.
-  void begin(sql_answer_kind kind, std::uint8_t last_number, std::uint32_t statement);
+  void begin(
+    sql_answer_kind kind, std::uint8_t last_number, std::uint32_t statement,
+    sql_reports reports = {});
 
   /// Returns false if the connection is broken.
   [[nodiscard]] bool send(std::string_view bytes) { return stream_.send(bytes, {}); }
@@ -104,6 +117,7 @@ public:
   void go_on();
 
   void close();
+  [[nodiscard]] bool is_closed() const { return phase_ == phase::closed; }
 
   /// Closes it at that time, unless it is closed before.
   void end_by(time_point deadline, std::string why);
@@ -144,7 +158,7 @@ private:
   void connected(bool success);
   void take_login_packets(std::string_view bytes);
   void take_greeting(std::string_view payload, std::uint8_t number);
-  void send_login();
+  void send_login(const std::string& header);
   [[nodiscard]] sql_login own_login() const;
   void take_login_reply(std::string_view payload, std::uint8_t number);
   void finish_connect(const std::optional<sql_error>& why);

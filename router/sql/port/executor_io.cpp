@@ -3,8 +3,10 @@
 #include "router/sql/protocol/failures.hpp"
 
 #include <algorithm>
-#include <array>
+#include <chrono>
 #include <utility>
+
+#include <fmt/format.h>
 
 namespace troupe::router {
 
@@ -13,12 +15,16 @@ namespace {
 // Output that a client or server has not accepted. Beyond it, the other side waits.
 constexpr std::size_t unsent_max = std::size_t{256} << 10;
 
-constexpr auto read_only = std::uint16_t{1290};
+// An idle client keeps a buffer of this size for its next command.
+constexpr std::size_t kept_payload_max = 1'024;
 
-// The master may answer otherwise: it may have tables and rights that a slave lacks yet,
-// and temporary tables of a procedure.
-constexpr auto may_differ
-  = std::array<std::uint16_t, 8>{1044, 1049, 1053, 1054, 1142, 1143, 1146, 1305};
+constexpr auto unknown_database = std::uint16_t{1049};
+constexpr auto unknown_thread = std::uint16_t{1094};
+constexpr auto refuses_writes = std::uint16_t{1290};
+
+std::string query_payload(std::string_view text) {
+  return std::string{static_cast<char>(sql_command::query)}.append(text);
+}
 
 } // namespace
 
@@ -30,118 +36,301 @@ sql_executor::sql_executor(
 
 // -- a command
 
-void sql_executor::open() {
-  opening_ = true;
+void sql_executor::begin() {
+  ++commands_;
   since_ = servers_.now();
-  request_.what.place = sql_place::current;
+  is_busy_ = is_small_ = true;
+  is_interrupted_ = use_master_ = knows_writes_ = has_stepped_ = false;
+  awaits_rest_ = relayed_ = sent_ = false;
+  lost_at_.reset();
+}
+
+void sql_executor::open(bool omits_init_connect) {
+  begin();
+  omits_init_connect_ = omits_init_connect && servers_.defaults().has_init_connect;
+  opening_ = true;
+  request_ = {};
   work();
 }
 
-void sql_executor::execute(std::string payload, std::size_t size) {
-  payload_ = std::move(payload);
+void sql_executor::reset() {
+  pending_.reset();
+  is_resetting_ = true;
+  open(true);
+}
+
+void sql_executor::execute(std::string_view payload, std::size_t size) {
+  begin();
+  payload_ = payload;
   size_ = size;
-  since_ = servers_.now();
-  request_ = session_.read(payload_);
-  use_master_ = size > payload_.size();
-  relayed_ = sent_ = false;
-  lost_at_.reset();
-  request_.is_whole = !use_master_;
-  awaits_rest_ = use_master_;
-  if (use_master_ && request_.command == sql_command::prepare)
-    return end(sql_too_long());
-  if (use_master_ && request_.what.is_setting) { // It cannot be repeated.
-    request_.what.is_setting = false;
-    request_.what.keeps_session = true;
-  }
-  if (request_.what.boundary == sql_boundary::rollback)
-    pending_.reset(); // The client expects nothing else.
-  if (pending_ && request_.answer != sql_answer_kind::none)
-    return refuse(*std::exchange(pending_, std::nullopt));
-  if (request_.command == sql_command::close_statement)
-    return close_statement();
-  if (session_.is_unknown(request_))
-    return refuse(sql_unknown_statement());
-  if (request_.what.is_kill)
-    return client_->kill(std::string_view{payload_}.substr(1));
+  awaits_rest_ = size > payload_.size();
+  request_.command
+    = sql_command::quit; // It is read when the chores have found the syntax.
   work();
 }
 
 /// Takes the next step towards the execution. Called again after each one.
 void sql_executor::work() {
-  if (has_lost_last())
-    return refuse(sql_lost_last());
-  const auto of_master = needs_master();
-  const auto& connection = of_master ? writer_ : reader_;
-  // The last step may have shown that another one is needed.
-  if (
-    active_ && active_ != connection && (active_ != writer_ || !session_.keeps_writer()))
-    servers_.idle(*active_);
-  active_ = connection;
-  if (!active_)
-    return seek(of_master);
-  servers_.busy(*active_);
-  session_.adopt(active_->state);
-  if (servers_.now() - active_->rights_since >= servers_.config().accounts_interval) {
-    active_->rights_since = servers_.now();
-    active_->state.has_old_rights = true;
+  if (has_left())
+    return;
+  is_deferred_ = reader_.has_chore || writer_.has_chore;
+  if (is_deferred_ || answers_without_server())
+    return;
+  auto* chosen = choose();
+  if (chosen == nullptr)
+    return;
+  // The last step may have shown that the other one is needed.
+  if (auto* former = std::exchange(active_, nullptr);
+      former != nullptr && former != chosen)
+    rest(*former);
+  if (!chosen->connection)
+    return seek(chosen == &writer_);
+  active_ = chosen;
+  auto& connection = active();
+  servers_.busy(connection);
+  session_.adopt(connection.state);
+  if (omits_init_connect_ && (connection.state.is_new || connection.state.needs_reset)) {
+    connection.state.needs_reset = true;
+    connection.state.login_results = 0;
   }
-  const auto must_be_fresh = !of_master && request_.what.place == sql_place::reader;
-  const auto* has
-    = must_be_fresh ? &servers_.group().position(active_->server()) : nullptr;
-  const auto step = session_.next_step(
-    request_, active_->state, has, servers_.config().own_writes_wait);
-  if (step)
+  if (is_unfit()) {
+    discard(*chosen);
+    return work();
+  }
+  if (since_ - connection.rights_since >= servers_.config().accounts_interval) {
+    connection.rights_since = since_;
+    connection.state.has_old_rights = true;
+  }
+  if (chosen == &reader_ && place_ != sql_place::either && prepares_slave())
+    return;
+  if (const auto step = session_.next_step(request_, connection.state, chosen->side))
     take_step(*step);
   else
     forward();
 }
 
-bool sql_executor::has_lost_last() const {
-  const auto& what = request_.what;
-  if (what.place != sql_place::last && !what.needs_found_rows)
+/// Returns true if the command is answered, or waits for something else than a server.
+bool sql_executor::answers_without_server() {
+  if (opening_) {
+    if (is_resetting_ && !has_stepped_) {
+      use_master_ = writer_.connection != nullptr; // That ends its locks.
+      release(reader_);
+      session_.reset();
+      has_stepped_ = true;
+    }
     return false;
-  return last_ == side::reader ? !reader_ || what.place == sql_place::writer
-                               : last_ == side::writer && !writer_;
+  }
+  if (request_.command == sql_command::quit) {
+    request_ = session_.read(payload_, !awaits_rest_);
+    if (request_.what.verb == sql_verb::rollback)
+      pending_.reset(); // The client expects nothing else.
+    if (request_.command == sql_command::close_statement) {
+      close_statement();
+      return true;
+    }
+    if (request_.command == sql_command::ping && !session_.keeps_writer()) {
+      session_.answered_itself();
+      client_->reply(sql_ok_packet(1, session_.status()));
+      conclude();
+      return true;
+    }
+    if (request_.executes() && request_.what.verb == sql_verb::kill && !pending_) {
+      const auto target = read_sql_kill(
+        session_.text_of(request_, payload_), session_.syntax(), client_->number());
+      // Lower numbers are those of the master's own connections.
+      if (target && (target->number == 0 || target->number >= sql_first_number)) {
+        kill(*target);
+        return true;
+      }
+    }
+  }
+  if (pending_ && request_.answer != sql_answer_kind::none) {
+    refuse(*std::exchange(pending_, std::nullopt));
+    return true;
+  }
+  if (is_interrupted_ && request_.executes()) {
+    refuse({1317, "70100", "Query execution was interrupted"});
+    return true;
+  }
+  if (reader_.connection && session_.needs_saved_reader(request_)) {
+    reader_.saved = [this](bool) { rest(reader_); };
+    is_deferred_ = true;
+    do_chores(reader_);
+    return true;
+  }
+  if (const auto why = session_.refusal(request_)) {
+    refuse(*why);
+    return true;
+  }
+  if (const auto answer = session_.saved_answer(request_)) {
+    client_->reply(*answer);
+    conclude();
+    return true;
+  }
+  if (
+    !request_.executes() || !request_.what.has(sql_asks_clients | sql_asks_owner)
+    || request_.clients)
+    return false;
+  client_->list_clients(
+    !request_.what.has(sql_asks_clients),
+    [self = shared_from_this()](sql_process_list x) {
+      self->request_.clients = std::move(x);
+      self->work();
+    });
+  return true;
+}
+
+void sql_executor::kill(const sql_kill& x) {
+  client_->kill(
+    x, [self = shared_from_this(),
+        of_user = x.number == 0](const std::optional<sql_error>& why) {
+      if (self->has_left())
+        return;
+      if (why && why->code != unknown_thread)
+        return self->refuse(*why);
+      // The master may have other connections of the user, and says in the client's language
+      // that it does not know a number.
+      if (why || of_user || self->is_interrupted_)
+        return self->work();
+      self->session_.answered_itself();
+      self->client_->reply(sql_ok_packet(1, self->session_.status()));
+      self->conclude();
+    });
 }
 
 /// Chooses between master and slave, and leaves connections to servers whose role has
-/// changed.
-bool sql_executor::needs_master() {
+/// changed. Null: `work` is called again later, or the command is refused.
+sql_executor::slot* sql_executor::choose() {
   if (
-    writer_ && !session_.keeps_writer()
-    && writer_->server() != servers_.group().roles().master)
+    writer_.connection && !session_.keeps_writer()
+    && writer_.connection->server() != servers_.group().roles().master)
     release(writer_);
-  if (!uses_slaves_ || use_master_)
-    return true;
-  const auto place = session_.place_of(request_, servers_.known_writes());
-  if (place == sql_place::writer)
-    return true;
-  if (place != sql_place::reader && last_ == side::writer && writer_)
-    return true;
-  if (place != sql_place::reader && last_ == side::reader && reader_)
-    return false;
-  const auto reader = servers_.reader_for(session_.position(), reader_.get());
-  if (reader && reader_ && reader_->server() != *reader)
+  place_ = uses_slaves_ ? session_.place_of(request_) : sql_place::writer;
+  if (place_ == sql_place::conflict || (place_ == sql_place::snapshot && use_master_)) {
+    servers_.keep_transactions(credentials().user);
+    session_.abort_transaction();
+    refuse(sql_lost_snapshot());
+    return nullptr;
+  }
+  if (place_ == sql_place::snapshot)
+    return &reader_;
+  if (place_ == sql_place::writer || use_master_)
+    return &writer_;
+  if (place_ == sql_place::either) {
+    if (active_ != nullptr)
+      return active_;
+    if (writer_.connection || !servers_.is_master_busy())
+      return &writer_;
+    wish_.own = {};
+    return choose_reader();
+  }
+  const auto is_of_transaction
+    = session_.in_transaction() || (session_.status() & sql_autocommit) == 0;
+  const auto tables = servers_.known_tables().judge(
+    credentials().user, session_.database_of(request_), request_.what.tables);
+  if (
+    !tables.is_safe || servers_.group().roles().readers.empty()
+    || (is_of_transaction && servers_.keeps_transactions(credentials().user)))
+    return &writer_;
+  return knows_needed_writes() ? choose_reader() : nullptr;
+}
+
+sql_executor::slot* sql_executor::choose_reader() {
+  const auto* present = reader_.connection.get();
+  const auto reader = servers_.reader_for(wish_.own, present);
+  if (reader && present != nullptr && present->server() != *reader)
     release(reader_);
-  return !reader;
+  return reader ? &reader_ : &writer_;
+}
+
+/// Puts the writes that the read must see into `wish_`. False: the master is asked for them.
+bool sql_executor::knows_needed_writes() {
+  if (std::exchange(knows_writes_, true))
+    return true;
+  const auto level = session_.reads_of(request_, servers_.config().reads);
+  if (
+    level == sql_reads::any
+    || (level == sql_reads::own && session_.position() != nullptr)) {
+    wish_.own = level == sql_reads::any ? sql_position{} : *session_.position();
+    return true;
+  }
+  servers_.ask_newest([self = shared_from_this()](const sql_position* newest) {
+    if (newest != nullptr) {
+      self->wish_.own = *newest;
+      self->session_.has_seen(*newest);
+    } else {
+      self->use_master_ = true;
+    }
+    self->work();
+  });
+  return false;
+}
+
+/// Lets the slave catch up, and looks up the tables. Returns false if both are done.
+bool sql_executor::prepares_slave() {
+  const auto server = active().server();
+  const auto is_late
+    = place_ == sql_place::reader && !servers_.group().position(server).covers(wish_.own);
+  const auto tables = servers_.known_tables().judge(
+    credentials().user, session_.database_of(request_), request_.what.tables);
+  if (!is_late && tables.is_safe && !tables.missing)
+    return false;
+  if (!tables.is_safe) {
+    use_master_ = true;
+    work();
+    return true;
+  }
+  const auto wait = std::chrono::duration<double>{servers_.config().own_writes_wait};
+  const auto text = is_late ? fmt::format(
+                      "SELECT MASTER_GTID_WAIT('{}', {:f}) AS late LIMIT 1",
+                      to_string(wish_.own), wait.count())
+                            : sql_known_tables::query_for(*tables.missing);
+  active().state.interrupt();
+  active().ask(
+    query_payload(text), sql_answer_kind::result,
+    [this, self = shared_from_this(), server, is_late,
+     table = tables.missing](const sql_answer&, const std::string& bytes) {
+      const auto rows = read_sql_rows(bytes);
+      if (!is_late)
+        servers_.known_tables().learn(credentials().user, *table, rows);
+      else if (rows && !rows->empty() && value_of(rows->front(), "late") == "0")
+        servers_.group().learned(server, wish_.own);
+      else
+        servers_.group().is_slow(server);
+      work();
+    });
+  return true;
+}
+
+/// Whether no step can make the connection fit. No command leaves a database, and a reset
+/// would undo `init_connect`.
+bool sql_executor::is_unfit() const {
+  const auto& there = active().state;
+  if (keeps(*active_) || is_resetting_ || omits_init_connect_)
+    return false;
+  if (there.needs_reset && servers_.defaults().has_init_connect)
+    return true;
+  return !has_stepped_ && session_.database().empty() && !there.database.empty();
 }
 
 void sql_executor::seek(bool of_master) {
   wish_.of_master = of_master;
-  wish_.own = session_.position();
-  wish_.has_database = !session_.database().empty();
+  wish_.has_database = !session_.database().empty() && !request_.lacks_database;
   wish_.deadline = since_ + servers_.config().wait_max;
   servers_.seek(shared_from_this());
 }
 
 void sql_executor::found(std::shared_ptr<sql_connection> x) {
   const auto is_master = x->server() == servers_.group().roles().master;
-  auto& slot = wish_.of_master || is_master ? writer_ : reader_;
-  if (slot) { // The last slave has failed meanwhile, and the master is connected already.
+  auto& to = wish_.of_master || is_master ? writer_ : reader_;
+  use_master_ = use_master_ || is_master;
+  if (
+    to.connection) { // The last slave has failed meanwhile, and the master is connected.
     servers_.idle(*x);
   } else {
-    slot = std::move(x);
-    slot->use(this);
+    to.connection = std::move(x);
+    to.connection->use(this);
+    active_ = &to;
   }
   work();
 }
@@ -154,56 +343,71 @@ void sql_executor::not_found(const sql_error& why) {
 }
 
 void sql_executor::take_step(const sql_step& x) {
-  active_->ask(
+  has_stepped_ = true;
+  active().ask(
     x.payload, x.answer,
-    [self = shared_from_this(), x](const sql_answer& answer, const std::string& bytes) {
-      self->stepped(x, answer, bytes);
+    [this, self = shared_from_this(),
+     x](const sql_answer& answer, const std::string& bytes) {
+      if (const auto& why = answer.outcome().failure)
+        return step_failed(x, *why);
+      session_.stepped(x, answer, bytes, active().state, active_->side);
+      if (x.what == sql_step::kind::check_role && !active().state.is_writable)
+        return master_is_gone();
+      work();
     });
 }
 
-void sql_executor::stepped(
-  const sql_step& x, const sql_answer& answer, const std::string& bytes) {
-  auto& group = servers_.group();
-  if (x.what == sql_step::kind::own_writes) {
-    const auto rows = read_sql_rows(bytes);
-    if (rows && !rows->empty() && value_of(rows->front(), "late") == "0")
-      group.learned(active_->server(), session_.position());
-    else
-      group.is_slow(active_->server());
+void sql_executor::step_failed(const sql_step& x, const sql_error& why) {
+  auto& there = active().state;
+  there.interrupt();
+  there.has_warnings = true;
+  const auto is_dropped = x.what == sql_step::kind::use_database && !opening_
+                          && why.code == unknown_database && active_ == &writer_
+                          && x.payload.substr(1) == session_.database();
+  // A direct connection goes on in a database that somebody has dropped.
+  if (is_dropped && there.database == session_.database()) {
+    there.has_old_rights = false;
     return work();
   }
-  const auto& failure = answer.outcome().failure;
-  if (!failure) {
-    session_.stepped(x, answer, active_->state);
+  if (is_dropped && (there.database.empty() || !keeps(writer_))) {
+    request_.lacks_database = true;
+    if (!there.database.empty())
+      discard(writer_);
     return work();
   }
-  if (is_on_slave() || !session_.keeps_writer()) // A reset would end a transaction.
-    active_->state.needs_reset = true;
-  if (!is_on_slave())
-    return refuse(*failure);
+  if (
+    x.what != sql_step::kind::use_database && x.what != sql_step::kind::prepare
+    && !keeps(*active_))
+    discard(*active_);
+  if (place_ == sql_place::writer || place_ == sql_place::snapshot || use_master_)
+    return refuse(why);
   use_master_ = true;
   work();
 }
 
 void sql_executor::forward() {
-  if (std::exchange(opening_, false))
+  if (opening_)
     return finish();
-  const auto payload = session_.payload_there(request_, payload_, active_->state);
-  active_->begin(request_.answer, 0, session_.next_prepared());
+  auto& connection = active();
+  const auto changed = session_.payload_there(request_, payload_, connection.state);
+  const auto payload = std::string_view{changed ? *changed : payload_};
+  connection.begin(
+    request_.answer, 0, session_.next_prepared(), session_.reports_for(connection.state));
   sent_ = true;
   auto bytes = std::string{};
-  if (size_ == payload_.size()) {
+  if (request_.is_whole) {
     bytes = sql_packet(0, payload);
   } else {
-    if (payload.size() != payload_.size())
+    const auto size = size_ + payload.size() - payload_.size();
+    if (size != size_ && size >= sql_payload_max)
       return end(sql_too_long());
-    put_sql_integer(bytes, size_, 3);
-    bytes += '\0' + payload;
-    upload_.begin(sql_upload::ending::short_packet);
-    static_cast<void>(upload_.take(bytes));
+    auto header = std::string{};
+    put_sql_integer(header, size, sql_header_bytes);
+    upload_.begin(sql_upload::ending::short_packet, 0);
+    static_cast<void>(upload_.take(header.append(payload), bytes));
   }
-  if (!active_->send(bytes))
-    active_->fail("the connection is broken");
+  if (!connection.send(bytes))
+    connection.fail("the connection is broken");
   else if (!upload_.ended())
     client_->wants_upload();
   else if (request_.answer == sql_answer_kind::none)
@@ -212,38 +416,39 @@ void sql_executor::forward() {
 
 // Each connection may have prepared it. No server answers this.
 void sql_executor::close_statement() {
-  auto nowhere = sql_connection_state{};
-  for (const auto& x : {reader_, writer_})
+  for (const auto& x : {reader_.connection, writer_.connection})
     if (x && x->state.statements.contains(request_.prepared)) {
-      x->begin(sql_answer_kind::none, 0, 0);
-      if (!x->send(sql_packet(0, session_.payload_there(request_, payload_, x->state))))
-        x->fail("the connection is broken");
+      const auto payload = session_.payload_there(request_, payload_, x->state);
       x->state.statements.erase(request_.prepared);
+      x->begin(sql_answer_kind::none, 0, 0);
+      if (payload && !x->send(sql_packet(0, *payload)))
+        x->fail("the connection is broken");
     }
-  session_.answered(request_, payload_, {}, nowhere, false);
-  client_->executed();
+  session_.closed_statement(request_.prepared);
+  conclude();
 }
 
 std::size_t sql_executor::upload(std::string_view bytes) {
-  if (!active_ || active_->unsent_bytes() > unsent_max)
+  if (active_ == nullptr || active().unsent_bytes() > unsent_max)
     return 0;
-  const auto count = upload_.take(bytes);
-  if (!active_->send(bytes.substr(0, count))) {
-    active_->fail("the connection is broken");
+  auto numbered = std::string{};
+  const auto count = upload_.take(bytes, numbered);
+  if (!active().send(numbered)) {
+    active().fail("the connection is broken");
     return count;
   }
   if (!upload_.ended())
     return count;
   awaits_rest_ = false;
-  if (active_->answer().wants_file())
-    active_->file_sent();
+  if (active().answer().wants_file())
+    active().file_sent();
   else if (request_.answer == sql_answer_kind::none)
     finish();
   return count;
 }
 
 void sql_executor::command_moved(sql_connection& from) {
-  if (&from == active_.get() && !upload_.ended())
+  if (active_ != nullptr && &from == &active() && !upload_.ended())
     client_->wants_upload();
 }
 
@@ -251,25 +456,27 @@ void sql_executor::command_moved(sql_connection& from) {
 
 void sql_executor::answer_moved(sql_connection& from) {
   const auto self = shared_from_this();
-  if (&from != active_.get() || !sent_)
+  if (active_ == nullptr || &from != &active() || !sent_)
     return;
   const auto& answer = from.answer();
   auto& out = from.output();
-  const auto& failure = answer.outcome().failure;
-  if (!relayed_ && failure && try_elsewhere(*failure))
+  if (!relayed_ && answer.ended() && try_elsewhere(answer.outcome()))
     return;
-  const auto may_repeat = is_on_slave() && !relayed_ && !answer.ended();
+  const auto may_repeat = active_ == &reader_ && !relayed_ && !answer.ended();
   if (may_repeat && out.size() < servers_.config().answer_buffer.bytes)
     return;
+  is_small_ = is_small_ && answer.ended();
   relayed_ = relayed_ || !out.empty();
   client_->reply(out);
   out.clear();
-  if (has_left() || !active_)
+  if (has_left() || active_ == nullptr)
     return;
   if (answer.ended())
     return finish();
   if (answer.wants_file()) {
-    upload_.begin(sql_upload::ending::empty_packet);
+    upload_.begin(
+      sql_upload::ending::empty_packet,
+      static_cast<std::uint8_t>(answer.last_number() + 1));
     client_->wants_upload();
   } else if (client_->unsent_bytes() > unsent_max) {
     from.pause();
@@ -277,92 +484,179 @@ void sql_executor::answer_moved(sql_connection& from) {
 }
 
 void sql_executor::go_on() {
-  if (active_ && client_->unsent_bytes() <= unsent_max)
-    active_->go_on();
+  if (active_ != nullptr && client_->unsent_bytes() <= unsent_max)
+    active().go_on();
 }
 
-/// Lets the master execute what a slave cannot.
-bool sql_executor::try_elsewhere(const sql_error& why) {
-  if (!is_on_slave())
-    return master_is_gone(why);
-  if (why.code == read_only)
-    servers_.known_writes().add(request_.what.form);
-  else if (std::ranges::find(may_differ, why.code) == may_differ.end())
+/// Lets the master execute what a slave or a former master cannot.
+bool sql_executor::try_elsewhere(const sql_outcome& x) {
+  if (active_ == &writer_) {
+    const auto is_refused = x.failure && x.failure->code == refuses_writes
+                            && x.failure->text.find("read-only") != std::string::npos;
+    if (is_refused)
+      master_is_gone();
+    return is_refused;
+  }
+  if (place_ == sql_place::snapshot || sql_session::is_final(x))
     return false;
   use_master_ = true;
   sent_ = false;
+  active().state.interrupt();
+  active().state.has_warnings = true;
+  // It has a setting that the session will not know, or a transaction.
+  if (!x.failure || (session_.status() & sql_autocommit) == 0)
+    discard(reader_);
   work();
   return true;
 }
 
-/// Whether the server has refused the statement because it is not the master any more.
-bool sql_executor::master_is_gone(const sql_error& why) {
-  if (why.code != read_only || why.text.find("read-only") == why.text.npos)
-    return false;
-  servers_.master_refuses(active_->server());
-  sent_ = false;
+/// The server has refused the statement because it is not the master any more.
+void sql_executor::master_is_gone() {
+  servers_.master_refuses(active().server());
   // The client has sent all of a long statement already, and will not do so again.
-  const auto how = request_.is_whole ? session_.after_loss(request_, false, true)
-                                     : sql_recovery::lost_transaction;
-  if (session_.keeps_writer()) {
-    session_.lost_writer(false);
-    std::exchange(writer_, nullptr)->close();
-    active_.reset();
-  }
+  const auto how = request_.is_whole || !sent_
+                     ? session_.after_loss(request_, false, sql_side::writer)
+                     : sql_recovery::lost_transaction;
+  sent_ = false;
+  discard(writer_);
   recover(how, "the server has become read-only");
-  return true;
 }
 
 void sql_executor::finish() {
-  const auto by_writer = active_ == writer_;
-  last_ = by_writer ? side::writer : side::reader;
-  if (sent_) {
-    session_.answered(request_, payload_, active_->answer(), active_->state, by_writer);
-    auto& metrics = servers_.metrics_of(active_->server());
-    const auto is_read = request_.what.place != sql_place::writer
-                         && !servers_.known_writes().has(request_.what.form);
-    (is_read ? metrics.read_seconds : metrics.write_seconds)
+  if (std::exchange(sent_, false)) {
+    const auto& what = request_.what;
+    session_.answered(
+      request_, payload_, active().answer(), active().state, active_->side, is_small_);
+    if (what.has(sql_defines))
+      servers_.known_tables().forget();
+    auto& metrics = servers_.metrics_of(active().server());
+    (what.is_harmless() ? metrics.read_seconds : metrics.write_seconds)
       .record(servers_.now() - since_);
   }
-  sent_ = false;
-  const auto connection = std::exchange(active_, nullptr);
-  if (!by_writer || !session_.keeps_writer())
-    servers_.idle(*connection);
-  client_->executed();
+  conclude();
 }
 
 /// Answers the command with an error. The session does not change.
 void sql_executor::refuse(const sql_error& why) {
-  if (std::exchange(opening_, false) || awaits_rest_)
+  const auto self = shared_from_this();
+  if (awaits_rest_ || (opening_ && is_resetting_))
     return client_->end(&why);
-  if (const auto connection = std::exchange(active_, nullptr))
-    if (connection != writer_ || !session_.keeps_writer())
-      servers_.idle(*connection);
+  if (opening_)
+    return client_->opened(&why);
   sent_ = false;
   if (request_.answer != sql_answer_kind::none)
     client_->reply(sql_error_packet(1, why));
-  if (!has_left())
+  conclude();
+}
+
+/// The client has its answer.
+void sql_executor::conclude() {
+  const auto self = shared_from_this();
+  active_ = nullptr;
+  is_busy_ = is_resetting_ = omits_init_connect_ = false;
+  request_.clients.reset();
+  if (payload_.capacity() > kept_payload_max)
+    std::string{}.swap(payload_);
+  for (auto* x : {&writer_, &reader_})
+    if (x->connection && !x->has_chore)
+      do_chores(*x);
+  if (has_left())
+    return;
+  if (std::exchange(opening_, false))
+    client_->opened(nullptr);
+  else
     client_->executed();
+}
+
+// -- between two commands
+
+bool sql_executor::must_save(const sql_connection& x) const {
+  const auto& from = &x == writer_.connection.get() ? writer_ : reader_;
+  return keeps(from) || session_.next_chore(x.state, from.side, true).has_value();
+}
+
+void sql_executor::save(sql_connection& x, const std::function<void(bool)>& done) {
+  auto& from = slot_of(x);
+  from.saved = done;
+  from.has_chore = true;
+  const auto go = [this, self = shared_from_this(), &from, number = x.number()] {
+    if (!from.connection || from.connection->number() != number)
+      return;
+    if (&from == &writer_ && servers_.known_tables().may_lock(session_.routines()))
+      session_.pin();
+    do_chores(from);
+  };
+  if (
+    &from == &reader_ || session_.routines().empty()
+    || servers_.known_tables().knows_locking())
+    return go();
+  servers_.ask(sql_known_tables::locking_query(), [this, go](const auto& rows) {
+    if (rows)
+      servers_.known_tables().learn_locking(*rows);
+    go();
+  });
+}
+
+void sql_executor::do_chores(slot& x) {
+  const auto chore = session_.next_chore(x.connection->state, x.side, bool{x.saved});
+  if (!chore)
+    return end_chores(x);
+  x.has_chore = true;
+  servers_.busy(*x.connection);
+  x.connection->ask(
+    chore->payload, chore->answer,
+    [this, self = shared_from_this(), &x,
+     step = *chore](const sql_answer& answer, const std::string& bytes) {
+      session_.stepped(step, answer, bytes, x.connection->state, x.side);
+      if (session_.has_lost_lock())
+        return end(sql_lost_session(
+          "another client needed it; a trigger, view or routine had left a lock there"));
+      do_chores(x);
+    });
+}
+
+void sql_executor::end_chores(slot& x) {
+  x.has_chore = false;
+  if (const auto saved = std::exchange(x.saved, {}))
+    saved(x.connection && !keeps(x));
+  else
+    rest(x);
+  if (is_deferred_)
+    work();
+}
+
+/// Whether the session needs this very connection.
+bool sql_executor::keeps(const slot& x) const {
+  return x.side == sql_side::writer ? session_.keeps_writer()
+                                    : x.connection->state.transaction != 0;
+}
+
+/// Lets others take the connection, if the session can do without it.
+void sql_executor::rest(slot& x) {
+  if (x.connection && !keeps(x) && active_ != &x && servers_.is_busy(*x.connection))
+    servers_.idle(*x.connection, &x == &writer_ && session_.is_attached());
 }
 
 // -- connections that are lost
 
 void sql_executor::connection_taken(sql_connection& x) {
-  (&x == writer_.get() ? writer_ : reader_).reset();
+  auto& from = slot_of(x);
+  from.connection.reset();
+  session_.gave_up(from.side);
 }
 
 void sql_executor::connection_lost(sql_connection& x, const sql_error& why) {
   const auto self = shared_from_this();
-  const auto by_writer = &x == writer_.get();
-  const auto was_active = &x == active_.get();
+  auto& from = slot_of(x);
+  const auto was_active = &from == active_;
   const auto sent = was_active && std::exchange(sent_, false);
-  const auto kept = by_writer && session_.keeps_writer();
-  const auto how = session_.after_loss(request_, sent, by_writer);
+  const auto how
+    = session_.after_loss(is_busy_ ? request_ : sql_request{}, sent, from.side);
+  const auto kept = keeps(from);
   if (was_active)
-    active_.reset();
-  (by_writer ? writer_ : reader_).reset();
-  if (by_writer)
-    session_.lost_writer(sent);
+    active_ = nullptr;
+  from.connection.reset();
+  session_.lost(from.side, sent);
   const auto is_second = sent && lost_at_.value_or(x.server()) != x.server();
   if (sent) {
     lost_at_ = x.server();
@@ -372,10 +666,16 @@ void sql_executor::connection_lost(sql_connection& x, const sql_error& why) {
     client_->end(nullptr); // It is in the middle of an answer or a command.
   else if (was_active && is_second && how == sql_recovery::repeat)
     refuse(sql_lost_two_servers()); // Otherwise it could end them one after the other.
-  else if (was_active || (kept && how == sql_recovery::lost_session))
+  else if ((was_active && !is_deferred_) || (kept && how == sql_recovery::lost_session))
     recover(how, why.text);
-  else if (kept)
+  else if (kept && how != sql_recovery::repeat)
     pending_ = sql_lost_transaction(why.text);
+  if (from.has_chore && !from.connection)
+    end_chores(from);
+  // The other one may have a part of the transaction.
+  auto& other = &from == &writer_ ? reader_ : writer_;
+  if (!is_busy_ && other.connection && !other.has_chore)
+    do_chores(other);
 }
 
 void sql_executor::recover(sql_recovery how, const std::string& why) {
@@ -393,33 +693,68 @@ void sql_executor::recover(sql_recovery how, const std::string& why) {
 
 /// Ends the connection of the client, with an error if it can still receive one.
 void sql_executor::end(const sql_error& why) {
-  client_->end(active_ && relayed_ ? nullptr : &why);
-}
-
-void sql_executor::reset() {
-  pending_.reset();
-  session_.reset();
+  client_->end(active_ != nullptr && relayed_ ? nullptr : &why);
 }
 
 /// Leaves the connection to others.
-void sql_executor::release(std::shared_ptr<sql_connection>& slot) {
-  if (const auto x = std::exchange(slot, nullptr)) {
-    x->use(nullptr);
-    x->state.session = 0; // The next session of the same client has the same number.
-    servers_.idle(*x);
+void sql_executor::release(slot& x) {
+  if (active_ == &x)
+    active_ = nullptr;
+  if (const auto connection = std::exchange(x.connection, nullptr)) {
+    session_.lost(x.side, false);
+    servers_.clean(connection);
   }
 }
 
+void sql_executor::discard(slot& x) {
+  x.connection->state.is_spoiled = true;
+  release(x);
+}
+
 void sql_executor::leave() {
+  const auto self = shared_from_this();
   client_ = nullptr;
-  const auto kept = session_.keeps_writer() ? writer_ : nullptr;
-  for (const auto& x : {std::exchange(active_, nullptr), kept})
-    if (x) {
-      (x == writer_ ? writer_ : reader_).reset();
-      x->close();
-    }
-  release(reader_);
-  release(writer_);
+  for (auto* x : {&writer_, &reader_}) {
+    if (x->connection && (x == active_ || x->has_chore || keeps(*x)))
+      discard(*x);
+    release(*x);
+    if (x->has_chore)
+      end_chores(*x);
+  }
+}
+
+// -- for other clients
+
+// By another connection of the same user. Meanwhile the statement may end, and another client
+// may get the connection.
+void sql_executor::interrupt(bool with_connection) {
+  is_interrupted_ = is_busy_;
+  if (active_ == nullptr || !sent_)
+    return;
+  servers_.ask_once(
+    active().server(), credentials(),
+    fmt::format(
+      "KILL {} {}", with_connection ? "CONNECTION" : "QUERY",
+      active().greeting().connection),
+    [](const auto&) {},
+    [self = shared_from_this(), with_connection, command = commands_] {
+      return with_connection || (self->sent_ && self->commands_ == command);
+    });
+}
+
+void sql_executor::describe(sql_client_row& row) const {
+  row.user = credentials().user;
+  row.database = session_.database();
+  row.is_executing = is_busy_;
+  row.milliseconds = static_cast<std::uint64_t>(
+    std::chrono::duration_cast<std::chrono::milliseconds>(servers_.now() - since_)
+      .count());
+  if (is_busy_ && !opening_)
+    row.statement = session_.text_of(request_, payload_).substr(0, sql_listed_bytes_max);
+  if (writer_.connection)
+    row.thread = writer_.connection->greeting().connection;
+  if (active_ == &reader_)
+    row.slave = servers_.metrics_of(active().server()).name;
 }
 
 } // namespace troupe::router

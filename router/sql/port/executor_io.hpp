@@ -1,18 +1,21 @@
 /// Executes the commands of one client on the servers, one after the other.
 ///
 /// For each command it chooses the connection, sets up what the connection lacks, and
-/// passes the answer on. The rules are in `router/sql/protocol/session.hpp`. Runs on the loop of the SQL
-/// port.
+/// passes the answer on. The rules are in `router/sql/protocol/session.hpp`. Runs on the loop
+/// of the SQL port.
 #pragma once
 
 #include "actors/base/time.hpp"
 #include "router/sql/port/connection_io.hpp"
 #include "router/sql/port/servers_io.hpp"
+#include "router/sql/protocol/arguments.hpp"
+#include "router/sql/protocol/process_list.hpp"
 #include "router/sql/protocol/session.hpp"
 #include "router/sql/protocol/upload.hpp"
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -34,11 +37,22 @@ public:
   /// The answer is complete.
   virtual void executed() = 0;
 
+  /// The result of `open`. Null: the session is ready.
+  virtual void opened(const sql_error* why) = 0;
+
   /// The server takes more of the command, or of a file.
   virtual void wants_upload() = 0;
 
-  /// The client wants to end a statement of somebody.
-  virtual void kill(std::string_view statement) = 0;
+  [[nodiscard]] virtual std::uint32_t number() const = 0;
+
+  /// Ends statements or connections on any node. `done` gets an error if it cannot.
+  virtual void
+  kill(const sql_kill& x, std::function<void(const std::optional<sql_error>&)> done)
+    = 0;
+
+  /// Finds the clients of all nodes.
+  virtual void list_clients(bool only_locking, std::function<void(sql_process_list)> done)
+    = 0;
 
   /// The connection of the client must end, after this error. An idle client gets it as the
   /// answer to its next command. Null: at once, because it is in the middle of an answer.
@@ -57,13 +71,17 @@ public:
     sql_servers& servers, sql_executor_owner& client, sql_credentials credentials,
     bool uses_slaves, sql_session session);
 
-  /// Logs in to a server. Calls `executed` or `end`.
-  void open();
+  /// Logs in to a server. Calls `opened` or `end`.
+  /// @param omits_init_connect as after a reset or a change of the user.
+  void open(bool omits_init_connect);
+
+  /// As `sql_session::reset`, followed by `open`.
+  void reset();
 
   /// Executes a command. `payload` is its beginning if `size` is larger; then the rest
   /// follows by `upload`.
   /// @pre the last one has been executed.
-  void execute(std::string payload, std::size_t size);
+  void execute(std::string_view payload, std::size_t size);
 
   /// Whether the server expects more of the command or of a file.
   [[nodiscard]] bool expects_upload() const { return !upload_.ended(); }
@@ -74,22 +92,29 @@ public:
   /// The client has received output.
   void go_on();
 
+  /// Ends the present statement with an error, if there is one.
+  /// @param with_connection the client ends, too.
+  void interrupt(bool with_connection);
+
   /// The client is gone.
   void leave();
 
-  /// As `sql_session::reset`.
-  void reset();
+  /// Fills in what it knows.
+  void describe(sql_client_row& row) const;
 
+  [[nodiscard]] std::size_t held_bytes() const { return payload_.capacity(); }
   [[nodiscard]] sql_session& session() { return session_; }
   [[nodiscard]] const sql_credentials& credentials() const { return wish_.credentials; }
-
-  /// The connection that executes a command; null if none does.
-  [[nodiscard]] const sql_connection* active() const { return active_.get(); }
-
   [[nodiscard]] bool has_left() const override { return client_ == nullptr; }
 
 private:
-  enum class side : std::uint8_t { none, reader, writer };
+  /// One of the two connections.
+  struct slot {
+    sql_side side;
+    std::shared_ptr<sql_connection> connection{};
+    bool has_chore = false;
+    std::function<void(bool)> saved{}; ///< Somebody waits for the end of `save`.
+  };
 
   [[nodiscard]] const sql_wish& wish() const override { return wish_; }
   void found(std::shared_ptr<sql_connection> x) override;
@@ -98,34 +123,50 @@ private:
   void command_moved(sql_connection& from) override;
   void connection_lost(sql_connection& x, const sql_error& why) override;
   void connection_taken(sql_connection& x) override;
+  [[nodiscard]] bool must_save(const sql_connection& x) const override;
+  void save(sql_connection& x, const std::function<void(bool)>& done) override;
 
+  void begin();
+  void kill(const sql_kill& x);
   void work();
-  [[nodiscard]] bool needs_master();
-  [[nodiscard]] bool has_lost_last() const;
+  [[nodiscard]] bool answers_without_server();
+  [[nodiscard]] slot* choose();
+  [[nodiscard]] slot* choose_reader();
+  [[nodiscard]] bool knows_needed_writes();
+  [[nodiscard]] bool prepares_slave();
+  [[nodiscard]] bool is_unfit() const;
   void seek(bool of_master);
   void take_step(const sql_step& x);
-  void stepped(const sql_step& x, const sql_answer& answer, const std::string& bytes);
+  void step_failed(const sql_step& x, const sql_error& why);
   void forward();
   void close_statement();
-  [[nodiscard]] bool try_elsewhere(const sql_error& why);
-  [[nodiscard]] bool master_is_gone(const sql_error& why);
+  [[nodiscard]] bool try_elsewhere(const sql_outcome& x);
+  void master_is_gone();
   void recover(sql_recovery how, const std::string& why);
   void end(const sql_error& why);
   void refuse(const sql_error& why);
   void finish();
-  void release(std::shared_ptr<sql_connection>& slot);
-  [[nodiscard]] bool is_on_slave() const { return active_ && active_ == reader_; }
+  void conclude();
+  void do_chores(slot& x);
+  void end_chores(slot& x);
+  void rest(slot& x);
+  void release(slot& x);
+  void discard(slot& x);
+  [[nodiscard]] bool keeps(const slot& x) const;
+  [[nodiscard]] slot& slot_of(const sql_connection& x) {
+    return &x == writer_.connection.get() ? writer_ : reader_;
+  }
+  [[nodiscard]] sql_connection& active() const { return *active_->connection; }
 
   sql_servers& servers_;
   sql_executor_owner* client_; // Null when it has left.
   bool uses_slaves_;
   sql_session session_;
   sql_wish wish_;
-  std::shared_ptr<sql_connection> reader_;
-  std::shared_ptr<sql_connection> writer_;
-  std::shared_ptr<sql_connection> active_; // One of the two, while it has a command.
-  side last_ = side::none;                 // Which one executed the last command.
-  std::optional<sql_error> pending_;       // For the next command.
+  slot reader_{sql_side::reader};
+  slot writer_{sql_side::writer};
+  std::optional<sql_error> pending_; // For the next command.
+  std::uint64_t commands_ = 0;
 
   // The present command:
   sql_request request_;
@@ -133,11 +174,21 @@ private:
   std::size_t size_ = 0;
   time_point since_;
   sql_upload upload_;
+  slot* active_ = nullptr; // It has a connection, which is busy.
+  sql_place place_ = sql_place::writer;
+  bool is_busy_ = false;
   bool opening_ = false;
+  bool is_resetting_ = false;
+  bool omits_init_connect_ = false;
+  bool is_deferred_ = false; // Until the chores are done.
+  bool is_interrupted_ = false;
   bool use_master_ = false;
+  bool knows_writes_ = false; // `wish_.own` has all that the read must see.
+  bool has_stepped_ = false;
   bool awaits_rest_ = false; // The client still sends the rest of a large command.
   bool sent_ = false;
   bool relayed_ = false; // A part of the answer has been sent to the client.
+  bool is_small_ = true; // The answer has come in one part.
   std::optional<std::size_t> lost_at_; // The server that was lost while it executed it.
 };
 

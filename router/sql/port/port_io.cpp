@@ -6,15 +6,22 @@
 #include "router/sql/port/servers_io.hpp"
 #include "router/sql/protocol/password.hpp"
 
+#include <chrono>
+#include <mutex>
 #include <utility>
 
 namespace troupe::router {
 
 namespace {
 
+// A new member changes the range of a node only if their hashes collide.
+constexpr auto range_interval = duration{std::chrono::seconds{2}};
+
 class asio_sql_port final : public sql_port {
 public:
-  asio_sql_port(const sql_config& config, sql_environment environment)
+  asio_sql_port(
+    const sql_config& config, sql_environment environment,
+    std::shared_ptr<const sql_server_tls> tls)
       : environment_{std::move(environment)},
         servers_{
           loop().sockets(),
@@ -22,17 +29,25 @@ public:
           *environment_.metrics,
           config,
           sql_key(environment_.password),
+          std::move(tls),
           environment_.log},
         clients_{
-          servers_, *environment_.metrics, environment_.seed, environment_.certificates},
+          servers_, *environment_.metrics, environment_.seed, environment_.certificates,
+          [this](const auto& x, auto done) { ask_all(x, std::move(done)); }},
         port_{loop(), clients_, environment_.log} {
     servers_.poller().charge_to(environment_.account);
     port_.limit(environment_.account);
   }
 
+  ~asio_sql_port() override {
+    const auto lock = std::lock_guard{inbox_->mutex};
+    inbox_->is_open = false;
+  }
+
   error start(const actors::address& where) {
     if (auto why = port_.listen(where, "sql.listen"))
       return why;
+    clients_.each_sweep([this] { refresh_range(); });
     port_.start();
     return {};
   }
@@ -53,8 +68,16 @@ public:
          .connections = servers_.pool(i).size(),
          .reads = metrics.read_seconds.snapshot().count(),
          .writes = metrics.write_seconds.snapshot().count()});
+      if (row.state == sql_server_state::master && !servers_.checks_hosts())
+        result.back().warnings.emplace_back(
+          "the hosts of accounts are not checked, so each account that may come from a node is "
+          "open to all clients; set sql.check_hosts = \"on\"");
     }
     return result;
+  }
+
+  [[nodiscard]] sql_process_list clients(const sql_clients_question& x) override {
+    return clients_.answer(x);
   }
 
   void follow(sql_published_roles roles) override {
@@ -68,6 +91,46 @@ public:
 private:
   [[nodiscard]] actors::event_loop& loop() const { return *environment_.loop; }
 
+  /// Returns a function for any thread that calls `done` on the loop, if the port still exists.
+  template <class Result, class Callback>
+  std::function<void(Result)> on_loop(Callback done) {
+    return [inbox = inbox_, where = &loop(), done = std::move(done)](Result x) {
+      where->post([inbox, done, x = std::move(x)]() mutable {
+        const auto lock = std::lock_guard{inbox->mutex};
+        if (inbox->is_open)
+          done(std::move(x));
+      });
+    };
+  }
+
+  void
+  ask_all(const sql_clients_question& x, std::function<void(sql_process_list)> done) {
+    using result = std::optional<sql_process_list>;
+    environment_.ask_all(
+      x, on_loop<result>([this, x, done = std::move(done)](result all) {
+        done(all ? std::move(*all) : clients_.answer(x));
+      }));
+  }
+
+  void refresh_range() {
+    using result = std::optional<std::uint32_t>;
+    if (servers_.now() < range_due_)
+      return;
+    range_due_ = time_point::max();
+    environment_.ask_range(on_loop<result>([this](result x) {
+      range_due_ = servers_.now() + (x ? range_interval : range_interval / 10);
+      if (x)
+        clients_.use_range(*x);
+    }));
+  }
+
+  struct port_inbox {
+    std::mutex mutex;
+    bool is_open = true;
+  };
+
+  std::shared_ptr<port_inbox> inbox_ = std::make_shared<port_inbox>();
+  time_point range_due_;
   sql_environment environment_;
   sql_servers servers_;
   sql_clients clients_;
@@ -78,7 +141,11 @@ private:
 
 expected<std::unique_ptr<sql_port>>
 sql_port::open(const sql_config& config, sql_environment environment) {
-  auto port = std::make_unique<asio_sql_port>(config, std::move(environment));
+  auto tls = sql_server_tls::load(config.server_ca);
+  if (!tls)
+    return tls.error();
+  auto port
+    = std::make_unique<asio_sql_port>(config, std::move(environment), std::move(*tls));
   if (auto why = port->start(config.listen))
     return why;
   return std::unique_ptr<sql_port>{std::move(port)};

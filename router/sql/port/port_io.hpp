@@ -13,6 +13,7 @@
 #include "actors/engine/node_clock.hpp"
 #include "actors/net/port_budget.hpp"
 #include "router/sql/protocol/config.hpp"
+#include "router/sql/protocol/process_list.hpp"
 #include "router/sql/protocol/roles.hpp"
 
 #include <cstddef>
@@ -43,6 +44,15 @@ struct sql_environment {
   std::function<std::shared_ptr<const tls_certificates>()> certificates{};
   std::uint64_t seed = 0;
   actors::port_account* account = nullptr; ///< Null: only the port's own limits apply.
+
+  /// Asks the ports of all nodes. Calls its second argument once, on any thread; with none if
+  /// the node cannot ask.
+  std::function<void(
+    const sql_clients_question&, std::function<void(std::optional<sql_process_list>)>)>
+    ask_all{};
+
+  /// The same for the range of this node's numbers.
+  std::function<void(std::function<void(std::optional<std::uint32_t>)>)> ask_range{};
 };
 
 /// A database server, for operators.
@@ -55,6 +65,7 @@ struct sql_status_row {
   std::size_t connections = 0;
   std::uint64_t reads = 0;
   std::uint64_t writes = 0;
+  std::vector<std::string> warnings{};
 };
 
 class sql_port {
@@ -74,6 +85,9 @@ public:
 
   /// @pre called on the loop of the port.
   [[nodiscard]] virtual std::vector<sql_status_row> status() = 0;
+
+  /// Lists or ends clients. @pre called on the loop of the port.
+  [[nodiscard]] virtual sql_process_list clients(const sql_clients_question& x) = 0;
 
   /// The supervisor of `sql.group` has decided something. Any thread may call this.
   virtual void follow(sql_published_roles roles) = 0;

@@ -1,6 +1,7 @@
 #include "router/sql/port/servers_io.hpp"
 
 #include "router/sql/port/checker_io.hpp"
+#include "router/sql/protocol/command.hpp"
 
 #include <algorithm>
 #include <array>
@@ -18,8 +19,19 @@ namespace {
 constexpr auto full = std::array<std::uint16_t, 3>{1040, 1203, 1226};
 
 // What the checks need of a server.
-constexpr auto own_features = std::uint32_t{0};
+constexpr auto own_features = std::uint64_t{0};
 constexpr auto own_charset = std::uint8_t{45}; // utf8mb4
+
+// A master that does not log what it had replicated has that in the second position only.
+constexpr auto newest_query
+  = "SELECT @@gtid_binlog_pos AS logged, @@gtid_slave_pos AS applied, @@read_only AS ro";
+
+constexpr auto defaults_query
+  = "SELECT @@read_only AS ro, @@global.autocommit AS commits, @@global.sql_mode AS modes, "
+    "@@global.init_connect AS init, @@global.session_track_system_variables AS variables, "
+    "@@global.session_track_schema AS db, @@global.session_track_state_change AS state";
+
+constexpr auto proxy_refused = std::uint16_t{1130};
 
 bool is_full(const sql_error& x) { return std::ranges::find(full, x.code) != full.end(); }
 
@@ -33,11 +45,14 @@ bool serves(sql_server_state x) {
 
 sql_servers::sql_servers(
   boost::asio::io_context& context, const actors::node_clock& clock,
-  metrics_registry& metrics, const sql_config& config, std::string key, logger log)
+  metrics_registry& metrics, const sql_config& config, std::string key,
+  std::shared_ptr<const sql_server_tls> tls, logger log)
     : context_{context}, clock_{clock}, registry_{metrics}, config_{config},
       log_{std::move(log)}, poller_{context},
-      own_{config.user, std::move(key), own_features, own_charset}, group_{
-                                                                      0, config.lag_max} {
+      own_{config.user, std::move(key), own_features, own_charset},
+      group_{0, config.lag_max}, tls_{std::move(tls)},
+      newest_{context, [this](auto done) { send_newest(std::move(done)); }},
+      new_defaults_{context, [this](auto done) { send_defaults(std::move(done)); }} {
   for (const auto& x : config.servers)
     static_cast<void>(number_of(x));
 }
@@ -66,6 +81,7 @@ void sql_servers::follow(const sql_published_roles& x) {
       result.push_back(number_of(each));
     return result;
   };
+  group_checks_hosts_ = x.checks_hosts;
   auto decision = sql_decision{
     .epoch = x.epoch,
     .readers = numbers_of(x.readers),
@@ -121,18 +137,60 @@ bool sql_servers::serve(const std::shared_ptr<sql_seeker>& who) {
     return true;
   }
   const auto connection = connections_.at(advice.connection);
+  const auto replaces = advice.what == replace;
   auto* former = connection->user();
-  connection->use(nullptr);
-  if (former != nullptr)
-    former->connection_taken(*connection);
-  if (advice.what == replace) {
-    connection->close();
-    connect(*server, who);
-  } else {
-    busy(*connection);
-    who->found(connection);
+  busy(*connection);
+  if (former == nullptr || !former->must_save(*connection)) {
+    hand_over(connection, replaces, who);
+    return true;
   }
+  former->save(*connection, [this, connection, replaces, who](bool is_free) {
+    if (is_free && !who->has_left())
+      hand_over(connection, replaces, who);
+    else if (is_free)
+      idle(*connection);
+    else if (!who->has_left() && !closed_)
+      seek(who);
+  });
   return true;
+}
+
+void sql_servers::hand_over(
+  const std::shared_ptr<sql_connection>& x, bool replaces,
+  const std::shared_ptr<sql_seeker>& who) {
+  auto* former = x->user();
+  x->use(nullptr);
+  x->state.session = 0;
+  if (former != nullptr)
+    former->connection_taken(*x);
+  if (!replaces && !x->state.is_spoiled)
+    return who->found(x);
+  x->close();
+  connect(x->server(), who);
+}
+
+void sql_servers::secure(sql_connection& x, const sql_credentials& credentials) const {
+  const auto is_required = config_.server_tls == sql_switch::on;
+  if (
+    is_required
+    || (config_.server_tls == sql_switch::automatic && credentials.is_encrypted))
+    x.secure(tls_, addresses_[x.server()].host, is_required);
+}
+
+bool sql_servers::checks_hosts() const {
+  return config_.check_hosts == sql_switch::automatic
+           ? group_checks_hosts_
+           : config_.check_hosts == sql_switch::on;
+}
+
+bool sql_servers::is_master_busy() const { return !has_room(true); }
+
+std::vector<std::uint32_t> sql_servers::threads_at(std::string_view server) const {
+  auto result = std::vector<std::uint32_t>{};
+  for (const auto& [_, x] : connections_)
+    if (metrics_[x->server()].name == server)
+      result.push_back(x->greeting().connection);
+  return result;
 }
 
 std::shared_ptr<sql_connection>
@@ -150,6 +208,7 @@ void sql_servers::connect(std::size_t server, const std::shared_ptr<sql_seeker>&
   const auto& credentials = who->wish().credentials;
   connections_.emplace(connection->number(), connection);
   pools_[server].add(connection->number(), credentials.text());
+  secure(*connection, credentials);
   connection->connect(
     checkers_[server]->where(), credentials, now() + config_.connect_deadline,
     [this, connection, who](const std::optional<sql_error>& why) {
@@ -170,29 +229,78 @@ void sql_servers::connect_failed(
     return;
   if (why.code == sql_unreachable)
     failed(server, why.text, false);
-  if (why.code == sql_unreachable || is_full(why))
+  const auto lacks_proxy
+    = why.code == proxy_refused && why.text.starts_with("Proxy header");
+  if (
+    why.code == sql_unreachable || is_full(why)
+    || (lacks_proxy && !config_.group.empty()))
     later_.push_back(who);
+  else if (lacks_proxy && !who->has_left())
+    who->not_found(
+      {why.code, why.state,
+       why.text
+         + ". Add this address to proxy_protocol_networks of the servers, or switch "
+           "sql.check_hosts off"});
   else if (!who->has_left())
     who->not_found(why);
 }
 
-void sql_servers::connect_once(
-  std::size_t server, const sql_credentials& credentials,
-  std::function<void(std::shared_ptr<sql_connection>)> done) {
+void sql_servers::ask_once(
+  std::size_t server, const sql_credentials& credentials, const std::string& query,
+  rows_callback done, std::function<bool()> is_needed) {
+  const auto rows = std::make_shared<std::optional<std::vector<sql_row>>>();
   const auto connection = make_connection(
-    server, [this](const sql_connection& x) { connections_.erase(x.number()); });
+    server, [this, rows, done = std::move(done)](const sql_connection& x) {
+      connections_.erase(x.number());
+      if (!closed_)
+        done(*rows);
+    });
   connections_.emplace(connection->number(), connection);
+  secure(*connection, credentials);
   connection->connect(
     checkers_[server]->where(), credentials, now() + config_.connect_deadline,
-    [connection, done = std::move(done)](const std::optional<sql_error>& why) {
-      done(why ? nullptr : connection);
+    [this, connection, rows, query,
+     is_needed = std::move(is_needed)](const std::optional<sql_error>& why) {
+      if (why || (is_needed && !is_needed()))
+        return connection->close();
+      connection->end_by(now() + config_.connect_deadline, "it does not answer");
+      connection->ask(
+        static_cast<char>(sql_command::query) + query, sql_answer_kind::result,
+        [connection, rows](const sql_answer&, const std::string& bytes) {
+          *rows = read_sql_rows(bytes);
+          connection->close();
+        });
     });
 }
 
-void sql_servers::idle(sql_connection& x) {
+void sql_servers::idle(sql_connection& x, bool is_precious) {
   x.idle_since = now();
-  pools_[x.server()].idle(x.number(), x.user() != nullptr, !x.state.database.empty());
+  pools_[x.server()].idle(
+    x.number(), x.user() != nullptr, !x.state.database.empty(), is_precious);
   serve_waiting_soon();
+}
+
+// A routine or a trigger may have taken a lock, and prepared statements count against a limit.
+void sql_servers::clean(const std::shared_ptr<sql_connection>& x) {
+  x->use(nullptr);
+  x->state.session = 0; // The next session of the same client has the same number.
+  const auto needs_reset = x->state.is_dirty || !x->state.statements.empty();
+  if (
+    x->state.is_spoiled || x->state.transaction != 0
+    || (needs_reset && defaults_.has_init_connect))
+    return x->close();
+  if (!needs_reset)
+    return idle(*x);
+  busy(*x);
+  x->idle_since = now();
+  x->ask(
+    std::string{static_cast<char>(sql_command::reset)}, sql_answer_kind::result,
+    [this, x](const sql_answer& answer, const std::string&) {
+      if (answer.outcome().failure)
+        return x->close();
+      x->state.reset();
+      idle(*x);
+    });
 }
 
 // -- clients that wait
@@ -272,6 +380,52 @@ void sql_servers::ask(const std::string& query, const rows_callback& done) {
   if (!roles.readers.empty())
     return checkers_[roles.readers.front()]->ask(query, done);
   done(std::nullopt);
+}
+
+void sql_servers::ask_master(
+  const char* query, std::function<void(const sql_row*)> done) {
+  const auto master = group_.roles().master;
+  if (!master)
+    return done(nullptr);
+  checkers_[*master]->ask(
+    query, [this, master, done = std::move(done)](const auto& rows) {
+      const auto* row = rows && !rows->empty() ? &rows->front() : nullptr;
+      const auto read_only = row != nullptr ? value_of(*row, "ro") : std::string{};
+      const auto is_master
+        = (read_only == "0" || read_only == "OFF") && group_.roles().master == master;
+      done(is_master ? row : nullptr);
+    });
+}
+
+void sql_servers::send_newest(
+  std::function<void(const std::optional<sql_position>&)> done) {
+  ask_master(newest_query, [done = std::move(done)](const sql_row* row) {
+    auto result = std::optional<sql_position>{};
+    if (row != nullptr)
+      result.emplace(value_of(*row, "logged"))
+        .add(sql_position{value_of(*row, "applied")});
+    done(result);
+  });
+}
+
+void sql_servers::send_defaults(
+  std::function<void(const std::optional<sql_defaults>&)> done) {
+  ask_master(defaults_query, [this, done = std::move(done)](const sql_row* row) {
+    if (row == nullptr)
+      return done(std::nullopt);
+    const auto has_mode = [modes = value_of(*row, "modes")](const char* x) {
+      return modes.find(x) != std::string::npos;
+    };
+    defaults_ = {
+      static_cast<std::uint16_t>(
+        (value_of(*row, "commits") == "1" ? sql_autocommit : 0)
+        | (has_mode("NO_BACKSLASH_ESCAPES") ? sql_no_escapes : 0)
+        | (has_mode("ANSI_QUOTES") ? sql_ansi_quotes : 0)),
+      {value_of(*row, "variables"), value_of(*row, "db") == "1",
+       value_of(*row, "state") == "1"},
+      !value_of(*row, "init").empty()};
+    done(defaults_);
+  });
 }
 
 /// Ends what clients have at a former master: their transactions, locks and variables.

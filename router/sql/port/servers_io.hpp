@@ -7,10 +7,12 @@
 #include "actors/engine/node_clock.hpp"
 #include "actors/net/socket_poller_io.hpp"
 #include "router/sql/port/connection_io.hpp"
+#include "router/sql/port/master_question_io.hpp"
 #include "router/sql/port/sql_metrics.hpp"
 #include "router/sql/protocol/account.hpp"
 #include "router/sql/protocol/config.hpp"
 #include "router/sql/protocol/group.hpp"
+#include "router/sql/protocol/known_tables.hpp"
 #include "router/sql/protocol/pool.hpp"
 #include "router/sql/protocol/roles.hpp"
 #include "router/sql/protocol/table.hpp"
@@ -23,6 +25,7 @@
 #include <optional>
 #include <string>
 #include <unordered_map>
+#include <unordered_set>
 #include <vector>
 
 #include <boost/asio/io_context.hpp>
@@ -39,6 +42,13 @@ struct sql_wish {
   sql_position own{};     ///< Transactions that the slave should have.
   bool has_database = false;
   time_point deadline{};
+};
+
+/// What the global settings of the master mean for a new session.
+struct sql_defaults {
+  std::uint16_t status = sql_autocommit;
+  sql_tracking tracking{};
+  bool has_init_connect = false; ///< A reset would undo it, and not repeat it.
 };
 
 /// Waits for a connection.
@@ -65,7 +75,8 @@ public:
   /// @pre everything that is passed outlives it.
   sql_servers(
     boost::asio::io_context& context, const actors::node_clock& clock,
-    metrics_registry& metrics, const sql_config& config, std::string key, logger log);
+    metrics_registry& metrics, const sql_config& config, std::string key,
+    std::shared_ptr<const sql_server_tls> tls, logger log);
   ~sql_servers();
 
   /// The supervisor of the group has decided something.
@@ -77,13 +88,48 @@ public:
   /// A client uses its idle connection again.
   void busy(sql_connection& x) { pools_[x.server()].busy(x.number()); }
 
-  /// The connection has no command to execute, and nothing that its client would miss.
-  void idle(sql_connection& x);
+  [[nodiscard]] bool is_busy(const sql_connection& x) const {
+    return pools_[x.server()].is_busy(x.number());
+  }
 
-  /// Connects once, whatever the limits say. `done` gets the connection, or null.
-  void connect_once(
-    std::size_t server, const sql_credentials& credentials,
-    std::function<void(std::shared_ptr<sql_connection>)> done);
+  /// The connection has no command to execute, and nothing that its client would miss.
+  /// `is_precious` as in `sql_pool`.
+  void idle(sql_connection& x, bool is_precious = false);
+
+  /// The client of an idle connection is gone. What it has left there ends at once.
+  void clean(const std::shared_ptr<sql_connection>& x);
+
+  /// Finds a position that has each write that the master has acknowledged until now.
+  void ask_newest(sql_master_question<sql_position>::callback done) {
+    newest_.ask(std::move(done));
+  }
+
+  /// Brings `defaults` up to date, if there is a master.
+  void ask_defaults(sql_master_question<sql_defaults>::callback done) {
+    new_defaults_.ask(std::move(done));
+  }
+  [[nodiscard]] const sql_defaults& defaults() const { return defaults_; }
+
+  /// Whether a client would have to wait for a connection to the master.
+  [[nodiscard]] bool is_master_busy() const;
+
+  /// Whether the servers check accounts against the addresses of the clients.
+  [[nodiscard]] bool checks_hosts() const;
+
+  /// The numbers that a server has given to this node's connections for clients.
+  [[nodiscard]] std::vector<std::uint32_t> threads_at(std::string_view server) const;
+
+  /// The read-only transactions of this user need the master.
+  void keep_transactions(const std::string& user) { keep_transactions_.insert(user); }
+  [[nodiscard]] bool keeps_transactions(const std::string& user) const {
+    return keep_transactions_.contains(user);
+  }
+
+  /// Executes one statement on a connection of its own, whatever the limits say.
+  /// @param is_needed is asked after the login. Empty: yes.
+  void ask_once(
+    std::size_t server, const sql_credentials& credentials, const std::string& query,
+    rows_callback done, std::function<bool()> is_needed = {});
 
   /// Asks any server with troupe's own account. No rows: no server has answered.
   void ask(const std::string& query, const rows_callback& done);
@@ -101,7 +147,7 @@ public:
 
   [[nodiscard]] socket_poller& poller() { return poller_; }
   [[nodiscard]] sql_group& group() { return group_; }
-  [[nodiscard]] sql_known_writes& known_writes() { return known_writes_; }
+  [[nodiscard]] sql_known_tables& known_tables() { return known_tables_; }
   [[nodiscard]] const sql_config& config() const { return config_; }
   [[nodiscard]] time_point now() const { return clock_.now(); }
   [[nodiscard]] std::size_t size() const { return addresses_.size(); }
@@ -117,6 +163,7 @@ public:
   [[nodiscard]] const sql_credentials& own_credentials() const { return own_; }
   [[nodiscard]] std::shared_ptr<sql_connection>
   make_connection(std::size_t server, sql_connection::closed_callback closed);
+  void secure(sql_connection& x, const sql_credentials& credentials) const;
   void checked(std::size_t server, sql_server_facts facts);
 
   /// `is_lost`: its connections are of no use any more.
@@ -125,6 +172,12 @@ public:
 private:
   [[nodiscard]] std::size_t number_of(const actors::address& x);
   [[nodiscard]] bool serve(const std::shared_ptr<sql_seeker>& who);
+  void hand_over(
+    const std::shared_ptr<sql_connection>& x, bool replaces,
+    const std::shared_ptr<sql_seeker>& who);
+  void ask_master(const char* query, std::function<void(const sql_row*)> done);
+  void send_newest(std::function<void(const std::optional<sql_position>&)> done);
+  void send_defaults(std::function<void(const std::optional<sql_defaults>&)> done);
   void connect(std::size_t server, const std::shared_ptr<sql_seeker>& who);
   void connect_failed(
     std::size_t server, const std::shared_ptr<sql_seeker>& who, const sql_error& why);
@@ -147,7 +200,13 @@ private:
   socket_poller poller_;
   sql_credentials own_;
   sql_group group_;
-  sql_known_writes known_writes_;
+  std::shared_ptr<const sql_server_tls> tls_;
+  bool group_checks_hosts_ = false;
+  sql_known_tables known_tables_;
+  std::unordered_set<std::string> keep_transactions_; // Users who have logged in.
+  sql_defaults defaults_;
+  sql_master_question<sql_position> newest_;
+  sql_master_question<sql_defaults> new_defaults_;
   // By the number of the server, as the next two.
   std::vector<actors::address> addresses_;
   std::vector<sql_pool> pools_;

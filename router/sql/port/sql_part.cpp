@@ -1,10 +1,13 @@
 #include "actors/engine/asio_loop.hpp"
 #include "actors/net/port_budget.hpp"
+#include "cluster/membership/ask_peer_actor.hpp"
 #include "router/http/client_certificates_io.hpp"
+#include "router/sql/port/clients_wire.hpp"
 #include "router/sql/port/follower_actor.hpp"
 #include "router/sql/port/parts.hpp"
 #include "router/sql/port/port_io.hpp"
 #include "router/sql/protocol/admin.pb.h"
+#include "router/sql/protocol/words.hpp"
 
 #include <chrono>
 #include <fstream>
@@ -13,9 +16,14 @@
 #include <utility>
 #include <vector>
 
+#include <caf/event_based_actor.hpp>
+
 namespace troupe::router {
 
 namespace {
+
+// A client waits so long for a node that does not answer, and then gets a list without it.
+constexpr auto peer_deadline = duration{std::chrono::seconds{2}};
 
 /// The port of the node, as long as it is open. Thread-safe.
 class open_sql {
@@ -35,6 +43,12 @@ public:
   [[nodiscard]] std::vector<sql_status_row> status() const {
     const auto lock = std::lock_guard{mutex_};
     return port_ != nullptr ? port_->status() : std::vector<sql_status_row>{};
+  }
+
+  /// @pre called on the loop of the node.
+  [[nodiscard]] sql_process_list clients(const sql_clients_question& x) const {
+    const auto lock = std::lock_guard{mutex_};
+    return port_ != nullptr ? port_->clients(x) : sql_process_list{};
   }
 
 private:
@@ -61,6 +75,29 @@ private:
   std::unique_ptr<sql_port> port_; // Null without `sql.listen`.
 };
 
+/// Asks the admin actor of this node, from outside of an actor. Null: it has not answered.
+template <class Query>
+void ask_own_node(
+  const parts::environment& in, const Query& query,
+  std::function<void(const typename Query::Reply*)> done) {
+  const auto admin
+    = caf::actor_cast<parts::admin_actor>(in.names->find(parts::admin_name));
+  if (!admin)
+    return done(nullptr);
+  const auto request = parts::admin_request{
+    parts::method_of(Query::descriptor()), parts::serialize(query), peer_deadline};
+  in.engine->spawn(
+    [admin, request, done = std::move(done)](caf::event_based_actor* self) {
+      self->request(admin, 3 * peer_deadline, request)
+        .then(
+          [done](const parts::admin_reply& x) {
+            auto reply = typename Query::Reply{};
+            done(parts::parse(x.body, reply) ? &reply : nullptr);
+          },
+          [done](const error&) { done(nullptr); });
+    });
+}
+
 void prepare(parts::environment& in) { in.board->put(in.make<open_sql>()); }
 
 expected<std::unique_ptr<parts::port>> open_port(parts::environment& in) {
@@ -75,15 +112,32 @@ expected<std::unique_ptr<parts::port>> open_port(parts::environment& in) {
   if (!certificates)
     return certificates.error();
   auto port = sql_port::open(
-    config, {.loop = &in.loops->of_node(),
-             .clock = in.context.clock,
-             .metrics = in.context.metrics,
-             .log = in.context.log,
-             .password = std::move(*password),
-             .certificates = std::move(*certificates),
-             .seed = in.random(),
-             .account = actors::open_account(
-               in.board->get<actors::port_budget*>(), actors::port_kind::sql)});
+    config,
+    {.loop = &in.loops->of_node(),
+     .clock = in.context.clock,
+     .metrics = in.context.metrics,
+     .log = in.context.log,
+     .password = std::move(*password),
+     .certificates = std::move(*certificates),
+     .seed = in.random(),
+     .account = actors::open_account(
+       in.board->get<actors::port_budget*>(), actors::port_kind::sql),
+     .ask_all =
+       [&in](const sql_clients_question& x, auto done) {
+         auto query = to_wire(x);
+         query.set_of_cluster(true);
+         ask_own_node(in, query, [done](const sql::v1::ClientsQuery::Reply* reply) {
+           done(reply != nullptr ? std::optional{from_wire(*reply)} : std::nullopt);
+         });
+       },
+     .ask_range =
+       [&in](auto done) {
+         ask_own_node(
+           in, sql::v1::NumbersQuery{},
+           [done](const sql::v1::NumbersQuery::Reply* reply) {
+             done(reply != nullptr ? std::optional{reply->range()} : std::nullopt);
+           });
+       }});
   if (!port)
     return port.error();
   return {std::make_unique<sql_port_of_node>(open, std::move(*port))};
@@ -102,6 +156,52 @@ std::vector<actors::child_spec> children(parts::environment& in) {
       })};
   };
   return {{"sql-follower", start}};
+}
+
+// -- other nodes
+
+void list_clients(
+  const parts::asked& in, const sql::v1::ClientsQuery& x,
+  const parts::answer<sql::v1::ClientsQuery>& to) {
+  using reply = sql::v1::ClientsQuery::Reply;
+  if (!x.of_cluster())
+    return to(to_wire(in.node->board->get<open_sql*>()->clients(from_wire(x))));
+  auto local = x;
+  local.set_of_cluster(false);
+  const auto all = std::make_shared<reply>();
+  cluster::ask_all<sql::v1::ClientsQuery>(
+    in, local, peer_deadline,
+    [all](const std::string&, expected<reply> part) {
+      if (part) // Older nodes do not know the question.
+        all->MergeFrom(*part);
+    },
+    [all, to](const error& why) {
+      if (why)
+        to.fail(why);
+      else
+        to(std::move(*all));
+    });
+}
+
+void find_range(
+  const parts::asked& in, const sql::v1::NumbersQuery&,
+  const parts::answer<sql::v1::NumbersQuery>& to) {
+  const auto membership = in.node->board->get<cluster::membership_actor>();
+  if (!membership)
+    return to.fail(fail(ec::wrong_state, "this node has not joined its cluster yet"));
+  const auto hash_of = [](const node_id& x) { return sql_id(to_string(x.value())); };
+  const auto own = hash_of(in.node->board->get<cluster::stored_identity>().id);
+  in.self->request(membership, in.deadline, cluster::atom::members_v)
+    .then(
+      [to, own, hash_of](const std::vector<cluster::member>& members) {
+        auto nodes = std::vector<std::uint64_t>{};
+        for (const auto& x : members)
+          nodes.push_back(hash_of(x.node.id));
+        auto reply = sql::v1::NumbersQuery::Reply{};
+        reply.set_range(sql_range_of(own, std::move(nodes)));
+        to(std::move(reply));
+      },
+      to.failed());
 }
 
 // -- the shell
@@ -123,6 +223,8 @@ void status(
     row.set_position(x.position);
     row.set_remedy(x.remedy);
     row.set_group(group);
+    for (const auto& warning : x.warnings)
+      row.add_warnings(warning);
   }
   to(std::move(reply));
 }
@@ -151,7 +253,8 @@ parts::part sql_part() {
     .prepare = prepare,
     .children = children,
     .open_port = open_port,
-    .questions = {parts::seeing(parts::answering(status))},
+    .questions
+    = {parts::seeing(parts::answering(status)), parts::among_nodes(parts::answering(list_clients)), parts::among_nodes(parts::answering(find_range))},
     .port_setting = [](const config_set& x) -> std::string_view {
       return x.of<sql_config>().is_on() ? "sql.listen" : "";
     },

@@ -2,18 +2,26 @@ troupe_library(NAME router_sql_protocol
   SOURCES
     account.cpp
     answer.cpp
+    arguments.cpp
+    compression.cpp
     config.cpp
     failures.cpp
+    functions.cpp
     group.cpp
     gtid.cpp
+    known_tables.cpp
     login.cpp
     packet.cpp
     password.cpp
     pool.cpp
     prepared.cpp
+    process_list.cpp
+    rewrite.cpp
     roles.cpp
     roles_wire.cpp
     session.cpp
+    session_steps.cpp
+    settings.cpp
     statement.cpp
     table.cpp
     upload.cpp

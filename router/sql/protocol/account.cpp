@@ -1,8 +1,9 @@
 #include "router/sql/protocol/account.hpp"
 
 #include "router/sql/protocol/password.hpp"
+#include "router/sql/protocol/words.hpp"
 
-#include <array>
+#include <algorithm>
 #include <utility>
 
 namespace troupe::router {
@@ -16,6 +17,11 @@ constexpr auto account_is_locked = std::uint16_t{4151};
 // utf8mb4, which all clients can read in a greeting.
 constexpr auto greeting_charset = std::uint8_t{45};
 
+// The servers see nothing of these, so clients that differ in them can share connections.
+constexpr auto features_of_port = std::uint64_t{
+  sql_with_database | sql_compression | sql_attributes | sql_long_proof
+  | sql_session_tracking};
+
 // Roles hand their rights on, and everybody has those of PUBLIC. The bits of `access` are
 // SUPER, which included the second one before MariaDB 10.11, and READ_ONLY ADMIN.
 constexpr auto query_begin = std::string_view{
@@ -23,7 +29,7 @@ constexpr auto query_begin = std::string_view{
 constexpr auto query_middle = std::string_view{
   " AND is_role='N' UNION SELECT 'PUBLIC', '' UNION SELECT r.Role, '' FROM "
   "mysql.roles_mapping r JOIN held h ON r.User=h.name AND r.Host=h.host) "
-  "SELECT plugin, authentication_string AS password, "
+  "SELECT plugin, authentication_string AS password, ssl_type AS tls, "
   "IFNULL(JSON_VALUE(p.Priv, '$.account_locked'), 0) AS is_locked, ignores_read_only, "
   "rights FROM mysql.user u JOIN mysql.global_priv p ON p.User=u.User AND p.Host=u.Host "
   "CROSS JOIN (SELECT SUM(IF(CAST(JSON_VALUE(g.Priv, '$.access') AS UNSIGNED) "
@@ -31,22 +37,10 @@ constexpr auto query_middle = std::string_view{
   "FROM held JOIN mysql.global_priv g ON g.User=held.name AND g.Host=held.host) r "
   "WHERE is_role='N' AND u.User="};
 
-/// A text that no name can break out of.
-std::string literal(std::string_view text) {
-  constexpr auto digits = std::string_view{"0123456789abcdef"};
-  auto result = std::string{"_utf8mb4 X'"};
-  for (const auto x : text) {
-    const auto byte = static_cast<unsigned char>(x);
-    result += digits[byte >> 4];
-    result += digits[byte & 15];
-  }
-  return result + "'";
-}
-
 } // namespace
 
 std::string sql_account_query(std::string_view user) {
-  const auto name = literal(user);
+  const auto name = sql_literal(user);
   return std::string{query_begin} + name + std::string{query_middle} + name;
 }
 
@@ -60,6 +54,8 @@ sql_account read_sql_account(const std::vector<sql_row>& rows) {
       passwords.push_back(value_of(row, "password"));
     else
       result.other_method = method;
+    if (!value_of(row, "tls").empty())
+      result.tls_passwords.push_back(value_of(row, "password"));
     result.rights = value_of(row, "rights");
     result.ignores_read_only = value_of(row, "ignores_read_only") != "0";
   }
@@ -81,11 +77,12 @@ void sql_client_login::draw_challenge() {
 }
 
 std::string sql_client_login::greeting(
-  std::string_view version, std::uint32_t client, bool offers_tls) {
+  std::string_view version, std::uint32_t client, bool offers_tls, std::uint16_t status) {
   draw_challenge();
   return sql_packet(
-    0, sql_greeting_payload(
-         {std::string{version}, client, challenge_, greeting_charset, offers_tls}));
+    0,
+    sql_greeting_payload(
+      {std::string{version}, client, challenge_, greeting_charset, offers_tls, status}));
 }
 
 std::string sql_client_login::ask_again(std::uint8_t number) {
@@ -121,12 +118,15 @@ sql_client_login::change_user(std::string_view payload, std::uint8_t number) {
   return ask_again(number);
 }
 
-std::variant<sql_credentials, sql_error>
-sql_client_login::check(const sql_account& x, std::string_view address) const {
-  for (const auto& stored : x.passwords)
+std::variant<sql_credentials, sql_error> sql_client_login::check(
+  const sql_account& x, std::string_view address, bool may_need_tls) const {
+  for (const auto& stored : x.passwords) {
+    if (!may_need_tls && std::ranges::count(x.tls_passwords, stored) > 0)
+      continue;
     if (const auto key = sql_proven_key(login_.proof, challenge_, stored))
       return sql_credentials{
-        login_.user, *key, login_.features, login_.charset, x.rights};
+        login_.user, *key, login_.features & ~features_of_port, login_.charset, x.rights};
+  }
   for (const auto& stored : x.locked_passwords)
     if (sql_proven_key(login_.proof, challenge_, stored))
       return sql_error{

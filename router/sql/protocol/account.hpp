@@ -10,6 +10,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <variant>
 #include <vector>
 
@@ -26,6 +27,8 @@ struct sql_account {
 
   /// Slaves would accept its writes, so it must not use them.
   bool ignores_read_only = false;
+
+  std::vector<std::string> tls_passwords{}; ///< Those of accounts with REQUIRE SSL.
 };
 
 /// The query for an account. It has the columns that `read_sql_account` expects.
@@ -58,8 +61,9 @@ public:
   explicit sql_client_login(random_source& random) : random_{random} {}
 
   /// Returns the first packet of the connection. `client` is its number.
-  [[nodiscard]] std::string
-  greeting(std::string_view version, std::uint32_t client, bool offers_tls);
+  [[nodiscard]] std::string greeting(
+    std::string_view version, std::uint32_t client, bool offers_tls,
+    std::uint16_t status = sql_autocommit);
 
   /// Takes a packet of the client. Returns an answer after which the client sends another
   /// packet. None: all is there, or it is malformed.
@@ -70,12 +74,16 @@ public:
   [[nodiscard]] std::optional<std::string>
   change_user(std::string_view payload, std::uint8_t number);
 
+  /// A change of the user has failed.
+  void restore(sql_login former) { login_ = std::move(former); }
+
   [[nodiscard]] bool is_malformed() const { return malformed_; }
   [[nodiscard]] const sql_login& login() const { return login_; }
 
   /// Checks whether the client knows the password. The error names its `address`.
+  /// @param may_need_tls otherwise accounts with REQUIRE SSL do not count.
   [[nodiscard]] std::variant<sql_credentials, sql_error>
-  check(const sql_account& x, std::string_view address) const;
+  check(const sql_account& x, std::string_view address, bool may_need_tls = true) const;
 
 private:
   [[nodiscard]] std::string ask_again(std::uint8_t number);

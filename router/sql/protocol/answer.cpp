@@ -16,14 +16,19 @@ constexpr auto error_mark = '\xff';
 // The largest packet that is kept until it is complete.
 constexpr std::size_t held_bytes_max = std::size_t{1} << 20;
 
+// An error with this code is a report of progress, and the answer goes on.
+constexpr auto progress_code = std::uint16_t{0xffff};
+
 // What the server reports about the session.
 enum class change : std::uint8_t { variable = 0, database = 1, other = 2 };
 
 } // namespace
 
 void sql_answer::begin(
-  sql_answer_kind kind, std::uint8_t command, std::uint32_t statement) {
+  sql_answer_kind kind, std::uint8_t command, std::uint32_t statement,
+  sql_reports reports) {
   *this = {};
+  reports_ = reports;
   kind_ = kind;
   client_statement_ = statement;
   last_number_ = command;
@@ -46,6 +51,11 @@ void sql_answer::read(std::string_view in, std::string& out) {
       malformed_ = true; // Nobody has asked.
       return;
     }
+    if (const auto count = pass_whole(in); count > 0) {
+      out += in.substr(0, count);
+      in.remove_prefix(count);
+      continue;
+    }
     if (wanted() > held_bytes_max) {
       malformed_ = true;
       return;
@@ -55,6 +65,34 @@ void sql_answer::read(std::string_view in, std::string& out) {
     in.remove_prefix(count);
     if (held_.size() == wanted())
       take(out);
+  }
+}
+
+/// Returns the length of the complete packets at the beginning that pass unread. Most of an
+/// answer consists of those.
+std::size_t sql_answer::pass_whole(std::string_view in) {
+  auto rest = in;
+  while (held_.empty() && !is_continued_ && rest.size() > sql_header_bytes) {
+    const auto size = sql_payload_bytes(rest);
+    if (
+      size == 0 || size == sql_payload_max || sql_header_bytes + size > rest.size()
+      || is_short_packet(size, rest[sql_header_bytes]))
+      break;
+    last_number_ = static_cast<std::uint8_t>(rest[sql_header_bytes - 1]);
+    passed(false);
+    rest.remove_prefix(sql_header_bytes + size);
+  }
+  return in.size() - rest.size();
+}
+
+void sql_answer::passed(bool is_rest) {
+  if (is_rest)
+    return;
+  if (phase_ == phase::rows) {
+    ++outcome_.rows;
+  } else if (phase_ == phase::first) { // The packet was the number of columns.
+    phase_ = phase::definitions;
+    outcome_.rows = 0;
   }
 }
 
@@ -88,15 +126,17 @@ void sql_answer::take(std::string& out) {
   if (is_rest || size == 0 || !is_short_packet(size, payload.front())) {
     out += held_;
     passing_ = size + sql_header_bytes - held_.size();
-    if (!is_rest && phase_ == phase::first)
-      phase_ = phase::definitions; // The packet was the number of columns.
+    passed(is_rest);
   } else if (kind_ == sql_answer_kind::single) {
     out += held_;
     phase_ = phase::end;
   } else if (payload.front() == error_mark) {
     out += held_;
-    outcome_.failure = read_sql_error(payload);
-    phase_ = phase::end;
+    if (auto why = read_sql_error(payload); why.code != progress_code) {
+      outcome_.failure = std::move(why);
+      outcome_.row_count = -1;
+      phase_ = phase::end;
+    }
   } else if (payload.front() == file_mark) {
     out += held_;
     wants_file_ = true;
@@ -120,6 +160,8 @@ void sql_answer::take_prepared(std::string_view payload) {
   statement_ = static_cast<std::uint32_t>(in.integer(4));
   const auto columns = in.integer(2);
   parameter_count_ = static_cast<std::uint16_t>(in.integer(2));
+  in.integer(1);
+  outcome_.warnings = static_cast<std::uint16_t>(in.integer(2));
   definitions_ = (columns > 0 ? 1 : 0) + (parameter_count_ > 0 ? 1 : 0);
   phase_ = definitions_ > 0 ? phase::definitions : phase::end;
   malformed_ = in.failed();
@@ -127,15 +169,23 @@ void sql_answer::take_prepared(std::string_view payload) {
 
 void sql_answer::take_eof(std::string_view payload) {
   auto in = sql_reader{payload};
-  in.integer(3); // The mark, and the number of warnings.
+  in.integer(1);
+  const auto warnings = static_cast<std::uint16_t>(in.integer(2));
   if (kind_ == sql_answer_kind::prepared) {
     if (--definitions_ == 0)
       phase_ = phase::end;
     return;
   }
   outcome_.status = static_cast<std::uint16_t>(in.integer(2));
-  if ((outcome_.status & sql_session_changed) != 0)
+  outcome_.has_status = true;
+  outcome_.warnings = warnings;
+  outcome_.row_count = -1;
+  if ((outcome_.status & sql_session_changed) != 0) {
     outcome_.has_hidden_changes = true;
+    if (
+      !reports_.is_understood || (reports_.wanted != nullptr && !reports_.wanted->state))
+      held_.back() &= static_cast<char>(~(sql_session_changed >> 8));
+  }
   const auto is_part = kind_ != sql_answer_kind::result;
   if (phase_ == phase::definitions && (outcome_.status & sql_has_cursor) == 0)
     phase_ = phase::rows;
@@ -145,46 +195,70 @@ void sql_answer::take_eof(std::string_view payload) {
     phase_ = phase::end;
 }
 
-/// Passes it on without the changes of the session.
+/// Passes it on with those changes of the session that the client has asked for.
 void sql_answer::take_ok(std::string_view payload, std::string& out) {
   auto in = sql_reader{payload};
   in.integer(1);
-  in.length(); // Changed rows.
+  outcome_.row_count = static_cast<std::int64_t>(in.length().value_or(0));
   if (const auto id = in.length().value_or(0); id != 0)
     outcome_.insert_id = id;
   const auto status_at = payload.size() - in.rest().size();
   outcome_.status = static_cast<std::uint16_t>(in.integer(2));
-  in.integer(2); // Warnings.
-  if (!in.rest().empty())
-    in.text();
-  auto kept = std::string{payload.substr(0, payload.size() - in.rest().size())};
-  if ((outcome_.status & sql_session_changed) != 0) {
-    kept[status_at + 1] &= static_cast<char>(~(sql_session_changed >> 8));
-    take_changes(in.text().value_or(std::string_view{}));
-    outcome_.has_hidden_changes = false; // They are all in this report.
+  outcome_.has_status = true;
+  outcome_.warnings = static_cast<std::uint16_t>(in.integer(2));
+  phase_ = (outcome_.status & sql_more_results) != 0 ? phase::first : phase::end;
+  malformed_ = malformed_ || in.failed();
+  if ((outcome_.status & sql_session_changed) == 0 || malformed_) {
+    out += held_;
+    return;
   }
+  auto kept = std::string{payload.substr(0, payload.size() - in.rest().size())};
+  const auto next_text = [&in] {
+    return in.rest().empty() ? std::string_view{}
+                             : in.text().value_or(std::string_view{});
+  };
+  const auto message = next_text();
+  const auto changes = take_changes(next_text());
+  const auto has_details = reports_.is_understood && !changes.empty();
+  if (!has_details)
+    kept[status_at + 1] &= static_cast<char>(~(sql_session_changed >> 8));
+  if (has_details || !message.empty())
+    put_sql_text(kept, message);
+  if (has_details)
+    put_sql_text(kept, changes);
   malformed_ = malformed_ || in.failed();
   out += sql_packet(last_number_, kept);
-  phase_ = (outcome_.status & sql_more_results) != 0 ? phase::first : phase::end;
 }
 
-void sql_answer::take_changes(std::string_view changes) {
+std::string sql_answer::take_changes(std::string_view changes) {
+  const auto* asked = reports_.wanted;
+  auto result = std::string{};
   auto in = sql_reader{changes};
   while (!in.rest().empty() && !in.failed()) {
+    const auto all = in.rest();
     const auto what = static_cast<change>(in.integer(1));
     auto content = sql_reader{in.text().value_or(std::string_view{})};
-    if (what == change::other)
+    auto is_wanted = true;
+    if (what == change::other) {
       outcome_.changed_session = true;
-    else if (what == change::database)
+      is_wanted = asked == nullptr || asked->state;
+    } else if (what == change::database) {
       outcome_.database = content.text().value_or(std::string_view{});
-    while (what == change::variable && !content.rest().empty() && !content.failed()) {
-      const auto name = content.text();
-      const auto value = content.text();
-      if (name == "last_gtid" && value)
-        outcome_.position = *value;
+      is_wanted = asked == nullptr || asked->database;
+    } else if (what == change::variable) {
+      const auto name = content.text().value_or(std::string_view{});
+      const auto value = content.text().value_or(std::string_view{});
+      if (name == "last_gtid")
+        outcome_.position = value;
+      else
+        outcome_.variables.emplace_back(name, value);
+      is_wanted = asked == nullptr || asked->reports(name);
     }
+    if (is_wanted)
+      result += all.substr(0, all.size() - in.rest().size());
   }
   malformed_ = malformed_ || in.failed();
+  return result;
 }
 
 } // namespace troupe::router

@@ -2,20 +2,23 @@
 ///
 /// Rows and definitions of columns are not parsed: only the first byte of each packet is
 /// read, to find the end. The end has the status of the server. With it comes what the
-/// server tells troupe about the session, which is removed, because clients do not expect
-/// it.
+/// server tells troupe about the session, of which the client gets only what it has asked
+/// for.
 ///
 /// Servers answer in the form without CLIENT_DEPRECATE_EOF, and with
 /// CLIENT_SESSION_TRACK.
 #pragma once
 
 #include "router/sql/protocol/packet.hpp"
+#include "router/sql/protocol/settings.hpp"
 
 #include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 namespace troupe::router {
 
@@ -31,6 +34,11 @@ enum class sql_answer_kind : std::uint8_t {
 /// What the end of an answer says.
 struct sql_outcome {
   std::uint16_t status = 0;
+  bool has_status = false;                                    ///< An error has none.
+  std::uint16_t warnings = 0;                                 ///< Of the last statement.
+  std::int64_t row_count = -1;                                ///< As ROW_COUNT().
+  std::uint64_t rows = 0;                                     ///< Of the last result.
+  std::vector<std::pair<std::string, std::string>> variables; ///< That have changed.
   std::uint64_t insert_id = 0; ///< 0 if none was generated.
   std::string position;        ///< GTID of the transaction that has been committed.
   std::optional<std::string> database; ///< If it has changed.
@@ -39,11 +47,19 @@ struct sql_outcome {
   std::optional<sql_error> failure;
 };
 
+/// The reports about its session that a client gets.
+struct sql_reports {
+  const sql_tracking* wanted = nullptr; ///< Null: all that the server sends.
+  bool is_understood = false;           ///< Otherwise it gets none.
+};
+
 class sql_answer {
 public:
   /// Expects the answer to a command whose last packet has the number `command`. The
   /// client gets `statement` as the number of a prepared statement.
-  void begin(sql_answer_kind kind, std::uint8_t command = 0, std::uint32_t statement = 0);
+  void begin(
+    sql_answer_kind kind, std::uint8_t command = 0, std::uint32_t statement = 0,
+    sql_reports reports = {});
 
   /// Reads a part of the answer, and appends to `out` what the client gets of it.
   void read(std::string_view bytes, std::string& out);
@@ -73,12 +89,14 @@ private:
 
   [[nodiscard]] std::size_t wanted() const;
   [[nodiscard]] bool is_short_packet(std::size_t size, char first) const;
-  void pass(std::size_t payload_size);
+  [[nodiscard]] std::size_t pass_whole(std::string_view in);
+  void passed(bool is_rest);
   void take(std::string& out);
   void take_ok(std::string_view payload, std::string& out);
   void take_prepared(std::string_view payload);
   void take_eof(std::string_view payload);
-  void take_changes(std::string_view changes);
+  /// Returns those for the client.
+  std::string take_changes(std::string_view changes);
 
   sql_answer_kind kind_ = sql_answer_kind::none;
   phase phase_ = phase::end;
@@ -89,6 +107,7 @@ private:
   std::uint8_t last_number_ = 0;
   bool wants_file_ = false;
   bool malformed_ = false;
+  sql_reports reports_;
   sql_outcome outcome_;
   std::uint32_t statement_ = 0;
   std::uint32_t client_statement_ = 0;

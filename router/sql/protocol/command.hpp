@@ -10,8 +10,12 @@ enum class sql_command : std::uint8_t {
   use_database = 0x02,
   query = 0x03,
   list_fields = 0x04,
+  refresh = 0x07,
+  shutdown = 0x08,
   statistics = 0x09,
+  list_processes = 0x0a,
   kill = 0x0c,
+  debug = 0x0d,
   ping = 0x0e,
   change_user = 0x11,
   prepare = 0x16,
@@ -22,6 +26,7 @@ enum class sql_command : std::uint8_t {
   set_option = 0x1b,
   fetch = 0x1c,
   reset = 0x1f,
+  execute_bulk = 0xfa,
 };
 
 } // namespace troupe::router

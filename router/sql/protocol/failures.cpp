@@ -31,19 +31,39 @@ sql_error sql_unknown_statement() {
     1243, "HY000", "Unknown prepared statement handler; prepare the statement again"};
 }
 
+sql_error sql_lost_snapshot() {
+  return {
+    1213, "40001",
+    "This read-only transaction has read from a slave, which cannot execute this statement, "
+    "and was rolled back. Repeat the transaction"};
+}
+
+sql_error sql_lost_sequence() {
+  return {
+    1105, "HY000",
+    "The last value of a sequence is lost, because this session has got another connection. "
+    "Get the next value again; from now on, the session keeps its connection"};
+}
+
+sql_error sql_wrong_reads() {
+  return {
+    1231, "42000",
+    "Use SET @troupe_reads = 'all', 'own', 'any' or NULL; other values and expressions are "
+    "not supported"};
+}
+
 sql_error sql_lost_last() {
   return {
     1105, "HY000",
-    "This asks about the last statement, but cannot use the same connection. Ask right "
-    "after it, by a SELECT without variables; if that fails often, raise "
-    "sql.connections_max"};
+    "This asks about the last statement, whose connection the session does not have any more. "
+    "Execute both in a transaction"};
 }
 
 sql_error sql_too_long() {
   return {
     1105, "HY000",
-    "This statement is longer than sql.statement_buffer. Raise that setting, or do not "
-    "prepare the statement"};
+    "This command has more than 16 MiB, and troupe would have to add the types of its "
+    "parameters. Send the types, or execute it in a transaction"};
 }
 
 sql_error sql_lost_two_servers() {

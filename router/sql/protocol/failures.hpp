@@ -20,6 +20,15 @@ namespace troupe::router {
 /// The client uses a prepared statement that does not exist.
 [[nodiscard]] sql_error sql_unknown_statement();
 
+/// A read-only transaction has its snapshot at a slave, and cannot go on there.
+[[nodiscard]] sql_error sql_lost_snapshot();
+
+/// The connection that knew the last value of a sequence has gone to another client.
+[[nodiscard]] sql_error sql_lost_sequence();
+
+/// The client sets `@troupe_reads` to something that is no level.
+[[nodiscard]] sql_error sql_wrong_reads();
+
 /// The statement is about the one before, whose connection another client has by now.
 [[nodiscard]] sql_error sql_lost_last();
 

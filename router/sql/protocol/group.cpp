@@ -31,6 +31,8 @@ std::string_view to_string(sql_server_state x) {
       return "second master";
     case sql_server_state::duplicate:
       return "duplicate";
+    case sql_server_state::different:
+      return "different";
     case sql_server_state::excluded:
       return "excluded";
     case sql_server_state::down:
@@ -181,6 +183,13 @@ void sql_group::judge_slave(entry& x, time_point now) const {
   const auto was_late = x.row.state == sql_server_state::late;
   const auto is_late = lag > (was_late ? lag_max_ / 2 : lag_max_);
   x.row = {sql_server_state::slave, {}, x.facts.lag, x.facts.position};
+  const auto* master = roles_.master ? &servers_[*roles_.master].facts : nullptr;
+  if (master != nullptr && master->fixed_settings != x.facts.fixed_settings) {
+    x.row.state = sql_server_state::different;
+    x.row.remedy = "it has " + x.facts.fixed_settings + ", and the master has "
+                   + master->fixed_settings + "; make them equal, and restart the server";
+    return;
+  }
   if (!is_late || !roles_.master)
     return;
   x.row.state = sql_server_state::late;

@@ -44,6 +44,9 @@ struct sql_server_facts {
   std::string trouble{};         ///< Why not.
   sql_position position{};
   std::vector<std::uint32_t> sources{}; ///< The server_id of its masters, if known.
+
+  /// The global settings that change results, and that no session can set.
+  std::string fixed_settings{};
 };
 
 /// Ordered by how bad it is.
@@ -56,6 +59,7 @@ enum class sql_server_state : std::uint8_t {
   writable,      ///< A slave that would accept writes.
   second_master, ///< It accepts writes, and so does another one.
   duplicate,     ///< It has the server_id of another one.
+  different,     ///< A slave whose results would differ from the master's.
   excluded,      ///< The supervisor does not want it to be used.
   down,
   unknown, ///< Not checked yet.

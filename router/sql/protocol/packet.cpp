@@ -113,10 +113,21 @@ std::string sql_error_packet(std::uint8_t number, const sql_error& x) {
   return sql_packet(number, payload);
 }
 
-std::string sql_ok_packet(std::uint8_t number, std::uint16_t status) {
+std::string sql_refusal_packet(const sql_error& x) {
+  auto payload = std::string{'\xff'};
+  put_sql_integer(payload, x.code, 2);
+  return sql_packet(0, payload + x.text);
+}
+
+std::string
+sql_ok_packet(std::uint8_t number, std::uint16_t status, std::string_view changes) {
   auto payload = std::string(3, '\0'); // No rows changed, no id was generated.
   put_sql_integer(payload, status, 2);
   put_sql_integer(payload, 0, 2); // Warnings.
+  if (!changes.empty()) {
+    put_sql_text(payload, {}); // A message.
+    put_sql_text(payload, changes);
+  }
   return sql_packet(number, payload);
 }
 

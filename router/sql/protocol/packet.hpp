@@ -26,7 +26,10 @@ enum sql_status : std::uint16_t {
   sql_autocommit = 0x0002,
   sql_more_results = 0x0008,
   sql_has_cursor = 0x0040,
+  sql_no_escapes = 0x0200,
+  sql_in_read_only = 0x2000, ///< The transaction is.
   sql_session_changed = 0x4000,
+  sql_ansi_quotes = 0x8000,
 };
 
 /// An error as MySQL clients receive it. Its sentence names the remedy.
@@ -76,7 +79,13 @@ void put_sql_text(std::string& to, std::string_view text);
 [[nodiscard]] std::string sql_packet(std::uint8_t number, std::string_view payload);
 
 [[nodiscard]] std::string sql_error_packet(std::uint8_t number, const sql_error& x);
-[[nodiscard]] std::string sql_ok_packet(std::uint8_t number, std::uint16_t status);
+
+/// In place of the greeting. The client does not expect an SQLSTATE yet.
+[[nodiscard]] std::string sql_refusal_packet(const sql_error& x);
+
+/// `changes`: reports about the session, for a client that has asked for them.
+[[nodiscard]] std::string
+sql_ok_packet(std::uint8_t number, std::uint16_t status, std::string_view changes = {});
 [[nodiscard]] std::string sql_eof_packet(std::uint8_t number, std::uint16_t status);
 
 /// Reads an error.

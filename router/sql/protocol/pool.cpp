@@ -33,11 +33,13 @@ void sql_pool::busy(std::uint64_t connection) {
   }
 }
 
-void sql_pool::idle(std::uint64_t connection, bool has_client, bool has_database) {
+void sql_pool::idle(
+  std::uint64_t connection, bool has_client, bool has_database, bool is_precious) {
+  constexpr auto much_later = std::uint64_t{1} << 62;
   if (const auto found = all_.find(connection); found != all_.end()) {
     if (found->second.idle_since == 0)
       ++idle_;
-    found->second.idle_since = ++now_;
+    found->second.idle_since = ++now_ + (is_precious ? much_later : 0);
     set_client(found->second, has_client);
     found->second.has_database = has_database;
   }

@@ -41,7 +41,10 @@ public:
   void busy(std::uint64_t connection);
 
   /// `has_client`: its client is still there.
-  void idle(std::uint64_t connection, bool has_client, bool has_database);
+  /// `is_precious`: its client may miss something, so others get it last.
+  void idle(
+    std::uint64_t connection, bool has_client, bool has_database,
+    bool is_precious = false);
 
   /// Whether the connection executes something, or its client needs it.
   [[nodiscard]] bool is_busy(std::uint64_t connection) const;

@@ -1,17 +1,22 @@
 #include "router/sql/protocol/session.hpp"
 
+#include "router/sql/protocol/arguments.hpp"
+#include "router/sql/protocol/failures.hpp"
 #include "router/sql/protocol/packet.hpp"
 
 #include <algorithm>
-#include <functional>
 #include <utility>
 
 namespace troupe::router {
 
 namespace {
 
-// A session with more settings stays with one connection.
-constexpr std::size_t settings_max = 100;
+// A session with more stays with one connection.
+constexpr std::size_t locks_max = 64;
+
+// Of the routines that a session remembers, and of a read that it can repeat.
+constexpr std::size_t routines_max = 256;
+constexpr std::size_t cause_bytes_max = 4'096;
 
 // Stands for the statement that was prepared last.
 constexpr auto last_statement = ~std::uint32_t{0};
@@ -19,20 +24,19 @@ constexpr auto last_statement = ~std::uint32_t{0};
 // The id of a session has the client's number, and above it the number of its resets.
 constexpr auto id_step = std::uint64_t{1} << 32;
 
-constexpr auto report_changes
-  = "SET SESSION session_track_system_variables='last_gtid', session_track_schema=1, "
-    "session_track_state_change=1, session_track_transaction_info='OFF'";
+// The other bits are about one answer.
+constexpr auto lasting_status = std::uint16_t{
+  sql_in_transaction | sql_autocommit | sql_no_escapes | sql_in_read_only
+  | sql_ansi_quotes};
 
-std::string payload_of(sql_command command, std::string_view rest = {}) {
-  return std::string{static_cast<char>(command)}.append(rest);
-}
-
-std::string query(std::string_view text) { return payload_of(sql_command::query, text); }
+const auto reads_variable = "@" + std::string{sql_reads_name};
 
 sql_answer_kind answer_to(sql_command x) {
   switch (x) {
     case sql_command::list_fields:
       return sql_answer_kind::fields;
+    case sql_command::debug:
+    case sql_command::shutdown:
     case sql_command::statistics:
       return sql_answer_kind::single;
     case sql_command::prepare:
@@ -48,289 +52,492 @@ sql_answer_kind answer_to(sql_command x) {
 }
 
 bool is_about_prepared(sql_command x) {
-  return x == sql_command::execute || x == sql_command::long_data
-         || x == sql_command::close_statement || x == sql_command::reset_statement
-         || x == sql_command::fetch;
+  return x == sql_command::execute || x == sql_command::execute_bulk
+         || x == sql_command::long_data || x == sql_command::close_statement
+         || x == sql_command::reset_statement || x == sql_command::fetch;
+}
+
+bool is_boundary(sql_verb x) {
+  return x == sql_verb::begin || x == sql_verb::commit || x == sql_verb::rollback;
+}
+
+/// Whether the reports of the server say all that it changes.
+bool is_transparent(const sql_statement& x) {
+  if (x.verb == sql_verb::set)
+    return !x.has(~std::uint32_t{sql_sets_collation});
+  return is_boundary(x.verb) || x.verb == sql_verb::use
+         || (x.verb == sql_verb::diagnostics && !x.has(sql_pins))
+         || (x.is_safe() && x.tables.empty());
+}
+
+/// Whether it may read rows, so that it belongs to the snapshot of its transaction.
+bool may_read_rows(const sql_statement& x) {
+  if (x.verb == sql_verb::other)
+    return true;
+  const auto evaluates = x.verb == sql_verb::select || x.verb == sql_verb::set
+                         || x.verb == sql_verb::evaluate;
+  return evaluates
+         && (x.has(sql_calls_routine) || (!x.tables.empty() && !x.has(sql_locks_rows)));
+}
+
+sql_syntax::pairs pairs_of(std::string_view charset) {
+  if (charset == "gbk" || charset == "big5")
+    return sql_syntax::pairs::gbk;
+  return charset == "sjis" || charset == "cp932" ? sql_syntax::pairs::sjis
+                                                 : sql_syntax::pairs::none;
 }
 
 } // namespace
 
-sql_request sql_session::read(std::string_view payload) {
-  auto result = sql_request{};
-  result.command = static_cast<sql_command>(payload.front());
+void sql_connection_state::reset() {
+  auto fresh = sql_connection_state{};
+  fresh.session = session;
+  fresh.database = std::move(database); // This and the following survive.
+  fresh.takes_many = takes_many;
+  fresh.is_writable = is_writable;
+  fresh.is_new = false; // The global settings may change until another session gets it.
+  fresh.login_results = login_results;
+  fresh.is_spoiled = is_spoiled;
+  fresh.has_old_rights = has_old_rights;
+  *this = std::move(fresh);
+}
+
+sql_session::sql_session(sql_session_start start)
+    : start_{std::move(start)}, first_tracking_{start_.tracking}, id_{start_.client} {
+  syntax_.version = start_.version;
+}
+
+// -- before a command
+
+sql_request sql_session::read(std::string_view payload, bool is_whole) const {
+  auto result = sql_request{.command = static_cast<sql_command>(payload.front())};
   result.answer = answer_to(result.command);
-  switch (result.command) {
-    case sql_command::query:
-    case sql_command::prepare:
-      result.what = read_sql_statement(payload.substr(1));
-      if (result.command == sql_command::prepare && result.what.is_setting) {
-        result.what.is_setting = false; // Its values may be parameters.
-        result.what.keeps_session = true;
-        result.what.place = sql_place::writer;
-      }
-      break;
-    case sql_command::list_fields:
-      result.what.place = sql_place::reader;
-      break;
-    case sql_command::use_database:
-      result.what.place = sql_place::current;
-      result.what.is_clear = true;
-      break;
-    default:
-      break;
+  result.is_whole = is_whole;
+  if (result.command == sql_command::query || result.command == sql_command::prepare) {
+    result.what = read_sql_statement(payload.substr(1), syntax_);
+    if (!is_whole) // The rest may be anything.
+      result.what.traits |= sql_calls_routine | (start_.takes_many ? sql_pins : 0U);
+  } else if (result.command == sql_command::use_database) {
+    result.what.verb = sql_verb::use;
+  } else if (is_about_prepared(result.command)) {
+    result.prepared = sql_statement_number(payload);
+    if (result.prepared == last_statement && !prepare_has_failed_)
+      result.prepared = last_prepared_;
+    if (const auto* found = prepared_of(result))
+      result.what = found->what;
+    result.is_bound = result.command != sql_command::execute || wants_sql_cursor(payload)
+                      || unfinished_.contains(result.prepared);
   }
-  if (!is_about_prepared(result.command))
-    return result;
-  result.prepared = sql_statement_number(payload);
-  if (result.prepared == last_statement)
-    result.prepared = last_prepared_;
-  const auto found = prepared_.find(result.prepared);
-  if (found == prepared_.end())
-    return result;
-  result.what = found->second.what;
-  // Rows and parameters that the server keeps are on one connection only.
-  const auto is_whole
-    = result.command == sql_command::execute && !wants_sql_cursor(payload);
-  if (!is_whole || unfinished_.contains(result.prepared))
-    result.what.place = sql_place::writer;
   return result;
 }
 
-bool sql_session::is_unknown(const sql_request& x) const {
-  return is_about_prepared(x.command) && !prepared_.contains(x.prepared);
+const sql_prepared* sql_session::prepared_of(const sql_request& x) const {
+  const auto found = prepared_.find(x.prepared);
+  return found == prepared_.end() ? nullptr : &found->second;
 }
 
-sql_place
-sql_session::place_of(const sql_request& x, const sql_known_writes& known) const {
-  if (keeps_session_ || keeps_next_ || in_transaction_ || !commits_itself_)
-    return sql_place::writer;
+std::string_view
+sql_session::text_of(const sql_request& x, std::string_view payload) const {
+  if (x.command == sql_command::query || x.command == sql_command::prepare)
+    return payload.substr(1);
+  const auto* found = prepared_of(x);
+  return found != nullptr ? std::string_view{found->text} : std::string_view{};
+}
+
+const std::string& sql_session::database_of(const sql_request& x) const {
+  const auto* found = prepared_of(x);
+  return found != nullptr ? found->database : start_.database;
+}
+
+std::optional<sql_error> sql_session::refusal(const sql_request& x) {
+  if (is_about_prepared(x.command) && prepared_of(x) == nullptr)
+    return sql_unknown_statement();
+  if (!x.executes())
+    return std::nullopt;
+  const auto& what = x.what;
+  if (what.has(sql_sets_reads) && !what.reads)
+    return sql_wrong_reads();
   if (
-    x.what.place == sql_place::reader && (known.has(x.what.form) || !position_is_known_))
-    return sql_place::writer;
-  return x.what.place;
-}
-
-void sql_session::adopt(sql_connection_state& there) const {
-  if (there.session == id_)
-    return;
-  const auto has_ours = there.settings_hash == settings_hash_;
-  if (
-    !there.statements.empty() || there.has_hidden_changes
-    || (!has_ours && there.settings_hash != 0))
-    there.needs_reset = true;
-  there.session = id_;
-  there.settings = has_ours ? last_setting_ : 0;
-}
-
-std::optional<sql_step>
-sql_session::next_state(const sql_request& x, const sql_connection_state& there) const {
-  using kind = sql_step::kind;
-  if (there.needs_reset)
-    return sql_step{kind::reset, payload_of(sql_command::reset)};
-  if (!there.reports_changes)
-    return sql_step{kind::report_changes, query(report_changes)};
-  if (there.takes_many != takes_many_)
-    return sql_step{
-      kind::set_option,
-      payload_of(sql_command::set_option, {takes_many_ ? "\0\0" : "\1\0", 2}),
-      sql_answer_kind::rows};
-  const auto needs_rights = x.what.place != sql_place::current && !x.what.is_about_last
-                            && x.what.boundary == sql_boundary::none;
-  const auto looks_again = there.has_old_rights && needs_rights;
-  if ((there.database != database_ || looks_again) && !database_.empty())
-    return sql_step{kind::use_database, payload_of(sql_command::use_database, database_)};
-  for (const auto& each : settings_)
-    if (each.number > there.settings)
-      return sql_step{
-        kind::setting, query(each.text), sql_answer_kind::result, each.number};
+    what.has(sql_last_value) && !what.has(sql_next_value)
+    && std::exchange(has_lost_sequence_, false)) {
+    is_pinned_ = true;
+    return sql_lost_sequence();
+  }
+  if (what.has(sql_asks_found_rows) && last_.of_found_rows == holder::nobody)
+    return sql_lost_last();
+  // Saved warnings can be shown and counted. The rest needs a server that has them.
+  const auto needs_list
+    = what.verb == sql_verb::diagnostics && !last_.warnings.empty() && last_.cause.empty()
+      && !(what.has(sql_shows_warnings) && x.command == sql_command::query);
+  if (what.has(sql_asks_warnings) && (last_.of_warnings == holder::nobody || needs_list))
+    return sql_lost_last();
   return std::nullopt;
 }
 
-std::optional<sql_step> sql_session::next_step(
-  const sql_request& x, const sql_connection_state& there, const sql_position* has,
-  std::chrono::milliseconds wait) const {
-  using kind = sql_step::kind;
-  if (auto missing = next_state(x, there))
-    return missing;
-  if (x.what.needs_insert_id && there.insert_id != insert_id_)
-    return sql_step{
-      kind::insert_id, query("SET last_insert_id=" + std::to_string(insert_id_)),
-      sql_answer_kind::result, insert_id_};
-  if (has != nullptr && !has->covers(position_)) {
-    const auto seconds = std::chrono::duration<double>{wait}.count();
-    return sql_step{
-      kind::own_writes, query(
-                          "SELECT MASTER_GTID_WAIT('" + to_string(position_) + "', "
-                          + std::to_string(seconds) + ") AS late")};
-  }
-  const auto found = prepared_.find(x.prepared);
-  if (found != prepared_.end() && !there.statements.contains(x.prepared))
-    return sql_step{
-      kind::prepare, payload_of(sql_command::prepare, found->second.text),
-      sql_answer_kind::prepared, x.prepared};
-  return std::nullopt;
+std::optional<std::string> sql_session::saved_answer(const sql_request& x) {
+  if (
+    x.command != sql_command::query || !x.what.has(sql_shows_warnings)
+    || last_.warnings.empty())
+    return std::nullopt;
+  answered_itself();
+  last_.row_count = -1;
+  auto result = last_.warnings.substr(0, last_.warnings.size() - 2);
+  put_sql_integer(result, status_, 2);
+  return x.what.has(sql_shows_errors) ? filter_sql_rows(result, "Error") : result;
 }
 
-void sql_session::stepped(
-  const sql_step& x, const sql_answer& answer, sql_connection_state& there) {
-  using kind = sql_step::kind;
-  switch (x.what) {
-    case kind::reset: {
-      auto fresh = sql_connection_state{};
-      fresh.session = id_;
-      fresh.database = std::move(there.database); // This and the following survive.
-      fresh.takes_many = there.takes_many;
-      fresh.has_old_rights = there.has_old_rights;
-      there = std::move(fresh);
-      break;
-    }
-    case kind::report_changes:
-      there.reports_changes = true;
-      break;
-    case kind::set_option:
-      there.takes_many = takes_many_;
-      break;
-    case kind::use_database:
-      there.database = database_;
-      there.has_old_rights = false;
-      break;
-    case kind::setting:
-      there.settings = x.number;
-      // Set here, because the command that follows may fail. Until all settings are made,
-      // the hash is that of no session.
-      there.settings_hash = x.number == last_setting_ ? settings_hash_ : ~settings_hash_;
-      break;
-    case kind::insert_id:
-      there.insert_id = x.number;
-      break;
-    case kind::own_writes:
-      break;
-    case kind::prepare:
-      there.statements[static_cast<std::uint32_t>(x.number)]
-        = {answer.statement(), false};
-      break;
-  }
+bool sql_session::needs_saved_reader(const sql_request& x) const {
+  return (x.what.has(sql_asks_found_rows) && last_.of_found_rows == holder::reader)
+         || (x.what.has(sql_asks_warnings) && last_.of_warnings == holder::reader);
 }
 
-std::string sql_session::payload_there(
-  const sql_request& x, std::string_view payload, sql_connection_state& there) {
-  const auto found = prepared_.find(x.prepared);
-  const auto at_server = there.statements.find(x.prepared);
-  if (found == prepared_.end() || at_server == there.statements.end())
-    return std::string{payload};
-  return sql_payload_there(payload, found->second, at_server->second);
+bool sql_session::may_read_elsewhere() const {
+  if (keeps_state() || keeps_next_ || needs_audit_ || needs_master_)
+    return false;
+  if (in_transaction())
+    return (status_ & sql_in_read_only) != 0 && transaction_at_ != sql_side::writer;
+  return (status_ & sql_autocommit) != 0 || is_read_only_;
+}
+
+sql_place sql_session::place_of(const sql_request& x) const {
+  if (transaction_at_ == sql_side::reader)
+    return place_in_snapshot(x);
+  if (!x.is_whole || x.is_bound || !may_read_elsewhere())
+    return sql_place::writer;
+  if (x.executes() && x.what.is_safe() && !x.what.tables.empty())
+    return sql_place::reader;
+  const auto is_neutral = x.what.is_safe() || x.command == sql_command::ping
+                          || (!is_boundary(x.what.verb) && x.what.verb != sql_verb::diagnostics
+                              && is_transparent(x.what) && !x.what.has(sql_sets_collation));
+  return is_neutral && !in_transaction() ? sql_place::either : sql_place::writer;
+}
+
+sql_place sql_session::place_in_snapshot(const sql_request& x) const {
+  if (!x.executes() || !may_read_rows(x.what))
+    return sql_place::writer;
+  return x.what.is_safe() && x.is_whole && !x.is_bound && !needs_master_
+           ? sql_place::snapshot
+           : sql_place::conflict;
+}
+
+sql_reads sql_session::reads_of(const sql_request& x, sql_reads otherwise) const {
+  return x.what.hint.value_or(reads_.value_or(otherwise));
+}
+
+sql_reports sql_session::reports_for(const sql_connection_state& there) const {
+  return {there.reports_for_client ? nullptr : &start_.tracking, start_.reads_reports};
+}
+
+// -- after a command
+
+bool sql_session::is_final(const sql_outcome& x) {
+  constexpr auto interrupted = 1317;
+  constexpr auto too_slow = 1969;
+  // The master may have tables, rights and limits that a slave lacks.
+  if (x.failure)
+    return x.failure->code == interrupted || x.failure->code == too_slow;
+  return std::ranges::all_of(x.variables, [](const auto& each) {
+    return is_repeatable_setting(each.first, each.second) && each.first != "identity";
+  });
 }
 
 void sql_session::answered(
   const sql_request& x, std::string_view payload, const sql_answer& answer,
-  sql_connection_state& there, bool by_writer) {
+  sql_connection_state& there, sql_side side, bool is_small) {
   const auto& out = answer.outcome();
-  if (x.command == sql_command::reset && !out.failure) {
-    reset();
-    stepped({.what = sql_step::kind::reset, .payload = {}}, answer, there);
-    return;
-  }
   if (x.command == sql_command::prepare || is_about_prepared(x.command))
     answered_prepared(x, payload, answer, there);
-  if (x.command == sql_command::prepare || x.answer == sql_answer_kind::none)
+  if (x.answer == sql_answer_kind::none || x.answer == sql_answer_kind::single)
     return;
-  if (out.database) {
-    database_ = *out.database;
-    there.database = database_;
-  }
-  if (out.insert_id != 0)
-    there.insert_id = insert_id_ = out.insert_id;
-  keeps_connection_ = keeps_connection_ || x.what.keeps_connection;
-  keeps_session_ = keeps_session_ || x.what.keeps_session;
-  keeps_next_ = x.what.is_for_next || (keeps_next_ && x.what.is_clear);
-  if (
-    out.has_hidden_changes || x.what.is_for_next
-    || (out.changed_session && !x.what.is_clear))
-    there.has_hidden_changes = true;
-  take_outcome(x, out, by_writer);
-  if (out.failure)
+  take_last(x, out, there, side);
+  // At the master, a table may be a view that calls functions.
+  const auto may_repeat = x.command == sql_command::query && x.what.is_safe()
+                          && (side == sql_side::reader || x.what.tables.empty())
+                          && is_small && payload.size() <= cause_bytes_max;
+  if (out.warnings > 0 && !out.failure && may_repeat)
+    last_.cause = payload;
+  if (x.command == sql_command::prepare)
     return;
-  if (x.what.is_setting && x.command == sql_command::query && !keeps_session_) {
-    add_setting(x.what, payload.substr(1));
-    there.settings = last_setting_;
+  // SET STATEMENT reports the values that it has had meanwhile.
+  if (!x.what.has(sql_for_itself))
+    take_reports(out, there);
+  take_transaction(x, out, there, side);
+  if (side == sql_side::reader)
+    return;
+  if (x.executes() || x.command == sql_command::fetch) {
+    take_state(x, payload, out);
+    there.is_dirty = there.is_dirty || is_unsaved_;
   }
-  there.settings_hash = settings_hash_;
+  // A reset would end the locks, but not what else it may have done.
+  there.is_spoiled = there.is_spoiled || is_pinned_;
+  there.settings = settings_;
+  // An error has no status and no reports.
+  needs_report_ = needs_report_ || out.failure || out.has_hidden_changes;
 }
 
-void sql_session::take_outcome(
-  const sql_request& x, const sql_outcome& out, bool by_writer) {
-  const auto has_begun = (out.status & sql_in_transaction) != 0;
-  if (out.failure) {
-    // An error has no status. An earlier statement of the same text may have begun a
-    // transaction, and without autocommit the failed one may have, too.
-    in_transaction_ = in_transaction_ || has_begun || (by_writer && !commits_itself_);
-  } else if (x.answer == sql_answer_kind::result) {
-    in_transaction_ = has_begun;
-    commits_itself_ = (out.status & sql_autocommit) != 0;
+void sql_session::answered_itself() {
+  ++last_.number;
+  last_.row_count = 0;
+}
+
+void sql_session::take_reports(const sql_outcome& out, sql_connection_state& there) {
+  if (out.database) {
+    there.database = start_.database = *out.database;
+    is_name_of_login_ = false;
   }
-  if (out.changed_session && !x.what.is_clear)
-    keeps_session_ = true;
   if (!out.position.empty()) {
     position_.add(sql_position{out.position});
     position_is_known_ = true;
   }
-  // An error has no GTID. A part may have been committed, and a duplicate key shows a row
-  // of another client, which the slaves may lack.
-  const auto has_failed = out.failure && x.what.place == sql_place::writer;
-  if (by_writer && (out.has_hidden_changes || has_failed))
-    position_is_known_ = false;
+  if (out.variables.empty())
+    return;
+  const auto is_first = settings_.empty();
+  for (const auto& [name, value] : out.variables) {
+    if (name == "last_insert_id" || name == "identity")
+      there.insert_id = insert_id_
+        = number_of<std::uint64_t>({{name, value}}, name).value_or(0);
+    else if (name.starts_with("session_track"))
+      continue;
+    else if (is_first || is_repeatable_setting(name, value))
+      settings_.set(name, value);
+    else
+      is_pinned_ = true;
+  }
+  there.settings = settings_;
+  take_settings();
 }
 
-void sql_session::add_setting(const sql_statement& x, std::string_view text) {
-  std::erase_if(settings_, [&](const setting& former) {
-    return former.text == text || (!x.subject.empty() && former.subject == x.subject);
-  });
-  settings_.push_back({++last_setting_, x.subject, std::string{text}});
-  settings_hash_ = 0;
-  for (const auto& each : settings_)
-    settings_hash_ = settings_hash_ * 31 + std::hash<std::string>{}(each.text);
-  if (settings_.size() > settings_max)
-    keeps_session_ = true;
+void sql_session::take_settings() {
+  const auto isolation = settings_.get("tx_isolation");
+  syntax_.charset = pairs_of(settings_.get("character_set_client"));
+  reads_ = read_sql_reads(settings_.get(reads_variable));
+  is_read_only_ = settings_.get("tx_read_only") == "ON";
+  has_snapshots_ = isolation == "REPEATABLE-READ";
+  needs_master_
+    = isolation == "SERIALIZABLE" || settings_.get("sql_auto_is_null") == "ON";
+}
+
+void sql_session::take_status(std::uint16_t status, sql_connection_state& there) {
+  if (in_transaction() && (status & sql_in_transaction) == 0)
+    abort_transaction();
+  status_ = status & lasting_status;
+  syntax_.has_escapes = (status & sql_no_escapes) == 0;
+  syntax_.has_ansi_quotes = (status & sql_ansi_quotes) != 0;
+  there.transaction = in_transaction() ? transaction_ : 0;
+}
+
+void sql_session::abort_transaction() {
+  status_ &= static_cast<std::uint16_t>(~(sql_in_transaction | sql_in_read_only));
+  ++transaction_;
+  transaction_at_.reset();
+}
+
+void sql_session::take_transaction(
+  const sql_request& x, const sql_outcome& out, sql_connection_state& there,
+  sql_side side) {
+  const auto& what = x.what;
+  const auto ends = x.executes() && is_boundary(what.verb) && !out.failure;
+  // AND CHAIN keeps what SET TRANSACTION has chosen.
+  const auto is_special = keeps_next_ || what.has(sql_takes_snapshot)
+                          || (what.verb != sql_verb::begin && ends);
+  if (ends)
+    abort_transaction();
+  if (out.has_status)
+    take_status(out.status, there);
+  // Until the chore has asked: a failed statement may have begun a transaction.
+  if (out.failure && (status_ & sql_autocommit) == 0 && side == sql_side::writer)
+    take_status(status_ | sql_in_transaction, there);
+  if (out.failure && (status_ & sql_autocommit) == 0 && side == sql_side::reader)
+    take_status(status_ | sql_in_transaction | sql_in_read_only, there);
+  if (!x.executes())
+    return;
+  const auto decides = side == sql_side::reader
+                         ? has_snapshots_ && may_read_rows(what)
+                         : is_special || (has_snapshots_ && may_read_rows(what));
+  if (in_transaction() && !transaction_at_ && decides)
+    transaction_at_ = side;
+  // A statement without InnoDB tables does not use it up.
+  keeps_next_
+    = (what.has(sql_for_next) && !out.failure)
+      || (keeps_next_ && !ends && !in_transaction() && what.verb != sql_verb::write);
+}
+
+void sql_session::take_state(
+  const sql_request& x, std::string_view payload, const sql_outcome& out) {
+  const auto& what = x.what;
+  if (out.insert_id != 0)
+    insert_id_ = out.insert_id;
+  is_unsaved_ = is_unsaved_ || !is_transparent(what);
+  const auto is_explained = (what.verb == sql_verb::set && !what.has(sql_calls_routine))
+                            || what.verb == sql_verb::use || what.has(sql_for_itself);
+  is_pinned_ = is_pinned_ || what.has(sql_pins | sql_last_value)
+               || (out.changed_session && !is_explained);
+  has_role_ = has_role_ || what.has(sql_sets_role);
+  needs_audit_
+    = needs_audit_ || out.has_hidden_changes || what.has(sql_for_itself)
+      || (what.has(sql_calls_routine) && (out.failure || what.has(sql_asks_tracking)));
+  needs_report_ = needs_report_ || what.has(sql_for_itself | sql_sets_collation);
+  needs_results_ = needs_results_ || what.has(sql_sets_collation)
+                   || (what.has(sql_asks_tracking) && !what.is_within_transaction());
+  may_have_sequence_
+    = may_have_sequence_ || (!what.is_harmless() && !is_boundary(what.verb));
+  if (what.has(sql_next_value)) {
+    has_sequence_ = true;
+    has_lost_sequence_ = false;
+  }
+  for (const auto each : what.routines)
+    if (routines_.size() < routines_max && std::ranges::count(routines_, each) == 0)
+      routines_.push_back(each);
+  // A duplicate key shows a row of another client, which the slaves may lack.
+  if (
+    out.failure || (!what.is_harmless() && what.has(sql_for_itself | sql_asks_tracking)))
+    position_is_known_ = false;
+  if (what.has(sql_sets_reads) && !out.failure) {
+    settings_.set(reads_variable, what.reads.value_or(std::string{}));
+    take_settings();
+  }
+  if (what.has(sql_asks_tracking) && !what.is_within_transaction()) {
+    needs_tracking_ = true;
+    if (!out.failure)
+      unreported_ = read_sql_assigned(text_of(x, payload), syntax_);
+    is_pinned_ = is_pinned_ || what.verb != sql_verb::set;
+  }
+  take_locks(x, payload, out.failure.has_value());
+}
+
+void sql_session::take_locks(
+  const sql_request& x, std::string_view payload, bool has_failed) {
+  if (x.what.has(sql_locks_tables) && (!has_failed || x.what.has(sql_many)))
+    has_table_locks_ = true;
+  else if (x.what.has(sql_unlocks_tables) && !has_failed)
+    has_table_locks_ = false;
+  if (x.what.has(sql_named_lock)) {
+    const auto* prepared = prepared_of(x);
+    const auto calls = read_sql_lock_calls(
+      text_of(x, payload), prepared != nullptr ? prepared->syntax : syntax_,
+      prepared != nullptr && !x.is_bound ? sql_text_parameters(payload, *prepared)
+                                         : std::vector<std::string>{});
+    // With a condition, it may not have been called.
+    const auto has_released = calls.releases_all && !has_failed && x.what.tables.empty();
+    locks_.insert(calls.names.begin(), calls.names.end());
+    has_unknown_locks_ = !has_released && (has_unknown_locks_ || calls.has_unknown_name);
+    if (locks_.size() > locks_max) {
+      has_unknown_locks_ = true;
+      locks_.clear();
+    }
+  }
+  needs_locks_ = !locks_.empty() && x.what.has(sql_named_lock | sql_calls_routine);
+}
+
+void sql_session::take_last(
+  const sql_request& x, const sql_outcome& out, sql_connection_state& there,
+  sql_side side) {
+  const auto& what = x.what;
+  there.last_statement = ++last_.number;
+  last_.row_count = out.row_count;
+  const auto has_warnings = out.warnings > 0 || out.failure;
+  const auto is_list = what.verb == sql_verb::diagnostics && !out.failure;
+  // Only the connection knows whether another statement has removed its warnings.
+  const auto is_held_elsewhere = last_.of_warnings != holder_of(side);
+  const auto may_clear = !is_transparent(what) && what.verb != sql_verb::select
+                         && what.verb != sql_verb::set && is_held_elsewhere
+                         && !what.has(sql_asks_warnings);
+  if (!is_list && (has_warnings || what.clears_warnings() || may_clear)) {
+    last_.of_warnings = has_warnings ? holder_of(side) : holder::session;
+    last_.warnings.clear();
+    last_.cause.clear();
+    last_.warning_count = last_.error_count = 0;
+    there.has_warnings = has_warnings || (there.has_warnings && !what.clears_warnings());
+  }
+  if (
+    !x.executes()
+    || !(what.has(sql_selects | sql_calls_routine) || what.verb == sql_verb::show))
+    return;
+  there.last_select = last_.select = last_.number;
+  last_.found_rows = out.rows;
+  const auto is_counted = what.verb == sql_verb::select && !out.failure && !x.is_bound
+                          && !what.has(sql_counts_otherwise);
+  last_.of_found_rows = is_counted ? holder::session : holder_of(side);
 }
 
 void sql_session::answered_prepared(
   const sql_request& x, std::string_view payload, const sql_answer& answer,
   sql_connection_state& there) {
-  const auto has_failed = answer.outcome().failure.has_value();
   if (x.command == sql_command::prepare) {
-    if (has_failed)
+    prepare_has_failed_ = answer.outcome().failure.has_value();
+    if (prepare_has_failed_)
       return;
     prepared_[++last_prepared_] = {
-      .text = std::string{payload.substr(1)},
+      .text = x.is_whole ? std::string{payload.substr(1)} : std::string{},
       .what = x.what,
+      .database = start_.database,
+      .settings = settings_,
+      .syntax = syntax_,
       .parameter_count = answer.parameter_count(),
       .types = {}};
-    there.statements[last_prepared_] = {answer.statement(), false};
+    there.statements[last_prepared_] = {answer.statement()};
+    if (!x.is_whole)
+      unfinished_.insert(last_prepared_);
     return;
   }
-  if (x.command == sql_command::close_statement) {
-    prepared_.erase(x.prepared);
-    there.statements.erase(x.prepared);
-  }
-  const auto has_cursor = (answer.outcome().status & sql_has_cursor) != 0;
-  if (x.command == sql_command::long_data || has_cursor)
+  constexpr auto last_row_sent = 0x80;
+  const auto flags = answer.outcome().status;
+  const auto has_rows = (flags & sql_has_cursor) != 0 && (flags & last_row_sent) == 0;
+  if (x.command == sql_command::long_data || has_rows)
     unfinished_.insert(x.prepared);
-  else if (x.command != sql_command::fetch)
+  else if (!text_of(x, payload).empty())
     unfinished_.erase(x.prepared);
 }
 
+void sql_session::closed_statement(std::uint32_t number) {
+  prepared_.erase(number);
+  unfinished_.erase(number);
+}
+
+void sql_session::has_seen(const sql_position& x) {
+  if (!std::exchange(position_is_known_, true))
+    position_ = x;
+}
+
+// -- resets and losses
+
 void sql_session::reset() {
-  auto fresh = sql_session{0, std::move(database_), takes_many_};
+  start_.tracking = first_tracking_;
+  auto fresh = sql_session{std::move(start_)};
   fresh.id_ = id_ + id_step;
+  fresh.is_name_of_login_ = false;
+  fresh.last_prepared_ = last_prepared_;
   fresh.position_ = std::move(position_);
   fresh.position_is_known_ = position_is_known_;
+  fresh.is_pinned_ = fresh.has_role_ = has_role_;
   *this = std::move(fresh);
 }
 
-void sql_session::lost_writer(bool sent) {
-  in_transaction_ = keeps_next_ = false;
+void sql_session::gave_up(sql_side side) {
+  if (side == sql_side::reader)
+    return;
+  has_lost_sequence_ = has_lost_sequence_ || may_have_sequence_;
+  has_sequence_ = may_have_sequence_ = false;
+  routines_.clear();
+}
+
+void sql_session::lost(sql_side side, bool sent) {
+  for (auto* each : {&last_.of_found_rows, &last_.of_warnings})
+    if (*each == holder_of(side))
+      *each = holder::nobody;
+  if (side == sql_side::reader) {
+    if (transaction_at_ == side)
+      abort_transaction();
+    return;
+  }
+  abort_transaction();
   position_is_known_ = position_is_known_ && !sent; // It may have been committed.
-  keeps_connection_ = keeps_session_ = false;
+  gave_up(side);
+  keeps_next_ = is_pinned_ = has_role_ = has_table_locks_ = has_unknown_locks_ = false;
+  needs_report_ = needs_tracking_ = needs_locks_ = needs_audit_ = false;
+  needs_results_ = is_unsaved_ = false;
+  locks_.clear();
+  unreported_.clear();
   unfinished_.clear();
 }
 
@@ -339,32 +546,51 @@ bool sql_session::is_repeatable(const sql_request& x) const {
   if (!x.is_whole)
     return false;
   // Without autocommit, what it has begun is rolled back.
-  return x.what.place == sql_place::current || x.what.is_harmless
-         || x.what.boundary != sql_boundary::none
-         || (!commits_itself_ && x.what.is_within_transaction)
-         || x.command == sql_command::prepare || x.command == sql_command::list_fields
-         || x.command == sql_command::statistics;
+  return !x.executes() || x.what.is_harmless() || is_boundary(x.what.verb)
+         || ((status_ & sql_autocommit) == 0 && x.what.is_within_transaction());
 }
 
 sql_recovery
-sql_session::after_loss(const sql_request& x, bool sent, bool by_writer) const {
+sql_session::after_loss(const sql_request& x, bool sent, sql_side side) const {
   using enum sql_recovery;
-  if (!by_writer)
-    return repeat; // Slaves execute no writes.
+  if (side == sql_side::reader) // Slaves execute no writes.
+    return transaction_at_ == side ? lost_transaction : repeat;
   if (keeps_state())
     return lost_session;
-  if (in_transaction_ && x.what.boundary == sql_boundary::rollback)
+  if (in_transaction() && x.what.verb == sql_verb::rollback)
     return repeat; // It is rolled back already.
-  if (in_transaction_)
-    return sent && !x.what.is_within_transaction ? unknown_outcome : lost_transaction;
+  if (in_transaction())
+    return sent && x.executes() && !x.what.is_within_transaction()
+               && (status_ & sql_in_read_only) == 0
+             ? unknown_outcome
+             : lost_transaction;
   if (sent && !is_repeatable(x))
     return unknown_outcome;
   return keeps_next_ ? lost_transaction : repeat;
 }
 
-std::uint16_t sql_session::status() const {
-  return static_cast<std::uint16_t>(
-    (in_transaction_ ? sql_in_transaction : 0) | (commits_itself_ ? sql_autocommit : 0));
+// -- facts
+
+bool sql_session::is_attached() const {
+  return has_sequence_ || !routines_.empty() || last_.of_warnings == holder::writer;
+}
+
+std::optional<std::chrono::seconds> sql_session::timeout(std::string_view name) const {
+  const auto value = settings_.get(name);
+  if (value.empty())
+    return std::nullopt;
+  return std::chrono::seconds{
+    number_of<std::int64_t>({{std::string{name}, std::string{value}}}, name).value_or(0)};
+}
+
+std::string sql_session::welcome(std::uint8_t number) const {
+  if (start_.database.empty() || !start_.tracking.database || !start_.reads_reports)
+    return sql_ok_packet(number, status_);
+  auto name = std::string{};
+  auto changes = std::string{'\1'};
+  put_sql_text(name, start_.database);
+  put_sql_text(changes, name);
+  return sql_ok_packet(number, status_ | sql_session_changed, changes);
 }
 
 } // namespace troupe::router

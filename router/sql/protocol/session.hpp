@@ -1,20 +1,26 @@
 /// What a client's connection has set up, and which server may execute its next command.
 ///
 /// A client has one session. It uses up to two connections to servers, one to the master
-/// and one to a slave, which may change between two commands. `next_step` says what a
-/// connection lacks before it can execute a command: settings, the database, prepared
-/// statements, and the client's own writes. So others can use the connections while the
-/// client is idle.
+/// and one to a slave, which may change between two commands. The session knows its state
+/// from the reports of the servers, as values:
+///
+/// - `next_step` says what a connection lacks before it can execute a command.
+/// - `next_chore` says what has to be read from a connection after a command, because the
+///   server has not reported it, or before another client gets the connection.
 ///
 /// Some things cannot be set up again: transactions, locks, temporary tables, variables
-/// of the user, and cursors. While there are any, `keeps_writer` is true.
+/// of the user, roles and cursors. While there are any, `keeps_writer` is true.
+/// docs/internals/sql-port.md lists what servers report.
 #pragma once
 
 #include "router/sql/protocol/answer.hpp"
 #include "router/sql/protocol/command.hpp"
 #include "router/sql/protocol/gtid.hpp"
 #include "router/sql/protocol/prepared.hpp"
+#include "router/sql/protocol/process_list.hpp"
+#include "router/sql/protocol/settings.hpp"
 #include "router/sql/protocol/statement.hpp"
+#include "router/sql/protocol/table.hpp"
 
 #include <chrono>
 #include <cstddef>
@@ -29,49 +35,99 @@
 
 namespace troupe::router {
 
+/// One of the two connections of a session.
+enum class sql_side : std::uint8_t { reader, writer };
+
 /// What a connection to a server has of a session.
 struct sql_connection_state {
   std::uint64_t session = 0; ///< Whose state it is.
   std::string database;
-  std::uint64_t settings = 0;      ///< Number of the last setting that it has.
-  std::uint64_t settings_hash = 0; ///< Of all settings.
-  std::uint64_t insert_id = 0;     ///< The value of LAST_INSERT_ID().
-  bool reports_changes = false;    ///< The server reports GTIDs and changes.
+  sql_settings settings;            ///< Empty: the server's defaults.
+  std::uint64_t insert_id = 0;      ///< The value of LAST_INSERT_ID().
+  std::uint64_t transaction = 0;    ///< The session's number of it. 0: none is open.
+  std::uint64_t last_statement = 0; ///< The session's number of it. 0: one of troupe.
+  std::uint64_t last_select = 0;    ///< The same for the one that has set FOUND_ROWS().
+  std::uint16_t login_results
+    = 0; ///< The collation of results after the login. 0: unknown.
+  sql_statements_there statements{};
+  bool is_new = true;              ///< It has the present global settings.
+  bool is_writable = false;        ///< It has seen that its server is not read-only.
+  bool reports_changes = false;    ///< The server reports all that troupe needs.
+  bool reports_for_client = false; ///< It has the client's `session_track_*` instead.
   bool takes_many = false;         ///< Several statements in one command.
+  bool has_warnings = false;
   bool needs_reset = false;
-  bool has_hidden_changes = false; ///< Another session must reset it.
+  bool is_dirty = false;   ///< Another session must reset it.
+  bool is_spoiled = false; ///< Another client must not get it: a reset may not suffice.
 
   /// Servers look at the rights on a database when a connection begins to use it. So it
   /// has to begin anew now and then.
   bool has_old_rights = false;
-  sql_statements_there statements{};
+
+  /// It has executed a statement of troupe.
+  void interrupt() { last_statement = last_select = 0; }
+
+  /// It has executed COM_RESET_CONNECTION.
+  void reset();
 };
 
 /// A command of a client, and what is known about it.
 struct sql_request {
-  sql_command command{};
+  sql_command command = sql_command::ping;
   sql_statement what{};
   sql_answer_kind answer = sql_answer_kind::result;
   std::uint32_t prepared = 0; ///< The client's number of the statement.
   bool is_whole = true;       ///< Otherwise it is too long to be repeated.
+  bool is_bound = false;      ///< The server keeps rows or parameters of it.
+
+  /// Filled in by the caller:
+  bool lacks_database = false; ///< The current one does not exist any more.
+  std::optional<sql_process_list> clients{};
+
+  [[nodiscard]] bool executes() const {
+    return command == sql_command::query || command == sql_command::execute
+           || command == sql_command::execute_bulk;
+  }
 };
 
-/// What has to be done on a connection before it can execute a request.
+/// Where a request belongs.
+enum class sql_place : std::uint8_t {
+  writer,
+  either,   ///< It reads no rows. A slave may execute it if the master cannot.
+  reader,   ///< A slave that is new enough, if its tables are safe.
+  snapshot, ///< The slave that has the snapshot of the transaction.
+  conflict, ///< It needs both that snapshot and the master.
+};
+
+/// A command of troupe on a connection of a session.
 struct sql_step {
   enum class kind : std::uint8_t {
     reset,
-    report_changes,
+    check_role,
     set_option,
+    report, ///< Makes the server report values.
+    settings,
     use_database,
-    setting,
-    insert_id,
-    own_writes, ///< Waits until the slave has the client's writes.
+    begin,
+    rollback,
+    close_statement,
     prepare,
+    warnings, ///< Gives the connection those of the session.
+    client_tracking,
+    read_tracking,
+    read_results, ///< Their collation.
+    read_warnings,
+    read_found_rows,
+    read_locks,
+    audit, ///< Looks for what the server has not reported.
   };
   kind what{};
   std::string payload;
   sql_answer_kind answer = sql_answer_kind::result;
-  std::uint64_t number = 0; ///< Of the setting or statement.
+  std::uint32_t statement = 0; ///< The client's number.
+  std::size_t rewritten = 0;   ///< As in `sql_prepared_there`.
+  sql_settings settings{};     ///< That the connection has afterwards.
+  bool saves = false;          ///< As for `next_chore`.
 };
 
 /// What follows when the connection of a request is lost.
@@ -82,109 +138,257 @@ enum class sql_recovery : std::uint8_t {
   lost_session,     ///< The client has to connect again.
 };
 
+/// What a session begins with.
+struct sql_session_start {
+  std::uint32_t client = 0; ///< Its number, which is not 0.
+  std::string database{};
+  bool takes_many = false;
+  bool reads_reports = false; ///< The client has CLIENT_SESSION_TRACK.
+  sql_tracking tracking{};
+  std::uint32_t version = sql_syntax{}.version;
+};
+
 class sql_session {
 public:
-  /// Each client of the process has its own number, which is not 0.
-  sql_session(std::uint32_t client, std::string database, bool takes_many)
-      : id_{client}, database_{std::move(database)}, takes_many_{takes_many} {}
+  explicit sql_session(sql_session_start start);
 
-  /// Classifies a command. `payload` may be only its beginning.
-  [[nodiscard]] sql_request read(std::string_view payload);
+  /// Classifies a command. `payload` is only its beginning unless `is_whole`.
+  [[nodiscard]] sql_request read(std::string_view payload, bool is_whole = true) const;
 
-  /// Where a request belongs. `reader` only if nothing ties the session to the master.
-  [[nodiscard]] sql_place
-  place_of(const sql_request& x, const sql_known_writes& known) const;
+  /// The error that answers it without a server, if there is one.
+  [[nodiscard]] std::optional<sql_error> refusal(const sql_request& x);
+
+  /// The answer to SHOW WARNINGS or ERRORS, if no connection has them any more.
+  [[nodiscard]] std::optional<std::string> saved_answer(const sql_request& x);
+
+  [[nodiscard]] sql_place place_of(const sql_request& x) const;
+
+  /// The level that the statement or the session has asked for.
+  [[nodiscard]] sql_reads reads_of(const sql_request& x, sql_reads otherwise) const;
 
   /// Takes over a connection that may have the state of another session. Call it before
   /// `next_step`.
   void adopt(sql_connection_state& there) const;
 
-  /// Returns the next step on a connection; none if it is ready. `has` says what the
-  /// server is known to have replicated. The master has everything.
-  [[nodiscard]] std::optional<sql_step> next_step(
-    const sql_request& x, const sql_connection_state& there, const sql_position* has,
-    std::chrono::milliseconds wait) const;
+  /// Returns the next step on a connection; none if it is ready.
+  [[nodiscard]] std::optional<sql_step>
+  next_step(const sql_request& x, sql_connection_state& there, sql_side side) const;
 
-  /// A step has succeeded.
-  void stepped(const sql_step& x, const sql_answer& answer, sql_connection_state& there);
+  /// Returns what has to be done between two commands; none if nothing.
+  /// @param saves the connection must keep nothing that the session may need.
+  [[nodiscard]] std::optional<sql_step>
+  next_chore(const sql_connection_state& there, sql_side side, bool saves) const;
 
-  /// Makes the payload of a request fit for a connection that needs no further step.
-  [[nodiscard]] std::string payload_there(
+  /// Whether it asks about a statement that only the connection to a slave knows.
+  [[nodiscard]] bool needs_saved_reader(const sql_request& x) const;
+
+  /// A step has succeeded, or a chore has ended. `bytes` is its answer.
+  void stepped(
+    const sql_step& x, const sql_answer& answer, std::string_view bytes,
+    sql_connection_state& there, sql_side side);
+
+  /// Makes the payload of a request fit for a connection that needs no further step. None:
+  /// it fits as it is.
+  [[nodiscard]] std::optional<std::string> payload_there(
     const sql_request& x, std::string_view payload, sql_connection_state& there);
 
-  /// The request has been answered. `by_writer`: by the master.
+  /// The reports that the client gets with the answer.
+  [[nodiscard]] sql_reports reports_for(const sql_connection_state& there) const;
+
+  /// Whether the client may get this outcome from a slave.
+  [[nodiscard]] static bool is_final(const sql_outcome& x);
+
+  /// The request has been answered. `is_small`: troupe could keep the answer.
   void answered(
     const sql_request& x, std::string_view payload, const sql_answer& answer,
-    sql_connection_state& there, bool by_writer);
+    sql_connection_state& there, sql_side side, bool is_small = true);
 
-  /// Whether the request is about a prepared statement that does not exist.
-  [[nodiscard]] bool is_unknown(const sql_request& x) const;
+  /// troupe has answered a command itself, with an OK.
+  void answered_itself();
+  void closed_statement(std::uint32_t number);
 
-  /// Forgets everything but the database and its own writes.
+  /// Forgets everything but the database, a role and its own writes.
   void reset();
 
-  /// The connection to the master is lost, and with it what it has kept.
+  /// Another client has the connection. It was saved, if that was needed.
+  void gave_up(sql_side side);
+
+  /// The session does not have this connection any more, and what it has kept.
   /// @param sent as for `after_loss`.
-  void lost_writer(bool sent);
+  void lost(sql_side side, bool sent);
 
-  /// Call it before `lost_writer`.
+  /// Call it before `lost`.
   /// @param sent the server may have executed the request.
-  /// @param by_writer the master has it, which would execute a write that looks like a
-  ///   read.
   [[nodiscard]] sql_recovery
-  after_loss(const sql_request& x, bool sent, bool by_writer) const;
+  after_loss(const sql_request& x, bool sent, sql_side side) const;
 
-  void set_takes_many(bool x) { takes_many_ = x; }
+  /// The chores roll it back.
+  void abort_transaction();
 
-  [[nodiscard]] bool in_transaction() const { return in_transaction_; }
+  /// All further statements need the same connection.
+  void pin() { is_pinned_ = true; }
+  void set_takes_many(bool x) { start_.takes_many = x; }
+
+  /// The master has these transactions, and with them all of the client.
+  void has_seen(const sql_position& x);
+
+  [[nodiscard]] bool in_transaction() const {
+    return (status_ & sql_in_transaction) != 0;
+  }
   [[nodiscard]] bool keeps_writer() const {
-    return in_transaction_ || keeps_next_ || keeps_state();
+    return in_transaction() || keeps_next_ || keeps_state();
   }
 
   /// Something besides a transaction.
   [[nodiscard]] bool keeps_state() const {
-    return keeps_connection_ || keeps_session_ || !unfinished_.empty();
+    return is_pinned_ || has_table_locks_ || has_unknown_locks_ || !locks_.empty()
+           || !unfinished_.empty();
   }
+
+  /// An audit has released a lock that troupe did not know of.
+  [[nodiscard]] bool has_lost_lock() const { return has_lost_lock_; }
+
+  /// Whether the session could miss something after it has saved its writer.
+  [[nodiscard]] bool is_attached() const;
+
+  /// What it has called since its last audit.
+  [[nodiscard]] const std::vector<std::uint64_t>& routines() const { return routines_; }
 
   /// The number that the client gets for the next prepared statement.
   [[nodiscard]] std::uint32_t next_prepared() const { return last_prepared_ + 1; }
-  [[nodiscard]] std::uint16_t status() const;
-  [[nodiscard]] const std::string& database() const { return database_; }
-  [[nodiscard]] const sql_position& position() const { return position_; }
+
+  /// The text of a statement. Empty for other commands.
+  [[nodiscard]] std::string_view
+  text_of(const sql_request& x, std::string_view payload) const;
+
+  /// The database in which its names are.
+  [[nodiscard]] const std::string& database_of(const sql_request& x) const;
+
+  /// A variable such as `wait_timeout`. None unless the session has set it.
+  [[nodiscard]] std::optional<std::chrono::seconds> timeout(std::string_view name) const;
+
+  /// The OK after a login.
+  [[nodiscard]] std::string welcome(std::uint8_t number) const;
+
+  [[nodiscard]] std::uint16_t status() const { return status_; }
+  [[nodiscard]] const sql_syntax& syntax() const { return syntax_; }
+  [[nodiscard]] const std::string& database() const { return start_.database; }
+
+  /// The client's own writes. Null if they are not known.
+  [[nodiscard]] const sql_position* position() const {
+    return position_is_known_ ? &position_ : nullptr;
+  }
 
 private:
-  struct setting {
+  /// Who knows a fact about the last statements.
+  enum class holder : std::uint8_t { session, reader, writer, nobody };
+
+  struct last_statements {
     std::uint64_t number = 0;
-    std::string subject;
-    std::string text;
+    std::uint64_t select = 0; ///< The number of the one that has set FOUND_ROWS().
+    std::int64_t row_count = 0;
+    std::uint64_t found_rows = 0;
+    holder of_found_rows = holder::session;
+    holder of_warnings = holder::session;
+    std::string warnings{}; ///< The answer to SHOW WARNINGS. Empty: there are none.
+    std::uint64_t warning_count = 0;
+    std::uint64_t error_count = 0;
+    std::string cause{}; ///< A read that gives these warnings again, as a payload.
   };
 
+  [[nodiscard]] static holder holder_of(sql_side x) {
+    return x == sql_side::reader ? holder::reader : holder::writer;
+  }
+
+  // In session.cpp:
   [[nodiscard]] bool is_repeatable(const sql_request& x) const;
-  [[nodiscard]] std::optional<sql_step>
-  next_state(const sql_request& x, const sql_connection_state& there) const;
-  void take_outcome(const sql_request& x, const sql_outcome& out, bool by_writer);
-  void add_setting(const sql_statement& x, std::string_view text);
+  [[nodiscard]] bool may_read_elsewhere() const;
+  [[nodiscard]] sql_place place_in_snapshot(const sql_request& x) const;
+  [[nodiscard]] const sql_prepared* prepared_of(const sql_request& x) const;
+  void take_reports(const sql_outcome& out, sql_connection_state& there);
+  void take_settings();
+  void take_status(std::uint16_t status, sql_connection_state& there);
+  void take_transaction(
+    const sql_request& x, const sql_outcome& out, sql_connection_state& there,
+    sql_side side);
+  void take_state(const sql_request& x, std::string_view payload, const sql_outcome& out);
+  void take_locks(const sql_request& x, std::string_view payload, bool has_failed);
+  void take_last(
+    const sql_request& x, const sql_outcome& out, sql_connection_state& there,
+    sql_side side);
   void answered_prepared(
     const sql_request& x, std::string_view payload, const sql_answer& answer,
     sql_connection_state& there);
 
+  // In session_steps.cpp:
+  [[nodiscard]] std::optional<sql_step>
+  first_step(const sql_connection_state& there, sql_side side) const;
+  [[nodiscard]] std::optional<sql_step> context_step(
+    const sql_request& x, sql_settings wanted, const std::string& wanted_database,
+    sql_connection_state& there, sql_side side) const;
+  [[nodiscard]] std::optional<sql_step>
+  prepare_step(const sql_request& x, sql_connection_state& there, sql_side side) const;
+  [[nodiscard]] std::optional<sql_step>
+  last_step(const sql_request& x, const sql_connection_state& there, sql_side side) const;
+  [[nodiscard]] std::optional<sql_step> question(bool saves) const;
+  [[nodiscard]] std::optional<std::string> rewritten(
+    const sql_request& x, std::string_view text, const sql_connection_state& there) const;
+  [[nodiscard]] bool has_stale_transaction(const sql_connection_state& there) const;
+  void take_rows(
+    const sql_step& x, const std::vector<sql_row>& rows, sql_connection_state& there);
+  void take_results(
+    const sql_step& x, const sql_row& row, std::uint16_t collation,
+    sql_connection_state& there);
+  void take_warnings(std::string_view bytes);
+  void chore_failed(sql_connection_state& there, sql_side side);
+
+  sql_session_start start_; // With the present values.
+  sql_tracking first_tracking_;
   std::uint64_t id_;
-  std::string database_;
-  bool takes_many_;
-  std::vector<setting> settings_;
-  std::uint64_t last_setting_ = 0;
-  std::uint64_t settings_hash_ = 0; // 0 without settings.
+  bool is_name_of_login_ = true; // The database is in the character set of the client.
+  sql_settings settings_;        // Empty until a server has reported them.
+  std::uint16_t status_ = sql_autocommit;
   std::map<std::uint32_t, sql_prepared> prepared_;
-  std::set<std::uint32_t> unfinished_; // The server has parameters or rows of them.
+  std::set<std::uint32_t>
+    unfinished_; // The server has parameters, rows or their only text.
   std::uint32_t last_prepared_ = 0;
-  std::uint64_t insert_id_ = 0;
+  bool prepare_has_failed_ = false;
+  last_statements last_;
+  std::uint64_t insert_id_ = 0; // A guess while `is_unsaved_`.
   sql_position position_;
-  bool in_transaction_ = false;
-  bool commits_itself_ = true;    // autocommit
-  bool keeps_connection_ = false; // See `sql_statement`.
-  bool keeps_session_ = false;    // See `sql_statement`.
-  bool keeps_next_ = false;       // Since SET TRANSACTION, for the next statement.
-  bool position_is_known_ = true; // `position_` has all that the client may know of.
+  bool position_is_known_ = true;
+
+  // What follows from `settings_` and `status_`:
+  sql_syntax syntax_;
+  std::optional<sql_reads> reads_;
+  bool is_read_only_ = false;
+  bool has_snapshots_ = true; // REPEATABLE READ
+  bool needs_master_ = false;
+
+  std::uint64_t transaction_ = 1;          // The number of the present or next one.
+  std::optional<sql_side> transaction_at_; // Where it reads, once that is decided.
+  bool keeps_next_ = false;                // Since SET TRANSACTION.
+
+  // What only the connection to the master has:
+  bool is_pinned_ = false;
+  bool has_role_ = false;
+  bool has_table_locks_ = false;
+  bool has_unknown_locks_ = false;
+  bool has_lost_lock_ = false;
+  std::set<std::string> locks_; // Expressions for the names of those that it may have.
+  std::vector<std::uint64_t> routines_;
+  bool has_sequence_ = false;
+  bool may_have_sequence_ = false; // By a default value, a trigger or a routine.
+  bool has_lost_sequence_ = false;
+
+  // What the chores have to find out:
+  bool needs_report_ = false;
+  std::vector<std::string> unreported_; // Variables.
+  bool needs_tracking_ = false;
+  bool needs_results_ = false;
+  bool needs_locks_ = false;
+  bool needs_audit_ = false; // Before a slave may read.
+  bool is_unsaved_ = false;  // Before another client may have the connection.
 };
 
 } // namespace troupe::router

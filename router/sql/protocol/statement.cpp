@@ -1,292 +1,505 @@
 #include "router/sql/protocol/statement.hpp"
 
-#include "router/sql/protocol/words.hpp"
+#include "router/sql/protocol/functions.hpp"
 
 #include <algorithm>
-#include <array>
-#include <charconv>
-#include <span>
-#include <system_error>
+#include <utility>
 
 namespace troupe::router {
 
 namespace {
 
 using word_kind = sql_word::kind;
-using word_list = std::span<const std::string_view>;
 
-// A select and what follows from it.
-constexpr auto reads = std::array<std::string_view, 7>{
-  "desc", "describe", "explain", "select", "show", "values", "with"};
+// More are left to the master.
+constexpr std::size_t names_max = 64;
 
-constexpr auto within_transaction = std::array<std::string_view, 11>{
-  "delete", "desc",      "explain", "insert", "release", "replace",
-  "select", "savepoint", "show",    "update", "with"};
+// The levels of brackets are bits of one number.
+constexpr auto depth_max = 63;
 
-// Words before a bracket that do not call a function of a user, which could write.
-constexpr auto harmless_calls = std::array<std::string_view, 42>{
-  "all",      "and",    "any",   "as",       "avg",     "by",       "cast",
-  "coalesce", "concat", "count", "database", "date",    "distinct", "else",
-  "exists",   "from",   "if",    "ifnull",   "in",      "interval", "join",
-  "length",   "like",   "lower", "max",      "min",     "not",      "now",
-  "on",       "or",     "over",  "round",    "select",  "sum",      "then",
-  "union",    "upper",  "using", "values",   "version", "when",     "where"};
-
-// What these leave behind is not in the reports of the server about the session.
-constexpr auto keepers
-  = std::array<std::string_view, 4>{"flush", "handler", "lock", "xa"};
-
-constexpr auto locks = std::array<std::string_view, 5>{
-  "get_lock", "is_free_lock", "is_used_lock", "release_all_locks", "release_lock"};
-
-// About the statement before.
-constexpr auto about_last = std::array<std::string_view, 4>{
-  "error_count", "found_rows", "row_count", "warning_count"};
-
-// Only the master's connection knows them, or they write to its disk.
-constexpr auto of_writer
-  = std::array<std::string_view, 4>{"dumpfile", "last_gtid", "lastval", "outfile"};
-
-// After SHOW: about a server, and not about data.
-constexpr auto about_server = std::array<std::string_view, 13>{
-  "all",     "binary",   "binlog",  "engine", "global", "master", "processlist",
-  "replica", "replicas", "session", "slave",  "slaves", "status"};
-
-constexpr auto not_repeated = std::array<std::string_view, 5>{
-  "default", "global", "password", "statement", "transaction"};
-
-bool is_one_of(word_list all, std::string_view x) {
-  return std::ranges::find(all, x) != all.end();
+bool is_about_server(std::string_view database) {
+  const auto id = sql_id(database);
+  return id == sql_id("information_schema") || id == sql_id("performance_schema")
+         || id == sql_id("mysql") || id == sql_id("sys");
 }
 
-/// Hashes the words of a statement. Lists of values have one form, whatever their length.
-/// Source: FNV-1a.
-class form_hash {
+sql_verb verb_of(const sql_word& first) {
+  switch (first.id) {
+    case sql_id("select"):
+    case sql_id("values"):
+    case sql_id("with"):
+      return sql_verb::select;
+    case sql_id("desc"):
+    case sql_id("describe"):
+    case sql_id("explain"):
+    case sql_id("show"):
+      return sql_verb::show;
+    case sql_id("delete"):
+    case sql_id("insert"):
+    case sql_id("replace"):
+    case sql_id("update"):
+      return sql_verb::write;
+    case sql_id("set"):
+      return sql_verb::set;
+    case sql_id("use"):
+      return sql_verb::use;
+    case sql_id("call"):
+    case sql_id("do"):
+      return sql_verb::evaluate;
+    case sql_id("begin"):
+      return sql_verb::begin;
+    case sql_id("commit"):
+      return sql_verb::commit;
+    case sql_id("rollback"):
+      return sql_verb::rollback;
+    case sql_id("release"):
+    case sql_id("savepoint"):
+      return sql_verb::savepoint;
+    case sql_id("get"):
+      return sql_verb::diagnostics;
+    case sql_id("kill"):
+      return sql_verb::kill;
+    default:
+      return sql_verb::other;
+  }
+}
+
+/// Servers do not report what these statements leave behind.
+std::uint32_t traits_of_first(const sql_word& first) {
+  switch (first.id) {
+    case sql_id("backup"):
+    case sql_id("execute"):
+    case sql_id("handler"):
+    case sql_id("prepare"):
+    case sql_id("xa"):
+      return sql_pins;
+    case sql_id("lock"):
+      return sql_locks_tables;
+    case sql_id("unlock"):
+      return sql_unlocks_tables;
+    case sql_id("get"):
+      return sql_asks_warnings | sql_asks_row_count;
+    case sql_id("alter"):
+    case sql_id("create"):
+    case sql_id("drop"):
+    case sql_id("rename"):
+      return sql_defines;
+    default:
+      return 0;
+  }
+}
+
+/// None if it is no function that troupe has to know about.
+std::optional<std::uint32_t> traits_of_call(std::uint64_t id) {
+  switch (id) {
+    case sql_id("get_lock"):
+    case sql_id("release_all_locks"):
+    case sql_id("release_lock"):
+      return sql_named_lock;
+    case sql_id("is_used_lock"):
+      return sql_asks_owner;
+    case sql_id("connection_id"):
+      return sql_asks_own_number;
+    case sql_id("found_rows"):
+      return sql_asks_found_rows;
+    case sql_id("row_count"):
+      return sql_asks_row_count;
+    case sql_id("nextval"):
+    case sql_id("setval"):
+      return sql_next_value;
+    case sql_id("lastval"):
+      return sql_last_value;
+    case sql_id("current_role"):
+    case sql_id("is_free_lock"):
+    case sql_id("last_insert_id"):
+    case sql_id("user"):
+    case sql_id("version"):
+      return sql_of_master;
+    default:
+      return std::nullopt;
+  }
+}
+
+/// Finds the tables of a `SELECT`.
+class table_reader {
 public:
-  void add(const sql_word& x) {
-    if (x.what == word_kind::value) {
-      if (!after_value_)
-        add("?");
-      after_value_ = true;
-    } else if (x.text != "," || !after_value_) {
-      after_value_ = false;
-      add(x.text);
+  /// `next` is the word after `x`.
+  void add(const sql_word& x, const sql_word& next, sql_statement& result) {
+    if (expects_table_ && x.is_name() && !begins_query(x))
+      return take_name(x, next, result);
+    const auto expected = std::exchange(expects_table_, false);
+    switch (x.id) {
+      case sql_id("("):
+        if (depth_ == depth_max)
+          result.traits |= sql_of_master;
+        depth_ = std::min(depth_ + 1, depth_max);
+        set(queries_, false);
+        set(lists_, expected);
+        expects_table_ = expected;
+        break;
+      case sql_id(")"):
+        depth_ = std::max(depth_ - 1, 0);
+        break;
+      case sql_id("."):
+        expects_table_ = expected;
+        break;
+      case sql_id(","):
+      case sql_id("join"):
+      case sql_id("straight_join"):
+        expects_table_ = has(lists_);
+        break;
+      case sql_id("from"): // Also a word of EXTRACT and TRIM, and of FOR SYSTEM_TIME.
+        if (has(queries_) && !has(lists_)) {
+          set(lists_, true);
+          expects_table_ = true;
+        }
+        break;
+      default:
+        look_at_clause(x, next);
     }
   }
-  [[nodiscard]] std::uint64_t value() const { return value_; }
 
 private:
-  void add(std::string_view text) {
-    for (const auto x : text)
-      value_ = (value_ ^ static_cast<unsigned char>(x)) * 0x100'0000'01b3;
-    value_ = (value_ ^ 0xff) * 0x100'0000'01b3; // Between two words.
+  static bool begins_query(const sql_word& x) {
+    return x.is("select") || x.is("with") || x.is("values");
   }
 
-  std::uint64_t value_ = 0xcbf2'9ce4'8422'2325;
-  bool after_value_ = false;
-};
-
-/// What the words after SET say.
-class setting_reader {
-public:
-  void add(const sql_word& x) {
-    if (count_++ == 0) {
-      is_repeated_ = !is_one_of(not_repeated, x.text);
-      is_for_next_ = x.what == word_kind::name && x.text == "transaction";
-    }
-    depth_ += x.text == "(" ? 1 : x.text == ")" ? -1 : 0;
-    has_list_ = has_list_ || (x.text == "," && depth_ == 0);
-    has_user_variable_ = has_user_variable_ || x.what == word_kind::variable;
-    if (x.text == "global")
-      is_repeated_ = false;
-    if (x.text.starts_with("session_track"))
-      changes_tracking_ = true;
-    if (x.text == "=")
-      is_assigned_ = true;
-    else if (is_assigned_)
-      has_expression_ = has_expression_ || x.what == word_kind::system || x.text == "(";
-    else if (x.text != "session" && x.text != "local" && x.text != ":")
-      subject_ += x.text;
+  void look_at_clause(const sql_word& x, const sql_word& next) {
+    if (x.is("select"))
+      set(queries_, true);
+    // An index hint has FOR ORDER BY, so only these words certainly end the list.
+    const auto is_hint = std::exchange(is_after_for_, x.is("for"));
+    if (
+      begins_query(x) || x.is("where") || x.is("having") || x.is("limit")
+      || (next.is("by") && !is_hint))
+      set(lists_, false);
   }
 
-  void finish(sql_statement& result) const {
-    const auto is_mixed
-      = has_list_ && !is_for_next_ && (has_user_variable_ || !is_repeated_);
-    result.keeps_session = is_mixed || changes_tracking_;
-    result.keeps_connection = has_user_variable_ || result.keeps_session;
-    result.is_setting = is_repeated_ && !result.keeps_connection;
-    result.is_for_next = is_for_next_;
-    result.place = result.is_setting ? sql_place::current : sql_place::writer;
-    if (!result.is_setting || has_list_ || has_expression_)
+  void take_name(const sql_word& x, const sql_word& next, sql_statement& result) {
+    if (next.is(".")) {
+      database_ = x.inner;
       return;
-    if (is_assigned_)
-      result.subject = subject_;
-    else if (subject_.starts_with("names") || subject_.starts_with("char"))
-      result.subject = "names"; // SET CHARACTER SET sets the same variables.
+    }
+    expects_table_ = false;
+    const auto database = std::exchange(database_, {});
+    if (x.is("dual") || (x.is("json_table") && next.is("(")))
+      return;
+    result.traits |= sql_has_from;
+    if (is_about_server(database) || result.tables.size() >= names_max)
+      result.traits |= sql_of_master;
+    else
+      result.tables.push_back({std::string{database}, std::string{x.inner}});
   }
 
-private:
-  std::size_t count_ = 0;
+  [[nodiscard]] bool has(std::uint64_t bits) const { return (bits >> depth_ & 1) != 0; }
+  void set(std::uint64_t& bits, bool value) const {
+    const auto bit = std::uint64_t{1} << depth_;
+    bits = value ? bits | bit : bits & ~bit;
+  }
+
   int depth_ = 0;
-  bool is_repeated_ = false;
-  bool is_for_next_ = false;
-  bool has_list_ = false;
-  bool has_user_variable_ = false;
-  bool changes_tracking_ = false;
-  bool is_assigned_ = false;
-  bool has_expression_ = false;
-  std::string subject_;
+  std::uint64_t queries_ = 0; // For each level of brackets: it has a SELECT.
+  std::uint64_t lists_ = 0;   // The same: it is within a list of tables.
+  bool expects_table_ = false;
+  bool is_after_for_ = false;
+  std::string_view database_;
 };
 
 class statement_reader {
 public:
-  explicit statement_reader(std::string_view text) : words_{text} {}
+  statement_reader(std::string_view text, const sql_syntax& syntax)
+      : text_{text}, words_{text, syntax}, next_{words_.next()} {}
 
   sql_statement read() {
-    auto word = words_.next();
-    while (word.text == "(" || word.text == ";")
-      word = words_.next();
-    first_ = word.text;
-    begin();
-    for (; word.what != word_kind::end; word = words_.next()) {
-      form_.add(word);
-      look(word);
-      ++count_;
+    while (next_.what != word_kind::end) {
+      last_ = std::exchange(word_, std::exchange(next_, words_.next()));
+      if (word_.is(";"))
+        count_ = 0;
+      else
+        look();
     }
-    if (first_ == "set" && !has_many_)
-      setting_.finish(result_);
-    result_.is_harmless
-      = result_.place == sql_place::reader && first_ != "with" && !calls_function_;
-    result_.form = form_.value();
+    if (result_.has(sql_many)) { // Nothing is known about the order of their effects.
+      result_.verb = sql_verb::other;
+      result_.traits &= ~std::uint32_t{sql_unlocks_tables | sql_shows_warnings};
+    }
+    result_.hint = words_.hint();
     return std::move(result_);
   }
 
 private:
+  void mark(std::uint32_t traits) { result_.traits |= traits; }
+
+  void look() {
+    if (count_ > 0 || !word_.is("("))
+      ++count_;
+    if (count_ == 1 && !word_.is("("))
+      begin();
+    else if (count_ == 2)
+      look_at_second();
+    tables_.add(word_, next_, result_);
+    if (word_.what == word_kind::variable)
+      look_at_variable();
+    else if (word_.what == word_kind::system)
+      look_at_system_variable();
+    else if (word_.is_name())
+      look_at_name();
+    else if (word_.is("[") || word_.is("{")) // Other dialects quote and call so.
+      mark(sql_of_master);
+    else if (word_.is(",") && is_after_limit_)
+      mark(sql_counts_otherwise);
+  }
+
   void begin() {
-    if (is_one_of(reads, first_))
-      result_.place = sql_place::reader;
-    if (first_ == "use")
-      result_.place = sql_place::current;
-    result_.is_clear = first_ == "use" || first_ == "set";
-    result_.is_kill = first_ == "kill";
-    result_.is_within_transaction = is_one_of(within_transaction, first_);
-    result_.keeps_session = is_one_of(keepers, first_);
-    if (first_ == "begin")
-      result_.boundary = sql_boundary::begin;
-    else if (first_ == "commit")
-      result_.boundary = sql_boundary::commit;
-    else if (first_ == "rollback")
-      result_.boundary = sql_boundary::rollback;
+    if (std::exchange(has_begun_, true))
+      mark(sql_many);
+    first_ = word_;
+    result_.verb = verb_of(word_);
+    mark(traits_of_first(word_));
+    if (word_.is("call"))
+      mark(sql_calls_routine);
   }
 
-  void look(const sql_word& x) {
-    if (ended_)
-      take_second_statement();
-    ended_ = x.text == ";";
-    look_for_call(x);
-    look_at_boundary(x);
-    if (is_one_of(about_last, x.text))
-      result_.is_about_last = true;
-    if (first_ == "set" && count_ > 0 && !ended_) {
-      if (x.text == "last_insert_id")
-        result_.needs_insert_id = true;
-      return setting_.add(x);
-    }
-    if (x.what == word_kind::variable || is_one_of(locks, x.text)) {
-      result_.keeps_connection = true;
-      use_writer();
-    } else if (x.text == "last_insert_id" || x.text == "identity") {
-      result_.needs_insert_id = true;
-      use_writer();
-    } else if (is_one_of(of_writer, x.text)) {
-      use_writer();
-    } else if (is_one_of(about_last, x.text) && result_.place == sql_place::reader) {
-      result_.place = sql_place::last;
-    } else if (x.text == "temporary" && (first_ == "create" || first_ == "drop")) {
-      result_.keeps_session = true;
-    } else if (first_ == "show" && (count_ == 1 || x.text == "processlist")) {
-      look_at_subject(x.text);
+  void look_at_second() {
+    if (first_.is("start") && word_.is("transaction")) {
+      result_.verb = sql_verb::begin;
+    } else if (first_.is("begin") && !word_.is("work")) { // A compound statement.
+      result_.verb = sql_verb::other;
+      mark(sql_calls_routine);
+    } else if (first_.is("show")) {
+      look_at_subject();
+    } else if (first_.is("set")) {
+      if (word_.is("transaction"))
+        mark(sql_for_next);
+      if (word_.is("statement"))
+        mark(sql_for_itself);
+      if (word_.is("statement") || word_.is("password") || word_.is("default"))
+        result_.verb = sql_verb::other;
     }
   }
 
-  /// A column may have the name of a function, too, but it is not called.
-  void look_for_call(const sql_word& x) {
-    if (x.text == "(" && !last_name_.empty()) {
-      result_.needs_found_rows |= last_name_ == "found_rows" && !has_many_;
-      calls_function_ = calls_function_ || !is_one_of(harmless_calls, last_name_);
-    }
-    const auto is_name = x.what == word_kind::name || x.what == word_kind::quoted;
-    last_name_ = is_name ? x.text : std::string{};
-  }
-
-  void look_at_boundary(const sql_word& x) {
-    if (has_many_)
+  void look_at_subject() {
+    if (!word_.is("warnings") && !word_.is("errors") && !word_.is("count"))
       return;
-    if (first_ == "start" && count_ == 1 && x.text == "transaction") {
-      result_.boundary = sql_boundary::begin;
-    } else if (first_ == "begin" && x.text == "not") { // BEGIN NOT ATOMIC ...
-      result_.boundary = sql_boundary::none;
-    } else if (first_ == "rollback" && x.text == "to") { // A savepoint.
-      result_.boundary = sql_boundary::none;
-      result_.is_within_transaction = true;
+    result_.verb = sql_verb::diagnostics;
+    mark(sql_asks_warnings);
+    if (word_.is("errors"))
+      mark(sql_shows_errors);
+    if (!word_.is("count") && (next_.what == word_kind::end || next_.is(";")))
+      mark(sql_shows_warnings);
+  }
+
+  void look_at_variable() {
+    // An account is written `name@host`, without a blank.
+    const auto is_host = (last_.is_name() || last_.what == word_kind::text)
+                         && last_.raw.end() == word_.raw.begin()
+                         && (result_.verb == sql_verb::show || first_.is("grant")
+                             || first_.is("revoke") || result_.has(sql_defines));
+    if (sql_id(word_.inner) != sql_id(sql_reads_name))
+      return mark(is_host ? 0U : sql_pins);
+    mark(sql_of_master);
+    const auto is_target = first_.is("set") && (last_.is("set") || last_.is(","));
+    if (is_target || next_.is(":") || last_.is("into"))
+      take_reads(is_target);
+  }
+
+  void take_reads(bool is_target) {
+    mark(sql_sets_reads);
+    result_.reads.reset();
+    auto ahead = words_;
+    auto value = ahead.next();
+    if (next_.is(":"))
+      value = ahead.next();
+    const auto after = ahead.next();
+    if (!is_target || (after.what != word_kind::end && !after.is(",") && !after.is(";")))
+      return;
+    if (value.is("null"))
+      result_.reads = std::string{};
+    else if (value.what == word_kind::text && read_sql_reads(value.inner))
+      result_.reads = std::string{value.inner};
+  }
+
+  void look_at_system_variable() {
+    mark(sql_of_master);
+    const auto id = sql_id(word_.inner);
+    if (id == sql_id("warning_count") || id == sql_id("error_count"))
+      mark(sql_asks_warnings);
+    const auto has_scope = word_.raw.size() > word_.inner.size() + 2;
+    const auto is_of_transaction
+      = id == sql_id("tx_isolation") || id == sql_id("tx_read_only")
+        || id == sql_id("transaction_isolation") || id == sql_id("transaction_read_only");
+    if (first_.is("set") && is_of_transaction && !has_scope)
+      mark(sql_for_next);
+    look_for_tracking();
+  }
+
+  void look_for_tracking() {
+    constexpr auto prefix = std::string_view{"session_track"};
+    if (sql_id(word_.inner.substr(0, prefix.size())) == sql_id(prefix))
+      mark(sql_asks_tracking);
+  }
+
+  void look_at_name() {
+    if (first_.is("set"))
+      look_for_tracking();
+    if (next_.is("(") || (first_.is("call") && count_ > 1 && !next_.is(".")))
+      look_at_call();
+    if (sql_id(word_.inner) == sql_id("processlist"))
+      mark(sql_asks_clients);
+    look_at_keyword();
+  }
+
+  void look_at_call() {
+    // These name a table or an index, and its columns.
+    if (
+      traits_of_first(first_) == sql_defines
+      || (result_.verb == sql_verb::write && !has_values_))
+      return;
+    const auto is_own = last_.is(".") || first_.is("call");
+    if (const auto traits = traits_of_call(word_.id); traits && !last_.is("."))
+      return mark(*traits);
+    if (!is_own && is_plain_sql_call(word_.id))
+      return;
+    mark(sql_calls_routine);
+    if (result_.routines.size() < names_max)
+      result_.routines.push_back(sql_id(word_.inner));
+  }
+
+  void look_at_keyword() {
+    switch (word_.id) {
+      case sql_id("select"):
+        mark(sql_selects);
+        [[fallthrough]];
+      case sql_id("set"):
+      case sql_id("where"):
+      case sql_id("join"):
+      case sql_id("returning"):
+      case sql_id("values"):
+        has_values_ = true;
+        break;
+      case sql_id("value"):
+        has_values_ = true;
+        if (next_.is("for"))
+          mark(last_.is("previous") ? sql_last_value : sql_next_value);
+        break;
+      case sql_id("currval"):
+      case sql_id("nextval"):
+        if (last_.is("."))
+          mark(word_.is("currval") ? sql_last_value : sql_next_value);
+        break;
+      case sql_id("limit"):
+        is_after_limit_ = true;
+        break;
+      case sql_id("into"):
+      case sql_id("procedure"):
+        mark(sql_of_master | sql_counts_otherwise);
+        break;
+      case sql_id("except"):
+      case sql_id("intersect"):
+      case sql_id("offset"):
+      case sql_id("sql_calc_found_rows"):
+      case sql_id("union"):
+        mark(sql_counts_otherwise);
+        break;
+      case sql_id("current_role"):
+        mark(sql_of_master);
+        break;
+      default:
+        look_at_effect();
     }
   }
 
-  void look_at_subject(std::string_view what) {
-    if (what == "warnings" || what == "errors" || what == "count") {
-      result_.place = sql_place::last;
-      result_.is_about_last = true;
-    } else if (is_one_of(about_server, what)) {
-      use_writer();
+  void look_at_effect() {
+    switch (word_.id) {
+      case sql_id("delete"):
+      case sql_id("update"):
+      case sql_id("share"):
+        if (!word_.is("share") || last_.is("in") || last_.is("for"))
+          mark(sql_locks_rows);
+        break;
+      case sql_id("export"):
+      case sql_id("lock"):
+        if (first_.is("flush"))
+          mark(sql_locks_tables);
+        else if (next_.is("table") || next_.is("tables"))
+          mark(sql_locks_tables);
+        break;
+      case sql_id("temporary"):
+        if (last_.is("create") || last_.is("replace"))
+          mark(sql_pins);
+        break;
+      case sql_id("role"):
+        if (last_.is("set") && !next_.is("="))
+          mark(sql_pins | sql_sets_role);
+        break;
+      case sql_id("character"):
+      case sql_id("charset"):
+      case sql_id("collate"):
+        if (first_.is("set"))
+          mark(sql_sets_collation);
+        break;
+      case sql_id("global"):
+        if (first_.is("set"))
+          mark(sql_of_master);
+        break;
+      case sql_id("snapshot"):
+        if (last_.is("consistent"))
+          mark(sql_takes_snapshot);
+        break;
+      case sql_id("to"):
+        if (first_.is("rollback"))
+          result_.verb = sql_verb::savepoint;
+        break;
+      case sql_id("variables"):
+        if (first_.is("show") && may_show_tracking())
+          mark(sql_asks_tracking);
+        break;
+      default:
+        break;
     }
   }
 
-  void use_writer() { result_.place = sql_place::writer; }
-
-  /// Nothing is known about the effects of several statements.
-  void take_second_statement() {
-    has_many_ = true;
-    result_.boundary = sql_boundary::none;
-    result_.is_within_transaction = false;
-    result_.keeps_session = result_.keeps_session || first_ == "set" || first_ == "use";
-    use_writer();
+  [[nodiscard]] bool may_show_tracking() const {
+    return (!next_.is("like") && !next_.is("where")) || text_.find('%') != text_.npos
+           || text_.find("_track_") != text_.npos;
   }
 
+  std::string_view text_;
   sql_words words_;
-  std::string first_;
+  sql_word next_;
+  sql_word word_;
+  sql_word last_;
+  sql_word first_;        // Of the present statement.
+  std::size_t count_ = 0; // Of its words.
+  table_reader tables_;
   sql_statement result_;
-  form_hash form_;
-  setting_reader setting_;
-  std::size_t count_ = 0;
-  bool ended_ = false;
-  std::string last_name_; // If it is the word before.
-  bool calls_function_ = false;
-  bool has_many_ = false;
+  bool has_begun_ = false;
+  bool has_values_ = false; // What follows may be an expression.
+  bool is_after_limit_ = false;
 };
 
 } // namespace
 
-sql_statement read_sql_statement(std::string_view text) {
-  return statement_reader{text}.read();
+bool sql_statement::is_harmless() const {
+  if (has(sql_calls_routine | sql_next_value | sql_named_lock))
+    return false;
+  // INTO OUTFILE writes.
+  if (verb == sql_verb::select)
+    return !has(sql_of_master) || !has(sql_counts_otherwise);
+  return verb == sql_verb::show || verb == sql_verb::set || verb == sql_verb::use
+         || verb == sql_verb::diagnostics;
 }
 
-std::optional<sql_kill> read_sql_kill(std::string_view text) {
-  auto result = sql_kill{};
-  auto number = std::string_view{};
-  for (auto words = sql_words{text};;) {
-    const auto word = words.next();
-    if (word.what == word_kind::end)
-      break;
-    if (word.text == "user" || word.text == "id")
-      return std::nullopt;
-    result.is_query = result.is_query || word.text == "query";
-    if (word.what == word_kind::value)
-      number = text.substr(std::min(text.size(), text.find_first_of("0123456789")));
-  }
-  const auto* end = number.data() + number.size();
-  if (std::from_chars(number.data(), end, result.connection).ec != std::errc{})
-    return std::nullopt;
-  return result;
+bool sql_statement::is_within_transaction() const {
+  return verb == sql_verb::select || verb == sql_verb::show || verb == sql_verb::write
+         || verb == sql_verb::savepoint || verb == sql_verb::diagnostics;
+}
+
+bool sql_statement::clears_warnings() const {
+  return has(sql_has_from) || verb == sql_verb::write || verb == sql_verb::show;
+}
+
+sql_statement read_sql_statement(std::string_view text, const sql_syntax& syntax) {
+  return statement_reader{text, syntax}.read();
 }
 
 } // namespace troupe::router

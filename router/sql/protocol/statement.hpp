@@ -1,103 +1,108 @@
-/// Decides from the words of a statement which server may execute it.
+/// Finds out from the words of a statement what it may need and change.
 ///
-/// There is no parser, and mistakes do no harm: the slaves refuse whatever writes, with
-/// error 1290. The master then gets the statement, and `sql_known_writes` remembers its
-/// form.
+/// There is no parser. Only a `SELECT` without anything unknown in it is safe for a slave,
+/// so a word that is misunderstood sends the statement to the master.
 #pragma once
 
-#include <cstddef>
+#include "router/sql/protocol/reads.hpp"
+#include "router/sql/protocol/words.hpp"
+
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <unordered_set>
+#include <vector>
 
 namespace troupe::router {
 
-/// Which connection of the session executes a statement.
-enum class sql_place : std::uint8_t {
-  reader,  ///< A slave, if there is one.
-  writer,  ///< The master.
-  last,    ///< The one that executed the statement before.
-  current, ///< Any: it changes the session, and is repeated on the others.
+/// What the first words say.
+enum class sql_verb : std::uint8_t {
+  other,
+  select,
+  show, ///< Also DESCRIBE and EXPLAIN.
+  write,
+  set,
+  use,
+  evaluate, ///< DO and CALL.
+  begin,
+  commit,
+  rollback,
+  savepoint,   ///< Also its release, and a rollback to it.
+  diagnostics, ///< SHOW WARNINGS, GET DIAGNOSTICS and the like.
+  kill,
 };
 
-/// Statements that have no effect outside of a transaction.
-enum class sql_boundary : std::uint8_t { none, begin, commit, rollback };
+/// What else it contains. These are bits.
+enum sql_trait : std::uint32_t {
+  sql_of_master = 1U << 0,     ///< A question about the server, for example.
+  sql_calls_routine = 1U << 1, ///< Or a function that troupe does not know.
+  sql_pins = 1U << 2,          ///< It leaves state that no other connection can get.
+  sql_sets_role = 1U << 3,     ///< Not even a reset ends a role.
+  sql_locks_tables = 1U << 4,
+  sql_unlocks_tables = 1U << 5,
+  sql_locks_rows = 1U << 6,      ///< So it reads the newest rows, and no snapshot.
+  sql_named_lock = 1U << 7,      ///< It takes or releases one.
+  sql_for_next = 1U << 8,        ///< SET TRANSACTION
+  sql_for_itself = 1U << 9,      ///< SET STATEMENT ... FOR
+  sql_sets_collation = 1U << 10, ///< Servers do not report that.
+  sql_asks_tracking = 1U << 11,  ///< It reads or sets `session_track_*`.
+  sql_asks_found_rows = 1U << 12,
+  sql_asks_row_count = 1U << 13,
+  sql_asks_warnings = 1U << 14,
+  sql_shows_warnings = 1U << 15, ///< SHOW WARNINGS or ERRORS, and nothing else.
+  sql_asks_own_number = 1U << 16,
+  sql_asks_clients = 1U << 17,     ///< The process list.
+  sql_selects = 1U << 18,          ///< It changes FOUND_ROWS().
+  sql_counts_otherwise = 1U << 19, ///< FOUND_ROWS() is not the number of its rows.
+  sql_next_value = 1U << 20,       ///< Of a sequence.
+  sql_last_value = 1U << 21,
+  sql_many = 1U << 22,    ///< Several statements.
+  sql_defines = 1U << 23, ///< CREATE, ALTER, DROP or RENAME.
+  sql_takes_snapshot = 1U << 24,
+  sql_has_from = 1U << 25,   ///< It reads tables, perhaps derived ones.
+  sql_sets_reads = 1U << 26, ///< It assigns `@troupe_reads`.
+  sql_asks_owner = 1U << 27, ///< Of a named lock.
+  sql_shows_errors = 1U << 28,
+};
+
+struct sql_table_name {
+  std::string database; ///< Empty: the current one.
+  std::string name;
+  bool operator==(const sql_table_name&) const = default;
+};
 
 struct sql_statement {
-  sql_place place = sql_place::writer;
+  sql_verb verb = sql_verb::other;
+  std::uint32_t traits = 0;
 
-  /// The text has to be repeated on further connections of the session.
-  bool is_setting = false;
+  /// What a `SELECT` reads, except the tables that describe the server.
+  std::vector<sql_table_name> tables{};
+  std::vector<std::uint64_t> routines{}; ///< The `sql_id` of their names.
+  std::optional<sql_reads> hint{};       ///< From a comment.
 
-  /// For a setting: what it sets. It replaces earlier settings with the same subject.
-  /// Empty: it replaces none.
-  std::string subject{};
+  /// For `sql_sets_reads`: the new text, empty for NULL. None if it is not a level.
+  std::optional<std::string> reads{};
 
-  /// Its words say all that it changes in the session.
-  bool is_clear = false;
+  /// Whether it has one of these traits.
+  [[nodiscard]] bool has(std::uint32_t some) const { return (traits & some) != 0; }
 
-  /// The connection has something that cannot be repeated elsewhere, such as a variable
-  /// of the user or a lock. The session must keep it.
-  bool keeps_connection = false;
-
-  /// All further statements need the same connection.
-  bool keeps_session = false;
-
-  /// It is about the next transaction (SET TRANSACTION), which needs the same connection.
-  bool is_for_next = false;
-
-  /// Reads LAST_INSERT_ID().
-  bool needs_insert_id = false;
-
-  /// Reads FOUND_ROWS(), which only the connection of the statement before knows.
-  bool needs_found_rows = false;
-
-  /// Reads something else about the statement before, such as ROW_COUNT().
-  bool is_about_last = false;
-
-  /// KILL, which names a connection of troupe.
-  bool is_kill = false;
-
-  /// It certainly does not end a transaction.
-  bool is_within_transaction = false;
-
-  sql_boundary boundary = sql_boundary::none;
-
-  /// It certainly writes nothing, even at the master.
-  bool is_harmless = false;
-
-  /// Equal for statements that differ in values only.
-  std::uint64_t form = 0;
-
-  bool operator==(const sql_statement&) const = default;
-};
-
-[[nodiscard]] sql_statement read_sql_statement(std::string_view text);
-
-/// KILL [HARD | SOFT] [CONNECTION | QUERY] N
-struct sql_kill {
-  std::uint32_t connection = 0;
-  bool is_query = false; ///< Ends the statement only.
-};
-
-/// None if it does not name a connection by its number.
-[[nodiscard]] std::optional<sql_kill> read_sql_kill(std::string_view text);
-
-/// Statements that look like reads, but that slaves have refused.
-class sql_known_writes {
-public:
-  void add(std::uint64_t form) {
-    if (forms_.size() >= forms_max) // They are soon learned again.
-      forms_.clear();
-    forms_.insert(form);
+  /// Whether a slave gives the same answer, if no table is a view that is not safe.
+  [[nodiscard]] bool is_safe() const {
+    return verb == sql_verb::select
+           && !has(~std::uint32_t{sql_selects | sql_counts_otherwise | sql_has_from});
   }
-  [[nodiscard]] bool has(std::uint64_t form) const { return forms_.contains(form); }
 
-private:
-  static constexpr std::size_t forms_max = 10'000;
-  std::unordered_set<std::uint64_t> forms_;
+  /// Whether it certainly changes nothing, even at the master.
+  [[nodiscard]] bool is_harmless() const;
+
+  /// Whether it certainly does not end a transaction.
+  [[nodiscard]] bool is_within_transaction() const;
+
+  /// Whether servers forget the former warnings. If not, they may all the same.
+  [[nodiscard]] bool clears_warnings() const;
 };
+
+[[nodiscard]] sql_statement
+read_sql_statement(std::string_view text, const sql_syntax& syntax = {});
 
 } // namespace troupe::router

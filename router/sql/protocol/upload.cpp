@@ -6,7 +6,7 @@
 
 namespace troupe::router {
 
-std::size_t sql_upload::take(std::string_view bytes) {
+std::size_t sql_upload::take(std::string_view bytes, std::string& out) {
   auto taken = std::size_t{0};
   while (!ended_ && taken < bytes.size()) {
     if (rest_ == 0) {
@@ -14,11 +14,13 @@ std::size_t sql_upload::take(std::string_view bytes) {
       if (header_.size() < sql_header_bytes)
         continue;
       rest_ = sql_payload_bytes(header_);
-      last_number_ = static_cast<std::uint8_t>(header_.back());
+      header_.back() = static_cast<char>(++last_number_);
+      out += header_;
       is_last_ = how_ == ending::short_packet ? rest_ < sql_payload_max : rest_ == 0;
       header_.clear();
     } else {
       const auto count = std::min(rest_, bytes.size() - taken);
+      out += bytes.substr(taken, count);
       taken += count;
       rest_ -= count;
     }

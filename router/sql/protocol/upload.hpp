@@ -41,10 +41,12 @@ public:
     empty_packet, ///< Of a file.
   };
 
-  void begin(ending how) { *this = sql_upload{how}; }
+  /// `first`: the number that the server expects of the first packet.
+  void begin(ending how, std::uint8_t first) { *this = sql_upload{how, first}; }
 
-  /// Returns how many of the bytes belong to the upload.
-  [[nodiscard]] std::size_t take(std::string_view bytes);
+  /// Returns how many of the bytes belong to the upload, and appends them to `out`. The
+  /// packets are numbered anew, because a client that compresses counts otherwise.
+  [[nodiscard]] std::size_t take(std::string_view bytes, std::string& out);
 
   [[nodiscard]] bool ended() const { return ended_; }
 
@@ -54,7 +56,8 @@ public:
   sql_upload() = default;
 
 private:
-  explicit sql_upload(ending how) : how_{how}, ended_{false} {}
+  sql_upload(ending how, std::uint8_t first)
+      : how_{how}, ended_{false}, last_number_{static_cast<std::uint8_t>(first - 1)} {}
 
   ending how_ = ending::short_packet;
   bool ended_ = true;

@@ -10,11 +10,19 @@ bool is_blank(char x) { return x == ' ' || (x >= '\t' && x <= '\r'); }
 bool is_digit(char x) { return x >= '0' && x <= '9'; }
 
 bool is_in_name(char x) {
-  return is_digit(x) || (x >= 'a' && x <= 'z') || (x >= 'A' && x <= 'Z') || x == '_'
+  return (x >= 'a' && x <= 'z') || (x >= 'A' && x <= 'Z') || is_digit(x) || x == '_'
          || x == '$' || static_cast<unsigned char>(x) >= 0x80;
 }
 
-char lower(char x) { return x >= 'A' && x <= 'Z' ? static_cast<char>(x | 0x20) : x; }
+/// Removes the digits at the beginning, and returns their value.
+std::uint32_t take_digits(std::string_view& text, std::size_t count_max) {
+  auto result = std::uint32_t{0};
+  for (; count_max > 0 && !text.empty() && is_digit(text.front()); --count_max) {
+    result = result * 10 + static_cast<std::uint32_t>(text.front() - '0');
+    text.remove_prefix(1);
+  }
+  return result;
+}
 
 } // namespace
 
@@ -22,79 +30,165 @@ void sql_words::skip_blanks() {
   do
     while (!rest_.empty() && is_blank(rest_.front()))
       rest_.remove_prefix(1);
-  while (skip_comment());
+  while (!rest_.empty() && !is_in_name(rest_.front()) && skip_comment());
 }
 
 bool sql_words::skip_comment() {
   const auto cut = [this](std::size_t end, std::size_t after) {
+    look_for_hint(rest_.substr(0, end));
     rest_.remove_prefix(end == rest_.npos ? rest_.size() : end + after);
     return true;
   };
   if (rest_.starts_with('#'))
     return cut(rest_.find('\n'), 1);
-  if (rest_.starts_with("--") && (rest_.size() == 2 || is_blank(rest_[2])))
+  if (
+    rest_.starts_with("--")
+    && (rest_.size() == 2 || static_cast<unsigned char>(rest_[2]) <= ' '))
     return cut(rest_.find('\n'), 1);
-  if (rest_.starts_with("*/")) // The end of executed code.
+  if (is_in_code_ && rest_.starts_with("*/")) {
+    is_in_code_ = false;
     return cut(0, 2);
-  if (!rest_.starts_with("/*"))
+  }
+  return rest_.starts_with("/*") && (skip_code_mark() || cut(rest_.find("*/", 2), 2));
+}
+
+/// Returns false if the server takes it for a comment. MariaDB does so with code for
+/// MySQL 5.7 and later.
+bool sql_words::skip_code_mark() {
+  const auto is_for_all = rest_.starts_with("/*!");
+  if (!is_for_all && !rest_.starts_with("/*M!"))
     return false;
-  if (!rest_.starts_with("/*!") && !rest_.starts_with("/*M!"))
-    return cut(rest_.find("*/", 2), 2);
-  cut(rest_.find('!'), 1);
-  while (!rest_.empty() && is_digit(rest_.front())) // The least version.
-    rest_.remove_prefix(1);
+  auto code = rest_.substr(is_for_all ? 3 : 4);
+  if (code.size() >= 5 && std::ranges::all_of(code.substr(0, 5), is_digit)) {
+    const auto least = take_digits(code, 6);
+    if (least > syntax_.version || (is_for_all && least >= 50'700 && least <= 99'999))
+      return false;
+  }
+  rest_ = code;
+  is_in_code_ = true;
   return true;
 }
 
-// A doubled quote looks like two texts, which makes no difference here.
-std::string_view sql_words::skip_quoted(char quote) {
+void sql_words::look_for_hint(std::string_view comment) {
+  const auto at = comment.find(sql_reads_name);
+  if (at == comment.npos)
+    return;
+  comment.remove_prefix(at + sql_reads_name.size());
+  comment.remove_prefix(std::min(comment.size(), comment.find_first_not_of(" ='")));
+  if (const auto level = read_sql_reads(comment.substr(0, 3)))
+    hint_ = level;
+}
+
+std::size_t sql_words::character_bytes(std::size_t at) const {
+  const auto first = static_cast<unsigned char>(rest_[at]);
+  if (first <= 0x80 || syntax_.charset == sql_syntax::pairs::none)
+    return 1;
+  const auto is_single
+    = syntax_.charset == sql_syntax::pairs::sjis && first >= 0xa0 && first < 0xe0;
+  const auto has_second
+    = at + 1 < rest_.size() && static_cast<unsigned char>(rest_[at + 1]) >= 0x40;
+  return !is_single && has_second ? 2 : 1;
+}
+
+std::string_view sql_words::take_quoted(bool has_escapes) {
+  const auto quote = rest_.front();
   auto i = std::size_t{1};
-  while (i < rest_.size() && rest_[i] != quote)
-    i += rest_[i] == '\\' && quote != '`' ? 2 : 1;
-  const auto result = rest_.substr(0, i);
+  while (i < rest_.size()) {
+    const auto is_doubled = i + 1 < rest_.size() && rest_[i + 1] == quote;
+    if (rest_[i] == quote && !is_doubled)
+      break;
+    i += rest_[i] == quote || (rest_[i] == '\\' && has_escapes) ? 2 : character_bytes(i);
+  }
+  const auto result = rest_.substr(1, i - 1);
   rest_.remove_prefix(std::min(i + 1, rest_.size()));
   return result;
 }
 
-std::string sql_words::take_name() {
-  const auto end = std::ranges::find_if_not(rest_, is_in_name);
-  auto result = std::string{rest_.begin(), end};
-  rest_.remove_prefix(result.size());
-  std::ranges::transform(result, result.begin(), lower);
+std::string_view sql_words::take_name(bool with_dots) {
+  auto i = std::size_t{0};
+  while (i < rest_.size() && (is_in_name(rest_[i]) || (with_dots && rest_[i] == '.')))
+    i += character_bytes(i);
+  const auto result = rest_.substr(0, i);
+  rest_.remove_prefix(i);
   return result;
 }
 
-sql_word sql_words::next() {
+sql_word sql_words::take_variable() {
+  rest_.remove_prefix(1);
+  if (!rest_.starts_with('@')) {
+    const auto is_quoted
+      = rest_.starts_with('`') || rest_.starts_with('\'') || rest_.starts_with('"');
+    return {
+      .what = sql_word::kind::variable,
+      .inner = is_quoted ? take_quoted(!rest_.starts_with('`') && syntax_.has_escapes)
+                         : take_name(true)};
+  }
+  rest_.remove_prefix(1);
+  const auto name = take_name(true);
+  return {
+    .what = sql_word::kind::system,
+    .inner
+    = rest_.starts_with('`') ? take_quoted(false) : name.substr(name.rfind('.') + 1)};
+}
+
+sql_word sql_words::take_word() {
   using enum sql_word::kind;
+  const auto first = rest_.front();
+  if (is_in_name(first)) {
+    const auto word = take_name();
+    // A name may begin with digits. 1e5 and 0x1f are taken for names, which does no harm.
+    if (std::ranges::all_of(word, is_digit))
+      return {.what = number, .inner = word};
+    return {.what = name, .inner = word, .id = sql_id(word)};
+  }
+  if (first == '`' || (first == '"' && syntax_.has_ansi_quotes))
+    return {.what = quoted, .inner = take_quoted(false)};
+  if (first == '\'' || first == '"')
+    return {.what = text, .inner = take_quoted(syntax_.has_escapes)};
+  if (first == '@')
+    return take_variable();
+  const auto character = rest_.substr(0, 1);
+  rest_.remove_prefix(1);
+  return {.what = sign, .inner = character, .id = sql_id(character)};
+}
+
+sql_word sql_words::next() {
   skip_blanks();
   if (rest_.empty())
-    return {};
-  const auto first = rest_.front();
-  if (first == '\'' || first == '"' || first == '`') {
-    const auto text = skip_quoted(first);
-    return first == '`' ? sql_word{quoted, std::string{text}} : sql_word{value, {}};
+    return {.raw = rest_};
+  const auto before = rest_;
+  auto result = take_word();
+  result.raw = before.substr(0, before.size() - rest_.size());
+  return result;
+}
+
+std::optional<sql_reads> read_sql_reads(std::string_view word) {
+  for (const auto x : {sql_reads::all, sql_reads::own, sql_reads::any})
+    if (sql_id(word) == sql_id(to_string(x)))
+      return x;
+  return std::nullopt;
+}
+
+std::string sql_literal(std::string_view text) {
+  constexpr auto digits = std::string_view{"0123456789abcdef"};
+  auto result = std::string{"_utf8mb4 X'"};
+  for (const auto x : text) {
+    const auto byte = static_cast<unsigned char>(x);
+    result += digits[byte >> 4];
+    result += digits[byte & 15];
   }
-  if (is_digit(first)) {
-    take_name();
-    return {value, {}};
+  return result + "'";
+}
+
+std::uint32_t sql_version_number(std::string_view version) {
+  if (version.starts_with("5.5.5-"))
+    version.remove_prefix(6);
+  auto result = std::uint32_t{0};
+  for (auto part = 0; part < 3; ++part) {
+    result = result * 100 + take_digits(version, 2);
+    version.remove_prefix(version.starts_with('.') ? 1 : 0);
   }
-  if (is_in_name(first))
-    return {name, take_name()};
-  rest_.remove_prefix(1);
-  if (first != '@')
-    return {sign, std::string{first}};
-  if (!rest_.starts_with('@')) {
-    if (!rest_.empty() && (rest_.front() == '`' || rest_.front() == '\''))
-      skip_quoted(rest_.front());
-    return {variable, take_name()};
-  }
-  rest_.remove_prefix(1);
-  auto result = take_name();
-  if ((result == "session" || result == "local") && rest_.starts_with('.')) {
-    rest_.remove_prefix(1);
-    result = take_name();
-  }
-  return {system, result};
+  return result;
 }
 
 } // namespace troupe::router

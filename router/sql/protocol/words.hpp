@@ -1,43 +1,97 @@
-/// Splits a statement into words, without a grammar.
+/// Splits a statement into words as a server does, without a grammar.
 ///
-/// Comments are skipped, but code in `/*! ... */` is read, because servers execute it.
+/// Comments are skipped, but code in `/*! ... */` is read if the server executes it.
 #pragma once
 
+#include "router/sql/protocol/reads.hpp"
+
+#include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
 namespace troupe::router {
 
+/// What decides where a word ends.
+struct sql_syntax {
+  /// Character sets in which a backslash can be the second byte of a character.
+  enum class pairs : std::uint8_t { none, gbk, sjis };
+
+  bool has_escapes = true;      ///< Not NO_BACKSLASH_ESCAPES.
+  bool has_ansi_quotes = false; ///< Double quotes enclose a name.
+  pairs charset = pairs::none;
+  std::uint32_t version = 101'100; ///< Of the server, as in comments.
+};
+
+/// Stands for a word in any letter case, so that it can be a label of a `switch`.
+/// Source: FNV-1a.
+[[nodiscard]] constexpr std::uint64_t sql_id(std::string_view word) {
+  auto result = std::uint64_t{0xcbf2'9ce4'8422'2325};
+  for (const auto x : word)
+    result = (result ^ static_cast<unsigned char>(x >= 'A' && x <= 'Z' ? x | 0x20 : x))
+             * 0x100'0000'01b3;
+  return result;
+}
+
 struct sql_word {
   enum class kind : std::uint8_t {
     end,
-    name,     ///< A keyword, or a name without quotes. In lower case.
-    quoted,   ///< A name in backticks, with the first one.
-    value,    ///< A number or a text.
+    name,     ///< A keyword, or a name without quotes.
+    quoted,   ///< A name in quotes.
+    number,   ///< Or a part of one.
+    text,     ///< In quotes.
     variable, ///< `@name`: a variable of the user.
-    system,   ///< `@@name`, without the signs and in lower case.
+    system,   ///< `@@name`, or `@@scope.name`.
     sign,     ///< One character.
   };
 
   kind what = kind::end;
-  std::string text; ///< Of names, variables and signs.
+  std::string_view raw{};   ///< As it is written.
+  std::string_view inner{}; ///< Without quotes, `@` and scope. Escapes remain.
+  std::uint64_t id = 0;     ///< `sql_id` of keywords and signs, otherwise 0.
+
+  [[nodiscard]] bool is(std::string_view word) const { return id == sql_id(word); }
+  [[nodiscard]] bool is_name() const {
+    return what == kind::name || what == kind::quoted;
+  }
 };
 
 class sql_words {
 public:
-  /// @pre `text` outlives it.
-  explicit sql_words(std::string_view text) : rest_{text} {}
+  /// @pre `text` outlives it and its words.
+  sql_words(std::string_view text, const sql_syntax& syntax)
+      : rest_{text}, syntax_{syntax} {}
 
   [[nodiscard]] sql_word next();
+
+  /// The level that a comment has asked for so far: `/* troupe_reads=any */`.
+  [[nodiscard]] std::optional<sql_reads> hint() const { return hint_; }
 
 private:
   void skip_blanks();
   bool skip_comment();
-  std::string_view skip_quoted(char quote);
-  std::string take_name();
+  bool skip_code_mark();
+  void look_for_hint(std::string_view comment);
+  [[nodiscard]] std::size_t character_bytes(std::size_t at) const;
+  std::string_view take_quoted(bool has_escapes);
+  std::string_view take_name(bool with_dots = false);
+  sql_word take_variable();
+  sql_word take_word();
 
   std::string_view rest_;
+  sql_syntax syntax_;
+  bool is_in_code_ = false; // Within `/*! ... */`.
+  std::optional<sql_reads> hint_;
 };
+
+/// Reads "all", "own" or "any", in any letter case.
+[[nodiscard]] std::optional<sql_reads> read_sql_reads(std::string_view word);
+
+/// A text in UTF-8 as a literal that means the same in every session.
+[[nodiscard]] std::string sql_literal(std::string_view text);
+
+/// "10.11.19-MariaDB", also after "5.5.5-", becomes 101119.
+[[nodiscard]] std::uint32_t sql_version_number(std::string_view version);
 
 } // namespace troupe::router

@@ -1,8 +1,11 @@
 troupe_test(RING unit
   SOURCES
     answer_test.cpp
+    compression_test.cpp
     group_test.cpp
+    known_tables_test.cpp
     login_test.cpp
+    rewrite_test.cpp
     roles_test.cpp
     session_test.cpp
     statement_test.cpp

@@ -43,7 +43,8 @@ std::string read_in_steps(sql_answer& x, std::string_view bytes, std::size_t ste
 TEST_CASE("sql answer: reports of the server do not reach the client") {
   for (const auto step : {1, 3, 1'000}) {
     auto answer = sql_answer{};
-    answer.begin(sql_answer_kind::result);
+    const auto nothing = sql_tracking{};
+    answer.begin(sql_answer_kind::result, 0, 0, {&nothing, true});
     CHECK(
       read_in_steps(answer, ok_with_gtid, static_cast<std::size_t>(step)) == plain_ok);
     CHECK(answer.ended());
@@ -51,6 +52,25 @@ TEST_CASE("sql answer: reports of the server do not reach the client") {
     CHECK(answer.outcome().insert_id == 7);
     CHECK(answer.outcome().status == (sql_autocommit | sql_session_changed));
   }
+}
+
+TEST_CASE("sql answer: a client gets the reports that it has asked for") {
+  const auto asked = sql_tracking{.variables = "time_zone,last_gtid"};
+  auto answer = sql_answer{};
+  answer.begin(sql_answer_kind::result, 0, 0, {&asked, true});
+  CHECK(read_in_steps(answer, ok_with_gtid, 5) == ok_with_gtid);
+  answer.begin(sql_answer_kind::result, 0, 0, {&asked, false});
+  CHECK(read_in_steps(answer, ok_with_gtid, 5) == plain_ok);
+}
+
+TEST_CASE("sql answer: a report of progress does not end it") {
+  auto answer = sql_answer{};
+  answer.begin(sql_answer_kind::result);
+  read_in_steps(answer, sql_packet(1, "\xff\xff\xff\1\1\2\0\0\0\0"s), 100);
+  CHECK_FALSE(answer.ended());
+  read_in_steps(answer, plain_ok, 100);
+  CHECK(answer.ended());
+  CHECK_FALSE(answer.outcome().failure);
 }
 
 TEST_CASE("sql answer: the rows pass unchanged, up to the last result") {
@@ -64,6 +84,7 @@ TEST_CASE("sql answer: the rows pass unchanged, up to the last result") {
     CHECK_FALSE(answer.is_malformed());
     CHECK(answer.outcome().status == 3);
     CHECK(answer.last_number() == 5);
+    CHECK(answer.outcome().rows == 1);
   }
 }
 

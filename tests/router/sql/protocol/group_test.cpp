@@ -233,15 +233,18 @@ TEST_CASE("sql pool: connections without a client are used first") {
 TEST_CASE("sql upload: it ends with a short or an empty packet") {
   const auto command = sql_packet(0, std::string(sql_payload_max + 5, 'a'));
   auto upload = sql_upload{};
-  upload.begin(sql_upload::ending::short_packet);
+  auto out = std::string{};
+  upload.begin(sql_upload::ending::short_packet, 0);
   auto taken = std::size_t{0};
   for (const auto rest = command + "next"; !upload.ended();)
-    taken += upload.take(std::string_view{rest}.substr(taken, 100'003));
+    taken += upload.take(std::string_view{rest}.substr(taken, 100'003), out);
   CHECK(taken == command.size());
   CHECK(upload.last_number() == 1);
   const auto file = sql_packet(2, "abc") + sql_packet(3, "");
-  upload.begin(sql_upload::ending::empty_packet);
-  CHECK(upload.take(file + "next") == file.size());
+  upload.begin(sql_upload::ending::empty_packet, 7);
+  out.clear();
+  CHECK(upload.take(file + "next", out) == file.size());
+  CHECK(out[3] == 7);
   CHECK(upload.ended());
 }
 

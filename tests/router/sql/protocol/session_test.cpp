@@ -1,6 +1,7 @@
+#include "router/sql/protocol/failures.hpp"
 #include "router/sql/protocol/session.hpp"
 
-#include <chrono>
+#include <algorithm>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -10,302 +11,327 @@
 namespace troupe::router {
 namespace {
 
-using namespace std::chrono_literals;
 using namespace std::string_literals;
+using enum sql_side;
+using payloads = std::vector<std::string>;
 
-std::string ok(std::uint16_t status, std::string_view changes = {}) {
-  auto payload = "\0\0\0"s;
-  put_sql_integer(payload, changes.empty() ? status : status | sql_session_changed, 2);
-  payload += "\0\0"s;
-  if (!changes.empty()) {
-    payload += '\0';
-    put_sql_text(payload, changes);
-  }
-  return sql_packet(1, payload);
+constexpr auto begun = std::uint16_t{sql_in_transaction | sql_autocommit};
+constexpr auto begun_read_only = std::uint16_t{begun | sql_in_read_only};
+
+std::string ok(std::uint16_t status = sql_autocommit, std::string_view changes = {}) {
+  return sql_ok_packet(
+    1, changes.empty() ? status : status | sql_session_changed, changes);
 }
 
-const auto committed = "\0\x10\x09last_gtid\x05"s + "0-1-5";
-const auto changed_session = "\2\2\1"s + "1";
+std::string changed(std::string_view name, std::string_view value) {
+  auto content = std::string{};
+  auto result = "\0"s;
+  put_sql_text(content, name);
+  put_sql_text(content, value);
+  put_sql_text(result, content);
+  return result;
+}
+
+std::string result_of(const sql_row& row, std::uint16_t status = sql_autocommit) {
+  auto result = sql_packet(1, std::string{static_cast<char>(row.size())});
+  auto values = std::string{};
+  for (const auto& [name, value] : row) {
+    auto column = "\3def\0\0\0"s;
+    put_sql_text(column, name);
+    result += sql_packet(2, column);
+    put_sql_text(values, value);
+  }
+  return result + sql_eof_packet(3, status) + sql_packet(4, values)
+         + sql_eof_packet(5, status);
+}
+
+sql_answer
+parsed(std::string_view bytes, sql_answer_kind kind = sql_answer_kind::result) {
+  auto result = sql_answer{};
+  auto out = std::string{};
+  result.begin(kind);
+  result.read(bytes, out);
+  return result;
+}
+
+bool contains(const payloads& all, std::string_view part) {
+  return std::ranges::any_of(
+    all, [part](const auto& x) { return x.find(part) != x.npos; });
+}
+
+const auto state_changed = "\2\1"s + "1";
+const auto duplicate = sql_error_packet(1, {1062, "23000", "Duplicate entry"});
 
 /// A client with a connection to the master and one to a slave.
 struct client {
-  sql_session session{1, "shop", false};
-  sql_connection_state writer;
-  sql_connection_state reader;
-  sql_known_writes known;
+  sql_session session;
+  sql_connection_state at_master{};
+  sql_connection_state at_slave{};
 
-  static std::string payload(std::string_view text) { return "\3"s.append(text); }
+  explicit client(std::uint32_t number = 1)
+      : session{{.client = number, .database = "shop"}} {
+    steps({}, writer);
+  }
 
-  sql_place place(std::string_view text) {
-    return session.place_of(session.read(payload(text)), known);
+  sql_connection_state& at(sql_side x) { return x == writer ? at_master : at_slave; }
+  [[nodiscard]] sql_request request(std::string_view text) const {
+    return session.read("\3"s.append(text));
+  }
+  [[nodiscard]] sql_place place(std::string_view text) const {
+    return session.place_of(request(text));
   }
 
   /// What the connection executes before the command.
-  std::vector<std::string>
-  steps(const sql_request& x, sql_connection_state& there, const sql_position* has) {
-    auto result = std::vector<std::string>{};
-    session.adopt(there);
-    while (const auto step = session.next_step(x, there, has, 50ms)) {
-      if (step->what != sql_step::kind::report_changes)
-        result.push_back(step->payload);
-      if (step->what == sql_step::kind::own_writes)
-        break;
-      auto answer = sql_answer{};
-      session.stepped(*step, answer, there);
+  payloads steps(const sql_request& x, sql_side side) {
+    auto result = payloads{};
+    session.adopt(at(side));
+    while (const auto step = session.next_step(x, at(side), side)) {
+      result.push_back(step->payload);
+      REQUIRE(result.size() < 20);
+      const auto bytes
+        = step->what == sql_step::kind::check_role ? result_of({{"read_only", "0"}})
+          : step->what == sql_step::kind::report   ? ok(
+                sql_autocommit,
+                changed("sql_mode", "") + changed("tx_isolation", "REPEATABLE-READ"))
+                                                 : ok();
+      session.stepped(*step, parsed(bytes), bytes, at(side), side);
     }
     return result;
   }
 
-  std::vector<std::string> run(
-    std::string_view text, sql_connection_state& there,
-    const std::string& reply = ok(sql_autocommit)) {
-    const auto x = session.read(payload(text));
-    auto result = steps(x, there, nullptr);
-    auto answer = sql_answer{};
-    auto out = std::string{};
-    answer.begin(sql_answer_kind::result);
-    answer.read(reply, out);
-    session.answered(x, payload(text), answer, there, &there == &writer);
+  payloads run(std::string_view text, sql_side side, const std::string& reply = ok()) {
+    const auto x = request(text);
+    auto result = steps(x, side);
+    session.answered(x, "\3"s.append(text), parsed(reply), at(side), side);
     return result;
+  }
+
+  /// Answers the next chore, and returns it.
+  std::string
+  chore(const std::string& reply, bool saves = false, sql_side side = writer) {
+    const auto step = session.next_chore(at(side), side, saves);
+    REQUIRE(step);
+    session.stepped(*step, parsed(reply), reply, at(side), side);
+    return step->payload;
   }
 };
 
-using payloads = std::vector<std::string>;
+constexpr auto plain_read = "select a from t";
 
 TEST_CASE("sql session: within a transaction everything goes to the master") {
   auto x = client{};
-  CHECK(x.place("select 1") == sql_place::reader);
-  x.run("begin", x.writer, ok(sql_in_transaction | sql_autocommit));
-  CHECK(x.place("select 1") == sql_place::writer);
+  CHECK(x.place(plain_read) == sql_place::reader);
+  x.run("begin", writer, ok(begun));
+  CHECK(x.place(plain_read) == sql_place::writer);
   CHECK(x.session.keeps_writer());
-  x.run("commit", x.writer);
-  CHECK(x.place("select 1") == sql_place::reader);
+  x.run("commit", writer);
+  CHECK(x.place(plain_read) == sql_place::reader);
   CHECK_FALSE(x.session.keeps_writer());
-  x.run("set autocommit=0", x.reader, ok(0));
-  CHECK(x.place("select 1") == sql_place::writer);
+  x.run("set autocommit=0", writer, ok(0));
+  CHECK(x.place(plain_read) == sql_place::writer);
   CHECK_FALSE(x.session.keeps_writer());
 }
 
-TEST_CASE("sql session: settings are repeated on the other connection, once") {
+TEST_CASE("sql session: a read-only transaction stays with its snapshot") {
   auto x = client{};
-  CHECK(x.run("set names utf8", x.writer) == payloads{"\2shop"});
-  x.run("set sql_mode=''", x.writer);
-  x.run("set names latin1", x.writer);
+  x.run("start transaction read only", writer, ok(begun_read_only));
+  CHECK(x.place(plain_read) == sql_place::reader);
   CHECK(
-    x.run("select 1", x.reader)
-    == payloads{"\2shop", "\3set sql_mode=''", "\3set names latin1"});
-  CHECK(x.run("select 1", x.reader).empty());
+    x.run(plain_read, reader, result_of({{"a", "1"}}, begun_read_only)).back()
+    == "\3START TRANSACTION READ ONLY");
+  CHECK(x.place(plain_read) == sql_place::snapshot);
+  CHECK(x.place("select @@version") == sql_place::writer);
+  CHECK(x.place("select f(a) from t") == sql_place::conflict);
+  x.run("commit", writer);
+  CHECK(x.chore(ok(), false, reader).starts_with("\3ROLLBACK"));
+
+  x.run("start transaction read only", writer, ok(begun_read_only));
+  x.run("select f()", writer, result_of({{"a", "1"}}, begun_read_only));
+  CHECK(x.place(plain_read) == sql_place::writer);
 }
 
-TEST_CASE("sql session: a connection with the same settings needs no reset") {
-  auto first = client{};
-  first.run("set names utf8", first.writer);
-  auto second = client{};
-  second.session = sql_session{2, "shop", false};
-  second.run("set names utf8", second.writer);
-  CHECK(second.run("select 1", first.writer).empty());
-  auto third = client{};
-  third.session = sql_session{3, "other", false};
-  CHECK(third.run("select 1", first.writer) == payloads{"\x1f", "\2other"});
-}
-
-TEST_CASE("sql session: settings do not reach others after a failed statement") {
-  auto first = client{};
-  first.run("set names utf8", first.writer);
-  first.run("select x", first.reader, sql_error_packet(1, {1054, "42S22", "Unknown"}));
-  auto second = client{};
-  second.session = sql_session{2, "shop", false};
-  CHECK(second.run("select 1", first.reader) == payloads{"\x1f"});
-}
-
-TEST_CASE("sql session: a setting with parameters is not repeated, but kept") {
+TEST_CASE("sql session: the reported value of a setting is repeated, and not its text") {
   auto x = client{};
-  const auto prepared = x.session.read("\x16set time_zone=?").what;
-  CHECK(prepared.place == sql_place::writer);
-  CHECK(prepared.keeps_session);
-  CHECK_FALSE(prepared.is_setting);
-}
-
-TEST_CASE("sql session: an error in a text that began a transaction leaves it open") {
-  auto x = client{};
-  const auto begun = ok(sql_in_transaction | sql_autocommit | sql_more_results);
-  const auto failed = sql_error_packet(2, {1062, "23000", "Duplicate entry"});
-  x.run("begin; insert into t values (1)", x.writer, begun + failed);
-  CHECK(x.session.keeps_writer());
-}
-
-TEST_CASE("sql session: a slave must have the client's own writes") {
-  auto x = client{};
-  x.run("insert into t values (1)", x.writer, ok(sql_autocommit, committed));
-  const auto read = x.session.read(client::payload("select 1"));
-  const auto before = sql_position{"0-1-4"};
-  const auto after = sql_position{"0-2-6"};
-  x.steps(read, x.reader, &after);
-  CHECK(
-    x.steps(read, x.reader, &before)
-    == payloads{"\3SELECT MASTER_GTID_WAIT('0-1-5', 0.050000) AS late"});
-  CHECK(x.steps(read, x.reader, &after).empty());
-}
-
-TEST_CASE("sql session: a write without a known GTID keeps reads at the master") {
-  auto x = client{};
-  const auto returning = sql_packet(1, "\1") + sql_eof_packet(2, 2)
-                         + sql_eof_packet(3, sql_autocommit | sql_session_changed);
-  x.run("insert into t values (1) returning id", x.writer, returning);
-  CHECK(x.place("select 1") == sql_place::writer);
-  x.run("insert into t values (1)", x.writer, ok(sql_autocommit, committed));
-  CHECK(x.place("select 1") == sql_place::reader);
-}
-
-TEST_CASE("sql session: after a failed write, the master answers reads") {
-  auto x = client{};
-  const auto failed = sql_error_packet(1, {1062, "23000", "Duplicate entry"});
-  x.run("select a from t", x.writer, failed);
-  CHECK(x.place("select 1") == sql_place::reader);
-  x.run("insert into t values (1)", x.writer, failed);
-  CHECK(x.place("select 1") == sql_place::writer);
-  x.run("insert into t values (2)", x.writer, ok(sql_autocommit, committed));
-  CHECK(x.place("select 1") == sql_place::reader);
-  x.session.lost_writer(false);
-  CHECK(x.place("select 1") == sql_place::reader);
-  x.session.lost_writer(true);
-  CHECK(x.place("select 1") == sql_place::writer);
-}
-
-TEST_CASE("sql session: SET TRANSACTION keeps the connection for one statement") {
-  auto x = client{};
-  x.run("set transaction read only", x.writer);
-  x.run("use shop", x.writer);
-  CHECK(x.session.keeps_writer());
-  CHECK_FALSE(x.session.keeps_state());
-  CHECK(x.place("select 1") == sql_place::writer);
-  const auto begin = x.session.read(client::payload("begin"));
-  CHECK(x.session.after_loss(begin, false, true) == sql_recovery::lost_transaction);
-  x.run("select 1", x.writer);
+  x.run("set a=@@a+1", writer, ok(sql_autocommit, changed("a", "5") + state_changed));
+  x.run("set statement a=9 for do 1", writer, ok(sql_autocommit, changed("a", "9")));
   CHECK_FALSE(x.session.keeps_writer());
+  CHECK(contains(x.run(plain_read, reader), "@@session.a=5,"));
+  CHECK(x.run(plain_read, reader).empty());
 
-  // The server may still have it, because this read has used no table.
-  auto other = client{};
-  other.session = sql_session{2, "shop", false};
-  CHECK(other.run("select 1", x.writer) == payloads{"\x1f"});
+  auto other = client{2};
+  other.at_slave = x.at_slave;
+  CHECK(other.run(plain_read, reader) == payloads{"\3SET @@session.a=DEFAULT"});
+}
+
+TEST_CASE(
+  "sql session: another client gets a connection that has written only after a reset") {
+  auto x = client{};
+  x.run("insert into t values (1)", writer);
+  auto other = client{2};
+  other.at_master = x.at_master;
+  CHECK(other.run("do 1", writer).front() == "\x1f");
+  x.run("set role r", writer);
+  CHECK(x.at_master.is_spoiled);
+}
+
+TEST_CASE("sql session: what an error may have changed is asked for") {
+  auto x = client{};
+  x.run(
+    "begin; insert into t values (1)", writer, ok(begun | sql_more_results) + duplicate);
+  CHECK(x.session.keeps_writer());
+  CHECK(x.session.position() == nullptr);
+  x.chore(ok(sql_autocommit, changed("last_gtid", "0-1-5")));
+  CHECK_FALSE(x.session.keeps_writer());
+  CHECK(*x.session.position() == sql_position{"0-1-5"});
 }
 
 TEST_CASE("sql session: hidden changes of the session tie it to the master") {
   auto x = client{};
-  x.run("set names utf8", x.writer, ok(sql_autocommit, changed_session));
-  CHECK_FALSE(x.session.keeps_writer());
-  x.run("call p()", x.writer, ok(sql_autocommit, changed_session));
+  x.run(
+    "select f()", writer, result_of({{"a", "1"}}, sql_autocommit | sql_session_changed));
+  CHECK(x.place(plain_read) == sql_place::writer);
+  x.chore(ok());
+  x.chore(result_of({{"id", "0"}, {"hidden", "0"}, {"locks", "0"}}));
+  CHECK(x.place(plain_read) == sql_place::reader);
+  x.run("call p()", writer, ok(sql_autocommit, state_changed));
   CHECK(x.session.keeps_writer());
-  CHECK(x.place("select 1") == sql_place::writer);
+  CHECK(x.place(plain_read) == sql_place::writer);
 }
 
-TEST_CASE("sql session: a refused form is known next time") {
+TEST_CASE("sql session: a lock keeps the connection until it is released") {
   auto x = client{};
-  x.known.add(x.session.read(client::payload("select f(1)")).what.form);
-  CHECK(x.place("select f(2)") == sql_place::writer);
-  CHECK(x.place("select g(2)") == sql_place::reader);
+  x.run("do get_lock('x', 0)", writer);
+  CHECK(
+    x.chore(result_of({{"l0", "1"}})).find("IS_USED_LOCK('x' )") != std::string::npos);
+  CHECK(x.session.keeps_writer());
+  x.run("do release_lock('x')", writer);
+  x.chore(result_of({{"l0", "0"}}));
+  CHECK_FALSE(x.session.keeps_writer());
+  x.run("lock tables t read", writer);
+  CHECK(x.session.keeps_writer());
+  x.run("unlock tables", writer);
+  CHECK_FALSE(x.session.keeps_writer());
 }
 
-TEST_CASE("sql session: LAST_INSERT_ID survives a change of the connection") {
+TEST_CASE("sql session: SET TRANSACTION keeps the connection for one transaction") {
   auto x = client{};
-  x.run("insert into t values (1)", x.writer, sql_packet(1, "\0\1\7\2\0\0\0"s));
-  CHECK(x.run("select last_insert_id()", x.writer).empty());
-  auto other = sql_connection_state{};
-  x.run("update t set a=1", other);
-  CHECK(x.run("select last_insert_id()", other) == payloads{"\3SET last_insert_id=7"});
+  x.run("set transaction read only", writer);
+  x.run("select 1", writer);
+  CHECK(x.session.keeps_writer());
+  CHECK_FALSE(x.session.keeps_state());
+  CHECK(
+    x.session.after_loss(x.request("begin"), false, writer)
+    == sql_recovery::lost_transaction);
+  x.run("begin", writer, ok(begun_read_only));
+  CHECK(x.place(plain_read) == sql_place::writer);
+  x.run("commit", writer);
+  CHECK_FALSE(x.session.keeps_writer());
 }
 
-TEST_CASE("sql session: a statement is prepared where it is executed") {
+TEST_CASE(
+  "sql session: LAST_INSERT_ID is what the server says, and not the id of an OK") {
   auto x = client{};
-  const auto prepare = "\x16select ?"s;
+  x.run("insert into t values (9)", writer, sql_packet(1, "\0\1\x09\2\0\0\0"s));
+  x.chore(result_of({{"id", "7"}, {"hidden", "0"}, {"locks", "0"}}), true);
+  CHECK_FALSE(x.session.next_chore(x.at_master, writer, true));
+  x.at_master = {};
+  CHECK(contains(x.run("do 1", writer), "last_insert_id=7"));
+}
+
+TEST_CASE("sql session: warnings that are lost give an error") {
+  auto x = client{};
+  x.run("insert into t values (1)", writer, duplicate);
+  CHECK_FALSE(x.session.refusal(x.request("show warnings")));
+  x.session.lost(writer, false);
+  CHECK(x.session.refusal(x.request("show warnings")) == sql_lost_last());
+}
+
+TEST_CASE("sql session: a statement is prepared again in its own database") {
+  auto x = client{};
+  const auto prepare = "\x16select ? from t"s;
   auto request = x.session.read(prepare);
-  auto answer = sql_answer{};
-  auto out = std::string{};
-  x.steps(request, x.writer, nullptr);
-  answer.begin(sql_answer_kind::prepared, 0, x.session.next_prepared());
-  answer.read(sql_packet(1, "\0\x09\0\0\0\0\0\1\0\0\0\0"s) + sql_eof_packet(2, 2), out);
-  x.session.answered(request, prepare, answer, x.writer, true);
+  const auto prepared
+    = sql_packet(1, "\0\x09\0\0\0\0\0\1\0\0\0\0"s) + sql_eof_packet(2, 2);
+  x.session.answered(
+    request, prepare, parsed(prepared, sql_answer_kind::prepared), x.at_master, writer);
+  x.run("use other", writer, ok(sql_autocommit, "\1\6\5other"));
 
   // Number 1, no flags, one iteration, no NULL, and a parameter with its type.
   const auto first = "\x17\1\0\0\0\0\1\0\0\0\0\1\3\0abcd"s;
   request = x.session.read(first);
-  CHECK(request.what.place == sql_place::reader);
-  CHECK(x.steps(request, x.writer, nullptr).empty());
+  CHECK(x.session.place_of(request) == sql_place::reader);
+  CHECK(x.steps(request, writer).empty());
   CHECK(
-    x.session.payload_there(request, first, x.writer)
+    x.session.payload_there(request, first, x.at_master)
     == "\x17\x09\0\0\0\0\1\0\0\0\0\1\3\0abcd"s);
 
   // The slave learns the type, which the client does not repeat.
   const auto second = "\x17\1\0\0\0\0\1\0\0\0\0\0efgh"s;
-  CHECK(x.steps(request, x.reader, nullptr) == payloads{"\2shop", prepare});
+  const auto steps = x.steps(request, reader);
   CHECK(
-    x.session.payload_there(request, second, x.reader)
+    payloads(steps.begin() + 1, steps.end()) == payloads{"\2shop", prepare, "\2other"});
+  CHECK(
+    x.session.payload_there(request, second, x.at_slave)
     == "\x17\0\0\0\0\0\1\0\0\0\0\1\3\0efgh"s);
-  CHECK(x.session.is_unknown(x.session.read("\x17\5\0\0\0\0\1\0\0\0"s)));
+  CHECK(
+    x.session.refusal(x.session.read("\x17\5\0\0\0\0\1\0\0\0"s))
+    == sql_unknown_statement());
 }
 
 TEST_CASE("sql session: only what certainly did nothing is repeated after a loss") {
+  using enum sql_recovery;
   auto x = client{};
-  const auto after = [&x](std::string_view text, bool sent, bool by_writer) {
-    return x.session.after_loss(x.session.read(client::payload(text)), sent, by_writer);
+  const auto after = [&x](std::string_view text, bool sent) {
+    return x.session.after_loss(x.request(text), sent, writer);
   };
-  CHECK(after("select f()", true, false) == sql_recovery::repeat);
-  CHECK(after("select f()", true, true) == sql_recovery::unknown_outcome);
-  CHECK(after("update t set a=1", true, true) == sql_recovery::unknown_outcome);
-  CHECK(after("update t set a=1", false, true) == sql_recovery::repeat);
-  CHECK(after("set names utf8", true, true) == sql_recovery::repeat);
-  CHECK(after("select count(*) from t", true, true) == sql_recovery::repeat);
-  CHECK(after("begin", true, true) == sql_recovery::repeat);
-  CHECK(
-    after("commit", true, true) == sql_recovery::repeat); // There is nothing to commit.
+  CHECK(x.session.after_loss(x.request(plain_read), true, reader) == repeat);
+  CHECK(after("select f()", true) == unknown_outcome);
+  CHECK(after("update t set a=1", true) == unknown_outcome);
+  CHECK(after("update t set a=1", false) == repeat);
+  CHECK(after("set names utf8", true) == repeat);
+  CHECK(after("select count(*) from t", true) == repeat);
+  CHECK(after("begin", true) == repeat);
+  CHECK(after("commit", true) == repeat); // There is nothing to commit.
 
-  x.run("begin", x.writer, ok(sql_in_transaction | sql_autocommit));
-  CHECK(after("rollback", true, true) == sql_recovery::repeat);
-  CHECK(after("rollback to a", true, true) == sql_recovery::lost_transaction);
-  CHECK(after("update t set a=1", true, true) == sql_recovery::lost_transaction);
-  CHECK(after("commit", false, true) == sql_recovery::lost_transaction);
-  CHECK(after("commit", true, true) == sql_recovery::unknown_outcome);
+  x.run("begin", writer, ok(begun));
+  CHECK(after("rollback", true) == repeat);
+  CHECK(after("rollback to a", true) == lost_transaction);
+  CHECK(after("update t set a=1", true) == lost_transaction);
+  CHECK(after("commit", false) == lost_transaction);
+  CHECK(after("commit", true) == unknown_outcome);
 
-  x.run("set @a = 1", x.writer, ok(sql_in_transaction | sql_autocommit));
-  CHECK(after("update t set a=1", true, true) == sql_recovery::lost_session);
+  x.run("set @a = 1", writer, ok(begun));
+  CHECK(after("update t set a=1", true) == lost_session);
 }
 
 TEST_CASE("sql session: without autocommit, a lost statement has committed nothing") {
   auto x = client{};
-  x.run("set autocommit=0", x.writer, ok(0));
-  auto insert = x.session.read(client::payload("insert into t values (1)"));
-  CHECK(x.session.after_loss(insert, true, true) == sql_recovery::repeat);
+  x.run("set autocommit=0", writer, ok(0));
+  auto insert = x.request("insert into t values (1)");
+  CHECK(x.session.after_loss(insert, true, writer) == sql_recovery::repeat);
   insert.is_whole = false;
-  CHECK(x.session.after_loss(insert, true, true) == sql_recovery::unknown_outcome);
-  const auto drop = x.session.read(client::payload("drop table t"));
-  CHECK(x.session.after_loss(drop, true, true) == sql_recovery::unknown_outcome);
+  CHECK(x.session.after_loss(insert, true, writer) == sql_recovery::unknown_outcome);
+  CHECK(
+    x.session.after_loss(x.request("drop table t"), true, writer)
+    == sql_recovery::unknown_outcome);
 }
 
 TEST_CASE("sql session: the server looks at old rights on the database again") {
   auto x = client{};
-  x.run("select 1", x.reader);
-  x.reader.has_old_rights = true;
-  CHECK(x.run("select row_count()", x.reader).empty()); // It is about the last statement.
-  CHECK(x.run("commit", x.reader).empty());
-  CHECK(x.run("select 1", x.reader) == payloads{"\2shop"});
-  CHECK(x.run("select 1", x.reader).empty());
-
-  x.reader.has_old_rights = x.reader.needs_reset = true; // A reset keeps them.
-  CHECK(x.run("select 1", x.reader) == payloads{"\x1f", "\2shop"});
+  x.run(plain_read, writer);
+  x.at_master.has_old_rights = true;
+  CHECK(x.run("select row_count()", writer).empty()); // It is about the last statement.
+  CHECK(x.run("commit", writer).empty());
+  CHECK(x.run(plain_read, writer) == payloads{"\2shop"});
+  CHECK(x.run(plain_read, writer).empty());
 }
 
 TEST_CASE("sql session: a reset forgets all but the database") {
   auto x = client{};
-  x.run("set @a = 1", x.writer);
-  x.run("set names utf8", x.writer);
-  const auto reset = x.session.read("\x1f");
-  auto answer = sql_answer{};
-  auto out = std::string{};
-  answer.begin(sql_answer_kind::result);
-  answer.read(ok(sql_autocommit), out);
-  x.session.answered(reset, "\x1f", answer, x.writer, true);
+  x.run("set @a = 1", writer);
+  x.session.reset();
   CHECK_FALSE(x.session.keeps_writer());
-  CHECK(x.run("select 1", x.writer).empty());
+  CHECK(x.steps({}, writer).front() == "\x1f");
   CHECK(x.session.database() == "shop");
 }
 

@@ -1,172 +1,153 @@
+#include "router/sql/protocol/arguments.hpp"
 #include "router/sql/protocol/statement.hpp"
 
-#include <initializer_list>
+#include <string>
 #include <string_view>
+#include <vector>
 
 #include <doctest/doctest.h>
 
 namespace troupe::router {
 namespace {
 
-using texts = std::initializer_list<std::string_view>;
+using texts = std::vector<std::string>;
 
-void all_go_to(sql_place where, texts all) {
-  for (const auto text : all) {
+texts tables_in(std::string_view text) {
+  auto result = texts{};
+  for (const auto& x : read_sql_statement(text).tables)
+    result.push_back(x.database.empty() ? x.name : x.database + '.' + x.name);
+  return result;
+}
+
+TEST_CASE("sql statement: plain reads are safe") {
+  for (const std::string text :
+       {"SELECT a FROM t WHERE id = 1", " /* get_lock( */ (select 1) union (select 2);",
+        "with x as (select 1) select count(*), max(a) from x",
+        "select '@a', \"f(\" from t", "select /*!40001 SQL_NO_CACHE */ * from t",
+        "select 1 /*!80000 , f() */",
+        "select cast(a as decimal(5,2)) from t use index (i) where b in (1)"}) {
     CAPTURE(text);
-    CHECK(read_sql_statement(text).place == where);
+    CHECK(read_sql_statement(text).is_safe());
   }
 }
 
-TEST_CASE("sql statement: reads go to slaves") {
-  all_go_to(
-    sql_place::reader,
-    {"select 1", "SELECT * FROM t", "  /* hint */ Select 1", "-- a\nselect 1",
-     "#a\nselect 1", "(select 1) union (select 2)",
-     "with x as (select 1) select * from x", "show tables", "SHOW FULL COLUMNS FROM t",
-     "describe t", "/*!50000 select */ 1", R"(select '@a', "get_lock", '\'@a')",
-     "select 1;", "select `update` from t", "select @@version_comment limit 1"});
-}
-
-TEST_CASE("sql statement: all else goes to the master") {
-  all_go_to(
-    sql_place::writer,
-    {"insert into t values (1)", "begin", "COMMIT", "call p()", "", "/* nothing */",
-     "/*! update */ t set a = 1", "show master status", "show full processlist",
-     "select 1; delete from t", "select * from t into outfile '/tmp/a'",
-     "select last_insert_id()", "select @@identity", "select @a", "select @`a b`",
-     "select get_lock('a', 1)"});
-}
-
-TEST_CASE("sql statement: questions about the statement before follow it") {
-  all_go_to(
-    sql_place::last, {"select found_rows()", "select row_count()", "show warnings",
-                      "show count(*) warnings", "select @@warning_count"});
-}
-
-TEST_CASE("sql statement: settings are repeated on other connections") {
-  struct example {
-    std::string_view text;
-    std::string_view subject;
-  };
-  for (const auto& x : std::initializer_list<example>{
-         {"set autocommit=0", "autocommit"},
-         {"SET SESSION autocommit = 1", "autocommit"},
-         {"set @@session.autocommit := 1", "autocommit"},
-         {"set names utf8mb4", "names"},
-         {"set character set latin1", "names"},
-         {"set session transaction isolation level read committed", ""},
-         {"set autocommit=1, sql_mode='ANSI'", ""},
-         {"set sql_mode=concat(@@sql_mode, ',ANSI')", ""}}) {
-    CAPTURE(x.text);
-    const auto result = read_sql_statement(x.text);
-    CHECK(result.is_setting);
-    CHECK(result.place == sql_place::current);
-    CHECK(result.subject == x.subject);
-    CHECK_FALSE(result.keeps_connection);
-  }
-}
-
-TEST_CASE("sql statement: global settings are executed once, by the master") {
-  for (const auto* const text :
-       {"set global max_connections=10", "set @@global.a = 1", "set password = 'a'",
-        "set transaction read only", "set statement max_statement_time=1 for select 1"}) {
+TEST_CASE("sql statement: what is not known to be safe is not") {
+  for (const std::string text :
+       {"",
+        "select f(1)",
+        "select db.concat(1)",
+        "select `concat`(1)",
+        "select @a",
+        "select @@read_only",
+        "show tables",
+        "explain select 1",
+        "select 1; select 2",
+        "select * from t for update",
+        "select * from t lock in share mode",
+        "select 1 into outfile 'x'",
+        "select last_insert_id()",
+        "select next value for s",
+        "select previous value for s",
+        "select s.currval",
+        "select get_lock('a', 0)",
+        "select * from information_schema.tables",
+        "select * from t, `mysql`.user",
+        "select 1 /*!50000 , f() */",
+        "select 1 /*M!100100 , f() */",
+        "select uuid_short()",
+        "select 2*/*x*/f()",
+        "set statement a=1 for select 1",
+        "insert into t values (1)"}) {
     CAPTURE(text);
-    const auto result = read_sql_statement(text);
-    CHECK_FALSE(result.is_setting);
-    CHECK(result.place == sql_place::writer);
-    CHECK_FALSE(result.keeps_session);
+    CHECK_FALSE(read_sql_statement(text).is_safe());
   }
 }
 
-TEST_CASE("sql statement: SET TRANSACTION is for the next transaction only") {
-  for (const auto* const text :
-       {"set transaction read only",
-        "SET TRANSACTION ISOLATION LEVEL SERIALIZABLE, READ ONLY"}) {
-    CAPTURE(text);
-    CHECK(read_sql_statement(text).is_for_next);
-    CHECK_FALSE(read_sql_statement(text).keeps_session);
-  }
-  CHECK_FALSE(read_sql_statement("set session transaction read only").is_for_next);
-  CHECK_FALSE(read_sql_statement("set @transaction = 1").is_for_next);
+TEST_CASE("sql statement: the syntax of the session decides where a text ends") {
+  CHECK(read_sql_statement(R"(select 'C:\', @a -- ')").is_safe());
+  CHECK_FALSE(
+    read_sql_statement(R"(select 'C:\', @a -- ')", {.has_escapes = false}).is_safe());
+  CHECK_FALSE(
+    read_sql_statement(R"(select "f"(1))", {.has_ansi_quotes = true}).is_safe());
+  const auto gbk = sql_syntax{.charset = sql_syntax::pairs::gbk};
+  CHECK_FALSE(read_sql_statement("select '\xbf\\', @a -- '", gbk).is_safe());
 }
 
-TEST_CASE("sql statement: FOUND_ROWS is known by its call") {
-  for (const auto* const text :
-       {"select found_rows()", "set @n = FOUND_ROWS()", "select @n := found_rows()",
-        "insert into t values (found_rows ())"}) {
-    CAPTURE(text);
-    CHECK(read_sql_statement(text).needs_found_rows);
-  }
-  for (const auto* const text :
-       {"insert into t (a, found_rows) values (1, 2)", "set @found_rows = (select 1)",
-        "select * from t limit 1; select found_rows()"}) {
-    CAPTURE(text);
-    CHECK_FALSE(read_sql_statement(text).needs_found_rows);
-  }
+TEST_CASE("sql statement: all tables are found") {
+  CHECK(
+    tables_in(
+      "select extract(year from d), (select 1 from a) from b x, c.`d` left join (e, f) "
+      "on g = h, (select 1 from i, j) k, l where m in (1, n) order by o, p")
+    == texts{"a", "b", "c.d", "e", "f", "i", "j", "l"});
+  CHECK(tables_in("select 1 from a use index for order by (i), b") == texts{"a", "b"});
+  CHECK(
+    tables_in("select 1 from a union select b, c from d group by e, f")
+    == texts{"a", "d"});
+  CHECK(tables_in("select 1 from dual").empty());
 }
 
-TEST_CASE("sql statement: what cannot be repeated keeps the connection") {
-  for (const auto* const text :
-       {"set @a = 1", "select @a := 5", "select get_lock('a', 1)",
-        "do get_lock('a', 1)"}) {
-    CAPTURE(text);
-    CHECK(read_sql_statement(text).keeps_connection);
-    CHECK_FALSE(read_sql_statement(text).keeps_session);
-  }
-  for (const auto* const text :
-       {"create temporary table t(i int)", "create or replace temporary table t(i int)",
-        "lock tables t read", "set @old = @@sql_mode, sql_mode = ''",
-        "set autocommit=0; select 1", "set session_track_schema=0"}) {
-    CAPTURE(text);
-    CHECK(read_sql_statement(text).keeps_session);
-  }
+TEST_CASE("sql statement: what no server reports is known by its words") {
+  const auto has
+    = [](const char* text, std::uint32_t x) { return read_sql_statement(text).has(x); };
+  CHECK(has("do 1; lock tables t write", sql_locks_tables));
+  CHECK(has("flush tables with read lock", sql_locks_tables));
+  CHECK_FALSE(has("flush tables", sql_locks_tables));
+  CHECK_FALSE(has("unlock tables; lock tables t read", sql_unlocks_tables));
+  CHECK(has("set statement a=5 for create temporary table o(a int)", sql_pins));
+  CHECK(has("select 1 into @a", sql_pins));
+  CHECK(has("set role r", sql_sets_role));
+  CHECK_FALSE(has("update t set role = 1", sql_pins));
+  CHECK_FALSE(has("grant all on a.* to b@'%'", sql_pins));
+  CHECK(has("set transaction read only", sql_for_next));
+  CHECK(has("set @@tx_isolation = 'serializable'", sql_for_next));
+  CHECK_FALSE(has("set session transaction read only", sql_for_next));
+  CHECK(has("set names utf8 collate utf8_bin", sql_sets_collation));
+  CHECK(has("insert into t(a) values (f(1))", sql_calls_routine));
+  CHECK_FALSE(has("insert into t(a) values (now())", sql_calls_routine));
 }
 
 TEST_CASE("sql statement: what a transaction begins and ends with") {
-  const auto boundary
-    = [](std::string_view text) { return read_sql_statement(text).boundary; };
-  CHECK(boundary("BEGIN") == sql_boundary::begin);
-  CHECK(boundary("start transaction read only") == sql_boundary::begin);
-  CHECK(boundary("commit and chain") == sql_boundary::commit);
-  CHECK(boundary("rollback;") == sql_boundary::rollback);
-  for (const auto* const text :
-       {"begin not atomic insert into t values (1); end", "start slave", "rollback to a",
-        "rollback work to savepoint a", "commit; drop table t", "select 1"}) {
-    CAPTURE(text);
-    CHECK(boundary(text) == sql_boundary::none);
-  }
-  CHECK(read_sql_statement("rollback to a").is_within_transaction);
-  CHECK_FALSE(read_sql_statement("rollback; rename table a to b").is_within_transaction);
+  const auto verb = [](const char* text) { return read_sql_statement(text).verb; };
+  CHECK(verb("start transaction read only") == sql_verb::begin);
+  CHECK(verb("begin work") == sql_verb::begin);
+  CHECK(verb("begin not atomic do 1; end") == sql_verb::other);
+  CHECK(verb("rollback") == sql_verb::rollback);
+  CHECK(verb("rollback work to a") == sql_verb::savepoint);
+  CHECK(verb("commit; do 1") == sql_verb::other);
 }
 
-TEST_CASE("sql statement: a read that calls no function of a user is harmless") {
-  for (const auto* const text :
-       {"select count(*), max(a) from t where b in (1, 2) and (c = 3)", "show tables"})
-    CHECK(read_sql_statement(text).is_harmless);
-  for (const auto* const text :
-       {"select f(1)", "select `f` (1)", "select shop.f()", "select 1; delete from t",
-        "insert into t values (1)", "select nextval(s)"}) {
-    CAPTURE(text);
-    CHECK_FALSE(read_sql_statement(text).is_harmless);
-  }
+TEST_CASE("sql statement: a comment or a variable chooses what reads see") {
+  CHECK(read_sql_statement("select /* troupe_reads=any */ 1").hint == sql_reads::any);
+  CHECK_FALSE(read_sql_statement("select '/* troupe_reads=any */'").hint);
+  const auto set = read_sql_statement("set names utf8, @troupe_reads := 'own'");
+  CHECK(set.reads == "own");
+  CHECK_FALSE(set.has(sql_pins));
+  CHECK_FALSE(read_sql_statement("set @troupe_reads = 'some'").reads);
 }
 
-TEST_CASE("sql statement: the form does not depend on values") {
-  const auto form = [](std::string_view text) { return read_sql_statement(text).form; };
-  CHECK(form("select f(1, 'a')") == form("SELECT  f(27, 'it''s') -- x"));
+TEST_CASE("sql statement: KILL names a client") {
+  const auto kill = [](const char* text) { return read_sql_kill(text, {}, 5); };
+  CHECK(kill("/* job 7 */ KILL 12") == sql_kill{12});
+  CHECK(kill("kill hard query 12;") == sql_kill{12, "", true});
+  CHECK(kill("kill connection_id()") == sql_kill{5});
+  CHECK(kill("kill user 'app'") == sql_kill{0, "app"});
+  CHECK_FALSE(kill("kill query id 12"));
+  CHECK_FALSE(kill("kill 12 + 1"));
+}
+
+TEST_CASE("sql statement: the name of a lock is known if it is constant") {
+  const auto calls = read_sql_lock_calls(
+    "select ?, get_lock(concat(database(), 'a'), 0), get_lock(?, 1)", {}, {"", "'b'"});
+  CHECK(calls.names == texts{"concat(database(),'a' )", "'b'"});
+  CHECK_FALSE(calls.has_unknown_name);
+  CHECK(read_sql_lock_calls("select get_lock(name, 0) from t", {}, {}).has_unknown_name);
+}
+
+TEST_CASE("sql statement: SET assigns variables of the session") {
   CHECK(
-    form("select 1 from t where a in (1,2)") == form("select 1 from t where a in (3)"));
-  CHECK(form("select f(1)") != form("select g(1)"));
-  CHECK(form("select `f`(1)") != form("select `g`(1)"));
-}
-
-TEST_CASE("sql statement: KILL names a connection") {
-  CHECK(read_sql_statement("kill 5").is_kill);
-  CHECK(read_sql_kill("KILL QUERY 17")->connection == 17);
-  CHECK(read_sql_kill("kill hard query 17")->is_query);
-  CHECK_FALSE(read_sql_kill("kill connection 17")->is_query);
-  CHECK_FALSE(read_sql_kill("kill user 'a'"));
-  CHECK_FALSE(read_sql_kill("kill 'a'"));
+    read_sql_assigned(
+      "set A=1, @b=(1=2), @@session.c=if(d=1,2,3), @@global.e=1, global f=1", {})
+    == texts{"a", "c"});
 }
 
 } // namespace

@@ -1,0 +1,45 @@
+/// The clients of all nodes, for the process list and KILL. Runs on the loop of the port.
+#pragma once
+
+#include "router/sql/port/servers_io.hpp"
+#include "router/sql/protocol/process_list.hpp"
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <utility>
+
+namespace troupe::router {
+
+class sql_directory {
+public:
+  /// Asks the ports of all nodes, and calls its second argument once, on the loop.
+  using asker = std::function<void(
+    const sql_clients_question&, std::function<void(sql_process_list)>)>;
+
+  /// @pre `servers` outlives it.
+  sql_directory(sql_servers& servers, asker ask)
+      : servers_{servers}, ask_{std::move(ask)} {}
+
+  /// The clients that `by` may see.
+  void list(
+    const sql_credentials& by, bool only_locking,
+    std::function<void(sql_process_list)> done);
+
+  /// Ends statements or connections, as far as `by` may. `done` gets an error if not.
+  void kill(
+    const sql_credentials& by, const sql_kill& x,
+    std::function<void(const std::optional<sql_error>&)> done);
+
+  /// Equal for ports before the same servers.
+  [[nodiscard]] std::string servers_name() const;
+
+private:
+  [[nodiscard]] sql_clients_question question() const;
+  void find_rights(const sql_credentials& by, std::function<void(sql_rights)> done);
+
+  sql_servers& servers_;
+  asker ask_;
+};
+
+} // namespace troupe::router

@@ -1,0 +1,67 @@
+/// What troupe has learned about the names in statements: which tables a slave may read, and
+/// which routines keep a lock.
+///
+/// A view looks like a table, but may call any function. So each name is looked up once, with
+/// the rights of the client. All is forgotten when a server has changed a definition.
+#pragma once
+
+#include "router/sql/protocol/statement.hpp"
+#include "router/sql/protocol/table.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <unordered_map>
+#include <unordered_set>
+#include <vector>
+
+namespace troupe::router {
+
+class sql_known_tables {
+public:
+  struct verdict {
+    bool is_safe = true;
+    std::optional<sql_table_name> missing{}; ///< It has to be looked up first.
+  };
+
+  /// @param database the current one.
+  [[nodiscard]] verdict judge(
+    std::string_view user, std::string_view database,
+    const std::vector<sql_table_name>& tables, int depth = 0) const;
+
+  [[nodiscard]] static std::string query_for(const sql_table_name& x);
+
+  /// Takes the result of that query. None: it has failed.
+  void learn(
+    std::string_view user, const sql_table_name& x,
+    const std::optional<std::vector<sql_row>>& rows);
+
+  /// Whether one of these routines may take a lock and not release it.
+  /// @param routines the `sql_id` of their names.
+  [[nodiscard]] bool may_lock(const std::vector<std::uint64_t>& routines) const;
+
+  /// The query for `learn_locking`. It needs the right to read `mysql.proc`.
+  [[nodiscard]] static std::string locking_query();
+  void learn_locking(const std::vector<sql_row>& rows);
+  [[nodiscard]] bool knows_locking() const { return knows_locking_; }
+
+  void forget();
+
+private:
+  struct entry {
+    bool is_safe = false;
+    std::vector<sql_table_name> tables{}; ///< Of a view.
+  };
+
+  /// Valid until the next call.
+  const std::string&
+  key_of(std::string_view user, std::string_view database, std::string_view name) const;
+
+  std::unordered_map<std::string, entry> all_;
+  mutable std::string key_; // Saves an allocation for each statement.
+  std::unordered_set<std::uint64_t> locking_;
+  bool knows_locking_ = false;
+};
+
+} // namespace troupe::router

@@ -1,0 +1,125 @@
+#include "router/sql/protocol/process_list.hpp"
+
+#include "router/sql/protocol/words.hpp"
+
+#include <algorithm>
+#include <bit>
+#include <bitset>
+#include <string_view>
+
+#include <fmt/format.h>
+
+namespace troupe::router {
+
+namespace {
+
+/// A server refuses a literal that is not UTF-8, and a statement may have any bytes. The
+/// list has no characters of four bytes.
+std::string listed(std::string_view text) {
+  auto result = std::string{};
+  while (!text.empty()) {
+    const auto first = static_cast<unsigned char>(text.front());
+    const auto size = static_cast<std::size_t>(std::max(1, std::countl_one(first)));
+    const auto follows = [](char x) { return (static_cast<unsigned char>(x) >> 6) == 2; };
+    const auto is_valid
+      = first < 0x80
+        || (first >= 0xc2 && size <= 3 && size <= text.size() && std::ranges::all_of(text.substr(1, size - 1), follows) && (first != 0xe0 || static_cast<unsigned char>(text[1]) >= 0xa0));
+    result += is_valid ? text.substr(0, size) : "?";
+    text.remove_prefix(is_valid ? size : 1);
+  }
+  return sql_literal(result);
+}
+
+std::string listed_or_null(std::string_view text) {
+  return text.empty() ? "NULL" : listed(text);
+}
+
+std::string client_values(const sql_process_list& x) {
+  auto result = std::string{};
+  for (const auto& each : x.clients)
+    if (!x.only_of || each.user == *x.only_of)
+      result += fmt::format(
+        ",({},{},{},{},{},{},{},{},{})", each.number, listed(each.user),
+        listed(each.host), listed_or_null(each.database),
+        each.is_executing ? "'Query'" : "'Sleep'", each.milliseconds,
+        listed_or_null(each.statement), each.thread,
+        each.slave.empty() ? "NULL" : listed("Reading at " + each.slave));
+  return result;
+}
+
+} // namespace
+
+std::uint32_t sql_range_of(std::uint64_t own, std::vector<std::uint64_t> nodes) {
+  std::ranges::sort(nodes);
+  auto taken = std::bitset<sql_range_count>{};
+  for (const auto x : nodes) {
+    auto range = x % sql_range_count;
+    while (taken[range] && !taken.all())
+      range = (range + 1) % sql_range_count;
+    if (x == own)
+      return static_cast<std::uint32_t>(range);
+    taken.set(range);
+  }
+  return static_cast<std::uint32_t>(own % sql_range_count);
+}
+
+sql_rights read_sql_rights(const std::vector<sql_row>& rows) {
+  auto result = sql_rights{};
+  for (const auto& row : rows)
+    for (const auto& column : row) {
+      auto words = sql_words{column.second, {}};
+      auto found = sql_rights{};
+      auto x = words.next();
+      for (; (x.what == sql_word::kind::name && !x.is("on")) || x.is(",");
+           x = words.next()) {
+        found.sees_all = found.sees_all || x.is("all") || x.is("process");
+        found.kills_all
+          = found.kills_all || x.is("all") || x.is("super") || x.is("connection");
+      }
+      if (!x.is("on") || !words.next().is("*"))
+        continue;
+      result.sees_all = result.sees_all || found.sees_all;
+      result.kills_all = result.kills_all || found.kills_all;
+    }
+  return result;
+}
+
+std::string sql_process_table(const sql_process_list& x) {
+  // The asker's connection may be newer than the list.
+  return fmt::format(
+    "SELECT ID, USER, HOST, DB, COMMAND, TIME, STATE, INFO, TIME_MS, STAGE, MAX_STAGE, "
+    "PROGRESS, MEMORY_USED, MAX_MEMORY_USED, EXAMINED_ROWS, QUERY_ID, INFO_BINARY, TID "
+    "FROM information_schema.processlist WHERE ID NOT IN (CONNECTION_ID(){}{}) UNION ALL "
+    "SELECT c.n, CONVERT(c.u USING utf8mb3), CONVERT(c.h USING utf8mb3), "
+    "CONVERT(c.d USING utf8mb3), CONVERT(c.c USING utf8mb3), c.t DIV 1000, "
+    "COALESCE(CONVERT(c.s USING utf8mb3), p.STATE, SPACE(0)), CONVERT(c.i USING utf8mb3), "
+    "c.t, IFNULL(p.STAGE, 0), IFNULL(p.MAX_STAGE, 0), IFNULL(p.PROGRESS, 0), "
+    "IFNULL(p.MEMORY_USED, 0), IFNULL(p.MAX_MEMORY_USED, 0), IFNULL(p.EXAMINED_ROWS, 0), "
+    "IFNULL(p.QUERY_ID, 0), CAST(c.i AS BINARY), IFNULL(p.TID, 0) FROM (SELECT 0 n, NULL u, "
+    "NULL h, NULL d, NULL c, 0 t, NULL i, 0 p, NULL s UNION ALL VALUES "
+    "(0,NULL,NULL,NULL,NULL,0,NULL,0,NULL){}) c "
+    "LEFT JOIN information_schema.processlist p ON p.ID = c.p WHERE c.n > 0",
+    x.threads.empty() ? "" : ",", fmt::join(x.threads, ","), client_values(x));
+}
+
+std::string sql_show_process_list(const sql_process_list& x, bool is_full) {
+  return fmt::format(
+    "SELECT ID AS Id, USER AS User, HOST AS Host, DB AS db, COMMAND AS Command, TIME AS Time, "
+    "STATE AS State, {} AS Info, PROGRESS + 0e0 AS Progress FROM ({}) l ORDER BY ID "
+    "LIMIT 100000000",
+    is_full ? "INFO" : "LEFT(INFO, 100)", sql_process_table(x));
+}
+
+// The pattern finds the number itself, or what stands after it in the list.
+std::pair<std::string, std::string> sql_owner_expression(const sql_process_list& x) {
+  auto owners = std::string{};
+  for (const auto& each : x.clients)
+    if (each.thread != 0)
+      owners += fmt::format(";{}={}", each.thread, each.number);
+  return {
+    "CAST(REGEXP_SUBSTR(CONCAT(",
+    fmt::format(
+      ",';{}'),{}) AS UNSIGNED)", owners, sql_literal(R"(^([0-9]+)(.*;\1=\K[0-9]+)?)"))};
+}
+
+} // namespace troupe::router

@@ -1,0 +1,80 @@
+/// The clients of all nodes: their numbers, and how a client sees them.
+///
+/// Each node has a range of numbers. All of them are above those that a server gives its own
+/// connections, which are in the same list.
+#pragma once
+
+#include "router/sql/protocol/arguments.hpp"
+#include "router/sql/protocol/table.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace troupe::router {
+
+inline constexpr std::uint32_t sql_first_number = 1U << 30;
+inline constexpr std::uint32_t sql_range_size = 1U
+                                                << 20; ///< More than `sql.clients_max`.
+inline constexpr std::uint32_t sql_range_count = 1U
+                                                 << 10; ///< All numbers are below 2^31.
+
+/// So much of a statement is in the list.
+inline constexpr std::size_t sql_listed_bytes_max = 1'024;
+
+/// The range of a node. It depends on other nodes only if their hashes collide.
+/// @param nodes a hash for each node, `own` included.
+[[nodiscard]] std::uint32_t
+sql_range_of(std::uint64_t own, std::vector<std::uint64_t> nodes);
+
+struct sql_client_row {
+  std::uint32_t number = 0;
+  std::string user{};
+  std::string host{};
+  std::string database{};
+  bool is_executing = false;
+  std::uint64_t milliseconds = 0; ///< Since its last command has begun or ended.
+  std::string statement{};
+  std::uint32_t thread = 0; ///< Its connection at the master. 0: none.
+  std::string slave{};      ///< That executes its statement.
+};
+
+struct sql_process_list {
+  std::vector<sql_client_row> clients{};
+  std::vector<std::uint32_t> threads{}; ///< The ports' connections at the master.
+  std::optional<std::string> only_of{}; ///< The asker may not see other users.
+};
+
+/// Asks ports for their clients.
+struct sql_clients_question {
+  std::string servers{}; ///< Ports before other servers do not answer.
+  std::string master{};
+  std::optional<sql_kill> kill{};       ///< Ends these clients, and lists only them.
+  std::optional<std::string> only_of{}; ///< Clients of other users are not ended.
+  bool only_locking = false;            ///< Lists only those that may have a named lock.
+};
+
+/// What a client may do about those of other users.
+struct sql_rights {
+  bool sees_all = false;
+  bool kills_all = false;
+};
+
+/// Reads the result of SHOW GRANTS.
+[[nodiscard]] sql_rights read_sql_rights(const std::vector<sql_row>& rows);
+
+/// A query with the columns of `information_schema.processlist`, for the master.
+[[nodiscard]] std::string sql_process_table(const sql_process_list& x);
+
+/// The same for SHOW PROCESSLIST.
+[[nodiscard]] std::string sql_show_process_list(const sql_process_list& x, bool is_full);
+
+/// The texts before and after an expression that turn the number of a connection at the
+/// master into that of its client.
+[[nodiscard]] std::pair<std::string, std::string>
+sql_owner_expression(const sql_process_list& x);
+
+} // namespace troupe::router

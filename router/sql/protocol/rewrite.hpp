@@ -1,0 +1,32 @@
+/// Replaces what a server would answer about its connection by the answer for the client.
+///
+/// A client uses several connections, and shares them with others. So `CONNECTION_ID()`,
+/// the process list and the like become literals. Their columns keep their names. Stored
+/// programs are not changed.
+#pragma once
+
+#include "router/sql/protocol/process_list.hpp"
+#include "router/sql/protocol/words.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace troupe::router {
+
+/// What is none stays as it is.
+struct sql_replacements {
+  std::optional<std::uint32_t> own_number{};
+  std::optional<std::uint64_t> found_rows{};
+  std::optional<std::int64_t> row_count{};
+  std::optional<std::uint64_t> warning_count{};
+  std::optional<std::uint64_t> error_count{};
+  const sql_process_list* clients = nullptr;
+  std::string_view database{}; ///< The current one.
+};
+
+[[nodiscard]] std::string
+rewrite_sql(std::string_view text, const sql_syntax& syntax, const sql_replacements& x);
+
+} // namespace troupe::router

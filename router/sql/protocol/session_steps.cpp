@@ -1,0 +1,460 @@
+// The commands with which a session moves its state to a connection, and reads it from one.
+//
+// Each query has a LIMIT, because the session may have set `sql_select_limit`.
+
+#include "router/sql/protocol/rewrite.hpp"
+#include "router/sql/protocol/session.hpp"
+
+#include <algorithm>
+#include <functional>
+#include <utility>
+
+#include <fmt/format.h>
+
+namespace troupe::router {
+
+namespace {
+
+using step_kind = sql_step::kind;
+
+constexpr auto report_all = std::string_view{
+  ",@@session.session_track_system_variables='*',@@session.session_track_schema=1,"
+  "@@session.session_track_state_change=1,@@session.session_track_transaction_info='OFF'"};
+
+constexpr auto tracking_query = std::string_view{
+  "SELECT @@session.session_track_system_variables AS variables, "
+  "@@session.session_track_schema AS db, @@session.session_track_state_change AS state, "
+  "@@session.session_track_transaction_info AS transactions LIMIT 1"};
+
+// `character_set_results` holds a collation, but shows only its character set. The definition
+// of a column has its number, which can be assigned.
+constexpr auto results_query = std::string_view{
+  "SELECT 'a' AS a, @@session.character_set_results IS NULL AS is_null, "
+  "@@global.read_only AS read_only LIMIT 1"};
+
+// Servers do not report SELECT ... INTO @name.
+constexpr auto count_variables
+  = std::string_view{"(SELECT COUNT(*) FROM information_schema.user_variables "
+                     "WHERE variable_name <> 'troupe_reads')"};
+
+constexpr auto count_objects = std::string_view{
+  "+ (SELECT SUM(variable_value) FROM information_schema.session_status WHERE variable_name "
+  "IN ('COM_CREATE_TEMPORARY_TABLE', 'COM_PREPARE_SQL', 'COM_EXECUTE_IMMEDIATE'))"};
+
+constexpr auto changing_traits = std::uint32_t{
+  sql_asks_found_rows | sql_asks_row_count | sql_asks_warnings | sql_asks_own_number
+  | sql_asks_clients | sql_asks_owner};
+
+std::string payload_of(sql_command command, std::string_view rest = {}) {
+  return std::string{static_cast<char>(command)}.append(rest);
+}
+
+sql_step query_step(step_kind what, std::string_view text) {
+  return {what, payload_of(sql_command::query, text)};
+}
+
+/// @param assignments each with a comma before it.
+sql_step set_step(step_kind what, std::string_view assignments) {
+  return query_step(what, fmt::format("SET {}", assignments.substr(1)));
+}
+
+/// A server reports each variable that is assigned, even if it stays as it is.
+sql_step report_step(std::string_view before, const std::vector<std::string>& names) {
+  auto all = std::string{before};
+  for (const auto& x : names)
+    all += fmt::format(",@@session.{0}=@@session.{0}", x);
+  return set_step(step_kind::report, all);
+}
+
+/// What has to be reported after these variables were set without reports.
+std::vector<std::string> names_after(const std::vector<std::string>& assigned) {
+  auto result = std::vector<std::string>{"character_set_client", "collation_connection"};
+  for (const auto& x : assigned)
+    if (x == "character_set_server")
+      result.emplace_back("collation_server");
+    else if (
+      x != "character_set_connection" && x != "character_set_results"
+      && !x.starts_with("session_track") && is_repeatable_setting(x, {}))
+      result.push_back(x);
+  return result;
+}
+
+bool is_ascii(std::string_view x) {
+  return std::ranges::all_of(
+    x, [](char each) { return static_cast<unsigned char>(each) < 0x80; });
+}
+
+} // namespace
+
+void sql_session::adopt(sql_connection_state& there) const {
+  if (there.session == id_)
+    return;
+  // A session begins with the present global settings.
+  if (!there.statements.empty() || there.is_dirty || (settings_.empty() && !there.is_new))
+    there.needs_reset = true;
+  there.session = id_;
+  there.has_old_rights = there.has_old_rights || settings_.empty();
+  there.interrupt();
+}
+
+bool sql_session::has_stale_transaction(const sql_connection_state& there) const {
+  return there.transaction != 0
+         && (!in_transaction() || there.transaction != transaction_);
+}
+
+// -- before a command
+
+std::optional<sql_step> sql_session::next_step(
+  const sql_request& x, sql_connection_state& there, sql_side side) const {
+  if (auto step = first_step(there, side))
+    return step;
+  if (auto step = prepare_step(x, there, side))
+    return step;
+  if (auto step = context_step(x, settings_, start_.database, there, side))
+    return step;
+  return last_step(x, there, side);
+}
+
+std::optional<sql_step>
+sql_session::first_step(const sql_connection_state& there, sql_side side) const {
+  if (there.needs_reset)
+    return sql_step{step_kind::reset, payload_of(sql_command::reset)};
+  // A former master accepts the writes of administrators.
+  if (side == sql_side::writer && !there.is_writable)
+    return query_step(step_kind::check_role, results_query);
+  if (settings_.empty() && there.login_results == 0)
+    return report_step(report_all, sql_login_settings());
+  if (settings_.empty()) {
+    auto names = sql_login_settings();
+    std::erase(names, "character_set_results");
+    return report_step(report_all, names);
+  }
+  if (there.takes_many != start_.takes_many)
+    return sql_step{
+      step_kind::set_option,
+      payload_of(sql_command::set_option, {start_.takes_many ? "\0\0" : "\1\0", 2}),
+      sql_answer_kind::rows};
+  if (has_stale_transaction(there))
+    return query_step(step_kind::rollback, "ROLLBACK AND NO CHAIN NO RELEASE");
+  return std::nullopt;
+}
+
+std::optional<sql_step> sql_session::context_step(
+  const sql_request& x, sql_settings wanted, const std::string& wanted_database,
+  sql_connection_state& there, sql_side side) const {
+  const auto looks_again = there.has_old_rights && x.executes()
+                           && x.what.clears_warnings() && !x.what.has(changing_traits)
+                           && !in_transaction();
+  const auto is_login = there.has_old_rights && last_.number == 0;
+  const auto changes_database
+    = !wanted_database.empty() && !x.lacks_database
+      && (there.database != wanted_database || looks_again || is_login);
+  // A server reports the name in UTF-8, and takes it in the character set of the client.
+  if (changes_database && !is_name_of_login_ && !is_ascii(wanted_database))
+    wanted.set("character_set_client", "utf8mb4");
+  auto all = wanted.assignments(there.settings);
+  if (all.empty())
+    there.settings = wanted;
+  if (!there.reports_changes && !there.reports_for_client)
+    all += report_all;
+  if (side == sql_side::writer && !is_unsaved_ && there.insert_id != insert_id_)
+    all += fmt::format(",@@session.last_insert_id={}", insert_id_);
+  if (!all.empty()) {
+    auto result = set_step(step_kind::settings, all);
+    result.settings = std::move(wanted);
+    return result;
+  }
+  if (!changes_database)
+    return std::nullopt;
+  return sql_step{
+    step_kind::use_database, payload_of(sql_command::use_database, wanted_database)};
+}
+
+std::optional<sql_step> sql_session::prepare_step(
+  const sql_request& x, sql_connection_state& there, sql_side side) const {
+  const auto* prepared = prepared_of(x);
+  if (prepared == nullptr || unfinished_.contains(x.prepared))
+    return std::nullopt;
+  const auto text = rewritten(x, prepared->text, there);
+  const auto hash = text ? std::hash<std::string>{}(*text) : 0;
+  if (const auto found = there.statements.find(x.prepared);
+      found != there.statements.end()) {
+    if (found->second.rewritten == hash || !x.executes())
+      return std::nullopt;
+    auto payload = payload_of(sql_command::close_statement);
+    put_sql_integer(payload, found->second.number, 4);
+    return sql_step{
+      step_kind::close_statement, payload, sql_answer_kind::none, x.prepared};
+  }
+  if (
+    auto step = context_step(
+      x, settings_.for_reading_like(prepared->settings), prepared->database, there, side))
+    return step;
+  return sql_step{
+    step_kind::prepare, payload_of(sql_command::prepare, text ? *text : prepared->text),
+    sql_answer_kind::prepared, x.prepared, hash};
+}
+
+std::optional<sql_step> sql_session::last_step(
+  const sql_request& x, const sql_connection_state& there, sql_side side) const {
+  // Both servers are in a read-only transaction, so that both give its status.
+  if (in_transaction() && there.transaction == 0)
+    return query_step(step_kind::begin, "START TRANSACTION READ ONLY");
+  if (!x.executes())
+    return std::nullopt;
+  if (x.what.has(sql_asks_warnings) && last_.of_warnings != holder_of(side)) {
+    if (x.what.verb == sql_verb::diagnostics && !last_.cause.empty())
+      return sql_step{step_kind::warnings, last_.cause};
+    if (there.has_warnings)
+      return query_step(step_kind::warnings, "DO (SELECT 1 FROM (SELECT 1) t)");
+  }
+  if (x.what.has(sql_asks_tracking) && !there.reports_for_client)
+    return set_step(step_kind::client_tracking, ',' + start_.tracking.assignments());
+  return std::nullopt;
+}
+
+std::optional<std::string> sql_session::rewritten(
+  const sql_request& x, std::string_view text, const sql_connection_state& there) const {
+  if (!x.what.has(changing_traits) || !x.is_whole)
+    return std::nullopt;
+  const auto* prepared = prepared_of(x);
+  auto values = sql_replacements{
+    .own_number = start_.client,
+    .clients = x.clients ? &*x.clients : nullptr,
+    .database = database_of(x)};
+  // Preparing is a statement, too. So a prepared one cannot rely on the connection.
+  if (there.last_statement != last_.number || prepared != nullptr)
+    values.row_count = last_.row_count;
+  if (
+    last_.of_found_rows == holder::session
+    && (there.last_select != last_.select || last_.select == 0))
+    values.found_rows = last_.found_rows;
+  if (!last_.warnings.empty()) {
+    values.warning_count = last_.warning_count;
+    values.error_count = last_.error_count;
+  }
+  return rewrite_sql(text, prepared != nullptr ? prepared->syntax : syntax_, values);
+}
+
+std::optional<std::string> sql_session::payload_there(
+  const sql_request& x, std::string_view payload, sql_connection_state& there) {
+  there.is_new = false;
+  if (x.command == sql_command::query) {
+    const auto text = rewritten(x, payload.substr(1), there);
+    return text ? std::optional{payload_of(x.command, *text)} : std::nullopt;
+  }
+  const auto found = prepared_.find(x.prepared);
+  const auto at_server = there.statements.find(x.prepared);
+  if (found == prepared_.end() || at_server == there.statements.end())
+    return std::nullopt;
+  return sql_payload_there(payload, found->second, at_server->second);
+}
+
+// -- between two commands
+
+std::optional<sql_step> sql_session::next_chore(
+  const sql_connection_state& there, sql_side side, bool saves) const {
+  if (there.session != id_)
+    return std::nullopt;
+  if (has_stale_transaction(there))
+    return query_step(step_kind::rollback, "ROLLBACK AND NO CHAIN NO RELEASE");
+  const auto is_writer = side == sql_side::writer;
+  if (is_writer && !needs_tracking_ && there.reports_for_client)
+    return report_step(report_all, names_after(unreported_));
+  if (is_writer && !needs_tracking_ && needs_report_)
+    return report_step({}, {"collation_connection"});
+  if (saves && last_.of_warnings == holder_of(side))
+    return query_step(step_kind::read_warnings, "SHOW WARNINGS LIMIT 65535");
+  auto result = is_writer ? question(saves) : std::nullopt;
+  if ((saves || result) && last_.of_found_rows == holder_of(side))
+    return query_step(step_kind::read_found_rows, "SELECT FOUND_ROWS() AS n LIMIT 1");
+  return result;
+}
+
+/// The next query that the writer has to answer.
+std::optional<sql_step> sql_session::question(bool saves) const {
+  if (needs_tracking_)
+    return query_step(step_kind::read_tracking, tracking_query);
+  if (needs_results_)
+    return query_step(step_kind::read_results, results_query);
+  if (needs_locks_) {
+    auto columns = std::string{};
+    auto number = 0;
+    for (const auto& x : locks_)
+      columns += fmt::format(", IS_USED_LOCK({}) = CONNECTION_ID() AS l{}", x, number++);
+    return query_step(step_kind::read_locks, fmt::format("SELECT 1{} LIMIT 1", columns));
+  }
+  // It reads tables, which removes the warnings.
+  const auto is_due = saves ? is_unsaved_ || needs_audit_ : needs_audit_;
+  if (!is_due || keeps_writer() || last_.of_warnings == holder::writer)
+    return std::nullopt;
+  // No query tells whether a connection has a lock, except the one that releases them.
+  auto result = query_step(
+    step_kind::audit,
+    fmt::format(
+      "SELECT LAST_INSERT_ID() AS id, n > 0 AS hidden, 0 {} AS locks FROM (SELECT {} {} AS n) t "
+      "LIMIT 1",
+      saves ? "/*M!100502 + IF(n > 0, 0, RELEASE_ALL_LOCKS()) */" : "", count_variables,
+      needs_audit_ ? count_objects : ""));
+  result.saves = saves;
+  return result;
+}
+
+// -- their answers
+
+void sql_session::stepped(
+  const sql_step& x, const sql_answer& answer, std::string_view bytes,
+  sql_connection_state& there, sql_side side) {
+  const auto& out = answer.outcome();
+  const auto is_first = settings_.empty();
+  there.last_statement = 0;
+  there.is_new = false;
+  there.has_warnings = there.has_warnings || out.warnings > 0 || out.failure;
+  if (out.failure)
+    return chore_failed(there, side);
+  switch (x.what) {
+    case step_kind::reset:
+      return there.reset();
+    case step_kind::set_option:
+      there.takes_many = start_.takes_many;
+      return;
+    case step_kind::report:
+      is_pinned_ = is_pinned_ || std::ranges::any_of(unreported_, [](const auto& name) {
+                     return !is_repeatable_setting(name, {});
+                   });
+      there.reports_changes = true;
+      there.reports_for_client = needs_report_ = false;
+      unreported_.clear();
+      take_reports(out, there);
+      if (is_first && there.login_results != 0) {
+        settings_.set("character_set_results", std::to_string(there.login_results));
+        there.settings = settings_;
+      }
+      return take_status(out.status, there);
+    case step_kind::settings:
+      there.settings = x.settings;
+      there.reports_changes = !there.reports_for_client;
+      if (side == sql_side::writer && !is_unsaved_)
+        there.insert_id = insert_id_;
+      return;
+    case step_kind::use_database:
+      there.database = x.payload.substr(1);
+      if (std::exchange(is_name_of_login_, false) && out.database)
+        there.database = start_.database = *out.database;
+      there.has_old_rights = false;
+      return;
+    case step_kind::begin:
+    case step_kind::rollback:
+      there.transaction = x.what == step_kind::begin ? transaction_ : 0;
+      return;
+    case step_kind::close_statement:
+      there.statements.erase(x.statement);
+      return;
+    case step_kind::prepare:
+      there.statements[x.statement] = {answer.statement(), {}, x.rewritten};
+      return;
+    case step_kind::client_tracking:
+      there.reports_changes = false;
+      there.reports_for_client = there.is_dirty = true;
+      return;
+    case step_kind::read_warnings:
+      if (last_.of_warnings == holder_of(side))
+        take_warnings(bytes);
+      return;
+    case step_kind::warnings:
+      there.last_select = 0;
+      there.has_warnings = out.warnings > 0;
+      if (x.payload == last_.cause) {
+        last_.of_warnings = holder_of(side);
+        last_.warnings.clear();
+      }
+      return;
+    default:
+      break;
+  }
+  there.last_select = 0;
+  const auto rows = read_sql_rows(bytes);
+  if (!rows || rows->empty())
+    return chore_failed(there, side);
+  if (x.what == step_kind::check_role || x.what == step_kind::read_results) {
+    take_results(x, rows->front(), read_sql_collation(bytes), there);
+  } else if (x.what != step_kind::read_found_rows) {
+    take_rows(x, *rows, there);
+  } else if (last_.of_found_rows == holder_of(side)) {
+    last_.found_rows = number_of<std::uint64_t>(rows->front(), "n").value_or(0);
+    last_.of_found_rows = holder::session;
+  }
+}
+
+void sql_session::take_results(
+  const sql_step& x, const sql_row& row, std::uint16_t collation,
+  sql_connection_state& there) {
+  const auto is_null = value_of(row, "is_null");
+  if (x.what == step_kind::check_role) {
+    const auto read_only = value_of(row, "read_only");
+    there.is_writable = read_only == "0" || read_only == "OFF";
+    if (there.settings.empty() && is_null == "0")
+      there.login_results = collation;
+    return;
+  }
+  needs_results_ = false;
+  is_pinned_ = is_pinned_ || is_null.empty(); // It is UTF-16, for example.
+  settings_.set("character_set_results", is_null == "0" ? std::to_string(collation) : "");
+  there.settings = settings_;
+}
+
+void sql_session::take_rows(
+  const sql_step& x, const std::vector<sql_row>& rows, sql_connection_state& there) {
+  const auto& row = rows.front();
+  const auto is_set
+    = [&row](std::string_view column) { return value_of(row, column) == "1"; };
+  if (x.what == step_kind::read_tracking) {
+    start_.tracking = {
+      value_of(row, "variables"), is_set("db"), is_set("state"),
+      value_of(row, "transactions")};
+    needs_tracking_ = false;
+  } else if (x.what == step_kind::read_locks) {
+    auto number = 0;
+    for (auto i = locks_.begin(); i != locks_.end();)
+      i = is_set(fmt::format("l{}", number++)) ? std::next(i) : locks_.erase(i);
+    needs_locks_ = false;
+  } else {
+    there.insert_id = insert_id_ = number_of<std::uint64_t>(row, "id").value_or(0);
+    there.has_warnings = needs_audit_ = false;
+    is_pinned_ = is_pinned_ || value_of(row, "hidden") != "0";
+    there.is_spoiled = there.is_spoiled || is_pinned_;
+    has_lost_lock_ = !is_pinned_ && value_of(row, "locks") != "0";
+    if (x.saves && !is_pinned_)
+      is_unsaved_ = false;
+  }
+}
+
+void sql_session::take_warnings(std::string_view bytes) {
+  const auto rows = read_sql_rows(bytes).value_or(std::vector<sql_row>{});
+  last_.of_warnings = holder::session;
+  last_.warnings = rows.empty() ? std::string_view{} : bytes;
+  last_.warning_count = rows.size();
+  last_.error_count = static_cast<std::uint64_t>(std::ranges::count_if(
+    rows, [](const sql_row& x) { return value_of(x, "Level") == "Error"; }));
+  if (rows.empty())
+    last_.cause.clear();
+}
+
+/// What cannot be read stays where it is.
+void sql_session::chore_failed(sql_connection_state& there, sql_side side) {
+  for (auto* each : {&last_.of_found_rows, &last_.of_warnings})
+    if (*each == holder_of(side))
+      *each = holder::nobody;
+  there.is_spoiled = true;
+  there.reports_for_client = false;
+  if (has_stale_transaction(there)) {
+    there.transaction = 0;
+    there.needs_reset = true;
+  }
+  if (side == sql_side::reader)
+    return;
+  is_pinned_ = true;
+  needs_report_ = needs_tracking_ = needs_results_ = needs_locks_ = false;
+}
+
+} // namespace troupe::router

@@ -1,0 +1,61 @@
+/// The values of a session's system variables, as its server has reported them.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace troupe::router {
+
+/// Copies are cheap, and share their values.
+class sql_settings {
+public:
+  [[nodiscard]] bool empty() const { return !values_; }
+
+  /// Empty if it is unknown, or NULL.
+  [[nodiscard]] std::string_view get(std::string_view name) const;
+  [[nodiscard]] std::vector<std::string> names() const;
+
+  /// A name that begins with `@` is that of a user variable.
+  void set(const std::string& name, std::string_view value);
+
+  /// These settings, with those of `other` that decide how a statement is read.
+  [[nodiscard]] sql_settings for_reading_like(const sql_settings& other) const;
+
+  /// What turns `from` into these settings, each with a comma before it.
+  [[nodiscard]] std::string assignments(const sql_settings& from) const;
+
+  [[nodiscard]] bool is_same(const sql_settings& other) const {
+    return values_ == other.values_;
+  }
+
+private:
+  using values = std::map<std::string, std::string, std::less<>>;
+
+  std::shared_ptr<values> values_; // Copied before a change, if it is shared.
+};
+
+/// The variables whose values at the login a session takes to every connection, because they
+/// change the results of reads. So the global values of a slave do not matter.
+[[nodiscard]] const std::vector<std::string>& sql_login_settings();
+
+/// Whether another connection behaves the same with this value.
+[[nodiscard]] bool is_repeatable_setting(std::string_view name, std::string_view value);
+
+/// What a client has asked its server to report (`session_track_*`).
+struct sql_tracking {
+  std::string variables; ///< With commas, or "*".
+  bool database = false;
+  bool state = false;
+  std::string transactions = "OFF";
+
+  [[nodiscard]] bool reports(std::string_view variable) const;
+
+  /// For `SET`, without a comma before it.
+  [[nodiscard]] std::string assignments() const;
+  bool operator==(const sql_tracking&) const = default;
+};
+
+} // namespace troupe::router

@@ -1,0 +1,57 @@
+#include "router/sql/protocol/rewrite.hpp"
+
+#include <string>
+
+#include <doctest/doctest.h>
+
+namespace troupe::router {
+namespace {
+
+std::string with_values(std::string_view text) {
+  return rewrite_sql(text, {}, {.own_number = 7, .found_rows = 3});
+}
+
+TEST_CASE("sql rewrite: a column keeps its name") {
+  CHECK(
+    with_values("select Connection_Id( ) + 1, 2, found_rows() n")
+    == "select CAST(7 AS UNSIGNED) + 1 AS `Connection_Id( ) + 1`, 2, IF(1,3,found_rows()) n");
+}
+
+TEST_CASE("sql rewrite: texts, stored programs and later statements stay as they are") {
+  for (const auto* text :
+       {"select 'connection_id()', db.connection_id(), row_count()",
+        "create view v as select connection_id()", "select 1; select found_rows()",
+        "create procedure p() begin do 1; do connection_id(); end"})
+    CHECK(with_values(text) == text);
+}
+
+TEST_CASE("sql process list: a client sees others only with the right") {
+  auto list = sql_process_list{
+    .clients = {{.number = 71, .user = "a"}, {.number = 72, .user = "b"}}};
+  CHECK(sql_process_table(list).find("(72,") != std::string::npos);
+  list.only_of = "a";
+  CHECK(sql_process_table(list).find("(71,") != std::string::npos);
+  CHECK(sql_process_table(list).find("(72,") == std::string::npos);
+}
+
+TEST_CASE("sql process list: only global rights count") {
+  const auto rights = [](const char* grant) {
+    return read_sql_rights({sql_row{{"g", grant}}});
+  };
+  CHECK(rights("GRANT ALL PRIVILEGES ON *.* TO `a`@`%`").kills_all);
+  CHECK(rights("GRANT SELECT, CONNECTION ADMIN ON *.* TO `a`@`%`").kills_all);
+  CHECK(rights("GRANT PROCESS ON *.* TO `a`@`%`").sees_all);
+  CHECK_FALSE(rights("GRANT PROCESS ON *.* TO `super`@`%`").kills_all);
+  CHECK_FALSE(rights("GRANT ALL PRIVILEGES ON `*`.* TO `a`@`%`").sees_all);
+  CHECK_FALSE(rights("GRANT `ALL ON *.*` TO `a`@`%`").sees_all);
+}
+
+TEST_CASE("sql process list: nodes whose hashes collide get different ranges") {
+  const auto nodes = std::vector<std::uint64_t>{5 + sql_range_count, 9, 5};
+  CHECK(sql_range_of(5, nodes) == 5);
+  CHECK(sql_range_of(5 + sql_range_count, nodes) == 6);
+  CHECK(sql_range_of(9, nodes) == 9);
+}
+
+} // namespace
+} // namespace troupe::router
