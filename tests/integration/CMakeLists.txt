@@ -96,6 +96,7 @@ troupe_script_test(front_memory_test 3 15 FOLDERS router/front router/http)
 
 # SQL.
 troupe_script_test(sql_test 2 20 FOLDERS router/sql)
+troupe_script_test(sql_one_server_test 2 25 FOLDERS router/sql)
 troupe_script_test(sql_switch_test 2 15 FOLDERS router/sql)
 troupe_script_test(sql_failover_test 2 30 FOLDERS router/sql)
 troupe_script_test(sql_group_test 2 35 FOLDERS router/sql)

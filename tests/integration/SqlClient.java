@@ -22,7 +22,7 @@ public class SqlClient {
         PreparedStatement insert =
             client.prepareStatement(
                 "insert into t(v) values (?)", Statement.RETURN_GENERATED_KEYS);
-        PreparedStatement read = client.prepareStatement("select v, @@server_id from t where id = ?")) {
+        PreparedStatement read = client.prepareStatement("select v from t where id = ?")) {
       for (int i = 0; i < 20; ++i) {
         client.setAutoCommit(i % 2 == 0);
         insert.setInt(1, i);
@@ -31,7 +31,6 @@ public class SqlClient {
         read.setInt(1, id);
         try (ResultSet rows = read.executeQuery()) {
           check(number(rows) == i, "a read does not see the client's own write");
-          check(rows.getInt(2) == 1 || i % 2 == 0, "a transaction has left the master");
         }
         if (i % 2 != 0) client.rollback();
       }
@@ -47,6 +46,17 @@ public class SqlClient {
             "a batch is incomplete");
         count.executeUpdate("delete from t where v >= 7000");
       }
+    }
+  }
+
+  /** The driver computes the keys from a variable whose changes the server reports. */
+  private static void generateKeys(String url) throws SQLException {
+    try (Connection client = DriverManager.getConnection(url, "app", "a");
+        Statement plain = client.createStatement()) {
+      plain.execute("set auto_increment_increment = 5");
+      plain.executeUpdate("insert into t(v) values (1), (2)", Statement.RETURN_GENERATED_KEYS);
+      ResultSet keys = plain.getGeneratedKeys();
+      check(number(keys) + 5 == number(keys), "the generated keys are wrong");
     }
   }
 
@@ -76,5 +86,7 @@ public class SqlClient {
     }
     run(url);
     run(url + "?useServerPrepStmts=true");
+    run(url + "?useBulkStmts=true&useCompression=true");
+    generateKeys(url + "?rewriteBatchedStatements=true");
   }
 }

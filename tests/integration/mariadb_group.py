@@ -36,7 +36,8 @@ create table app.t(id int auto_increment primary key, v int);
 class MariadbGroup:
     """Servers 0 to `slaves` at the ports from `base` on. Server 0 is the master."""
 
-    def __init__(self, base, slaves=2):
+    def __init__(self, base, slaves=2, options=()):
+        self.options = options
         self.folder = Path(tempfile.mkdtemp(prefix="troupe-mariadb-"))
         self.ports = [base + i for i in range(slaves + 1)]
         self.processes = {}
@@ -83,7 +84,8 @@ class MariadbGroup:
         user = ["--user=root"] if os.getuid() == 0 else []
         with open(self.folder / f"{server}.log", "ab") as log:
             self.processes[server] = subprocess.Popen(
-                ["/usr/sbin/mariadbd", *OPTIONS, *user, f"--datadir={self.folder}/{server}",
+                ["/usr/sbin/mariadbd", *OPTIONS, *self.options, *user,
+                 f"--datadir={self.folder}/{server}",
                  f"--server-id={server + 1}", f"--port={self.ports[server]}",
                  f"--tmpdir={self.temporary(server)}",
                  f"--socket={self.folder}/{server}.sock", f"--read-only={int(server > 0)}"],

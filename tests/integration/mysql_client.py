@@ -67,6 +67,7 @@ class Client:
         self.number = self.features = self.id = 0
         self.challenge = b""
         self.statements = {}
+        self.database = (1, b"\0")  # The last report about it.
 
     def close(self):
         self.input.close()
@@ -116,6 +117,12 @@ class Client:
         changes = Reader(fields.text())
         while changes.has_more():
             result["changes"].append((changes.fixed(1), changes.text()))
+        # After a statement that was prepared in another database, a server reports the present
+        # one again.
+        if self.database in result["changes"]:
+            result["changes"].remove(self.database)
+            result["status"] &= ~(0 if result["changes"] else STATE_CHANGED)
+        self.database = next((x for x in result["changes"] if x[0] == 1), self.database)
         result["changes"].sort()
         return result
 

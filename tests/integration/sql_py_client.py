@@ -46,10 +46,19 @@ def check_logins():
           database="missing")
 
 
+def is_read_at_master(client):
+    """Only the master counts it for the session's connection there."""
+    def scans():
+        return run(client, "show session status like 'Handler_read_first'")[0][1]
+    before = scans()
+    run(client, "select id from t order by id limit 1")
+    return scans() != before
+
+
 def reaches_slave(client):
     """Soon: a slave may be busy at the moment."""
     deadline = time.monotonic() + 60
-    while value(client, "select @@server_id") == 1:
+    while is_read_at_master(client):
         assert time.monotonic() < deadline
         time.sleep(0.01)
     return True
@@ -62,14 +71,14 @@ def check_split():
         run(client, "insert into t(v) values (1)")
         assert reaches_slave(client)
         run(client, "begin")
-        assert value(client, "select @@server_id") == 1
+        assert is_read_at_master(client)
         run(client, "rollback")
     with connect("admin", "b") as client:
-        assert value(client, "select @@server_id") == 1
+        assert is_read_at_master(client)
 
 
 def check_hidden_write():
-    """A function that writes: the slave refuses it, and the master executes it."""
+    """The master executes a function, because it may write."""
     with connect("admin", "b") as client:
         run(client, "create or replace function f(x int) returns int begin "
                     "insert into t(v) values (x); return x; end")

@@ -22,6 +22,8 @@ if not importlib.util.find_spec("pymysql"):
 import pymysql  # pylint: disable=wrong-import-position
 from sql_py_client import fails, run as execute, value  # pylint: disable=wrong-import-position
 
+WEAK_READ = "select /* troupe_reads=any */ count(*) from t where v = 2"
+
 
 def is_stopped(process):
     states = (path.read_text().rsplit(")", 1)[1].split()[0]
@@ -147,14 +149,14 @@ class SqlSwitch(LocalClusterTest):
             wait_until(lambda: is_stopped(self.group.processes[1].pid), "the stop of all threads")
             unknown = [InBackground(committing.commit),
                        InBackground(execute, writing, "insert into t(v) values (11)")]
-            self.assertNotEqual(value(idle, "select @@server_id"), 2)
+            self.assertEqual(value(idle, WEAK_READ), 1)
             for each in unknown: # Until both are at the server, also on a busy machine.
                 each.join(timeout=1)
             self.group.kill(1)
             self.assertEqual([each.join() for each in unknown], [1105, 1105])
             fails(1213, execute, busy, "select 1 from t")
-            with self.connect() as new: # A login and a read need no master.
-                self.assertEqual(value(new, "select count(*) from t where v = 2"), 1)
+            with self.connect() as new: # A login and such a read need no master.
+                self.assertEqual(value(new, WEAK_READ), 1)
             waiting = InBackground(execute, idle, "insert into t(v) values (12)")
             waiting.join(timeout=0.2)
             self.assertIsNone(waiting.result)

@@ -51,7 +51,7 @@ class Sql(LocalClusterTest):
         self.succeeds(run(python_with_pymysql(), HERE / "sql_py_client.py", self.port, *checks))
 
     def reads(self):
-        return [self.group.count(server, "Com_select") for server in range(3)]
+        return [self.group.count(server, "Com_stmt_execute") for server in range(3)]
 
     def test_stock_clients_work_unchanged(self):
         self.check_mariadb_client()

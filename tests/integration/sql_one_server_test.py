@@ -1,0 +1,381 @@
+"""The ports of two nodes behave as one server: what reads see, sessions that share connections,
+the numbers of clients, hosts of accounts, and TLS.
+
+SQL_READS is the number of reads after a write on the other node.
+"""
+
+import contextlib
+import importlib.util
+import json
+import os
+import socket
+import sys
+import time
+
+import mysql_client
+from local_cluster import (LocalClusterTest, environment, free_base_port, main, troupe,
+                           wait_until)
+from mariadb_group import MariadbGroup, sysbench
+from sql_test import python_with_pymysql, run as start
+
+if not importlib.util.find_spec("pymysql"):
+    os.execv(python_with_pymysql(), [python_with_pymysql(), *sys.argv])
+
+import pymysql  # noqa: E402
+from pymysql.constants import CLIENT  # noqa: E402
+from sql_py_client import fails, run, value  # noqa: E402
+from sql_switch_test import InBackground  # noqa: E402
+
+READS = int(os.environ.get("SQL_READS", "2000"))
+CONNECTIONS = 4
+ELSEWHERE = "127.0.0.9"
+
+OBJECTS = f"""
+create role rw; grant all on secret.* to rw; grant rw to app@'127.0.0.1';
+create database secret; create table secret.s (x int);
+create user rem@'{ELSEWHERE}' identified by 'a'; grant select on app.* to rem@'{ELSEWHERE}';
+create user two identified by 'a', two@'127.0.0.1' identified by 'a';
+grant select on app.* to two; grant all on app.* to two@'127.0.0.1';
+create user safe identified by 'a' require ssl; grant select on app.* to safe;
+create database app2; grant all on app2.* to app@'127.0.0.1';
+create table app2.w (x int); insert into app2.w values (2);
+grant all on gone.* to app@'127.0.0.1';
+use app;
+create table w (x int); insert into w values (1);
+create table cfg (tz varchar(9)); insert into cfg values ('+03:00');
+create table sales (tenant int, amount int); insert into sales values (1, 10), (1, 20), (2, 5);
+create table quiet (v int);
+create sequence s;
+delimiter //
+create trigger hide before insert on quiet for each row
+  if new.v = 1 then select 7 into @hidden; else do get_lock('hidden', 0); end if //
+create function tenant() returns int return @tenant //
+create function enter(x int) returns int begin set @tenant = x; return x; end //
+create function take() returns int return get_lock('taken', 0) //
+create function last_id() returns int return last_insert_id() //
+create procedure add_row() insert into t (v) values (1) //
+create procedure hold() do get_lock('held', 0) //
+delimiter ;
+create view mine as select * from sales where tenant = tenant();
+create view latest as select last_id() as id;
+create view plain as select * from sales;
+"""
+
+# Statements, and the first value of the last one.
+SESSIONS = [
+    (["select @@global.read_only"], 0),
+    (["select variable_value from information_schema.global_variables "
+      "where variable_name = 'read_only'"], "OFF"),
+    (["set @tenant = 1", "select sum(amount) from mine"], 30),
+    (["select enter(2)", "select @tenant"], 2),
+    (["insert into quiet values (1)", "select @hidden"], 7),
+    (["insert into t (v) values (1)", "select last_id() = max(id) from t"], 1),
+    (["insert into t (v) values (1)", "select id = (select max(id) from t) from latest"], 1),
+    (["insert into t (v) values (1)", "insert into t values (-1, 0)",
+      "select last_insert_id() = max(id) from t"], 1),
+    (["call add_row()", "select last_insert_id() = max(id) from t"], 1),
+    (["select last_insert_id()"], 0),
+    (["set sql_auto_is_null = 1", "insert into t (v) values (77)",
+      "select v from t where id is null"], 77),
+    (["set statement max_statement_time = 5 for create temporary table w (a int)",
+      "select count(*) from w"], 0),
+    (["set sql_mode = 'NO_BACKSLASH_ESCAPES'", "set @a = 5",
+      "select if('C:\\' = '', 0, @a) from w"], 5),
+    (["select 1 / 0", "get diagnostics @n = number", "select @n"], 1),
+    (["select x / 0 from w", "get diagnostics @n = number", "select @n"], 1),
+    (["select x / 0 from w", "show warnings"], "Warning"),
+    (["insert ignore into t (v) values ('1x')", "select @@warning_count"], 1),
+    (["select sql_calc_found_rows * from sales limit 1", "set @n = found_rows()", "select @n"], 3),
+    (["update w set x = x + 0", "insert into t (v) values (1), (2)", "select row_count()"], 2),
+    (["create database gone", "use gone", "select 1", "drop database gone",
+      "select database()"], None),
+    (["set time_zone = '+08:00'", "/*!80000 set time_zone = '+00:00' */", "begin",
+      "select @@time_zone"], "+08:00"),
+    (["set div_precision_increment = @@div_precision_increment + 1"] * 2
+     + ["select length(x / 3) from w"], 8),
+    (["set div_precision_increment = 8", "set group_concat_max_len = @@div_precision_increment",
+      "set div_precision_increment = 2", "select @@group_concat_max_len"], 8),
+    (["set time_zone = (select tz from cfg)", "use app2",
+      "select hour(from_unixtime(0)) from w"], 3),
+    (["set names latin1 collate latin1_bin", "select 'a' = 'A' from w"], 0),
+    (["set session_track_system_variables = 'time_zone', time_zone = '+04:00'",
+      "select concat(@@session_track_system_variables, @@time_zone)"], "time_zone+04:00"),
+    (["set @troupe_reads = 'own'", "select @troupe_reads"], "own"),
+    (["select current_role()"], None),
+]
+
+
+class SqlOneServer(LocalClusterTest):
+    def setUp(self):
+        super().setUp()
+        self.certificate, key = self.folder / "certificate.pem", self.folder / "key.pem"
+        self.succeeds(start(
+            "openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256",
+            "-nodes", "-days", "2", "-subj", "/CN=db", "-addext", "subjectAltName=IP:127.0.0.1",
+            "-keyout", key, "-out", self.certificate))
+        self.certificate.write_bytes(self.certificate.read_bytes() + key.read_bytes())
+        self.group = self.enterContext(MariadbGroup(free_base_port(), options=[
+            f"--ssl-cert={self.certificate}", f"--ssl-key={key}",
+            "--proxy-protocol-networks=127.0.0.1"]))
+        self.group.sql(0, OBJECTS)
+        base = free_base_port()
+        self.sql_ports = base, base + 1
+        self.first_up(2)
+        self.restart(0, TROUPE_SQL_CONNECTIONS_MAX=str(CONNECTIONS))
+        self.restart(1, TROUPE_SQL_SERVER_TLS="on", TROUPE_SQL_SERVER_CA=str(self.certificate))
+
+    def restart(self, node, **settings):
+        self.end(self.pids()[node])
+        self.succeeds(self.up(env=environment(
+            **self.group.settings(self.sql_ports[node]), **settings,
+            TROUPE_SQL_CHECK_HOSTS="on", TROUPE_SQL_REQUIRE_TLS="false",
+            TROUPE_TLS_CERTIFICATES=str(self.certificate), TROUPE_SQL_CHECK_DEADLINE="20 s",
+            TROUPE_SQL_CHECK_INTERVAL="200 ms", TROUPE_SQL_ACCOUNTS_INTERVAL="1 s",
+            TROUPE_SQL_CLIENT_DEADLINE="3 s", TROUPE_SQL_LAG_MAX="1 h")))
+        wait_until(lambda: [x["state"] for x in self.status(node)] == ["master", "slave", "slave"],
+                   "roles of the servers")
+
+    def status(self, node):
+        shown = troupe("shell", "--connect", self.nodes()[node]["link"], "--json", "-c",
+                       "sql status")
+        return json.loads(shown.stdout) if shown.returncode == 0 else []
+
+    def slave_reads(self, node=0):
+        return sum(int(row["reads"]) for row in self.status(node)[1:])
+
+    def connect(self, node=0, user="app", password="a", **options):
+        return pymysql.connect(**{
+            "host": "127.0.0.1", "port": self.sql_ports[node], "user": user, "password": password,
+            "database": "app", "autocommit": True, **options})
+
+    def take_connections(self):
+        """Other clients get all connections of node 0 that their clients can do without."""
+        for client in self.crowd:
+            run(client, "do last_insert_id(99)")
+            run(client, "select x from w")
+
+    def test_the_ports_are_one_server(self):
+        self.crowd = [self.enterContext(self.connect()) for _ in range(CONNECTIONS + 1)]
+        for name in ("sessions", "sequences", "locks", "leftovers", "dropped_database",
+                     "global_settings", "read_only_transactions", "numbers", "hosts", "tls",
+                     "commands", "slow_reader", "share_of_slaves", "late_slave", "refusal"):
+            with self.subTest(name):
+                getattr(self, f"check_{name}")()
+
+    def check_sessions(self):
+        for statements, right in SESSIONS:
+            for between in (lambda: None), self.take_connections:
+                self.group.sql(0, "delete from app.t where id < 0")
+                with self.subTest(statements), self.connect() as client:
+                    for statement in statements:
+                        between()
+                        rows = run(client, statement)
+                    self.assertEqual(rows[0][0], right)
+
+    def check_sequences(self):
+        with self.connect() as client:
+            number = value(client, "select next value for s")
+            self.take_connections()
+            self.assertEqual(value(client, "select previous value for s"), number)
+
+    def check_locks(self):
+        with self.connect() as first, self.connect() as second:
+            self.assertEqual(value(first, "select take()"), 1)
+            self.take_connections()
+            self.assertEqual(value(second, "select get_lock('taken', 0)"), 0)
+        clients = [self.connect() for _ in range(2 * CONNECTIONS)]
+        for client in clients:
+            self.assertEqual(run(client, "select get_lock('x', 0), release_lock('x')"), ((1, 1),))
+            run(client, "lock tables w read")
+            run(client, "unlock tables")
+        for client in clients:
+            client.close()
+
+    def check_leftovers(self):
+        for text in "call hold()", "insert into quiet values (2)", "do 1; lock tables w write":
+            with self.connect(client_flag=CLIENT.MULTI_STATEMENTS) as client:
+                run(client, text)
+        self.assertEqual(self.group.sql(0, "select get_lock('held', 20), get_lock('hidden', 20), "
+                                           "x from app.w"), "1\t1\t1")
+        with self.connect() as client:
+            run(client, "set role rw")
+            run(client, "select * from secret.s")
+        for client in self.crowd:
+            fails(1142, run, client, "select * from secret.s")
+
+    def check_dropped_database(self):
+        self.group.sql(0, "create database gone")
+        with self.connect(database="gone") as client:
+            self.group.sql(0, "drop database gone")
+            time.sleep(1.1)  # Then the rights are looked at again.
+            self.assertEqual(value(client, "select x from app.w"), 1)
+            self.take_connections()
+            run(client, "create database gone")
+            run(client, "drop database gone")
+
+    def check_global_settings(self):
+        try:
+            self.group.sql(0, "set global autocommit = 0, global time_zone = '+08:00', "
+                              "global sql_mode = 'NO_BACKSLASH_ESCAPES'")
+            with self.connect() as client:
+                run(client, "insert into t (v) values (4711)")
+                client.ping()
+                self.assertEqual(value(client, "select %s", "O'Brien C:\\d"), "O'Brien C:\\d")
+                self.assertEqual(value(client, "select hour(from_unixtime(0)) from w"), 8)
+            self.assertEqual(self.group.sql(0, "select count(*) from app.t where v = 4711"), "1")
+            self.group.sql(0, "set global init_connect = 'set time_zone = \"+06:00\"'")
+            for _ in range(2 * CONNECTIONS):
+                with self.connect() as client:
+                    run(client, "set names latin1")
+                    self.assertEqual(value(client, "select @@time_zone"), "+06:00")
+        finally:
+            self.group.sql(0, "set global autocommit = 1, global time_zone = 'SYSTEM', "
+                              "global sql_mode = default, global init_connect = ''")
+
+    def check_read_only_transactions(self):
+        with self.connect() as client, self.connect(1) as other:
+            def count():
+                return value(client, "select count(*) from t")
+
+            def begins_at_slave():
+                before = self.slave_reads()
+                run(client, "start transaction read only")
+                count()
+                return self.slave_reads() > before
+
+            wait_until(begins_at_slave, "a transaction at a slave")
+            rows = count()
+            run(other, "insert into t (v) values (1)")
+            self.assertEqual(count(), rows)
+            fails(1792, run, client, "insert into t (v) values (1)")
+            run(client, "commit")
+            self.assertEqual(count(), rows + 1)
+            wait_until(begins_at_slave, "a transaction at a slave")
+            fails(1213, run, client, "select sum(amount) from mine")
+            self.assertFalse(begins_at_slave())
+            self.assertIsNone(value(client, "select sum(amount) from mine"))
+
+    def check_numbers(self):
+        with self.connect(0) as victim, self.connect(1) as killer, \
+                self.connect(1, "admin", "b") as admin, self.connect(1, "two") as stranger:
+            number = victim.thread_id()
+            self.assertNotEqual(number >> 20, killer.thread_id() >> 20)
+            self.assertEqual(value(victim, "select connection_id()"), number)
+            run(victim, "do get_lock('mine', 0)")
+            self.assertEqual(value(killer, "select is_used_lock('mine')"), number)
+            run(victim, "do release_lock('mine')")
+            statement = "select sleep(100) from w"
+            running = InBackground(run, victim, statement)
+
+            def listed(client):
+                return {row[0]: row[7] for row in run(client, "show full processlist")}
+
+            wait_until(lambda: listed(admin).get(number) == statement, "the statement")
+            self.assertNotIn(number, listed(stranger))
+            self.assertEqual(value(killer, "select p.id from information_schema.processlist p "
+                                           "where info like 'select sleep%'"), number)
+            fails(1095, run, stranger, f"kill {number}")
+            run(admin, f"/* job 7 */ kill query {number}")
+            self.assertEqual(running.join(), 1317)
+            self.assertEqual(value(victim, "select 1"), 1)
+            run(killer, f"kill {number}")
+            self.assertRaises(pymysql.err.OperationalError, run, victim, "select 1")
+            fails(1094, run, killer, f"kill {number}")
+
+    def check_hosts(self):
+        fails(1045, self.connect, bind_address=ELSEWHERE)
+        # For an unknown account, a server picks one of two errors.
+        self.assertRaisesRegex(pymysql.err.OperationalError, "denied for user 'rem'@'127.0.0.1'",
+                               self.connect, user="rem")
+        with self.connect(user="rem", bind_address=ELSEWHERE) as client:
+            self.assertEqual(value(client, "select user()"), f"rem@{ELSEWHERE}")
+        with self.connect(user="two") as near, \
+                self.connect(user="two", bind_address=ELSEWHERE) as far:
+            run(near, "insert into t (v) values (1)")
+            fails(1142, run, far, "insert into t (v) values (1)")
+
+    def check_tls(self):
+        for node in 0, 1:
+            fails(1045, self.connect, node, user="safe")
+            with self.connect(node, "safe", ssl={"ca": str(self.certificate)}) as client:
+                self.assertEqual(value(client, "select x from w"), 1)
+        with self.connect(1) as client:
+            self.assertNotEqual(run(client, "show status like 'Ssl_cipher'")[0][1], "")
+
+    def check_commands(self):
+        login = ["--no-defaults", "-h127.0.0.1", f"-P{self.sql_ports[0]}", "-uadmin", "-pb",
+                 "--skip-ssl"]
+        with contextlib.closing(mysql_client.Client(self.sql_ports[0])) as client:
+            client.log_in("admin", "b")
+            self.assertEqual(client.refresh()[0][0], "ok")
+            self.assertEqual(client.change_user("app", "wrong", "app")[0][1], 1045)
+            self.assertEqual(client.query("select current_user()")[0][2], [b"\x0fadmin@127.0.0.1"])
+        rows = self.folder / "rows.csv"
+        rows.write_text("".join(f"{i}\n" for i in range(100_000)), encoding="ascii")
+        shown = self.succeeds(start(
+            "mariadb", *login, "--compress", "--local-infile", "app", "-NBe",
+            f"create temporary table c (v int); load data local infile '{rows}' into table c;"
+            "select v from c"))
+        self.assertEqual(shown.stdout, rows.read_text("ascii"))
+
+    def check_slow_reader(self):
+        with self.connect(cursorclass=pymysql.cursors.SSCursor) as client:
+            run(client, "set net_write_timeout = 600")
+            with client.cursor() as cursor:
+                cursor.execute("select repeat('x', 10000) from seq_1_to_3000")
+                time.sleep(3.5)
+                self.assertEqual(sum(1 for _ in cursor), 3000)
+
+    def check_share_of_slaves(self):
+        self.succeeds(sysbench(self.sql_ports[1], "oltp_read_write", "prepare"))
+        before = self.status(1)
+        reader = InBackground(sysbench, self.sql_ports[1], "oltp_read_only", "run", "--threads=4",
+                              "--time=3", "--skip-trx=on")
+        began, writes = time.monotonic(), 0
+        with self.connect() as client:
+            while reader.is_alive():
+                run(client, "insert into t (v) values (1)")
+                writes += 1
+                time.sleep(max(0, began + writes / 50 - time.monotonic()))
+        self.succeeds(reader.join())
+        master, *slaves = (int(after["reads"]) - int(row["reads"])
+                           for after, row in zip(self.status(1), before))
+        print(f"with {writes} writes: {master} reads at the master, {slaves} at the slaves")
+        self.assertGreater(sum(slaves), 0.8 * (master + sum(slaves)))
+
+    def check_late_slave(self):
+        self.group.follow(2, ", master_delay = 10")
+        before = self.slave_reads(1)
+        with self.connect(0) as writer, self.connect(1) as reader:
+            old = 0
+            for number in range(READS):
+                run(writer, "insert into t (v) values (%s)", number)
+                old += value(reader, "select v from t order by id desc limit 1") != number
+            print(f"{old} of {READS} answers are old; {self.slave_reads(1) - before} from slaves")
+            self.assertEqual(old, 0)
+            self.assertGreater(self.slave_reads(1), before)
+
+            self.group.follow(1, ", master_delay = 1000")
+            self.group.follow(2, ", master_delay = 1000")
+            new = "select count(*) from t where v = -5"
+            run(writer, "insert into t (v) values (-5)")
+            self.assertEqual(value(reader, new), 1)
+            wait_until(lambda: value(reader, f"/* troupe_reads=any */ {new}") == 0, "an old answer")
+            run(reader, "set @troupe_reads = 'own'")
+            self.assertEqual(value(reader, new), 0)
+            run(reader, "insert into t (v) values (-5)")
+            self.assertEqual(value(reader, new), 2)
+            fails(1231, run, reader, "set @troupe_reads = 'some'")
+
+    def check_refusal(self):
+        """Without any server, the error stands in place of the greeting."""
+        for server in range(3):
+            self.group.kill(server)
+        self.end(self.pids()[0])
+        self.succeeds(self.up(env=environment(**self.group.settings(self.sql_ports[0]))))
+        with socket.create_connection(("127.0.0.1", self.sql_ports[0])) as client:
+            self.assertEqual(client.makefile("rb").read()[4:11], b"\xff\x51\x04None")
+
+
+if __name__ == "__main__":
+    main()
