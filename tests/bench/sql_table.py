@@ -1,7 +1,11 @@
-"""The table `sql` of `make bench`: sysbench through the SQL port, and directly at the master."""
+"""The table `sql` of `make bench`: sysbench through the SQL port, directly at the master, and
+through HAProxy."""
 
 import re
+import socket
+import subprocess
 import sys
+import time
 from pathlib import Path
 
 from measure import Side
@@ -15,6 +19,36 @@ THREADS = 8
 TESTS = {"transactions that read and write": ["oltp_read_write"],
          "transactions that read": ["oltp_read_only"],
          "single reads": ["oltp_read_only", "--skip-trx=on"]}
+
+
+class Haproxy:
+    """Passes TCP on to one port, with one thread, as the SQL port has."""
+
+    def __init__(self, folder, target):
+        self.port = free_base_port()
+        self.config = folder / "haproxy.cfg"
+        self.config.write_text(
+            f"global\n nbthread 1\n maxconn 100\nlisten sql\n mode tcp\n"
+            f" bind 127.0.0.1:{self.port}\n timeout connect 5s\n timeout client 5m\n"
+            f" timeout server 5m\n server master 127.0.0.1:{target}\n", encoding="ascii")
+
+    def __enter__(self):
+        self.process = subprocess.Popen(["/usr/sbin/haproxy", "-db", "-f", self.config])
+        deadline = time.monotonic() + 20
+        while time.monotonic() < deadline:
+            with socket.socket() as probe:
+                if probe.connect_ex(("127.0.0.1", self.port)) == 0:
+                    return self
+            time.sleep(0.05)
+        self.__exit__()
+        return fail("haproxy does not listen")
+
+    def __exit__(self, *_):
+        self.process.kill()
+        self.process.wait(20)
+
+    def pids(self):
+        return [self.process.pid]
 
 
 def run_sysbench(port, test, *options):
@@ -32,11 +66,16 @@ def run_sysbench(port, test, *options):
 def bench_sql(programs, comparison):
     with MariadbGroup(free_base_port()) as group:
         port = free_base_port()
-        with Cluster(programs / "bin" / "troupe", 1, env=group.settings(port)) as cluster:
+        with Cluster(programs / "bin" / "troupe", 1, env=group.settings(port)) as cluster, \
+                Haproxy(group.folder, group.ports[0]) as haproxy:
             prepared = sysbench(group.ports[0], "oltp_read_write", "prepare")
             if prepared.returncode != 0:
                 fail(prepared.stdout + prepared.stderr)
             for what, (test, *options) in TESTS.items():
+                ours = Side("troupe", run_sysbench(port, test, *options), [cluster])
                 comparison.add(
-                    what, Side("troupe", run_sysbench(port, test, *options), [cluster]),
+                    what, ours,
+                    Side("HAProxy", run_sysbench(haproxy.port, test, *options), [haproxy]))
+                comparison.add(
+                    what, ours,
                     Side("the master itself", run_sysbench(group.ports[0], test, *options), []))
