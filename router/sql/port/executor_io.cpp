@@ -91,7 +91,7 @@ void sql_executor::work() {
   session_.adopt(connection.state);
   if (omits_init_connect_ && (connection.state.is_new || connection.state.needs_reset)) {
     connection.state.needs_reset = true;
-    connection.state.login_results = 0;
+    connection.state.login_results.clear();
   }
   if (is_unfit()) {
     discard(*chosen);

@@ -47,8 +47,7 @@ struct sql_connection_state {
   std::uint64_t transaction = 0;    ///< The session's number of it. 0: none is open.
   std::uint64_t last_statement = 0; ///< The session's number of it. 0: one of troupe.
   std::uint64_t last_select = 0;    ///< The same for the one that has set FOUND_ROWS().
-  std::uint16_t login_results
-    = 0; ///< The collation of results after the login. 0: unknown.
+  std::string login_results{}; ///< `character_set_results` after the login, if known.
   sql_statements_there statements{};
   bool is_new = true;              ///< It has the present global settings.
   bool is_writable = false;        ///< It has seen that its server is not read-only.
@@ -336,9 +335,7 @@ private:
   [[nodiscard]] bool has_stale_transaction(const sql_connection_state& there) const;
   void take_rows(
     const sql_step& x, const std::vector<sql_row>& rows, sql_connection_state& there);
-  void take_results(
-    const sql_step& x, const sql_row& row, std::uint16_t collation,
-    sql_connection_state& there);
+  void take_results(const sql_step& x, const sql_row& row, sql_connection_state& there);
   void take_warnings(std::string_view bytes);
   void chore_failed(sql_connection_state& there, sql_side side);
 

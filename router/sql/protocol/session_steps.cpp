@@ -26,11 +26,9 @@ constexpr auto tracking_query = std::string_view{
   "@@session.session_track_schema AS db, @@session.session_track_state_change AS state, "
   "@@session.session_track_transaction_info AS transactions LIMIT 1"};
 
-// `character_set_results` holds a collation, but shows only its character set. The definition
-// of a column has its number, which can be assigned.
 constexpr auto results_query = std::string_view{
-  "SELECT 'a' AS a, @@session.character_set_results IS NULL AS is_null, "
-  "@@global.read_only AS read_only LIMIT 1"};
+  "SELECT @@session.character_set_results AS results, @@session.collation_connection AS "
+  "connection, @@global.read_only AS read_only LIMIT 1"};
 
 // Servers do not report SELECT ... INTO @name.
 constexpr auto count_variables
@@ -122,7 +120,7 @@ sql_session::first_step(const sql_connection_state& there, sql_side side) const 
   // A former master accepts the writes of administrators.
   if (side == sql_side::writer && !there.is_writable)
     return query_step(step_kind::check_role, results_query);
-  if (settings_.empty() && there.login_results == 0)
+  if (settings_.empty() && there.login_results.empty())
     return report_step(report_all, sql_login_settings());
   if (settings_.empty()) {
     auto names = sql_login_settings();
@@ -326,8 +324,8 @@ void sql_session::stepped(
       there.reports_for_client = needs_report_ = false;
       unreported_.clear();
       take_reports(out, there);
-      if (is_first && there.login_results != 0) {
-        settings_.set("character_set_results", std::to_string(there.login_results));
+      if (is_first && !there.login_results.empty()) {
+        settings_.set("character_set_results", there.login_results);
         there.settings = settings_;
       }
       return take_status(out.status, there);
@@ -377,7 +375,7 @@ void sql_session::stepped(
   if (!rows || rows->empty())
     return chore_failed(there, side);
   if (x.what == step_kind::check_role || x.what == step_kind::read_results) {
-    take_results(x, rows->front(), read_sql_collation(bytes), there);
+    take_results(x, rows->front(), there);
   } else if (x.what != step_kind::read_found_rows) {
     take_rows(x, *rows, there);
   } else if (last_.of_found_rows == holder_of(side)) {
@@ -387,19 +385,19 @@ void sql_session::stepped(
 }
 
 void sql_session::take_results(
-  const sql_step& x, const sql_row& row, std::uint16_t collation,
-  sql_connection_state& there) {
-  const auto is_null = value_of(row, "is_null");
+  const sql_step& x, const sql_row& row, sql_connection_state& there) {
+  const auto value
+    = sql_results_setting(value_of(row, "results"), value_of(row, "connection"));
+  const auto read_only = value_of(row, "read_only");
   if (x.what == step_kind::check_role) {
-    const auto read_only = value_of(row, "read_only");
     there.is_writable = read_only == "0" || read_only == "OFF";
-    if (there.settings.empty() && is_null == "0")
-      there.login_results = collation;
+    if (there.settings.empty())
+      there.login_results = value;
     return;
   }
   needs_results_ = false;
-  is_pinned_ = is_pinned_ || is_null.empty(); // It is UTF-16, for example.
-  settings_.set("character_set_results", is_null == "0" ? std::to_string(collation) : "");
+  is_pinned_ = is_pinned_ || read_only.empty(); // The result is in UTF-16, for example.
+  settings_.set("character_set_results", value);
   there.settings = settings_;
 }
 

@@ -84,13 +84,24 @@ std::string sql_settings::assignments(const sql_settings& from) const {
   auto result = std::string{};
   if (!values_ || is_same(from))
     return result;
+  // Only NAMES sets the collation of results. It changes the other two, so they follow it.
+  constexpr auto results = std::string_view{"character_set_results"};
+  const auto has_collation = get(results).find(' ') != std::string_view::npos;
+  const auto sets_names = has_collation && from.get(results) != get(results);
+  if (sets_names)
+    result = fmt::format(",NAMES {}", get(results));
   if (from.values_)
     for (const auto& x : *from.values_)
       if (!values_->contains(x.first) && !values_->contains(partner_of(x.first)))
         result += assignment(x.first, x.first.starts_with('@') ? "NULL" : "DEFAULT");
-  for (const auto& [name, value] : *values_)
-    if (!from.values_ || !from.values_->contains(name) || from.get(name) != value)
+  for (const auto& [name, value] : *values_) {
+    const auto is_undone
+      = sets_names && (name == "character_set_client" || name.ends_with("_connection"));
+    const auto differs
+      = !from.values_ || !from.values_->contains(name) || from.get(name) != value;
+    if ((differs || is_undone) && !(has_collation && name == results))
       result += assignment(name, value_for(name, value));
+  }
   return result;
 }
 
@@ -119,6 +130,12 @@ const std::vector<std::string>& sql_login_settings() {
     "tx_isolation",
     "tx_read_only"};
   return result;
+}
+
+std::string sql_results_setting(std::string_view charset, std::string_view collation) {
+  const auto fits
+    = !charset.empty() && collation.starts_with(fmt::format("{}_", charset));
+  return fits ? fmt::format("{} COLLATE {}", charset, collation) : std::string{charset};
 }
 
 bool is_repeatable_setting(std::string_view name, std::string_view value) {

@@ -41,6 +41,11 @@ private:
 /// change the results of reads. So the global values of a slave do not matter.
 [[nodiscard]] const std::vector<std::string>& sql_login_settings();
 
+/// The value of `character_set_results` for `sql_settings`. The variable holds a collation that
+/// it does not show. The login and SET NAMES give it that of the connection.
+[[nodiscard]] std::string
+sql_results_setting(std::string_view charset, std::string_view collation);
+
 /// Whether another connection behaves the same with this value.
 [[nodiscard]] bool is_repeatable_setting(std::string_view name, std::string_view value);
 

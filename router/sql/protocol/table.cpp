@@ -59,16 +59,6 @@ std::optional<std::vector<sql_row>> read_sql_rows(std::string_view answer) {
   return next.empty() ? std::nullopt : std::optional{std::move(result)};
 }
 
-std::uint16_t read_sql_collation(std::string_view answer) {
-  constexpr std::size_t fixed_bytes = 12; // At the end of a definition.
-  take_packet(answer);
-  const auto definition = take_packet(answer);
-  if (definition.size() < fixed_bytes)
-    return 0;
-  return static_cast<std::uint16_t>(
-    sql_reader{definition.substr(definition.size() - fixed_bytes)}.integer(2));
-}
-
 std::string filter_sql_rows(std::string_view answer, std::string_view value) {
   auto result = std::string{};
   auto number = std::uint8_t{0};

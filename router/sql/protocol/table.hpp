@@ -2,7 +2,6 @@
 #pragma once
 
 #include <charconv>
-#include <cstdint>
 #include <map>
 #include <optional>
 #include <string>
@@ -17,9 +16,6 @@ using sql_row = std::map<std::string, std::string, std::less<>>;
 /// Reads the rows of a complete answer in text. A column that is NULL is missing in its
 /// row. Returns none if the answer is an error or malformed; no rows if it has no result.
 [[nodiscard]] std::optional<std::vector<sql_row>> read_sql_rows(std::string_view answer);
-
-/// The number of the collation in which such an answer has its first column. 0: it has none.
-[[nodiscard]] std::uint16_t read_sql_collation(std::string_view answer);
 
 /// Such an answer with only the rows whose first column has this value.
 [[nodiscard]] std::string

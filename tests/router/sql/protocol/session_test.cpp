@@ -163,6 +163,17 @@ TEST_CASE("sql session: the reported value of a setting is repeated, and not its
   CHECK(other.run(plain_read, reader) == payloads{"\3SET @@session.a=DEFAULT"});
 }
 
+TEST_CASE("sql settings: NAMES repeats the collation of results, before the others") {
+  auto from = sql_settings{};
+  from.set("character_set_client", "latin1");
+  auto to = from;
+  to.set("character_set_results", sql_results_setting("utf8mb4", "utf8mb4_bin"));
+  CHECK(
+    to.assignments(from)
+    == ",NAMES utf8mb4 COLLATE utf8mb4_bin,@@session.character_set_client="
+         + sql_literal("latin1"));
+}
+
 TEST_CASE(
   "sql session: another client gets a connection that has written only after a reset") {
   auto x = client{};
