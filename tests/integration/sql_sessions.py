@@ -178,7 +178,8 @@ HEAVY_PHRASES = [
 
 # They take long.
 RARE_PHRASES = [
-    [("change_user", "app", "wrong", "app"), "select current_user()"],
+    # A server goes on with its own character set, and the port with that of the login.
+    [("change_user", "app", "wrong", "app"), "set names utf8mb4", "select current_user()"],
     [("prepare", "i", "select x from app.w /* {padding} */"), ("execute", "i")],
     ["select length('{padding}') as size from app.w"],
     ["select seq, repeat('x', 100) from app.seq_1_to_3000"]]
