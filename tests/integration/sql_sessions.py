@@ -174,12 +174,15 @@ HEAVY_PHRASES = [
     ["create database own_{serial}", "use own_{serial}", "select 1", "drop database own_{serial}",
      "select database()"],
     [("reset",), "select @a, @@time_zone, last_insert_id(), current_role()"],
-    [("change_user", "app", PASSWORD, "app2"), "select @a, @@time_zone, database()"]]
+    # A server lets the next user keep the role, and the port does not.
+    ["set role none", ("change_user", "app", PASSWORD, "app2"),
+     "select @a, @@time_zone, database()"]]
 
 # They take long.
 RARE_PHRASES = [
     # A server goes on with its own character set, and the port with that of the login.
-    [("change_user", "app", "wrong", "app"), "set names utf8mb4", "select current_user()"],
+    ["set role none", ("change_user", "app", "wrong", "app"), "set names utf8mb4",
+     "select current_user()"],
     [("prepare", "i", "select x from app.w /* {padding} */"), ("execute", "i")],
     ["select length('{padding}') as size from app.w"],
     ["select seq, repeat('x', 100) from app.seq_1_to_3000"]]
