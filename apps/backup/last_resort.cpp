@@ -12,6 +12,8 @@
 #include "apps/migration/migration.hpp"
 #include "apps/node/data_directory.hpp"
 #include "cluster/founding/identity_store.hpp"
+#include "storage/model/block.hpp"
+#include "storage/model/storage_wire.hpp"
 #include "storage/shards/mend_replica.hpp"
 #include "storage/shards/messages.hpp"
 #include "storage/shards/open_replica.hpp"
@@ -107,6 +109,38 @@ error apply_tail(storage::opened_replica& x) {
   return {};
 }
 
+/// Returns the cluster that the first whole IDENT of a replica names.
+std::optional<cluster_id> cluster_of_replicas(disk& files) {
+  constexpr auto ident_bytes_max = std::size_t{4'096};
+  const auto found = storage::list_replica_directories(files, storage::shards_directory);
+  if (!found)
+    return std::nullopt;
+  for (const auto& key : *found) {
+    const auto replica = storage::replica_directory(
+      storage::shards_directory, {cluster_id{}, key.shard, key.replica});
+    const auto block = read_file(files, replica + "/IDENT", ident_bytes_max);
+    if (!block)
+      continue;
+    if (const auto bytes = storage::unseal(*block))
+      if (const auto who = storage::decode_identity(*bytes))
+        return who->cluster;
+  }
+  return std::nullopt;
+}
+
+/// No replica opens beside a damaged list. `accept_loss` writes a missing one again.
+error remove_damaged_list(disk& files, const std::string& directory) {
+  const auto listed = storage::list_replicas(files, storage::shards_directory);
+  if (listed)
+    return {};
+  if (listed.error() == ec::system)
+    return listed.error();
+  warn(fmt::format(
+    "{}/REPLICAS is damaged; the directories of the replicas are read without it",
+    directory));
+  return files.remove("REPLICAS");
+}
+
 class last_resort {
 public:
   explicit last_resort(const order& what)
@@ -159,23 +193,25 @@ private:
     return {};
   }
 
-  /// Returns none if the node's own files do not tell.
-  expected<std::optional<cluster_id>>
-  cluster_of(disk& files, const std::string& directory) {
+  /// Returns the cluster to which the replicas of the work copy are to belong.
+  expected<cluster_id> cluster_of(disk& files, const std::string& directory) {
     const auto charter = cluster::read_charter(files);
-    if (!charter || !*charter) {
+    const auto named = charter && *charter ? std::optional{(*charter)->cluster}
+                                           : cluster_of_replicas(files);
+    if (!named) {
       warn(fmt::format("{} does not say which cluster it belongs to", directory));
-      return cluster_;
+      // `accept_loss` writes each IDENT again, so any id will do.
+      return cluster_.value_or(cluster_id{uuid{1, 1}});
     }
-    if (cluster_ && cluster_ != (*charter)->cluster)
+    if (cluster_ && cluster_ != named)
       return fail(
         ec::foreign_cluster,
         fmt::format(
           "{} belongs to another cluster than the directory before it", directory));
-    cluster_ = (*charter)->cluster;
+    cluster_ = named;
     if (const auto name = cluster::read_cluster_name(files))
       made_.cluster_name = *name;
-    return cluster_;
+    return *named;
   }
 
   error read_directory(const std::string& directory) {
@@ -185,10 +221,12 @@ private:
     const auto cluster = cluster_of(files, directory);
     if (!cluster)
       return cluster.error();
+    if (auto why = remove_damaged_list(files, directory))
+      return unreadable(directory, why);
     const auto log = storage::node_log::open(files, storage::log_directory, {});
     if (!log && log.error() != ec::corrupt)
       return unreadable(directory, log.error());
-    const auto replicas = replicas_in(files, cluster->value_or(cluster_id{}));
+    const auto replicas = replicas_in(files, *cluster);
     if (!replicas)
       return replicas.error();
     const auto node = storage::node_files{
@@ -196,9 +234,7 @@ private:
       [&](const std::string& path, storage::store_number number) {
         return stores_.open_store(files.path_of(path), number);
       }};
-    if (
-      auto why
-      = log && *cluster ? repair(node, **cluster, *replicas, directory) : error{})
+    if (auto why = log ? repair(node, *cluster, *replicas, directory) : error{})
       return unreadable(directory, why);
     for (const auto& who : *replicas) {
       const auto why = log ? read_replica(node, who, directory) : log.error();
@@ -250,8 +286,11 @@ private:
     const auto losses = storage::accept_loss(node, cluster, time_of_day());
     if (!losses)
       return losses.error() == ec::corrupt ? error{} : losses.error();
+    // That lost+found is in the work copy, and goes with it.
     for (const auto& loss : *losses)
-      warn(fmt::format("{} is damaged: {}", directory, loss));
+      warn(fmt::format(
+        "{} is damaged: {}", directory,
+        loss.substr(0, loss.find(", except for those in lost+found"))));
     return {};
   }
 

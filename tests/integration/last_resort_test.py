@@ -2,6 +2,7 @@
 
 import fcntl
 import hashlib
+import json
 import os
 import re
 import shutil
@@ -104,6 +105,44 @@ class LastResortTest(BackedUpTest):
         self.fails(self.rescue("mixed", "--data-dir", self.data(1), "--data-dir",
                                stranger / "n1" / "data"), 1, "another cluster")
         self.fails(self.rescue("none", "--data-dir", self.folder), 2, "no data directory")
+
+    def test_a_bad_small_file_loses_nothing(self):
+        self.first_up(1, "--shards", 2)
+        self.write("first")
+        self.write("second")
+        self.end(self.pids()[0])
+
+        def flip(file, offset=10):
+            content = bytearray(file.read_bytes())
+            content[offset] ^= 1
+            file.write_bytes(content)
+
+        def remove_all_ids(data):
+            for file in (data / "CHARTER", *data.glob("shards/*/IDENT")):
+                file.unlink()
+
+        def rescue_after(name, damage):
+            data = shutil.copytree(self.data(1), self.folder / f"data-{name}")
+            damage(data)
+            run = self.succeeds(self.rescue(name, "--data-dir", data))
+            manifest = json.loads((self.folder / name / "backup.json").read_text(encoding="utf-8"))
+            return run, manifest["cluster_id"], [x["lsn"] for x in manifest["shards"]]
+
+        _, cluster, ends = rescue_after("whole", lambda data: None)
+        for name, damage in (("list", lambda data: flip(data / "REPLICAS")),
+                             ("charter", lambda data: flip(data / "CHARTER")),
+                             ("no-charter", lambda data: (data / "CHARTER").unlink())):
+            self.assertEqual(rescue_after(name, damage)[1:], (cluster, ends), name)
+        self.assertEqual(rescue_after("no-ids", remove_all_ids)[2], ends)
+        self.assertEqual(self.restored("list"), ["second"] * len(KEYS))
+
+        def make_gap(data):
+            segment = min(data.glob("shards/log/*.seg"))
+            flip(segment, segment.read_bytes().index(b"first"))
+
+        run = rescue_after("gap", make_gap)[0]
+        self.assertIn("later writes are lost", run.stderr)
+        self.assertNotIn("lost+found", run.stderr)
 
     def test_damage_loses_only_what_it_has_hit(self):
         self.first_up(1, "--shards", 2)
