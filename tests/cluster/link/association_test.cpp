@@ -357,6 +357,21 @@ TEST_CASE("link: a later incarnation does not replace one that still answers") {
   }
 }
 
+TEST_CASE("link: a node that moves twice in a short time is no clone") {
+  auto x = link_fixture{};
+  (void)x.peer_dials(s1);
+  for (const auto next : {s2, association_id{103}}) {
+    ++x.incarnation;
+    x.peer_address = "place" + std::to_string(x.incarnation) + ":7400";
+    CHECK(refusal_of(x.offered(lane::control, next, false)) == ec::busy);
+    (void)x.pass(3s, 3s); // Its former process has not closed the link.
+    (void)x.peer_dials(next);
+    REQUIRE(x.core.up());
+    CHECK(x.core.address() == x.peer_address);
+    (void)x.pass(3s);
+  }
+}
+
 TEST_CASE("link: waiting messages are not sent to a later incarnation") {
   auto x = link_fixture{};
   (void)x.peer_dials(s1);

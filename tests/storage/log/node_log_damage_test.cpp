@@ -268,3 +268,49 @@ TEST_CASE_FIXTURE(
     CHECK(files.open(hit->path + ".kept"));
   }
 }
+
+TEST_CASE_FIXTURE(
+  damaged_log_fixture, "node_log: a long log renames no more segments than it must") {
+  constexpr auto old_max = small_segments.keep_bytes / small_segments.segment_bytes;
+  while (segment_count() < 3 * old_max) {
+    append(a, 13, 8);
+    sync();
+  }
+  const auto before = *list_segments(files, "log");
+  const auto all = frames();
+  const auto damage = [&](const log_key& of, lsn first) {
+    const auto hit = std::ranges::find_if(all, [&](const place& x) {
+      return x.frame.header.of == of && x.frame.header.kind == frame_kind::records
+             && x.frame.header.first.seq == first;
+    });
+    REQUIRE(hit != all.end());
+    files.flip_bit(hit->path, hit->frame.end() - 20, 1);
+  };
+  damage(a, lsn{5}); // Records 5 to 8.
+  SUBCASE("none without a whole replica") {
+    damage(b, lsn{3});
+    for (auto i = 0; i < 2; ++i) {
+      reopen();
+      REQUIRE(!has_everything(a));
+      REQUIRE(!has_everything(b));
+      sync();
+    }
+    CHECK(list_segments(files, "log")->front() == before.front());
+    auto behind = std::size_t{0};
+    const auto end = log->salvage(a, {epoch{1}, lsn{2}}, {}, [&behind](auto records) {
+      behind += records.size();
+      return error{};
+    });
+    REQUIRE(end);
+    CHECK(*end == position{epoch{1}, lsn{4}});
+    CHECK(behind == expected.at(a).records.size() - 8);
+  }
+  SUBCASE("beside a whole replica, those that exceed keep_bytes") {
+    reopen();
+    release(b, log_of(b).records.end().seq);
+    sync();
+    CHECK(files.open("log/" + segment_name(before.front()) + ".kept"));
+    CHECK(
+      segment_count() == old_max + 2); // With the one that is written to, and the next.
+  }
+}

@@ -97,5 +97,41 @@ TEST_CASE_FIXTURE(
   CHECK(end_of(*this).seq == lsn{4});
 }
 
+TEST_CASE_FIXTURE(
+  full_disk_fixture, "full disk: a slave still takes a little that is not committed") {
+  const auto committed = end_of(*this).seq;
+  out = core.disk_is(disk_level::exhausted, now);
+  SUBCASE("so that a delete behind it can commit") {
+    auto removal = write_record{};
+    removal.effects = {{"k", std::nullopt}};
+    hear(
+      2, 2,
+      ship{0, end_of(*this), {make_write(2, 3), make_record(2, 4, removal)}, committed});
+    sync();
+    CHECK(sent<ship_ack>().at(0).acked == lsn{4});
+  }
+  SUBCASE("until it has taken 1 MiB") {
+    const auto offer = [&] {
+      const auto end = end_of(*this);
+      const auto large
+        = make_write(2, end.seq.value() + 1, "k", std::string(300'000, 'x'));
+      hear(2, 2, ship{0, end, {large}, committed});
+    };
+    for (auto i = 0; i < 6; ++i) {
+      offer();
+      out = core.disk_is(disk_level::exhausted, now); // This is no news.
+    }
+    CHECK(end_of(*this).seq == lsn{6});
+    out = core.disk_is(disk_level::low, now);
+    out = core.disk_is(disk_level::exhausted, now);
+    offer();
+    CHECK(end_of(*this).seq == lsn{7});
+  }
+  SUBCASE("but nothing that is committed without it") {
+    hear(2, 2, ship{0, end_of(*this), {make_write(2, 3)}, lsn{3}});
+    CHECK(end_of(*this).seq == committed);
+  }
+}
+
 } // namespace
 } // namespace troupe::storage::test
