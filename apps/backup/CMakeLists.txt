@@ -9,4 +9,4 @@ troupe_library(NAME apps_backup
     restore.cpp
     shard_copies.cpp
     verify.cpp
-  DEPS troupe::apps_shell troupe::router_backups OpenSSL::Crypto)
+  DEPS troupe::apps_shell troupe::router_backups troupe::router_jobs OpenSSL::Crypto)

@@ -2,7 +2,8 @@
 //
 // The restore closes all shards, so their rows change only by its own writes. It fetches a copy of
 // one shard after the other, and compares each of its slots with the backup
-// (router/backups/slot_restore.hpp). Then it writes the settings, and opens the shards.
+// (router/backups/slot_restore.hpp). Then it writes the settings, waits until the calls from
+// before it have ended, and opens the shards.
 #include "actors/os/system_error.hpp"
 #include "actors/parts/readable.hpp"
 #include "apps/backup/files.hpp"
@@ -15,16 +16,22 @@
 #include "router/backups/backups.pb.h"
 #include "router/backups/entries.hpp"
 #include "router/backups/slot_restore.hpp"
+#include "router/entities/outbox_keys.hpp"
+#include "router/jobs/job.hpp"
 #include "storage/catalog/placement.hpp"
 #include "storage/catalog/rows.hpp"
 #include "storage/model/record_wire.hpp"
+#include "storage/shards/restore_gate.hpp"
 #include "storage/store/rocksdb_copy.hpp"
 
+#include <algorithm>
 #include <cerrno>
+#include <chrono>
 #include <cstdlib>
 #include <filesystem>
 #include <limits>
 #include <map>
+#include <thread>
 #include <utility>
 
 #include <fmt/format.h>
@@ -43,6 +50,9 @@ constexpr auto reply_lifetime = std::chrono::hours{24};
 
 /// A cut through one shard waits for no other, so its pause ends within a round trip.
 constexpr auto one_shard_pause_max = duration{std::chrono::seconds{1}};
+
+/// A call may begin just after its shard has closed, and takes time to reach its entity.
+constexpr auto call_margin = std::chrono::seconds{1};
 
 /// Collects the writes of a restore, and sends them in larger requests.
 class row_writer {
@@ -112,11 +122,29 @@ expected<bool> has_data(const std::string& path) {
   auto result = false;
   const auto why = storage::read_copy(
     path, [&](storage::slot_space in, std::string_view key, const storage::row&) {
-      result
-        |= in.space != storage::space::outbox && !monitor::is_of_series(in.space, key);
-      return error{};
+      const auto is_mark
+        = in.space == storage::space::app && key == storage::restore_mark_key;
+      result |= in.space != storage::space::outbox && !is_mark
+                && !monitor::is_of_series(in.space, key);
+      return result ? fail(ec::cancelled, "one row is enough") : error{};
     });
-  return why ? expected<bool>{why} : result;
+  return why && !result ? expected<bool>{why} : result;
+}
+
+/// Returns the longest timeout of the jobs in a slot that are calling a service.
+duration longest_job_call(const storage::row_view& rows, slot in) {
+  auto result = duration::zero();
+  rows.scan(
+    {in, storage::space::outbox}, std::string{router::job_mark},
+    [&](std::string_view key, const storage::row& value) {
+      if (!key.starts_with(router::job_mark))
+        return false;
+      if (const auto x = jobs::decode_job(value.bytes);
+          x && x->order.action == jobs::job_action::call && !x->running.empty())
+        result = std::max(result, x->order.timeout);
+      return true;
+    });
+  return result;
 }
 
 error open_shards(admin_client& client, const order& x, std::uint64_t number) {
@@ -258,6 +286,8 @@ private:
     const auto begun = ask_patiently(*client_, begin, order_->deadline);
     if (!begun)
       return begun.error();
+    const auto closed_at = std::chrono::steady_clock::now();
+    longest_call_ = std::chrono::milliseconds{begun->delivery_max_ms()};
     say("clients, jobs and messages wait until the restore has ended");
     auto to = row_writer{*client_, order_->deadline, begun->number()};
     auto shown = progress{"restoring", storage::slot_count};
@@ -270,9 +300,30 @@ private:
       return fail(ec::wrong_state, "slots have moved when the restore began");
     if (auto why = restore_settings(to))
       return why;
+    if (auto why = had_data_ ? outlast_calls(closed_at, to) : error{})
+      return why;
     if (auto why = open_shards(*client_, *order_, begun->number()))
       return why;
     say(fmt::format("restored {} rows", row_count_));
+    return {};
+  }
+
+  /// An entity tries to store a call until the call's deadline, whatever its caller does. If the
+  /// shard opened earlier, a message or run that the restore has deleted would be executed.
+  error
+  outlast_calls(std::chrono::steady_clock::time_point closed_at, row_writer& to) const {
+    const auto end = closed_at + longest_call_ + call_margin;
+    const auto left
+      = std::chrono::ceil<std::chrono::seconds>(end - std::chrono::steady_clock::now());
+    if (left.count() > 0)
+      say(fmt::format(
+        "waiting {} s for the end of messages and jobs that were under way",
+        left.count()));
+    while (std::chrono::steady_clock::now() < end) {
+      std::this_thread::sleep_for(std::chrono::milliseconds{100});
+      if (auto why = to.pulse())
+        return why;
+    }
     return {};
   }
 
@@ -286,6 +337,12 @@ private:
     const auto slots = storage::slots_of_copy(copy_path_);
     if (!slots)
       return slots.error();
+    if (!had_data_) {
+      const auto is_used = has_data(copy_path_);
+      if (!is_used)
+        return is_used.error();
+      had_data_ = *is_used;
+    }
     auto by_source = std::map<shard_id, std::vector<slot>>{};
     for (auto x = slot{0}; x < slot{storage::slot_count}; x = x.next())
       if (slots->serves(x)) {
@@ -294,6 +351,9 @@ private:
           by_source[*source].push_back(x);
       }
     const auto restore_all = [&](const storage::row_view& present) {
+      for (auto x = slot{0}; x < slot{storage::slot_count}; x = x.next())
+        if (slots->serves(x))
+          longest_call_ = std::max(longest_call_, longest_job_call(present, x));
       for (const auto& source : by_source)
         if (
           auto why = storage::with_rows_of_copy(
@@ -348,6 +408,8 @@ private:
   std::string copy_path_;
   std::size_t slot_count_ = 0; // Of the shards that were restored.
   std::size_t row_count_ = 0;
+  bool had_data_ = false;   // When the shards closed.
+  duration longest_call_{}; // Of the messages and jobs that were under way then.
 };
 
 } // namespace

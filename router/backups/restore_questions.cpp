@@ -11,12 +11,14 @@
 #include "router/data/ask_data.hpp"
 #include "router/data/board.hpp"
 #include "router/data/catalog_request.hpp"
+#include "router/entities/outbox_config.hpp"
 #include "storage/model/record_wire.hpp"
 #include "storage/shards/restore_gate.hpp"
 
 #include <algorithm>
 #include <chrono>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -164,10 +166,16 @@ void note_restore(const parts::asked& in, const RestoreEntry& x, std::string_vie
 
 // -- questions
 
+std::uint64_t own_delivery_max_ms(const parts::asked& in) {
+  return static_cast<std::uint64_t>(in.node->config_of<outbox_config>().deadline.count());
+}
+
 void own_backups(
-  const parts::asked&, const v1::OwnBackupsQuery&,
+  const parts::asked& in, const v1::OwnBackupsQuery&,
   const parts::answer<v1::OwnBackupsQuery>& to) {
-  to({});
+  auto reply = v1::OwnBackupsQuery::Reply{};
+  reply.set_delivery_max_ms(own_delivery_max_ms(in));
+  to(std::move(reply));
 }
 
 void about_backups(
@@ -188,6 +196,25 @@ void about_backups(
   });
 }
 
+/// A node that does not answer is taken to have the settings of this one.
+void answer_beginning(
+  const parts::asked& in, std::uint64_t number, const std::vector<shard_id>& closed,
+  const parts::answer<v1::RestoreBeginning>& to) {
+  const auto reply = std::make_shared<v1::RestoreBeginning::Reply>();
+  reply->set_number(number);
+  for (const auto shard : closed)
+    reply->add_shards(shard.value());
+  reply->set_delivery_max_ms(own_delivery_max_ms(in));
+  cluster::ask_all<v1::OwnBackupsQuery>(
+    in, {}, version_deadline,
+    [reply](const std::string&, const expected<v1::OwnBackupsQuery::Reply>& x) {
+      if (x)
+        reply->set_delivery_max_ms(
+          std::max(reply->delivery_max_ms(), x->delivery_max_ms()));
+    },
+    unless_failed(to, [to, reply] { to(*reply); }));
+}
+
 void begin_restore(
   const parts::asked& in, const v1::RestoreBeginning& x,
   const parts::answer<v1::RestoreBeginning>& to) {
@@ -205,14 +232,10 @@ void begin_restore(
     note_restore(in, *entry, "has begun");
     write_marks(
       in, storage::closing_write(entry->number()),
-      [to, number = entry->number()](const expected<std::vector<shard_id>>& closed) {
+      [in, to, number = entry->number()](const expected<std::vector<shard_id>>& closed) {
         if (!closed)
           return to.fail(closed.error());
-        auto reply = v1::RestoreBeginning::Reply{};
-        reply.set_number(number);
-        for (const auto shard : *closed)
-          reply.add_shards(shard.value());
-        to(std::move(reply));
+        answer_beginning(in, number, *closed, to);
       });
   });
 }

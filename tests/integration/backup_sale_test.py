@@ -82,7 +82,7 @@ class BackupSaleTest(BackedUpTest):
 
     def check_restored(self, backup, sold_before, job_count, base):
         node = self.another_cluster("restored", 1, "--shards", 3, "--program", TILL, base=base)[0]
-        self.succeeds(self.restore(node, backup))
+        self.assertNotIn("waiting", self.succeeds(self.restore(node, backup)).stdout)
         states = [None]
 
         def is_at_rest():
@@ -117,6 +117,31 @@ class BackupSaleTest(BackedUpTest):
         self.assertIn("the backup makes new copies", self.finish(process))
         self.succeeds(self.up())
         self.wait_for_masters(node)
+
+    def test_force_executes_no_message_that_it_has_deleted(self):
+        self.first_up(1, "--program", TILL, env=environment(TROUPE_OUTBOX_DEADLINE="3s"))
+        node = self.nodes()[0]
+        for item, buyer in zip(ITEMS * 2, BUYERS):  # So the restore replaces all entities.
+            self.call(node, "till.Item", "Buy", item=item, buyer=buyer)
+        backup = self.back_up(node)
+        buyers = [Buyers(node["link"]) for _ in range(4)]
+        for x in buyers:
+            x.start()
+            self.addCleanup(x.join)
+            self.addCleanup(x.stopping.set)
+        wait_until(lambda: self.total(node, "confirmed") > 50, "the sale")
+        began = time.monotonic()
+        self.succeeds(self.restore(node, backup, "--force"))
+        self.assertGreater(time.monotonic() - began, 3)
+        for x in buyers:
+            x.stopping.set()
+        for x in buyers:
+            x.join()
+        sold = self.total(node, "sold")
+        wait_until(lambda: self.total(node, "confirmed") >= sold and not self.ask(node, "outbox"),
+                   "all messages are delivered")
+        self.assertEqual([self.total(node, x) for x in ("charged", "confirmed")],
+                         [self.total(node, "sold")] * 2)
 
     def test_the_books_of_each_backup_add_up(self):
         self.first_up(3, "--program", TILL)

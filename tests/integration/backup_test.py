@@ -19,6 +19,7 @@ from resp_client import Connection, RespError
 KEYS = 600  # k596 is in slot 0, as the rows of the catalog are.
 INVENTORY = "mall.Inventory"
 VALUE = "x" * 10_000
+SHORT_DELIVERIES = {"TROUPE_OUTBOX_DEADLINE": "1s"}  # A restore over data waits that long.
 
 
 def reserve(item):
@@ -38,7 +39,8 @@ class BackupTest(BackedUpTest):
 
     def test_a_backup_is_restored_to_another_cluster(self):
         # The stores do not have the acknowledged writes yet when the backup begins.
-        self.first_up(3, "--shards", 2, env=environment(TROUPE_STORAGE_APPLY_INTERVAL="3s"))
+        self.first_up(3, "--shards", 2,
+                      env=environment(TROUPE_STORAGE_APPLY_INTERVAL="3s", **SHORT_DELIVERIES))
         node = self.nodes()[0]
         backup = self.folder / "backup"
         with Connection(node["resp"]) as client:
@@ -121,7 +123,7 @@ class BackupTest(BackedUpTest):
         self.assertEqual(self.sold(node, "tea"), 2)
 
     def test_force_replaces_whole_values(self):
-        self.first_up(1, "--program", MALL)
+        self.first_up(1, "--program", MALL, env=environment(**SHORT_DELIVERIES))
         node = self.nodes()[0]
         self.call(node, INVENTORY, "Stock", item="tea", initial=5)
         with Connection(node["resp"]) as client:
@@ -226,7 +228,7 @@ class BackupTest(BackedUpTest):
         backup = self.back_up(source)
         send_all(source["resp"], [("SET", "later", 1)])
         other = self.back_up(source, "another")
-        short_waits = environment(TROUPE_DOOR_DEADLINE="3s")
+        short_waits = environment(TROUPE_DOOR_DEADLINE="3s", **SHORT_DELIVERIES)
         self.first_up(3, env=short_waits)
         node = self.nodes()[0]
 
