@@ -68,7 +68,7 @@ void lifecycle_state::meet_copy(const cluster::member_news& x) {
     config_.name.value());
   context_->log.error("another process has the identity of this node", "remedy", text);
   if (const auto troubles = board_->get<std::shared_ptr<parts::troubles>>())
-    troubles->raise({"clone_refused", config_.name.value(), text, true});
+    troubles->raise({"clone_accepted", config_.name.value(), text, true});
 }
 
 // A service manager starts the node again, and at some point its incarnation is the latest.

@@ -107,8 +107,8 @@ void find_in_node(
         {alert_condition::disk_full, x.node,
          "the disk of " + x.node + " is " + percent(1 - free)
            + " full: " + parts::readable_bytes(static_cast<double>(x.disk->free_bytes))
-           + " are free. Without room, the node stops. Delete something, or enlarge the "
-             "disk."});
+           + " are free. Below limits.disk_reserve, writes that add data are refused. "
+             "Delete something, or enlarge the disk."});
   }
   if (!x.unreachable_peers.empty())
     out.push_back(

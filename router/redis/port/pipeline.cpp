@@ -101,6 +101,9 @@ void resp_pipeline::received(std::size_t bytes, const port_environment& in, outp
 }
 
 void resp_pipeline::resume(const port_environment& in, output& out) {
+  // Empty buffers of many connections would use up the node's budget.
+  const auto kept_bytes = std::size_t{pressure_ == memory_pressure::none ? 256U : 2U}
+                          << 10U;
   while (may_take()) {
     is_stranger_ = in.keys != nullptr && client_.who.role == actors::key_role::none;
     parser_.restrict_size(is_stranger_);
@@ -112,9 +115,10 @@ void resp_pipeline::resume(const port_environment& in, output& out) {
         closing_ = closing_ || last_command_ == taken_count_;
         if (arguments_.capacity() > kept_argument_count_max)
           arguments_ = {};
+        parser_.free_if_above(kept_bytes); // The loop may end before `more`.
         break;
       case resp_parser::outcome::more:
-        parser_.free_if_large();
+        parser_.free_if_above(kept_bytes);
         if (stopping_ && !last_command_)
           last_command_ = taken_count_ + (parser_.pending_bytes() > 0 ? 1 : 0);
         closing_ = closing_ || last_command_ == taken_count_;

@@ -83,10 +83,9 @@ public:
   /// parser's buffer, until the next call. After `broken`, every call returns `broken`.
   [[nodiscard]] outcome next(std::vector<std::string_view>& arguments);
 
-  /// Frees the buffer if it is empty and a large request has made it grow. Invalidates the
+  /// Frees the buffer if it is empty and has grown beyond `kept_bytes_max`. Invalidates the
   /// arguments of earlier requests.
-  void free_if_large() {
-    constexpr auto kept_bytes_max = std::size_t{256} << 10;
+  void free_if_above(std::size_t kept_bytes_max) {
     if (capacity_ > kept_bytes_max && pending_bytes() == 0)
       reallocate(0);
   }

@@ -96,6 +96,17 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(
+  pipeline_fixture, "resp_pipeline: with little memory, no empty buffer is kept") {
+  pipeline.pressure_is(memory_pressure::tight);
+  receive(
+    "*3\r\n$3\r\nSET\r\n$1\r\nb\r\n$130000\r\n" + std::string(130'000, 'x') + "\r\n");
+  CHECK(pipeline.held_bytes() < 300'000);
+  answer(1, "+OK\r\n");
+  CHECK(pipeline.take_replies() == "+OK\r\n");
+  CHECK(pipeline.held_bytes() < 4'096);
+}
+
+TEST_CASE_FIXTURE(
   pipeline_fixture, "resp_pipeline: a client that is gone holds no memory") {
   receive("GET b\r\nGET b\r\n");
   answer(2, std::string(100'000, 'x'));
