@@ -15,10 +15,10 @@ from django.db import connections
 from django.test import Client
 from django.urls import path
 
-urlpatterns = []
+urlpatterns: list[object] = []
 
 
-def configure(port):
+def configure(port: str) -> None:
     settings.configure(
         SECRET_KEY="only for this test", ALLOWED_HOSTS=["testserver"], ROOT_URLCONF=__name__,
         STATIC_URL="/static/",
@@ -40,7 +40,7 @@ def configure(port):
     urlpatterns.append(path("admin/", admin.site.urls))
 
 
-def stays_logged_in():
+def stays_logged_in() -> bool:
     """Each request has a new connection, as in production. The test client would keep it."""
     browser = Client()
     login = browser.post("/admin/login/?next=/admin/", {"username": "ann", "password": "secret"})
