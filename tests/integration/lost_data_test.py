@@ -181,8 +181,10 @@ class LostDataTest(LocalClusterTest):
         def has_tables():
             self.write(i, i + 1)
             folder = Path(node["data_dir"], "shards")
-            return any(x.stat().st_mtime > since for x in folder.glob("shard-1-*/db-*/*.sst"))
-        for _ in range(2):  # The first flush may have begun earlier.
+            # A table counts only when the manifest names it.
+            manifests = folder.glob("shard-1-*/db-*/MANIFEST-*")
+            return any(x.stat().st_mtime > since for x in manifests)
+        for _ in range(3):  # The first flush may have begun earlier, and a merge may follow it.
             (self.folder / "now").touch()
             since = (self.folder / "now").stat().st_mtime
             self.eventually(has_tables, "a flush")
