@@ -11,6 +11,7 @@ import os
 import socket
 import sys
 import time
+import zlib
 
 import mysql_client
 from local_cluster import (LocalClusterTest, environment, free_base_port, main, troupe,
@@ -55,6 +56,9 @@ create function take() returns int return get_lock('taken', 0) //
 create function last_id() returns int return last_insert_id() //
 create procedure add_row() insert into t (v) values (1) //
 create procedure hold() do get_lock('held', 0) //
+create procedure demote() set global read_only = 1 //
+create procedure two_rows() sql security invoker begin
+  insert into t (v) values (-7); call demote(); insert into t (v) values (-8); end //
 delimiter ;
 create view mine as select * from sales where tenant = tenant();
 create view latest as select last_id() as id;
@@ -158,7 +162,8 @@ class SqlOneServer(LocalClusterTest):
         self.crowd = [self.enterContext(self.connect()) for _ in range(CONNECTIONS + 1)]
         for name in ("sessions", "sequences", "locks", "leftovers", "dropped_database",
                      "global_settings", "read_only_transactions", "numbers", "hosts", "tls",
-                     "commands", "slow_reader", "share_of_slaves", "late_slave", "refusal"):
+                     "commands", "replacements", "set_statement", "many_commands", "many_prepared",
+                     "slow_reader", "share_of_slaves", "late_slave", "demoted_master", "refusal"):
             with self.subTest(name):
                 getattr(self, f"check_{name}")()
 
@@ -318,6 +323,68 @@ class SqlOneServer(LocalClusterTest):
             "select v from c"))
         self.assertEqual(shown.stdout, rows.read_text("ascii"))
 
+    def check_replacements(self):
+        with self.connect(client_flag=CLIENT.MULTI_STATEMENTS) as client:
+            self.assertIn("fewer", fails(1105, run, client, "show processlist;" * 20_000))
+            self.assertEqual(value(client, "select connection_id()"), client.thread_id())
+        for charset in "gbk", "big5", "sjis", "cp932":
+            text = b"\xe0`".decode(charset) + ", 4711 -- '\\"
+            answers = []
+            for port in self.sql_ports[0], self.group.ports[0]:
+                with self.connect(port=port, charset=charset) as client, client.cursor() as cursor:
+                    cursor.execute("select if(connection_id(), %s, 0)", (text,))
+                    answers.append(([x[0] for x in cursor.description], cursor.fetchall()))
+            self.assertEqual(*answers, charset)
+
+    def check_set_statement(self):
+        with contextlib.ExitStack() as stack:
+            # Only clients with the same flags share connections.
+            client, *others = (
+                stack.enter_context(self.connect(client_flag=CLIENT.MULTI_STATEMENTS))
+                for _ in range(CONNECTIONS + 2))
+            run(client, "use app2; set time_zone = '+02:00'; "
+                        "set statement max_statement_time = 5 for select 1")
+            client.ping()  # It waits until the connection is idle.
+            for other in others * 2:
+                self.assertEqual(value(other, "select database()"), "app")
+            self.assertEqual(run(client, "select x, @@time_zone, @@max_statement_time from w"),
+                             ((2, "+02:00", 0),))
+
+    def check_many_commands(self):
+        """The port answers these itself, and must not run ahead of a client that does not read."""
+        def send(client, count):
+            commands = b"\1\0\0\0\x63" * count
+            frame = zlib.compress(commands)
+            client.socket.sendall(len(frame).to_bytes(3, "little") + b"\0"
+                                  + len(commands).to_bytes(3, "little") + frame)
+
+        def resident_bytes():
+            with open(f"/proc/{self.pids()[0]}/statm", encoding="ascii") as pages:
+                return int(pages.read().split()[1]) * os.sysconf("SC_PAGE_SIZE")
+
+        with contextlib.closing(mysql_client.Client(self.sql_ports[0])) as client:
+            client.log_in("app", "a", features=mysql_client.COMPRESS)
+            run(self.crowd[0], "do 1")
+            send(client, 100_000)
+            time.sleep(0.5)
+            self.assertEqual({client.read_result()[1] for _ in range(100_000)}, {1047})
+            before = resident_bytes()
+            send(client, 1_000_000)
+            client.read_result()
+            for _ in range(300):  # Each gives the other client a turn.
+                self.crowd[0].ping(reconnect=False)
+            self.assertLess(resident_bytes() - before, 40 << 20)
+
+    def check_many_prepared(self):
+        with contextlib.closing(mysql_client.Client(self.sql_ports[0])) as client:
+            client.log_in("app", "a")
+            text = f"select 1 /* {'x' * 1_000_000} */ + 1"
+            results = [client.prepare(number, text)[0] for number in range(35)]
+            self.assertEqual([x[0] for x in results], ["prepared"] * 34 + ["error"])
+            self.assertEqual(results[-1][1], 1461)
+            client.forget(0)
+            self.assertEqual(client.prepare(0, text)[0][0], "prepared")
+
     def check_slow_reader(self):
         with self.connect(cursorclass=pymysql.cursors.SSCursor) as client:
             run(client, "set net_write_timeout = 600")
@@ -366,6 +433,16 @@ class SqlOneServer(LocalClusterTest):
             run(reader, "insert into t (v) values (-5)")
             self.assertEqual(value(reader, new), 2)
             fails(1231, run, reader, "set @troupe_reads = 'some'")
+
+    def check_demoted_master(self):
+        """The master becomes read-only within a procedure, and the next one is ready."""
+        self.group.sql(1, "stop slave; reset slave all; set global read_only = 0")
+        wait_until(lambda: self.status(0)[1]["state"] == "second master", "a second master")
+        with self.connect() as client:
+            fails(1105, run, client, "call two_rows()")
+            self.assertEqual(value(client, "select @@server_id"), 2)
+        self.assertEqual([self.group.sql(x, "select v from app.t where v in (-7, -8)")
+                          for x in (0, 1)], ["-7", ""])
 
     def check_refusal(self):
         """Without any server, the error stands in place of the greeting."""

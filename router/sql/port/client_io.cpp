@@ -9,11 +9,16 @@
 #include <utility>
 #include <variant>
 
+#include <boost/asio/post.hpp>
+
 namespace troupe::router {
 
 namespace {
 
 constexpr std::size_t login_bytes_max = std::size_t{64} << 10;
+
+// Commands and frames of one client, before the others have their turn.
+constexpr std::size_t turn_steps_max = 1'000;
 
 // As at a server, which limits the guessing of passwords so.
 constexpr std::size_t refusals_max = 3;
@@ -152,16 +157,30 @@ void sql_client::process() {
   const auto self = shared_from_this();
   if (std::exchange(is_processing_, true))
     return;
-  while (phase_ != phase::closed && (take_some() || unpack())) {
-  }
+  auto steps = std::size_t{0};
+  while (phase_ != phase::closed && steps < turn_steps_max && (take_some() || unpack()))
+    ++steps;
   is_processing_ = false;
   if (phase_ == phase::closed)
     return;
   stream_.holds(
     input_.view().size() + (compressor_ ? compressor_->held_bytes() : 0)
     + (executor_ ? executor_->held_bytes() : 0));
-  if (phase_ != phase::closed && has_room())
+  if (steps == turn_steps_max)
+    process_soon();
+  else if (phase_ != phase::closed && has_room())
     stream_.await_input();
+}
+
+void sql_client::process_soon() {
+  if (std::exchange(will_process_, true))
+    return;
+  boost::asio::post(all_.servers().poller().executor(), [weak = weak_from_this()] {
+    if (const auto self = weak.lock()) {
+      self->will_process_ = false;
+      self->process();
+    }
+  });
 }
 
 bool sql_client::has_room() const {
@@ -191,6 +210,8 @@ bool sql_client::take_some() {
   const auto input = input_.view();
   const auto is_login = phase_ == phase::login;
   if ((!is_login && phase_ != phase::ready) || input.size() < sql_header_bytes)
+    return false;
+  if (stream_.unsent_bytes() > sql_unsent_max) // Until `output_moved`.
     return false;
   const auto size = sql_payload_bytes(input);
   const auto buffered = std::min(size, all_.servers().config().statement_buffer.bytes);
@@ -408,6 +429,8 @@ void sql_client::output_moved() {
   moved_at_ = all_.servers().now();
   if (executor_ && phase_ == phase::executing)
     executor_->go_on();
+  else if (!input_.view().empty() && stream_.unsent_bytes() <= sql_unsent_max)
+    process_soon();
 }
 
 // -- the end

@@ -80,6 +80,7 @@ private:
 
   [[nodiscard]] bool look_for_tls();
   void process();
+  void process_soon();
   [[nodiscard]] bool has_room() const;
   [[nodiscard]] bool unpack();
   [[nodiscard]] bool take_some();
@@ -119,6 +120,7 @@ private:
   bool may_ask_for_tls_ = false;
   time_point moved_at_; // The last input or output.
   bool is_processing_ = false;
+  bool will_process_ = false;
   bool is_leaving_ = false;
   bool is_logged_in_ = false;
 };

@@ -12,9 +12,6 @@ namespace troupe::router {
 
 namespace {
 
-// Output that a client or server has not accepted. Beyond it, the other side waits.
-constexpr std::size_t unsent_max = std::size_t{256} << 10;
-
 // An idle client keeps a buffer of this size for its next command.
 constexpr std::size_t kept_payload_max = 1'024;
 
@@ -429,7 +426,7 @@ void sql_executor::close_statement() {
 }
 
 std::size_t sql_executor::upload(std::string_view bytes) {
-  if (active_ == nullptr || active().unsent_bytes() > unsent_max)
+  if (active_ == nullptr || active().unsent_bytes() > sql_unsent_max)
     return 0;
   auto numbered = std::string{};
   const auto count = upload_.take(bytes, numbered);
@@ -478,13 +475,13 @@ void sql_executor::answer_moved(sql_connection& from) {
       sql_upload::ending::empty_packet,
       static_cast<std::uint8_t>(answer.last_number() + 1));
     client_->wants_upload();
-  } else if (client_->unsent_bytes() > unsent_max) {
+  } else if (client_->unsent_bytes() > sql_unsent_max) {
     from.pause();
   }
 }
 
 void sql_executor::go_on() {
-  if (active_ != nullptr && client_->unsent_bytes() <= unsent_max)
+  if (active_ != nullptr && client_->unsent_bytes() <= sql_unsent_max)
     active().go_on();
 }
 
@@ -512,14 +509,17 @@ bool sql_executor::try_elsewhere(const sql_outcome& x) {
 
 /// The server has refused the statement because it is not the master any more.
 void sql_executor::master_is_gone() {
-  servers_.master_refuses(active().server());
-  // The client has sent all of a long statement already, and will not do so again.
-  const auto how = request_.is_whole || !sent_
-                     ? session_.after_loss(request_, false, sql_side::writer)
-                     : sql_recovery::lost_transaction;
-  sent_ = false;
+  const auto server = active().server();
+  const auto how = std::exchange(sent_, false)
+                     ? session_.after_read_only(request_, active().answer().outcome())
+                     : session_.after_loss(request_, false, sql_side::writer);
   discard(writer_);
-  recover(how, "the server has become read-only");
+  if (how == sql_recovery::unknown_outcome)
+    session_.lost(sql_side::writer, true);
+  // Not before: it may choose another master, and end the connections to this one.
+  servers_.master_refuses(server);
+  if (!has_left())
+    recover(how, "the server has become read-only");
 }
 
 void sql_executor::finish() {
@@ -544,6 +544,7 @@ void sql_executor::refuse(const sql_error& why) {
   if (opening_)
     return client_->opened(&why);
   sent_ = false;
+  session_.refused(request_);
   if (request_.answer != sql_answer_kind::none)
     client_->reply(sql_error_packet(1, why));
   conclude();

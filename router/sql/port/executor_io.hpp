@@ -23,6 +23,9 @@
 
 namespace troupe::router {
 
+/// Output that a client or server has not accepted. Beyond it, the other side waits.
+inline constexpr std::size_t sql_unsent_max = std::size_t{256} << 10;
+
 /// The client of an executor.
 class sql_executor_owner {
 public:
@@ -102,7 +105,9 @@ public:
   /// Fills in what it knows.
   void describe(sql_client_row& row) const;
 
-  [[nodiscard]] std::size_t held_bytes() const { return payload_.capacity(); }
+  [[nodiscard]] std::size_t held_bytes() const {
+    return payload_.capacity() + session_.held_bytes();
+  }
   [[nodiscard]] sql_session& session() { return session_; }
   [[nodiscard]] const sql_credentials& credentials() const { return wish_.credentials; }
   [[nodiscard]] bool has_left() const override { return client_ == nullptr; }

@@ -2,6 +2,8 @@
 
 #include <string>
 
+#include <fmt/format.h>
+
 namespace troupe::router {
 
 sql_error sql_lost_transaction(std::string_view why) {
@@ -64,6 +66,15 @@ sql_error sql_too_long() {
     1105, "HY000",
     "This command has more than 16 MiB, and troupe would have to add the types of its "
     "parameters. Send the types, or execute it in a transaction"};
+}
+
+sql_error sql_too_many_prepared(std::size_t bytes_max) {
+  return {
+    1461, "42000",
+    fmt::format(
+      "The prepared statements of this connection have reached the limit of {} MiB. Close "
+      "those that it does not need",
+      bytes_max >> 20)};
 }
 
 sql_error sql_lost_two_servers() {

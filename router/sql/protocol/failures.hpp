@@ -3,6 +3,7 @@
 
 #include "router/sql/protocol/packet.hpp"
 
+#include <cstddef>
 #include <string_view>
 
 namespace troupe::router {
@@ -34,6 +35,9 @@ namespace troupe::router {
 
 /// The statement is too long for what the client does with it.
 [[nodiscard]] sql_error sql_too_long();
+
+/// The prepared statements of the client have reached their limit.
+[[nodiscard]] sql_error sql_too_many_prepared(std::size_t bytes_max);
 
 /// The statement may be the cause of the failures, so it is not repeated again.
 [[nodiscard]] sql_error sql_lost_two_servers();

@@ -14,6 +14,54 @@ namespace {
 // Of the name of a column.
 constexpr std::size_t alias_bytes_max = 255;
 
+// The budget of one text. Each added byte costs 1. By default, a server takes no more anyway.
+constexpr std::size_t cost_max = std::size_t{16} << 20;
+
+// Of a look at a word or a client. The first look at each word is free.
+constexpr std::size_t look_cost = 8;
+
+// The server raises it, so it has the effects of any other error, also if it is prepared.
+constexpr auto too_costly = std::string_view{
+  "SIGNAL SQLSTATE 'HY000' SET MYSQL_ERRNO = 1105, MESSAGE_TEXT = 'This text is too large for "
+  "troupe to replace the process list, CONNECTION_ID() and the like in it. Use fewer of them in "
+  "one text'"};
+
+/// The beginning of `text` that fits into an alias, without a part of a character.
+std::string_view alias_part(std::string_view text, sql_syntax::pairs charset) {
+  if (text.size() <= alias_bytes_max)
+    return text;
+  auto size = std::size_t{0};
+  if (charset == sql_syntax::pairs::none) {
+    // It may be UTF-8 or EUC. In both, a character begins next to each ASCII byte.
+    const auto is_high
+      = [text](std::size_t i) { return static_cast<unsigned char>(text[i]) >= 0x80; };
+    size = alias_bytes_max;
+    while (size > 0 && is_high(size) && is_high(size - 1))
+      --size;
+  } else {
+    for (auto next = size; next <= alias_bytes_max;
+         next += sql_character_bytes(text.substr(next), charset))
+      size = next;
+  }
+  return text.substr(0, size);
+}
+
+/// Where a character can end with the byte of a backtick, the alias is a literal: a server
+/// would drop the byte after that character from a name. None ends with that of an apostrophe.
+std::string quoted_alias(std::string_view text, const sql_syntax& syntax) {
+  const auto quote = syntax.charset == sql_syntax::pairs::none ? '`' : '\'';
+  const auto has_escapes = quote == '\'' && syntax.has_escapes;
+  auto result = std::string{quote};
+  while (!text.empty()) {
+    const auto character = text.substr(0, sql_character_bytes(text, syntax.charset));
+    text.remove_prefix(character.size());
+    result += character;
+    if (character.front() == quote || (character.front() == '\\' && has_escapes))
+      result += character;
+  }
+  return result + quote;
+}
+
 bool ends_select_list(const sql_word& x) {
   switch (x.id) {
     case sql_id("except"):
@@ -64,15 +112,17 @@ class rewriter {
 public:
   rewriter(
     std::string_view text, const sql_syntax& syntax, const sql_replacements& values)
-      : text_{text}, values_{values} {
+      : text_{text}, syntax_{syntax}, values_{values} {
     auto words = sql_words{text, syntax};
     do
       words_.push_back(words.next());
     while (words_.back().what != sql_word::kind::end);
+    free_looks_ = words_.size();
+    match_brackets();
   }
 
   std::string run() {
-    for (std::size_t i = 0; i + 1 < words_.size(); ++i) {
+    for (std::size_t i = 0; i + 1 < words_.size() && !is_spent(); ++i) {
       if ((i == 0 || at(i - 1).is(";")) && !is_executed(at(i)))
         break;
       if (at(i).is(";")) // The server knows about the statement before the next one.
@@ -82,10 +132,10 @@ public:
           .database = values_.database};
       look(i);
     }
-    for (std::size_t i = 0; i < words_.size(); ++i)
+    for (std::size_t i = 0; i < words_.size() && !edits_.empty() && !is_spent(); ++i)
       if (at(i).is("select"))
         keep_names(i + 1);
-    return apply();
+    return is_spent() ? std::string{too_costly} : apply();
   }
 
 private:
@@ -105,7 +155,25 @@ private:
     return begin_of(i) + at(i).raw.size();
   }
 
-  void add(const edit& x) { edits_.emplace(x.from, x); }
+  [[nodiscard]] bool is_spent() const { return cost_ > cost_max; }
+
+  void count_looks(std::size_t count) {
+    const auto unpaid = std::min(count, free_looks_);
+    free_looks_ -= unpaid;
+    cost_ += (count - unpaid) * look_cost;
+  }
+
+  /// Each use reads all of them, however few the asker may see.
+  const sql_process_list& clients() {
+    count_looks(values_.clients->clients.size());
+    return *values_.clients;
+  }
+
+  void add(edit x) {
+    cost_ += x.text.size();
+    const auto from = x.from;
+    edits_.emplace(from, std::move(x));
+  }
 
   void replace(std::size_t first, std::size_t last, std::string text) {
     add({begin_of(first), end_of(last), std::move(text)});
@@ -125,14 +193,17 @@ private:
       replace(first, last, fmt::format("IF(1,{},{})", *value, former));
   }
 
-  /// The index of the bracket that closes the one at `i`.
-  [[nodiscard]] std::size_t closing(std::size_t i) const {
-    for (auto depth = 0; i + 1 < words_.size(); ++i) {
-      depth += at(i).is("(") ? 1 : at(i).is(")") ? -1 : 0;
-      if (depth == 0)
-        break;
+  void match_brackets() {
+    closing_.assign(words_.size(), words_.size() - 1);
+    auto open = std::vector<std::size_t>{};
+    for (std::size_t i = 0; i < words_.size(); ++i) {
+      if (at(i).is("(")) {
+        open.push_back(i);
+      } else if (at(i).is(")") && !open.empty()) {
+        closing_[open.back()] = i;
+        open.pop_back();
+      }
     }
-    return i;
   }
 
   void look(std::size_t i) {
@@ -151,9 +222,9 @@ private:
   void look_at_call(std::size_t i) {
     const auto& x = at(i);
     if (x.is("is_used_lock") && values_.clients != nullptr) {
-      const auto [before, after] = sql_owner_expression(*values_.clients);
+      const auto [before, after] = sql_owner_expression(clients());
       add({begin_of(i), begin_of(i), before});
-      append(closing(i + 1), after);
+      append(closing_[i + 1], after);
     }
     if (!at(i + 2).is(")"))
       return;
@@ -170,7 +241,7 @@ private:
       return;
     const auto is_full = i > 1 && at(i - 1).is("full");
     if (const auto first = i - (is_full ? 2 : 1); at(first).is("show"))
-      return replace(first, i, sql_show_process_list(*values_.clients, is_full));
+      return replace(first, i, sql_show_process_list(clients(), is_full));
     const auto has_database = i > 2 && at(i - 1).is(".");
     const auto first = has_database ? i - 2 : i;
     const auto database = has_database ? at(first).inner : values_.database;
@@ -180,7 +251,7 @@ private:
       || !(before.is("from") || before.is("join") || before.is(",")))
       return;
     const auto alias = is_alias(at(i + 1)) ? std::string_view{} : at(i).raw;
-    replace(first, i, fmt::format("({}) {}", sql_process_table(*values_.clients), alias));
+    replace(first, i, fmt::format("({}) {}", sql_process_table(clients()), alias));
   }
 
   /// Gives each changed column of a list the name that the server would have given it.
@@ -188,7 +259,8 @@ private:
     while (at(first).is("distinct") || at(first).is("all") || at(first).is("sql_no_cache")
            || at(first).is("sql_calc_found_rows"))
       ++first;
-    for (auto i = first;; i = at(i).is("(") ? closing(i) + 1 : i + 1) {
+    for (auto i = first; !is_spent(); i = at(i).is("(") ? closing_[i] + 1 : i + 1) {
+      count_looks(1);
       if (!at(i).is(",") && !ends_select_list(at(i)))
         continue;
       if (i > first)
@@ -207,10 +279,8 @@ private:
     const auto is_changed = next != edits_.end() && next->second.to <= to;
     if (!is_changed || (may_be_alias && !at(last).is("null")))
       return;
-    auto alias = std::string{" AS `"};
-    for (const auto x : text_.substr(from, std::min(to - from, alias_bytes_max)))
-      alias.append(x == '`' ? 2 : 1, x);
-    append(last, alias + '`');
+    const auto name = alias_part(text_.substr(from, to - from), syntax_.charset);
+    append(last, " AS " + quoted_alias(name, syntax_));
   }
 
   std::string apply() {
@@ -226,8 +296,13 @@ private:
   }
 
   std::string_view text_;
+  sql_syntax syntax_;
   sql_replacements values_;
   std::vector<sql_word> words_; // The last one is the end.
+  std::vector<std::size_t>
+    closing_; // For each opening bracket, the index of its partner.
+  std::size_t cost_ = 0;
+  std::size_t free_looks_ = 0;
   std::multimap<std::size_t, edit>
     edits_; // By `from`, and then in the order of their making.
 };

@@ -26,6 +26,8 @@ struct sql_replacements {
   std::string_view database{}; ///< The current one.
 };
 
+/// If the replacements would take too much memory or time, the result is a statement that
+/// fails with an error that says so.
 [[nodiscard]] std::string
 rewrite_sql(std::string_view text, const sql_syntax& syntax, const sql_replacements& x);
 

@@ -18,6 +18,10 @@ constexpr std::size_t locks_max = 64;
 constexpr std::size_t routines_max = 256;
 constexpr std::size_t cause_bytes_max = 4'096;
 
+// Of the prepared statements of a session. The servers' own limit does not bound them, because
+// a connection forgets them when another client gets it.
+constexpr std::size_t prepared_bytes_max = std::size_t{32} << 20;
+
 // Stands for the statement that was prepared last.
 constexpr auto last_statement = ~std::uint32_t{0};
 
@@ -80,9 +84,26 @@ bool may_read_rows(const sql_statement& x) {
          && (x.has(sql_calls_routine) || (!x.tables.empty() && !x.has(sql_locks_rows)));
 }
 
+/// Whether a part of it may be committed although it fails: several statements, a compound
+/// one, CALL and EXECUTE.
+bool may_commit_parts(const sql_statement& x) {
+  return x.has(sql_many)
+         || ((x.verb == sql_verb::evaluate || x.verb == sql_verb::other) && x.has(sql_calls_routine | sql_pins));
+}
+
+std::size_t bytes_of(const sql_prepared& x) {
+  constexpr std::size_t fixed_bytes = 1'024; // With its settings.
+  auto result = fixed_bytes + x.text.size() + std::size_t{2} * x.parameter_count;
+  for (const auto& each : x.what.tables)
+    result += sizeof(each) + each.database.size() + each.name.size();
+  return result;
+}
+
 sql_syntax::pairs pairs_of(std::string_view charset) {
-  if (charset == "gbk" || charset == "big5")
+  if (charset == "gbk")
     return sql_syntax::pairs::gbk;
+  if (charset == "big5")
+    return sql_syntax::pairs::big5;
   return charset == "sjis" || charset == "cp932" ? sql_syntax::pairs::sjis
                                                  : sql_syntax::pairs::none;
 }
@@ -152,6 +173,8 @@ const std::string& sql_session::database_of(const sql_request& x) const {
 std::optional<sql_error> sql_session::refusal(const sql_request& x) {
   if (is_about_prepared(x.command) && prepared_of(x) == nullptr)
     return sql_unknown_statement();
+  if (x.command == sql_command::prepare && prepared_bytes_ >= prepared_bytes_max)
+    return sql_too_many_prepared(prepared_bytes_max);
   if (!x.executes())
     return std::nullopt;
   const auto& what = x.what;
@@ -258,8 +281,9 @@ void sql_session::answered(
     last_.cause = payload;
   if (x.command == sql_command::prepare)
     return;
-  // SET STATEMENT reports the values that it has had meanwhile.
-  if (!x.what.has(sql_for_itself))
+  // SET STATEMENT reports the values that it has had meanwhile. If lasting changes may be among
+  // them, it pins the session, so no other connection gets the wrong ones.
+  if (!x.what.has(sql_for_itself) || x.what.has(sql_pins))
     take_reports(out, there);
   take_transaction(x, out, there, side);
   if (side == sql_side::reader)
@@ -278,6 +302,11 @@ void sql_session::answered(
 void sql_session::answered_itself() {
   ++last_.number;
   last_.row_count = 0;
+}
+
+void sql_session::refused(const sql_request& x) {
+  // Otherwise `last_statement` would stand for the one before.
+  prepare_has_failed_ = prepare_has_failed_ || x.command == sql_command::prepare;
 }
 
 void sql_session::take_reports(const sql_outcome& out, sql_connection_state& there) {
@@ -475,6 +504,7 @@ void sql_session::answered_prepared(
       .syntax = syntax_,
       .parameter_count = answer.parameter_count(),
       .types = {}};
+    prepared_bytes_ += bytes_of(prepared_[last_prepared_]);
     there.statements[last_prepared_] = {answer.statement()};
     if (!x.is_whole)
       unfinished_.insert(last_prepared_);
@@ -490,7 +520,8 @@ void sql_session::answered_prepared(
 }
 
 void sql_session::closed_statement(std::uint32_t number) {
-  prepared_.erase(number);
+  if (const auto closed = prepared_.extract(number))
+    prepared_bytes_ -= bytes_of(closed.mapped());
   unfinished_.erase(number);
 }
 
@@ -567,6 +598,17 @@ sql_session::after_loss(const sql_request& x, bool sent, sql_side side) const {
   if (sent && !is_repeatable(x))
     return unknown_outcome;
   return keeps_next_ ? lost_transaction : repeat;
+}
+
+sql_recovery
+sql_session::after_read_only(const sql_request& x, const sql_outcome& out) const {
+  // Only a result before the error has a status.
+  const auto may_have_effect
+    = x.executes() && (out.has_status || may_commit_parts(x.what));
+  const auto result = after_loss(x, may_have_effect, sql_side::writer);
+  // The client has sent all of a long statement already, and will not do so again.
+  return result == sql_recovery::repeat && !x.is_whole ? sql_recovery::lost_transaction
+                                                       : result;
 }
 
 // -- facts

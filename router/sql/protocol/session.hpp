@@ -204,6 +204,9 @@ public:
 
   /// troupe has answered a command itself, with an OK.
   void answered_itself();
+
+  /// troupe has answered a command itself, with an error.
+  void refused(const sql_request& x);
   void closed_statement(std::uint32_t number);
 
   /// Forgets everything but the database, a role and its own writes.
@@ -220,6 +223,10 @@ public:
   /// @param sent the server may have executed the request.
   [[nodiscard]] sql_recovery
   after_loss(const sql_request& x, bool sent, sql_side side) const;
+
+  /// As `after_loss`, if the master has answered that it is read-only.
+  [[nodiscard]] sql_recovery
+  after_read_only(const sql_request& x, const sql_outcome& out) const;
 
   /// The chores roll it back.
   void abort_transaction();
@@ -255,6 +262,9 @@ public:
 
   /// The number that the client gets for the next prepared statement.
   [[nodiscard]] std::uint32_t next_prepared() const { return last_prepared_ + 1; }
+
+  /// The memory of its prepared statements.
+  [[nodiscard]] std::size_t held_bytes() const { return prepared_bytes_; }
 
   /// The text of a statement. Empty for other commands.
   [[nodiscard]] std::string_view
@@ -348,6 +358,7 @@ private:
   std::map<std::uint32_t, sql_prepared> prepared_;
   std::set<std::uint32_t>
     unfinished_; // The server has parameters, rows or their only text.
+  std::size_t prepared_bytes_ = 0;
   std::uint32_t last_prepared_ = 0;
   bool prepare_has_failed_ = false;
   last_statements last_;

@@ -221,6 +221,8 @@ public:
     if (result_.has(sql_many)) { // Nothing is known about the order of their effects.
       result_.verb = sql_verb::other;
       result_.traits &= ~std::uint32_t{sql_unlocks_tables | sql_shows_warnings};
+      if (result_.has(sql_for_itself))
+        mark(sql_pins);
     }
     result_.hint = words_.hint();
     return std::move(result_);
@@ -345,6 +347,11 @@ private:
       look_at_call();
     if (sql_id(word_.inner) == sql_id("processlist"))
       mark(sql_asks_clients);
+    // The reports of their changes cannot be told from those of the temporary values.
+    if (
+      result_.has(sql_for_itself) && last_.is("for")
+      && (word_.is("set") || word_.is("use") || word_.is("call") || word_.is("execute")))
+      mark(sql_pins);
     look_at_keyword();
   }
 

@@ -26,6 +26,27 @@ std::uint32_t take_digits(std::string_view& text, std::size_t count_max) {
 
 } // namespace
 
+// The ranges must be exactly the server's. Otherwise both disagree about where a text ends.
+std::size_t sql_character_bytes(std::string_view text, sql_syntax::pairs charset) {
+  const auto is = [text](std::size_t at, int least, int most) {
+    const auto byte = at < text.size() ? static_cast<unsigned char>(text[at]) : 0;
+    return byte >= least && byte <= most;
+  };
+  const auto ends_pair
+    = [&is](int least, int most) { return is(1, 0x40, 0x7e) || is(1, least, most); };
+  switch (charset) {
+    case sql_syntax::pairs::big5:
+      return is(0, 0xa1, 0xf9) && ends_pair(0xa1, 0xfe) ? 2 : 1;
+    case sql_syntax::pairs::gbk:
+      return is(0, 0x81, 0xfe) && ends_pair(0x80, 0xfe) ? 2 : 1;
+    case sql_syntax::pairs::sjis:
+      return (is(0, 0x81, 0x9f) || is(0, 0xe0, 0xfc)) && ends_pair(0x80, 0xfc) ? 2 : 1;
+    case sql_syntax::pairs::none:
+      break;
+  }
+  return 1;
+}
+
 void sql_words::skip_blanks() {
   do
     while (!rest_.empty() && is_blank(rest_.front()))
@@ -80,14 +101,9 @@ void sql_words::look_for_hint(std::string_view comment) {
 }
 
 std::size_t sql_words::character_bytes(std::size_t at) const {
-  const auto first = static_cast<unsigned char>(rest_[at]);
-  if (first <= 0x80 || syntax_.charset == sql_syntax::pairs::none)
-    return 1;
-  const auto is_single
-    = syntax_.charset == sql_syntax::pairs::sjis && first >= 0xa0 && first < 0xe0;
-  const auto has_second
-    = at + 1 < rest_.size() && static_cast<unsigned char>(rest_[at + 1]) >= 0x40;
-  return !is_single && has_second ? 2 : 1;
+  return syntax_.charset == sql_syntax::pairs::none
+           ? 1
+           : sql_character_bytes(rest_.substr(at), syntax_.charset);
 }
 
 std::string_view sql_words::take_quoted(bool has_escapes) {

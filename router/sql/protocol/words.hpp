@@ -15,14 +15,19 @@ namespace troupe::router {
 
 /// What decides where a word ends.
 struct sql_syntax {
-  /// Character sets in which a backslash can be the second byte of a character.
-  enum class pairs : std::uint8_t { none, gbk, sjis };
+  /// Character sets in which a backslash or a backtick can be the second byte of a character.
+  enum class pairs : std::uint8_t { none, big5, gbk, sjis };
 
   bool has_escapes = true;      ///< Not NO_BACKSLASH_ESCAPES.
   bool has_ansi_quotes = false; ///< Double quotes enclose a name.
   pairs charset = pairs::none;
   std::uint32_t version = 101'100; ///< Of the server, as in comments.
 };
+
+/// The length of the first character: 2 for a valid one of `charset`, otherwise 1.
+/// @pre `text` is not empty.
+[[nodiscard]] std::size_t
+sql_character_bytes(std::string_view text, sql_syntax::pairs charset);
 
 /// Stands for a word in any letter case, so that it can be a label of a `switch`.
 /// Source: FNV-1a.

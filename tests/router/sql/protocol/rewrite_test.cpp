@@ -1,6 +1,7 @@
 #include "router/sql/protocol/rewrite.hpp"
 
 #include <string>
+#include <utility>
 
 #include <doctest/doctest.h>
 
@@ -23,6 +24,51 @@ TEST_CASE("sql rewrite: texts, stored programs and later statements stay as they
         "create view v as select connection_id()", "select 1; select found_rows()",
         "create procedure p() begin do 1; do connection_id(); end"})
     CHECK(with_values(text) == text);
+}
+
+std::string times(std::size_t count, std::string_view text) {
+  auto result = std::string{};
+  for (; count > 0; --count)
+    result += text;
+  return result;
+}
+
+TEST_CASE("sql rewrite: beyond its budget, the text becomes an error") {
+  const auto list = sql_process_list{.clients = {{.number = 71, .user = "a"}}};
+  const auto is_refused = [&list](const std::string& text) {
+    return rewrite_sql(text, {}, {.own_number = 7, .clients = &list})
+      .starts_with("SIGNAL");
+  };
+  CHECK(is_refused(times(61'000, "SHOW PROCESSLIST;")));
+  CHECK(is_refused("SELECT CONNECTION_ID()" + times(5'000, " select")));
+  CHECK_FALSE(is_refused(times(100, "SHOW PROCESSLIST;")));
+  CHECK_FALSE(is_refused("SELECT CONNECTION_ID()" + times(100'000, ",1")));
+  CHECK_FALSE(is_refused("DO " + times(20'000, "is_used_lock(") + times(20'000, ")")));
+}
+
+TEST_CASE("sql rewrite: the second byte of a character does not end a text or an alias") {
+  using enum sql_syntax::pairs;
+  for (const auto charset : {big5, gbk, sjis})
+    CHECK(
+      rewrite_sql(
+        "select f(connection_id(),'\xe0`\xe0\\\\n')", {.charset = charset},
+        {.own_number = 7})
+      == "select f(CAST(7 AS UNSIGNED),'\xe0`\xe0\\\\n') AS 'f(connection_id(),''\xe0`\xe0\\\\\\n'')'");
+  // These bytes begin no character, so the backslash escapes the apostrophe.
+  for (const auto& [charset, byte] :
+       {std::pair{big5, '\x81'}, {gbk, '\xff'}, {sjis, '\xfd'}}) {
+    const auto text = std::string{"do '"} + byte + "\\', connection_id() -- '";
+    CHECK(rewrite_sql(text, {.charset = charset}, {.own_number = 7}) == text);
+  }
+}
+
+TEST_CASE("sql rewrite: a long alias ends with a whole character") {
+  const auto start = "f(connection_id(),'" + std::string(235, 'x'); // 254 bytes
+  CHECK(with_values("select " + start + "\xc3\xa4')").ends_with("xx`"));
+  CHECK(rewrite_sql(
+          "select " + start + "\xe0`')", {.charset = sql_syntax::pairs::gbk},
+          {.own_number = 7})
+          .ends_with("xx'"));
 }
 
 TEST_CASE("sql process list: a client sees others only with the right") {

@@ -327,6 +327,65 @@ TEST_CASE("sql session: without autocommit, a lost statement has committed nothi
     == sql_recovery::unknown_outcome);
 }
 
+TEST_CASE(
+  "sql session: what a read-only master may have committed in part is not repeated") {
+  using enum sql_recovery;
+  auto x = client{};
+  const auto after = [&x](std::string_view text) {
+    return x.session.after_read_only(x.request(text), {});
+  };
+  for (const auto* text :
+       {"call p", "do 1; delete from t", "if 1 then delete from t; end if",
+        "execute immediate 'call p'", "set statement a=1 for call p"})
+    CHECK(after(text) == unknown_outcome);
+  for (const auto* text : {"insert into t values (f())", "drop table t", "truncate t"})
+    CHECK(after(text) == repeat);
+  const auto large = x.session.read("\3insert into t values (1", false);
+  CHECK(x.session.after_read_only(large, {}) == lost_transaction);
+  auto with_result = sql_outcome{};
+  with_result.has_status = true;
+  CHECK(x.session.after_read_only(large, with_result) == unknown_outcome);
+  x.run("begin", writer, ok(begun));
+  CHECK(after("commit") == lost_transaction);
+  CHECK(after("call p") == unknown_outcome);
+}
+
+TEST_CASE("sql session: SET STATEMENT does not hide lasting changes") {
+  for (const auto* text :
+       {"use b; set statement a=5 for select 1", "set statement a=5 for use b"}) {
+    auto x = client{};
+    x.run(text, writer, ok(sql_autocommit, "\1\2\1b" + state_changed));
+    CHECK(x.session.database() == "b");
+    CHECK(x.at_master.database == "b");
+    CHECK(x.session.keeps_state());
+    CHECK(x.at_master.is_spoiled);
+  }
+  auto x = client{};
+  x.run("set statement a=5 for set time_zone='+01:00'", writer);
+  CHECK(x.session.keeps_state());
+}
+
+TEST_CASE("sql session: prepared statements are counted and limited") {
+  auto x = client{};
+  const auto prepare = "\x16select 1" + std::string(std::size_t{1} << 20, ' ');
+  const auto request = x.session.read(prepare);
+  const auto answer
+    = parsed(sql_packet(1, "\0\x09\0\0\0\0\0\0\0\0\0\0"s), sql_answer_kind::prepared);
+  for (auto i = 0; i < 32; ++i) {
+    CHECK_FALSE(x.session.refusal(request));
+    x.session.answered(request, prepare, answer, x.at_master, writer);
+  }
+  CHECK(x.session.held_bytes() > 32 * prepare.size());
+  CHECK(x.session.refusal(request).value_or(sql_error{}).code == 1461);
+  x.session.refused(request);
+  const auto execute_last = "\x17\xff\xff\xff\xff\0\1\0\0\0"s;
+  CHECK(x.session.refusal(x.session.read(execute_last)) == sql_unknown_statement());
+  for (auto number = 1U; number <= 33; ++number)
+    x.session.closed_statement(number);
+  CHECK(x.session.held_bytes() == 0);
+  CHECK_FALSE(x.session.refusal(request));
+}
+
 TEST_CASE("sql session: the server looks at old rights on the database again") {
   auto x = client{};
   x.run(plain_read, writer);
