@@ -71,11 +71,12 @@ expected<std::uint64_t> node_log::recover_segment(
     result = x.end();
     last = x.header.number;
   });
-  // Without a frame, a crash may have interrupted the making of the file.
-  if (const auto length = stated_length(*bytes); last > 0 && bytes->size() < length) {
+  if (const auto length = stated_length(*bytes); bytes->size() < length) {
+    // Also without a frame: the next start would take the frames to come for a shortened log.
     cut.lengths.emplace(number, length);
-    // If the next header would still be in the file, only unused space is missing.
-    if (result + frame_header_bytes > bytes->size())
+    // Without a frame, a crash may have interrupted the making of the file. If the next header
+    // would still be in the file, only unused space is missing.
+    if (last > 0 && result + frame_header_bytes > bytes->size())
       cut.synced = std::max(cut.synced, last + 1);
   }
   return result;

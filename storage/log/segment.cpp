@@ -119,7 +119,8 @@ error check_segment_header(byte_view bytes, const std::string& path) {
 }
 
 std::uint64_t stated_length(byte_view bytes) {
-  const auto is_stated = bytes.size() >= segment_header_bytes
+  // A file that ends in the padding of its header states its length, too.
+  const auto is_stated = bytes.size() >= header_at_length_crc + sizeof(std::uint32_t)
                          && load_u32(bytes.data() + header_at_length_crc)
                               == crc32c(bytes.first(header_at_length_crc));
   return is_stated ? load_u64(bytes.data() + header_at_length) : 0;
