@@ -9,8 +9,13 @@ namespace {
 
 constexpr auto way_on
   = "none is needed if a majority of the replicas is whole. On a single node, acknowledged "
-    "writes may be lost: restore a backup, or stop the node, create the file ACCEPT_LOSS in its "
-    "data directory, and start it to go on with what is left (docs/damage.md)";
+    "writes may be lost: restore a backup to a new cluster, or stop the node, create the file "
+    "ACCEPT_LOSS in its data directory, and start it to go on with what is left "
+    "(docs/damage.md)";
+
+constexpr auto way_on_without_shard
+  = "none is needed if the shard has a master on another node. Otherwise save the other shards "
+    "with 'troupe backup --data-dir DIR --partial', and restore them to a new cluster";
 
 /// Returns whether the data directory has a file.
 expected<bool> has_file(disk& files, const std::string& name) {
@@ -38,13 +43,27 @@ error shards_state::look_at_damage(const node_log_ptr& log) {
   const auto is_accepted = has_file(*in_.files, accept_loss_name);
   if (!is_accepted || !*is_accepted)
     return is_accepted ? error{} : is_accepted.error();
-  const auto done = accept_loss(
-    {in_.files, log, shards_directory, in_.open_store}, in_.charter.cluster,
-    in_.context->clock->wall_time());
+  const auto node = node_files{in_.files, log, shards_directory, in_.open_store};
+  const auto left = find_remnants(node, in_.charter.cluster);
+  if (!left)
+    return left.error();
+  if (!left->empty.empty() && left->empty.size() == left->replica_count) {
+    in_.context->log.error(
+      "ACCEPT_LOSS is refused, because no replica has a record", "remedy",
+      "nothing is left; start with an empty directory, and restore a backup");
+    return remove_durably(
+      *in_.files, accept_loss_name); // It must not accept a later loss.
+  }
+  const auto done
+    = accept_loss(node, in_.charter.cluster, in_.context->clock->wall_time());
   if (!done)
     return done.error();
   for (const auto& x : *done)
     in_.context->log.warn("a loss of data was accepted", "what", x);
+  for (const auto shard : left->empty)
+    in_.context->log.error(
+      "nothing is left of a replica", "shard", shard.value(), "remedy",
+      way_on_without_shard);
   return remove_durably(*in_.files, accept_loss_name);
 }
 

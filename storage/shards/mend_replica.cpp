@@ -61,6 +61,27 @@ surviving_store(const node_files& in, const log_key& key, const std::string& dir
   return newest ? expected<store_number>{newest->value_or(named)} : newest.error();
 }
 
+expected<bool> has_no_record(const node_files& in, const identity& who) {
+  const auto key = log_key{who.shard, who.replica};
+  const auto directory = replica_directory(in.shards_folder, who);
+  const auto whole = in.log->find(key);
+  const auto* remains = in.log->remains(key);
+  const auto* records = whole                ? &(*whole)->records
+                        : remains != nullptr ? &remains->records
+                                             : nullptr;
+  if (
+    (records != nullptr && records->find(lsn{1}) != nullptr)
+    || check_identity(*in.files, directory, who) == ec::version_mismatch)
+    return false;
+  const auto number = surviving_store(in, key, directory);
+  if (!number)
+    return number.error();
+  if (const auto named = name_first_store(*in.files, directory); !named)
+    return named.error();
+  const auto stored = stored_position(in, directory, *number);
+  return stored ? expected<bool>{stored->seq == lsn{0}} : stored.error();
+}
+
 error salvage_log(
   const node_files& in, const log_key& key, const std::string& directory, wall_point now,
   repairs& done) {
@@ -126,6 +147,21 @@ expected<repairs> mend_replica(const node_files& in, const identity& who) {
     to_string(key), stored->seq.value()));
   if (auto why = in.log->sync())
     return why;
+  return result;
+}
+
+expected<remnants> find_remnants(const node_files& in, const cluster_id& cluster) {
+  const auto all = replicas_with_files(in);
+  if (!all)
+    return all.error();
+  auto result = remnants{all->size(), {}};
+  for (const auto& [shard, replica] : *all) {
+    const auto is_empty = has_no_record(in, {cluster, shard, replica});
+    if (!is_empty && is_empty.error() != ec::corrupt) // `accept_loss` reports that.
+      return is_empty.error();
+    if (is_empty && *is_empty)
+      result.empty.push_back(shard);
+  }
   return result;
 }
 

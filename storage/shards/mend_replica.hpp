@@ -8,6 +8,7 @@
 #include "storage/log/replica_files.hpp"
 #include "storage/model/store_opener.hpp"
 
+#include <cstddef>
 #include <string>
 #include <vector>
 
@@ -29,6 +30,17 @@ using repairs = std::vector<std::string>;
 /// Repairs the damage that has lost nothing: a missing CURRENT_DB, and damaged records that the
 /// store has.
 [[nodiscard]] expected<repairs> mend_replica(const node_files& in, const identity& who);
+
+struct remnants {
+  std::size_t replica_count = 0;
+  /// Neither database nor log has their first record, which names the members of the shard. So
+  /// they cannot elect a master, also after `accept_loss`.
+  std::vector<shard_id> empty;
+};
+
+/// Finds out what `accept_loss` could keep. Changes no log and no mark.
+[[nodiscard]] expected<remnants>
+find_remnants(const node_files& in, const cluster_id& cluster);
 
 /// Lets each damaged replica continue with what is left of it. It may lack acknowledged writes,
 /// and may have forgotten votes. Records behind a gap go to `lost+found`.
