@@ -1,3 +1,4 @@
+#include "actors/base/bytes.hpp"
 #include "actors/parts/ask_admin_actor.hpp"
 #include "cluster/membership/ask_peer_actor.hpp"
 #include "monitor/alerts/parts.hpp"
@@ -5,6 +6,8 @@
 #include "monitor/health/gauges_actor.hpp"
 #include "monitor/health/health.pb.h"
 #include "monitor/health/parts.hpp"
+#include "registry/registry_actor.hpp"
+#include "router/backups/entries.hpp"
 #include "router/data/board.hpp"
 #include "router/data/data_router_actor.hpp"
 #include "router/http/client_tls_config.hpp"
@@ -73,8 +76,7 @@ std::vector<actors::child_spec> health_children(parts::environment& in) {
 }
 
 void check_masters(
-  const parts::asked& in, const health::v1::DataHealthQuery&,
-  const parts::answer<health::v1::DataHealthQuery>& to) {
+  const parts::asked& in, const parts::answer<health::v1::DataHealthQuery>& to) {
   using storage::v1::OwnShardsQuery;
   using shard_numbers = std::set<std::uint32_t>;
   const auto* data = in.node->board->get<const router::data_board*>();
@@ -107,15 +109,34 @@ void check_masters(
   all->one_less();
 }
 
+/// The masters of closed shards answer, but serve no client.
+void check_restore_and_masters(
+  const parts::asked& in, const health::v1::DataHealthQuery&,
+  const parts::answer<health::v1::DataHealthQuery>& to) {
+  in.self
+    ->request(
+      in.node->board->get<registry::registry_actor>(), master_deadline,
+      registry::lookup{registry::entry_kind::config, router::restore_entry_key})
+    .then(
+      [in, to](const std::vector<registry::view_entry>& entries) {
+        for (const auto& x : entries)
+          if (x.owner.is_catalog() && router::restore_under_way(as_text(x.value)))
+            return to.fail(
+              fail(ec::wrong_state, "the shards wait for the end of a restore"));
+        check_masters(in, to);
+      },
+      [to](const error& why) { to.fail(why); });
+}
+
 } // namespace
 
 parts::part health_part() {
   return {
     .name = "health",
     .stage = parts::part_stage::member,
-    .needs = {"data", "shards"},
+    .needs = {"data", "registry", "shards"},
     .children = health_children,
-    .questions = {parts::seeing(parts::answering(check_masters))},
+    .questions = {parts::seeing(parts::answering(check_restore_and_masters))},
   };
 }
 
