@@ -174,6 +174,13 @@ private:
 
   error check_directory(const std::string& directory) {
     auto trouble = std::error_code{};
+    if (const auto inner = fs::path{directory} / "data";
+        !fs::exists(fs::path{directory} / storage::shards_directory, trouble)
+        && fs::is_directory(inner / storage::shards_directory, trouble))
+      return fail(
+        ec::invalid_argument,
+        fmt::format(
+          "{} is no data directory; did you mean {}?", directory, inner.string()));
     if (!fs::is_directory(fs::path{directory} / storage::shards_directory, trouble))
       return fail(
         ec::invalid_argument,
@@ -229,6 +236,7 @@ private:
     const auto replicas = replicas_in(files, *cluster);
     if (!replicas)
       return replicas.error();
+    has_replicas_ = has_replicas_ || !replicas->empty();
     const auto node = storage::node_files{
       &files, log ? *log : nullptr, storage::shards_directory,
       [&](const std::string& path, storage::store_number number) {
@@ -365,8 +373,18 @@ private:
         x.at.seq.value(), x.at.at.value(), x.directory,
         x.has_log ? "" : ", without the writes that only its damaged log had"));
     }
+    if (!has_replicas_)
+      return fail(
+        ec::not_found,
+        fmt::format(
+          "there are no replicas in {}; no backup was made. Name the data directory of a node "
+          "that has kept its disk",
+          fmt::join(order_->data_directories, ", ")));
     if (made_.shards.empty())
-      return fail(ec::corrupt, "no replica can be read; no backup was made");
+      return fail(
+        ec::corrupt,
+        "no replica can be read; no backup was made. Name the data directory of another node, "
+        "or restore an earlier backup to a new cluster");
     const auto contents = check_shards(order_->directory, made_.shards);
     if (!contents)
       return contents.error();
@@ -404,6 +422,7 @@ private:
   storage::rocksdb_engine stores_{storage::store_config{}};
   std::optional<cluster_id> cluster_;
   std::map<shard_id, best_replica> best_;
+  bool has_replicas_ = false; // Whole or not.
   manifest made_;
 };
 

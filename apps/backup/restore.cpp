@@ -158,6 +158,14 @@ error open_shards(admin_client& client, const order& x, std::uint64_t number) {
 /// Returns what the cluster remembers of its last restore.
 expected<RestoreEntry> last_restore(admin_client& client, const order& x) {
   const auto about = ask_patiently(client, router::v1::BackupsQuery{}, x.deadline);
+  if (!about && is_passing(about.error()))
+    return fail(
+      code_of(about.error()),
+      fmt::format(
+        "{} cannot read the catalog ({}), which probably has no master; nothing was written. "
+        "'status' in the shell says why. If the cluster has lost its data, restore to a new "
+        "cluster",
+        x.address(), sentence_of(about.error())));
   if (!about && about.error() != ec::not_found)
     return about.error();
   if (about && about->old_nodes().empty())
@@ -262,6 +270,11 @@ private:
         continue;
       const auto is_small = fetch_shard(
         shard_id{x.shard()}, new_shard_bytes_max, [](std::uint64_t) { return error{}; });
+      if (!is_small && is_passing(is_small.error()))
+        return fail(
+          code_of(is_small.error()),
+          sentence_of(is_small.error())
+            + "; nothing was written. If the cluster has lost a shard, restore to a new cluster");
       if (!is_small)
         return is_small.error();
       const auto is_used = *is_small ? has_data(copy_path_) : expected<bool>{true};

@@ -8,6 +8,7 @@
 #include "storage/store/rocksdb_copy.hpp"
 
 #include <algorithm>
+#include <filesystem>
 #include <utility>
 
 #include <fmt/format.h>
@@ -131,6 +132,13 @@ check_shards(const std::string& directory, const std::vector<listed_shard>& list
 }
 
 expected<verified_backup> verify(const std::string& directory) {
+  if (auto trouble = std::error_code{};
+      std::filesystem::is_regular_file(directory, trouble))
+    return fail(
+      ec::invalid_argument,
+      fmt::format(
+        "{} is a file; name the directory of the backup, which has backup.json",
+        directory));
   const auto path = manifest_path(directory);
   const auto text = read_text("the manifest of the backup", path);
   if (!text)

@@ -8,6 +8,7 @@ import sys
 import tarfile
 import threading
 import time
+import urllib.error
 import urllib.request
 from datetime import datetime
 
@@ -31,6 +32,15 @@ def last_backup_of(node):
     with urllib.request.urlopen(f"http://{node['http']}/metrics", timeout=60) as page:
         return next(float(line.split()[1]) for line in page.read().decode().splitlines()
                     if line.startswith("troupe_router_last_backup_timestamp_seconds"))
+
+
+def data_health_of(node):
+    try:
+        page = urllib.request.urlopen(f"http://{node['http']}/health?data", timeout=60)
+    except urllib.error.HTTPError as refusal:
+        page = refusal
+    with page:
+        return page.status, page.read().decode()
 
 
 class BackupTest(BackedUpTest):
@@ -151,6 +161,7 @@ class BackupTest(BackedUpTest):
         whole = self.back_up(node, "whole")
         new = self.another_cluster("other", 1)[0]
         backup = self.folder / "damaged"
+        self.fails(troupe("backup", "verify", whole / "backup.json"), 2, "name the directory")
 
         def shorten():
             file = next(backup.glob("shard-2/MANIFEST-*"))
@@ -257,6 +268,9 @@ class BackupTest(BackedUpTest):
                    "has not ended")
         self.assertFalse((self.folder / "no").exists())
         wait_until(has_alert, "the alert")
+        status, body = data_health_of(node)
+        self.assertEqual(status, 503)
+        self.assertIn("restore", body)
 
         repeated = self.start("restore", "--connect", node["link"], "--from", backup)
         self.stop_at(repeated, "shard 1 is restored")
@@ -267,6 +281,7 @@ class BackupTest(BackedUpTest):
                          [sorted(["f", VALUE, "n", str(i)]) for i in keys])
         self.assertEqual(send_all(node["resp"], [("GET", "early")]), [None])
         wait_until(lambda: not has_alert(), "the end of the alert")
+        wait_until(lambda: data_health_of(node)[0] == 200, "all data")
 
         interrupt("--force")
         self.succeeds(troupe("restore", "--connect", node["link"], "--abandon"))

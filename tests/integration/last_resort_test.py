@@ -105,6 +105,11 @@ class LastResortTest(BackedUpTest):
         self.fails(self.rescue("mixed", "--data-dir", self.data(1), "--data-dir",
                                stranger / "n1" / "data"), 1, "another cluster")
         self.fails(self.rescue("none", "--data-dir", self.folder), 2, "no data directory")
+        self.fails(self.rescue("none", "--data-dir", self.data(1).parent), 2,
+                   f"did you mean {self.data(1)}?")
+        (self.folder / "bare" / "shards").mkdir(parents=True)
+        self.fails(self.rescue("none", "--data-dir", self.folder / "bare"), 1, "no replicas",
+                   "has kept its disk")
 
     def test_a_bad_small_file_loses_nothing(self):
         self.first_up(1, "--shards", 2)
