@@ -408,9 +408,12 @@ void links_state::note_clone(const std::string& where) {
     return;
   const auto& node = greeter_->self().self.name.value();
   clone_trouble_until_ = now() + clone_trouble_time;
+  // The port is that of an outgoing connection, and helps nobody to find the process.
+  const auto source = actors::parse_address(where);
+  const auto host = source ? source->host : where;
   environment_->troubles->raise(
     {"clone_refused", node,
-     "A process at " + where + " was started with a copy of the data directory of " + node
+     "A process on " + host + " was started with a copy of the data directory of " + node
        + ", and was refused. Give it an empty directory and a name of its own.",
      false});
 }

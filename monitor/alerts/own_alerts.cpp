@@ -72,9 +72,9 @@ void own_alerts::look_at_catalog(
     first_id + in.epoch,
     {alert_condition::shard_without_master, "shard 0",
      fmt::format(
-       "the catalog (shard 0) has no master, as far as {0} can see: most nodes are down, or "
-       "{0} is cut off from them. Other shards may have none either, and other alerts are not "
-       "known. 'status' on {0} says what to do.",
+       "the catalog (shard 0) has no master, as far as {0} can see: most of its replicas are "
+       "down, out of reach, damaged or lost. Other shards may have none either, and other "
+       "alerts are not known. 'status' on {0} says why, and what to do.",
        node_)},
     x.since_wall};
   out.notices.push_back({*x.raised, false, wall});

@@ -303,6 +303,13 @@ plan_input placement_facts::input(time_point now) {
         if (where.second == shard && replica == member.replica)
           planned.damaged.insert(replica);
     }
+    // One that is being replaced explains its move.
+    if (planned.master)
+      for (const auto& [where, replica] : damaged_)
+        if (
+          where.second == shard
+          && std::ranges::count(planned.master->members, replica, &member::replica) > 0)
+          planned.damaged.insert(replica);
   }
   return result;
 }

@@ -390,9 +390,13 @@ placement_plan next_steps(const plan_input& in, const plan_limits& limits) {
 placement_plan forecast(plan_input in) {
   // Each shard changes some times at most, so this is never reached.
   const auto steps_max = 100 * (in.shards.size() + 1);
-  for (auto& [shard, x] : in.shards)
+  for (auto& [shard, x] : in.shards) {
     if (x.master)
       x.master->members = x.wanted.members;
+    std::erase_if(x.damaged, [&members = x.wanted.members](replica_id replica) {
+      return std::ranges::count(members, replica, &member::replica) == 0;
+    });
+  }
   auto result = placement_plan{};
   for (auto i = std::size_t{0}; i < steps_max; ++i) {
     auto step = next_steps(in, {.moves_max = 1, .balances_masterships = true});

@@ -54,7 +54,7 @@ struct planned_shard {
   std::uint64_t version = 0; ///< Of the placement in the catalog.
   std::optional<shard_role_entry>
     master{};                     ///< Its report; none: no master, or an old one.
-  std::set<replica_id> damaged{}; ///< Of the wanted members.
+  std::set<replica_id> damaged{}; ///< Of the wanted and the present members.
   bool repairs_pause = false; ///< Damaged replicas were replaced several times of late.
 };
 

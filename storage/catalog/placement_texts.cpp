@@ -10,12 +10,16 @@ namespace troupe::storage {
 namespace {
 
 /// Why a move has begun, as far as it can still be seen.
-std::string reason_of(
-  const plan_input& in, const planned_shard& x, const std::optional<member>& leaving) {
+std::string
+reason_of(const plan_input& in, const planned_shard& x, const replica_move& move) {
+  const auto& leaving = move.leaving;
   const auto found = leaving ? in.nodes.find(leaving->node) : in.nodes.end();
   if (found == in.nodes.end())
     return "it has too few replicas";
   const auto& node = found->second;
+  // Only a damaged replica is replaced on its own node, which then reports the damage no more.
+  if (x.damaged.contains(leaving->replica) || leaving->node == move.joining.node)
+    return "the files on " + node.name.value() + " are damaged";
   const auto& verdict = x.wanted.shard == catalog_shard ? node.catalog : node.data;
   return verdict.use == node_use::empties ? verdict.why : "the nodes are balanced";
 }
@@ -47,7 +51,7 @@ std::vector<replica_move> moves_under_way(const plan_input& in) {
       move.leaving && move.leaving->role == member_role::learner
       && std::ranges::count(x.master->members, move.joining) > 0)
       continue;
-    move.why = reason_of(in, x, move.leaving);
+    move.why = reason_of(in, x, move);
     result.push_back(std::move(move));
   }
   return result;

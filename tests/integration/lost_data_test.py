@@ -237,6 +237,40 @@ class LostDataTest(LocalClusterTest):
         self.start("n1")
         self.has(110, of=200)
 
+    def loses_all_frames(self, node):
+        first, *others = sorted(Path(node["data_dir"], "shards", "log").glob("*.seg"))
+        os.truncate(first, 200)  # Within its header.
+        for path in others:
+            path.unlink()
+        Path(node["data_dir"], "ACCEPT_LOSS").touch()
+        self.start("n1")
+
+    def test_a_loss_of_everything_is_not_accepted(self):
+        (node,) = self.begin(1)
+        backup = self.folder / "backup"
+        self.kill("n1")
+        self.succeeds(troupe("backup", "--data-dir", node["data_dir"], "--to", backup))
+        self.loses_all_frames(node)
+        self.says("n1", "nothing is left; start with an empty directory, and restore a backup")
+        self.says("n1", "replica is quarantined")
+        self.assertNotIn("a loss of data was accepted", self.log_of("n1"))
+        self.assertFalse(Path(node["data_dir"], "ACCEPT_LOSS").exists())
+        self.fails(troupe("restore", "--connect", node["link"], "--from", backup,
+                          "--timeout", "2s"), 1, "nothing was written", "to a new cluster")
+
+    def test_an_accepted_loss_of_the_whole_log_survives_a_restart(self):
+        (node,) = self.begin(1, FLUSHING)
+        self.write(1, 10)
+        self.is_flushed(node, 9)
+        self.eventually(lambda: list(Path(node["data_dir"]).glob("shards/shard-0-*/db-*/*.sst")),
+                        "the catalog is flushed")
+        self.kill("n1")
+        self.loses_all_frames(node)
+        self.write(10, 20)
+        self.kill("n1")
+        self.start("n1")
+        self.has(20)
+
     # -- old copies
 
     def is_rebuilt_after_a_rollback(self, restarts):
@@ -284,6 +318,7 @@ class LostDataTest(LocalClusterTest):
         self.asked = n2
         self.has(50)
         self.eventually(lambda: self.alerts("clone_refused") == ["n3"], "the alert")
+        self.assertIn("A process on 127.0.0.1 was", str(self.ask("alerts")))
 
         # A copy that does not know where its original is.
         (copy / "ADDRESS").unlink()

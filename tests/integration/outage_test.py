@@ -88,6 +88,7 @@ class Outages(WatchedNodesTest):
             self.cluster.processes[number].send_signal(signal.SIGSTOP)
         outage = self.alert(1, "shard_without_master")
         self.posted("raised", outage)
+        self.assertIn("damaged or lost", str(outage))
         self.assertEqual(self.get(1, "/health?data")[0], 503)
 
         # It starts during the outage, with a trouble.

@@ -269,6 +269,17 @@ TEST_CASE("placement_plan: a damaged replica moves, or is made anew on its node"
   CHECK(again.joining == member{replica_id{4}, damaged.node, member_role::voter});
 }
 
+TEST_CASE("placement_plan: a repair under way names the damage") {
+  for (const auto node_count : {3U, 4U}) {
+    auto x = planned_cluster::of_three(node_count, 1);
+    auto& shard = x.shard(1);
+    shard.damaged.insert(shard.wanted.members[0].replica);
+    const auto move = next_steps(x.in).replicas.at(0);
+    shard.wanted = with_move(shard.wanted, move);
+    CHECK(moves_under_way(x.in).at(0).why == move.why);
+  }
+}
+
 TEST_CASE("placement_plan: a shard changes one replica at a time") {
   auto x = planned_cluster::of_three(5, 1);
   x.empties(1, "n1 is drained");
