@@ -201,6 +201,8 @@ std::string inject_help() {
            "  inject one_way n1              on all links from n1 to other nodes\n"
            "  inject delay n1:n2 50ms --jitter 10ms   on one link, in each direction\n"
            "  inject reset n1:n2 0.01        the probability for each portion of bytes\n"
+           "  inject wall_jump n1 24h        a day ahead; the clock jumps only ahead\n"
+           "  inject disk_fills n1           n1 only sees a nearly full disk\n"
            "  inject pause n1 --for 5s       'heal' cannot end it early.";
 }
 
