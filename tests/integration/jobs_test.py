@@ -94,7 +94,8 @@ class JobsTest(LocalClusterTest):
 
         def requests():
             return [request for server in self.servers for request in server.requests()]
-        self.succeeds(self.shell(f'jobs add work "every {SECONDS} s" get {urls}'))
+        # The first answer of a Tomcat can take longer than the interval.
+        self.succeeds(self.shell(f'jobs add work "every {SECONDS} s" --overlap queue get {urls}'))
         wait_until(lambda: len(requests()) >= RUNS // 2, "the first runs")
         self.assertTrue(all(x.requests() for x in self.servers), "they do not take turns")
         self.servers[0].kill()

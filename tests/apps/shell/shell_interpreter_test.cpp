@@ -170,7 +170,8 @@ TEST_CASE_FIXTURE(
     == "status\n"
        "  show the node that the shell is connected to.\n"
        "  PHASE is founding, joining, ready or leaving.\n"
-       "  Further lines say what does not work in the cluster, what moves, and what waits.\n");
+       "  Further lines say what does not work in the cluster, which alerts stand, "
+       "what moves, and what waits.\n");
 }
 
 TEST_CASE_FIXTURE(
@@ -262,7 +263,7 @@ TEST_CASE_FIXTURE(
   shell_interpreter_fixture, "interpreter: leave with --yes needs no confirmation") {
   says_yes = false;
   CHECK(make(true).run("leave --yes") == exit_status::ok);
-  CHECK(out.str() == "{\"node\":\"n1\"}\n");
+  CHECK(out.str() == "{\"node\":\"n1\",\"left\":\"n1\"}\n");
   CHECK(questions.empty());
 }
 

@@ -144,7 +144,7 @@ TEST_CASE("data_wire: what nobody asks is malformed") {
 
 TEST_CASE("data_wire: answers of no known status are malformed") {
   CHECK(!decode_answers(
-    encode(remote_answers{shard_id{1}, {{1, answer_status{13}, {}, {}, {}}}})));
+    encode(remote_answers{shard_id{1}, {{1, answer_status{99}, {}, {}, {}}}})));
   CHECK(!decode_answers(
     encode(remote_answers{shard_id{1}, {{1, answer_status{0}, {}, {}, {}}}})));
 }
