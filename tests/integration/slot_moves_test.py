@@ -156,12 +156,19 @@ class SlotMoves(LocalClusterTest):
                            TROUPE_SLOTS_RATE="128 KiB")
         self.first_up(3, env=slow)
         self.fill()
+
+        def is_moving():
+            """On a busy machine, the move can end before the test looks."""
+            if self.ask("slots moves")["moves"]:
+                return True
+            self.ask("slots move 0-999", 3 if self.owners()[0][2] == 2 else 2)
+            return False
         with Load([MOVED], [node["resp"] for node in self.nodes()]) as load:
             self.ask("slots move 0-999 2")
             for shard in (1, 2, 0):
                 time.sleep(random.uniform(0, 0.1))
                 master = next(x["master"] for x in self.ask("shards") if x["shard"] == shard)
-                self.assertNotEqual(self.ask("slots moves")["moves"], [])
+                wait_until(is_moving, "a move")
                 self.end(next(node["pid"] for node in self.nodes() if node["name"] == master))
                 self.succeeds(self.up(env=slow))
                 self.ask("slots move 0-999", 2 if self.ask("slots moves")["moves"] else 3)

@@ -69,6 +69,10 @@ class Node:
             self.process.kill()
             self.process.wait()
 
+    def last_lines(self):
+        lines = (self.folder / "log").read_text("utf-8", "replace").splitlines()
+        return "\n".join(lines[-30:])
+
     def sample(self):
         """Notes its memory in MiB, without the files that it has mapped, and its descriptors."""
         process = Path("/proc", str(self.process.pid))
@@ -140,8 +144,7 @@ class Soak(LocalClusterTest):
     def check_alive(self):
         for node in self.members:
             if node.process.poll() is not None:
-                log = (node.folder / "log").read_text("utf-8", "replace").splitlines()
-                self.fail(f"{node.name} has ended by itself:\n" + "\n".join(log[-20:]))
+                self.fail(f"{node.name} has ended by itself:\n{node.last_lines()}")
 
     def wait_for(self, condition, what):
         def holds():
@@ -166,8 +169,9 @@ class Soak(LocalClusterTest):
         try:
             self.wait_for(lambda: not stuck(), "each part")
         except TimeoutError:
-            self.fail(f"no progress of {stuck()}: {self.load.last_errors}\n"
-                      + self.shell("status").stdout + self.shell("sql status shop").stdout)
+            self.fail("\n".join((f"no progress of {stuck()}: {self.load.last_errors}",
+                                 *(self.shell(x).stdout for x in ("status", "shards")),
+                                 *(x.last_lines() for x in self.members))))
 
     def check_orders(self):
         """A sample of the acknowledged orders, and their number."""
