@@ -75,7 +75,7 @@ public:
     for (auto attempt = 1;; ++attempt) {
       if (auto why = keep_trying(order_->deadline, [this] { return make_copies(); }))
         return with_remedy(why);
-      const auto why = fetch_copies();
+      auto why = fetch_copies();
       if (!why)
         break;
       if (!is_passing(why) || attempt == transfers_max)

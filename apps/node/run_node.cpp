@@ -238,47 +238,62 @@ storage::shards_tools tools_for_shards(
     .observer = &masterships};
 }
 
+actors::event_loops loops_of(const actors::engine_config& threads) {
+  const auto core_count = std::thread::hardware_concurrency();
+  return actors::event_loops{
+    threads.loops_for(core_count), threads.data_loops_for(core_count)};
+}
+
+error migrate(
+  storage::posix_disk& disk, const config_set& config, const logger& log,
+  process_signals& signals) {
+  return migration::migrate_at_start(disk, config, log, [&] {
+    return signals.wait(duration{0}) != process_signals::event::deadline;
+  });
+}
+
+expected<cluster::stored_identity> begin_despite_full_disk(
+  storage::posix_disk& disk, const node_config& settings, budgets& limits,
+  process_signals& signals, random_source& random) {
+  // This thread may have to wait for room, so it must look for signals itself.
+  disk.when_full([&](std::uint64_t bytes) {
+    return signals.wait(duration{0}) == process_signals::event::deadline
+           && limits.ballast.make_room(bytes);
+  });
+  auto result
+    = cluster::begin_incarnation(disk, settings.name, settings.cluster_name, random);
+  disk.when_full(limits.when_full);
+  return result;
+}
+
 int run(
   const config_set& config, service_maker services,
-  std::shared_ptr<cluster::tls_keys> keys, storage::posix_disk& disk,
+  const std::shared_ptr<cluster::tls_keys>& keys, storage::posix_disk& disk,
   process_signals& signals) {
   auto log = log_sink::open(config.of<log_config>());
   if (!log)
     return complain(log.error());
   const auto rescue = flush_on_failed_assertion{**log};
   const auto& settings = config.of<node_config>();
-  if (
-    auto why = migration::migrate_at_start(
-      disk, config, logger{log->get(), settings.name.value(), "migration"},
-      [&] { return signals.wait(duration{0}) != process_signals::event::deadline; }))
+  const auto log_of = [&](const char* x) {
+    return logger{log->get(), settings.name.value(), x};
+  };
+  if (auto why = migrate(disk, config, log_of("migration"), signals))
     return complain(why);
-  auto limits
-    = budgets{config, disk, logger{log->get(), settings.name.value(), "limits"}};
+  auto limits = budgets{config, disk, log_of("limits")};
   auto random = random_source{entropy_seed()};
-  // This thread may have to wait for room, so it must look for signals itself.
-  disk.when_full([&](std::uint64_t bytes) {
-    return signals.wait(duration{0}) == process_signals::event::deadline
-           && limits.ballast.make_room(bytes);
-  });
-  auto identity
-    = cluster::begin_incarnation(disk, settings.name, settings.cluster_name, random);
+  auto identity = begin_despite_full_disk(disk, settings, limits, signals, random);
   if (!identity)
     return complain(identity.error());
-  disk.when_full(limits.when_full);
   auto codecs = actors::message_codecs{};
   register_all_codecs(codecs);
   const auto& threads = config.of<actors::engine_config>();
-  const auto core_count = std::thread::hardware_concurrency();
-  // Actors, sockets and ports use the loops until they end. So the loops end last.
-  auto loops = actors::event_loops{
-    threads.loops_for(core_count), threads.data_loops_for(core_count)};
-  auto* known_keys = keys.get();
-  if (known_keys != nullptr)
-    if (auto why = load_revocations(disk, known_keys->revoked()))
-      return complain(why);
+  auto loops = loops_of(threads); // They end last: actors, sockets and ports use them.
+  if (auto why = keys ? load_revocations(disk, keys->revoked()) : error{})
+    return complain(why);
   auto transport = cluster::asio_transport{
     loops.of_node(),
-    {.keys = std::move(keys), .account = &limits.ports.open(actors::port_kind::link)}};
+    {.keys = keys, .account = &limits.ports.open(actors::port_kind::link)}};
   auto faults = injection{transport, disk};
   auto masterships = mastership_recorder{disk.path_of("")};
   auto engine_config = actors::system_config{loops};
@@ -300,7 +315,7 @@ int run(
       .seed = random(),
       .pid = static_cast<std::uint64_t>(getpid()),
       .loops = &loops,
-      .keys = known_keys,
+      .keys = keys.get(),
       .budget = &limits.ports,
       .ballast = &limits.ballast};
     if (config.of<inject_config>().allow)
@@ -358,7 +373,7 @@ int run_node(const config_set& config, service_maker services) {
   if (!directory)
     return complain(directory.error());
   auto disk = storage::posix_disk{directory->path()};
-  return run(config, std::move(services), std::move(*keys), disk, signals);
+  return run(config, std::move(services), *keys, disk, signals);
 }
 
 } // namespace troupe::apps

@@ -3,13 +3,12 @@
 import json
 import sys
 import time
-from pathlib import Path
 
+from fake_time import FAKETIME, WITHOUT_DEADLOCK
 from local_cluster import LocalClusterTest, environment, main, troupe, wait_until
 from resp_client import Connection
 from skipping import skip_script
 
-FAKETIME = next(Path("/usr/lib").glob("*/faketime/libfaketimeMT.so.1"), None)
 DAY = 86_400
 LIFE = 1_800
 KEYS = [f"k{i}" for i in range(200)]
@@ -20,6 +19,7 @@ class Clocks(LocalClusterTest):
     def start(self, nodes):
         """Each node reads the offset of its clock from a file in its working directory."""
         self.variables = environment(
+            **WITHOUT_DEADLOCK,
             LD_PRELOAD=str(FAKETIME), FAKETIME_TIMESTAMP_FILE="clock", FAKETIME_CACHE_DURATION="1",
             FAKETIME_DONT_FAKE_MONOTONIC="1", FAKETIME_FORCE_MONOTONIC_FIX="0", NO_FAKE_STAT="1",
             TROUPE_ALERTS_INTERVAL="200ms", TROUPE_ALERTS_END_AFTER="1s",

@@ -17,6 +17,7 @@ import subprocess
 import time
 from pathlib import Path
 
+from fake_time import FAKETIME, WITHOUT_DEADLOCK
 from local_cluster import (TROUPE, LocalClusterTest, environment, free_base_port, main, troupe,
                            wait_until)
 from resp_client import Connection
@@ -27,7 +28,6 @@ from supervised_servers import TABLES, SupervisedServers
 MINUTES = float(os.environ.get("MINUTES", 0))
 MALL = str(Path(TROUPE).with_name("mall"))
 SETTINGS = Path(__file__).resolve().parents[2] / "docs" / "reference" / "settings.md"
-FAKETIME = next(Path("/usr/lib").glob("*/faketime/libfaketimeMT.so.1"), None)
 
 MINUTE, HOUR, DAY = 60, 3600, 86400
 # Each is several times the one before, so that a timer that starts another one expires, too.
@@ -115,7 +115,7 @@ class Soak(LocalClusterTest):
             self.variables |= {
                 "LD_PRELOAD": str(FAKETIME), "FAKETIME_TIMESTAMP_FILE": str(self.clock_file),
                 "FAKETIME_CACHE_DURATION": "1", "FAKETIME_ONLY_CMDS": "mall",
-                "FAKETIME_DONT_FAKE_MONOTONIC": "0", "NO_FAKE_STAT": "1"}
+                "FAKETIME_DONT_FAKE_MONOTONIC": "0", "NO_FAKE_STAT": "1", **WITHOUT_DEADLOCK}
         for node in self.members:
             self.addCleanup(node.kill)
             node.start(self.flags, self.variables)

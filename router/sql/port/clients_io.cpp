@@ -33,11 +33,11 @@ void sql_clients::serve(boost::asio::ip::tcp::socket socket, std::size_t /*liste
 }
 
 void sql_clients::refuse(boost::asio::ip::tcp::socket socket) {
-  std::make_shared<sql_client>(*this, 0, address_of(socket))
-    ->refuse(
-      std::move(socket),
-      {1040, "08004",
-       "Too many connections to troupe; raise the node's limit of file descriptors"});
+  const auto client = std::make_shared<sql_client>(*this, 0, address_of(socket));
+  client->refuse(
+    std::move(socket),
+    {1040, "08004",
+     "Too many connections to troupe; raise the node's limit of file descriptors"});
 }
 
 void sql_clients::find_account(

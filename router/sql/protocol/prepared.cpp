@@ -83,7 +83,7 @@ std::string sql_payload_there(
     statement.types
       = payload.substr(types_at, std::size_t{2} * statement.parameter_count);
   } else if (there.types != statement.types) {
-    result[flag_at] |= flag;
+    result[flag_at] = static_cast<char>(result[flag_at] | flag);
     result.insert(types_at, statement.types);
   }
   there.types = statement.types;

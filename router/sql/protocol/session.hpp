@@ -346,6 +346,10 @@ private:
   void take_rows(
     const sql_step& x, const std::vector<sql_row>& rows, sql_connection_state& there);
   void take_results(const sql_step& x, const sql_row& row, sql_connection_state& there);
+  /// For a step that asks for rows.
+  void take_answer(
+    const sql_step& x, std::string_view bytes, sql_connection_state& there,
+    sql_side side);
   void take_warnings(std::string_view bytes);
   void chore_failed(sql_connection_state& there, sql_side side);
 

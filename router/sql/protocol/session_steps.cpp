@@ -368,8 +368,12 @@ void sql_session::stepped(
       }
       return;
     default:
-      break;
+      return take_answer(x, bytes, there, side);
   }
+}
+
+void sql_session::take_answer(
+  const sql_step& x, std::string_view bytes, sql_connection_state& there, sql_side side) {
   there.last_select = 0;
   const auto rows = read_sql_rows(bytes);
   if (!rows || rows->empty())

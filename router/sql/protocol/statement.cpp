@@ -425,9 +425,7 @@ private:
         break;
       case sql_id("export"):
       case sql_id("lock"):
-        if (first_.is("flush"))
-          mark(sql_locks_tables);
-        else if (next_.is("table") || next_.is("tables"))
+        if (first_.is("flush") || next_.is("table") || next_.is("tables"))
           mark(sql_locks_tables);
         break;
       case sql_id("temporary"):
