@@ -69,6 +69,11 @@ void membership_state::tick(std::uint64_t number) {
 }
 
 void membership_state::perform(membership::output out) {
+  for (const auto& x : out.sends)
+    if (const auto* asked = std::get_if<ping_req>(&x.message)) {
+      ask_why_silent(asked->target);
+      break;
+    }
   for (auto& x : out.sends)
     self_->send(
       links_, post{x.to, membership_name, caf::make_message(std::move(x.message))});
@@ -123,6 +128,15 @@ void membership_state::redial(const membership::contact& x) {
         context_->log.debug("dial failed", "address", dialled, "why", render(why));
         note_refusal(why);
       });
+}
+
+// A member that refuses this node answers through helpers, so it is never dialled as a dead one.
+void membership_state::ask_why_silent(const node_id& id) {
+  const auto found = core_->members().find(id);
+  if (found == core_->members().end())
+    return;
+  self_->request(links_, probed_contact_deadline, contact{found->second.endpoints.link})
+    .then([](const peer_identity&) {}, [this](const error& why) { note_refusal(why); });
 }
 
 // Without a link, no claim could tell this node that its data directory is a copy.

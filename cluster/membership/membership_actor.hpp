@@ -39,6 +39,7 @@ private:
   void perform(membership::output out);
   void tell(const member_news& x);
   void log(const member_news& x);
+  void ask_why_silent(const node_id& id);
   void note_refusal(const error& why);
   void redial(const membership::contact& x);
   [[nodiscard]] time_point now() const { return context_->clock->now(); }
