@@ -288,7 +288,7 @@ TEST_CASE("jobs: the clocks of Berlin change twice a year") {
   const auto to_winter = std::chrono::sys_seconds{sys_days{year{2024} / 10 / 27}};
   auto cluster = jobs_cluster{1};
   cluster.set_clocks(to_summer - 1min);
-  cluster.nodes().run_for(3s); // Until the node has accepted the new time.
+  cluster.nodes().run_for(15s); // Until the node has accepted the new time.
   auto night = job_order{};
   night.zone = "Europe/Berlin";
   night.cron = "30 2 * * *";
