@@ -123,6 +123,7 @@ class BackupSaleTest(BackedUpTest):
         node = self.nodes()[0]
         for item, buyer in zip(ITEMS * 2, BUYERS):  # So the restore replaces all entities.
             self.call(node, "till.Item", "Buy", item=item, buyer=buyer)
+        wait_until(lambda: self.total(node, "confirmed") == len(BUYERS), "the first charges")
         backup = self.back_up(node)
         buyers = [Buyers(node["link"]) for _ in range(4)]
         for x in buyers:
