@@ -23,6 +23,7 @@ public:
     std::optional<comparison> core{};
     time_point wake_at{};
     bool is_cut_off = false;
+    bool has_differed = false; ///< After any event so far.
   };
 
   /// Starts one node for each error of a clock.
@@ -91,6 +92,7 @@ private:
   }
 
   void perform(std::size_t i, const comparison::output& out) {
+    nodes[i].has_differed = nodes[i].has_differed || result(i) == verdict::differs;
     CHECK(out.wake_at > read(i).now);
     nodes[i].wake_at = out.wake_at;
     for (auto k = std::size_t{0}; k < nodes.size() && !out.ask.empty(); ++k)
@@ -252,6 +254,15 @@ TEST_CASE("comparison: wrong neighbours do not outvote a node of a large cluster
     CHECK(x.used_error(i) == 0s);
     CHECK((x.result(i) == verdict::differs) == (errors[i] != 0s));
   }
+}
+
+TEST_CASE("comparison: neighbours that jump do not outvote a node, even for a moment") {
+  auto x = clock_cluster{std::vector<duration>(20, 0s)};
+  x.pass(3s);
+  x.nodes[1].wrong_by = x.nodes[2].wrong_by = x.nodes[3].wrong_by = 24h;
+  x.pass(15s);
+  for (const auto& node : x.nodes)
+    CHECK(node.has_differed == (node.wrong_by != 0s));
 }
 
 } // namespace
