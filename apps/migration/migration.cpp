@@ -166,8 +166,8 @@ error begin_migration(const migration_tools& tools) {
   return mark(*tools.files, migrating_text);
 }
 
-/// Afterwards the old files have their new names, and there are no new files. `shards` is
-/// renamed last. So once it is, whatever has one of the old names is new.
+/// Renames the files of the old format, and removes what an interrupted migration has written.
+/// `shards` is renamed last: after that, a file with an original name is of the new format.
 error set_aside(disk& files) {
   // If only the process has died, the last change of a name may not be on disk.
   if (auto trouble = files.sync_directory(""))

@@ -255,8 +255,8 @@ private:
     friend auto operator<=>(const improvement&, const improvement&) = default;
   };
 
-  /// Whether the node could get one more replica of the shard. One that replaces another node
-  /// seems empty only until it has got the lost replicas.
+  /// Whether the node could get one more replica of the shard. A node that replaces another
+  /// one does not count as empty: the lost replicas are about to move to it.
   [[nodiscard]] bool is_free(const planned_shard& x, const node_id& id) const {
     return can_take(id, x.wanted.shard) && !is_on(x.wanted.members, id)
            && !missed_names_.contains(find(id)->name);

@@ -246,7 +246,7 @@ void log_writer_state::report_damage(const std::vector<log_job>& jobs) {
     in_.alarm->look_for_lost_records();
 }
 
-// After the answers, and not in each round of a busy log, so that no write waits for it.
+// The mark is written after the answers, and only now and then, so that it delays no write.
 void log_writer_state::mark_if_due() {
   const auto now = in_.context->clock->now();
   if (now < mark_at_)

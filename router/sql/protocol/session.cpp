@@ -281,8 +281,8 @@ void sql_session::answered(
     last_.cause = payload;
   if (x.command == sql_command::prepare)
     return;
-  // SET STATEMENT reports the values that it has had meanwhile. If lasting changes may be among
-  // them, it pins the session, so no other connection gets the wrong ones.
+  // After SET STATEMENT the server reports temporary values, which must not be repeated. If the
+  // text may also make lasting changes, the session is pinned, and so repeats nothing.
   if (!x.what.has(sql_for_itself) || x.what.has(sql_pins))
     take_reports(out, there);
   take_transaction(x, out, there, side);
