@@ -102,6 +102,36 @@ TEST_CASE_FIXTURE(
   CHECK(ended);
 }
 
+TEST_CASE_FIXTURE(result_fixture, "result: a helper without a reply succeeds or fails") {
+  const auto check = [](result<int> x) -> result<void> {
+    const auto number = co_await x;
+    if (number < 0)
+      co_await fail("negative", "");
+  };
+  const auto checked = [](result<void> x) -> result<std::string> {
+    co_await x;
+    co_return "good";
+  };
+  expect(checked(check(result<int>{from})));
+  CHECK(seen.empty());
+  from->deliver(7);
+  CHECK(seen == "good");
+  expect(checked(check(-1)));
+  CHECK(seen == "negative");
+  expect(checked({}));
+  CHECK(seen == "good");
+}
+
+TEST_CASE_FIXTURE(result_fixture, "result: the second co_await of one result fails") {
+  const auto twice = [](result<int> x) -> result<std::string> {
+    const auto first = co_await outcome_of(x);
+    const auto second = co_await outcome_of(x);
+    co_return std::to_string(*first) + ", " + second.why().why;
+  };
+  expect(twice(7));
+  CHECK(seen.starts_with("7, a result is awaited twice"));
+}
+
 TEST_CASE_FIXTURE(result_fixture, "result: an exception fails the call") {
   const auto throwing = [](result<int> x) -> result<std::string> {
     if (co_await std::move(x) > 0)

@@ -20,6 +20,9 @@
 ///     if (!price)
 ///       log().warning("no price", "why", price.why().why);
 ///
+/// A helper without a reply returns `result<void>`. C++ allows no value after its `co_return`,
+/// so it fails with `co_await troupe::fail(...)`.
+///
 /// Everything happens in the actor of the service, so nothing here is thread-safe.
 #pragma once
 
@@ -31,6 +34,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <type_traits>
 #include <utility>
 #include <variant>
 
@@ -60,7 +64,31 @@ private:
   std::variant<T, failure> what_;
 };
 
+/// Success or a failure.
+template <>
+class outcome<void> {
+public:
+  outcome() = default; ///< Success.
+  outcome(failure why) : why_{std::move(why)} {}
+
+  [[nodiscard]] explicit operator bool() const { return !why_; }
+
+  /// @pre it is a failure.
+  [[nodiscard]] const failure& why() const { return why_.value(); }
+
+private:
+  std::optional<failure> why_;
+};
+
 namespace detail {
+
+/// For a `static_assert` that fails only if its template is used.
+template <class...>
+inline constexpr auto never = false;
+
+/// `T` as the type of a parameter, which cannot be void.
+template <class T>
+using value_of = std::conditional_t<std::is_void_v<T>, std::monostate, T>;
 
 class canceller {
 public:
@@ -128,6 +156,34 @@ private:
   std::coroutine_handle<> what_;
 };
 
+/// What `co_return` does.
+template <class T>
+struct returns {
+  std::shared_ptr<delivery<T>> to = std::make_shared<delivery<T>>();
+
+  void return_value(T value) { to->deliver(std::move(value)); }
+  void return_value(failure why) { to->deliver(std::move(why)); }
+  void return_value(outcome<T> x) { to->deliver(std::move(x)); }
+};
+
+template <>
+struct returns<void> {
+  std::shared_ptr<delivery<void>> to = std::make_shared<delivery<void>>();
+
+  void return_void() const { to->deliver({}); }
+};
+
+/// The failure for the exception that is being handled.
+[[nodiscard]] inline failure thrown_failure() {
+  try {
+    throw;
+  } catch (const std::exception& x) {
+    return {std::string{code::internal}, x.what(), true};
+  } catch (...) {
+    return {std::string{code::internal}, "the method threw an exception", true};
+  }
+}
+
 } // namespace detail
 
 template <class T>
@@ -136,7 +192,10 @@ public:
   struct promise_type;
   using value_type = T;
 
-  result(T value) : result{outcome<T>{std::move(value)}} {}
+  /// Success: `return {};`
+  result() requires std::is_void_v<T> : result{outcome<T>{}} {}
+  result(detail::value_of<T> value) requires(!std::is_void_v<T>)
+      : result{outcome<T>{std::move(value)}} {}
   result(failure why) : result{outcome<T>{std::move(why)}} {}
   result(outcome<T> x) : from_{std::make_shared<detail::delivery<T>>()} {
     from_->deliver(std::move(x));
@@ -157,7 +216,10 @@ public:
   /// Ends the call with `code::cancelled`, if it is under way. Its provider is told, and so are
   /// those that it has called for this. The method may have been executed.
   /// @pre nothing waits for this result yet, and the client still exists.
-  void cancel() { from_->cancel(); }
+  void cancel() {
+    if (from_)
+      from_->cancel();
+  }
 
   /// The number of the call that this is the result of; 0 if there is none, or if it was awaited.
   [[nodiscard]] std::uint64_t call() const { return from_ ? from_->call() : 0; }
@@ -165,6 +227,16 @@ public:
   /// The outcome if it is known, otherwise null.
   [[nodiscard]] const outcome<T>* now() const {
     return from_->what() ? &*from_->what() : nullptr;
+  }
+
+  /// Moves this result out. The second time, that is a failure.
+  [[nodiscard]] result once() {
+    if (from_)
+      return result{std::move(from_)};
+    return failure{
+      std::string{code::internal},
+      "a result is awaited twice; keep what the first co_await gives in a variable",
+      true};
   }
 
   /// @pre the outcome is known.
@@ -179,28 +251,15 @@ private:
 };
 
 template <class T>
-struct result<T>::promise_type {
-  std::shared_ptr<detail::delivery<T>> to = std::make_shared<detail::delivery<T>>();
+struct result<T>::promise_type : detail::returns<T> {
   const promise_type* itself = this; // See `check_layout`.
 
-  result get_return_object() { return result{to}; }
+  result get_return_object() { return result{this->to}; }
   std::suspend_never initial_suspend() noexcept { return {}; }
   std::suspend_never final_suspend() noexcept { return {}; }
-  void return_value(T value) { to->deliver(std::move(value)); }
-  void return_value(failure why) { to->deliver(std::move(why)); }
-  void return_value(outcome<T> x) { to->deliver(std::move(x)); }
 
   /// As when a method that is no coroutine throws: the call fails.
-  void unhandled_exception() {
-    try {
-      throw;
-    } catch (const std::exception& x) {
-      to->deliver(failure{std::string{code::internal}, x.what(), true});
-    } catch (...) {
-      to->deliver(
-        failure{std::string{code::internal}, "the method threw an exception", true});
-    }
-  }
+  void unhandled_exception() { this->to->deliver(detail::thrown_failure()); }
 };
 
 namespace detail {
@@ -267,7 +326,7 @@ public:
     auto to = who.promise().to;
     std::move(from_).then([this, waiting, to](outcome<T> x) mutable {
       if (x) {
-        got_.emplace(std::move(*x));
+        got_.emplace(std::move(x));
         waiting->resume();
       } else {
         waiting.reset();
@@ -278,27 +337,48 @@ public:
 
   T await_resume() {
     if (!got_)
-      std::move(from_).then([this](outcome<T> x) { got_.emplace(std::move(*x)); });
-    return std::move(*got_);
+      std::move(from_).then([this](outcome<T> x) { got_.emplace(std::move(x)); });
+    if constexpr (!std::is_void_v<T>)
+      return std::move(**got_);
   }
 
 private:
   result<T> from_;
-  std::optional<T> got_;
+  std::optional<outcome<T>> got_;
 };
 
 } // namespace detail
 
-/// @pre `x` is awaited once.
+/// A result can be awaited once. The second time, it fails.
 template <class T>
 [[nodiscard]] detail::reply_awaiter<T> operator co_await(result<T>&& x) {
-  return detail::reply_awaiter<T>{std::move(x)};
+  return detail::reply_awaiter<T>{x.once()};
+}
+template <class T>
+[[nodiscard]] detail::reply_awaiter<T> operator co_await(result<T>& x) {
+  return detail::reply_awaiter<T>{x.once()};
+}
+template <class T>
+[[nodiscard]] detail::reply_awaiter<T> operator co_await(const result<T>& /*x*/) {
+  static_assert(
+    detail::never<T>,
+    "troupe: co_await takes the reply out of a result; remove its const");
+  std::abort();
+}
+
+/// Ends the coroutine, which fails in this way: `co_await troupe::fail("closed", "try later");`
+[[nodiscard]] inline detail::reply_awaiter<void> operator co_await(const failure& why) {
+  return detail::reply_awaiter<void>{why};
 }
 
 /// Awaiting this gives the reply or the failure.
 template <class T>
-[[nodiscard]] detail::outcome_awaiter<T> outcome_of(result<T> x) {
-  return detail::outcome_awaiter<T>{std::move(x)};
+[[nodiscard]] detail::outcome_awaiter<T> outcome_of(result<T>&& x) {
+  return detail::outcome_awaiter<T>{x.once()};
+}
+template <class T>
+[[nodiscard]] detail::outcome_awaiter<T> outcome_of(result<T>& x) {
+  return detail::outcome_awaiter<T>{x.once()};
 }
 
 } // namespace troupe

@@ -132,6 +132,15 @@ public:
         co_return changed;
     }
   }
+  template <std::invocable<Row&> Change>
+    requires std::is_void_v<std::invoke_result_t<Change&, Row&>> result<void>
+    update(std::string key, Change change) {
+      const auto with_result = [&change](Row& x) {
+        change(x);
+        return true;
+      };
+      co_await update(std::move(key), with_result);
+    }
 
 private:
   result<bool>
