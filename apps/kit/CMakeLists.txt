@@ -31,6 +31,7 @@ troupe_library(NAME kit
     entity_reply.cpp
     entity_service.cpp
     scheduled_calls.cpp
+    served_service.cpp
     service_node.cpp
     service_object.cpp
     subscribe.cpp

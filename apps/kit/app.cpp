@@ -1,6 +1,6 @@
 #include "apps/entry/entry.hpp"
 #include "apps/kit/app_services.hpp"
-#include "apps/kit/entity_service.hpp"
+#include "apps/kit/served_service.hpp"
 #include "apps/kit/service_object.hpp"
 #include "apps/node/app_settings.hpp"
 #include "router/balance/app_balancer.hpp"
@@ -95,20 +95,15 @@ apps::service_maker apps::services_of(const troupe::app& x) {
       node.self.name.value(), node.context,
       node.config->of<apps::app_settings>().of(name)};
     auto result = std::vector<router::service_definition>{};
-    for (const auto& each : served) {
-      auto& made = result.emplace_back(
-        each.methods->entity_key.empty()
-          ? apps::define_service(*each.methods, each.make, place)
-          : apps::define_entities(
-            *each.methods, each.make, place, node.config->of<router::entity_config>()));
-      made.instances = each.options.instances;
-      made.own_thread = each.options.own_thread;
-    }
+    for (const auto& each : served)
+      result.push_back(apps::define_served(each, place, node));
     return result;
   };
 }
 
 int app::run(int argc, char** argv) const {
+  if (const auto why = apps::check_served(served_))
+    return apps::refuse_app(why);
   const auto services = apps::services_of(*this);
   if (apps::wanted_services != nullptr) {
     *apps::wanted_services = services;

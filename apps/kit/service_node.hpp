@@ -17,6 +17,7 @@ struct service_place {
   std::string node;
   const actors::actor_context* context = nullptr; ///< Outlives the service.
   std::map<std::string, std::string> settings{};  ///< Of the app.
+  std::string served_as{}; ///< With group and version. Empty: the service has neither.
 };
 
 /// Not thread-safe. Each object of a service has one.

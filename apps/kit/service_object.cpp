@@ -250,7 +250,7 @@ router::service_definition define_service(
                          place = std::move(place)](router::service_runtime& runtime) {
     const auto object = std::make_shared<service_object>(runtime, methods.service, place);
     object->create(make);
-    subscribe(runtime, methods, *object);
+    subscribe(runtime, methods, place.served_as, *object);
     auto table = std::vector<router::method_definition>{};
     for (const auto& each : methods.methods)
       table.push_back(

@@ -59,12 +59,12 @@ struct entry {
 
 void subscribe(
   router::service_runtime& runtime, const detail::method_table& methods,
-  detail::host& service) {
+  const std::string& served_as, detail::host& service) {
+  const auto& name = served_as.empty() ? methods.service : served_as;
   for (const auto& each : methods.methods)
     if (each.event) {
       const auto& event = each.request->GetDescriptor()->full_name();
-      entry{runtime, service, router::subscription_key(event, methods.service), each.name}
-        .ensure();
+      entry{runtime, service, router::subscription_key(event, name), each.name}.ensure();
     }
 }
 

@@ -78,6 +78,11 @@ public:
   virtual void read(data_read_request x, rows_answered done) = 0;
   virtual void write(data_write_request x, rows_answered done) = 0;
 
+  /// Until `resume`, the service is no provider, and its requests to other shards than the
+  /// catalog wait. Only `make_methods` may call `hold`.
+  virtual void hold() {}
+  virtual void resume() {}
+
 protected:
   ~service_runtime() = default;
 };

@@ -2,8 +2,10 @@
 
 #include "registry/registry_wire.hpp"
 #include "router/calls/caller_name.hpp"
+#include "router/calls/held_request.hpp"
 #include "router/calls/temporary_codes.hpp"
 #include "router/data/ask_data.hpp"
+#include "storage/catalog/placement.hpp"
 
 #include <exception>
 #include <utility>
@@ -53,7 +55,9 @@ void service_host_state::start(
     uses_.push_back({std::make_shared<call_statistics>(
       *context().metrics, call_party::provider, name_, method.name)});
   calls_->watch(name_); // For the rules that say who may call.
-  register_provider(instance);
+  instance_ = instance;
+  if (!held_)
+    register_provider(instance);
   context().clock->after(self_, environment->config.retention / 10, caf::tick_atom_v);
 }
 
@@ -86,7 +90,14 @@ void service_host_state::after(duration delay, std::function<void()> what) {
   context().clock->after(self_, delay, service_timer{std::move(what)});
 }
 
+void service_host_state::resume() {
+  if (std::exchange(held_, false) && !entry_.draining)
+    register_provider(instance_);
+}
+
 void service_host_state::read(data_read_request x, rows_answered done) {
+  if (held_ && x.shard != storage::catalog_shard)
+    return try_later(*this, &service_runtime::read, std::move(x), std::move(done));
   ask_data(
     self_, environment_->data, std::move(x),
     [this, done = std::move(done)](const expected<data_reply>& found) {
@@ -95,6 +106,8 @@ void service_host_state::read(data_read_request x, rows_answered done) {
 }
 
 void service_host_state::write(data_write_request x, rows_answered done) {
+  if (held_ && x.shard != storage::catalog_shard)
+    return try_later(*this, &service_runtime::write, std::move(x), std::move(done));
   ask_data(
     self_, environment_->data, std::move(x),
     [this, done = std::move(done)](const expected<data_reply>& found) {
@@ -356,6 +369,8 @@ void service_host_state::reply(const running_call& to, invocation_result x) {
 
 caf::result<caf::ok_atom> service_host_state::drain() {
   entry_.draining = true;
+  if (entry_.actor.empty()) // It was held, and has never registered.
+    return caf::ok_atom_v;
   return self_->delegate(
     environment_->registry,
     registry::put_entry{registry::key_of(entry_), registry::encode(entry_)});

@@ -100,6 +100,8 @@ public:
   [[nodiscard]] time_point now() const override { return context().clock->now(); }
   void read(data_read_request x, rows_answered done) override;
   void write(data_write_request x, rows_answered done) override;
+  void hold() override { held_ = true; }
+  void resume() override;
 
   /// Executes `event`, which may run code of the service.
   template <class Event>
@@ -169,6 +171,8 @@ private:
   service_definition service_;
   std::string name_; // group/interface:version
   registry::provider_entry entry_;
+  std::uint32_t instance_ = 1;
+  bool held_ = false;
   std::optional<keyed_calls> keyed_;
   std::optional<call_lines> lines_;
   line_limit refusal_lines_{10, std::chrono::seconds{1}};

@@ -13,6 +13,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -30,6 +31,10 @@ struct serve_options {
 
   /// Gives each object a thread, so that its methods may block. In tests it has none.
   bool own_thread = false;
+
+  /// Only clients that name both reach this provider (troupe/version.hpp). `serve` copies them.
+  std::string_view group{};
+  std::string_view version{};
 };
 
 /// For `serve`: this many objects on each node.
@@ -83,6 +88,7 @@ public:
     const detail::method_table* methods;
     std::function<std::unique_ptr<service>()> make;
     serve_options options;
+    client_options as{std::string{options.group}, std::string{options.version}};
   };
 
   [[nodiscard]] const std::string& name() const { return name_; }

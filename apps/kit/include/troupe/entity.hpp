@@ -53,7 +53,10 @@ namespace troupe {
 template <std::derived_from<detail::Message> State>
 class state final : detail::entity_state {
 public:
-  explicit state(service& owner) { detail::entity_of(owner).keep(*this); }
+  explicit state(service& owner) {
+    detail::entity_of(owner).keep(*this);
+    detail::declare_stored(detail::stored_in::state, {}, value_);
+  }
 
   [[nodiscard]] const State& operator*() const { return value_; }
   [[nodiscard]] const State* operator->() const { return &value_; }
@@ -83,7 +86,9 @@ template <std::derived_from<detail::Message> Row>
 class rows {
 public:
   rows(service& owner, std::string name)
-      : entity_{detail::entity_of(owner)}, name_{std::move(name)} {}
+      : entity_{detail::entity_of(owner)}, name_{std::move(name)} {
+    detail::declare_stored(detail::stored_in::rows, name_, Row::default_instance());
+  }
 
   [[nodiscard]] result<std::optional<Row>> get(const std::string& key) const {
     using found = std::optional<Row>;

@@ -79,7 +79,8 @@ scheduled schedule(
   result<Reply> (Client::*method)(const Request&, const call_options&),
   const Request& request, const call_options& options = {}) {
   auto recorder = detail::call_recorder{};
-  auto target = Client{static_cast<detail::caller&>(recorder)};
+  auto target
+    = Client{static_cast<detail::caller&>(recorder), detail::served_name_of(owner)};
   static_cast<void>((target.*method)(request, options));
   auto to = std::make_shared<detail::delivery<bool>>();
   detail::host_of(owner).schedule(

@@ -24,6 +24,8 @@
 #include <troupe/environment.hpp>
 #include <troupe/result.hpp>
 #include <troupe/row_access.hpp>
+#include <troupe/stored_type.hpp>
+#include <troupe/version.hpp>
 
 namespace troupe {
 
@@ -143,6 +145,9 @@ protected:
 
 [[nodiscard]] host& host_of(service& x);
 
+/// Null if the service has neither a group nor a version.
+[[nodiscard]] const served_name* served_name_of(const service& x);
+
 /// Throws std::logic_error if the service is no entity.
 [[nodiscard]] entity_access& entity_of(service& x);
 
@@ -190,13 +195,16 @@ protected:
 private:
   friend class client;
   friend detail::host& detail::host_of(service& x);
+  friend const detail::served_name* detail::served_name_of(const service& x);
 
   detail::host& host_;
+  const detail::served_name* served_name_ = detail::name_in_creation;
 };
 
 namespace detail {
 
 inline host& host_of(service& x) { return x.host_; }
+inline const served_name* served_name_of(const service& x) { return x.served_name_; }
 
 } // namespace detail
 
@@ -207,6 +215,9 @@ struct call_options {
 
   /// Added to those of the call that is being answered.
   troupe::attachments attachments{};
+
+  /// Replaces the group and the version of the client.
+  std::optional<client_options> to{};
 };
 
 /// The base of generated clients. A client is a member of the service that calls:
@@ -217,18 +228,39 @@ struct call_options {
 /// through a node of a `troupe::test_cluster` (troupe/test.hpp).
 class client {
 public:
-  explicit client(service& owner) : from_{owner.host_} {}
+  /// Calls the providers without a group and a version. If the owner calls its own interface,
+  /// it calls its own group and version.
+  explicit client(service& owner) : client{owner.host_, owner.served_name_} {}
   explicit client(detail::caller& from) : from_{from} {}
 
+  /// Both throw std::invalid_argument if `to` is wrong.
+  client(service& owner, const client_options& to) : client{owner.host_, to} {}
+  client(detail::caller& from, const client_options& to)
+      : from_{from}, to_{detail::checked(to)} {}
+
+  /// Not for apps.
+  client(detail::caller& from, const detail::served_name* owner)
+      : from_{from}, owner_{owner} {}
+
 protected:
+  /// The name of the service that a call goes to.
+  [[nodiscard]] std::string
+  name_of(const detail::method_table& of, const call_options& options) const {
+    if (options.to)
+      return detail::full_name(of.service, detail::checked(*options.to));
+    if (owner_ != nullptr && owner_->interface_name == of.service)
+      return owner_->full;
+    return detail::full_name(of.service, to_);
+  }
+
   template <class Reply>
   [[nodiscard]] result<Reply> call(
     const detail::method_table& of, std::size_t method, const detail::Message& request,
     const call_options& options) {
     auto to = std::make_shared<detail::delivery<Reply>>();
     const auto number = from_.call(
-      {of.service, &of.methods[method], request.SerializeAsString(), options.deadline,
-       options.attachments},
+      {name_of(of, options), &of.methods[method], request.SerializeAsString(),
+       options.deadline, options.attachments},
       [to](const outcome<std::string>& x) {
         auto reply = Reply{};
         if (!x)
@@ -244,6 +276,8 @@ protected:
 
 private:
   detail::caller& from_;
+  client_options to_;
+  const detail::served_name* owner_ = nullptr;
 };
 
 } // namespace troupe

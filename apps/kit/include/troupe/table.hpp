@@ -89,7 +89,9 @@ class table {
 public:
   /// @param name Letters, digits, '_', '-' and '.'.
   table(service& owner, std::string name)
-      : rows_{detail::host_of(owner).rows()}, name_{std::move(name)} {}
+      : rows_{detail::host_of(owner).rows()}, name_{std::move(name)} {
+    detail::declare_stored(detail::stored_in::table, name_, Row::default_instance());
+  }
 
   [[nodiscard]] result<std::optional<stored<Row>>>
   get(const std::string& key, recency how_recent = latest) const {

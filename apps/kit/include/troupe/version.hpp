@@ -1,0 +1,61 @@
+/// Groups and versions of a service.
+///
+///     troupe::app{"hello"}.serve<greeter>({.version = "2"});
+///     hello::Greeter::client greeter_{*this, {.version = "2"}};
+///
+/// A call reaches only providers of exactly its group and version. All groups and versions of
+/// an entity share its state.
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <stdexcept>
+#include <string>
+
+namespace troupe {
+
+/// Which providers a client calls. Each text has at most 64 letters, digits, '.', '_' and '-'.
+/// An empty text is a group or version like any other.
+struct client_options {
+  std::string group{};
+  std::string version{};
+};
+
+namespace detail {
+
+/// Throws std::invalid_argument if `x` cannot be a part of the name of a service.
+inline const client_options& checked(const client_options& x) {
+  constexpr auto size_max = std::size_t{64};
+  const auto is_allowed = [](char c) {
+    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9')
+           || c == '.' || c == '_' || c == '-';
+  };
+  for (const auto* text : {&x.group, &x.version})
+    if (text->size() > size_max || !std::ranges::all_of(*text, is_allowed))
+      throw std::invalid_argument{
+        "'" + *text + "' cannot be the " + (text == &x.group ? "group" : "version")
+        + " of a service; use at most 64 letters, digits, '.', '_' and '-'"};
+  return x;
+}
+
+/// `group/interface:version`, without the parts that are empty.
+[[nodiscard]] inline std::string
+full_name(const std::string& interface_name, const client_options& x) {
+  auto text = x.group.empty() ? interface_name : x.group + '/' + interface_name;
+  if (!x.version.empty())
+    text.append(1, ':').append(x.version);
+  return text;
+}
+
+/// A service that is served with a group or a version.
+struct served_name {
+  std::string interface_name;
+  std::string full;
+};
+
+/// Of the service that the thread creates at the moment. Null if it has neither.
+inline thread_local const served_name* name_in_creation = nullptr;
+
+} // namespace detail
+
+} // namespace troupe
