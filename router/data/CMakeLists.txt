@@ -14,6 +14,7 @@ troupe_library(NAME router_data
     map_builder.cpp
     replica_choice.cpp
     router_config.cpp
+    row_listing.cpp
     session_closings.cpp
     sessions.cpp
   COLD

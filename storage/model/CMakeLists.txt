@@ -12,6 +12,8 @@ troupe_library(NAME storage_model
     record_bytes.cpp
     record_wire.cpp
     row_fetch.cpp
+    row_iterator.cpp
+    row_scan.cpp
     shard_config.cpp
     slot_book.cpp
     slot_request.cpp

@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <exception>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <stdexcept>
 #include <string>
@@ -33,6 +34,8 @@ public:
 /// Thrown by views that must not wait for the disk, if a row is not in memory.
 class cold_row : public std::exception {};
 
+class row_iterator;
+
 /// The rows that an evaluation can read. Reading may throw `unreadable_row`.
 class row_view {
 public:
@@ -48,6 +51,9 @@ public:
   /// bytes, as of the beginning of the scan. `visit` must not call the view.
   virtual void
   scan(slot_space in, std::string_view from, const row_visitor& visit) const = 0;
+
+  /// The view must outlive the iterator, and must not change meanwhile.
+  [[nodiscard]] virtual std::unique_ptr<row_iterator> iterate() const;
 };
 
 /// The changes of a write, and the reply to its client. The core sets `row::version`.

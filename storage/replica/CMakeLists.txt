@@ -20,6 +20,7 @@ troupe_library(NAME storage_replica
     resync.cpp
     row_loads.cpp
     row_table.cpp
+    scans.cpp
     shipment_bytes.cpp
     shipping.cpp
     slave_reads.cpp

@@ -79,6 +79,7 @@ struct pending_read {
   lsn index;              ///< The reply shows records up to here: they must be committed.
   bool confirmed = false; ///< The lease was checked after the rows were read.
   std::uint64_t round = 0; ///< A majority must acknowledge this round; 0 with a lease.
+  bool scanning = false;   ///< The host still reads the reply.
 };
 
 /// A handover of the mastership to a slave.

@@ -99,9 +99,10 @@ struct rows_found {
   std::vector<std::optional<row>> rows; ///< Of `asked.rows`, without the last ones.
 };
 
-/// The answer to a read at a slave that needed rows from disk.
+/// The answer to a `cold_read`.
 struct read_answered {
   answer what;
+  bool of_scan = false;
 };
 
 // -- about copies

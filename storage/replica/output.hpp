@@ -32,14 +32,17 @@ struct row_load {
 
 struct read_request;
 struct move_request;
+struct scan_job;
 
-/// A read that needs rows which are only on disk: that of a client at a slave, or an export of
-/// rows. `read_as_of` answers it.
+/// A read that needs rows which are only on disk: that of a client at a slave, an export of
+/// rows, or a scan. `read_as_of` answers it.
 struct cold_read {
-  std::shared_ptr<const read_request> what; ///< Null for an export.
+  std::shared_ptr<const read_request> what; ///< Null for an export or a scan.
   position at;                              ///< What the store shows now.
   std::optional<replica_id> master; ///< To be asked if a row has expired; none: nobody.
   std::shared_ptr<const move_request> exported{};
+  std::shared_ptr<const scan_job> scan{}; ///< Report its answer with `page_read`.
+  ticket scan_of{};
 };
 
 /// A copy of the store of another replica, for a slave that needs records which the log of

@@ -1,8 +1,10 @@
 #include "storage/replica/reads.hpp"
 
 #include "actors/base/assert.hpp"
+#include "storage/model/row_scan.hpp"
 #include "storage/replica/beats.hpp"
 #include "storage/replica/row_loads.hpp"
+#include "storage/replica/scans.hpp"
 #include "storage/replica/slave_reads.hpp"
 #include "storage/replica/slot_moves.hpp"
 #include "storage/replica/writes.hpp"
@@ -16,8 +18,8 @@ namespace {
 
 /// Returns the newest record that the reply may show. Anything that another client was
 /// told about these rows is committed, or is pending for them.
-lsn index_for(const turn& t, const rows_at_hand& rows) {
-  return std::clamp(rows.newest(), t.s.commit, t.s.log.end().seq);
+lsn index_for(const turn& t, lsn newest_read) {
+  return std::clamp(newest_read, t.s.commit, t.s.log.end().seq);
 }
 
 /// Lets `read` wait for a round of Beats that begins after now. While a round for reads
@@ -62,8 +64,20 @@ bool needs_proof(const pending_read& read) {
 }
 
 bool is_ready(const turn& t, const pending_read& read) {
-  return read.confirmed && t.s.commit >= read.index
+  return read.confirmed && !read.scanning && t.s.commit >= read.index
          && (read.round == 0 || majority_round(t.s) >= read.round);
+}
+
+pending_read&
+hold_read(turn& t, const read_request& request, std::string reply, lsn newest_read) {
+  auto& m = *t.s.master;
+  m.read_bytes += reply.size();
+  m.reads.push_back(
+    {request.from, level_at_master(t, request), request.deadline, std::move(reply),
+     index_for(t, newest_read)});
+  m.deadline = std::min(m.deadline, request.deadline);
+  t.out.reads_taken = true;
+  return m.reads.back();
 }
 
 } // namespace
@@ -94,9 +108,13 @@ std::optional<std::string> read_now(
 }
 
 void take_read(turn& t, const read_request& request, const rows_at_hand& rows) {
-  auto& m = *t.s.master;
   if (const auto why = obstacle_to(t, request); why != answer_status::ok) {
     t.out.answers.push_back({request.from, why, {}, {}, t.s.known_master});
+    return;
+  }
+  if (const auto* x = std::get_if<command>(&request.what); x != nullptr && is_scan(*x)) {
+    if (const auto newest = begin_scan(t, request))
+      hold_read(t, request, {}, *newest).scanning = true;
     return;
   }
   auto reply = read_rows(t.s, request, rows);
@@ -104,12 +122,7 @@ void take_read(turn& t, const read_request& request, const rows_at_hand& rows) {
     delete_expired(t, request, rows);
     return;
   }
-  m.read_bytes += reply->size();
-  m.reads.push_back(
-    {request.from, level_at_master(t, request), request.deadline, std::move(*reply),
-     index_for(t, rows)});
-  m.deadline = std::min(m.deadline, request.deadline);
-  t.out.reads_taken = true;
+  hold_read(t, request, std::move(*reply), rows.newest());
 }
 
 void on_confirm_reads(turn& t) {

@@ -11,6 +11,7 @@
 #include "storage/replica/reads.hpp"
 #include "storage/replica/resync.hpp"
 #include "storage/replica/row_loads.hpp"
+#include "storage/replica/scans.hpp"
 #include "storage/replica/shipping.hpp"
 #include "storage/replica/slave_reads.hpp"
 #include "storage/replica/slot_moves.hpp"
@@ -236,6 +237,10 @@ replica_output replica::log_was_read(
 replica_output replica::rows_loaded(
   const row_load& asked, const std::vector<std::optional<row>>& found, time_point now) {
   return handle(now, [&](turn& t) { on_rows_loaded(t, asked, found); });
+}
+
+replica_output replica::page_read(answer page, time_point now) {
+  return handle(now, [&](turn& t) { on_page_read(t, std::move(page)); });
 }
 
 bool holds_lease(const replica& x, time_point now) {

@@ -108,6 +108,9 @@ public:
   [[nodiscard]] replica_output rows_loaded(
     const row_load& asked, const std::vector<std::optional<row>>& found, time_point now);
 
+  /// `page` is what `read_as_of` has returned for a scan.
+  [[nodiscard]] replica_output page_read(answer page, time_point now);
+
   [[nodiscard]] replica_output log_was_read(
     const log_read& asked, const std::vector<record_ptr>& records, time_point now);
 

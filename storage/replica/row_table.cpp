@@ -139,6 +139,16 @@ const row_table::known_row* row_table::find(slot_space in, std::string_view key)
   return &up_to_date(found->second);
 }
 
+row_table::keyed_row row_table::first_from(slot_space in, std::string_view from) const {
+  const auto of_slot = rows_.find(in);
+  if (of_slot == rows_.end())
+    return {};
+  const auto found = of_slot->second.lower_bound(from);
+  if (found == of_slot->second.end())
+    return {};
+  return {found->first, &up_to_date(found->second)};
+}
+
 lsn row_table::pending(slot_space in, std::string_view key) const {
   auto* found = row_at(in, key);
   return found == nullptr ? lsn{0} : up_to_date(found->second).pending;

@@ -65,6 +65,15 @@ public:
   /// Returns null if the row is not in memory.
   [[nodiscard]] const known_row* find(slot_space in, std::string_view key) const;
 
+  struct keyed_row {
+    std::string_view key;
+    const known_row* known = nullptr; ///< Null: there is none.
+  };
+
+  /// Returns the first row in memory whose key is not less than `from`. This does not count
+  /// as a use. Cost: O(log rows of the slot).
+  [[nodiscard]] keyed_row first_from(slot_space in, std::string_view from) const;
+
   /// Returns the newest record that changes the row and that the store lacks; 0 if there is
   /// none.
   [[nodiscard]] lsn pending(slot_space in, std::string_view key) const;

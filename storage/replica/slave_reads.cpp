@@ -1,5 +1,6 @@
 #include "storage/replica/slave_reads.hpp"
 
+#include "storage/model/row_scan.hpp"
 #include "storage/replica/following.hpp"
 #include "storage/replica/slot_moves.hpp"
 #include "storage/replica/writes.hpp"
@@ -210,6 +211,8 @@ std::optional<direct_reply> read_here(
 }
 
 answer read_as_of(const cold_read& x, const evaluator* commands, const row_view& rows) {
+  if (x.scan)
+    return {x.scan_of, answer_status::ok, encode(read_page(*x.scan, rows)), x.at, {}};
   if (x.exported)
     return export_rows(*x.exported, x.at, rows);
   auto reply = read_old_rows(*x.what, commands, rows, x.master.has_value());

@@ -117,7 +117,10 @@ time_point replica_shell::deadline_of(const data_request& x, time_point since) c
 // -- answers
 
 void replica_shell::on(read_answered& x) {
-  settle(x.what, now());
+  if (x.of_scan)
+    enqueue(core_->page_read(std::move(x.what), now()));
+  else
+    settle(x.what, now());
   finish();
 }
 

@@ -54,7 +54,9 @@ make_row_loader(row_loader_actor::pointer self, const actors::actor_context* con
     },
     [self](const read_job& x) {
       unless_damaged(self, x.to, [&] {
-        self->send(x.to, read_answered{read_as_of(x.asked, x.commands, *x.rows)});
+        self->send(
+          x.to, read_answered{
+                  read_as_of(x.asked, x.commands, *x.rows), x.asked.scan != nullptr});
       });
     }};
 }

@@ -16,7 +16,7 @@ namespace troupe::storage {
 using row_loader_actor = caf::typed_actor<
   // Reads rows. Answers with `rows_found`.
   caf::reacts_to<load_job>,
-  // Executes a read of a slave. Answers with `read_answered`.
+  // Executes a `cold_read`. Answers with `read_answered`.
   caf::reacts_to<read_job>>;
 
 /// Spawn function.

@@ -2,6 +2,7 @@
 
 #include "actors/base/assert.hpp"
 #include "actors/base/bytes.hpp"
+#include "storage/model/row_iterator.hpp"
 #include "storage/model/store_rows.hpp"
 #include "storage/store/rocksdb_changes.hpp"
 #include "storage/store/rocksdb_error.hpp"
@@ -40,6 +41,53 @@ error no_expiry_row() {
 
 [[noreturn]] void give_up(const error& why) { throw unreadable_row{why}; }
 
+/// One iterator of RocksDB for all slots, because a new one costs more than a search.
+class bounded_iterator final : public row_iterator {
+public:
+  bounded_iterator(rocksdb::DB& rows, rocksdb::ReadOptions when, rocksdb_failure& failure)
+      : failure_{&failure} {
+    // Without it, a search that finds nothing steps through all deleted rows behind it.
+    when.iterate_upper_bound = &bound_;
+    rows_.reset(rows.NewIterator(when));
+  }
+
+  bool seek(slot_space in, std::string_view from, std::string_view end) override {
+    end_ = end.empty() ? row_end(in) : row_key(in, end);
+    bound_ = slice_of(end_);
+    const auto start = row_key(in, from);
+    if (start >= end_)
+      return false;
+    rows_->Seek(start);
+    return is_valid();
+  }
+  bool next() override {
+    rows_->Next();
+    return is_valid();
+  }
+
+  [[nodiscard]] std::string_view key() const override {
+    return key_in_slot(view_of(rows_->key()));
+  }
+  [[nodiscard]] row value(bool with_bytes) const override {
+    auto result = row{};
+    if (!(with_bytes ? read_row : read_row_header)(view_of(rows_->value()), result))
+      give_up(failure_->note(fail(ec::corrupt, "a row is too short")));
+    return result;
+  }
+
+private:
+  [[nodiscard]] bool is_valid() const {
+    if (!rows_->Valid() && !rows_->status().ok())
+      give_up(failure_->note(rows_->status(), "scanning rows"));
+    return rows_->Valid();
+  }
+
+  rocksdb_failure* failure_;
+  std::string end_;
+  rocksdb::Slice bound_;
+  std::unique_ptr<rocksdb::Iterator> rows_;
+};
+
 } // namespace
 
 /// A snapshot.
@@ -58,6 +106,9 @@ public:
   void
   scan(slot_space in, std::string_view from, const row_visitor& visit) const override {
     rows_->scan(when_, in, from, visit);
+  }
+  [[nodiscard]] std::unique_ptr<row_iterator> iterate() const override {
+    return std::make_unique<bounded_iterator>(*rows_->rows_, when_, *rows_->failure_);
   }
 
 private:

@@ -1,0 +1,114 @@
+/// Reads a page of the rows whose keys have a prefix, from a range of slots.
+///
+/// A master remembers nothing about a scan: each request says where to continue, by slot and
+/// key. So it can continue at another master, and at another shard after a move.
+///
+/// A scan travels as the `command` of a read, whose slot is the first one of the range. A
+/// master of a version without scans answers it as an unknown command.
+/// docs/internals/formats/shard.md describes the bytes.
+///
+/// Cost: one search for each slot and each head, and one step for each other row with the
+/// prefix.
+#pragma once
+
+#include "actors/base/error.hpp"
+#include "storage/model/evaluator.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace troupe::storage {
+
+/// What one request reads at most, whatever it asks for.
+inline constexpr auto scan_rows_max = std::uint32_t{1'000};
+inline constexpr auto scan_bytes_max = std::uint32_t{1} << 20;
+inline constexpr auto scan_slots_max = std::uint16_t{1'024};
+/// Rows that it looks at, including those that it does not return.
+inline constexpr auto scan_steps_max = std::size_t{4'096};
+
+/// Ordered by slot, and then by the bytes of the key.
+struct scan_place {
+  slot in;
+  std::string key{};
+
+  friend auto operator<=>(const scan_place&, const scan_place&) = default;
+};
+
+struct row_scan {
+  storage::space space = storage::space::app; ///< Not `space::fields`.
+  slot last{slot_count - 1};
+  std::string prefix{};
+  std::string from{}; ///< The least key in the first slot.
+
+  /// Returns only *heads*: keys that consist of the prefix, a size (u32, big-endian), and that
+  /// many bytes. All longer keys that begin with a head are skipped in one step.
+  bool heads_only = false;
+  bool without_bytes = false;
+  bool with_expired = false;
+  std::optional<std::uint8_t> type{}; ///< Returns only rows of this type.
+
+  std::uint32_t count_max = scan_rows_max; ///< At least 1.
+  std::uint32_t bytes_max
+    = scan_bytes_max; ///< Of keys and values. One row may be larger.
+
+  friend bool operator==(const row_scan&, const row_scan&) = default;
+};
+
+struct scanned_row {
+  scan_place at;
+  row value;
+
+  friend bool operator==(const scanned_row&, const scanned_row&) = default;
+};
+
+/// May have fewer rows than were wanted, or none, although more follow.
+struct row_page {
+  std::vector<scanned_row> rows;  ///< Ascending.
+  std::optional<scan_place> next; ///< Where to continue. None: the range has ended.
+  bool full = false;              ///< A row follows for which the page had no room.
+
+  friend bool operator==(const row_page&, const row_page&) = default;
+};
+
+/// A change that the store may lack.
+struct unstored_row {
+  scan_place at;
+  std::optional<row> value; ///< None: the row is deleted.
+};
+
+/// A scan that a master has prepared, so that another thread can read the store for it.
+struct scan_job {
+  row_scan what;
+  slot first;
+  std::uint64_t wall_ms = 0;
+  scan_place end{};                     ///< The page ends before it, at the latest.
+  std::vector<unstored_row> unstored{}; ///< Ascending; all before `end`.
+};
+
+[[nodiscard]] command to_command(const row_scan& x);
+
+/// No command of a port or of the catalog begins with this byte.
+[[nodiscard]] inline bool is_scan(const command& x) { return x.bytes.starts_with('\0'); }
+
+/// Returns none if the bytes are malformed, or ask for something that this version lacks.
+[[nodiscard]] std::optional<row_scan> decode_scan(const command& x);
+
+/// Returns the head that `key` is, or begins with; empty if there is none.
+[[nodiscard]] std::string_view head_of(std::string_view key, std::size_t prefix_bytes);
+
+/// Returns the least key that `x` may find in the slot `in`.
+[[nodiscard]] const std::string& first_key(const scan_job& x, slot in);
+
+/// Merges the rows of `stored` with the changes that it lacks. May wait for the disk.
+[[nodiscard]] row_page read_page(const scan_job& x, const row_view& stored);
+
+[[nodiscard]] std::string encode(const row_page& x);
+
+/// Fails with ec::wrong_state if the master does not know scans, and with ec::malformed.
+[[nodiscard]] expected<row_page> decode_page(std::string_view reply);
+
+} // namespace troupe::storage
