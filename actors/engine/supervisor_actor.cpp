@@ -105,8 +105,13 @@ void arm_timer(self_pointer self) {
 
 // Removes the start functions of children that the core has removed.
 void forget_starts(supervisor_state& state) {
-  std::erase_if(
-    state.starts, [&](const auto& x) { return state.core->find(x.first) == nullptr; });
+  const auto children = state.core->children();
+  if (children.size() == state.starts.size())
+    return;
+  auto names = std::set<std::string_view>{};
+  for (const auto& x : children)
+    names.insert(x.rule.name);
+  std::erase_if(state.starts, [&](const auto& x) { return !names.contains(x.first); });
 }
 
 void perform(self_pointer self, supervisor::output out) {

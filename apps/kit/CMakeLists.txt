@@ -24,18 +24,23 @@ add_executable(troupe::generator ALIAS protoc-gen-troupe)
 
 troupe_library(NAME kit
   SOURCES
+    actor_object.cpp
     app.cpp
+    app_actors.cpp
     connection.cpp
     entity_calls.cpp
     entity_object.cpp
     entity_reply.cpp
     entity_service.cpp
+    mailbox.cpp
     scheduled_calls.cpp
     served_service.cpp
     service_node.cpp
     service_object.cpp
+    service_waits.cpp
     subscribe.cpp
     table_rows.cpp
+    timing.cpp
   ALONE test_cluster.cpp
   DEPS troupe::entry troupe_options doctest::doctest)
 target_include_directories(troupe_kit PUBLIC include)

@@ -1,4 +1,5 @@
 #include "apps/entry/entry.hpp"
+#include "apps/kit/app_actors.hpp"
 #include "apps/kit/app_services.hpp"
 #include "apps/kit/served_service.hpp"
 #include "apps/kit/service_object.hpp"
@@ -90,10 +91,16 @@ apps::service_maker apps::services_of(const troupe::app& x) {
     add(name, decide);
   for (const auto& [name, keep] : x.rules())
     add(name, keep);
-  return [name = x.name(), served = x.services()](const apps::service_environment& node) {
-    const auto place = apps::service_place{
+  return [name = x.name(), served = x.services(),
+          declared = x.actors()](const apps::service_environment& node) {
+    auto place = apps::service_place{
       node.self.name.value(), node.context,
       node.config->of<apps::app_settings>().of(name)};
+    // Of a copy, so that the numbers of the hosts do not depend on it, and differ from these.
+    place.random
+      = std::make_shared<apps::shared_random>(~random_source{node.part->random}());
+    place.simulated = node.part->loops == nullptr;
+    place.actors = apps::app_actors::install(node, place, declared);
     auto result = std::vector<router::service_definition>{};
     for (const auto& each : served)
       result.push_back(apps::define_served(each, place, node));
@@ -103,6 +110,8 @@ apps::service_maker apps::services_of(const troupe::app& x) {
 
 int app::run(int argc, char** argv) const {
   if (const auto why = apps::check_served(served_))
+    return apps::refuse_app(why);
+  if (const auto why = apps::check_actors(actors_))
     return apps::refuse_app(why);
   const auto services = apps::services_of(*this);
   if (apps::wanted_services != nullptr) {

@@ -80,6 +80,19 @@ public:
   [[nodiscard]] const attachments& attached() const override {
     return with_.host.attached();
   }
+  [[nodiscard]] std::chrono::system_clock::time_point wall_time() const override {
+    return with_.host.wall_time();
+  }
+  [[nodiscard]] std::uint64_t random_bits() override { return with_.host.random_bits(); }
+  void pause(
+    std::chrono::milliseconds length, std::function<void(outcome<void>)> done) override {
+    with_.host.pause(length, calls_->resuming(std::move(done)));
+  }
+  [[nodiscard]] std::function<void()> expect(
+    const detail::expectation& terms, std::function<void(outcome<void>)> done) override {
+    return with_.host.expect(terms, calls_->resuming(std::move(done)));
+  }
+  [[nodiscard]] detail::actor_access* actors() override { return with_.host.actors(); }
   [[nodiscard]] std::string trace() const override { return with_.host.trace(); }
   [[nodiscard]] const std::string& node() const override { return with_.host.node(); }
   [[nodiscard]] detail::row_access& rows() override { return tables_; }

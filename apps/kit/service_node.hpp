@@ -3,8 +3,10 @@
 
 #include "actors/base/metrics.hpp"
 #include "actors/engine/behavior.hpp"
+#include "apps/kit/shared_random.hpp"
 
 #include <map>
+#include <memory>
 #include <string>
 #include <string_view>
 
@@ -12,12 +14,18 @@
 
 namespace troupe::apps {
 
+class app_actors;
+
 /// What a service is told of its node.
 struct service_place {
   std::string node;
   const actors::actor_context* context = nullptr; ///< Outlives the service.
   std::map<std::string, std::string> settings{};  ///< Of the app.
   std::string served_as{}; ///< With group and version. Empty: the service has neither.
+  std::shared_ptr<shared_random> random = std::make_shared<shared_random>(0);
+  bool simulated = false;
+  app_actors* actors = nullptr; ///< Outlives the service.
+  std::string actor_name{};     ///< Of an actor, not a service.
 };
 
 /// Not thread-safe. Each object of a service has one.
@@ -26,6 +34,7 @@ public:
   service_node(std::string service, service_place place)
       : service_{std::move(service)}, place_{std::move(place)} {}
 
+  [[nodiscard]] const service_place& place() const { return place_; }
   [[nodiscard]] const std::string& name() const { return place_.node; }
   [[nodiscard]] const actors::actor_context* context() const { return place_.context; }
   [[nodiscard]] const std::string* setting(const std::string& name) const;

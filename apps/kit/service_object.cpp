@@ -1,7 +1,9 @@
 #include "apps/kit/service_object.hpp"
 
 #include "actors/base/assert.hpp"
+#include "apps/kit/app_actors.hpp"
 #include "apps/kit/scheduled_calls.hpp"
+#include "apps/kit/service_waits.hpp"
 #include "apps/kit/subscribe.hpp"
 #include "apps/kit/table_rows.hpp"
 #include "cluster/model/uuid_wire.hpp"
@@ -30,8 +32,14 @@ namespace apps {
 
 namespace {
 
-/// For rows that a service reads or writes while it answers no call.
+/// For rows, futures and actors that a service waits for while it answers no call.
 constexpr auto time_without_call = duration{std::chrono::seconds{10}};
+
+/// Limits a time of an app, so that it can be added to a time point.
+duration bounded(std::chrono::milliseconds x) {
+  constexpr auto longest = std::chrono::milliseconds{std::chrono::years{100}};
+  return std::clamp(x, std::chrono::milliseconds::zero(), longest);
+}
 
 /// Gives a variable another value for as long as this object lives.
 template <class T>
@@ -48,6 +56,7 @@ private:
 };
 
 class service_object final : public detail::host,
+                             public detail::actor_access,
                              public std::enable_shared_from_this<service_object> {
 public:
   service_object(router::service_runtime& runtime, std::string name, service_place place)
@@ -60,6 +69,12 @@ public:
   void run(
     const detail::method& what, const router::invocation& x,
     const router::responder& respond);
+
+  void enter(const call_origin& from, const std::function<void(service&)>& what) {
+    const auto scope
+      = replaced{answering_, answered_call{{}, from.trace, from.deadline, from.attached}};
+    what(*object_);
+  }
 
   /// The caller no longer wants the answer of a method.
   void give_up(const router::call_id& x);
@@ -96,6 +111,37 @@ public:
     jobs_.remove(name, std::move(done));
   }
 
+  [[nodiscard]] std::chrono::system_clock::time_point wall_time() const override {
+    return std::chrono::system_clock::time_point{
+      node_.context()->clock->wall_time().time_since_epoch()};
+  }
+  [[nodiscard]] std::uint64_t random_bits() override {
+    return node_.place().random->draw();
+  }
+  void pause(
+    std::chrono::milliseconds length, std::function<void(outcome<void>)> done) override {
+    waits_.pause(bounded(length), wait_of(std::move(done), length));
+  }
+  [[nodiscard]] std::function<void()> expect(
+    const detail::expectation& terms, std::function<void(outcome<void>)> done) override {
+    return waits_.expect(wait_of(std::move(done), terms.within), terms.from_thread);
+  }
+
+  [[nodiscard]] detail::actor_access* actors() override {
+    return node_.place().actors != nullptr ? this : nullptr;
+  }
+  outcome<void> spawn(detail::actor_plan what) override {
+    return node_.place().actors->spawn(std::move(what));
+  }
+  outcome<void>
+  send(const detail::actor_address& to, detail::actor_message what) override;
+  outcome<void> stop(const detail::actor_address& which) override {
+    return node_.place().actors->stop(which);
+  }
+  [[nodiscard]] const std::string& own_name() const override {
+    return node_.place().actor_name;
+  }
+
 private:
   /// The call that is being answered. What a method does after a `co_await` still belongs
   /// to it.
@@ -118,6 +164,17 @@ private:
              ? time_without_call
              : std::max(answering_.deadline - runtime_.now(), duration::zero());
   }
+  /// `wanted`, but no more than the call that is being answered has left.
+  [[nodiscard]] duration time_for(std::optional<std::chrono::milliseconds> wanted) const {
+    if (!wanted)
+      return time_left();
+    return answering_.deadline == time_point::max()
+             ? bounded(*wanted)
+             : std::min(bounded(*wanted), time_left());
+  }
+  [[nodiscard]] service_waits::wait wait_of(
+    std::function<void(outcome<void>)> done,
+    std::optional<std::chrono::milliseconds> within);
 
   router::service_runtime& runtime_;
   service_node node_;
@@ -127,6 +184,7 @@ private:
   // Methods that wait use the object. So they end before it.
   table_rows rows_{*this, runtime_, [this] { return time_left(); }};
   scheduled_calls jobs_{*this, runtime_, node_.context()};
+  service_waits waits_{runtime_, node_.place().simulated};
   std::map<std::uint64_t, asked> calls_;
 };
 
@@ -158,6 +216,25 @@ void service_object::give_up(const router::call_id& x) {
       waits_for.push_back(call.id);
   for (const auto& call : waits_for)
     runtime_.cancel(call);
+  waits_.give_up(x);
+}
+
+service_waits::wait service_object::wait_of(
+  std::function<void(outcome<void>)> done,
+  std::optional<std::chrono::milliseconds> within) {
+  return {
+    answering_.id, time_for(within),
+    [on_behalf = answering(), done = std::move(done)](const outcome<void>& x) {
+      on_behalf([&] { done(x); });
+    }};
+}
+
+outcome<void>
+service_object::send(const detail::actor_address& to, detail::actor_message what) {
+  auto from = call_origin{answering_.trace, time_point::max(), answering_.attached};
+  if (what.refuse)
+    from.deadline = runtime_.now() + time_for(what.within);
+  return node_.place().actors->send(to, {std::move(what), std::move(from)});
 }
 
 std::uint64_t service_object::call(detail::outgoing_call what, reply done) {
@@ -219,6 +296,16 @@ std::function<void(const std::function<void()>&)> service_object::answering() {
 }
 
 } // namespace
+
+object_entrance create_object(
+  router::service_runtime& runtime, const std::string& name, const service_place& place,
+  const std::function<std::unique_ptr<service>()>& make) {
+  const auto object = std::make_shared<service_object>(runtime, name, place);
+  object->create(make);
+  return [object](const call_origin& from, const std::function<void(service&)>& what) {
+    object->enter(from, what);
+  };
+}
 
 std::unique_ptr<service> create_service(
   detail::host& host, const std::function<std::unique_ptr<service>()>& make) {

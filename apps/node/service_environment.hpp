@@ -10,6 +10,10 @@
 #include <functional>
 #include <vector>
 
+namespace troupe::router {
+struct service_host_environment;
+} // namespace troupe::router
+
 namespace troupe::apps {
 
 /// What the pointers refer to outlives the services.
@@ -18,10 +22,11 @@ struct service_environment {
   const config_set* config = nullptr;
   cluster::node_identity self;
 
-  // For apps/legacy.
+  // For actors that are no services.
   parts::environment* part = nullptr;
   /// Actors to start before the services. Valid only while the `service_maker` runs.
   std::vector<actors::child_spec>* children = nullptr;
+  const router::service_host_environment* hosts = nullptr;
 };
 
 /// Creates the services of a node. Called once, after the node has joined its cluster, in

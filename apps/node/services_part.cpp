@@ -109,9 +109,10 @@ std::vector<actors::child_spec> children(parts::environment& in) {
   const auto start = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
     const auto self = in.board->get<cluster::stored_identity>();
     auto all = std::vector<actors::child_spec>{};
-    const auto node = service_environment{
-      &in.context, in.config, {self.id, self.name, self.incarnation}, &in, &all};
     const auto* tools = in.make<host_tools>(in);
+    const auto node = service_environment{
+      &in.context, in.config, {self.id, self.name, self.incarnation},
+      &in,         &all,      &tools->environment};
     const auto make_services = in.board->get<service_maker>();
     const auto services
       = make_services ? make_services(node) : std::vector<router::service_definition>{};

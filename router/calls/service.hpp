@@ -15,6 +15,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace troupe::router {
@@ -72,6 +73,8 @@ public:
     = 0;
   virtual void cancel(const call_id& x) = 0;
   virtual void after(duration delay, std::function<void()> what) = 0;
+  /// Runs `what` in a later turn. Any thread may call it while the methods exist.
+  virtual void post(std::function<void()> what) { after({}, std::move(what)); }
   [[nodiscard]] virtual time_point now() const = 0;
 
   /// Read and write the rows of the shards. They fail as `data_client_actor` does.
@@ -95,6 +98,7 @@ struct service_definition {
   bool own_thread = false;                ///< Each of them has a thread, and may block.
   std::uint32_t entity_field = 0;         ///< See `registry::provider_entry`.
   std::vector<registry::routable_field> routable{}; ///< `with_description` adds them.
+  bool is_provider = true; ///< Otherwise it is not registered, and only makes calls.
 
   /// Creates the methods. It is called whenever the actor starts that executes them. If it
   /// is empty, `methods` has them.

@@ -54,9 +54,10 @@ void service_host_state::start(
   for (const auto& method : service_.methods)
     uses_.push_back({std::make_shared<call_statistics>(
       *context().metrics, call_party::provider, name_, method.name)});
-  calls_->watch(name_); // For the rules that say who may call.
+  if (service_.is_provider)
+    calls_->watch(name_); // For the rules that say who may call.
   instance_ = instance;
-  if (!held_)
+  if (!held_ && service_.is_provider)
     register_provider(instance);
   context().clock->after(self_, environment->config.retention / 10, caf::tick_atom_v);
 }
@@ -88,6 +89,11 @@ void service_host_state::cancel(const call_id& x) { calls_->cancel(x); }
 
 void service_host_state::after(duration delay, std::function<void()> what) {
   context().clock->after(self_, delay, service_timer{std::move(what)});
+}
+
+void service_host_state::post(std::function<void()> what) {
+  caf::anon_send(
+    caf::actor_cast<service_host_actor>(self_), service_timer{std::move(what)});
 }
 
 void service_host_state::resume() {

@@ -97,6 +97,7 @@ public:
   call_id call(const std::string& service, call_request what, call_ended done) override;
   void cancel(const call_id& x) override;
   void after(duration delay, std::function<void()> what) override;
+  void post(std::function<void()> what) override;
   [[nodiscard]] time_point now() const override { return context().clock->now(); }
   void read(data_read_request x, rows_answered done) override;
   void write(data_write_request x, rows_answered done) override;

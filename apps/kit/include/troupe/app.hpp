@@ -17,8 +17,11 @@
 #include <utility>
 #include <vector>
 
+#include <troupe/actor.hpp>
 #include <troupe/entity.hpp>
 #include <troupe/extension.hpp>
+#include <troupe/future.hpp>
+#include <troupe/make_object.hpp>
 #include <troupe/schedule.hpp>
 #include <troupe/service.hpp>
 #include <troupe/table.hpp>
@@ -53,11 +56,44 @@ public:
   /// Its object lives in an actor. If the actor ends because of a bug, its calls fail, or are
   /// repeated elsewhere if they are idempotent, and it starts again. After more than five ends
   /// within 30 seconds, the node withdraws the service.
-  template <std::derived_from<service> Service>
-  app& serve(serve_options options = {}) {
-    served_.push_back(
-      {&Service::methods(), [] { return std::make_unique<Service>(); }, options});
+  ///
+  /// The app keeps `arguments`, and the constructor of each object gets them as constants, in
+  /// any thread.
+  template <class Service, class... Arguments>
+  app& serve(serve_options options = {}, Arguments&&... arguments) {
+    constexpr auto is_service = std::derived_from<Service, service> && requires {
+      Service::methods();
+    };
+    static_assert(
+      is_service,
+      "troupe: serve needs a class that derives publicly from the generated class "
+      "of one service; start an actor with spawn");
+    if constexpr (is_service)
+      served_.push_back(
+        {&Service::methods(),
+         detail::maker_of<Service>(std::forward<Arguments>(arguments)...), options});
     return *this;
+  }
+  template <class Service, class First, class... Arguments>
+    requires(!detail::begins_with<serve_options, First>)
+  app& serve(First&& first, Arguments&&... arguments) {
+    return serve<Service>(
+      serve_options{}, std::forward<First>(first), std::forward<Arguments>(arguments)...);
+  }
+
+  /// Every node of this program has an actor of this class (troupe/actor.hpp), before its services
+  /// start. The arguments are as for `serve`.
+  template <class Actor, class... Arguments>
+  app& spawn(actor_options options = {}, Arguments&&... arguments) {
+    actors_.push_back(
+      detail::plan_of<Actor>({}, options, std::forward<Arguments>(arguments)...));
+    return *this;
+  }
+  template <class Actor, class First, class... Arguments>
+    requires(!detail::begins_with<actor_options, First>)
+  app& spawn(First&& first, Arguments&&... arguments) {
+    return spawn<Actor>(
+      actor_options{}, std::forward<First>(first), std::forward<Arguments>(arguments)...);
   }
 
   /// Lets the setting `balancer` of services use `pick` by this name. A node can have 16.
@@ -93,6 +129,7 @@ public:
 
   [[nodiscard]] const std::string& name() const { return name_; }
   [[nodiscard]] const std::vector<served>& services() const { return served_; }
+  [[nodiscard]] const auto& actors() const { return actors_; }
   [[nodiscard]] const auto& balancers() const { return balancers_; }
   [[nodiscard]] const auto& filters() const { return filters_; }
   [[nodiscard]] const auto& modes() const { return modes_; }
@@ -104,6 +141,7 @@ public:
 private:
   std::string name_;
   std::vector<served> served_;
+  std::vector<detail::actor_plan> actors_;
   std::vector<std::pair<std::string, pick_provider>> balancers_;
   std::vector<std::pair<std::string, check_call>> filters_;
   std::vector<std::pair<std::string, after_failure>> modes_;

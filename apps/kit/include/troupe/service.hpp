@@ -25,6 +25,7 @@
 #include <troupe/result.hpp>
 #include <troupe/row_access.hpp>
 #include <troupe/stored_type.hpp>
+#include <troupe/timing.hpp>
 #include <troupe/version.hpp>
 
 namespace troupe {
@@ -110,9 +111,25 @@ struct job_time {
   bool repeats = false;
 };
 
+/// A wait for what another thread or actor delivers.
+struct expectation {
+  std::optional<std::chrono::milliseconds> within;
+  bool from_thread = false;
+};
+
+class actor_access;
+
 /// What a service uses of the actor that it lives in.
-class host : public caller, public node_access {
+class host : public caller, public node_access, public timing {
 public:
+  /// Returns a function that any thread may call at any time. Then `done` runs in the actor,
+  /// unless it has run with a failure before.
+  [[nodiscard]] virtual std::function<void()>
+  expect(const expectation& terms, std::function<void(outcome<void>)> done) = 0;
+
+  /// See troupe/actor.hpp. Null if there are none.
+  [[nodiscard]] virtual actor_access* actors() { return nullptr; }
+
   virtual void after(std::chrono::milliseconds delay, std::function<void()> what) = 0;
   [[nodiscard]] virtual const std::string& node() const = 0;
   [[nodiscard]] virtual row_access& rows() = 0;
@@ -153,7 +170,7 @@ protected:
 
 } // namespace detail
 
-class service {
+class service : public timed {
 public:
   service(const service&) = delete;
   service& operator=(const service&) = delete;
@@ -161,7 +178,7 @@ public:
 
 protected:
   /// @pre troupe creates the object.
-  service() : host_{detail::host::current()} {}
+  service() : timed{detail::host::current()}, host_{detail::host::current()} {}
 
   /// The name of the node.
   [[nodiscard]] const std::string& node() const { return host_.node(); }

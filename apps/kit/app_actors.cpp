@@ -1,0 +1,255 @@
+#include "apps/kit/app_actors.hpp"
+
+#include "apps/kit/actor_object.hpp"
+#include "router/calls/service_host_actor.hpp"
+
+#include <algorithm>
+#include <cstdlib>
+#include <set>
+#include <string_view>
+
+#include <caf/send.hpp>
+#include <cxxabi.h>
+#include <fmt/format.h>
+
+namespace troupe {
+
+outcome<detail::actor_access*> detail::actors_for(host& from, bool reads_only) {
+  if (from.entity() != nullptr && !reads_only)
+    return fail(
+      code::invalid_argument,
+      "an entity can only ask const methods of actors, because its own methods may run "
+      "twice; call a service with 'later'");
+  if (auto* const found = from.actors())
+    return found;
+  return fail(code::unreachable, "there are no actors here");
+}
+
+namespace apps {
+
+namespace {
+
+std::string class_name_of(const std::type_info& type) {
+  constexpr auto unnamed = std::string_view{"(anonymous namespace)::"};
+  const auto text = std::unique_ptr<char, void (*)(void*)>{
+    abi::__cxa_demangle(type.name(), nullptr, nullptr, nullptr), std::free};
+  auto result = std::string{text ? text.get() : type.name()};
+  for (auto at = result.find(unnamed); at != std::string::npos; at = result.find(unnamed))
+    result.erase(at, unnamed.size());
+  return result;
+}
+
+std::string actor_label(const detail::actor_address& x) {
+  return class_name_of(*x.type) + (x.name.empty() ? "" : "/" + x.name);
+}
+
+failure no_actor(const detail::actor_address& x) {
+  return fail(
+    code::not_found,
+    fmt::format(
+      "this node has no actor {}: it was not spawned, was stopped, or has failed too often",
+      actor_label(x)));
+}
+
+outcome<void> check_plan(const detail::actor_plan& x) {
+  const auto is_control = [](unsigned char c) { return c < ' ' || c == 0x7f; };
+  if (
+    x.at.name.size() > app_actors::name_bytes_max
+    || std::ranges::any_of(x.at.name, is_control))
+    return fail(
+      code::invalid_argument,
+      fmt::format(
+        "the name of an actor has at most {} bytes, and no control characters",
+        app_actors::name_bytes_max));
+  if (x.options.mailbox_max == 0)
+    return fail(
+      code::invalid_argument,
+      fmt::format("the actor {} needs a mailbox_max of at least 1", actor_label(x.at)));
+  return {};
+}
+
+} // namespace
+
+error check_actors(const std::vector<detail::actor_plan>& declared) {
+  auto types = std::set<std::type_index>{};
+  for (const auto& x : declared) {
+    if (const auto checked = check_plan(x); !checked)
+      return fail(ec::invalid_argument, checked.why().why);
+    if (!types.emplace(*x.at.type).second)
+      return fail(
+        ec::invalid_argument,
+        fmt::format(
+          "the app spawns {} twice; further actors of a class need names, and an actor_ref "
+          "spawns them",
+          actor_label(x.at)));
+  }
+  return {};
+}
+
+app_actors* app_actors::install(
+  const service_environment& node, const service_place& place,
+  const std::vector<detail::actor_plan>& declared) {
+  auto* const self = node.part->make<app_actors>(node, place);
+  // The services start after this child, so none can spawn before there is a supervisor.
+  const auto start = [self, declared](caf::actor_system& engine) {
+    const auto lock = std::lock_guard{self->mutex_};
+    auto children = std::vector<actors::child_spec>{};
+    for (const auto& x : declared)
+      children.push_back(self->add(x));
+    self->supervisor_ = engine.spawn(
+      actors::make_supervisor, &self->part_.context, "actors",
+      actors::supervisor_config{}, std::move(children));
+    return expected<actors::child_handle>{self->supervisor_};
+  };
+  node.children->push_back(
+    {.name = "actors",
+     .start = start,
+     .restart = actors::restart_kind::temporary,
+     .shutdown_deadline = actors::no_deadline});
+  return self;
+}
+
+app_actors::app_actors(const service_environment& node, service_place place)
+    : part_{*node.part}, hosts_{node.hosts}, place_{std::move(place)},
+      troubles_{parts::troubles_of(*part_.board)} {
+  place_.actors = this;
+}
+
+void app_actors::release() {
+  auto lock = std::unique_lock{mutex_};
+  const auto dropped = std::pair{std::move(supervisor_), std::exchange(known_, {})};
+  lock.unlock();
+}
+
+outcome<void> app_actors::spawn(detail::actor_plan what) {
+  if (auto checked = check_plan(what); !checked)
+    return checked;
+  const auto lock = std::lock_guard{mutex_};
+  if (known_.contains({*what.at.type, what.at.name}))
+    return {};
+  if (!supervisor_)
+    return fail(code::unreachable, "the node is ending");
+  if (alive_ >= count_max)
+    return fail(
+      code::busy,
+      fmt::format(
+        "this node has {} actors already; stop some, or use entities for so many objects",
+        count_max));
+  caf::anon_send(supervisor_, caf::add_atom_v, add(what));
+  return {};
+}
+
+outcome<void> app_actors::send(const detail::actor_address& to, mailbox::letter what) {
+  auto lock = std::unique_lock{mutex_};
+  const auto found = known_.find({*to.type, to.name});
+  const auto letters = found == known_.end() ? nullptr : found->second.letters;
+  lock.unlock();
+  auto result = letters ? letters->put(std::move(what)) : no_actor(to);
+  if (!result)
+    count_refusal(to, result.why());
+  return result;
+}
+
+outcome<void> app_actors::stop(const detail::actor_address& which) {
+  auto lock = std::unique_lock{mutex_};
+  const auto found = known_.extract({*which.type, which.name});
+  lock.unlock();
+  if (found.empty())
+    return no_actor(which);
+  found.mapped().letters->seal([this, child = found.mapped().child] {
+    const auto again = std::lock_guard{mutex_};
+    if (supervisor_)
+      caf::anon_send(supervisor_, caf::delete_atom_v, child);
+  });
+  return {};
+}
+
+// The caller has the lock.
+actors::child_spec app_actors::add(const detail::actor_plan& what) {
+  const auto type = class_name_of(*what.at.type);
+  const auto label = actor_label(what.at);
+  // One that was stopped may still be a child when its name is used again.
+  const auto entry = known_actor{
+    std::make_shared<mailbox>(label, what.options.mailbox_max),
+    fmt::format("{}#{}", label, ++spawned_)};
+  known_.emplace(address{*what.at.type, what.at.name}, entry);
+  ++alive_;
+  troubles_->end("actor_withdrawn", label);
+  auto place = place_;
+  place.actor_name = what.at.name;
+  auto definition = define_actor(type, what.make, std::move(place), entry.letters);
+  definition.own_thread = what.options.own_thread;
+  const auto start = [this, type, at = what.at, entry,
+                      host = host_of(std::move(definition))](caf::actor_system& engine) {
+    const auto result = engine.spawn(
+      actors::make_supervisor, &part_.context, "actor/" + type,
+      actors::supervisor_config{}, std::vector{host});
+    result->attach_functor(
+      [this, at, entry](const error& why) { ended(at, entry, why); });
+    return expected<actors::child_handle>{result};
+  };
+  return {
+    .name = entry.child,
+    .start = start,
+    .restart = actors::restart_kind::temporary,
+    .shutdown_deadline = actors::no_deadline};
+}
+
+actors::child_spec app_actors::host_of(router::service_definition what) {
+  auto name = "actor/" + what.name.interface_name;
+  const auto start = [this, service = std::move(what)](caf::actor_system& engine) {
+    const auto random = random_source{place_.random->draw()};
+    const auto host
+      = service.own_thread
+          ? part_.spawn_blocking(router::make_service_host, hosts_, service, 1U, random)
+          : actors::spawn_at(
+            actors::home_for_app(part_.loops), engine, router::make_service_host, hosts_,
+            service, 1U, random);
+    return expected<actors::child_handle>{host};
+  };
+  return {std::move(name), start};
+}
+
+void app_actors::ended(
+  const detail::actor_address& which, const known_actor& x, const error& why) {
+  const auto label = actor_label(which);
+  auto lock = std::unique_lock{mutex_};
+  --alive_;
+  const auto found = known_.find({*which.type, which.name});
+  const auto is_current = found != known_.end() && found->second.child == x.child;
+  if (is_current)
+    known_.erase(found);
+  lock.unlock();
+  x.letters->close(fail(code::unreachable, fmt::format("the actor {} has ended", label)));
+  if (!is_current || actors::ended_normally(why))
+    return;
+  part_.context.log.error(
+    "an actor has failed too often, and is withdrawn", "actor", label, "why",
+    render(why));
+  troubles_->raise(
+    {"actor_withdrawn", label,
+     fmt::format(
+       "the actor {} has failed too often on {}, and does not start again; the log of that "
+       "node has the exceptions",
+       label, place_.node)});
+}
+
+void app_actors::count_refusal(const detail::actor_address& to, const failure& why) {
+  const auto type = class_name_of(*to.type);
+  part_.context.metrics
+    ->make_counter(
+      "troupe_actors_refused_total", "Messages that actors of the app have not taken.",
+      {{"actor", type}, {"code", why.code}})
+    .add();
+  auto lock = std::unique_lock{mutex_};
+  const auto suppressed = lines_.take(part_.context.clock->now());
+  lock.unlock();
+  if (suppressed)
+    part_.context.log.warn(
+      "a message for an actor was refused", "actor", type, "why", why.why, "suppressed",
+      *suppressed);
+}
+
+} // namespace apps
+
+} // namespace troupe

@@ -1,0 +1,78 @@
+/// The actors of an app on one node: finds them by class and name, starts and stops them.
+///
+/// Each has a supervisor of its own below the supervisor "actors", so one that fails again and
+/// again ends alone.
+#pragma once
+
+#include "actors/base/line_limit.hpp"
+#include "actors/engine/supervisor_actor.hpp"
+#include "actors/parts/troubles.hpp"
+#include "apps/kit/mailbox.hpp"
+#include "apps/kit/service_node.hpp"
+#include "apps/node/service_environment.hpp"
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <typeindex>
+#include <utility>
+#include <vector>
+
+#include <troupe/actor.hpp>
+
+namespace troupe::apps {
+
+/// Thread-safe.
+class app_actors {
+public:
+  static constexpr std::size_t count_max = 1000;
+  static constexpr std::size_t name_bytes_max = 256;
+
+  /// Adds the supervisor of the actors to `node.children`, and lets it start `declared`.
+  /// Returns an object that outlives all actors of the node.
+  [[nodiscard]] static app_actors* install(
+    const service_environment& node, const service_place& place,
+    const std::vector<detail::actor_plan>& declared);
+
+  app_actors(const service_environment& node, service_place place);
+
+  [[nodiscard]] outcome<void> spawn(detail::actor_plan what);
+  [[nodiscard]] outcome<void> send(const detail::actor_address& to, mailbox::letter what);
+  [[nodiscard]] outcome<void> stop(const detail::actor_address& which);
+
+  /// See `parts::environment::keep`.
+  void release();
+
+private:
+  using address = std::pair<std::type_index, std::string>;
+
+  struct known_actor {
+    std::shared_ptr<mailbox> letters;
+    std::string child; // Its name in the supervisor.
+  };
+
+  [[nodiscard]] actors::child_spec add(const detail::actor_plan& what);
+  [[nodiscard]] actors::child_spec host_of(router::service_definition what);
+  void ended(const detail::actor_address& which, const known_actor& x, const error& why);
+  void count_refusal(const detail::actor_address& to, const failure& why);
+
+  parts::environment& part_;
+  const router::service_host_environment* hosts_;
+  service_place place_;
+  std::shared_ptr<parts::troubles> troubles_;
+  std::mutex mutex_;
+  actors::supervisor_actor supervisor_;
+  std::map<address, known_actor> known_;
+  std::size_t alive_ = 0; // Includes those that were stopped, until they have ended.
+  std::uint64_t spawned_ = 0;
+  line_limit lines_{10, std::chrono::seconds{1}};
+};
+
+/// Returns why the node cannot start these actors, if it cannot.
+[[nodiscard]] error check_actors(const std::vector<detail::actor_plan>& declared);
+
+} // namespace troupe::apps

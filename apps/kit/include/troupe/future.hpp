@@ -1,0 +1,113 @@
+/// A result that another thread delivers, for libraries with callbacks and pools of threads.
+///
+///     auto text = troupe::future<std::string>{*this};
+///     pool.post([done = text.promise()] { done.deliver(render()); });
+///     reply.set_text(co_await text);
+///
+/// The method goes on in the actor of its service. The future fails at the deadline of the call
+/// that is being answered, when that call is cancelled, and when the last copy of the promise
+/// is destroyed without a delivery.
+///
+/// A simulation stops its time for up to two real seconds to wait for another thread. What that
+/// thread delivers later does not arrive.
+#pragma once
+
+#include <atomic>
+#include <chrono>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <stdexcept>
+#include <type_traits>
+#include <utility>
+
+#include <troupe/service.hpp>
+
+namespace troupe {
+
+namespace detail {
+
+/// Passes one outcome to a result in an actor. Thread-safe.
+template <class T>
+class handover {
+public:
+  handover(host& to, const expectation& terms, std::shared_ptr<delivery<T>> result)
+      : wake_{to.expect(
+        terms, [box = box_, waiting = std::move(result)](const outcome<void>& x) {
+          if (x)
+            waiting->deliver(std::move(**box));
+          else
+            waiting->deliver(x.why());
+        })} {}
+  handover(const handover&) = delete;
+  handover& operator=(const handover&) = delete;
+  ~handover() {
+    if (!used_)
+      deliver(fail(code::internal, "what had to deliver a result has ended without one"));
+  }
+
+  void deliver(outcome<T> x) {
+    if (used_.exchange(true))
+      return;
+    box_->emplace(std::move(x));
+    wake_();
+  }
+
+private:
+  using box_type = std::optional<outcome<T>>;
+
+  std::shared_ptr<box_type> box_ = std::make_shared<box_type>();
+  std::function<void()> wake_;
+  std::atomic<bool> used_ = false;
+};
+
+} // namespace detail
+
+/// Can be copied, and used in any thread at any time, also after the service has ended. Only
+/// the first delivery counts.
+template <class T>
+class promise {
+public:
+  explicit promise(std::shared_ptr<detail::handover<T>> to) : to_{std::move(to)} {}
+
+  void deliver(detail::value_of<T> value) const requires(!std::is_void_v<T>) {
+    pass(std::move(value));
+  }
+  void deliver() const requires std::is_void_v<T> { pass({}); }
+  void deliver(failure why) const { pass(std::move(why)); }
+
+private:
+  void pass(outcome<T> x) const {
+    if (to_)
+      to_->deliver(std::move(x));
+  }
+
+  std::shared_ptr<detail::handover<T>> to_;
+};
+
+template <class T>
+class future final : public result<T> {
+public:
+  /// @param within Shortens the wait. If no call is being answered, the default is 10 s.
+  explicit future(service& owner, std::optional<std::chrono::milliseconds> within = {})
+      : future{owner, within, std::make_shared<detail::delivery<T>>()} {}
+
+  /// Throws std::logic_error the second time.
+  [[nodiscard]] troupe::promise<T> promise() {
+    if (!from_)
+      throw std::logic_error{"a future has one promise; copy that"};
+    return troupe::promise<T>{std::move(from_)};
+  }
+
+private:
+  future(
+    service& owner, std::optional<std::chrono::milliseconds> within,
+    const std::shared_ptr<detail::delivery<T>>& to)
+      : result<T>{to}, from_{std::make_shared<detail::handover<T>>(
+                         detail::host_of(owner), detail::expectation{within, true}, to)} {
+  }
+
+  std::shared_ptr<detail::handover<T>> from_;
+};
+
+} // namespace troupe

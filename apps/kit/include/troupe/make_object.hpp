@@ -1,0 +1,46 @@
+/// Creates the objects of an app's classes. Not for apps.
+#pragma once
+
+#include <concepts>
+#include <functional>
+#include <memory>
+#include <tuple>
+#include <type_traits>
+#include <utility>
+
+#include <troupe/service.hpp>
+
+namespace troupe::detail {
+
+using object_maker = std::function<std::unique_ptr<service>()>;
+
+/// Whether the arguments begin with `Options`.
+template <class Options, class... Arguments>
+inline constexpr auto begins_with = std::same_as<
+  std::tuple_element_t<0, std::tuple<std::remove_cvref_t<Arguments>..., void*>>, Options>;
+
+/// Returns a function that creates an `Object`, any number of times and in any thread. It keeps
+/// the arguments, and the constructor gets them as constants.
+template <class Object, class... Arguments>
+[[nodiscard]] object_maker maker_of(Arguments&&... arguments) {
+  if constexpr (std::is_abstract_v<Object>) {
+    // Unlike a static_assert, the error for this line names the method.
+    [[maybe_unused]] Object each_rpc_needs_a_method_that_overrides_it;
+    return {};
+  } else if constexpr (!std::is_constructible_v<
+                         Object, const std::decay_t<Arguments>&...>) {
+    static_assert(
+      never<Object, Arguments...>,
+      "troupe: the class has no public constructor for the arguments of serve or spawn. It "
+      "gets them as constants; pass std::ref(x) or a std::shared_ptr for what it changes");
+    return {};
+  } else {
+    return [kept = std::make_shared<const std::tuple<std::decay_t<Arguments>...>>(
+              std::forward<Arguments>(arguments)...)] {
+      return std::apply(
+        [](const auto&... xs) { return std::make_unique<Object>(xs...); }, *kept);
+    };
+  }
+}
+
+} // namespace troupe::detail

@@ -1,0 +1,68 @@
+/// What the methods of one object wait for besides calls and rows: the end of a pause, or a
+/// result from another thread or actor.
+#pragma once
+
+#include "router/calls/service.hpp"
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <set>
+#include <utility>
+
+#include <troupe/result.hpp>
+
+namespace troupe::apps {
+
+/// Declare it behind the object that the callbacks use. Each callback runs once, in a later turn
+/// of the actor, unless this object ends before.
+class service_waits {
+public:
+  struct wait {
+    router::call_id on_behalf_of;
+    duration time_left{};
+    std::function<void(outcome<void>)> done;
+  };
+
+  service_waits(router::service_runtime& runtime, bool simulated);
+  service_waits(const service_waits&) = delete;
+  service_waits& operator=(const service_waits&) = delete;
+  ~service_waits();
+
+  /// Succeeds after `length`, or fails when the time is over.
+  void pause(duration length, wait what);
+
+  /// Returns a function that lets the wait succeed. Any thread may call it, at any time.
+  /// @param from_thread It may be called by a thread that a simulation does not control.
+  [[nodiscard]] std::function<void()> expect(wait what, bool from_thread);
+
+  /// Lets all fail that a cancelled call waits for.
+  void give_up(const router::call_id& x);
+
+private:
+  class door;
+
+  enum class awaited : std::uint8_t { time, too_long_time, thread, actor };
+
+  struct entry {
+    wait what;
+    awaited kind = awaited::time;
+    time_point due;
+  };
+
+  std::uint64_t add(wait what, awaited kind, duration length);
+  void arm();
+  void tick(time_point armed_for);
+  void end(std::uint64_t number, outcome<void> how);
+
+  router::service_runtime& runtime_;
+  std::shared_ptr<door> door_;
+  std::uint64_t last_ = 0;
+  // Timers cannot be cancelled, so one for each wait would outlive it by far.
+  time_point armed_ = time_point::max();
+  std::set<std::pair<time_point, std::uint64_t>> by_time_;
+  std::map<std::uint64_t, entry> waits_;
+};
+
+} // namespace troupe::apps
