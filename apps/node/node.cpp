@@ -21,6 +21,7 @@
 #include "monitor/http/port_config.hpp"
 #include "monitor/journal/journal_actor.hpp"
 #include "router/redis/port/port_config.hpp"
+#include "router/types/type_check.hpp"
 #include "storage/catalog/genesis.hpp"
 #include "storage/catalog/placement_wire.hpp"
 #include "storage/shards/storage_config.hpp"
@@ -140,6 +141,7 @@ void node::publish_facts(service_maker services) {
   board_.put(founding_of(config_));
   board_.put(parts::program{program_version(), in_.pid});
   board_.put(std::move(services));
+  board_.put(router::refuse_program{[this](const error& why) { refuse(why); }});
   board_.put(monitor::data_path{config_.of<node_config>().data_dir});
   const auto& link = config_.of<cluster::link_config>();
   board_.put(cluster::local_identity{
@@ -206,6 +208,26 @@ void node::leave() {
   heal();
   if (const auto lifecycle = board_.get<lifecycle_actor>())
     caf::anon_send(lifecycle, atom::leave_v);
+}
+
+// The node leaves, because its other services and its replicas may be in use already.
+void node::refuse(const error& why) {
+  {
+    const auto lock = std::lock_guard{refusal_mutex_};
+    if (refusal_)
+      return;
+    refusal_ = why;
+  }
+  environment_of("node").context.log.error(
+    "the node leaves, because its program is refused", "why", render(why));
+  leave();
+}
+
+void node::end(const error& why) {
+  auto lock = std::unique_lock{refusal_mutex_};
+  const auto cause = refusal_ ? refusal_ : why;
+  lock.unlock();
+  ended_(cause);
 }
 
 void node::stop(std::function<void()> on_stopped) {
@@ -286,7 +308,7 @@ expected<actors::child_handle> node::start_lifecycle() {
         return children_of(parts::part_stage::member);
       },
     .entered = [this](node_phase phase) { enter(phase); },
-    .ended = ended_};
+    .ended = [this](const error& why) { end(why); }};
   const auto lifecycle = in_.engine->spawn(
     make_lifecycle, &environment_of("node").context, &board_, std::move(config));
   board_.put(lifecycle);

@@ -31,6 +31,7 @@
 #include <deque>
 #include <functional>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <string>
 #include <utility>
@@ -116,6 +117,8 @@ private:
   };
 
   void publish_facts(service_maker services);
+  void refuse(const error& why);
+  void end(const error& why);
   void heal();
   void enter(node_phase phase);
   void drain_ports(duration within, const std::function<void()>& done);
@@ -130,6 +133,8 @@ private:
   const config_set config_;
   cluster::stored_identity identity_;
   std::function<void(const error&)> ended_;
+  std::mutex refusal_mutex_;
+  error refusal_; // Why this program cannot run in this cluster.
   metrics_registry metrics_;
   std::atomic<node_phase> phase_ = node_phase::founding;
   std::atomic<bool> leaving_ = false;

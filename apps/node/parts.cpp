@@ -28,6 +28,7 @@
 #include "router/sessions/parts.hpp"
 #include "router/sql/port/parts.hpp"
 #include "router/sql/supervisor/parts.hpp"
+#include "router/types/parts.hpp"
 #include "storage/clocks/parts.hpp"
 #include "storage/shards/parts.hpp"
 #include "storage/space/parts.hpp"
@@ -55,6 +56,7 @@ const std::vector<parts::part>& node_parts() {
     router::backups_part(),
     router::calls_part(),
     router::entities_part(),
+    router::types_part(),
     router::explain_part(),
     router::web_sessions_part(),
     monitor::monitor_part(),

@@ -1,0 +1,11 @@
+/// The part of a node that this folder has.
+#pragma once
+
+#include "actors/parts/part.hpp"
+
+namespace troupe::router {
+
+/// Publishes a `std::shared_ptr<type_checks>`, and shows the recorded types.
+[[nodiscard]] parts::part types_part();
+
+} // namespace troupe::router

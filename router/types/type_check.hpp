@@ -1,0 +1,67 @@
+/// Compares the types that a service stores with the records in the catalog.
+///
+/// The service is held until its types are in the catalog. So no data is written whose type
+/// the catalog does not know, and of two programs that contradict each other only one starts.
+/// While the catalog has no master, a replica's record will do if it has these types already.
+///
+/// The check is repeated every minute, because a restore or `types.allow_change` can replace
+/// a record. A difference is then a trouble: ending the node would end all nodes at once.
+#pragma once
+
+#include "actors/base/log.hpp"
+#include "actors/parts/troubles.hpp"
+#include "router/calls/service.hpp"
+#include "router/types/types_config.hpp"
+
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace troupe::router {
+
+/// The node publishes this on its board.
+struct refuse_program {
+  /// Lets the node leave its cluster, and end with this error. Safe from any thread.
+  std::function<void(const error&)> because;
+};
+
+struct declared_types {
+  std::string key;    ///< See `type_keys.hpp`.
+  std::string record; ///< From `declare_types`.
+};
+
+/// The checks of one node. Thread-safe.
+class type_checks {
+public:
+  type_checks(
+    types_config config, logger log, std::shared_ptr<parts::troubles> troubles,
+    refuse_program refuse)
+      : config_{std::move(config)}, log_{std::move(log)}, troubles_{std::move(troubles)},
+        refuse_{std::move(refuse)} {}
+
+  /// From now on `unchecked` lists the service, until it has passed or is `dismissed`.
+  void expect(const std::string& service);
+  void dismiss(const std::string& service);
+  [[nodiscard]] std::vector<std::string> unchecked() const;
+
+  /// Calls `runtime.resume()` when the service may use its data, or refuses the program.
+  /// @pre Called in the actor behind `runtime`, which this object outlives.
+  void
+  check(service_runtime& runtime, std::string service, std::vector<declared_types> all);
+
+private:
+  class service_check;
+
+  const types_config config_;
+  const logger log_;
+  const std::shared_ptr<parts::troubles> troubles_;
+  const refuse_program refuse_;
+  mutable std::mutex mutex_;
+  std::set<std::string> unchecked_;
+};
+
+} // namespace troupe::router

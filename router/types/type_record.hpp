@@ -1,0 +1,50 @@
+/// The record of an entity type or a table: each field that any program has declared for its
+/// data. Records are passed as the bytes of `record.proto`.
+///
+/// A record only grows, because old data may still have a field that programs have dropped.
+/// Types are compared by their structure, so messages and fields can be renamed.
+///
+/// Source: "Updating A Message Type" in Protobuf's Language Guide (proto3). A change that it
+/// allows only for some values, such as int64 to int32, is a problem here, unless a program
+/// has had this type before. So a former program can return.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace google::protobuf { // NOLINT(modernize-concat-nested-namespaces)
+class Descriptor;
+} // namespace google::protobuf
+
+namespace troupe::router {
+
+struct declared_root {
+  std::optional<std::string> rows; ///< None: the state, or the rows of a table.
+  const google::protobuf::Descriptor* type = nullptr;
+};
+
+/// Returns the record of what one program declares. Of roots with one name, the first counts.
+/// @param key_number 0 for a table.
+[[nodiscard]] std::string
+declare_types(const std::vector<declared_root>& roots, std::uint32_t key_number = 0);
+
+struct type_verdict {
+  /// What the program would misread. Each names the field.
+  std::vector<std::string> problems;
+
+  /// The record for after the program has started. Where there is a problem, it has only the
+  /// program's form of the field.
+  std::string merged;
+
+  /// Whether the program may write something that the stored record does not describe.
+  bool adds = false;
+};
+
+/// @param stored Empty if there is no record yet.
+/// @pre `declared` is a result of `declare_types`.
+[[nodiscard]] type_verdict
+compare_types(const std::string& stored, const std::string& declared);
+
+} // namespace troupe::router

@@ -1,0 +1,173 @@
+#include "actors/parts/view.hpp"
+#include "router/data/ask_data.hpp"
+#include "router/data/catalog_request.hpp"
+#include "router/types/admin.pb.h"
+#include "router/types/parts.hpp"
+#include "router/types/record_wire.hpp"
+#include "router/types/type_check.hpp"
+#include "router/types/type_keys.hpp"
+
+#include <memory>
+#include <utility>
+
+#include <fmt/format.h>
+
+namespace troupe::router {
+
+namespace {
+
+void publish_checks(parts::environment& in) {
+  in.board->put(std::make_shared<type_checks>(
+    in.config_of<types_config>(), in.context.log, parts::troubles_of(*in.board),
+    in.board->get<refuse_program>()));
+}
+
+// -- questions
+
+template <class Request>
+void ask_for_types(
+  const parts::asked& in, Request x,
+  const parts::receiver<storage::catalog_reply>& done) {
+  const auto data = in.node->board->get<data_client_actor>();
+  if (!data)
+    return done(fail(ec::wrong_state, "this node has not joined its cluster yet"));
+  ask_data(in.self, data, std::move(x), [done](const expected<data_reply>& y) {
+    done(catalog_reply_of(y));
+  });
+}
+
+void add_type_rows(const storage::catalog_entry& x, v1::TypesQuery::Reply& to) {
+  const auto record = read_type_record(x.value);
+  if (!record)
+    return;
+  const auto is_table = x.key.starts_with(table_types_prefix);
+  for (const auto& root : record->roots()) {
+    const auto& message = record->messages(static_cast<int>(root.message()));
+    auto& row = *to.add_types();
+    row.set_name(x.key.substr(types_prefix.size()));
+    row.set_part(is_table ? "table" : root.has_rows() ? "rows" : "state");
+    row.set_rows(root.rows());
+    row.set_message(message.name());
+    for (const auto& field : message.fields())
+      row.add_fields(fmt::format(
+        "{} = {}{}", declaration_of(last_form(field), field, *record), field.number(),
+        field.removed() ? " (removed)" : ""));
+  }
+}
+
+void list_types_from(
+  const parts::asked& in, std::string from, v1::TypesQuery::Reply so_far,
+  const parts::answer<v1::TypesQuery>& to) {
+  ask_for_types(
+    in,
+    read_catalog(
+      storage::catalog_list{std::string{types_prefix}, std::move(from), 0}, in.deadline),
+    [in, to,
+     reply = std::move(so_far)](const expected<storage::catalog_reply>& x) mutable {
+      if (!x)
+        return to.fail(x.error());
+      for (const auto& entry : x->entries)
+        add_type_rows(entry, reply);
+      if (x->more && !x->entries.empty())
+        list_types_from(in, x->entries.back().key + "!", std::move(reply), to);
+      else
+        to(std::move(reply));
+    });
+}
+
+void list_types(
+  const parts::asked& in, const v1::TypesQuery&,
+  const parts::answer<v1::TypesQuery>& to) {
+  list_types_from(in, {}, {}, to);
+}
+
+void list_unchecked(
+  const parts::asked& in, const v1::UncheckedTypesQuery&,
+  const parts::answer<v1::UncheckedTypesQuery>& to) {
+  auto reply = v1::UncheckedTypesQuery::Reply{};
+  for (const auto& x : in.node->board->get<std::shared_ptr<type_checks>>()->unchecked())
+    reply.add_services(x);
+  to(std::move(reply));
+}
+
+void forget_types(
+  const parts::asked& in, const v1::ForgetTypes& x,
+  const parts::answer<v1::ForgetTypes>& to) {
+  const auto key = std::string{types_prefix} + x.name();
+  ask_for_types(
+    in, write_catalog(storage::catalog_delete{key, {}}, in.deadline),
+    [to, name = x.name()](const expected<storage::catalog_reply>& y) {
+      if (!y)
+        to.fail(y.error());
+      else if (y->status == storage::catalog_status::not_found)
+        to.fail(fail(
+          ec::not_found,
+          fmt::format("'{}' has no stored types; 'types' lists all", name)));
+      else
+        to({});
+    });
+}
+
+// -- commands
+
+parts::shown view_types(const v1::TypesQuery::Reply& x) {
+  auto text = parts::text_table{
+    {{"NAME"}, {"PART"}, {"MESSAGE"}, {"FIELDS"}}, {}, "no service has stored types"};
+  for (const auto& row : x.types())
+    text.rows.push_back(
+      {{row.name()},
+       {row.rows().empty() ? row.part() : row.part() + " " + row.rows()},
+       {row.message()},
+       {fmt::format("{}", fmt::join(row.fields(), "; "))}});
+  return {parts::to_json_array(x.types()), std::move(text)};
+}
+
+error run_types(
+  const parts::asked& in, const parts::invocation& x,
+  const parts::receiver<parts::shown>& done) {
+  if (x.arguments.empty()) {
+    in.ask(v1::TypesQuery{}, [done](const expected<v1::TypesQuery::Reply>& y) {
+      if (y)
+        done(view_types(*y));
+      else
+        done(y.error());
+    });
+    return {};
+  }
+  if (x.arguments.size() != 2 || x.arguments[0] != "forget")
+    return fail(ec::invalid_argument, "write 'types' or 'types forget NAME'");
+  auto question = v1::ForgetTypes{};
+  question.set_name(x.arguments[1]);
+  in.ask(
+    question, [done, name = x.arguments[1]](const expected<v1::ForgetTypes::Reply>& y) {
+      if (y)
+        done(parts::shown{
+          parts::json_text(name), {{{}}, {{{"forgot the types of " + name}}}, {}}});
+      else
+        done(y.error());
+    });
+  return {};
+}
+
+} // namespace
+
+parts::part types_part() {
+  return {
+    .name = "types",
+    .config = {schema_of<types_config>()},
+    .prepare = publish_checks,
+    .questions
+    = {parts::seeing(parts::answering(list_types)),
+       parts::seeing(parts::answering(list_unchecked)), parts::answering(forget_types)},
+    .commands
+    = {{.name = "types",
+        .parameters = {{"ACTION"}, {"NAME"}},
+        .about = "list the types that entities and tables store",
+        .details = "A program that would misread them does not start. 'types forget NAME' "
+                   "deletes the types of an entity type or a table that exists no more.",
+        .effect = parts::command_effect::cluster,
+        .run = run_types}},
+  };
+}
+
+} // namespace troupe::router
