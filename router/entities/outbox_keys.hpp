@@ -4,11 +4,33 @@
 ///     "f" ...     a call that has failed; see courier_actor.cpp
 ///     "j" name    a job; see router/jobs/job.hpp
 ///     "m" run     a message of a job
+///     "r" key     the failed message that had this key; see failed_messages.hpp
+///     "t" ...     a timer of an entity that is not due yet
 #pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string_view>
 
 namespace troupe::router {
 
 inline constexpr auto job_mark = 'j';
 inline constexpr auto job_message_mark = 'm';
+inline constexpr auto failed_mark = 'r';
+inline constexpr auto timer_mark = 't';
+
+/// Returns the key of the entity's state, if `key` is of one of its rows or messages.
+/// entity_rows.hpp describes the keys.
+[[nodiscard]] inline std::string_view entity_of_row(std::string_view key) {
+  constexpr auto size_bytes = std::size_t{4};
+  const auto slash = key.find('/');
+  if (!key.starts_with('e') || slash == std::string_view::npos)
+    return {};
+  auto size = std::size_t{0};
+  for (const auto byte : key.substr(slash + 1, size_bytes))
+    size = size << 8 | static_cast<std::uint8_t>(byte);
+  const auto end = slash + 1 + size_bytes + size;
+  return end <= key.size() ? key.substr(0, end) : std::string_view{};
+}
 
 } // namespace troupe::router
