@@ -1,11 +1,14 @@
 // protoc-gen-troupe: writes, for each service in a .proto file, a base class to derive from
 // and a typed client. Usage: protoc --plugin=protoc-gen-troupe --troupe_out=DIR hello.proto
 
+#include "apps/kit/generator_names.hpp"
+
 #include <memory>
 #include <set>
 #include <string>
 
 #include <google/protobuf/compiler/code_generator.h>
+#include <google/protobuf/compiler/cpp/names.h>
 #include <google/protobuf/compiler/plugin.h>
 #include <google/protobuf/descriptor.h>
 #include <google/protobuf/descriptor.pb.h>
@@ -16,6 +19,7 @@
 namespace {
 
 using namespace google::protobuf;
+using troupe::apps::cpp_name_of;
 
 std::string replaced(std::string text, const std::string& from, const std::string& to) {
   for (auto at = text.find(from); at != std::string::npos;
@@ -29,14 +33,8 @@ std::string stem_of(const FileDescriptor& file) {
   return name.substr(0, name.rfind('.'));
 }
 
-/// The C++ class of a message. Nested ones are joined by '_'.
 std::string class_of(const Descriptor& x) {
-  auto result = x.name();
-  for (const auto* outer = x.containing_type(); outer != nullptr;
-       outer = outer->containing_type())
-    result.insert(0, outer->name() + "_");
-  const auto& package = x.file()->package();
-  return "::" + (package.empty() ? "" : replaced(package, ".", "::") + "::") + result;
+  return compiler::cpp::QualifiedClassName(&x);
 }
 
 std::string lacks_key(const Descriptor& request, const std::string& key) {
@@ -89,10 +87,12 @@ std::string problem_of(const Descriptor& x) {
 /// Why troupe cannot serve `x`, or an empty text.
 std::string problem_of(const ServiceDescriptor& x) {
   const auto key = entity_key_of(x);
-  // Members of the generated class and of its base, and its constructor.
-  const auto taken = std::set<std::string>{"client", "methods", "node",     "after",
-                                           "log",    "metrics", "settings", "attached",
-                                           "later",  "publish", x.name()};
+  // Members of the generated class and of its base. Other members may be hidden.
+  const auto taken
+    = std::set<std::string>{"client",  "methods",  "node",     "after", "log",
+                            "metrics", "settings", "attached", "later", "publish"};
+  if (auto problem = troupe::apps::problem_with_names(x); !problem.empty())
+    return problem;
   auto events = std::set<std::string>{};
   for (int i = 0; i < x.method_count(); ++i) {
     const auto& method = *x.method(i);
@@ -118,60 +118,60 @@ std::string problem_of(const ServiceDescriptor& x) {
 void write_header(const ServiceDescriptor& x, io::Printer& out) {
   out.Print(
     "\n/// Provides $full$: derive from it, and hand the class to troupe::app.\n"
-    "class $name$ : public troupe::service {\n"
+    "class $name$ : public ::troupe::service {\n"
     "public:\n",
-    "full", x.full_name(), "name", x.name());
+    "full", x.full_name(), "name", cpp_name_of(x));
   for (int i = 0; i < x.method_count(); ++i)
     out.Print(
-      "  virtual troupe::result<$reply$>\n"
+      "  virtual ::troupe::result<$reply$>\n"
       "  $method$(const $request$& request) = 0;\n",
-      "reply", class_of(*x.method(i)->output_type()), "method", x.method(i)->name(),
+      "reply", class_of(*x.method(i)->output_type()), "method", cpp_name_of(*x.method(i)),
       "request", class_of(*x.method(i)->input_type()));
   out.Print(
     "\n"
     "  /// Calls $full$ from another service.\n"
-    "  class client final : public troupe::client {\n"
+    "  class client final : public ::troupe::client {\n"
     "  public:\n"
-    "    using troupe::client::client;\n",
+    "    using ::troupe::client::client;\n",
     "full", x.full_name());
   for (int i = 0; i < x.method_count(); ++i)
     out.Print(
-      "    [[nodiscard]] troupe::result<$reply$> $method$(\n"
+      "    [[nodiscard]] ::troupe::result<$reply$> $method$(\n"
       "      const $request$& request,\n"
-      "      const troupe::call_options& options = {});\n",
-      "reply", class_of(*x.method(i)->output_type()), "method", x.method(i)->name(),
+      "      const ::troupe::call_options& options = {});\n",
+      "reply", class_of(*x.method(i)->output_type()), "method", cpp_name_of(*x.method(i)),
       "request", class_of(*x.method(i)->input_type()));
   out.Print("  };\n"
             "\n"
-            "  [[nodiscard]] static const troupe::detail::method_table& methods();\n"
+            "  [[nodiscard]] static const ::troupe::detail::method_table& methods();\n"
             "};\n");
 }
 
 void write_source(const ServiceDescriptor& x, io::Printer& out) {
   out.Print(
-    "\nconst troupe::detail::method_table& $name$::methods() {\n"
-    "  static const auto result = troupe::detail::method_table{\n"
+    "\nconst ::troupe::detail::method_table& $name$::methods() {\n"
+    "  static const auto result = ::troupe::detail::method_table{\n"
     "    \"$full$\",\n"
     "    {",
-    "name", x.name(), "full", x.full_name());
+    "name", cpp_name_of(x), "full", x.full_name());
   for (int i = 0; i < x.method_count(); ++i)
     out.Print(
-      "$comma$\n      troupe::detail::describe("
-      "\"$method$\", $once$, &$name$::$method$$event$)",
-      "comma", i > 0 ? "," : "", "method", x.method(i)->name(), "once",
-      is_idempotent(*x.method(i)) ? "true" : "false", "name", x.name(), "event",
-      is_event_method(*x.method(i)) ? ", true" : "");
+      "$comma$\n      ::troupe::detail::describe("
+      "\"$rpc$\", $once$, &$name$::$method$$event$)",
+      "comma", i > 0 ? "," : "", "rpc", x.method(i)->name(), "method",
+      cpp_name_of(*x.method(i)), "once", is_idempotent(*x.method(i)) ? "true" : "false",
+      "name", cpp_name_of(x), "event", is_event_method(*x.method(i)) ? ", true" : "");
   const auto key = entity_key_of(x);
   out.Print(
     "}$key$};\n  return result;\n}\n", "key", key.empty() ? "" : ", \"" + key + "\"");
   for (int i = 0; i < x.method_count(); ++i)
     out.Print(
-      "\ntroupe::result<$reply$> $name$::client::$method$(\n"
-      "  const $request$& request, const troupe::call_options& options) {\n"
-      "  return call<$reply$>(methods(), $index$, request, options);\n"
+      "\n::troupe::result<$reply$> $name$::client::$method$(\n"
+      "  const $request$& request, const ::troupe::call_options& options) {\n"
+      "  return ::troupe::client::call<$reply$>(methods(), $index$, request, options);\n"
       "}\n",
-      "reply", class_of(*x.method(i)->output_type()), "name", x.name(), "method",
-      x.method(i)->name(), "request", class_of(*x.method(i)->input_type()), "index",
+      "reply", class_of(*x.method(i)->output_type()), "name", cpp_name_of(x), "method",
+      cpp_name_of(*x.method(i)), "request", class_of(*x.method(i)->input_type()), "index",
       std::to_string(i));
 }
 

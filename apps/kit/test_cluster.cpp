@@ -26,7 +26,7 @@ constexpr auto wait_max = duration{10min};
 // connection breaks.
 constexpr auto lost_after = duration{30s};
 
-apps::service_maker services_of(int (*app)(int, char**)) {
+apps::service_maker services_of(const std::function<int(int, char**)>& app) {
   auto result = apps::service_maker{};
   auto name = std::string{"test"};
   auto arguments = std::array<char*, 2>{name.data(), nullptr};
@@ -135,7 +135,7 @@ struct test_cluster::engine {
   lab::node_cluster nodes;
 };
 
-test_cluster::test_cluster(main_function* app, int node_count, std::uint64_t seed) {
+test_cluster::test_cluster(const main_function& app, int node_count, std::uint64_t seed) {
   if (node_count < 1)
     throw std::out_of_range{"a cluster has at least one node"};
   engine_ = std::make_unique<engine>(services_of(app), node_count, seed);

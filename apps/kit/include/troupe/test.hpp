@@ -11,8 +11,8 @@
 /// Each node provides the services that the app's `main` serves; `troupe_app(... TESTS ...)`
 /// links its sources to the test. Nodes run the code of real ones, in one thread. Time is
 /// virtual: it passes in `wait` and `run_for` only, as fast as the machine can compute. So a
-/// test needs no pauses, and has the same result each time. A service must not use real time
-/// or threads.
+/// test needs no pauses, and has the same result each time. A service takes time and chance from
+/// `now` and `random`, and results of other threads from a `troupe::future`.
 ///
 /// Test cases are those of doctest.
 #pragma once
@@ -24,6 +24,7 @@
 #include <utility>
 
 #include <doctest/doctest.h>
+#include <troupe/app.hpp>
 #include <troupe/service.hpp>
 
 /// The `main` of the app, under another name.
@@ -39,6 +40,13 @@ public:
   /// events that happen at the same time, and the delays of the network.
   explicit test_cluster(int node_count = 3, std::uint64_t seed = 1)
       : test_cluster{troupe_app_main, node_count, seed} {}
+
+  /// Runs `what` instead of the app of `main`, for example to give a service a fake.
+  explicit test_cluster(const app& what, int node_count = 3, std::uint64_t seed = 1)
+      : test_cluster{
+        [&what](int argc, char** argv) { return what.run(argc, argv); }, node_count,
+        seed} {}
+
   test_cluster(const test_cluster&) = delete;
   test_cluster& operator=(const test_cluster&) = delete;
   ~test_cluster();
@@ -63,11 +71,11 @@ public:
   void reconnect();
 
 private:
-  using main_function = int(int argc, char** argv);
+  using main_function = std::function<int(int argc, char** argv)>;
 
   struct engine;
 
-  test_cluster(main_function* app, int node_count, std::uint64_t seed);
+  test_cluster(const main_function& app, int node_count, std::uint64_t seed);
   [[nodiscard]] bool run_until(const std::function<bool()>& done);
 
   std::unique_ptr<engine> engine_;
