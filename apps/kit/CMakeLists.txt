@@ -34,6 +34,7 @@ troupe_library(NAME kit
     entity_reply.cpp
     entity_service.cpp
     mailbox.cpp
+    pages.cpp
     scheduled_calls.cpp
     served_service.cpp
     service_node.cpp

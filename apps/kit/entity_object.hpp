@@ -2,6 +2,7 @@
 #pragma once
 
 #include "apps/kit/entity_calls.hpp"
+#include "apps/kit/pages.hpp"
 #include "router/entities/entity_call.hpp"
 #include "router/entities/outgoing_message.hpp"
 
@@ -36,6 +37,11 @@ public:
     std::function<const std::optional<std::string>*(const std::string& row)> unsaved;
     row_reader read;             ///< Reads a stored row.
     std::function<void()> after; ///< Called after each callback into the app's code.
+    /// Lists rows as the running method sees them, which has made the changes `own`.
+    std::function<void(
+      const std::string& name, const detail::page_request& which, unsaved_rows own,
+      detail::page_receiver done)>
+      list;
   };
 
   /// Creates the object with this state. Throws if the state has another type.
@@ -57,6 +63,11 @@ public:
     const std::string& row,
     std::function<void(outcome<std::optional<std::string>>)> done) override;
   void put(const std::string& row, std::optional<std::string> bytes) override;
+  void list(
+    const std::string& name, const detail::page_request& which,
+    detail::page_receiver done) override {
+    with_.list(name, which, changed_rows_, calls_->resuming(std::move(done)));
+  }
   void later(std::uint64_t call) override;
   void publish(const std::string& type, std::string content) override;
   [[nodiscard]] detail::entity_access* entity() override { return this; }
@@ -123,6 +134,11 @@ private:
     void put(
       const std::string& table, const std::string& key, detail::row_change what,
       std::function<void(outcome<bool>)> done) override;
+    void list(
+      const std::string& table, const detail::page_request& which,
+      detail::page_receiver done) override {
+      of_.with_.host.rows().list(table, which, of_.calls_->resuming(std::move(done)));
+    }
 
   private:
     const entity_object& of_;

@@ -9,6 +9,7 @@
 #include "router/entities/entity_listing.hpp"
 #include "router/entities/entity_rows.hpp"
 #include "router/entities/entity_set.hpp"
+#include "router/listing/keys_method.hpp"
 #include "storage/model/key_slot.hpp"
 
 #include <algorithm>
@@ -332,7 +333,12 @@ void entity_service::create_object(const std::string& key) {
       detail::host_of(*this), methods_.service, mark_of(key),
       [this, key](const auto& row) { return entities_.find(key)->changed_row(row); },
       [this, key](const auto& row, auto done) { read_row(key, row, std::move(done)); },
-      [this] { handle_events(); }},
+      [this] { handle_events(); },
+      [this, key](const auto& name, const auto& which, unsaved_rows own, auto done) {
+        entities_.find(key)->add_changed_rows(own);
+        page_source{detail::host_of(*this), runtime_, callbacks_, 10s}.list_rows(
+          {methods_.service, key}, name, which, std::move(own), std::move(done));
+      }},
     make_, entities_.find(key)->state());
 }
 
@@ -421,6 +427,7 @@ router::service_definition define_entities(
            [made](const router::invocation& x, const router::responder& to) {
              to(made->list(x.content));
            }});
+        table.push_back(router::define_keys_method(methods.service, runtime));
         return table;
       };
   return result;

@@ -1,5 +1,6 @@
 #include "apps/kit/table_rows.hpp"
 
+#include "apps/kit/pages.hpp"
 #include "apps/kit/service_object.hpp"
 #include "router/data/messages.hpp"
 #include "router/entities/entity_rows.hpp"
@@ -94,6 +95,13 @@ void table_rows::put(
             : outcome<bool>{to_failure(x.error())});
       });
     }));
+}
+
+void table_rows::list(
+  const std::string& table, const detail::page_request& which,
+  detail::page_receiver done) {
+  page_source{host_, runtime_, callbacks_, time_left_()}.list_table(
+    table, which, std::move(done));
 }
 
 } // namespace troupe::apps

@@ -28,6 +28,9 @@ public:
   void put(
     const std::string& table, const std::string& key, detail::row_change what,
     std::function<void(outcome<bool>)> done) override;
+  void list(
+    const std::string& table, const detail::page_request& which,
+    detail::page_receiver done) override;
 
 private:
   detail::host& host_;

@@ -66,10 +66,7 @@ public:
     const auto now = with_.now();
     enough_at_ = now + (with_.deadline - now) / 2;
     change_ = what_.unsaved.lower_bound(std::max(from.key, what_.what.prefix));
-    if (what_.with_stored)
-      ask(std::move(from));
-    else
-      take({});
+    ask(std::move(from));
   }
 
 private:

@@ -29,7 +29,6 @@ struct row_listing {
   /// Changes that replace stored rows, by their whole keys. None: the row is deleted.
   /// @pre there are none, or the listing has one slot.
   std::map<std::string, std::optional<std::string>> unsaved{};
-  bool with_stored = true; ///< False: all stored rows count as deleted.
 };
 
 struct listed_page {

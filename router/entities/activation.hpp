@@ -106,6 +106,13 @@ public:
   [[nodiscard]] const std::optional<std::string>*
   changed_row(const std::string& key) const;
 
+  /// Adds all such rows to `newer`, except those that it has.
+  void add_changed_rows(std::map<std::string, std::optional<std::string>>& newer) const {
+    newer.insert(ended_.rows.begin(), ended_.rows.end());
+    if (sent_)
+      newer.insert(sent_->rows.begin(), sent_->rows.end());
+  }
+
   /// Whether nothing is lost when the activation is dropped.
   [[nodiscard]] bool idle(time_point now) const {
     return known_.empty() && now >= refused_until_;

@@ -5,6 +5,7 @@
 #include "router/data/messages.hpp"
 #include "storage/model/evaluator.hpp"
 #include "storage/model/row_fetch.hpp"
+#include "storage/model/row_scan.hpp"
 
 #include <cstdint>
 #include <functional>
@@ -26,7 +27,12 @@ public:
     return found == rows_.end() ? std::nullopt : std::optional{found->second};
   }
   void scan(
-    storage::slot_space, std::string_view, const storage::row_visitor&) const override {}
+    storage::slot_space in, std::string_view from,
+    const storage::row_visitor& visit) const override {
+    auto i = rows_.lower_bound({in, std::string{from}});
+    while (i != rows_.end() && i->first.in == in && visit(i->first.key, i->second))
+      ++i;
+  }
 
   [[nodiscard]] router::data_reply execute(const router::data_write_request& x) {
     auto done
@@ -45,6 +51,11 @@ public:
   }
 
   [[nodiscard]] router::data_reply execute(const router::data_read_request& x) const {
+    if (const auto* what = std::get_if<storage::command>(&x.what)) {
+      auto job = storage::scan_job{storage::decode_scan(*what).value(), x.in};
+      job.end.in = job.what.last.next();
+      return {shard_id{1}, encode(storage::read_page(job, *this)), {}};
+    }
     return {
       shard_id{1},
       storage::fetch_rows(std::get<storage::row_fetch>(x.what), x.in, x.keys, *this),

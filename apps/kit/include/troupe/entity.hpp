@@ -107,6 +107,15 @@ public:
     return result<found>{to};
   }
 
+  /// Returns a page of the rows whose keys begin with `prefix`, in the order of their bytes
+  /// (troupe/page.hpp). It shows the changes that this method has made so far.
+  [[nodiscard]] result<page<listed<Row>>> list(
+    std::string_view prefix = {}, std::string_view cursor = {},
+    std::size_t count_max = usual_page_size) const {
+    return detail::list_as<Row>(
+      entity_, name_, {std::string{prefix}, std::string{cursor}, count_max});
+  }
+
   void put(const std::string& key, const Row& row) {
     entity_.put(name_ + "/" + key, row.SerializeAsString());
   }

@@ -4,9 +4,12 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 
+#include <troupe/page.hpp>
 #include <troupe/result.hpp>
 
 namespace troupe::detail {
@@ -41,6 +44,9 @@ public:
     const std::string& table, const std::string& key, row_change what,
     std::function<void(outcome<bool>)> done)
     = 0;
+  virtual void list(const std::string& table, const page_request&, page_receiver done) {
+    done(fail(code::internal, "the table '" + table + "' cannot be listed here"));
+  }
 
 protected:
   ~row_access() = default;
@@ -64,6 +70,9 @@ public:
     const std::string& row, std::function<void(outcome<std::optional<std::string>>)> done)
     = 0;
   virtual void put(const std::string& row, std::optional<std::string> bytes) = 0;
+  virtual void list(const std::string& name, const page_request&, page_receiver done) {
+    done(fail(code::internal, "the rows '" + name + "' cannot be listed here"));
+  }
 
   /// Stores a call that was made just now, so that it is made when the changes are stored.
   virtual void later(std::uint64_t call) = 0;
@@ -79,6 +88,26 @@ protected:
   return fail(
     code::internal, "the row '" + row + "' is no " + type
                       + "; a newer version of the app may have written it");
+}
+
+/// Lists the rows or the table with this name, and parses each row.
+template <class Row, class Access>
+[[nodiscard]] result<page<listed<Row>>>
+list_as(Access& from, const std::string& name, const page_request& which) {
+  auto to = std::make_shared<delivery<page<listed<Row>>>>();
+  from.list(name, which, [to, name](found_page x) {
+    if (!x)
+      return to->deliver(x.why());
+    auto parsed = page<listed<Row>>{{}, std::move(x->next)};
+    for (const auto& each : x->items) {
+      auto& item = parsed.items.emplace_back();
+      item.key = each.key;
+      if (!item.value.ParseFromString(each.value))
+        return to->deliver(wrong_type(name + "/" + each.key, item.value.GetTypeName()));
+    }
+    to->deliver(std::move(parsed));
+  });
+  return result<page<listed<Row>>>{to};
 }
 
 } // namespace troupe::detail

@@ -291,6 +291,11 @@ protected:
     return result<Reply>{to};
   }
 
+  /// `keys` of the clients of entities.
+  [[nodiscard]] result<page<std::string>> list_keys(
+    const detail::method_table& of, std::string_view cursor, std::size_t count_max,
+    const call_options& options);
+
 private:
   detail::caller& from_;
   client_options to_;

@@ -111,6 +111,14 @@ public:
     return result<found>{to};
   }
 
+  /// Returns a page of the rows whose keys begin with `prefix`, in no order (troupe/page.hpp).
+  [[nodiscard]] result<page<listed<Row>>> list(
+    std::string_view prefix = {}, std::string_view cursor = {},
+    std::size_t count_max = usual_page_size) const {
+    return detail::list_as<Row>(
+      rows_, name_, {std::string{prefix}, std::string{cursor}, count_max});
+  }
+
   /// Returns whether `when` has held. Otherwise nothing is changed.
   result<bool> put(const std::string& key, const Row& row, write_condition when = {}) {
     return write(key, row.SerializeAsString(), when);

@@ -1,0 +1,56 @@
+/// Listings come in pages: the rows of an entity, those of a table, and the keys of entities.
+///
+///     auto cursor = std::string{};
+///     do {
+///       auto page = co_await items_.keys(cursor);
+///       for (const auto& key : page.items)
+///         ...
+///       cursor = page.next;
+///     } while (!cursor.empty());
+///
+/// A page shows all writes that were complete before it. What exists during the whole listing
+/// comes exactly once, and nothing comes twice. A page has at most 1,000 items and about 1 MiB.
+/// It may have fewer than were wanted, or none, although more follow.
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include <troupe/result.hpp>
+
+namespace troupe {
+
+inline constexpr auto usual_page_size = std::size_t{100};
+
+template <class T>
+struct page {
+  std::vector<T> items;
+
+  /// The cursor for the next page; empty after the last one. It consists of letters and digits,
+  /// does not expire, and is valid on every node, for the same listing with the same prefix.
+  std::string next;
+};
+
+/// A row in a page.
+template <class Row>
+struct listed {
+  std::string key;
+  Row value;
+};
+
+namespace detail {
+
+struct page_request {
+  std::string prefix;
+  std::string cursor;
+  std::size_t count_max = usual_page_size;
+};
+
+using found_page = outcome<page<listed<std::string>>>;
+using page_receiver = std::function<void(found_page)>;
+
+} // namespace detail
+
+} // namespace troupe

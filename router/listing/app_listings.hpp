@@ -1,0 +1,36 @@
+/// The listings of what apps store (`router/entities/entity_rows.hpp`).
+#pragma once
+
+#include "router/data/row_listing.hpp"
+#include "router/entities/entity_call.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+namespace troupe::router {
+
+/// `row::type` of the state of an entity that is not erased.
+inline constexpr auto listed_state_type = std::uint8_t{0};
+
+struct app_listing {
+  row_listing rows;
+  std::size_t skipped_bytes = 0; ///< Of a stored key, before the key that the app knows.
+
+  [[nodiscard]] std::string key_of(const storage::scanned_row& x) const {
+    return x.at.key.substr(skipped_bytes);
+  }
+};
+
+/// The states of all entities. `service` has no group and no version.
+[[nodiscard]] app_listing states_listing(const std::string& service);
+
+/// The rows of an entity whose names begin with `family` and then `prefix`. Their keys lack
+/// `family`.
+[[nodiscard]] app_listing
+rows_listing(const entity_name& of, std::string_view family, std::string_view prefix);
+
+[[nodiscard]] app_listing table_listing(std::string_view table, std::string_view prefix);
+
+} // namespace troupe::router
