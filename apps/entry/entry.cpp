@@ -18,6 +18,8 @@
 namespace troupe::apps {
 
 int run(int argc, char** argv, const app& app) {
+  // With its path, so that a command that repeats a failed run can be pasted.
+  const auto typed = argc > 0 ? std::string{argv[0]} : app.name;
   auto commands = std::vector{
     node_command(app.services),
     up_command(),
@@ -27,8 +29,8 @@ int run(int argc, char** argv, const app& app) {
     backup_command(),
     restore_command(),
     key_command({key_list_command(), key_rotate_command()}),
-    lab::sim_command(app.name, app.services, app.workload),
-    lab::chaos_command(app.workload)};
+    lab::sim_command(typed, app.services, app.workload),
+    lab::chaos_command(typed, app.workload)};
   commands.push_back(
     {.name = "version", .about = "print the version", .run = [&app]() -> expected<int> {
        std::cout << app.name << ' ' << program_version() << '\n';

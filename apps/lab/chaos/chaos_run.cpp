@@ -148,7 +148,8 @@ error chaos_run::read_back(client_pool& clients) {
 /// Waits for the app's calls to end first, because they could still change the data.
 error chaos_run::read_back(app_load& app) {
   tell_("waiting for the calls of the app");
-  const auto rested = happens_within(rest_deadline, [&app] { return app.idle(); });
+  const auto rested
+    = happens_within(rest_deadline + app.extra_time(), [&app] { return app.idle(); });
   if (!rested)
     return rested.error();
   record_.app_operations = app.acked_count();
@@ -160,7 +161,8 @@ error chaos_run::read_back(app_load& app) {
     "reading the app's data after " + std::to_string(*record_.app_operations)
     + " operations");
   app.check();
-  const auto checked = happens_within(check_deadline, [&app] { return app.checked(); });
+  const auto checked
+    = happens_within(check_deadline + app.extra_time(), [&app] { return app.checked(); });
   if (!checked)
     return checked.error();
   if (!*checked) {

@@ -94,6 +94,10 @@ void live_stage::end() {
     thread_.join();
 }
 
+wall_point live_stage::wall_time() {
+  return wall_point{std::chrono::system_clock::now().time_since_epoch()};
+}
+
 void live_stage::after(duration delay, std::function<void()> what) {
   const auto lock = std::lock_guard{mutex_};
   due_.emplace(clock_.now() + delay, std::move(what));
@@ -133,7 +137,7 @@ void live_stage::run(const std::stop_token& stop) {
     const auto what = std::move(due_.extract(due_.begin()).mapped());
     lock.unlock();
     {
-      const auto mine = take_turn();
+      const auto mine = turn{turn_};
       what();
     }
     lock.lock();

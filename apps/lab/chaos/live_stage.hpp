@@ -24,7 +24,7 @@ namespace troupe::lab {
 
 class live_stage final : public stage {
 public:
-  using turn = std::unique_lock<std::mutex>;
+  using turn = std::unique_lock<std::timed_mutex>;
 
   /// `note` writes to `notes_file`. The run continues when that fails.
   live_stage(
@@ -36,15 +36,16 @@ public:
   void end();
 
   /// While it is held, only its holder can run functions of the workload.
-  [[nodiscard]] turn take_turn() { return turn{turn_}; }
+  /// It is not held if a function of the workload has not returned within `patience`.
+  [[nodiscard]] turn take_turn(duration patience) { return turn{turn_, patience}; }
 
   [[nodiscard]] duration now() override { return clock_.now(); }
+  [[nodiscard]] wall_point wall_time() override;
   void after(duration delay, std::function<void()> what) override;
   [[nodiscard]] random_source& random() override { return random_; }
 
   /// Calls through a random node, whether it runs or not, as a client would. Fails with
-  /// ec::invalid_argument when the content is not JSON: clients outside of the cluster
-  /// have no other form.
+  /// ec::invalid_argument when the content is not Protobuf.
   void call(
     const std::string& service, router::call_request what,
     router::call_ended done) override;
@@ -63,8 +64,8 @@ private:
   run_clock clock_;
   random_source random_;
   std::ofstream notes_;
-  std::mutex turn_;  // Of the workload.
-  std::mutex mutex_; // Of `due_`.
+  std::timed_mutex turn_; // Of the workload.
+  std::mutex mutex_;      // Of `due_`.
   std::condition_variable_any changed_;
   std::multimap<duration, std::function<void()>> due_;
   std::vector<std::unique_ptr<caller>> callers_; // By node.

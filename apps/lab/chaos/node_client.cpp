@@ -81,8 +81,10 @@ void node_client::call(
   command.set_method(std::move(what.method));
   command.set_request(std::move(what.content));
   command.set_idempotent(what.idempotent);
+  if (what.deadline)
+    command.set_deadline_ns(what.deadline->count());
   client_->ask_later(
-    command, call_deadline,
+    command, call_deadline + what.deadline.value_or(duration{}),
     [done = std::move(done)](const expected<router::v1::InvokeCommand::Reply>& x) {
       if (x)
         done(router::call_answer{x->reply(), {}, {}, {}});

@@ -1,15 +1,19 @@
 #include "apps/lab/chaos/run_chaos.hpp"
 
 #include "apps/lab/chaos/chaos_run.hpp"
+#include "apps/lab/chaos/default_scenario.hpp"
 #include "apps/lab/chaos/html_report.hpp"
 #include "apps/lab/chaos/run_folder.hpp"
 #include "apps/lab/chaos/text_report.hpp"
 #include "apps/lab/plan/scenario.hpp"
+#include "apps/lab/plan/words.hpp"
 #include "apps/node/process_signals.hpp"
 
 #include <algorithm>
 #include <filesystem>
 #include <fstream>
+
+#include <fmt/format.h>
 
 namespace troupe::lab {
 
@@ -60,11 +64,25 @@ error write_report(const std::string& path, const run_record& record) {
   return file ? error{} : fail(ec::system, "cannot write the report " + path);
 }
 
+expected<scenario> scenario_of(const chaos_request& x) {
+  const auto words = scenario_words{chaos_faults(), known_properties()};
+  return x.scenario_file.empty()
+           ? parse_scenario(default_scenario, default_scenario_name, words)
+           : read_scenario(x.scenario_file, words);
+}
+
+std::string repeat_line(const chaos_request& x, std::uint64_t seed) {
+  return fmt::format(
+    "{} chaos run{} --seed {}{}", shell_quoted(x.typed_program),
+    x.scenario_file.empty() ? "" : " " + shell_quoted(x.scenario_file), seed,
+    x.without_workload ? " --no-workload" : "");
+}
+
 /// Writes the report, and removes the folder of a run that has passed. The verdict is
 /// told whatever cannot be written; but a run without its report has not passed.
 expected<chaos_verdict> conclude(
   const run_record& record, const run_folder& folder, const std::string& report,
-  std::ostream& out) {
+  const std::string& repeat, std::ostream& out) {
   auto trouble = write_report(report, record);
   out << (trouble ? sentence_of(trouble) : "the report is " + report) << '\n';
   const auto passed = record.checks.found.empty();
@@ -72,6 +90,8 @@ expected<chaos_verdict> conclude(
     trouble = folder.remove();
   else
     out << "logs, histories and data are in " << folder.path() << '\n';
+  if (!passed)
+    out << "the same faults, but not the same timing: " << repeat << '\n';
   print_report(record, out);
   if (!passed)
     return chaos_verdict::violated;
@@ -90,8 +110,7 @@ std::vector<std::string> known_properties() {
 }
 
 expected<chaos_verdict> run_chaos(const chaos_request& request, std::ostream& out) {
-  const auto what
-    = read_scenario(request.scenario_file, {chaos_faults(), known_properties()});
+  const auto what = scenario_of(request);
   if (!what)
     return what.error();
   const auto seed = request.seed.value_or(what->seed);
@@ -119,11 +138,11 @@ expected<chaos_verdict> run_chaos(const chaos_request& request, std::ostream& ou
     return trouble;
   }
   const auto tell = [&out](const std::string& line) { out << line << std::endl; };
+  const auto load = request.without_workload ? workload_maker{} : request.make_workload;
   const auto record
-    = chaos_run{*what, seed, plan, request.make_workload, **nodes, *folder, signals, tell}
-        .run();
+    = chaos_run{*what, seed, plan, load, **nodes, *folder, signals, tell}.run();
   if (record)
-    return conclude(*record, *folder, report, out);
+    return conclude(*record, *folder, report, repeat_line(request, seed), out);
   out << "logs, histories and data are in " << folder->path() << '\n';
   return record.error();
 }

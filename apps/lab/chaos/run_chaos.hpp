@@ -13,13 +13,15 @@
 namespace troupe::lab {
 
 struct chaos_request {
-  std::string scenario_file;
+  std::string scenario_file;           ///< Empty: `default_scenario`.
   std::optional<std::uint64_t> seed{}; ///< None: the scenario's.
   std::string directory;               ///< Empty: `default_chaos_directory`.
   std::string report_file;             ///< Empty: in the directory, by name and seed.
   std::optional<std::uint16_t> base_port{}; ///< None: the first that are free.
   std::string program;                      ///< What the nodes run.
   workload_maker make_workload{};           ///< The app's load; empty: it has none.
+  bool without_workload = false;
+  std::string typed_program{}; ///< `program`, as its user has named it.
 };
 
 /// The values are exit codes. A run that could not be made has 2.

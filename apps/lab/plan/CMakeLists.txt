@@ -9,4 +9,5 @@ troupe_library(NAME apps_lab_plan LEVEL 1
     scenario.cpp
     sim_options.cpp
     words.cpp
+    workload_group.cpp
   DEPS troupe::actors_sim troupe::router_calls troupe::apps_inject)

@@ -119,6 +119,8 @@ std::string replay_line(
   };
   if (options.cores_only)
     result += " --cores-only";
+  if (options.without_workload)
+    result += " --no-workload";
   add(" --nodes ", request.node_count);
   add(" --shards ", request.shard_count);
   add(" --replicas ", request.replica_count);

@@ -32,6 +32,7 @@ struct sim_options {
   std::string trace_file{};                ///< Empty: none.
   std::size_t job_count = 1;               ///< Seeds that run at the same time.
   bool cores_only = false;
+  bool without_workload = false;
   bool json = false;
   bool twice = false;  ///< Run each seed twice, and compare the hashes.
   bool shrink = false; ///< Reduce the run if it fails.

@@ -5,6 +5,8 @@
 /// services: `sim` in one thread and in virtual time, `chaos` on real processes. One
 /// function of a workload runs at a time. It must take all random numbers from
 /// `stage::random`.
+///
+/// `troupe::workload` (troupe/workload.hpp) is built on this interface, and is what apps use.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -31,6 +33,9 @@ public:
   /// The time since the run began. It is virtual in a simulation.
   [[nodiscard]] virtual duration now() = 0;
 
+  /// The time of day. The clocks of nodes may differ from it.
+  [[nodiscard]] virtual wall_point wall_time() { return wall_point{now()}; }
+
   /// Calls `what` after `delay`.
   virtual void after(duration delay, std::function<void()> what) = 0;
 
@@ -39,7 +44,7 @@ public:
   /// Calls a service, written `group/interface:version`, through a node. Fails as
   /// `router::service_client` does; with ec::unreachable when no node is up; and with an
   /// error that means "unknown" when the node is killed before it answers. On real
-  /// processes the content must be JSON.
+  /// processes the content must be Protobuf.
   virtual void
   call(const std::string& service, router::call_request what, router::call_ended done)
     = 0;
@@ -72,11 +77,17 @@ public:
   [[nodiscard]] virtual bool checked() const = 0;
 
   /// The violated properties. Each text begins with the name of the property and a colon.
-  /// @pre `checked()`.
+  /// @pre `checked()` or `failed()`.
   [[nodiscard]] virtual std::vector<std::string> violations() const = 0;
 
   /// Operations that the app knows to be done: a run without any proves nothing.
   [[nodiscard]] virtual std::uint64_t acked_count() const = 0;
+
+  /// Whether a property is violated already, so that the run may end at once.
+  [[nodiscard]] virtual bool failed() const { return false; }
+
+  /// Extends the time that a run waits for `idle`, and that for `checked`.
+  [[nodiscard]] virtual duration extra_time() const { return {}; }
 };
 
 /// Makes the workload of one run; `on` outlives it.

@@ -19,9 +19,6 @@ namespace {
 constexpr auto exit_no_run = 2;
 
 expected<int> run(const chaos_request& x) {
-  if (x.scenario_file.empty())
-    return fail(
-      ec::invalid_argument, "name the scenario: 'chaos run FILE'; see tests/chaos/");
   auto request = x;
   auto program = apps::own_program();
   if (!program)
@@ -33,8 +30,10 @@ expected<int> run(const chaos_request& x) {
 
 } // namespace
 
-apps::app_command chaos_command(const workload_maker& workload) {
+apps::app_command
+chaos_command(const std::string& program, const workload_maker& workload) {
   const auto x = std::make_shared<chaos_request>();
+  x->typed_program = program;
   x->make_workload = workload;
   const auto faults = apps::app_command{
     .name = "faults",
@@ -44,13 +43,16 @@ apps::app_command chaos_command(const workload_maker& workload) {
       return EXIT_SUCCESS;
     }};
   auto flags = std::vector<apps::app_flag>{
-    {"scenario", "FILE", "cluster, clients and faults: a file as in tests/chaos/",
+    {"scenario", "FILE",
+     "cluster, clients and faults [3 nodes that are killed and cut off]",
      &x->scenario_file},
     {"--seed", "N", "draws what the scenario leaves open [the scenario's]", &x->seed},
     {"--dir", "DIR",
      "directory for the files of the runs [" + default_chaos_directory() + "]",
      &x->directory},
     {"--report", "FILE", "file of the report [DIR/SCENARIO-SEED.html]", &x->report_file},
+    {"--no-workload", "", "run the services of an app without its workload",
+     &x->without_workload},
     {"--base-port", "PORT", "ports as of 'up' [the first that are free]", &x->base_port}};
   const auto run_scenario = apps::app_command{
     .name = "run",

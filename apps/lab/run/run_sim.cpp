@@ -1,6 +1,8 @@
 #include "apps/lab/run/run_sim.hpp"
 
 #include "apps/lab/plan/words.hpp"
+#include "apps/lab/run/determinism.hpp"
+#include "apps/lab/run/seed_process.hpp"
 #include "apps/lab/run/seed_runner.hpp"
 #include "apps/lab/run/shrink.hpp"
 #include "apps/lab/run/sim_report.hpp"
@@ -9,6 +11,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdlib>
+#include <optional>
 #include <ostream>
 
 namespace troupe::lab {
@@ -33,8 +36,14 @@ public:
       return trouble;
     if (auto trouble = run_all())
       return trouble;
+    if (examination_trouble_)
+      return examination_trouble_;
     const auto real = std::chrono::steady_clock::now() - begun;
     print_totals(*people_, totals_, std::chrono::duration_cast<duration>(real));
+    if (first_failure_ && !single())
+      print_first_failure(
+        *people_, *first_failure_,
+        replay_line(program_, options_, request_of(*first_failure_)));
     const auto idle = faults_that_never_struck(options_, totals_);
     if (!idle.empty())
       *people_ << "VACUOUS: switched on, but in no run did these strike: "
@@ -84,6 +93,11 @@ private:
 
   void take(sim_result x) {
     refuse_idle_run(options_.request, x);
+    if (!x.violations.empty() && !first_failure_) {
+      if (options_.trace_file.empty() && !seed_process::has_died(x))
+        examination_trouble_ = examine_determinism(*what_, request_of(x), x);
+      first_failure_ = x;
+    }
     totals_.add(x);
     if (options_.json)
       *out_ << print_line(x) << std::endl; // Flushed, because a script may wait for it.
@@ -140,6 +154,8 @@ private:
   std::ostream* people_;
   sim_totals totals_;
   sim_result last_;
+  std::optional<sim_result> first_failure_;
+  error examination_trouble_;
 };
 
 } // namespace

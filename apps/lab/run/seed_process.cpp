@@ -172,7 +172,8 @@ sim_result seed_process::finish() {
     child_.reset();
     return failed(
       seed_, "no end: the run took more than "
-               + std::to_string(std::chrono::minutes{patience}.count()) + " minutes");
+               + std::to_string(std::chrono::minutes{patience}.count())
+               + " minutes; a service or workload may block, or loop without a co_await");
   }
   const auto status = child_->reap();
   trace_lost_ = WIFEXITED(status) && WEXITSTATUS(status) == trace_lost_status;

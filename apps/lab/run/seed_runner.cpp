@@ -4,6 +4,7 @@
 #include "actors/os/system_error.hpp"
 #include "apps/lab/plan/run_trace.hpp"
 #include "apps/lab/plan/words.hpp"
+#include "apps/lab/run/determinism.hpp"
 #include "apps/lab/run/seed_process.hpp"
 
 #include <algorithm>
@@ -137,8 +138,9 @@ private:
     if (run.first) {
       if (run.first->hash != result.hash)
         result.violations.push_back(
-          "determinism: two runs of the seed differ, with the hashes " + run.first->hash
-          + " and " + result.hash);
+          std::string{determinism_prefix}
+          + "two runs of the seed differ, with the hashes " + run.first->hash + " and "
+          + result.hash);
     } else if (options_->twice) {
       auto second = seed_process::start(*what_, run.request, {});
       if (!second)

@@ -204,14 +204,17 @@ apps::app_command sim_command(
        {"--json", "", "print a line of JSON for each seed", &options.json},
        {"--cores-only", "", "simulate only the replicas of one shard, without nodes",
         &options.cores_only},
+       {"--no-workload", "", "run the services of an app without its workload",
+        &options.without_workload},
        {"--twice", "", "run each seed twice; fail when the two runs differ",
         &options.twice},
        {"--shrink", "", "search for the shortest run that fails in the same way",
         &options.shrink}},
     .run = [x, program, services, workload]() -> expected<int> {
+      const auto load = x->flags.options.without_workload ? workload_maker{} : workload;
       const auto simulator = x->flags.options.cores_only
                                ? make_cores_simulator()
-                               : make_nodes_simulator({services, workload});
+                               : make_nodes_simulator({services, load});
       const auto wanted = options_of(x->flags, x->length, simulator.fault_kinds);
       return wanted ? run_sim(program, simulator, *wanted, std::cout, std::cerr)
                     : wanted.error();

@@ -89,6 +89,12 @@ void print_failure(std::ostream& out, const sim_result& x, const std::string& re
   out << "\nbuild: " << build_words() << "\nreplay: " << replay << "\n\n";
 }
 
+void print_first_failure(
+  std::ostream& out, const sim_result& x, const std::string& replay) {
+  out << "the first failure is seed " << x.seed << ": " << x.violations.front()
+      << "\nrepeat it with: " << replay << '\n';
+}
+
 void print_plan(std::ostream& out, const fault_plan& plan) {
   out << (plan.empty() ? "no faults planned\n" : "faults planned:\n");
   for (const auto& fault : plan)

@@ -49,6 +49,11 @@ void print_short(std::ostream& out, const sim_result& x);
 /// repeats it.
 void print_failure(std::ostream& out, const sim_result& x, const std::string& replay);
 
+/// Prints two lines, so that the end of a long output says what to do.
+/// @pre `x` has a violation.
+void print_first_failure(
+  std::ostream& out, const sim_result& x, const std::string& replay);
+
 /// Prints a line for each fault.
 void print_plan(std::ostream& out, const fault_plan& plan);
 

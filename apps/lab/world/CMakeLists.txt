@@ -12,6 +12,7 @@ troupe_library(NAME apps_lab_world LEVEL 1
     machine.cpp
     node_cluster.cpp
     node_world.cpp
+    ordered_maps.cpp
     rebuilt_view.cpp
     reference_probe.cpp
     replica_watch.cpp

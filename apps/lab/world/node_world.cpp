@@ -3,6 +3,7 @@
 #include "actors/base/assert.hpp"
 #include "actors/base/bytes.hpp"
 #include "apps/lab/plan/words.hpp"
+#include "apps/lab/world/ordered_maps.hpp"
 #include "apps/lab/world/world_knobs.hpp"
 #include "apps/node/config_keys.hpp"
 #include "apps/node/node_config.hpp"
@@ -200,8 +201,11 @@ void node_world::violated(const std::string& what) {
 
 template <class Done>
 bool node_world::run_until(duration end, Done done) {
-  const auto finished
-    = engine_.run_until(end, [&] { return !violations_.empty() || done(); });
+  const auto finished = engine_.run_until(
+    end, [&] { return !violations_.empty() || has_app_failed() || done(); });
+  if (violations_.empty() && has_app_failed())
+    for (const auto& x : workload_->violations())
+      violated(x);
   if (engine_.stuck())
     violated("nodes: actors send each other messages without end, at one moment");
   return finished && violations_.empty();
@@ -244,7 +248,8 @@ sim_result node_world::run() {
   result.violations = violations_;
   result.plan = options_.plan;
   result.client_count = options_.client_count;
-  result.last_events = trace_.last_lines();
+  // The calls of an app say more about its failure than the last packets do.
+  result.last_events = has_app_failed() ? stage_.last_notes() : trace_.last_lines();
   result.simulated = engine_.now();
   counters_["unknown"] = clients_.unknown_count();
   counters_["repeated"] = clients_.repeat_count();
@@ -327,7 +332,7 @@ bool node_world::must_rest() {
   if (workload_)
     workload_->stop();
   const auto app_idle = [this] { return !workload_ || workload_->idle(); };
-  const auto rested = run_until(engine_.now() + rest_within, [&] {
+  const auto rested = run_until(engine_.now() + rest_within + extra_time(), [&] {
     return clients_.idle() && calls_.idle() && catalog_.idle() && app_idle()
            && groups_.converged() && groups_.slots().is_settled();
   });
@@ -396,8 +401,8 @@ bool node_world::must_please_app() {
   if (!workload_)
     return true;
   workload_->check();
-  const auto checked
-    = run_until(engine_.now() + check_within, [this] { return workload_->checked(); });
+  const auto checked = run_until(
+    engine_.now() + check_within + extra_time(), [this] { return workload_->checked(); });
   if (!checked && violations_.empty())
     violated("app: its data cannot be read back from an idle cluster" + describe());
   if (checked)
@@ -439,6 +444,7 @@ simulator make_nodes_simulator(simulated_app app) {
     .fault_kinds = world_nemesis::kinds(),
     .run =
       [app = std::move(app)](const sim_request& request) {
+        serialise_maps_in_order();
         return node_world{request, app}.run();
       },
     .check = check_sizes};

@@ -56,6 +56,10 @@ private:
   void boot_all();
   void on_end(std::size_t index, const error& why);
   void violated(const std::string& what);
+  [[nodiscard]] bool has_app_failed() const { return workload_ && workload_->failed(); }
+  [[nodiscard]] duration extra_time() const {
+    return workload_ ? workload_->extra_time() : duration{};
+  }
 
   /// Runs until `end` or `done`. Returns false as soon as a property is violated.
   template <class Done>

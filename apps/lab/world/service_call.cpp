@@ -22,8 +22,9 @@ bool takes_calls(const machine& x) {
 void call_service(
   caf::actor_system& system, const machine& through, const std::string& service,
   router::call_request what, const router::call_ended& done, std::string key) {
+  const auto limit = answer_max + what.deadline.value_or(duration{});
   ask<router::external_answer>(
-    system, through.find<router::external_calls_actor>(), answer_max,
+    system, through.find<router::external_calls_actor>(), limit,
     router::external_call{
       .service = service,
       .method = std::move(what.method),
@@ -31,7 +32,8 @@ void call_service(
       .form = what.form,
       .idempotent = what.idempotent,
       .key = std::move(key),
-      .deadline = what.deadline},
+      .deadline = what.deadline,
+      .attachments = std::move(what.attachments)},
     [done](router::external_answer& x) {
       if (x.why)
         done(std::move(x.why));

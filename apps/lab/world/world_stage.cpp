@@ -1,10 +1,30 @@
 #include "apps/lab/world/world_stage.hpp"
 
+#include "actors/sim/clock.hpp"
 #include "apps/lab/world/service_call.hpp"
 
 #include <utility>
 
+#include <fmt/format.h>
+
 namespace troupe::lab {
+
+namespace {
+
+constexpr auto last_notes_max = std::size_t{30};
+
+} // namespace
+
+wall_point world_stage::wall_time() {
+  return sim::virtual_clock{in_.engine->system(), {}}.wall_time();
+}
+
+void world_stage::note(const std::string& kind, const std::string& what) {
+  in_.trace->add(now(), "app", kind, what);
+  notes_.push_back(fmt::format("{} app {} {}", now().count(), kind, what));
+  if (notes_.size() > last_notes_max)
+    notes_.pop_front();
+}
 
 void world_stage::call(
   const std::string& service, router::call_request what, router::call_ended done) {

@@ -5,6 +5,7 @@
 #include "apps/lab/plan/workload.hpp"
 #include "apps/lab/world/machine.hpp"
 
+#include <deque>
 #include <memory>
 #include <string>
 #include <vector>
@@ -23,6 +24,7 @@ public:
   world_stage(environment in, random_source random) : in_{in}, random_{random} {}
 
   [[nodiscard]] duration now() override { return in_.engine->now(); }
+  [[nodiscard]] wall_point wall_time() override;
   void after(duration delay, std::function<void()> what) override {
     in_.engine->after(delay, std::move(what));
   }
@@ -30,13 +32,17 @@ public:
   void call(
     const std::string& service, router::call_request what,
     router::call_ended done) override;
-  void note(const std::string& kind, const std::string& what) override {
-    in_.trace->add(now(), "app", kind, what);
+  void note(const std::string& kind, const std::string& what) override;
+
+  /// The newest lines that `note` has added to the trace, oldest first.
+  [[nodiscard]] std::vector<std::string> last_notes() const {
+    return {notes_.begin(), notes_.end()};
   }
 
 private:
   environment in_;
   random_source random_;
+  std::deque<std::string> notes_;
 };
 
 } // namespace troupe::lab

@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <fstream>
+#include <future>
 #include <optional>
 #include <thread>
 
@@ -92,6 +93,44 @@ TEST_CASE("app_load: a workload waits and calls, and gets errors of missing node
   auto line = std::string{};
   std::getline(file, line);
   CHECK(line.ends_with(" order soon late "));
+}
+
+TEST_CASE("app_load: a workload that blocks is a violation, and does not block the run") {
+  const auto folder = test::temporary_directory{};
+  auto entered = std::promise<void>{};
+  auto released = std::promise<void>{};
+  live_stage* on = nullptr;
+  workload* made = nullptr;
+  {
+    auto load = app_load{
+      [&](stage& x) {
+        on = static_cast<live_stage*>(&x);
+        auto result = std::make_unique<probe>(x);
+        made = result.get();
+        return result;
+      },
+      {nobody()},
+      random_source{1},
+      run_clock{},
+      folder.path() + "/app.txt",
+      10ms};
+    on->after({}, [&] {
+      entered.set_value();
+      released.get_future().wait();
+    });
+    entered.get_future().wait();
+    CHECK(load.idle());
+    CHECK(load.checked());
+    const auto found = load.found();
+    REQUIRE(found.size() == 1);
+    CHECK(found[0].property == "workload");
+    CHECK(found[0].what.starts_with("it has not returned for 0.010 s"));
+  }
+  // The load has left both to the blocked thread.
+  const auto left_stage = std::unique_ptr<live_stage>{on};
+  const auto left_workload = std::unique_ptr<workload>{made};
+  released.set_value();
+  left_stage->end();
 }
 
 TEST_CASE("app_load: actions planned after the end of a run never happen") {

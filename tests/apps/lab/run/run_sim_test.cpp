@@ -22,7 +22,7 @@ namespace {
 using namespace std::chrono_literals;
 
 /// Seed 13 violates a property, 14 aborts, 15 exits, 16 acknowledges nothing, and two
-/// runs of 17 differ. From 100 on, a loss is planned that never occurs. Early seeds
+/// runs of 17 differ. 19 does both. From 100 on, a loss is planned that never occurs. Early seeds
 /// take longer than late ones.
 sim_result play(const sim_request& request) {
   auto trace = run_trace{request.trace};
@@ -36,12 +36,12 @@ sim_result play(const sim_request& request) {
     return result;
   trace.add(1ms, "n1", "seed", std::to_string(request.seed));
   std::this_thread::sleep_for((20 - request.seed % 20) * 1ms);
-  if (request.seed == 13)
+  if (request.seed == 13 || request.seed == 19)
     result.violations = {"I2: thirteen"};
   TROUPE_ASSERT(request.seed != 14);
   if (request.seed == 15)
     ::_exit(3);
-  if (request.seed == 17)
+  if (request.seed == 17 || request.seed == 19)
     trace.add(2ms, "n1", "process", std::to_string(::getpid()));
   result.acked_count = request.seed == 16 ? 0 : 1;
   result.hash = trace.hash();
@@ -91,6 +91,17 @@ TEST_CASE_FIXTURE(fixture, "run_sim: a violation is explained, and the exit code
   CHECK(tells("VIOLATED I2: thirteen"));
   CHECK(tells("replay: troupe sim --seed 13 --seconds 20 --faults all"));
   CHECK(tells("2 seeds, 1 failed"));
+  CHECK(tells(
+    "first failure is seed 13: I2: thirteen\nrepeat it with: troupe sim --seed 13"));
+  CHECK_FALSE(tells("determinism"));
+}
+
+TEST_CASE_FIXTURE(
+  fixture, "run_sim: a failure that may not repeat says where runs part") {
+  CHECK(run_seeds_of(19, 19) == 1);
+  CHECK(tells("VIOLATED I2: thirteen"));
+  CHECK(tells("VIOLATED determinism: a second run of the seed differs"));
+  CHECK(tells("The first events that differ:\n    2000000 n1 process "));
 }
 
 TEST_CASE_FIXTURE(fixture, "run_sim: a failed assertion is a violation of its seed") {
@@ -115,6 +126,7 @@ TEST_CASE_FIXTURE(fixture, "run_sim: with --twice two hashes that differ are tol
   options.twice = true;
   CHECK(run_seeds_of(17, 18) == 1);
   CHECK(tells("VIOLATED determinism: "));
+  CHECK(tells("The first events that differ:\n    2000000 n1 process "));
 }
 
 TEST_CASE_FIXTURE(
