@@ -43,6 +43,8 @@ troupe_library(NAME kit
     subscribe.cpp
     table_rows.cpp
     timing.cpp
+    workload_link.cpp
+    workload_run.cpp
   ALONE test_cluster.cpp
   DEPS troupe::entry troupe_options doctest::doctest)
 target_include_directories(troupe_kit PUBLIC include)

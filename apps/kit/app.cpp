@@ -3,6 +3,7 @@
 #include "apps/kit/app_services.hpp"
 #include "apps/kit/served_service.hpp"
 #include "apps/kit/service_object.hpp"
+#include "apps/kit/workload_run.hpp"
 #include "apps/node/app_settings.hpp"
 #include "router/balance/app_balancer.hpp"
 #include "router/rules/app_mode.hpp"
@@ -118,7 +119,9 @@ int app::run(int argc, char** argv) const {
     *apps::wanted_services = services;
     return 0;
   }
-  return apps::run(argc, argv, {.name = name_, .services = services});
+  return apps::run(
+    argc, argv,
+    {.name = name_, .services = services, .workload = apps::workload_of(workloads_)});
 }
 
 } // namespace troupe

@@ -6,12 +6,14 @@ troupe_test(RING unit
     result_test.cpp
     service_object_test.cpp
     table_test.cpp
+    workload_test.cpp
   DEPS troupe::kit)
 
 troupe_test(RING simulation
   SOURCES
     jobs_sim.cpp
     outbox_sim.cpp
+    workload_sim.cpp
   DEPS troupe::kit)
 
 troupe_generate(apps_kit_unit shop.proto)

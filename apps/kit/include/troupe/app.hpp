@@ -25,6 +25,7 @@
 #include <troupe/schedule.hpp>
 #include <troupe/service.hpp>
 #include <troupe/table.hpp>
+#include <troupe/workload.hpp>
 
 namespace troupe {
 
@@ -96,6 +97,15 @@ public:
       actor_options{}, std::forward<First>(first), std::forward<Arguments>(arguments)...);
   }
 
+  /// `sim` and `chaos run` run this workload (troupe/workload.hpp), beside any others. The
+  /// arguments are as for `serve`.
+  template <class Workload, class... Arguments>
+  app& workload(workload_options options = {}, Arguments&&... arguments) {
+    workloads_.push_back(detail::workload_entry_of<Workload>(
+      options, std::forward<Arguments>(arguments)...));
+    return *this;
+  }
+
   /// Lets the setting `balancer` of services use `pick` by this name. A node can have 16.
   app& balancer(std::string name, pick_provider pick) {
     balancers_.emplace_back(std::move(name), std::move(pick));
@@ -130,6 +140,7 @@ public:
   [[nodiscard]] const std::string& name() const { return name_; }
   [[nodiscard]] const std::vector<served>& services() const { return served_; }
   [[nodiscard]] const auto& actors() const { return actors_; }
+  [[nodiscard]] const auto& workloads() const { return workloads_; }
   [[nodiscard]] const auto& balancers() const { return balancers_; }
   [[nodiscard]] const auto& filters() const { return filters_; }
   [[nodiscard]] const auto& modes() const { return modes_; }
@@ -142,6 +153,7 @@ private:
   std::string name_;
   std::vector<served> served_;
   std::vector<detail::actor_plan> actors_;
+  std::vector<detail::workload_entry> workloads_;
   std::vector<std::pair<std::string, pick_provider>> balancers_;
   std::vector<std::pair<std::string, check_call>> filters_;
   std::vector<std::pair<std::string, after_failure>> modes_;

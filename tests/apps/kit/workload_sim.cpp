@@ -1,0 +1,120 @@
+/// An app's workload on simulated nodes under faults.
+#include "apps/kit/app_services.hpp"
+#include "apps/kit/workload_run.hpp"
+#include "apps/lab/world/node_world.hpp"
+#include "apps/lab/world/ordered_maps.hpp"
+
+#include <chrono>
+#include <cstdint>
+#include <stdexcept>
+#include <string>
+
+#include <doctest/doctest.h>
+#include <google/protobuf/struct.pb.h>
+#include <shop.troupe.h>
+
+namespace troupe::workload_sim {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+enum class flaw : std::uint8_t { none, forgets, throws };
+
+template <flaw Flaw>
+class counting_shelf final : public shop::Shelf {
+  result<shop::Item> Put(const shop::Item&) override {
+    if (Flaw == flaw::throws)
+      throw std::runtime_error{"the shelf has broken"};
+    auto& item = Flaw == flaw::forgets ? in_memory_ : stored_.change();
+    item.set_count(item.count() + 1);
+    return item;
+  }
+  result<shop::Item> Look(const shop::Item&) override {
+    return Flaw == flaw::forgets ? in_memory_ : *stored_;
+  }
+
+  state<shop::Item> stored_{*this};
+  shop::Item in_memory_;
+};
+
+/// Each call that was answered counts, and none that was refused.
+class shelf_fillers final : public workload {
+  result<void> step(int) override {
+    const auto put = co_await outcome_of(shelf_.Put(lamp()));
+    least_ += put ? 1 : 0;
+    most_ += refused(put) ? 0 : 1;
+  }
+
+  result<void> check() override {
+    const auto seen = co_await shelf_.Look(lamp());
+    expect(seen.count() >= least_, "lamps are lost");
+    expect(seen.count() <= most_, "lamps have appeared");
+  }
+
+  static shop::Item lamp() {
+    auto item = shop::Item{};
+    item.set_name("lamp");
+    return item;
+  }
+
+  std::int64_t least_ = 0;
+  std::int64_t most_ = 0;
+  shop::Shelf::client shelf_{*this};
+};
+
+template <flaw Flaw>
+lab::sim_result fill_shelf(std::uint64_t seed, const lab::fault_kinds& faults) {
+  auto program = app{"shop"};
+  program.serve<counting_shelf<Flaw>>().template workload<shelf_fillers>();
+  const auto nodes = lab::make_nodes_simulator(
+    {apps::services_of(program), apps::workload_of(program.workloads())});
+  return nodes.run(
+    {.seed = seed,
+     .node_count = 3,
+     .client_count = 2,
+     .length = 10s,
+     .fault_kinds = faults});
+}
+
+TEST_CASE("workload: a correct entity passes, whatever the outcomes of its calls") {
+  for (auto seed = 1U; seed <= 3; ++seed) {
+    CAPTURE(seed);
+    const auto run = fill_shelf<flaw::none>(seed, lab::world_nemesis::kinds());
+    CHECK((run.violations.empty() ? "" : run.violations.front()) == "");
+    CHECK(run.counters.at("app operations") > 0);
+  }
+}
+
+TEST_CASE("workload: a count that is not stored is found, and found again") {
+  const auto run = fill_shelf<flaw::forgets>(1, {lab::fault_kind::kill_all});
+  REQUIRE(run.violations.size() == 1);
+  CHECK(run.violations.front() == "invariant: lamps are lost");
+  REQUIRE_FALSE(run.last_events.empty());
+  CHECK(run.last_events.back().find(" app reply #") != std::string::npos);
+  CHECK(fill_shelf<flaw::forgets>(1, {lab::fault_kind::kill_all}).hash == run.hash);
+}
+
+TEST_CASE("workload: a method that throws ends the run at once") {
+  const auto run = fill_shelf<flaw::throws>(1, {});
+  REQUIRE(run.violations.size() == 1);
+  CHECK(run.violations.front().starts_with("exception: shop.Shelf.Put has failed"));
+  CHECK(run.violations.front().find("the shelf has broken") != std::string::npos);
+  CHECK(run.simulated < 10s);
+}
+
+TEST_CASE("workload: equal maps have equal bytes in a simulation") {
+  const auto bytes = [] {
+    auto x = google::protobuf::Struct{};
+    for (auto i = 0; i < 50; ++i)
+      (*x.mutable_fields())[std::to_string(i)].set_number_value(i);
+    return x.SerializeAsString();
+  };
+  lab::serialise_maps_in_order();
+  for (auto i = 0; i < 10; ++i)
+    CHECK(bytes() == bytes());
+}
+
+} // namespace
+
+} // namespace troupe::workload_sim
