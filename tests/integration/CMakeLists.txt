@@ -44,6 +44,10 @@ troupe_test_tool(counter_app SOURCES counter_app.cpp counter_load.cpp
 troupe_test_tool(till_app SOURCES till_app.cpp DEPS troupe::kit)
 troupe_generate(till_app till.proto)
 
+# A service that uses threads and actors.
+troupe_test_tool(switchboard_app SOURCES switchboard_app.cpp DEPS troupe::kit)
+troupe_generate(switchboard_app switchboard.proto)
+
 # Nodes, the shell and access.
 troupe_script_test(helpers_test 1 2 FOLDERS apps/local)
 troupe_script_test(up_down_test 2 75 FOLDERS apps/local apps/node cluster)
@@ -70,6 +74,8 @@ troupe_script_test(jobs_test 2 20 FOLDERS router/jobs)
 troupe_script_test(clocks_test 1 60 FOLDERS storage/clocks router/jobs)
 troupe_script_test(first_release_test 4 40 FOLDERS apps/legacy apps/node NEEDS package)
 troupe_script_test(examples_test 4 145 FOLDERS apps/kit apps/entry router/entities NEEDS package)
+troupe_script_test(actors_test 1 8 FOLDERS apps/kit NEEDS switchboard_app)
+troupe_script_test(mistakes_test 4 10 FOLDERS apps/kit NEEDS protoc-gen-troupe)
 troupe_script_test(tutorial_test 4 35 FOLDERS apps/local apps/shell apps/kit NEEDS package)
 
 # Redis and sessions.

@@ -7,13 +7,16 @@ troupe_test(RING unit
     service_object_test.cpp
     table_test.cpp
     workload_test.cpp
+    timing_test.cpp
   DEPS troupe::kit)
 
 troupe_test(RING simulation
   SOURCES
+    actors_sim.cpp
     jobs_sim.cpp
     outbox_sim.cpp
     workload_sim.cpp
+    waiting_sim.cpp
   DEPS troupe::kit)
 
 troupe_generate(apps_kit_unit shop.proto)

@@ -45,6 +45,7 @@ public:
 
   /// Returns a number from 0 to 2^31 - 1, as the function of the C library does, which this
   /// one hides. Not for secrets.
+  // NOLINTNEXTLINE(modernize-use-nodiscard): callers of that one may drop it.
   long random() const { return static_cast<long>(timing_.random_bits() >> 33U); }
 
   /// Returns a number from `low` to `high`, both included. Throws std::invalid_argument if
