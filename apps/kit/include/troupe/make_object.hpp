@@ -31,8 +31,7 @@ template <class Object, class... Arguments>
                          Object, const std::decay_t<Arguments>&...>) {
     static_assert(
       never<Object, Arguments...>,
-      "troupe: the class has no public constructor for the arguments of serve or spawn. It "
-      "gets them as constants; pass std::ref(x) or a std::shared_ptr for what it changes");
+      "troupe: the class has no public constructor for the arguments of serve or spawn, or a member lacks its {*this}. The arguments are constants; pass std::ref(x) or a std::shared_ptr for what is changed");
     return {};
   } else {
     return [kept = std::make_shared<const std::tuple<std::decay_t<Arguments>...>>(
