@@ -73,11 +73,11 @@ MISTAKES = (
     ("struct a : base { result<M> Pay(const Other&) override; };", "override|hides"),
     ("result<M> f(const result<M>& x) { co_return co_await x; }", "remove its const"),
     ("struct s { int n; }; struct a : base { troupe::state<s> x{*this};"
-     " int f() { return x.change().n + x->n; } };", "Protobuf message"),
+     " int f() { return x.change().n + x->n; } } y;", "Protobuf message"),
     ('struct a : base { troupe::rows<int> x{*this, "x"}; result<void> f() {'
-     ' x.put("a", 1); co_await x.get("a"); } };', "Protobuf message"),
+     ' x.put("a", 1); co_await x.get("a"); co_await x.list(); } } y;', "Protobuf message"),
     ('struct a : base { troupe::table<long> x{*this, "x"}; result<void> f() {'
-     ' co_await x.put("a", 1); co_await x.get("a"); } };', "Protobuf message"),
+     ' co_await x.put("a", 1); co_await x.get("a"); } } y;', "Protobuf message"),
     ('void f(troupe::actor_ref<plain>& x) { x.tell(&plain::add, "one"); }', "do not fit"),
     ("void f(troupe::actor_ref<plain>& x) { (void)x.ask(&plain::add); }", "do not fit"),
     ("void f(troupe::actor_ref<plain>& x) { x.tell(&right::draw); }", "no method of the class"),

@@ -185,17 +185,18 @@ public:
   /// Starts the actor with these arguments for its constructor, unless it exists. It takes
   /// messages at once, and lives until `stop` or the end of the node.
   template <class... Arguments>
-  outcome<void> spawn(actor_options options, Arguments&&... arguments) const {
+  outcome<void> spawn(actor_options options = {}, Arguments&&... arguments) const {
     const auto actors = detail::actors_for(from_, false);
     if (!actors)
       return actors.why();
     return (*actors)->spawn(
       detail::plan_of<Actor>(name_, options, std::forward<Arguments>(arguments)...));
   }
-  template <class... Arguments>
-    requires(!detail::begins_with<actor_options, Arguments...>)
-  outcome<void> spawn(Arguments&&... arguments)
-  const { return spawn(actor_options{}, std::forward<Arguments>(arguments)...); }
+  template <detail::other_than<actor_options> First, class... Arguments>
+  outcome<void> spawn(First&& first, Arguments&&... arguments) const {
+    return spawn(
+      actor_options{}, std::forward<First>(first), std::forward<Arguments>(arguments)...);
+  }
 
   /// The actor ends when it has handled the messages that it has. Its name is free at once.
   outcome<void> stop() const { // NOLINT(modernize-use-nodiscard)

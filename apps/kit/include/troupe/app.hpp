@@ -75,8 +75,7 @@ public:
          detail::maker_of<Service>(std::forward<Arguments>(arguments)...), options});
     return *this;
   }
-  template <class Service, class First, class... Arguments>
-    requires(!detail::begins_with<serve_options, First>)
+  template <class Service, detail::other_than<serve_options> First, class... Arguments>
   app& serve(First&& first, Arguments&&... arguments) {
     return serve<Service>(
       serve_options{}, std::forward<First>(first), std::forward<Arguments>(arguments)...);
@@ -90,8 +89,7 @@ public:
       detail::plan_of<Actor>({}, options, std::forward<Arguments>(arguments)...));
     return *this;
   }
-  template <class Actor, class First, class... Arguments>
-    requires(!detail::begins_with<actor_options, First>)
+  template <class Actor, detail::other_than<actor_options> First, class... Arguments>
   app& spawn(First&& first, Arguments&&... arguments) {
     return spawn<Actor>(
       actor_options{}, std::forward<First>(first), std::forward<Arguments>(arguments)...);

@@ -50,12 +50,12 @@
 namespace troupe {
 
 /// The state of an entity. An entity has at most one.
-template <std::derived_from<detail::Message> State>
+template <class State>
 class state final : detail::entity_state {
 public:
   explicit state(service& owner) {
     detail::entity_of(owner).keep(*this);
-    detail::declare_stored(detail::stored_in::state, {}, value_);
+    detail::declare_stored<State>(detail::stored_in::state, {});
   }
 
   [[nodiscard]] const State& operator*() const { return value_; }
@@ -69,11 +69,12 @@ public:
 
 private:
   [[nodiscard]] bool read(const std::string& bytes) override {
-    return value_.ParseFromString(bytes);
+    return detail::as_message(value_).ParseFromString(bytes);
   }
   [[nodiscard]] std::optional<std::string> take_change() override {
-    return std::exchange(changed_, false) ? std::optional{value_.SerializeAsString()}
-                                          : std::nullopt;
+    return std::exchange(changed_, false)
+             ? std::optional{detail::as_message(value_).SerializeAsString()}
+             : std::nullopt;
   }
 
   State value_;
@@ -82,12 +83,12 @@ private:
 
 /// Rows that belong to an entity and are stored together with its state. Use them for what
 /// grows, because the state is read and written as a whole.
-template <std::derived_from<detail::Message> Row>
+template <class Row>
 class rows {
 public:
   rows(service& owner, std::string name)
       : entity_{detail::entity_of(owner)}, name_{std::move(name)} {
-    detail::declare_stored(detail::stored_in::rows, name_, Row::default_instance());
+    detail::declare_stored<Row>(detail::stored_in::rows, name_);
   }
 
   [[nodiscard]] result<std::optional<Row>> get(const std::string& key) const {
@@ -99,10 +100,10 @@ public:
         to->deliver(x.why());
       else if (!*x)
         to->deliver(found{});
-      else if (auto row = Row{}; row.ParseFromString(**x))
+      else if (auto row = Row{}; detail::as_message(row).ParseFromString(**x))
         to->deliver(found{std::move(row)});
       else
-        to->deliver(detail::wrong_type(name, row.GetTypeName()));
+        to->deliver(detail::wrong_type(name, detail::as_message(row).GetTypeName()));
     });
     return result<found>{to};
   }
@@ -117,7 +118,7 @@ public:
   }
 
   void put(const std::string& key, const Row& row) {
-    entity_.put(name_ + "/" + key, row.SerializeAsString());
+    entity_.put(name_ + "/" + key, detail::as_message(row).SerializeAsString());
   }
   void erase(const std::string& key) { entity_.put(name_ + "/" + key, std::nullopt); }
 

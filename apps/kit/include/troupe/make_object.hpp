@@ -14,10 +14,9 @@ namespace troupe::detail {
 
 using object_maker = std::function<std::unique_ptr<service>()>;
 
-/// Whether the arguments begin with `Options`.
-template <class Options, class... Arguments>
-inline constexpr auto begins_with = std::same_as<
-  std::tuple_element_t<0, std::tuple<std::remove_cvref_t<Arguments>..., void*>>, Options>;
+/// The first argument for a constructor, where options may come before it.
+template <class T, class Options>
+concept other_than = !std::same_as<std::remove_cvref_t<T>, Options>;
 
 /// Returns a function that creates an `Object`, any number of times and in any thread. It keeps
 /// the arguments, and the constructor gets them as constants.

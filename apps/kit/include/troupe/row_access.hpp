@@ -11,6 +11,7 @@
 
 #include <troupe/page.hpp>
 #include <troupe/result.hpp>
+#include <troupe/stored_type.hpp>
 
 namespace troupe::detail {
 
@@ -102,8 +103,9 @@ list_as(Access& from, const std::string& name, const page_request& which) {
     for (const auto& each : x->items) {
       auto& item = parsed.items.emplace_back();
       item.key = each.key;
-      if (!item.value.ParseFromString(each.value))
-        return to->deliver(wrong_type(name + "/" + each.key, item.value.GetTypeName()));
+      if (!as_message(item.value).ParseFromString(each.value))
+        return to->deliver(
+          wrong_type(name + "/" + each.key, as_message(item.value).GetTypeName()));
     }
     to->deliver(std::move(parsed));
   });

@@ -1,6 +1,7 @@
 /// How `state`, `rows` and `table` tell the node which types they store. Not for apps.
 #pragma once
 
+#include <concepts>
 #include <cstdint>
 #include <string>
 
@@ -23,10 +24,28 @@ protected:
 /// Not null while the thread creates the first object of a service.
 inline thread_local type_listener* listener_of_types = nullptr;
 
-inline void declare_stored(
-  stored_in where, const std::string& name, const google::protobuf::Message& type) {
-  if (listener_of_types != nullptr)
-    listener_of_types->declared(where, name, type);
+/// Has no definition, because no program that calls it compiles.
+google::protobuf::Message& no_message();
+
+/// Returns `x` as a message. For another type it compiles too, so that `declare_stored` gives
+/// the only error.
+template <class T>
+[[nodiscard]] auto& as_message(T& x) {
+  if constexpr (std::derived_from<T, google::protobuf::Message>)
+    return x;
+  else
+    return no_message();
+}
+
+template <class T>
+void declare_stored(stored_in where, const std::string& name) {
+  constexpr auto is_message = std::derived_from<T, google::protobuf::Message>;
+  static_assert(
+    is_message,
+    "troupe: state, rows and table store a Protobuf message; declare one in the .proto file");
+  if constexpr (is_message)
+    if (listener_of_types != nullptr)
+      listener_of_types->declared(where, name, T::default_instance());
 }
 
 } // namespace troupe::detail

@@ -84,13 +84,21 @@ inline constexpr auto own_writes = recency{recency::kind::own, {}};
 /// Complete writes only, but perhaps old ones.
 inline constexpr auto any_age = recency{recency::kind::any, {}};
 
-template <std::derived_from<detail::Message> Row>
+namespace detail {
+
+template <class Change, class Row>
+concept change_without_result
+  = std::invocable<Change, Row&> && std::is_void_v<std::invoke_result_t<Change&, Row&>>;
+
+} // namespace detail
+
+template <class Row>
 class table {
 public:
   /// @param name Letters, digits, '_', '-' and '.'.
   table(service& owner, std::string name)
       : rows_{detail::host_of(owner).rows()}, name_{std::move(name)} {
-    detail::declare_stored(detail::stored_in::table, name_, Row::default_instance());
+    detail::declare_stored<Row>(detail::stored_in::table, name_);
   }
 
   [[nodiscard]] result<std::optional<stored<Row>>>
@@ -103,10 +111,10 @@ public:
           to->deliver(x.why());
         else if (!*x)
           to->deliver(found{});
-        else if (auto row = Row{}; row.ParseFromString((*x)->bytes))
+        else if (auto row = Row{}; detail::as_message(row).ParseFromString((*x)->bytes))
           to->deliver(found{{std::move(row), (*x)->version}});
         else
-          to->deliver(detail::wrong_type(what, row.GetTypeName()));
+          to->deliver(detail::wrong_type(what, detail::as_message(row).GetTypeName()));
       });
     return result<found>{to};
   }
@@ -121,7 +129,7 @@ public:
 
   /// Returns whether `when` has held. Otherwise nothing is changed.
   result<bool> put(const std::string& key, const Row& row, write_condition when = {}) {
-    return write(key, row.SerializeAsString(), when);
+    return write(key, detail::as_message(row).SerializeAsString(), when);
   }
   result<bool> erase(const std::string& key, write_condition when = {}) {
     return write(key, std::nullopt, when);
@@ -142,15 +150,15 @@ public:
         co_return changed;
     }
   }
-  template <std::invocable<Row&> Change>
-    requires std::is_void_v<std::invoke_result_t<Change&, Row&>> result<void>
-    update(std::string key, Change change) {
-      const auto with_result = [&change](Row& x) {
-        change(x);
-        return true;
-      };
-      co_await update(std::move(key), with_result);
-    }
+
+  template <detail::change_without_result<Row> Change>
+  result<void> update(std::string key, Change change) {
+    const auto with_result = [&change](Row& x) {
+      change(x);
+      return true;
+    };
+    co_await update(std::move(key), with_result);
+  }
 
 private:
   result<bool>
