@@ -14,6 +14,23 @@ namespace {
 /// After so many, the answers to the actor's own calls and its timers get their turn.
 constexpr auto letters_per_turn = 64;
 
+/// What a letter takes in its mailbox until its method ends, with or without a result.
+class letter_room {
+public:
+  explicit letter_room(std::shared_ptr<mailbox> in) : in_{std::move(in)} {}
+  letter_room(const letter_room&) = delete;
+  letter_room& operator=(const letter_room&) = delete;
+  ~letter_room() { leave(); }
+
+  void leave() {
+    if (const auto in = std::exchange(in_, nullptr))
+      in->finished();
+  }
+
+private:
+  std::shared_ptr<mailbox> in_;
+};
+
 class actor_object : public std::enable_shared_from_this<actor_object> {
 public:
   actor_object(
@@ -49,14 +66,13 @@ private:
   }
 
   void run(const mailbox::letter& x) {
-    // Frees the room of the letter, however its method ends.
-    const auto room = std::shared_ptr<void>{
-      nullptr, [letters = letters_](void* /*nothing*/) { letters->finished(); }};
+    const auto room = std::make_shared<letter_room>(letters_);
     if (x.from.deadline <= runtime_.now()) {
       x.what.refuse(fail(code::deadline_exceeded, "an actor has not answered in time"));
       return;
     }
     const auto ended = [this, room, told = !x.what.refuse](const failure* why) {
+      room->leave(); // Before the answer, so that the next question finds it free.
       if (why != nullptr && why->thrown)
         crash(why->why);
       else if (why != nullptr && told)

@@ -154,6 +154,7 @@ outcome<void> app_actors::stop(const detail::actor_address& which) {
   auto lock = std::unique_lock{mutex_};
   const auto found = known_.extract({*which.type, which.name});
   lock.unlock();
+  troubles_->end("actor_withdrawn", actor_label(which));
   if (found.empty())
     return no_actor(which);
   found.mapped().letters->seal([this, child = found.mapped().child] {

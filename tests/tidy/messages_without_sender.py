@@ -12,9 +12,7 @@ TYPES = r"<((?:[^<>]|<[^<>]*>)*)>"
 HANDLER = re.compile(rf"\b(?:reacts_to|replies_to){TYPES}(?:::with{TYPES})?")
 
 # Messages whose sender is missing or cannot be seen, each with the reason.
-EXCEPTIONS = {
-    "delete_atom": "a supervisor's children are data, and will be removed at run time",
-}
+EXCEPTIONS = {}
 
 
 def check(tree):

@@ -6,8 +6,8 @@ troupe_test(RING unit
     result_test.cpp
     service_object_test.cpp
     table_test.cpp
-    workload_test.cpp
     timing_test.cpp
+    workload_test.cpp
   DEPS troupe::kit)
 
 troupe_test(RING simulation
@@ -15,8 +15,8 @@ troupe_test(RING simulation
     actors_sim.cpp
     jobs_sim.cpp
     outbox_sim.cpp
-    workload_sim.cpp
     waiting_sim.cpp
+    workload_sim.cpp
   DEPS troupe::kit)
 
 troupe_generate(apps_kit_unit shop.proto)
