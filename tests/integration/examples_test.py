@@ -201,6 +201,11 @@ class Examples(LocalClusterTest):
         wait_until(lambda: self.ask(program, node, "outbox") == [], "no message waits")
         self.assertEqual(entered(), ORDERS)
 
+    def test_tickets_is_short(self):
+        """The commands of the tutorial build and run it."""
+        lines = b"".join(files_of(EXAMPLES / "tickets").values()).splitlines()
+        self.assertLessEqual(len(lines), 200)
+
     def test_the_examples_of_a_release_still_build(self):
         """Those that have not changed since are built by the other cases."""
         released = shutil.copytree(RELEASED, self.folder / "released")
