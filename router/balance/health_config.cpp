@@ -19,15 +19,15 @@ const std::vector<config_key>& health_config::keys() {
       "A provider is ejected when at least this share of its calls fail."),
     key(
       "slow_factor", &c::slow_factor, {1.1, 1'000'000},
-      "A provider is ejected when its response time is this many times the median of all "
-      "providers, and longer than health.slow_min."),
+      "A provider is ejected when its response time for a method is this many times the "
+      "median of all providers for that method, and longer than health.slow_min."),
     key(
       "slow_min", &c::slow_min, {0ms, 24h},
       "No provider is ejected for a response time below this."),
     key(
       "answers_min", &c::answers_min, {1, 1'000'000},
-      "Answers needed to judge failures and response time. Fewer finds trouble sooner, "
-      "more avoids ejecting a provider for bad luck."),
+      "Answers needed to judge failures, and the response time of a method. Fewer finds "
+      "trouble sooner, more avoids ejecting a provider for bad luck."),
     key(
       "interval", &c::interval, {1ms, 1h},
       "Time between two comparisons of all providers of a service."),

@@ -18,6 +18,13 @@ std::size_t count_ejected(const std::vector<std::shared_ptr<target_load>>& all) 
          - static_cast<std::size_t>(std::count_if(all.begin(), all.end(), healthy));
 }
 
+/// Of two, the faster one is typical.
+duration::rep typical_of(std::vector<duration::rep>& times) {
+  const auto middle = times.begin() + static_cast<std::ptrdiff_t>((times.size() - 1) / 2);
+  std::nth_element(times.begin(), middle, times.end());
+  return *middle;
+}
+
 } // namespace
 
 target_group::target_group(balance_config balancing, health_config health)
@@ -52,37 +59,61 @@ void target_group::consider(time_point now) {
 }
 
 void target_group::compare(const members& all, time_point now) {
-  auto times = std::vector<duration::rep>{};
-  for (const auto& x : all)
-    if (healthy(x) && x->measured(now))
-      times.push_back(x->response_time_.load(std::memory_order_relaxed));
-  if (!times.empty()) {
-    // Of two, the faster one is typical.
-    const auto middle
-      = times.begin() + static_cast<std::ptrdiff_t>((times.size() - 1) / 2);
-    std::nth_element(times.begin(), middle, times.end());
-    typical_response_time_.store(*middle, std::memory_order_relaxed);
-  }
-  const auto slow = slow_from();
+  find_typical_times(all, now);
   for (const auto& x : all) {
-    const auto ended = x->ended_.load(std::memory_order_relaxed);
-    if (!healthy(x) || ended < health_.answers_min)
+    if (!healthy(x))
       continue;
-    const auto failed = x->failed_.exchange(0);
-    x->ended_ = 0;
-    if (failed >= health_.failure_ratio * ended)
-      eject(*x, ejection_reason::fails_often, all, now);
-    else if (
-      x->measured(now)
-      && duration{x->response_time_.load(std::memory_order_relaxed)} > slow)
+    const auto is_slow = judge_times(*x, now);
+    if (const auto ended = x->ended_.load(std::memory_order_relaxed);
+        ended >= health_.answers_min) {
+      x->ended_ = 0;
+      if (x->failed_.exchange(0) >= health_.failure_ratio * ended)
+        eject(*x, ejection_reason::fails_often, all, now);
+    }
+    if (is_slow)
       eject(*x, ejection_reason::slow, all, now);
   }
 }
 
-duration target_group::slow_from() const {
-  const auto typical = static_cast<double>(typical_response_time().count());
-  if (typical == 0)
+void target_group::find_typical_times(const members& all, time_point now) {
+  auto times = std::vector<duration::rep>{};
+  auto by_kind = std::map<std::uint64_t, std::vector<duration::rep>>{};
+  for (const auto& x : all) {
+    if (!healthy(x) || !x->measured(now))
+      continue;
+    times.push_back(x->response_time_.load(std::memory_order_relaxed));
+    for (const auto& each : x->kinds_)
+      if (const auto average = each.average.load();
+          average > 0 && x->is_recent(each, now))
+        by_kind[each.kind].push_back(average);
+  }
+  if (times.empty())
+    return;
+  typical_response_time_.store(typical_of(times), std::memory_order_relaxed);
+  typical_by_kind_.clear();
+  for (auto& [kind, averages] : by_kind)
+    typical_by_kind_.emplace(kind, typical_of(averages));
+}
+
+// Returns whether `x` is slow for a kind of which it has given enough answers.
+bool target_group::judge_times(target_load& x, time_point now) const {
+  auto result = false;
+  for (auto& each : x.kinds_) {
+    if (each.answers < health_.answers_min)
+      continue;
+    each.answers = 0;
+    result
+      = result
+        || (x.is_recent(each, now) && duration{each.average.load()} > slow_from(each.kind));
+  }
+  return result;
+}
+
+duration target_group::slow_from(std::uint64_t kind) const {
+  const auto found = typical_by_kind_.find(kind);
+  if (found == typical_by_kind_.end())
     return duration::max();
+  const auto typical = static_cast<double>(found->second.count());
   return std::max<duration>(
     duration{static_cast<duration::rep>(typical * health_.slow_factor)},
     health_.slow_min);
@@ -114,9 +145,10 @@ void target_group::eject(
 }
 
 void target_group::trial_ended(
-  target_load& target, request_result result, duration took, time_point now) {
+  target_load& target, request_result result, duration took, time_point now,
+  std::uint64_t kind) {
   const auto guard = std::scoped_lock{mutex_};
-  const auto slow = target.ejected() == ejection_reason::slow && took > slow_from();
+  const auto slow = target.ejected() == ejection_reason::slow && took > slow_from(kind);
   if (result == request_result::answered && !slow) {
     target.next_trial_ = now.time_since_epoch().count();
     if (++target.trials_passed_ >= health_.trials)
@@ -140,6 +172,10 @@ void target_group::recover(target_load& target, time_point now) {
     target.ramp_until_ = until;
   }
   target.response_time_ = 0;
+  for (auto& x : target.kinds_) {
+    x.latest = 0;
+    x.average = 0;
+  }
   target.failure_ratio_ = 0;
   target.ended_ = 0;
   target.failed_ = 0;

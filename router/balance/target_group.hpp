@@ -4,7 +4,8 @@
 /// A target that fails often, or is much slower than the others, is ejected: balancers do
 /// not use it. After a while single requests try it again. When enough of them succeed, it
 /// gets a growing share of requests. At most `health_config::ejected_max` of a group are
-/// ejected at once, so that a common fault cannot leave a group empty.
+/// ejected at once, so that a common fault cannot leave a group empty. Response times are
+/// compared for each kind of requests, such as a method.
 ///
 /// Thread-safe. There is no timer: answers drive the checks.
 #pragma once
@@ -16,6 +17,8 @@
 
 #include <atomic>
 #include <cstddef>
+#include <cstdint>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <vector>
@@ -49,13 +52,16 @@ private:
   /// Looks at all members if it is time.
   void consider(time_point now);
   void failed_in_row(target_load& target, time_point now);
-  void
-  trial_ended(target_load& target, request_result result, duration took, time_point now);
+  void trial_ended(
+    target_load& target, request_result result, duration took, time_point now,
+    std::uint64_t kind);
 
   using members = std::vector<std::shared_ptr<target_load>>;
   [[nodiscard]] members present() const;
   void compare(const members& all, time_point now);
-  [[nodiscard]] duration slow_from() const;
+  void find_typical_times(const members& all, time_point now);
+  [[nodiscard]] bool judge_times(target_load& x, time_point now) const;
+  [[nodiscard]] duration slow_from(std::uint64_t kind) const;
   void
   eject(target_load& target, ejection_reason why, const members& all, time_point now);
   void recover(target_load& target, time_point now);
@@ -67,6 +73,7 @@ private:
   std::atomic<std::size_t> ejected_{0}; // Of the members.
   std::mutex mutex_;                    // Guards the members, and the ejection of each.
   std::vector<std::weak_ptr<target_load>> members_;
+  std::map<std::uint64_t, duration> typical_by_kind_; // Guarded, too.
 };
 
 } // namespace troupe::router

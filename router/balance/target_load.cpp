@@ -32,7 +32,7 @@ std::string_view to_string(ejection_reason x) {
     case ejection_reason::fails_often:
       return "fails often";
     case ejection_reason::slow:
-      return "much slower than the others";
+      return "is much slower than the others";
   }
   return "?";
 }
@@ -76,7 +76,54 @@ bool target_load::begin_trial(time_point now) {
          && !in_trial_.load(relaxed) && !in_trial_.exchange(true);
 }
 
-void target_load::end(request_result result, duration took, time_point now) {
+bool target_load::is_recent(const kind_time& x, time_point now) const {
+  return now - time_point{duration{x.measured_at.load(relaxed)}}
+         <= group_->balancing().remembered;
+}
+
+// Entries are never freed, only reused. So a search ends at the first free one.
+target_load::kind_time* target_load::entry_for(std::uint64_t kind, time_point now) {
+  kind_time* result = nullptr;
+  for (std::size_t i = 0; i < kinds_.size(); ++i) {
+    auto& x = kinds_.at((kind / 2 + i) % kinds_.size());
+    const auto has = x.kind.load(relaxed);
+    if (has == kind)
+      return &x;
+    if (result == nullptr && (has == 0 || !is_recent(x, now)))
+      result = &x;
+    if (has == 0)
+      break;
+  }
+  if (result != nullptr) {
+    result->kind.store(kind, relaxed);
+    result->latest.store(0, relaxed);
+  }
+  return result;
+}
+
+// Only the faster one of two answers in a row counts, so a single slow answer changes nothing.
+void target_load::measure(std::uint64_t kind, duration took, time_point now) {
+  auto* x = entry_for(kind, now);
+  if (x == nullptr)
+    return;
+  const auto time = std::max(took, duration{1}).count();
+  const auto before = is_recent(*x, now) ? x->latest.load(relaxed) : 0;
+  const auto average = x->average.load(relaxed);
+  auto next = std::min(time, before);
+  if (before == 0)
+    x->answers.store(0, relaxed);
+  else if (average != 0)
+    next = average
+           + static_cast<duration::rep>(
+             group_->balancing().newest_share * static_cast<double>(next - average));
+  x->average.store(next, relaxed);
+  x->latest.store(time, relaxed);
+  x->measured_at.store(now.time_since_epoch().count(), relaxed);
+  add_one(x->answers);
+}
+
+void target_load::end(
+  request_result result, duration took, time_point now, std::uint64_t kind) {
   if (result == request_result::refused)
     return;
   const auto failed = result == request_result::failed;
@@ -101,6 +148,7 @@ void target_load::end(request_result result, duration took, time_point now) {
           : static_cast<double>(before) + share * (time - static_cast<double>(before));
     response_time_.store(static_cast<duration::rep>(average), relaxed);
     failed_in_row_.store(0, relaxed);
+    measure(kind, took, now);
   }
   measured_at_.store(now.time_since_epoch().count(), relaxed);
   group_->consider(now);
@@ -128,14 +176,15 @@ void active_request::release() {
   target_ = nullptr;
 }
 
-void active_request::end(request_result result, time_point now) {
+void active_request::end(request_result result, time_point now, std::uint64_t kind) {
   if (!target_)
     return;
   const auto took = now - began_;
+  kind |= 1U; // 0 marks a free entry.
   if (trial_)
-    target_->group_->trial_ended(*target_, result, took, now);
+    target_->group_->trial_ended(*target_, result, took, now, kind);
   else
-    target_->end(result, took, now);
+    target_->end(result, took, now, kind);
   release();
 }
 

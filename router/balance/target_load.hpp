@@ -6,6 +6,7 @@
 
 #include "actors/base/time.hpp"
 
+#include <array>
 #include <atomic>
 #include <cstdint>
 #include <memory>
@@ -99,7 +100,19 @@ private:
   friend class active_request;
   friend class target_group;
 
-  void end(request_result result, duration took, time_point now);
+  /// The response time for one kind of requests, such as a method.
+  struct kind_time {
+    std::atomic<std::uint64_t> kind{0}; // 0: the entry is free.
+    std::atomic<duration::rep> latest{0};
+    std::atomic<duration::rep> average{0}; // 0: there were no two answers yet.
+    std::atomic<duration::rep> measured_at{0};
+    std::atomic<std::uint32_t> answers{0}; // Since the group has judged them last.
+  };
+
+  void end(request_result result, duration took, time_point now, std::uint64_t kind);
+  void measure(std::uint64_t kind, duration took, time_point now);
+  [[nodiscard]] kind_time* entry_for(std::uint64_t kind, time_point now);
+  [[nodiscard]] bool is_recent(const kind_time& x, time_point now) const;
 
   std::shared_ptr<target_group> group_;
   std::atomic<std::uint32_t> active_{0};
@@ -123,6 +136,8 @@ private:
   std::atomic<bool> in_trial_{false};
   std::uint32_t trials_passed_ = 0;
   duration ejection_{};
+
+  std::array<kind_time, 32> kinds_; // A hash table. Further kinds are not compared.
 };
 
 /// A request under way. It counts as active until it has ended or is destroyed. To destroy
@@ -144,7 +159,8 @@ public:
   }
 
   /// Reports how it ended. Only the first report counts.
-  void end(request_result result, time_point now);
+  /// @param kind A hash of its method. Only response times of the same kind are compared.
+  void end(request_result result, time_point now, std::uint64_t kind = 0);
 
   /// Null after the end.
   [[nodiscard]] const std::shared_ptr<target_load>& target() const { return target_; }
