@@ -27,7 +27,8 @@ struct host_tools {
         in.config_of<router::service_host_config>(),
         in.board->get<cluster::stored_identity>().id,
         in.board->get<cluster::stored_identity>().incarnation,
-        in.config_of<router::authorizer_config>()} {}
+        in.config_of<router::authorizer_config>(),
+        parts::troubles_of(*in.board)} {}
 
   void release() {
     environment.registry = nullptr;

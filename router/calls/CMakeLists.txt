@@ -1,5 +1,6 @@
 troupe_library(NAME router_calls
   SOURCES
+    admission.cpp
     authorizer_wire.cpp
     call_config.cpp
     call_errors.cpp
@@ -7,10 +8,12 @@ troupe_library(NAME router_calls
     call_table.cpp
     call_table_failure.cpp
     call_table_joint.cpp
+    call_table_stream.cpp
     call_wire.cpp
     consumer_nodes.cpp
     entity_key.cpp
     external_calls_actor.cpp
+    host_entrance_actor.cpp
     joint_call.cpp
     keyed_calls.cpp
     request_fields_wire.cpp
@@ -24,7 +27,9 @@ troupe_library(NAME router_calls
     service_http.cpp
     service_http_io.cpp
     service_router_actor.cpp
+    service_streams_actor.cpp
     service_wire.cpp
+    stream_sender.cpp
   COLD
     admin.proto
     authorizer.proto

@@ -13,6 +13,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 
@@ -41,6 +42,16 @@ using attachments = std::map<std::string, std::string, std::less<>>;
 /// In which form `content` is.
 enum class content_form : std::uint8_t { protobuf = 1, json = 2 };
 
+/// Receives each message of a stream.
+using stream_receiver = std::shared_ptr<const std::function<void(std::string)>>;
+
+/// Whether the caller reads a stream (stream_window.hpp), and what the deadline limits.
+enum class stream_kind : std::uint8_t {
+  none = 0,
+  limited = 1,   ///< The whole stream.
+  unlimited = 2, ///< The time until it is open.
+};
+
 /// What is called, by a caller in this process.
 struct call_request {
   std::string method;
@@ -55,6 +66,19 @@ struct call_request {
   /// Replaces the id that the caller would give it; see `invocation::keyed`.
   std::optional<call_id> id{};
   bool from_outbox = false; ///< The limits for callers do not apply to it.
+  /// Set: the method returns a stream, and the call ends after its last message. The caller
+  /// reports what it has consumed. Without `deadline` and `time_left`, an open stream has no limit.
+  stream_receiver each{};
+};
+
+/// What the provider's node notes when a call arrives (admission.hpp). It does not travel.
+struct arrival {
+  std::optional<time_point> at{};
+  duration cost{};      ///< How long the call is expected to keep the provider's thread.
+  bool waits = false;   ///< It is one of the waiting calls.
+  bool counted = false; ///< It counts towards the limits.
+
+  friend bool operator==(const arrival&, const arrival&) = default;
 };
 
 /// A call on its way to a provider.
@@ -62,8 +86,9 @@ struct invocation {
   call_id id;
   std::uint32_t attempt = 1;
   trace_id trace;
-  duration remaining{}; ///< Of the caller's deadline, when it was sent.
-  std::string service;  ///< group/interface:version
+  duration
+    remaining{};       ///< Of the deadline when it was sent; a handler sees what is left.
+  std::string service; ///< group/interface:version
   std::string method;
   content_form form = content_form::protobuf;
   std::string content;
@@ -75,6 +100,8 @@ struct invocation {
   /// of the first execution. All other calls arrive at a provider again only if they are
   /// idempotent.
   bool keyed = false;
+  stream_kind stream = stream_kind::none;
+  arrival arrived{};
 
   friend bool operator==(const invocation&, const invocation&) = default;
 };
@@ -84,6 +111,16 @@ struct cancellation {
   call_id id;
 
   friend bool operator==(const cancellation&, const cancellation&) = default;
+};
+
+/// The reader of a stream still wants it, and has room for more messages.
+struct stream_credit {
+  call_id id;
+  std::uint32_t attempt = 1;
+  std::uint64_t consumed = 0; ///< Messages since the beginning.
+  bool is_beat = false;       ///< The provider answers with `outcome::stream_open`.
+
+  friend bool operator==(const stream_credit&, const stream_credit&) = default;
 };
 
 /// What became of an attempt.
@@ -99,6 +136,10 @@ enum class outcome : std::uint8_t {
   /// The call is stored, and will be repeated until it succeeds. Only the caller's own node
   /// answers this.
   stored = 5,
+  /// The stream is open. Other results follow.
+  stream_open = 6,
+  /// The same, and this is its next message.
+  stream_message = 7,
 };
 
 /// A provider's answer.
@@ -110,6 +151,7 @@ struct invocation_result {
   ec code = ec::internal;
   std::string why{};      ///< When not.
   std::string app_code{}; ///< With `ec::app_failed`.
+  std::uint64_t sent = 0; ///< Messages of the stream so far, with this one.
 
   friend bool operator==(const invocation_result&, const invocation_result&) = default;
 };

@@ -44,7 +44,9 @@ call_table::call(call_request x, call_ended done, time_point now, output& out) {
 
 void call_table::set_deadline(pending& x) {
   const auto& request = x.request;
-  const auto usual = duration{settings_of(request.method).deadline};
+  const auto usual = request.each && request.time_left != duration::max()
+                       ? request.time_left
+                       : duration{settings_of(request.method).deadline};
   x.deadline = x.started + std::min(request.deadline.value_or(usual), request.time_left);
   next_deadline_ = std::min(next_deadline_, x.deadline);
 }
@@ -162,6 +164,9 @@ void call_table::attempt(
 
 cluster_mode call_table::mode_of(const pending& x) const {
   const auto mode = settings_of(x.request.method).mode;
+  if (x.request
+        .each) // Only one provider can send a stream, and only a reader can receive it.
+    return mode == cluster_mode::failfast ? mode : cluster_mode::failover;
   const auto describes = x.request.method == describe_method;
   // Whoever has given a call its id repeats it, as the outbox does.
   const auto is_repeated = x.request.id && x.request.id->caller != self_;
@@ -189,7 +194,8 @@ call_table::invocation_of(std::uint64_t number, const pending& x, time_point now
     .attachments = x.request.attachments,
     .from = caller_.who().service,
     .node = caller_.who().node,
-    .keyed = x.request.id.has_value()};
+    .keyed = x.request.id.has_value(),
+    .stream = x.request.each ? stream_kind_of(x.request) : stream_kind::none};
 }
 
 void call_table::send_to(
@@ -268,6 +274,8 @@ void call_table::answered(invocation_result x, time_point now, output& out) {
   auto* call = calls_.find(number);
   if (call == nullptr)
     return;
+  if (call->request.each)
+    return stream_answered(number, std::move(x), now, out);
   const auto is_latest = x.attempt == call->attempt && !call->waiting && !call->failure;
   switch (x.outcome) {
     case outcome::answered:
@@ -290,6 +298,9 @@ void call_table::answered(invocation_result x, time_point now, output& out) {
     case outcome::stored:
       end(number, std::string{}, now, out);
       break;
+    case outcome::stream_open:
+    case outcome::stream_message:
+      break; // This call has asked for none.
   }
 }
 
@@ -300,12 +311,16 @@ void call_table::lost(
     if (const auto* call = calls_.find(number); // Null: it has ended with another one.
         call != nullptr && call->request_at.target().get() == &provider)
       retry_or_end(number, may_have_run, why, now, out);
+    else if (call != nullptr && call->stream && call->stream->at.get() == &provider)
+      break_stream(number, why, now, out);
 }
 
 void call_table::tick(time_point now, output& out) {
   if (now < next_deadline_)
     return;
-  next_deadline_ = time_point::max();
+  if (now >= next_beat_)
+    beat_streams(now, out);
+  next_deadline_ = next_beat_;
   for (const auto number : calls_.numbers()) {
     const auto* call = calls_.find(number);
     if (call == nullptr)
@@ -314,6 +329,10 @@ void call_table::tick(time_point now, output& out) {
       next_deadline_ = std::min(next_deadline_, call->deadline);
     else if (call->failure)
       end(number, fail(ec::deadline_exceeded, "its shard does not answer"), now, out);
+    else if (call->stream)
+      end(
+        number, fail(ec::deadline_exceeded, "the stream has reached its deadline"), now,
+        out);
     else if (call->attempt == 0)
       end(number, no_provider(), now, out);
     else
@@ -330,7 +349,7 @@ void call_table::retry_or_end(
   output& out) {
   auto& call = *calls_.find(number);
   call.tried.push_back(call.request_at.target());
-  call.request_at.end(result_of(why), now);
+  call.request_at.end(result_of(why), now, hash_of(call.request.method));
   call.may_have_run = call.may_have_run || may_have_run;
   const auto is_entity = routes_->entity_field() != 0; // It recognises repeats.
   const auto repeatable = call.request.idempotent || is_entity;
@@ -355,6 +374,8 @@ void call_table::end(
     end_part(number, std::move(result), now, out);
     return;
   }
+  if (call.request.each)
+    close_stream(number, result, now, out);
   if (call.parts)
     for (const auto part : call.parts->in_progress()) {
       withdraw(part, out);
@@ -369,7 +390,9 @@ void call_table::end(
     return;
   }
   auto at = call.request_at.target();
-  call.request_at.end(result ? request_result::answered : result_of(result.error()), now);
+  call.request_at.end(
+    result ? request_result::answered : result_of(result.error()), now,
+    hash_of(call.request.method));
   const auto took = now - call.started;
   call.counted.end(result ? call.failure : result.error(), took);
   const auto stored = result && call.failure;

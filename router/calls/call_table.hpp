@@ -8,6 +8,7 @@
 /// when the call is idempotent. Hence a call that is not idempotent runs on at most one
 /// provider. There are two exceptions: entities recognise a repeated call on every provider, and
 /// the modes `broadcast` and `mergeable` run a call on all providers.
+/// A stream is never repeated after its first message.
 ///
 /// Pure: the caller performs the output. Not thread-safe.
 /// Cost: a call and an answer O(1); losing a provider, and a deadline that has passed,
@@ -49,6 +50,8 @@ using call_ended = std::function<void(expected<call_answer>)>;
 
 using choice_table_ptr = std::shared_ptr<const choice_table>;
 
+[[nodiscard]] stream_kind stream_kind_of(const call_request& x);
+
 class call_table {
 public:
   struct send {
@@ -59,6 +62,16 @@ public:
   struct withdrawal {
     std::shared_ptr<target_load> provider;
     cancellation what;
+  };
+
+  struct credit_report {
+    std::shared_ptr<target_load> provider;
+    stream_credit what;
+  };
+
+  struct stream_delivery {
+    stream_receiver to;
+    std::string content;
   };
 
   /// The end of a call.
@@ -76,11 +89,13 @@ public:
 
   /// What the caller must do, in this order. Events append to it.
   struct output {
-    std::vector<send> sends;
     std::vector<withdrawal> withdrawals;
+    std::vector<send> sends;
+    std::vector<credit_report> credits;
     /// Calls to store, with `cluster_mode::failback`. The result must come as `answered`, as
     /// attempt 0 with `outcome::stored` or `outcome::failed`.
     std::vector<invocation> stores;
+    std::vector<stream_delivery> messages;
     std::vector<ending> endings;
   };
 
@@ -103,6 +118,9 @@ public:
 
   /// Ends a call, if it is under way, with ec::cancelled.
   void cancel(std::uint64_t number, time_point now, output& out);
+
+  /// The reader of a stream has consumed this many messages. Ignored if it is not open.
+  void credit(std::uint64_t number, std::uint64_t consumed, output& out);
 
   /// A provider's answer. Ignored when it is not to a call under way.
   void answered(invocation_result x, time_point now, output& out);
@@ -129,8 +147,18 @@ public:
 
   [[nodiscard]] const caller_id& self() const { return self_; }
   [[nodiscard]] std::size_t size() const { return calls_.size(); }
+  [[nodiscard]] std::size_t open_streams() const { return open_streams_; }
 
 private:
+  struct open_stream_state {
+    std::shared_ptr<target_load> at;
+    duration opened_after{};
+    std::uint64_t received = 0;
+    std::uint64_t consumed = 0;
+    std::uint32_t silent_beats = 0;
+    bool has_ended = false; // At its provider.
+  };
+
   struct pending {
     call_request request;
     call_ended done;
@@ -145,6 +173,7 @@ private:
     std::uint64_t part_of = 0;                         // The number of another call.
     counted_call counted{};
     error failure{}; // Set: the call has failed with it, and is being stored.
+    std::unique_ptr<open_stream_state> stream{};
   };
 
   void set_deadline(pending& x);
@@ -175,6 +204,14 @@ private:
     output& out);
   void
   end(std::uint64_t number, expected<std::string> result, time_point now, output& out);
+  void
+  stream_answered(std::uint64_t number, invocation_result x, time_point now, output& out);
+  void open_stream(pending& x, time_point now);
+  void beat_streams(time_point now, output& out);
+  void break_stream(std::uint64_t number, const error& why, time_point now, output& out);
+  void close_stream(
+    std::uint64_t number, const expected<std::string>& result, time_point now,
+    output& out);
 
   call_config config_;
   call_settings defaults_;
@@ -187,6 +224,8 @@ private:
   choice_table_ptr routes_;   // Null until the first are known.
   numbered_table<pending, 16> calls_;
   time_point next_deadline_ = time_point::max();
+  std::size_t open_streams_ = 0;
+  time_point next_beat_ = time_point::max();
 };
 
 } // namespace troupe::router

@@ -44,7 +44,9 @@ void call_table::end_part(
         break;
       }
   }
-  part.request_at.end(result ? request_result::answered : result_of(result.error()), now);
+  part.request_at.end(
+    result ? request_result::answered : result_of(result.error()), now,
+    hash_of(part.request.method));
   calls_.erase(number);
   if (auto of_all = calls_.find(whole)->parts->ended(number, std::move(result)))
     end(whole, std::move(*of_all), now, out);

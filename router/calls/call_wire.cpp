@@ -47,12 +47,22 @@ std::string encode(const invocation& x) {
   out.set_keyed(x.keyed);
   out.set_from(x.from);
   out.set_node(x.node);
+  out.set_stream(static_cast<std::uint32_t>(x.stream));
   return out.SerializeAsString();
 }
 
 std::string encode(const cancellation& x) {
   auto out = v1::Cancellation{};
   to_wire(x.id, *out.mutable_id());
+  return out.SerializeAsString();
+}
+
+std::string encode(const stream_credit& x) {
+  auto out = v1::StreamCredit{};
+  to_wire(x.id, *out.mutable_id());
+  out.set_attempt(x.attempt);
+  out.set_consumed(x.consumed);
+  out.set_is_beat(x.is_beat);
   return out.SerializeAsString();
 }
 
@@ -65,6 +75,7 @@ std::string encode(const invocation_result& x) {
   out.set_code(static_cast<std::uint32_t>(x.code));
   out.set_why(x.why);
   out.set_app_code(x.app_code);
+  out.set_sent(x.sent);
   return out.SerializeAsString();
 }
 
@@ -73,7 +84,8 @@ expected<invocation> decode_invocation(std::string_view bytes) {
   auto result = invocation{};
   if (
     !parse(bytes, in) || !from_wire(in.id(), result.id)
-    || !uuid_from_wire(in.trace(), result.trace) || in.form() < 1 || in.form() > 2)
+    || !uuid_from_wire(in.trace(), result.trace) || in.form() < 1 || in.form() > 2
+    || in.stream() > 2)
     return fail(ec::malformed, "an invocation does not parse");
   result.attempt = in.attempt();
   result.remaining = duration{in.remaining_ns()};
@@ -83,6 +95,7 @@ expected<invocation> decode_invocation(std::string_view bytes) {
   result.content = std::move(*in.mutable_content());
   result.attachments.insert(in.attachments().begin(), in.attachments().end());
   result.keyed = in.keyed();
+  result.stream = static_cast<stream_kind>(in.stream());
   result.from = std::move(*in.mutable_from());
   result.node = std::move(*in.mutable_node());
   return result;
@@ -96,12 +109,21 @@ expected<cancellation> decode_cancellation(std::string_view bytes) {
   return result;
 }
 
+expected<stream_credit> decode_credit(std::string_view bytes) {
+  auto in = v1::StreamCredit{};
+  auto id = call_id{};
+  if (!parse(bytes, in) || !from_wire(in.id(), id))
+    return fail(ec::malformed, "the credit of a stream does not parse");
+  return stream_credit{id, in.attempt(), in.consumed(), in.is_beat()};
+}
+
 expected<invocation_result> decode_result(std::string_view bytes) {
   auto in = v1::InvocationResult{};
   auto result = invocation_result{};
   if (
     !parse(bytes, in) || !from_wire(in.id(), result.id) || in.outcome() < 1
-    || in.outcome() > 4 || in.code() > std::numeric_limits<std::uint8_t>::max())
+    || in.outcome() == 5 || in.outcome() > 7
+    || in.code() > std::numeric_limits<std::uint8_t>::max())
     return fail(ec::malformed, "the result of an invocation does not parse");
   result.attempt = in.attempt();
   result.outcome = static_cast<outcome>(in.outcome());
@@ -109,6 +131,7 @@ expected<invocation_result> decode_result(std::string_view bytes) {
   result.code = static_cast<ec>(in.code());
   result.why = std::move(*in.mutable_why());
   result.app_code = std::move(*in.mutable_app_code());
+  result.sent = in.sent();
   return result;
 }
 
@@ -132,6 +155,9 @@ void register_codecs(actors::message_codecs& codecs) {
   codecs.add<cancellation>(
     "troupe.router.cancellation", actors::lane::bulk,
     [](const cancellation& x) { return encode(x); }, decode_cancellation);
+  codecs.add<stream_credit>(
+    "troupe.router.credit", actors::lane::bulk,
+    [](const stream_credit& x) { return encode(x); }, decode_credit);
 }
 
 } // namespace troupe::router

@@ -84,6 +84,7 @@ struct unwatch_routes {
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::invocation)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::invocation_result)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::cancellation)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::stream_credit)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::call_finished)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::service_timer)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::policy_changed)

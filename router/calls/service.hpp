@@ -14,6 +14,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -45,6 +46,22 @@ private:
   std::shared_ptr<once> once_;
 };
 
+/// Makes the messages of one stream. It is destroyed when the stream ends.
+class message_source {
+public:
+  /// Gets the next message; none after the last one.
+  using receiver = std::function<void(expected<std::optional<std::string>>)>;
+
+  message_source() = default;
+  message_source(const message_source&) = delete;
+  message_source& operator=(const message_source&) = delete;
+  virtual ~message_source() = default;
+
+  /// Calls `done` once, now or later, in the actor of the host. Must not throw.
+  /// @pre the previous call is answered, with a message.
+  virtual void next(receiver done) = 0;
+};
+
 struct method_definition {
   std::string name;
 
@@ -58,6 +75,9 @@ struct method_definition {
 
   /// The caller no longer wants the answer. May be empty.
   std::function<void(const call_id&)> cancel{};
+
+  /// Set: the method returns a stream, and this replaces `handle`.
+  std::function<expected<std::shared_ptr<message_source>>(const invocation&)> open{};
 };
 
 /// What methods can use of the actor that executes them. Everything that they pass to it is
@@ -72,6 +92,7 @@ public:
   virtual call_id call(const std::string& service, call_request what, call_ended done)
     = 0;
   virtual void cancel(const call_id& x) = 0;
+  virtual void credit(const call_id& /*stream*/, std::uint64_t /*consumed*/) {}
   virtual void after(duration delay, std::function<void()> what) = 0;
   /// Runs `what` in a later turn. Any thread may call it while the methods exist.
   virtual void post(std::function<void()> what) { after({}, std::move(what)); }

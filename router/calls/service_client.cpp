@@ -184,6 +184,15 @@ void service_client::cancel(const call_id& x) {
   perform(service, out, now);
 }
 
+void service_client::credit(const call_id& x, std::uint64_t consumed) {
+  const auto caller = callers_.find(x.caller);
+  if (caller == callers_.end())
+    return;
+  auto out = std::exchange(spare_, {});
+  caller->second->calls.credit(x.number, consumed, out);
+  perform(*caller->second, out, environment_->context->clock->now());
+}
+
 void service_client::plan_tick(time_point when) {
   if (when < timer_.planned())
     timer_.plan(
@@ -217,6 +226,7 @@ void service_client::on(const provider_lost& x) {
   const auto now = environment_->context->clock->now();
   auto out = std::exchange(spare_, {});
   service.calls.lost(*x.provider, x.why, now, out);
+  plan_tick(service.calls.next_deadline());
   perform(service, out, now);
 }
 
@@ -228,6 +238,7 @@ void service_client::on(invocation_result& x) {
   const auto now = environment_->context->clock->now();
   auto out = std::exchange(spare_, {});
   service.calls.answered(std::move(x), now, out);
+  plan_tick(service.calls.next_deadline());
   perform(service, out, now);
 }
 
@@ -252,7 +263,7 @@ void service_client::tick(std::uint64_t number) {
 std::size_t service_client::calls_count() const {
   auto result = std::size_t{0};
   for (const auto& [name, service] : services_)
-    result += service->calls.size();
+    result += service->calls.size() - service->calls.open_streams();
   return result;
 }
 
@@ -281,16 +292,22 @@ void service_client::perform(
 
 void service_client::send(
   called_service& service, call_table::output& out, time_point now) {
+  for (const auto& x : out.withdrawals)
+    if (const auto i = index_of(*service.routes, x.provider.get());
+        i < service.routes->references.size())
+      caf::anon_send(caf::actor_cast<callee>(service.routes->references[i]), x.what);
   if (!out.sends.empty()) {
     const auto self = caf::actor_cast<caf::strong_actor_ptr>(owner_);
     for (auto& [provider, what] : out.sends)
       service.routes->references[provider]->enqueue(
         self, caf::make_message_id(), caf::make_message(std::move(what)), nullptr);
   }
-  for (const auto& x : out.withdrawals)
+  for (const auto& x : out.credits)
     if (const auto i = index_of(*service.routes, x.provider.get());
         i < service.routes->references.size())
-      caf::anon_send(caf::actor_cast<callee>(service.routes->references[i]), x.what);
+      service.routes->references[i]->enqueue(
+        caf::actor_cast<caf::strong_actor_ptr>(owner_), caf::make_message_id(),
+        caf::make_message(x.what), nullptr);
   for (auto& x : std::exchange(out.stores, {}))
     store(service, std::move(x), out);
   for (const auto& x : out.endings)
@@ -317,10 +334,14 @@ void service_client::store(
 
 // The callbacks come last: they may make calls, and so change what this object has.
 void service_client::end(call_table::output& out) {
+  for (auto& x : out.messages)
+    (*x.to)(std::move(x.content));
   for (auto& x : out.endings)
     x.done(std::move(x.result));
   out.sends.clear();
   out.withdrawals.clear();
+  out.credits.clear();
+  out.messages.clear();
   out.endings.clear();
   spare_ = std::move(out);
 }

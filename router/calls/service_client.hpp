@@ -94,12 +94,15 @@ public:
   /// Ends a call with ec::cancelled, and tells its provider. Ignored if it has ended.
   void cancel(const call_id& x);
 
+  /// The reader of a stream has consumed this many messages; `stream_meter` says when to call it.
+  void credit(const call_id& x, std::uint64_t consumed);
+
   void on(const routes_changed& x);
   void on(const provider_lost& x);
   void on(invocation_result& x);
   void tick(std::uint64_t number);
 
-  /// Calls under way.
+  /// Calls under way, without open streams, which may never end.
   [[nodiscard]] std::size_t calls_count() const;
 
 private:

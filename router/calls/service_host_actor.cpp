@@ -1,16 +1,17 @@
 #include "router/calls/service_host_actor.hpp"
 
 #include "registry/registry_wire.hpp"
-#include "router/calls/caller_name.hpp"
 #include "router/calls/held_request.hpp"
 #include "router/calls/temporary_codes.hpp"
 #include "router/data/ask_data.hpp"
 #include "storage/catalog/placement.hpp"
 
+#include <algorithm>
 #include <exception>
 #include <utility>
 
 #include <caf/actor_cast.hpp>
+#include <caf/mailbox_element.hpp>
 #include <caf/send.hpp>
 
 namespace troupe::router {
@@ -20,6 +21,9 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr auto registry_deadline = 10s;
+
+// When a node leaves, short streams get this time to end by themselves.
+constexpr auto stream_grace = duration{2s};
 
 /// Whoever sends invocations takes their results.
 using invoker = caf::typed_actor<caf::reacts_to<invocation_result>>;
@@ -38,12 +42,29 @@ std::string host_name(const registry::service_name& service, std::uint32_t insta
          + (instance > 1 ? "#" + std::to_string(instance) : "");
 }
 
+void service_host::enqueue(caf::mailbox_element_ptr what, caf::execution_unit* unit) {
+  auto& content = what->content();
+  if (
+    content.size() == 1 && content.match_element<invocation>(0)
+    && !entrance_.arrives(content.get_mutable_as<invocation>(0), what->sender))
+    return;
+  stateful_actor::enqueue(std::move(what), unit);
+}
+
+service_host_state::~service_host_state() {
+  ending_ = true;
+  if (entrance_ != nullptr)
+    entrance_->close();
+}
+
 void service_host_state::start(
-  const service_host_environment* environment, service_definition service,
-  std::uint32_t instance, random_source random) {
+  host_entrance& entrance, const service_host_environment* environment,
+  service_definition service, std::uint32_t instance, random_source random) {
   environment_ = environment;
   service_ = std::move(service);
   name_ = to_string(service_.name);
+  entrance_ = &entrance;
+  entrance.open(&context(), name_, environment->troubles);
   keyed_.emplace(environment->config);
   lines_.emplace(environment->config.slow_after);
   authorizations_.emplace(environment->authorizers);
@@ -51,9 +72,8 @@ void service_host_state::start(
     environment->calls, name_, random, caf::actor_cast<service_client_parts>(self_));
   if (service_.make_methods)
     take([this] { service_.methods = service_.make_methods(*this); });
-  for (const auto& method : service_.methods)
-    uses_.push_back({std::make_shared<call_statistics>(
-      *context().metrics, call_party::provider, name_, method.name)});
+  consumers_.resize(service_.methods.size());
+  entrance.serve(service_.methods, environment->config.running_max);
   if (service_.is_provider)
     calls_->watch(name_); // For the rules that say who may call.
   instance_ = instance;
@@ -85,7 +105,15 @@ service_host_state::call(const std::string& service, call_request what, call_end
   return calls_->call(service, std::move(what), std::move(done));
 }
 
-void service_host_state::cancel(const call_id& x) { calls_->cancel(x); }
+// A stream that a method reads is cancelled when it is destroyed, also with the host.
+void service_host_state::cancel(const call_id& x) {
+  if (!ending_)
+    calls_->cancel(x);
+}
+
+void service_host_state::credit(const call_id& stream, std::uint64_t consumed) {
+  calls_->credit(stream, consumed);
+}
 
 void service_host_state::after(duration delay, std::function<void()> what) {
   context().clock->after(self_, delay, service_timer{std::move(what)});
@@ -156,31 +184,39 @@ void service_host_state::register_provider(std::uint32_t instance) {
 
 // -- calls
 
-void service_host_state::on(const invocation& x) {
+void service_host_state::on(invocation& x) {
+  const auto at = now();
+  x.remaining -= at - x.arrived.at.value_or(at);
   const auto* method = find_method(service_, x.method);
   if (method == nullptr) {
     auto result = refusal(
       x, outcome::failed, ec::not_found, name_ + " has no method '" + x.method + "'");
-    log_end(x.trace, x.method, {}, result, now());
+    log_end(x.trace, x.method, {}, result, at);
     reply({self_->current_sender(), x.attempt}, std::move(result));
-  } else if (const auto why = access_error(x); !why) {
+    return;
+  }
+  auto taken = taken_call{*method, entrance_->load().take(index_of(*method), x, at), at};
+  auto why = access_error(x);
+  if (!why)
     return; // It comes back.
-  } else if (*why) {
-    uses_.at(index_of(*method)).statistics->refused(code_of(*why));
+  if (!*why && (method->open || x.stream != stream_kind::none))
+    why = form_error(x, *method);
+  if (*why) {
+    entrance_->statistics_of(index_of(*method))->refused(code_of(*why));
     const auto may_run_elsewhere = *why == ec::busy || *why == ec::deadline_exceeded;
     refuse(x, may_run_elsewhere ? outcome::not_executed : outcome::failed, *why);
   } else if (x.keyed) {
-    on_keyed(x, *method);
+    on_keyed(x, taken);
   } else {
-    run(x, *method);
+    run(x, taken);
   }
 }
 
-void service_host_state::on_keyed(const invocation& x, const method_definition& method) {
+void service_host_state::on_keyed(const invocation& x, taken_call& taken) {
   auto known = keyed_->find(x.id);
   switch (known.verdict) {
     case keyed_calls::verdict::unknown:
-      run(x, method);
+      run(x, taken);
       break;
     case keyed_calls::verdict::running:
       running_.find(number_of(x.id))
@@ -192,91 +228,112 @@ void service_host_state::on_keyed(const invocation& x, const method_definition& 
   }
 }
 
-// Why a call cannot be executed.
-error service_host_state::obstacle(const invocation& x) const {
+// Why a call cannot be executed, however little the host has to do.
+error service_host_state::obstacle(const invocation& x, const taken_call& taken) {
   if (finishing_)
     return fail(ec::stopping, "the provider's node is leaving");
-  if (x.remaining <= duration{0})
+  if (x.remaining + (taken.at - x.arrived.at.value_or(taken.at)) <= duration{0})
     return fail(ec::deadline_exceeded, "the deadline had passed on arrival");
-  if (running_.size() >= environment_->config.running_max || (x.keyed && keyed_->full()))
-    return fail(ec::busy, "the provider is full; try another one");
-  return {};
-}
-
-// Counts the call, unless a limit of its method is reached.
-error service_host_state::begin(
-  const invocation& x, method_use& by, counted_call& counted) {
-  const auto* limits = policy_ ? &policy_->settings_of(x.method) : nullptr;
-  const auto nodes_max = limits != nullptr ? limits->consumer_nodes_max : 0;
-  const auto calls_max = limits != nullptr ? limits->provider_calls_max : 0;
-  if (nodes_max > 0 && !by.consumers.admit(x.node, nodes_max, now()))
+  const auto nodes_max = policy_ ? policy_->settings_of(x.method).consumer_nodes_max : 0;
+  if (
+    nodes_max > 0
+    && !consumers_[index_of(taken.method)].admit(x.node, nodes_max, taken.at))
     return fail(
       ec::consumer_limit, "this provider serves " + std::to_string(nodes_max)
                             + " nodes already; see the setting consumer_nodes_max");
-  counted = counted_call::begin(by.statistics, calls_max);
-  if (!counted)
-    return fail(
-      ec::provider_limit, "this provider executes " + std::to_string(calls_max)
-                            + " calls of " + x.method
-                            + " already; see the setting provider_calls_max");
   return {};
 }
 
-void service_host_state::refuse(const invocation& x, outcome how, const error& why) {
-  if (const auto suppressed = refusal_lines_.take(now()))
-    context().log.info(
-      "a call was refused", "trace", x.trace, "service", name_, "method", x.method,
-      "caller", caller_of(x).empty() ? anonymous_caller : caller_of(x), "node", x.node,
-      "why", why, "suppressed", *suppressed);
-  auto result = refusal(x, how, code_of(why), sentence_of(why));
-  result.app_code = subject_of(why);
-  reply({self_->current_sender(), x.attempt}, std::move(result));
+// Gives the call a place if it has none, unless the host has no time or no room for it.
+error service_host_state::overload(const invocation& x, taken_call& taken) {
+  auto& load = entrance_->load();
+  const auto method = index_of(taken.method);
+  if (x.remaining <= duration{0})
+    return fail(ec::deadline_exceeded, "the deadline has passed while the call waited");
+  if (load.is_hopeless(method, x.remaining))
+    return fail(
+      ec::busy,
+      "the provider is overloaded: the call has waited too long to end in time");
+  if (x.keyed && keyed_->full())
+    return fail(ec::busy, "the provider is full; try another one");
+  if (taken.method.open && streams_.size() >= environment_->config.streams_max)
+    return fail(
+      ec::busy,
+      "the provider sends too many streams; see the setting service.streams_max");
+  return taken.place ? error{} : load.count(method, taken.place);
 }
 
-void service_host_state::run(const invocation& x, const method_definition& method) {
-  const auto asking = asker{self_->current_sender(), x.attempt};
-  auto& use = uses_.at(index_of(method));
-  auto counted = counted_call{};
-  auto trouble = obstacle(x);
-  if (!trouble)
-    trouble = begin(x, use, counted);
+void service_host_state::refuse(const invocation& x, outcome how, const error& why) {
+  entrance_->refuse(x, self_->current_sender(), how, why);
+}
+
+void service_host_state::run(const invocation& x, taken_call& taken) {
+  const auto& method = taken.method;
+  const auto index = index_of(method);
+  auto trouble = obstacle(x, taken);
+  if (!trouble) {
+    trouble = overload(x, taken);
+    if (trouble)
+      entrance_->shed(trouble);
+  }
   if (trouble) {
-    use.statistics->refused(code_of(trouble));
+    entrance_->statistics_of(index)->refused(code_of(trouble));
     refuse(x, outcome::not_executed, trouble);
     return;
   }
   if (x.keyed)
     keyed_->started(x.id);
   const auto [number, call] = running_.add();
-  call = {x.id, asking, {}, now(), x.trace, &method, x.keyed, std::move(counted)};
-  auto respond = responder{[this, self = caf::actor_cast<service_host_actor>(self_),
-                            entry = number](expected<std::string> answer) {
-    if (host_of_thread == this)
-      answered(entry, std::move(answer));
-    else if (answer)
-      caf::anon_send(self, call_finished{entry, std::move(*answer), {}});
-    else
-      caf::anon_send(self, call_finished{entry, {}, std::move(answer.error())});
-  }};
+  call = {
+    .id = x.id,
+    .first = {self_->current_sender(), x.attempt},
+    .others = {},
+    .since = x.arrived.at.value_or(taken.at),
+    .trace = x.trace,
+    .method = &method,
+    .keyed = x.keyed,
+    .counted = counted_call::begin(entrance_->statistics_of(index), 0),
+    .place = std::move(taken.place)};
+  entrance_->load().begins(index, taken.at);
+  execute(number, x, method);
+  entrance_->load().returned(index, now());
+}
+
+void service_host_state::execute(
+  std::uint64_t number, const invocation& x, const method_definition& method) {
+  auto respond = std::optional<responder>{};
+  if (!method.open)
+    respond.emplace([this, self = caf::actor_cast<service_host_actor>(self_),
+                     number](expected<std::string> answer) {
+      if (host_of_thread == this)
+        answered(number, std::move(answer));
+      else if (answer)
+        caf::anon_send(self, call_finished{number, std::move(*answer), {}});
+      else
+        caf::anon_send(self, call_finished{number, {}, std::move(answer.error())});
+    });
   // A handler of an app that throws fails its call, not the host of all others.
   try {
-    method.handle(x, respond);
+    if (respond)
+      method.handle(x, *respond);
+    else
+      open_stream(number, x);
   } catch (const std::exception& why) {
     context().log.error(
       "a handler threw", "trace", x.trace, "service", name_, "method", x.method, "what",
       why.what());
-    respond(fail(ec::internal, std::string{"the handler threw: "} + why.what()));
+    answered(number, fail(ec::internal, std::string{"the handler threw: "} + why.what()));
   } catch (...) {
     context().log.error(
       "a handler threw what is no exception", "trace", x.trace, "service", name_,
       "method", x.method);
-    respond(fail(ec::internal, "the handler threw"));
+    answered(number, fail(ec::internal, "the handler threw"));
   }
 }
 
 caf::result<std::string> service_host_state::on(const ask_service& x) {
   const auto* method = find_method(service_, x.method);
-  if (method == nullptr)
+  if (method == nullptr || method->open)
     return fail(ec::not_found, name_ + " has no method '" + x.method + "'");
   auto promise = self_->make_response_promise<std::string>();
   auto call = invocation{};
@@ -296,14 +353,20 @@ std::uint64_t service_host_state::number_of(const call_id& x) const {
 }
 
 void service_host_state::on(const cancellation& x) {
+  if (const auto stream = streams_.find(x.id); stream != streams_.end())
+    return stop_stream(stream->second, {});
   const auto* call = running_.find(number_of(x.id));
   if (call != nullptr && call->method->cancel)
     call->method->cancel(x.id);
 }
 
 void service_host_state::on(const routes_changed& x) {
-  if (x.now->choices->service() == name_)
+  if (x.now->choices->service() == name_) {
     policy_ = x.now->choices;
+    for (const auto& method : service_.methods)
+      entrance_->load().limit_is(
+        index_of(method), policy_->settings_of(method.name).provider_calls_max);
+  }
   calls_->on(x);
 }
 
@@ -318,9 +381,14 @@ void service_host_state::answered(std::uint64_t number, expected<std::string> an
   auto call = std::move(*running);
   running_.erase(number);
   const auto ended = now();
-  const auto took = ended - call.since;
+  const auto took = call.stream ? call.opened_after : ended - call.since;
+  call.place = {}; // Before the reply, which may cause the next call.
   call.counted.end(answer ? error{} : answer.error(), took);
   auto result = invocation_result{.id = call.id};
+  if (call.stream) {
+    result.sent = call.stream->sent();
+    streams_.erase(call.id);
+  }
   if (answer) {
     result.content = std::move(*answer);
   } else {
@@ -384,6 +452,8 @@ caf::result<caf::ok_atom> service_host_state::drain() {
 
 caf::result<caf::ok_atom> service_host_state::finish(duration within) {
   finishing_ = self_->make_response_promise<caf::ok_atom>();
+  if (!streams_.empty())
+    after(std::min(within / 2, stream_grace), [this] { stop_streams(); });
   context().clock->after(self_, within, atom::give_up_v);
   return *finishing_;
 }
@@ -401,6 +471,7 @@ void service_host_state::give_up() {
   context().log.warn(
     "leaving before all calls have ended", "service", name_, "calls", running_.size(),
     "own_calls", calls_->calls_count());
+  stop_streams();
   for (const auto number : running_.numbers()) {
     const auto call = std::move(*running_.find(number));
     running_.erase(number);
@@ -422,15 +493,16 @@ void service_host_state::tick() {
 }
 
 service_host_actor::behavior_type make_service_host(
-  service_host_actor::stateful_pointer<service_host_state> self,
-  const service_host_environment* environment, service_definition service,
-  std::uint32_t instance, random_source random) {
+  service_host* self, const service_host_environment* environment,
+  service_definition service, std::uint32_t instance, random_source random) {
   actors::install_defaults(self, environment->calls->context);
   auto* state = &self->state;
-  state->start(environment, std::move(service), instance, random);
+  state->start(self->entrance(), environment, std::move(service), instance, random);
   return {
-    [state](const invocation& x) { state->take([&] { state->on(x); }); },
+    [state](invocation& x) { state->take([&] { state->on(x); }); },
     [state](const cancellation& x) { state->take([&] { state->on(x); }); },
+    [state](const stream_credit& x) { state->take([&] { state->on(x); }); },
+    [state](actors::room_came) { state->take([&] { state->room_came(); }); },
     [state](const ask_service& x) { return state->on(x); },
     [state](atom::drain) { return state->drain(); },
     [state](atom::finish, duration within) {

@@ -4,24 +4,28 @@
 /// callers to use other providers, and `finish` ends its service.
 #pragma once
 
-#include "actors/base/line_limit.hpp"
 #include "actors/base/numbered_table.hpp"
 #include "actors/engine/behavior.hpp"
+#include "actors/engine/messages.hpp"
 #include "cluster/model/peer.hpp"
 #include "registry/registry_actor.hpp"
 #include "router/calls/call_lines.hpp"
 #include "router/calls/consumer_nodes.hpp"
+#include "router/calls/host_entrance_actor.hpp"
 #include "router/calls/keyed_calls.hpp"
 #include "router/calls/messages.hpp"
 #include "router/calls/service.hpp"
 #include "router/calls/service_client.hpp"
+#include "router/calls/stream_sender.hpp"
 #include "router/data/data_client_actor.hpp"
 #include "router/rules/authorizations.hpp"
 #include "router/rules/call_statistics.hpp"
 
 #include <chrono>
+#include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -41,12 +45,14 @@ struct ask_service {
 using service_host_actor = caf::typed_actor<
   // A call; its result goes to the sender as an invocation_result.
   caf::reacts_to<invocation>, caf::reacts_to<cancellation>,
+  // For a stream: its reader has room, or the link to it has.
+  caf::reacts_to<stream_credit>, caf::reacts_to<actors::room_came>,
   // Registers that the provider drains. It still executes all calls that arrive: their
   // callers may not know yet, or have no other provider.
   caf::replies_to<atom::drain>::with<caf::ok_atom>,
   // Refuses new calls, and answers when the last one has ended, as well as those that the
   // service itself has made. After `duration`, the callers of those that still run are told
-  // that they will not hear how they end.
+  // that they will not hear how they end. Streams are cut after two seconds.
   caf::replies_to<atom::finish, duration>::with<caf::ok_atom>,
   // Runs a method for this node itself, such as one that lists entities.
   caf::replies_to<ask_service>::with<std::string>,
@@ -78,6 +84,7 @@ struct service_host_environment {
   node_id node;
   troupe::incarnation incarnation;
   authorizer_config authorizers{};
+  std::shared_ptr<parts::troubles> troubles{}; ///< Null: nobody is told of overload.
 };
 
 class service_host_state : public service_runtime {
@@ -88,14 +95,15 @@ public:
   explicit service_host_state(pointer self) : self_{self} {}
   service_host_state(const service_host_state&) = delete;
   service_host_state& operator=(const service_host_state&) = delete;
-  virtual ~service_host_state() = default;
+  virtual ~service_host_state();
 
   void start(
-    const service_host_environment* environment, service_definition service,
-    std::uint32_t instance, random_source random);
+    host_entrance& entrance, const service_host_environment* environment,
+    service_definition service, std::uint32_t instance, random_source random);
 
   call_id call(const std::string& service, call_request what, call_ended done) override;
   void cancel(const call_id& x) override;
+  void credit(const call_id& stream, std::uint64_t consumed) override;
   void after(duration delay, std::function<void()> what) override;
   void post(std::function<void()> what) override;
   [[nodiscard]] time_point now() const override { return context().clock->now(); }
@@ -108,8 +116,10 @@ public:
   template <class Event>
   void take(const Event& event);
 
-  void on(const invocation& x);
+  void on(invocation& x);
   void on(const cancellation& x);
+  void on(const stream_credit& x);
+  void room_came();
   void on(const call_finished& x);
   void on(const routes_changed& x);
   caf::result<std::string> on(const ask_service& x);
@@ -135,28 +145,35 @@ private:
     const method_definition* method = nullptr;
     bool keyed = false;
     counted_call counted{};
+    admission::place place{};
+    std::shared_ptr<stream_sender> stream{};
+    duration opened_after{}; // Of a stream.
   };
 
-  struct method_use {
-    std::shared_ptr<call_statistics> statistics;
-    consumer_nodes consumers{};
+  /// A call whose turn has come.
+  struct taken_call {
+    const method_definition& method;
+    admission::place place;
+    time_point at;
   };
 
   [[nodiscard]] const actors::actor_context& context() const {
     return *environment_->calls->context;
   }
   void register_provider(std::uint32_t instance);
-  void on_keyed(const invocation& x, const method_definition& method);
+  void on_keyed(const invocation& x, taken_call& taken);
   /// Returns an error if `x` must not be executed. None: an authorizer decides about it, and
   /// `x` arrives again when it has done so.
   [[nodiscard]] std::optional<error> access_error(const invocation& x);
   [[nodiscard]] std::optional<error> ask_authorizers(const invocation& x, error why);
   [[nodiscard]] bool wait_for(const authorizations::question& what, const invocation& x);
   [[nodiscard]] error filter_error(const invocation& x) const;
-  [[nodiscard]] error obstacle(const invocation& x) const;
-  [[nodiscard]] error begin(const invocation& x, method_use& by, counted_call& counted);
+  [[nodiscard]] error obstacle(const invocation& x, const taken_call& taken);
+  [[nodiscard]] error overload(const invocation& x, taken_call& taken);
   void refuse(const invocation& x, outcome how, const error& why);
-  void run(const invocation& x, const method_definition& method);
+  void run(const invocation& x, taken_call& taken);
+  void
+  execute(std::uint64_t number, const invocation& x, const method_definition& method);
   void answered(std::uint64_t number, expected<std::string> answer);
   [[nodiscard]] std::uint64_t number_of(const call_id& x) const;
   [[nodiscard]] std::size_t index_of(const method_definition& x) const;
@@ -166,8 +183,17 @@ private:
   void reply(const asker& to, invocation_result x);
   void reply(const running_call& to, invocation_result x);
   void end_if_finished();
+  [[nodiscard]] error
+  form_error(const invocation& x, const method_definition& method) const;
+  void open_stream(std::uint64_t number, const invocation& x);
+  void beat_streams();
+  void stop_streams();
+  /// @param why Empty: the reader is not told.
+  void stop_stream(std::uint64_t number, const std::string& why);
 
   pointer self_;
+  host_entrance* entrance_ = nullptr;
+  bool ending_ = false; // The members are being destroyed.
   const service_host_environment* environment_ = nullptr;
   service_definition service_;
   std::string name_; // group/interface:version
@@ -176,22 +202,39 @@ private:
   bool held_ = false;
   std::optional<keyed_calls> keyed_;
   std::optional<call_lines> lines_;
-  line_limit refusal_lines_{10, std::chrono::seconds{1}};
-  std::vector<method_use> uses_; // Of each method.
-  choice_table_ptr policy_;      // Rules and settings of this service. Null until known.
+  std::vector<consumer_nodes> consumers_; // Of each method.
+  choice_table_ptr policy_; // Rules and settings of this service. Null until known.
   std::optional<authorizations> authorizations_;
+  std::map<call_id, std::uint64_t> streams_; // Their numbers in `running_`.
+  std::set<call_id> streams_without_room_;
+  bool streams_beat_ = false; // Its timer is set.
   numbered_table<running_call, 16> running_;
   std::optional<caf::typed_response_promise<caf::ok_atom>> finishing_;
   // Its callbacks belong to the methods. So it ends before them.
   std::optional<service_client> calls_;
 };
 
+/// The actor, whose mailbox shows each call to its entrance first.
+class service_host final
+    : public caf::stateful_actor<service_host_state, service_host_actor::base> {
+public:
+  explicit service_host(caf::actor_config& settings) : stateful_actor{settings} {}
+
+  using stateful_actor::enqueue;
+  void enqueue(caf::mailbox_element_ptr what, caf::execution_unit* unit) override;
+
+  [[nodiscard]] host_entrance& entrance() { return entrance_; }
+
+private:
+  host_entrance entrance_{
+    ctrl()}; // Not in the state: senders use it after the actor's end.
+};
+
 /// Spawn function.
 /// @pre `environment` outlives the actor.
 service_host_actor::behavior_type make_service_host(
-  service_host_actor::stateful_pointer<service_host_state> self,
-  const service_host_environment* environment, service_definition service,
-  std::uint32_t instance, random_source random);
+  service_host* self, const service_host_environment* environment,
+  service_definition service, std::uint32_t instance, random_source random);
 
 } // namespace troupe::router
 

@@ -10,8 +10,12 @@ const std::vector<config_key>& service_host_config::keys() {
   static const auto result = std::vector{
     key(
       "running_max", &c::running_max, {1, 10'000'000},
-      "Largest number of calls that one provider executes at the same time. Further calls "
-      "are refused before they start, so that they can go to another provider."),
+      "Largest number of calls that wait or run at one provider, open streams included. "
+      "Further calls are refused at once, so that they can go to another provider."),
+    key(
+      "streams_max", &c::streams_max, {0, 10'000'000},
+      "Largest number of streams that one provider sends at the same time. Keep it below "
+      "service.running_max, so that streams leave room for other calls."),
     key(
       "warm_up", &c::warm_up, {0ms, 24h},
       "Time in which a provider's share of the calls grows to its full size after a start. "

@@ -16,6 +16,7 @@ struct service_host_config {
   /// time.
   std::size_t running_max = 10'000;
 
+  std::size_t streams_max = 5'000;
   std::chrono::milliseconds warm_up{0};
   std::size_t keys_max = 1'000'000;
   byte_size result_bytes_max = mib(64);

@@ -1,0 +1,103 @@
+/// Decides when a call arrives whether a provider accepts it, and again when its turn has come.
+///
+/// Calls wait in the order of their arrival. An overloaded provider that executed them all would
+/// begin each one shortly before its deadline, and finish none in time. So it refuses a call whose
+/// wait and execution would take longer than the call's time. The estimate follows from how long
+/// each method has kept the provider's thread lately. An idle provider accepts every call, so a
+/// wrong estimate is corrected.
+///
+/// `arrive` is thread-safe, and a `place` may end on any thread. Only the provider calls the other
+/// functions. Cost: O(1).
+#pragma once
+
+#include "actors/base/error.hpp"
+#include "actors/base/time.hpp"
+#include "router/calls/call.hpp"
+
+#include <array>
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace troupe::router {
+
+class admission {
+public:
+  /// Counts a call towards the limits until it is destroyed. Must not outlive the admission.
+  class place {
+  public:
+    place() = default;
+    place(place&& other) noexcept
+        : in_{std::exchange(other.in_, nullptr)}, method_{other.method_} {}
+    place& operator=(place&& other) noexcept {
+      std::swap(in_, other.in_);
+      std::swap(method_, other.method_);
+      return *this;
+    }
+    ~place() {
+      if (in_ != nullptr)
+        in_->release(method_);
+    }
+
+    explicit operator bool() const { return in_ != nullptr; }
+
+  private:
+    friend class admission;
+
+    place(admission* in, std::size_t method) : in_{in}, method_{method} {}
+
+    admission* in_ = nullptr;
+    std::size_t method_ = 0;
+  };
+
+  /// @param calls_max Of all methods, waiting or running.
+  admission(std::size_t calls_max, const std::vector<std::string>& methods);
+
+  /// @param calls_max 0: there is no limit.
+  void limit_is(std::size_t method, std::uint32_t calls_max);
+
+  /// Lets `x` wait, and notes that in `x.arrived`. Fails with ec::busy or ec::provider_limit. A
+  /// call with a key may wait although a limit is reached, because it may only repeat one that is
+  /// counted already.
+  [[nodiscard]] error arrive(std::size_t method, invocation& x, time_point now);
+
+  /// The wait of `x` is over. The place is false if the call is not counted yet.
+  [[nodiscard]] place take(std::size_t method, const invocation& x, time_point now);
+
+  /// Counts a call that has no place. Fails as `arrive` does.
+  [[nodiscard]] error count(std::size_t method, place& result);
+
+  /// Whether a call with this time left would end too late, while others wait for the thread.
+  [[nodiscard]] bool is_hopeless(std::size_t method, duration left) const;
+
+  /// The method keeps the thread between these two.
+  void begins(std::size_t method, time_point now);
+  void returned(std::size_t method, time_point now);
+
+private:
+  struct method_load {
+    std::string name;
+    std::atomic<std::uint32_t> calls_max{0};
+    std::atomic<std::uint32_t> calls{0};
+    std::atomic<duration> cost{duration::zero()}; // The median of `latest`.
+    std::array<duration, 3> latest{};
+  };
+
+  [[nodiscard]] error acquire(std::size_t method);
+  void release(std::size_t method);
+  [[nodiscard]] duration expected_wait(time_point now) const;
+
+  std::size_t calls_max_;
+  std::vector<method_load> methods_;
+  std::atomic<std::size_t> calls_{0};
+  std::atomic<std::size_t> waiting_{0};
+  std::atomic<duration::rep> waiting_cost_{0};
+  std::atomic<bool> in_method_{false};
+  std::atomic<time_point> next_turn_{time_point{}}; // When the thread should be free.
+  time_point began_;
+};
+
+} // namespace troupe::router

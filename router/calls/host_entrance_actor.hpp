@@ -1,0 +1,90 @@
+/// The part of a service host that sees each call when it arrives, on the thread of its sender.
+///
+/// So it works while the host is busy or blocked, and costs no further message. It notes the time
+/// of the arrival, refuses what the host cannot execute (admission.hpp), answers requests for the
+/// description, and raises the trouble `provider_overloaded`.
+///
+/// Thread-safe.
+#pragma once
+
+#include "actors/base/line_limit.hpp"
+#include "actors/engine/behavior.hpp"
+#include "actors/parts/troubles.hpp"
+#include "router/calls/admission.hpp"
+#include "router/calls/service.hpp"
+#include "router/rules/call_statistics.hpp"
+
+#include <atomic>
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <caf/actor_control_block.hpp>
+
+namespace troupe::router {
+
+class host_entrance {
+public:
+  /// @pre `host` owns this object.
+  explicit host_entrance(caf::actor_control_block* host) : host_{host} {}
+
+  /// From now on, notes when calls arrive.
+  /// @param troubles May be null.
+  void open(
+    const actors::actor_context* context, std::string service,
+    std::shared_ptr<parts::troubles> troubles);
+
+  /// From now on, decides about calls. Call it once, after `open`.
+  void serve(const std::vector<method_definition>& methods, std::size_t calls_max);
+
+  /// The host ends.
+  void close();
+
+  /// Returns false if `x` is answered already.
+  [[nodiscard]] bool arrives(invocation& x, const caf::strong_actor_ptr& from);
+
+  void refuse(
+    const invocation& x, const caf::strong_actor_ptr& to, outcome how, const error& why);
+
+  /// Counts a call that the host had no room or no time for.
+  void shed(const error& why);
+
+  /// @pre both: `serve` was called.
+  [[nodiscard]] admission& load() { return *load_; }
+  [[nodiscard]] const std::shared_ptr<call_statistics>&
+  statistics_of(std::size_t method) const {
+    return statistics_[method];
+  }
+
+private:
+  enum class phase : std::uint8_t { closed, open, serving };
+
+  void describe(std::size_t method, const invocation& x, const caf::strong_actor_ptr& to);
+  void raise_trouble();
+  void review_trouble();
+
+  caf::actor_control_block* host_;
+  std::atomic<phase> phase_ = phase::closed; // Publishes the members below.
+  const actors::actor_context* context_ = nullptr;
+  std::string service_;
+  std::shared_ptr<parts::troubles> troubles_;
+  std::vector<std::string> methods_;
+  std::vector<std::shared_ptr<call_statistics>> statistics_;
+  std::function<void(const invocation&, responder)> describe_;
+  std::optional<admission> load_;
+
+  std::mutex mutex_; // Guards all below.
+  line_limit lines_{10, std::chrono::seconds{1}};
+  time_point counted_since_;
+  std::uint64_t shed_count_ = 0;
+  std::string last_reason_;
+  bool troubled_ = false;
+};
+
+} // namespace troupe::router

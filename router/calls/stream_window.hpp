@@ -1,0 +1,50 @@
+/// The flow control of a stream: how far its provider may be ahead of its reader.
+///
+/// A stream is a call whose provider sends numbered messages before the result. The reader reports
+/// how many it has consumed (`stream_credit`), and repeats that at each beat. So a lost report does
+/// no harm, and each side notices when the other one is gone.
+#pragma once
+
+#include "actors/base/time.hpp"
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+
+namespace troupe::router {
+
+/// A provider makes the next message only while less than both of these is not consumed.
+inline constexpr auto stream_window_messages = std::size_t{64};
+inline constexpr auto stream_window_bytes = std::size_t{256} << 10;
+
+inline constexpr auto stream_message_bytes_max = std::size_t{4} << 20;
+
+// Silence is counted in beats, not measured: an actor that was blocked has not read its mail yet.
+inline constexpr auto stream_beat = duration{std::chrono::seconds{2}};
+inline constexpr auto reader_silent_beats_max = 5U;
+inline constexpr auto provider_silent_beats_max = 15U;
+
+/// Tells a reader when to report: after half of a window.
+class stream_meter {
+public:
+  /// Counts a consumed message. Returns true if `count` must be reported.
+  [[nodiscard]] bool consumed(std::size_t bytes) {
+    ++count_;
+    bytes_ += bytes;
+    if (
+      count_ - reported_ < stream_window_messages / 2 && bytes_ < stream_window_bytes / 2)
+      return false;
+    reported_ = count_;
+    bytes_ = 0;
+    return true;
+  }
+
+  [[nodiscard]] std::uint64_t count() const { return count_; }
+
+private:
+  std::uint64_t count_ = 0;
+  std::uint64_t reported_ = 0;
+  std::size_t bytes_ = 0; // Since the last report.
+};
+
+} // namespace troupe::router
