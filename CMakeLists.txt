@@ -1,11 +1,10 @@
 cmake_minimum_required(VERSION 3.25)
 project(troupe VERSION 0.1.0 LANGUAGES C CXX)
 
-list(APPEND CMAKE_MODULE_PATH "${PROJECT_SOURCE_DIR}/cmake")
+list(PREPEND CMAKE_MODULE_PATH "${PROJECT_SOURCE_DIR}/cmake")
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
-set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}/bin")
 
 # Links a program in about a second. The default linker needs ten.
@@ -18,15 +17,22 @@ endif()
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS cmake/folders.txt)
 file(STRINGS cmake/folders.txt TROUPE_FOLDERS)
 
+if(PROJECT_IS_TOP_LEVEL)
+  set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
+else()
+  include(troupe_subproject)
+endif()
+
 # For the precompiled header. Apps do not get these: ccache would return an old __DATE__.
 set(TROUPE_CCACHE_SETTINGS CCACHE_PCH_EXTSUM=1 CCACHE_SLOPPINESS=pch_defines,time_macros)
 
 include(dependencies)
 include(troupe_library)
 include(troupe_app)
-include(troupe_test)
-
-enable_testing()
+if(PROJECT_IS_TOP_LEVEL)
+  include(troupe_test)
+  enable_testing()
+endif()
 
 foreach(folder IN LISTS TROUPE_FOLDERS)
   # The console is a page, which monitor/http embeds.
@@ -34,5 +40,7 @@ foreach(folder IN LISTS TROUPE_FOLDERS)
     add_subdirectory(${folder})
   endif()
 endforeach()
-add_subdirectory(integrations/tomcat)
-add_subdirectory(tests)
+if(PROJECT_IS_TOP_LEVEL)
+  add_subdirectory(integrations/tomcat)
+  add_subdirectory(tests)
+endif()

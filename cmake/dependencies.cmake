@@ -55,3 +55,12 @@ troupe_pkg_config(ISAL::isal libisal)
 troupe_pkg_config(RE2::re2 re2)
 # The variant for C++ reports errors by exceptions, so that destructors run.
 troupe_pkg_config(Lua::lua lua5.4-c++)
+
+# What an app links to beside libtroupe.a.
+set(TROUPE_APP_DEPENDENCIES mimalloc CAF::core doctest::doctest protobuf::libprotobuf
+  RocksDB::rocksdb spdlog::spdlog fmt::fmt absl::time Boost::context LibEdit::libedit
+  tomlplusplus::tomlplusplus OpenSSL::SSL OpenSSL::Crypto ISAL::isal Lua::lua RE2::re2
+  Threads::Threads)
+if(CMAKE_CXX_FLAGS MATCHES "-fsanitize") # Sanitizers replace malloc themselves.
+  list(REMOVE_ITEM TROUPE_APP_DEPENDENCIES mimalloc)
+endif()

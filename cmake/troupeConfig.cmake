@@ -18,7 +18,7 @@ add_library(troupe::kit STATIC IMPORTED)
 set_target_properties(troupe::kit PROPERTIES
   IMPORTED_LOCATION "${troupe_prefix}/lib/libtroupe.a"
   INTERFACE_INCLUDE_DIRECTORIES "${troupe_prefix}/include"
-  INTERFACE_LINK_LIBRARIES "mimalloc;CAF::core;doctest::doctest;protobuf::libprotobuf;RocksDB::rocksdb;spdlog::spdlog;fmt::fmt;absl::time;Boost::context;LibEdit::libedit;tomlplusplus::tomlplusplus;OpenSSL::SSL;OpenSSL::Crypto;ISAL::isal;Lua::lua;RE2::re2;Threads::Threads")
+  INTERFACE_LINK_LIBRARIES "${TROUPE_APP_DEPENDENCIES}")
 
 # For apps that were written for the release 7d9aa6a.
 add_library(troupe::legacy INTERFACE IMPORTED)

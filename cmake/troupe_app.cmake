@@ -1,34 +1,43 @@
-# troupe_app(NAME SOURCES main.cpp ... [PROTOS hello.proto ...] [TESTS hello_test.cpp ...])
+# The functions that apps are built with. docs/building.md describes them.
+
+# They are called in the app's directories, which see neither the variables nor the imported
+# targets of this one if troupe is a subdirectory.
+set_property(GLOBAL PROPERTY TROUPE_PROTOC protobuf::protoc)
+get_property(is_imported TARGET protobuf::protoc PROPERTY IMPORTED)
+if(is_imported)
+  get_property(protoc TARGET protobuf::protoc PROPERTY LOCATION)
+  set_property(GLOBAL PROPERTY TROUPE_PROTOC "${protoc}")
+endif()
+
+# The folder with troupe/options.proto: in the source tree, or in the installed package.
+if(EXISTS "${CMAKE_CURRENT_LIST_DIR}/../apps/kit/include")
+  cmake_path(SET TROUPE_PROTO_DIR NORMALIZE "${CMAKE_CURRENT_LIST_DIR}/../apps/kit/include")
+  cmake_path(SET TROUPE_TEST_MAIN NORMALIZE "${CMAKE_CURRENT_LIST_DIR}/../apps/kit/test_main.cpp")
+else()
+  cmake_path(SET TROUPE_PROTO_DIR NORMALIZE "${CMAKE_CURRENT_LIST_DIR}/../../../include")
+  set(TROUPE_TEST_MAIN "${CMAKE_CURRENT_LIST_DIR}/test_main.cpp")
+endif()
+set_property(GLOBAL PROPERTY TROUPE_PROTO_DIR "${TROUPE_PROTO_DIR}")
+set_property(GLOBAL PROPERTY TROUPE_TEST_MAIN "${TROUPE_TEST_MAIN}")
+
+# troupe_app(NAME SOURCES main.cpp ... [PROTOS hello.proto ...] [PROTO_DIRS proto ...]
+#            [LIBRARIES crypt ...] [TESTS hello_test.cpp ...])
 #
 # Adds the program NAME, whose services run on troupe. For each .proto file, the header
 # "hello.troupe.h" has a base class and a client for each service in it.
 #
 # TESTS become the program NAME_test, which ctest runs. It contains the sources of the app, so
 # that a troupe::test_cluster (troupe/test.hpp) can run its services.
-set(TROUPE_TEST_MAIN "${CMAKE_CURRENT_LIST_DIR}/test_main.cpp")
-
-# The folder with troupe/options.proto: in the installed package, or in the source tree.
-cmake_path(ABSOLUTE_PATH CMAKE_CURRENT_LIST_DIR NORMALIZE OUTPUT_VARIABLE TROUPE_PROTO_DIR)
-if(EXISTS "${TROUPE_PROTO_DIR}/../apps/kit/include")
-  set(TROUPE_PROTO_DIR "${TROUPE_PROTO_DIR}/../apps/kit/include")
-  set(TROUPE_TEST_MAIN "${CMAKE_CURRENT_LIST_DIR}/../apps/kit/test_main.cpp")
-else()
-  set(TROUPE_PROTO_DIR "${TROUPE_PROTO_DIR}/../../../include")
-endif()
-
 function(troupe_app NAME)
-  cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "SOURCES;PROTOS;TESTS")
+  cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "SOURCES;PROTOS;PROTO_DIRS;LIBRARIES;TESTS")
   if(arg_UNPARSED_ARGUMENTS OR NOT arg_SOURCES)
     message(FATAL_ERROR
       "troupe_app(${NAME}): SOURCES missing, or unknown: ${arg_UNPARSED_ARGUMENTS}")
   endif()
-  set(libraries troupe::kit)
+  set(libraries ${arg_LIBRARIES} troupe::kit)
   if(arg_PROTOS)
     # Compiled once for the program and its tests.
-    add_library(${NAME}_protos OBJECT)
-    target_compile_features(${NAME}_protos PRIVATE cxx_std_20)
-    target_link_libraries(${NAME}_protos PUBLIC troupe::kit)
-    troupe_generate(${NAME}_protos ${arg_PROTOS})
+    troupe_proto_objects(${NAME}_protos "${arg_PROTOS}" "${arg_PROTO_DIRS}" "${arg_LIBRARIES}")
     list(PREPEND libraries ${NAME}_protos)
   endif()
   add_executable(${NAME} ${arg_SOURCES})
@@ -40,37 +49,124 @@ function(troupe_app NAME)
     target_compile_features(${NAME}_tested PRIVATE cxx_std_20)
     target_compile_definitions(${NAME}_tested PRIVATE main=troupe_app_main)
     target_link_libraries(${NAME}_tested PRIVATE ${libraries})
-    add_executable(${NAME}_test ${arg_TESTS} "${TROUPE_TEST_MAIN}")
+    get_property(test_main GLOBAL PROPERTY TROUPE_TEST_MAIN)
+    add_executable(${NAME}_test ${arg_TESTS} "${test_main}")
     target_compile_features(${NAME}_test PRIVATE cxx_std_20)
     target_link_libraries(${NAME}_test PRIVATE ${NAME}_tested ${libraries})
     add_test(NAME ${NAME}_test COMMAND ${NAME}_test)
+    # Within a function, enable_testing() would end with the function.
+    set(directory "${CMAKE_CURRENT_SOURCE_DIR}")
+    while(directory)
+      cmake_language(DEFER DIRECTORY "${directory}" CALL enable_testing)
+      get_property(directory DIRECTORY "${directory}" PROPERTY PARENT_DIRECTORY)
+    endwhile()
   endif()
 endfunction()
 
-# troupe_generate(TARGET hello.proto ...): adds the classes for these files to the target, and
-# to those that link to it.
+# troupe_proto_library(NAME PROTOS a.proto ... [PROTO_DIRS proto ...] [LIBRARIES other ...])
+#
+# Adds the classes of .proto files as a library. Apps and other such libraries name it in their
+# LIBRARIES, and can then import its files.
+function(troupe_proto_library NAME)
+  cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "PROTOS;PROTO_DIRS;LIBRARIES")
+  if(arg_UNPARSED_ARGUMENTS OR NOT arg_PROTOS)
+    message(FATAL_ERROR
+      "troupe_proto_library(${NAME}): PROTOS missing, or unknown: ${arg_UNPARSED_ARGUMENTS}")
+  endif()
+  troupe_proto_objects(${NAME}_objects "${arg_PROTOS}" "${arg_PROTO_DIRS}" "${arg_LIBRARIES}")
+  # No archive: the linker would drop the descriptor of a file that has only services, and
+  # JSON calls need it.
+  add_library(${NAME} INTERFACE)
+  target_link_libraries(${NAME} INTERFACE ${NAME}_objects $<TARGET_OBJECTS:${NAME}_objects>)
+  foreach(property IN ITEMS TROUPE_IMPORT_DIRS TROUPE_IMPORT_FILES)
+    get_property(value TARGET ${NAME}_objects PROPERTY ${property})
+    set_property(TARGET ${NAME} PROPERTY ${property} ${value})
+  endforeach()
+endfunction()
+
+function(troupe_proto_objects TARGET PROTOS PROTO_DIRS LIBRARIES)
+  add_library(${TARGET} OBJECT)
+  target_compile_features(${TARGET} PUBLIC cxx_std_20)
+  target_link_libraries(${TARGET} PUBLIC ${LIBRARIES} troupe::kit)
+  troupe_generate(${TARGET} ${PROTOS} PROTO_DIRS ${PROTO_DIRS} LIBRARIES ${LIBRARIES})
+endfunction()
+
+# Sets RESULT to the paths, made absolute.
+function(troupe_absolute RESULT)
+  set(result "")
+  foreach(path IN LISTS ARGN)
+    get_filename_component(path "${path}" ABSOLUTE)
+    list(APPEND result "${path}")
+  endforeach()
+  set(${RESULT} ${result} PARENT_SCOPE)
+endfunction()
+
+# Sets RESULT to the name under which FILE is imported: its path from the first of the roots
+# that contains it. protoc decides in the same way.
+function(troupe_proto_name RESULT FILE)
+  foreach(root IN LISTS ARGN)
+    cmake_path(IS_PREFIX root "${FILE}" is_inside)
+    if(is_inside)
+      cmake_path(RELATIVE_PATH FILE BASE_DIRECTORY "${root}" OUTPUT_VARIABLE name)
+      set(${RESULT} "${name}" PARENT_SCOPE)
+      return()
+    endif()
+  endforeach()
+  message(FATAL_ERROR
+    "${FILE} is outside of ${CMAKE_CURRENT_SOURCE_DIR}; name its folder in PROTO_DIRS")
+endfunction()
+
+# troupe_generate(TARGET hello.proto ... [PROTO_DIRS proto ...] [LIBRARIES ...])
+#
+# Adds the classes for these files to the target, and to those that link to it.
 function(troupe_generate TARGET)
+  cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "PROTO_DIRS;LIBRARIES")
+  get_property(protoc GLOBAL PROPERTY TROUPE_PROTOC)
+  get_property(options_dir GLOBAL PROPERTY TROUPE_PROTO_DIR)
+  troupe_absolute(files ${arg_UNPARSED_ARGUMENTS})
+  troupe_absolute(roots ${arg_PROTO_DIRS} .)
+  foreach(root IN LISTS roots)
+    if(NOT IS_DIRECTORY "${root}")
+      message(FATAL_ERROR "${TARGET}: PROTO_DIRS names ${root}, which is no folder")
+    endif()
+  endforeach()
+
+  set(import_dirs ${roots})
+  set(import_files ${files})
+  foreach(library IN LISTS arg_LIBRARIES)
+    if(TARGET ${library})
+      get_property(its_dirs TARGET ${library} PROPERTY TROUPE_IMPORT_DIRS)
+      get_property(its_files TARGET ${library} PROPERTY TROUPE_IMPORT_FILES)
+      list(APPEND import_dirs ${its_dirs})
+      list(APPEND import_files ${its_files})
+    endif()
+  endforeach()
+  list(REMOVE_DUPLICATES import_dirs)
+  set_property(TARGET ${TARGET} APPEND PROPERTY TROUPE_IMPORT_DIRS ${import_dirs})
+  set_property(TARGET ${TARGET} APPEND PROPERTY TROUPE_IMPORT_FILES ${import_files})
+  list(TRANSFORM import_dirs PREPEND "--proto_path=" OUTPUT_VARIABLE import_flags)
+
   set(generated_dir "${CMAKE_CURRENT_BINARY_DIR}/${TARGET}_generated")
   file(MAKE_DIRECTORY "${generated_dir}")
-  foreach(proto IN LISTS ARGN)
-    cmake_path(REMOVE_EXTENSION proto OUTPUT_VARIABLE stem)
+  foreach(file IN LISTS files)
+    troupe_proto_name(name "${file}" ${roots})
+    cmake_path(REMOVE_EXTENSION name LAST_ONLY OUTPUT_VARIABLE stem)
     set(outputs "")
     foreach(ending IN ITEMS pb.cc pb.h troupe.cc troupe.h)
       list(APPEND outputs "${generated_dir}/${stem}.${ending}")
     endforeach()
     add_custom_command(
       OUTPUT ${outputs}
-      COMMAND protobuf::protoc "--plugin=protoc-gen-troupe=$<TARGET_FILE:troupe::generator>"
-        "--cpp_out=${generated_dir}" "--troupe_out=${generated_dir}" -I .
-        -I "${TROUPE_PROTO_DIR}" "${proto}"
-      WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}"
-      DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/${proto}" troupe::generator
-      COMMENT "Generating the classes of ${proto}"
+      COMMAND "${protoc}" "--plugin=protoc-gen-troupe=$<TARGET_FILE:troupe::generator>"
+        "--cpp_out=${generated_dir}" "--troupe_out=${generated_dir}" ${import_flags}
+        "--proto_path=${options_dir}" "${file}"
+      DEPENDS ${import_files} troupe::generator # The file may import any of them.
+      COMMENT "Generating the classes of ${name}"
       VERBATIM)
     # The warnings of the program are not meant for Protobuf's code.
     set_source_files_properties(${outputs} PROPERTIES
       SKIP_UNITY_BUILD_INCLUSION ON COMPILE_OPTIONS -w)
-    if(COMMAND troupe_compile) # In the source tree of troupe.
+    if(DEFINED TROUPE_FOLDERS) # In the source tree of troupe.
       troupe_compile(${TARGET} 1 ${outputs})
     else()
       target_sources(${TARGET} PRIVATE ${outputs})

@@ -12,7 +12,10 @@ add_compile_options(-ffp-contract=off -pthread)
 add_compile_options("-ffile-prefix-map=${PROJECT_SOURCE_DIR}/=" -ffile-prefix-map=../=)
 
 # What a mutant breaks (tests/mutants) is compiled alone, so that a mutant costs one object.
-file(GLOB patches CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/tests/mutants/*.patch")
+set(patches "")
+if(PROJECT_IS_TOP_LEVEL)
+  file(GLOB patches CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/tests/mutants/*.patch")
+endif()
 foreach(patch IN LISTS patches)
   file(STRINGS "${patch}" line REGEX "^\\+\\+\\+ b/")
   string(REGEX REPLACE "^\\+\\+\\+ b/" "" source "${line}")
@@ -21,7 +24,9 @@ endforeach()
 
 # Only clang gains enough from a precompiled header. It needs one for optimised code and one for
 # the rest. CMake's own support has one for each target, with paths that defeat ccache.
-if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND NOT CMAKE_CXX_FLAGS MATCHES "-fsanitize")
+# It must be made with the flags of the sources, which the project of an app may add to.
+if(PROJECT_IS_TOP_LEVEL AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang"
+   AND NOT CMAKE_CXX_FLAGS MATCHES "-fsanitize")
   set(TROUPE_PRECOMPILED "${PROJECT_BINARY_DIR}/precompiled")
   set(header "${PROJECT_SOURCE_DIR}/cmake/precompiled.hpp")
   if(NOT TROUPE_BATCHES)
@@ -50,7 +55,7 @@ endif()
 
 # troupe_compile(TARGET LEVEL FILE...): adds files that are compiled alone, with -O<LEVEL>.
 function(troupe_compile TARGET LEVEL)
-  if(CMAKE_BUILD_TYPE STREQUAL "Debug")
+  if(PROJECT_IS_TOP_LEVEL AND CMAKE_BUILD_TYPE STREQUAL "Debug")
     set(LEVEL 0)
   endif()
   target_sources(${TARGET} PRIVATE ${ARGN})

@@ -13,8 +13,10 @@ file(MAKE_DIRECTORY "${TROUPE_GENERATED_DIR}")
 include(troupe_batches)
 
 add_library(troupe_warnings INTERFACE)
-target_compile_options(troupe_warnings INTERFACE
-  -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Werror)
+if(PROJECT_IS_TOP_LEVEL) # The compiler of an app may know more warnings.
+  target_compile_options(troupe_warnings INTERFACE
+    -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Werror)
+endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   # The first two are no part of these groups in g++. And libstdc++ 12 calls a function that it
   # has deprecated itself, in std::stable_sort.
@@ -28,7 +30,9 @@ else()
 endif()
 
 # All generated headers, for checks that compile single files.
-add_custom_target(protos)
+if(PROJECT_IS_TOP_LEVEL)
+  add_custom_target(protos)
+endif()
 
 # Adds the classes of a .proto file to the target, and to those that link to it.
 function(troupe_proto TARGET LEVEL PROTO)
@@ -46,9 +50,11 @@ function(troupe_proto TARGET LEVEL PROTO)
     COMMENT "Generating ${path}"
     VERBATIM)
   # Without a target of its own, the command would wait until all libraries below are built.
-  string(MAKE_C_IDENTIFIER "${path}" name)
-  add_custom_target(${name} DEPENDS "${stem}.pb.h")
-  add_dependencies(protos ${name})
+  if(PROJECT_IS_TOP_LEVEL)
+    string(MAKE_C_IDENTIFIER "${path}" name)
+    add_custom_target(${name} DEPENDS "${stem}.pb.h")
+    add_dependencies(protos ${name})
+  endif()
   troupe_compile(${TARGET} ${LEVEL} "${stem}.pb.cc")
   # Our warnings are not meant for Protobuf's code.
   set_property(SOURCE "${stem}.pb.cc" APPEND PROPERTY COMPILE_OPTIONS -w)
@@ -155,7 +161,9 @@ function(troupe_executable NAME)
 endfunction()
 
 # All programs, and nothing else: what `make build` makes.
-add_custom_target(programs)
+if(PROJECT_IS_TOP_LEVEL)
+  add_custom_target(programs)
+endif()
 
 # troupe_program(NAME troupe SOURCES main.cpp [DEPS troupe::entry ...])
 #

@@ -9,13 +9,13 @@ troupe_library(NAME apps_base
 
 # The commit is looked up at each build, and compiled into one object.
 set(build_commit "${TROUPE_GENERATED_DIR}/apps/build_commit.hpp")
-add_custom_target(build_commit
+add_custom_target(troupe_build_commit
   COMMAND "${CMAKE_COMMAND}" -D "SOURCE_DIR=${PROJECT_SOURCE_DIR}"
     -D "OUTPUT=${build_commit}" -P "${PROJECT_SOURCE_DIR}/cmake/build_commit.cmake"
   BYPRODUCTS "${build_commit}"
   COMMENT "Looking up the commit"
   VERBATIM)
-add_dependencies(troupe_apps_base build_commit)
+add_dependencies(troupe_apps_base troupe_build_commit)
 set_source_files_properties(build_words.cpp PROPERTIES
   COMPILE_DEFINITIONS TROUPE_VERSION="${PROJECT_VERSION}"
   INCLUDE_DIRECTORIES "${TROUPE_GENERATED_DIR}")

@@ -23,7 +23,12 @@ target_link_libraries(protoc-gen-troupe PRIVATE
   "${PROTOC_LIBRARY}" troupe_options protobuf::libprotobuf troupe_warnings)
 add_executable(troupe::generator ALIAS protoc-gen-troupe)
 
-troupe_library(NAME kit
+# In the project of an app, troupe::kit is the archive below, as in the installed package.
+set(kit kit)
+if(NOT PROJECT_IS_TOP_LEVEL)
+  set(kit kit_sources)
+endif()
+troupe_library(NAME ${kit}
   SOURCES
     actor_object.cpp
     app.cpp
@@ -47,7 +52,7 @@ troupe_library(NAME kit
     workload_run.cpp
   ALONE test_cluster.cpp
   DEPS troupe::entry troupe_options doctest::doctest)
-target_include_directories(troupe_kit PUBLIC include)
+target_include_directories(troupe_${kit} PUBLIC include)
 # Only the tests of apps link doctest, but a linker may take this object for its templates.
 set_source_files_properties(test_cluster.cpp PROPERTIES COMPILE_DEFINITIONS DOCTEST_CONFIG_DISABLE)
 
@@ -72,6 +77,17 @@ add_custom_command(
   DEPENDS ${parts}
   COMMENT "Joining the libraries of troupe"
   COMMAND_EXPAND_LISTS VERBATIM)
+
+if(NOT PROJECT_IS_TOP_LEVEL)
+  add_custom_target(troupe_joined DEPENDS "${archive}")
+  add_library(troupe_kit INTERFACE)
+  add_library(troupe::kit ALIAS troupe_kit)
+  add_dependencies(troupe_kit troupe_joined)
+  target_include_directories(troupe_kit SYSTEM INTERFACE include "${options_dir}")
+  target_link_libraries(troupe_kit INTERFACE "${archive}" ${TROUPE_APP_DEPENDENCIES})
+  return()
+endif()
+
 add_custom_target(package ALL DEPENDS "${archive}" protoc-gen-troupe troupe)
 
 install(PROGRAMS $<TARGET_FILE:troupe> $<TARGET_FILE:protoc-gen-troupe> DESTINATION bin)
