@@ -8,6 +8,7 @@ troupe_library(NAME apps_local
     log_excerpt.cpp
     options.cpp
     ports.cpp
+    program_copies.cpp
     readiness.cpp
     rolling.cpp
     runners.cpp

@@ -3,6 +3,7 @@
 ///     DIR/cluster.json    the saved options
 ///     DIR/nodes.json      the running nodes after the last `up`, for scripts
 ///     DIR/LOCK            locked while `up` or `down` changes something
+///     DIR/programs/       copies of programs that `up --rolling` has kept
 ///     DIR/<name>/troupe.toml, log, data/
 #pragma once
 

@@ -1,5 +1,6 @@
 #include "apps/local/local_commands.hpp"
 
+#include "actors/base/config_value.hpp"
 #include "apps/local/down.hpp"
 #include "apps/local/rolling.hpp"
 #include "apps/local/up.hpp"
@@ -31,6 +32,9 @@ expected<int> done(const error& trouble) {
 expected<int> run_up(const up_request& request) {
   if (auto trouble = check_directory(request.directory))
     return trouble;
+  // Nodes inherit it. Their troupe.toml will not do: a former program may lack the setting.
+  if (!request.allow_change.empty())
+    ::setenv("TROUPE_TYPES_ALLOW_CHANGE", print_value(request.allow_change).c_str(), 1);
   if (request.rolling) {
     if (!request.program)
       return fail(
@@ -72,6 +76,9 @@ app_command up_command() {
      &x->allow_inject},
     {"--key-file", "FILE", "key that protects the links; make one with 'key init'",
      &x->key_file},
+    {"--allow-change", "NAME",
+     "start although the program would misread this entity type or table; can be repeated",
+     &x->allow_change},
     {"--timeout", "TIME", "time to wait for all nodes", &x->timeout},
     {"--rolling", "", "replace the program of all nodes, one after the other",
      &x->rolling},
@@ -90,7 +97,7 @@ app_command up_command() {
       "output is in DIR/NAME/log, their addresses are in DIR/nodes.json.\n"
       "With --rolling, each node finishes its calls before it is replaced. If a node is not\n"
       "ready in time, or if its calls fail more often than before, the former program\n"
-      "returns."};
+      "returns, even if its file has been replaced."};
 }
 
 app_command down_command() {

@@ -63,6 +63,8 @@ struct up_request {
   std::vector<std::string> removes{};
   /// With `rolling`: how long each replaced node is watched for errors.
   std::chrono::milliseconds watch{10'000};
+  /// The setting `types.allow_change` of the nodes that this call starts.
+  std::vector<std::string> allow_change{};
 };
 
 /// With more nodes, the port ranges for links, RESP and HTTP would overlap.

@@ -6,6 +6,7 @@
 #include "apps/base/connection.hpp"
 #include "apps/local/cluster_directory.hpp"
 #include "apps/local/error_rate.hpp"
+#include "apps/local/program_copies.hpp"
 #include "apps/local/runners.hpp"
 #include "apps/local/start_node.hpp"
 #include "apps/local/wait_ready.hpp"
@@ -17,6 +18,7 @@
 #include <chrono>
 #include <cstddef>
 #include <filesystem>
+#include <numeric>
 #include <set>
 #include <string>
 #include <system_error>
@@ -58,6 +60,8 @@ public:
       return chosen.error();
     if (auto trouble = wait_ready(nodes_, {}, before_.shard_count, request_.timeout))
       return trouble;
+    if (auto trouble = keep_programs())
+      return trouble;
     for (const auto i : *chosen) {
       const auto before = observe(i);
       if (auto trouble = end(i, false))
@@ -70,7 +74,7 @@ public:
         return restore(trouble);
       out_ << nodes_[i].name << " runs " << program << std::endl;
     }
-    return remember(program);
+    return remember_new(program);
   }
 
 private:
@@ -87,8 +91,61 @@ private:
     return result;
   }
 
-  /// Later calls of `up` start the nodes with the same programs.
-  [[nodiscard]] error remember(const std::string& program) const {
+  [[nodiscard]] std::vector<std::size_t> every_node() const {
+    auto result = std::vector<std::size_t>(nodes_.size());
+    std::iota(result.begin(), result.end(), 0);
+    return result;
+  }
+
+  /// What a node ran before this call.
+  struct former_program {
+    std::string path; // That it was started with.
+    std::string copy;
+    bool has_changed = false; // The path is known to start something else.
+
+    [[nodiscard]] bool differs() const {
+      return has_changed || (!is_script(path) && !has_same_bytes(path, copy));
+    }
+  };
+
+  /// The node's process may be the child of a script.
+  [[nodiscard]] std::string running_program(std::size_t i) const {
+    return executable_of(runners_of({nodes_[i]})[0]);
+  }
+
+  /// Copies the programs from the processes, because their files may be gone already.
+  error keep_programs() {
+    for (std::size_t i = 0; i < nodes_.size(); ++i) {
+      const auto& path = before_.program_of(nodes_[i].name);
+      const auto copy = copies_.keep(
+        executable_of(processes_[i]), std::filesystem::path{path}.filename());
+      if (!copy)
+        return fail(
+          code_of(copy.error()),
+          fmt::format(
+            "{}; so {} could not go back to its program, and no node was changed",
+            sentence_of(copy.error()), nodes_[i].name));
+      former_.push_back({path, *copy});
+    }
+    return {};
+  }
+
+  /// Later calls of `up` start the nodes with the programs that they run now.
+  [[nodiscard]] error
+  remember(cluster_options after, const std::vector<std::size_t>& unchanged) const {
+    for (const auto i : unchanged)
+      if (former_[i].differs()) {
+        after.programs[nodes_[i].name] = former_[i].copy;
+        out_ << former_[i].path << " has changed, so 'up' starts " << nodes_[i].name
+             << " with " << former_[i].copy << " until it gets --program" << std::endl;
+      }
+    if (auto trouble = directory_.remember(after))
+      return trouble;
+    copies_.drop_unused(after);
+    return {};
+  }
+
+  [[nodiscard]] error remember_new(const std::string& program) const {
     auto after = before_;
     if (request_.only.empty()) {
       after.program = program;
@@ -96,7 +153,10 @@ private:
     }
     for (const auto& node : request_.only)
       after.programs[node] = program;
-    return directory_.remember(after);
+    auto unchanged = every_node();
+    std::erase_if(
+      unchanged, [this](std::size_t i) { return std::ranges::count(replaced_, i) > 0; });
+    return remember(std::move(after), unchanged);
   }
 
   /// Returns when the node is ready with `program`.
@@ -196,21 +256,41 @@ private:
   /// Gives the replaced nodes their former program back, the last one first.
   error restore(const error& why) {
     out_ << sentence_of(why) << std::endl;
+    auto trouble = error{};
     for (; !replaced_.empty(); replaced_.pop_back()) {
-      const auto i = replaced_.back();
-      const auto& former = before_.program_of(nodes_[i].name);
+      trouble = start_former(replaced_.back());
+      if (trouble)
+        break;
+    }
+    const auto unsaved = remember(before_, every_node());
+    if (trouble)
+      return fail(
+        ec::wrong_state, fmt::format(
+                           "{}; and the former program {} does not come back on {}: {}",
+                           sentence_of(why), former_[replaced_.back()].copy,
+                           nodes_[replaced_.back()].name, sentence_of(trouble)));
+    return fail(
+      ec::wrong_state, sentence_of(why) + "\nAll nodes run their former program again."
+                         + (unsaved ? " But " + sentence_of(unsaved) : ""));
+  }
+
+  /// Prefers the former path, because a script may prepare something for its program.
+  error start_former(std::size_t i) {
+    auto& former = former_[i];
+    if (auto trouble = end(i, true))
+      return trouble;
+    former.has_changed = former.differs() || start(i, former.path)
+                         || !has_same_bytes(running_program(i), former.copy);
+    if (former.has_changed) {
       auto trouble = end(i, true);
       if (!trouble)
-        trouble = start(i, former);
+        trouble = start(i, former.copy);
       if (trouble)
-        return fail(
-          ec::wrong_state, sentence_of(why) + "; and the former program " + former
-                             + " does not come back on " + nodes_[i].name + ": "
-                             + sentence_of(trouble));
-      out_ << nodes_[i].name << " runs " << former << std::endl;
+        return trouble;
     }
-    return fail(
-      ec::wrong_state, sentence_of(why) + "\nAll nodes run their former program again.");
+    out_ << nodes_[i].name << " runs " << (former.has_changed ? former.copy : former.path)
+         << std::endl;
+    return {};
   }
 
   const cluster_directory& directory_;
@@ -219,6 +299,8 @@ private:
   std::ostream& out_;
   std::vector<local_node> nodes_;
   std::vector<pid_t> processes_;
+  program_copies copies_{directory_.path()};
+  std::vector<former_program> former_; // Of each node.
   std::vector<std::size_t> replaced_;
 };
 

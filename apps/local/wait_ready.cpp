@@ -5,6 +5,7 @@
 #include "apps/base/connection.hpp"
 #include "apps/local/log_excerpt.hpp"
 #include "apps/local/readiness.hpp"
+#include "router/types/admin.pb.h"
 
 #include <algorithm>
 #include <chrono>
@@ -62,6 +63,26 @@ node_view ask(connection& client, const local_node& node) {
   return result;
 }
 
+/// A node whose program is refused is ready for a moment, but never passes this.
+error unchecked_types(connection& client, const std::vector<local_node>& nodes) {
+  for (const auto& node : nodes) {
+    auto why = client.connect(to_string(node.link), ask_deadline);
+    if (!why) {
+      const auto x = client.ask(router::v1::UncheckedTypesQuery{}, ask_deadline);
+      if (x && !x->services().empty())
+        return fail(
+          ec::wrong_state,
+          node.name + " has not checked the stored types of " + x->services(0),
+          node.name);
+      if (x || x.error() == ec::not_found) // Earlier releases do not know the question.
+        continue;
+      why = x.error();
+    }
+    return fail(ec::wrong_state, node.name + ": " + sentence_of(why), node.name);
+  }
+  return {};
+}
+
 /// Returns what is missing, or none. Fails with ec::foreign_cluster when the nodes belong
 /// to two clusters. Stops asking at the first node that knows no cluster yet.
 error look(
@@ -77,7 +98,9 @@ error look(
   if (auto missing = missing_among(views))
     return missing;
   const auto shards = client.ask(storage::v1::ShardsQuery{}, shards_deadline);
-  return shards ? missing_in_shards(*shards, shard_count) : shards.error();
+  if (auto missing = shards ? missing_in_shards(*shards, shard_count) : shards.error())
+    return missing;
+  return unchecked_types(client, nodes);
 }
 
 /// The warnings in the logs of all nodes. For nodes that were started now, those since
