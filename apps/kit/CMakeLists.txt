@@ -45,6 +45,7 @@ troupe_library(NAME ${kit}
     service_node.cpp
     service_object.cpp
     service_waits.cpp
+    stored_types.cpp
     subscribe.cpp
     table_rows.cpp
     timing.cpp

@@ -1,6 +1,7 @@
 #include "apps/kit/app_actors.hpp"
 
 #include "apps/kit/actor_object.hpp"
+#include "apps/kit/stored_types.hpp"
 #include "router/calls/service_host_actor.hpp"
 
 #include <algorithm>
@@ -180,6 +181,8 @@ actors::child_spec app_actors::add(const detail::actor_plan& what) {
   place.actor_name = what.at.name;
   auto definition = define_actor(type, what.make, std::move(place), entry.letters);
   definition.own_thread = what.options.own_thread;
+  if (what.at.name.empty()) // Those with names are many, and start while the node serves.
+    check_stored_types(definition, *part_.board);
   const auto start = [this, type, at = what.at, entry,
                       host = host_of(std::move(definition))](caf::actor_system& engine) {
     const auto result = engine.spawn(

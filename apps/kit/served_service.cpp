@@ -1,7 +1,9 @@
 #include "apps/kit/served_service.hpp"
 
 #include "apps/kit/entity_service.hpp"
+#include "apps/kit/probe_host.hpp"
 #include "apps/kit/service_object.hpp"
+#include "apps/kit/stored_types.hpp"
 
 #include <cstdio>
 #include <cstdlib>
@@ -30,6 +32,20 @@ object_maker knowing(detail::served_name name, object_maker make) {
     detail::name_in_creation = name.get();
     return make();
   };
+}
+
+void create_sample(
+  const std::string& name, const object_maker& make, const service_place& place) {
+  auto host = probe_host{name, place};
+  try {
+    static_cast<void>(create_service(host, make));
+  } catch (
+    ...) { // It may need a real key. Members before the exception have been declared.
+    place.context->log.warn(
+      "the constructor of an entity throws without a key, so some of its stored types may "
+      "not be checked",
+      "service", name);
+  }
 }
 
 } // namespace
@@ -73,6 +89,10 @@ router::service_definition define_served(
   result.name = {x.as.group, methods.service, x.as.version};
   result.instances = x.options.instances;
   result.own_thread = x.options.own_thread;
+  auto sample = std::function<void()>{};
+  if (result.entity_field != 0)
+    sample = [&methods, make, place] { create_sample(methods.service, make, place); };
+  check_stored_types(result, *node.part->board, std::move(sample));
   return result;
 }
 

@@ -2,6 +2,7 @@
 #include "apps/kit/service_object.hpp"
 #include "apps/lab/world/node_cluster.hpp"
 #include "router/calls/external_calls_actor.hpp"
+#include "router/types/type_check.hpp"
 
 #include <array>
 #include <chrono>
@@ -125,6 +126,16 @@ struct test_cluster::engine {
     return static_cast<std::size_t>(number) - 1;
   }
 
+  /// Services that store something are providers a moment after their node is ready. Without
+  /// a majority they are not, which the test may intend.
+  void await_types(std::size_t index) {
+    const auto& node = nodes.at(index);
+    nodes.run_until(10s, [&] {
+      return !node.up()
+             || node.find<std::shared_ptr<router::type_checks>>()->unchecked().empty();
+    });
+  }
+
   void check() const {
     if (!problem.empty())
       throw std::runtime_error{problem};
@@ -140,6 +151,8 @@ test_cluster::test_cluster(const main_function& app, int node_count, std::uint64
     throw std::out_of_range{"a cluster has at least one node"};
   engine_ = std::make_unique<engine>(services_of(app), node_count, seed);
   engine_->nodes.start();
+  for (std::size_t i = 0; i < engine_->nodes.size(); ++i)
+    engine_->await_types(i);
   engine_->check();
 }
 
@@ -166,8 +179,10 @@ void test_cluster::kill(int number) {
 }
 
 void test_cluster::start(int number) {
-  if (const auto index = engine_->index_of(number); !engine_->nodes.at(index).up())
+  if (const auto index = engine_->index_of(number); !engine_->nodes.at(index).up()) {
     engine_->nodes.start_again(index);
+    engine_->await_types(index);
+  }
   engine_->check();
 }
 

@@ -125,7 +125,7 @@ void service_host_state::post(std::function<void()> what) {
 }
 
 void service_host_state::resume() {
-  if (std::exchange(held_, false) && !entry_.draining)
+  if (std::exchange(held_, false) && service_.is_provider && !entry_.draining)
     register_provider(instance_);
 }
 

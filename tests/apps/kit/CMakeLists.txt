@@ -16,6 +16,7 @@ troupe_test(RING simulation
     jobs_sim.cpp
     outbox_sim.cpp
     waiting_sim.cpp
+    upgrade_sim.cpp
     workload_sim.cpp
   DEPS troupe::kit)
 
