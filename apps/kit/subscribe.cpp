@@ -60,11 +60,16 @@ struct entry {
 void subscribe(
   router::service_runtime& runtime, const detail::method_table& methods,
   const std::string& served_as, detail::host& service) {
-  const auto& name = served_as.empty() ? methods.service : served_as;
+  // The groups of an entity share its state, so only one of them may get an event.
+  const auto name = served_as.empty() || !methods.entity_key.empty()
+                      ? methods.service
+                      : served_as.substr(0, served_as.find(':'));
+  const auto target = served_as.empty() || served_as == name ? "" : "@" + served_as;
   for (const auto& each : methods.methods)
     if (each.event) {
       const auto& event = each.request->GetDescriptor()->full_name();
-      entry{runtime, service, router::subscription_key(event, name), each.name}.ensure();
+      entry{runtime, service, router::subscription_key(event, name), each.name + target}
+        .ensure();
     }
 }
 

@@ -230,9 +230,10 @@ void courier_state::deliver(shard_id shard, const outbox_queue::delivery& x) {
   auto trace = uuid{};
   static_cast<void>(
     cluster::uuid_from_wire(message.trace, trace)); // Else it gets another.
+  auto target = provider_of({message.service, message.method});
   auto call = external_call{
-    .service = message.service,
-    .method = message.method,
+    .service = std::move(target.service),
+    .method = std::move(target.method),
     .content = message.content,
     .form = message.form,
     .key = x.what.key,

@@ -67,6 +67,33 @@ class counting final : public shop::Shelf {
   shop::Shelf::client self_{*this};
 };
 
+class publisher final : public shop::Shelf {
+  result<Item> Put(const Item& x) override {
+    auto event = shop::Stored{};
+    event.set_name(x.name());
+    publish(event);
+    return x;
+  }
+  result<Item> Look(const Item& x) override { return x; }
+};
+
+/// Adds its step for each event.
+class subscriber final : public shop::Book {
+public:
+  explicit subscriber(int step) : step_{step} {}
+
+private:
+  result<Item> Note(const shop::Stored&) override {
+    state_.change().set_count(state_->count() + step_);
+    return *state_;
+  }
+  result<Item> Enter(const Item& x) override { return x; }
+  result<Item> Read(const Item& x) override { return named(x.name(), state_->count()); }
+
+  int step_;
+  troupe::state<Item> state_{*this};
+};
+
 /// Has a table of this type, and writes to it as soon as it exists.
 template <class Row>
 class eager final : public shop::Till {
@@ -194,6 +221,24 @@ TEST_CASE("versions: all versions of an entity share its state, and each calls i
   REQUIRE(cluster.wait(two.Put(named("lamp"))));
   cluster.run_for(5s);
   CHECK(cluster.wait(one.Look(named("lamp")))->count() == 110);
+}
+
+TEST_CASE("versions: an event goes only to the version that has started last") {
+  const auto program = [](const std::string& version, int step) {
+    return troupe::app{"shop"}.serve<publisher>().serve<subscriber>(
+      {.version = version}, step);
+  };
+  auto cluster = mixed_cluster{3, program("1", 1)};
+  const auto count_after_event = [&] {
+    REQUIRE(cluster.ask("shop.Shelf", "Put", named("lamp")) == "lamp 0");
+    cluster.nodes.run_for(30s);
+    return cluster.ask("shop.Book:1", "Read", named("lamp"));
+  };
+  CHECK(count_after_event() == "lamp 1");
+  cluster.replace(1, program("2", 10));
+  CHECK(count_after_event() == "lamp 11");
+  cluster.replace(1, program("1", 1));
+  CHECK(count_after_event() == "lamp 12");
 }
 
 // The recipe of docs/upgrading.md. Node 0 takes the calls of the clients.
