@@ -24,6 +24,7 @@
 #include "router/front/proxy/parts.hpp"
 #include "router/http/parts.hpp"
 #include "router/jobs/parts.hpp"
+#include "router/listing/parts.hpp"
 #include "router/redis/port/parts.hpp"
 #include "router/sessions/parts.hpp"
 #include "router/sql/port/parts.hpp"
@@ -57,6 +58,7 @@ const std::vector<parts::part>& node_parts() {
     router::calls_part(),
     router::entities_part(),
     router::types_part(),
+    router::listing_part(),
     router::explain_part(),
     router::web_sessions_part(),
     monitor::monitor_part(),

@@ -4,4 +4,8 @@ troupe_library(NAME router_listing
     app_listings.cpp
     keys_method_wire.cpp
     listing.proto
-  DEPS troupe::router_entities)
+  COLD
+    listing_part.cpp
+    stored_values_wire.cpp
+    stored_view_wire.cpp
+  DEPS troupe::router_entities troupe::router_types)

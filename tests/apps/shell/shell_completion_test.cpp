@@ -44,7 +44,7 @@ TEST_CASE("completion: each place in a line has its candidates") {
     {"providers 'a ", {10, {"\"a b\""}}},
     {"consumers ", {10, {"\"a b\"", "shop/A:1"}}},
     {"stats troupe_l", {6, {"troupe_link_up"}}},
-    {"help t", {5, {"traffic", "tree"}}},
+    {"help t", {5, {"table", "traffic", "tree", "types"}}},
     {"call s", {5, {"shop/A:1"}}},
     {"stats -", {6, {"--minutes"}}},
     {"stats --minutes ", {16, {}}},

@@ -1,0 +1,188 @@
+#include "actors/parts/part.hpp"
+#include "actors/parts/rights_of.hpp"
+#include "registry/entries.hpp"
+#include "router/data/ask_data.hpp"
+#include "router/data/catalog_request.hpp"
+#include "router/entities/entity_rows.hpp"
+#include "router/listing/app_listings.hpp"
+#include "router/listing/stored_values.hpp"
+#include "router/types/stored_json.hpp"
+#include "storage/model/key_slot.hpp"
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include <fmt/format.h>
+
+namespace troupe::router {
+
+namespace {
+
+/// The steps of one question: the single row, the page, and then their types.
+class stored_reading : public std::enable_shared_from_this<stored_reading> {
+public:
+  stored_reading(
+    const parts::asked& in, data_client_actor data, v1::StoredQuery what,
+    parts::answer<v1::StoredQuery> to)
+      : self_{in.self}, clock_{in.node->context.clock}, data_{std::move(data)},
+        what_{std::move(what)}, to_{std::move(to)},
+        types_time_{in.deadline / 4}, deadline_{clock_->now() + in.deadline / 2} {}
+
+  void begin() {
+    if (what_.has_key())
+      fetch_row();
+    else
+      list(
+        is_table() ? table_listing(what_.name(), what_.prefix())
+                   : states_listing(what_.name()));
+  }
+
+private:
+  [[nodiscard]] bool is_table() const { return what_.what() == v1::StoredQuery::TABLE; }
+  [[nodiscard]] bool is_rows() const { return what_.what() == v1::StoredQuery::ROWS; }
+  [[nodiscard]] entity_name entity() const { return {what_.name(), what_.key()}; }
+
+  void fetch_row() {
+    auto request = data_read_request{};
+    request.in = key_slot(what_.key());
+    request.keys
+      = {is_table() ? table_key(what_.name(), what_.key()) : state_key(entity())};
+    request.what = storage::row_fetch{storage::space::app, is_rows()};
+    request.time_left = deadline_ - clock_->now();
+    ask_data(
+      self_, data_, std::move(request),
+      [me = shared_from_this()](const expected<data_reply>& x) {
+        if (!x)
+          return me->to_.fail(x.error());
+        auto rows = storage::decode_rows(x->reply);
+        if (!rows)
+          return me->to_.fail(rows.error());
+        me->take_row(rows->empty() ? std::nullopt : std::move(rows->front()));
+      });
+  }
+
+  void take_row(std::optional<storage::row> x) {
+    // An erased entity keeps a state of another type for a while, and perhaps rows.
+    if (!x || x->type != listed_state_type)
+      return to_.fail(fail(
+        ec::not_found,
+        fmt::format(
+          "{0} has no {1} with the key {2}; '{3} {0}' lists them", what_.name(),
+          is_table() ? "row" : "stored entity", parts::json_text(what_.key()),
+          is_table() ? "table" : "stored")));
+    if (is_rows())
+      return list(rows_listing(entity(), {}, what_.prefix()));
+    add(what_.key(), std::move(*x));
+    fetch_types();
+  }
+
+  void list(app_listing listing) {
+    const auto me = shared_from_this();
+    listing.rows.cursor = what_.cursor();
+    listing.rows.count_max = what_.count_max();
+    list_rows(
+      listing.rows,
+      {[me](data_read_request x, const rows_answered& done) {
+         ask_data(me->self_, me->data_, std::move(x), done);
+       },
+       [me] { return me->clock_->now(); }, deadline_},
+      [me, listing](expected<listed_page> found) {
+        if (!found)
+          return me->to_.fail(found.error());
+        for (auto& x : found->rows)
+          me->add(listing.key_of(x), std::move(x.value));
+        me->reply_.set_next(found->next);
+        me->fetch_types();
+      });
+  }
+
+  void add(const std::string& key, storage::row x) {
+    auto& item = *reply_.add_items();
+    item.set_key(key);
+    item.set_version(x.version);
+    item.set_size(x.bytes.size());
+    item.set_raw(std::move(x.bytes));
+  }
+
+  void fetch_types() {
+    if (reply_.items().empty())
+      return to_(std::move(reply_));
+    auto key
+      = is_table() ? table_types_key(what_.name()) : entity_types_key(what_.name());
+    ask_data(
+      self_, data_, read_catalog(storage::catalog_get{std::move(key)}, types_time_),
+      [me = shared_from_this()](const expected<data_reply>& x) {
+        const auto types = catalog_reply_of(x);
+        for (auto& item : *me->reply_.mutable_items()) {
+          if (auto json = me->json_of(item, types))
+            item.set_json(std::move(*json));
+          else
+            item.set_problem(sentence_of(json.error()));
+        }
+        me->to_(std::move(me->reply_));
+      });
+  }
+
+  [[nodiscard]] expected<std::string>
+  json_of(const v1::StoredValue& x, const expected<storage::catalog_reply>& types) const {
+    if (!types)
+      return fail(
+        code_of(types.error()), "its type cannot be read: " + sentence_of(types.error()));
+    if (types->entries.empty())
+      return fail(
+        ec::not_found, "its type is unknown; a program records it when its node starts");
+    const auto& record = types->entries.front().value;
+    auto result = is_rows() ? row_to_json(record, x.key(), x.raw())
+                            : state_to_json(record, x.raw());
+    if (result && !parts::is_json(*result))
+      return fail(ec::malformed, "it has a text that is not UTF-8");
+    return result;
+  }
+
+  parts::admin_actor::pointer self_;
+  const actors::node_clock* clock_;
+  data_client_actor data_;
+  v1::StoredQuery what_;
+  parts::answer<v1::StoredQuery> to_;
+  duration types_time_;
+  time_point deadline_;
+  v1::StoredQuery::Reply reply_;
+};
+
+/// Returns the question with the name under which the data is stored.
+expected<v1::StoredQuery> checked_query(v1::StoredQuery x) {
+  if (x.what() == v1::StoredQuery::TABLE)
+    return x;
+  if (
+    x.what() != v1::StoredQuery::STATES
+    && (x.what() != v1::StoredQuery::ROWS || !x.has_key()))
+    return fail(ec::invalid_argument, "the question does not say what to read");
+  const auto service = registry::parse_service_name(x.name());
+  if (!service)
+    return service.error();
+  x.set_name(service->interface_name); // All groups and versions share the data.
+  return x;
+}
+
+} // namespace
+
+void read_stored(
+  const parts::asked& in, const v1::StoredQuery& x,
+  const parts::answer<v1::StoredQuery>& to) {
+  auto query = checked_query(x);
+  if (!query)
+    return to.fail(query.error());
+  const auto name = (x.what() == v1::StoredQuery::TABLE ? "table:" : "") + query->name();
+  if (!permits(parts::rights_of(in.who, in.node->board), actors::right::read, name))
+    return to.fail(fail(
+      ec::unauthorized,
+      fmt::format("the rights of {} do not include read={}", in.who, name)));
+  auto data = in.node->board->get<data_client_actor>();
+  if (!data)
+    return to.fail(fail(ec::wrong_state, "this node has not joined its cluster yet"));
+  std::make_shared<stored_reading>(in, std::move(data), std::move(*query), to)->begin();
+}
+
+} // namespace troupe::router
