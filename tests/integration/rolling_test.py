@@ -1,11 +1,12 @@
 #!/usr/bin/env python3
 """`up --rolling`: another program replaces that of a running cluster, and no call fails."""
 
+import filecmp
 import shutil
 import subprocess
 
 from load_under_change import LoadUnderChange
-from local_cluster import main
+from local_cluster import TROUPE, main
 
 NODES = 5
 
@@ -25,6 +26,7 @@ class RollingTest(LoadUnderChange):
             self.succeeds(self.up("--rolling", "--program", new, "--watch", "1 s",
                                   env=self.environment))
         self.assertEqual(self.programs(), {str(new)})
+        self.assertEqual(list(self.directory.glob("programs/*")), [])
 
     def test_a_program_that_does_not_become_ready_is_taken_back(self):
         self.first_up(3, "--program", self.program, env=self.environment)
@@ -35,6 +37,20 @@ class RollingTest(LoadUnderChange):
         self.fails(run, 1, "n1 exited with code 3", "All nodes run their former program again")
         self.assertEqual(self.programs(), {str(self.program)})
         self.assertIn("0 started now", self.succeeds(self.up(env=self.environment)).stdout)
+
+    def test_a_rollback_does_not_need_the_file_of_the_former_program(self):
+        path = shutil.copy(self.program, self.folder / "app")
+        self.first_up(3, "--program", path, env=self.environment)
+        path.unlink()  # As a linker does.
+        shutil.copy(TROUPE, path)  # It lacks the service.
+        run = self.up("--rolling", "--program", path, "--watch", "0 s", env=self.environment)
+        self.fails(run, 1, "no longer provides", "All nodes run their former program again")
+        self.assertIn("has changed, so 'up' starts n2 with", run.stdout)
+        self.end(self.pids()[1])
+        self.succeeds(self.up(env=self.environment))
+        for pid in self.pids():
+            self.assertTrue(filecmp.cmp(f"/proc/{pid}/exe", self.program, shallow=False))
+        self.assertEqual(len(list(self.directory.glob("programs/*/app"))), 1)
 
     def test_a_node_that_may_not_leave_goes_on(self):
         self.first_up(2, "--program", self.program, env=self.environment)

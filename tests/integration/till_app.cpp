@@ -1,5 +1,6 @@
 // A shop in which each purchase is followed by two messages between entities. No method notices
 // a repetition, so the books add up only if each message is executed exactly once.
+#include <cstdlib>
 #include <string>
 
 #include <till.troupe.h>
@@ -47,8 +48,20 @@ class account final : public till::Account {
   till::Item::client items_{*this};
 };
 
+/// What a careless upgrade makes of `account`: field 1 of its state is a text.
+class retyped_account final : public till::Account {
+  troupe::result<till::Books> Charge(const till::Order&) override {
+    return till::Books{};
+  }
+  troupe::result<till::Books> Read(const till::Order&) override { return till::Books{}; }
+
+  troupe::state<till::Order> books_{*this};
+};
+
 } // namespace
 
 int main(int argc, char** argv) {
+  if (std::getenv("TILL_RETYPED") != nullptr)
+    return troupe::app{"till"}.serve<item>().serve<retyped_account>().run(argc, argv);
   return troupe::app{"till"}.serve<item>().serve<account>().run(argc, argv);
 }

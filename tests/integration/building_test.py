@@ -1,0 +1,186 @@
+#!/usr/bin/env python3
+"""The ways to build an app: with troupe as a subproject, and with libraries of protos.
+
+BUILDING=full also builds examples/hello through FetchContent, which compiles all of troupe.
+"""
+
+import json
+import os
+import shutil
+import subprocess
+import urllib.request
+from pathlib import Path
+
+from local_cluster import LocalClusterTest, environment, main
+
+ROOT = Path(__file__).resolve().parents[2]
+FULL = os.environ.get("BUILDING") == "full"
+
+FETCH = """
+include(FetchContent)
+FetchContent_Declare(troupe GIT_REPOSITORY "{url}" GIT_TAG main OVERRIDE_FIND_PACKAGE)
+"""
+
+# Its names and flags are ones that must not disturb troupe.
+PARENT = """
+cmake_minimum_required(VERSION 3.25)
+project(parent CXX)
+add_compile_options(-Wall -Werror)
+foreach(name IN ITEMS protos programs build_commit troupe mall)
+  add_custom_target(${{name}})
+endforeach()
+add_subdirectory("{root}" troupe-build)
+add_subdirectory("{root}/examples/hello" hello)
+"""
+
+SHARED = {
+    "CMakeLists.txt": """
+cmake_minimum_required(VERSION 3.25)
+project(shared CXX)
+find_package(troupe REQUIRED)
+add_subdirectory(api)
+troupe_app(server SOURCES server.cpp LIBRARIES api crypt TESTS server_test.cpp)
+troupe_app(caller SOURCES caller.cpp PROTOS own.proto LIBRARIES api)
+""",
+    "api/CMakeLists.txt": """
+troupe_proto_library(api PROTOS proto/a/types.proto proto/a/services.proto PROTO_DIRS proto)
+""",
+    "api/proto/a/types.proto": 'syntax = "proto3"; package a; message Word { string text = 1; }',
+    "api/proto/a/services.proto": """
+syntax = "proto3"; package a; import "a/types.proto";
+service Hash { rpc Of(Word) returns (Word); }
+""",
+    "own.proto": 'syntax = "proto3"; import "a/types.proto"; message Own { a.Word word = 1; }',
+    "server.cpp": """
+#include "a/services.troupe.h"
+#include <crypt.h>
+class hash final : public a::Hash {
+  troupe::result<a::Word> Of(const a::Word& x) override {
+    auto reply = a::Word{};
+    reply.set_text(crypt(x.text().c_str(), "ab"));
+    return reply;
+  }
+};
+int main(int argc, char** argv) {
+  return troupe::app{"server"}.serve<hash>({.group = "eu", .version = "2"}).run(argc, argv);
+}
+""",
+    "server_test.cpp": "",
+    "caller.cpp": """
+#include "a/services.troupe.h"
+#include "own.pb.h"
+#include <iostream>
+#include <troupe/connection.hpp>
+int main(int, char** argv) {
+  auto cluster = troupe::connection{argv[1]};
+  auto hash = a::Hash::client{cluster, {.group = "eu", .version = argv[2]}};
+  auto own = Own{};
+  own.mutable_word()->set_text("x");
+  const auto reply = cluster.wait(hash.Of(own.word()));
+  std::cout << (reply ? reply->text() : reply.why().code);
+}
+""",
+}
+
+
+class Building(LocalClusterTest):
+    def tool(self, *command, timeout=600):
+        return self.succeeds(self.attempt(*command, timeout=timeout)).stdout
+
+    def attempt(self, *command, timeout=600):
+        return subprocess.run(list(map(str, command)), capture_output=True, text=True,
+                              timeout=timeout, check=False,
+                              env=environment(TROUPE_CALL_DEADLINE="20 s"))
+
+    def write(self, files):
+        source = self.folder / "source"
+        for name, text in files.items():
+            (source / name).parent.mkdir(parents=True, exist_ok=True)
+            (source / name).write_text(text, encoding="utf-8")
+        return source
+
+    def configure(self, source, *options):
+        built = self.folder / "built"
+        self.tool("cmake", "-G", "Ninja", "-S", source, "-B", built, "-DCMAKE_CXX_COMPILER=g++",
+                  *options)
+        return built
+
+    def start(self, program):
+        self.tool(program, "up", "--dir", self.directory, "--nodes", 1, "--base-port", self.base)
+
+    def call(self, program, what):
+        return json.loads(self.tool(program, "shell", "--connect", self.nodes()[0]["link"],
+                                    "--json", "-c", f"call {what}"))["reply"]
+
+    def check_subproject(self, built):
+        commands = self.tool("ninja", "-C", built, "-t", "commands", "all").splitlines()
+        sources = [line for line in commands if " -c " in line]
+        of_troupe = [line for line in sources if "-ffp-contract=off" in line]
+        self.assertEqual([line for line in sources if "/tests/" in line or "mall" in line], [])
+        self.assertLess(len(sources), 200)
+        for line in of_troupe:
+            self.assertIn(" -w ", line)
+        self.assertTrue([line for line in of_troupe if "router_calls_O2" in line
+                         and " -O2 " in line])
+        [generator] = [line for line in commands if "--troupe_out" in line]
+        self.assertNotIn("protobuf::", generator)
+        self.assertIn("apps/kit/include", generator)
+        [link] = [line for line in commands if "hello" in line and "libtroupe.a" in line
+                  and " -o " in line and "hello_test" not in line]
+        self.assertIn("mimalloc", link)
+        self.assertIn("Total Tests: 1\n", self.tool("ctest", "--test-dir", built, "-N"))
+        self.tool("cmake", "--install", built, "--prefix", self.folder / "installed")
+        self.assertFalse((self.folder / "installed").exists())
+
+    def test_fetch_content(self):
+        repository = self.folder / "troupe"
+        shutil.copytree(ROOT, repository, ignore=shutil.ignore_patterns(
+            ".git", "build", "build-*", "node_modules", "tests", "docs", "integrations"))
+        git = ("git", "-C", repository, "-c", "user.name=test", "-c", "user.email=test@localhost")
+        self.tool(*git, "init", "-q", "-b", "main")
+        self.tool(*git, "add", ".")
+        self.tool(*git, "commit", "-q", "-m", "All")
+        fetch = self.write({"fetch.cmake": FETCH.format(url=repository.as_uri())}) / "fetch.cmake"
+        built = self.configure(ROOT / "examples" / "hello",
+                               f"-DCMAKE_PROJECT_hello_INCLUDE={fetch}")
+        self.check_subproject(built)
+        if FULL:
+            self.tool("cmake", "--build", built, "-j", os.cpu_count(), timeout=7200)
+            self.tool("ctest", "--test-dir", built, "--no-tests=error")
+            self.start(built / "hello")
+            self.assertEqual(self.call(built / "hello", 'hello.Lobby Welcome {"name": "x"}'),
+                             {"text": "Hello, x! Come in."})
+
+    def test_add_subdirectory(self):
+        source = self.write({
+            "CMakeLists.txt": PARENT.format(root=ROOT),
+            "packages/troupeConfig.cmake": ""})  # The example looks for it.
+        self.check_subproject(self.configure(source, "-DCMAKE_BUILD_TYPE=Debug",
+                                             f"-Dtroupe_DIR={source / 'packages'}"))
+
+    def test_two_apps_share_protos_and_name_a_version(self):
+        package = self.folder / "package"
+        self.tool("cmake", "--install", Path.cwd(), "--prefix", package)
+        source = self.write(SHARED)
+        built = self.configure(source, f"-DCMAKE_PREFIX_PATH={package}")
+        self.assertIn("-lcrypt ", self.tool("ninja", "-C", built, "-t", "commands", "-s",
+                                            "server_test"))
+        self.tool("ninja", "-C", built, "-j1", "server", "caller")
+        self.start(built / "server")
+        hashed = self.call(built / "server", 'eu/a.Hash:2 Of {"text": "x"}')
+        self.assertRegex(hashed["text"], "^ab.{11}$")
+        node = self.nodes()[0]
+        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+        with opener.open(f"http://{node['http']}/svc/eu/a.Hash:2/Of", b'{"text": "x"}',
+                         timeout=60) as response:
+            self.assertEqual(json.load(response), hashed)
+        self.assertEqual(self.tool(built / "caller", node["link"], "2"), hashed["text"])
+        self.assertEqual(self.tool(built / "caller", node["link"], "1"), "unreachable")
+
+        with open(source / "CMakeLists.txt", "a", encoding="utf-8") as file:
+            file.write("troupe_app(wrong SOURCES caller.cpp PROTOS ../outside.proto)\n")
+        self.fails(self.attempt("cmake", built), 1, "PROTO_DIRS")
+
+
+if __name__ == "__main__":
+    main()
