@@ -76,7 +76,8 @@ int main(int, char** argv) {
   auto hash = a::Hash::client{cluster, {.group = "eu", .version = argv[2]}};
   auto own = Own{};
   own.mutable_word()->set_text("x");
-  const auto reply = cluster.wait(hash.Of(own.word()));
+  const auto deadline = std::chrono::seconds{std::stoi(argv[3])};
+  const auto reply = cluster.wait(hash.Of(own.word(), {.deadline = deadline}));
   std::cout << (reply ? reply->text() : reply.why().code);
 }
 """,
@@ -174,8 +175,8 @@ class Building(LocalClusterTest):
         with opener.open(f"http://{node['http']}/svc/eu/a.Hash:2/Of", b'{"text": "x"}',
                          timeout=60) as response:
             self.assertEqual(json.load(response), hashed)
-        self.assertEqual(self.tool(built / "caller", node["link"], "2"), hashed["text"])
-        self.assertEqual(self.tool(built / "caller", node["link"], "1"), "unreachable")
+        self.assertEqual(self.tool(built / "caller", node["link"], "2", 20), hashed["text"])
+        self.assertEqual(self.tool(built / "caller", node["link"], "1", 1), "unreachable")
 
         with open(source / "CMakeLists.txt", "a", encoding="utf-8") as file:
             file.write("troupe_app(wrong SOURCES caller.cpp PROTOS ../outside.proto)\n")
