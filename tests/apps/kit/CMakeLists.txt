@@ -14,6 +14,7 @@ troupe_test(RING simulation
   SOURCES
     actors_sim.cpp
     jobs_sim.cpp
+    listing_sim.cpp
     outbox_sim.cpp
     waiting_sim.cpp
     upgrade_sim.cpp
@@ -22,6 +23,10 @@ troupe_test(RING simulation
 
 troupe_generate(apps_kit_unit shop.proto)
 troupe_generate(apps_kit_simulation shop.proto)
+
+troupe_generate(apps_kit_simulation archive.proto)
+troupe_test_tool(archive_app SOURCES archive_main.cpp DEPS troupe::kit)
+troupe_generate(archive_app archive.proto)
 
 # With the compiler of apps, whichever one builds troupe.
 set(program "${PROJECT_BINARY_DIR}/tests-bin/miscompiled_method")

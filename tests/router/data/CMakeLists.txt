@@ -9,6 +9,7 @@ troupe_test(RING unit
     map_builder_test.cpp
     map_test.cpp
     replica_choice_test.cpp
+    row_listing_test.cpp
     session_closings_test.cpp
     sessions_test.cpp
   DEPS troupe::router_redis_port)

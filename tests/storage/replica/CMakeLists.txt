@@ -15,6 +15,7 @@ troupe_test(RING unit
     resync_test.cpp
     row_loads_test.cpp
     row_table_test.cpp
+    scans_test.cpp
     shipment_bytes_test.cpp
     shipping_test.cpp
     slave_reads_test.cpp

@@ -13,6 +13,8 @@
 /// TROUPE_TEST_STORE(world).
 #pragma once
 
+#include "actors/base/random.hpp"
+#include "storage/model/row_iterator.hpp"
 #include "storage/model/store.hpp"
 #include "tests/storage/model/records.hpp"
 
@@ -416,6 +418,49 @@ TEST_CASE_TEMPLATE_DEFINE(
   CHECK(expired(t.rows(), 5'000) == "sooner later ");
 }
 
+TEST_CASE_TEMPLATE_DEFINE(
+  "store: an iterator jumps between generated ranges, in files and in memory", World,
+  contract_iterator) {
+  auto t = store_contract<World>{};
+  auto random = random_source{1};
+  const auto some_slot
+    = [&] { return slot{static_cast<std::uint16_t>(random.below(9))}; };
+  const auto some_key = [&] { return std::to_string(random.below(300)); };
+  auto model = std::map<row_place, std::string>{};
+  for (auto i = 1; i <= 2'000; ++i) {
+    const auto in = some_slot();
+    const auto key = some_key();
+    const auto x = random.chance(0.3) ? remove(key) : put(key, fmt::format("{:200}", i));
+    t.log.add(write_of(in, {x}));
+    model.erase({in, key});
+    if (x.value)
+      model[{in, key}] = x.value->bytes;
+    if (i % 700 == 0) {
+      t.log.apply_rest(t.rows());
+      REQUIRE(t.rows().flush());
+    }
+  }
+  t.log.apply_rest(t.rows());
+  const auto moment = t.rows().snapshot();
+  t.write(here, {put("1 later", "x")});
+  const auto rows = moment->iterate();
+  for (auto i = 0; i < 300; ++i) {
+    const auto in = slot_space{some_slot()};
+    const auto from = some_key();
+    const auto end = random.chance(0.2) ? std::string{} : some_key();
+    auto found = rows->seek(in, from, end);
+    for (auto x = model.lower_bound({in, from});
+         x != model.end() && x->first.in == in && (end.empty() || x->first.key < end);
+         ++x, found = rows->next()) {
+      REQUIRE(found);
+      REQUIRE(std::string{rows->key()} == x->first.key);
+      REQUIRE(rows->value(true) == row{1, 7, 0, x->second});
+      REQUIRE(rows->value(false) == row{1, 7, 0, {}});
+    }
+    REQUIRE_FALSE(found);
+  }
+}
+
 } // namespace troupe::test
 
 /// Runs the whole contract against `World`.
@@ -424,6 +469,7 @@ TEST_CASE_TEMPLATE_DEFINE(
   TEST_CASE_TEMPLATE_INVOKE(contract_row, World);                                        \
   TEST_CASE_TEMPLATE_INVOKE(contract_replace, World);                                    \
   TEST_CASE_TEMPLATE_INVOKE(contract_scan, World);                                       \
+  TEST_CASE_TEMPLATE_INVOKE(contract_iterator, World);                                   \
   TEST_CASE_TEMPLATE_INVOKE(contract_spaces, World);                                     \
   TEST_CASE_TEMPLATE_INVOKE(contract_family, World);                                     \
   TEST_CASE_TEMPLATE_INVOKE(contract_expired_family, World);                             \
