@@ -35,9 +35,11 @@ troupe_library(NAME ${kit}
     app_actors.cpp
     connection.cpp
     entity_calls.cpp
+    entity_jobs.cpp
     entity_object.cpp
     entity_reply.cpp
     entity_service.cpp
+    entity_timers.cpp
     mailbox.cpp
     pages.cpp
     scheduled_calls.cpp

@@ -34,6 +34,7 @@ void entity_calls::send() {
     const auto number = next.key();
     sent_.emplace(number, 0);
     what.attachments.emplace(mark_, "");
+    what.may_be_stored = false;
     const auto sent = host_.call(
       std::move(what),
       resuming<outcome<std::string>>(

@@ -27,8 +27,13 @@ entity_object::entity_object(
       "the stored state has another type; a newer version of the app may have written it"};
 }
 
-router::entity_changes entity_object::take_changes() {
+expected<router::entity_changes> entity_object::take_changes(const router::call_id& by) {
   auto result = router::entity_changes{};
+  result.erases = std::exchange(erases_, false);
+  auto timers = timers_.take(by, result.erases);
+  if (!timers)
+    return std::move(timers.error());
+  result.timers = std::move(*timers);
   if (state_ != nullptr)
     result.state = state_->take_change();
   result.rows = std::exchange(changed_rows_, {});
@@ -56,33 +61,63 @@ void entity_object::put(const std::string& row, std::optional<std::string> bytes
   changed_rows_.insert_or_assign(row, std::move(bytes));
 }
 
-void entity_object::later(std::uint64_t call) {
+void entity_object::later(std::uint64_t call, const detail::later_options& options) {
   auto what = calls_->take(call);
   if (!what)
     throw std::logic_error{
       "'later' needs a call that was made just now: later(client.Method(request))"};
-  store(
+  if (options.name && !options.when)
+    throw std::invalid_argument{
+      "only a timer has a name: later(client.Method(request), troupe::in(10min), name)"};
+  auto message = message_of(
     {.service = std::move(what->service),
      .method = what->what->name,
      .content = std::move(what->request),
      .attachments = std::move(what->attachments)});
+  if (options.when)
+    timers_.set(options.name, *options.when, std::move(message));
+  else
+    messages_.push_back(encode(message));
 }
 
 void entity_object::publish(const std::string& type, std::string content) {
-  store({.content = std::move(content), .event = type});
+  messages_.push_back(encode(message_of({.content = std::move(content), .event = type})));
 }
 
-void entity_object::store(router::outgoing_message x) {
+router::outgoing_message entity_object::message_of(router::outgoing_message x) const {
   for (const auto& [name, value] : attached())
     if (!name.starts_with(entity_mark)) // Nobody waits for this call.
       x.attachments.emplace(name, value);
   x.trace = trace();
   x.from = with_.service;
-  messages_.push_back(encode(x));
+  return x;
+}
+
+// A constructor is no method: it has no write, and runs whenever the entity enters the memory.
+void entity_object::schedule(
+  std::string name, detail::job_time when, detail::outgoing_call what,
+  std::function<void(outcome<bool>)> done) {
+  auto resume = calls_->resuming(std::move(done));
+  if (object_)
+    timers_.schedule(name, when, std::move(what), std::move(resume));
+  else
+    with_.host.schedule(
+      std::move(name), std::move(when), std::move(what), std::move(resume));
+}
+
+void entity_object::unschedule(
+  std::string name, std::function<void(outcome<bool>)> done) {
+  auto resume = calls_->resuming(std::move(done));
+  if (object_)
+    timers_.unschedule(name, std::move(resume));
+  else
+    with_.host.unschedule(std::move(name), std::move(resume));
 }
 
 void entity_object::after(std::chrono::milliseconds, std::function<void()>) {
-  throw std::logic_error{"an entity has no timers, because it may leave the memory"};
+  throw std::logic_error{
+    "an entity cannot use 'after', because it may leave the memory; set a timer: "
+    "later(client.Method(request), troupe::in(delay))"};
 }
 
 void entity_object::tables::get(

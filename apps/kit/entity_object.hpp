@@ -2,6 +2,7 @@
 #pragma once
 
 #include "apps/kit/entity_calls.hpp"
+#include "apps/kit/entity_timers.hpp"
 #include "apps/kit/pages.hpp"
 #include "router/entities/entity_call.hpp"
 #include "router/entities/outgoing_message.hpp"
@@ -42,6 +43,9 @@ public:
       const std::string& name, const detail::page_request& which, unsaved_rows own,
       detail::page_receiver done)>
       list;
+    std::string key;
+    timer_tools& timers;
+    entity_timers::table_reader stored_timers;
   };
 
   /// Creates the object with this state. Throws if the state has another type.
@@ -54,8 +58,9 @@ public:
   /// The code of the object has returned.
   void returned() { calls_->send(); }
 
-  /// Returns what was changed since the last call.
-  [[nodiscard]] router::entity_changes take_changes();
+  /// Returns what was changed since the last call. `by` is the call that has ended.
+  /// Fails as `entity_timers::take`.
+  [[nodiscard]] expected<router::entity_changes> take_changes(const router::call_id& by);
 
   // For the object.
   void keep(detail::entity_state& x) override;
@@ -68,7 +73,13 @@ public:
     detail::page_receiver done) override {
     with_.list(name, which, changed_rows_, calls_->resuming(std::move(done)));
   }
-  void later(std::uint64_t call) override;
+  void later(std::uint64_t call, const detail::later_options& options) override;
+  [[nodiscard]] const std::string& key() const override { return with_.key; }
+  void erase() override { erases_ = true; }
+  void cancel_timer(const std::string& name) override { timers_.cancel(name); }
+  void set_expiry(const std::optional<detail::job_time>& when) override {
+    timers_.set_expiry(when);
+  }
   void publish(const std::string& type, std::string content) override;
   [[nodiscard]] detail::entity_access* entity() override { return this; }
 
@@ -110,17 +121,10 @@ public:
   [[nodiscard]] std::function<void(const std::function<void()>&)> answering() override {
     return with_.host.answering();
   }
-  /// Has the same effect if the method runs twice.
   void schedule(
     std::string name, detail::job_time when, detail::outgoing_call what,
-    std::function<void(outcome<bool>)> done) override {
-    with_.host.schedule(
-      std::move(name), std::move(when), std::move(what),
-      calls_->resuming(std::move(done)));
-  }
-  void unschedule(std::string name, std::function<void(outcome<bool>)> done) override {
-    with_.host.unschedule(std::move(name), calls_->resuming(std::move(done)));
-  }
+    std::function<void(outcome<bool>)> done) override;
+  void unschedule(std::string name, std::function<void(outcome<bool>)> done) override;
 
 private:
   /// Lets the entity read tables. Writes fail, because its methods may run twice.
@@ -144,7 +148,8 @@ private:
     const entity_object& of_;
   };
 
-  void store(router::outgoing_message x);
+  /// Adds what a message takes from the call that is being answered.
+  [[nodiscard]] router::outgoing_message message_of(router::outgoing_message x) const;
 
   tools with_;
   std::shared_ptr<entity_calls> calls_
@@ -153,6 +158,8 @@ private:
   detail::entity_state* state_ = nullptr;
   std::map<std::string, std::optional<std::string>> changed_rows_;
   std::vector<std::string> messages_;
+  entity_timers timers_{with_.timers, with_.host, with_.key, with_.stored_timers};
+  bool erases_ = false;
   std::unique_ptr<service> object_;
 };
 

@@ -1,8 +1,15 @@
 #include "apps/kit/entity_reply.hpp"
 
+#include "apps/kit/service_object.hpp"
+#include "router/calls/keyed_calls.hpp"
+
 #include <algorithm>
 #include <cstddef>
 #include <memory>
+
+#include <fmt/format.h>
+#include <google/protobuf/io/coded_stream.h>
+#include <google/protobuf/io/zero_copy_stream_impl_lite.h>
 
 namespace troupe::apps {
 
@@ -31,6 +38,32 @@ void pass_reply(
     code::internal,
     "the call was executed, but its stored reply has another type than expected");
   to(nullptr, &why);
+}
+
+std::string hash_of_request(const detail::Message& x) {
+  auto bytes = std::string{};
+  {
+    auto to = google::protobuf::io::StringOutputStream{&bytes};
+    auto out = google::protobuf::io::CodedOutputStream{&to};
+    out.SetSerializationDeterministic(true);
+    x.SerializePartialToCodedStream(&out);
+  }
+  return fmt::format("{:016x}", router::request_hash(bytes));
+}
+
+// A reply that a version without hashes has stored answers every request.
+void refuse_other_requests(
+  std::vector<std::optional<std::string>>& stored,
+  const std::vector<std::pair<std::size_t, std::string>>& hashes) {
+  const auto reply_count = stored.size() - std::min(hashes.size(), stored.size());
+  for (auto i = reply_count; i < stored.size(); ++i) {
+    const auto& [index, hash] = hashes[i - reply_count];
+    if (stored.at(index) && stored[i] && *stored[i] != hash) {
+      const auto why = to_failure(router::key_reused());
+      stored[index] = encode_reply(nullptr, &why);
+    }
+  }
+  stored.resize(reply_count);
 }
 
 } // namespace troupe::apps

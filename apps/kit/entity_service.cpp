@@ -1,8 +1,12 @@
 #include "apps/kit/entity_service.hpp"
 
+#include "apps/kit/entity_jobs.hpp"
 #include "apps/kit/entity_object.hpp"
 #include "apps/kit/entity_reply.hpp"
 #include "apps/kit/row_callbacks.hpp"
+#include "registry/entries.hpp"
+#include "router/calls/entity_key.hpp"
+#include "router/calls/keyed_calls.hpp"
 #include "router/calls/temporary_codes.hpp"
 #include "router/data/messages.hpp"
 #include "router/entities/admin.pb.h"
@@ -11,10 +15,12 @@
 #include "router/entities/entity_set.hpp"
 #include "router/listing/keys_method.hpp"
 #include "storage/model/key_slot.hpp"
+#include "storage/model/row_scan.hpp"
 
 #include <algorithm>
 #include <deque>
 #include <exception>
+#include <iterator>
 #include <map>
 #include <optional>
 #include <string>
@@ -22,6 +28,7 @@
 #include <utility>
 #include <vector>
 
+#include <fmt/format.h>
 #include <google/protobuf/descriptor.h>
 
 namespace troupe::apps {
@@ -41,6 +48,32 @@ bool is_temporary(std::string_view code) {
   return std::ranges::any_of(
     router::temporary_codes, [&](ec x) { return to_string(x) == code; });
 }
+
+// Of the keys that one write deletes.
+constexpr auto erased_bytes_max = std::uint32_t{256} << 10U;
+
+const detail::method& timer_method() {
+  static const auto result = detail::method{
+    .name = std::string{router::timer_method},
+    .idempotent = true, // The table of timers makes it so.
+    .request = &router::v1::TimerCall::default_instance(),
+    .reply = &router::v1::TimerReply::default_instance()};
+  return result;
+}
+
+const router::v1::DueTimer& timer_of(const detail::Message& request) {
+  return static_cast<const router::v1::TimerCall&>(request).timer();
+}
+
+router::entity_result result_of(const detail::Message* reply, const failure* why) {
+  return {
+    encode_reply(reply, why),
+    why != nullptr,
+    {},
+    why != nullptr && is_temporary(why->code)};
+}
+
+router::entity_result result_of(const failure& why) { return result_of(nullptr, &why); }
 
 /// Calls a function once: with an outcome, or when the last copy disappears without one.
 class ending {
@@ -70,9 +103,17 @@ public:
   entity_service(
     const detail::method_table& methods, std::function<std::unique_ptr<service>()> make,
     router::service_runtime& runtime, const actors::actor_context& context,
-    const router::entity_config& config)
+    const router::entity_config& config, timer_tools timers)
       : methods_{methods}, make_{std::move(make)}, runtime_{runtime}, context_{context},
-        config_{config} {}
+        config_{config}, timers_{std::move(timers)} {
+    timers_.rows.read = [this](router::data_read_request x, router::rows_answered done) {
+      runtime_.read(std::move(x), callbacks_.add(std::move(done)));
+    };
+    timers_.rows.write
+      = [this](router::data_write_request x, router::rows_answered done) {
+          runtime_.write(std::move(x), callbacks_.add(std::move(done)));
+        };
+  }
 
   /// The next call of `take` belongs to `x`.
   void arriving(const router::invocation* x) { arriving_ = x; }
@@ -90,6 +131,7 @@ private:
     std::shared_ptr<const detail::Message> request;
     std::vector<detail::method::answer> answers;
     std::function<void(const std::function<void()>&)> on_behalf;
+    std::string hash; // Of the request, if a client has chosen the key of the call.
   };
   struct active_entity {
     std::unique_ptr<entity_object> object;
@@ -98,6 +140,10 @@ private:
   using event = std::function<activation::output(activation&)>;
 
   [[nodiscard]] std::string key_of(const detail::Message& request) const;
+  [[nodiscard]] bool is_itself(const std::string& caller) const {
+    const auto name = registry::parse_service_name(caller);
+    return name && name->interface_name == methods_.service;
+  }
   /// What the calls of an entity carry, so that it recognises those that come back to it.
   [[nodiscard]] std::string mark_of(const std::string& key) const {
     return std::string{entity_mark} + methods_.service + '/' + key;
@@ -109,6 +155,13 @@ private:
   void check(const std::string& key, const activation::check& what);
   void fetch(const std::string& key, const activation::fetch& what);
   void run(const std::string& key, const activation::run& what);
+  void scan(const std::string& key, const activation::scan& what);
+  void run_timer(const std::string& key, const router::call_id& id);
+  /// `timer` is the name of the timer that the method ends; empty if there is none.
+  void run_method(
+    const std::string& key, const router::call_id& id, const detail::method& what,
+    const std::shared_ptr<const detail::Message>& request, const std::string& timer);
+  void end_call(const std::string& key, router::entity_result result);
   void create_object(const std::string& key);
   void read_row(
     const std::string& key, const std::string& row,
@@ -127,6 +180,7 @@ private:
   router::service_runtime& runtime_;
   const actors::actor_context& context_;
   router::entity_config config_;
+  timer_tools timers_;
   router::entity_set entities_{methods_.service, config_};
   const router::invocation* arriving_ = nullptr;
   std::deque<std::pair<std::string, event>> events_;
@@ -144,12 +198,23 @@ void entity_service::take(
   const detail::method& what, std::shared_ptr<const detail::Message> request,
   detail::method::answer to) {
   const auto& arrived = *arriving_;
-  const auto key = key_of(*request);
+  const auto is_timer = &what == &timer_method();
+  if (is_timer && !is_itself(arrived.from)) {
+    const auto why = fail(code::unauthorized, "only an entity sets its timers");
+    return to(nullptr, &why);
+  }
+  const auto key = is_timer ? timer_of(*request).key() : key_of(*request);
+  auto hash = router::has_client_key(arrived) ? hash_of_request(*request) : std::string{};
   static_cast<void>(entities_.at(key, runtime_.now()));
   // If the call comes again while it is under way, all of its askers get the answer.
   auto& asked = active_[key].calls[arrived.id];
+  if (!hash.empty() && !asked.hash.empty() && asked.hash != hash) {
+    const auto why = to_failure(router::key_reused());
+    return to(nullptr, &why);
+  }
   asked.answers.push_back(std::move(to));
   if (!asked.request) {
+    asked.hash = std::move(hash);
     asked.what = &what;
     asked.request = std::move(request);
     asked.on_behalf = detail::host_of(*this).answering();
@@ -159,7 +224,8 @@ void entity_service::take(
     .idempotent = what.idempotent,
     .repeated = arrived.attempt > 1 || arrived.keyed,
     .from_itself = arrived.attachments.contains(mark_of(key)),
-    .deadline = runtime_.now() + arrived.remaining};
+    .deadline = runtime_.now() + arrived.remaining,
+    .keyed = arrived.keyed && !is_timer};
   later(key, [this, call](activation& x) { return x.call(call, runtime_.now()); });
   handle_events();
   if (!std::exchange(cleaning_, true))
@@ -229,6 +295,8 @@ void entity_service::perform(const std::string& key, activation::output out) {
     check(key, *out.check);
   if (out.fetch)
     fetch(key, *out.fetch);
+  if (out.scan)
+    scan(key, *out.scan);
   entities_.changed(key);
   if (out.run)
     run(key, *out.run);
@@ -249,11 +317,22 @@ void entity_service::read(
 
 void entity_service::fetch(const std::string& key, const activation::fetch& what) {
   const auto name = router::entity_name{methods_.service, key};
+  // The hashes of the requests follow the replies.
+  auto keys = keys_of(name, what.state, what.calls);
+  auto hashes = std::vector<std::pair<std::size_t, std::string>>{};
+  for (std::size_t i = 0; i < what.calls.size(); ++i)
+    if (const auto& hash = active_.at(key).calls.at(what.calls[i]).hash; !hash.empty()) {
+      keys.push_back(router::request_hash_key(name, what.calls[i]));
+      hashes.emplace_back(i, hash);
+    }
   read(
-    key, keys_of(name, what.state, what.calls), false, what.deadline,
-    [this, key, state = what.state](const expected<router::data_reply>& x) {
+    key, std::move(keys), false, what.deadline,
+    [this, key, state = what.state,
+     hashes = std::move(hashes)](const expected<router::data_reply>& x) {
       auto found = x ? router::read_entity(x->reply, state)
                      : expected<router::fetched_entity>{x.error()};
+      if (found)
+        refuse_other_requests(found->replies, hashes);
       later(key, [this, found = std::move(found)](activation& to) {
         return found ? to.fetched(found->state, found->replies, runtime_.now())
                      : to.fetch_failed(found.error(), runtime_.now());
@@ -283,7 +362,15 @@ void entity_service::write(const std::string& key, activation::write what) {
     = storage::to_wall_ms(context_.clock->wall_time() + config_.retention);
   auto request = router::data_write_request{};
   request.in = router::key_slot(key);
-  request.what = to_write(name, std::move(what.what), expire_at);
+  auto hashes = std::vector<storage::effect>{};
+  for (const auto& [id, reply] : what.what.replies)
+    if (const auto& hash = active_.at(key).calls.at(id).hash; !hash.empty())
+      hashes.push_back(
+        {router::request_hash_key(name, id), storage::row{0, 0, expire_at, hash},
+         space::app});
+  auto changes = to_write(name, std::move(what.what), expire_at);
+  std::ranges::move(hashes, std::back_inserter(changes.effects));
+  request.what = std::move(changes);
   request.mode = storage::ack_mode::quorum; // Whatever the shard's own is.
   request.time_left = time_until(what.deadline);
   runtime_.write(
@@ -300,6 +387,37 @@ void entity_service::write(const std::string& key, activation::write what) {
       });
       handle_events();
     }));
+}
+
+void entity_service::scan(const std::string& key, const activation::scan& what) {
+  const auto prefix = router::row_key({methods_.service, key}, {});
+  auto request = router::data_read_request{};
+  request.in = router::key_slot(key);
+  request.what = storage::to_command(storage::row_scan{
+    .last = request.in,
+    .prefix = prefix,
+    .from = prefix + what.from,
+    .without_bytes = true,
+    .bytes_max = erased_bytes_max});
+  request.time_left = time_until(what.deadline);
+  timers_.rows.read(
+    std::move(request),
+    [this, key, skipped = prefix.size()](const expected<router::data_reply>& x) {
+      auto found
+        = x ? storage::decode_page(x->reply) : expected<storage::row_page>{x.error()};
+      later(key, [this, key, skipped, found = std::move(found)](activation& to) {
+        if (!found)
+          return to.failed(found.error(), runtime_.now());
+        auto names = std::vector<std::string>{};
+        for (const auto& each : found->rows)
+          names.push_back(each.at.key.substr(skipped));
+        auto reminder = std::optional<router::new_timer>{};
+        if (found->next)
+          reminder = erasure_timer(timers_, key, context_.clock->wall_time());
+        return to.scanned(names, std::move(reminder));
+      });
+      handle_events();
+    });
 }
 
 void entity_service::read_row(
@@ -338,6 +456,10 @@ void entity_service::create_object(const std::string& key) {
         entities_.find(key)->add_changed_rows(own);
         page_source{detail::host_of(*this), runtime_, callbacks_, 10s}.list_rows(
           {methods_.service, key}, name, which, std::move(own), std::move(done));
+      },
+      key, timers_,
+      [this, key]() -> const router::timer_table& {
+        return entities_.find(key)->timers();
       }},
     make_, entities_.find(key)->state());
 }
@@ -345,12 +467,73 @@ void entity_service::create_object(const std::string& key) {
 void entity_service::run(const std::string& key, const activation::run& what) {
   auto& entity = active_.at(key);
   const auto& call = entity.calls.at(what.which);
+  if (what.renewed)
+    entity.object.reset();
+  if (call.what == &timer_method()) {
+    run_timer(key, what.which);
+  } else if (key.empty() && !entities_.find(key)->exists()) {
+    auto result = result_of(fail(
+      code::invalid_argument,
+      fmt::format(
+        "the request lacks the field '{}', which is the key of the entities of {}",
+        methods_.entity_key, methods_.service)));
+    result.temporary = true; // Leaves no row.
+    end_call(key, std::move(result));
+  } else {
+    run_method(key, what.which, *call.what, call.request, {});
+  }
+}
+
+void entity_service::end_call(const std::string& key, router::entity_result result) {
+  later(key, [this, result = std::move(result)](activation& to) mutable {
+    return to.ended(std::move(result), runtime_.now());
+  });
+}
+
+void entity_service::run_timer(const std::string& key, const router::call_id& id) {
+  const auto& due = timer_of(*active_.at(key).calls.at(id).request);
+  auto result = result_of(timer_method().reply, nullptr);
+  if (!is_stored(due, entities_.find(key)->timers()))
+    return end_call(key, std::move(result));
+  result.changes.timers.emplace(due.name(), std::nullopt);
+  if (router::is_kind(due.name(), router::timer_kind::job))
+    return change_job(
+      timers_, due, context_.clock->wall_time(), [this, key, result](const error& why) {
+        end_call(key, why ? result_of(to_failure(why)) : result);
+        handle_events();
+      });
+  if (due.method().empty()) {
+    result.changes.erases = router::is_kind(due.name(), router::timer_kind::expiry);
+    if (!due.message().empty())
+      result.changes.messages.push_back(due.message());
+    return end_call(key, std::move(result));
+  }
+  const auto what
+    = std::ranges::find(methods_.methods, due.method(), &detail::method::name);
+  const auto refuse = [&](std::string_view why, std::string_view text) {
+    end_call(
+      key, result_of(fail(
+             why, fmt::format(
+                    "a timer calls {}.{}, {}", methods_.service, due.method(), text))));
+  };
+  if (what == methods_.methods.end())
+    return refuse(code::busy, "which this program lacks; a newer one may have it");
+  const auto request = std::shared_ptr<detail::Message>{what->request->New()};
+  if (!request->ParseFromString(due.request()))
+    return refuse(code::invalid_argument, "whose request has another type");
+  run_method(key, id, *what, request, due.name());
+}
+
+void entity_service::run_method(
+  const std::string& key, const router::call_id& id, const detail::method& what,
+  const std::shared_ptr<const detail::Message>& request, const std::string& timer) {
+  auto& entity = active_.at(key);
   const auto threw = [this, key](const std::string& why) {
     later(key, [this, why](activation& to) {
       return to.threw(fail(ec::internal, why), runtime_.now());
     });
   };
-  const auto ended = [this, key, threw, alive = std::weak_ptr{alive_}](
+  const auto ended = [this, key, id, timer, threw, alive = std::weak_ptr{alive_}](
                        const detail::Message* reply, const failure* why) {
     if (alive.expired())
       return;
@@ -358,24 +541,24 @@ void entity_service::run(const std::string& key, const activation::run& what) {
       threw(why->why);
       return;
     }
-    auto result = router::entity_result{
-      encode_reply(reply, why),
-      why != nullptr,
-      {},
-      why != nullptr && is_temporary(why->code)};
-    if (!result.failed)
-      result.changes = active_.at(key).object->take_changes();
-    later(key, [this, result = std::move(result)](activation& to) {
-      return to.ended(result, runtime_.now());
-    });
+    if (why != nullptr)
+      return end_call(key, result_of(*why));
+    auto changes = active_.at(key).object->take_changes(id);
+    if (!changes)
+      return end_call(key, result_of(to_failure(changes.error())));
+    auto result = result_of(timer.empty() ? reply : timer_method().reply, nullptr);
+    result.changes = std::move(*changes);
+    if (!timer.empty())
+      result.changes.timers.try_emplace(timer); // Unless the method has set it again.
+    end_call(key, std::move(result));
   };
-  call.on_behalf([&] {
+  entity.calls.at(id).on_behalf([&] {
     const auto once = std::make_shared<ending>(ended);
     try {
-      if (what.renewed || !entity.object)
+      if (!entity.object)
         create_object(key);
-      call.what->run(
-        entity.object->object(), call.request,
+      what.run(
+        entity.object->object(), request,
         [once](const detail::Message* reply, const failure* why) {
           (*once)(reply, why);
         });
@@ -394,42 +577,47 @@ router::service_definition define_entities(
   const detail::method_table& methods, std::function<std::unique_ptr<service>()> make,
   service_place place, const router::entity_config& config) {
   auto outer = std::make_shared<detail::method_table>(methods);
-  for (std::size_t i = 0; i < methods.methods.size(); ++i)
-    outer->methods[i].run = [&what = methods.methods[i]](
+  outer->methods.push_back(timer_method());
+  for (std::size_t i = 0; i < outer->methods.size(); ++i)
+    outer->methods[i].run = [what = i < methods.methods.size() ? &methods.methods[i]
+                                                               : &timer_method()](
                               service& to, auto request, auto answer) {
-      static_cast<entity_service&>(to).take(what, std::move(request), std::move(answer));
+      static_cast<entity_service&>(to).take(*what, std::move(request), std::move(answer));
     };
   auto result = router::service_definition{{"", methods.service, ""}, {}};
   const auto* request = methods.methods.at(0).request->GetDescriptor();
   result.entity_field
     = static_cast<std::uint32_t>(request->FindFieldByName(methods.entity_key)->number());
-  result.make_methods
-    = [&methods, outer, make = std::move(make), place = std::move(place),
-       config](router::service_runtime& runtime) {
-        entity_service* made = nullptr;
-        const auto create = [&] {
-          auto object = std::make_unique<entity_service>(
-            methods, make, runtime, *place.context, config);
-          made = object.get();
-          return object;
-        };
-        auto table = define_service(*outer, create, place).make_methods(runtime);
-        for (auto& each : table) {
-          each.idempotent = true; // Repeated calls are recognised here.
-          each.handle = [outer, made, handle = std::move(each.handle)](
-                          const router::invocation& x, router::responder to) {
-            made->arriving(&x);
-            handle(x, std::move(to));
-          };
-        }
-        table.push_back(
-          {std::string{router::entities_method}, true,
-           [made](const router::invocation& x, const router::responder& to) {
-             to(made->list(x.content));
-           }});
-        table.push_back(router::define_keys_method(methods.service, runtime));
-        return table;
+  result.make_methods =
+    [&methods, outer, make = std::move(make), place = std::move(place), config,
+     key_field = result.entity_field](router::service_runtime& runtime) {
+      entity_service* made = nullptr;
+      const auto create = [&] {
+        auto object = std::make_unique<entity_service>(
+          methods, make, runtime, *place.context, config,
+          timer_tools{
+            methods.service, place.served_as.empty() ? methods.service : place.served_as,
+            key_field, config.timers_max});
+        made = object.get();
+        return object;
       };
+      auto table = define_service(*outer, create, place).make_methods(runtime);
+      for (auto& each : table) {
+        each.idempotent = true; // Repeated calls are recognised here.
+        each.handle = [outer, made, handle = std::move(each.handle)](
+                        const router::invocation& x, router::responder to) {
+          made->arriving(&x);
+          handle(x, std::move(to));
+        };
+      }
+      table.push_back(
+        {std::string{router::entities_method}, true,
+         [made](const router::invocation& x, const router::responder& to) {
+           to(made->list(x.content));
+         }});
+      table.push_back(router::define_keys_method(methods.service, runtime));
+      return table;
+    };
   return result;
 }
 

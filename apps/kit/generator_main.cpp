@@ -118,9 +118,10 @@ std::string problem_of(const ServiceDescriptor& x) {
 void write_header(const ServiceDescriptor& x, io::Printer& out) {
   out.Print(
     "\n/// Provides $full$: derive from it, and hand the class to troupe::app.\n"
-    "class $name$ : public ::troupe::service {\n"
+    "class $name$ : public ::troupe::$base$ {\n"
     "public:\n",
-    "full", x.full_name(), "name", cpp_name_of(x));
+    "full", x.full_name(), "name", cpp_name_of(x), "base",
+    entity_key_of(x).empty() ? "service" : "detail::entity_base");
   for (int i = 0; i < x.method_count(); ++i)
     out.Print(
       "  virtual ::troupe::result<$reply$>\n"

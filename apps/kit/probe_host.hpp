@@ -68,7 +68,14 @@ private:
   void get(const std::string&, std::function<void(outcome<std::optional<std::string>>)>)
     override {}
   void put(const std::string&, std::optional<std::string>) override {}
-  void later(std::uint64_t) override {}
+  void later(std::uint64_t, const detail::later_options&) override {}
+  [[nodiscard]] const std::string& key() const override {
+    static const auto none = std::string{};
+    return none;
+  }
+  void erase() override {}
+  void cancel_timer(const std::string&) override {}
+  void set_expiry(const std::optional<detail::job_time>&) override {}
   void publish(const std::string&, std::string) override {}
 
   service_node node_;

@@ -24,6 +24,37 @@ bool may_pass(const error& why) {
 
 } // namespace
 
+jobs::job_order order_of(const detail::job_time& when, detail::outgoing_call what) {
+  auto order = jobs::job_order{};
+  order.zone = when.zone;
+  order.action = when.repeats ? jobs::job_action::call : jobs::job_action::message;
+  order.service = std::move(what.service);
+  order.method = what.what->name;
+  order.content = std::move(what.request);
+  order.is_protobuf = true;
+  if (what.deadline)
+    order.timeout = *what.deadline;
+  return order;
+}
+
+error read_job_time(
+  const detail::job_time& when, wall_point now, jobs::time_zones& zones,
+  jobs::job_order& to) {
+  if (!when.time)
+    return jobs::read_time(when.text, now, zones, to);
+  to.at = wall_point{when.time->time_since_epoch()};
+  return {};
+}
+
+void refuse_job(
+  detail::host& host, const std::string& name, const error& why,
+  const std::function<void(outcome<bool>)>& done) {
+  host.log(
+    detail::log_severity::error, "a job cannot be scheduled",
+    {{"job", name}, {"why", sentence_of(why)}});
+  done(outcome<bool>{to_failure(why)});
+}
+
 scheduled_calls::scheduled_calls(
   detail::host& host, router::service_runtime& runtime,
   const actors::actor_context* context)
@@ -40,31 +71,14 @@ scheduled_calls::scheduled_calls(
 void scheduled_calls::add(
   const std::string& name, const detail::job_time& when, detail::outgoing_call what,
   answered done) {
-  auto order = jobs::job_order{};
-  order.zone = when.zone;
-  order.action = when.repeats ? jobs::job_action::call : jobs::job_action::message;
-  order.service = std::move(what.service);
-  order.method = what.what->name;
-  order.content = std::move(what.request);
-  order.is_protobuf = true;
-  if (what.deadline)
-    order.timeout = *what.deadline;
+  auto order = order_of(when, std::move(what));
   if (const auto why = jobs::check(name, order))
-    return refuse(name, why, done);
+    return refuse_job(host_, name, why, done);
   store(
     {name, when, std::move(order)},
     [on_behalf = host_.answering(), done = std::move(done)](const outcome<bool>& x) {
       on_behalf([&] { done(x); });
     });
-}
-
-// The service may not wait for the result.
-void scheduled_calls::refuse(
-  const std::string& name, const error& why, const answered& done) {
-  host_.log(
-    detail::log_severity::error, "a job cannot be scheduled",
-    {{"job", name}, {"why", sentence_of(why)}});
-  done(outcome<bool>{to_failure(why)});
 }
 
 void scheduled_calls::store(const scheduled_call& x, const answered& done) {
@@ -74,7 +88,7 @@ void scheduled_calls::store(const scheduled_call& x, const answered& done) {
     [this, x, is_new](std::optional<jobs::job> present) -> expected<jobs::changed_job> {
       auto timed = x.order;
       const auto wall = now();
-      if (auto why = jobs::read_time(x.when.text, wall, zones_, timed))
+      if (auto why = read_job_time(x.when, wall, zones_, timed))
         return why;
       const auto before = present;
       auto result = jobs::order_job(timed, std::move(present), true, wall, zones_);
@@ -85,7 +99,7 @@ void scheduled_calls::store(const scheduled_call& x, const answered& done) {
       if (stored)
         return done(outcome<bool>{*is_new});
       if (!x.when.repeats || !may_pass(stored.error()))
-        return refuse(x.name, stored.error(), done);
+        return refuse_job(host_, x.name, stored.error(), done);
       host_.log(
         detail::log_severity::warning, "a job cannot be stored yet; it is tried again",
         {{"job", x.name}, {"why", sentence_of(stored.error())}});

@@ -15,6 +15,20 @@
 
 namespace troupe::apps {
 
+/// Returns the order without its time.
+[[nodiscard]] jobs::job_order
+order_of(const detail::job_time& when, detail::outgoing_call what);
+
+/// Fails as `jobs::read_time`.
+[[nodiscard]] error read_job_time(
+  const detail::job_time& when, wall_point now, jobs::time_zones& zones,
+  jobs::job_order& to);
+
+/// Also writes to the log, because the service may not wait for the result.
+void refuse_job(
+  detail::host& host, const std::string& name, const error& why,
+  const std::function<void(outcome<bool>)>& done);
+
 class scheduled_calls {
 public:
   using answered = std::function<void(outcome<bool>)>;
@@ -39,7 +53,6 @@ private:
   };
 
   void store(const scheduled_call& x, const answered& done);
-  void refuse(const std::string& name, const error& why, const answered& done);
   [[nodiscard]] wall_point now() const { return context_->clock->wall_time(); }
 
   detail::host& host_;

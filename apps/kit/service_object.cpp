@@ -2,6 +2,7 @@
 
 #include "actors/base/assert.hpp"
 #include "apps/kit/app_actors.hpp"
+#include "apps/kit/held_calls.hpp"
 #include "apps/kit/scheduled_calls.hpp"
 #include "apps/kit/service_waits.hpp"
 #include "apps/kit/subscribe.hpp"
@@ -63,7 +64,7 @@ public:
       : runtime_{runtime}, node_{std::move(name), std::move(place)} {}
 
   void create(const std::function<std::unique_ptr<service>()>& make) {
-    object_ = create_service(*this, make);
+    held_.around([&] { object_ = create_service(*this, make); });
   }
 
   void run(
@@ -73,7 +74,7 @@ public:
   void enter(const call_origin& from, const std::function<void(service&)>& what) {
     const auto scope
       = replaced{answering_, answered_call{{}, from.trace, from.deadline, from.attached}};
-    what(*object_);
+    held_.around([&] { what(*object_); });
   }
 
   /// The caller no longer wants the answer of a method.
@@ -158,6 +159,8 @@ private:
     router::call_id id; // Of the call itself.
   };
 
+  void
+  send_call(std::uint64_t number, const std::string& to, router::call_request request);
   void answered(std::uint64_t number, expected<router::call_answer> x);
   [[nodiscard]] duration time_left() const {
     return answering_.deadline == time_point::max()
@@ -180,6 +183,7 @@ private:
   service_node node_;
   answered_call answering_;
   std::uint64_t last_call_ = 0;
+  held_calls held_;
   std::unique_ptr<service> object_;
   // Methods that wait use the object. So they end before it.
   table_rows rows_{*this, runtime_, [this] { return time_left(); }};
@@ -205,7 +209,7 @@ void service_object::run(
   const auto scope = replaced{
     answering_,
     answered_call{x.id, x.trace, runtime_.now() + x.remaining, x.attachments}};
-  what.run(*object_, std::move(request), answer);
+  held_.around([&] { what.run(*object_, std::move(request), answer); });
 }
 
 // What the method waits for fails, and so the method ends.
@@ -250,28 +254,44 @@ std::uint64_t service_object::call(detail::outgoing_call what, reply done) {
     request.time_left = std::max(answering_.deadline - runtime_.now(), duration::zero());
   const auto number = ++last_call_;
   calls_.emplace(number, asked{std::move(done), answering_, {}});
+  if (held_.must_hold(what.may_be_stored))
+    held_.hold(
+      number,
+      [this, number, to = std::move(what.service), held = std::move(request)]() mutable {
+        send_call(number, to, std::move(held));
+      });
+  else
+    send_call(number, what.service, std::move(request));
+  return number;
+}
+
+void service_object::send_call(
+  std::uint64_t number, const std::string& to, router::call_request request) {
   const auto id = runtime_.call(
-    what.service, std::move(request),
+    to, std::move(request),
     [itself = weak_from_this(), number](expected<router::call_answer> x) {
       if (const auto self = itself.lock())
         self->answered(number, std::move(x));
     });
   if (const auto made = calls_.find(number); made != calls_.end())
     made->second.id = id;
-  return number;
 }
 
 void service_object::cancel(std::uint64_t call) {
-  if (const auto found = calls_.find(call); found != calls_.end())
+  if (held_.withdraw(call))
+    answered(call, fail(ec::cancelled, "the caller has withdrawn the call"));
+  else if (const auto found = calls_.find(call); found != calls_.end())
     runtime_.cancel(found->second.id);
 }
 
 void service_object::answered(std::uint64_t number, expected<router::call_answer> x) {
   const auto call = calls_.extract(number);
   const auto scope = replaced{answering_, call.mapped().on_behalf_of};
-  call.mapped().done(
-    x ? outcome<std::string>{std::move(x->content)}
-      : outcome<std::string>{to_failure(x.error())});
+  held_.around([&] {
+    call.mapped().done(
+      x ? outcome<std::string>{std::move(x->content)}
+        : outcome<std::string>{to_failure(x.error())});
+  });
 }
 
 void service_object::after(std::chrono::milliseconds delay, std::function<void()> what) {
@@ -280,7 +300,7 @@ void service_object::after(std::chrono::milliseconds delay, std::function<void()
     if (!self)
       return;
     const auto scope = replaced{self->answering_, answered_call{}};
-    what();
+    self->held_.around(what);
   });
 }
 
@@ -291,7 +311,7 @@ std::function<void(const std::function<void()>&)> service_object::answering() {
       if (!self)
         return;
       const auto scope = replaced{self->answering_, call};
-      what();
+      self->held_.around(what);
     };
 }
 

@@ -1,6 +1,7 @@
 #include "router/calls/keyed_calls.hpp"
 
 #include "actors/base/assert.hpp"
+#include "actors/base/sip_hash.hpp"
 
 namespace troupe::router {
 
@@ -11,6 +12,40 @@ std::size_t size_of(const invocation_result& x) {
 }
 
 } // namespace
+
+bool has_client_key(const invocation& x) {
+  return x.keyed && x.from.empty() && !x.attachments.contains("job-run");
+}
+
+std::uint64_t request_hash(std::string_view content) { return sip_hash({}, content); }
+
+error key_reused() {
+  return fail(
+    ec::app_failed,
+    "this Idempotency-Key has been used for another request; use a new key for each request",
+    "key_reused");
+}
+
+keyed_calls::known_call keyed_calls::find(const invocation& x) const {
+  // An entrance that lacks the description of the service passes JSON on as it is.
+  const auto first = requests_.find(x.id);
+  if (
+    first == requests_.end() || first->second.form != x.form
+    || first->second.hash == request_hash(x.content))
+    return find(x.id);
+  const auto why = key_reused();
+  auto result = invocation_result{.id = x.id, .outcome = outcome::failed};
+  result.code = code_of(why);
+  result.why = sentence_of(why);
+  result.app_code = subject_of(why);
+  return {verdict::finished, std::move(result)};
+}
+
+void keyed_calls::started(const invocation& x) {
+  started(x.id);
+  if (has_client_key(x))
+    requests_.emplace(x.id, first_request{x.form, request_hash(x.content)});
+}
 
 keyed_calls::known_call keyed_calls::find(const call_id& x) const {
   const auto found = calls_.find(x);
@@ -51,6 +86,7 @@ void keyed_calls::tick(time_point now) {
     finished_.pop_front();
     if (deleted_count_ > 0)
       --deleted_count_;
+    requests_.erase(call.key());
   }
 }
 

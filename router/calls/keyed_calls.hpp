@@ -4,6 +4,8 @@
 /// Their results are kept for `retention`. When the results take too much memory, the oldest
 /// ones are deleted; a repeat of such a call fails, and is not executed.
 ///
+/// A key that comes again with another request is refused: the first result would not answer it.
+///
 /// Pure. Not thread-safe; each provider owns one. Cost: O(log calls).
 #pragma once
 
@@ -16,8 +18,20 @@
 #include <deque>
 #include <map>
 #include <optional>
+#include <string_view>
 
 namespace troupe::router {
+
+/// Whether a client outside of the cluster has chosen the key of the call. The keys of stored
+/// messages and of jobs identify their call by themselves.
+[[nodiscard]] bool has_client_key(const invocation& x);
+
+/// Entities store it, so it must not change.
+[[nodiscard]] std::uint64_t request_hash(std::string_view content);
+
+/// The error for a key that comes with another request. HTTP clients get the status 422.
+/// Source: draft-ietf-httpapi-idempotency-key-header.
+[[nodiscard]] error key_reused();
 
 class keyed_calls {
 public:
@@ -38,18 +52,25 @@ public:
 
   [[nodiscard]] known_call find(const call_id& x) const;
 
+  /// The same. If the first call had another request, the result is `key_reused`.
+  [[nodiscard]] known_call find(const invocation& x) const;
+
   /// Whether no further call can be remembered.
   [[nodiscard]] bool full() const { return calls_.size() >= size_max_; }
 
   /// @pre the call is unknown.
   void started(const call_id& x);
+  void started(const invocation& x);
 
   /// @pre the call is running.
   void finished(const invocation_result& x, time_point now);
 
   /// Instead of `finished`, if the service recognises repeats itself.
   /// @pre the call is running.
-  void forget(const call_id& x) { calls_.erase(x); }
+  void forget(const call_id& x) {
+    calls_.erase(x);
+    requests_.erase(x);
+  }
 
   /// Deletes what is older than `retention`. Call it every `retention / 10` or so.
   void tick(time_point now);
@@ -62,13 +83,19 @@ private:
     time_point since;
   };
 
+  struct first_request {
+    content_form form = content_form::protobuf;
+    std::uint64_t hash = 0;
+  };
+
   void delete_oldest_result();
 
   std::size_t size_max_;
   std::size_t bytes_max_;
   duration retention_;
   std::map<call_id, std::optional<invocation_result>> calls_; // None: it is running.
-  std::deque<finished_call> finished_;                        // The oldest first.
+  std::map<call_id, first_request> requests_; // Of the calls with the key of a client.
+  std::deque<finished_call> finished_;        // The oldest first.
   std::size_t deleted_count_ = 0; // Of the oldest calls, which have no result any more.
   std::size_t bytes_ = 0;
 };

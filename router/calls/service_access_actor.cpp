@@ -2,6 +2,7 @@
 #include "router/calls/authorizer_wire.hpp"
 #include "router/calls/caller_name.hpp"
 #include "router/calls/description_wire.hpp"
+#include "router/calls/entity_key.hpp"
 #include "router/calls/service_host_actor.hpp"
 #include "router/rules/authorizer.hpp"
 #include "router/rules/call_filter.hpp"
@@ -15,6 +16,9 @@
 namespace troupe::router {
 
 std::optional<error> service_host_state::access_error(const invocation& x) {
+  // An entity takes timers only from itself, and they belong to its changes.
+  if (service_.entity_field != 0 && x.method == timer_method)
+    return error{};
   // Everybody may read descriptions: JSON calls are translated with them.
   if (!policy_ || x.method == describe_method)
     return error{};

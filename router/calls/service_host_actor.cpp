@@ -213,7 +213,7 @@ void service_host_state::on(invocation& x) {
 }
 
 void service_host_state::on_keyed(const invocation& x, taken_call& taken) {
-  auto known = keyed_->find(x.id);
+  auto known = keyed_->find(x);
   switch (known.verdict) {
     case keyed_calls::verdict::unknown:
       run(x, taken);
@@ -282,7 +282,7 @@ void service_host_state::run(const invocation& x, taken_call& taken) {
     return;
   }
   if (x.keyed)
-    keyed_->started(x.id);
+    keyed_->started(x);
   const auto [number, call] = running_.add();
   call = {
     .id = x.id,

@@ -10,6 +10,9 @@ troupe_library(NAME router_entities
     outbox_queue.cpp
     outgoing_message_wire.cpp
     subscription.cpp
+    timer.proto
+    timer_queue.cpp
+    timer_wire.cpp
   COLD
     admin.proto
     entities_part.cpp

@@ -3,6 +3,7 @@
 #include "actors/base/assert.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <iterator>
 #include <map>
 
@@ -13,6 +14,9 @@ namespace {
 // More calls in one record would delay the first of them.
 constexpr auto round_calls_max = std::size_t{128};
 constexpr auto round_bytes_max = std::size_t{1} << 20;
+
+// Longer than a failover.
+constexpr auto erase_page_time = duration{std::chrono::seconds{10}};
 
 std::string describe(const entity_name& x) {
   return "the entity '" + x.key + "' of " + x.service;
@@ -41,13 +45,14 @@ void activation::round::add(const entity_call& call, entity_result&& result) {
   bytes += result.reply.size();
   // An earlier attempt may still be on its way to the shard. The write prevents it.
   const auto keeps_reply
-    = !call.idempotent && !result.temporary && (has_changes || call.repeated);
+    = !result.temporary
+      && (call.idempotent ? call.keyed && has_changes : has_changes || call.repeated);
   changes = changes || keeps_reply;
   calls.push_back({call, std::move(result.reply), keeps_reply});
 }
 
 time_point activation::round::deadline() const {
-  auto result = time_point::min();
+  auto result = own_deadline;
   for (const auto& x : calls)
     result = std::max(result, x.call.deadline);
   return result;
@@ -69,7 +74,7 @@ activation::output activation::call(entity_call x, time_point now) {
     return out;
   }
   known_.insert(x.id);
-  const auto may_be_stored = x.repeated && !x.idempotent;
+  const auto may_be_stored = x.repeated && (!x.idempotent || x.keyed);
   waiting_.push_back({x, may_be_stored});
   run_next(out, now);
   return out;
@@ -100,8 +105,8 @@ activation::output activation::ended(entity_result x, time_point now) {
   } else {
     exceptions_ = 0;
     renewed_ = x.failed;
-    if (!x.failed && x.changes.state)
-      copy_->bytes = *x.changes.state;
+    if (!x.failed)
+      apply(x.changes);
     ended_.add(call, std::move(x));
     alone_ -= std::min<std::size_t>(alone_, 1);
   }
@@ -129,8 +134,96 @@ activation::output activation::threw(error why, time_point now) {
   return out;
 }
 
+/// Changes the copy. Removes from `x` what changes nothing.
+void activation::apply(entity_changes& x) {
+  if (x.erases)
+    erase(x);
+  if (x.state)
+    copy_->bytes = *x.state;
+  if (x.state || !x.rows.empty())
+    copy_->life = entity_life::exists;
+  std::erase_if(x.timers, [this](const auto& each) {
+    return !each.second && !copy_->timers.contains(each.first);
+  });
+  for (auto& [name, value] : x.timers) {
+    if (value && is_part_of_entity(name))
+      copy_->life = entity_life::exists;
+    change_timer(ended_, name, std::move(value));
+  }
+}
+
+void activation::change_timer(
+  round& in, const std::string& name, std::optional<new_timer> to) {
+  if (const auto before = copy_->timers.extract(name); !before.empty())
+    in.timer_rows.insert_or_assign(before.mapped(), std::nullopt);
+  if (!to)
+    return;
+  const auto what = to->what;
+  in.bytes += to->message.size();
+  copy_->timers.emplace(name, what);
+  in.timer_rows.insert_or_assign(what, std::move(to));
+}
+
+const timer_table& activation::timers() const {
+  static const auto none = timer_table{};
+  return copy_ ? copy_->timers : none;
+}
+
+// -- erasing
+
+void activation::erase(entity_changes& x) {
+  renewed_ = true;
+  x.state.reset();
+  x.rows.clear();
+  std::erase_if(x.timers, [](const auto& each) { return is_part_of_entity(each.first); });
+  x.erases = exists();
+  if (!x.erases)
+    return;
+  for (const auto& each : copy_->timers)
+    if (is_part_of_entity(each.first))
+      x.timers.emplace(each.first, std::nullopt);
+  copy_->bytes.clear();
+  copy_->life = entity_life::erasing;
+  ended_.rows.clear();
+  ended_.erases = true;
+  erased_below_.clear();
+}
+
+bool activation::is_erasing() const {
+  return (copy_ && copy_->life == entity_life::erasing) || (sent_ && sent_->erases);
+}
+
+void activation::continue_erasing(output& out, time_point now) {
+  sent_ = round{};
+  sent_->changes = true;
+  sent_->erases = true;
+  sent_->own_deadline = now + erase_page_time;
+  out.scan = scan{erased_below_, sent_->deadline()};
+}
+
+activation::output activation::scanned(
+  const std::vector<std::string>& names, std::optional<new_timer> reminder) {
+  TROUPE_ASSERT(sent_ && sent_->erases);
+  for (const auto& x : names)
+    sent_->rows.insert_or_assign(x, std::nullopt);
+  if (!names.empty())
+    erased_below_ = names.back();
+  if (!reminder)
+    copy_->life = entity_life::erased;
+  if (const auto name = timer_name(timer_kind::erasure);
+      !reminder || !copy_->timers.contains(name))
+    change_timer(*sent_, name, std::move(reminder));
+  auto out = output{};
+  write_round(out);
+  return out;
+}
+
+// -- writing
+
 void activation::go_on(output& out, time_point now) {
   send_round(out);
+  if (!sent_ && is_erasing())
+    continue_erasing(out, now);
   run_next(out, now);
 }
 
@@ -139,16 +232,26 @@ void activation::send_round(output& out) {
     return;
   sent_ = std::exchange(ended_, {});
   const auto deadline = sent_->deadline();
-  if (!sent_->changes) {
+  if (!sent_->changes)
     out.check = check{deadline};
-    return;
-  }
+  else if (sent_->erases)
+    out.scan = scan{erased_below_, deadline};
+  else
+    write_round(out);
+}
+
+void activation::write_round(output& out) {
   auto what = entity_write{
     copy_->version, copy_->bytes, sent_->rows, std::exchange(sent_->messages, {}), {}};
   for (const auto& x : sent_->calls)
     if (x.keeps_reply)
       what.replies.emplace_back(x.call.id, x.reply);
-  out.write = write{std::move(what), deadline};
+  if (!sent_->timer_rows.empty())
+    what.timers = encode(copy_->timers);
+  what.timer_rows = std::exchange(sent_->timer_rows, {});
+  sent_->writes_state = exists() || sent_->erases || what.timers;
+  what.life = sent_->writes_state ? std::optional{copy_->life} : std::nullopt;
+  out.write = write{std::move(what), sent_->deadline()};
 }
 
 void activation::run_next(output& out, time_point now) {
@@ -160,7 +263,7 @@ void activation::run_next(output& out, time_point now) {
       fail(ec::deadline_exceeded, "the call waited too long for " + describe(name_)));
     waiting_.pop_front();
   }
-  if (waiting_.empty() || round_is_full())
+  if (waiting_.empty() || round_is_full() || is_erasing())
     return;
   if (!copy_ || waiting_.front().may_be_stored) {
     start_fetch(out);
@@ -190,6 +293,9 @@ activation::output activation::fetched(
   const auto asked = *std::exchange(fetching_, std::nullopt);
   if (asked.state) {
     copy_ = std::move(state);
+    if (!copy_->version)
+      copy_->life = entity_life::erased;
+    erased_below_.clear();
     renewed_ = true;
   }
   auto known = std::map<call_id, std::optional<std::string>>{};
@@ -205,7 +311,7 @@ activation::output activation::fetched(
     reply(out, x.call.id, std::move(*found->second));
     return true;
   });
-  run_next(out, now);
+  go_on(out, now);
   return out;
 }
 
@@ -231,10 +337,11 @@ activation::output
 activation::written(std::optional<std::uint64_t> version, time_point now) {
   TROUPE_ASSERT(sent_ && sent_->changes);
   auto out = output{};
+  const auto wrote_state = sent_->writes_state;
   answer_round(out);
-  if (version)
+  if (wrote_state && version)
     copy_->version = version;
-  else
+  else if (wrote_state)
     drop_copy();
   go_on(out, now);
   return out;
@@ -270,6 +377,12 @@ activation::output activation::failed(const error& why, time_point now) {
     // Nothing was written. Only the call with the large change should fail.
     alone_ = lost.calls.size();
     run_again(std::move(lost), false);
+  } else if (lost.calls.empty()) {
+    // Otherwise they would begin the next attempt at once. A repeated call may have counted.
+    answer_waiting(
+      out, fail(
+             ec::deadline_exceeded,
+             describe(name_) + " is still being erased: " + sentence_of(why)));
   } else {
     for (const auto& x : lost.calls)
       reply(out, x.call.id, why);

@@ -13,6 +13,9 @@
 /// The reply to a call that must not be executed twice is stored with its changes. If the
 /// call comes again, to this node or to another one, it gets that reply.
 ///
+/// A call that erases the entity ends its round. The write of that round deletes the first page
+/// of the entity's rows. If more are left, further writes delete them before the next call runs.
+///
 /// Pure: the caller performs the output. Not thread-safe.
 /// Cost: an event O(log calls), and O(calls) after a conflict.
 #pragma once
@@ -58,6 +61,12 @@ public:
     time_point deadline;
   };
 
+  /// Asks for a page of the names of the entity's rows. Report with `scanned` or `failed`.
+  struct scan {
+    std::string from; ///< The least name.
+    time_point deadline;
+  };
+
   /// Execute this call. Report with `ended` or `threw`.
   struct run {
     call_id which;
@@ -70,6 +79,7 @@ public:
     std::optional<activation::write> write;
     std::optional<activation::check> check;
     std::optional<activation::fetch> fetch;
+    std::optional<activation::scan> scan;
     std::optional<activation::run> run;
   };
 
@@ -90,6 +100,10 @@ public:
     stored_state state, std::vector<std::optional<std::string>> replies, time_point now);
   [[nodiscard]] output fetch_failed(const error& why, time_point now);
 
+  /// `reminder` is a timer of the kind `timer_kind::erasure`; none if no more rows follow.
+  [[nodiscard]] output
+  scanned(const std::vector<std::string>& names, std::optional<new_timer> reminder);
+
   /// `version` is the new one of the state; none if it is unknown.
   [[nodiscard]] output written(std::optional<std::uint64_t> version, time_point now);
   /// A condition of the write did not hold, so it has changed nothing.
@@ -101,6 +115,13 @@ public:
   /// The state that the next call will see.
   /// @pre a call runs.
   [[nodiscard]] const std::string& state() const { return copy_->bytes; }
+
+  /// Whether the entity has been created and not erased since, as the next call will see it.
+  /// @pre a call runs.
+  [[nodiscard]] bool exists() const { return copy_->life == entity_life::exists; }
+
+  /// The timers as earlier calls have left them. Empty if the running call must run again.
+  [[nodiscard]] const timer_table& timers() const;
 
   /// A row as earlier calls have left it, if it is not stored yet; null otherwise.
   [[nodiscard]] const std::optional<std::string>*
@@ -115,7 +136,7 @@ public:
 
   /// Whether nothing is lost when the activation is dropped.
   [[nodiscard]] bool idle(time_point now) const {
-    return known_.empty() && now >= refused_until_;
+    return known_.empty() && !sent_ && now >= refused_until_;
   }
 
   /// Of the stored state; none if it is not known.
@@ -127,10 +148,13 @@ public:
   [[nodiscard]] const std::string& last_exception() const { return last_exception_; }
 
   [[nodiscard]] std::size_t bytes() const {
-    return sizeof(*this) + name_.key.size() + (copy_ ? copy_->bytes.size() : 0);
+    return sizeof(*this) + name_.key.size()
+           + (copy_ ? copy_->bytes.size() + copy_->timers.size() * timer_bytes : 0);
   }
 
 private:
+  static constexpr auto timer_bytes = std::size_t{128}; // In the memory, roughly.
+
   struct waiting_call {
     entity_call call;
     bool may_be_stored = false; // Its reply must be looked up first.
@@ -147,7 +171,11 @@ private:
     bool changes = false;
     std::map<std::string, std::optional<std::string>> rows;
     std::vector<outbox_message> messages;
+    std::map<entity_timer, std::optional<new_timer>> timer_rows;
+    bool erases = false;
+    bool writes_state = false; // Known when it is sent.
     std::size_t bytes = 0;
+    time_point own_deadline = time_point::min(); // Of a round without calls.
 
     void add(const entity_call& call, entity_result&& result);
     [[nodiscard]] time_point deadline() const;
@@ -155,6 +183,12 @@ private:
 
   [[nodiscard]] error obstacle(const entity_call& x, time_point now) const;
   [[nodiscard]] bool round_is_full() const;
+  [[nodiscard]] bool is_erasing() const;
+  void apply(entity_changes& x);
+  void erase(entity_changes& x);
+  void change_timer(round& in, const std::string& name, std::optional<new_timer> to);
+  void continue_erasing(output& out, time_point now);
+  void write_round(output& out);
   void start_fetch(output& out);
   void go_on(output& out, time_point now);
   void send_round(output& out);
@@ -176,6 +210,7 @@ private:
   std::optional<round> sent_;
   std::size_t alone_ = 0; // The next calls that must not share a write.
   std::optional<fetch> fetching_;
+  std::string erased_below_; // Rows with lesser names are deleted.
 
   std::optional<stored_state> copy_; // The version is that of the last write.
   bool renewed_ = false;             // The state in memory is not that of `copy_`.

@@ -6,6 +6,7 @@
 
 #include "actors/base/time.hpp"
 #include "router/calls/call.hpp"
+#include "router/entities/timer.hpp"
 
 #include <compare>
 #include <cstddef>
@@ -31,6 +32,8 @@ struct entity_call {
   bool repeated = false;    ///< An earlier attempt may have been executed.
   bool from_itself = false; ///< A call that the entity executes has led to this one.
   time_point deadline = time_point::max();
+  /// It may be repeated much later. Then even an idempotent call would undo other changes.
+  bool keyed = false;
 };
 
 /// What a call has changed.
@@ -39,7 +42,13 @@ struct entity_changes {
   std::map<std::string, std::optional<std::string>> rows; ///< None: the row is deleted.
   std::vector<std::string> messages;                      ///< For the outbox.
 
-  [[nodiscard]] bool empty() const { return !state && rows.empty() && messages.empty(); }
+  timer_changes timers{};
+  /// Replaces the changes of the state, of rows, and of the timers that are part of the entity.
+  bool erases = false;
+
+  [[nodiscard]] bool empty() const {
+    return !state && rows.empty() && messages.empty() && timers.empty() && !erases;
+  }
 };
 
 /// How a call has ended.
@@ -52,11 +61,21 @@ struct entity_result {
   bool temporary = false;
 };
 
+/// The type of the row of the state. The numbers are stored.
+enum class entity_life : std::uint8_t {
+  exists = 0,
+  /// The row stays for a while, so that its version refuses writes that began before.
+  erased = 1,
+  erasing = 2, ///< Erased, and rows are left. No call runs until they are deleted.
+};
+
 /// The state as it is stored.
 struct stored_state {
   /// Of its row; none if there is no row yet.
   std::optional<std::uint64_t> version;
   std::string bytes;
+  entity_life life = entity_life::exists; ///< Ignored without a version.
+  timer_table timers{};
 };
 
 /// A message for the outbox. Its number is unique among those of its call.
@@ -76,6 +95,11 @@ struct entity_write {
 
   /// Replies to calls that must not be executed twice. None of them may be stored yet.
   std::vector<std::pair<call_id, std::string>> replies;
+
+  /// None: the row of the state stays as it is, so that a reply creates no entity.
+  std::optional<entity_life> life = entity_life::exists;
+  std::optional<std::string> timers{}; ///< The new table. Empty: its row is deleted.
+  std::map<entity_timer, std::optional<new_timer>> timer_rows{}; ///< None: it is deleted.
 };
 
 } // namespace troupe::router

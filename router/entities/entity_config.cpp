@@ -25,6 +25,10 @@ const std::vector<config_key>& entity_config::keys() {
       "Calls that may wait for one entity; further ones fail as busy. Larger survives longer "
       "peaks and failovers, smaller tells callers sooner."),
     key(
+      "timers_max", &c::timers_max, {1, 100'000},
+      "Timers that one entity may have; a method that sets more fails. Each change of a "
+      "timer writes about 20 bytes and the name of each timer of its entity."),
+    key(
       "exceptions_max", &c::exceptions_max, {1, 1'000'000},
       "An entity whose methods throw this many exceptions in a row is refused for a while."),
     key(

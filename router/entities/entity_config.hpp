@@ -16,6 +16,7 @@ struct entity_config {
   std::chrono::milliseconds idle_after = std::chrono::minutes{2};
   byte_size bytes_max = mib(256);
   std::uint32_t waiting_max = 1'000;
+  std::uint32_t timers_max = 10'000;
   std::uint32_t exceptions_max = 5;
   std::chrono::milliseconds refuse_for{10'000};
 

@@ -1,5 +1,6 @@
 #include "router/entities/entity_rows.hpp"
 
+#include <algorithm>
 #include <concepts>
 #include <utility>
 
@@ -29,6 +30,45 @@ std::string message_key(const entity_name& of, const outbox_message& x) {
   return result;
 }
 
+constexpr auto timer_time_bytes = std::size_t{8};
+constexpr auto timer_prefix_bytes = 1 + 2 * timer_time_bytes;
+
+// No Protobuf message begins with it. So a master of a version without timers, which takes all
+// rows of the outbox for messages, cannot deliver a timer early.
+constexpr auto waiting_timer_byte = '\0';
+
+std::string waiting_timer_key(const entity_name& of, const entity_timer& x) {
+  auto result = first_timer_key(x.due_ms);
+  append_big_endian(result, x.id);
+  return result + state_key(of);
+}
+
+storage::effect due_timer(std::string_view waiting_key, std::string message) {
+  auto key
+    = std::string{waiting_key.substr(std::min(timer_prefix_bytes, waiting_key.size()))};
+  key.append(1, 'w').append(waiting_key.substr(1, timer_prefix_bytes - 1));
+  return {std::move(key), storage::row{0, 0, 0, std::move(message)}, space::outbox};
+}
+
+void add_timers(
+  storage::conditional_write& to, const entity_name& of, entity_write& what) {
+  if (what.timers) {
+    auto change = storage::effect{timers_key(of), std::nullopt, space::app};
+    if (!what.timers->empty())
+      change.value = storage::row{0, 0, 0, std::move(*what.timers)};
+    to.effects.push_back(std::move(change));
+  }
+  for (auto& [which, value] : what.timer_rows) {
+    auto change
+      = storage::effect{waiting_timer_key(of, which), std::nullopt, space::outbox};
+    if (value && value->is_due)
+      change = due_timer(change.key, std::move(value->message));
+    else if (value)
+      change.value = storage::row{0, 0, 0, waiting_timer_byte + value->message};
+    to.effects.push_back(std::move(change));
+  }
+}
+
 } // namespace
 
 // The size keeps the rows of a key apart from those of a longer one.
@@ -50,6 +90,32 @@ std::string table_key(std::string_view table, std::string_view key) {
   return std::string{"t"}.append(table).append("/").append(key);
 }
 
+std::string request_hash_key(const entity_name& of, const call_id& call) {
+  return reply_key(of, call) + 'h';
+}
+
+std::string timers_key(const entity_name& of) { return state_key(of) + 't'; }
+
+std::string first_timer_key(std::uint64_t due_ms) {
+  auto result = std::string(1, timer_mark);
+  append_big_endian(result, due_ms);
+  return result;
+}
+
+std::uint64_t due_of_timer(std::string_view key) {
+  auto result = std::uint64_t{0};
+  for (std::size_t i = 1; i <= timer_time_bytes; ++i)
+    result = result << 8U | (i < key.size() ? static_cast<std::uint8_t>(key[i]) : 0U);
+  return result;
+}
+
+void add_firing(
+  storage::conditional_write& to, const std::string& key, const storage::row& x) {
+  to.when.push_back({key, storage::has_version{x.version}, space::outbox});
+  to.effects.push_back({key, std::nullopt, space::outbox});
+  to.effects.push_back(due_timer(key, x.bytes.substr(x.bytes.empty() ? 0 : 1)));
+}
+
 storage::conditional_write
 to_write(const entity_name& of, entity_write what, std::uint64_t replies_expire_at_ms) {
   auto result = storage::conditional_write{
@@ -60,8 +126,13 @@ to_write(const entity_name& of, entity_write what, std::uint64_t replies_expire_
   else
     result.when.push_back({state, storage::is_absent{}, space::app});
   // Also if it is the same as before, because its version stands for all rows.
-  result.effects.push_back(
-    {state, storage::row{0, 0, 0, std::move(what.state)}, space::app});
+  if (what.life) {
+    const auto type = static_cast<std::uint8_t>(*what.life);
+    const auto expires = what.life == entity_life::erased ? replies_expire_at_ms : 0;
+    result.effects.push_back(
+      {state, storage::row{type, 0, expires, std::move(what.state)}, space::app});
+  }
+  add_timers(result, of, what);
   for (auto& [name, value] : what.rows) {
     auto change = storage::effect{row_key(of, name), std::nullopt, space::app};
     if (value)
@@ -84,7 +155,7 @@ std::vector<std::string>
 keys_of(const entity_name& of, bool state, const std::vector<call_id>& calls) {
   auto result = std::vector<std::string>{};
   if (state)
-    result.push_back(state_key(of));
+    result = {state_key(of), timers_key(of)};
   for (const auto& x : calls)
     result.push_back(reply_key(of, x));
   return result;
@@ -95,14 +166,20 @@ expected<fetched_entity> read_entity(std::string_view reply, bool state) {
   if (!rows)
     return std::move(rows.error());
   auto result = fetched_entity{};
-  for (auto& x : *rows) {
-    if (std::exchange(state, false)) {
-      if (x)
-        result.state = {x->version, std::move(x->bytes)};
-    } else {
-      result.replies.push_back(x ? std::optional{std::move(x->bytes)} : std::nullopt);
+  auto next = rows->begin();
+  if (state && next != rows->end())
+    if (auto& x = *next++)
+      result.state = {x->version, std::move(x->bytes), static_cast<entity_life>(x->type)};
+  if (state && next != rows->end())
+    if (const auto& x = *next++) {
+      auto timers = decode_timers(x->bytes);
+      if (!timers)
+        return fail(ec::corrupt, "the table of the entity's timers cannot be read");
+      result.state.timers = std::move(*timers);
     }
-  }
+  for (; next != rows->end(); ++next)
+    result.replies.push_back(
+      *next ? std::optional{std::move((*next)->bytes)} : std::nullopt);
   return result;
 }
 

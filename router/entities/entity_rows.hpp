@@ -6,14 +6,22 @@
 ///     part      = ""                                     ; the state
 ///               | "r" name                               ; a row of the entity
 ///               | "c" caller:16 number:u64               ; the reply to a call; expires
+///               | "c" caller:16 number:u64 "h"           ; the hash of its request; expires
+///               | "t"                                    ; the table of its timers
 ///     table     = "t" name "/" key
 ///
 /// Messages of the outbox are in the space `space::outbox`, so that they can be found without
 /// reading anything else: entity "m" caller:16 number:u64 message:u32.
+///
+/// So are timers. The value of one that waits is a zero byte and its message.
+///
+///     waiting   = "t" due:u64 id:u64 entity
+///     due       = entity "w" due:u64 id:u64              ; a message like all others
 #pragma once
 
 #include "actors/base/error.hpp"
 #include "router/entities/entity_call.hpp"
+#include "router/entities/outbox_keys.hpp"
 #include "storage/model/data.hpp"
 
 #include <cstdint>
@@ -28,16 +36,27 @@ namespace troupe::router {
 [[nodiscard]] std::string row_key(const entity_name& of, std::string_view name);
 [[nodiscard]] std::string reply_key(const entity_name& of, const call_id& call);
 [[nodiscard]] std::string table_key(std::string_view table, std::string_view key);
+[[nodiscard]] std::string request_hash_key(const entity_name& of, const call_id& call);
+[[nodiscard]] std::string timers_key(const entity_name& of);
+
+/// Returns the least key of the timers that are due at `due_ms`.
+[[nodiscard]] std::string first_timer_key(std::uint64_t due_ms);
+[[nodiscard]] std::uint64_t due_of_timer(std::string_view key);
+
+/// Lets `to` replace the row of a waiting timer by its message, unless that row has changed.
+void add_firing(
+  storage::conditional_write& to, const std::string& key, const storage::row& x);
 
 /// What shards reply to the writes below.
 inline constexpr auto write_done = std::string_view{"done"};
 inline constexpr auto write_refused = std::string_view{"refused"};
 
-/// Stored replies expire at `replies_expire_at_ms`, in milliseconds since 1970.
+/// Stored replies and the state of an erased entity expire at `replies_expire_at_ms`, in
+/// milliseconds since 1970.
 [[nodiscard]] storage::conditional_write
 to_write(const entity_name& of, entity_write what, std::uint64_t replies_expire_at_ms);
 
-/// Returns the keys of the state, if wanted, and of the replies to `calls`.
+/// Returns the keys of the state and the timers, if wanted, and of the replies to `calls`.
 [[nodiscard]] std::vector<std::string>
 keys_of(const entity_name& of, bool state, const std::vector<call_id>& calls);
 

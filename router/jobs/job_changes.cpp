@@ -1,5 +1,6 @@
 #include "router/jobs/job_changes.hpp"
 
+#include "actors/base/text.hpp"
 #include "registry/entries.hpp"
 #include "router/http/webhook_url.hpp"
 
@@ -14,7 +15,8 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr auto name_bytes_max = std::size_t{200};
+constexpr auto name_bytes_max = std::size_t{64} << 10U;
+constexpr auto web_name_bytes_max = std::size_t{200};
 constexpr auto content_bytes_max = std::size_t{64} << 10U;
 constexpr auto urls_max = std::size_t{100};
 constexpr auto retries_max = 1'000U;
@@ -27,11 +29,14 @@ error wrong(std::string what) { return fail(ec::invalid_argument, std::move(what
 
 error none() { return fail(ec::not_found, "there is no such job; 'jobs' lists them"); }
 
-error check_name(const std::string& x) {
-  const auto is_visible
-    = [](char c) { return static_cast<unsigned char>(c) > ' ' && c != '\x7f'; };
-  if (x.empty() || x.size() > name_bytes_max || !std::ranges::all_of(x, is_visible))
-    return wrong("the name of a job has 1 to 200 characters, and no blanks");
+// Web servers get the name in a field of the request.
+error check_web_name(const std::string& x) {
+  const auto is_control
+    = [](char c) { return static_cast<unsigned char>(c) < ' ' || c == '\x7f'; };
+  if (x.size() > web_name_bytes_max || std::ranges::any_of(x, is_control))
+    return wrong(
+      "the name of a job that sends HTTP requests has at most 200 bytes, and no control "
+      "characters");
   return {};
 }
 
@@ -57,9 +62,23 @@ bool repeats_as_before(const job_order& before, job_order now) {
 
 } // namespace
 
+error check_name(const std::string& x) {
+  if (x.empty() || x.size() > name_bytes_max)
+    return wrong("the name of a job has from 1 byte to 64 KiB");
+  for (auto rest = std::string_view{x}; !rest.empty();
+       rest.remove_prefix(utf8_size(rest)))
+    if (utf8_size(rest) == 0)
+      return wrong(
+        "the name of a job is a text in UTF-8; write other bytes as hex digits");
+  return {};
+}
+
 error check(const std::string& name, const job_order& x) {
   if (auto why = check_name(name))
     return why;
+  if (x.action == job_action::get || x.action == job_action::post)
+    if (auto why = check_web_name(name))
+      return why;
   if (auto why = check_target(x))
     return why;
   if (x.content.size() > content_bytes_max)
@@ -94,6 +113,18 @@ expected<changed_job> order_job(
   if (!result.next)
     return wrong("this time is over; say when the job is to run");
   return changed_job{std::move(result)};
+}
+
+expected<changed_job> order_job_late(
+  const job_order& what, std::optional<job> present, wall_point now, time_zones& zones) {
+  if (!what.cron.empty() || what.every != duration::zero())
+    return order_job(what, std::move(present), true, now, zones);
+  if (present && present->order == what)
+    return changed_job{std::move(*present)};
+  const auto before = wall_point{what.at - 1ms};
+  if (present)
+    present->last = std::min(present->last, before);
+  return order_job(what, std::move(present), true, std::min(now, before), zones);
 }
 
 expected<changed_job> run_now(std::optional<job> x, wall_point now) {

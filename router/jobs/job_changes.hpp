@@ -11,6 +11,9 @@
 
 namespace troupe::jobs {
 
+/// Accepts any text in UTF-8 of up to 64 KiB, so that a name can contain the key of an entity.
+[[nodiscard]] error check_name(const std::string& x);
+
 /// Fails with ec::invalid_argument if the job could never run.
 [[nodiscard]] error check(const std::string& name, const job_order& x);
 
@@ -20,6 +23,11 @@ namespace troupe::jobs {
 [[nodiscard]] expected<changed_job> order_job(
   const job_order& what, std::optional<job> present, bool may_replace, wall_point now,
   time_zones& zones);
+
+/// The same for an order that was given earlier, and may arrive twice. A single time that is
+/// over is due at once, and a job that has this order already stays as it is.
+[[nodiscard]] expected<changed_job> order_job_late(
+  const job_order& what, std::optional<job> present, wall_point now, time_zones& zones);
 
 /// Lets it run once, also if it is paused.
 [[nodiscard]] expected<changed_job> run_now(std::optional<job> x, wall_point now);

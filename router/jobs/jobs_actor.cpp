@@ -39,8 +39,7 @@ std::vector<job_row> jobs_of(std::vector<storage::outbox_row>& rows) {
   return result;
 }
 
-bool is_in(const std::vector<storage::slot_range>& slots, const std::string& job_name) {
-  const auto in = router::key_slot(job_name);
+bool is_in(const std::vector<storage::slot_range>& slots, slot in) {
   const auto found = std::ranges::lower_bound(slots, in, {}, &storage::slot_range::last);
   return found != slots.end() && found->contains(in);
 }
@@ -91,7 +90,10 @@ void jobs_state::start(const jobs_environment* environment, random_source random
     metrics.make_counter(
       "troupe_jobs_failures_total", "Runs of jobs that have failed or are unknown."),
     metrics.make_histogram(
-      "troupe_jobs_lateness_seconds", "How much later than planned runs have begun.")});
+      "troupe_jobs_lateness_seconds", "How much later than planned runs have begun."),
+    metrics.make_histogram(
+      "troupe_jobs_timer_lateness_seconds",
+      "How much later than planned timers of entities have entered the outbox.")});
   rows_.read = [this](router::data_read_request x, const router::rows_answered& done) {
     ask_data(self_, environment_->data, std::move(x), done);
   };
@@ -120,8 +122,11 @@ void jobs_state::on(const router::data_changed& x) {
 
 void jobs_state::on(const storage::outbox_owned& x) {
   if (x.slots_now && shards_.contains(x.shard)) { // Runs in the other slots go on.
-    shards_.at(x.shard).jobs.keep_only(
-      [&](const std::string& job_name) { return is_in(*x.slots_now, job_name); });
+    shards_.at(x.shard).jobs.keep_only([&](const std::string& job_name) {
+      return is_in(*x.slots_now, router::key_slot(job_name));
+    });
+    shards_.at(x.shard).timers.keep_only(
+      [&](slot in) { return is_in(*x.slots_now, in); });
     return;
   }
   const auto was_owned = shards_.erase(x.shard) > 0;
@@ -150,8 +155,10 @@ void jobs_state::read_page(shard_id shard, const storage::outbox_place& from) {
       storage::read_outbox{shard, from, page_count, page_bytes})
     .then(
       [this, report, shard, mastership](storage::outbox_page& x) {
-        report(
-          [&](shard_jobs& jobs, moment at) { return jobs.read(jobs_of(x.rows), at); });
+        report([&](shard_jobs& jobs, moment at) {
+          find_timers(shard, x.rows);
+          return jobs.read(jobs_of(x.rows), at);
+        });
         const auto found = shards_.find(shard);
         if (x.next && found != shards_.end() && found->second.mastership == mastership)
           read_page(shard, *x.next);
@@ -170,9 +177,11 @@ void jobs_state::read_page(shard_id shard, const storage::outbox_place& from) {
 }
 
 void jobs_state::on(storage::outbox_grew& x) {
-  if (shards_.contains(x.shard))
-    report_to(x.shard)(
-      [&](shard_jobs& jobs, moment at) { return jobs.changed(jobs_of(x.added), at); });
+  if (!shards_.contains(x.shard))
+    return;
+  find_timers(x.shard, x.added);
+  report_to(x.shard)(
+    [&](shard_jobs& jobs, moment at) { return jobs.changed(jobs_of(x.added), at); });
 }
 
 jobs_state::reporter jobs_state::report_to(shard_id shard) {
@@ -194,6 +203,7 @@ void jobs_state::tick(std::uint64_t number) {
       read_page(shard, *std::exchange(x.unread, std::nullopt));
     }
     perform(shard, x.jobs.tick(now()));
+    perform(shard, x.timers.tick(now().now, now().wall));
   }
   plan_tick();
 }
@@ -205,6 +215,8 @@ void jobs_state::plan_tick() {
   for (const auto& [shard, x] : shards_) {
     plan(x.read_again_at);
     if (const auto wait = x.jobs.wait(now()))
+      plan(now().now + std::min(*wait, sleep_max));
+    if (const auto wait = x.timers.wait(now().now, now().wall))
       plan(now().now + std::min(*wait, sleep_max));
   }
 }

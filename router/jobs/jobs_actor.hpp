@@ -1,5 +1,5 @@
 /// Runs the jobs of the shards of which this node is the master. `shard_jobs` decides
-/// when.
+/// when. It also moves the due timers of entities into the outbox, as `router::timer_queue` decides.
 ///
 /// It also changes jobs for people and services, whose shard may have any master: it
 /// writes the row, and the master is told of it like of every other change.
@@ -11,6 +11,7 @@
 #include "router/data/data_client_actor.hpp"
 #include "router/data/data_router_actor.hpp"
 #include "router/entities/courier_actor.hpp"
+#include "router/entities/timer_queue.hpp"
 #include "router/http/webhook_io.hpp"
 #include "router/jobs/job_rows.hpp"
 #include "router/jobs/jobs_config.hpp"
@@ -129,11 +130,13 @@ private:
     /// Where to go on reading the jobs, after an attempt that has failed.
     std::optional<storage::outbox_place> unread{};
     time_point read_again_at = time_point::max();
+    router::timer_queue timers{};
   };
   struct counters {
     counter& done;
     counter& failed;
     histogram& lateness;
+    histogram& timer_lateness;
   };
   struct web_request {
     std::unique_ptr<monitor::webhook_post> what;
@@ -153,6 +156,16 @@ private:
     const shard_jobs::request& x, const std::function<void(const error&)>& done);
   void ask_server(const shard_jobs::request& x, std::function<void(const error&)> done);
   void tell(const shard_jobs::finished_run& x);
+
+  // In timers_actor.cpp.
+  using timer_event
+    = std::function<router::timer_queue::output(router::timer_queue&, moment)>;
+  using timer_reporter = std::function<void(const timer_event&)>;
+  [[nodiscard]] timer_reporter report_to_timers(shard_id shard);
+  void find_timers(shard_id shard, const std::vector<storage::outbox_row>& rows);
+  void perform(shard_id shard, router::timer_queue::output out);
+  void read_timers(shard_id shard, const router::timer_queue::scan& x);
+  void fire_timers(shard_id shard, router::timer_queue::write x);
 
   void plan_tick();
   [[nodiscard]] moment now() const;

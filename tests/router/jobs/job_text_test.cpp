@@ -137,12 +137,19 @@ TEST_CASE("job_changes: jobs are checked before they are stored") {
   order.service = "demo.Greeter";
   order.method = "Greet";
   CHECK_FALSE(check("beat", order));
-  CHECK(check("two words", order));
+  for (const auto* name : {"two words", "release-\n/\xc3\xa4"})
+    CHECK_FALSE(check(name, order));
+  CHECK_FALSE(check(std::string(1'000, 'x'), order));
+  CHECK(check(std::string(70'000, 'x'), order));
+  CHECK(check("no text \xff", order));
   CHECK(check("", order));
   order.method.clear();
   CHECK(check("beat", order));
   order.action = job_action::get;
   CHECK(check("beat", order));
+  order.urls = {"http://127.0.0.1/"};
+  CHECK_FALSE(check("two words", order));
+  CHECK(check("beat\r\nField: x", order));
   order.urls = {"ftp://a/"};
   CHECK(check("beat", order));
 }

@@ -36,6 +36,10 @@
 /// - `later(mail_.Send(request))` makes a call after the method, of any other method.
 ///   `publish(event)` sends a message to all services that subscribe to it. Both are stored
 ///   with the changes. So they happen if and only if the changes do, even if the node dies.
+/// - `later(self_.Expire(request), troupe::in(10min), "hold")` sets a timer. It is stored with the
+///   changes, and takes effect once. Its name is optional, and belongs to this entity: a timer
+///   replaces the one with its name. troupe/entity_base.hpp has `cancel_timer`, `key`, `erase` and
+///   `set_expiry`.
 #pragma once
 
 #include <concepts>
@@ -45,6 +49,7 @@
 #include <string>
 #include <utility>
 
+#include <troupe/entity_base.hpp>
 #include <troupe/service.hpp>
 
 namespace troupe {

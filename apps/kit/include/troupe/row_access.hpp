@@ -9,6 +9,7 @@
 #include <string>
 #include <utility>
 
+#include <troupe/later.hpp>
 #include <troupe/page.hpp>
 #include <troupe/result.hpp>
 #include <troupe/stored_type.hpp>
@@ -76,7 +77,13 @@ public:
   }
 
   /// Stores a call that was made just now, so that it is made when the changes are stored.
-  virtual void later(std::uint64_t call) = 0;
+  virtual void later(std::uint64_t call, const later_options& options) = 0;
+
+  /// See troupe/entity_base.hpp.
+  [[nodiscard]] virtual const std::string& key() const = 0;
+  virtual void erase() = 0;
+  virtual void cancel_timer(const std::string& name) = 0;
+  virtual void set_expiry(const std::optional<job_time>& when) = 0;
 
   /// Stores an event for its subscribers. `type` is the name of its message.
   virtual void publish(const std::string& type, std::string content) = 0;

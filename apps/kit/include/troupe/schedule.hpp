@@ -16,7 +16,10 @@
 /// `later`. One that repeats is given up after some attempts, and made again at its next
 /// time. `jobs` in the shell lists all jobs.
 ///
-/// Wait for the result if the method must not succeed without the job.
+/// In a method of an entity, both functions are part of the method's changes: they count if and
+/// only if those do, and change the job shortly after the reply.
+///
+/// Elsewhere, wait for the result if the method must not succeed without the job.
 #pragma once
 
 #include <chrono>
@@ -39,11 +42,6 @@ cron(std::string expression, std::string zone = {}) {
 /// Whenever `length` has passed, which is at least a second.
 [[nodiscard]] inline detail::job_time every(std::chrono::milliseconds length) {
   return {"every " + std::to_string(length.count()) + " ms", {}, true};
-}
-
-/// Once, when `length` has passed.
-[[nodiscard]] inline detail::job_time in(std::chrono::milliseconds length) {
-  return {"in " + std::to_string(length.count()) + " ms", {}, false};
 }
 
 namespace detail {

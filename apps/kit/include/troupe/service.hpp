@@ -22,6 +22,7 @@
 
 #include <google/protobuf/message.h>
 #include <troupe/environment.hpp>
+#include <troupe/later.hpp>
 #include <troupe/result.hpp>
 #include <troupe/row_access.hpp>
 #include <troupe/stored_type.hpp>
@@ -86,6 +87,7 @@ struct outgoing_call {
   std::string request; ///< As Protobuf.
   std::optional<std::chrono::milliseconds> deadline;
   troupe::attachments attachments;
+  bool may_be_stored = false; ///< See `detail::may_be_stored`.
 };
 
 /// What clients call through: the actor of a service, or something outside of the cluster.
@@ -102,13 +104,6 @@ public:
 
 protected:
   ~caller() = default;
-};
-
-/// When a job is due; see troupe/schedule.hpp.
-struct job_time {
-  std::string text;
-  std::string zone; ///< Empty: UTC.
-  bool repeats = false;
 };
 
 /// A wait for what another thread or actor delivers.
@@ -183,7 +178,8 @@ protected:
   /// The name of the node.
   [[nodiscard]] const std::string& node() const { return host_.node(); }
 
-  /// Runs `what` in this service after `delay`, unless the service ends before.
+  /// Runs `what` in this service after `delay`, unless the service ends before. An entity has
+  /// `later` instead: there it throws std::logic_error.
   void after(std::chrono::milliseconds delay, std::function<void()> what) {
     host_.after(delay, std::move(what));
   }
@@ -197,10 +193,18 @@ protected:
   [[nodiscard]] const attachments& attached() const { return host_.attached(); }
 
   /// Makes a call after this method, if its changes are stored, and repeats it until it
-  /// succeeds: `later(mail_.Send(request))`. Only for entities; see troupe/entity.hpp.
-  template <class Reply>
-  void later(result<Reply> call) {
-    detail::entity_of(*this).later(call.call());
+  /// succeeds: `later(mail_.Send(request))`. With a time, and then perhaps a name, it sets a
+  /// timer. Only for entities; see troupe/entity.hpp. In other services it throws
+  /// std::logic_error, and the call is not made.
+  template <class Reply, class... Options>
+  void later(result<Reply> call, Options&&... options) {
+    static_cast<void>(&detail::is_stored<Reply>);
+    using detail::add_option;
+    auto terms = detail::later_options{};
+    (add_option(terms, std::forward<Options>(options)), ...);
+    if (host_.entity() == nullptr && call.call() != 0)
+      call.cancel();
+    detail::entity_of(*this).later(call.call(), terms);
   }
 
   /// Stores `event` with the changes of this call, and delivers it to all services that
@@ -275,18 +279,19 @@ protected:
     const detail::method_table& of, std::size_t method, const detail::Message& request,
     const call_options& options) {
     auto to = std::make_shared<detail::delivery<Reply>>();
-    const auto number = from_.call(
-      {name_of(of, options), &of.methods[method], request.SerializeAsString(),
-       options.deadline, options.attachments},
-      [to](const outcome<std::string>& x) {
-        auto reply = Reply{};
-        if (!x)
-          to->deliver(x.why());
-        else if (reply.ParseFromString(*x))
-          to->deliver(std::move(reply));
-        else
-          to->deliver(fail(code::internal, "the reply has another type than expected"));
-      });
+    auto what = detail::outgoing_call{
+      name_of(of, options), &of.methods[method], request.SerializeAsString(),
+      options.deadline, options.attachments};
+    what.may_be_stored = detail::may_be_stored<Reply>;
+    const auto number = from_.call(std::move(what), [to](const outcome<std::string>& x) {
+      auto reply = Reply{};
+      if (!x)
+        to->deliver(x.why());
+      else if (reply.ParseFromString(*x))
+        to->deliver(std::move(reply));
+      else
+        to->deliver(fail(code::internal, "the reply has another type than expected"));
+    });
     to->cancel_with(from_, number);
     return result<Reply>{to};
   }

@@ -1,0 +1,90 @@
+/// Turns the due timers of one shard into messages of the outbox. Its master owns one.
+///
+/// The rows of timers are sorted by their due time in each slot. The queue knows only the earliest
+/// time of each slot. When that time has come, it reads a page of the slot from there, and
+/// replaces the due rows by messages with one write. So it never reads the timers that wait,
+/// except for the rest of a page.
+///
+/// Pure: the caller performs the output. Not thread-safe.
+/// Cost: memory O(slots), however many timers wait; an event O(log slots) and a page.
+#pragma once
+
+#include "actors/base/time.hpp"
+#include "storage/model/row_scan.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace troupe::router {
+
+class timer_queue {
+public:
+  /// Slots that are read or written at the same time.
+  static constexpr auto under_way_max = std::size_t{64};
+
+  /// Report with `scanned` or `failed`.
+  struct scan {
+    slot in;
+    storage::row_scan what;
+  };
+
+  /// Report with `written`, `refused` or `failed`.
+  struct write {
+    slot in;
+    storage::conditional_write what;
+    std::vector<std::uint64_t> due_ms; ///< Of its timers.
+  };
+
+  struct output {
+    std::vector<write> writes;
+    std::vector<scan> scans;
+  };
+
+  /// The slot has the row of a timer with this key. Report the first one of each slot that the
+  /// shard has or gets, and each new one. Then call `tick`.
+  void found(slot in, std::string_view key);
+
+  /// Forgets the slots that have moved to another shard.
+  void keep_only(const std::function<bool(slot)>& is_here);
+
+  [[nodiscard]] output
+  scanned(slot in, const storage::row_page& page, time_point now, wall_point wall);
+  [[nodiscard]] output written(slot in, time_point now, wall_point wall);
+  /// A timer of the write was replaced or cancelled meanwhile.
+  [[nodiscard]] output refused(slot in, time_point now, wall_point wall);
+  [[nodiscard]] output failed(slot in, time_point now, wall_point wall);
+
+  /// Call it when `wait` has passed.
+  [[nodiscard]] output tick(time_point now, wall_point wall);
+
+  /// How long nothing happens by itself; none if there is nothing to wait for.
+  [[nodiscard]] std::optional<duration> wait(time_point now, wall_point wall) const;
+
+  /// The slots with timers that wait.
+  [[nodiscard]] std::size_t size() const { return due_.size(); }
+
+private:
+  struct busy_slot {
+    std::uint64_t from_ms = 0;
+    std::optional<std::uint64_t> next_ms{}; // Of the rows behind those of the write.
+    bool has_left = false;
+  };
+
+  void plan(slot in, std::uint64_t due_ms);
+  void finish(slot in, std::optional<std::uint64_t> next_ms);
+
+  std::map<slot, std::uint64_t>
+    due_; // No timer of the slot is earlier, except those under way.
+  std::set<std::pair<std::uint64_t, slot>> order_; // Those of `due_` that are not busy.
+  std::map<slot, busy_slot> busy_;
+  time_point paused_until_ = time_point::min();
+};
+
+} // namespace troupe::router
