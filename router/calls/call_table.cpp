@@ -65,6 +65,7 @@ void call_table::routes_are(choice_table_ptr routes, time_point now, output& out
 template <class Use>
 auto call_table::choose_with(const pending& x, const Use& use) const {
   auto facts = call_facts{.method = x.request.method, .tried = x.tried};
+  facts.attached = &x.request.attachments;
   auto near = std::string{};
   const auto is_readable = x.request.form == content_form::protobuf;
   const auto fields
@@ -240,6 +241,8 @@ std::uint64_t call_table::number_of(const call_id& x) const {
 }
 
 error call_table::no_provider() const {
+  if (routes_ && routes_->lacks_rules())
+    return fail(ec::unreachable, without_rules(caller_.who().node));
   return fail(
     ec::unreachable, !routes_ || routes_->providers().empty()
                        ? "no provider of " + service_ + " is known"

@@ -7,6 +7,7 @@
 #include "router/rules/authorizer.hpp"
 #include "router/rules/call_filter.hpp"
 
+#include <chrono>
 #include <optional>
 #include <string>
 #include <utility>
@@ -15,10 +16,37 @@
 
 namespace troupe::router {
 
+bool service_host_state::knows_rules() const {
+  return !environment_->awaits_rules || (policy_ && !policy_->lacks_rules());
+}
+
+// A new node has the rules within milliseconds. Until then it is not registered, so that callers
+// wait or go elsewhere. If the rules are late it registers, so that callers hear the reason.
+void service_host_state::await_rules() {
+  constexpr auto late_after = std::chrono::seconds{2};
+  offer();
+  if (!knows_rules())
+    after(late_after, [this] {
+      rules_are_late_ = true;
+      offer();
+    });
+}
+
+void service_host_state::offer() {
+  const auto knows = knows_rules();
+  const auto is_leaving = entry_.draining || finishing_.has_value();
+  if (held_ || is_leaving || offered_with_rules_ == knows || !(knows || rules_are_late_))
+    return;
+  offered_with_rules_ = knows;
+  register_provider(instance_);
+}
+
 std::optional<error> service_host_state::access_error(const invocation& x) {
   // An entity takes timers only from itself, and they belong to its changes.
   if (service_.entity_field != 0 && x.method == timer_method)
     return error{};
+  if (!knows_rules() && x.method != describe_method)
+    return fail(ec::busy, without_rules(environment_->calls->here.node));
   // Everybody may read descriptions: JSON calls are translated with them.
   if (!policy_ || x.method == describe_method)
     return error{};

@@ -77,8 +77,8 @@ void service_host_state::start(
   if (service_.is_provider)
     calls_->watch(name_); // For the rules that say who may call.
   instance_ = instance;
-  if (!held_ && service_.is_provider)
-    register_provider(instance);
+  if (service_.is_provider)
+    await_rules();
   context().clock->after(self_, environment->config.retention / 10, caf::tick_atom_v);
 }
 
@@ -125,8 +125,8 @@ void service_host_state::post(std::function<void()> what) {
 }
 
 void service_host_state::resume() {
-  if (std::exchange(held_, false) && service_.is_provider && !entry_.draining)
-    register_provider(instance_);
+  if (std::exchange(held_, false) && service_.is_provider)
+    offer();
 }
 
 void service_host_state::read(data_read_request x, rows_answered done) {
@@ -169,10 +169,12 @@ void service_host_state::register_provider(std::uint32_t instance) {
     .node_name = here.node,
     .host = here.host,
     .tags = here.tags};
+  auto shown = entry_;
+  shown.draining = !knows_rules(); // Callers prefer the providers that execute calls.
   self_
     ->request(
       environment_->registry, registry_deadline,
-      registry::put_entry{registry::key_of(entry_), registry::encode(entry_)})
+      registry::put_entry{registry::key_of(entry_), registry::encode(shown)})
     .then(
       [](caf::ok_atom) {},
       [this](error& why) {
@@ -366,6 +368,7 @@ void service_host_state::on(const routes_changed& x) {
     for (const auto& method : service_.methods)
       entrance_->load().limit_is(
         index_of(method), policy_->settings_of(method.name).provider_calls_max);
+    offer();
   }
   calls_->on(x);
 }

@@ -85,6 +85,7 @@ struct service_host_environment {
   troupe::incarnation incarnation;
   authorizer_config authorizers{};
   std::shared_ptr<parts::troubles> troubles{}; ///< Null: nobody is told of overload.
+  bool awaits_rules = false; ///< Hosts execute no calls until they know who may call.
 };
 
 class service_host_state : public service_runtime {
@@ -161,6 +162,10 @@ private:
     return *environment_->calls->context;
   }
   void register_provider(std::uint32_t instance);
+  [[nodiscard]] bool knows_rules() const;
+  void await_rules();
+  /// Registers the provider, if it is time for that.
+  void offer();
   void on_keyed(const invocation& x, taken_call& taken);
   /// Returns an error if `x` must not be executed. None: an authorizer decides about it, and
   /// `x` arrives again when it has done so.
@@ -200,6 +205,8 @@ private:
   registry::provider_entry entry_;
   std::uint32_t instance_ = 1;
   bool held_ = false;
+  bool rules_are_late_ = false;
+  std::optional<bool> offered_with_rules_; // None: it has not registered.
   std::optional<keyed_calls> keyed_;
   std::optional<call_lines> lines_;
   std::vector<consumer_nodes> consumers_; // Of each method.

@@ -25,6 +25,7 @@ struct call_facts {
   bool costs_retry = false;
   balancer how = nullptr; ///< Null: the one of the service or method.
   bool pinned = false;    ///< Use what `how` picks, even if it is ejected.
+  const attached_texts* attached = nullptr; ///< Null: the call has no attachments.
 };
 
 } // namespace troupe::router

@@ -58,6 +58,7 @@ struct route_facts {
   std::vector<registry::routable_field> routable{};
   statistics_by_method statistics{};       ///< Of the calls that this node makes.
   std::shared_ptr<retry_budget> retries{}; ///< Of all tables of this service.
+  bool lacks_rules = false;                ///< See `choice_table::lacks_rules`.
 };
 
 class choice_table {
@@ -82,6 +83,10 @@ public:
     const auto found = facts_.statistics.find(method);
     return found == facts_.statistics.end() ? none : found->second;
   }
+
+  /// Whether the node has never read the rules. Then the table has no providers, and the
+  /// providers of the node execute no calls.
+  [[nodiscard]] bool lacks_rules() const { return facts_.lacks_rules; }
 
   /// In the order in which they are applied.
   [[nodiscard]] const std::vector<routing_rule>& rules() const { return facts_.rules; }

@@ -7,6 +7,8 @@
 #include <chrono>
 #include <utility>
 
+#include <fmt/format.h>
+
 namespace troupe::router {
 
 namespace {
@@ -160,6 +162,13 @@ error why_not(const choice& x, const std::string& service) {
   }
   TROUPE_ASSERT(false && "a provider was chosen");
   return {};
+}
+
+std::string without_rules(std::string_view node) {
+  return fmt::format(
+    "node {} has never read the rules for calls, and refuses calls until it has reached "
+    "the catalog; 'shards' shows whether the catalog has a master",
+    node);
 }
 
 std::string explain(

@@ -14,6 +14,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace troupe::router {
@@ -49,6 +50,9 @@ struct choice {
 /// Why there is no provider, for the caller.
 /// @pre The result of `x` is not `chosen`.
 [[nodiscard]] error why_not(const choice& x, const std::string& service);
+
+/// Why a node that has never read the rules makes and executes no calls.
+[[nodiscard]] std::string without_rules(std::string_view node);
 
 /// The steps of a choice for a call that is not sent.
 [[nodiscard]] std::string explain(

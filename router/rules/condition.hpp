@@ -34,6 +34,9 @@
 
 namespace troupe::router {
 
+/// The attachments of a call, by name.
+using attached_texts = std::map<std::string, std::string, std::less<>>;
+
 /// One side of a call. Empty texts are absent.
 struct call_side {
   std::string node;
