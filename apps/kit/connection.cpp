@@ -4,6 +4,7 @@
 #include "apps/kit/service_object.hpp"
 #include "cluster/model/uuid_wire.hpp"
 #include "router/calls/admin.pb.h"
+#include "router/calls/outside_attachments.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -96,6 +97,11 @@ connection::~connection() = default;
 
 std::uint64_t connection::call(detail::outgoing_call what, reply done) {
   auto& in = *engine_;
+  // The node checks them too, but a value that is not UTF-8 would not reach it.
+  if (const auto wrong = router::check_outside_attachments(what.attachments)) {
+    done(apps::to_failure(wrong));
+    return 0;
+  }
   if (!in.connected) {
     if (const auto why = in.node.connect(in.address, connect_deadline)) {
       done(apps::to_failure(why));
@@ -109,6 +115,8 @@ std::uint64_t connection::call(detail::outgoing_call what, reply done) {
   next->what.set_method(what.what->name);
   next->what.set_request(std::move(what.request));
   next->what.set_idempotent(what.what->idempotent);
+  next->what.mutable_attachments()->insert(
+    what.attachments.begin(), what.attachments.end());
   auto limit = answer_deadline;
   if (what.deadline) {
     next->what.set_deadline_ns(duration{*what.deadline}.count());

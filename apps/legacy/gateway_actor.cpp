@@ -35,6 +35,8 @@ external_call external_call_of(gateway_call x) {
     .content = std::move(x.what.content),
     .form = x.what.form,
     .idempotent = x.what.idempotent,
+    .deadline = x.what.deadline,
+    .attachments = std::move(x.what.attachments),
     .trace = x.what.trace};
 }
 

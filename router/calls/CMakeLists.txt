@@ -16,6 +16,7 @@ troupe_library(NAME router_calls
     host_entrance_actor.cpp
     joint_call.cpp
     keyed_calls.cpp
+    outside_attachments.cpp
     request_fields_wire.cpp
     router.proto
     routing_config.cpp

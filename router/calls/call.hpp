@@ -54,8 +54,8 @@ enum class stream_kind : std::uint8_t {
 
 /// What is called, by a caller in this process.
 struct call_request {
-  std::string method;
-  std::string content;
+  std::string method{};
+  std::string content{};
   content_form form = content_form::protobuf;
   bool idempotent = false; ///< Running it twice, on two providers, is as good as once.
   /// Of the call that this one is made for; nil for the first, which gets one of its own.

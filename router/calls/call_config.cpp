@@ -14,6 +14,11 @@ const std::vector<config_key>& call_config::keys() {
       "deadline", &c::deadline, {1ms, 24h},
       "Time limit of a service call, with all its attempts. Longer waits for slow "
       "providers; shorter frees the caller sooner."),
+    key(
+      "deadline_max", &c::deadline_max, {1ms, 24h},
+      "Longest time limit that an HTTP or Redis client can ask for, unless that of the "
+      "method is longer. Longer allows slow calls; shorter lets clients occupy providers "
+      "for less time."),
     key.choice(
       "mode", &c::mode, {cluster_mode::failover, cluster_mode::failfast},
       "What to do when an attempt fails: failover tries another provider, failfast "

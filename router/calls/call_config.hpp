@@ -28,6 +28,9 @@ struct call_config {
   /// Slower calls are logged, with their trace.
   std::chrono::milliseconds slow_after{500};
 
+  /// The longest deadline that HTTP and Redis clients can ask for.
+  std::chrono::milliseconds deadline_max{60'000};
+
   /// Describes each setting, with its range.
   [[nodiscard]] static const std::vector<config_key>& keys();
 

@@ -1,3 +1,4 @@
+#include "actors/base/config_value.hpp"
 #include "actors/engine/behavior.hpp"
 #include "actors/engine/home.hpp"
 #include "actors/parts/rights_of.hpp"
@@ -10,11 +11,14 @@
 #include "router/calls/call_wire.hpp"
 #include "router/calls/description_wire.hpp"
 #include "router/calls/external_calls_actor.hpp"
+#include "router/calls/outside_attachments.hpp"
 #include "router/calls/parts.hpp"
 #include "router/calls/routing_config.hpp"
 
 #include <chrono>
 #include <sstream>
+
+#include <fmt/format.h>
 
 namespace troupe::router {
 
@@ -134,6 +138,8 @@ template <class Query>
 void call_for(
   const parts::asked& in, external_call x, const parts::answer<Query>& to,
   std::function<void(const external_answer&)> done) {
+  if (auto wrong = check_outside_attachments(x.attachments))
+    return to.fail(wrong);
   x.who = {{}, in.who, parts::rights_of(in.who, in.node->board)};
   if (const auto calls = calls_of(in))
     in.self->request(calls, in.deadline, std::move(x)).then(std::move(done), to.failed());
@@ -176,7 +182,20 @@ void call(
     .service = x.service(),
     .method = x.method(),
     .content = x.json(),
-    .idempotent = x.idempotent()};
+    .idempotent = x.idempotent(),
+    .attachments = {x.attachments().begin(), x.attachments().end()}};
+  if (x.has_deadline_ns()) {
+    what.deadline = duration{x.deadline_ns()};
+    if (auto wrong = check_outside_deadline(*what.deadline))
+      return to.fail(wrong);
+    if (*what.deadline >= in.deadline)
+      return to.fail(fail(
+        ec::invalid_argument,
+        fmt::format(
+          "the shell waits only {} for the answer; start it with a longer --timeout, of "
+          "up to 10 min",
+          to_text(in.deadline))));
+  }
   call_for(
     in, std::move(what), to,
     [in, to, service = x.service()](const external_answer& answer) {
@@ -201,7 +220,8 @@ void invoke(
     .method = x.method(),
     .content = x.request(),
     .form = content_form::protobuf,
-    .idempotent = x.idempotent()};
+    .idempotent = x.idempotent(),
+    .attachments = {x.attachments().begin(), x.attachments().end()}};
   if (x.has_deadline_ns())
     what.deadline = duration{x.deadline_ns()};
   if (!cluster::uuid_from_wire(x.ticket(), what.ticket)) {
@@ -258,6 +278,8 @@ const auto stored_note = std::string{
   "succeeds."};
 
 constexpr auto idempotent_flag = std::string_view{"--idempotent"};
+constexpr auto call_attach_flag = std::string_view{"--attach"};
+constexpr auto call_deadline_flag = std::string_view{"--deadline"};
 
 expected<v1::CallCommand> ask_call(const parts::invocation& typed) {
   auto result = v1::CallCommand{};
@@ -265,6 +287,19 @@ expected<v1::CallCommand> ask_call(const parts::invocation& typed) {
   result.set_method(typed.arguments[1]);
   result.set_json(typed.arguments.size() > 2 ? typed.arguments[2] : "{}");
   result.set_idempotent(typed.has_flag(idempotent_flag));
+  if (typed.has_flag(call_attach_flag)) {
+    const auto attached = parse_attachments(typed.value_of(call_attach_flag));
+    if (!attached)
+      return attached.error();
+    result.mutable_attachments()->insert(attached->begin(), attached->end());
+  }
+  if (typed.has_flag(call_deadline_flag)) {
+    auto limit = std::chrono::milliseconds{};
+    if (const auto wrong = read_value(typed.value_of(call_deadline_flag), limit))
+      return fail(ec::invalid_argument, "--deadline: " + sentence_of(wrong));
+    limit = std::min<std::chrono::milliseconds>(limit, std::chrono::hours{24});
+    result.set_deadline_ns(duration{limit}.count());
+  }
   if (!parts::is_json(result.json()))
     return fail(
       ec::invalid_argument,
@@ -339,14 +374,16 @@ parts::part calls_part() {
     = {{.name = "call",
         .parameters
         = {{"SERVICE", "service", true}, {"METHOD", "", true}, {"JSON"}},
-        .flags = {{idempotent_flag}},
+        .flags = {{idempotent_flag}, {call_attach_flag, "NAME=VALUE"}, {call_deadline_flag, "TIME"}},
         .about = "call a method of a service",
         .details
         = "JSON has the request's fields: call mall.Inventory Stock {\"item\": \"7\"}. "
           "Without it the request is empty.\n"
           "'describe SERVICE' lists methods and fields.\n"
           "With --idempotent the call may run twice, so it is retried on another provider "
-          "when one fails. Methods that are idempotent in their .proto file do not need it.",
+          "when one fails. Methods that are idempotent in their .proto file do not need it.\n"
+          "--attach tenant=acme,lane=gray sets attachments. --deadline 4s replaces the "
+          "deadline of the method.",
         .effect = parts::command_effect::cluster,
         .run = parts::showing(ask_call, view_call)},
        {.name = "describe",

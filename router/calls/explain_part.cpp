@@ -2,6 +2,7 @@
 #include "cluster/membership/ask_member_actor.hpp"
 #include "router/calls/admin.pb.h"
 #include "router/calls/external_calls_actor.hpp"
+#include "router/calls/outside_attachments.hpp"
 #include "router/calls/parts.hpp"
 
 #include <sstream>
@@ -24,7 +25,13 @@ void explain_here(
   }
   in.self
     ->request(
-      calls, in.deadline, explain_call{x.service(), x.method(), x.caller(), x.json()})
+      calls, in.deadline,
+      explain_call{
+        x.service(),
+        x.method(),
+        x.caller(),
+        x.json(),
+        {x.attachments().begin(), x.attachments().end()}})
     .then(
       [to](std::string& text) {
         auto reply = v1::ExplainQuery::Reply{};
@@ -46,6 +53,7 @@ void explain(const parts::asked& in, const v1::ExplainQuery& x, const explained&
 
 constexpr auto caller_flag = std::string_view{"--caller"};
 constexpr auto from_flag = std::string_view{"--from"};
+constexpr auto explain_attach_flag = std::string_view{"--attach"};
 
 expected<v1::ExplainQuery> ask_explain(const parts::invocation& typed) {
   auto result = v1::ExplainQuery{};
@@ -55,6 +63,13 @@ expected<v1::ExplainQuery> ask_explain(const parts::invocation& typed) {
     result.set_json(typed.arguments[2]);
   result.set_caller(typed.value_of(caller_flag));
   result.set_from(typed.value_of(from_flag));
+  if (typed.has_flag(explain_attach_flag)) {
+    // Nothing is called, so the reserved names are allowed: rules can read them.
+    const auto attached = parse_attachments(typed.value_of(explain_attach_flag));
+    if (!attached)
+      return attached.error();
+    result.mutable_attachments()->insert(attached->begin(), attached->end());
+  }
   return result;
 }
 
@@ -78,14 +93,15 @@ parts::part explain_part() {
     = {{.name = "explain",
         .parameters
         = {{"SERVICE", "service", true}, {"METHOD", "", true}, {"JSON"}},
-        .flags = {{caller_flag, "SERVICE"}, {from_flag, "NODE"}},
+        .flags = {{caller_flag, "SERVICE"}, {from_flag, "NODE"}, {explain_attach_flag, "NAME=VALUE"}},
         .about = "show how a node chooses a provider for a call",
         .details
         = "Lists the providers, what each rule does, who is left out because it fails, the "
           "settings of the method, and the choice.\n"
           "JSON has the request's fields, which rules may use. --caller names the service "
           "that calls; without it, the call comes from outside of the cluster. --from names "
-          "the node that calls; without it, this is the connected one.",
+          "the node that calls; without it, this is the connected one. --attach tenant=acme,lane=gray "
+          "gives the call attachments.",
         .run = parts::showing(ask_explain, view_explain)}},
   };
 }

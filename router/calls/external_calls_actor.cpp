@@ -109,6 +109,12 @@ void external_calls_state::call(
     if (!x.key.empty() && !x.who.name.empty()) // Others may choose the same key.
       x.key = x.who.name + '\n' + x.key;
   }
+  if (x.deadline && x.limits_deadline) {
+    const auto usual = calls_->deadline_of(x.service, x.method)
+                         .value_or(duration{environment_->calls.deadline});
+    x.deadline = std::min(
+      *x.deadline, std::max(usual, duration{environment_->calls.deadline_max}));
+  }
   const auto begun = std::make_shared<const begun_call>(begun_call{
     std::move(x), trace, environment_->context->clock->now(), std::move(done)});
   const auto end = [this, begun](expected<call_answer> answer) {
@@ -260,8 +266,8 @@ caf::result<std::string> external_calls_state::explain(const explain_call& x) {
       return;
     }
     calls_->explain(
-      service, {.method = x.method, .content = *content}, x.caller,
-      [promise](expected<std::string> text) mutable {
+      service, {.method = x.method, .content = *content, .attachments = x.attachments},
+      x.caller, [promise](expected<std::string> text) mutable {
         if (text)
           promise.deliver(std::move(*text));
         else
@@ -273,7 +279,8 @@ caf::result<std::string> external_calls_state::explain(const explain_call& x) {
     return promise;
   }
   describe(
-    to_string(*parsed), {}, [x, tell](const expected<description_ptr>& found) mutable {
+    to_string(*parsed), {.attachments = x.attachments},
+    [x, tell](const expected<description_ptr>& found) mutable {
       if (!found)
         return tell(found.error());
       if (!*found)

@@ -51,6 +51,9 @@ struct external_call {
   uuid ticket{};               ///< For `cancel_external_call`; nil: nobody cancels it.
   bool from_outbox = false;    ///< See `call_request`.
   std::optional<call_id> id{}; ///< Replaces the id that follows from `key`.
+
+  /// `deadline` is the wish of a client, and the setting `call.deadline_max` applies to it.
+  bool limits_deadline = false;
 };
 
 struct external_answer {
@@ -85,6 +88,7 @@ struct explain_call {
   std::string method;
   std::string caller; ///< The service that calls; empty: the call comes from outside.
   std::string json;   ///< The request; may be empty.
+  router::attachments attachments{};
 };
 
 using external_calls_actor = caf::typed_actor<

@@ -1,6 +1,7 @@
 #include "router/calls/service_http.hpp"
 
 #include "actors/parts/command.hpp"
+#include "router/calls/outside_attachments.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -25,6 +26,24 @@ service_response failed(const error& why, const std::string& trace) {
 bool is_name(std::string_view text) {
   return !text.empty()
          && std::ranges::all_of(text, [](char x) { return x > ' ' && x <= '~'; });
+}
+
+error take_attachments_and_deadline(const service_request& x, external_call& to) {
+  auto wanted = attachments{};
+  for (const auto& [name, value] : x.attached_fields)
+    if (auto wrong = add_attachment(wanted, name, value))
+      return wrong;
+  if (auto wrong = check_outside_attachments(wanted))
+    return wrong;
+  to.attachments.merge(wanted);
+  if (x.timeout_ms.empty())
+    return {};
+  const auto deadline = parse_deadline_ms(x.timeout_ms, "Connect-Timeout-Ms");
+  if (!deadline)
+    return deadline.error();
+  to.deadline = *deadline;
+  to.limits_deadline = true;
+  return {};
 }
 
 } // namespace
@@ -110,13 +129,16 @@ call_of(service_request x, const expected<called_method>& what) {
   if (!is_name(what->service) || !is_name(what->method))
     return response_to(fail(
       ec::not_found, "a service or method has no such name; use letters and digits"));
-  return external_call{
+  auto result = external_call{
     .service = what->service,
     .method = what->method,
     .content = x.body.empty() ? "{}" : std::move(x.body),
     .key = std::move(x.idempotency_key),
     .attachments = std::move(x.attachments),
     .trace = x.trace};
+  if (const auto wrong = take_attachments_and_deadline(x, result))
+    return response_to(wrong);
+  return result;
 }
 
 service_response response_to(const external_answer& x) {

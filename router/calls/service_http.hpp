@@ -11,12 +11,17 @@
 
 #include <string>
 #include <string_view>
+#include <utility>
 #include <variant>
+#include <vector>
 
 namespace troupe::router {
 
 /// Paths that begin like this call services.
 inline constexpr auto service_path = std::string_view{"/svc/"};
+
+/// The field `Troupe-Attached-Tenant` is the attachment `tenant`.
+inline constexpr auto attached_field_prefix = std::string_view{"troupe-attached-"};
 
 struct service_request {
   std::string method; ///< Of HTTP.
@@ -28,8 +33,12 @@ struct service_request {
   std::string host{};
   std::string origin{};
 
-  trace_id trace{}; ///< Nil if the request has none.
-  router::attachments attachments{};
+  trace_id trace{};                  ///< Nil if the request has none.
+  router::attachments attachments{}; ///< The node has chosen their names.
+
+  std::string timeout_ms{}; ///< The field Connect-Timeout-Ms, or empty.
+  /// The attachments that the client asks for, not yet checked.
+  std::vector<std::pair<std::string, std::string>> attached_fields{};
 };
 
 struct called_method {

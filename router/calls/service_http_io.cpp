@@ -1,5 +1,6 @@
 #include "router/calls/service_http_io.hpp"
 
+#include "actors/base/letter_case.hpp"
 #include "router/http/trace_parent.hpp"
 
 #include <utility>
@@ -16,7 +17,8 @@ service_request service_request_of(http_request&& x, const std::string& body_lim
     .body_limit = x.is_too_large ? body_limit : "",
     .idempotency_key = x.field("idempotency-key"),
     .host = x.field("host"),
-    .origin = x.field("origin")};
+    .origin = x.field("origin"),
+    .timeout_ms = x.field("connect-timeout-ms")};
 }
 
 trace_id trace_in(std::string_view digits) {
@@ -55,7 +57,14 @@ void call_by_path(
   const std::string& body_limit, const http_responder& respond) {
   const auto what = method_in(x.path);
   const auto trace = trace_parent::parse(x.field("traceparent"));
+  auto attached = decltype(service_request::attached_fields){};
+  for (const auto& [name, value] : x.fields)
+    if (equals_ignoring_case(
+          std::string_view{name}.substr(0, attached_field_prefix.size()),
+          attached_field_prefix))
+      attached.emplace_back(lower_case(name.substr(attached_field_prefix.size())), value);
   auto request = service_request_of(std::move(x), body_limit);
+  request.attached_fields = std::move(attached);
   if (trace)
     request.trace = trace_in(trace->trace());
   answer_with_call(calls, std::move(request), what, std::move(who), {}, respond);

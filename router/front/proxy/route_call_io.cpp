@@ -1,5 +1,6 @@
 #include "router/front/proxy/route_call_io.hpp"
 
+#include "router/calls/outside_attachments.hpp"
 #include "router/calls/service_http_io.hpp"
 
 #include <utility>
@@ -14,6 +15,10 @@ void call_for_front(
     to_text(byte_size{x.body_bytes_max}) + " (body_max of the route)");
   request.trace = trace_in(x.trace);
   request.attachments = std::move(x.attachments);
+  // A route may list any field, and the client chooses its value.
+  std::erase_if(request.attachments, [](const auto& each) {
+    return each.first != client_address_attachment && is_reserved_attachment(each.first);
+  });
   answer_with_call(
     calls, std::move(request), called_method{std::move(x.service), std::move(x.method)},
     std::move(who), x.sender, respond);

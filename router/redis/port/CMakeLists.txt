@@ -1,5 +1,6 @@
 troupe_library(NAME router_redis_port
   SOURCES
+    call_options.cpp
     clients_io.cpp
     cluster_replies.cpp
     cluster_view.cpp

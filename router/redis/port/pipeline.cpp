@@ -3,6 +3,7 @@
 #include "actors/base/letter_case.hpp"
 #include "router/data/sessions.hpp"
 #include "router/redis/commands/command_rights.hpp"
+#include "router/redis/port/call_options.hpp"
 #include "router/redis/port/cluster_replies.hpp"
 #include "router/redis/port/outcome_reply.hpp"
 #include "router/redis/protocol/integer.hpp"
@@ -311,9 +312,9 @@ void resp_pipeline::execute_wait(
   }
 }
 
-/// CALL service method [json]
+/// CALL service method [json [DEADLINE ms] [ATTACH name value]...]
 void resp_pipeline::execute_call(request_arguments request, output& out) {
-  if (request.size() > 4) {
+  if (request.size() > 4 && !is_call_option(request[4])) {
     answer_now(
       error_reply("ERR CALL takes a service, a method and one JSON text; quote the "
                   "JSON if it contains spaces"));
@@ -322,7 +323,9 @@ void resp_pipeline::execute_call(request_arguments request, output& out) {
   }
   held_call_ = pipeline_call{
     0, std::string{request[1]}, std::string{request[2]},
-    std::string{request.size() == 4 ? request[3] : "{}"}, client_.who};
+    std::string{request.size() >= 4 ? request[3] : "{}"}, client_.who};
+  for (auto i = std::size_t{4}; i < request.size(); ++i)
+    held_call_->options.emplace_back(request[i]);
   release_held(out);
 }
 

@@ -116,6 +116,7 @@ struct pipeline_call {
   std::string method;
   std::string json;
   actors::client_identity who{};
+  std::vector<std::string> options{}; ///< The arguments after the JSON.
 };
 
 class resp_pipeline {

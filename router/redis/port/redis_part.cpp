@@ -13,6 +13,7 @@
 #include "router/redis/commands/data_command.hpp"
 #include "router/redis/commands/string_evaluator.hpp"
 #include "router/redis/port/admin.pb.h"
+#include "router/redis/port/call_options.hpp"
 #include "router/redis/port/parts.hpp"
 #include "router/redis/port/port_io.hpp"
 #include "router/redis/protocol/read_reply.hpp"
@@ -77,12 +78,20 @@ void call_service(
     done(error_reply("TRYAGAIN this node is not ready"));
     return;
   }
+  auto options = parse_call_options(x.options);
+  if (!options) {
+    done(error_reply("ERR " + troupe::sentence_of(options.error())));
+    return;
+  }
   caf::anon_send(
     calls, external_order{
              {.service = std::move(x.service),
               .method = std::move(x.method),
               .content = std::move(x.json),
-              .who = std::move(x.who)},
+              .deadline = options->deadline,
+              .attachments = std::move(options->attachments),
+              .who = std::move(x.who),
+              .limits_deadline = true},
              [done](const external_answer& answer) { done(service_reply(answer)); }});
 }
 

@@ -1,0 +1,25 @@
+/// Reads the options of the command CALL: `DEADLINE milliseconds` and `ATTACH name value`.
+#pragma once
+
+#include "actors/base/error.hpp"
+#include "router/calls/call.hpp"
+
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+
+namespace troupe::router {
+
+struct resp_call_options {
+  std::optional<duration> deadline;
+  router::attachments attachments;
+};
+
+[[nodiscard]] bool is_call_option(std::string_view word);
+
+/// Fails with ec::invalid_argument or ec::too_large.
+[[nodiscard]] expected<resp_call_options>
+parse_call_options(std::span<const std::string> words);
+
+} // namespace troupe::router
