@@ -1,6 +1,6 @@
 #include "router/listing/parts.hpp"
-#include "router/listing/stored_values.hpp"
-#include "router/listing/stored_view.hpp"
+#include "router/listing/stored_values_wire.hpp"
+#include "router/listing/stored_view_wire.hpp"
 #include "router/types/admin.pb.h"
 #include "storage/model/row_scan.hpp"
 

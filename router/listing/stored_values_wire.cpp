@@ -1,3 +1,5 @@
+#include "router/listing/stored_values_wire.hpp"
+
 #include "actors/parts/part.hpp"
 #include "actors/parts/rights_of.hpp"
 #include "registry/entries.hpp"
@@ -5,7 +7,6 @@
 #include "router/data/catalog_request.hpp"
 #include "router/entities/entity_rows.hpp"
 #include "router/listing/app_listings.hpp"
-#include "router/listing/stored_values.hpp"
 #include "router/types/stored_json.hpp"
 #include "storage/model/key_slot.hpp"
 

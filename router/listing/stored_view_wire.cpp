@@ -1,5 +1,6 @@
+#include "router/listing/stored_view_wire.hpp"
+
 #include "actors/parts/readable.hpp"
-#include "router/listing/stored_view.hpp"
 
 #include <cstddef>
 #include <cstdint>

@@ -43,6 +43,8 @@ class folder final : public archive::Folder {
       else
         sheets_.put(each.key(), each);
       others_.put(each.key(), each);
+      cover_.change().set_key(x.name());
+      cover_.change().set_number(cover_->number() + 1);
     }
     if (x.count() == 0)
       co_return Page{};
@@ -62,6 +64,7 @@ class folder final : public archive::Folder {
     co_return page_of(found);
   }
 
+  state<Sheet> cover_{*this}; // Counts the changes.
   rows<Sheet> sheets_{*this, "sheet"};
   rows<Sheet> others_{*this, "sheets"};
   table<Sheet> table_{*this, "sheet"};
