@@ -1,6 +1,7 @@
 troupe_test(RING unit
   SOURCES
     description_test.cpp
+    entity_refusals_test.cpp
     entity_service_test.cpp
     extension_test.cpp
     result_test.cpp
@@ -16,6 +17,7 @@ troupe_test(RING simulation
     jobs_sim.cpp
     listing_sim.cpp
     outbox_sim.cpp
+    timers_sim.cpp
     waiting_sim.cpp
     upgrade_sim.cpp
     workload_sim.cpp

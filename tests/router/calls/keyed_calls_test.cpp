@@ -71,3 +71,23 @@ TEST_CASE("keyed_calls: their number is bounded") {
   calls.started(id(2));
   CHECK(calls.full());
 }
+
+TEST_CASE("keyed_calls: a client's key with another request is refused") {
+  auto calls = keyed_calls{{.retention = 10s}};
+  auto first = invocation{.id = id(1), .content = "a"};
+  first.keyed = true;
+  auto other = first;
+  other.content = "b";
+  calls.started(first);
+  CHECK(calls.find(first).verdict == verdict::running);
+  CHECK(calls.find(other).result.value().app_code == "key_reused");
+  calls.finished({.id = id(1), .content = "done"}, keys_start);
+  CHECK(calls.find(other).result.value().app_code == "key_reused");
+  CHECK(calls.find(first).result.value().content == "done");
+  calls.tick(keys_start + 10s);
+  CHECK(calls.find(other).verdict == verdict::unknown);
+
+  first.attachments.emplace("job-run", "x/1"); // The job may have been replaced since.
+  calls.started(first);
+  CHECK(calls.find(other).verdict == verdict::running);
+}

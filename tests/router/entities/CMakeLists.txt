@@ -4,4 +4,5 @@ troupe_test(RING unit
     entity_model_test.cpp
     entity_values_test.cpp
     outbox_queue_test.cpp
+    timer_queue_test.cpp
   DEPS troupe::router_entities)
