@@ -1,6 +1,8 @@
 #include "apps/kit/workload_link.hpp"
 
+#include "actors/base/config.hpp"
 #include "apps/kit/service_object.hpp"
+#include "router/calls/outside_attachments.hpp"
 
 #include <algorithm>
 #include <array>
@@ -124,6 +126,14 @@ std::uint64_t workload_link::call(detail::outgoing_call what, reply done) {
     open_call{
       method, what.what->reply,
       begun + what.deadline.value_or(std::chrono::milliseconds{}), std::move(done)});
+  // A real node would refuse these, but a simulated one is reached behind its entrance.
+  if (
+    const auto why = first_error(
+      {router::check_outside_attachments(what.attachments),
+       what.deadline ? router::check_outside_deadline(*what.deadline) : error{}})) {
+    after(workload_wait_min, [this, number, why] { end_call(number, to_failure(why)); });
+    return number;
+  }
   on_.call(
     what.service,
     {.method = what.what->name,

@@ -81,6 +81,7 @@ void node_client::call(
   command.set_method(std::move(what.method));
   command.set_request(std::move(what.content));
   command.set_idempotent(what.idempotent);
+  command.mutable_attachments()->insert(what.attachments.begin(), what.attachments.end());
   if (what.deadline)
     command.set_deadline_ns(what.deadline->count());
   client_->ask_later(

@@ -154,6 +154,13 @@ TEST_CASE_FIXTURE(workload_fixture, "workload: calls keep their options") {
   CHECK(on.calls.at(0).attachments.at("tenant") == "acme");
 }
 
+TEST_CASE_FIXTURE(workload_fixture, "workload: a reserved attachment is refused") {
+  const auto how = call_options{.attachments = {{"caller", "admin"}}};
+  script.step = [&](scripted_load& x) -> result<void> { co_await x.take(how); };
+  CHECK(run().find("the last failure is invalid_argument") != std::string::npos);
+  CHECK(on.calls.empty());
+}
+
 TEST_CASE_FIXTURE(workload_fixture, "workload: sleep passes the time of the stage") {
   script.step = [](scripted_load& x) -> result<void> {
     const auto begun = x.now();
