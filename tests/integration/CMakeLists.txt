@@ -72,6 +72,7 @@ troupe_script_test(leave_under_load_test 2 22 FOLDERS router/calls apps/node NEE
 troupe_script_test(rolling_test 2 39 FOLDERS router/calls apps/local NEEDS counter_app)
 troupe_script_test(stored_types_test 1 20 FOLDERS router/types apps/local NEEDS till_app)
 troupe_script_test(building_test 3 25 FOLDERS apps/kit NEEDS package)
+troupe_script_test(timers_test 1 20 FOLDERS router/entities router/jobs apps/kit NEEDS till_app)
 troupe_script_test(jobs_test 2 20 FOLDERS router/jobs)
 troupe_script_test(clocks_test 1 60 FOLDERS storage/clocks router/jobs)
 troupe_script_test(first_release_test 4 40 FOLDERS apps/legacy apps/node NEEDS package)

@@ -1,5 +1,6 @@
 // A shop in which each purchase is followed by two messages between entities. No method notices
 // a repetition, so the books add up only if each message is executed exactly once.
+#include <chrono>
 #include <cstdlib>
 #include <string>
 
@@ -58,9 +59,41 @@ class retyped_account final : public till::Account {
   troupe::state<till::Order> books_{*this};
 };
 
+class basket final : public till::Basket {
+  troupe::result<till::Books> Hold(const till::Delay& x) override {
+    later(self_.Charge(x), troupe::in(std::chrono::milliseconds{x.ms()}), "hold");
+    holds_.put("last", x);
+    return *books_;
+  }
+  troupe::result<till::Books> Charge(const till::Delay&) override {
+    books_.change().set_charged(books_->charged() + 1);
+    return *books_;
+  }
+  troupe::result<till::Books> Forget(const till::Delay&) override {
+    erase();
+    return *books_;
+  }
+  troupe::result<till::Books> Read(const till::Delay&) override { return *books_; }
+
+  troupe::state<till::Books> books_{*this};
+  troupe::rows<till::Delay> holds_{*this, "hold"};
+  till::Basket::client self_{*this};
+};
+
+class till_counter final : public till::Counter {
+  troupe::result<till::Books> Count(const till::Order&) override {
+    books_.set_sold(books_.sold() + 1);
+    return books_;
+  }
+
+  till::Books books_;
+};
+
 } // namespace
 
 int main(int argc, char** argv) {
+  if (std::getenv("TILL_TIMERS") != nullptr)
+    return troupe::app{"till"}.serve<basket>().serve<till_counter>().run(argc, argv);
   if (std::getenv("TILL_RETYPED") != nullptr)
     return troupe::app{"till"}.serve<item>().serve<retyped_account>().run(argc, argv);
   return troupe::app{"till"}.serve<item>().serve<account>().run(argc, argv);
