@@ -1,6 +1,7 @@
 troupe_library(NAME actors_net
   SOURCES
     asio_error.cpp
+    asio_input_watch.cpp
     asio_name_lookup.cpp
     memory_budget.cpp
     port_budget.cpp

@@ -19,7 +19,7 @@ constexpr std::size_t sockets_at_once = 32;
 } // namespace
 
 socket_poller::socket_poller(boost::asio::io_context& context)
-    : events_{context, ::epoll_create1(EPOLL_CLOEXEC)} {
+    : context_{context}, events_{context, ::epoll_create1(EPOLL_CLOEXEC)} {
   watch();
 }
 
@@ -30,9 +30,13 @@ bool socket_poller::add(int descriptor, socket_owner& owner) {
   auto& x = entries_[index];
   TROUPE_ASSERT(x.owner == nullptr);
   auto event = epoll_event{};
-  event.events = EPOLLIN | EPOLLOUT | EPOLLRDHUP | EPOLLET;
+  event.events = EPOLLOUT | EPOLLRDHUP | EPOLLET;
   event.data.u64 = std::uint64_t{x.generation} << 32 | index;
   if (::epoll_ctl(events_.native_handle(), EPOLL_CTL_ADD, descriptor, &event) != 0)
+    return false;
+  x.input
+    = input_watch::of(context_, descriptor, [&owner] { owner.input_arrived(false); });
+  if (!x.input)
     return false;
   x.owner = &owner;
   return true;
@@ -42,12 +46,15 @@ bool socket_poller::add(int descriptor, socket_owner& owner) {
 void socket_poller::remove(int descriptor) {
   auto& x = entries_[static_cast<std::size_t>(descriptor)];
   x.owner = nullptr;
+  x.input.reset();
   ++x.generation;
 }
 
 void socket_poller::close() {
   auto ignored = boost::system::error_code{}; // The descriptor is closed in any case.
   events_.close(ignored);
+  for (auto& x : entries_)
+    x.input.reset();
   reports_.clear();
 }
 
@@ -82,9 +89,9 @@ void socket_poller::handle_events() {
     if ((event.events & EPOLLOUT) != 0)
       if (auto* owner = owner_of(about))
         owner->output_possible();
-    if ((event.events & (EPOLLIN | endings)) != 0)
+    if ((event.events & endings) != 0)
       if (auto* owner = owner_of(about))
-        owner->input_arrived((event.events & endings) != 0);
+        owner->input_arrived(true);
   }
 }
 

@@ -1,17 +1,20 @@
 /// Tells the owners of sockets when their sockets are ready.
 ///
 /// Asio needs a system call for each time that somebody waits. Here a socket is registered
-/// once. All sockets of a poller share an epoll instance, and Asio watches that one. A proxy
-/// saves a third of its system calls so, and so does the RESP port.
+/// once. Input comes straight from the epoll instance in which the loop sleeps. That one does
+/// not say whether the input is the last. So the rare events, an end and room for output, come
+/// from a second instance, which Asio watches like a socket.
 ///
 /// Runs on the loop of the context.
 #pragma once
 
+#include "actors/net/asio_input_watch.hpp"
 #include "actors/net/port_budget.hpp"
 
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <memory>
 #include <vector>
 
 #include <boost/asio/io_context.hpp>
@@ -26,7 +29,8 @@ public:
   socket_owner(const socket_owner&) = delete;
   socket_owner& operator=(const socket_owner&) = delete;
 
-  /// New input has arrived. `ended`: it is the last, or the connection is broken.
+  /// New input has arrived. `ended`: it is the last, or the connection is broken. The same
+  /// input may be reported twice, first without `ended`.
   virtual void input_arrived(bool ended) = 0;
 
   /// After the socket has refused output: it accepts some again.
@@ -66,6 +70,7 @@ private:
   struct entry {
     socket_owner* owner = nullptr;
     std::uint32_t generation = 0;
+    std::unique_ptr<input_watch> input{};
   };
 
   /// Tells an event of a former socket with the same number.
@@ -80,6 +85,7 @@ private:
   void handle_reports();
   [[nodiscard]] socket_owner* owner_of(ticket x) const;
 
+  boost::asio::io_context& context_;
   actors::port_account* account_ = nullptr;
   std::vector<entry> entries_; // By descriptor.
   std::deque<ticket> reports_; // For `report_soon`.

@@ -27,11 +27,15 @@ struct watched final : socket_owner {
       ::close(x);
   }
 
-  void input_arrived(bool) override { ++input_count; }
+  void input_arrived(bool ended) override {
+    ++input_count;
+    has_ended = has_ended || ended;
+  }
   void output_possible() override {}
 
   std::array<int, 2> ends{};
   std::size_t input_count = 0;
+  bool has_ended = false;
 };
 
 struct many_sockets {
@@ -67,6 +71,31 @@ TEST_CASE_FIXTURE(many_sockets, "socket_poller: reports input in portions") {
     REQUIRE(::write(x.ends[1], "x", 1) == 1);
   CHECK(largest_portion() < socket_count / 4);
   CHECK(input_count() == socket_count);
+}
+
+TEST_CASE_FIXTURE(many_sockets, "socket_poller: reports each input, and its end") {
+  const auto& x = sockets.front();
+  for (auto count = std::size_t{1}; count < 4; ++count) {
+    REQUIRE(::write(x.ends[1], "x", 1) == 1);
+    context.poll();
+    CHECK(x.input_count == count);
+  }
+  CHECK(!x.has_ended);
+  REQUIRE(::write(x.ends[1], "x", 1) == 1);
+  REQUIRE(::shutdown(x.ends[1], SHUT_WR) == 0);
+  context.poll();
+  CHECK(x.has_ended);
+}
+
+TEST_CASE_FIXTURE(many_sockets, "socket_poller: drops the events of a removed socket") {
+  for (const auto& x : sockets)
+    REQUIRE(::write(x.ends[1], "x", 1) == 1);
+  while (input_count() == 0)
+    REQUIRE(context.poll_one() > 0);
+  for (const auto& x : sockets)
+    poller.remove(x.ends[0]);
+  context.poll();
+  CHECK(input_count() == 1);
 }
 
 TEST_CASE_FIXTURE(many_sockets, "socket_poller: repeats reports in portions") {
