@@ -53,6 +53,49 @@ private:
   room_maker when_full_;
 };
 
+/// Drops what it cannot write.
+class lossy_file final : public rocksdb::FSWritableFileOwnerWrapper {
+public:
+  using FSWritableFileOwnerWrapper::FSWritableFileOwnerWrapper;
+
+  IOStatus Append(
+    const rocksdb::Slice& data, const IOOptions& options, IODebugContext* dbg) override {
+    target()->Append(data, options, dbg).PermitUncheckedError();
+    return IOStatus::OK();
+  }
+
+  IOStatus Append(
+    const rocksdb::Slice& data, const IOOptions& options,
+    const rocksdb::DataVerificationInfo& /*checksum*/, IODebugContext* dbg) override {
+    return Append(data, options, dbg);
+  }
+};
+
+/// For the file LOG. RocksDB 7.8 aborts when it logs a line after one that it could not write,
+/// and a line is not worth waiting for.
+class lossy_file_system final : public rocksdb::FileSystemWrapper {
+public:
+  lossy_file_system() : FileSystemWrapper{rocksdb::FileSystem::Default()} {}
+
+  [[nodiscard]] const char* Name() const override { return "troupe-lossy"; }
+
+  IOStatus NewWritableFile(
+    const std::string& name, const rocksdb::FileOptions& options,
+    std::unique_ptr<rocksdb::FSWritableFile>* result, IODebugContext* dbg) override {
+    auto status = target()->NewWritableFile(name, options, result, dbg);
+    if (status.ok())
+      *result = std::make_unique<lossy_file>(std::move(*result));
+    return status;
+  }
+
+  IOStatus NewLogger(
+    const std::string& name, const IOOptions& options,
+    std::shared_ptr<rocksdb::Logger>* result, IODebugContext* dbg) override {
+    // NOLINTNEXTLINE(bugprone-parent-virtual-call): the wrapper would open a plain file.
+    return FileSystem::NewLogger(name, options, result, dbg);
+  }
+};
+
 class waiting_file_system final : public rocksdb::FileSystemWrapper {
 public:
   explicit waiting_file_system(room_maker when_full)
@@ -70,6 +113,13 @@ public:
     if (status.ok())
       *result = std::make_unique<waiting_file>(std::move(*result), when_full_);
     return status;
+  }
+
+  IOStatus NewLogger(
+    const std::string& name, const IOOptions& options,
+    std::shared_ptr<rocksdb::Logger>* result, IODebugContext* dbg) override {
+    return until_it_fits(
+      when_full_, 0, [&] { return logs_.NewLogger(name, options, result, dbg); });
   }
 
   IOStatus CreateDir(
@@ -93,6 +143,7 @@ public:
 
 private:
   room_maker when_full_;
+  lossy_file_system logs_;
 };
 
 } // namespace

@@ -336,9 +336,7 @@ class Budgets(Nodes):
     def test_a_single_node_starts_on_a_full_disk_and_deletes(self):
         self.found(DISK_BYTES)
         client = self.client(1)
-        keys = [f"key{i}" for i in range(200)]
-        for key in keys:
-            self.repeat(client, "SET", key, value_of(key))
+        keys = self.fill(client)  # Deleting less than the reserve would not let writing resume.
         self.kill(1)
         self.take_disk(1)
         self.start(1)
