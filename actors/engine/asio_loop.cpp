@@ -127,7 +127,7 @@ void event_loop::release() {
   run_and_settle([this] {
     take_inbox();
     while (!jobs_.empty())
-      run_next_job();
+      run_next_job(steady_clock::now());
     system_ = nullptr;
     fire_timers_ = nullptr;
     // Whoever spawns an actor keeps CAF's logger for its thread, and the actor system waits
@@ -166,15 +166,21 @@ void event_loop::end() {
 }
 
 void event_loop::run_what_is_ready() {
-  const auto end = steady_clock::now() + share_of_turn;
+  auto now = steady_clock::now();
+  const auto end = now + share_of_turn;
+  const auto run_tasks = [&](std::vector<task>& list) {
+    run_all(list);
+    if (!jobs_.empty())
+      now = steady_clock::now();
+  };
   for (auto first = true;;) {
     take_inbox();
     if (!soon_.empty())
-      run_all(soon_);
-    else if (!jobs_.empty() && (std::exchange(first, false) || steady_clock::now() < end))
-      run_next_job();
+      run_tasks(soon_);
+    else if (!jobs_.empty() && (std::exchange(first, false) || now < end))
+      now = run_next_job(now);
     else if (!at_turn_end_.empty())
-      run_all(at_turn_end_);
+      run_tasks(at_turn_end_);
     else
       return;
   }
@@ -188,21 +194,34 @@ void event_loop::run_all(std::vector<task>& list) {
   running_.clear();
 }
 
-void event_loop::run_next_job() {
+steady_clock::time_point event_loop::run_next_job(steady_clock::time_point begin) {
   auto* job = jobs_.front();
   jobs_.pop_front();
   if (system_ == nullptr) { // The actor system has stopped.
     caf::scheduler::abstract_coordinator::cleanup_and_release(job);
-    return;
+    return begin;
   }
   run_number_.store(run_number_ + 1, std::memory_order_relaxed);
-  running_actor_.store(name_of(*job), std::memory_order_relaxed);
+  const auto* name = name_of(*job);
+  running_actor_.store(name, std::memory_order_relaxed);
   const auto result = job->resume(this, messages_a_job);
   running_actor_.store(nullptr, std::memory_order_relaxed);
   if (result == caf::resumable::resume_later)
     jobs_.push_back(job);
   else
     caf::intrusive_ptr_release(job);
+  const auto end = steady_clock::now();
+  if (end - begin >= long_run_min_.load(std::memory_order_relaxed)) {
+    const auto lock = std::lock_guard{mutex_};
+    long_run_ = {run_number_, name};
+  }
+  return end;
+}
+
+event_loop::activity event_loop::take_long_run(steady_clock::duration length) {
+  long_run_min_ = length;
+  const auto lock = std::lock_guard{mutex_};
+  return std::exchange(long_run_, {});
 }
 
 void event_loop::take_inbox() {

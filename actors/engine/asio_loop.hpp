@@ -76,6 +76,10 @@ public:
   };
   [[nodiscard]] activity running() const { return {run_number_, running_actor_}; }
 
+  /// Returns the last run that has ended after `length` or more, and forgets it. `length`
+  /// applies from the first call on. Any thread may call this.
+  [[nodiscard]] activity take_long_run(std::chrono::steady_clock::duration length);
+
   // For the scheduler (`asio_scheduler.cpp`):
 
   /// Lets the loop run actors of `system`.
@@ -117,7 +121,9 @@ private:
 
   void run_what_is_ready();
   void run_all(std::vector<task>& list);
-  void run_next_job();
+  /// Returns when the job has ended.
+  std::chrono::steady_clock::time_point
+  run_next_job(std::chrono::steady_clock::time_point begin);
   void take_inbox();
   bool handle_sockets();
   void sleep_until(std::chrono::steady_clock::time_point due);
@@ -155,12 +161,15 @@ private:
   // For other threads:
   std::atomic<std::uint64_t> run_number_ = 0;
   std::atomic<const char*> running_actor_ = nullptr;
+  std::atomic<std::chrono::steady_clock::duration> long_run_min_
+    = std::chrono::steady_clock::duration::max();
 
   std::atomic<bool> has_mail_ = false; // Changed under the mutex.
   std::mutex mutex_;                   // Guards all below.
   std::vector<caf::resumable*> new_jobs_;
   std::vector<task> new_tasks_;
   runner runner_ = runner::thread;
+  activity long_run_;
 
   // For a loop with a host:
   std::condition_variable woken_;

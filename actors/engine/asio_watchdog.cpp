@@ -6,18 +6,27 @@
 
 namespace troupe::actors {
 
-turn_watchdog::turn_watchdog(const event_loops& loops, duration turn_max, report tell)
-    : loops_{loops}, tell_{std::move(tell)},
-      last_(loops.all().size()), thread_{[this, turn_max](const std::stop_token& stop) {
-        watch(stop, turn_max);
-      }} {}
+namespace {
 
-void turn_watchdog::watch(const std::stop_token& stop, duration interval) {
+// Each look wakes an idle node. Runs that end in between are noted by their loops.
+constexpr auto turns_between_looks = 4;
+
+} // namespace
+
+turn_watchdog::turn_watchdog(const event_loops& loops, duration turn_max, report tell)
+    : loops_{loops}, turn_max_{turn_max}, tell_{std::move(tell)},
+      last_(loops.all().size()) {
+  look();
+  thread_ = std::jthread{[this](const std::stop_token& stop) { watch(stop); }};
+}
+
+void turn_watchdog::watch(const std::stop_token& stop) {
   begin_thread("troupe-watchdog");
   auto lock = std::unique_lock{mutex_};
   while (!stop.stop_requested()) {
-    never_.wait_for(lock, stop, interval, [] { return false; });
-    look();
+    never_.wait_for(lock, stop, turns_between_looks * turn_max_, [] { return false; });
+    if (!stop.stop_requested())
+      look();
   }
 }
 
@@ -25,11 +34,15 @@ void turn_watchdog::watch(const std::stop_token& stop, duration interval) {
 void turn_watchdog::look() {
   for (std::size_t i = 0; i < last_.size(); ++i) {
     auto& last = last_[i];
-    const auto now = loops_.all()[i]->running();
-    if (now.actor == nullptr || now.number != last.what.number)
-      last = {now, false};
-    else if (!std::exchange(last.told, true))
-      tell_(now.actor);
+    auto& loop = *loops_.all()[i];
+    const auto tell = [&](const event_loop::activity& x) {
+      if (x.actor != nullptr && std::exchange(last.told, x.number) != x.number)
+        tell_(x.actor);
+    };
+    tell(loop.take_long_run(turn_max_));
+    const auto now = loop.running();
+    if (std::exchange(last.seen, now.number) == now.number)
+      tell(now);
   }
 }
 

@@ -8,6 +8,7 @@
 #include "actors/engine/asio_loop.hpp"
 
 #include <condition_variable>
+#include <cstdint>
 #include <functional>
 #include <mutex>
 #include <thread>
@@ -21,20 +22,22 @@ public:
   /// the watchdog's thread.
   using report = std::function<void(const char* actor)>;
 
-  /// Reports actors that run for `turn_max` without a pause, at most the same time later.
+  /// Reports actors that run for `turn_max` without a pause, also if they never end. It looks
+  /// after four times as long, and names the last such actor of each loop.
   /// @pre `loops` outlives it.
   turn_watchdog(const event_loops& loops, duration turn_max, report tell);
 
 private:
   struct sight {
-    event_loop::activity what;
-    bool told = false;
+    std::uint64_t seen = 0; // Numbers of runs.
+    std::uint64_t told = 0;
   };
 
-  void watch(const std::stop_token& stop, duration interval);
+  void watch(const std::stop_token& stop);
   void look();
 
   const event_loops& loops_;
+  duration turn_max_;
   report tell_;
   std::vector<sight> last_; // Of each loop.
   std::mutex mutex_;

@@ -2,6 +2,7 @@
 
 #include "actors/engine/behavior.hpp"
 
+#include <chrono>
 #include <utility>
 
 #include <caf/stateful_actor.hpp>
@@ -12,6 +13,10 @@ namespace troupe::actors {
 namespace {
 
 using ticker_actor = caf::typed_actor<caf::reacts_to<caf::tick_atom>>;
+
+// Longer pauses end at a multiple of their length, so that the tickers of an idle node share
+// one wake-up of its loop.
+constexpr auto shared_pause_min = std::chrono::seconds{2};
 
 struct ticker_state {
   ticker_state() = default;
@@ -26,7 +31,10 @@ ticker_actor::behavior_type make_ticker(
   self->state.task = std::move(task);
   self->send(self, caf::tick_atom_v);
   return {[self, context](caf::tick_atom) {
-    context->clock->after(self, self->state.task(), caf::tick_atom_v);
+    auto pause = self->state.task();
+    if (pause >= shared_pause_min)
+      pause -= context->clock->now().time_since_epoch() % pause;
+    context->clock->after(self, pause, caf::tick_atom_v);
   }};
 }
 

@@ -53,7 +53,7 @@ troupe_script_test(helpers_test 1 2 FOLDERS apps/local)
 troupe_script_test(up_down_test 2 75 FOLDERS apps/local apps/node cluster)
 troupe_script_test(budgets_test 3 90 FOLDERS actors/net actors/limits storage/space cluster/tcp)
 troupe_script_test(node_start_test 1 45 FOLDERS apps/node)
-troupe_script_test(idle_nodes_test ALONE 22 FOLDERS apps/node actors/engine cluster storage)
+troupe_script_test(idle_nodes_test ALONE 30 FOLDERS apps/node actors/engine cluster storage)
 troupe_script_test(shell_test 1 85 FOLDERS apps/shell apps/base cluster registry
   NEEDS counter_app)
 troupe_script_test(keys_test 2 20 FOLDERS router/access cluster/keys)

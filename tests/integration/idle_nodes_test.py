@@ -7,7 +7,7 @@ from pathlib import Path
 from local_cluster import LocalClusterTest, environment, free_base_port, main, troupe
 
 SETTLING = 10  # Seconds after which a new cluster has nothing left to do.
-SECONDS = 5
+SECONDS = 10  # The period of the slowest work of an idle node.
 
 # Nodes write their metrics once a minute, in the first seconds of it.
 MINUTE = 60

@@ -317,4 +317,19 @@ TEST_CASE_FIXTURE(loops_fixture, "turn_watchdog: an actor that holds its loop is
   CHECK(count == 1);
 }
 
+TEST_CASE_FIXTURE(loops_fixture, "turn_watchdog: a run between two looks is named, too") {
+  auto named = std::promise<std::string>{};
+  auto count = std::atomic<int>{0};
+  const auto watchdog = turn_watchdog{loops, 200ms, [&](const char* actor) {
+                                        if (++count == 1)
+                                          named.set_value(actor);
+                                      }};
+  spawn_at(&second(), system, [](caf::stateful_actor<worker_state>*) {
+    std::this_thread::sleep_for(210ms);
+  });
+  auto name = named.get_future();
+  REQUIRE(name.wait_for(patience) == std::future_status::ready);
+  CHECK(name.get() == "worker");
+}
+
 } // namespace troupe::actors
