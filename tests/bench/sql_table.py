@@ -33,7 +33,9 @@ class Haproxy:
             f" timeout server 5m\n server master 127.0.0.1:{target}\n", encoding="ascii")
 
     def __enter__(self):
-        self.process = subprocess.Popen(["/usr/sbin/haproxy", "-db", "-f", self.config])
+        # Linux shares the cores among sessions first, and `troupe up` gives each node its own.
+        self.process = subprocess.Popen(["/usr/sbin/haproxy", "-db", "-f", self.config],
+                                        start_new_session=True)
         deadline = time.monotonic() + 20
         while time.monotonic() < deadline:
             with socket.socket() as probe:
