@@ -163,7 +163,8 @@ class SqlOneServer(LocalClusterTest):
         for name in ("sessions", "sequences", "locks", "leftovers", "dropped_database",
                      "global_settings", "read_only_transactions", "numbers", "hosts", "tls",
                      "commands", "replacements", "set_statement", "many_commands", "many_prepared",
-                     "slow_reader", "share_of_slaves", "late_slave", "demoted_master", "refusal"):
+                     "slow_reader", "share_of_slaves", "rare_writes", "late_slave",
+                     "demoted_master", "refusal"):
             with self.subTest(name):
                 getattr(self, f"check_{name}")()
 
@@ -286,6 +287,11 @@ class SqlOneServer(LocalClusterTest):
             run(killer, f"kill {number}")
             self.assertRaises(pymysql.err.OperationalError, run, victim, "select 1")
             fails(1094, run, killer, f"kill {number}")
+            with self.connect(0, "two") as far:
+                run(admin, "kill user two")
+                for client in stranger, far:
+                    self.assertRaises(pymysql.err.OperationalError, run, client, "select 1")
+            self.assertEqual(value(killer, "select 1"), 1)
 
     def check_hosts(self):
         fails(1045, self.connect, bind_address=ELSEWHERE)
@@ -409,6 +415,31 @@ class SqlOneServer(LocalClusterTest):
                            for after, row in zip(self.status(1), before))
         print(f"with {writes} writes: {master} reads at the master, {slaves} at the slaves")
         self.assertGreater(sum(slaves), 0.8 * (master + sum(slaves)))
+
+    def check_rare_writes(self):
+        """After many reads without a write, a slave begins before the master has answered."""
+        with self.connect(0) as writer, self.connect(1) as reader:
+            for rows in 1, 500:  # Less and more than sql.answer_buffer.
+                def read():
+                    return run(reader, f"select x, repeat('a', 1000) from w, t limit {rows}")
+
+                def reads_at_slaves():
+                    before = self.slave_reads(1)
+                    self.assertEqual({len(read()) for _ in range(40)}, {rows})
+                    return self.slave_reads(1) >= before + 40
+
+                run(writer, "insert into t (v) select 1 from seq_1_to_500")
+                for slave in 1, 2:
+                    self.group.follow(slave, ", master_delay = 1000")
+                self.group.follow(1, ", master_delay = 0")
+                wait_until(reads_at_slaves, "reads at a slave")
+                self.group.follow(1, ", master_delay = 1000")
+                wait_until(reads_at_slaves, "reads at a slave")
+                run(writer, "update w set x = %s", rows + 1)
+                self.assertEqual(read(), ((rows + 1, "a" * 1000),) * rows)
+            run(writer, "update w set x = 1")
+        for slave in 1, 2:
+            self.group.follow(slave, ", master_delay = 0")
 
     def check_late_slave(self):
         self.group.follow(2, ", master_delay = 10")

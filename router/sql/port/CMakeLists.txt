@@ -5,6 +5,8 @@ troupe_library(NAME router_sql_port
     clients_io.cpp
     connection_io.cpp
     directory_io.cpp
+    executor_choice_io.cpp
+    executor_connections_io.cpp
     executor_io.cpp
     follower_actor.cpp
     port_io.cpp

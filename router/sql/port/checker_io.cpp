@@ -176,10 +176,14 @@ void sql_checker::take_replication(const std::optional<std::vector<sql_row>>& ro
 
 // -- questions
 
-void sql_checker::ask(std::string query, rows_callback done) {
+void sql_checker::ask(std::string_view query, rows_callback done) {
+  send(query, [done = std::move(done)](std::string_view x) { done(read_sql_rows(x)); });
+}
+
+void sql_checker::send(std::string_view query, answer_callback done) {
   if (!connection_ || questions_.size() >= questions_max)
-    return done(std::nullopt);
-  questions_.emplace_back(std::move(query), std::move(done));
+    return done({});
+  questions_.emplace_back(sql_query_payload(query), std::move(done));
   run_next();
 }
 
@@ -187,10 +191,8 @@ void sql_checker::run_next() {
   if (busy_ || questions_.empty() || !connection_)
     return;
   busy_ = true;
-  const auto payload
-    = std::string{static_cast<char>(sql_command::query)} + questions_.front().first;
   connection_->ask(
-    payload, sql_answer_kind::result,
+    questions_.front().first, sql_answer_kind::result,
     [this](const sql_answer& answer, const std::string& bytes) {
       busy_ = false;
       // Many logins may be ahead of a check, and each answer shows that the server works.
@@ -198,7 +200,7 @@ void sql_checker::run_next() {
       const auto done = std::move(questions_.front().second);
       questions_.pop_front();
       last_error_ = answer.outcome().failure.value_or(sql_error{}).text;
-      done(read_sql_rows(bytes));
+      done(bytes);
       run_next();
     });
 }
@@ -218,7 +220,7 @@ void sql_checker::fail(const std::string& why, bool is_lost) {
     if (x)
       x->close();
   for (const auto& [_, done] : std::exchange(questions_, {}))
-    done(std::nullopt);
+    done({});
   if (!closed_)
     all_.failed(server_, why, is_lost);
 }

@@ -13,6 +13,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -26,6 +27,7 @@ class sql_servers;
 class sql_checker final : public sql_connection_user {
 public:
   using rows_callback = std::function<void(const std::optional<std::vector<sql_row>>&)>;
+  using answer_callback = std::function<void(std::string_view)>;
 
   /// @pre `all` outlives it.
   sql_checker(boost::asio::io_context& context, sql_servers& all, std::size_t server);
@@ -37,7 +39,10 @@ public:
   void hurry() { next_ = {}; }
 
   /// Asks the server something else. No rows: it has not answered.
-  void ask(std::string query, rows_callback done);
+  void ask(std::string_view query, rows_callback done);
+
+  /// The same, for the bytes of the answer. Empty: it has not answered.
+  void send(std::string_view query, answer_callback done);
 
   void close();
 
@@ -66,7 +71,7 @@ private:
   sql_server_facts facts_;
   std::string definitions_; // Changes when the server defines a view or a routine.
   std::string last_error_;  // Of the server, about the last query.
-  std::deque<std::pair<std::string, rows_callback>> questions_;
+  std::deque<std::pair<std::string, answer_callback>> questions_; // With payloads.
   bool busy_ = false; // The connection executes something.
   bool checking_ = false;
   bool closed_ = false;

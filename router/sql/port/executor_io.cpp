@@ -15,13 +15,8 @@ namespace {
 // An idle client keeps a buffer of this size for its next command.
 constexpr std::size_t kept_payload_max = 1'024;
 
-constexpr auto unknown_database = std::uint16_t{1049};
 constexpr auto unknown_thread = std::uint16_t{1094};
 constexpr auto refuses_writes = std::uint16_t{1290};
-
-std::string query_payload(std::string_view text) {
-  return std::string{static_cast<char>(sql_command::query)}.append(text);
-}
 
 } // namespace
 
@@ -39,6 +34,7 @@ void sql_executor::begin() {
   is_busy_ = is_small_ = true;
   is_interrupted_ = use_master_ = knows_writes_ = has_stepped_ = false;
   awaits_rest_ = relayed_ = sent_ = false;
+  guess_ = guess::right;
   lost_at_.reset();
 }
 
@@ -195,193 +191,6 @@ void sql_executor::kill(const sql_kill& x) {
     });
 }
 
-/// Chooses between master and slave, and leaves connections to servers whose role has
-/// changed. Null: `work` is called again later, or the command is refused.
-sql_executor::slot* sql_executor::choose() {
-  if (
-    writer_.connection && !session_.keeps_writer()
-    && writer_.connection->server() != servers_.group().roles().master)
-    release(writer_);
-  place_ = uses_slaves_ ? session_.place_of(request_) : sql_place::writer;
-  if (place_ == sql_place::conflict || (place_ == sql_place::snapshot && use_master_)) {
-    servers_.keep_transactions(credentials().user);
-    session_.abort_transaction();
-    refuse(sql_lost_snapshot());
-    return nullptr;
-  }
-  if (place_ == sql_place::snapshot)
-    return &reader_;
-  if (place_ == sql_place::writer || use_master_)
-    return &writer_;
-  if (place_ == sql_place::either) {
-    if (active_ != nullptr)
-      return active_;
-    if (writer_.connection || !servers_.is_master_busy())
-      return &writer_;
-    wish_.own = {};
-    return choose_reader();
-  }
-  const auto is_of_transaction
-    = session_.in_transaction() || (session_.status() & sql_autocommit) == 0;
-  const auto tables = servers_.known_tables().judge(
-    credentials().user, session_.database_of(request_), request_.what.tables);
-  if (
-    !tables.is_safe || servers_.group().roles().readers.empty()
-    || (is_of_transaction && servers_.keeps_transactions(credentials().user)))
-    return &writer_;
-  return knows_needed_writes() ? choose_reader() : nullptr;
-}
-
-sql_executor::slot* sql_executor::choose_reader() {
-  const auto* present = reader_.connection.get();
-  const auto reader = servers_.reader_for(wish_.own, present);
-  if (reader && present != nullptr && present->server() != *reader)
-    release(reader_);
-  return reader ? &reader_ : &writer_;
-}
-
-/// Puts the writes that the read must see into `wish_`. False: the master is asked for them.
-bool sql_executor::knows_needed_writes() {
-  if (std::exchange(knows_writes_, true))
-    return true;
-  const auto level = session_.reads_of(request_, servers_.config().reads);
-  if (
-    level == sql_reads::any
-    || (level == sql_reads::own && session_.position() != nullptr)) {
-    wish_.own = level == sql_reads::any ? sql_position{} : *session_.position();
-    return true;
-  }
-  servers_.ask_newest([self = shared_from_this()](const sql_position* newest) {
-    if (newest != nullptr) {
-      self->wish_.own = *newest;
-      self->session_.has_seen(*newest);
-    } else {
-      self->use_master_ = true;
-    }
-    self->work();
-  });
-  return false;
-}
-
-/// Lets the slave catch up, and looks up the tables. Returns false if both are done.
-bool sql_executor::prepares_slave() {
-  const auto server = active().server();
-  const auto is_late
-    = place_ == sql_place::reader && !servers_.group().position(server).covers(wish_.own);
-  const auto tables = servers_.known_tables().judge(
-    credentials().user, session_.database_of(request_), request_.what.tables);
-  if (!is_late && tables.is_safe && !tables.missing)
-    return false;
-  if (!tables.is_safe) {
-    use_master_ = true;
-    work();
-    return true;
-  }
-  const auto wait = std::chrono::duration<double>{servers_.config().own_writes_wait};
-  const auto text = is_late ? fmt::format(
-                      "SELECT MASTER_GTID_WAIT('{}', {:f}) AS late LIMIT 1",
-                      to_string(wish_.own), wait.count())
-                            : sql_known_tables::query_for(*tables.missing);
-  active().state.interrupt();
-  active().ask(
-    query_payload(text), sql_answer_kind::result,
-    [this, self = shared_from_this(), server, is_late,
-     table = tables.missing](const sql_answer&, const std::string& bytes) {
-      const auto rows = read_sql_rows(bytes);
-      if (!is_late)
-        servers_.known_tables().learn(credentials().user, *table, rows);
-      else if (rows && !rows->empty() && value_of(rows->front(), "late") == "0")
-        servers_.group().learned(server, wish_.own);
-      else
-        servers_.group().is_slow(server);
-      work();
-    });
-  return true;
-}
-
-/// Whether no step can make the connection fit. No command leaves a database, and a reset
-/// would undo `init_connect`.
-bool sql_executor::is_unfit() const {
-  const auto& there = active().state;
-  if (keeps(*active_) || is_resetting_ || omits_init_connect_)
-    return false;
-  if (there.needs_reset && servers_.defaults().has_init_connect)
-    return true;
-  return !has_stepped_ && session_.database().empty() && !there.database.empty();
-}
-
-void sql_executor::seek(bool of_master) {
-  wish_.of_master = of_master;
-  wish_.has_database = !session_.database().empty() && !request_.lacks_database;
-  wish_.deadline = since_ + servers_.config().wait_max;
-  servers_.seek(shared_from_this());
-}
-
-void sql_executor::found(std::shared_ptr<sql_connection> x) {
-  const auto is_master = x->server() == servers_.group().roles().master;
-  auto& to = wish_.of_master || is_master ? writer_ : reader_;
-  use_master_ = use_master_ || is_master;
-  if (
-    to.connection) { // The last slave has failed meanwhile, and the master is connected.
-    servers_.idle(*x);
-  } else {
-    to.connection = std::move(x);
-    to.connection->use(this);
-    active_ = &to;
-  }
-  work();
-}
-
-void sql_executor::not_found(const sql_error& why) {
-  if (wish_.of_master)
-    return refuse(why);
-  use_master_ = true; // A slave may lack a new account or password yet.
-  work();
-}
-
-void sql_executor::take_step(const sql_step& x) {
-  has_stepped_ = true;
-  active().ask(
-    x.payload, x.answer,
-    [this, self = shared_from_this(),
-     x](const sql_answer& answer, const std::string& bytes) {
-      if (const auto& why = answer.outcome().failure)
-        return step_failed(x, *why);
-      session_.stepped(x, answer, bytes, active().state, active_->side);
-      if (x.what == sql_step::kind::check_role && !active().state.is_writable)
-        return master_is_gone();
-      work();
-    });
-}
-
-void sql_executor::step_failed(const sql_step& x, const sql_error& why) {
-  auto& there = active().state;
-  there.interrupt();
-  there.has_warnings = true;
-  const auto is_dropped = x.what == sql_step::kind::use_database && !opening_
-                          && why.code == unknown_database && active_ == &writer_
-                          && x.payload.substr(1) == session_.database();
-  // A direct connection goes on in a database that somebody has dropped.
-  if (is_dropped && there.database == session_.database()) {
-    there.has_old_rights = false;
-    return work();
-  }
-  if (is_dropped && (there.database.empty() || !keeps(writer_))) {
-    request_.lacks_database = true;
-    if (!there.database.empty())
-      discard(writer_);
-    return work();
-  }
-  if (
-    x.what != sql_step::kind::use_database && x.what != sql_step::kind::prepare
-    && !keeps(*active_))
-    discard(*active_);
-  if (place_ == sql_place::writer || place_ == sql_place::snapshot || use_master_)
-    return refuse(why);
-  use_master_ = true;
-  work();
-}
-
 void sql_executor::forward() {
   if (opening_)
     return finish();
@@ -457,6 +266,8 @@ void sql_executor::answer_moved(sql_connection& from) {
     return;
   const auto& answer = from.answer();
   auto& out = from.output();
+  if (waits_for_check())
+    return;
   if (!relayed_ && answer.ended() && try_elsewhere(answer.outcome()))
     return;
   const auto may_repeat = active_ == &reader_ && !relayed_ && !answer.ended();
@@ -496,15 +307,20 @@ bool sql_executor::try_elsewhere(const sql_outcome& x) {
   }
   if (place_ == sql_place::snapshot || sql_session::is_final(x))
     return false;
+  // Otherwise it has a setting that the session will not know, or a transaction.
+  leave_to_master(x.failure && (session_.status() & sql_autocommit) != 0);
+  return true;
+}
+
+/// Drops the answer of the slave.
+void sql_executor::leave_to_master(bool keeps_reader) {
   use_master_ = true;
   sent_ = false;
   active().state.interrupt();
   active().state.has_warnings = true;
-  // It has a setting that the session will not know, or a transaction.
-  if (!x.failure || (session_.status() & sql_autocommit) == 0)
+  if (!keeps_reader)
     discard(reader_);
   work();
-  return true;
 }
 
 /// The server has refused the statement because it is not the master any more.
@@ -567,161 +383,6 @@ void sql_executor::conclude() {
     client_->opened(nullptr);
   else
     client_->executed();
-}
-
-// -- between two commands
-
-bool sql_executor::must_save(const sql_connection& x) const {
-  const auto& from = &x == writer_.connection.get() ? writer_ : reader_;
-  return keeps(from) || session_.next_chore(x.state, from.side, true).has_value();
-}
-
-void sql_executor::save(sql_connection& x, const std::function<void(bool)>& done) {
-  auto& from = slot_of(x);
-  from.saved = done;
-  from.has_chore = true;
-  const auto go = [this, self = shared_from_this(), &from, number = x.number()] {
-    if (!from.connection || from.connection->number() != number)
-      return;
-    if (&from == &writer_ && servers_.known_tables().may_lock(session_.routines()))
-      session_.pin();
-    do_chores(from);
-  };
-  if (
-    &from == &reader_ || session_.routines().empty()
-    || servers_.known_tables().knows_locking())
-    return go();
-  servers_.ask(sql_known_tables::locking_query(), [this, go](const auto& rows) {
-    if (rows)
-      servers_.known_tables().learn_locking(*rows);
-    go();
-  });
-}
-
-void sql_executor::do_chores(slot& x) {
-  const auto chore = session_.next_chore(x.connection->state, x.side, bool{x.saved});
-  if (!chore)
-    return end_chores(x);
-  x.has_chore = true;
-  servers_.busy(*x.connection);
-  x.connection->ask(
-    chore->payload, chore->answer,
-    [this, self = shared_from_this(), &x,
-     step = *chore](const sql_answer& answer, const std::string& bytes) {
-      session_.stepped(step, answer, bytes, x.connection->state, x.side);
-      if (session_.has_lost_lock())
-        return end(sql_lost_session(
-          "another client needed it; a trigger, view or routine had left a lock there"));
-      do_chores(x);
-    });
-}
-
-void sql_executor::end_chores(slot& x) {
-  x.has_chore = false;
-  if (const auto saved = std::exchange(x.saved, {}))
-    saved(x.connection && !keeps(x));
-  else
-    rest(x);
-  if (is_deferred_)
-    work();
-}
-
-/// Whether the session needs this very connection.
-bool sql_executor::keeps(const slot& x) const {
-  return x.side == sql_side::writer ? session_.keeps_writer()
-                                    : x.connection->state.transaction != 0;
-}
-
-/// Lets others take the connection, if the session can do without it.
-void sql_executor::rest(slot& x) {
-  if (x.connection && !keeps(x) && active_ != &x && servers_.is_busy(*x.connection))
-    servers_.idle(*x.connection, &x == &writer_ && session_.is_attached());
-}
-
-// -- connections that are lost
-
-void sql_executor::connection_taken(sql_connection& x) {
-  auto& from = slot_of(x);
-  from.connection.reset();
-  session_.gave_up(from.side);
-}
-
-void sql_executor::connection_lost(sql_connection& x, const sql_error& why) {
-  const auto self = shared_from_this();
-  auto& from = slot_of(x);
-  const auto was_active = &from == active_;
-  const auto sent = was_active && std::exchange(sent_, false);
-  const auto how
-    = session_.after_loss(is_busy_ ? request_ : sql_request{}, sent, from.side);
-  const auto kept = keeps(from);
-  if (was_active)
-    active_ = nullptr;
-  from.connection.reset();
-  session_.lost(from.side, sent);
-  const auto is_second = sent && lost_at_.value_or(x.server()) != x.server();
-  if (sent) {
-    lost_at_ = x.server();
-    servers_.metrics_of(x.server()).failures.add();
-  }
-  if (was_active && (relayed_ || !upload_.ended()))
-    client_->end(nullptr); // It is in the middle of an answer or a command.
-  else if (was_active && is_second && how == sql_recovery::repeat)
-    refuse(sql_lost_two_servers()); // Otherwise it could end them one after the other.
-  else if ((was_active && !is_deferred_) || (kept && how == sql_recovery::lost_session))
-    recover(how, why.text);
-  else if (kept && how != sql_recovery::repeat)
-    pending_ = sql_lost_transaction(why.text);
-  if (from.has_chore && !from.connection)
-    end_chores(from);
-  // The other one may have a part of the transaction.
-  auto& other = &from == &writer_ ? reader_ : writer_;
-  if (!is_busy_ && other.connection && !other.has_chore)
-    do_chores(other);
-}
-
-void sql_executor::recover(sql_recovery how, const std::string& why) {
-  switch (how) {
-    case sql_recovery::repeat:
-      return work();
-    case sql_recovery::lost_transaction:
-      return refuse(sql_lost_transaction(why));
-    case sql_recovery::unknown_outcome:
-      return refuse(sql_unknown_outcome(why));
-    case sql_recovery::lost_session:
-      return end(sql_lost_session(why));
-  }
-}
-
-/// Ends the connection of the client, with an error if it can still receive one.
-void sql_executor::end(const sql_error& why) {
-  client_->end(active_ != nullptr && relayed_ ? nullptr : &why);
-}
-
-/// Leaves the connection to others.
-void sql_executor::release(slot& x) {
-  if (active_ == &x)
-    active_ = nullptr;
-  if (const auto connection = std::exchange(x.connection, nullptr)) {
-    session_.lost(x.side, false);
-    servers_.clean(connection);
-  }
-}
-
-void sql_executor::discard(slot& x) {
-  x.connection->state.is_spoiled = true;
-  release(x);
-}
-
-void sql_executor::leave() {
-  const auto self = shared_from_this();
-  client_ = nullptr;
-  for (auto* x : {&writer_, &reader_}) {
-    if (x->connection && (x == active_ || x->has_chore || keeps(*x)))
-      discard(*x);
-    release(*x);
-    if (x->has_chore)
-      end_chores(*x);
-  }
 }
 
 // -- for other clients

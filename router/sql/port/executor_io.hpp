@@ -121,6 +121,9 @@ private:
     std::function<void(bool)> saved{}; ///< Somebody waits for the end of `save`.
   };
 
+  /// What the master says of the writes that a read was thought to need.
+  enum class guess : std::uint8_t { right, unchecked, wrong };
+
   [[nodiscard]] const sql_wish& wish() const override { return wish_; }
   void found(std::shared_ptr<sql_connection> x) override;
   void not_found(const sql_error& why) override;
@@ -138,6 +141,9 @@ private:
   [[nodiscard]] slot* choose();
   [[nodiscard]] slot* choose_reader();
   [[nodiscard]] bool knows_needed_writes();
+  [[nodiscard]] bool guesses_needed_writes();
+  void check_guess(const sql_position* newest);
+  [[nodiscard]] bool waits_for_check();
   [[nodiscard]] bool prepares_slave();
   [[nodiscard]] bool is_unfit() const;
   void seek(bool of_master);
@@ -146,6 +152,7 @@ private:
   void forward();
   void close_statement();
   [[nodiscard]] bool try_elsewhere(const sql_outcome& x);
+  void leave_to_master(bool keeps_reader);
   void master_is_gone();
   void recover(sql_recovery how, const std::string& why);
   void end(const sql_error& why);
@@ -181,6 +188,7 @@ private:
   sql_upload upload_;
   slot* active_ = nullptr; // It has a connection, which is busy.
   sql_place place_ = sql_place::writer;
+  guess guess_ = guess::right;
   bool is_busy_ = false;
   bool opening_ = false;
   bool is_resetting_ = false;

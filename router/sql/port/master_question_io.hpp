@@ -3,7 +3,6 @@
 #pragma once
 
 #include <functional>
-#include <optional>
 #include <utility>
 #include <vector>
 
@@ -19,7 +18,7 @@ public:
   using callback = std::function<void(const Result*)>;
 
   /// Sends the query, and calls its argument once.
-  using sender = std::function<void(std::function<void(const std::optional<Result>&)>)>;
+  using sender = std::function<void(callback)>;
 
   /// @pre the loop runs what is posted to it before this object ends.
   sql_master_question(boost::asio::io_context& context, sender send)
@@ -39,9 +38,9 @@ private:
 
   void send_next() {
     std::swap(present_, next_);
-    send_([this](const std::optional<Result>& result) {
+    send_([this](const Result* result) {
       for (const auto& done : present_)
-        done(result ? &*result : nullptr);
+        done(result);
       present_.clear();
       is_busy_ = false;
       send_soon();

@@ -22,10 +22,6 @@ constexpr auto full = std::array<std::uint16_t, 3>{1040, 1203, 1226};
 constexpr auto own_features = std::uint64_t{0};
 constexpr auto own_charset = std::uint8_t{45}; // utf8mb4
 
-// A master that does not log what it had replicated has that in the second position only.
-constexpr auto newest_query
-  = "SELECT @@gtid_binlog_pos AS logged, @@gtid_slave_pos AS applied, @@read_only AS ro";
-
 constexpr auto defaults_query
   = "SELECT @@read_only AS ro, @@global.autocommit AS commits, @@global.sql_mode AS modes, "
     "@@global.init_connect AS init, @@global.session_track_system_variables AS variables, "
@@ -265,7 +261,7 @@ void sql_servers::ask_once(
         return connection->close();
       connection->end_by(now() + config_.connect_deadline, "it does not answer");
       connection->ask(
-        static_cast<char>(sql_command::query) + query, sql_answer_kind::result,
+        sql_query_payload(query), sql_answer_kind::result,
         [connection, rows](const sql_answer&, const std::string& bytes) {
           *rows = read_sql_rows(bytes);
           connection->close();
@@ -382,37 +378,33 @@ void sql_servers::ask(const std::string& query, const rows_callback& done) {
   done(std::nullopt);
 }
 
-void sql_servers::ask_master(
-  const char* query, std::function<void(const sql_row*)> done) {
+/// `done` gets the answer; nothing if there is none, or another server is the master by then.
+template <class Done>
+void sql_servers::ask_master(std::string_view query, Done done) {
   const auto master = group_.roles().master;
   if (!master)
-    return done(nullptr);
-  checkers_[*master]->ask(
-    query, [this, master, done = std::move(done)](const auto& rows) {
-      const auto* row = rows && !rows->empty() ? &rows->front() : nullptr;
-      const auto read_only = row != nullptr ? value_of(*row, "ro") : std::string{};
-      const auto is_master
-        = (read_only == "0" || read_only == "OFF") && group_.roles().master == master;
-      done(is_master ? row : nullptr);
+    return done({});
+  checkers_[*master]->send(
+    query, [this, master, done = std::move(done)](std::string_view answer) {
+      done(group_.roles().master == master ? answer : std::string_view{});
     });
 }
 
-void sql_servers::send_newest(
-  std::function<void(const std::optional<sql_position>&)> done) {
-  ask_master(newest_query, [done = std::move(done)](const sql_row* row) {
-    auto result = std::optional<sql_position>{};
-    if (row != nullptr)
-      result.emplace(value_of(*row, "logged"))
-        .add(sql_position{value_of(*row, "applied")});
-    done(result);
+void sql_servers::send_newest(sql_master_question<sql_position>::callback done) {
+  ask_master(sql_newest::query, [this, done = std::move(done)](std::string_view answer) {
+    done(position_.read(answer));
   });
 }
 
-void sql_servers::send_defaults(
-  std::function<void(const std::optional<sql_defaults>&)> done) {
-  ask_master(defaults_query, [this, done = std::move(done)](const sql_row* row) {
-    if (row == nullptr)
-      return done(std::nullopt);
+void sql_servers::send_defaults(sql_master_question<sql_defaults>::callback done) {
+  ask_master(defaults_query, [this, done = std::move(done)](std::string_view answer) {
+    const auto rows = read_sql_rows(answer);
+    if (!rows || rows->empty())
+      return done(nullptr);
+    const auto* row = &rows->front();
+    if (const auto read_only = value_of(*row, "ro");
+        read_only != "0" && read_only != "OFF")
+      return done(nullptr);
     const auto has_mode = [modes = value_of(*row, "modes")](const char* x) {
       return modes.find(x) != std::string::npos;
     };
@@ -424,7 +416,7 @@ void sql_servers::send_defaults(
       {value_of(*row, "variables"), value_of(*row, "db") == "1",
        value_of(*row, "state") == "1"},
       !value_of(*row, "init").empty()};
-    done(defaults_);
+    done(&defaults_);
   });
 }
 

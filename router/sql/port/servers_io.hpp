@@ -13,6 +13,7 @@
 #include "router/sql/protocol/config.hpp"
 #include "router/sql/protocol/group.hpp"
 #include "router/sql/protocol/known_tables.hpp"
+#include "router/sql/protocol/newest.hpp"
 #include "router/sql/protocol/pool.hpp"
 #include "router/sql/protocol/roles.hpp"
 #include "router/sql/protocol/table.hpp"
@@ -104,6 +105,9 @@ public:
     newest_.ask(std::move(done));
   }
 
+  /// As `sql_newest::steady`.
+  [[nodiscard]] const sql_position* steady_position() const { return position_.steady(); }
+
   /// Brings `defaults` up to date, if there is a master.
   void ask_defaults(sql_master_question<sql_defaults>::callback done) {
     new_defaults_.ask(std::move(done));
@@ -175,9 +179,10 @@ private:
   void hand_over(
     const std::shared_ptr<sql_connection>& x, bool replaces,
     const std::shared_ptr<sql_seeker>& who);
-  void ask_master(const char* query, std::function<void(const sql_row*)> done);
-  void send_newest(std::function<void(const std::optional<sql_position>&)> done);
-  void send_defaults(std::function<void(const std::optional<sql_defaults>&)> done);
+  template <class Done>
+  void ask_master(std::string_view query, Done done);
+  void send_newest(sql_master_question<sql_position>::callback done);
+  void send_defaults(sql_master_question<sql_defaults>::callback done);
   void connect(std::size_t server, const std::shared_ptr<sql_seeker>& who);
   void connect_failed(
     std::size_t server, const std::shared_ptr<sql_seeker>& who, const sql_error& why);
@@ -205,6 +210,7 @@ private:
   sql_known_tables known_tables_;
   std::unordered_set<std::string> keep_transactions_; // Users who have logged in.
   sql_defaults defaults_;
+  sql_newest position_;
   sql_master_question<sql_position> newest_;
   sql_master_question<sql_defaults> new_defaults_;
   // By the number of the server, as the next two.

@@ -11,6 +11,7 @@ troupe_library(NAME router_sql_protocol
     gtid.cpp
     known_tables.cpp
     login.cpp
+    newest.cpp
     packet.cpp
     password.cpp
     pool.cpp

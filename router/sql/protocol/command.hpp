@@ -2,6 +2,8 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
+#include <string_view>
 
 namespace troupe::router {
 
@@ -28,5 +30,9 @@ enum class sql_command : std::uint8_t {
   reset = 0x1f,
   execute_bulk = 0xfa,
 };
+
+[[nodiscard]] inline std::string sql_query_payload(std::string_view text) {
+  return std::string{static_cast<char>(sql_command::query)}.append(text);
+}
 
 } // namespace troupe::router

@@ -35,10 +35,6 @@ constexpr auto charset = std::uint8_t{45}; // utf8mb4
 
 const auto lock_name = sql_text(sql_control_lock);
 
-std::string query_payload(std::string_view statement) {
-  return static_cast<char>(sql_command::query) + std::string{statement};
-}
-
 } // namespace
 
 // -- heartbeats
@@ -81,7 +77,7 @@ private:
     std::shared_ptr {
       connection_
       } -> ask(
-        query_payload(std::string{sql_session_settings} + "; " + sql_heartbeat()),
+        sql_query_payload(std::string{sql_session_settings} + "; " + sql_heartbeat()),
         sql_answer_kind::result, [this](const sql_answer& answer, const std::string&) {
           if (const auto& failure = answer.outcome().failure)
             return end(failure->text);
@@ -265,7 +261,7 @@ private:
   void ask(std::string statement, rows_callback done) {
     if (!connection_)
       return;
-    const auto payload = query_payload(statement);
+    const auto payload = sql_query_payload(statement);
     connection_->ask(
       payload, sql_answer_kind::result,
       [self = shared_from_this(), done = std::move(done),

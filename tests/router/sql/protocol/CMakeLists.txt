@@ -5,6 +5,7 @@ troupe_test(RING unit
     group_test.cpp
     known_tables_test.cpp
     login_test.cpp
+    newest_test.cpp
     rewrite_test.cpp
     roles_test.cpp
     session_test.cpp

@@ -60,6 +60,16 @@ TEST_CASE_FIXTURE(three_servers, "sql group: a former master that returns is not
   CHECK(group.row(0).state == sql_server_state::second_master);
 }
 
+TEST_CASE_FIXTURE(
+  three_servers, "sql group: a slave that would answer otherwise is not used") {
+  auto other = slave(2);
+  other.fixed_settings = "lower_case_table_names=1";
+  group.checked(1, other, now);
+  CHECK(group.roles().readers == numbers{2});
+  CHECK(group.row(1).state == sql_server_state::different);
+  CHECK(group.row(1).remedy.find(other.fixed_settings) != std::string::npos);
+}
+
 TEST_CASE("sql group: of two masters none is chosen") {
   auto group = sql_group{2, lag_max};
   group.checked(0, slave(1), {});

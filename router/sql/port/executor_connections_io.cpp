@@ -1,0 +1,164 @@
+// Keeps, gives up and loses the two connections of a client. Part of `sql_executor`.
+#include "router/sql/port/executor_io.hpp"
+#include "router/sql/protocol/failures.hpp"
+
+#include <utility>
+
+namespace troupe::router {
+
+// -- between two commands
+
+bool sql_executor::must_save(const sql_connection& x) const {
+  const auto& from = &x == writer_.connection.get() ? writer_ : reader_;
+  return keeps(from) || session_.next_chore(x.state, from.side, true).has_value();
+}
+
+void sql_executor::save(sql_connection& x, const std::function<void(bool)>& done) {
+  auto& from = slot_of(x);
+  from.saved = done;
+  from.has_chore = true;
+  const auto go = [this, self = shared_from_this(), &from, number = x.number()] {
+    if (!from.connection || from.connection->number() != number)
+      return;
+    if (&from == &writer_ && servers_.known_tables().may_lock(session_.routines()))
+      session_.pin();
+    do_chores(from);
+  };
+  if (
+    &from == &reader_ || session_.routines().empty()
+    || servers_.known_tables().knows_locking())
+    return go();
+  servers_.ask(sql_known_tables::locking_query(), [this, go](const auto& rows) {
+    if (rows)
+      servers_.known_tables().learn_locking(*rows);
+    go();
+  });
+}
+
+void sql_executor::do_chores(slot& x) {
+  const auto chore = session_.next_chore(x.connection->state, x.side, bool{x.saved});
+  if (!chore)
+    return end_chores(x);
+  x.has_chore = true;
+  servers_.busy(*x.connection);
+  x.connection->ask(
+    chore->payload, chore->answer,
+    [this, self = shared_from_this(), &x,
+     step = *chore](const sql_answer& answer, const std::string& bytes) {
+      session_.stepped(step, answer, bytes, x.connection->state, x.side);
+      if (session_.has_lost_lock())
+        return end(sql_lost_session(
+          "another client needed it; a trigger, view or routine had left a lock there"));
+      do_chores(x);
+    });
+}
+
+void sql_executor::end_chores(slot& x) {
+  x.has_chore = false;
+  if (const auto saved = std::exchange(x.saved, {}))
+    saved(x.connection && !keeps(x));
+  else
+    rest(x);
+  if (is_deferred_)
+    work();
+}
+
+/// Whether the session needs this very connection.
+bool sql_executor::keeps(const slot& x) const {
+  return x.side == sql_side::writer ? session_.keeps_writer()
+                                    : x.connection->state.transaction != 0;
+}
+
+/// Lets others take the connection, if the session can do without it.
+void sql_executor::rest(slot& x) {
+  if (x.connection && !keeps(x) && active_ != &x && servers_.is_busy(*x.connection))
+    servers_.idle(*x.connection, &x == &writer_ && session_.is_attached());
+}
+
+// -- connections that are lost
+
+void sql_executor::connection_taken(sql_connection& x) {
+  auto& from = slot_of(x);
+  from.connection.reset();
+  session_.gave_up(from.side);
+}
+
+void sql_executor::connection_lost(sql_connection& x, const sql_error& why) {
+  const auto self = shared_from_this();
+  auto& from = slot_of(x);
+  const auto was_active = &from == active_;
+  const auto sent = was_active && std::exchange(sent_, false);
+  const auto how
+    = session_.after_loss(is_busy_ ? request_ : sql_request{}, sent, from.side);
+  const auto kept = keeps(from);
+  if (was_active)
+    active_ = nullptr;
+  from.connection.reset();
+  session_.lost(from.side, sent);
+  const auto is_second = sent && lost_at_.value_or(x.server()) != x.server();
+  if (sent) {
+    lost_at_ = x.server();
+    servers_.metrics_of(x.server()).failures.add();
+  }
+  if (was_active && (relayed_ || !upload_.ended()))
+    client_->end(nullptr); // It is in the middle of an answer or a command.
+  else if (was_active && is_second && how == sql_recovery::repeat)
+    refuse(sql_lost_two_servers()); // Otherwise it could end them one after the other.
+  else if ((was_active && !is_deferred_) || (kept && how == sql_recovery::lost_session))
+    recover(how, why.text);
+  else if (kept && how != sql_recovery::repeat)
+    pending_ = sql_lost_transaction(why.text);
+  if (from.has_chore && !from.connection)
+    end_chores(from);
+  // The other one may have a part of the transaction.
+  auto& other = &from == &writer_ ? reader_ : writer_;
+  if (!is_busy_ && other.connection && !other.has_chore)
+    do_chores(other);
+}
+
+void sql_executor::recover(sql_recovery how, const std::string& why) {
+  switch (how) {
+    case sql_recovery::repeat:
+      return work();
+    case sql_recovery::lost_transaction:
+      return refuse(sql_lost_transaction(why));
+    case sql_recovery::unknown_outcome:
+      return refuse(sql_unknown_outcome(why));
+    case sql_recovery::lost_session:
+      return end(sql_lost_session(why));
+  }
+}
+
+/// Ends the connection of the client, with an error if it can still receive one.
+void sql_executor::end(const sql_error& why) {
+  client_->end(active_ != nullptr && relayed_ ? nullptr : &why);
+}
+
+/// Leaves the connection to others.
+void sql_executor::release(slot& x) {
+  if (active_ == &x)
+    active_ = nullptr;
+  if (const auto connection = std::exchange(x.connection, nullptr)) {
+    session_.lost(x.side, false);
+    servers_.clean(connection);
+  }
+}
+
+void sql_executor::discard(slot& x) {
+  x.connection->state.is_spoiled = true;
+  release(x);
+}
+
+void sql_executor::leave() {
+  const auto self = shared_from_this();
+  client_ = nullptr;
+  for (auto* x : {&writer_, &reader_}) {
+    if (x->connection && (x == active_ || x->has_chore || keeps(*x)))
+      discard(*x);
+    release(*x);
+    if (x->has_chore)
+      end_chores(*x);
+  }
+}
+
+} // namespace troupe::router

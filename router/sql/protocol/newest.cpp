@@ -1,0 +1,41 @@
+#include "router/sql/protocol/newest.hpp"
+
+#include "router/sql/protocol/table.hpp"
+
+namespace troupe::router {
+
+namespace {
+
+// A wrong guess costs a read at the master. So this bounds their share, whatever the writers do.
+constexpr std::size_t steady_repeats_min = 16;
+
+std::optional<sql_position> newest_in(std::string_view answer) {
+  const auto rows = read_sql_rows(answer);
+  const auto text = rows && !rows->empty() ? value_of(rows->front(), "p") : std::string{};
+  if (!text.starts_with("0;") && !text.starts_with("OFF;"))
+    return std::nullopt;
+  const auto both = std::string_view{text}.substr(text.find(';') + 1);
+  const auto gap = both.find(';');
+  auto result = sql_position{both.substr(0, gap)};
+  result.add(sql_position{both.substr(gap + 1)});
+  return result;
+}
+
+} // namespace
+
+const sql_position* sql_newest::read(std::string_view answer) {
+  if (answer != answer_) {
+    answer_ = answer;
+    position_ = newest_in(answer);
+    repeats_ = 0;
+  } else {
+    ++repeats_;
+  }
+  return position_ ? &*position_ : nullptr;
+}
+
+const sql_position* sql_newest::steady() const {
+  return position_ && repeats_ >= steady_repeats_min ? &*position_ : nullptr;
+}
+
+} // namespace troupe::router
