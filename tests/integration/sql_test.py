@@ -54,6 +54,7 @@ class Sql(LocalClusterTest):
         return [self.group.count(server, "Com_stmt_execute") for server in range(3)]
 
     def test_stock_clients_work_unchanged(self):
+        self.assertIn("sql.check_hosts", " ".join(self.ask("sql status")[0]["warnings"]))
         self.check_mariadb_client()
         self.pymysql(*CHECKS)
         self.succeeds(run("java", "-cp", CONNECTOR, HERE / "SqlClient.java", self.port))
