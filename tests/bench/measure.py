@@ -96,6 +96,7 @@ class Comparison:
             count *= 4
 
     def add(self, what, ours, theirs):
+        """Returns the CPU time of an operation of both sides, in each round."""
         tell(f"{what}, against {theirs.name}")
         sides = ours, theirs
         counts = [self.count_for(side) for side in sides]
@@ -111,6 +112,7 @@ class Comparison:
         ratios = [x[0] / y[0] for x, y in rounds]
         self.rows.append(f"| {what} | {a} | {theirs.name} | {b} | {median(ratios):.2f} "
                          f"| {min(ratios):.2f} to {max(ratios):.2f} |")
+        return [(x[2], y[2]) for x, y in rounds]
 
     def table(self):
         return "\n\n".join(["\n".join([HEAD, *self.rows]), *self.notes])

@@ -7,6 +7,7 @@ import subprocess
 import sys
 import time
 from pathlib import Path
+from statistics import median
 
 from measure import Side
 from processes import Cluster, fail, free_base_port
@@ -73,11 +74,15 @@ def bench_sql(programs, comparison):
             prepared = sysbench(group.ports[0], "oltp_read_write", "prepare")
             if prepared.returncode != 0:
                 fail(prepared.stdout + prepared.stderr)
+            ratios = []
             for what, (test, *options) in TESTS.items():
                 ours = Side("troupe", run_sysbench(port, test, *options), [cluster])
-                comparison.add(
+                times = comparison.add(
                     what, ours,
                     Side("HAProxy", run_sysbench(haproxy.port, test, *options), [haproxy]))
+                ratios.append(f"{median(x / y for x, y in times):.2f} for {what}")
                 comparison.add(
                     what, ours,
                     Side("the master itself", run_sysbench(group.ports[0], test, *options), []))
+            comparison.notes.append(
+                f"CPU time of the node, divided by HAProxy's: {'; '.join(ratios)}.")
