@@ -19,6 +19,10 @@ expected<int> check_rule_file(const std::string& path) {
   const auto rules = parse_rule_file(*text, path);
   if (!rules)
     return rules.error();
+  if (rules->empty() && !says_no_rules(*text)) {
+    std::cerr << path << ":1:1: the file has no rules; to remove all, write: rule = []\n";
+    return EXIT_FAILURE;
+  }
   const auto findings = rule_findings(*rules, path);
   if (findings.empty())
     std::cout << rules->size() << (rules->size() == 1 ? " rule is" : " rules are")

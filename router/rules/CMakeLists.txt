@@ -13,10 +13,16 @@ troupe_library(NAME router_rules
     condition.cpp
     explanation.cpp
     glob.cpp
+    lane_maker.cpp
     lua_script.cpp
     prefix_index.cpp
     rule.cpp
     rule_check.cpp
     term_logic.cpp
-  COLD rule_file.cpp
-  DEPS troupe::registry troupe::router_balance Lua::lua)
+    value_sets_io.cpp
+  COLD
+    rule_file.cpp
+    rule_names.cpp
+    stored_rules.cpp
+    unknown_names.cpp
+  DEPS troupe::registry troupe::router_balance troupe::router_http Lua::lua)

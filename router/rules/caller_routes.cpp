@@ -1,7 +1,9 @@
 #include "router/rules/caller_routes.hpp"
 
 #include "actors/base/assert.hpp"
+#include "router/balance/consistent_hash.hpp"
 #include "router/rules/app_rule.hpp"
+#include "router/rules/lane_maker.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -11,6 +13,8 @@
 #include <span>
 #include <utility>
 
+#include <fmt/format.h>
+
 namespace troupe::router {
 
 namespace {
@@ -19,59 +23,6 @@ namespace {
 constexpr auto plans_max = std::size_t{1'000};
 constexpr auto lanes_max = std::size_t{1'000};
 
-void tell(explanation* steps, const routing_rule& rule, const std::string& what) {
-  if (steps)
-    steps->add("rule", rule.name + ": " + what);
-}
-
-std::string not_applied(const condition_term& because) {
-  return "does not apply, since " + to_string(because) + " is false";
-}
-
-// The names of the kept providers. The first ones are enough for people.
-std::string
-names_of(const std::vector<bool>& kept, const std::vector<route_provider>& from) {
-  constexpr auto shown_max = 20;
-  auto result = std::string{};
-  auto count = 0;
-  for (auto i = std::size_t{0}; i < kept.size(); ++i)
-    if (kept[i] && ++count <= shown_max)
-      result += (result.empty() ? "" : " ") + from[i].name;
-  if (count > shown_max)
-    result += " and " + std::to_string(count - shown_max) + " more";
-  return result.empty() ? "none" : result;
-}
-
-bool any(const std::vector<bool>& x) {
-  return std::find(x.begin(), x.end(), true) != x.end();
-}
-
-std::vector<bool> both(std::vector<bool> a, const std::vector<bool>& b) {
-  for (auto i = std::size_t{0}; i < a.size(); ++i)
-    a[i] = a[i] && b[i];
-  return a;
-}
-
-// The providers in `from` that the rule keeps. May be none.
-std::vector<bool> filtered(
-  const routing_rule& rule, std::vector<bool> from,
-  const std::vector<route_provider>& providers, const call_side& caller) {
-  const auto keep_those = [&](const call_side& as) {
-    auto result = from;
-    for (auto i = std::size_t{0}; i < from.size(); ++i)
-      result[i] = from[i] && keeps(rule, providers[i].who, as);
-    return result;
-  };
-  auto result = keep_those(caller);
-  if (const auto* tag = std::get_if<tag_rule>(&rule.what);
-      tag && !rule.force && !any(result)) {
-    auto untagged = caller;
-    untagged.tags.erase(tag->tag);
-    result = keep_those(untagged);
-  }
-  return result;
-}
-
 /// How all texts begin, or end, that match a value.
 struct value_edge {
   std::string text; // An end is backwards.
@@ -79,6 +30,8 @@ struct value_edge {
 };
 
 value_edge edge_of(const condition_value& x) {
+  if (x.what == condition_value::kind::network || x.what == condition_value::kind::range)
+    return {};
   if (x.what != condition_value::kind::glob)
     return {x.text};
   const auto begin = x.text.substr(0, x.text.find('*'));
@@ -102,7 +55,7 @@ std::ptrdiff_t selectivity_of(const Term& x) {
 
 caller_routes::route caller_routes::find(
   const std::shared_ptr<const choice_table>& table, const call_facts& call,
-  explanation* steps) {
+  explanation* steps, random_source* random) {
   if (table_ != table || steps || plans_.size() >= plans_max) {
     latest_ = nullptr;
     plans_.clear();
@@ -113,6 +66,8 @@ caller_routes::route caller_routes::find(
   if (plan.is_fixed() && !plan.lanes.empty())
     return {plan.how, &plan.lanes.begin()->second};
   evaluate(plan, call);
+  if (!plan.shares.empty())
+    draw_share(plan, call, random);
   auto where = plan.lanes.find(applies_);
   if (where == plan.lanes.end()) {
     if (plan.lanes.size() >= lanes_max)
@@ -143,12 +98,14 @@ caller_routes::make_plan(std::string_view method, explanation* steps) const {
     auto open = open_rule{&rule, {}, nullptr, nullptr};
     if (const auto* condition = std::get_if<router::condition>(&rule.what))
       for (const auto& term : condition->when) {
-        if (term.key.field == condition_field::request) {
+        if (
+          term.key.field == condition_field::request
+          || term.key.field == condition_field::attached) {
           auto& names = result.fields;
-          const auto known = std::find(names.begin(), names.end(), term.key.name);
+          const auto known = std::find(names.begin(), names.end(), term.key);
           open.terms.push_back({&term, static_cast<std::size_t>(known - names.begin())});
           if (known == names.end())
-            names.push_back(term.key.name);
+            names.push_back(term.key);
         } else if (!term.holds(
                      term.key.field == condition_field::method ? method
                                                                : value_at(who_, term.key),
@@ -164,11 +121,40 @@ caller_routes::make_plan(std::string_view method, explanation* steps) const {
       if (auto loaded = lua_script::load(*script, table_->scripts()))
         open.script = std::move(*loaded);
     }
+    if (!open.never && rule.percent)
+      result.shares.push_back(result.rules.size());
     if (!open.never || steps)
       result.rules.push_back(std::move(open));
   }
+  result.keeps_keys_together = result.how == pick_consistent_hash;
   index_rules(result);
+  index_attachments(result);
   return result;
+}
+
+void caller_routes::index_attachments(method_plan& plan) const {
+  for (const auto& x : plan.rules) {
+    if (const auto* tag = std::get_if<tag_rule>(&x.rule->what);
+        tag && !tag->attached.empty())
+      plan.compared.emplace_back(tag->attached);
+    if (const auto* terms = std::get_if<condition>(&x.rule->what); terms && !x.never)
+      for (const auto& term : terms->then)
+        for (const auto& value : term.values)
+          if (value.of_caller.field == condition_field::attached)
+            plan.compared.emplace_back(value.of_caller.name);
+  }
+  if (plan.compared.empty())
+    return;
+  const auto add = [&known = plan.provider_values](std::string_view value) {
+    known.emplace(value, known.size() + 1);
+  };
+  add({});
+  for (const auto& x : table_->providers()) {
+    add(x.who.node);
+    add(x.who.host);
+    for (const auto& tag : x.who.tags)
+      add(tag.second);
+  }
 }
 
 // A term with `=` is false unless a value begins, or ends, like one of its own. So it is enough
@@ -217,10 +203,16 @@ void caller_routes::try_rule(const method_plan& plan, std::size_t i) {
 
 void caller_routes::evaluate(const method_plan& plan, const call_facts& call) {
   values_.assign(plan.fields.size(), {});
-  for (auto i = std::size_t{0}; i < plan.fields.size(); ++i)
-    for (const auto& x : call.fields)
-      if (x.name == plan.fields[i])
-        values_[i] = x.value;
+  attached_ = call.attached;
+  for (auto i = std::size_t{0}; i < plan.fields.size(); ++i) {
+    const auto& key = plan.fields[i];
+    if (key.field == condition_field::attached)
+      values_[i] = attachment_in(attached_, key.name);
+    else
+      for (const auto& x : call.fields)
+        if (x.name == key.name)
+          values_[i] = x.value;
+  }
   applies_ = plan.usual;
   const auto found = [&](std::size_t rule) { try_rule(plan, rule); };
   for (auto i = std::size_t{0}; i < values_.size(); ++i) {
@@ -232,6 +224,46 @@ void caller_routes::evaluate(const method_plan& plan, const call_facts& call) {
   }
   if (plan.has_scripts)
     run_scripts(plan, call);
+  for (const auto name : plan.compared) {
+    const auto known = plan.provider_values.find(attachment_in(attached_, name));
+    applies_.push_back(known == plan.provider_values.end() ? 0 : known->second);
+  }
+}
+
+bool caller_routes::applies(std::size_t rule) const {
+  return (applies_[rule / 64] >> rule % 64 & 1) != 0;
+}
+
+// Each call has a position from 0 to 99, and the shares lie one after the other on that scale.
+// Positions advance by the golden ratio, which spreads them evenly: a hundred calls in a row
+// meet a share within two calls, whereas random ones would miss it by six. Calls that must stay
+// together get their position from their key.
+void caller_routes::draw_share(
+  method_plan& plan, const call_facts& call, random_source* random) {
+  constexpr auto golden_ratio = std::uint64_t{0x9E37'79B9'7F4A'7C15};
+  share_ = nullptr;
+  const auto is_open = [this](std::size_t rule) { return applies(rule); };
+  has_drawn_ = random != nullptr && std::ranges::any_of(plan.shares, is_open);
+  applies_.push_back(has_drawn_ ? 1 : 0);
+  if (!has_drawn_)
+    return;
+  auto position = std::uint64_t{0};
+  if (call.key && (call.how != nullptr || plan.keeps_keys_together)) {
+    position = random_source{*call.key}();
+  } else {
+    position = plan.position ? *plan.position + golden_ratio : (*random)();
+    plan.position = position;
+  }
+  auto percent = (position >> 32U) * 100 >> 32U;
+  for (const auto i : plan.shares) {
+    const auto share = applies(i) ? plan.rules[i].rule->percent.value_or(0) : 0;
+    if (percent < share) {
+      share_ = plan.rules[i].rule;
+      applies_.back() = i + 2;
+      return;
+    }
+    percent -= share;
+  }
 }
 
 // A script that fails keeps none.
@@ -245,7 +277,7 @@ void caller_routes::run_scripts(const method_plan& plan, const call_facts& call)
     auto kept
       = of_app ? run_app_rule(*of_app, call, who_, providers)
         : x.script
-          ? x.script->run(call.method, call.fields, who_, providers)
+          ? x.script->run(call.method, call.fields, who_, providers, attached_)
           : expected<std::vector<bool>>{fail(ec::invalid_argument, "it is not Lua")};
     for (auto i = std::size_t{0}; i < providers.size(); ++i) {
       if (i % 64 == 0)
@@ -258,46 +290,37 @@ void caller_routes::run_scripts(const method_plan& plan, const call_facts& call)
 
 // -- once for each combination of rules
 
+std::string caller_routes::why_not_applied(const open_rule& x) const {
+  const auto& term = x.never != nullptr ? *x.never : *first_false(x);
+  auto result = "does not apply, since " + to_string(term) + " is false";
+  if (!term.needs_second_syntax() || term.key.field == condition_field::method)
+    return result;
+  const auto open = std::ranges::find(x.terms, &term, &open_term::term);
+  const auto actual
+    = open != x.terms.end() ? values_[open->field] : value_at(who_, term.key);
+  return fmt::format("{} (it is {})", result, actual.empty() ? "absent" : actual);
+}
+
 lane caller_routes::make_lane(const method_plan& plan, explanation* steps) const {
   const auto& providers = table_->providers();
-  auto allowed = std::vector<bool>(providers.size(), true);
-  auto preferred = allowed;
+  auto maker = lane_maker{providers, who_, attached_, steps};
   for (auto i = std::size_t{0}; i < plan.rules.size() && !providers.empty(); ++i) {
     const auto& rule = *plan.rules[i].rule;
-    if ((applies_[i / 64] >> i % 64 & 1) == 0) {
-      if (steps) {
-        const auto* never = plan.rules[i].never;
-        tell(steps, rule, not_applied(never ? *never : *first_false(plan.rules[i])));
-      }
-      continue;
-    }
     const auto script = kept_by_scripts_.find(&rule);
-    const auto filter = [&](const std::vector<bool>& from) {
-      if (script == kept_by_scripts_.end())
-        return filtered(rule, from, providers, who_);
-      return script->second ? both(from, *script->second)
-                            : std::vector<bool>(from.size());
-    };
-    if (script != kept_by_scripts_.end() && !script->second)
-      tell(steps, rule, "it fails: " + sentence_of(script->second.error()));
-    auto kept = filter(preferred);
-    if (rule.force || blocks(rule)) {
-      allowed = filter(allowed);
-      if (!any(allowed)) {
-        tell(steps, rule, blocks(rule) ? "blocks the call" : "keeps none");
-        return {nullptr, nullptr, &rule};
-      }
-      if (!any(kept)) // The rules before it were only preferences.
-        kept = allowed;
+    if (!applies(i)) {
+      if (steps)
+        maker.tell(rule, why_not_applied(plan.rules[i]));
+    } else if (script != kept_by_scripts_.end()) {
+      maker.apply_script(rule, script->second);
+    } else if (!rule.percent) {
+      maker.apply(rule);
+    } else if (has_drawn_) {
+      maker.apply_share(rule, share_);
     }
-    if (any(kept)) {
-      preferred = std::move(kept);
-      tell(steps, rule, "keeps " + names_of(preferred, providers));
-    } else {
-      tell(steps, rule, "would keep none, and so is ignored");
-    }
+    if (maker.is_blocked())
+      return {nullptr, nullptr, &rule};
   }
-  return {table_->targets(preferred), table_->targets(allowed)};
+  return {table_->targets(maker.preferred()), table_->targets(maker.allowed())};
 }
 
 } // namespace troupe::router

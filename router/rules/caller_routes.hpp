@@ -1,16 +1,17 @@
 /// What a caller has worked out about the routes of one service.
 ///
 /// Most of a rule depends only on the caller and the method. That part is applied once for
-/// each method. What is left for each call are conditions on fields of the request. For each
+/// each method. What is left for each call are conditions on fields and attachments, and shares. For each
 /// combination of their results there is a *lane*, a prepared list of providers.
 ///
 /// Each caller owns one. Not thread-safe.
 /// Cost: independent of the number of providers. Rules on fields are found by how their values
 /// begin or end (`request.user=ann,vip-*,*@example.org`), and so cost nothing for other requests.
-/// Only patterns such as `*x*` are tried for each call. Scripts, and rules of apps, run for each
+/// Only patterns such as `*x*`, networks and ranges are tried for each call. Scripts, and rules of apps, run for each
 /// call and provider.
 #pragma once
 
+#include "actors/base/random.hpp"
 #include "router/balance/balancer.hpp"
 #include "router/rules/call_facts.hpp"
 #include "router/rules/choice_table.hpp"
@@ -23,6 +24,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -51,15 +53,15 @@ public:
   };
 
   /// The result is valid until the next call. `steps` may be null; otherwise the rules are
-  /// applied anew and tell what they do.
+  /// applied anew and tell what they do. Without `random`, rules with a share do not apply.
   [[nodiscard]] route find(
     const std::shared_ptr<const choice_table>& table, const call_facts& call,
-    explanation* steps);
+    explanation* steps, random_source* random = nullptr);
 
 private:
   using bits = std::vector<std::uint64_t>; // [rule / 64] >> rule % 64
 
-  // Whether a rule applies to a call depends on these terms, each on a field of the request.
+  // Whether a rule applies to a call depends on these terms, each on a field or an attachment.
   struct open_term {
     const condition_term* term;
     std::size_t field; // Index in `fields`.
@@ -82,25 +84,40 @@ private:
   struct method_plan {
     balancer how = nullptr;
     std::vector<open_rule> rules;
-    std::vector<std::string> fields; // Names that the terms use.
-    bool has_scripts = false;        // Or rules of apps.
-    std::map<bits, lane> lanes;      // By which rules apply.
+    std::vector<condition_key> fields; // Those that the terms use.
+    bool has_scripts = false;          // Or rules of apps.
+    std::map<bits, lane> lanes;        // By which rules apply.
 
     bits usual;                       // The rules that apply if no index finds them.
     std::vector<field_index> indexes; // For each of `fields`.
 
+    std::vector<std::string_view>
+      compared; // Attachments that are compared with providers.
+    // Numbers all that providers have. Other values of attachments thus share one lane.
+    std::map<std::string_view, std::uint64_t> provider_values;
+
+    std::vector<std::size_t> shares;       // The rules that have one.
+    std::optional<std::uint64_t> position; // Of the latest call; see `draw_share`.
+    bool keeps_keys_together = false;      // Its balancer does.
+
     /// Whether all calls of the method have the same lane.
-    [[nodiscard]] bool is_fixed() const { return fields.empty() && !has_scripts; }
+    [[nodiscard]] bool is_fixed() const {
+      return fields.empty() && !has_scripts && compared.empty() && shares.empty();
+    }
   };
   using plans = std::map<std::string, method_plan, std::less<>>;
 
   [[nodiscard]] method_plan& plan_for(std::string_view method, explanation* steps);
   [[nodiscard]] method_plan make_plan(std::string_view method, explanation* steps) const;
   static void index_rules(method_plan& plan);
+  void index_attachments(method_plan& plan) const;
   [[nodiscard]] const condition_term* first_false(const open_rule& x) const;
   void try_rule(const method_plan& plan, std::size_t i);
   void evaluate(const method_plan& plan, const call_facts& call);
   void run_scripts(const method_plan& plan, const call_facts& call);
+  void draw_share(method_plan& plan, const call_facts& call, random_source* random);
+  [[nodiscard]] bool applies(std::size_t rule) const;
+  [[nodiscard]] std::string why_not_applied(const open_rule& x) const;
   [[nodiscard]] lane make_lane(const method_plan& plan, explanation* steps) const;
 
   call_side who_;
@@ -111,7 +128,10 @@ private:
   // Of the present call. Members, so that a call allocates nothing.
   std::vector<std::string_view> values_;
   std::string backwards_;
-  bits applies_;
+  bits applies_; // Followed by all else that the lane depends on.
+  const attached_texts* attached_ = nullptr;
+  bool has_drawn_ = false;
+  const routing_rule* share_ = nullptr; // The rule to whose share the call belongs.
   std::map<const routing_rule*, expected<std::vector<bool>>> kept_by_scripts_;
 };
 

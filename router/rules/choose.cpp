@@ -99,7 +99,7 @@ choice choose(
     steps->add("providers", names_of(from->providers()));
     explain_weights(*steps, from->providers());
   }
-  const auto [how, lane] = caller.find(from, call, steps);
+  const auto [how, lane] = caller.find(from, call, steps, &random);
   if (lane->blocked_by)
     return {choice_result::blocked, 0, {}, lane->blocked_by};
   if (steps) {
@@ -178,6 +178,11 @@ std::string explain(
   for (const auto& x : call.fields)
     if (!x.value.empty())
       steps.add("request", std::string{x.name} + '=' + std::string{x.value});
+  if (call.attached != nullptr)
+    for (const auto& [name, value] : *call.attached)
+      steps.add("attached", fmt::format("{}={}", name, value));
+  if (from->lacks_rules())
+    steps.add("rules", without_rules(caller.node));
   auto routes = caller_routes{caller};
   const auto made = choose(from, call, routes, now, random, &steps);
   steps.add("settings", describe(from->settings_of(call.method)));

@@ -43,6 +43,7 @@ struct choice {
 /// Chooses each provider that the rules prefer, also those that are ejected. Those on leaving
 /// or doubtful nodes are left out, unless there are no others. If the rules prefer none that
 /// takes calls, it chooses those that they allow. Empty only if `choose` finds none, either.
+/// Rules with a share do not apply.
 [[nodiscard]] std::vector<choice> choose_all(
   const std::shared_ptr<const choice_table>& from, const call_facts& call,
   caller_routes& caller, time_point now);

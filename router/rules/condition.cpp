@@ -2,17 +2,21 @@
 
 #include "actors/base/assert.hpp"
 #include "actors/base/nearest.hpp"
+#include "actors/base/text.hpp"
 #include "router/rules/glob.hpp"
+#include "router/rules/rule_names.hpp"
 
 #include <algorithm>
 #include <array>
 #include <utility>
 
+#include <fmt/format.h>
+
 namespace troupe::router {
 
 namespace {
 
-enum class side : std::uint8_t { left, right };
+enum class side : std::uint8_t { left, right, reference };
 
 struct key_form {
   std::string_view text; // Ends with a dot if a name follows.
@@ -27,7 +31,8 @@ constexpr auto key_forms = std::array{
   key_form{"node", condition_field::node, true, true},
   key_form{"host", condition_field::host, true, true},
   key_form{"tag.", condition_field::tag, true, true},
-  key_form{"request.", condition_field::request, true, false}};
+  key_form{"request.", condition_field::request, true, false},
+  key_form{"attached.", condition_field::attached, true, false}};
 
 /// Characters that are in no word.
 const auto word_ends = std::string{"=!&,\"$ \t\r\n"};
@@ -40,13 +45,80 @@ std::string in_quotes(std::string_view text) {
 }
 
 bool known_on(const key_form& x, side where) {
+  if (where == side::reference && x.field == condition_field::attached)
+    return true;
   return where == side::left ? x.on_left : x.on_right;
+}
+
+/// What a word without quotes means in the second syntax.
+condition_value value_of_word(std::string_view word) {
+  using kind = condition_value::kind;
+  auto result = condition_value{kind::literal, std::string{word}};
+  if (word.find('*') != std::string_view::npos) {
+    result.what = kind::glob;
+  } else if (const auto numbers = read_range(word)) {
+    result.what = kind::range;
+    result.numbers = *numbers;
+  } else if (word.find('/') != std::string_view::npos) {
+    result.addresses = read_network(word);
+    result.what = result.addresses ? kind::network : kind::literal;
+  }
+  return result;
+}
+
+name_mistake key_mistake(const condition_key& x) {
+  if (x.field == condition_field::request)
+    return field_mistake(x.name);
+  if (x.field == condition_field::tag)
+    return word_mistake(x.name, "a tag");
+  if (x.field == condition_field::attached)
+    return word_mistake(x.name, "an attachment");
+  return std::nullopt;
+}
+
+/// Finds words that look like a network, a range or an address, and are none.
+name_mistake lookalike_mistake(condition_field field, const std::string& word) {
+  constexpr auto none = std::string::npos;
+  const auto is_host = field == condition_field::host;
+  if (const auto slash = word.find('/');
+      slash != none && (is_host || read_network(word.substr(0, slash))))
+    return fmt::format("'{}' is no network; write it as 10.0.0.0/8 or fd00::/8", word);
+  if (is_host && (std::ranges::count(word, ':') == 1 || word.starts_with('[')))
+    return fmt::format("'{}' is no host; write it without a port and brackets", word);
+  if (
+    const auto sign = word.find('~');
+    sign != none
+    && ((sign > 0 && sign + 1 < word.size()) || word.find_first_not_of("0123456789.+-~") == none))
+    return fmt::format(
+      "'{}' is no range; write whole numbers, the smaller first, as in 1~100, or quote "
+      "the text",
+      word);
+  return std::nullopt;
+}
+
+name_mistake
+value_mistake(condition_field field, const condition_value& x, bool is_quoted) {
+  using kind = condition_value::kind;
+  if (x.what == kind::reference)
+    return std::nullopt;
+  if (field == condition_field::method)
+    return method_mistake(x.text);
+  if (field == condition_field::service)
+    return service_mistake(x.text);
+  if (field == condition_field::host && x.what == kind::range)
+    return fmt::format("'{}' is no host; write a network, such as 10.0.0.0/8", x.text);
+  if (is_quoted || x.what == kind::network || x.what == kind::range)
+    return std::nullopt;
+  if (auto found = punctuation_mistake(x.text))
+    return *found + "; a value in \"...\" is taken as it is";
+  return lookalike_mistake(field, x.text);
 }
 
 /// Reads one condition from its first to its last character.
 class condition_reader {
 public:
-  condition_reader(std::string_view text, text_place at) : text_{text}, start_{at} {}
+  condition_reader(std::string_view text, text_place at, rule_syntax syntax)
+      : text_{text}, start_{at}, syntax_{syntax} {}
 
   expected<condition> read() {
     auto result = condition{};
@@ -57,7 +129,9 @@ public:
       result.then = read_side(side::right);
     if (!trouble_ && at_ < text_.size())
       wrong(
-        "expected '&', ',' or the end, not '" + std::string{text_.substr(at_, 1)} + "'");
+        "expected '&', ',' or the end, not '"
+        + std::string{rest().substr(0, std::max<std::size_t>(utf8_size(rest()), 1))}
+        + "'");
     if (trouble_)
       return std::move(trouble_);
     return result;
@@ -77,7 +151,7 @@ private:
 
   condition_term read_term(side where) {
     auto result = condition_term{};
-    result.key = read_key(where);
+    result.key = read_checked_key(where);
     if (trouble_)
       return result;
     result.negated = skip("!=");
@@ -86,15 +160,38 @@ private:
       return result;
     }
     do
-      result.values.push_back(read_value(where));
+      result.values.push_back(read_checked_value(result.key.field, where));
     while (!trouble_ && skip(","));
     return result;
+  }
+
+  condition_key read_checked_key(side where) {
+    skip_space();
+    const auto begin = at_;
+    auto result = read_key(where);
+    check(begin, key_mistake(result));
+    return result;
+  }
+
+  condition_value read_checked_value(condition_field field, side where) {
+    skip_space();
+    const auto begin = at_;
+    const auto is_quoted = rest().starts_with('"');
+    auto result = read_value(where);
+    check(begin, value_mistake(field, result, is_quoted));
+    return result;
+  }
+
+  void check(std::size_t position, const name_mistake& found) {
+    if (found && syntax_ == rule_syntax::checked)
+      wrong_at(position, *found);
   }
 
   condition_key read_key(side where) {
     skip_space();
     const auto begin = at_;
     const auto word = read_word();
+    check(begin, punctuation_mistake(word));
     for (const auto& x : key_forms) {
       const auto named = x.text.ends_with('.');
       if (
@@ -138,16 +235,16 @@ private:
       const auto begin = at_++;
       if (where == side::left)
         wrong_at(begin, "'$' can be used only on the right side of '=>'");
-      auto key = trouble_ ? condition_key{} : read_key(side::right);
+      auto key = trouble_ ? condition_key{} : read_checked_key(side::reference);
       return {condition_value::kind::reference, to_string(key), std::move(key)};
     }
     const auto word = read_word();
     if (word.empty())
       wrong("a value is missing; quote values with special characters: \"a, b\"");
-    const auto has_star = word.find('*') != std::string_view::npos;
-    return {
-      has_star ? condition_value::kind::glob : condition_value::kind::literal,
-      std::string{word}};
+    auto result = value_of_word(word);
+    if (syntax_ == rule_syntax::first && result.what != condition_value::kind::glob)
+      return {condition_value::kind::literal, std::string{word}};
+    return result;
   }
 
   std::string read_quoted() {
@@ -202,21 +299,20 @@ private:
 
   std::string_view text_;
   text_place start_;
+  rule_syntax syntax_;
   std::size_t at_ = 0;
   error trouble_;
 };
 
 bool value_matches(
-  const condition_value& x, std::string_view actual, const call_side& caller) {
-  switch (x.what) {
-    case condition_value::kind::glob:
-      return glob_matches(x.text, actual);
-    case condition_value::kind::literal:
-      return x.text == actual;
-    case condition_value::kind::reference:
-      return value_at(caller, x.of_caller) == actual;
-  }
-  return false;
+  const condition_value& x, std::string_view actual, const call_side& caller,
+  const attached_texts* attached) {
+  if (x.what != condition_value::kind::reference)
+    return x.matches(actual);
+  return actual
+         == (x.of_caller.field == condition_field::attached
+               ? attachment_in(attached, x.of_caller.name)
+               : value_at(caller, x.of_caller));
 }
 
 } // namespace
@@ -235,8 +331,9 @@ std::string to_string(const condition_term& x) {
     if (value.what == condition_value::kind::reference)
       result += '$' + value.text;
     else if (
-      value.what == condition_value::kind::glob
-      || value.text.find_first_of(word_ends + "*\\") == std::string::npos)
+      value.what != condition_value::kind::literal
+      || (value.text.find_first_of(word_ends + "*\\") == std::string::npos
+          && value_of_word(value.text) == value))
       result += value.text;
     else
       result += in_quotes(value.text);
@@ -258,22 +355,59 @@ std::string_view value_at(const call_side& side, const condition_key& key) {
     }
     case condition_field::method:
     case condition_field::request:
+    case condition_field::attached:
       break;
   }
   TROUPE_ASSERT(false && "`key` belongs to the call, not to one of its sides");
   return {};
 }
 
-bool condition_term::holds(std::string_view actual, const call_side& caller) const {
+std::string_view attachment_in(const attached_texts* all, std::string_view name) {
+  if (all == nullptr)
+    return {};
+  const auto found = all->find(name);
+  return found == all->end() ? std::string_view{} : found->second;
+}
+
+bool condition_value::matches(std::string_view actual) const {
+  switch (what) {
+    case kind::glob:
+      return glob_matches(text, actual);
+    case kind::literal:
+      return text == actual;
+    case kind::network:
+      return is_in_network(*addresses, actual);
+    case kind::range:
+      return numbers.contains(actual);
+    case kind::reference:
+      break;
+  }
+  TROUPE_ASSERT(false && "a reference needs a call");
+  return false;
+}
+
+bool condition_term::needs_second_syntax() const {
+  return key.field == condition_field::attached
+         || std::ranges::any_of(values, [](const condition_value& x) {
+              return x.what == condition_value::kind::network
+                     || x.what == condition_value::kind::range
+                     || x.of_caller.field == condition_field::attached;
+            });
+}
+
+bool condition_term::holds(
+  std::string_view actual, const call_side& caller,
+  const attached_texts* attached) const {
   if (!actual.empty())
     for (const auto& x : values)
-      if (value_matches(x, actual, caller))
+      if (value_matches(x, actual, caller, attached))
         return !negated;
   return negated;
 }
 
-expected<condition> parse_condition(std::string_view text, text_place at) {
-  return condition_reader{text, at}.read();
+expected<condition>
+parse_condition(std::string_view text, text_place at, rule_syntax syntax) {
+  return condition_reader{text, at, syntax}.read();
 }
 
 } // namespace troupe::router

@@ -8,11 +8,12 @@
 ///
 ///     side  = [ term { "&" term } ]
 ///     term  = key ( "=" | "!=" ) value { "," value }
-///     value = word | quoted text | "$" key
+///     value = word | network | range | quoted text | "$" key
 ///
 /// `=` holds when one of the values matches, `!=` when none does. In a word, `*` stands for any
 /// text. Quoted text ("a, b") is taken literally; \" and \\ stand for " and \. On the right,
-/// `$key` is what the caller has at that key. What is absent matches no value.
+/// `$key` is what the caller has at that key. What is absent matches no value. A network
+/// (`10.0.0.0/8`, `fd00::/8`) matches its addresses, a range (`1~100`, `100~`) its whole numbers.
 ///
 /// | key | left side | right side |
 /// |---|---|---|
@@ -21,13 +22,16 @@
 /// | `node`, `host` | node and address of the caller | those of the provider |
 /// | `tag.NAME` | a tag of the caller | a tag of the provider |
 /// | `request.NAME` | a field of the request that its .proto declares as routable | |
+/// | `attached.NAME` | an attachment of the call | only as `$attached.NAME` |
 #pragma once
 
 #include "actors/base/error.hpp"
+#include "router/rules/value_sets.hpp"
 
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -47,11 +51,19 @@ struct call_side {
   friend bool operator==(const call_side&, const call_side&) = default;
 };
 
-enum class condition_field : std::uint8_t { method, service, node, host, tag, request };
+enum class condition_field : std::uint8_t {
+  method,
+  service,
+  node,
+  host,
+  tag,
+  request,
+  attached
+};
 
 struct condition_key {
   condition_field field{};
-  std::string name; ///< Of a tag or a request's field.
+  std::string name; ///< Of a tag, a request's field or an attachment.
 
   friend auto operator<=>(const condition_key&, const condition_key&) = default;
 };
@@ -61,17 +73,31 @@ struct condition_key {
 /// What `side` has at `key`, or empty. @pre The key is a node, a host, a service or a tag.
 [[nodiscard]] std::string_view value_at(const call_side& side, const condition_key& key);
 
+/// The attachment `name`, or empty. @param all May be null.
+[[nodiscard]] std::string_view
+attachment_in(const attached_texts* all, std::string_view name);
+
 struct condition_value {
   enum class kind : std::uint8_t {
-    glob,     ///< `*` stands for any text.
-    literal,  ///< Without a star, or quoted.
-    reference ///< The name of a key of the caller.
+    glob,      ///< `*` stands for any text.
+    literal,   ///< Without a star, or quoted.
+    reference, ///< The name of a key of the caller, or of an attachment.
+    network,
+    range
   };
   kind what{};
   std::string text;
-  condition_key of_caller{}; ///< Of a reference.
+  condition_key of_caller{};                      ///< Of a reference.
+  std::shared_ptr<const network_set> addresses{}; ///< Of a network.
+  number_range numbers{};                         ///< Of a range.
 
-  friend bool operator==(const condition_value&, const condition_value&) = default;
+  /// @pre It is no reference.
+  [[nodiscard]] bool matches(std::string_view actual) const;
+
+  /// The other members follow from these two.
+  friend bool operator==(const condition_value& a, const condition_value& b) {
+    return a.what == b.what && a.text == b.text;
+  }
 };
 
 struct condition_term {
@@ -80,8 +106,13 @@ struct condition_term {
   std::vector<condition_value> values;
 
   /// @param actual Empty: absent.
-  /// @param caller Resolves references.
-  [[nodiscard]] bool holds(std::string_view actual, const call_side& caller) const;
+  /// @param caller Resolves references, together with `attached`.
+  [[nodiscard]] bool holds(
+    std::string_view actual, const call_side& caller,
+    const attached_texts* attached = nullptr) const;
+
+  /// Whether it has an attachment, a network or a range, which `rule_syntax::first` lacks.
+  [[nodiscard]] bool needs_second_syntax() const;
 
   friend bool operator==(const condition_term&, const condition_term&) = default;
 };
@@ -102,9 +133,16 @@ struct text_place {
   friend auto operator<=>(const text_place&, const text_place&) = default;
 };
 
+/// How a text of rules is read.
+enum class rule_syntax : std::uint8_t {
+  first,  ///< As releases have stored it: `10.0.0.0/8` and `1~100` are plain text.
+  second, ///< With networks and ranges.
+  checked ///< The same, and what can never match is a mistake.
+};
+
 /// Fails with ec::invalid_argument. The text begins with line and column of the mistake:
 /// "3:14: ...".
-[[nodiscard]] expected<condition>
-parse_condition(std::string_view text, text_place at = {});
+[[nodiscard]] expected<condition> parse_condition(
+  std::string_view text, text_place at = {}, rule_syntax syntax = rule_syntax::second);
 
 } // namespace troupe::router

@@ -94,6 +94,7 @@ struct run_job {
   std::span<const request_field> fields;
   const call_side& caller;
   const std::vector<route_provider>& providers;
+  const attached_texts* attached;
   std::vector<bool> kept{};
 };
 
@@ -104,6 +105,11 @@ void push_call(lua_State* lua, const run_job& job) {
   for (const auto& x : job.fields)
     put(lua, std::string{x.name}.c_str(), x.value);
   lua_setfield(lua, -2, "request");
+  lua_newtable(lua);
+  if (job.attached != nullptr)
+    for (const auto& [name, value] : *job.attached)
+      put(lua, name.c_str(), value);
+  lua_setfield(lua, -2, "attached");
 }
 
 // Each provider has new globals, which hold all that the script can change.
@@ -150,8 +156,8 @@ lua_script::~lua_script() {
 
 expected<std::vector<bool>> lua_script::run(
   std::string_view method, std::span<const request_field> fields, const call_side& caller,
-  const std::vector<route_provider>& providers) {
-  auto job = run_job{method, fields, caller, providers};
+  const std::vector<route_provider>& providers, const attached_texts* attached) {
+  auto job = run_job{method, fields, caller, providers, attached};
   if (auto trouble = call_protected(run_chunk, &job))
     return trouble;
   return std::move(job.kept);

@@ -4,7 +4,7 @@
 ///
 ///     return provider.tag.version == "2" and hash(call.request.user) % 100 < 5
 ///
-/// It sees `call` (method, request), `caller` (node, host, service, tag) and `provider` (node,
+/// It sees `call` (method, request, attached), `caller` (node, host, service, tag) and `provider` (node,
 /// host, tag), and the functions `matches(text, pattern)`, in which `*` stands for any text,
 /// `hash(text)`, `type`, `tostring`, `tonumber`, `pairs` and `ipairs`. There is nothing else: no
 /// files, no clock, and no state that lasts from one provider to the next. Steps and memory are
@@ -47,7 +47,8 @@ public:
   /// Cost: the script runs once for each provider.
   [[nodiscard]] expected<std::vector<bool>> run(
     std::string_view method, std::span<const request_field> fields,
-    const call_side& caller, const std::vector<route_provider>& providers);
+    const call_side& caller, const std::vector<route_provider>& providers,
+    const attached_texts* attached = nullptr);
 
 private:
   lua_script(const script_rule& what, script_limits limits)

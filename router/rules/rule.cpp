@@ -83,21 +83,35 @@ authorizers_of(const std::vector<routing_rule>& rules, std::string_view method) 
   return result;
 }
 
+bool needs_second_syntax(const routing_rule& x) {
+  if (const auto* tag = std::get_if<tag_rule>(&x.what))
+    return !tag->attached.empty();
+  if (const auto* script = std::get_if<script_rule>(&x.what))
+    return script->source.find("call.attached") != std::string::npos;
+  const auto* terms = std::get_if<condition>(&x.what);
+  return terms != nullptr
+         && (x.percent || std::ranges::any_of(terms->when, &condition_term::needs_second_syntax)
+             || std::ranges::any_of(terms->then, &condition_term::needs_second_syntax));
+}
+
 bool blocks(const routing_rule& x) {
   const auto* condition = std::get_if<router::condition>(&x.what);
   return condition != nullptr && condition->then.empty();
 }
 
-bool keeps(const routing_rule& x, const call_side& provider, const call_side& caller) {
+bool keeps(
+  const routing_rule& x, const call_side& provider, const call_side& caller,
+  const attached_texts* attached) {
   if (!x.instance.empty() && x.instance != provider.node)
     return true;
   if (const auto* tag = std::get_if<tag_rule>(&x.what)) {
     const auto key = condition_key{condition_field::tag, tag->tag};
-    return value_at(provider, key) == value_at(caller, key);
+    return value_at(provider, key)
+           == (tag->attached.empty() ? value_at(caller, key) : attachment_in(attached, tag->attached));
   }
   const auto& then = std::get<condition>(x.what).then;
   return !then.empty() && std::all_of(then.begin(), then.end(), [&](const auto& term) {
-    return term.holds(value_at(provider, term.key), caller);
+    return term.holds(value_at(provider, term.key), caller, attached);
   });
 }
 

@@ -11,6 +11,7 @@
 #include "router/rules/condition.hpp"
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <variant>
@@ -21,8 +22,12 @@ namespace troupe::router {
 /// Keeps the lanes of a tag apart: callers with a value of the tag use providers with the same
 /// value, callers without the tag use providers without it. When there is no provider with the
 /// value, providers without the tag take its place, unless the rule has `force`.
+///
+/// With `attached`, the lane belongs to the request instead of the calling node, as with the tag
+/// rules of Dubbo. A call then never uses a provider of another lane, not even as a last resort.
 struct tag_rule {
   std::string tag;
+  std::string attached{}; ///< The attachment that has the value; empty: the caller's tag.
 };
 
 /// Decides by a script in Lua; `lua_script.hpp` says what it can do.
@@ -58,6 +63,10 @@ struct routing_rule {
   bool force = false;
   std::variant<condition, tag_rule, script_rule, app_rule, access_rule> what{};
   text_place at{}; ///< Of the rule in its file.
+
+  /// Of a condition: this share of its calls uses the providers of the right side, and the other
+  /// calls avoid them. The shares of all rules that apply to a call add up.
+  std::optional<std::uint32_t> percent{};
 };
 
 /// The enabled rules for `service`, in the order in which they are applied: by priority, then
@@ -75,12 +84,16 @@ rules_for(const std::string& service, std::vector<routing_rule> all);
   const std::vector<routing_rule>& rules, std::string_view method,
   std::string_view caller);
 
-/// Whether calls to which `x` applies always fail.
+/// Whether nodes that know only `rule_syntax::first` would refuse `x`, or misread it.
+[[nodiscard]] bool needs_second_syntax(const routing_rule& x);
+
+/// Whether calls to which `x` applies always fail, or those of its share.
 [[nodiscard]] bool blocks(const routing_rule& x);
 
 /// Whether `x` keeps `provider` for the calls of `caller` to which it applies.
 /// @pre `x` has a condition or a tag.
-[[nodiscard]] bool
-keeps(const routing_rule& x, const call_side& provider, const call_side& caller);
+[[nodiscard]] bool keeps(
+  const routing_rule& x, const call_side& provider, const call_side& caller,
+  const attached_texts* attached = nullptr);
 
 } // namespace troupe::router

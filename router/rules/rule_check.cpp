@@ -4,8 +4,11 @@
 
 #include <algorithm>
 #include <optional>
+#include <span>
 #include <tuple>
 #include <utility>
+
+#include <fmt/format.h>
 
 namespace troupe::router {
 
@@ -47,7 +50,7 @@ bool has_done_all(const routing_rule& earlier, const routing_rule& later) {
   const auto* tag = std::get_if<tag_rule>(&earlier.what);
   const auto* other = std::get_if<tag_rule>(&later.what);
   if (tag && other)
-    return tag->tag == other->tag;
+    return tag->tag == other->tag && tag->attached == other->attached;
   // If `earlier` has been ignored, `later` decides, unless it keeps the same providers.
   return is_condition(earlier) && is_condition(later)
          && implies(then_of(earlier), then_of(later))
@@ -70,7 +73,7 @@ finding fault_alone(const routing_rule& x) {
 }
 
 finding fault_after(const routing_rule& earlier, const routing_rule& x) {
-  if (!applies_wherever(earlier, x))
+  if (earlier.percent || !applies_wherever(earlier, x))
     return std::nullopt;
   if (blocks(earlier))
     return std::pair{
@@ -96,7 +99,7 @@ finding fault_after(const routing_rule& earlier, const routing_rule& x) {
 // A forced rule overrules preferences before it.
 finding fault_before(const routing_rule& later, const routing_rule& x) {
   if (
-    !later.force || !is_condition(later) || !is_condition(x)
+    !later.force || later.percent || !is_condition(later) || !is_condition(x)
     || !applies_wherever(later, x))
     return std::nullopt;
   if (const auto found = exclusive(then_of(x), then_of(later)))
@@ -107,6 +110,21 @@ finding fault_before(const routing_rule& later, const routing_rule& x) {
           "calls: "
         + text_of(*found) + ". Remove one of them"};
   return std::nullopt;
+}
+
+finding
+fault_of_share(std::span<const routing_rule* const> before, const routing_rule& x) {
+  auto taken = std::uint32_t{0};
+  for (const auto* earlier : before)
+    if (x.percent && earlier->percent && applies_wherever(*earlier, x))
+      taken += *earlier->percent;
+  if (taken + x.percent.value_or(0) <= 100)
+    return std::nullopt;
+  return std::pair{
+    rule_fault::contradictory,
+    fmt::format(
+      "the rules before it take {} % of its calls. Shares add up, to at most 100 %",
+      taken)};
 }
 
 } // namespace
@@ -136,6 +154,8 @@ std::vector<rule_finding> check_rules(const std::vector<routing_rule>& all) {
   auto result = std::vector<rule_finding>{};
   for (auto x = order.begin(); x != order.end(); ++x) {
     auto found = fault_alone(**x);
+    if (!found)
+      found = fault_of_share({order.begin(), x}, **x);
     for (auto earlier = order.begin(); !found && earlier != x; ++earlier)
       found = fault_after(**earlier, **x);
     for (auto later = x + 1; !found && later < order.end(); ++later)

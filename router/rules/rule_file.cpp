@@ -4,6 +4,7 @@
 #include "router/rules/authorizer.hpp"
 #include "router/rules/lua_script.hpp"
 #include "router/rules/rule_check.hpp"
+#include "router/rules/rule_names.hpp"
 
 #include <algorithm>
 #include <cstdint>
@@ -14,10 +15,11 @@ namespace troupe::apps {
 namespace {
 
 using router::routing_rule;
+using router::rule_syntax;
 
 const auto rule_keys = std::vector<std::string>{
-  "name", "service", "instance", "priority", "force",   "enabled", "condition",
-  "tag",  "script",  "type",     "argument", "callers", "methods"};
+  "name",   "service", "instance", "priority", "force",   "enabled",  "condition", "tag",
+  "script", "type",    "argument", "callers",  "methods", "attached", "percent"};
 
 std::string at_place(const std::string& path, router::text_place at) {
   return path + ':' + std::to_string(at.line) + ':' + std::to_string(at.column) + ": ";
@@ -53,9 +55,14 @@ router::script_rule read_script(const toml_entry& x) {
   return result;
 }
 
-void read_decision(const toml_entry& x, routing_rule& result) {
-  if (const auto tag = x.find("tag"); tag && !tag->text().empty())
-    result.what = router::tag_rule{tag->text()};
+void read_decision(const toml_entry& x, routing_rule& result, rule_syntax syntax) {
+  if (const auto tag = x.find("tag"); tag && !tag->text().empty()) {
+    auto rule = router::tag_rule{tag->text()};
+    take_text(x, "attached", rule.attached);
+    result.what = std::move(rule);
+  }
+  if (const auto percent = x.find("percent"))
+    result.percent = static_cast<std::uint32_t>(percent->whole_number(0, 100));
   if (x.has("type")) {
     auto rule = router::app_rule{};
     take_text(x, "type", rule.type);
@@ -68,7 +75,8 @@ void read_decision(const toml_entry& x, routing_rule& result) {
     result.what = read_access(x);
   if (const auto condition = x.find("condition")) {
     const auto text = condition->text();
-    auto parsed = router::parse_condition(text, place_of(condition->content_place()));
+    auto parsed
+      = router::parse_condition(text, place_of(condition->content_place()), syntax);
     if (!parsed)
       condition->reject_content(parsed.error());
     result.what = std::move(*parsed);
@@ -88,9 +96,47 @@ void check_combination(const toml_entry& x) {
     x.reject("methods belongs to callers; a condition says method=...");
   if (x.has("argument") && !x.has("type"))
     x.reject("argument belongs to type, which names a function of the app");
+  x.check(
+    "attached", !x.has("attached") || x.has("tag"),
+    "belongs to tag; a condition says attached.NAME=...");
+  x.check(
+    "percent", !x.has("percent") || (x.has("condition") && !x.has("instance")),
+    "belongs to a condition, in a rule without instance");
 }
 
-routing_rule read_rule(const toml_entry& x) {
+router::name_mistake caller_mistake(const std::string& x) {
+  if (x.starts_with(router::authorizer_mark)) {
+    const auto service = x.substr(router::authorizer_mark.size());
+    auto found = router::service_mistake(service);
+    return found ? found : router::word_mistake(service, "the service to ask");
+  }
+  if (x.empty())
+    return "a caller is empty; for clients without a name, write anonymous";
+  return router::punctuation_mistake(x);
+}
+
+void check_names(const toml_entry& rule) {
+  const auto refuse = [](const toml_entry& at, const router::name_mistake& found) {
+    if (found)
+      at.reject(*found);
+  };
+  if (const auto x = rule.find("service"))
+    refuse(*x, router::service_mistake(x->text()));
+  if (const auto x = rule.find("instance"); x && !x->text().empty())
+    refuse(*x, router::word_mistake(x->text(), "a node"));
+  if (const auto x = rule.find("tag"))
+    refuse(*x, router::word_mistake(x->text(), "a tag"));
+  if (const auto x = rule.find("attached"))
+    refuse(*x, router::word_mistake(x->text(), "an attachment"));
+  if (const auto x = rule.find("methods"))
+    for (const auto& each : x->texts())
+      refuse(*x, router::method_mistake(each));
+  if (const auto x = rule.find("callers"))
+    for (const auto& each : x->texts())
+      refuse(*x, caller_mistake(each));
+}
+
+routing_rule read_rule(const toml_entry& x, rule_syntax syntax) {
   x.allow_only(rule_keys);
   auto result = routing_rule{};
   result.at = place_of(x.place());
@@ -109,15 +155,25 @@ routing_rule read_rule(const toml_entry& x) {
   if (result.name.empty())
     x.reject("the rule needs a name: name = \"...\"");
   check_combination(x);
-  read_decision(x, result);
+  read_decision(x, result, syntax);
+  if (syntax == rule_syntax::checked)
+    check_names(x);
   return result;
 }
 
-std::vector<routing_rule> read_routing_rules(const toml_entry& root) {
+bool is_empty_list(const toml_entry& root) {
+  auto json = root.json();
+  std::erase(json, ' ');
+  return json == R"({"rule":[]})";
+}
+
+std::vector<routing_rule> read_routing_rules(const toml_entry& root, rule_syntax syntax) {
   auto result = std::vector<routing_rule>{};
+  if (is_empty_list(root))
+    return result;
   for (const auto& x :
        root.only_tables("rule", "only rules can be here; each begins with [[rule]]")) {
-    auto rule = read_rule(x);
+    auto rule = read_rule(x, syntax);
     if (std::ranges::find(result, rule.name, &routing_rule::name) != result.end())
       x.reject("there is another rule '" + rule.name + "'; names are unique");
     result.push_back(std::move(rule));
@@ -128,14 +184,21 @@ std::vector<routing_rule> read_routing_rules(const toml_entry& root) {
 } // namespace
 
 expected<std::vector<routing_rule>>
-parse_rule_file(std::string_view text, const std::string& path) {
+parse_rule_file(std::string_view text, const std::string& path, rule_syntax syntax) {
   auto result = std::vector<routing_rule>{};
   const auto report
     = toml_report{.path = path, .code = ec::invalid_argument, .with_column = true};
-  const auto read = [&](const toml_entry& root) { result = read_routing_rules(root); };
+  const auto read
+    = [&](const toml_entry& root) { result = read_routing_rules(root, syntax); };
   if (auto trouble = read_toml(text, report, read))
     return trouble;
   return result;
+}
+
+bool says_no_rules(std::string_view text) {
+  auto result = false;
+  const auto read = [&](const toml_entry& root) { result = is_empty_list(root); };
+  return !read_toml(text, {}, read) && result;
 }
 
 std::string

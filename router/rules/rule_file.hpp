@@ -8,6 +8,8 @@
 ///     force = true               # rather fail than use other providers; default false
 ///     enabled = false            # default true
 ///     condition = "method=Get* => tag.role=replica"    # or: tag = "lane", script = "..."
+///     percent = 10               # with a condition: the share of its calls
+///     attached = "lane"          # with a tag: the attachment that has the value
 ///
 /// A rule with `callers` says who may call the service, or some of its methods:
 ///
@@ -27,8 +29,12 @@ namespace troupe::apps {
 /// @param path Of the file, for messages.
 /// Fails with ec::invalid_argument. The text names file, line and column of the first
 /// mistake: "gray.toml:4:14: ...".
-[[nodiscard]] expected<std::vector<router::routing_rule>>
-parse_rule_file(std::string_view text, const std::string& path);
+[[nodiscard]] expected<std::vector<router::routing_rule>> parse_rule_file(
+  std::string_view text, const std::string& path,
+  router::rule_syntax syntax = router::rule_syntax::checked);
+
+/// Whether the text is `rule = []`. Unlike an empty file, that is no accident.
+[[nodiscard]] bool says_no_rules(std::string_view text);
 
 /// One line for each finding of `router::check_rules`, with its place; empty if all is well.
 [[nodiscard]] std::string

@@ -18,10 +18,13 @@ bool is_anything(const condition_value& x) {
 bool covers(const condition_value& a, const condition_value& b) {
   if (a == b || is_anything(a))
     return true;
-  if (a.what != kind::glob || b.what == kind::reference)
+  if (a.what == kind::reference)
     return false;
-  return b.what == kind::glob ? glob_covers(a.text, b.text)
-                              : glob_matches(a.text, b.text);
+  if (b.what == kind::literal)
+    return a.matches(b.text);
+  if (a.what == kind::range && b.what == kind::range)
+    return a.numbers.low <= b.numbers.low && b.numbers.high <= a.numbers.high;
+  return a.what == kind::glob && b.what == kind::glob && glob_covers(a.text, b.text);
 }
 
 // Whether some value may match both.
@@ -29,9 +32,15 @@ bool may_overlap(const condition_value& a, const condition_value& b) {
   if (a.what == kind::reference || b.what == kind::reference)
     return true;
   if (a.what == kind::literal)
-    return b.what == kind::literal ? a.text == b.text : glob_matches(b.text, a.text);
-  return b.what == kind::literal ? glob_matches(a.text, b.text)
-                                 : globs_overlap(a.text, b.text);
+    return b.matches(a.text);
+  if (b.what == kind::literal)
+    return a.matches(b.text);
+  if (a.what == kind::range && b.what == kind::range)
+    return a.numbers.low <= b.numbers.high && b.numbers.low <= a.numbers.high;
+  if (a.what == kind::network && b.what == kind::network) // Then one contains the other.
+    return a.matches(b.text.substr(0, b.text.find('/')))
+           || b.matches(a.text.substr(0, a.text.find('/')));
+  return a.what != kind::glob || b.what != kind::glob || globs_overlap(a.text, b.text);
 }
 
 using values = std::vector<condition_value>;

@@ -98,7 +98,7 @@ TEST_CASE("rule_file: a mistake is reported with its place") {
   CHECK(
     mistake_in(head + "condition = '''\nmethod=a\n  & b => '''")
     == "a.toml:5:5: unknown key 'b'; use one of method, service, node, host, tag.NAME, "
-       "request.NAME");
+       "request.NAME, attached.NAME");
   CHECK(
     mistake_in(head + "conditon = \"=>\"")
     == "a.toml:3:1: unknown key 'conditon'; did you mean 'condition'?");

@@ -1,0 +1,31 @@
+/// Finds texts that cannot be what a rule or a setting takes them for. A rule with such a name
+/// would never apply, and so a rule with `callers` would let everybody call.
+///
+/// Each function returns a sentence with the cause and the remedy, or nothing.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace troupe::router {
+
+using name_mistake = std::optional<std::string>;
+
+/// Finds what other keyboards and word processors write in place of the signs of ASCII: wide
+/// commas, curly quotes, blanks that do not break, invisible characters. Also single quotes
+/// around the text.
+[[nodiscard]] name_mistake punctuation_mistake(std::string_view text);
+
+/// `*` may stand for any text.
+[[nodiscard]] name_mistake service_mistake(std::string_view text);
+[[nodiscard]] name_mistake method_mistake(std::string_view text);
+
+/// The name of a field of a request.
+[[nodiscard]] name_mistake field_mistake(std::string_view text);
+
+/// A single name without a pattern, such as that of a node or a tag.
+/// @param what "a node"
+[[nodiscard]] name_mistake word_mistake(std::string_view text, std::string_view what);
+
+} // namespace troupe::router

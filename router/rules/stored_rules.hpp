@@ -1,0 +1,41 @@
+/// The form in which the catalog has the rules. It keeps their meaning between versions of troupe.
+///
+/// A text that means the same in both syntaxes is stored as it is. A stored text without a mark
+/// is read in the first syntax, so a release's `host=10.0.0.0/8` stays plain text. Any other text
+/// gets a mark, and the rules that need the second syntax become comments:
+///
+///     #troupe-rules 2
+///     [[rule]]
+///     name = "for all nodes"
+///     ...
+///     #2|[[rule]]
+///     #2|name = "for nodes that know the second syntax"
+///
+/// A node of a release thus applies all other rules, above all those that say who may call. If it
+/// could not read the text, it would have no rules after its next start.
+#pragma once
+
+#include "actors/base/error.hpp"
+#include "router/rules/rule.hpp"
+
+#include <string>
+#include <vector>
+
+namespace troupe::apps {
+
+/// Fails as `parse_rule_file` does with the path "line".
+[[nodiscard]] expected<std::string> rules_to_store(const std::string& text);
+
+/// Returns the text that was given to `rules_to_store`.
+[[nodiscard]] std::string rules_as_written(const std::string& stored);
+
+struct loaded_rules {
+  std::vector<router::routing_rule> rules;
+  /// Why `rules set` would refuse the text, or give it another meaning. Empty: it would not.
+  std::string outdated;
+};
+
+/// Makes none of the checks of `rule_syntax::checked`. Fails with ec::invalid_argument.
+[[nodiscard]] expected<loaded_rules> load_rules(const std::string& stored);
+
+} // namespace troupe::apps
