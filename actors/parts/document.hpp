@@ -39,6 +39,20 @@ using document_check = std::function<void(
 /// Receives the versions of a document, oldest first. Must not block.
 using document_apply = std::function<void(document_text)>;
 
+/// Calls `done` with sentences about a text that has passed its check. Runs in the admin actor.
+using document_warnings = std::function<void(
+  const asked&, const std::string& text,
+  const std::function<void(std::vector<std::string>)>& done)>;
+
+/// For a document that the catalog has in another form than people write it. A rollback stores
+/// a former version as it is, so it has the meaning that it had then.
+struct document_form {
+  expected<std::string> (*to_store)(const std::string& text) = nullptr;
+  std::string (*as_written)(const std::string& stored) = nullptr;
+  error (*check_stored)(const std::string& stored)
+    = nullptr; ///< Replaces `check` in a rollback.
+};
+
 struct document {
   std::string_view name;         ///< Of its entry in the catalog.
   std::string_view journal_kind; ///< Of the event for a change; see `journal_note`.
@@ -52,6 +66,9 @@ struct document {
 
   /// Whether the history of the document says which version this node uses.
   bool shows_use = false;
+
+  document_warnings warnings{};        ///< Empty: there are none.
+  const document_form* form = nullptr; ///< Null: it is stored as it is written.
 };
 
 /// The documents of all parts of a node. Published on the board.

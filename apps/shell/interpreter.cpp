@@ -26,6 +26,21 @@ expected<std::string> file_argument(const std::string& path) {
     *text, {.path = path, .code = ec::invalid_argument, .with_column = true});
 }
 
+/// A node gets only the content of a file, and so it names places in it as "line:4:14".
+std::string with_file_name(std::string text, const typed_command& x) {
+  constexpr auto placeholder = std::string_view{"line:"};
+  for (auto i = std::size_t{0}; i < x.given.arguments.size(); ++i) {
+    if (find_parameter(x.what, i)->kind() != file_parameter)
+      continue;
+    const auto name = x.given.arguments[i] + ':';
+    for (auto at = text.find(placeholder); at != std::string::npos;
+         at = text.find(placeholder, at + 1))
+      if (at == 0 || text[at - 1] == '\n')
+        text.replace(at, placeholder.size(), name);
+  }
+  return text;
+}
+
 /// Whether the node was lost, so that another node may answer instead.
 bool is_lost(const error& why) {
   const auto code = code_of(why);
@@ -112,13 +127,22 @@ exit_status interpreter::run_on_node(const typed_command& x) {
     return exit_status::failed;
   }
   const auto reply = ask(x);
-  if (!reply)
-    return report(reply.error(), exit_status::failed);
+  if (!reply) {
+    const auto& why = reply.error();
+    const auto named_why = with_file_name(sentence_of(why), x);
+    return report(
+      named_why == sentence_of(why) ? why : fail(code_of(why), named_why),
+      exit_status::failed);
+  }
   if (!reply->misuse().empty())
     return report(fail(ec::invalid_argument, reply->misuse()), exit_status::misuse);
   if (x.what.ends_node() && subject == connected)
     where_->node_ended();
-  return print(shown_of(*reply));
+  auto result = shown_of(*reply);
+  for (auto& row : result.text.rows)
+    if (row.size() == 1 && row[0].text.find(": warning: ") != std::string::npos)
+      row[0].text = with_file_name(std::move(row[0].text), x);
+  return print(result);
 }
 
 error interpreter::check_meant(

@@ -4,6 +4,7 @@
 #include "actors/base/nearest.hpp"
 #include "registry/admin.pb.h"
 #include "router/calls/call_documents.hpp"
+#include "router/rules/rule_names.hpp"
 
 #include <algorithm>
 #include <optional>
@@ -57,6 +58,25 @@ error unknown(
 
 // -- service
 
+/// Fails if the command has a name that no service, method or field can have.
+error check_spelling(const parts::invocation& x) {
+  const auto& target = x.arguments[1];
+  if (const auto found = router::service_mistake(target))
+    return wrong_use(*found);
+  if (target.find('*') != std::string::npos)
+    return wrong_use(
+      "'" + target + "' is a pattern; a setting is for one service or method");
+  constexpr auto hash_field = std::string_view{"hash_field="};
+  for (const auto& each : x.arguments) {
+    if (const auto found = router::punctuation_mistake(each))
+      return wrong_use(*found);
+    if (each.starts_with(hash_field) && each != hash_field)
+      if (const auto found = router::field_mistake(each.substr(hash_field.size())))
+        return wrong_use(*found);
+  }
+  return {};
+}
+
 /// Fails if no node provides the service or method `target`.
 error check_target(const known_services& x, const std::string& target) {
   auto known = std::vector<std::string>{};
@@ -67,10 +87,7 @@ error check_target(const known_services& x, const std::string& target) {
   }
   if (std::ranges::find(known, target) != known.end())
     return {};
-  auto why = unknown("no node provides the service or method", target, known);
-  return fail(
-    ec::not_found,
-    sentence_of(why) + " (" + std::string{unknown_flag} + " sets it in any case)");
+  return unknown("no node provides the service or method", target, known);
 }
 
 /// Fails if `hash_field` names a field that the requests of `target` do not have.
@@ -129,26 +146,38 @@ error run_service(
     return wrong_use(
       removes ? "service unset needs SERVICE or SERVICE.METHOD"
               : "service set needs SERVICE or SERVICE.METHOD, and NAME=VALUE");
-  const auto edit = [in, x, removes, to] {
+  const auto edit = [in, x, removes, to](const std::vector<std::string>& warnings) {
     edit_document(
       service_document, in, x,
       [x, removes](const std::string& text) { return change_settings(text, x, removes); },
-      to);
+      [to, warnings](expected<parts::shown> result) {
+        if (result)
+          result = warning_of(warnings, std::move(*result));
+        to(std::move(result));
+      });
   };
-  if (removes || x.has_flag(unknown_flag)) {
-    edit();
+  if (removes) {
+    edit({});
     return {};
   }
+  if (auto wrong = check_spelling(x))
+    return wrong;
   in.ask(
     registry::v1::ServicesQuery{}, [edit, x, to](const expected<known_services>& found) {
       if (!found)
-        to(found.error());
-      else if (auto wrong = check_target(*found, x.arguments[1]))
-        to(std::move(wrong));
-      else if (auto field = check_hash_field(*found, x))
-        to(std::move(field));
+        return to(found.error());
+      const auto target = check_target(*found, x.arguments[1]);
+      const auto wrong = target ? target : check_hash_field(*found, x);
+      if (!wrong)
+        edit({});
+      else if (x.has_flag(unknown_flag))
+        edit({"warning: " + sentence_of(wrong)});
+      else if (target)
+        to(fail(
+          ec::not_found, sentence_of(target) + " (" + std::string{unknown_flag}
+                           + " sets it in any case)"));
       else
-        edit();
+        to(wrong);
     });
   return {};
 }

@@ -71,7 +71,9 @@ void set(
   what.set_author(x.user);
   in.ask(what, [to, verb](const expected<v1::SetDocument::Reply>& written) {
     if (written)
-      to(done(verb, written->version()));
+      to(warning_of(
+        {written->warnings().begin(), written->warnings().end()},
+        done(verb, written->version())));
     else
       to(written.error());
   });
@@ -99,7 +101,9 @@ error run_check(
   what.set_text(x.arguments[1]);
   in.ask(what, [to](const expected<v1::CheckDocument::Reply>& checked) {
     if (checked)
-      to(parts::shown{R"("OK")", {{{}}, {{{"no mistakes"}}}, {}}});
+      to(warning_of(
+        {checked->warnings().begin(), checked->warnings().end()},
+        parts::shown{R"("OK")", {{{}}, {{{"no mistakes"}}}, {}}}));
     else
       to(checked.error());
   });
@@ -143,7 +147,8 @@ error run_rollback(
     if (found == nullptr)
       return to(no_version(of));
     auto what = v1::SetDocument{};
-    what.set_text(found->text());
+    what.set_text(found->has_stored() ? found->stored() : found->text());
+    what.set_is_rollback(true);
     what.set_expected(all.versions(0).version());
     set(
       of, in, x, std::move(what),
@@ -232,6 +237,17 @@ void try_edit(
 }
 
 } // namespace
+
+parts::shown warning_of(const std::vector<std::string>& warnings, parts::shown x) {
+  auto list = std::string{};
+  for (const auto& each : warnings) {
+    x.text.rows.push_back({{each, tone::bad}});
+    list += (list.empty() ? "" : ",") + parts::json_text(each);
+  }
+  if (!warnings.empty() && x.json.ends_with('}'))
+    x.json.insert(x.json.size() - 1, fmt::format(R"(,"warnings":[{}])", list));
+  return x;
+}
 
 void edit_document(
   const catalog_document& of, const parts::asked& in, const parts::invocation& x,

@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace troupe::apps {
 
@@ -23,6 +24,10 @@ struct catalog_document {
 [[nodiscard]] std::optional<error> run_document_action(
   const catalog_document& of, const parts::asked& in, const parts::invocation& x,
   const parts::receiver<parts::shown>& to);
+
+/// Adds warnings to the result of a command: as lines, and as `warnings` if its JSON is an object.
+[[nodiscard]] parts::shown
+warning_of(const std::vector<std::string>& warnings, parts::shown x);
 
 /// Returns the changed text, or why it cannot be changed.
 using text_change = std::function<expected<std::string>(const std::string& text)>;

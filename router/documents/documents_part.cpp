@@ -84,11 +84,14 @@ void document_versions(
     to,
     [in, to, name = x.name()](const storage::catalog_reply& found, storage::position) {
       auto reply = v1::DocumentQuery::Reply{};
+      const auto what = find_document(in, name);
       for (const auto& version : found.history) {
         auto& row = *reply.add_versions();
         row.set_version(version.version);
         auto [author, text] = split_author(version.value);
-        row.set_text(std::move(text));
+        row.set_text(what && what->form != nullptr ? what->form->as_written(text) : text);
+        if (row.text() != text)
+          row.set_stored(std::move(text));
         row.set_author(std::move(author));
       }
       reply_with_used(in, name, std::move(reply), to);
@@ -97,11 +100,17 @@ void document_versions(
 
 void write_document(
   const parts::asked& in, const parts::document& what, const v1::SetDocument& x,
-  const parts::answer<v1::SetDocument>& to) {
+  const std::vector<std::string>& warnings, const parts::answer<v1::SetDocument>& to) {
   auto text = x.text();
+  if (what.form != nullptr && !x.is_rollback()) {
+    auto stored = what.form->to_store(text);
+    if (!stored)
+      return to.fail(stored.error());
+    text = std::move(*stored);
+  }
   const auto author = in.who.empty() ? x.author() : in.who; // A name that is proven.
   if (!x.author().empty())
-    text = join({author, x.text()});
+    text = join({author, text});
   auto put = storage::catalog_put{x.name(), std::move(text), {}};
   if (x.has_expected() && x.expected() == 0)
     put.expected = storage::is_absent{};
@@ -109,10 +118,12 @@ void write_document(
     put.expected = storage::has_version{x.expected()};
   ask_catalog<v1::SetDocument>(
     in, router::write_catalog(std::move(put), catalog_deadline), to,
-    [in, to, author, what](const storage::catalog_reply&, storage::position at) {
+    [in, to, author, what,
+     warnings](const storage::catalog_reply&, storage::position at) {
       record_document(in, what, author);
       auto result = v1::SetDocument::Reply{};
       result.set_version(at.seq.value());
+      result.mutable_warnings()->Add(warnings.begin(), warnings.end());
       to(std::move(result));
     });
 }
@@ -133,18 +144,43 @@ void if_usable(
   });
 }
 
+void with_warnings(
+  const parts::asked& in, const parts::document& what, const std::string& text,
+  const std::function<void(std::vector<std::string>)>& then) {
+  if (what.warnings)
+    what.warnings(in, text, then);
+  else
+    then({});
+}
+
 void set_document(
   const parts::asked& in, const v1::SetDocument& x,
   const parts::answer<v1::SetDocument>& to) {
+  if (const auto found = find_document(in, x.name());
+      x.is_rollback() && found && found->form != nullptr) {
+    if (const auto wrong = found->form->check_stored(x.text()))
+      return to.fail(wrong);
+    return write_document(in, *found, x, {}, to);
+  }
   if_usable(in, x, to, [in, x, to](const parts::document& what) {
-    write_document(in, what, x, to);
+    with_warnings(in, what, x.text(), [in, what, x, to](const auto& warnings) {
+      write_document(in, what, x, warnings, to);
+    });
   });
 }
 
 void check_document(
   const parts::asked& in, const v1::CheckDocument& x,
   const parts::answer<v1::CheckDocument>& to) {
-  if_usable(in, x, to, [to](const parts::document&) { to({}); });
+  if_usable(in, x, to, [in, x, to](const parts::document& what) {
+    if (x.without_warnings())
+      return to({});
+    with_warnings(in, what, x.text(), [to](const auto& warnings) {
+      auto reply = v1::CheckDocument::Reply{};
+      reply.mutable_warnings()->Add(warnings.begin(), warnings.end());
+      to(std::move(reply));
+    });
+  });
 }
 
 std::vector<actors::child_spec> documents_children(parts::environment& in) {

@@ -1,0 +1,142 @@
+#include "router/calls/rules_document_commands.hpp"
+
+#include "cluster/membership/ask_peer_actor.hpp"
+#include "registry/admin.pb.h"
+#include "router/calls/call_documents.hpp"
+#include "router/documents/admin.pb.h"
+#include "router/rules/rule_file.hpp"
+#include "router/rules/stored_rules.hpp"
+#include "router/rules/unknown_names.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <memory>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+namespace troupe::apps {
+
+namespace {
+
+using rule_list = std::vector<router::routing_rule>;
+using warned = std::function<void(std::vector<std::string>)>;
+
+// An empty file is more often a failed download or a wrong redirection than a wish.
+void refuse_if_rules_exist(
+  const parts::asked& in, const std::function<void(const error&)>& done) {
+  auto query = v1::DocumentQuery{};
+  query.set_name(std::string{rules_document.name});
+  in.ask(query, [done](const expected<v1::DocumentQuery::Reply>& all) {
+    if (!all)
+      return done(all.error());
+    const auto present = parse_rule_file(
+      all->versions().empty() ? "" : all->versions(0).text(), "line",
+      router::rule_syntax::first);
+    if (present && present->empty())
+      return done({});
+    done(fail(
+      ec::invalid_argument,
+      "line:1:1: the file has no rules, so all rules of the cluster would be removed; if "
+      "you want that, write: rule = []"));
+  });
+}
+
+void check_call_rules(
+  const parts::asked& in, const std::string& text,
+  const std::function<void(const error&)>& done) {
+  const auto written = rules_as_written(text);
+  const auto rules = parse_rule_file(written, "line");
+  if (!rules)
+    return done(rules.error());
+  if (const auto findings = rule_findings(*rules, "line"); !findings.empty())
+    return done(fail(ec::invalid_argument, findings));
+  if (const auto stored = rules_to_store(text); !stored)
+    return done(stored.error());
+  if (rules->empty() && !says_no_rules(written))
+    return refuse_if_rules_exist(in, done);
+  done({});
+}
+
+std::vector<router::known_provider_names>
+names_in(const registry::v1::ServicesQuery::Reply& x) {
+  auto result = std::vector<router::known_provider_names>{};
+  for (const auto& row : x.providers()) {
+    result.push_back(
+      {row.service(), row.node(), {row.methods().begin(), row.methods().end()}, {}});
+    for (const auto& field : row.routable())
+      result.back().fields.push_back(field.substr(field.rfind('.') + 1));
+  }
+  return result;
+}
+
+/// Adds a warning for each rule that nodes of an earlier version will leave out.
+void warn_of_earlier_nodes(
+  const parts::asked& in, const rule_list& rules, std::vector<std::string> so_far,
+  const warned& done) {
+  if (std::ranges::none_of(rules, router::needs_second_syntax))
+    return done(std::move(so_far));
+  constexpr auto answer_within = duration{std::chrono::seconds{1}};
+  auto probe = v1::CheckDocument{};
+  probe.set_name(std::string{rules_document.name});
+  probe.set_text("[[rule]]\nname = 'probe'\ncondition = 'attached.a=b =>'\n");
+  probe.set_without_warnings(true);
+  const auto earlier = std::make_shared<std::set<std::string>>();
+  cluster::ask_all<v1::CheckDocument>(
+    in, probe, answer_within,
+    [earlier](const std::string& node, const expected<v1::CheckDocument::Reply>& x) {
+      if (!x && x.error() == ec::invalid_argument)
+        earlier->insert(node);
+    },
+    [earlier, rules, so_far = std::move(so_far), done](const error&) mutable {
+      for (const auto& x : rules)
+        if (!earlier->empty() && x.enabled && router::needs_second_syntax(x))
+          so_far.push_back(fmt::format(
+            "line:{}:{}: warning: rule '{}': calls from {} ignore it, until these nodes "
+            "run this version of troupe",
+            x.at.line, x.at.column, x.name, fmt::join(*earlier, ", ")));
+      done(std::move(so_far));
+    });
+}
+
+void warn_of_rules(const parts::asked& in, const std::string& text, const warned& done) {
+  auto parsed = parse_rule_file(rules_as_written(text), "line");
+  if (!parsed)
+    return done({});
+  in.ask(
+    registry::v1::ServicesQuery{},
+    [in, rules = std::move(*parsed),
+     done](const expected<registry::v1::ServicesQuery::Reply>& found) {
+      auto warnings = std::vector<std::string>{};
+      if (found)
+        for (const auto& x : router::unknown_names(rules, names_in(*found)))
+          warnings.push_back("line:" + x);
+      warn_of_earlier_nodes(in, rules, std::move(warnings), done);
+    });
+}
+
+error check_stored_rules(const std::string& stored) {
+  const auto loaded = load_rules(stored);
+  return loaded ? error{} : loaded.error();
+}
+
+constexpr auto rules_form
+  = parts::document_form{rules_to_store, rules_as_written, check_stored_rules};
+
+} // namespace
+
+parts::document checked_rules_document() {
+  return {
+    .name = rules_document.name,
+    .journal_kind = "rules",
+    .check = check_call_rules,
+    .shows_use = true,
+    .warnings = warn_of_rules,
+    .form = &rules_form};
+}
+
+} // namespace troupe::apps

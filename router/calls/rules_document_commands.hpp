@@ -1,0 +1,11 @@
+/// What `rules set`, `rules check` and `rules rollback` examine before the rules change.
+#pragma once
+
+#include "actors/parts/document.hpp"
+
+namespace troupe::apps {
+
+/// Without `apply`.
+[[nodiscard]] parts::document checked_rules_document();
+
+} // namespace troupe::apps
