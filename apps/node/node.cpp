@@ -344,6 +344,7 @@ expected<actors::child_handle> node::start_admin() {
   const auto admin
     = in_.engine->spawn(parts::make_admin, &environment_of("node"), questions);
   directory_.put(parts::admin_name, caf::actor_cast<caf::strong_actor_ptr>(admin));
+  board_.put(admin);
   return actors::child_handle{admin};
 }
 

@@ -28,7 +28,9 @@ struct host_tools {
         in.board->get<cluster::stored_identity>().id,
         in.board->get<cluster::stored_identity>().incarnation,
         in.config_of<router::authorizer_config>(),
-        parts::troubles_of(*in.board)} {}
+        parts::troubles_of(*in.board)} {
+    environment.awaits_rules = true;
+  }
 
   void release() {
     environment.registry = nullptr;

@@ -39,6 +39,9 @@ troupe_library(NAME router_calls
     calls_part.cpp
     description_wire.cpp
     explain_part.cpp
+    policy_file_actor.cpp
+    policy_texts.cpp
     raised_weight.cpp
+    rules_document_commands.cpp
     service_commands.cpp
   DEPS troupe::router_http troupe::router_documents troupe::router_rules)

@@ -1,17 +1,27 @@
 /// Reads from the catalog what people have decided about calls, and sends each change to
 /// the service router: the rules, the settings of services, and what is set for single
 /// providers. Adds the weights that probes of capacity have raised for a short time.
+///
+/// It begins with the texts that the node has stored. A node without any refuses calls until it
+/// has read the catalog.
 #pragma once
 
 #include "actors/engine/behavior.hpp"
 #include "actors/engine/wake_timer.hpp"
 #include "actors/parts/document.hpp"
+#include "actors/parts/troubles.hpp"
 #include "registry/registry_actor.hpp"
+#include "router/calls/policy_file_actor.hpp"
+#include "router/calls/policy_texts.hpp"
 #include "router/calls/raised_weight.hpp"
 #include "router/calls/service_router_actor.hpp"
+#include "router/data/data_client_actor.hpp"
 
 #include <cstdint>
-#include <string_view>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
 
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
@@ -24,7 +34,23 @@ using call_policy_actor = caf::typed_actor<
   // The rules, the settings of services, or those of providers.
   caf::reacts_to<parts::document_text>,
   // Private: the actor's own timer.
-  caf::reacts_to<caf::tick_atom, std::uint64_t>>;
+  caf::reacts_to<caf::tick_atom, std::uint64_t>,
+  // Private: time to read the catalog again.
+  caf::reacts_to<caf::get_atom>>;
+
+struct call_policy_environment {
+  const actors::actor_context* context = nullptr; ///< Outlives the actor.
+  registry::registry_actor registry;
+  router::service_router_actor router;
+  router::data_client_actor catalog;
+  policy_file_actor file;
+  /// Only this actor changes them. They outlive its restarts.
+  std::shared_ptr<policy_texts> texts;
+  std::shared_ptr<parts::troubles> troubles;
+  std::string node;
+  /// The node has founded its cluster in this process, so no texts existed before it.
+  bool has_founded = false;
+};
 
 class call_policy_state {
 public:
@@ -33,32 +59,36 @@ public:
 
   explicit call_policy_state(pointer self) : self_{self} {}
 
-  void start(
-    const actors::actor_context* context, const registry::registry_actor& registry,
-    const router::service_router_actor& router);
+  void start(call_policy_environment environment);
 
   std::uint64_t on(const registry::push& x);
   void on(const parts::document_text& x);
   void tick(std::uint64_t number);
+  void read_catalog();
 
 private:
+  using entries = std::map<std::string, policy_texts::entry>;
+
+  void catalog_read(const entries& found);
+  void catalog_unread();
+  void store(std::function<void()> done);
   void take_raised(const registry::view_change& x);
   void publish();
-  [[nodiscard]] error read(std::string_view document, std::string_view text);
+  [[nodiscard]] error use(const std::string& document, const policy_texts::entry& x);
+  [[nodiscard]] error use_rules(const std::string& stored);
 
   pointer self_;
-  const actors::actor_context* context_ = nullptr;
-  router::service_router_actor router_;
+  call_policy_environment in_;
+  time_point started_;
+  bool is_reading_ = false;
   router::call_policy policy_; // As people have set it.
   monitor::raised_weights raised_;
   actors::wake_timer timer_; // For the end of a raised weight.
 };
 
 /// Spawn function.
-/// @pre `context` outlives the actor.
 call_policy_actor::behavior_type make_call_policy(
   call_policy_actor::stateful_pointer<call_policy_state> self,
-  const actors::actor_context* context, const registry::registry_actor& registry,
-  const router::service_router_actor& router);
+  call_policy_environment environment);
 
 } // namespace troupe::apps

@@ -1,38 +1,30 @@
 #include "router/calls/call_policy_part.hpp"
 
 #include "actors/os/read_text.hpp"
+#include "cluster/founding/founding.hpp"
+#include "cluster/founding/identity_store.hpp"
 #include "router/calls/call_documents.hpp"
 #include "router/calls/call_policy_actor.hpp"
+#include "router/calls/rules_document_commands.hpp"
 #include "router/calls/service_client.hpp"
 #include "router/calls/service_commands.hpp"
-#include "router/rules/rule_file.hpp"
 
-#include <functional>
+#include <algorithm>
+#include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace troupe::apps {
 
 namespace {
 
-void check_call_rules(
-  const parts::asked&, const std::string& text,
-  const std::function<void(const error&)>& done) {
-  const auto rules = parse_rule_file(text, "line");
-  if (!rules)
-    return done(rules.error());
-  const auto findings = rule_findings(*rules, "line");
-  done(findings.empty() ? error{} : fail(ec::invalid_argument, findings));
-}
-
 std::vector<parts::document> call_documents() {
   const auto to_policy = &parts::sent_to<call_policy_actor>;
+  auto rules = checked_rules_document();
+  rules.apply = to_policy;
   return {
-    {.name = rules_document.name,
-     .journal_kind = "rules",
-     .check = check_call_rules,
-     .apply = to_policy,
-     .shows_use = true},
+    rules,
     {.name = service_document.name,
      .journal_kind = "service",
      .check = parts::parsed_by(&router::settings_changes::parse),
@@ -45,15 +37,45 @@ std::vector<parts::document> call_documents() {
      .shows_use = true}};
 }
 
+void prepare_call_policy(parts::environment& in) {
+  auto stored = load_policy(*in.board->get<disk*>());
+  if (!stored && stored.error() != ec::not_found)
+    in.context.log.error(
+      "the stored rules for calls cannot be used; this node refuses calls until it has "
+      "reached the catalog",
+      "why", stored.error());
+  in.board->put(
+    std::make_shared<policy_texts>(stored ? std::move(*stored) : policy_texts{}));
+}
+
+call_policy_environment call_policy_environment_of(parts::environment& in) {
+  const auto self = in.board->get<cluster::stored_identity>();
+  const auto founders = in.board->get<cluster::charter>().founders;
+  return {
+    .context = &in.context,
+    .registry = in.board->get<registry::registry_actor>(),
+    .router = in.board->get<const router::service_client_environment*>()->router,
+    .catalog = in.board->get<router::data_client_actor>(),
+    .file = in.board->get<policy_file_actor>(),
+    .texts = in.board->get<std::shared_ptr<policy_texts>>(),
+    .troubles = parts::troubles_of(*in.board),
+    .node = self.name.value(),
+    .has_founded = !self.agreed && std::ranges::count(founders, self.id) > 0};
+}
+
 std::vector<actors::child_spec> call_policy_children(parts::environment& in) {
-  const auto start = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
-    const auto actor = engine.spawn(
-      make_call_policy, &in.context, in.board->get<registry::registry_actor>(),
-      in.board->get<const router::service_client_environment*>()->router);
+  const auto start_file = [&in](caf::actor_system&) -> expected<actors::child_handle> {
+    const auto actor
+      = in.spawn_blocking(make_policy_file, &in.context, in.board->get<disk*>());
     in.board->put(actor);
     return actors::child_handle{actor};
   };
-  return {{"call-policy", start}};
+  const auto start = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
+    const auto actor = engine.spawn(make_call_policy, call_policy_environment_of(in));
+    in.board->put(actor);
+    return actors::child_handle{actor};
+  };
+  return {{"call-policy-file", start_file}, {"call-policy", start}};
 }
 
 error run_rules(
@@ -73,6 +95,7 @@ parts::part call_policy_part() {
     .name = "call-policy",
     .stage = parts::part_stage::member,
     .needs = {"registry", "router"},
+    .prepare = prepare_call_policy,
     .children = call_policy_children,
     .commands
     = {{.name = "rules",
@@ -86,6 +109,8 @@ parts::part call_policy_part() {
           "rules rollback       goes back to the version before, or to --version N\n"
           "rules show           shows the rules, or those of --version N\n"
           "rules history        lists their versions\n"
+          "'set' and 'check' warn of names that no provider has. To remove all rules, set a "
+          "file with the line: rule = []\n"
           "With --parsed, 'show' prints what the rules contain as JSON.\n"
           "Rules choose the providers of calls, and say who may call. 'explain' shows "
           "what they do.",

@@ -46,7 +46,8 @@ struct call_tools {
         .calls = in.config_of<call_config>().settings(),
         .balancing = in.config_of<balance_config>(),
         .health = in.config_of<health_config>(),
-        .retries = in.config_of<retry_budget_config>()},
+        .retries = in.config_of<retry_budget_config>(),
+        .awaits_policy = true},
         for_clients{
           .context = &in.context,
           .router = {},

@@ -47,6 +47,7 @@ struct call_policy {
   std::vector<routing_rule> rules;
   settings_changes settings;
   registry::provider_controls providers;
+  bool is_known = true; ///< False: the node has never read it, and must refuse calls.
 };
 
 struct policy_changed {

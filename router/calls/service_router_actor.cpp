@@ -120,6 +120,7 @@ void service_router_state::forget(
 
 void service_router_state::on(const policy_changed& x) {
   const auto before = std::exchange(policy_, x.now);
+  has_policy_ = true;
   const auto is_in_maintenance
     = [](const call_policy& by, const std::string& node, const std::string& called) {
         return by.providers.of(node, called).mode == registry::admin_mode::maint;
@@ -300,6 +301,8 @@ void service_router_state::tell_lost(
 void service_router_state::publish(const std::string& called, watched_service& service) {
   if (!service.known || !service.looking_up.empty())
     return;
+  if (environment_->awaits_policy && !has_policy_)
+    return;
   const auto& clock = *environment_->context->clock;
   auto members = std::vector<load_pool<provider_key>::member>{};
   for (const auto& [key, x] : service.providers)
@@ -310,7 +313,8 @@ void service_router_state::publish(const std::string& called, watched_service& s
     .rules = policy_->rules,
     .balancing = environment_->balancing,
     .settings = policy_->settings.of(called, environment_->calls),
-    .retries = service.retries};
+    .retries = service.retries,
+    .lacks_rules = !policy_->is_known};
   auto next = std::make_shared<service_routes>();
   auto load = loads.begin();
   for (const auto& [key, x] : service.providers) {
@@ -324,7 +328,7 @@ void service_router_state::publish(const std::string& called, watched_service& s
     for (const auto& field : x.entry.routable)
       if (std::ranges::find(facts.routable, field) == facts.routable.end())
         facts.routable.push_back(field);
-    if (!x.reference || x.cut_off)
+    if (!x.reference || x.cut_off || facts.lacks_rules)
       continue;
     const auto control = policy_->providers.of(x.entry.node_name, called);
     const auto is_ready = control.mode == registry::admin_mode::ready;

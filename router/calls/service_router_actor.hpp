@@ -51,6 +51,7 @@ struct service_router_environment {
   balance_config balancing{};
   health_config health{};
   retry_budget_config retries{};
+  bool awaits_policy = false; ///< It publishes nothing before the first `policy_changed`.
 };
 
 class service_router_state {
@@ -106,6 +107,7 @@ private:
   pointer self_;
   const service_router_environment* environment_ = nullptr;
   std::shared_ptr<const call_policy> policy_ = std::make_shared<const call_policy>();
+  bool has_policy_ = false;
   std::map<std::string, watched_service> services_;
   /// By reference. A provider that has restarted has one for each incarnation, and these may
   /// be the same reference when no link was up before.

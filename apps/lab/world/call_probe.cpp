@@ -1,6 +1,7 @@
 #include "apps/lab/world/call_probe.hpp"
 
 #include "apps/lab/world/service_call.hpp"
+#include "router/calls/policy_texts.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -166,6 +167,11 @@ void call_probe::call(
   request.idempotent = idempotent;
   const auto content = request.content;
   under_way_[content] = {through, in_.engine->now(), std::move(done)};
+  under_way_[content].lacked_rules
+    = std::ranges::any_of(*in_.machines, [](const auto& x) {
+        return x->up()
+               && !x->template find<std::shared_ptr<apps::policy_texts>>()->are_known();
+      });
   const auto keyed = random_.chance(keyed_chance);
   under_way_[content].keyed = keyed;
   if (keyed)
@@ -224,7 +230,7 @@ bool call_probe::undisturbed(const call_under_way& x) const {
     if (calm + settled_after > x.begun)
       return false;
   }
-  return leaving_count <= 1;
+  return leaving_count <= 1 && !x.lacked_rules;
 }
 
 /// What is wrong with the end of an undisturbed call, in words; empty if nothing is.

@@ -18,6 +18,7 @@ troupe_test(RING simulation
     listing_sim.cpp
     outbox_sim.cpp
     timers_sim.cpp
+    rules_sim.cpp
     waiting_sim.cpp
     upgrade_sim.cpp
     workload_sim.cpp
@@ -29,6 +30,9 @@ troupe_generate(apps_kit_simulation shop.proto)
 troupe_generate(apps_kit_simulation archive.proto)
 troupe_test_tool(archive_app SOURCES archive_main.cpp DEPS troupe::kit)
 troupe_generate(archive_app archive.proto)
+
+troupe_test_tool(attached_app SOURCES attached_main.cpp DEPS troupe::kit)
+troupe_generate(attached_app shop.proto)
 
 # With the compiler of apps, whichever one builds troupe.
 set(program "${PROJECT_BINARY_DIR}/tests-bin/miscompiled_method")

@@ -6,6 +6,8 @@ troupe_test(RING unit
     call_table_test.cpp
     call_wire_test.cpp
     keyed_calls_test.cpp
+    outside_attachments_test.cpp
+    policy_texts_test.cpp
     request_fields_test.cpp
     service_http_test.cpp
     service_test.cpp

@@ -1,5 +1,6 @@
 #include "router/calls/service_http.hpp"
 
+#include <chrono>
 #include <string>
 #include <string_view>
 #include <variant>
@@ -43,6 +44,23 @@ TEST_CASE("service_http: the path names service and method") {
   const auto grouped = call(post(), "/svc/shop/hello.Greeter:2/Greet");
   CHECK(grouped.service == "shop/hello.Greeter:2");
   CHECK(grouped.method == "Greet");
+}
+
+TEST_CASE("service_http: fields give a call its attachments and its deadline") {
+  auto request = post();
+  request.attached_fields = {{"tenant", "acme"}};
+  request.timeout_ms = "4000";
+  const auto made = call(request);
+  CHECK(made.attachments == attachments{{"tenant", "acme"}});
+  CHECK(made.deadline == duration{std::chrono::seconds{4}});
+  CHECK(made.limits_deadline);
+  request.timeout_ms = "4s";
+  CHECK(has(refusal(request), "Connect-Timeout-Ms must be"));
+  request = post();
+  request.attached_fields = {{"job-run", "1"}};
+  CHECK(refusal(request).status == 400);
+  request.attached_fields = {{"a", "1"}, {"a", "2"}};
+  CHECK(has(refusal(request), "given twice"));
 }
 
 TEST_CASE("service_http: a request without a body has no fields") {

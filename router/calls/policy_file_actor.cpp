@@ -1,0 +1,71 @@
+#include "router/calls/policy_file_actor.hpp"
+
+#include <chrono>
+#include <cstddef>
+#include <memory>
+#include <optional>
+#include <utility>
+
+namespace troupe::apps {
+
+namespace {
+
+constexpr auto policy_path = "call-policy";
+constexpr auto policy_bytes_max = std::size_t{64} << 20U;
+constexpr auto policy_retry_after = std::chrono::seconds{10};
+
+struct policy_file_state {
+  std::string wanted;
+  std::optional<std::string> stored; // None: not read yet.
+  bool will_retry = false;
+};
+
+// Most starts find the same texts, and write nothing.
+error write_policy(disk& files, policy_file_state& x) {
+  if (!x.stored) {
+    const auto found = read_file(files, policy_path, policy_bytes_max);
+    x.stored = found ? as_text(*found) : "";
+  }
+  if (x.stored == x.wanted)
+    return {};
+  auto why = replace_file(files, policy_path, as_bytes(x.wanted));
+  x.stored = why ? "" : x.wanted;
+  return why;
+}
+
+} // namespace
+
+expected<policy_texts> load_policy(disk& files) {
+  const auto bytes = read_file(files, policy_path, policy_bytes_max);
+  if (!bytes)
+    return bytes.error();
+  return policy_texts::decode(as_text(*bytes));
+}
+
+policy_file_actor::behavior_type make_policy_file(
+  policy_file_actor::pointer self, const actors::actor_context* context, disk* files) {
+  actors::install_defaults(self, context);
+  const auto state = std::make_shared<policy_file_state>();
+  const auto store = [self, context, files, state] {
+    const auto why = write_policy(*files, *state);
+    if (!why || std::exchange(state->will_retry, true))
+      return;
+    context->log.error(
+      "the rules for calls cannot be stored; a restart would begin with former ones",
+      "why", why);
+    context->clock->after(self, policy_retry_after, caf::tick_atom_v);
+  };
+  return {
+    [state, store](store_policy& x) {
+      state->wanted = std::move(x.bytes);
+      store();
+      if (x.done)
+        x.done();
+    },
+    [state, store](caf::tick_atom) {
+      state->will_retry = false;
+      store();
+    }};
+}
+
+} // namespace troupe::apps

@@ -1,0 +1,53 @@
+/// The texts of the catalog that say how calls are made, as far as this node knows them.
+///
+/// They come from three sources: the node's own file, a read of the catalog, and the registry.
+/// The registry may be behind the file after a restart, and it cannot say that a text does not
+/// exist. So only the file or a read makes the texts known. Not thread-safe.
+#pragma once
+
+#include "actors/base/error.hpp"
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <string>
+#include <string_view>
+#include <utility>
+
+namespace troupe::apps {
+
+class policy_texts {
+public:
+  enum class source : std::uint8_t { file, catalog, registry };
+
+  struct entry {
+    std::uint64_t version = 0; ///< 0: the catalog has no such text.
+    std::string text;
+    source from = source::file;
+  };
+
+  /// Whether `x` should replace what the node has of this document.
+  [[nodiscard]] bool accepts(std::string_view document, const entry& x) const;
+  void put(const std::string& document, entry x) { all_[document] = std::move(x); }
+
+  [[nodiscard]] const std::map<std::string, entry, std::less<>>& all() const {
+    return all_;
+  }
+
+  /// Whether the node has had all texts at some time, and so may make and execute calls.
+  [[nodiscard]] bool are_known() const { return are_known_; }
+  void set_known() { are_known_ = true; }
+
+  /// The content of the file: a line with the CRC-32C of the rest, and for each document a line
+  /// "NAME VERSION BYTES", its text and a line break.
+  [[nodiscard]] std::string encode() const;
+
+  /// The result is known. Fails with ec::malformed.
+  [[nodiscard]] static expected<policy_texts> decode(std::string_view bytes);
+
+private:
+  std::map<std::string, entry, std::less<>> all_;
+  bool are_known_ = false;
+};
+
+} // namespace troupe::apps
