@@ -34,19 +34,24 @@ troupe_library(NAME ${kit}
     app.cpp
     app_actors.cpp
     connection.cpp
+    connection_streams.cpp
     entity_calls.cpp
     entity_jobs.cpp
     entity_object.cpp
     entity_reply.cpp
     entity_service.cpp
+    entity_watches.cpp
     entity_timers.cpp
     mailbox.cpp
     pages.cpp
+    node_streams.cpp
     scheduled_calls.cpp
     served_service.cpp
     service_node.cpp
     service_object.cpp
+    service_streams.cpp
     service_waits.cpp
+    stream_inboxes.cpp
     stored_types.cpp
     subscribe.cpp
     table_rows.cpp

@@ -1,6 +1,7 @@
 #include "apps/base/connection.hpp"
 
 #include "actors/base/random.hpp"
+#include "apps/kit/connection_streams.hpp"
 #include "apps/kit/service_object.hpp"
 #include "cluster/model/uuid_wire.hpp"
 #include "router/calls/admin.pb.h"
@@ -54,6 +55,17 @@ struct connection::engine {
     expected<command::Reply> what;
   };
 
+  /// Returns why the call cannot be sent.
+  [[nodiscard]] error prepare(const detail::outgoing_call& what) {
+    // The node checks them too, but a value that is not UTF-8 would not reach it.
+    auto why = router::check_outside_attachments(what.attachments);
+    if (!why && !connected) {
+      why = node.connect(address, connect_deadline);
+      connected = !why;
+    }
+    return why;
+  }
+
   void ask(std::shared_ptr<pending> call) {
     auto& x = *call;
     const auto left = std::max<duration>(x.end - std::chrono::steady_clock::now(), 1ms);
@@ -86,7 +98,13 @@ struct connection::engine {
   std::mutex mutex; // Guards the answers, which arrive on other threads.
   std::condition_variable arrived;
   std::deque<answer> answers;
-  apps::connection node; // Last, because its threads use the others.
+  std::deque<std::function<void()>> stream_events;
+  apps::connection node; // After the others, because its threads use them.
+  apps::connection_streams streams{node, [this](std::function<void()> event) {
+                                     auto guard = std::lock_guard{mutex};
+                                     stream_events.push_back(std::move(event));
+                                     arrived.notify_one();
+                                   }};
 };
 
 connection::connection(std::string address) : engine_{std::make_unique<engine>()} {
@@ -97,17 +115,9 @@ connection::~connection() = default;
 
 std::uint64_t connection::call(detail::outgoing_call what, reply done) {
   auto& in = *engine_;
-  // The node checks them too, but a value that is not UTF-8 would not reach it.
-  if (const auto wrong = router::check_outside_attachments(what.attachments)) {
-    done(apps::to_failure(wrong));
+  if (const auto why = in.prepare(what)) {
+    done(apps::to_failure(why));
     return 0;
-  }
-  if (!in.connected) {
-    if (const auto why = in.node.connect(in.address, connect_deadline)) {
-      done(apps::to_failure(why));
-      return 0;
-    }
-    in.connected = true;
   }
   const auto next = std::make_shared<engine::pending>();
   next->number = ++in.last_call;
@@ -130,6 +140,12 @@ std::uint64_t connection::call(detail::outgoing_call what, reply done) {
   return next->number;
 }
 
+stream<std::string> connection::open(detail::outgoing_call what) {
+  if (const auto why = engine_->prepare(what))
+    return apps::to_failure(why);
+  return engine_->streams.open(std::move(what));
+}
+
 void connection::cancel(std::uint64_t call) {
   const auto found = engine_->calls.find(call);
   if (found == engine_->calls.end())
@@ -146,12 +162,20 @@ void connection::cancel(std::uint64_t call) {
 
 bool connection::receive() {
   auto& in = *engine_;
-  if (in.calls.empty())
+  if (in.calls.empty() && in.streams.empty())
     return false;
   auto next = std::optional<engine::answer>{};
   {
     auto lock = std::unique_lock{in.mutex};
-    in.arrived.wait(lock, [&] { return !in.answers.empty(); });
+    in.arrived.wait(
+      lock, [&] { return !in.answers.empty() || !in.stream_events.empty(); });
+    if (in.answers.empty()) {
+      const auto event = std::move(in.stream_events.front());
+      in.stream_events.pop_front();
+      lock.unlock();
+      event();
+      return true;
+    }
     next.emplace(std::move(in.answers.front()));
     in.answers.pop_front();
   }

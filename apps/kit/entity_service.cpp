@@ -3,6 +3,7 @@
 #include "apps/kit/entity_jobs.hpp"
 #include "apps/kit/entity_object.hpp"
 #include "apps/kit/entity_reply.hpp"
+#include "apps/kit/entity_watches.hpp"
 #include "apps/kit/row_callbacks.hpp"
 #include "registry/entries.hpp"
 #include "router/calls/entity_key.hpp"
@@ -118,6 +119,8 @@ public:
   /// The next call of `take` belongs to `x`.
   void arriving(const router::invocation* x) { arriving_ = x; }
 
+  [[nodiscard]] entity_watches& watches() { return *watches_; }
+
   /// Replies to `entities_method`.
   [[nodiscard]] std::string list(const std::string& key) const;
 
@@ -187,6 +190,7 @@ private:
   bool handling_ = false;
   bool cleaning_ = false;
   std::shared_ptr<char> alive_ = std::make_shared<char>();
+  std::shared_ptr<entity_watches> watches_ = std::make_shared<entity_watches>(runtime_);
   std::map<std::string, active_entity> active_;
   // Methods that wait use the entities. So they end before them.
   row_callbacks callbacks_;
@@ -376,6 +380,7 @@ void entity_service::write(const std::string& key, activation::write what) {
   runtime_.write(
     std::move(request),
     callbacks_.add([this, key](const expected<router::data_reply>& x) {
+      watches_->changed(key);
       later(key, [this, x](activation& to) {
         if (!x)
           return to.failed(x.error(), runtime_.now());
@@ -533,7 +538,8 @@ void entity_service::run_method(
       return to.threw(fail(ec::internal, why), runtime_.now());
     });
   };
-  const auto ended = [this, key, id, timer, threw, alive = std::weak_ptr{alive_}](
+  const auto ended = [this, key, id, timer, threw, is_view = what.is_view,
+                      alive = std::weak_ptr{alive_}](
                        const detail::Message* reply, const failure* why) {
     if (alive.expired())
       return;
@@ -546,6 +552,13 @@ void entity_service::run_method(
     auto changes = active_.at(key).object->take_changes(id);
     if (!changes)
       return end_call(key, result_of(to_failure(changes.error())));
+    if (is_view && !changes->empty())
+      return end_call(
+        key,
+        result_of(fail(
+          code::invalid_argument,
+          "a method of an entity that returns a stream must change nothing, because it runs again "
+          "after each change")));
     auto result = result_of(timer.empty() ? reply : timer_method().reply, nullptr);
     result.changes = std::move(*changes);
     if (!timer.empty())
@@ -610,6 +623,9 @@ router::service_definition define_entities(
           handle(x, std::move(to));
         };
       }
+      for (std::size_t i = 0; i < methods.methods.size(); ++i)
+        if (methods.methods[i].is_view)
+          made->watches().serve(table[i], key_field);
       table.push_back(
         {std::string{router::entities_method}, true,
          [made](const router::invocation& x, const router::responder& to) {

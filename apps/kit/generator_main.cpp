@@ -56,6 +56,16 @@ std::string entity_key_of(const ServiceDescriptor& x) {
   return x.options().GetExtension(troupe::options::entity);
 }
 
+/// Whether the provider of a stream replies once, and again after each change of its entity.
+bool is_view(const MethodDescriptor& x) {
+  return x.server_streaming() && !entity_key_of(*x.service()).empty();
+}
+
+/// The class template that a client returns.
+std::string returned_by(const MethodDescriptor& x) {
+  return x.server_streaming() ? "stream" : "result";
+}
+
 /// The number of the field `name` if it can be the key of an entity; else 0.
 int key_number(const Descriptor& x, const std::string& name) {
   const auto* field = x.FindFieldByName(name);
@@ -100,8 +110,12 @@ std::string problem_of(const ServiceDescriptor& x) {
     if (
       is_event_method(method) && !events.insert(method.input_type()->full_name()).second)
       return where + "another method of the service receives this event already";
-    if (method.client_streaming() || method.server_streaming())
-      return where + "streams are not supported; remove 'stream'";
+    if (method.client_streaming())
+      return where
+             + "client and two-way streams are not supported; remove 'stream' before "
+               "the request, and make one call for each message";
+    if (method.server_streaming() && is_event_method(method))
+      return where + "nobody reads the reply to an event; remove 'stream'";
     if (taken.contains(method.name()))
       return where + "the generated class uses this name; rename the method";
     if (auto problem = problem_of(*method.input_type()); !problem.empty())
@@ -124,9 +138,10 @@ void write_header(const ServiceDescriptor& x, io::Printer& out) {
     entity_key_of(x).empty() ? "service" : "detail::entity_base");
   for (int i = 0; i < x.method_count(); ++i)
     out.Print(
-      "  virtual ::troupe::result<$reply$>\n"
+      "  virtual ::troupe::$kind$<$reply$>\n"
       "  $method$(const $request$& request) = 0;\n",
-      "reply", class_of(*x.method(i)->output_type()), "method", cpp_name_of(*x.method(i)),
+      "kind", is_view(*x.method(i)) ? "result" : returned_by(*x.method(i)), "reply",
+      class_of(*x.method(i)->output_type()), "method", cpp_name_of(*x.method(i)),
       "request", class_of(*x.method(i)->input_type()));
   out.Print(
     "\n"
@@ -137,11 +152,12 @@ void write_header(const ServiceDescriptor& x, io::Printer& out) {
     "full", x.full_name());
   for (int i = 0; i < x.method_count(); ++i)
     out.Print(
-      "    [[nodiscard]] ::troupe::result<$reply$> $method$(\n"
+      "    [[nodiscard]] ::troupe::$kind$<$reply$> $method$(\n"
       "      const $request$& request,\n"
       "      const ::troupe::call_options& options = {});\n",
-      "reply", class_of(*x.method(i)->output_type()), "method", cpp_name_of(*x.method(i)),
-      "request", class_of(*x.method(i)->input_type()));
+      "kind", returned_by(*x.method(i)), "reply", class_of(*x.method(i)->output_type()),
+      "method", cpp_name_of(*x.method(i)), "request",
+      class_of(*x.method(i)->input_type()));
   if (!entity_key_of(x).empty())
     out.Print(
       "    /// A page of the keys of all stored entities, in no order (troupe/page.hpp).\n"
@@ -165,21 +181,24 @@ void write_source(const ServiceDescriptor& x, io::Printer& out) {
     "name", cpp_name_of(x), "full", x.full_name());
   for (int i = 0; i < x.method_count(); ++i)
     out.Print(
-      "$comma$\n      ::troupe::detail::describe("
-      "\"$rpc$\", $once$, &$name$::$method$$event$)",
-      "comma", i > 0 ? "," : "", "rpc", x.method(i)->name(), "method",
-      cpp_name_of(*x.method(i)), "once", is_idempotent(*x.method(i)) ? "true" : "false",
-      "name", cpp_name_of(x), "event", is_event_method(*x.method(i)) ? ", true" : "");
+      "$comma$\n      $view$(::troupe::detail::describe("
+      "\"$rpc$\", $once$, &$name$::$method$$event$))",
+      "view", is_view(*x.method(i)) ? "::troupe::detail::as_view" : "", "comma",
+      i > 0 ? "," : "", "rpc", x.method(i)->name(), "method", cpp_name_of(*x.method(i)),
+      "once", is_idempotent(*x.method(i)) ? "true" : "false", "name", cpp_name_of(x),
+      "event", is_event_method(*x.method(i)) ? ", true" : "");
   const auto key = entity_key_of(x);
   out.Print(
     "}$key$};\n  return result;\n}\n", "key", key.empty() ? "" : ", \"" + key + "\"");
   for (int i = 0; i < x.method_count(); ++i)
     out.Print(
-      "\n::troupe::result<$reply$> $name$::client::$method$(\n"
+      "\n::troupe::$kind$<$reply$> $name$::client::$method$(\n"
       "  const $request$& request, const ::troupe::call_options& options) {\n"
-      "  return ::troupe::client::call<$reply$>(methods(), $index$, request, options);\n"
+      "  return ::troupe::client::$how$<$reply$>(methods(), $index$, request, options);\n"
       "}\n",
-      "reply", class_of(*x.method(i)->output_type()), "name", cpp_name_of(x), "method",
+      "kind", returned_by(*x.method(i)), "how",
+      x.method(i)->server_streaming() ? "open" : "call", "reply",
+      class_of(*x.method(i)->output_type()), "name", cpp_name_of(x), "method",
       cpp_name_of(*x.method(i)), "request", class_of(*x.method(i)->input_type()), "index",
       std::to_string(i));
 }

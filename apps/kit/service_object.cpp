@@ -4,6 +4,7 @@
 #include "apps/kit/app_actors.hpp"
 #include "apps/kit/held_calls.hpp"
 #include "apps/kit/scheduled_calls.hpp"
+#include "apps/kit/service_streams.hpp"
 #include "apps/kit/service_waits.hpp"
 #include "apps/kit/subscribe.hpp"
 #include "apps/kit/table_rows.hpp"
@@ -77,11 +78,15 @@ public:
     held_.around([&] { what(*object_); });
   }
 
+  [[nodiscard]] expected<std::shared_ptr<router::message_source>>
+  serve(const detail::method& what, const router::invocation& x);
+
   /// The caller no longer wants the answer of a method.
   void give_up(const router::call_id& x);
 
   std::uint64_t call(detail::outgoing_call what, reply done) override;
   void cancel(std::uint64_t call) override;
+  [[nodiscard]] stream<std::string> open(detail::outgoing_call what) override;
   void after(std::chrono::milliseconds delay, std::function<void()> what) override;
   void log(
     detail::log_severity how, std::string_view text,
@@ -190,6 +195,8 @@ private:
   scheduled_calls jobs_{*this, runtime_, node_.context()};
   service_waits waits_{runtime_, node_.place().simulated};
   std::map<std::uint64_t, asked> calls_;
+  stream_inboxes inboxes_{
+    this}; // Last, so that no stream cancels a call while this ends.
 };
 
 void service_object::run(
@@ -210,6 +217,26 @@ void service_object::run(
     answering_,
     answered_call{x.id, x.trace, runtime_.now() + x.remaining, x.attachments}};
   held_.around([&] { what.run(*object_, std::move(request), answer); });
+}
+
+expected<std::shared_ptr<router::message_source>>
+service_object::serve(const detail::method& what, const router::invocation& x) {
+  const auto deadline = x.stream == router::stream_kind::unlimited
+                          ? time_point::max()
+                          : runtime_.now() + x.remaining;
+  const auto scope
+    = replaced{answering_, answered_call{x.id, x.trace, deadline, x.attachments}};
+  auto result = expected<std::shared_ptr<router::message_source>>{nullptr};
+  held_.around([&] { result = serve_stream(*this, *object_, what, x); });
+  return result;
+}
+
+stream<std::string> service_object::open(detail::outgoing_call what) {
+  return read_stream(
+    *this, inboxes_, std::move(what),
+    [this](std::uint64_t number, std::uint64_t consumed) {
+      runtime_.credit(calls_.at(number).id, consumed);
+    });
 }
 
 // What the method waits for fails, and so the method ends.
@@ -248,7 +275,8 @@ std::uint64_t service_object::call(detail::outgoing_call what, reply done) {
     .idempotent = what.what->idempotent,
     .trace = answering_.trace,
     .deadline = what.deadline,
-    .attachments = std::move(what.attachments)};
+    .attachments = std::move(what.attachments),
+    .each = std::move(what.each)};
   request.attachments.insert(answering_.attached.begin(), answering_.attached.end());
   if (answering_.deadline != time_point::max())
     request.time_left = std::max(answering_.deadline - runtime_.now(), duration::zero());
@@ -359,13 +387,18 @@ router::service_definition define_service(
     object->create(make);
     subscribe(runtime, methods, place.served_as, *object);
     auto table = std::vector<router::method_definition>{};
-    for (const auto& each : methods.methods)
+    for (const auto& each : methods.methods) {
       table.push_back(
         {each.name, each.idempotent,
          [object, &each](const router::invocation& x, const router::responder& respond) {
            object->run(each, x, respond);
          },
          [object](const router::call_id& x) { object->give_up(x); }});
+      if (each.open)
+        table.back().open = [object, &each](const router::invocation& x) {
+          return object->serve(each, x);
+        };
+    }
     return table;
   };
   return result;

@@ -113,7 +113,8 @@ std::uint64_t service_waits::add(wait what, awaited kind, duration length) {
 void service_waits::arm() {
   if (by_time_.empty() || by_time_.begin()->first >= armed_)
     return;
-  armed_ = by_time_.begin()->first;
+  // A timer cannot be cancelled, so those for a very long wait would pile up.
+  armed_ = std::min(by_time_.begin()->first, runtime_.now() + std::chrono::minutes{1});
   runtime_.after(
     std::max(armed_ - runtime_.now(), duration::zero()),
     door_->entering([due = armed_](service_waits& x) { x.tick(due); }));

@@ -1,4 +1,5 @@
 #include "apps/kit/app_services.hpp"
+#include "apps/kit/node_streams.hpp"
 #include "apps/kit/service_object.hpp"
 #include "apps/lab/world/node_cluster.hpp"
 #include "router/calls/external_calls_actor.hpp"
@@ -85,6 +86,10 @@ public:
     return number;
   }
 
+  [[nodiscard]] stream<std::string> open(detail::outgoing_call what) override {
+    return streams_.open(std::move(what));
+  }
+
   /// The provider is not told.
   void cancel(std::uint64_t call) override {
     if (const auto found = calls_.extract(call); !found.empty())
@@ -96,6 +101,7 @@ private:
   std::size_t index_;
   std::uint64_t last_call_ = 0;
   std::map<std::uint64_t, reply> calls_;
+  apps::node_streams streams_{nodes_, index_};
 };
 
 } // namespace

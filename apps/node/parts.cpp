@@ -60,6 +60,7 @@ const std::vector<parts::part>& node_parts() {
     router::types_part(),
     router::listing_part(),
     router::explain_part(),
+    router::streams_part(),
     router::web_sessions_part(),
     monitor::monitor_part(),
     monitor::traffic_part(),

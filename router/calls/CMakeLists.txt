@@ -30,6 +30,8 @@ troupe_library(NAME router_calls
     service_router_actor.cpp
     service_streams_actor.cpp
     service_wire.cpp
+    stream_admin.proto
+    stream_relay_actor.cpp
     stream_sender.cpp
   COLD
     admin.proto
@@ -37,6 +39,7 @@ troupe_library(NAME router_calls
     call_policy_actor.cpp
     call_policy_part.cpp
     calls_part.cpp
+    collected_stream_wire.cpp
     description_wire.cpp
     explain_part.cpp
     policy_file_actor.cpp
@@ -44,4 +47,5 @@ troupe_library(NAME router_calls
     raised_weight.cpp
     rules_document_commands.cpp
     service_commands.cpp
+    streams_part.cpp
   DEPS troupe::router_http troupe::router_documents troupe::router_rules)

@@ -1,6 +1,5 @@
 #include "router/calls/admission.hpp"
 
-#include <algorithm>
 #include <chrono>
 
 #include <fmt/format.h>
@@ -109,14 +108,12 @@ void admission::begins(std::size_t method, time_point now) {
   in_method_.store(true, unordered);
 }
 
-// The median ignores a single slow call, such as one whose thread was preempted.
 void admission::returned(std::size_t method, time_point now) {
   next_turn_.store(now, unordered);
   in_method_.store(false, unordered);
   auto& of = methods_[method];
-  of.latest = {of.latest[1], of.latest[2], now - began_};
-  const auto [low, high] = std::minmax(of.latest[0], of.latest[1]);
-  of.cost.store(std::clamp(of.latest[2], low, high), unordered);
+  of.usual.add(now - began_);
+  of.cost.store(of.usual.value(), unordered);
 }
 
 } // namespace troupe::router

@@ -13,8 +13,8 @@
 #include "actors/base/error.hpp"
 #include "actors/base/time.hpp"
 #include "router/calls/call.hpp"
+#include "router/calls/usual_time.hpp"
 
-#include <array>
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
@@ -82,8 +82,8 @@ private:
     std::string name;
     std::atomic<std::uint32_t> calls_max{0};
     std::atomic<std::uint32_t> calls{0};
-    std::atomic<duration> cost{duration::zero()}; // The median of `latest`.
-    std::array<duration, 3> latest{};
+    std::atomic<duration> cost{duration::zero()}; // That of `usual`, for other threads.
+    usual_time usual;
   };
 
   [[nodiscard]] error acquire(std::size_t method);

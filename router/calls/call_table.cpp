@@ -6,6 +6,7 @@
 #include "router/calls/description_wire.hpp"
 #include "router/calls/entity_key.hpp"
 #include "router/calls/request_fields_wire.hpp"
+#include "router/calls/stream_window.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -141,6 +142,12 @@ void call_table::attempt(
   // So that its provider recognises the call when the outbox repeats it.
   if (mode == cluster_mode::failback && !x.request.idempotent && !x.request.id)
     x.request.id = call_id{self_, number};
+  if (now >= x.deadline) { // Its provider would refuse it, and seem to have failed.
+    end(
+      number, fail(ec::deadline_exceeded, "no time is left to call " + service_), now,
+      out);
+    return;
+  }
   auto chosen = choose_with(x, [&](call_facts& facts) {
     facts.costs_retry = static_cast<bool>(before);
     return choose(routes_, facts, caller_, now, random_);
@@ -333,9 +340,7 @@ void call_table::tick(time_point now, output& out) {
     else if (call->failure)
       end(number, fail(ec::deadline_exceeded, "its shard does not answer"), now, out);
     else if (call->stream)
-      end(
-        number, fail(ec::deadline_exceeded, "the stream has reached its deadline"), now,
-        out);
+      end(number, fail(ec::deadline_exceeded, stream_deadline_reached), now, out);
     else if (call->attempt == 0)
       end(number, no_provider(), now, out);
     else

@@ -1,11 +1,13 @@
 #include "router/calls/external_calls_actor.hpp"
 
 #include "router/calls/caller_name.hpp"
+#include "router/calls/collected_stream_wire.hpp"
 
 #include <algorithm>
 #include <chrono>
 #include <utility>
 
+#include <caf/mailbox_element.hpp>
 #include <caf/send.hpp>
 
 namespace troupe::router {
@@ -29,7 +31,7 @@ struct begun_call {
   /// @param usual_limit Applies if the call has none of its own. None: `call_table` finds out.
   [[nodiscard]] call_request
   request(std::optional<duration> usual_limit, time_point now) const {
-    auto limit = what.deadline ? what.deadline : usual_limit;
+    auto limit = what.deadline || what.each ? what.deadline : usual_limit;
     if (limit)
       limit = std::max(*limit - (now - since), duration::zero());
     return {
@@ -41,7 +43,8 @@ struct begun_call {
       .deadline = limit,
       .attachments = what.attachments,
       .id = what.id,
-      .from_outbox = what.from_outbox};
+      .from_outbox = what.from_outbox,
+      .each = what.each};
   }
 
   /// Returns an error if the caller may not use the service.
@@ -115,8 +118,9 @@ void external_calls_state::call(
     x.deadline = std::min(
       *x.deadline, std::max(usual, duration{environment_->calls.deadline_max}));
   }
-  const auto begun = std::make_shared<const begun_call>(begun_call{
-    std::move(x), trace, environment_->context->clock->now(), std::move(done)});
+  const auto since = x.arrived ? *x.arrived : environment_->context->clock->now();
+  const auto begun = std::make_shared<const begun_call>(
+    begun_call{std::move(x), trace, since, std::move(done)});
   const auto end = [this, begun](expected<call_answer> answer) {
     by_ticket_.erase(begun->what.ticket);
     begun->end(std::move(answer), environment_->context->clock->now());
@@ -174,6 +178,13 @@ void external_calls_state::call(
     order.content = std::move(*content);
     order.form = content_form::protobuf;
     order.idempotent = order.idempotent || is_idempotent(**method);
+    if ((*method)->server_streaming() && !order.id) {
+      order.deadline = order.deadline.value_or(environment_->calls.deadline);
+      collect_stream(
+        *calls_, to_string(*registry::parse_service_name(call.service)), std::move(order),
+        description, **method, end);
+      return;
+    }
     send(
       call.service, call.key, std::move(order),
       with_json_reply(description, *method, end));
@@ -185,6 +196,11 @@ void external_calls_state::cancel(const uuid& ticket) {
   if (const auto found = by_ticket_.find(ticket); found != by_ticket_.end())
     calls_->cancel(call_id{found->second}); // A copy: this erases the entry.
   tell_idle();
+}
+
+void external_calls_state::credit(const credit_external_stream& x) {
+  if (const auto found = by_ticket_.find(x.ticket); found != by_ticket_.end())
+    calls_->credit(found->second, x.consumed);
 }
 
 void external_calls_state::describe(
@@ -309,11 +325,27 @@ void external_calls_state::tell_idle() {
       promise.deliver(caf::ok_atom_v);
 }
 
+void external_calls::note_arrivals_by(const actors::node_clock* x) {
+  arrival_clock_ = x;
+  attach_functor([this] { arrival_clock_ = nullptr; }); // Handles may outlive the node.
+}
+
+void external_calls::enqueue(caf::mailbox_element_ptr what, caf::execution_unit* unit) {
+  auto& content = what->content();
+  if (const auto* by = arrival_clock_.load(); by != nullptr && content.size() == 1) {
+    if (content.match_element<external_order>(0))
+      content.get_mutable_as<external_order>(0).what.arrived = by->now();
+    else if (content.match_element<external_call>(0))
+      content.get_mutable_as<external_call>(0).arrived = by->now();
+  }
+  stateful_actor::enqueue(std::move(what), unit);
+}
+
 external_calls_actor::behavior_type make_external_calls(
-  external_calls_actor::stateful_pointer<external_calls_state> self,
-  const service_client_environment* environment, std::string caller,
+  external_calls* self, const service_client_environment* environment, std::string caller,
   random_source random) {
   actors::install_defaults(self, environment->context);
+  self->note_arrivals_by(environment->context->clock);
   auto* state = &self->state;
   state->start(environment, std::move(caller), random);
   return {
@@ -336,6 +368,7 @@ external_calls_actor::behavior_type make_external_calls(
       return promise;
     },
     [state](const cancel_external_call& x) { state->cancel(x.ticket); },
+    [state](const credit_external_stream& x) { state->credit(x); },
     [state](const explain_call& x) { return state->explain(x); },
     [state](atom::idle) { return state->await_idle(); },
     [state](const routes_changed& x) { state->hear(x); },

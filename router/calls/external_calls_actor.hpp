@@ -3,7 +3,8 @@
 ///
 /// Requests and replies can be JSON. The actor translates them with the description that a
 /// provider offers (description_wire.hpp), which it fetches again every few seconds. If a
-/// service offers none, its provider translates.
+/// service offers none, its provider translates. The messages of a stream are collected into one
+/// reply in JSON (collected_stream_wire.hpp).
 #pragma once
 
 #include "actors/access/rights.hpp"
@@ -13,6 +14,7 @@
 #include "router/calls/messages.hpp"
 #include "router/calls/service_client.hpp"
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -54,6 +56,11 @@ struct external_call {
 
   /// `deadline` is the wish of a client, and the setting `call.deadline_max` applies to it.
   bool limits_deadline = false;
+
+  /// See `call_request`. Only for calls in Protobuf, with a ticket. It runs in the actor.
+  stream_receiver each{};
+
+  std::optional<time_point> arrived{}; ///< Set by the mailbox of the actor.
 };
 
 struct external_answer {
@@ -76,6 +83,12 @@ struct cancel_external_call {
   uuid ticket;
 };
 
+/// The reader of a stream has consumed this many messages. Ignored if it is not open.
+struct credit_external_stream {
+  uuid ticket;
+  std::uint64_t consumed = 0;
+};
+
 /// Null if the service offers none.
 using description_ptr = std::shared_ptr<const service_description>;
 
@@ -95,7 +108,7 @@ using external_calls_actor = caf::typed_actor<
   // Failures of the call are part of the answer.
   caf::replies_to<external_call>::with<external_answer>, caf::reacts_to<external_order>,
   // Only calls in Protobuf can be cancelled.
-  caf::reacts_to<cancel_external_call>,
+  caf::reacts_to<cancel_external_call>, caf::reacts_to<credit_external_stream>,
   // Fails as a call does.
   caf::replies_to<describe_service>::with<description_ptr>,
   // Says how a provider would be chosen.
@@ -119,6 +132,7 @@ public:
 
   void call(external_call x, std::function<void(external_answer)> done);
   void cancel(const uuid& ticket);
+  void credit(const credit_external_stream& x);
 
   using description_receiver = std::function<void(expected<description_ptr>)>;
   void describe(const std::string& service, call_request how, description_receiver done);
@@ -151,13 +165,28 @@ private:
   std::optional<service_client> calls_;
 };
 
+/// The actor. It shares its thread with services, so calls may wait in its mailbox. That time
+/// counts towards their deadlines.
+class external_calls final
+    : public caf::stateful_actor<external_calls_state, external_calls_actor::base> {
+public:
+  explicit external_calls(caf::actor_config& settings) : stateful_actor{settings} {}
+
+  using stateful_actor::enqueue;
+  void enqueue(caf::mailbox_element_ptr what, caf::execution_unit* unit) override;
+
+  void note_arrivals_by(const actors::node_clock* x);
+
+private:
+  std::atomic<const actors::node_clock*> arrival_clock_ = nullptr;
+};
+
 /// Spawn function.
 /// @param caller The service for which the calls are made; empty: for somebody outside of the
 /// cluster.
 /// @pre `environment` outlives the actor.
 external_calls_actor::behavior_type make_external_calls(
-  external_calls_actor::stateful_pointer<external_calls_state> self,
-  const service_client_environment* environment, std::string caller,
+  external_calls* self, const service_client_environment* environment, std::string caller,
   random_source random);
 
 } // namespace troupe::router
@@ -166,6 +195,7 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::external_call)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::external_answer)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::external_order)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::cancel_external_call)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::credit_external_stream)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::describe_service)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::explain_call)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::description_ptr)

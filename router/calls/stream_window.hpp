@@ -24,6 +24,9 @@ inline constexpr auto stream_beat = duration{std::chrono::seconds{2}};
 inline constexpr auto reader_silent_beats_max = 5U;
 inline constexpr auto provider_silent_beats_max = 15U;
 
+/// The reason in the error of an open stream whose time is over.
+inline constexpr auto stream_deadline_reached = "the stream has reached its deadline";
+
 /// Tells a reader when to report: after half of a window.
 class stream_meter {
 public:

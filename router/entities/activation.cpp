@@ -98,6 +98,7 @@ error activation::obstacle(const entity_call& x, time_point now) const {
 
 activation::output activation::ended(entity_result x, time_point now) {
   TROUPE_ASSERT(running_);
+  run_time_.add(now - running_since_);
   auto out = output{};
   auto call = *std::exchange(running_, std::nullopt);
   if (std::exchange(outdated_, false)) {
@@ -254,10 +255,18 @@ void activation::write_round(output& out) {
   out.write = write{std::move(what), sent_->deadline()};
 }
 
+// Under overload, each call would begin just before its deadline, and none would end in time. So
+// a call gives way if it has too little time and a later one has enough.
+bool activation::first_is_too_late(time_point now) const {
+  const auto deadline = waiting_.front().call.deadline;
+  const auto end = now + run_time_.value() * 5 / 4;
+  return deadline <= now || (deadline < end && waiting_.back().call.deadline >= end);
+}
+
 void activation::run_next(output& out, time_point now) {
   if (running_ || fetching_)
     return;
-  while (!waiting_.empty() && waiting_.front().call.deadline <= now) {
+  while (!waiting_.empty() && first_is_too_late(now)) {
     reply(
       out, waiting_.front().call.id,
       fail(ec::deadline_exceeded, "the call waited too long for " + describe(name_)));
@@ -270,6 +279,7 @@ void activation::run_next(output& out, time_point now) {
     return;
   }
   running_ = waiting_.front().call;
+  running_since_ = now;
   waiting_.pop_front();
   out.run = run{running_->id, std::exchange(renewed_, false)};
 }

@@ -22,6 +22,7 @@
 
 #include "actors/base/error.hpp"
 #include "actors/base/time.hpp"
+#include "router/calls/usual_time.hpp"
 #include "router/entities/entity_call.hpp"
 #include "router/entities/entity_config.hpp"
 
@@ -183,6 +184,7 @@ private:
 
   [[nodiscard]] error obstacle(const entity_call& x, time_point now) const;
   [[nodiscard]] bool round_is_full() const;
+  [[nodiscard]] bool first_is_too_late(time_point now) const;
   [[nodiscard]] bool is_erasing() const;
   void apply(entity_changes& x);
   void erase(entity_changes& x);
@@ -205,6 +207,8 @@ private:
   std::set<call_id> known_; // All calls under way.
   std::deque<waiting_call> waiting_;
   std::optional<entity_call> running_;
+  time_point running_since_;
+  usual_time run_time_;
   bool outdated_ = false; // The running call has seen a state that was never stored.
   round ended_;           // Waits for the end of `sent_`.
   std::optional<round> sent_;

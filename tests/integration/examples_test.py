@@ -219,7 +219,8 @@ class Examples(LocalClusterTest):
 
     def test_services_that_cannot_be_generated(self):
         for method, why in (
-                ("rpc Watch(M) returns (stream M);", "streams are not supported"),
+                ("rpc Send(stream M) returns (M);", "two-way streams are not supported"),
+                ("rpc Chat(stream M) returns (stream M);", "two-way streams are not supported"),
                 ("rpc Shop(M) returns (M);", "rename the method"),
                 ("rpc after(M) returns (M);", "rename the method"),
                 ('option (troupe.options.entity) = "id"; rpc Buy(M) returns (M);',

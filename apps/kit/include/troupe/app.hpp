@@ -20,6 +20,7 @@
 #include <troupe/actor.hpp>
 #include <troupe/entity.hpp>
 #include <troupe/extension.hpp>
+#include <troupe/feed.hpp>
 #include <troupe/future.hpp>
 #include <troupe/make_object.hpp>
 #include <troupe/schedule.hpp>

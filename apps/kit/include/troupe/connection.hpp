@@ -43,6 +43,8 @@ public:
 
   std::uint64_t call(detail::outgoing_call what, reply done) override;
 
+  [[nodiscard]] stream<std::string> open(detail::outgoing_call what) override;
+
   /// Ends the call. Its provider is told, and may stop working on it.
   void cancel(std::uint64_t call) override;
 

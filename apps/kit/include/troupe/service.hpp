@@ -26,6 +26,7 @@
 #include <troupe/result.hpp>
 #include <troupe/row_access.hpp>
 #include <troupe/stored_type.hpp>
+#include <troupe/stream.hpp>
 #include <troupe/timing.hpp>
 #include <troupe/version.hpp>
 
@@ -48,6 +49,11 @@ struct method {
   std::function<void(service&, std::shared_ptr<const Message>, answer)> run;
   const Message* reply = nullptr;
   bool event = false; ///< Receives the published messages of the request's type.
+
+  /// Replaces `run` in a method that returns a stream.
+  std::function<stream<std::string>(service&, const Message&)> open{};
+  bool is_view
+    = false; ///< Of an entity: each new reply of `run` is a message of a stream.
 };
 
 struct method_table {
@@ -81,6 +87,28 @@ template <class Service, class Request, class Reply>
     event};
 }
 
+template <class Service, class Request, class Reply>
+[[nodiscard]] method describe(
+  std::string name, bool idempotent, stream<Reply> (Service::*what)(const Request&)) {
+  return {
+    std::move(name),
+    idempotent,
+    &Request::default_instance(),
+    {},
+    &Reply::default_instance(),
+    false,
+    [what](service& of, const Message& request) {
+      return serialized(
+        (static_cast<Service&>(of).*what)(static_cast<const Request&>(request)));
+    }};
+}
+
+[[nodiscard]] inline method as_view(method x) {
+  x.idempotent = true;
+  x.is_view = true;
+  return x;
+}
+
 struct outgoing_call {
   std::string service;
   const method* what = nullptr;
@@ -88,6 +116,8 @@ struct outgoing_call {
   std::optional<std::chrono::milliseconds> deadline;
   troupe::attachments attachments;
   bool may_be_stored = false; ///< See `detail::may_be_stored`.
+  /// Gets the messages of a stream. Only `caller::open` sets it.
+  std::shared_ptr<const std::function<void(std::string)>> each{};
 };
 
 /// What clients call through: the actor of a service, or something outside of the cluster.
@@ -101,6 +131,14 @@ public:
 
   /// Returns the number of the call. `done` may run before.
   virtual std::uint64_t call(outgoing_call what, reply done) = 0;
+
+  /// Calls a method that returns a stream.
+  // NOLINTNEXTLINE(performance-unnecessary-value-param): those that override it move it.
+  [[nodiscard]] virtual stream<std::string> open(outgoing_call /*what*/) {
+    return fail(
+      code::invalid_argument,
+      "an entity or a workload cannot read a stream; read it in a service that is no entity");
+  }
 
 protected:
   ~caller() = default;
@@ -294,6 +332,15 @@ protected:
     });
     to->cancel_with(from_, number);
     return result<Reply>{to};
+  }
+
+  template <class Reply>
+  [[nodiscard]] stream<Reply> open(
+    const detail::method_table& of, std::size_t method, const detail::Message& request,
+    const call_options& options) {
+    return detail::parsed<Reply>(from_.open(
+      {name_of(of, options), &of.methods[method], request.SerializeAsString(),
+       options.deadline, options.attachments}));
   }
 
   /// `keys` of the clients of entities.

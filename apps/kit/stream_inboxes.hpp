@@ -1,0 +1,55 @@
+/// The readers' ends of the streams that one caller has open. Each keeps what has arrived until
+/// the app takes it, and reports that, so it holds at most one window
+/// (router/calls/stream_window.hpp).
+///
+/// Not thread-safe. Streams may outlive this object; then they fail.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include <troupe/service.hpp>
+
+namespace troupe::apps {
+
+class stream_inboxes {
+public:
+  /// How a reader reaches the provider of its stream.
+  struct way_back {
+    std::function<void(std::uint64_t consumed)> credit;
+    std::function<void()> cancel;
+  };
+
+  /// @param host Resumes each reader on behalf of its call. Null outside of a service.
+  explicit stream_inboxes(detail::host* host = nullptr) : host_{host} {}
+  stream_inboxes(const stream_inboxes&) = delete;
+  stream_inboxes& operator=(const stream_inboxes&) = delete;
+  ~stream_inboxes();
+
+  /// Returns the number of a new stream, and the stream.
+  [[nodiscard]] std::pair<std::uint64_t, stream<std::string>> add();
+
+  // These ignore a stream that has ended.
+  void connect(std::uint64_t number, way_back to);
+  void arrived(std::uint64_t number, std::string message);
+  void ended(std::uint64_t number, const outcome<void>& how);
+
+  [[nodiscard]] bool is_open(std::uint64_t number) const {
+    return open_.contains(number);
+  }
+  [[nodiscard]] bool empty() const { return open_.empty(); }
+
+private:
+  struct inbox;
+  class reader;
+
+  detail::host* host_;
+  std::uint64_t last_ = 0;
+  std::map<std::uint64_t, std::shared_ptr<inbox>> open_;
+};
+
+} // namespace troupe::apps

@@ -1,0 +1,58 @@
+/// Holds the streams of programs outside the cluster, which can only ask questions. It keeps the
+/// messages of each until its program fetches them: at most one window (stream_window.hpp).
+#pragma once
+
+#include "actors/engine/behavior.hpp"
+#include "router/calls/external_calls_actor.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <caf/typed_event_based_actor.hpp>
+
+namespace troupe::router {
+
+struct open_relayed {
+  external_calls_actor through;
+  external_call what; ///< With a ticket.
+};
+
+struct read_relayed {
+  uuid ticket;
+  std::uint64_t consumed = 0;
+  bool only_credit = false;
+};
+
+struct relayed_messages {
+  std::vector<std::string> messages;
+  bool ended = false;
+};
+
+struct relayed_event {
+  uuid ticket;
+  std::optional<std::string> message; ///< None: the stream has ended.
+  error why;
+};
+
+using stream_relay_actor = caf::typed_actor<
+  // Fails with ec::busy or ec::already_exists.
+  caf::replies_to<open_relayed>::with<caf::ok_atom>,
+  // Answers within a second. Fails as the stream does, or with ec::link_lost if it is unknown.
+  caf::replies_to<read_relayed>::with<relayed_messages>,
+  // Private: news of a stream.
+  caf::reacts_to<relayed_event>,
+  // Private: the actor's own timer.
+  caf::reacts_to<caf::tick_atom>>;
+
+/// @pre `context` outlives the actor.
+[[nodiscard]] stream_relay_actor
+spawn_stream_relay(caf::actor_system& engine, const actors::actor_context* context);
+
+} // namespace troupe::router
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::open_relayed)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::read_relayed)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::relayed_messages)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::relayed_event)

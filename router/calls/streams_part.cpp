@@ -1,0 +1,100 @@
+#include "actors/parts/rights_of.hpp"
+#include "cluster/model/uuid_wire.hpp"
+#include "router/calls/outside_attachments.hpp"
+#include "router/calls/parts.hpp"
+#include "router/calls/stream_admin.pb.h"
+#include "router/calls/stream_relay_actor.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+#include <vector>
+
+namespace troupe::router {
+
+namespace {
+
+// So that it can be added to a time point.
+constexpr auto stream_deadline_max = duration{std::chrono::years{10}};
+
+/// Returns why no stream can be used with this ticket.
+error read_stream_ticket(const parts::asked& in, const std::string& bytes, uuid& result) {
+  if (!cluster::uuid_from_wire(bytes, result) || result.nil())
+    return fail(ec::malformed, "the ticket of a stream has 16 random bytes");
+  if (
+    !in.node->board->get<stream_relay_actor>()
+    || !in.node->board->get<external_calls_actor>())
+    return fail(
+      ec::wrong_state,
+      "this node has not joined its cluster yet; try again when its status is ready");
+  return {};
+}
+
+void open_stream_for(
+  const parts::asked& in, const v1::OpenStreamCommand& x,
+  const parts::answer<v1::OpenStreamCommand>& to) {
+  auto what = external_call{
+    .service = x.service(),
+    .method = x.method(),
+    .content = x.request(),
+    .form = content_form::protobuf,
+    .idempotent = x.idempotent(),
+    .attachments = {x.attachments().begin(), x.attachments().end()},
+    .who = {{}, in.who, parts::rights_of(in.who, in.node->board)}};
+  if (x.has_deadline_ns())
+    what.deadline = std::min(duration{x.deadline_ns()}, stream_deadline_max);
+  auto wrong = read_stream_ticket(in, x.ticket(), what.ticket);
+  if (!wrong)
+    wrong = check_outside_attachments(what.attachments);
+  if (!wrong && what.deadline)
+    wrong = check_outside_deadline(*what.deadline);
+  if (wrong)
+    return to.fail(wrong);
+  in.self
+    ->request(
+      in.node->board->get<stream_relay_actor>(), in.deadline,
+      open_relayed{in.node->board->get<external_calls_actor>(), std::move(what)})
+    .then([to](caf::ok_atom) { to({}); }, to.failed());
+}
+
+void read_stream_for(
+  const parts::asked& in, const v1::ReadStreamCommand& x,
+  const parts::answer<v1::ReadStreamCommand>& to) {
+  auto wanted = read_relayed{{}, x.consumed(), x.only_credit()};
+  if (const auto wrong = read_stream_ticket(in, x.ticket(), wanted.ticket))
+    return to.fail(wrong);
+  in.self->request(in.node->board->get<stream_relay_actor>(), in.deadline, wanted)
+    .then(
+      [to](relayed_messages& got) {
+        auto reply = v1::ReadStreamCommand::Reply{};
+        for (auto& message : got.messages)
+          reply.add_messages(std::move(message));
+        reply.set_ended(got.ended);
+        to(std::move(reply));
+      },
+      to.failed());
+}
+
+std::vector<actors::child_spec> stream_children(parts::environment& in) {
+  const auto start = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
+    const auto relay = spawn_stream_relay(engine, &in.context);
+    in.board->put(relay);
+    return actors::child_handle{relay};
+  };
+  return {{"stream-relay", start}};
+}
+
+} // namespace
+
+parts::part streams_part() {
+  return {
+    .name = "streams",
+    .stage = parts::part_stage::member,
+    .needs = {"router"},
+    .children = stream_children,
+    .questions
+    = {parts::using_services(parts::answering(open_stream_for)), parts::using_services(parts::answering(read_stream_for))},
+  };
+}
+
+} // namespace troupe::router
