@@ -1,6 +1,7 @@
 #include "apps/kit/node_streams.hpp"
 
 #include "apps/kit/service_object.hpp"
+#include "apps/lab/world/node_cluster.hpp"
 #include "router/calls/external_calls_actor.hpp"
 
 #include <chrono>

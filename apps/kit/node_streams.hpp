@@ -2,11 +2,14 @@
 #pragma once
 
 #include "apps/kit/stream_inboxes.hpp"
-#include "apps/lab/world/node_cluster.hpp"
 
 #include <cstddef>
 #include <cstdint>
 #include <string>
+
+namespace troupe::lab {
+class node_cluster;
+} // namespace troupe::lab
 
 namespace troupe::apps {
 

@@ -17,6 +17,8 @@ troupe_test(RING simulation
     jobs_sim.cpp
     listing_sim.cpp
     outbox_sim.cpp
+    overload_sim.cpp
+    streams_sim.cpp
     timers_sim.cpp
     rules_sim.cpp
     waiting_sim.cpp
@@ -33,6 +35,10 @@ troupe_generate(archive_app archive.proto)
 
 troupe_test_tool(attached_app SOURCES attached_main.cpp DEPS troupe::kit)
 troupe_generate(attached_app shop.proto)
+
+troupe_generate(apps_kit_simulation ticker.proto)
+troupe_test_tool(ticker_app SOURCES ticker_main.cpp DEPS troupe::kit)
+troupe_generate(ticker_app ticker.proto)
 
 # With the compiler of apps, whichever one builds troupe.
 set(program "${PROJECT_BINARY_DIR}/tests-bin/miscompiled_method")

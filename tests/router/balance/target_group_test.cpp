@@ -19,9 +19,9 @@ namespace {
 
 void report(
   balance_fixture& x, std::size_t target, request_result result, duration took, int count,
-  time_point now = start) {
+  time_point now = start, std::uint64_t kind = 0) {
   for (auto i = 0; i < count; ++i)
-    active_request{x.loads[target], now - took, false}.end(result, now);
+    active_request{x.loads[target], now - took, false}.end(result, now, kind);
 }
 
 /// Sends one trial request to each ejected target that is due.
@@ -79,6 +79,35 @@ TEST_CASE("target_group: a target that is much slower than the others is ejected
   report(x, 1, request_result::answered, 10ms, 1, start + 1s);
   CHECK(x.loads[2]->ejected() == ejection_reason::slow);
   CHECK(x.group->typical_response_time() == 40ms);
+}
+
+TEST_CASE("target_group: a single slow answer ejects nobody") {
+  auto x = balance_fixture{{100, 100, 100}};
+  for (auto i = std::size_t{0}; i < 3; ++i)
+    report(x, i, request_result::answered, 1ms, 60);
+  report(x, 0, request_result::answered, 2s, 1, start + 1s);
+  report(x, 0, request_result::answered, 1ms, 20, start + 2s);
+  report(x, 1, request_result::answered, 1ms, 1, start + 3s);
+  CHECK(!x.group->any_ejected());
+}
+
+TEST_CASE("target_group: response times are compared for each method") {
+  const auto fast = hash_of("Fast");
+  const auto slow = hash_of("Slow");
+  auto x = balance_fixture{{100, 100, 100}};
+  for (auto i = std::size_t{0}; i < 3; ++i)
+    report(x, i, request_result::answered, 1ms, 60, start, fast);
+  report(x, 0, request_result::answered, 2s, 30, start, slow);
+  report(x, 1, request_result::answered, 1ms, 1, start + 1s, fast);
+  CHECK(!x.group->any_ejected());
+  report(x, 2, request_result::answered, 100ms, 30, start + 1s, fast);
+  report(x, 1, request_result::answered, 1ms, 1, start + 2s, fast);
+  CHECK(x.loads[2]->ejected() == ejection_reason::slow);
+  CHECK(to_string(x.loads[2]->ejected()) == "is much slower than the others");
+  REQUIRE(x.loads[2]->begin_trial(start + 3s));
+  active_request{x.loads[2], start + 3s, true}.end(
+    request_result::answered, start + 5s, slow);
+  CHECK(x.loads[2]->next_trial() == start + 5s); // It has passed.
 }
 
 TEST_CASE("target_group: at most half of the targets are ejected at once") {

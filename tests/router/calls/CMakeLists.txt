@@ -1,8 +1,10 @@
 troupe_test(RING unit
   SOURCES
+    admission_test.cpp
     call_lines_test.cpp
     call_table_failover_test.cpp
     call_table_modes_test.cpp
+    call_table_stream_test.cpp
     call_table_test.cpp
     call_wire_test.cpp
     keyed_calls_test.cpp

@@ -4,6 +4,7 @@
 #include "router/rules/call_filter.hpp"
 #include "tests/support/test_context.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <string>
 #include <utility>
@@ -35,8 +36,10 @@ struct limits_fixture {
       = caf::actor_cast<registry::registry_actor>(system.spawn(listen));
     environment.node = node_id{uuid{0, 1}};
     environment.incarnation = incarnation{1};
-    const auto keep
-      = [this](const invocation&, const responder& respond) { kept.push_back(respond); };
+    const auto keep = [this](const invocation& x, const responder& respond) {
+      kept.push_back(respond);
+      time_left = x.remaining;
+    };
     host = system.spawn(
       make_service_host, &environment,
       service_definition{{"", limited_service, ""}, {{"Keep", false, keep}}}, 1U,
@@ -98,6 +101,7 @@ struct limits_fixture {
   service_host_environment environment;
   std::uint64_t call_count = 0;
   std::vector<responder> kept;
+  duration time_left{}; // Of the last call.
   std::vector<invocation_result> results;
   service_host_actor host;
   caf::actor caller;
@@ -117,6 +121,31 @@ TEST_CASE_FIXTURE(
   CHECK(kept.size() == 2);
   CHECK(count("refusals_total") == 1);
   CHECK(count("errors_total") == 1);
+}
+
+TEST_CASE_FIXTURE(
+  limits_fixture, "service_limits: calls in the mailbox count, and so does their wait") {
+  set("provider_calls_max=2");
+  auto what = invocation{};
+  what.remaining = 1s;
+  what.method = "Keep";
+  for (auto i = 0; i < 3; ++i)
+    caf::anon_send(host, what);
+  CHECK(count("refusals_total") == 1); // The host has not run yet.
+  static_cast<caf::scheduler::test_coordinator&>(system.engine().scheduler())
+    .clock()
+    .current_time
+    += 300ms;
+  system.settle();
+  REQUIRE(kept.size() == 2);
+  CHECK(time_left == 700ms);
+  kept.front()(std::string{});
+  system.settle();
+  const auto all = context.metrics->snapshot();
+  const auto times
+    = std::ranges::find(all, "troupe_router_provider_call_seconds", &metric_family::name);
+  REQUIRE(times != all.end());
+  CHECK(std::get<histogram_snapshot>(times->samples.at(0).value).sum() == 300'000'000);
 }
 
 TEST_CASE_FIXTURE(
