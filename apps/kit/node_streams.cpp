@@ -1,8 +1,6 @@
 #include "apps/kit/node_streams.hpp"
 
 #include "apps/kit/service_object.hpp"
-#include "apps/lab/world/node_cluster.hpp"
-#include "router/calls/external_calls_actor.hpp"
 
 #include <chrono>
 #include <memory>
@@ -19,22 +17,17 @@ constexpr auto node_loss_noticed_after = duration{std::chrono::seconds{1}};
 
 } // namespace
 
-bool node_streams::lives(std::uint64_t life) const {
-  return nodes_.at(index_).up() && nodes_.at(index_).life_count() == life;
-}
-
 stream<std::string> node_streams::open(detail::outgoing_call what) {
-  auto& node = nodes_.at(index_);
-  if (!node.up() || !node.find<router::external_calls_actor>())
+  const auto life = node_.life();
+  if (life == 0 || !node_.calls())
     return fail(code::unreachable, "the node is not running");
   auto made = inboxes_.add();
   const auto number = made.first;
-  const auto life = std::uint64_t{node.life_count()};
   const auto ticket = uuid{1, number};
   const auto tell = [this, life](auto message) {
     if (!lives(life))
       return;
-    if (const auto calls = nodes_.at(index_).find<router::external_calls_actor>())
+    if (const auto calls = node_.calls())
       caf::anon_send(calls, std::move(message));
   };
   auto request = router::external_call{
@@ -67,7 +60,7 @@ stream<std::string> node_streams::open(detail::outgoing_call what) {
 }
 
 void node_streams::watch_node(std::uint64_t number, std::uint64_t life) {
-  nodes_.engine().after(node_loss_noticed_after, [this, number, life] {
+  node_.after(node_loss_noticed_after, [this, number, life] {
     if (!lives(life))
       inboxes_.ended(number, fail(code::link_lost, "the reader's node has ended"));
     else if (inboxes_.is_open(number))

@@ -101,7 +101,12 @@ private:
   std::size_t index_;
   std::uint64_t last_call_ = 0;
   std::map<std::uint64_t, reply> calls_;
-  apps::node_streams streams_{nodes_, index_};
+  apps::node_streams streams_{
+    {[this] { return nodes_.at(index_).up() ? nodes_.at(index_).life_count() : 0; },
+     [this] { return nodes_.at(index_).find<router::external_calls_actor>(); },
+     [this](duration delay, std::function<void()> what) {
+       nodes_.engine().after(delay, std::move(what));
+     }}};
 };
 
 } // namespace
