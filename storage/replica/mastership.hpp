@@ -130,7 +130,7 @@ struct mastership {
 
   row_table rows;
   /// The newest record that changes the outbox or deletes expired rows. A batch with such a
-  /// record waits for one interval only: the outbox sends messages and jobs after they are
+  /// record waits for one interval only: the outbox keeps such records in memory until they are
   /// stored, and the search for expired rows continues after the deletions are stored.
   lsn last_urgent;
   std::deque<write_waiter> waiters; ///< In the order of their records.

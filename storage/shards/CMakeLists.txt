@@ -7,6 +7,7 @@ troupe_library(NAME storage_shards
     log_writer_actor.cpp
     open_replica.cpp
     outbox_actor.cpp
+    outbox_pages.cpp
     replica_actor.cpp
     replica_askers_actor.cpp
     replica_backups_actor.cpp

@@ -1,8 +1,9 @@
 /// Finds the messages that entities have stored for services, in the shards of which this
 /// node is the master.
 ///
-/// The listener gets new messages when they are applied. It reads the older ones page by
-/// page, and again those that it had no room for. It delivers and deletes them.
+/// The listener gets new messages when they are committed. It reads the older ones page by
+/// page, and again those that it had no room for. It delivers and deletes them. A page shows
+/// all commits that the listener was told of before it.
 ///
 /// Reading blocks on the disk, so production spawns the actor detached. If a row cannot be
 /// read, the actor ends with the error, and with it the node. Only damage of a store is
@@ -26,6 +27,15 @@
 
 namespace troupe::storage {
 
+class outbox_pages;
+
+/// Rows whose keys begin with this letter are only read on demand, because there may be many.
+inline constexpr auto kept_rows_mark = 'r';
+
+/// Rows whose keys begin with this letter are the last of their slot, and are sorted by a
+/// time. A page has only the first one of each slot.
+inline constexpr auto timed_rows_mark = 't';
+
 /// A row of the space `space::outbox`.
 struct outbox_row {
   slot in;
@@ -40,6 +50,7 @@ struct outbox_opened {
   shard_id shard;
   std::shared_ptr<const store> rows;
   std::vector<slot_range> slots;
+  lsn applied{}; ///< `rows` has the records up to here.
 };
 
 /// This node is no longer the master.
@@ -47,32 +58,41 @@ struct outbox_closed {
   shard_id shard;
 };
 
-/// Messages that were applied.
+/// Records that concern the outbox, in their order. Sent before the store gets them, and
+/// before their writes are answered.
+struct outbox_committed {
+  shard_id shard;
+  std::vector<record_ptr> records;
+  lsn applied; ///< The store has the records up to here.
+};
+
+/// Rows that were committed, or whose slots have arrived.
 struct outbox_grew {
   shard_id shard;
   std::vector<outbox_row> added;
 };
-
-/// Returns the messages that the batch adds.
-[[nodiscard]] std::vector<outbox_row> messages_in(const apply_batch& x);
 
 struct outbox_place {
   slot in;
   std::string key;
 };
 
-/// Asks for stored messages, in the order of slots and keys. Some of them may have been
-/// deleted a moment ago.
+/// Asks for stored messages, in the order of slots and keys. Some of them may be
+/// deleted before the answer arrives.
 struct read_outbox {
   shard_id shard;
   outbox_place from;
   std::size_t count_max = 0;
   std::size_t bytes_max = 0; ///< The last row may exceed it.
+  slot last{slot_count - 1};
+  bool kept_rows = false; ///< Those with `kept_rows_mark`, instead of all others.
 };
 
 struct outbox_page {
   std::vector<outbox_row> rows;
   std::optional<outbox_place> next; ///< None: there are no more.
+  /// The store is damaged, slots are leaving, or this node is no longer the master.
+  bool may_lack_rows = false;
 };
 
 using outbox_reader = caf::typed_actor<caf::replies_to<read_outbox>::with<outbox_page>>;
@@ -85,6 +105,7 @@ struct outbox_owned {
   outbox_reader reader;
   /// If set, the node has been the master before, and the shard has these slots now.
   std::optional<std::vector<slot_range>> slots_now{};
+  std::vector<slot_range> arrived{}; ///< Those of `slots_now` that are new.
 };
 
 using outbox_listener
@@ -97,14 +118,14 @@ struct subscribe_outbox {
 using outbox_actor = caf::typed_actor<
   // From the replicas of this node.
   caf::reacts_to<outbox_opened>, caf::reacts_to<outbox_closed>,
-  caf::reacts_to<outbox_grew>,
+  caf::reacts_to<outbox_committed>,
   // From the listener.
   caf::reacts_to<subscribe_outbox>, caf::replies_to<read_outbox>::with<outbox_page>>;
 
 struct outbox_state {
   outbox_state() = default;
   static inline constexpr const char* name = "outbox";
-  std::map<shard_id, outbox_opened> shards;
+  std::map<shard_id, std::shared_ptr<outbox_pages>> shards;
   outbox_listener listener;
 };
 
@@ -118,6 +139,7 @@ outbox_actor::behavior_type make_outbox(
 
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::outbox_opened)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::outbox_closed)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::outbox_committed)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::outbox_grew)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::read_outbox)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::outbox_page)

@@ -4,6 +4,7 @@
 #include "storage/catalog/placement.hpp"
 #include "storage/replica/format_level.hpp"
 #include "storage/replica/slave_reads.hpp"
+#include "storage/shards/outbox_pages.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -181,6 +182,7 @@ void replica_shell::change_log(replica_output& out) {
 void replica_shell::perform(replica_output& out) {
   for (auto& x : out.messages)
     send(x);
+  announce_commits();
   if (out.fetch)
     fetch(*out.fetch);
   for (auto& x : out.loads)
@@ -193,12 +195,8 @@ void replica_shell::perform(replica_output& out) {
       read_job{
         rows_, rows_->snapshot(), std::move(x), environment_.commands,
         caf::actor_cast<replica_actor>(self_)});
-  if (out.apply) {
-    if (environment_.outbox && core_->state().master && !is_restoring())
-      if (auto messages = messages_in(*out.apply); !messages.empty())
-        self_->send(environment_.outbox, outbox_grew{who_.shard, std::move(messages)});
+  if (out.apply)
     self_->send(environment_.applier, apply_job{who_.shard, std::move(*out.apply)});
-  }
   if (out.reads_taken)
     enqueue(core_->confirm_reads(now()));
   if (!out.answers.empty()) {
@@ -276,12 +274,34 @@ void replica_shell::tell_outbox() {
   const auto has_moved = open && has_stepped && s.slots.ranges() != outbox_slots_;
   if (!environment_.outbox || (open == outbox_open_ && !has_moved))
     return;
-  outbox_open_ = open;
+  if (!std::exchange(outbox_open_, open))
+    outbox_told_ = s.applied;
   outbox_slots_ = s.slots.ranges();
   if (open)
-    self_->send(environment_.outbox, outbox_opened{who_.shard, rows_, outbox_slots_});
+    self_->send(
+      environment_.outbox, outbox_opened{who_.shard, rows_, outbox_slots_, s.applied});
   else
     self_->send(environment_.outbox, outbox_closed{who_.shard});
+  announce_commits();
+}
+
+void replica_shell::announce_commits() {
+  const auto& s = core_->state();
+  if (!outbox_open_ || !s.master || s.commit <= outbox_told_ || is_restoring())
+    return;
+  const auto told = std::exchange(outbox_told_, s.commit);
+  if (s.master->last_urgent <= told && !s.master->moving)
+    return; // Spares other writes the search.
+  auto records = std::vector<record_ptr>{};
+  for (auto seq = told.next(); seq <= s.commit; seq = seq.next()) {
+    const auto* found = s.log.find(seq);
+    TROUPE_ASSERT(found != nullptr); // The store has not got it yet.
+    if (concerns_outbox(**found))
+      records.push_back(*found);
+  }
+  if (!records.empty())
+    self_->send(
+      environment_.outbox, outbox_committed{who_.shard, std::move(records), s.applied});
 }
 
 void replica_shell::tick(std::uint64_t number) {

@@ -199,6 +199,7 @@ private:
   void answer_waits();
   void tell_whom_it_follows();
   void tell_outbox();
+  void announce_commits();
   void follow_reluctance();
   [[nodiscard]] bool doubts_clock() const;
   void answer_transfers();
@@ -259,6 +260,7 @@ private:
   std::optional<shard_master> shown_master_; // What the listener was told last.
   std::uint64_t shown_reluctance_ = 0;       // `reluctance_changes` at that time.
   bool outbox_open_ = false;
+  lsn outbox_told_; // While it is open, the outbox knows the commits up to here.
   std::vector<slot_range> outbox_slots_; // What the outbox was told last.
   move_mark outbox_move_;                // Only after another step can the slots differ.
   std::set<replica_id> fell_behind_;     // Slaves already reported in this mastership.

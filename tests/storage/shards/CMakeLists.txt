@@ -3,6 +3,7 @@ troupe_test(RING unit
     damage_alarm_test.cpp
     data_wire_test.cpp
     open_replica_test.cpp
+    outbox_pages_test.cpp
     replica_reconciler_test.cpp
     shard_rows_test.cpp
     storage_config_test.cpp

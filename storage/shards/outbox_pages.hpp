@@ -1,0 +1,41 @@
+/// Reads the outbox of a shard as of its last commit.
+///
+/// The store gets committed records in batches, up to half a second later. So the records
+/// that it may lack are kept here, and laid over its rows.
+///
+/// Not thread-safe. Cost: a page O(its slots + its rows + records that the store may lack).
+#pragma once
+
+#include "storage/shards/outbox_actor.hpp"
+
+#include <deque>
+#include <memory>
+#include <vector>
+
+namespace troupe::storage {
+
+/// Whether the record is of interest to `outbox_pages`.
+[[nodiscard]] bool concerns_outbox(const record& x);
+
+class outbox_pages {
+public:
+  /// Returns the slots that have arrived since the last call.
+  std::vector<slot_range> open(const outbox_opened& x);
+
+  /// Returns the rows that the records write.
+  [[nodiscard]] std::vector<outbox_row> add(const outbox_committed& x);
+
+  /// Throws `unreadable_row`, unless the store is damaged: that ends its replica soon.
+  /// @pre `open` was called.
+  [[nodiscard]] outbox_page read(const read_outbox& what) const;
+
+private:
+  void forget_up_to(lsn applied);
+  [[nodiscard]] bool is_losing_slots() const;
+
+  std::shared_ptr<const store> rows_;
+  std::vector<slot_range> slots_;
+  std::deque<record_ptr> unapplied_;
+};
+
+} // namespace troupe::storage
