@@ -52,6 +52,7 @@ troupe_library(NAME ${kit}
     service_streams.cpp
     service_waits.cpp
     stream_inboxes.cpp
+    stored_calls.cpp
     stored_types.cpp
     subscribe.cpp
     table_rows.cpp

@@ -1,6 +1,7 @@
 #include "apps/kit/entity_object.hpp"
 
 #include "apps/kit/service_object.hpp"
+#include "apps/kit/stored_calls.hpp"
 
 #include <stdexcept>
 #include <utility>
@@ -63,17 +64,19 @@ void entity_object::put(const std::string& row, std::optional<std::string> bytes
 
 void entity_object::later(std::uint64_t call, const detail::later_options& options) {
   auto what = calls_->take(call);
+  auto undo = options.on_failure ? calls_->take(*options.on_failure) : std::nullopt;
+  if (options.on_failure && !undo)
+    throw std::logic_error{"'on_failure' needs a call that was made just now: "
+                           "troupe::on_failure(client.Method(request))"};
   if (!what)
     throw std::logic_error{
       "'later' needs a call that was made just now: later(client.Method(request))"};
   if (options.name && !options.when)
     throw std::invalid_argument{
       "only a timer has a name: later(client.Method(request), troupe::in(10min), name)"};
-  auto message = message_of(
-    {.service = std::move(what->service),
-     .method = what->what->name,
-     .content = std::move(what->request),
-     .attachments = std::move(what->attachments)});
+  auto message = message_of(to_message(std::move(*what)));
+  if (undo)
+    add_failure_call(message, message_of(to_message(std::move(*undo))));
   if (options.when)
     timers_.set(options.name, *options.when, std::move(message));
   else

@@ -14,6 +14,7 @@
 #include "router/entities/entity_listing.hpp"
 #include "router/entities/entity_rows.hpp"
 #include "router/entities/entity_set.hpp"
+#include "router/entities/message_marks.hpp"
 #include "router/listing/keys_method.hpp"
 #include "storage/model/key_slot.hpp"
 #include "storage/model/row_scan.hpp"
@@ -223,13 +224,17 @@ void entity_service::take(
     asked.request = std::move(request);
     asked.on_behalf = detail::host_of(*this).answering();
   }
+  // Its reply is always stored: a late repeat must neither overtake nor answer differently.
+  const auto is_message = arrived.keyed && !arrived.from.empty() && !is_timer;
   const auto call = router::entity_call{
     .id = arrived.id,
-    .idempotent = what.idempotent,
+    .idempotent = what.idempotent && !is_message,
     .repeated = arrived.attempt > 1 || arrived.keyed,
     .from_itself = arrived.attachments.contains(mark_of(key)),
     .deadline = runtime_.now() + arrived.remaining,
-    .keyed = arrived.keyed && !is_timer};
+    .keyed = arrived.keyed && !is_timer,
+    .is_message = is_message,
+    .after = is_message ? router::predecessor_in(arrived.attachments) : std::nullopt};
   later(key, [this, call](activation& x) { return x.call(call, runtime_.now()); });
   handle_events();
   if (!std::exchange(cleaning_, true))

@@ -70,6 +70,12 @@ void subscribe(
       const auto& event = each.request->GetDescriptor()->full_name();
       entry{runtime, service, router::subscription_key(event, name), each.name + target}
         .ensure();
+      if (
+        const auto* key
+        = each.request->GetDescriptor()->FindFieldByName(methods.entity_key))
+        entry{
+          runtime, service, router::entity_field_key(name), std::to_string(key->number())}
+          .ensure();
     }
 }
 

@@ -37,6 +37,7 @@ enum class event_kind : std::uint8_t {
   jobs = 21,      ///< Somebody has changed a scheduled job.
   placement = 22, ///< A replica moves, or somebody has drained or repairs a node.
   backup = 23,    ///< Somebody has made a backup, or restores one.
+  messages = 24,  ///< A message was set aside, or somebody has retried or dropped one.
 };
 
 [[nodiscard]] std::string_view to_string(event_kind x);

@@ -1,6 +1,7 @@
 #include "router/backups/slot_restore.hpp"
 
 #include "router/entities/outbox_keys.hpp"
+#include "router/entities/outgoing_message.hpp"
 #include "storage/model/families.hpp"
 #include "storage/shards/restore_gate.hpp"
 
@@ -35,20 +36,8 @@ std::string family_id(std::uint64_t number) {
   return result;
 }
 
-/// Returns the key of the entity's state, if `key` is of one of its rows or messages.
-/// router/entities/entity_rows.hpp describes the keys.
-std::string_view entity_of(std::string_view key) {
-  constexpr auto size_bytes = std::size_t{4};
-  const auto slash = key.find('/');
-  if (!key.starts_with('e') || slash == std::string_view::npos)
-    return {};
-  const auto end
-    = slash + 1 + size_bytes + read_big_endian(key.substr(slash + 1, size_bytes));
-  return end <= key.size() ? key.substr(0, end) : std::string_view{};
-}
-
 bool is_entity_reply(std::string_view key) {
-  const auto entity = entity_of(key);
+  const auto entity = entity_of_row(key);
   return !entity.empty() && key.substr(entity.size()).starts_with('c');
 }
 
@@ -61,6 +50,14 @@ std::string job_of(std::string_view key) {
   return job_mark + std::string{key.substr(0, key.rfind('/')).substr(1)};
 }
 
+/// Returns none if the row is no message that has an order.
+std::optional<message_order> order_in_outbox(std::string_view key, const row& value) {
+  const auto message = key.starts_with('e') ? decode_message(value.bytes) : std::nullopt;
+  if (!message || message->order.position == 0)
+    return std::nullopt;
+  return order_of(*message, value.version);
+}
+
 class slot_changes {
 public:
   slot_changes(const slot_restore& what, const restore_writer& write)
@@ -69,6 +66,7 @@ public:
   expected<std::size_t> run() {
     number_families();
     end_families();
+    number_messages();
     for (const auto in : {space::app, space::outbox})
       delete_leftovers(in);
     for (const auto in : {space::keys, space::app, space::outbox, space::fields})
@@ -146,9 +144,27 @@ private:
     });
   }
 
+  /// Restored rows get new versions, in the order of their keys. So each message gets an order
+  /// of its own, which is before that of all later ones.
+  void number_messages() {
+    scan(*what_->backup, space::outbox, [&](std::string_view key, const row& value) {
+      if (const auto order = order_in_outbox(key, value))
+        message_orders_.push_back(*order);
+    });
+    std::sort(message_orders_.begin(), message_orders_.end());
+  }
+
+  [[nodiscard]] message_order restored_order(const message_order& x) const {
+    const auto found
+      = std::lower_bound(message_orders_.begin(), message_orders_.end(), x);
+    return {1, static_cast<std::uint32_t>(found - message_orders_.begin()) + 1};
+  }
+
   /// Whether the row belongs to an entity or job that the backup has.
   [[nodiscard]] bool is_replaced(space in, std::string_view key) const {
-    if (const auto entity = entity_of(key); !entity.empty())
+    if (in == space::outbox && key.starts_with(failed_mark))
+      key.remove_prefix(1);
+    if (const auto entity = entity_of_row(key); !entity.empty())
       return is_in_backup(space::app, entity);
     return in == space::outbox && key.starts_with(job_message_mark)
            && is_in_backup(in, job_of(key));
@@ -180,6 +196,9 @@ private:
       } else if (in == space::app && value.expire_at_ms != 0 && is_entity_reply(key)) {
         change.value->expire_at_ms
           = std::max(value.expire_at_ms, what_->replies_expire_at_ms);
+      } else if (in == space::outbox) {
+        if (const auto order = order_in_outbox(key, value))
+          change.value->bytes = with_order(value.bytes, restored_order(*order));
       }
       ++row_count_;
       add(std::move(change), is_family);
@@ -210,8 +229,9 @@ private:
 
   const slot_restore* what_;
   const restore_writer* write_;
-  std::vector<std::uint64_t> restored_; // The families of the backup, ascending.
-  std::uint64_t last_family_ = 0;       // Of the slot, before the restore.
+  std::vector<std::uint64_t> restored_;       // The families of the backup, ascending.
+  std::uint64_t last_family_ = 0;             // Of the slot, before the restore.
+  std::vector<message_order> message_orders_; // Of the backup, ascending.
   std::vector<storage::effect> next_;
   std::size_t bytes_ = 0; // Of `next_`.
   bool has_last_ = false; // `next_` has the row `last`.

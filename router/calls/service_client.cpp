@@ -1,6 +1,7 @@
 #include "router/calls/service_client.hpp"
 
 #include "actors/base/assert.hpp"
+#include "router/calls/call_key.hpp"
 #include "router/data/entity_master.hpp"
 #include "router/rules/authorizer.hpp"
 
@@ -27,13 +28,6 @@ constexpr auto idle_max = duration{1min};
 call_side side_of(call_side node, std::string service) {
   node.service = std::move(service);
   return node;
-}
-
-// All nodes derive the same id from a key.
-call_id
-id_for(const std::string& service, const std::string& method, const std::string& key) {
-  auto random = random_source{hash_of(service + '\n' + method + '\n' + key)};
-  return {caller_id{random.draw_uuid()}, 1};
 }
 
 /// A provider that accepts cancellations.

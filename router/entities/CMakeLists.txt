@@ -2,12 +2,19 @@ troupe_library(NAME router_entities
   SOURCES
     activation.cpp
     courier_actor.cpp
+    delivery_errors.cpp
+    delivery_turns.cpp
     entity_config.cpp
     entity_rows.cpp
     entity_set.cpp
+    failed_messages.cpp
+    message_marks.cpp
+    message_place.cpp
     outbox.proto
     outbox_config.cpp
+    outbox_lanes.cpp
     outbox_queue.cpp
+    outbox_reading.cpp
     outgoing_message_wire.cpp
     subscription.cpp
     timer.proto
@@ -16,4 +23,7 @@ troupe_library(NAME router_entities
   COLD
     admin.proto
     entities_part.cpp
+    failed_messages_actor.cpp
+    message_details_wire.cpp
+    outbox_part.cpp
   DEPS troupe::router_calls)

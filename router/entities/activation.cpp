@@ -272,6 +272,14 @@ void activation::run_next(output& out, time_point now) {
       fail(ec::deadline_exceeded, "the call waited too long for " + describe(name_)));
     waiting_.pop_front();
   }
+  while (!waiting_.empty() && !waiting_.front().may_be_stored
+         && overtakes(waiting_.front().call)) {
+    reply(
+      out, waiting_.front().call.id,
+      fail(
+        ec::busy, describe(name_) + " has not executed the message before this one yet"));
+    waiting_.pop_front();
+  }
   if (waiting_.empty() || round_is_full() || is_erasing())
     return;
   if (!copy_ || waiting_.front().may_be_stored) {
@@ -282,6 +290,29 @@ void activation::run_next(output& out, time_point now) {
   running_since_ = now;
   waiting_.pop_front();
   out.run = run{running_->id, std::exchange(renewed_, false)};
+}
+
+// If the write of the predecessor fails, all later calls run again, and come here again.
+bool activation::overtakes(const entity_call& x) const {
+  if (!x.after)
+    return false;
+  const auto is_in = [&x](const round& of) {
+    return std::any_of(of.calls.rbegin(), of.calls.rend(), [&x](const ended_call& each) {
+      return each.call.id == *x.after && each.keeps_reply;
+    });
+  };
+  return !is_in(ended_) && !(sent_ && is_in(*sent_))
+         && std::find(stored_messages_.rbegin(), stored_messages_.rend(), *x.after)
+              == stored_messages_.rend();
+}
+
+void activation::note_stored(const entity_call& x) {
+  if (!x.is_message)
+    return;
+  if (stored_messages_.size() == 4 * round_calls_max)
+    stored_messages_.erase(
+      stored_messages_.begin(), stored_messages_.begin() + 2 * round_calls_max);
+  stored_messages_.push_back(x.id);
 }
 
 void activation::start_fetch(output& out) {
@@ -318,6 +349,7 @@ activation::output activation::fetched(
     x.may_be_stored = false;
     if (!found->second)
       return false;
+    note_stored(x.call);
     reply(out, x.call.id, std::move(*found->second));
     return true;
   });
@@ -429,8 +461,11 @@ void activation::run_again(round&& what, bool was_sent) {
 
 void activation::answer_round(output& out) {
   auto stored = *std::exchange(sent_, std::nullopt);
-  for (auto& x : stored.calls)
+  for (auto& x : stored.calls) {
+    if (x.keeps_reply)
+      note_stored(x.call);
     reply(out, x.call.id, std::move(x.reply));
+  }
 }
 
 void activation::answer_waiting(output& out, const error& why) {

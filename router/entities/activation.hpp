@@ -150,6 +150,7 @@ public:
 
   [[nodiscard]] std::size_t bytes() const {
     return sizeof(*this) + name_.key.size()
+           + stored_messages_.capacity() * sizeof(call_id)
            + (copy_ ? copy_->bytes.size() + copy_->timers.size() * timer_bytes : 0);
   }
 
@@ -191,6 +192,8 @@ private:
   void change_timer(round& in, const std::string& name, std::optional<new_timer> to);
   void continue_erasing(output& out, time_point now);
   void write_round(output& out);
+  [[nodiscard]] bool overtakes(const entity_call& x) const;
+  void note_stored(const entity_call& x);
   void start_fetch(output& out);
   void go_on(output& out, time_point now);
   void send_round(output& out);
@@ -214,7 +217,8 @@ private:
   std::optional<round> sent_;
   std::size_t alone_ = 0; // The next calls that must not share a write.
   std::optional<fetch> fetching_;
-  std::string erased_below_; // Rows with lesser names are deleted.
+  std::vector<call_id> stored_messages_; // The last ones whose replies are stored.
+  std::string erased_below_;             // Rows with lesser names are deleted.
 
   std::optional<stored_state> copy_; // The version is that of the last write.
   bool renewed_ = false;             // The state in memory is not that of `copy_`.

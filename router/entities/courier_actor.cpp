@@ -1,9 +1,13 @@
 #include "router/entities/courier_actor.hpp"
 
+#include "actors/parts/readable.hpp"
 #include "cluster/model/uuid_wire.hpp"
 #include "router/balance/target_set.hpp"
+#include "router/calls/call_key.hpp"
 #include "router/data/ask_data.hpp"
 #include "router/data/catalog_request.hpp"
+#include "router/entities/failed_messages.hpp"
+#include "router/entities/message_marks.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -12,6 +16,7 @@
 
 #include <caf/actor_cast.hpp>
 #include <caf/send.hpp>
+#include <fmt/format.h>
 
 namespace troupe::router {
 
@@ -19,8 +24,12 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// How exactly the pauses between attempts are kept.
-constexpr auto tick_interval = duration{50ms};
+static_assert(
+  failed_mark == storage::kept_rows_mark && timer_mark == storage::timed_rows_mark);
+
+constexpr auto age_check_interval = duration{1s};
+
+constexpr auto split_done = std::string_view{"done"};
 
 // Time to store a call.
 constexpr auto store_deadline = duration{10s};
@@ -36,24 +45,16 @@ std::string key_of(const call_id& x) {
 // Covers the death of an actor that should have answered earlier.
 constexpr auto patience = duration{60s};
 
-/// Whether the error is an answer, which ends the message.
-bool is_answer(const error& why, bool is_call) {
-  if (why == ec::app_failed || why == ec::invalid_argument)
-    return true;
-  // These would have ended the first attempt of a call, too. But the messages of an entity
-  // belong to its changes, and must not be lost: a newer version of the service or another
-  // rule may accept them.
-  return is_call && (why == ec::not_found || why == ec::unauthorized);
+bool is_for_jobs(const storage::outbox_row& x) {
+  return x.key.starts_with(job_mark) || x.key.starts_with(timer_mark);
 }
-
-bool is_job(const storage::outbox_row& x) { return x.key.starts_with(job_mark); }
 
 /// Takes the rows that are messages.
 std::vector<outbox_queue::stored_message>
 messages_of(std::vector<storage::outbox_row>& x) {
   auto result = std::vector<outbox_queue::stored_message>{};
   for (auto& each : x)
-    if (!is_job(each))
+    if (!is_for_jobs(each) && !each.key.starts_with(failed_mark))
       result.push_back(
         {{each.in, std::move(each.key)}, std::move(each.bytes), each.version});
   return result;
@@ -72,7 +73,11 @@ void courier_state::start(const courier_environment* environment, random_source 
       "troupe_router_outbox_failures_total",
       "Attempts to deliver a message that failed."),
     metrics.make_gauge(
-      "troupe_router_outbox_messages", "Stored messages that are to be delivered.")});
+      "troupe_router_outbox_messages", "Stored messages that are to be delivered."),
+    metrics.make_gauge(
+      "troupe_router_outbox_oldest_message_seconds",
+      "For how long the oldest of these messages has waited on this node.")});
+  overdue_.emplace(environment->troubles, "messages_waiting");
   self_->send(
     environment->shards,
     storage::subscribe_outbox{caf::actor_cast<storage::outbox_listener>(self_)});
@@ -84,17 +89,19 @@ std::function<void(const courier_state::event&)> courier_state::reporter(shard_i
   return [this, shard, mastership = shards_.at(shard).mastership](const event& what) {
     const auto found = shards_.find(shard);
     if (found != shards_.end() && found->second.mastership == mastership)
-      perform(shard, what(found->second.queue, now()));
+      perform(shard, what(*found->second.queue, now()));
   };
 }
 
 void courier_state::on(const storage::outbox_owned& x) {
-  if (jobs_)
-    self_->send(jobs_, x);
-  // Messages of slots that have left are still delivered and deleted from here. They may
-  // arrive twice then, as after a failover.
-  if (x.slots_now)
+  for (const auto& listener : {jobs_, failed_})
+    if (listener)
+      self_->send(listener, x);
+  if (x.slots_now) {
+    if (const auto found = shards_.find(x.shard); found != shards_.end())
+      perform(x.shard, found->second.queue->slots_moved(*x.slots_now, x.arrived, now()));
     return;
+  }
   shards_.erase(x.shard);
   count_messages();
   if (!x.owned)
@@ -102,25 +109,34 @@ void courier_state::on(const storage::outbox_owned& x) {
   const auto& clock = *environment_->calls->context->clock;
   const auto midnight = clock.now() - clock.wall_time().time_since_epoch();
   shards_.emplace(
-    x.shard,
-    shard_outbox{++masterships_, x.reader, outbox_queue{environment_->config, midnight}});
+    x.shard, shard_outbox{
+               ++masterships_, x.reader,
+               std::make_unique<outbox_queue>(environment_->config, midnight)});
   reporter(x.shard)([](auto& queue, auto at) { return queue.tick(at); });
 }
 
 void courier_state::on(storage::outbox_grew& x) {
+  auto of_jobs = storage::outbox_grew{x.shard, {}};
+  auto set_aside = storage::outbox_grew{x.shard, {}};
+  for (const auto& each : x.added)
+    if (is_for_jobs(each))
+      of_jobs.added.push_back(each);
+    else if (each.key.starts_with(failed_mark))
+      set_aside.added.push_back(each);
   const auto found = shards_.find(x.shard);
-  if (found != shards_.end())
-    if (auto messages = messages_of(x.added); !messages.empty())
-      perform(x.shard, found->second.queue.added(std::move(messages), now()));
-  std::erase_if(x.added, [](const auto& each) { return !is_job(each); });
-  if (jobs_ && !x.added.empty())
-    self_->send(jobs_, std::move(x));
+  if (auto messages = messages_of(x.added); found != shards_.end() && !messages.empty())
+    perform(x.shard, found->second.queue->added(std::move(messages), now()));
+  if (jobs_ && !of_jobs.added.empty())
+    self_->send(jobs_, std::move(of_jobs));
+  if (failed_ && !set_aside.added.empty())
+    self_->send(failed_, std::move(set_aside));
 }
 
-void courier_state::on(const subscribe_jobs& x) {
-  jobs_ = x.listener;
+void courier_state::subscribe(
+  storage::outbox_listener& known, const storage::outbox_listener& x) {
+  known = x;
   for (const auto& [shard, each] : shards_)
-    self_->send(jobs_, storage::outbox_owned{shard, true, each.reader});
+    self_->send(known, storage::outbox_owned{shard, true, each.reader});
 }
 
 void courier_state::on(invocation& x) {
@@ -156,37 +172,64 @@ void courier_state::on(invocation& x) {
     });
 }
 
-void courier_state::tick() {
-  ticking_ = false;
+void courier_state::tick(std::uint64_t number) {
+  if (!timer_.rings(number))
+    return;
   for (auto& [shard, x] : shards_)
-    if (x.queue.wake_at() <= now())
-      perform(shard, x.queue.tick(now()));
+    if (x.queue->wake_at() <= now())
+      perform(shard, x.queue->tick(now()));
+  if (check_ages_at_ <= now())
+    check_ages();
   plan_tick();
 }
 
 void courier_state::plan_tick() {
-  const auto waits = std::ranges::any_of(
-    shards_, [](const auto& x) { return x.second.queue.wake_at() != time_point::max(); });
-  if (waits && !std::exchange(ticking_, true))
-    environment_->calls->context->clock->after(self_, tick_interval, caf::tick_atom_v);
+  auto at = check_ages_at_;
+  for (const auto& [shard, x] : shards_)
+    at = std::min(at, x.queue->wake_at());
+  timer_.plan(self_, *environment_->calls->context->clock, at);
+}
+
+void courier_state::check_ages() {
+  const auto limit = duration{environment_->config.alert_after};
+  auto longest = duration::zero();
+  auto texts = std::map<std::string, std::string>{};
+  check_ages_at_ = time_point::max();
+  for (const auto& [shard, each] : shards_)
+    for (const auto& [service, x] : each.queue->oldest(now())) {
+      check_ages_at_ = now() + age_check_interval;
+      longest = std::max(longest, x.age);
+      if (x.age >= limit)
+        texts[service] = fmt::format(
+          "messages for {} have waited for more than {}{}{}; 'outbox' lists them",
+          service, parts::readable_seconds(std::chrono::duration<double>{limit}.count()),
+          x.last_error.empty() ? "" : ": ", parts::printable(x.last_error));
+    }
+  metrics_->oldest.set(std::chrono::duration<double>{longest}.count());
+  overdue_->show(texts);
 }
 
 // -- output
 
 void courier_state::perform(shard_id shard, outbox_queue::output out) {
+  auto previous = std::optional<call_id>{};
   for (const auto& x : out.deliveries)
-    deliver(shard, x);
-  for (const auto& x : out.splits)
-    split(shard, x);
+    previous = deliver(shard, x, previous);
+  for (auto& x : out.splits)
+    split(shard, std::move(x));
   for (const auto& x : out.removals)
-    remove(shard, x);
-  for (const auto& what : out.expired)
-    environment_->calls->context->log.warn("a stored call has expired", "what", what);
+    remove(shard, x, {{}, {{x.key, std::nullopt, storage::space::outbox}}, {}, {}});
+  for (auto& x : out.set_aside)
+    remove(
+      shard, x.what,
+      setting_aside(
+        x.what.key, x.version, std::move(x.message),
+        environment_->config.failed_retention));
   if (out.read)
     read(shard, *out.read);
   if (out.subscriptions)
     read_subscriptions(
-      {}, std::make_shared<subscriptions>(),
+      {}, std::make_shared<catalog_entries>(),
       [report = reporter(shard)](const expected<subscriptions>& all) {
         report([&](outbox_queue& queue, time_point at) {
           return queue.subscriptions_read(all ? std::optional{*all} : std::nullopt, at);
@@ -199,7 +242,9 @@ void courier_state::perform(shard_id shard, outbox_queue::output out) {
 void courier_state::count_messages() {
   auto count = std::size_t{0};
   for (const auto& [shard, x] : shards_)
-    count += x.queue.size();
+    count += x.queue->size();
+  if (count > 0)
+    check_ages_at_ = std::min(check_ages_at_, now() + age_check_interval);
   metrics_->waiting.set(static_cast<double>(count));
 }
 
@@ -211,19 +256,14 @@ external_calls_actor courier_state::caller_for(const std::string& service) {
   return result;
 }
 
-void courier_state::deliver(shard_id shard, const outbox_queue::delivery& x) {
+std::optional<call_id> courier_state::deliver(
+  shard_id shard, const outbox_queue::delivery& x,
+  const std::optional<call_id>& previous) {
   const auto& message = *x.message;
-  const auto done = [this, report = reporter(shard), what = x.what,
-                     service = message.service, method = message.method,
-                     is_call = message.call.has_value()](const error& why) {
-    const auto refused = is_answer(why, is_call);
-    (!why || refused ? metrics_->delivered : metrics_->failed).add();
-    if (refused)
-      environment_->calls->context->log.warn(
-        "a service has refused a stored message; it is not repeated", "service", service,
-        "method", method, "why", why);
+  const auto done = [this, report = reporter(shard), what = x.what](const error& why) {
+    (why ? metrics_->failed : metrics_->delivered).add();
     report([&](outbox_queue& queue, time_point at) {
-      return !why || refused ? queue.acknowledged(what, at) : queue.failed(what, why, at);
+      return why ? queue.failed(what, why, at) : queue.acknowledged(what, at);
     });
   };
   const auto limit = duration{environment_->config.deadline};
@@ -231,6 +271,10 @@ void courier_state::deliver(shard_id shard, const outbox_queue::delivery& x) {
   static_cast<void>(
     cluster::uuid_from_wire(message.trace, trace)); // Else it gets another.
   auto target = provider_of({message.service, message.method});
+  // It stays the same if another version of the entity subscribes to the event.
+  const auto id = message.to_entity
+                    ? std::optional{id_for(message.service, target.method, x.what.key)}
+                    : message.call;
   auto call = external_call{
     .service = std::move(target.service),
     .method = std::move(target.method),
@@ -241,22 +285,31 @@ void courier_state::deliver(shard_id shard, const outbox_queue::delivery& x) {
     .attachments = message.attachments,
     .trace = trace_id{trace},
     .from_outbox = true,
-    .id = message.call};
+    .id = id};
+  if (x.follows && previous)
+    mark_predecessor(call.attachments, *previous);
   self_->request(caller_for(message.from), limit + patience, std::move(call))
     .then(
       [done](const external_answer& answer) { done(answer.why); },
       [done](const error& why) { done(actors::ours(why)); });
+  return id;
 }
 
-/// Changes the outbox. If a condition does not hold, another node has done the same.
 void courier_state::write(
-  shard_id shard, const outbox_queue::place& x, storage::conditional_write what) {
+  slot in, storage::conditional_write what, const rows_answered& done) {
   auto request = data_write_request{};
-  request.in = x.in; // Another shard may own the slot by now.
+  request.in = in; // Another shard may own the slot by now.
   request.what = std::move(what);
+  request.mode = storage::ack_mode::quorum; // Later messages of the lane rely on it.
   request.time_left = environment_->config.deadline;
-  ask_data(
-    self_, environment_->data, std::move(request),
+  ask_data(self_, environment_->data, std::move(request), done);
+}
+
+/// If a condition does not hold, another node has removed the row.
+void courier_state::remove(
+  shard_id shard, const outbox_queue::place& x, storage::conditional_write how) {
+  write(
+    x.in, std::move(how),
     [report = reporter(shard), x](const expected<data_reply>& reply) {
       report([&](outbox_queue& queue, time_point at) {
         return queue.removed(x, static_cast<bool>(reply), at);
@@ -264,32 +317,43 @@ void courier_state::write(
     });
 }
 
-void courier_state::remove(shard_id shard, const outbox_queue::place& x) {
-  write(shard, x, {{}, {{x.key, std::nullopt, storage::space::outbox}}, {}, {}});
-}
-
-void courier_state::split(shard_id shard, const outbox_queue::split& x) {
+void courier_state::split(shard_id shard, outbox_queue::split x) {
   using storage::space;
-  auto what = storage::conditional_write{
-    {{x.what.key, storage::has_version{x.version}, space::outbox}},
-    {{x.what.key, std::nullopt, space::outbox}},
-    {},
-    {}};
-  for (const auto& [key, bytes] : x.rows)
-    what.effects.push_back({key, storage::row{0, 0, 0, bytes}, space::outbox});
-  write(shard, x.what, std::move(what));
+  auto what = storage::conditional_write{{}, {}, std::string{split_done}, {}};
+  for (const auto& [where, version] : x.events) {
+    what.when.push_back({where.key, storage::has_version{version}, space::outbox});
+    what.effects.push_back({where.key, std::nullopt, space::outbox});
+  }
+  for (auto& [key, bytes] : std::exchange(x.rows, {}))
+    what.effects.push_back({key, storage::row{0, 0, 0, std::move(bytes)}, space::outbox});
+  write(
+    x.events.front().first.in, std::move(what),
+    [report = reporter(shard), x](const expected<data_reply>& reply) {
+      const auto how = !reply                       ? outbox_queue::split_result::failed
+                       : reply->reply == split_done ? outbox_queue::split_result::done
+                                                    : outbox_queue::split_result::refused;
+      report([&](outbox_queue& queue, time_point at) {
+        return queue.split_ended(x, how, at);
+      });
+    });
 }
 
-void courier_state::read(shard_id shard, const outbox_queue::place& from) {
+void courier_state::read(shard_id shard, const outbox_reading::page& what) {
   const auto report = reporter(shard);
   self_
     ->request(
       shards_.at(shard).reader, patience,
       storage::read_outbox{
-        shard, {from.in, from.key}, outbox_queue::page_count, outbox_queue::page_bytes})
+        shard,
+        {what.from.in, what.from.key},
+        outbox_queue::page_count,
+        outbox_queue::page_bytes,
+        what.last})
     .then(
       [report](storage::outbox_page& x) {
         report([&](outbox_queue& queue, time_point at) {
+          if (x.may_lack_rows)
+            return queue.page_failed(at);
           auto next = std::optional<outbox_queue::place>{};
           if (x.next)
             next = outbox_queue::place{x.next->in, std::move(x.next->key)};
@@ -302,7 +366,7 @@ void courier_state::read(shard_id shard, const outbox_queue::place& from) {
 }
 
 void courier_state::read_subscriptions(
-  const std::string& from, const std::shared_ptr<subscriptions>& known,
+  const std::string& from, const std::shared_ptr<catalog_entries>& known,
   const subscriptions_receiver& done) {
   ask_data(
     self_, environment_->data,
@@ -316,11 +380,11 @@ void courier_state::read_subscriptions(
         return;
       }
       for (const auto& x : found->entries)
-        add_subscription(x.key, x.value, *known);
+        known->emplace(x.key, x.value);
       if (found->more)
         read_subscriptions(found->entries.back().key + "!", known, done);
       else
-        done(std::move(*known));
+        done(subscriptions_in(*known));
     });
 }
 
@@ -329,9 +393,9 @@ void courier_state::read_subscriptions(
 outbox_list courier_state::on(const list_outbox& x) const {
   auto result = outbox_list{};
   for (const auto& [shard, each] : shards_) {
-    result.count += each.queue.size();
+    result.count += each.queue->size();
     std::ranges::move(
-      each.queue.list(x.count_max - result.messages.size(), now()),
+      each.queue->list(x.count_max - result.messages.size(), now()),
       std::back_inserter(result.messages));
   }
   return result;
@@ -340,7 +404,8 @@ outbox_list courier_state::on(const list_outbox& x) const {
 caf::result<subscription_list> courier_state::on(const list_subscriptions&) {
   auto promise = self_->make_response_promise<subscription_list>();
   read_subscriptions(
-    {}, std::make_shared<subscriptions>(), [promise](expected<subscriptions> x) mutable {
+    {}, std::make_shared<catalog_entries>(),
+    [promise](expected<subscriptions> x) mutable {
       if (x)
         promise.deliver(subscription_list{std::move(*x)});
       else
@@ -351,11 +416,22 @@ caf::result<subscription_list> courier_state::on(const list_subscriptions&) {
 
 caf::result<caf::ok_atom> courier_state::on(const drop_from_outbox& x) {
   for (auto& [shard, each] : shards_)
-    if (auto out = each.queue.drop(x.id, now())) {
+    if (auto out = each.queue->drop(x.id, now())) {
       perform(shard, std::move(*out));
       return caf::ok_atom_v;
     }
   return fail(ec::not_found, "no message '" + x.id + "' waits on this node");
+}
+
+caf::result<waiting_message> courier_state::on(const show_in_outbox& x) const {
+  for (const auto& [shard, each] : shards_)
+    if (const auto* found = each.queue->find(x.id))
+      return waiting_message{
+        {x.id, receiver_of(found->what), now() - found->since, found->failures,
+         found->last_error},
+        found->where.key,
+        found->what};
+  return fail(ec::not_found, fmt::format("no message '{}' waits on this node", x.id));
 }
 
 courier_actor::behavior_type make_courier(
@@ -372,7 +448,9 @@ courier_actor::behavior_type make_courier(
     [state](const drop_from_outbox& x) { return state->on(x); },
     [state](const list_subscriptions& x) { return state->on(x); },
     [state](const subscribe_jobs& x) { state->on(x); },
-    [state](caf::tick_atom) { state->tick(); },
+    [state](const subscribe_failed& x) { state->on(x); },
+    [state](const show_in_outbox& x) { return state->on(x); },
+    [state](caf::tick_atom, std::uint64_t number) { state->tick(number); },
   };
 }
 

@@ -5,6 +5,8 @@
 #include "router/entities/admin.pb.h"
 #include "router/entities/courier_actor.hpp"
 #include "router/entities/entity_listing.hpp"
+#include "router/entities/failed_messages_actor.hpp"
+#include "router/entities/node_rows_actor.hpp"
 #include "router/entities/parts.hpp"
 #include "router/entities/subscription.hpp"
 
@@ -19,20 +21,14 @@ namespace troupe::router {
 
 namespace {
 
-using namespace std::chrono_literals;
 using parts::tone;
-
-constexpr auto listed_messages_max = std::size_t{1'000};
-
-// A node that takes longer is named as one that did not answer.
-constexpr auto peer_deadline = duration{2s};
 
 struct courier_tools {
   explicit courier_tools(const parts::environment& in)
       : environment{
         in.board->get<const service_client_environment*>(),
         in.board->get<data_client_actor>(), in.board->get<storage::shards_actor>(),
-        in.config_of<outbox_config>()} {}
+        in.config_of<outbox_config>(), parts::troubles_of(*in.board)} {}
 
   void release() {
     environment.data = nullptr;
@@ -52,40 +48,22 @@ std::vector<actors::child_spec> children(parts::environment& in) {
       std::string{courier_name}, caf::actor_cast<caf::strong_actor_ptr>(courier));
     return actors::child_handle{courier};
   };
-  return {{"courier", start}};
+  const auto start_failed
+    = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
+    const auto* tools = in.make<courier_tools>(in);
+    const auto failed = engine.spawn(
+      make_failed_messages, &tools->environment, in.board->get<courier_actor>(),
+      parts::journal_writer{
+        [&in](parts::journal_note x) { parts::note(*in.board, std::move(x)); }});
+    in.board->put(failed);
+    return actors::child_handle{failed};
+  };
+  return {{"courier", start}, {"failed-messages", start_failed}};
 }
 
 // -- questions
 
-/// Collects the rows of all nodes in one reply, and names the nodes that do not answer.
-template <class Own, class Query, class Rows>
-void collect(
-  const parts::asked& in, const Own& question, const parts::answer<Query>& to,
-  Rows rows) {
-  const auto all = std::make_shared<typename Query::Reply>();
-  cluster::ask_all<Own>(
-    in, question, peer_deadline,
-    [all, rows](const std::string& node, expected<typename Own::Reply> x) {
-      if (!x) {
-        all->add_silent_nodes(node);
-        return;
-      }
-      all->set_count(all->count() + x->count());
-      for (auto& row : *rows(*x)) {
-        row.set_node(node);
-        rows(*all)->Add()->Swap(&row);
-      }
-    },
-    [all, to](const error& why) {
-      if (why)
-        to.fail(why);
-      else
-        to(std::move(*all));
-    });
-}
-
 constexpr auto entities_in = [](auto& reply) { return reply.mutable_entities(); };
-constexpr auto messages_in = [](auto& reply) { return reply.mutable_messages(); };
 
 void entities(
   const parts::asked& in, const v1::EntitiesQuery& x,
@@ -93,13 +71,7 @@ void entities(
   auto question = v1::OwnEntitiesQuery{};
   question.set_service(x.service());
   question.set_key(x.key());
-  collect(in, question, to, entities_in);
-}
-
-void outbox(
-  const parts::asked& in, const v1::OutboxQuery&,
-  const parts::answer<v1::OutboxQuery>& to) {
-  collect(in, v1::OwnOutboxQuery{}, to, messages_in);
+  collect_node_rows(in, question, to, entities_in);
 }
 
 /// The hosts of this node that provide `service`.
@@ -141,66 +113,6 @@ void own_entities(
         [all](const error&) { all->one_less(); });
   }
   all->one_less();
-}
-
-void own_outbox(
-  const parts::asked& in, const v1::OwnOutboxQuery&,
-  const parts::answer<v1::OwnOutboxQuery>& to) {
-  const auto courier = in.node->board->get<courier_actor>();
-  if (!courier) {
-    to.fail(fail(ec::wrong_state, "this node has not joined its cluster yet"));
-    return;
-  }
-  in.self->request(courier, in.deadline, list_outbox{listed_messages_max})
-    .then(
-      [to](const outbox_list& x) {
-        auto reply = v1::OwnOutboxQuery::Reply{};
-        reply.set_count(x.count);
-        for (const auto& each : x.messages) {
-          auto& row = *reply.add_messages();
-          row.set_id(each.id);
-          row.set_to(each.to);
-          row.set_age_seconds(std::chrono::duration<double>{each.age}.count());
-          row.set_failures(each.failures);
-          row.set_last_error(each.last_error);
-        }
-        to(std::move(reply));
-      },
-      to.failed());
-}
-
-void drop_message(
-  const parts::asked& in, const v1::DropMessage& x,
-  const parts::answer<v1::DropMessage>& to) {
-  const auto dropped = std::make_shared<bool>(false);
-  auto question = v1::DropOwnMessage{};
-  question.set_id(x.id());
-  cluster::ask_all<v1::DropOwnMessage>(
-    in, question, peer_deadline,
-    [dropped](const std::string&, const expected<v1::DropOwnMessage::Reply>& y) {
-      *dropped = *dropped || y;
-    },
-    [=](const error& why) {
-      if (why)
-        to.fail(why);
-      else if (*dropped)
-        to({});
-      else
-        to.fail(fail(
-          ec::not_found,
-          "no message '" + x.id() + "' waits; 'outbox' lists those that do"));
-    });
-}
-
-void drop_own_message(
-  const parts::asked& in, const v1::DropOwnMessage& x,
-  const parts::answer<v1::DropOwnMessage>& to) {
-  const auto courier = in.node->board->get<courier_actor>();
-  if (courier)
-    in.self->request(courier, in.deadline, drop_from_outbox{x.id()})
-      .then([to](caf::ok_atom) { to({}); }, to.failed());
-  else
-    to.fail(fail(ec::wrong_state, "this node has not joined its cluster yet"));
 }
 
 void list(
@@ -267,19 +179,6 @@ void unsubscribe(
 
 // -- commands
 
-/// Says in a last row what the table does not show.
-void add_notes(
-  std::size_t count, const google::protobuf::RepeatedPtrField<std::string>& silent,
-  parts::text_table& out) {
-  if (count > out.rows.size())
-    out.rows.push_back(
-      {{"and " + std::to_string(count - out.rows.size()) + " more", tone::faint}});
-  for (const auto& node : silent)
-    out.rows.push_back({{node + " does not answer", tone::warning}});
-  for (auto& row : out.rows)
-    row.resize(out.columns.size());
-}
-
 expected<v1::EntitiesQuery> ask_entities(const parts::invocation& typed) {
   auto result = v1::EntitiesQuery{};
   result.set_service(typed.arguments[0]);
@@ -302,51 +201,8 @@ view_entities(const v1::EntitiesQuery::Reply& x, const parts::invocation& typed)
        {row.has_version() ? std::to_string(row.version()) : "-"},
        {std::to_string(row.calls())},
        {row.last_error(), tone::warning}});
-  add_notes(x.count(), x.silent_nodes(), text);
+  add_node_notes(x.count(), x.silent_nodes(), text);
   return {parts::to_json_array(x.entities()), std::move(text)};
-}
-
-parts::shown view_outbox(const v1::OutboxQuery::Reply& x) {
-  auto text = parts::text_table{
-    {{"ID"}, {"TO"}, {"NODE"}, {"AGE", true}, {"FAILURES", true}, {"LAST ERROR"}},
-    {},
-    "no message waits"};
-  for (const auto& row : x.messages())
-    text.rows.push_back(
-      {{row.id()},
-       {row.to()},
-       {row.node()},
-       {parts::readable_seconds(row.age_seconds())},
-       {std::to_string(row.failures())},
-       {row.last_error(), tone::warning}});
-  add_notes(x.count(), x.silent_nodes(), text);
-  return {parts::to_json_array(x.messages()), std::move(text)};
-}
-
-error run_outbox(
-  const parts::asked& in, const parts::invocation& x,
-  const parts::receiver<parts::shown>& done) {
-  if (x.arguments.empty()) {
-    in.ask(v1::OutboxQuery{}, [done](const expected<v1::OutboxQuery::Reply>& y) {
-      if (y)
-        done(view_outbox(*y));
-      else
-        done(y.error());
-    });
-    return {};
-  }
-  if (x.arguments.size() != 2 || x.arguments[0] != "drop")
-    return fail(ec::invalid_argument, "write 'outbox' or 'outbox drop ID'");
-  auto question = v1::DropMessage{};
-  question.set_id(x.arguments[1]);
-  in.ask(
-    question, [done, id = x.arguments[1]](const expected<v1::DropMessage::Reply>& y) {
-      if (y)
-        done(parts::shown{parts::json_text(id), {{{}}, {{{"dropped " + id}}}, {}}});
-      else
-        done(y.error());
-    });
-  return {};
 }
 
 parts::shown view_subscriptions(const v1::SubscriptionsQuery::Reply& x) {
@@ -390,7 +246,7 @@ error run_subscriptions(
 } // namespace
 
 parts::part entities_part() {
-  return {
+  auto result = parts::part{
     .name = "entities",
     .stage = parts::part_stage::member,
     .needs = {"router"},
@@ -398,8 +254,6 @@ parts::part entities_part() {
     .children = children,
     .questions
     = {parts::seeing(parts::answering(entities)), parts::seeing(parts::answering(own_entities)),
-       parts::seeing(parts::answering(outbox)), parts::seeing(parts::answering(own_outbox)),
-       parts::answering(drop_message), parts::answering(drop_own_message),
        parts::seeing(parts::answering(list)), parts::answering(unsubscribe)},
     .commands
     = {{.name = "entities",
@@ -408,13 +262,6 @@ parts::part entities_part() {
         .details = "CALLS are under way or wait. Entities that were not called for a while "
                    "leave the memory; their state stays in the shards.",
         .run = parts::showing(ask_entities, view_entities)},
-       {.name = "outbox",
-        .parameters = {{"ACTION"}, {"ID"}},
-        .about = "list the messages of entities that are to be delivered",
-        .details = "A message stays until its receiver has got it. 'outbox drop ID' deletes "
-                   "one that can never be delivered.",
-        .effect = parts::command_effect::cluster,
-        .run = run_outbox},
        {.name = "subscriptions",
         .parameters = {{"ACTION"}, {"SERVICE", "service"}},
         .about = "list which services receive which events",
@@ -423,6 +270,8 @@ parts::part entities_part() {
         .effect = parts::command_effect::cluster,
         .run = run_subscriptions}},
   };
+  add_outbox_command(result);
+  return result;
 }
 
 } // namespace troupe::router

@@ -34,6 +34,10 @@ struct entity_call {
   time_point deadline = time_point::max();
   /// It may be repeated much later. Then even an idempotent call would undo other changes.
   bool keyed = false;
+  bool is_message
+    = false; ///< It comes from an outbox, so other calls may name it in `after`.
+  /// It is refused unless the entity has executed this message a moment before.
+  std::optional<call_id> after{};
 };
 
 /// What a call has changed.

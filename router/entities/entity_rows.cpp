@@ -1,5 +1,7 @@
 #include "router/entities/entity_rows.hpp"
 
+#include "router/entities/outgoing_message.hpp"
+
 #include <algorithm>
 #include <concepts>
 #include <utility>
@@ -145,9 +147,13 @@ to_write(const entity_name& of, entity_write what, std::uint64_t replies_expire_
     result.effects.push_back(
       {key, storage::row{0, 0, replies_expire_at_ms, std::move(reply)}, space::app});
   }
-  for (auto& x : what.messages)
+  auto order = message_order{};
+  for (auto& x : what.messages) {
+    ++order.position;
     result.effects.push_back(
-      {message_key(of, x), storage::row{0, 0, 0, std::move(x.bytes)}, space::outbox});
+      {message_key(of, x), storage::row{0, 0, 0, with_order(std::move(x.bytes), order)},
+       space::outbox});
+  }
   return result;
 }
 

@@ -4,12 +4,42 @@
 
 #include "router/calls/call.hpp"
 
+#include <compare>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
 
 namespace troupe::router {
+
+/// The call that is made if a message fails.
+struct failure_call {
+  std::string service{};
+  std::string method{};
+  std::string content{};
+  router::attachments attachments{};
+  std::optional<std::string> to_entity{};
+
+  friend bool operator==(const failure_call&, const failure_call&) = default;
+};
+
+/// Why a message was set aside.
+struct message_failure {
+  std::string code{}; ///< Of the app, or the name of an `ec`.
+  std::string why{};
+  std::uint64_t at_ms = 0; ///< Since 1970.
+  std::uint32_t attempts = 0;
+
+  friend bool operator==(const message_failure&, const message_failure&) = default;
+};
+
+/// The place of a message among those of its sender.
+struct message_order {
+  std::uint64_t version = 0;  ///< Of the write that has stored it. 0: that of its row.
+  std::uint32_t position = 0; ///< In that write, from 1. 0: the message has no order.
+
+  friend auto operator<=>(const message_order&, const message_order&) = default;
+};
 
 struct outgoing_message {
   std::string service{}; ///< Empty for a published event.
@@ -24,6 +54,12 @@ struct outgoing_message {
   std::optional<call_id> call{};   ///< The id of a call that has failed.
   std::uint64_t expires_at_ms = 0; ///< Since 1970. 0: never.
 
+  /// The key of the receiver, if it is known to be an entity.
+  std::optional<std::string> to_entity{};
+  message_order order{};
+  std::optional<failure_call> on_failure{};
+  std::optional<message_failure> failure{};
+
   friend bool operator==(const outgoing_message&, const outgoing_message&) = default;
 };
 
@@ -31,5 +67,22 @@ struct outgoing_message {
 
 /// Returns none if the bytes have another format.
 [[nodiscard]] std::optional<outgoing_message> decode_message(std::string_view bytes);
+
+/// Gives an encoded message another order, without decoding it. A version of 0 changes only the
+/// position.
+[[nodiscard]] std::string with_order(std::string bytes, const message_order& x);
+
+/// Returns the order of a message whose row has this version.
+[[nodiscard]] inline message_order
+order_of(const outgoing_message& x, std::uint64_t row_version) {
+  return {x.order.version > 0 ? x.order.version : row_version, x.order.position};
+}
+
+/// For people: "shop.Mail.Send", "shop.Sold" or "shop.Sold -> shop.Audit".
+[[nodiscard]] inline std::string receiver_of(const outgoing_message& x) {
+  if (x.event.empty())
+    return x.service + "." + x.method;
+  return x.service.empty() ? x.event : x.event + " -> " + x.service;
+}
 
 } // namespace troupe::router

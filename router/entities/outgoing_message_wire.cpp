@@ -4,6 +4,42 @@
 
 namespace troupe::router {
 
+namespace {
+
+void write_failure_call(const failure_call& x, v1::StoredMessage& to) {
+  to.set_service(x.service);
+  to.set_method(x.method);
+  to.set_content(x.content);
+  to.mutable_attachments()->insert(x.attachments.begin(), x.attachments.end());
+  if (x.to_entity)
+    to.set_to_entity(*x.to_entity);
+}
+
+std::optional<std::string> receiving_entity(const v1::StoredMessage& x) {
+  return x.has_to_entity() ? std::optional{x.to_entity()} : std::nullopt;
+}
+
+std::optional<failure_call> failure_call_in(const v1::StoredMessage& from) {
+  if (!from.has_on_failure())
+    return std::nullopt;
+  const auto& x = from.on_failure();
+  return failure_call{
+    x.service(),
+    x.method(),
+    x.content(),
+    {x.attachments().begin(), x.attachments().end()},
+    receiving_entity(x)};
+}
+
+std::optional<message_failure> failure_in(const v1::StoredMessage& from) {
+  if (!from.has_failure())
+    return std::nullopt;
+  const auto& x = from.failure();
+  return message_failure{x.code(), x.why(), x.at_ms(), x.attempts()};
+}
+
+} // namespace
+
 std::string encode(const outgoing_message& x) {
   auto result = v1::StoredMessage{};
   result.set_service(x.service);
@@ -19,10 +55,36 @@ std::string encode(const outgoing_message& x) {
     result.set_number(x.call->number);
   }
   result.set_expires_ms(x.expires_at_ms);
-  return result.SerializeAsString();
+  if (x.to_entity)
+    result.set_to_entity(*x.to_entity);
+  result.set_version(x.order.version);
+  result.set_position(x.order.position);
+  if (x.on_failure)
+    write_failure_call(*x.on_failure, *result.mutable_on_failure());
+  if (x.failure) {
+    auto& failure = *result.mutable_failure();
+    failure.set_code(x.failure->code);
+    failure.set_why(x.failure->why);
+    failure.set_at_ms(x.failure->at_ms);
+    failure.set_attempts(x.failure->attempts);
+  }
+  auto bytes = std::string(x.on_failure || x.failure ? 1 : 0, '\0'); // See outbox.proto.
+  result.AppendToString(&bytes);
+  return bytes;
+}
+
+// Of two values of a field, Protobuf takes the last.
+std::string with_order(std::string bytes, const message_order& x) {
+  auto fields = v1::StoredMessage{};
+  fields.set_version(x.version);
+  fields.set_position(x.position);
+  fields.AppendToString(&bytes);
+  return bytes;
 }
 
 std::optional<outgoing_message> decode_message(std::string_view bytes) {
+  if (bytes.starts_with('\0'))
+    bytes.remove_prefix(1);
   auto from = v1::StoredMessage{};
   auto call = call_id{{}, 0};
   if (
@@ -40,7 +102,11 @@ std::optional<outgoing_message> decode_message(std::string_view bytes) {
     .from = from.from(),
     .form = from.json() ? content_form::json : content_form::protobuf,
     .call = from.caller().empty() ? std::nullopt : std::optional{call},
-    .expires_at_ms = from.expires_ms()};
+    .expires_at_ms = from.expires_ms(),
+    .to_entity = receiving_entity(from),
+    .order = {from.version(), from.position()},
+    .on_failure = failure_call_in(from),
+    .failure = failure_in(from)};
 }
 
 } // namespace troupe::router

@@ -1,5 +1,8 @@
 #include "router/entities/subscription.hpp"
 
+#include <charconv>
+#include <utility>
+
 namespace troupe::router {
 
 std::string subscription_key(std::string_view event, std::string_view service) {
@@ -13,14 +16,33 @@ receiver provider_of(const receiver& x) {
            : receiver{x.method.substr(at + 1), x.method.substr(0, at)};
 }
 
-void add_subscription(std::string_view key, std::string_view method, subscriptions& to) {
-  if (!key.starts_with(subscription_prefix))
-    return;
-  key.remove_prefix(subscription_prefix.size());
-  const auto end = key.find('/');
-  if (end != std::string_view::npos)
-    to[std::string{key.substr(0, end)}].push_back(
-      {std::string{key.substr(end + 1)}, std::string{method}});
+// It has no second slash, so nodes of earlier versions ignore it.
+std::string entity_field_key(std::string_view service) {
+  return std::string{subscription_prefix}.append("#").append(
+    interface_of_service(service));
+}
+
+std::string_view interface_of_service(std::string_view service) {
+  service.remove_prefix(service.find('/') + 1); // Removes nothing if there is none.
+  return service.substr(0, service.find(':'));
+}
+
+subscriptions subscriptions_in(const std::map<std::string, std::string>& entries) {
+  auto result = subscriptions{};
+  for (const auto& [key, method] : entries) {
+    const auto begin = subscription_prefix.size();
+    const auto end = key.find('/', begin);
+    if (!key.starts_with(subscription_prefix) || end == std::string::npos)
+      continue;
+    auto made = receiver{key.substr(end + 1), method};
+    if (const auto field = entries.find(entity_field_key(made.service));
+        field != entries.end()) {
+      const auto& digits = field->second;
+      std::from_chars(digits.data(), digits.data() + digits.size(), made.entity_field);
+    }
+    result[key.substr(begin, end - begin)].push_back(std::move(made));
+  }
+  return result;
 }
 
 } // namespace troupe::router

@@ -3,10 +3,12 @@
 ///
 ///     subscription/shop.Sold/shop.Audit = "OnSold"
 ///     subscription/shop.Sold/shop.Mail = "OnSold@shop.Mail:2"
+///     subscription/#shop.Audit = "1"       if it is an entity: the field that has its key
 ///
 /// All versions of a service have one entry, so that one of them gets each event.
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <string>
@@ -21,6 +23,8 @@ inline constexpr auto subscription_prefix = std::string_view{"subscription/"};
 struct receiver {
   std::string service;
   std::string method;
+  std::uint32_t entity_field
+    = 0; ///< The field of the event with its key. 0: it is no entity.
 
   friend bool operator==(const receiver&, const receiver&) = default;
 };
@@ -34,7 +38,14 @@ subscription_key(std::string_view event, std::string_view service);
 /// Returns what to call for `x`, whose method may name a service behind '@'.
 [[nodiscard]] receiver provider_of(const receiver& x);
 
-/// Adds an entry of the catalog. Ignores entries of other kinds.
-void add_subscription(std::string_view key, std::string_view method, subscriptions& to);
+/// All groups and versions of a service have the same entry.
+[[nodiscard]] std::string entity_field_key(std::string_view service);
+
+/// Removes the group and the version from the name of a service.
+[[nodiscard]] std::string_view interface_of_service(std::string_view service);
+
+/// Reads entries of the catalog, given by their keys. Ignores those of other kinds.
+[[nodiscard]] subscriptions
+subscriptions_in(const std::map<std::string, std::string>& entries);
 
 } // namespace troupe::router

@@ -16,6 +16,7 @@ troupe_test(RING simulation
     actors_sim.cpp
     jobs_sim.cpp
     listing_sim.cpp
+    messages_sim.cpp
     outbox_sim.cpp
     overload_sim.cpp
     streams_sim.cpp
@@ -28,6 +29,7 @@ troupe_test(RING simulation
 
 troupe_generate(apps_kit_unit shop.proto)
 troupe_generate(apps_kit_simulation shop.proto)
+troupe_generate(apps_kit_simulation post.proto)
 
 troupe_generate(apps_kit_simulation archive.proto)
 troupe_test_tool(archive_app SOURCES archive_main.cpp DEPS troupe::kit)

@@ -1,5 +1,6 @@
 #include "router/backups/slot_restore.hpp"
 #include "router/entities/entity_rows.hpp"
+#include "router/entities/outgoing_message.hpp"
 #include "storage/model/families.hpp"
 
 #include <map>
@@ -169,6 +170,24 @@ TEST_CASE_FIXTURE(
   CHECK(present.names(space::outbox, item).empty());
   CHECK(present.names(space::app, other) == ";rb;");
   CHECK(present.names(space::outbox, other) == "m1;");
+}
+
+TEST_CASE_FIXTURE(restored_slot, "slot_restore: messages keep their order") {
+  const auto item = state_key({"mall.Inventory", "item"});
+  backup.put(space::app, item, "old");
+  backup.all[{space::outbox, item + "ma"}] = {0, 90, 0, encode({.order = {0, 2}})};
+  backup.all[{space::outbox, item + "mb"}] = {0, 90, 0, encode({.order = {0, 1}})};
+  backup.all[{space::outbox, item + "mc"}] = {0, 95, 0, encode({.order = {80, 7}})};
+  present.put(space::outbox, "r" + item + "md", "a later message that has failed");
+  restore();
+  const auto order = [&](const std::string& name) {
+    return order_of(
+      *decode_message(present.all.at({space::outbox, item + name}).bytes), 5);
+  };
+  CHECK(order("mc") < order("mb"));
+  CHECK(order("mb") < order("ma"));
+  CHECK(order("ma") < message_order{2, 1}); // Of the first write of a new cluster.
+  CHECK(present.names(space::outbox, "r").empty());
 }
 
 TEST_CASE_FIXTURE(restored_slot, "slot_restore: a job loses the messages of later runs") {

@@ -3,6 +3,8 @@ troupe_test(RING unit
     activation_test.cpp
     entity_model_test.cpp
     entity_values_test.cpp
+    failed_messages_test.cpp
+    outbox_model_test.cpp
     outbox_queue_test.cpp
     timer_queue_test.cpp
   DEPS troupe::router_entities)

@@ -381,3 +381,31 @@ TEST_CASE_FIXTURE(
   CHECK(core.changed_row("b") == nullptr);
   CHECK(core.changed_row("a") != nullptr);
 }
+
+TEST_CASE_FIXTURE(
+  activation_fixture, "activation: a message runs only after its predecessor") {
+  call(1, {.is_message = true});
+  call(2, {.is_message = true, .after = call_number(1)});
+  load();
+  SUBCASE("it shares the fate of a write that fails") {
+    append("b");
+    CHECK(runs(2));
+    append("c");
+    out = core.failed(fail(ec::unreachable, "no"), now);
+    CHECK(answers() == "1=unreachable 2=busy ");
+  }
+  SUBCASE("the predecessor throws") {
+    out = core.threw(fail(ec::internal, "no"), now);
+    CHECK(answers() == "1=internal 2=busy ");
+  }
+  SUBCASE("the predecessor is stored") {
+    append("b");
+    append("c");
+    out = core.written(8, now);
+    out = core.written(9, now);
+    call(4, {.is_message = true, .after = call_number(3)});
+    CHECK(answers() == "4=busy ");
+    call(3, {.is_message = true, .after = call_number(2)});
+    CHECK(runs(3));
+  }
+}

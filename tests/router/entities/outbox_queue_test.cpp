@@ -1,3 +1,4 @@
+#include "router/entities/entity_rows.hpp"
 #include "router/entities/outbox_queue.hpp"
 
 #include <chrono>
@@ -28,6 +29,34 @@ struct outbox_fixture {
   }
   static outbox_queue::stored_message event(const std::string& key) {
     return {place(key), encode({.content = key, .event = "shop.Sold"}), 3};
+  }
+
+  /// From one entity to the entity `to`. The keys of later ones sort before those of earlier.
+  static outbox_queue::stored_message
+  letter(std::uint32_t number, const std::string& to = "b") {
+    return {
+      letter_place(number),
+      encode(
+        {.service = "shop.Book",
+         .method = "Enter",
+         .content = std::to_string(number),
+         .to_entity = to,
+         .order = {0, 1}}),
+      100 + number};
+  }
+  static outbox_queue::place letter_place(std::uint32_t number) {
+    return place(state_key({"shop.Shelf", "a"}) + "m" + std::to_string(9'999 - number));
+  }
+
+  /// Fails the only message whenever it is delivered, until it is set aside or `limit` is over.
+  duration fail_until_set_aside(const error& why, duration limit) {
+    const auto since = now;
+    while (out.set_aside.empty() && now - since < limit)
+      if (out.deliveries.empty())
+        wait(queue.wake_at() - now);
+      else
+        out = queue.failed(out.deliveries[0].what, why, now);
+    return now - since;
   }
 
   void add(outbox_queue::stored_message x) { out = queue.added({std::move(x)}, now); }
@@ -114,14 +143,16 @@ TEST_CASE_FIXTURE(
   know(both);
   CHECK(out.subscriptions); // For the other event.
   REQUIRE(out.splits.size() == 1);
-  const auto [from, version, rows] = out.splits[0];
-  CHECK(from == place("e"));
-  CHECK(version == 3);
+  const auto made = out.splits[0];
+  const auto& rows = made.rows;
+  REQUIRE(made.events.size() == 1);
+  CHECK(made.events[0].first == place("e"));
+  CHECK(made.events[0].second == 3);
   REQUIRE(rows.size() == 2);
   know({}); // Nobody wants it any more.
   REQUIRE(out.splits.size() == 1);
   CHECK(out.splits[0].rows.empty());
-  out = queue.removed(from, true, now);
+  out = queue.split_ended(made, outbox_queue::split_result::done, now);
   out = queue.added({{place(rows[0].first), rows[0].second}}, now);
   REQUIRE(out.subscriptions);
   know(both);
@@ -202,12 +233,12 @@ TEST_CASE_FIXTURE(
   CHECK(delivered() == "shop.Mail.Send(y) ");
   CHECK(queue.size() == 10);
   now += config.retry_after_max;
-  auto read = std::optional<outbox_queue::place>{};
-  for (const auto& x : queue.tick(now).deliveries) { // All are under way again.
+  out = queue.tick(now);
+  REQUIRE(out.read);
+  CHECK(out.read->from == place(""));
+  CHECK(out.read->last == slot{7});
+  for (const auto& x : std::exchange(out.deliveries, {})) // All are under way again.
     refuse(x.what.key);
-    read = out.read ? out.read : read;
-  }
-  CHECK(read == outbox_queue::place{});
   out = queue.page_read({mail("x")}, std::nullopt, now);
   CHECK(delivered() == "shop.Mail.Send(x) ");
 }
@@ -242,6 +273,101 @@ TEST_CASE_FIXTURE(outbox_fixture, "outbox_queue: a call that has failed expires"
   refuse("a");
   wait(1s);
   CHECK(out.deliveries.empty());
-  CHECK(out.expired == std::vector<std::string>{"shop.Mail.Send"});
-  CHECK(out.removals.size() == 1);
+  REQUIRE(out.set_aside.size() == 1);
+  CHECK(out.set_aside[0].message.failure->code == "deadline_exceeded");
+}
+
+TEST_CASE_FIXTURE(
+  outbox_fixture, "outbox_queue: messages for an entity leave in bursts") {
+  out = queue.added({letter(1), letter(2), letter(3, "c")}, now);
+  REQUIRE(delivered() == "shop.Book.Enter(1) shop.Book.Enter(2) shop.Book.Enter(3) ");
+  CHECK(out.deliveries[1].follows);
+  CHECK_FALSE(out.deliveries[2].follows);
+  add(letter(4));
+  CHECK(out.deliveries.empty());
+  out = queue.acknowledged(letter_place(1), now);
+  CHECK(out.deliveries.empty());
+  out = queue.acknowledged(letter_place(2), now);
+  CHECK(delivered() == "shop.Book.Enter(4) ");
+}
+
+TEST_CASE_FIXTURE(
+  outbox_fixture, "outbox_queue: later messages wait until a refused one is set aside") {
+  add(letter(1));
+  add(letter(2));
+  out = queue.failed(letter_place(1), fail(ec::app_failed, "none left", "sold_out"), now);
+  REQUIRE(out.set_aside.size() == 1);
+  CHECK(out.set_aside[0].message.failure->code == "sold_out");
+  out = queue.removed(letter_place(1), false, now);
+  wait(1s);
+  CHECK(out.deliveries.empty());
+  REQUIRE(out.set_aside.size() == 1);
+  out = queue.removed(letter_place(1), true, now);
+  CHECK(delivered() == "shop.Book.Enter(2) ");
+}
+
+TEST_CASE_FIXTURE(
+  outbox_fixture, "outbox_queue: the error decides when a message is set aside") {
+  add(letter(1));
+  const auto is_after = [&](const error& why, duration limit) {
+    const auto took = fail_until_set_aside(why, 24h);
+    return limit <= took && took <= limit + config.retry_after_max;
+  };
+  SUBCASE("an exception") {
+    CHECK(is_after(fail(ec::internal, "x"), config.failing_max));
+  }
+  SUBCASE("no method") {
+    CHECK(is_after(
+      fail(ec::not_found, "shop.Book has no method 'Enter'"), config.missing_max));
+  }
+  SUBCASE("a rule") { CHECK(is_after(fail(ec::unauthorized, "x"), config.missing_max)); }
+  SUBCASE("the answer of an entity") {
+    CHECK(fail_until_set_aside(fail(ec::not_found, "no such page"), 24h) == duration{});
+  }
+  SUBCASE("the time in which the receiver is down or busy does not count") {
+    for (const auto why :
+         {ec::unreachable, ec::deadline_exceeded, ec::busy, ec::link_lost}) {
+      fail_until_set_aside(fail(why, "x"), 2h);
+      REQUIRE(out.set_aside.empty());
+    }
+    CHECK(fail_until_set_aside(fail(ec::internal, "x"), 24h) >= config.failing_max);
+  }
+}
+
+TEST_CASE_FIXTURE(outbox_fixture, "outbox_queue: slow receivers leave room for others") {
+  for (auto i = 0U; i < 2 * config.under_way_max; ++i)
+    add(mail(std::to_string(i)));
+  auto many = std::vector<outbox_queue::stored_message>{};
+  for (auto i = 0U; i < 2 * config.under_way_max; ++i) {
+    many.push_back(letter(0));
+    many.back().where.key = state_key({"shop.Shelf", std::to_string(i)}) + "m";
+  }
+  out = queue.added(std::move(many), now);
+  CHECK(out.deliveries.size() == config.under_way_max / 2);
+  add(letter(1, "c"));
+  CHECK(delivered() == "shop.Book.Enter(1) ");
+}
+
+TEST_CASE_FIXTURE(
+  outbox_fixture, "outbox_queue: a slot that has arrived is read to its end first") {
+  out = queue.slots_moved({{slot{0}, slot{9}}}, {{slot{7}, slot{7}}}, now);
+  REQUIRE(out.read);
+  add(letter(3));
+  out = queue.page_read({letter(2)}, letter_place(1), now);
+  CHECK(out.deliveries.empty());
+  out = queue.page_read({letter(1)}, std::nullopt, now);
+  CHECK(out.deliveries.empty()); // The last page may have been ahead of `added`.
+  REQUIRE(out.read);
+  out = queue.page_read({}, std::nullopt, now);
+  CHECK(delivered() == "shop.Book.Enter(1) shop.Book.Enter(2) shop.Book.Enter(3) ");
+}
+
+TEST_CASE_FIXTURE(outbox_fixture, "outbox_queue: messages leave with their slot") {
+  add(letter(1));
+  add(letter(2));
+  out = queue.slots_moved({{slot{0}, slot{6}}}, {}, now);
+  out = queue.acknowledged(letter_place(1), now);
+  CHECK(out.deliveries.empty());
+  out = queue.removed(letter_place(1), true, now);
+  CHECK(queue.size() == 0);
 }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <chrono>
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -20,13 +21,20 @@ struct job_time {
   std::optional<std::chrono::system_clock::time_point> time{}; ///< Instead of `text`.
 };
 
+/// See troupe/failed_message.hpp.
+struct failure_option {
+  std::uint64_t call = 0;
+};
+
 struct later_options {
   std::optional<job_time> when{};
   std::optional<std::string> name{};
+  std::optional<std::uint64_t> on_failure{}; ///< The number of a call.
 };
 
 inline void add_option(later_options& to, job_time when) { to.when = std::move(when); }
 inline void add_option(later_options& to, std::string_view name) { to.name = name; }
+inline void add_option(later_options& to, failure_option x) { to.on_failure = x.call; }
 
 /// Whether any `later` of the program takes a call with this reply. The argument of `later` is a
 /// call that has been made, so a service that is no entity holds such calls back until its code

@@ -22,6 +22,7 @@
 
 #include <google/protobuf/message.h>
 #include <troupe/environment.hpp>
+#include <troupe/failed_message.hpp>
 #include <troupe/later.hpp>
 #include <troupe/result.hpp>
 #include <troupe/row_access.hpp>
@@ -232,7 +233,8 @@ protected:
 
   /// Makes a call after this method, if its changes are stored, and repeats it until it
   /// succeeds: `later(mail_.Send(request))`. With a time, and then perhaps a name, it sets a
-  /// timer. Only for entities; see troupe/entity.hpp. In other services it throws
+  /// timer. `troupe::on_failure` names a call that is made if this one is refused.
+  /// Only for entities; see troupe/entity.hpp. In other services it throws
   /// std::logic_error, and the call is not made.
   template <class Reply, class... Options>
   void later(result<Reply> call, Options&&... options) {
@@ -242,6 +244,8 @@ protected:
     (add_option(terms, std::forward<Options>(options)), ...);
     if (host_.entity() == nullptr && call.call() != 0)
       call.cancel();
+    if (host_.entity() == nullptr && terms.on_failure)
+      host_.cancel(*terms.on_failure);
     detail::entity_of(*this).later(call.call(), terms);
   }
 

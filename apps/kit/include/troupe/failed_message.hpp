@@ -1,0 +1,55 @@
+/// Lets an entity undo its steps when a message of it fails.
+///
+///     later(bank_.Charge(charge), troupe::on_failure(self_.Cancel(order)));
+///
+///     troupe::result<Empty> Cancel(const OrderRequest& order) override {
+///       if (const auto failed = troupe::failed_message_of(*this))
+///         refuse(failed->request<ChargeRequest>(), failed->why.code);
+///       ...
+///     }
+///
+/// A message fails if its receiver refuses it, or keeps throwing exceptions. It does not fail
+/// because its receiver is down.
+#pragma once
+
+#include <optional>
+#include <stdexcept>
+#include <string>
+
+#include <troupe/later.hpp>
+#include <troupe/result.hpp>
+
+namespace troupe {
+
+class service;
+
+/// An option of `later`: `call` is made if the message fails, as another message. So an entity
+/// executes it exactly once. It may be a call of any client, and must be made just now.
+template <class Reply>
+[[nodiscard]] detail::failure_option on_failure(result<Reply> call) {
+  static_cast<void>(&detail::is_stored<Reply>);
+  return {call.call()};
+}
+
+struct failed_message {
+  failure why;
+  std::string service; ///< Of the receiver.
+  std::string method;
+  std::string content; ///< The request, as Protobuf.
+
+  /// Throws std::invalid_argument if the content is no `Request`.
+  template <class Request>
+  [[nodiscard]] Request request() const {
+    auto result = Request{};
+    if (!result.ParseFromString(content))
+      throw std::invalid_argument{
+        "the request of " + service + "." + method + " is no " + result.GetTypeName()};
+    return result;
+  }
+};
+
+/// Returns the message whose failure has led to the call that `receiver` answers. Returns none
+/// if the method was called in another way.
+[[nodiscard]] std::optional<failed_message> failed_message_of(service& receiver);
+
+} // namespace troupe

@@ -1,0 +1,98 @@
+/// Decides which receiver gets messages next, so that a slow one does not hold up the others.
+///
+/// A receiver is an entity, or a service that is none. Each service has its own limit for the
+/// messages that are under way, and an entity takes at most half of what is free of it.
+/// Receivers of a service take turns.
+///
+/// When a receiver does not answer, one of the messages that got no answer tries it again after
+/// a pause, and the others wait. New messages do not wait for that.
+///
+/// Pure. Not thread-safe. Cost: an event O(log tickets), `next` O(services) more.
+#pragma once
+
+#include "actors/base/time.hpp"
+#include "router/entities/outbox_config.hpp"
+
+#include <compare>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+
+namespace troupe::router {
+
+struct receiver_name {
+  std::string service;
+  std::optional<std::string> entity{};
+
+  friend bool operator==(const receiver_name&, const receiver_name&) = default;
+  friend bool operator<(const receiver_name& a, const receiver_name& b) {
+    return a.service != b.service ? a.service < b.service : a.entity < b.entity;
+  }
+};
+
+class delivery_turns {
+public:
+  /// The holder of the ticket may send now. Report with `began`.
+  struct turn {
+    std::uint64_t ticket = 0;
+    std::size_t count_max = 0;
+    bool probes = false; ///< It tries a receiver that has not answered.
+  };
+
+  /// @pre `config` outlives the object.
+  explicit delivery_turns(const outbox_config& config) : config_{&config} {}
+
+  /// Returns a ticket, never 0. `got_no_answer` is about the last attempt of the message.
+  [[nodiscard]] std::uint64_t enqueue(const receiver_name& to, bool got_no_answer);
+  void withdraw(const receiver_name& to, std::uint64_t ticket);
+
+  /// Takes the next ticket out.
+  [[nodiscard]] std::optional<turn> next(time_point now);
+
+  /// Call these for each message.
+  void began(const receiver_name& to, std::size_t bytes, bool probes);
+  void ended(
+    const receiver_name& to, std::size_t bytes, bool probes, bool answered,
+    time_point now);
+
+  /// When `next` may return more.
+  [[nodiscard]] time_point wake_at() const {
+    return pauses_.empty() ? time_point::max() : pauses_.begin()->first;
+  }
+
+private:
+  struct receiver_state {
+    std::set<std::uint64_t> tickets;
+    std::set<std::uint64_t> unanswered; // Tickets that wait while `silences` is not 0.
+    std::size_t under_way = 0;
+    std::uint32_t silences = 0; // In a row.
+    std::optional<time_point> paused_until;
+    bool probing = false;
+    bool is_candidate = false;
+  };
+  using receiver_map = std::map<std::optional<std::string>, receiver_state>;
+
+  struct service_state {
+    receiver_map receivers;
+    std::deque<receiver_map::iterator> candidates; // They may have something to send.
+    std::size_t under_way = 0;
+    std::size_t bytes = 0;
+  };
+
+  /// Also makes the receiver a candidate, which is the only way to remove it.
+  receiver_state& touch(const receiver_name& x);
+  void end_pause(const receiver_name& x, receiver_state& state);
+  [[nodiscard]] std::optional<turn> next_of(service_state& service);
+
+  const outbox_config* config_;
+  std::map<std::string, service_state> services_;
+  std::set<std::pair<time_point, receiver_name>> pauses_;
+  std::uint64_t last_ticket_ = 0;
+};
+
+} // namespace troupe::router

@@ -1,0 +1,152 @@
+/// Takes care of the messages that were set aside in the shards of which this node is the
+/// master: it counts them for alerts and metrics, tells the journal, and lets people list,
+/// retry and delete them.
+///
+/// There may be any number of them, so it keeps only counts, and reads the rows on demand.
+#pragma once
+
+#include "actors/parts/journal_note.hpp"
+#include "router/entities/courier_actor.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <limits>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace troupe::router {
+
+struct failed_row {
+  message_place where;
+  std::uint64_t version = 0;
+  outgoing_message what; ///< With its `failure`.
+
+  /// The same as while it waited.
+  [[nodiscard]] std::string id() const {
+    return message_id(where.in, where.key.substr(1));
+  }
+};
+
+struct list_failed {
+  std::string id; ///< Empty: all, without their content.
+  std::size_t count_max = 1;
+};
+
+struct failed_list {
+  std::size_t count = 0;
+  std::vector<failed_row> newest;
+};
+
+struct change_failed {
+  std::string id; ///< Empty: all. A retry then leaves out those with a failure method.
+  bool retry = false; ///< Else they are deleted.
+};
+
+struct failed_changed {
+  std::size_t count = 0;
+  bool more = false; ///< It has stopped after a second.
+};
+
+using failed_messages_actor = caf::typed_actor<
+  // From the courier; see `storage::outbox_listener`.
+  caf::reacts_to<storage::outbox_owned>, caf::reacts_to<storage::outbox_grew>,
+  caf::replies_to<list_failed>::with<failed_list>,
+  caf::replies_to<change_failed>::with<failed_changed>,
+  // Private: the actor's own timer.
+  caf::reacts_to<caf::tick_atom, std::uint64_t>>;
+
+class failed_messages_state {
+public:
+  static inline constexpr const char* name = "failed-messages";
+  using pointer = failed_messages_actor::stateful_pointer<failed_messages_state>;
+
+  explicit failed_messages_state(pointer self) : self_{self} {}
+  void start(const courier_environment* environment, parts::journal_writer journal);
+
+  void on(const storage::outbox_owned& x);
+  void on(storage::outbox_grew& x);
+  caf::result<failed_list> on(const list_failed& x);
+  caf::result<failed_changed> on(const change_failed& x);
+  void tick(std::uint64_t number);
+
+private:
+  /// The failed messages for one service.
+  struct tally {
+    std::size_t count = 0;
+    std::size_t unhandled = 0;       // They have no failure method.
+    std::uint64_t handled_at_ms = 0; // Of the last one that has.
+    std::uint64_t first_expiry_ms = std::numeric_limits<std::uint64_t>::max();
+
+    void add(const outgoing_message& x);
+  };
+  using tallies = std::map<std::string, tally>;
+
+  struct recount {
+    tallies so_far;
+    message_place passed; // Later rows are yet to be read.
+  };
+  struct owned_shard {
+    storage::outbox_reader reader;
+    tallies services{};
+    std::shared_ptr<recount> counting{};
+    time_point count_at = time_point::max();
+  };
+
+  /// Reads the failed messages of some shards, page by page.
+  struct walk {
+    /// Calls `go_on` with whether the next page is wanted.
+    using visitor = std::function<void(
+      std::vector<failed_row> rows, const std::optional<storage::outbox_place>& next,
+      const std::function<void(bool)>& go_on)>;
+
+    std::vector<std::pair<shard_id, storage::outbox_reader>> shards;
+    std::string id; // Empty: all.
+    visitor visit;
+    std::function<void(const error&)> done;
+  };
+
+  void walk_all(
+    const std::string& id, walk::visitor visit, std::function<void(const error&)> done);
+  void read_page(const std::shared_ptr<walk>& x, const storage::outbox_place& from);
+  [[nodiscard]] std::vector<failed_row>
+  failed_in(std::vector<storage::outbox_row>& rows) const;
+  void change(const failed_row& x, bool retry, const rows_answered& done);
+  void count_again(shard_id shard);
+  void tell(const failed_row& x);
+  void show();
+  [[nodiscard]] actors::node_clock& clock() const {
+    return *environment_->calls->context->clock;
+  }
+  [[nodiscard]] std::uint64_t wall_ms() const {
+    return storage::to_wall_ms(clock().wall_time());
+  }
+
+  pointer self_;
+  const courier_environment* environment_ = nullptr;
+  parts::journal_writer journal_;
+  counter* set_aside_ = nullptr;
+  gauge* kept_ = nullptr;
+  std::optional<service_alerts> unhandled_;
+  std::optional<service_alerts> handled_;
+  std::map<shard_id, owned_shard> shards_;
+  std::map<std::string, time_point> told_at_; // By service.
+  actors::wake_timer timer_;
+};
+
+/// Spawn function.
+/// @pre `environment` outlives the actor.
+failed_messages_actor::behavior_type make_failed_messages(
+  failed_messages_state::pointer self, const courier_environment* environment,
+  const courier_actor& courier, parts::journal_writer journal);
+
+} // namespace troupe::router
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::list_failed)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::failed_list)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::change_failed)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::failed_changed)

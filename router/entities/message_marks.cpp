@@ -1,0 +1,77 @@
+#include "router/entities/message_marks.hpp"
+
+#include <charconv>
+#include <string>
+#include <string_view>
+
+#include <fmt/format.h>
+
+namespace troupe::router {
+
+namespace {
+
+constexpr auto predecessor_name = std::string_view{"entity after"};
+constexpr auto failed_message_name = std::string_view{"entity failed"};
+
+// Attachments are texts.
+std::string as_hex_digits(std::string_view bytes) {
+  constexpr auto digits = std::string_view{"0123456789abcdef"};
+  auto result = std::string{};
+  result.reserve(2 * bytes.size());
+  for (const auto each : bytes) {
+    result += digits[static_cast<std::uint8_t>(each) >> 4U];
+    result += digits[static_cast<std::uint8_t>(each) & 15U];
+  }
+  return result;
+}
+
+std::string from_hex_digits(std::string_view text) {
+  auto result = std::string{};
+  for (; text.size() >= 2; text.remove_prefix(2)) {
+    auto each = std::uint8_t{0};
+    std::from_chars(text.data(), text.data() + 2, each, 16);
+    result += static_cast<char>(each);
+  }
+  return result;
+}
+
+} // namespace
+
+void mark_predecessor(attachments& to, const call_id& earlier) {
+  to.insert_or_assign(
+    std::string{predecessor_name},
+    fmt::format("{}{}", to_string(earlier.caller.value()), earlier.number));
+}
+
+std::optional<call_id> predecessor_in(const attachments& x) {
+  constexpr auto caller_digits = std::size_t{32};
+  const auto found = x.find(predecessor_name);
+  if (found == x.end() || found->second.size() <= caller_digits)
+    return std::nullopt;
+  const auto& text = found->second;
+  auto caller = uuid{};
+  if (!parse(std::string_view{text}.substr(0, caller_digits), caller))
+    return std::nullopt;
+  auto result = call_id{caller_id{caller}, 0};
+  std::from_chars(text.data() + caller_digits, text.data() + text.size(), result.number);
+  return result;
+}
+
+void mark_failed_message(attachments& to, const outgoing_message& failed) {
+  const auto told = outgoing_message{
+    .service = failed.service,
+    .method = failed.method,
+    .content = failed.content,
+    .failure = failed.failure};
+  to.insert_or_assign(std::string{failed_message_name}, as_hex_digits(encode(told)));
+}
+
+std::optional<outgoing_message> failed_message_in(const attachments& x) {
+  const auto found = x.find(failed_message_name);
+  if (found == x.end())
+    return std::nullopt;
+  auto result = decode_message(from_hex_digits(found->second));
+  return result && result->failure ? result : std::nullopt;
+}
+
+} // namespace troupe::router

@@ -1,0 +1,57 @@
+/// Lists that each node has a part of, for the questions and commands of this folder.
+#pragma once
+
+#include "actors/parts/command.hpp"
+#include "cluster/membership/ask_peer_actor.hpp"
+
+#include <chrono>
+#include <cstddef>
+#include <memory>
+#include <string>
+#include <utility>
+
+namespace troupe::router {
+
+/// A node that takes longer is named as one that did not answer.
+inline constexpr auto node_rows_deadline = duration{std::chrono::seconds{2}};
+
+/// Collects the rows of all nodes in one reply, and names the nodes that do not answer.
+template <class Own, class Query, class Rows>
+void collect_node_rows(
+  const parts::asked& in, const Own& question, const parts::answer<Query>& to, Rows rows,
+  duration deadline = node_rows_deadline) {
+  const auto all = std::make_shared<typename Query::Reply>();
+  cluster::ask_all<Own>(
+    in, question, deadline,
+    [all, rows](const std::string& node, expected<typename Own::Reply> x) {
+      if (!x) {
+        all->add_silent_nodes(node);
+        return;
+      }
+      all->set_count(all->count() + x->count());
+      for (auto& row : *rows(*x)) {
+        row.set_node(node);
+        rows(*all)->Add()->Swap(&row);
+      }
+    },
+    [all, to](const error& why) {
+      if (why)
+        to.fail(why);
+      else
+        to(std::move(*all));
+    });
+}
+
+/// Says in a last row what the table does not show.
+template <class Names>
+void add_node_notes(std::size_t count, const Names& silent, parts::text_table& out) {
+  if (count > out.rows.size())
+    out.rows.push_back(
+      {{"and " + std::to_string(count - out.rows.size()) + " more", parts::tone::faint}});
+  for (const auto& node : silent)
+    out.rows.push_back({{node + " does not answer", parts::tone::warning}});
+  for (auto& row : out.rows)
+    row.resize(out.columns.size());
+}
+
+} // namespace troupe::router

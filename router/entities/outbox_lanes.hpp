@@ -1,0 +1,132 @@
+/// The messages of one shard that are in memory, in their order.
+///
+/// A *lane* has the messages that must arrive one after the other: those from one entity to
+/// another, the events of one entity that are not split yet, or its events for one entity.
+/// Every other message is a lane of its own.
+///
+/// Only some messages fit into the memory. A lane keeps its first ones, and knows from where on
+/// it lacks some. The memory is shared evenly between services, and then between their
+/// entities. Messages that fail give way first.
+///
+/// Pure. Not thread-safe. Cost: O(log messages), and `make_room` O(messages log messages) each
+/// time that it frees a sixteenth of the memory.
+#pragma once
+
+#include "router/entities/delivery_turns.hpp"
+#include "router/entities/outbox_reading.hpp"
+#include "router/entities/outgoing_message.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <limits>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace troupe::router {
+
+struct stored_message {
+  message_place where;
+  std::string bytes;
+  std::uint64_t version = 0; ///< Of the row.
+};
+
+class outbox_lanes {
+public:
+  static constexpr auto behind_all
+    = message_order{std::numeric_limits<std::uint64_t>::max(), 0};
+
+  /// Messages of a lane that are sent together.
+  static constexpr std::size_t burst_max = 128;
+
+  struct lane;
+
+  struct entry {
+    message_place where;
+    outgoing_message what; ///< With `failure`, it is to be set aside.
+    bool readable = true;
+    std::uint64_t version = 0; ///< Of the row.
+    message_order order{};
+    std::size_t bytes = 0;
+    time_point since;
+    lane* in = nullptr; ///< Null: only its row is left to delete.
+
+    // For the user of the class.
+    bool busy = false;  ///< Something is under way, so it stays in memory.
+    bool leads = false; ///< It is the first of its burst.
+    bool dropped = false;
+    std::uint32_t failures = 0;
+    duration failing{}; ///< The pauses after errors that may last.
+    duration missing{}; ///< The pauses after its method was missing or forbidden.
+    std::string last_error{};
+  };
+
+  struct lane {
+    message_place name;
+    std::string service; ///< Empty for events that are not split yet.
+    bool ordered = false;
+    std::map<std::pair<message_order, std::string>, entry*> messages{};
+    message_order sure_below = behind_all;   ///< All earlier messages are in memory.
+    message_order missing_from = behind_all; ///< Left on disk since its slot was read.
+
+    // For the user of the class.
+    std::size_t busy = 0; ///< Answers that it waits for.
+    std::size_t burst = burst_max;
+    bool got_no_answer = false;
+    bool probes = false;
+    std::optional<time_point> paused_until{};
+    std::uint64_t ticket = 0;
+    receiver_name to{}; ///< Of the ticket, and then of the burst.
+
+    [[nodiscard]] entry& first() const { return *messages.begin()->second; }
+  };
+
+  /// Lanes that have changed. One that has become empty stays until `close`.
+  using changed = std::vector<message_place>;
+
+  /// @pre `config` and `reading` outlive the object.
+  outbox_lanes(const outbox_config& config, outbox_reading& reading)
+      : config_{&config}, reading_{&reading} {}
+
+  /// Returns null if the message is known, or stays on disk.
+  lane* add(stored_message x, time_point now);
+  [[nodiscard]] changed make_room(time_point now);
+
+  void leave_lane(entry& x);
+  void forget(entry& x);
+  /// @pre it has no messages.
+  void close(lane& x, time_point now);
+
+  void reading_begins(const storage::slot_range& slots);
+  [[nodiscard]] changed reading_ended(const storage::slot_range& slots);
+  void slots_arrived(const storage::slot_range& slots);
+
+  [[nodiscard]] bool has_room_for(const std::string& service) const;
+  [[nodiscard]] lane* find_lane(const message_place& name);
+  [[nodiscard]] std::map<message_place, entry>& messages() { return messages_; }
+  [[nodiscard]] const std::map<message_place, entry>& messages() const {
+    return messages_;
+  }
+
+private:
+  struct usage {
+    std::size_t count = 0;
+    std::size_t bytes = 0;
+  };
+
+  [[nodiscard]] std::vector<lane*> lanes_in(const storage::slot_range& slots);
+  /// Those that may leave the memory, the most valuable first.
+  [[nodiscard]] std::vector<entry*> ranked();
+  void note_missing(lane& x, const message_order& from, time_point now);
+
+  const outbox_config* config_;
+  outbox_reading* reading_;
+  std::map<message_place, entry> messages_;
+  std::map<message_place, lane> lanes_;
+  std::map<std::string, usage> services_; // Of the messages in lanes.
+  std::size_t bytes_ = 0;
+};
+
+} // namespace troupe::router

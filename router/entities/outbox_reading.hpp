@@ -1,0 +1,97 @@
+/// Knows which slots of a shard have messages that are only on disk, and plans their reading.
+///
+/// Keys do not have the order of messages. So a slot is read to its end before anybody relies
+/// on knowing the first message of a lane (`outbox_lanes`) in it.
+///
+/// Pure. Not thread-safe. Memory: O(slots x services) while messages do not fit into memory.
+#pragma once
+
+#include "actors/base/time.hpp"
+#include "router/entities/message_place.hpp"
+#include "router/entities/outbox_config.hpp"
+#include "storage/model/record.hpp"
+
+#include <deque>
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+
+namespace troupe::router {
+
+class outbox_reading {
+public:
+  struct page {
+    message_place from;
+    slot last;
+    bool is_first
+      = false; ///< What was left on disk in its slots so far will be seen again.
+  };
+
+  /// Whether a service has few messages in memory.
+  using has_room = std::function<bool(const std::string& service)>;
+
+  /// At first, all slots are unread. @pre `config` outlives the object.
+  explicit outbox_reading(const outbox_config& config) : config_{&config} {}
+
+  void slots_arrived(const storage::slot_range& x) { unread_.push_back(x); }
+
+  /// A message did not fit into the memory.
+  void left_on_disk(slot in, const std::string& service, time_point now);
+  /// The same, and its lane is not in memory either.
+  void lane_left_on_disk(slot in, const std::string& service, time_point now);
+  /// A lane leaves the memory before its slot was read to the end.
+  void lane_left_unsure(slot in, const std::string& service);
+  /// A lane waits until the slot is read.
+  void hurry(slot in) { wanted_.insert(in); }
+
+  /// Whether a lane that is not in memory may have messages that no planned page has.
+  [[nodiscard]] bool may_lack_lane(slot in, const std::string& service) const;
+  /// Whether pages are planned that may have messages of a lane that is not in memory.
+  [[nodiscard]] bool may_bring_lane(slot in, const std::string& service) const;
+  /// Whether the slot is being read, or was never read.
+  [[nodiscard]] bool is_pending(slot in) const;
+
+  /// Returns the page to read now, if any. Report with `page_read` or `page_failed`.
+  [[nodiscard]] std::optional<page> next(time_point now, const has_room& room_for);
+  /// Returns the slots of which all rows were seen.
+  [[nodiscard]] std::optional<storage::slot_range>
+  page_read(std::optional<message_place> next_from);
+  void page_failed(time_point now);
+
+  [[nodiscard]] bool is_reading() const { return reading_; }
+  [[nodiscard]] time_point wake_at() const;
+
+private:
+  struct scan {
+    storage::slot_range rest; // Not known to be complete.
+    message_place from;
+    bool is_first_time = false;
+    std::set<std::string> services{}; // Else those whose lanes it may bring.
+  };
+
+  [[nodiscard]] bool is_unread(slot in) const;
+  [[nodiscard]] std::optional<slot> choose(time_point now, const has_room& room_for);
+  void begin(const storage::slot_range& slots, bool is_first_time);
+
+  const outbox_config* config_;
+  std::deque<storage::slot_range> unread_{{slot{0}, slot{storage::slot_count - 1}}};
+  std::optional<scan> scan_;
+  bool reading_ = false;
+  time_point read_at_ = time_point::min(); // After a page has failed.
+
+  std::map<std::string, std::set<slot>> gaps_; // Slots with messages on disk, by service.
+  std::map<slot, std::set<std::string>> absent_; // Services with whole lanes on disk.
+  slot last_gap_{0};                             // Slots take turns.
+  std::optional<time_point> refill_at_;          // The memory was full a moment before.
+
+  std::set<slot> wanted_; // They become urgent together, once per `retry_after`.
+  std::set<slot> urgent_;
+  time_point urgent_at_ = time_point::min();
+
+  std::set<slot> sweep_; // All gaps are read once per `retry_after_max`.
+  time_point sweep_at_ = time_point::max();
+};
+
+} // namespace troupe::router
