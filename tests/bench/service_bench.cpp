@@ -52,6 +52,63 @@ class counter final : public counting::Counter {
   troupe::state<counting::Count> count_{*this};
 };
 
+/// Each call is a durable write, as for `counter`. A run ends at the entity "0".
+class relay final : public counting::Relay {
+  static constexpr auto ring_size = 16;
+  static constexpr auto flood_step = std::uint64_t{128};
+
+  static std::int64_t machine_ns() {
+    return std::chrono::nanoseconds{std::chrono::steady_clock::now().time_since_epoch()}
+      .count();
+  }
+
+  static counting::Baton begun(counting::Baton x) {
+    if (x.began_ns() == 0)
+      x.set_began_ns(machine_ns());
+    return x;
+  }
+
+  troupe::result<counting::Baton> Pass(const counting::Baton& x) override {
+    if (x.left() > 0) {
+      auto next = begun(x);
+      next.set_left(x.left() - 1);
+      next.set_name(std::to_string(next.left() % ring_size));
+      later(relays_.Pass(next));
+    }
+    return Take(x);
+  }
+
+  troupe::result<counting::Baton> Flood(const counting::Baton& x) override {
+    auto next = begun(x);
+    next.set_name("0");
+    while (next.left() > 0 && x.left() - next.left() < flood_step) {
+      next.set_left(next.left() - 1);
+      later(relays_.Take(next));
+    }
+    next.set_name(x.name());
+    if (next.left() > 0)
+      later(relays_.Flood(next));
+    return counting::Baton{};
+  }
+
+  troupe::result<counting::Baton> Take(const counting::Baton& x) override {
+    auto& state = state_.change();
+    state.set_count(state.count() + 1);
+    if (x.left() == 0) {
+      state.set_run(x.run());
+      state.set_took_ns(machine_ns() - x.began_ns());
+    }
+    return counting::Baton{};
+  }
+
+  troupe::result<counting::Baton> Read(const counting::Baton&) override {
+    return *state_;
+  }
+
+  troupe::state<counting::Baton> state_{*this};
+  counting::Relay::client relays_{*this};
+};
+
 /// Orders jobs that are all due at the same time.
 class planner final : public counting::Planner {
   using clock = std::chrono::steady_clock;
@@ -162,9 +219,9 @@ router::service_definition driver_service() {
 std::vector<router::service_definition>
 make_services(const apps::service_environment& node) {
   auto result
-    = provides("counter")
-        ? apps::services_of(troupe::app{"bench"}.serve<counter>().serve<planner>())(node)
-        : std::vector<router::service_definition>{};
+    = provides("counter") ? apps::services_of(
+        troupe::app{"bench"}.serve<counter>().serve<relay>().serve<planner>())(node)
+                          : std::vector<router::service_definition>{};
   if (provides("driver"))
     result.push_back(driver_service());
   if (provides("echo"))
