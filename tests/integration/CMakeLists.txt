@@ -67,6 +67,8 @@ troupe_script_test(service_settings_test 1 25 FOLDERS router/calls router/docume
   NEEDS counter_app)
 troupe_script_test(calls_memory_test 4 5 FOLDERS router/calls NEEDS service_bench)
 troupe_script_test(busy_service_test 4 17 FOLDERS router/calls actors/engine NEEDS counter_app)
+troupe_script_test(overload_test 1 10 FOLDERS router/calls NEEDS ticker_app)
+troupe_script_test(streams_test 1 25 FOLDERS router/calls apps/kit NEEDS ticker_app)
 troupe_script_test(call_failover_test ALONE 5 FOLDERS router/calls registry NEEDS counter_app)
 troupe_script_test(leave_under_load_test 2 22 FOLDERS router/calls apps/node NEEDS counter_app)
 troupe_script_test(rolling_test 2 39 FOLDERS router/calls apps/local NEEDS counter_app)
