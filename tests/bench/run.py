@@ -17,6 +17,7 @@ from choice_table import bench_choices
 from http_table import bench_http
 from jobs_table import bench_jobs
 from measure import BUSY, Comparison, tell
+from messages_table import bench_messages
 from processes import run
 from sql_table import bench_sql
 from tables import (bench_calls, bench_entities, bench_get, bench_hashes, bench_keys,
@@ -25,7 +26,8 @@ from tables import (bench_calls, bench_entities, bench_get, bench_hashes, bench_
 ROOT = Path(__file__).resolve().parents[2]
 COMPARISONS = {"get": bench_get, "set": bench_set, "hashes": bench_hashes,
                "calls": bench_calls, "remote_calls": bench_remote_calls,
-               "entities": bench_entities, "keys": bench_keys, "sql": bench_sql}
+               "entities": bench_entities, "messages": bench_messages,
+               "keys": bench_keys, "sql": bench_sql}
 
 
 def prepare(build):
