@@ -24,7 +24,7 @@ class Side:
     name: str
     run: Callable  # Takes a number of operations; returns their seconds and p50 in us.
     processes: list  # Their CPU time counts.
-    clients: tuple = ()  # Load generators that run all the time: their CPU time does not.
+    clients: tuple = ()  # Other programs of the benchmark that run all the time: theirs does not.
 
     def measure(self, count):
         """Operations per second, p50 in us, and CPU time per operation in us."""

@@ -76,7 +76,7 @@ def bench_sql(programs, comparison):
                 fail(prepared.stdout + prepared.stderr)
             ratios = []
             for what, (test, *options) in TESTS.items():
-                ours = Side("troupe", run_sysbench(port, test, *options), [cluster])
+                ours = Side("troupe", run_sysbench(port, test, *options), [cluster], (group,))
                 times = comparison.add(
                     what, ours,
                     Side("HAProxy", run_sysbench(haproxy.port, test, *options), [haproxy]))

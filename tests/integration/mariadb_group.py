@@ -116,6 +116,9 @@ class MariadbGroup:
             ["mariadb", "--no-defaults", "-uroot", "-S", f"{self.folder}/{server}.sock", "-NB",
              "-e", statements], capture_output=True, text=True, timeout=60, check=False)
 
+    def pids(self):
+        return [process.pid for process in self.processes.values()]
+
     def sql(self, server, statements):
         """Executes statements directly on a server, as its administrator."""
         ran = self.client(server, statements)
