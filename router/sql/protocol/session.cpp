@@ -470,9 +470,14 @@ void sql_session::take_last(
   const auto is_held_elsewhere = last_.of_warnings != holder_of(side);
   const auto may_clear = !is_transparent(what) && what.verb != sql_verb::select
                          && what.verb != sql_verb::set && is_held_elsewhere
-                         && !what.has(sql_asks_warnings);
+                         && !what.has(sql_asks_warnings)
+                         && (!what.has(sql_defines_database) || what.has(sql_many));
+  const auto had_warnings
+    = last_.of_warnings != holder::session || !last_.warnings.empty();
   if (!is_list && (has_warnings || what.clears_warnings() || may_clear)) {
-    last_.of_warnings = has_warnings ? holder_of(side) : holder::session;
+    last_.of_warnings = has_warnings                              ? holder_of(side)
+                        : what.clears_warnings() || !had_warnings ? holder::session
+                                                                  : holder::nobody;
     last_.warnings.clear();
     last_.cause.clear();
     last_.warning_count = last_.error_count = 0;

@@ -221,9 +221,10 @@ public:
     if (result_.has(sql_many)) { // Nothing is known about the order of their effects.
       result_.verb = sql_verb::other;
       result_.traits &= ~std::uint32_t{sql_unlocks_tables | sql_shows_warnings};
-      if (result_.has(sql_for_itself))
-        mark(sql_pins);
     }
+    // The reports of lasting changes cannot be told from those of the temporary values.
+    if (result_.has(sql_for_itself) && result_.has(sql_many | sql_calls_routine))
+      mark(sql_pins);
     result_.hint = words_.hint();
     return std::move(result_);
   }
@@ -238,6 +239,8 @@ private:
       begin();
     else if (count_ == 2)
       look_at_second();
+    if (traits_of_first(first_) == sql_defines && is_kind_next_)
+      look_at_kind();
     tables_.add(word_, next_, result_);
     if (word_.what == word_kind::variable)
       look_at_variable();
@@ -277,6 +280,30 @@ private:
       if (word_.is("statement") || word_.is("password") || word_.is("default"))
         result_.verb = sql_verb::other;
     }
+  }
+
+  /// What is created, altered, dropped or renamed.
+  void look_at_kind() {
+    switch (word_.id) {
+      case sql_id("index"):
+      case sql_id("sequence"):
+      case sql_id("table"):
+      case sql_id("view"):
+        mark(sql_defines_table);
+        break;
+      case sql_id("database"):
+      case sql_id("schema"):
+        mark(sql_defines_database);
+        break;
+      case sql_id("or"):
+      case sql_id("replace"):
+      case sql_id("temporary"):
+      case sql_id("unique"):
+        return;
+      default:
+        break;
+    }
+    is_kind_next_ = count_ == 1;
   }
 
   void look_at_subject() {
@@ -477,6 +504,7 @@ private:
   std::size_t count_ = 0; // Of its words.
   table_reader tables_;
   sql_statement result_;
+  bool is_kind_next_ = true;
   bool has_begun_ = false;
   bool has_values_ = false; // What follows may be an expression.
   bool is_after_limit_ = false;
@@ -500,7 +528,8 @@ bool sql_statement::is_within_transaction() const {
 }
 
 bool sql_statement::clears_warnings() const {
-  return has(sql_has_from) || verb == sql_verb::write || verb == sql_verb::show;
+  return has(sql_has_from | sql_defines_table) || verb == sql_verb::write
+         || verb == sql_verb::show;
 }
 
 sql_statement read_sql_statement(std::string_view text, const sql_syntax& syntax) {

@@ -63,6 +63,8 @@ enum sql_trait : std::uint32_t {
   sql_sets_reads = 1U << 26, ///< It assigns `@troupe_reads`.
   sql_asks_owner = 1U << 27, ///< Of a named lock.
   sql_shows_errors = 1U << 28,
+  sql_defines_table = 1U << 29, ///< Or a view, an index or a sequence.
+  sql_defines_database = 1U << 30,
 };
 
 struct sql_table_name {

@@ -257,6 +257,23 @@ TEST_CASE("sql session: warnings that are lost give an error") {
   CHECK(x.session.refusal(x.request("show warnings")) == sql_lost_last());
 }
 
+TEST_CASE("sql session: warnings at a slave outlast statements without tables") {
+  const auto after = [](const char* text) {
+    auto x = client{};
+    x.run(plain_read, reader, duplicate);
+    x.run(text, writer);
+    const auto question = x.request("show warnings");
+    if (x.session.refusal(question) == sql_lost_last())
+      return "unknown"s;
+    return x.session.needs_saved_reader(question) ? "kept"s : "removed"s;
+  };
+  CHECK(after("create database d") == "kept");
+  CHECK(after("create or replace table d (a int)") == "removed");
+  CHECK(after("create unique index i on t (a)") == "removed");
+  CHECK(after("create user view") == "unknown");
+  CHECK(after("call p()") == "unknown");
+}
+
 TEST_CASE("sql session: a statement is prepared again in its own database") {
   auto x = client{};
   const auto prepare = "\x16select ? from t"s;
