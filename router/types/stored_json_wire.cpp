@@ -56,7 +56,7 @@ private:
     return protobuf::util::OkStatus();
   }
 
-  void add(const v1::StoredMessage& x, protobuf::Type& to) {
+  void add(const v1::StoredType& x, protobuf::Type& to) {
     // The converter knows further types by name, but would need types outside of the record.
     const auto is_time
       = x.name() == "google.protobuf.Timestamp" || x.name() == "google.protobuf.Duration";

@@ -15,9 +15,9 @@ namespace {
 
 using v1::FieldForm;
 using v1::StoredField;
-using v1::StoredMessage;
+using v1::StoredType;
 
-const StoredField* with_number(const StoredMessage& in, std::uint32_t number) {
+const StoredField* with_number(const StoredType& in, std::uint32_t number) {
   const auto found = std::ranges::find(in.fields(), number, &StoredField::number);
   return found == in.fields().end() ? nullptr : &*found;
 }
@@ -50,8 +50,8 @@ bool has_had_form(const StoredField& x, const FieldForm& form) {
 struct field_rules {
   const v1::TypeRecord& stored_record;
   const v1::TypeRecord& declared_record;
-  const StoredMessage& stored;
-  const StoredMessage& declared;
+  const StoredType& stored;
+  const StoredType& declared;
 
   /// @param was Null if the number is new.
   [[nodiscard]] std::string problem(const StoredField* was, const StoredField& is) const {
@@ -206,7 +206,7 @@ private:
   }
 
   void merge_message(place at) {
-    const auto& none = StoredMessage::default_instance();
+    const auto& none = StoredType::default_instance();
     const auto& was = at.stored ? stored_.messages(static_cast<int>(*at.stored)) : none;
     const auto& is
       = at.declared ? declared_.messages(static_cast<int>(*at.declared)) : none;
