@@ -24,6 +24,11 @@ condition = "=> node=n1"
 force = true
 """
 
+LOOPBACK = """[[rule]]
+name = "local"
+condition = "host=127.0.0.0/8 =>"
+"""
+
 
 class RulesTest(LocalClusterTest):
     def setUp(self):
@@ -91,6 +96,34 @@ class RulesTest(LocalClusterTest):
         for action in ("check", "set"):
             self.fails(self.shell(f'rules {action} "{file}"'), 1, "3:1",
                        "did you mean 'callers'?")
+        file = self.write(ADMIT_ITSELF.replace('["Count"]', '["Count,Relay"]'))
+        for action in ("check", "set"):
+            self.fails(self.shell(f'rules {action} "{file}"'), 1, f"{file}:5:11: ", "a list")
+        self.fails(self.shell("service set test.Counter，Count retries=1 --unknown"), 2, "U+FF0C")
+
+        wait_until(lambda: "n1" in self.explain(1).splitlines()[0], "a provider")
+        file = self.write(ADMIT_ITSELF.replace('e = "test.Counter"', 'e = "test.counter"'))
+        for action in ("check", "set"):
+            self.assertIn(f"{file}:2:1: warning: rule 'only the counter': no node provides the "
+                          "service 'test.counter'; did you mean 'test.Counter'?",
+                          self.succeeds(self.shell(f'rules {action} "{file}"')).stdout)
+        self.assertIn("warning: no node provides", self.succeeds(
+            self.shell("service set test.Later retries=1 --unknown")).stdout)
+
+        for nothing in ("", "\ufeff# All gone.\r\n"):
+            self.fails(self.shell(f'rules set "{self.write(nothing)}"'), 1, "rule = []")
+        self.set_rules("rule = []\n")
+        self.assertEqual(self.succeeds(self.shell("rules show")).stdout, "rule = []\n")
+
+    def test_a_network_is_explained_and_survives_a_rollback(self):
+        wait_until(lambda: "n2" in self.explain().splitlines()[0], "a provider")
+        self.set_rules(LOOPBACK)
+        wait_until(lambda: "local: blocks the call" in self.explain(), "the rule on n2")
+        self.assertEqual(self.succeeds(self.shell("rules show")).stdout, LOOPBACK)
+        self.set_rules(FIRST_NODE)
+        wait_until(lambda: "near: " in self.explain(), "the next rule on n2")
+        self.succeeds(self.shell("rules rollback"))
+        wait_until(lambda: "local: blocks the call" in self.explain(), "the former rule on n2")
 
 
 if __name__ == "__main__":
