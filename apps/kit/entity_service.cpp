@@ -234,7 +234,8 @@ void entity_service::take(
     .deadline = runtime_.now() + arrived.remaining,
     .keyed = arrived.keyed && !is_timer,
     .is_message = is_message,
-    .after = is_message ? router::predecessor_in(arrived.attachments) : std::nullopt};
+    .after = is_message ? router::predecessor_in(arrived.attachments, arrived.id)
+                        : std::nullopt};
   later(key, [this, call](activation& x) { return x.call(call, runtime_.now()); });
   handle_events();
   if (!std::exchange(cleaning_, true))

@@ -286,8 +286,8 @@ std::optional<call_id> courier_state::deliver(
     .trace = trace_id{trace},
     .from_outbox = true,
     .id = id};
-  if (x.follows && previous)
-    mark_predecessor(call.attachments, *previous);
+  if (x.follows && id && previous)
+    mark_predecessor(call.attachments, *id, *previous);
   self_->request(caller_for(message.from), limit + patience, std::move(call))
     .then(
       [done](const external_answer& answer) { done(answer.why); },

@@ -37,20 +37,23 @@ std::string from_hex_digits(std::string_view text) {
 
 } // namespace
 
-void mark_predecessor(attachments& to, const call_id& earlier) {
+void mark_predecessor(attachments& to, const call_id& which, const call_id& earlier) {
   to.insert_or_assign(
-    std::string{predecessor_name},
-    fmt::format("{}{}", to_string(earlier.caller.value()), earlier.number));
+    std::string{predecessor_name}, fmt::format(
+                                     "{}{}{}", to_string(which.caller.value()),
+                                     to_string(earlier.caller.value()), earlier.number));
 }
 
-std::optional<call_id> predecessor_in(const attachments& x) {
+std::optional<call_id> predecessor_in(const attachments& x, const call_id& of) {
   constexpr auto caller_digits = std::size_t{32};
   const auto found = x.find(predecessor_name);
-  if (found == x.end() || found->second.size() <= caller_digits)
+  if (
+    found == x.end() || found->second.size() <= 2 * caller_digits
+    || !found->second.starts_with(to_string(of.caller.value())))
     return std::nullopt;
-  const auto& text = found->second;
+  const auto text = std::string_view{found->second}.substr(caller_digits);
   auto caller = uuid{};
-  if (!parse(std::string_view{text}.substr(0, caller_digits), caller))
+  if (!parse(text.substr(0, caller_digits), caller))
     return std::nullopt;
   auto result = call_id{caller_id{caller}, 0};
   std::from_chars(text.data() + caller_digits, text.data() + text.size(), result.number);

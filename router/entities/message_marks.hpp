@@ -11,9 +11,11 @@
 
 namespace troupe::router {
 
-/// Says that an entity must execute the message only after the call `earlier`.
-void mark_predecessor(attachments& to, const call_id& earlier);
-[[nodiscard]] std::optional<call_id> predecessor_in(const attachments& x);
+/// Says that an entity must execute the message `which` only after the call `earlier`. Calls that
+/// inherit the attachment have other ids, and so no predecessor.
+void mark_predecessor(attachments& to, const call_id& which, const call_id& earlier);
+[[nodiscard]] std::optional<call_id>
+predecessor_in(const attachments& x, const call_id& of);
 
 /// Tells a failure method the receiver, the request and the failure of `failed`.
 /// @pre `failed.failure` is set.

@@ -23,7 +23,8 @@ class FailedMessagesTest(BackedUpTest):
         self.first_up(3, "--program", MALL)
         node = self.nodes()[0]
         request = {"item": "lamp", "order": "<b>17"}  # It lacks a quantity.
-        self.ask(node, f"jobs add buy \"in 1 s\" message mall.Inventory Reserve {json.dumps(request)}")
+        self.ask(node, 'jobs add buy "in 1 s" message mall.Inventory Reserve '
+                       + json.dumps(request))
         wait_until(self.failed, "a failed message")
         [row] = self.failed()
         self.assertEqual((row["to"], row["code"]), ("mall.Inventory.Reserve", "invalid_argument"))

@@ -63,6 +63,14 @@ TEST_CASE(
   CHECK_FALSE(is_readable({.failure = refused_charge().failure}));
 }
 
+TEST_CASE("message_marks: a call that inherits the attachments has no predecessor") {
+  const auto call = [](std::uint64_t x) { return call_id{caller_id{uuid{x, x}}, x}; };
+  auto attached = attachments{};
+  mark_predecessor(attached, call(2), call(11));
+  CHECK(predecessor_in(attached, call(2)) == call(11));
+  CHECK_FALSE(predecessor_in(attached, call(3)));
+}
+
 TEST_CASE("failed_messages: the id of a message names its slot") {
   CHECK(slot_of_message(message_id(slot{16'383}, "key")) == slot{16'383});
   for (const auto* wrong : {"", "all", "400000000000", "00000000000g", "0000000000000"})
