@@ -37,43 +37,8 @@ def browser(port):
     return webdriver.Chrome(service=Service("/usr/bin/chromedriver", port=port), options=options)
 
 
-class ConsoleTest(LocalClusterTest):
-    def setUp(self):
-        super().setUp()
-        self.first_up(3, "--allow-inject", "--program", PROGRAMS / "counter_app",
-                      env=environment(COUNTER_DIR=str(self.folder)))
-        self.page = browser(self.base)
-        self.addCleanup(self.page.quit)
-        PICTURES.mkdir(exist_ok=True)
-
-    # -- the API, to compare the page with
-
-    def ask(self, what, node=1, body=None):
-        request = urllib.request.Request(
-            f"http://127.0.0.1:{self.base + 200 + node}/{what}",
-            None if body is None else json.dumps(body).encode(),
-            {"Content-Type": "application/json", "X-Troupe": "test"})
-        with urllib.request.urlopen(request, timeout=10) as reply:
-            return json.load(reply)
-
-    def session(self, path, method="GET", body=b""):
-        """Returns the status. docs/sessions.md has the paths."""
-        request = urllib.request.Request(
-            f"http://127.0.0.1:{self.base + 201}/sessions/{path}", body or None, method=method)
-        try:
-            with urllib.request.urlopen(request, timeout=10) as reply:
-                return reply.status
-        except urllib.error.HTTPError as refused:
-            return refused.code
-
-    def state_of(self, node):
-        return next(x["state"] for x in self.ask("api/members") if x["name"] == node)
-
-    def calls_at(self, node):
-        rows = self.ask("api/stats/router_provider_calls_total", node)
-        return sum(x["value"] for x in rows)
-
-    # -- the page
+class ConsolePage:
+    """For a LocalClusterTest with a browser in `page`."""
 
     def go(self, where):
         self.page.get(f"http://127.0.0.1:{self.base + 201}/#/{where}")
@@ -109,6 +74,43 @@ class ConsoleTest(LocalClusterTest):
 
     def picture(self, name):
         self.page.save_screenshot(str(PICTURES / f"{name}.png"))
+
+
+class ConsoleTest(ConsolePage, LocalClusterTest):
+    def setUp(self):
+        super().setUp()
+        self.first_up(3, "--allow-inject", "--program", PROGRAMS / "counter_app",
+                      env=environment(COUNTER_DIR=str(self.folder)))
+        self.page = browser(self.base)
+        self.addCleanup(self.page.quit)
+        PICTURES.mkdir(exist_ok=True)
+
+    # -- the API, to compare the page with
+
+    def ask(self, what, node=1, body=None):
+        request = urllib.request.Request(
+            f"http://127.0.0.1:{self.base + 200 + node}/{what}",
+            None if body is None else json.dumps(body).encode(),
+            {"Content-Type": "application/json", "X-Troupe": "test"})
+        with urllib.request.urlopen(request, timeout=10) as reply:
+            return json.load(reply)
+
+    def session(self, path, method="GET", body=b""):
+        """Returns the status. docs/sessions.md has the paths."""
+        request = urllib.request.Request(
+            f"http://127.0.0.1:{self.base + 201}/sessions/{path}", body or None, method=method)
+        try:
+            with urllib.request.urlopen(request, timeout=10) as reply:
+                return reply.status
+        except urllib.error.HTTPError as refused:
+            return refused.code
+
+    def state_of(self, node):
+        return next(x["state"] for x in self.ask("api/members") if x["name"] == node)
+
+    def calls_at(self, node):
+        rows = self.ask("api/stats/router_provider_calls_total", node)
+        return sum(x["value"] for x in rows)
 
     # -- the story
 

@@ -56,17 +56,21 @@ export const setAuthor = (name: string) =>
   localStorage.setItem(authorKey, name.replace(/[^\w.@-]/g, ""));
 
 /** Runs a command that changes something. */
-export function run<T>({ name, args = [], flags = {} }: Command): Promise<T> {
-  return request<T>(
-    "/api/" + name,
-    {
-      method: "POST",
-      headers: { "Content-Type": "application/json", "X-Troupe": author() },
-      body: JSON.stringify({ args, flags: Object.fromEntries(given(flags)) }),
-    },
-    changeDeadline,
-  );
+export function run<T>(what: Command): Promise<T> {
+  const unclear = "; the change may have been made or not";
+  return request<T>("/api/" + what.name, posted(what), changeDeadline, unclear);
 }
+
+/** Asks a question about users' data. Its keys can be any text, so they stay out of the address. */
+export function read<T>(what: Command): Promise<T> {
+  return request<T>("/api/" + what.name, posted(what), questionDeadline);
+}
+
+const posted = ({ args = [], flags = {} }: Command): RequestInit => ({
+  method: "POST",
+  headers: { "Content-Type": "application/json", "X-Troupe": author() },
+  body: JSON.stringify({ args, flags: Object.fromEntries(given(flags)) }),
+});
 
 /** Logs in with a key, as `troupe key make` prints it. */
 export function logIn(key: string): Promise<unknown> {
@@ -82,7 +86,12 @@ export function logOut(): Promise<unknown> {
   );
 }
 
-async function request<T>(path: string, init: RequestInit, deadline: number): Promise<T> {
+async function request<T>(
+  path: string,
+  init: RequestInit,
+  deadline: number,
+  unclear = "",
+): Promise<T> {
   try {
     const response = await fetch(path, {
       ...init,
@@ -92,7 +101,6 @@ async function request<T>(path: string, init: RequestInit, deadline: number): Pr
     return response.status === 204 ? (undefined as T) : ((await response.json()) as T);
   } catch (why) {
     if (why instanceof Refusal) throw why;
-    const unclear = init.body ? "; the change may have been made or not" : "";
     throw new Refusal("unreachable", "the node does not answer" + unclear);
   }
 }

@@ -24,6 +24,7 @@ import { Rules } from "./pages/rules";
 import { ServicePage } from "./pages/service";
 import { Services } from "./pages/services";
 import { Sessions } from "./pages/sessions";
+import { Stored } from "./pages/stored";
 import { Mark, type Tone } from "./parts";
 import { movedFrom, words } from "./route";
 import type { Database, Service, Shard } from "./types";
@@ -39,6 +40,8 @@ function page(): JSX.Element {
       <Services />
     );
   if (first === "jobs") return second ? <JobPage name={second} key={second} /> : <Jobs />;
+  if (first === "stored")
+    return <Stored words={words.value.slice(1)} key={JSON.stringify(words.value)} />;
   const others: Record<string, () => JSX.Element> = {
     "": Overview,
     rules: Rules,
@@ -138,6 +141,7 @@ function Rail() {
         {entry("services", "Services", [served, services.length], "warn")}
         {entry("rules", "Rules")}
         {entry("data", "Data", [mastered, shards.length])}
+        {entry("stored", "Stored")}
         {entry("front", "Front", [up, servers.length])}
         {entry("sessions", "Sessions")}
         {databases.length > 0 &&

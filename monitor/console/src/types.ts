@@ -255,3 +255,23 @@ export interface Api {
   user: { name: string; role: "none" | "operator" | "viewer" | "app" };
   commands: CommandInfo[];
 }
+
+export interface StoredName {
+  name: string;
+  kind: "entity" | "table";
+}
+
+export interface StoredValue {
+  key: string;
+  key_hex: string | null;
+  version: number;
+  size: number;
+  value: unknown;
+  hex: string | null;
+  problem: string | null;
+}
+
+export interface StoredPage {
+  items: StoredValue[];
+  next: string;
+}
