@@ -56,7 +56,7 @@ class folder final : public archive::Folder {
     return Page{};
   }
   result<Page> Expire(const Request&) override {
-    expire(troupe::in(5s));
+    set_expiry(troupe::in(5s));
     return Page{};
   }
   result<Page> ListTable(const Request& x) override {
