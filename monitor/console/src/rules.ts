@@ -35,9 +35,11 @@ function describe(x: Parsed): string {
   const or = x.force ? ", or fails" : "";
   return (
     (x.condition
-      ? String(x.condition).trim()
+      ? (x.percent === undefined ? "" : `${x.percent} % of: `) + String(x.condition).trim()
       : x.tag
-        ? `providers with the caller's ${x.tag}`
+        ? x.attached
+          ? `providers whose ${x.tag} is the attachment ${x.attached}`
+          : `providers with the caller's ${x.tag}`
         : "a script decides") +
     or +
     where

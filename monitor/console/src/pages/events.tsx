@@ -20,6 +20,7 @@ const kinds: Record<string, string[]> = {
     "capacity",
     "sessions",
     "backup",
+    "messages",
   ],
 };
 
