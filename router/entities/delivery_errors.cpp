@@ -2,6 +2,7 @@
 
 #include "router/calls/temporary_codes.hpp"
 #include "router/entities/subscription.hpp"
+#include "router/entities/timer.hpp"
 
 #include <cstddef>
 #include <string>
@@ -40,6 +41,8 @@ delivery_error kind_of_error(const error& why, const outgoing_message& what) {
   // These would have ended the first attempt of a call, too.
   if (what.call && (why == ec::not_found || why == ec::unauthorized))
     return delivery_error::refused;
+  if (what.method == timer_method && lacks_the_method(why, what))
+    return delivery_error::temporary; // Until the provider's node is upgraded.
   if (why == ec::unauthorized || lacks_the_method(why, what))
     return delivery_error::missing;
   // An entity has stored this answer, and would only repeat it.

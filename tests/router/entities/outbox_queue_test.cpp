@@ -1,3 +1,4 @@
+#include "router/entities/delivery_errors.hpp"
 #include "router/entities/entity_rows.hpp"
 #include "router/entities/outbox_queue.hpp"
 
@@ -207,7 +208,6 @@ TEST_CASE_FIXTURE(
   static_cast<void>(queue.drop(queue.list(1, now).at(0).id, now));
   refuse("a", ec::unreachable);
   add(mail("b"));
-  wait(1s);
   CHECK(delivered() == "shop.Mail.Send(b) ");
 }
 
@@ -319,6 +319,10 @@ TEST_CASE_FIXTURE(
   SUBCASE("no method") {
     CHECK(is_after(
       fail(ec::not_found, "shop.Book has no method 'Enter'"), config.missing_max));
+  }
+  SUBCASE("a timer waits for the upgrade of its provider") {
+    const auto why = fail(ec::not_found, "shop.Book has no method 'troupe.timer'");
+    CHECK(kind_of_error(why, {.method = "troupe.timer"}) == delivery_error::temporary);
   }
   SUBCASE("a rule") { CHECK(is_after(fail(ec::unauthorized, "x"), config.missing_max)); }
   SUBCASE("the answer of an entity") {
