@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """The ways to build an app: with troupe as a subproject, and with libraries of protos.
 
-BUILDING=full also builds examples/hello through FetchContent, which compiles all of troupe.
+BUILDING=full also builds examples/hello through FetchContent, which compiles all of troupe, and
+a second app with the shared protos.
 """
 
 import json
@@ -117,7 +118,7 @@ class Building(LocalClusterTest):
         commands = self.tool("ninja", "-C", built, "-t", "commands", "all").splitlines()
         sources = [line for line in commands if " -c " in line]
         of_troupe = [line for line in sources if "-ffp-contract=off" in line]
-        self.assertEqual([line for line in sources if "/tests/" in line or "mall" in line], [])
+        self.assertEqual([line for line in sources if "/tests/" in line or "/mall/" in line], [])
         self.assertLess(len(sources), 200)
         for line in of_troupe:
             self.assertIn(" -w ", line)
@@ -166,7 +167,7 @@ class Building(LocalClusterTest):
         built = self.configure(source, f"-DCMAKE_PREFIX_PATH={package}")
         self.assertIn("-lcrypt ", self.tool("ninja", "-C", built, "-t", "commands", "-s",
                                             "server_test"))
-        self.tool("ninja", "-C", built, "-j1", "server", "caller")
+        self.tool("ninja", "-C", built, "-j1", "server", "caller_protos_generated/own.pb.h")
         self.start(built / "server")
         hashed = self.call(built / "server", 'eu/a.Hash:2 Of {"text": "x"}')
         self.assertRegex(hashed["text"], "^ab.{11}$")
@@ -175,8 +176,10 @@ class Building(LocalClusterTest):
         with opener.open(f"http://{node['http']}/svc/eu/a.Hash:2/Of", b'{"text": "x"}',
                          timeout=60) as response:
             self.assertEqual(json.load(response), hashed)
-        self.assertEqual(self.tool(built / "caller", node["link"], "2", 20), hashed["text"])
-        self.assertEqual(self.tool(built / "caller", node["link"], "1", 1), "unreachable")
+        if FULL:
+            self.tool("ninja", "-C", built, "caller")
+            self.assertEqual(self.tool(built / "caller", node["link"], "2", 20), hashed["text"])
+            self.assertEqual(self.tool(built / "caller", node["link"], "1", 1), "unreachable")
 
         with open(source / "CMakeLists.txt", "a", encoding="utf-8") as file:
             file.write("troupe_app(wrong SOURCES caller.cpp PROTOS ../outside.proto)\n")
