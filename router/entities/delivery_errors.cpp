@@ -1,5 +1,6 @@
 #include "router/entities/delivery_errors.hpp"
 
+#include "router/calls/entity_key.hpp"
 #include "router/calls/temporary_codes.hpp"
 #include "router/entities/subscription.hpp"
 #include "router/entities/timer.hpp"
