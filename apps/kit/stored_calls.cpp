@@ -3,7 +3,6 @@
 #include "router/calls/entity_key.hpp"
 #include "router/entities/message_marks.hpp"
 #include "router/entities/subscription.hpp"
-#include "router/entities/timer.hpp"
 #include "router/entities/timer.pb.h"
 
 #include <stdexcept>

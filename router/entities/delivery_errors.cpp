@@ -3,7 +3,6 @@
 #include "router/calls/entity_key.hpp"
 #include "router/calls/temporary_codes.hpp"
 #include "router/entities/subscription.hpp"
-#include "router/entities/timer.hpp"
 
 #include <cstddef>
 #include <string>
