@@ -54,7 +54,7 @@ class Actors(LocalClusterTest):
         for _ in range(5):
             self.call("delete")
         wait_until(lambda: self.call("call", 1) == "not_found", "the actor is withdrawn")
-        wait_until(lambda: "actor_withdrawn" in self.shell("alerts"), "the alert")
+        wait_until(lambda: "adder has failed too often" in self.shell("alerts"), "the alert")
         self.assertIn("the actor adder threw: as ordered",
                       (self.directory / "n1" / "log").read_text("utf-8"))
 
