@@ -32,7 +32,7 @@ TEST_CASE("completion: each place in a line has its candidates") {
     {"  s",
      {2,
       {"series", "service", "services", "sessions", "set", "shard", "shards", "slots",
-       "sql", "stats", "status", "subscriptions"}}},
+       "sql", "state", "stats", "status", "stored", "subscriptions"}}},
     {"x", {0, {}}},
     {"shards ", {7, {"0", "1"}}},
     {"get ", {4, {}}},
