@@ -65,7 +65,11 @@ error take_flag(std::span<std::string>& rest, typed_command& x) {
   const auto takes_value = !found->value().empty();
   if (takes_value && rest.size() == 1)
     return misuse(name + " needs " + found->value() + "; usage: " + usage_of(x.what));
-  x.given.flags[name] = takes_value ? rest[1] : std::string{};
+  auto& value = x.given.flags[name];
+  if (found->value() == "NAME=VALUE" && !value.empty()) // Such a flag takes a list.
+    value += ',' + rest[1];
+  else
+    value = takes_value ? rest[1] : std::string{};
   rest = rest.subspan(takes_value ? 2 : 1);
   return {};
 }

@@ -62,8 +62,8 @@ troupe_script_test(access_test 1 12 FOLDERS router/access actors/access cluster/
   NEEDS counter_app)
 
 # Calls and apps.
-troupe_script_test(rules_test 1 8 FOLDERS router/rules router/documents NEEDS counter_app)
-troupe_script_test(entrances_test 1 6 FOLDERS router/calls router/front router/redis/port
+troupe_script_test(rules_test 1 14 FOLDERS router/rules router/documents NEEDS counter_app)
+troupe_script_test(entrances_test 1 10 FOLDERS router/calls router/front router/redis/port
   NEEDS attached_app)
 troupe_script_test(service_settings_test 1 25 FOLDERS router/calls router/documents registry
   NEEDS counter_app)

@@ -71,8 +71,8 @@ class EntrancesTest(LocalClusterTest):
             self.assertIn("the options of CALL", self.redis("{}", "ATTACH", "a"))
         with self.subTest("the shell"):
             call = f"call shop.Stock Read {SLOW}"
-            self.assertIn("a=1;b=2;", self.succeeds(
-                self.shell(call + " --attach a=1,b=2 --deadline 30s")).stdout)
+            self.assertIn("a=1;b=2;c=3;", self.succeeds(
+                self.shell(call + " --attach a=1,b=2 --attach c=3 --deadline 30s")).stdout)
             self.fails(self.shell(call + " --attach caller=root"), 1, "only nodes")
             self.fails(self.shell(call + " --deadline 2min"), 1, "--timeout")
             self.assertRegex(self.succeeds(

@@ -51,8 +51,10 @@ TEST_CASE("command: what is wrong is named, with the nearest right word") {
     {"help membrs", "unknown command 'membrs'; did you mean members?"},
     {"  ", "no command; 'help' lists all"},
     {"get 'x", "the quote ' is not closed"},
-    {"call", "call needs SERVICE; usage: call SERVICE METHOD [JSON] [--idempotent]"},
-    {"call s", "call needs METHOD; usage: call SERVICE METHOD [JSON] [--idempotent]"},
+    {"call", "call needs SERVICE; usage: call SERVICE METHOD [JSON] [--idempotent] "
+             "[--attach NAME=VALUE] [--deadline TIME]"},
+    {"call s", "call needs METHOD; usage: call SERVICE METHOD [JSON] [--idempotent] "
+               "[--attach NAME=VALUE] [--deadline TIME]"},
     {"stats --minutes", "--minutes needs N; usage: stats [PREFIX] [--minutes N]"},
     {"stats --minute 5", "stats has no flag '--minute'; did you mean --minutes?"},
   };
@@ -73,7 +75,10 @@ TEST_CASE("command: blank lines and comments have nothing to run") {
 TEST_CASE("command: usage shows arguments and flags") {
   CHECK(usage_of(*all.find("status")) == "status");
   CHECK(usage_of(*all.find("members")) == "members [NAME]");
-  CHECK(usage_of(*all.find("call")) == "call SERVICE METHOD [JSON] [--idempotent]");
+  CHECK(
+    usage_of(*all.find("call"))
+    == "call SERVICE METHOD [JSON] [--idempotent] "
+       "[--attach NAME=VALUE] [--deadline TIME]");
   CHECK(usage_of(*all.find("stats")) == "stats [PREFIX] [--minutes N]");
 }
 
