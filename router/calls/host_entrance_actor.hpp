@@ -23,6 +23,7 @@
 #include <mutex>
 #include <optional>
 #include <string>
+#include <thread>
 #include <vector>
 
 #include <caf/actor_control_block.hpp>
@@ -61,6 +62,10 @@ public:
   statistics_of(std::size_t method) const {
     return statistics_[method];
   }
+
+  /// The thread in which the host runs code of its service at the moment. Not a variable of that
+  /// thread, because in a simulation several hosts may be blocked in the same one.
+  std::atomic<std::thread::id> running_in;
 
 private:
   enum class phase : std::uint8_t { closed, open, serving };

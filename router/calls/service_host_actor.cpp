@@ -7,7 +7,9 @@
 #include "storage/catalog/placement.hpp"
 
 #include <algorithm>
+#include <atomic>
 #include <exception>
+#include <thread>
 #include <utility>
 
 #include <caf/actor_cast.hpp>
@@ -31,9 +33,6 @@ using invoker = caf::typed_actor<caf::reacts_to<invocation_result>>;
 invocation_result refusal(const invocation& x, outcome how, ec code, std::string why) {
   return {x.id, x.attempt, how, {}, code, std::move(why)};
 }
-
-/// The host that this thread executes at the moment.
-thread_local const service_host_state* host_of_thread = nullptr;
 
 } // namespace
 
@@ -86,14 +85,17 @@ void service_host_state::start(
 template <class Event>
 void service_host_state::take(const Event& event) {
   struct turn {
-    explicit turn(const service_host_state* x)
-        : before{std::exchange(host_of_thread, x)} {}
+    explicit turn(std::atomic<std::thread::id>& x)
+        : thread{x}, before{x.load(std::memory_order_relaxed)} {
+      thread.store(std::this_thread::get_id(), std::memory_order_relaxed);
+    }
     turn(const turn&) = delete;
     turn& operator=(const turn&) = delete;
-    ~turn() { host_of_thread = before; }
-    const service_host_state* before;
+    ~turn() { thread.store(before, std::memory_order_relaxed); }
+    std::atomic<std::thread::id>& thread;
+    std::thread::id before;
   };
-  const auto now_here = turn{this};
+  const auto now_here = turn{entrance_->running_in};
   event();
   end_if_finished();
 }
@@ -305,9 +307,12 @@ void service_host_state::execute(
   std::uint64_t number, const invocation& x, const method_definition& method) {
   auto respond = std::optional<responder>{};
   if (!method.open)
-    respond.emplace([this, self = caf::actor_cast<service_host_actor>(self_),
+    respond.emplace([this, entrance = entrance_,
+                     self = caf::actor_cast<service_host_actor>(self_),
                      number](expected<std::string> answer) {
-      if (host_of_thread == this)
+      if (
+        entrance->running_in.load(std::memory_order_relaxed)
+        == std::this_thread::get_id())
         answered(number, std::move(answer));
       else if (answer)
         caf::anon_send(self, call_finished{number, std::move(*answer), {}});

@@ -52,7 +52,7 @@ class StreamsTest(TickerTest):
 
         _, take = self.reader()
         self.assertEqual(take(1), "1")
-        self.change("service set ticker.Source.Count provider_calls_max=1", "provider_calls_max", 1)
+        self.change("service set ticker.Source.Count provider_calls_max=1", "at most 1 call", 1)
         wait_until(lambda: self.reader(count=0)[1](1) == "0 provider_limit", "the limit")
         self.end(self.pids()[1])
         self.assertRegex(take(1000), r"^\d+ link_lost$")

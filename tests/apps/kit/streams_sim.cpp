@@ -135,7 +135,9 @@ TEST_CASE_FIXTURE(ticker_cluster, "streams: a method that waits ends with its re
   }
   cluster.run_for(100ms);
   CHECK(notes.alive == 0);
-  CHECK(notes.made == 1);
+  CHECK(
+    notes.made
+    == 2); // It has ignored the cancelled pause, and got to the next `co_yield`.
 }
 
 TEST_CASE_FIXTURE(ticker_cluster, "streams: one ends when the node of its reader dies") {
