@@ -202,6 +202,7 @@ TEST_CASE("messages: a failure method is called once, although masters die") {
       CHECK(++undone[x.number()] == 1);
     }
     CHECK(undone.size() == 20);
+    cluster.nodes.run_for(3s); // A new master counts the failed messages.
     CHECK(cluster.alerts("messages_compensated"));
     CHECK_FALSE(cluster.alerts("messages_failed"));
     CHECK(cluster.shell("outbox", {"retry", "all"}).at("count") == 0);
