@@ -145,8 +145,9 @@ class archivists final : public workload {
 
   result<void> change(kind which) {
     auto& of = all_.at(which);
-    // New keys appear, because old ones become doubtful.
-    const auto key = "k" + std::to_string(++last_number_ / 20 + random(0, 15));
+    auto key = "k" + std::to_string(++last_number_ / 20 + random(0, 9));
+    while (!of.doubtful[key].empty()) // It would prove little.
+      key += '+';
     const auto is_deletion = random(0, 2) == 0;
     const auto number = is_deletion ? 0 : which == of_keys ? 1 : last_number_;
     if (!of.busy.insert(key).second)
