@@ -232,5 +232,28 @@ TEST_CASE_FIXTURE(ticker_cluster, "streams: a watch that is not read holds up no
   CHECK(count <= window + 2);
 }
 
+TEST_CASE("streams: all kinds end with their node, and may outlive their cluster") {
+  auto all = std::vector<troupe::stream<Tick>>{};
+  {
+    auto x = ticker_cluster{1};
+    const auto open_all = [&] {
+      all.push_back(x.relays.Double(tick_of("", endless)));
+      all.push_back(x.relays.Double(tick_of("late", 1)));
+      all.push_back(x.sources.Follow(tick_of("ann")));
+      all.push_back(x.scores.Watch(tick_of("ann")));
+      x.cluster.run_for(3s);
+      CHECK(x.notes.alive == 2);
+    };
+    open_all();
+    x.cluster.kill(1);
+    x.cluster.start(1);
+    CHECK(x.notes.alive == 0);
+    CHECK(x.next(all[1]) == "link_lost");
+    CHECK(x.next(all[2]) == "link_lost");
+    open_all();
+  }
+  CHECK(all[6].next().take().why().code == "cancelled");
+}
+
 } // namespace streaming
 } // namespace

@@ -6,6 +6,7 @@ troupe_test(RING unit
     call_table_modes_test.cpp
     call_table_stream_test.cpp
     call_table_test.cpp
+    call_table_times_test.cpp
     call_wire_test.cpp
     keyed_calls_test.cpp
     outside_attachments_test.cpp

@@ -92,17 +92,6 @@ TEST_CASE(
   CHECK(is_cut(x.reader.tick(now + stream_beat)));
 }
 
-TEST_CASE("call_table: a call without any time left is not sent") {
-  const auto providers = cast{1};
-  auto reader = subject{call_config{}, providers.all()};
-  auto request = request_of(true);
-  request.time_left = {};
-  const auto out = reader.call(request);
-  CHECK(out.sends.empty());
-  REQUIRE(out.endings.size() == 1);
-  CHECK(out.endings[0].result.error() == ec::deadline_exceeded);
-}
-
 TEST_CASE("call_wire: the messages of a stream survive the wire") {
   auto x = stream_table{};
   CHECK(x.sent.what.stream == stream_kind::unlimited);

@@ -1,0 +1,36 @@
+#include "tests/router/calls/call_table_cast.hpp"
+
+namespace troupe::router::call_test {
+
+TEST_CASE("call_table: a call without any time left is not sent") {
+  const auto providers = cast{1};
+  auto reader = subject{call_config{}, providers.all()};
+  auto request = request_of(true);
+  request.time_left = {};
+  const auto out = reader.call(request);
+  CHECK(out.sends.empty());
+  REQUIRE(out.endings.size() == 1);
+  CHECK(out.endings[0].result.error() == ec::deadline_exceeded);
+}
+
+TEST_CASE("call_table: calls of a method that is rightly slow eject no provider") {
+  const auto providers = cast{3};
+  providers.group->members_are({providers.loads.begin(), providers.loads.end()});
+  auto reader = subject{call_config{}, providers.all()};
+  auto now = calls_start;
+  const auto call = [&](const std::string& method, duration takes, int count) {
+    for (auto i = 0; i < count; ++i) {
+      const auto out = reader.call({.method = method, .content = {}}, now);
+      now += takes;
+      reader.answered(result_for(out.sends.at(0), outcome::answered), now);
+    }
+  };
+  call("Fast", 1ms, 180);
+  reader.routes_are(providers.table({providers.provider(0)}), now);
+  call("Slow", 100ms, 30);
+  CHECK(!providers.group->any_ejected());
+  call("Fast", 30ms, 40);
+  CHECK(providers.loads[0]->ejected() == ejection_reason::slow);
+}
+
+} // namespace troupe::router::call_test
