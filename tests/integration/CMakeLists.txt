@@ -84,7 +84,7 @@ troupe_script_test(first_release_test 4 40 FOLDERS apps/legacy apps/node NEEDS p
 troupe_script_test(examples_test 4 145 FOLDERS apps/kit apps/entry router/entities NEEDS package)
 troupe_script_test(actors_test 1 8 FOLDERS apps/kit NEEDS switchboard_app)
 troupe_script_test(mistakes_test 4 10 FOLDERS apps/kit NEEDS protoc-gen-troupe)
-troupe_script_test(tutorial_test 4 35 FOLDERS apps/local apps/shell apps/kit NEEDS package)
+troupe_script_test(tutorial_test 4 85 FOLDERS apps/lab apps/local apps/shell apps/kit NEEDS package)
 
 # Redis and sessions.
 troupe_script_test(resp_port_test 1 20 FOLDERS router/redis)
