@@ -211,7 +211,8 @@ private:
     if (const auto all = client.ask(registry::v1::ServicesQuery{}, answer_deadline))
       for (const auto& row : all->providers())
         for (const auto& method : row.methods())
-          if (row.node() == nodes_[i].name)
+          // The methods that troupe adds differ between its releases.
+          if (row.node() == nodes_[i].name && !method.starts_with("troupe."))
             result.methods.emplace(row.service(), method);
     return result;
   }
