@@ -252,7 +252,9 @@ TEST_CASE("streams: all kinds end with their node, and may outlive their cluster
     CHECK(x.next(all[2]) == "link_lost");
     open_all();
   }
-  CHECK(all[6].next().take().why().code == "cancelled");
+  const auto after_all = all[6].next();
+  REQUIRE(after_all.now() != nullptr);
+  CHECK(!*after_all.now());
 }
 
 } // namespace streaming
