@@ -72,8 +72,9 @@ gateway_actor::behavior_type make_gateway(
   actors::install_defaults(self, context);
   return {
     [self, calls](gateway_call& x) {
-      // The deadline of the call itself, `call.deadline`, comes first.
-      constexpr auto patience = std::chrono::minutes{1};
+      // The deadline of the call itself comes first.
+      const auto patience
+        = std::chrono::minutes{1} + x.what.deadline.value_or(duration{});
       auto promise = self->make_response_promise<call_answer>();
       const auto done = delivering(promise);
       self->request(calls, patience, external_call_of(std::move(x)))

@@ -1,3 +1,3 @@
 troupe_test(RING unit
-  SOURCES former_names_test.cpp
+  SOURCES former_names_test.cpp gateway_test.cpp
   DEPS troupe::legacy)
