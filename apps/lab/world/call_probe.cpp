@@ -40,6 +40,30 @@ std::string pair_service(std::size_t index) {
   return "lab.Pair" + std::to_string(index + 1);
 }
 
+bool has_never_read_rules(const machine& x) {
+  return x.up() && !x.find<std::shared_ptr<apps::policy_texts>>()->are_known();
+}
+
+/// A node that has never read the rules refuses calls. That excuses a call only if this node makes
+/// it, or if no other provider is ready for it.
+bool lacks_rules(
+  const std::vector<std::unique_ptr<machine>>& all, std::size_t through,
+  const std::string& service) {
+  auto one_refuses = false;
+  auto one_serves = false;
+  for (std::size_t i = 0; i < all.size(); ++i) {
+    if (
+      service != shared_service && service != pair_service(i)
+      && service != pair_service((i + 1) % all.size()))
+      continue;
+    if (has_never_read_rules(*all[i]))
+      one_refuses = true;
+    else if (all[i]->ready())
+      one_serves = true;
+  }
+  return has_never_read_rules(*all[through]) || (one_refuses && !one_serves);
+}
+
 } // namespace
 
 call_probe::call_probe(environment in, std::size_t caller_count, random_source random)
@@ -167,11 +191,7 @@ void call_probe::call(
   request.idempotent = idempotent;
   const auto content = request.content;
   under_way_[content] = {through, in_.engine->now(), std::move(done)};
-  under_way_[content].lacked_rules
-    = std::ranges::any_of(*in_.machines, [](const auto& x) {
-        return x->up()
-               && !x->template find<std::shared_ptr<apps::policy_texts>>()->are_known();
-      });
+  under_way_[content].lacked_rules = lacks_rules(*in_.machines, through, service);
   const auto keyed = random_.chance(keyed_chance);
   under_way_[content].keyed = keyed;
   if (keyed)

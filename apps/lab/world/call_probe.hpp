@@ -77,7 +77,7 @@ private:
     bool keyed = false;
     std::set<std::string> answers{}; // Of its executions so far.
     std::optional<duration> answered_at{};
-    bool lacked_rules = false; // A node had never read the catalog, and so refused calls.
+    bool lacked_rules = false; // The nodes that it needs had never read the catalog.
   };
 
   void
