@@ -51,6 +51,8 @@ void prepare_call_policy(parts::environment& in) {
 call_policy_environment call_policy_environment_of(parts::environment& in) {
   const auto self = in.board->get<cluster::stored_identity>();
   const auto founders = in.board->get<cluster::charter>().founders;
+  // The others may have finished the founding, and set rules, since an earlier life of this node.
+  const auto is_first_life = self.incarnation == incarnation{}.next();
   return {
     .context = &in.context,
     .registry = in.board->get<registry::registry_actor>(),
@@ -60,7 +62,7 @@ call_policy_environment call_policy_environment_of(parts::environment& in) {
     .texts = in.board->get<std::shared_ptr<policy_texts>>(),
     .troubles = parts::troubles_of(*in.board),
     .node = self.name.value(),
-    .has_founded = !self.agreed && std::ranges::count(founders, self.id) > 0};
+    .has_founded = is_first_life && std::ranges::count(founders, self.id) > 0};
 }
 
 std::vector<actors::child_spec> call_policy_children(parts::environment& in) {
