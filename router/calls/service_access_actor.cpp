@@ -6,15 +6,36 @@
 #include "router/calls/service_host_actor.hpp"
 #include "router/rules/authorizer.hpp"
 #include "router/rules/call_filter.hpp"
+#include "router/rules/glob.hpp"
 
 #include <chrono>
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include <caf/make_message.hpp>
 
 namespace troupe::router {
+
+namespace {
+
+/// Apps for 7d9aa6a, which list their methods themselves, had groups and versions before these
+/// inherited access rules. Their rules keep their meaning.
+/// @param spare Holds the result if it differs from the rules of `policy`.
+const std::vector<routing_rule>& access_rules_of(
+  const service_definition& service, const choice_table& policy,
+  std::vector<routing_rule>& spare) {
+  if (
+    service.make_methods || (service.name.group.empty() && service.name.version.empty()))
+    return policy.access_rules();
+  for (const auto& x : policy.access_rules())
+    if (glob_matches(x.service, policy.service()))
+      spare.push_back(x);
+  return spare;
+}
+
+} // namespace
 
 bool service_host_state::knows_rules() const {
   return !environment_->awaits_rules || (policy_ && !policy_->lacks_rules());
@@ -50,7 +71,9 @@ std::optional<error> service_host_state::access_error(const invocation& x) {
   // Everybody may read descriptions: JSON calls are translated with them.
   if (!policy_ || x.method == describe_method)
     return error{};
-  if (auto why = check_access(policy_->access_rules(), x.method, caller_of(x))) {
+  auto spare = std::vector<routing_rule>{};
+  const auto& rules = access_rules_of(service_, *policy_, spare);
+  if (auto why = check_access(rules, x.method, caller_of(x))) {
     auto decided = ask_authorizers(x, std::move(why));
     if (!decided || *decided)
       return decided;
@@ -60,7 +83,9 @@ std::optional<error> service_host_state::access_error(const invocation& x) {
 
 std::optional<error> service_host_state::ask_authorizers(const invocation& x, error why) {
   const auto caller = caller_of(x).empty() ? anonymous_caller : caller_of(x);
-  for (const auto& authorizer : authorizers_of(policy_->access_rules(), x.method)) {
+  auto spare = std::vector<routing_rule>{};
+  const auto& rules = access_rules_of(service_, *policy_, spare);
+  for (const auto& authorizer : authorizers_of(rules, x.method)) {
     if (authorizer == name_) {
       if (x.method == authorize_method) // Otherwise others could not ask it.
         return error{};

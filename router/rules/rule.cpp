@@ -1,7 +1,9 @@
 #include "router/rules/rule.hpp"
 
+#include "registry/entries.hpp"
 #include "router/rules/authorizer.hpp"
 #include "router/rules/glob.hpp"
+#include "router/rules/term_logic.hpp"
 
 #include <algorithm>
 #include <iterator>
@@ -23,17 +25,54 @@ bool applies_to(const access_rule& x, std::string_view method) {
          });
 }
 
+/// Whether `own` applies to all methods to which `general` does.
+bool replaces(const access_rule& own, const access_rule& general) {
+  const auto is_covered = [&own](const std::string& method) {
+    return std::ranges::any_of(
+      own.methods, [&](const std::string& x) { return glob_covers(x, method); });
+  };
+  return own.methods.empty()
+         || (general.methods.empty() ? is_covered("*") : std::ranges::all_of(general.methods, is_covered));
+}
+
+/// Whether `x` is an access rule that names the service without its group or version, and that
+/// no rule for this group or version replaces. All versions share their data, so a new one must
+/// not be open to everybody.
+bool is_inherited(
+  const routing_rule& x, const std::string& service,
+  const std::vector<routing_rule>& all) {
+  const auto* general = std::get_if<access_rule>(&x.what);
+  if (general == nullptr)
+    return false;
+  const auto name = registry::parse_service_name(service);
+  if (!name)
+    return false;
+  const auto& plain = name->interface_name;
+  const auto names = [&](const std::string& group, const std::string& version) {
+    return glob_matches(
+      x.service, to_string(registry::service_name{group, plain, version}));
+  };
+  return (names("", "") || names(name->group, "") || names("", name->version))
+         && std::ranges::none_of(all, [&](const routing_rule& other) {
+              const auto* own = std::get_if<access_rule>(&other.what);
+              return own != nullptr && glob_matches(other.service, service)
+                     && !glob_matches(other.service, plain) && replaces(*own, *general);
+            });
+}
+
 } // namespace
 
 std::vector<routing_rule>
 rules_for(const std::string& service, std::vector<routing_rule> all) {
-  std::erase_if(all, [&](const routing_rule& x) {
-    return !x.enabled || !glob_matches(x.service, service);
+  std::erase_if(all, [](const routing_rule& x) { return !x.enabled; });
+  auto result = std::vector<routing_rule>{};
+  std::ranges::copy_if(all, std::back_inserter(result), [&](const routing_rule& x) {
+    return glob_matches(x.service, service) || is_inherited(x, service, all);
   });
-  std::stable_sort(all.begin(), all.end(), [](const auto& a, const auto& b) {
+  std::stable_sort(result.begin(), result.end(), [](const auto& a, const auto& b) {
     return a.priority > b.priority;
   });
-  return all;
+  return result;
 }
 
 std::vector<routing_rule> take_access_rules(std::vector<routing_rule>& all) {

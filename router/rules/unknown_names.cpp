@@ -2,7 +2,6 @@
 
 #include "actors/base/letter_case.hpp"
 #include "actors/base/nearest.hpp"
-#include "registry/entries.hpp"
 #include "router/rules/authorizer.hpp"
 #include "router/rules/glob.hpp"
 
@@ -42,7 +41,7 @@ public:
       : rule_{rule}, warnings_{warnings} {
     for (const auto& x : known) {
       services_.insert(x.service);
-      if (!glob_matches(rule.service, x.service))
+      if (rules_for(x.service, {rule}).empty())
         continue;
       nodes_.insert(x.node);
       methods_.insert(x.methods.begin(), x.methods.end());
@@ -51,10 +50,11 @@ public:
   }
 
   void run() {
-    if (rule_.service != "*")
-      expect(rule_.service, services_, "no node provides the service");
-    if (nodes_.empty()) // Then all other names are unknown, too.
+    if (nodes_.empty()) { // Then all other names are unknown, too.
+      if (rule_.service != "*")
+        expect(rule_.service, services_, "no node provides the service");
       return;
+    }
     if (!rule_.instance.empty())
       expect(rule_.instance, nodes_, "its service has no provider on the node");
     if (const auto* access = std::get_if<access_rule>(&rule_.what))
@@ -76,11 +76,6 @@ private:
       else if (
         caller.find('.') != std::string::npos && !suggestion(caller, services_).empty())
         expect(caller, services_, "no node provides the caller"); // Else it may be a key.
-    for (const auto& service : services_)
-      if (const auto name = registry::parse_service_name(service);
-          name && name->interface_name == rule_.service && service != rule_.service)
-        warn(fmt::format(
-          "it does not apply to '{}'; that needs a rule of its own, or a *", service));
   }
 
   void look_at(const condition_term& x) {

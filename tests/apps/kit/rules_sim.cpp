@@ -1,4 +1,5 @@
 /// Rules for calls on simulated nodes: lanes, shares, and starts without the catalog.
+#include "actors/base/disk.hpp"
 #include "actors/parts/troubles.hpp"
 #include "apps/kit/app_services.hpp"
 #include "apps/lab/world/ask.hpp"
@@ -93,6 +94,14 @@ private:
   state<shop::Item> state_{*this};
 };
 
+/// As an app for 7d9aa6a defines it.
+router::service_definition former_stock() {
+  const auto read = [](const router::invocation&, const router::responder& respond) {
+    respond(std::string{});
+  };
+  return {{"", "shop.Stock", "0"}, {{"Read", true, read}}};
+}
+
 std::string node_at(std::size_t index) { return "n" + std::to_string(index + 1); }
 
 std::string path_in(const router::external_answer& x) {
@@ -120,11 +129,15 @@ public:
          .services =
            [](std::size_t index, const apps::service_environment& node) {
              const auto name = node_at(index);
-             return apps::services_of(app{"shop"}
-                                        .serve<first_hop>(name)
-                                        .serve<second_hop>(name)
-                                        .serve<third_hop>(name)
-                                        .serve<later_hop>(name))(node);
+             auto result = apps::services_of(
+               app{"shop"}
+                 .serve<first_hop>(name)
+                 .serve<second_hop>(name)
+                 .serve<third_hop>(name)
+                 .serve<later_hop>(name)
+                 .serve<second_hop>({.group = "eu", .version = "2"}, name))(node);
+             result.push_back(former_stock());
+             return result;
            },
          .configure =
            [gray](config_set& x) {
@@ -285,6 +298,28 @@ TEST_CASE("rules: a node that has never read the catalog refuses calls until it 
   CHECK_FALSE(x.has_trouble(4, "rules_unknown"));
   x.set("rules", "[[rule]]\nname = 'last'\ncondition = '=> node=n5'\n");
   CHECK(path_in(x.call(4, "shop.Stock", "Read")) == "n5");
+}
+
+TEST_CASE("rules: a founder that has missed the end of the founding reads the catalog") {
+  auto x = ruled_cluster{4};
+  x.set("rules", nobody_reads);
+  auto& files = *x.nodes.at(2).find<disk*>();
+  for (const auto* name : {"CHARTER", "call-policy"})
+    REQUIRE_FALSE(files.remove(name));
+  for (const auto i : {0U, 1U, 2U})
+    x.nodes.at(i).crash(lab::crash_kind::process);
+  x.nodes.run_for(1s);
+  x.nodes.at(2).boot();
+  x.nodes.run_for(30s);
+  CHECK(x.has_trouble(2, "rules_unknown"));
+}
+
+TEST_CASE("rules: a new version is closed to those who may not call its interface") {
+  auto x = ruled_cluster{3};
+  CHECK_FALSE(x.call(0, "eu/shop.Stock:2", "Read").why);
+  x.set("rules", nobody_reads);
+  CHECK(says(x.call(0, "eu/shop.Stock:2", "Read").why, "the rule 'closed'"));
+  CHECK_FALSE(x.call(0, "shop.Stock:0", "Read").why); // As in the releases.
 }
 
 TEST_CASE("rules: a provider without them refuses a call that must go to it") {

@@ -59,3 +59,38 @@ TEST_CASE("access rules: they are taken from the rules that choose providers") {
   REQUIRE(all.size() == 1);
   CHECK(all[0].name == "lane");
 }
+
+TEST_CASE("access rules: groups and versions inherit them, unless they have their own") {
+  const auto rule
+    = [](std::string service, std::string caller, std::vector<std::string> methods = {}) {
+        auto result = admit({std::move(caller)}, std::move(methods));
+        result.service = std::move(service);
+        return result;
+      };
+  auto all = std::vector{rule("shop.Cart", "ann")};
+  const auto admits
+    = [&all](const char* service, const char* method, const char* caller) {
+        return !check_access(rules_for(service, all), method, caller);
+      };
+  for (const auto* service :
+       {"shop.Cart", "shop.Cart:2", "eu/shop.Cart", "eu/shop.Cart:2"}) {
+    CHECK(admits(service, "Add", "ann"));
+    CHECK_FALSE(admits(service, "Add", "bob"));
+  }
+  CHECK(admits("shop.Carts:2", "Add", "bob"));
+
+  all.push_back(rule("*", "root"));
+  all.push_back(rule("shop.Cart:2", "bob", {"Add"}));
+  CHECK(admits("shop.Cart:2", "Add", "bob"));
+  CHECK(admits("shop.Cart:2", "Clear", "ann"));
+  CHECK_FALSE(admits("shop.Cart:2", "Clear", "bob"));
+
+  all.back() = rule("shop.Cart:2", "bob");
+  CHECK_FALSE(admits("shop.Cart:2", "Add", "ann"));
+  CHECK_FALSE(admits("shop.Cart", "Add", "bob"));
+
+  all = {rule("shop.Cart:2", "bob"), rule("us/shop.Cart", "ann")};
+  CHECK_FALSE(admits("eu/shop.Cart:2", "Add", "ann"));
+  CHECK_FALSE(admits("us/shop.Cart:3", "Add", "bob"));
+  CHECK(admits("shop.Cart:3", "Add", "bob"));
+}

@@ -19,7 +19,7 @@ std::string warnings_about(const std::string& lines) {
   for (const auto& x : unknown_names(
          *rules, {{"mall.Inventory", "n1", {"Stock", "Order"}, {"user"}},
                   {"mall.Cart", "n1", {"Add"}, {}},
-                  {"mall.Cart:2", "n2", {"Add"}, {}}}))
+                  {"mall.Till:2", "n2", {"Pay"}, {}}}))
     result += x;
   return result;
 }
@@ -96,8 +96,10 @@ TEST_CASE("unknown_names: a name that no provider has gets a warning") {
   CHECK(
     warnings_about("condition = 'request.usr=1 =>'")
     == head + "its service has no routable field 'usr'; did you mean 'user'?");
-  CHECK(warnings_about("service = 'mall.Cart'\ncallers = ['shop']")
-          .starts_with(head + "it does not apply to 'mall.Cart:2'"));
+  CHECK(warnings_about("service = 'mall.Till'\nmethods = ['Pay']\ncallers = ['shop']")
+          .empty());
+  CHECK(warnings_about("service = 'mall.Till'\ntag = 'lane'")
+          .starts_with(head + "no node provides the service 'mall.Till'"));
   CHECK(warnings_about("methods = ['St*', 'troupe.keys']\ncallers = ['mall.Cart', 'ann']")
           .empty());
 }
