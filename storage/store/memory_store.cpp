@@ -5,18 +5,32 @@
 
 namespace troupe::storage {
 
+const memory_store::row_map& memory_store::rows_of(slot in) const {
+  static const auto none = row_map{};
+  const auto part = in.value() / part_slots;
+  return part < now_.rows.size() && now_.rows.at(part) ? *now_.rows.at(part) : none;
+}
+
+memory_store::row_map& memory_store::rows_to_change(slot in) {
+  auto& part = now_.rows.at(in.value() / part_slots);
+  if (part.use_count() != 1)
+    part = std::make_shared<row_map>(rows_of(in));
+  return *part;
+}
+
 std::optional<row> memory_store::get(slot_space in, std::string_view key) const {
-  auto found = now_.rows.find(key_of_row{in, key});
-  if (found == now_.rows.end())
+  const auto& rows = rows_of(in.slot);
+  auto found = rows.find(key_of_row{in, key});
+  if (found == rows.end())
     return std::nullopt;
   return found->second;
 }
 
 void memory_store::scan(
   slot_space in, std::string_view from, const row_visitor& visit) const {
-  auto i = now_.rows.lower_bound(key_of_row{in, from});
-  while (i != now_.rows.end() && i->first.first == in
-         && visit(i->first.second, i->second))
+  const auto& rows = rows_of(in.slot);
+  auto i = rows.lower_bound(key_of_row{in, from});
+  while (i != rows.end() && i->first.first == in && visit(i->first.second, i->second))
     ++i;
 }
 
@@ -68,24 +82,26 @@ void memory_store::apply_one(const record& x) {
     now_.applied.config = *config;
   now_.applied.slots.apply(x);
   if (const auto* dropped = dropped_by(x))
-    std::erase_if(now_.rows, [&](const auto& each) {
-      return dropped->contains(each.first.first.slot);
-    });
+    for (auto part = dropped->first.value() / part_slots;
+         part <= dropped->last.value() / part_slots; ++part)
+      std::erase_if(
+        rows_to_change(slot{static_cast<std::uint16_t>(part * part_slots)}),
+        [&](const auto& each) { return dropped->contains(each.first.first.slot); });
   for_each_effect(x, [this](slot in, const effect& e) { change({in, e.space}, e); });
 }
 
 void memory_store::change(slot_space in, const effect& x) {
   if (x.value && x.value->expire_at_ms != 0)
     now_.expiries.insert({x.value->expire_at_ms, {in, x.key}});
+  auto& rows = rows_to_change(in.slot);
   auto key = key_of_row{in, x.key};
   if (x.value)
-    now_.rows.insert_or_assign(std::move(key), *x.value);
+    rows.insert_or_assign(std::move(key), *x.value);
   else if (ends_family(x))
-    now_.rows.erase(
-      now_.rows.lower_bound(key),
-      now_.rows.lower_bound(key_of_row{in, family_after(x.key)}));
+    rows.erase(
+      rows.lower_bound(key), rows.lower_bound(key_of_row{in, family_after(x.key)}));
   else
-    now_.rows.erase(key);
+    rows.erase(key);
 }
 
 std::uint64_t memory_store::next_expiry_ms() const {
@@ -98,8 +114,9 @@ memory_store::find_expired(std::uint64_t wall_ms, std::size_t count_max) {
   auto i = now_.expiries.begin();
   for (; count_max > 0 && i != now_.expiries.end() && i->first <= wall_ms; --count_max) {
     const auto& [time, place] = *i;
-    auto found = now_.rows.find(key_of_row{place.in, place.key});
-    if (found != now_.rows.end() && found->second.expire_at_ms == time) {
+    const auto& rows = rows_of(place.in.slot);
+    auto found = rows.find(key_of_row{place.in, place.key});
+    if (found != rows.end() && found->second.expire_at_ms == time) {
       result.add(place, found->second);
       ++i;
     } else {

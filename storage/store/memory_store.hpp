@@ -3,6 +3,8 @@
 
 #include "storage/model/store.hpp"
 
+#include <array>
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -59,8 +61,13 @@ public:
 
 private:
   using key_of_row = std::pair<slot_space, std::string>;
+  using row_map = std::map<key_of_row, row, std::less<>>;
+  static constexpr auto part_slots = std::size_t{128};
+
   struct contents {
-    std::map<key_of_row, row, std::less<>> rows;
+    // By ranges of slots; null if there is no row. Copies share a part until it changes, because
+    // each scan takes a snapshot.
+    std::array<std::shared_ptr<row_map>, slot_count / part_slots> rows;
     std::set<std::pair<std::uint64_t, row_place>> expiries; // By time.
     std::map<client_id, client_row> clients;
     std::map<node_id, node_row> nodes;
@@ -69,6 +76,8 @@ private:
     std::uint64_t digest = 0;
   };
 
+  [[nodiscard]] const row_map& rows_of(slot in) const;
+  [[nodiscard]] row_map& rows_to_change(slot in);
   void apply_one(const record& x);
   void change(slot_space in, const effect& x);
 
