@@ -161,10 +161,10 @@ void write_header(const ServiceDescriptor& x, io::Printer& out) {
   if (!entity_key_of(x).empty())
     out.Print(
       "    /// A page of the keys of all stored entities, in no order (troupe/page.hpp).\n"
-      "    [[nodiscard]] troupe::result<troupe::page<std::string>> keys(\n"
-      "      std::string_view cursor = {}, std::size_t count_max = troupe::usual_page_size,\n"
-      "      const troupe::call_options& options = {}) {\n"
-      "      return troupe::client::list_keys(methods(), cursor, count_max, options);\n"
+      "    [[nodiscard]] ::troupe::result<::troupe::page<std::string>> keys(\n"
+      "      std::string_view cursor = {}, std::size_t count_max = ::troupe::usual_page_size,\n"
+      "      const ::troupe::call_options& options = {}) {\n"
+      "      return ::troupe::client::list_keys(methods(), cursor, count_max, options);\n"
       "    }\n");
   out.Print("  };\n"
             "\n"

@@ -1,7 +1,8 @@
 #include <bit>
+#include <cerrno>
+#include <ctime>
 
 #include <troupe/timing.hpp>
-#include <unistd.h>
 
 namespace troupe::detail {
 
@@ -13,8 +14,12 @@ std::uint64_t random_up_to(timing& from, std::uint64_t last) {
       return x;
 }
 
-unsigned block_thread(unsigned seconds) {
-  return ::sleep(seconds); // NOLINT(concurrency-mt-unsafe): Linux uses no signal for it.
+void block_thread(std::chrono::milliseconds length) {
+  constexpr auto per_second = 1000;
+  auto left
+    = ::timespec{length.count() / per_second, length.count() % per_second * 1'000'000};
+  while (::nanosleep(&left, &left) != 0 && errno == EINTR) {
+  }
 }
 
 } // namespace troupe::detail

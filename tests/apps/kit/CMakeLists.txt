@@ -43,13 +43,19 @@ troupe_test_tool(ticker_app SOURCES ticker_main.cpp DEPS troupe::kit)
 troupe_generate(ticker_app ticker.proto)
 
 # With the compiler of apps, whichever one builds troupe.
-set(program "${PROJECT_BINARY_DIR}/tests-bin/miscompiled_method")
-add_custom_command(OUTPUT "${program}"
-  COMMAND g++ -std=c++20 -O2 -I "${PROJECT_SOURCE_DIR}/apps/kit/include" -MD -MF "${program}.d"
-    -o "${program}" "${CMAKE_CURRENT_SOURCE_DIR}/miscompiled_method.cpp"
-  DEPENDS miscompiled_method.cpp
-  DEPFILE "${program}.d"
-  VERBATIM)
-add_custom_target(miscompiled ALL DEPENDS "${program}")
-add_test(NAME "kit: a miscompiled method is recognised" COMMAND "${program}")
-troupe_label_test("kit: a miscompiled method is recognised" RING unit NEEDS miscompiled)
+function(troupe_header_test TARGET SOURCE TITLE LEVEL)
+  cmake_path(GET SOURCE STEM NAME)
+  set(program "${PROJECT_BINARY_DIR}/tests-bin/${NAME}")
+  add_custom_command(OUTPUT "${program}"
+    COMMAND g++ -std=c++20 -O${LEVEL} -I "${PROJECT_SOURCE_DIR}/apps/kit/include"
+      -MD -MF "${program}.d" -o "${program}" "${CMAKE_CURRENT_SOURCE_DIR}/${SOURCE}"
+    DEPENDS ${SOURCE}
+    DEPFILE "${program}.d"
+    VERBATIM)
+  add_custom_target(${TARGET} ALL DEPENDS "${program}")
+  add_test(NAME "${TITLE}" COMMAND "${program}")
+  troupe_label_test("${TITLE}" RING unit NEEDS ${TARGET})
+endfunction()
+
+troupe_header_test(miscompiled miscompiled_method.cpp "kit: a miscompiled method is recognised" 2)
+troupe_header_test(hidden hidden_names.cpp "kit: an app's own sleep, random and now are called" 0)

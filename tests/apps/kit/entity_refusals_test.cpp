@@ -19,6 +19,9 @@
 
 // Functions of an app that the members of an entity hide.
 inline std::string key(const shop::Item& x) { return "own " + x.name(); }
+namespace {
+bool erase(std::vector<int>& xs) { return std::erase(xs, 3) > 0; }
+} // namespace
 
 namespace troupe::apps::test {
 namespace {
@@ -27,7 +30,8 @@ using namespace std::chrono_literals;
 
 class hiding_shelf final : public shop::Shelf {
   result<shop::Item> Put(const shop::Item& x) override {
-    auto numbers = std::vector{1, 2, 1};
+    auto numbers = std::vector{1, 2, 1, 3};
+    erase(numbers);
     erase(numbers, 1);
     return seat_item(key(x), std::ssize(numbers));
   }

@@ -246,6 +246,10 @@ public:
     return std::move(*got);
   }
 
+protected:
+  /// False once it was awaited or moved.
+  [[nodiscard]] bool is_kept() const { return from_ != nullptr; }
+
 private:
   std::shared_ptr<detail::delivery<T>> from_;
 };

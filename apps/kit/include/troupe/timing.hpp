@@ -10,6 +10,7 @@
 #include <type_traits>
 #include <utility>
 
+#include <troupe/hidden.hpp>
 #include <troupe/result.hpp>
 
 namespace troupe {
@@ -31,7 +32,53 @@ protected:
 /// Returns a number from 0 to `last`, each as likely as the others.
 [[nodiscard]] std::uint64_t random_up_to(timing& from, std::uint64_t last);
 
-unsigned block_thread(unsigned seconds);
+template <class Low, class High>
+[[nodiscard]] std::common_type_t<Low, High>
+random_between(timing& from, Low low, High high) {
+  if (std::cmp_greater(+low, +high))
+    throw std::invalid_argument{"random(low, high) needs a low that is not above high"};
+  const auto first = static_cast<std::uint64_t>(low);
+  const auto steps = static_cast<std::uint64_t>(high) - first;
+  return static_cast<std::common_type_t<Low, High>>(first + random_up_to(from, steps));
+}
+
+void block_thread(std::chrono::milliseconds length);
+
+/// The argument of `sleep`. It is a temporary, and so it ends with the statement of the call.
+class pause_length {
+public:
+  template <class Count, class Unit>
+  pause_length(std::chrono::duration<Count, Unit> x)
+      : value_{std::make_shared<const std::chrono::milliseconds>(
+        std::chrono::ceil<std::chrono::milliseconds>(x))} {}
+
+  [[nodiscard]] const auto& value() const { return value_; }
+
+private:
+  std::shared_ptr<const std::chrono::milliseconds> value_;
+};
+
+/// The result of `sleep`. If the statement of the call drops it, the thread blocks instead: such
+/// a call may be meant for an app's own `sleep`, which the member hides.
+class pause_result final : public result<void> {
+public:
+  pause_result(std::shared_ptr<delivery<void>> from, const pause_length& length)
+      : result<void>{std::move(from)}, length_{length.value()} {}
+  pause_result(pause_result&&) noexcept = default;
+  pause_result& operator=(pause_result&&) noexcept = default;
+  ~pause_result() {
+    if (const auto length = length_.lock(); length && is_kept())
+      block_thread(*length);
+  }
+
+private:
+  std::weak_ptr<const std::chrono::milliseconds> length_;
+};
+
+/// A duration alone always means the member, so that `co_await sleep(...)` works in every app.
+template <class File, class First, class... Rest>
+concept hides_sleep = hidden::has_sleep<File, First, Rest...> && !(
+  sizeof...(Rest) == 0 && std::convertible_to<First, pause_length>);
 
 } // namespace detail
 
@@ -50,30 +97,46 @@ public:
 
   /// Returns a number from `low` to `high`, both included. Throws std::invalid_argument if
   /// `low` is larger.
-  template <std::integral Low, std::integral High>
+  template <std::integral Low, std::integral High, class File = troupe_this_file>
+    requires(!detail::hidden::has_random<File, Low, High>)
   [[nodiscard]] std::common_type_t<Low, High> random(Low low, High high) const {
-    if (std::cmp_greater(+low, +high))
-      throw std::invalid_argument{"random(low, high) needs a low that is not above high"};
-    const auto first = static_cast<std::uint64_t>(low);
-    const auto steps = static_cast<std::uint64_t>(high) - first;
-    return static_cast<std::common_type_t<Low, High>>(
-      first + detail::random_up_to(timing_, steps));
+    return detail::random_between(timing_, low, high);
   }
   [[nodiscard]] std::chrono::milliseconds
   random(std::chrono::milliseconds low, std::chrono::milliseconds high) const {
-    return std::chrono::milliseconds{random(low.count(), high.count())};
+    return std::chrono::milliseconds{
+      detail::random_between(timing_, low.count(), high.count())};
   }
 
   /// `co_await sleep(100ms)` pauses the method, and blocks no thread. It fails as a call does:
   /// at the deadline of the call that is being answered, and when that call is cancelled.
-  [[nodiscard]] result<void> sleep(std::chrono::milliseconds length) const {
+  /// Without `co_await` it blocks.
+  [[nodiscard("without co_await, sleep blocks the thread")]] detail::pause_result
+  sleep(const detail::pause_length& length) const {
     auto to = std::make_shared<detail::delivery<void>>();
-    timing_.pause(length, [to](outcome<void> x) { to->deliver(std::move(x)); });
-    return result<void>{to};
+    timing_.pause(*length.value(), [to](outcome<void> x) { to->deliver(std::move(x)); });
+    return {to, length};
   }
 
-  /// Calls the function of the C library, which the other one hides. It blocks.
-  static unsigned sleep(unsigned seconds) { return detail::block_thread(seconds); }
+  // These call the functions that the members above hide, such as `sleep` of the C library.
+  template <class First, class... Rest, class File = troupe_this_file>
+    requires detail::hidden::has_now<File, First, Rest...>
+  static decltype(auto) now(First&& x, Rest&&... rest) {
+    return detail::hidden::call_now<File>(
+      std::forward<First>(x), std::forward<Rest>(rest)...);
+  }
+  template <class First, class... Rest, class File = troupe_this_file>
+    requires detail::hidden::has_random<File, First, Rest...>
+  static decltype(auto) random(First&& x, Rest&&... rest) {
+    return detail::hidden::call_random<File>(
+      std::forward<First>(x), std::forward<Rest>(rest)...);
+  }
+  template <class First, class... Rest, class File = troupe_this_file>
+    requires detail::hides_sleep<File, First, Rest...>
+  static decltype(auto) sleep(First&& x, Rest&&... rest) {
+    return detail::hidden::call_sleep<File>(
+      std::forward<First>(x), std::forward<Rest>(rest)...);
+  }
 
 protected:
   explicit timed(detail::timing& from) : timing_{from} {}
