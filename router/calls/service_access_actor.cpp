@@ -5,6 +5,7 @@
 #include "router/calls/entity_key.hpp"
 #include "router/calls/service_host_actor.hpp"
 #include "router/rules/authorizer.hpp"
+#include "router/rules/built_in_methods.hpp"
 #include "router/rules/call_filter.hpp"
 #include "router/rules/glob.hpp"
 
@@ -15,6 +16,7 @@
 #include <vector>
 
 #include <caf/make_message.hpp>
+#include <fmt/format.h>
 
 namespace troupe::router {
 
@@ -33,6 +35,29 @@ const std::vector<routing_rule>& access_rules_of(
     if (glob_matches(x.service, policy.service()))
       spare.push_back(x);
   return spare;
+}
+
+/// The other built-in methods of entities show their keys, which may be secrets, such as those of
+/// sessions. The right to call the service does not include them.
+error listing_error(const invocation& x, const choice_table* policy) {
+  if (!x.from.empty() || x.method == describe_method || !is_built_in(x.method))
+    return {};
+  // An entrance that lacks the description of the service passes on any method.
+  if (x.form != content_form::protobuf)
+    return fail(
+      ec::unauthorized,
+      x.method
+        + " cannot be called with JSON; use 'keys' of a client, or 'stored' in the shell");
+  const auto caller = caller_of(x); // Empty: it has the cluster key, or none is needed.
+  if (
+    caller.empty()
+    || (policy != nullptr && has_own_rule(policy->access_rules(), x.method)))
+    return {};
+  return fail(
+    ec::unauthorized,
+    fmt::format(
+      R"({0} may list keys only if a rule has methods = ["{1}"] and callers = ["{0}"])",
+      caller, x.method));
 }
 
 } // namespace
@@ -68,6 +93,9 @@ std::optional<error> service_host_state::access_error(const invocation& x) {
     return error{};
   if (!knows_rules() && x.method != describe_method)
     return fail(ec::busy, without_rules(environment_->calls->here.node));
+  if (service_.entity_field != 0)
+    if (auto why = listing_error(x, policy_.get()))
+      return why;
   // Everybody may read descriptions: JSON calls are translated with them.
   if (!policy_ || x.method == describe_method)
     return error{};

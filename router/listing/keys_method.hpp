@@ -1,6 +1,7 @@
 /// The method that lists the keys of a service of entities.
 ///
-/// It is a call like any other. So all kinds of clients can make it, and rights and rules apply.
+/// It is a call like any other. So all typed clients can make it, and rights and rules apply.
+/// The host of the service refuses outsiders whom no rule admits to it.
 #pragma once
 
 #include "router/calls/service.hpp"

@@ -2,6 +2,7 @@
 
 #include "registry/entries.hpp"
 #include "router/rules/authorizer.hpp"
+#include "router/rules/built_in_methods.hpp"
 #include "router/rules/glob.hpp"
 #include "router/rules/term_logic.hpp"
 
@@ -19,7 +20,13 @@ bool is_listed(const std::vector<std::string>& callers, std::string_view caller)
   });
 }
 
-bool applies_to(const access_rule& x, std::string_view method) {
+bool names_method(const access_rule& x, std::string_view method) {
+  return std::ranges::find(x.methods, method) != x.methods.end();
+}
+
+bool applies_to(const access_rule& x, std::string_view method, bool by_name_only) {
+  if (by_name_only)
+    return names_method(x, method);
   return x.methods.empty() || std::ranges::any_of(x.methods, [method](const auto& glob) {
            return glob_matches(glob, method);
          });
@@ -85,15 +92,22 @@ std::vector<routing_rule> take_access_rules(std::vector<routing_rule>& all) {
   return result;
 }
 
+bool has_own_rule(const std::vector<routing_rule>& rules, std::string_view method) {
+  return is_built_in(method) && std::ranges::any_of(rules, [method](const auto& x) {
+           return names_method(std::get<access_rule>(x.what), method);
+         });
+}
+
 error check_access(
   const std::vector<routing_rule>& rules, std::string_view method,
   std::string_view caller) {
   if (caller.empty())
     caller = anonymous_caller;
+  const auto by_name_only = has_own_rule(rules, method);
   const routing_rule* against = nullptr;
   for (const auto& x : rules) {
     const auto& access = std::get<access_rule>(x.what);
-    if (!applies_to(access, method))
+    if (!applies_to(access, method, by_name_only))
       continue;
     if (is_listed(access.callers, caller))
       return {};
@@ -108,10 +122,11 @@ error check_access(
 
 std::vector<std::string>
 authorizers_of(const std::vector<routing_rule>& rules, std::string_view method) {
+  const auto by_name_only = has_own_rule(rules, method);
   auto result = std::vector<std::string>{};
   for (const auto& x : rules) {
     const auto& access = std::get<access_rule>(x.what);
-    if (applies_to(access, method))
+    if (applies_to(access, method, by_name_only))
       for (const auto& each : access.callers)
         if (
           each.starts_with(authorizer_mark)

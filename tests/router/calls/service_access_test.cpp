@@ -61,12 +61,14 @@ struct access_fixture {
     environment.registry = caf::actor_cast<registry::registry_actor>(router);
     const auto run
       = [](const invocation&, const responder& respond) { respond(std::string{"done"}); };
-    host = system.spawn(
-      make_service_host, &environment,
-      service_definition{
-        {"", guarded_service, ""},
-        {{"Keep", false, run}, {std::string{describe_method}, true, run}}},
-      1U, random_source{1});
+    auto service = service_definition{
+      {"", guarded_service, ""},
+      {{"Keep", false, run},
+       {std::string{describe_method}, true, run},
+       {"troupe.keys", true, run},
+       {"troupe.entities", true, run}}};
+    service.entity_field = 1;
+    host = system.spawn(make_service_host, &environment, service, 1U, random_source{1});
     caller = system.spawn([this](caf::event_based_actor* self) -> caf::behavior {
       return {
         [this, self](const std::string& name) {
@@ -74,6 +76,8 @@ struct access_fixture {
           what.id = {caller_id{uuid{0, 1}}, ++call_count};
           what.remaining = 1min;
           what.method = method;
+          what.form = form;
+          what.from = from;
           set_caller(what.attachments, name);
           self->send(host, std::move(what));
         },
@@ -100,11 +104,12 @@ struct access_fixture {
         .id = x.id, .attempt = x.attempt, .content = reply.SerializeAsString()});
   }
 
-  void admit(std::vector<std::string> callers) {
+  void admit(std::vector<std::string> callers, std::vector<std::string> methods = {}) {
     auto next = service_routes{};
     next.choices = std::make_shared<const choice_table>(route_facts{
       .service = guarded_service,
-      .rules = {{.name = "some", .what = access_rule{std::move(callers)}}},
+      .rules
+      = {{.name = "some", .what = access_rule{std::move(callers), std::move(methods)}}},
       .retries = retries});
     caf::anon_send(
       host, routes_changed{std::make_shared<const service_routes>(std::move(next))});
@@ -130,6 +135,8 @@ struct access_fixture {
   service_host_environment environment;
   bool silent = false;
   std::string method = "Keep";
+  content_form form = content_form::protobuf;
+  std::string from;
   std::vector<std::string> questions;
   std::uint64_t call_count = 0;
   std::vector<invocation_result> results;
@@ -177,6 +184,31 @@ TEST_CASE_FIXTURE(
   REQUIRE(results.size() == 1);
   CHECK(results[0].code == ec::unauthorized);
   CHECK(results[0].why.starts_with("iam.Access does not answer"));
+}
+
+TEST_CASE_FIXTURE(
+  access_fixture, "service_access: people and programs list keys only by a rule for it") {
+  const auto refusal = std::string{"shop may list keys only if a rule has"};
+  for (const auto* each : {"troupe.entities", "troupe.keys"}) {
+    method = each;
+    CHECK(call_from("shop").starts_with(refusal));
+    CHECK(call_from("") == "done"); // The cluster key.
+  }
+  for (const auto& methods : {std::vector<std::string>{}, {"*"}, {"Keep"}}) {
+    admit({"*"}, methods);
+    CHECK(call_from("shop").starts_with(refusal));
+  }
+  from = "test.Report"; // On behalf of shop.
+  CHECK(call_from("shop") == "done");
+  admit({"shop", "anonymous"}, {"troupe.keys"});
+  CHECK(
+    call_from("shop")
+    == "the rule 'some' does not allow test.Report to call troupe.keys");
+  from.clear();
+  CHECK(call_from("shop") == "done");
+  CHECK(call_from("bob") == "the rule 'some' does not allow bob to call troupe.keys");
+  form = content_form::json; // HTTP and Redis, also through the load balancer.
+  CHECK(call_from("").starts_with("troupe.keys cannot be called with JSON"));
 }
 
 } // namespace troupe::router

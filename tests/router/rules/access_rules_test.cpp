@@ -52,6 +52,17 @@ TEST_CASE("access rules: authorizers are named only for the methods of their rul
   CHECK(check_access(rules, "Get", "ask:b") == ec::unauthorized);
 }
 
+TEST_CASE("access rules: those that name a built-in method replace the others for it") {
+  auto rules = std::vector{admit({"shop", "ask:a"}), admit({"desk"}, {"*"})};
+  CHECK_FALSE(check_access(rules, "troupe.keys", "shop"));
+  rules.push_back(admit({"report", "ask:b"}, {"troupe.keys", "Get"}));
+  CHECK_FALSE(check_access(rules, "troupe.keys", "report"));
+  CHECK(check_access(rules, "troupe.keys", "shop") == ec::unauthorized);
+  CHECK(check_access(rules, "troupe.keys", "desk") == ec::unauthorized);
+  CHECK(authorizers_of(rules, "troupe.keys") == std::vector<std::string>{"b"});
+  CHECK_FALSE(check_access(rules, "Get", "shop"));
+}
+
 TEST_CASE("access rules: they are taken from the rules that choose providers") {
   auto all = std::vector{
     admit({"a"}), routing_rule{.name = "lane", .what = tag_rule{"lane"}}, admit({"b"})};
