@@ -7,6 +7,7 @@
 #include "router/calls/entity_key.hpp"
 #include "router/calls/request_fields_wire.hpp"
 #include "router/calls/stream_window.hpp"
+#include "router/rules/built_in_methods.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -176,6 +177,9 @@ cluster_mode call_table::mode_of(const pending& x) const {
         .each) // Only one provider can send a stream, and only a reader can receive it.
     return mode == cluster_mode::failfast ? mode : cluster_mode::failover;
   const auto describes = x.request.method == describe_method;
+  // An empty reply would pass for the end of a listing.
+  if (mode != cluster_mode::failover && !describes && is_built_in(x.request.method))
+    return mode == cluster_mode::failfast ? mode : cluster_mode::failover;
   // Whoever has given a call its id repeats it, as the outbox does.
   const auto is_repeated = x.request.id && x.request.id->caller != self_;
   if (mode == cluster_mode::failback)

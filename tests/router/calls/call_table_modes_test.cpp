@@ -60,6 +60,21 @@ TEST_CASE("call_table: forking executes what is not idempotent only once") {
   CHECK(calls.call(request_of(false)).sends.size() == 1);
 }
 
+TEST_CASE("call_table: no mode turns a failed listing into an empty one") {
+  for (const auto mode : {cluster_mode::failsafe, cluster_mode::failback}) {
+    auto x = cast{0};
+    x.settings.mode = mode;
+    auto calls = subject{{}, x.all()};
+    auto request = request_of(true);
+    request.method = "troupe.keys";
+    request.deadline = 0s;
+    const auto out = calls.call(request);
+    REQUIRE(out.endings.size() == 1);
+    REQUIRE_FALSE(out.endings[0].result);
+    CHECK(out.endings[0].result.error() == ec::deadline_exceeded);
+  }
+}
+
 TEST_CASE("call_table: a broadcast reaches all, and one error is an error") {
   auto calls = caller_with(cluster_mode::broadcast, 3);
   for (const auto one_fails : {false, true}) {
