@@ -12,7 +12,7 @@
 namespace troupe::router {
 
 /// `row::type` of the state of an entity that is not erased.
-inline constexpr auto listed_state_type = std::uint8_t{0};
+inline constexpr auto listed_state_type = static_cast<std::uint8_t>(entity_life::exists);
 
 struct app_listing {
   row_listing rows;

@@ -154,8 +154,14 @@ private:
 
 /// Returns the question with the name under which the data is stored.
 expected<v1::StoredQuery> checked_query(v1::StoredQuery x) {
-  if (x.what() == v1::StoredQuery::TABLE)
+  if (x.what() == v1::StoredQuery::TABLE) {
+    // The rest would be a prefix of keys in another table, for which the rights may be lacking.
+    if (x.name().find('/') != std::string::npos)
+      return fail(
+        ec::invalid_argument,
+        "the name of a table has no '/'; use --prefix for its keys");
     return x;
+  }
   if (
     x.what() != v1::StoredQuery::STATES
     && (x.what() != v1::StoredQuery::ROWS || !x.has_key()))

@@ -77,6 +77,7 @@ class ListingTest(ConsolePage, LocalClusterTest):
                         "table sheet eve"):
             self.fails(self.shell(command), 1, "not_found", "lists them")
         self.fails(self.shell("table sheet --cursor c0"), 1, "does not belong to this listing")
+        self.fails(self.shell("table sheet/a"), 1, "the name of a table has no '/'")
         self.fails(self.shell("table sheet --count 1001"), 2, "from 1 to 1000")
 
         self.succeeds(self.shell("types forget table:sheet"))
@@ -135,6 +136,17 @@ class ListingTest(ConsolePage, LocalClusterTest):
         wait_until(lambda: "read=table:sheet" in self.shell("table sheet", **operator).stderr,
                    "the new rights")
         self.succeeds(self.shell("stored archive.Folder", **operator))
+
+        def list_as_app():
+            return subprocess.run([ARCHIVE, "folders", f"127.0.0.1:{self.base + 1}"], text=True,
+                                  capture_output=True, timeout=TIMEOUT, check=False,
+                                  env=environment(TROUPE_KEY=keys["app"]))
+        self.assertIn("app may list keys only if a rule has", list_as_app().stderr)
+        rules = self.folder / "rules.toml"
+        rules.write_text("[[rule]]\nname = 'reports'\nservice = 'archive.Folder'\n"
+                         "methods = ['troupe.keys']\ncallers = ['app']\n")
+        self.succeeds(self.shell(f"rules set {rules}"))
+        wait_until(lambda: list_as_app().returncode == 0, "the rule")
 
     if "EARLIER_TROUPE" in os.environ:
         def test_an_earlier_master_causes_an_error(self):
