@@ -170,8 +170,7 @@ void event_loop::run_what_is_ready() {
   const auto end = now + share_of_turn;
   const auto run_tasks = [&](std::vector<task>& list) {
     run_all(list);
-    if (!jobs_.empty())
-      now = steady_clock::now();
+    now = steady_clock::now();
   };
   for (auto first = true;;) {
     take_inbox();

@@ -14,9 +14,9 @@ namespace {
 
 using ticker_actor = caf::typed_actor<caf::reacts_to<caf::tick_atom>>;
 
-// Longer pauses end at a multiple of their length, so that the tickers of an idle node share
-// one wake-up of its loop.
-constexpr auto shared_pause_min = std::chrono::seconds{2};
+// Pauses of this length or more end at its nearest multiple, so that the tickers of an idle node
+// share one wake-up of its loop.
+constexpr auto common_beat = std::chrono::seconds{2};
 
 struct ticker_state {
   ticker_state() = default;
@@ -32,8 +32,10 @@ ticker_actor::behavior_type make_ticker(
   self->send(self, caf::tick_atom_v);
   return {[self, context](caf::tick_atom) {
     auto pause = self->state.task();
-    if (pause >= shared_pause_min)
-      pause -= context->clock->now().time_since_epoch() % pause;
+    if (pause >= common_beat) {
+      pause += common_beat / 2;
+      pause -= (context->clock->now() + pause).time_since_epoch() % common_beat;
+    }
     context->clock->after(self, pause, caf::tick_atom_v);
   }};
 }
