@@ -418,7 +418,12 @@ class SqlOneServer(LocalClusterTest):
 
     def check_rare_writes(self):
         """After many reads without a write, a slave begins before the master has answered."""
-        with self.connect(0) as writer, self.connect(1) as reader:
+        with self.connect(0) as writer, self.connect(1, read_timeout=60) as reader:
+            def after_many_reads(statement):
+                for _ in range(40):
+                    run(reader, "select tz from cfg")
+                run(writer, statement)
+
             for rows in 1, 500:  # Less and more than sql.answer_buffer.
                 def read():
                     return run(reader, f"select x, repeat('a', 1000) from w, t limit {rows}")
@@ -435,11 +440,18 @@ class SqlOneServer(LocalClusterTest):
                 wait_until(reads_at_slaves, "reads at a slave")
                 self.group.follow(1, ", master_delay = 1000")
                 wait_until(reads_at_slaves, "reads at a slave")
-                run(writer, "update w set x = %s", rows + 1)
+                after_many_reads(f"update w set x = {rows + 1}")
                 self.assertEqual(read(), ((rows + 1, "a" * 1000),) * rows)
-            run(writer, "update w set x = 1")
-        for slave in 1, 2:
-            self.group.follow(slave, ", master_delay = 0")
+
+            for slave in 1, 2:
+                self.group.follow(slave, ", master_delay = 0")
+            wait_until(reads_at_slaves, "reads at a slave")
+            with contextlib.ExitStack() as locks:
+                for port in self.group.ports[1:]:
+                    run(locks.enter_context(self.connect(user="admin", password="b", port=port)),
+                        "lock tables w write")
+                after_many_reads("update w set x = 1")
+                self.assertEqual(value(reader, "select x from w"), 1)
 
     def check_late_slave(self):
         self.group.follow(2, ", master_delay = 10")

@@ -49,7 +49,7 @@ sql_executor::slot* sql_executor::choose() {
     !tables.is_safe || servers_.group().roles().readers.empty()
     || (is_of_transaction && servers_.keeps_transactions(credentials().user)))
     return &writer_;
-  return knows_needed_writes() ? choose_reader() : nullptr;
+  return knows_needed_writes(!tables.missing) ? choose_reader() : nullptr;
 }
 
 sql_executor::slot* sql_executor::choose_reader() {
@@ -61,7 +61,7 @@ sql_executor::slot* sql_executor::choose_reader() {
 }
 
 /// Puts the writes that the read must see into `wish_`. False: the master is asked for them.
-bool sql_executor::knows_needed_writes() {
+bool sql_executor::knows_needed_writes(bool may_guess) {
   if (std::exchange(knows_writes_, true))
     return true;
   const auto level = session_.reads_of(request_, servers_.config().reads);
@@ -71,15 +71,10 @@ bool sql_executor::knows_needed_writes() {
     wish_.own = level == sql_reads::any ? sql_position{} : *session_.position();
     return true;
   }
-  if (guesses_needed_writes())
+  if (may_guess && guesses_needed_writes())
     return true;
   servers_.ask_newest([self = shared_from_this()](const sql_position* newest) {
-    if (newest != nullptr) {
-      self->wish_.own = *newest;
-      self->session_.has_seen(*newest);
-    } else {
-      self->use_master_ = true;
-    }
+    self->take_newest(newest);
     self->work();
   });
   return false;
@@ -104,18 +99,31 @@ bool sql_executor::guesses_needed_writes() {
 }
 
 void sql_executor::check_guess(const sql_position* newest) {
-  guess_ = newest != nullptr && wish_.own.covers(*newest) ? guess::right : guess::wrong;
-  if (newest != nullptr)
-    session_.has_seen(*newest);
-  if (active_ != &reader_ || !sent_)
+  const auto is_right = newest != nullptr && wish_.own.covers(*newest);
+  const auto is_at_slave = active_ == &reader_ && sent_;
+  guess_ = is_right || !is_at_slave ? guess::right : guess::wrong;
+  take_newest(newest);
+  if (!is_at_slave)
     return;
   const auto connection = reader_.connection;
+  if (!is_right) // A short read is worth the wait, because then the connection can stay.
+    connection->end_by(
+      servers_.now() + servers_.config().own_writes_wait, "the read lacks a write");
   connection->go_on();
   answer_moved(*connection);
 }
 
-/// Holds the answer of a slave back until the guess has proved right. If it was wrong, the
-/// master executes the read.
+void sql_executor::take_newest(const sql_position* newest) {
+  if (newest != nullptr) {
+    wish_.own = *newest;
+    session_.has_seen(*newest);
+  } else {
+    use_master_ = true;
+  }
+}
+
+/// Holds the answer of a slave back until the guess has proved right. If it was wrong, the read
+/// is repeated.
 bool sql_executor::waits_for_check() {
   if (guess_ == guess::right || active_ != &reader_)
     return false;
@@ -123,10 +131,13 @@ bool sql_executor::waits_for_check() {
   const auto has_ended = connection.answer().ended();
   const auto is_large
     = connection.output().size() >= servers_.config().answer_buffer.bytes;
-  if (guess_ == guess::wrong && (has_ended || is_large))
-    leave_to_master(has_ended && sql_session::is_final(connection.answer().outcome()));
-  else if (is_large && !has_ended)
+  if (guess_ == guess::wrong && (has_ended || is_large)) {
+    guess_ = guess::right;
+    connection.end_by(time_point::max(), {});
+    drop_answer(has_ended && sql_session::is_final(connection.answer().outcome()));
+  } else if (is_large && !has_ended) {
     connection.pause();
+  }
   return true;
 }
 
@@ -139,7 +150,8 @@ bool sql_executor::prepares_slave() {
     credentials().user, session_.database_of(request_), request_.what.tables);
   if (!is_late && tables.is_safe && !tables.missing)
     return false;
-  if (!tables.is_safe) {
+  // What a slave says of a table counts only if it has all writes.
+  if (!tables.is_safe || (tables.missing && guess_ == guess::unchecked)) {
     use_master_ = true;
     work();
     return true;
@@ -152,13 +164,13 @@ bool sql_executor::prepares_slave() {
   active().state.interrupt();
   active().ask(
     sql_query_payload(text), sql_answer_kind::result,
-    [this, self = shared_from_this(), server, is_late,
+    [this, self = shared_from_this(), server, is_late, awaited = wish_.own,
      table = tables.missing](const sql_answer&, const std::string& bytes) {
       const auto rows = read_sql_rows(bytes);
       if (!is_late)
         servers_.known_tables().learn(credentials().user, *table, rows);
       else if (rows && !rows->empty() && value_of(rows->front(), "late") == "0")
-        servers_.group().learned(server, wish_.own);
+        servers_.group().learned(server, awaited);
       else
         servers_.group().is_slow(server);
       work();

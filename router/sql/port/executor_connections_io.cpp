@@ -4,6 +4,8 @@
 
 #include <utility>
 
+#include <fmt/format.h>
+
 namespace troupe::router {
 
 // -- between two commands
@@ -95,8 +97,15 @@ void sql_executor::connection_lost(sql_connection& x, const sql_error& why) {
     active_ = nullptr;
   from.connection.reset();
   session_.lost(from.side, sent);
+  const auto is_given_up = sent && guess_ == guess::wrong;
   const auto is_second = sent && lost_at_.value_or(x.server()) != x.server();
-  if (sent) {
+  if (is_given_up) {
+    guess_ = guess::right;
+    // Otherwise the slave would go on with a long read.
+    servers_.ask_once(
+      x.server(), credentials(), fmt::format("KILL {}", x.greeting().connection),
+      [](const auto&) {});
+  } else if (sent) {
     lost_at_ = x.server();
     servers_.metrics_of(x.server()).failures.add();
   }

@@ -307,14 +307,14 @@ bool sql_executor::try_elsewhere(const sql_outcome& x) {
   }
   if (place_ == sql_place::snapshot || sql_session::is_final(x))
     return false;
+  use_master_ = true;
   // Otherwise it has a setting that the session will not know, or a transaction.
-  leave_to_master(x.failure && (session_.status() & sql_autocommit) != 0);
+  drop_answer(x.failure && (session_.status() & sql_autocommit) != 0);
   return true;
 }
 
-/// Drops the answer of the slave.
-void sql_executor::leave_to_master(bool keeps_reader) {
-  use_master_ = true;
+/// Drops the answer of the slave, and begins the command again.
+void sql_executor::drop_answer(bool keeps_reader) {
   sent_ = false;
   active().state.interrupt();
   active().state.has_warnings = true;

@@ -121,7 +121,7 @@ private:
     std::function<void(bool)> saved{}; ///< Somebody waits for the end of `save`.
   };
 
-  /// What the master says of the writes that a read was thought to need.
+  /// What the master says of the writes that the read at the slave was thought to need.
   enum class guess : std::uint8_t { right, unchecked, wrong };
 
   [[nodiscard]] const sql_wish& wish() const override { return wish_; }
@@ -140,9 +140,10 @@ private:
   [[nodiscard]] bool answers_without_server();
   [[nodiscard]] slot* choose();
   [[nodiscard]] slot* choose_reader();
-  [[nodiscard]] bool knows_needed_writes();
+  [[nodiscard]] bool knows_needed_writes(bool may_guess);
   [[nodiscard]] bool guesses_needed_writes();
   void check_guess(const sql_position* newest);
+  void take_newest(const sql_position* newest);
   [[nodiscard]] bool waits_for_check();
   [[nodiscard]] bool prepares_slave();
   [[nodiscard]] bool is_unfit() const;
@@ -152,7 +153,7 @@ private:
   void forward();
   void close_statement();
   [[nodiscard]] bool try_elsewhere(const sql_outcome& x);
-  void leave_to_master(bool keeps_reader);
+  void drop_answer(bool keeps_reader);
   void master_is_gone();
   void recover(sql_recovery how, const std::string& why);
   void end(const sql_error& why);

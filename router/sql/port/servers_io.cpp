@@ -392,7 +392,7 @@ void sql_servers::ask_master(std::string_view query, Done done) {
 
 void sql_servers::send_newest(sql_master_question<sql_position>::callback done) {
   ask_master(sql_newest::query, [this, done = std::move(done)](std::string_view answer) {
-    done(position_.read(answer));
+    done(position_.read(answer, now()));
   });
 }
 

@@ -106,7 +106,9 @@ public:
   }
 
   /// As `sql_newest::steady`.
-  [[nodiscard]] const sql_position* steady_position() const { return position_.steady(); }
+  [[nodiscard]] const sql_position* steady_position() const {
+    return position_.steady(now());
+  }
 
   /// Brings `defaults` up to date, if there is a master.
   void ask_defaults(sql_master_question<sql_defaults>::callback done) {

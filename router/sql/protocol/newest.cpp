@@ -2,12 +2,15 @@
 
 #include "router/sql/protocol/table.hpp"
 
+#include <chrono>
+
 namespace troupe::router {
 
 namespace {
 
-// A wrong guess costs a read at the master. So this bounds their share, whatever the writers do.
+// After a wrong guess a read is repeated. These bound the share of such reads.
 constexpr std::size_t steady_repeats_min = 16;
+constexpr auto steady_age_max = std::chrono::milliseconds{50};
 
 std::optional<sql_position> newest_in(std::string_view answer) {
   const auto rows = read_sql_rows(answer);
@@ -23,7 +26,8 @@ std::optional<sql_position> newest_in(std::string_view answer) {
 
 } // namespace
 
-const sql_position* sql_newest::read(std::string_view answer) {
+const sql_position* sql_newest::read(std::string_view answer, time_point now) {
+  read_at_ = now;
   if (answer != answer_) {
     answer_ = answer;
     position_ = newest_in(answer);
@@ -34,8 +38,10 @@ const sql_position* sql_newest::read(std::string_view answer) {
   return position_ ? &*position_ : nullptr;
 }
 
-const sql_position* sql_newest::steady() const {
-  return position_ && repeats_ >= steady_repeats_min ? &*position_ : nullptr;
+const sql_position* sql_newest::steady(time_point now) const {
+  const auto is_steady
+    = repeats_ >= steady_repeats_min && now - read_at_ <= steady_age_max;
+  return position_ && is_steady ? &*position_ : nullptr;
 }
 
 } // namespace troupe::router

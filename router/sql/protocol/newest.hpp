@@ -1,6 +1,7 @@
 /// The query for the position of the master, which comes before reads of the level `all`.
 #pragma once
 
+#include "actors/base/time.hpp"
 #include "router/sql/protocol/gtid.hpp"
 
 #include <cstddef>
@@ -18,16 +19,17 @@ public:
 
   /// Reads the complete answer to `query`. Null: it is an error, or the server is read-only.
   /// The result is valid until the next call.
-  [[nodiscard]] const sql_position* read(std::string_view answer);
+  [[nodiscard]] const sql_position* read(std::string_view answer, time_point now);
 
   /// The last position, if the next one is likely to be the same. Otherwise null.
-  [[nodiscard]] const sql_position* steady() const;
+  [[nodiscard]] const sql_position* steady(time_point now) const;
 
 private:
   // Between two writes, all answers are the same.
   std::string answer_;
   std::optional<sql_position> position_;
   std::size_t repeats_ = 0;
+  time_point read_at_;
 };
 
 } // namespace troupe::router

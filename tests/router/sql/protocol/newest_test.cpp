@@ -1,6 +1,7 @@
 #include "router/sql/protocol/newest.hpp"
 #include "router/sql/protocol/packet.hpp"
 
+#include <chrono>
 #include <string>
 #include <string_view>
 
@@ -20,7 +21,8 @@ std::string newest_after(sql_newest& x, std::string_view value) {
   put_sql_text(row, value);
   const auto* found = x.read(
     sql_packet(1, "\1") + sql_packet(2, column) + sql_packet(3, eof) + sql_packet(4, row)
-    + sql_packet(5, eof));
+      + sql_packet(5, eof),
+    {});
   return found != nullptr ? to_string(*found) : "none";
 }
 
@@ -38,20 +40,21 @@ TEST_CASE("sql_newest: a position is steady after many equal answers, until anot
   auto x = sql_newest{};
   for (const auto* value : {"0;0-1-7;", "0;0-1-8;", "1;0-1-8;"}) {
     const auto position = newest_after(x, value);
-    CHECK(x.steady() == nullptr);
+    CHECK(x.steady({}) == nullptr);
     for (auto i = 0; i < 20; ++i)
       CHECK(newest_after(x, value) == position);
-    CHECK((x.steady() != nullptr ? to_string(*x.steady()) : "none") == position);
+    CHECK((x.steady({}) != nullptr ? to_string(*x.steady({})) : "none") == position);
+    CHECK(x.steady(time_point{std::chrono::seconds{1}}) == nullptr);
   }
 }
 
 TEST_CASE("sql_newest: a server that is read-only or silent has no position") {
   auto x = sql_newest{};
-  CHECK(x.read({}) == nullptr);
+  CHECK(x.read({}, {}) == nullptr);
   CHECK(newest_after(x, "0;0-1-7;") == "0-1-7");
   CHECK(newest_after(x, "1;0-1-7;") == "none");
   CHECK(newest_after(x, "0;0-1-7;") == "0-1-7");
-  CHECK(x.read({}) == nullptr);
+  CHECK(x.read({}, {}) == nullptr);
 }
 
 } // namespace troupe::router
