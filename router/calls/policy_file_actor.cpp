@@ -2,6 +2,7 @@
 
 #include <chrono>
 #include <cstddef>
+#include <map>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -10,7 +11,6 @@ namespace troupe::apps {
 
 namespace {
 
-constexpr auto policy_path = "call-policy";
 constexpr auto policy_bytes_max = std::size_t{64} << 20U;
 constexpr auto policy_retry_after = std::chrono::seconds{10};
 
@@ -21,14 +21,14 @@ struct policy_file_state {
 };
 
 // Most starts find the same texts, and write nothing.
-error write_policy(disk& files, policy_file_state& x) {
+error write_policy(disk& files, const std::string& path, policy_file_state& x) {
   if (!x.stored) {
-    const auto found = read_file(files, policy_path, policy_bytes_max);
+    const auto found = read_file(files, path, policy_bytes_max);
     x.stored = found ? as_text(*found) : "";
   }
   if (x.stored == x.wanted)
     return {};
-  auto why = replace_file(files, policy_path, as_bytes(x.wanted));
+  auto why = replace_file(files, path, as_bytes(x.wanted));
   x.stored = why ? "" : x.wanted;
   return why;
 }
@@ -45,26 +45,27 @@ expected<policy_texts> load_policy(disk& files) {
 policy_file_actor::behavior_type make_policy_file(
   policy_file_actor::pointer self, const actors::actor_context* context, disk* files) {
   actors::install_defaults(self, context);
-  const auto state = std::make_shared<policy_file_state>();
-  const auto store = [self, context, files, state] {
-    const auto why = write_policy(*files, *state);
-    if (!why || std::exchange(state->will_retry, true))
+  const auto states = std::make_shared<std::map<std::string, policy_file_state>>();
+  const auto store = [self, context, files, states](const std::string& path) {
+    auto& state = (*states)[path];
+    const auto why = write_policy(*files, path, state);
+    if (!why || std::exchange(state.will_retry, true))
       return;
     context->log.error(
-      "the rules for calls cannot be stored; a restart would begin with former ones",
-      "why", why);
-    context->clock->after(self, policy_retry_after, caf::tick_atom_v);
+      "a copy from the catalog cannot be stored; a restart would begin with a former one",
+      "file", path, "why", why);
+    context->clock->after(self, policy_retry_after, caf::tick_atom_v, path);
   };
   return {
-    [state, store](store_policy& x) {
-      state->wanted = std::move(x.bytes);
-      store();
+    [states, store](store_policy& x) {
+      (*states)[x.path].wanted = std::move(x.bytes);
+      store(x.path);
       if (x.done)
         x.done();
     },
-    [state, store](caf::tick_atom) {
-      state->will_retry = false;
-      store();
+    [states, store](caf::tick_atom, const std::string& path) {
+      (*states)[path].will_retry = false;
+      store(path);
     }};
 }
 

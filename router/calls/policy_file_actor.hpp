@@ -1,5 +1,5 @@
 /// Keeps the `policy_texts` of this node in a file, so that they apply from its next start on,
-/// also while the catalog cannot be reached.
+/// also while the catalog cannot be reached. Other copies from the catalog have files of their own.
 #pragma once
 
 #include "actors/base/disk.hpp"
@@ -14,15 +14,19 @@
 
 namespace troupe::apps {
 
+inline constexpr auto policy_path = "call-policy";
+
+/// Replaces the content of a file.
 struct store_policy {
-  std::string bytes;          ///< From `policy_texts::encode`.
+  std::string bytes;          ///< For `policy_path`, from `policy_texts::encode`.
   std::function<void()> done; ///< Called after the first attempt to write. May be empty.
+  std::string path = policy_path;
 };
 
 using policy_file_actor = caf::typed_actor<
   caf::reacts_to<store_policy>,
-  // Private: time to repeat a write that has failed.
-  caf::reacts_to<caf::tick_atom>>;
+  // Private: time to repeat a write of this file that has failed.
+  caf::reacts_to<caf::tick_atom, std::string>>;
 
 /// Fails with ec::not_found if the node has never had the texts. Blocks.
 [[nodiscard]] expected<policy_texts> load_policy(disk& files);

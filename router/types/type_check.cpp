@@ -30,6 +30,8 @@ constexpr auto unrecorded_trouble = "types_unrecorded";
 
 std::string name_in(const std::string& key) { return key.substr(types_prefix.size()); }
 
+bool is_covered(const type_verdict& x) { return x.problems.empty() && !x.adds; }
+
 std::string misreading(const std::string& key, const type_verdict& x) {
   constexpr auto shown_max = std::ptrdiff_t{5};
   const auto shown = std::min(std::ssize(x.problems), shown_max);
@@ -92,7 +94,7 @@ private:
   void take(const expected<storage::catalog_reply>& x) {
     // If the catalog refuses the key, it refuses the write too, which reports that.
     if (!x && x.error() != ec::invalid_argument)
-      return try_again(x.error());
+      return from_master_ ? try_again(x.error()) : judge_own_copies(x.error());
     auto stored = x && !x->entries.empty() ? x->entries[0] : storage::catalog_entry{};
     auto verdict = compare_types(stored.value, declared_[found_.size()].record);
     found_.push_back({std::move(stored), std::move(verdict)});
@@ -101,12 +103,15 @@ private:
 
   // A copy may be stale, so it cannot refuse a program.
   void judge_copies() {
-    const auto is_covered = [](const found_record& x) {
-      return x.verdict.problems.empty() && !x.verdict.adds;
-    };
-    if (std::ranges::all_of(found_, is_covered))
+    if (std::ranges::all_of(found_, is_covered, &found_record::verdict))
       admit();
     try_again(fail(ec::unreachable, "it has no master"));
+  }
+
+  void judge_own_copies(const error& why) {
+    if (std::ranges::all_of(declared_, [this](const auto& x) { return node_.knows(x); }))
+      admit();
+    try_again(why);
   }
 
   void judge() {
@@ -115,6 +120,7 @@ private:
       const auto& verdict = found_[i].verdict;
       if (verdict.problems.empty())
         continue;
+      node_.remember(key, found_[i].stored.value);
       if (has_passed_)
         return report(misreading(key, verdict));
       if (std::ranges::count(node_.config_.allow_change, name_in(key)) == 0)
@@ -166,6 +172,8 @@ private:
   }
 
   void pass() {
+    for (std::size_t i = 0; i < found_.size(); ++i)
+      node_.remember(declared_[i].key, found_[i].verdict.merged);
     has_passed_ = true;
     admit();
     begin_after(repeat_pause, true);
@@ -233,6 +241,19 @@ void type_checks::dismiss(const std::string& service) {
 std::vector<std::string> type_checks::unchecked() const {
   const auto lock = std::lock_guard{mutex_};
   return {unchecked_.begin(), unchecked_.end()};
+}
+
+bool type_checks::knows(const declared_types& x) const {
+  const auto lock = std::lock_guard{mutex_};
+  const auto found = known_.records.find(x.key);
+  return found != known_.records.end()
+         && is_covered(compare_types(found->second, x.record));
+}
+
+void type_checks::remember(const std::string& key, const std::string& record) {
+  const auto lock = std::lock_guard{mutex_};
+  if (std::exchange(known_.records[key], record) != record)
+    known_.store(known_.records);
 }
 
 void type_checks::check(

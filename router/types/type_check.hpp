@@ -2,7 +2,8 @@
 ///
 /// The service is held until its types are in the catalog. So no data is written whose type
 /// the catalog does not know, and of two programs that contradict each other only one starts.
-/// While the catalog has no master, a replica's record will do if it has these types already.
+/// While the catalog has no master, a replica's record will do if it has these types already. If
+/// no replica answers, so will the record that this node has read last.
 ///
 /// The check is repeated every minute, because a restore or `types.allow_change` can replace
 /// a record. A difference is then a trouble: ending the node would end all nodes at once.
@@ -14,6 +15,7 @@
 #include "router/types/types_config.hpp"
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <set>
@@ -34,14 +36,23 @@ struct declared_types {
   std::string record; ///< From `declare_types`.
 };
 
+/// The records that a node has last had from the master of the catalog.
+struct known_types {
+  using by_key = std::map<std::string, std::string>;
+
+  by_key records{};
+  /// Keeps them for the next start. Called in any thread, under a lock.
+  std::function<void(const by_key&)> store = [](const by_key&) {};
+};
+
 /// The checks of one node. Thread-safe.
 class type_checks {
 public:
   type_checks(
     types_config config, logger log, std::shared_ptr<parts::troubles> troubles,
-    refuse_program refuse)
+    refuse_program refuse, known_types known = {})
       : config_{std::move(config)}, log_{std::move(log)}, troubles_{std::move(troubles)},
-        refuse_{std::move(refuse)} {}
+        refuse_{std::move(refuse)}, known_{std::move(known)} {}
 
   /// From now on `unchecked` lists the service, until it has passed or is `dismissed`.
   void expect(const std::string& service);
@@ -56,12 +67,16 @@ public:
 private:
   class service_check;
 
+  [[nodiscard]] bool knows(const declared_types& x) const;
+  void remember(const std::string& key, const std::string& record);
+
   const types_config config_;
   const logger log_;
   const std::shared_ptr<parts::troubles> troubles_;
   const refuse_program refuse_;
   mutable std::mutex mutex_;
   std::set<std::string> unchecked_;
+  known_types known_;
 };
 
 } // namespace troupe::router

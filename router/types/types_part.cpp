@@ -1,4 +1,5 @@
 #include "actors/parts/view.hpp"
+#include "router/calls/policy_file_actor.hpp"
 #include "router/data/ask_data.hpp"
 #include "router/data/catalog_request.hpp"
 #include "router/types/admin.pb.h"
@@ -7,19 +8,47 @@
 #include "router/types/type_check.hpp"
 #include "router/types/type_keys.hpp"
 
+#include <cstddef>
 #include <memory>
 #include <utility>
 
+#include <caf/send.hpp>
 #include <fmt/format.h>
 
 namespace troupe::router {
 
 namespace {
 
+constexpr auto known_types_path = "stored-types";
+constexpr auto known_types_bytes_max = std::size_t{64} << 20U;
+
+// A damaged file needs no checksum: a record counts only if it has the types of the program.
+known_types known_types_of(parts::environment& in) {
+  auto result = known_types{};
+  auto file = v1::KnownTypes{};
+  const auto bytes
+    = read_file(*in.board->get<disk*>(), known_types_path, known_types_bytes_max);
+  if (bytes && file.ParseFromString(std::string{as_text(*bytes)}))
+    for (const auto& x : file.entries())
+      result.records.emplace(x.key(), x.record());
+  result.store = [board = in.board](const known_types::by_key& records) {
+    auto all = v1::KnownTypes{};
+    for (const auto& [key, record] : records) {
+      auto& entry = *all.add_entries();
+      entry.set_key(key);
+      entry.set_record(record);
+    }
+    caf::anon_send(
+      board->get<apps::policy_file_actor>(),
+      apps::store_policy{all.SerializeAsString(), {}, known_types_path});
+  };
+  return result;
+}
+
 void publish_checks(parts::environment& in) {
   in.board->put(std::make_shared<type_checks>(
     in.config_of<types_config>(), in.context.log, parts::troubles_of(*in.board),
-    in.board->get<refuse_program>()));
+    in.board->get<refuse_program>(), known_types_of(in)));
 }
 
 // -- questions

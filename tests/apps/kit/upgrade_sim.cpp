@@ -2,6 +2,7 @@
 #include "apps/kit/app_services.hpp"
 #include "apps/kit/service_object.hpp"
 #include "apps/lab/world/node_cluster.hpp"
+#include "apps/node/node_config.hpp"
 #include "router/calls/external_calls_actor.hpp"
 
 #include <chrono>
@@ -113,7 +114,7 @@ private:
 /// Field 1 is a number here, and a text in `Item`.
 using Retyped = shop::Count;
 
-/// A cluster whose nodes each have a program of their own.
+/// A cluster whose nodes each have a program of their own. The first three store the data.
 class mixed_cluster {
 public:
   mixed_cluster(std::size_t count, const troupe::app& first)
@@ -123,6 +124,12 @@ public:
            .services =
              [this](std::size_t i, const troupe::apps::service_environment& node) {
                return programs_[i](node);
+             },
+           .configure =
+             [](troupe::config_set& x) {
+               if (auto& node = x.of<troupe::apps::node_config>();
+                   node.name.value() > "n3")
+                 node.roles = {troupe::cluster::node_role::access};
              },
            .failed = [this](const std::string& what) { problems.push_back(what); }}} {
     nodes.start();
@@ -157,9 +164,11 @@ public:
         }});
   }
 
-  std::string ask(const std::string& service, const std::string& method, const Item& x) {
+  std::string ask(
+    const std::string& service, const std::string& method, const Item& x,
+    std::size_t through = 0) {
     auto answer = std::optional<std::string>{};
-    call(0, service, method, x, [&](const std::string& y) { answer = y; });
+    call(through, service, method, x, [&](const std::string& y) { answer = y; });
     REQUIRE(nodes.run_until(1min, [&] { return answer.has_value(); }));
     return *answer;
   }
@@ -303,6 +312,19 @@ TEST_CASE(
   cluster.replace(1, first);
   CHECK(cluster.ask("shop.Shelf", "Look", named("lamp")) == "lamp 7");
   CHECK(cluster.problems.empty());
+}
+
+TEST_CASE("stored types: a service is provided after a restart without the catalog") {
+  auto survivor = std::size_t{0};
+  SUBCASE("with one of its replicas") { survivor = 1; }
+  SUBCASE("with none") { survivor = 3; }
+  auto cluster = mixed_cluster{4, troupe::app{"shop"}.serve<eager<Item>>()};
+  for (auto i = std::size_t{0}; i < cluster.nodes.size(); ++i)
+    cluster.nodes.at(i).crash(troupe::lab::crash_kind::process);
+  cluster.nodes.run_for(1s);
+  cluster.nodes.at(survivor).boot();
+  cluster.nodes.run_for(8s);
+  CHECK(cluster.ask("shop.Till", "Pay", named("lamp", 3), survivor) == "lamp 3");
 }
 
 TEST_CASE("stored types: a program that is refused has not written to its table") {

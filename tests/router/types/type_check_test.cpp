@@ -32,7 +32,7 @@ struct memory_catalog final : storage::row_view {
   }
 
   [[nodiscard]] expected<data_reply> execute(const data_read_request& x) const {
-    if (!has_master && x.level != storage::read_level::any)
+    if (!has_master && (x.level != storage::read_level::any || !has_replica))
       return fail(ec::unreachable, "no master");
     return data_reply{
       {},
@@ -58,16 +58,20 @@ struct memory_catalog final : storage::row_view {
   storage::catalog_limits limits;
   std::map<std::string, storage::row> rows;
   bool has_master = true;
+  bool has_replica = true;
   std::uint64_t writes = 0;
 };
 
 /// A node with one service, whose state has these fields.
 class checked_node final : public service_runtime {
 public:
-  checked_node(memory_catalog& in, const std::string& fields, types_config config = {})
+  checked_node(
+    memory_catalog& in, const std::string& fields, types_config config = {},
+    known_types known = {})
       : catalog_{in}, checks{
                         std::move(config), logger{}, troubles,
-                        refuse_program{[this](const error& why) { refusal = why; }}} {
+                        refuse_program{[this](const error& why) { refusal = why; }},
+                        std::move(known)} {
     checks.expect("shop.Wallet");
     checks.check(*this, "shop.Wallet", {{"types/shop.Wallet", test::state_with(fields)}});
   }
@@ -156,6 +160,32 @@ TEST_CASE(
   CHECK(newer.run_for(1s).serves);
   CHECK(newer.trouble().empty());
   CHECK(wrong.run_for(1s).refusal == ec::version_mismatch);
+}
+
+TEST_CASE(
+  "type_check: without a replica, the types that the node has read last may serve") {
+  auto catalog = memory_catalog{};
+  auto file = known_types::by_key{};
+  const auto disk = [&] {
+    return known_types{file, [&](const known_types::by_key& x) { file = x; }};
+  };
+  const auto serves_alone = [&](const std::string& fields) {
+    catalog.has_master = catalog.has_replica = false;
+    auto node = checked_node{catalog, fields, {}, disk()};
+    node.run_for(20s);
+    catalog.has_master = catalog.has_replica = true;
+    CHECK_FALSE(node.refusal);
+    return node.serves;
+  };
+  CHECK_FALSE(serves_alone("int64 a = 1;"));
+  auto running = checked_node{catalog, "int64 a = 1;", {}, disk()};
+  running.run_for(1s);
+  CHECK(serves_alone("int64 a = 1;"));
+  CHECK_FALSE(serves_alone("int64 a = 1; int64 b = 2;"));
+  CHECK_FALSE(serves_alone("string a = 1;"));
+  checked_node{catalog, "string a = 1;", {{"shop.Wallet"}}}.run_for(1s);
+  running.run_for(2min);
+  CHECK_FALSE(serves_alone("int64 a = 1;"));
 }
 
 TEST_CASE("type_check: allow_change replaces the types, and running nodes report that") {
