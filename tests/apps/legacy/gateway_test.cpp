@@ -8,6 +8,7 @@
 
 #include <caf/actor_cast.hpp>
 #include <caf/event_based_actor.hpp>
+#include <caf/send.hpp>
 #include <doctest/doctest.h>
 
 namespace troupe::router {
@@ -26,7 +27,8 @@ TEST_CASE(
         [&, self](const external_call& x) {
           seen.push_back(x);
           promise = self->make_response_promise();
-        }};
+        },
+        [&](const external_answer& x) { promise.deliver(x); }};
     }));
   const auto gateway
     = system.spawn(make_gateway, &context, calls, service_router_actor{});
@@ -43,7 +45,7 @@ TEST_CASE(
   }
   auto answer = external_answer{};
   answer.content = "added";
-  promise.deliver(answer);
+  caf::anon_send(caf::actor_cast<caf::actor>(calls), answer);
   system.settle();
   request.receive(
     [](const call_answer& x) { CHECK(x.content == "added"); },
