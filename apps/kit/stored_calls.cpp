@@ -3,7 +3,6 @@
 #include "router/calls/entity_key.hpp"
 #include "router/entities/message_marks.hpp"
 #include "router/entities/subscription.hpp"
-#include "router/entities/timer.pb.h"
 
 #include <stdexcept>
 #include <utility>
@@ -18,11 +17,8 @@ std::optional<failed_message> failed_message_of(service& receiver) {
   auto found = router::failed_message_in(detail::host_of(receiver).attached());
   if (!found)
     return std::nullopt;
-  if (auto call = router::v1::TimerCall{};
-      found->method == router::timer_method && call.ParseFromString(found->content)) {
-    found->method = call.timer().method();
-    found->content = call.timer().request();
-  }
+  if (auto timer = router::unwrapped_timer(*found))
+    found = std::move(timer);
   return failed_message{
     {std::move(found->failure->code), std::move(found->failure->why)},
     std::move(found->service),

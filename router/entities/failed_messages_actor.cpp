@@ -245,6 +245,8 @@ caf::result<failed_list> failed_messages_state::on(const list_failed& x) {
       found->count += rows.size();
       for (auto& row : rows) {
         if (x.id.empty()) {
+          if (auto timer = unwrapped_timer(row.what))
+            row.what = std::move(*timer); // The content names its method.
           row.what.content = std::string{};
           row.what.attachments.clear();
         }

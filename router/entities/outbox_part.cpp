@@ -255,13 +255,14 @@ void show_waiting_message(
   const parts::asked& in, const std::string& id,
   const parts::answer<v1::OwnMessageQuery>& to) {
   ask_own<courier_actor>(in, show_in_outbox{id}, to, [in, to](const waiting_message& x) {
-    auto details = details_of(x.key, x.what);
+    const auto what = unwrapped_timer(x.what).value_or(x.what);
+    auto details = details_of(x.key, what);
     details.set_id(x.status.id);
     details.set_state("waiting");
     details.set_age_seconds(std::chrono::duration<double>{x.status.age}.count());
     details.set_failures(x.status.failures);
     details.set_why(x.status.last_error);
-    answer_with_content(in, x.what, details, to);
+    answer_with_content(in, what, details, to);
   });
 }
 
@@ -276,14 +277,15 @@ void show_own_message(
         return show_waiting_message(in, id, to);
       const auto& row = found.newest.front();
       const auto& failure = *row.what.failure;
-      auto details = details_of(std::string_view{row.where.key}.substr(1), row.what);
+      const auto what = unwrapped_timer(row.what).value_or(row.what);
+      auto details = details_of(std::string_view{row.where.key}.substr(1), what);
       details.set_id(id);
       details.set_state("failed");
       details.set_age_seconds(seconds_since_failure(in, failure));
       details.set_failures(failure.attempts);
       details.set_code(failure.code);
       details.set_why(failure.why);
-      answer_with_content(in, row.what, details, to);
+      answer_with_content(in, what, details, to);
     });
 }
 

@@ -78,11 +78,11 @@ order_of(const outgoing_message& x, std::uint64_t row_version) {
   return {x.order.version > 0 ? x.order.version : row_version, x.order.position};
 }
 
+/// An entity's timer for itself travels as a call of `timer_method`. Returns the message with the
+/// method and the request that the app has named, or none if `x` is no such timer.
+[[nodiscard]] std::optional<outgoing_message> unwrapped_timer(const outgoing_message& x);
+
 /// For people: "shop.Mail.Send", "shop.Sold" or "shop.Sold -> shop.Audit".
-[[nodiscard]] inline std::string receiver_of(const outgoing_message& x) {
-  if (x.event.empty())
-    return x.service + "." + x.method;
-  return x.service.empty() ? x.event : x.event + " -> " + x.service;
-}
+[[nodiscard]] std::string receiver_of(const outgoing_message& x);
 
 } // namespace troupe::router

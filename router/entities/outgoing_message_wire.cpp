@@ -1,6 +1,8 @@
 #include "cluster/model/uuid_wire.hpp"
+#include "router/calls/entity_key.hpp"
 #include "router/entities/outbox.pb.h"
 #include "router/entities/outgoing_message.hpp"
+#include "router/entities/timer.pb.h"
 
 namespace troupe::router {
 
@@ -107,6 +109,25 @@ std::optional<outgoing_message> decode_message(std::string_view bytes) {
     .order = {from.version(), from.position()},
     .on_failure = failure_call_in(from),
     .failure = failure_in(from)};
+}
+
+std::optional<outgoing_message> unwrapped_timer(const outgoing_message& x) {
+  auto call = v1::TimerCall{};
+  if (
+    x.method != timer_method || !call.ParseFromString(x.content)
+    || call.timer().method().empty())
+    return std::nullopt;
+  auto result = x;
+  result.method = call.timer().method();
+  result.content = call.timer().request();
+  return result;
+}
+
+std::string receiver_of(const outgoing_message& x) {
+  if (!x.event.empty())
+    return x.service.empty() ? x.event : x.event + " -> " + x.service;
+  const auto timer = unwrapped_timer(x);
+  return x.service + "." + (timer ? timer->method : x.method);
 }
 
 } // namespace troupe::router
