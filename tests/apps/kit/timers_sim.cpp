@@ -284,7 +284,8 @@ TEST_CASE("timers: each takes effect once, and erased entities leave no row") {
   CHECK(cluster.listed_count() == 0);
   cluster.ask_all(&seats::Hold, count, "hold", delay_of);
   CHECK(cluster.listed_count() == 0);
-  nodes.run_for(retention + 5s);
+  // Shards delete expired rows at a limited rate, and each entity has up to seven.
+  nodes.run_for(retention + 5s + count * 3ms);
   CHECK(cluster.rows_in(storage::space::app, "e").size() == 0);
   CHECK(cluster.rows_in(storage::space::outbox, "").size() == 0);
 }
