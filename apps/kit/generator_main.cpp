@@ -220,8 +220,10 @@ public:
       *file, *context, stem + ".troupe.h",
       "#pragma once\n\n#include \"" + stem + ".pb.h\"\n\n#include <troupe/app.hpp>\n",
       write_header);
+    // The header takes seconds to compile, and messages alone do not need it.
     write(
-      *file, *context, stem + ".troupe.cc", "#include \"" + stem + ".troupe.h\"\n",
+      *file, *context, stem + ".troupe.cc",
+      file->service_count() == 0 ? "" : "#include \"" + stem + ".troupe.h\"\n",
       write_source);
     return true;
   }

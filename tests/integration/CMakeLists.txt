@@ -75,7 +75,7 @@ troupe_script_test(call_failover_test ALONE 5 FOLDERS router/calls registry NEED
 troupe_script_test(leave_under_load_test 2 22 FOLDERS router/calls apps/node NEEDS counter_app)
 troupe_script_test(rolling_test 2 39 FOLDERS router/calls apps/local NEEDS counter_app)
 troupe_script_test(stored_types_test 1 20 FOLDERS router/types apps/local NEEDS till_app)
-troupe_script_test(building_test 3 25 FOLDERS apps/kit NEEDS package)
+troupe_script_test(building_test 3 18 FOLDERS apps/kit NEEDS package)
 troupe_script_test(failed_messages_test 1 10 FOLDERS router/entities)
 troupe_script_test(timers_test 1 20 FOLDERS router/entities router/jobs apps/kit NEEDS till_app)
 troupe_script_test(jobs_test 2 20 FOLDERS router/jobs)

@@ -17,6 +17,9 @@ from local_cluster import LocalClusterTest, environment, main
 ROOT = Path(__file__).resolve().parents[2]
 FULL = os.environ.get("BUILDING") == "full"
 
+# The default linker takes ten times as long. examples_test.py uses that one.
+FAST_LINK = ["-DCMAKE_EXE_LINKER_FLAGS=-fuse-ld=mold -Wl,-S"] if shutil.which("mold") else []
+
 FETCH = """
 include(FetchContent)
 FetchContent_Declare(troupe GIT_REPOSITORY "{url}" GIT_TAG main OVERRIDE_FIND_PACKAGE)
@@ -138,7 +141,8 @@ class Building(LocalClusterTest):
         repository = self.folder / "troupe"
         shutil.copytree(ROOT, repository, ignore=shutil.ignore_patterns(
             ".git", "build", "build-*", "node_modules", "tests", "docs", "integrations"))
-        git = ("git", "-C", repository, "-c", "user.name=test", "-c", "user.email=test@localhost")
+        git = ("git", "-C", repository, "-c", "user.name=test", "-c", "user.email=test@localhost",
+               "-c", "core.compression=0")
         self.tool(*git, "init", "-q", "-b", "main")
         self.tool(*git, "add", ".")
         self.tool(*git, "commit", "-q", "-m", "All")
@@ -164,7 +168,7 @@ class Building(LocalClusterTest):
         package = self.folder / "package"
         self.tool("cmake", "--install", Path.cwd(), "--prefix", package)
         source = self.write(SHARED)
-        built = self.configure(source, f"-DCMAKE_PREFIX_PATH={package}")
+        built = self.configure(source, f"-DCMAKE_PREFIX_PATH={package}", *FAST_LINK)
         self.assertIn("-lcrypt ", self.tool("ninja", "-C", built, "-t", "commands", "-s",
                                             "server_test"))
         self.tool("ninja", "-C", built, "-j1", "server", "caller_protos_generated/own.pb.h")
