@@ -87,7 +87,10 @@ void sql_servers::follow(const sql_published_roles& x) {
     decision.master = number_of(*x.master);
   const auto before = group_.roles();
   const auto states_before = states();
+  const auto was_switching = group_.is_switching();
   group_.follow(std::move(decision), now());
+  if (was_switching && !group_.trouble().empty())
+    log_.error("no database server may become the master", "why", group_.trouble());
   roles_changed(before, states_before);
   for (const auto& checker : checkers_)
     checker->hurry();
@@ -454,7 +457,10 @@ void sql_servers::failed(std::size_t server, const std::string& why, bool is_los
     return;
   const auto before = group_.roles();
   const auto states_before = states();
-  group_.failed(server, why, now());
+  // A new server has no account for the checks until the supervisor has prepared it.
+  const auto is_expected = !is_lost && group_.is_set_aside(server);
+  group_.failed(
+    server, is_expected ? "it is not ready yet; see 'sql status'" : why, now());
   roles_changed(before, states_before);
   if (!is_lost)
     return;
@@ -483,12 +489,18 @@ void sql_servers::roles_changed(
       log_.info(
         "a database server is used", "server", metrics_[i].name, "as",
         to_string(row.state));
+    else if (group_.is_switching() || group_.is_set_aside(i)) // The supervisor knows.
+      log_.info(
+        "a database server is not used", "server", metrics_[i].name, "state",
+        to_string(row.state), "why", row.remedy);
     else
       log_.warn(
         "a database server is not used", "server", metrics_[i].name, "state",
         to_string(row.state), "why", row.remedy);
   }
-  if (before.master && !roles.master)
+  if (before.master && !roles.master && group_.is_switching())
+    log_.info("statements wait while another database server becomes the master");
+  else if (before.master && !roles.master)
     log_.error("no database server accepts writes; statements wait for a new master");
   if (!before.readers.empty() && roles.readers.empty() && roles.master)
     log_.error("no slave answers reads any more; the master has to answer all");

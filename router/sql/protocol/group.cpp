@@ -61,6 +61,14 @@ bool sql_group::is_member(std::size_t i) const {
   return !decision_ || has_number(decision_->members, i);
 }
 
+bool sql_group::is_set_aside(std::size_t i) const {
+  return decision_ && decision_->master != i && !has_number(decision_->readers, i);
+}
+
+bool sql_group::is_switching() const {
+  return decision_ && !decision_->master && decision_->trouble.empty();
+}
+
 void sql_group::checked(std::size_t i, sql_server_facts facts, time_point now) {
   auto& x = servers_[i];
   if (!x.is_up || facts.lag)
@@ -149,12 +157,14 @@ void sql_group::judge(std::size_t i, time_point now) {
     set(
       sql_server_state::duplicate,
       "it has the server_id of another one; give each server its own");
-  else if (decision_ && decision_->master != i && !has_number(decision_->readers, i))
+  else if (is_set_aside(i))
     set(
       sql_server_state::excluded,
-      "the supervisor of its group does not use it; it may have to rejoin");
+      "the supervisor of its group does not use it at the moment; see 'sql status'");
   else if (is_reader || (x.facts.is_slave && x.facts.is_read_only && !is_foreign(x)))
     judge_slave(x, now);
+  else if (decision_) // The remedies below would work against the supervisor.
+    set(sql_server_state::excluded, "the supervisor of its group is changing its role");
   else if (!x.facts.is_slave && x.facts.is_read_only)
     set(
       sql_server_state::alone,

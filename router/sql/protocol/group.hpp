@@ -123,6 +123,12 @@ public:
   /// Whether it belongs to the group. Only a supervisor removes servers.
   [[nodiscard]] bool is_member(std::size_t server) const;
 
+  /// Whether the supervisor keeps it out of use: it gets a copy, for example.
+  [[nodiscard]] bool is_set_aside(std::size_t server) const;
+
+  /// Whether the supervisor is making another server the master, and nothing hinders it.
+  [[nodiscard]] bool is_switching() const;
+
   /// What the supervisor says about the missing master. Empty if it is soon there.
   [[nodiscard]] std::string_view trouble() const {
     return decision_ ? std::string_view{decision_->trouble} : std::string_view{};

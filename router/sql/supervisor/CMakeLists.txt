@@ -22,7 +22,9 @@ troupe_library(NAME router_sql_supervisor LEVEL 1
     group_questions.cpp
     groups.proto
     groups_actor.cpp
+    newcomers.cpp
     options_file.cpp
+    outages.cpp
     posix_server.cpp
     record_wire.cpp
     server_questions.cpp

@@ -5,6 +5,7 @@
 #include "router/sql/protocol/roles_wire.hpp"
 #include "router/sql/supervisor/record_wire.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -36,8 +37,8 @@ handlers(Handlers...) -> handlers<Handlers...>;
 } // namespace
 
 sql_group_state::~sql_group_state() {
-  if (!commit_trouble_.empty())
-    troubles_->end(commit_waits, group_);
+  for (const auto& x : raised_)
+    troubles_->end(x.condition, x.subject);
 }
 
 void sql_group_state::start(std::string group, const sql_group_environment* environment) {
@@ -106,7 +107,7 @@ void sql_group_state::perform(output out) {
         found.mapped().deliver(std::move(x.text));
     }
   tell_news();
-  report_commits();
+  report_troubles();
   alarm_.plan(self_, *environment_->context->clock, core_->wakes_at());
 }
 
@@ -225,21 +226,29 @@ void sql_group_state::tell(const std::string& text) const {
   environment_->tell(group_, text);
 }
 
-void sql_group_state::report_commits() {
-  auto text = std::string{};
+void sql_group_state::report_troubles() {
+  auto standing = std::vector<parts::trouble>{};
+  for (const auto& x : core_->outages(now()))
+    standing.push_back({x.condition, x.subject, x.text, x.is_critical});
   if (const auto wait = core_->commit_wait(now())) {
     const auto& record = *core_->record();
-    text = fmt::format(
-      "commits wait at {}, the master of the databases {}: {}",
-      to_string(record.find(record.master)->address), group_, wait->why);
+    standing.push_back(
+      {commit_waits, group_,
+       fmt::format(
+         "commits wait at {}, the master of the databases {}: {}",
+         to_string(record.find(record.master)->address), group_, wait->why),
+       true});
   }
-  if (text == commit_trouble_)
+  if (standing == raised_)
     return;
-  if (text.empty())
-    troubles_->end(commit_waits, group_);
-  else
-    troubles_->raise({commit_waits, group_, text, true});
-  commit_trouble_ = std::move(text);
+  for (const auto& x : raised_)
+    if (std::ranges::none_of(standing, [&x](const parts::trouble& y) {
+          return x.condition == y.condition && x.subject == y.subject;
+        }))
+      troubles_->end(x.condition, x.subject);
+  for (const auto& x : standing)
+    troubles_->raise(x);
+  raised_ = std::move(standing);
 }
 
 void sql_group_state::tell_news() {

@@ -115,7 +115,7 @@ private:
   void measure(sql_server_id x);
   void tell(const std::string& text) const;
   void tell_news();
-  void report_commits();
+  void report_troubles();
   [[nodiscard]] time_point now() const { return environment_->context->clock->now(); }
 
   sql_group_pointer self_;
@@ -130,7 +130,7 @@ private:
   std::optional<sql_record> told_; // What the log and the journal know.
   sql_server_ids short_of_disk_;   // The same.
   std::shared_ptr<parts::troubles> troubles_;
-  std::string commit_trouble_; // As it was raised. Empty: commits do not wait.
+  std::vector<parts::trouble> raised_;
 };
 
 /// Spawn function.

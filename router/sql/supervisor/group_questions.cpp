@@ -9,6 +9,7 @@
 #include "router/sql/protocol/roles_wire.hpp"
 #include "router/sql/supervisor/groups.pb.h"
 #include "router/sql/supervisor/groups_actor.hpp"
+#include "router/sql/supervisor/newcomers.hpp"
 #include "router/sql/supervisor/record_wire.hpp"
 
 #include <algorithm>
@@ -213,15 +214,33 @@ expected<server_place> read_place(const std::string& text) {
   return server_place{text.substr(0, colon), static_cast<std::uint16_t>(*port)};
 }
 
-struct found_member {
-  router::sql_member member;
-  bool runs_events = false;
-};
+/// Calls `done` with the groups that this node knows, unless that fails.
+template <class Query, class Done>
+void with_records(const parts::asked& in, const parts::answer<Query>& to, Done done) {
+  const auto groups = in.node->board->get<router::sql_groups_actor>();
+  if (!groups)
+    return to.fail(not_joined);
+  in.self->request(groups, in.deadline, router::list_sql_groups{})
+    .then(
+      [done](const known_groups& known) {
+        auto records = router::sql_records{};
+        for (const auto& x : known)
+          records.emplace(x.group, x.record);
+        done(records);
+      },
+      to.failed());
+}
+
+error group_exists(const std::string& group) {
+  return fail(
+    ec::already_exists,
+    "there is a group '" + group + "' already; 'sql add' gives it another server");
+}
 
 /// Finds the server. `done` gets it without a server_id.
 void find_member(
   const parts::asked& in, const std::string& text, bool may_have_data,
-  const parts::receiver<found_member>& done) {
+  const parts::receiver<router::sql_newcomer>& done) {
   const auto place = read_place(text);
   if (!place)
     return done(place.error());
@@ -235,10 +254,6 @@ void find_member(
       return refuse(code_of(found.error()), sentence_of(found.error()));
     if (found->version().find("MariaDB") == std::string::npos)
       return refuse(ec::invalid_argument, "it is not MariaDB, but " + found->version());
-    if (!may_have_data && !found->databases().empty())
-      return refuse(
-        ec::wrong_state, "it has databases of its own (" + found->databases()
-                           + "), which would be replaced; add --overwrite to agree");
     auto member = router::sql_member{};
     member.node = place->node;
     member.own_port = place->port;
@@ -252,7 +267,9 @@ void find_member(
       if (node.name.value() == place->node && member.address.host.empty())
         if (const auto link = actors::parse_address(node.endpoints.link))
           member.address.host = link->host;
-    done(found_member{std::move(member), found->runs_events()});
+    done(router::sql_newcomer{
+      text, std::move(member), may_have_data ? std::string{} : found->databases(),
+      found->runs_events()});
   });
 }
 
@@ -269,10 +286,55 @@ void write_group(
       if (reply)
         to({});
       else if (reply.error() == ec::wrong_state)
-        to.fail(fail(ec::already_exists, "there is a group '" + group + "' already"));
+        to.fail(group_exists(group));
       else
         to.fail(reply.error());
     });
+}
+
+router::sql_record first_record(const std::vector<router::sql_newcomer>& servers) {
+  auto record = router::sql_record{};
+  for (const auto& each : servers) {
+    auto& member = record.members.emplace_back(each.member);
+    member.id = static_cast<router::sql_server_id>(record.members.size());
+    member.task = member.id == 1 ? router::sql_task::install : router::sql_task::copy;
+  }
+  record.epoch = 1;
+  record.what = router::sql_record::state::switching;
+  record.master = record.former = 1;
+  record.holders = {1};
+  record.is_alone = true; // A commit that waits for a slave would hold up its copy.
+  record.checks_hosts = true;
+  record.runs_events = servers.front().runs_events;
+  return record;
+}
+
+void found_beside(
+  const router::sql_records& groups, const parts::asked& in, const FoundGroup& x,
+  const parts::answer<FoundGroup>& to) {
+  if (groups.contains(x.group()))
+    return to.fail(group_exists(x.group()));
+  using members = std::vector<expected<router::sql_newcomer>>;
+  const auto count = static_cast<std::size_t>(x.servers_size());
+  const auto all = parts::gathering<members>::make(count, [=](members& found_all) {
+    auto servers = std::vector<router::sql_newcomer>{};
+    for (auto& each : found_all) {
+      if (!each)
+        return to.fail(each.error());
+      servers.push_back(std::move(*each));
+    }
+    if (const auto why = router::check_newcomers(servers, groups))
+      return to.fail(why);
+    write_group(in, x.group(), first_record(servers), to);
+  });
+  all->state.resize(count, fail(ec::internal, "not asked"));
+  for (auto i = std::size_t{0}; i < count; ++i)
+    find_member(
+      in, x.servers(static_cast<int>(i)), i == 0 || x.overwrite(),
+      [all, i](expected<router::sql_newcomer> member) {
+        all->state[i] = std::move(member);
+        all->one_less();
+      });
 }
 
 void found(
@@ -286,40 +348,8 @@ void found(
       "set sql.password_file to it on all nodes"));
   if (x.servers().empty())
     return to.fail(fail(ec::invalid_argument, "a group needs at least one server"));
-  using members = std::vector<expected<found_member>>;
-  const auto count = static_cast<std::size_t>(x.servers_size());
-  const auto all = parts::gathering<members>::make(count, [=](members& found_all) {
-    auto record = router::sql_record{};
-    for (auto& each : found_all) {
-      if (!each)
-        return to.fail(each.error());
-      auto& member = each->member;
-      for (const auto& other : record.members)
-        if (other.address == member.address)
-          return to.fail(
-            fail(ec::invalid_argument, to_string(other.address) + " is named twice"));
-      member.id = static_cast<router::sql_server_id>(record.members.size() + 1);
-      member.task
-        = record.members.empty() ? router::sql_task::install : router::sql_task::copy;
-      record.members.push_back(std::move(member));
-    }
-    record.epoch = 1;
-    record.what = router::sql_record::state::switching;
-    record.master = record.former = 1;
-    record.holders = {1};
-    record.is_alone = true; // A commit that waits for a slave would hold up its copy.
-    record.checks_hosts = true;
-    record.runs_events = found_all.front()->runs_events;
-    write_group(in, x.group(), record, to);
-  });
-  all->state.resize(count, fail(ec::internal, "not asked"));
-  for (auto i = std::size_t{0}; i < count; ++i)
-    find_member(
-      in, x.servers(static_cast<int>(i)), i == 0 || x.overwrite(),
-      [all, i](expected<found_member> member) {
-        all->state[i] = std::move(member);
-        all->one_less();
-      });
+  with_records(
+    in, to, [=](const router::sql_records& groups) { found_beside(groups, in, x, to); });
 }
 
 // -- changes
@@ -388,6 +418,29 @@ void ask_group(
       to.failed());
 }
 
+void add_beside(
+  const router::sql_records& groups, const parts::asked& in, const ChangeGroup& x,
+  const parts::answer<ChangeGroup>& to) {
+  // The address that `sql status` shows names no node, and a member may be down.
+  for (const auto& [group, record] : groups)
+    if (const auto* member = record.find(find_server(record, x.server())))
+      return to.fail(router::check_not_member(*member, group, record));
+  if (!groups.contains(x.group()))
+    return to.fail(fail(
+      ec::not_found,
+      "no group '" + x.group() + "' of database servers; 'sql status' lists them"));
+  find_member(
+    in, x.server(), x.overwrite(), [=](const expected<router::sql_newcomer>& added) {
+      if (!added)
+        return to.fail(added.error());
+      if (const auto why = router::check_newcomers({&*added, 1}, groups))
+        return to.fail(why);
+      auto question = x;
+      to_wire(added->member, *question.mutable_member());
+      forward(in, question, to);
+    });
+}
+
 void change(
   const parts::asked& in, const ChangeGroup& x, const parts::answer<ChangeGroup>& to) {
   const auto groups = in.node->board->get<router::sql_groups_actor>();
@@ -402,13 +455,8 @@ void change(
   }
   if (x.action() != ChangeGroup::ADD)
     return forward(in, x, to);
-  find_member(in, x.server(), x.overwrite(), [=](const expected<found_member>& added) {
-    if (!added)
-      return to.fail(added.error());
-    auto question = x;
-    to_wire(added->member, *question.mutable_member());
-    forward(in, question, to);
-  });
+  with_records(
+    in, to, [=](const router::sql_records& all) { add_beside(all, in, x, to); });
 }
 
 } // namespace

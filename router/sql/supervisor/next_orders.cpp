@@ -30,6 +30,8 @@ void sql_supervisor::order_next(const sql_member& x, output& out, time_point now
   if (!server.is_controlled || server.busy)
     return;
   auto order = now >= server.order_at ? order_for(x, now) : std::nullopt;
+  if (!order && now >= server.order_at && server.is_fresh && !next_)
+    server.trouble.clear(); // An order that has failed is not needed any more.
   if (!order && (!server.is_fresh || now >= server.check_at))
     order = sql_order{.to = x.id};
   if (!order)
@@ -165,9 +167,15 @@ std::optional<sql_order> sql_supervisor::order_for_slave(const sql_member& x) co
 
 void sql_supervisor::job_next(const sql_member& x, output& out, time_point now) {
   auto& server = servers_[x.id];
-  if (server.job || now < server.job_at || server.finished)
+  if (server.job || server.finished)
     return;
-  if (const auto job = job_for(x, now)) {
+  const auto job = job_for(x, now);
+  // What has failed is not needed any more: somebody has started the server, for example.
+  if (
+    !job && x.task == sql_task::none && facts_of(x.id) != nullptr && !server.busy
+    && !next_)
+    server.job_trouble.clear();
+  if (job && now >= server.job_at) {
     server.job = job->what;
     out.jobs.push_back(*job);
   }

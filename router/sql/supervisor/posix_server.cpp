@@ -2,6 +2,7 @@
 
 #include "actors/base/posix_folder.hpp"
 #include "actors/os/posix_program.hpp"
+#include "router/sql/supervisor/statements.hpp"
 #include "router/sql/supervisor/tls_certificate.hpp"
 
 #include <algorithm>
@@ -21,6 +22,8 @@
 #include <vector>
 
 #include <fcntl.h>
+#include <fmt/format.h>
+#include <pwd.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -239,6 +242,34 @@ constexpr auto questions = std::string_view{
   "FROM information_schema.schemata WHERE schema_name NOT IN ('mysql', 'sys', "
   "'information_schema', 'performance_schema', 'test')), ''), @@event_scheduler"};
 
+/// The user of this process, quoted if SQL needs that.
+std::string own_account() {
+  auto entry = passwd{};
+  auto buffer = std::vector<char>(std::size_t{1} << 14);
+  passwd* found = nullptr;
+  ::getpwuid_r(::geteuid(), &entry, buffer.data(), buffer.size(), &found);
+  const auto name = std::string{found != nullptr ? found->pw_name : "USER"};
+  const auto is_plain
+    = std::ranges::all_of(name, [](char x) { return x >= 'a' && x <= 'z'; });
+  return (is_plain ? name : sql_text(name)) + "@localhost";
+}
+
+error explain_refusal(std::uint16_t port, const std::string& why) {
+  if (why.find("Access denied") == std::string::npos)
+    return fail(
+      ec::unauthorized,
+      fmt::format(
+        "the node cannot ask the server on port {} through its Unix socket: {}", port,
+        why));
+  return fail(
+    ec::unauthorized,
+    fmt::format(
+      "the server on port {0} refuses the node's login through its Unix socket: {1}. Run "
+      "there: CREATE USER {2} IDENTIFIED VIA unix_socket; GRANT ALL ON *.* TO {2} WITH "
+      "GRANT OPTION (ALTER USER, if the account exists)",
+      port, why, own_account()));
+}
+
 // -- TLS
 
 /// Also true if its options cannot be read, so that none of them is overridden.
@@ -290,10 +321,7 @@ expected<sql_instance> find_sql_server(std::uint16_t port) {
         + " that the node can see. Start it, and run the node as root or as its user");
   const auto answer = ask_sql_server(result.process, questions);
   if (!answer)
-    return fail(
-      ec::unauthorized, "the server on port " + std::to_string(port)
-                          + " refuses the node's login through its Unix socket: "
-                          + sentence_of(answer.error()));
+    return explain_refusal(port, sentence_of(answer.error()));
   auto values = std::vector<std::string>{};
   auto in = std::istringstream{answer->substr(0, answer->find('\n')) + "\t"};
   for (auto value = std::string{}; std::getline(in, value, '\t');)

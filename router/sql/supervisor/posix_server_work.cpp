@@ -18,6 +18,7 @@
 #include <vector>
 
 #include <fcntl.h>
+#include <fmt/format.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -325,11 +326,21 @@ error sql_copy_target::close() {
 }
 
 error sql_copy_target::write(std::string_view bytes) {
-  if (!write_to_program(stream_, bytes, copy_silence_max))
+  const auto unwritten = write_to_program(stream_, bytes, copy_silence_max);
+  if (!unwritten)
     return {};
-  const auto why = close();
+  // mbstream also ends with the code 0 after a failure, and then only its last line tells.
+  const auto ended = close();
+  auto why = ended ? sentence_of(ended) : errors_->content();
+  while (why.ends_with('\n'))
+    why.pop_back();
+  if (!ended)
+    why.erase(0, why.rfind('\n') + 1);
   return fail(
-    ec::system, "the copy cannot be written; is the disk full? " + sentence_of(why));
+    ec::system,
+    fmt::format(
+      "mbstream cannot write the copy into {}: {}", copy_folder(to_.process).string(),
+      why.empty() ? sentence_of(unwritten) : why));
 }
 
 error sql_copy_target::finish() {

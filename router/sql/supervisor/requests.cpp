@@ -1,3 +1,4 @@
+#include "router/sql/supervisor/newcomers.hpp"
 #include "router/sql/supervisor/supervisor.hpp"
 
 #include <algorithm>
@@ -33,10 +34,10 @@ error sql_supervisor::apply(const sql_group_change& x, sql_record& next) const {
     return x.accepts_loss ? accept_loss(x, next) : switch_to(x, next);
   auto* member = next.find(x.what == add ? x.member.id : x.server);
   if (x.what == add) {
-    if (member != nullptr)
-      return fail(
-        ec::already_exists, to_string(member->address) + " has the same server_id, "
-                              + std::to_string(x.member.id) + "; give each its own");
+    if (auto why = check_not_member(x.member, group_, next))
+      return why;
+    if (member != nullptr) // Two requests at once have got the same server_id.
+      return refuse(to_string(member->address) + " has just been added; try again");
     next.members.push_back(x.member);
     return {};
   }

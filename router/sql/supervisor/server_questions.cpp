@@ -6,8 +6,11 @@
 #include "router/sql/supervisor/groups.pb.h"
 #include "router/sql/supervisor/record_wire.hpp"
 
+#include <algorithm>
 #include <string>
 #include <utility>
+
+#include <fmt/format.h>
 
 namespace troupe::apps {
 
@@ -32,7 +35,13 @@ void pass_on(
           else
             to.fail(reply.error());
         });
-  to.fail(fail(ec::unreachable, "the node " + name + " is not there; see 'members'"));
+  const auto is_known = std::ranges::any_of(
+    map->nodes(), [&name](const auto& each) { return each.second.name.value() == name; });
+  to.fail(fail(
+    ec::unreachable,
+    fmt::format(
+      "the node {} is not there; {}see 'members'", name,
+      is_known ? "" : "a server is named by its node, as in n1:3307; ")));
 }
 
 /// Sends a message to the agent of `node`. If that is another one, it gets the question.

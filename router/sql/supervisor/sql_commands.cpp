@@ -1,13 +1,17 @@
 #include "router/sql/supervisor/sql_commands.hpp"
 
+#include "actors/parts/part.hpp"
 #include "actors/parts/view.hpp"
 #include "router/sql/protocol/admin.pb.h"
+#include "router/sql/protocol/config.hpp"
 #include "router/sql/supervisor/groups.pb.h"
 
 #include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
+
+#include <fmt/format.h>
 
 namespace troupe::apps {
 
@@ -36,7 +40,18 @@ std::string remedies_of(const ServerRow& x) {
   return result;
 }
 
-parts::shown view_servers(const std::vector<ServerRow>& rows) {
+std::string text_for_no_group(const std::string& group) {
+  return fmt::format(
+    "there is no group '{0}' yet; make it with 'sql init {0} NODE:PORT...'", group);
+}
+
+std::string text_for_no_servers(const router::sql_config& x) {
+  return x.group.empty()
+           ? "this node has no SQL port; set sql.listen, and sql.servers or sql.group"
+           : text_for_no_group(x.group);
+}
+
+parts::shown view_servers(const std::vector<ServerRow>& rows, std::string if_empty) {
   auto text = parts::text_table{
     {{"SERVER"},
      {"STATE"},
@@ -49,7 +64,7 @@ parts::shown view_servers(const std::vector<ServerRow>& rows) {
      {"POSITION"},
      {"REMEDY"}},
     {},
-    "this node has no SQL port; set sql.listen, and sql.servers or sql.group"};
+    std::move(if_empty)};
   const auto has_groups
     = std::ranges::any_of(rows, [](const ServerRow& x) { return !x.group().empty(); });
   if (has_groups)
@@ -119,9 +134,12 @@ void show_status(const parts::asked& in, const std::string& wanted, const receiv
           add_group(group, rows);
       if (!wanted.empty())
         std::erase_if(rows, [&](const ServerRow& x) { return x.group() != wanted; });
+      const auto& config = in.node->config_of<router::sql_config>();
       if (!wanted.empty() && rows.empty())
-        return to(fail(ec::not_found, "no group '" + wanted + "'"));
-      to(view_servers(rows));
+        return to(fail(
+          ec::not_found, wanted == config.group ? text_for_no_group(wanted)
+                                                : "no group '" + wanted + "'"));
+      to(view_servers(rows, text_for_no_servers(config)));
     });
   });
 }

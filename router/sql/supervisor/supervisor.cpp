@@ -43,6 +43,7 @@ sql_supervisor::output sql_supervisor::leads(bool yes, time_point now) {
 
 void sql_supervisor::forget_servers(time_point now) {
   admitted_.reset();
+  masterless_since_.reset();
   had_slave_at_ = phase_since_ = now;
   for (auto& [_, x] : servers_) {
     auto fresh = server_state{};
@@ -292,8 +293,10 @@ void sql_supervisor::decide(output& out, time_point now) {
           out.disks.push_back(x.id);
         }
       }
-    if (is_in_charge())
+    if (is_in_charge()) {
       beat_next(out, now);
+      watch_outages(now);
+    }
   }
   plan_wake(now);
 }
@@ -402,11 +405,15 @@ sql_supervisor::server_view sql_supervisor::view(sql_server_id id) const {
   const auto* x = find(id);
   if (x == nullptr)
     return {};
-  // While its node works on it, others may not reach it.
+  // While its node works on it, others may not reach it. Before, it lacks our account.
+  const auto* member = record_ ? record_->find(id) : nullptr;
+  const auto is_in_work
+    = x->job
+      || (member != nullptr && (member->task == sql_task::install || member->task == sql_task::copy));
   return {
     x->is_connected,
     x->facts,
-    x->job_trouble.empty() && !x->job ? x->trouble : x->job_trouble,
+    x->job_trouble.empty() && !is_in_work ? x->trouble : x->job_trouble,
     x->disk_free_bytes,
     is_short_of_disk(id),
     x->receives_nothing};

@@ -17,7 +17,8 @@
 /// The record and what the servers say determine the next step, so a supervisor can take
 /// over at any time. `choice.cpp` chooses masters, `holders.cpp` says
 /// who has all writes, `next_orders.cpp` brings the servers to their roles,
-/// `commits.cpp` sees to it that the master commits, and `requests.cpp` serves operators.
+/// `commits.cpp` sees to it that the master commits, `outages.cpp` says what deserves an
+/// alert, and `requests.cpp` serves operators.
 ///
 /// Does no I/O and is not thread-safe.
 #pragma once
@@ -67,6 +68,14 @@ struct sql_stored_record {
 struct sql_commit_wait {
   duration time{};   ///< So far.
   std::string why{}; ///< And what to do.
+};
+
+/// A group or a server is out of service, and an operator should know.
+struct sql_outage {
+  std::string condition{}; ///< Of the alert.
+  std::string subject{};   ///< The group, or the address of the server.
+  std::string text{};      ///< What is wrong, and what to do.
+  bool is_critical = false;
 };
 
 class sql_supervisor {
@@ -167,6 +176,9 @@ public:
   /// None unless commits have waited for `silent_max`.
   [[nodiscard]] std::optional<sql_commit_wait> commit_wait(time_point now) const;
 
+  /// Leaves out what may be part of an ordinary failover or switchover.
+  [[nodiscard]] std::vector<sql_outage> outages(time_point now) const;
+
 private:
   /// InnoDB counts its transactions anew only if nobody has asked for 100 ms.
   static constexpr auto count_interval = duration{std::chrono::milliseconds{120}};
@@ -192,6 +204,7 @@ private:
     sql_globals to_adopt;           // What has changed at the master.
     std::optional<std::uint64_t> disk_free_bytes;
     time_point disk_at{}; // When it is measured next.
+    std::optional<time_point> out_since;
 
     bool is_beating = false;
     time_point beat_at{}; // Not before.
@@ -271,6 +284,11 @@ private:
   [[nodiscard]] std::optional<sql_order>
   order_for_stalled(const sql_record& x, time_point now) const;
 
+  // outages.cpp
+  void watch_outages(time_point now);
+  [[nodiscard]] bool lacks_master() const;
+  [[nodiscard]] bool is_out(const sql_member& x) const;
+
   // requests.cpp
   [[nodiscard]] error apply(const sql_group_change& x, sql_record& next) const;
   [[nodiscard]] error switch_to(const sql_group_change& x, sql_record& next) const;
@@ -302,6 +320,7 @@ private:
   sql_position newest_;
   time_point phase_since_{};  // Of the record's state.
   time_point had_slave_at_{}; // When a slave confirmed writes last.
+  std::optional<time_point> masterless_since_;
   std::vector<sql_group_change> requests_;
   std::vector<sql_group_change> switches_; // Under way.
   time_point wakes_at_ = time_point::max();

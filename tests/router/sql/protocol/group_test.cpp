@@ -117,6 +117,16 @@ TEST_CASE_FIXTURE(
   CHECK(group.roles().readers == numbers{1, 2});
 }
 
+TEST_CASE_FIXTURE(three_servers, "sql group: a planned switch shows no second master") {
+  group.follow({.epoch = 5, .readers = {0, 1}, .members = {0, 1, 2}}, now);
+  CHECK(group.is_switching());
+  CHECK(group.row(0).state == sql_server_state::excluded);
+  CHECK_FALSE(group.is_set_aside(0));
+  CHECK(group.is_set_aside(2));
+  group.follow({.epoch = 5, .members = {0, 1, 2}, .trouble = "lost"}, now);
+  CHECK_FALSE(group.is_switching());
+}
+
 TEST_CASE_FIXTURE(three_servers, "sql group: a late slave answers no reads for a while") {
   group.checked(1, slave(2, 6s), now);
   CHECK(group.roles().readers == numbers{2});

@@ -1,6 +1,7 @@
 troupe_test(RING unit
   SOURCES
     group_world.cpp
+    newcomers_test.cpp
     relay_log_test.cpp
     server_model.cpp
     statements_test.cpp

@@ -265,6 +265,8 @@ error group_world::do_job(const sql_job& x, std::uint64_t term) {
     case install:
       break;
     case start:
+      if (!to.is_up && stopped.contains(x.to))
+        return fail(ec::wrong_state, "somebody has stopped it");
       if (!to.is_up)
         to.start();
       break;

@@ -41,10 +41,18 @@ public:
     return nodes_[0].core->commit_wait(now_);
   }
 
+  [[nodiscard]] std::vector<sql_outage> outages() const {
+    return nodes_[0].core->outages(now_);
+  }
+  [[nodiscard]] std::string remedy(sql_server_id id) const {
+    return nodes_[0].core->view(id).trouble;
+  }
+
   /// Lets something happen while the world runs.
   void after(duration delay, std::function<void()> what);
 
   bool has_clients = true;
+  sql_server_ids stopped; ///< By an operator, so their nodes do not start them.
 
   /// What must never happen, and has.
   std::vector<std::string> violations;

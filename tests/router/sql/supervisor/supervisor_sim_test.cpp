@@ -125,6 +125,65 @@ TEST_CASE_FIXTURE(three_servers, "sql supervisor: a removed slave follows nobody
   check(world);
 }
 
+TEST_CASE_FIXTURE(three_servers, "sql supervisor: a member is not added again") {
+  auto again = *world.record().find(1);
+  again.id = 4;
+  const auto answer
+    = world.ask({.what = sql_group_change::kind::add, .member = again}, 5s);
+  CHECK(answer.trouble == ec::already_exists);
+  CHECK(world.record().members.size() == 3);
+}
+
+TEST_CASE_FIXTURE(
+  three_servers, "sql supervisor: a stopped slave is reported until it runs") {
+  world.stopped = {3};
+  world.crash(3);
+  world.run(5s);
+  CHECK(world.outages().empty());
+  world.run(10s);
+  const auto outages = world.outages();
+  REQUIRE(outages.size() == 1);
+  CHECK(outages[0].condition == "sql_server_down");
+  CHECK(outages[0].subject == "10.0.0.3:3306");
+  CHECK(world.remedy(3) == "somebody has stopped it");
+  world.start(3);
+  world.run(10s);
+  CHECK(world.outages().empty());
+  CHECK(world.remedy(3).empty());
+}
+
+TEST_CASE("sql supervisor: a group without a master is reported") {
+  // With a server that answers, the state is `lost`. With none, it stays `serving`.
+  for (const auto gone : {2U, 3U}) {
+    CAPTURE(gone);
+    auto world = group_world{1, 3};
+    world.run(10s);
+    for (auto id = 1U; id <= gone; ++id)
+      world.server(id).is_isolated = true;
+    world.run(15s);
+    const auto outages = world.outages();
+    REQUIRE(outages.size() == 1 + gone);
+    CHECK(outages[0].condition == "sql_group_down");
+    CHECK(outages[0].is_critical);
+    for (auto id = 1U; id <= gone; ++id)
+      world.server(id).is_isolated = false;
+    world.run(15s);
+    CHECK(world.outages().empty());
+  }
+}
+
+TEST_CASE_FIXTURE(three_servers, "sql supervisor: an ordinary switch is no outage") {
+  auto count = std::size_t{0};
+  for (auto at = duration{0}; at < 40s; at += 50ms)
+    world.after(at, [&] { count += world.outages().size(); });
+  CHECK_FALSE(world.ask({.server = 3}, 10s).trouble);
+  world.run(15s);
+  world.crash(3);
+  world.run(25s);
+  CHECK(world.record().master != 3);
+  CHECK(count == 0);
+}
+
 TEST_CASE("sql supervisor: a master goes on without slaves after a while") {
   auto world = group_world{1, 2};
   world.run(5s);

@@ -1,0 +1,52 @@
+#include "router/sql/supervisor/newcomers.hpp"
+
+#include <cstddef>
+
+#include <fmt/format.h>
+
+namespace troupe::router {
+
+namespace {
+
+/// Two nodes on one machine give one address, and `report_host` may change the address.
+bool is_same_server(const sql_member& x, const sql_member& y) {
+  return x.address == y.address
+         || (!x.node.empty() && x.node == y.node && x.own_port == y.own_port);
+}
+
+} // namespace
+
+error check_not_member(
+  const sql_member& x, const std::string& group, const sql_record& record) {
+  for (const auto& each : record.members)
+    if (is_same_server(x, each))
+      return fail(
+        ec::already_exists,
+        fmt::format(
+          "{} is {} of the group '{}' already; see 'sql status'", to_string(each.address),
+          each.id == record.master ? "the master" : "a member", group));
+  return {};
+}
+
+error check_newcomers(std::span<const sql_newcomer> all, const sql_records& groups) {
+  for (auto i = std::size_t{0}; i < all.size(); ++i) {
+    for (const auto& other : all.first(i))
+      if (is_same_server(all[i].member, other.member))
+        return fail(
+          ec::invalid_argument, to_string(other.member.address) + " is named twice");
+    for (const auto& [group, record] : groups)
+      if (auto why = check_not_member(all[i].member, group, record))
+        return why;
+  }
+  for (const auto& x : all)
+    if (!x.databases_at_risk.empty())
+      return fail(
+        ec::wrong_state,
+        fmt::format(
+          "{}: it has databases of its own ({}), which would be replaced; add --overwrite "
+          "to agree",
+          x.name, x.databases_at_risk));
+  return {};
+}
+
+} // namespace troupe::router

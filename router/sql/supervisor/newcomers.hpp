@@ -1,0 +1,32 @@
+/// Decides whether servers may enter a group. Their data would be replaced, so a server that
+/// some group uses must never pass.
+#pragma once
+
+#include "actors/base/error.hpp"
+#include "router/sql/supervisor/record.hpp"
+
+#include <map>
+#include <span>
+#include <string>
+
+namespace troupe::router {
+
+/// A server that `sql init` or `sql add` names.
+struct sql_newcomer {
+  std::string name{};              ///< As the operator has written it.
+  sql_member member{};             ///< Without a server_id.
+  std::string databases_at_risk{}; ///< That a copy would replace without consent.
+  bool runs_events = false;
+};
+
+using sql_records = std::map<std::string, sql_record>; ///< By the name of the group.
+
+/// Fails if `x` is a member of the group, under whatever name.
+[[nodiscard]] error
+check_not_member(const sql_member& x, const std::string& group, const sql_record& record);
+
+/// Advises `--overwrite` only if nothing else is wrong.
+[[nodiscard]] error
+check_newcomers(std::span<const sql_newcomer> all, const sql_records& groups);
+
+} // namespace troupe::router
