@@ -145,7 +145,7 @@ class ListingTest(ConsolePage, LocalClusterTest):
         rules = self.folder / "rules.toml"
         rules.write_text("[[rule]]\nname = 'reports'\nservice = 'archive.Folder'\n"
                          "methods = ['troupe.keys']\ncallers = ['app']\n")
-        self.succeeds(self.shell(f"rules set {rules}"))
+        self.succeeds(self.shell(f'rules set "{rules}"'))
         wait_until(lambda: list_as_app().returncode == 0, "the rule")
 
     if "EARLIER_TROUPE" in os.environ:
