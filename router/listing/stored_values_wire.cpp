@@ -1,5 +1,6 @@
 #include "router/listing/stored_values_wire.hpp"
 
+#include "actors/base/nearest.hpp"
 #include "actors/parts/part.hpp"
 #include "actors/parts/rights_of.hpp"
 #include "registry/entries.hpp"
@@ -7,13 +8,17 @@
 #include "router/data/catalog_request.hpp"
 #include "router/entities/entity_rows.hpp"
 #include "router/listing/app_listings.hpp"
+#include "router/types/admin.pb.h"
 #include "router/types/stored_json.hpp"
 #include "storage/model/key_slot.hpp"
 
+#include <algorithm>
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
+#include <vector>
 
 #include <fmt/format.h>
 
@@ -21,13 +26,34 @@ namespace troupe::router {
 
 namespace {
 
+/// Returns an error if no program has declared what `x` asks for.
+error check_declared(const v1::StoredQuery& x, const v1::TypesQuery::Reply& declared) {
+  constexpr auto mark = std::string_view{"table:"};
+  const auto wants_table = x.what() == v1::StoredQuery::TABLE;
+  auto names = std::vector<std::string>{};
+  for (const auto& each : declared.types())
+    if (each.name().starts_with(mark) == wants_table)
+      names.push_back(each.name().substr(wants_table ? mark.size() : 0));
+  if (std::ranges::find(names, x.name()) != names.end())
+    return {};
+  const auto in_package = std::ranges::find_if(
+    names, [&](const std::string& name) { return name.ends_with('.' + x.name()); });
+  const auto guess = in_package != names.end() ? *in_package : nearest(x.name(), names);
+  return fail(
+    ec::not_found,
+    fmt::format(
+      "no program has declared the {} {}; {}", wants_table ? "table" : "entity type",
+      parts::json_text(x.name()),
+      guess.empty() ? "'stored' lists all" : "did you mean " + guess + "?"));
+}
+
 /// The steps of one question: the single row, the page, and then their types.
 class stored_reading : public std::enable_shared_from_this<stored_reading> {
 public:
   stored_reading(
     const parts::asked& in, data_client_actor data, v1::StoredQuery what,
     parts::answer<v1::StoredQuery> to)
-      : self_{in.self}, clock_{in.node->context.clock}, data_{std::move(data)},
+      : asked_{in}, clock_{in.node->context.clock}, data_{std::move(data)},
         what_{std::move(what)}, to_{std::move(to)},
         types_time_{in.deadline / 4}, deadline_{clock_->now() + in.deadline / 2} {}
 
@@ -53,7 +79,7 @@ private:
     request.what = storage::row_fetch{storage::space::app, is_rows()};
     request.time_left = deadline_ - clock_->now();
     ask_data(
-      self_, data_, std::move(request),
+      asked_.self, data_, std::move(request),
       [me = shared_from_this()](const expected<data_reply>& x) {
         if (!x)
           return me->to_.fail(x.error());
@@ -67,7 +93,7 @@ private:
   void take_row(std::optional<storage::row> x) {
     // An erased entity keeps a state of another type for a while, and perhaps rows.
     if (!x || x->type != listed_state_type)
-      return to_.fail(fail(
+      return end_with_nothing(fail(
         ec::not_found,
         fmt::format(
           "{0} has no {1} with the key {2}; '{3} {0}' lists them", what_.name(),
@@ -86,16 +112,34 @@ private:
     list_rows(
       listing.rows,
       {[me](data_read_request x, const rows_answered& done) {
-         ask_data(me->self_, me->data_, std::move(x), done);
+         ask_data(me->asked_.self, me->data_, std::move(x), done);
        },
        [me] { return me->clock_->now(); }, deadline_},
       [me, listing](expected<listed_page> found) {
         if (!found)
           return me->to_.fail(found.error());
+        if (
+          found->rows.empty() && found->next.empty() && !me->is_rows()
+          && me->what_.cursor().empty())
+          return me->end_with_nothing({});
         for (auto& x : found->rows)
           me->add(listing.key_of(x), std::move(x.value));
         me->reply_.set_next(found->next);
         me->fetch_types();
+      });
+  }
+
+  /// Fails with `why`, or answers with an empty page, unless the name itself is wrong.
+  void end_with_nothing(const error& why) {
+    asked_.ask(
+      v1::TypesQuery{},
+      [me = shared_from_this(), why](const expected<v1::TypesQuery::Reply>& declared) {
+        if (const auto wrong = declared ? check_declared(me->what_, *declared) : error{})
+          me->to_.fail(wrong);
+        else if (why)
+          me->to_.fail(why);
+        else
+          me->to_(std::move(me->reply_));
       });
   }
 
@@ -113,7 +157,7 @@ private:
     auto key
       = is_table() ? table_types_key(what_.name()) : entity_types_key(what_.name());
     ask_data(
-      self_, data_, read_catalog(storage::catalog_get{std::move(key)}, types_time_),
+      asked_.self, data_, read_catalog(storage::catalog_get{std::move(key)}, types_time_),
       [me = shared_from_this()](const expected<data_reply>& x) {
         const auto types = catalog_reply_of(x);
         for (auto& item : *me->reply_.mutable_items()) {
@@ -142,7 +186,7 @@ private:
     return result;
   }
 
-  parts::admin_actor::pointer self_;
+  parts::asked asked_;
   const actors::node_clock* clock_;
   data_client_actor data_;
   v1::StoredQuery what_;

@@ -77,6 +77,10 @@ class ListingTest(ConsolePage, LocalClusterTest):
                         "table sheet eve"):
             self.fails(self.shell(command), 1, "not_found", "lists them")
         self.fails(self.shell("table sheet --cursor c0"), 1, "does not belong to this listing")
+        for command in ("stored archive.folder", "stored Folder", "state archive.folder f1"):
+            self.fails(self.shell(command), 1, "did you mean archive.Folder?")
+        self.fails(self.shell("table sheets"), 1, 'the table "sheets"; did you mean sheet?')
+        self.assertEqual(self.all_of("table sheet --prefix z"), [])
         self.fails(self.shell("table sheet/a"), 1, "the name of a table has no '/'")
         self.fails(self.shell("table sheet --count 1001"), 2, "from 1 to 1000")
 
