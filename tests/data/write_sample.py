@@ -19,6 +19,7 @@ from typing import IO
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "integration"))
 
 from bare_nodes import BareNodes, run  # noqa: E402
+from local_cluster import wait_until  # noqa: E402
 from resp_client import Connection  # noqa: E402
 
 YEAR_2100_MS = 4_102_444_800_000
@@ -113,6 +114,33 @@ def one_node(nodes: BareNodes, writer: Writer, options: argparse.Namespace) -> N
             sys.exit(f"{options.refused_by} has not refused the directory")
 
 
+def node_with_messages(nodes: BareNodes, writer: Writer, options: argparse.Namespace) -> None:
+    """The messages of ann have failed. Those of bob wait, and his timers are due in an hour."""
+    def ask(command: str) -> str:
+        return succeed(options.program, "shell", "--connect", nodes.link(1), "--json",
+                       "-c", command)
+
+    def serve(variable: str) -> None:
+        os.environ[variable] = "1"
+        nodes.start(options.program, 1, *options.flag)
+        del os.environ[variable]
+        nodes.wait_until_served(1)
+        wait_until(lambda: "till.Sender" in ask("services"), "the till")
+
+    serve("TILL_RECEIVERS")
+    writer.write(nodes.resp(1), "first")
+    ask('call till.Sender Offend {"buyer": "ann"}')
+    wait_until(lambda: len(json.loads(ask("outbox failed"))) == 2 and not json.loads(ask("outbox")),
+               "two failed messages")
+    nodes.stop(1)
+    serve("TILL_SENDERS")
+    writer.write(nodes.resp(1), "second")
+    for method in ["Send"] * 5 + ["Offend", "Remind"]:
+        ask(f'call till.Sender {method} {{"buyer": "bob", "ms": 3600000}}')
+    nodes.stop(1)
+    (nodes.folder / "written").write_text(str(int(time.time())), encoding="utf-8")
+
+
 def three_killed_nodes(nodes: BareNodes, writer: Writer, options: argparse.Namespace) -> None:
     """n3 is far behind, and n1 has records that no other node has."""
     for number in nodes.numbers:
@@ -154,9 +182,10 @@ def pack(folder: Path, to: Path) -> None:
 
 def parse_options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("program", type=Path, help="troupe or mall of the release")
+    parser.add_argument("program", type=Path, help="troupe, mall or till_app of the release")
     parser.add_argument("to", type=Path, help="writes TO.tar.xz and TO.json")
     parser.add_argument("--three-killed", action="store_true", help="three nodes, during a sale")
+    parser.add_argument("--messages", action="store_true", help="till_app: messages and timers")
     parser.add_argument("--hashes", action="store_true", help="the release has hashes")
     parser.add_argument("--backup", action="store_true", help="the release has backups")
     parser.add_argument("--refused-by", type=Path, help="a program that then refuses to start")
@@ -174,7 +203,10 @@ def main() -> None:
     writer = Writer(options)
     with tempfile.TemporaryDirectory() as name:
         with BareNodes(Path(name), 3 if options.three_killed else 1) as nodes:
-            (three_killed_nodes if options.three_killed else one_node)(nodes, writer, options)
+            if options.messages:
+                node_with_messages(nodes, writer, options)
+            else:
+                (three_killed_nodes if options.three_killed else one_node)(nodes, writer, options)
         pack(Path(name), options.to.with_suffix(".tar.xz"))
     lines = [json.dumps([words, reply], ensure_ascii=False)
              for words, reply in writer.replies.items()]

@@ -1,17 +1,22 @@
 """What each release has stored opens whole, and its backups are restored (tests/data)."""
 
+import json
+import os
 import sys
+import time
+from unittest import mock
 
 from data_samples import MALL, SAMPLES, SampleTest
-from local_cluster import TROUPE, main, troupe
+from fake_time import FAKETIME, WITHOUT_DEADLOCK
+from local_cluster import PROGRAMS, TROUPE, main, troupe, wait_until
 
 
 class EarlierDataTest(SampleTest):
     def test_each_sample_has_a_case(self):
         self.assertEqual(
             sorted(str(x.relative_to(SAMPLES)) for x in SAMPLES.glob("*/*.tar.xz")),
-            ["0c2b9207/one-node.tar.xz", "2ac48d97/one-node.tar.xz", "7d9aa6a/one-node.tar.xz",
-             "7d9aa6a/three-killed.tar.xz", "a14a56d/one-node.tar.xz"])
+            ["0c2b9207/one-node.tar.xz", "2ac48d97/one-node.tar.xz", "4cff9560/messages.tar.xz",
+             "7d9aa6a/one-node.tar.xz", "7d9aa6a/three-killed.tar.xz", "a14a56d/one-node.tar.xz"])
 
     def test_a_node_of_7d9aa6a_is_migrated_after_a_refused_start(self):
         nodes = self.unpack(SAMPLES / "7d9aa6a" / "one-node")
@@ -29,6 +34,36 @@ class EarlierDataTest(SampleTest):
 
     def test_a_log_that_states_its_length_opens(self):
         self.start_and_check(self.unpack(SAMPLES / "2ac48d97" / "one-node"), MALL)
+
+    def test_timers_and_waiting_and_failed_messages_open(self):
+        if FAKETIME is None:
+            self.skipTest("libfaketime is not installed")
+        nodes = self.unpack(SAMPLES / "4cff9560" / "messages")
+        # Two hours after the writing, the timers are due, and no failed message has expired.
+        offset = int((self.folder / "written").read_text(encoding="utf-8")) + 7200 - time.time()
+        with mock.patch.dict(
+                os.environ, WITHOUT_DEADLOCK, LD_PRELOAD=str(FAKETIME), FAKETIME=f"{offset:+.0f}",
+                FAKETIME_DONT_FAKE_MONOTONIC="1", FAKETIME_FORCE_MONOTONIC_FIX="0",
+                NO_FAKE_STAT="1", TILL_RECEIVERS="1"):
+            nodes.start(PROGRAMS / "till_app", 1)
+        nodes.wait_until_served(1)
+        link = nodes.link(1)
+        self.check_contents(link, nodes.resp(1))
+
+        def read(service, buyer):
+            request = json.dumps({"buyer": buyer})
+            return self.ask(link, f"call till.{service} Read {request}")["reply"]
+
+        wait_until(lambda: len(self.ask(link, "outbox failed")) >= 6
+                   and read("Sender", "bob")["charged"] >= 3
+                   and not self.ask(link, "outbox"), "all messages and timers")
+        self.assertEqual(
+            sorted((x["to"], x["failure_method"]) for x in self.ask(link, "outbox failed")),
+            [("till.Receiver.Refuse", "")] * 2 + [("till.Receiver.Refuse", "till.Sender.Undo")] * 3
+            + [("till.Sender.Refuse", "till.Sender.Undo")])
+        self.assertEqual([read("Sender", x)["charged"] for x in ("ann", "bob")], [1, 3])
+        self.assertEqual([read("Receiver", "bob")[x] for x in ("sold", "confirmed")], [10, 10])
+        self.assertEqual(self.ask(link, "outbox retry all")["count"], 2)
 
     def test_a_backup_of_format_1_is_restored(self):
         self.restore("0c2b9207")
