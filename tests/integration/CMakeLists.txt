@@ -76,7 +76,7 @@ troupe_script_test(leave_under_load_test 2 22 FOLDERS router/calls apps/node NEE
 troupe_script_test(rolling_test 2 39 FOLDERS router/calls apps/local NEEDS counter_app)
 troupe_script_test(stored_types_test 1 20 FOLDERS router/types apps/local NEEDS till_app)
 troupe_script_test(building_test 3 18 FOLDERS apps/kit NEEDS package)
-troupe_script_test(failed_messages_test 1 10 FOLDERS router/entities)
+troupe_script_test(failed_messages_test 1 18 FOLDERS router/entities router/backups NEEDS till_app)
 troupe_script_test(timers_test 1 20 FOLDERS router/entities router/jobs apps/kit NEEDS till_app)
 troupe_script_test(jobs_test 2 20 FOLDERS router/jobs)
 troupe_script_test(clocks_test 1 60 FOLDERS storage/clocks router/jobs)
@@ -131,7 +131,8 @@ troupe_script_test(last_resort_test 1 38 FOLDERS apps/backup)
 troupe_script_test(damaged_replicas_test 1 35 FOLDERS storage)
 troupe_script_test(lost_data_test 1 70 FOLDERS storage cluster/link cluster/founding apps/node)
 troupe_script_test(lost_records_test 1 6 FOLDERS storage router/data)
-troupe_script_test(earlier_data_test 3 35 FOLDERS apps/migration apps/mall storage)
+troupe_script_test(earlier_data_test 3 37 FOLDERS apps/migration apps/mall storage router/entities
+  NEEDS till_app)
 troupe_script_test(replaced_node_test 1 50 FOLDERS storage/catalog apps/shell router/access)
 troupe_script_test(resync_test 2 18 FOLDERS storage)
 

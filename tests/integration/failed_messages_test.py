@@ -1,10 +1,13 @@
-"""A refused message on real nodes: shell, alert, journal and metrics."""
+"""Messages on real nodes: refusals in the shell, alerts, journal and metrics; failure methods of
+timers; and the order after a restore."""
 
 import json
 import urllib.request
 
 from backed_up import MALL, BackedUpTest
-from local_cluster import TIMEOUT, main, troupe, wait_until
+from local_cluster import PROGRAMS, TIMEOUT, environment, main, troupe, wait_until
+
+TILL = PROGRAMS / "till_app"
 
 
 class FailedMessagesTest(BackedUpTest):
@@ -42,6 +45,46 @@ class FailedMessagesTest(BackedUpTest):
         self.assertEqual(self.ask(node, "outbox drop failed")["count"], 1)
         self.assertEqual(self.failed(), [])
         wait_until(lambda: self.metric("failed_messages") == 0, "the end of the metric")
+
+    def test_a_refused_timer_calls_its_failure_method(self):
+        self.first_up(1, "--program", TILL, env=environment(TILL_RECEIVERS="1"))
+        node = self.nodes()[0]
+        self.call(node, "till.Sender", "Remind", buyer="ann", ms=50)
+
+        def undone():
+            return self.call(node, "till.Sender", "Read", buyer="ann")["charged"]
+
+        wait_until(lambda: undone() >= 2 and not self.ask(node, "outbox"), "the failure methods")
+        self.assertEqual(sorted((x["to"], x["code"]) for x in self.failed()),
+                         [("till.Receiver.Refuse", "no"), ("till.Sender.Refuse", "no")])
+        for row in self.failed():
+            shown = self.ask(node, f"outbox show {row['id']}")
+            self.assertEqual(json.loads(shown["content"]), {"buyer": "ann", "ms": 50})
+        self.assertEqual(undone(), 2)
+
+    def test_restored_messages_keep_their_order(self):
+        """No receiver is served until the restore has ended, and more messages are sent."""
+        def send():
+            self.succeeds(troupe("shell", "--connect", self.nodes()[0]["link"], input="".join(
+                ['call till.Sender Send {"buyer": "ann"}\n'] * 3)))
+
+        self.first_up(1, "--program", TILL,
+                      env=environment(TILL_SENDERS="1", TROUPE_OUTBOX_DEADLINE="500ms"))
+        node = self.nodes()[0]
+        for _ in range(6):  # Each shell gives its messages other keys.
+            send()
+        backup = self.back_up(node)
+        send()
+        self.succeeds(self.restore(node, backup, "--force"))
+        send()
+        self.succeeds(self.down())
+        self.succeeds(self.up("--program", TILL, env=environment(TILL_RECEIVERS="1")))
+
+        def books():
+            return self.call(node, "till.Receiver", "Read", buyer="ann")
+
+        wait_until(lambda: books()["sold"] >= 42 and not self.ask(node, "outbox"), "the messages")
+        self.assertEqual((books()["sold"], books()["confirmed"]), (42, 42))
 
 
 if __name__ == "__main__":

@@ -1,0 +1,112 @@
+"""Entities send each other messages while their cluster is upgraded node by node.
+
+Run by hand: EARLIER_TILL in the environment is the path of a program with the services Item and
+Account of till_app.cpp, built against the package of 0c2b9207."""
+
+import http.client
+import itertools
+import json
+import os
+import sys
+import threading
+import time
+from concurrent.futures import ThreadPoolExecutor
+
+from backed_up import BackedUpTest
+from bare_nodes import run
+from local_cluster import PROGRAMS, TIMEOUT, main, wait_until
+
+EARLIER = os.path.realpath(os.environ.get("EARLIER_TILL", ""))
+CURRENT = os.path.realpath(PROGRAMS / "till_app")
+ITEMS = [f"item{i}" for i in range(8)]
+BUYERS = [f"buyer{i}" for i in range(5)]
+
+
+def post(addresses, method, request, key):
+    """Repeats the request until a node has executed it."""
+    end = time.monotonic() + TIMEOUT
+    while time.monotonic() < end:
+        connection = http.client.HTTPConnection(next(addresses), timeout=TIMEOUT)
+        try:
+            connection.request("POST", f"/svc/till.{method}", json.dumps(request),
+                               {"Idempotency-Key": key})
+            if connection.getresponse().status == 200:
+                return
+        except (OSError, http.client.HTTPException):
+            pass
+        finally:
+            connection.close()
+        time.sleep(0.05)
+    raise AssertionError(f"no node has executed {method} {request}")
+
+
+class MessagesUpgradeTest(BackedUpTest):
+    def buy(self, item, addresses):
+        for number in itertools.count():
+            if self.stopping.is_set():
+                return
+            post(addresses, "Item/Buy", {"item": item, "buyer": BUYERS[number % len(BUYERS)]},
+                 f"{item}-{number}")
+            self.bought[item] += 1
+
+    def sale_goes_on(self):
+        before = dict(self.bought)
+        wait_until(lambda: all(self.bought[x] > before[x] + 20 for x in ITEMS), "more orders")
+
+    def make_master(self, name, shard):
+        node = self.nodes()[0]
+
+        def has_moved():
+            run(CURRENT, "shell", "--connect", node["link"], "-c", f"shard transfer {shard} {name}")
+            return any((x["shard"], x.get("master")) == (shard, name)
+                       for x in self.ask(node, "shards"))
+
+        wait_until(has_moved, f"{name} is the master of shard {shard}")
+
+    def upgrade(self):
+        for count in (1, 2, 3):
+            self.sale_goes_on()
+            self.succeeds(self.up("--rolling", "--program", CURRENT, "--watch", "1 s",
+                                  "--only", f"n{count}"))
+            self.assertEqual([os.readlink(f"/proc/{x}/exe") for x in self.pids()],
+                             [CURRENT] * count + [EARLIER] * (3 - count))
+            # Each version repeats messages that the other one has sent.
+            for to, shard in itertools.product(("n1", "n3", "n1", "n3"), (1, 2)):
+                self.make_master(to, shard)
+            self.sale_goes_on()
+
+    def test_no_message_is_lost_or_doubled(self):
+        self.succeeds(run(EARLIER, "up", "--dir", self.directory, "--nodes", 3, "--shards", 2,
+                          "--base-port", self.base))
+        self.bought = dict.fromkeys(ITEMS, 0)
+        self.stopping = threading.Event()
+        addresses = [x["http"] for x in self.nodes()]
+        with ThreadPoolExecutor(len(ITEMS)) as pool:
+            sales = [pool.submit(self.buy, x, itertools.cycle(addresses)) for x in ITEMS]
+            try:
+                self.upgrade()
+            finally:
+                self.stopping.set()
+            for x in sales:
+                x.result()
+
+        node = self.nodes()[0]
+
+        def books(field):
+            return {x: self.call(node, "till.Item", "Read", item=x)[field] for x in ITEMS}
+
+        total = sum(self.bought.values())
+        print(f"{total} orders, each with two messages", flush=True)
+        wait_until(lambda: sum(books("confirmed").values()) >= total
+                   and not self.ask(node, "outbox"), "all messages are delivered")
+        self.assertEqual(books("sold"), self.bought)
+        self.assertEqual(books("confirmed"), self.bought)
+        self.assertEqual(
+            sum(self.call(node, "till.Account", "Read", buyer=x)["charged"] for x in BUYERS), total)
+        self.assertEqual(self.ask(node, "outbox failed"), [])
+
+
+if __name__ == "__main__":
+    if not os.path.isfile(EARLIER):
+        sys.exit("set EARLIER_TILL to a till_app of 0c2b9207")
+    sys.exit(main())
