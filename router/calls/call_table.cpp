@@ -143,12 +143,6 @@ void call_table::attempt(
   // So that its provider recognises the call when the outbox repeats it.
   if (mode == cluster_mode::failback && !x.request.idempotent && !x.request.id)
     x.request.id = call_id{self_, number};
-  if (now >= x.deadline) { // Its provider would refuse it, and seem to have failed.
-    end(
-      number, fail(ec::deadline_exceeded, "no time is left to call " + service_), now,
-      out);
-    return;
-  }
   auto chosen = choose_with(x, [&](call_facts& facts) {
     facts.costs_retry = static_cast<bool>(before);
     return choose(routes_, facts, caller_, now, random_);
@@ -164,6 +158,11 @@ void call_table::attempt(
                        ? before
                        : why_not(chosen, service_);
     end(number, why, now, out);
+  } else if (
+    now >= x.deadline) { // Its provider would refuse it, and seem to have failed.
+    end(
+      number, fail(ec::deadline_exceeded, "no time is left to call " + service_), now,
+      out);
   } else if (asks_several(mode)) {
     send_to_several(number, mode, std::move(chosen), now, out);
   } else {

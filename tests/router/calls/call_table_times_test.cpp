@@ -13,6 +13,18 @@ TEST_CASE("call_table: a call without any time left is not sent") {
   CHECK(out.endings[0].result.error() == ec::deadline_exceeded);
 }
 
+// A call in JSON has spent its time on waiting for the description of such a service.
+TEST_CASE(
+  "call_table: a service without providers is unreachable, also with no time left") {
+  auto reader = subject{call_config{}, cast{0}.all()};
+  auto request = request_of(false);
+  request.deadline = duration::zero();
+  CHECK(reader.call(request).endings.empty());
+  const auto out = reader.tick(calls_start);
+  REQUIRE(out.endings.size() == 1);
+  CHECK(out.endings[0].result.error() == ec::unreachable);
+}
+
 TEST_CASE("call_table: calls of a method that is rightly slow eject no provider") {
   const auto providers = cast{3};
   providers.group->members_are({providers.loads.begin(), providers.loads.end()});
