@@ -23,7 +23,6 @@
 #include <mutex>
 #include <optional>
 #include <string>
-#include <thread>
 #include <vector>
 
 #include <caf/actor_control_block.hpp>
@@ -63,9 +62,9 @@ public:
     return statistics_[method];
   }
 
-  /// The thread in which the host runs code of its service at the moment. Not a variable of that
-  /// thread, because in a simulation several hosts may be blocked in the same one.
-  std::atomic<std::thread::id> running_in;
+  /// Marks the thread in which the host runs code of its service at the moment, or is null. Not a
+  /// variable of that thread, because in a simulation several hosts may be blocked in the same one.
+  std::atomic<const void*> running_in{nullptr};
 
 private:
   enum class phase : std::uint8_t { closed, open, serving };

@@ -9,7 +9,6 @@
 #include <algorithm>
 #include <atomic>
 #include <exception>
-#include <thread>
 #include <utility>
 
 #include <caf/actor_cast.hpp>
@@ -29,6 +28,12 @@ constexpr auto stream_grace = duration{2s};
 
 /// Whoever sends invocations takes their results.
 using invoker = caf::typed_actor<caf::reacts_to<invocation_result>>;
+
+/// Differs from that of every other thread that lives.
+const void* mark_of_this_thread() {
+  thread_local auto mark = char{};
+  return &mark;
+}
 
 invocation_result refusal(const invocation& x, outcome how, ec code, std::string why) {
   return {x.id, x.attempt, how, {}, code, std::move(why)};
@@ -85,15 +90,15 @@ void service_host_state::start(
 template <class Event>
 void service_host_state::take(const Event& event) {
   struct turn {
-    explicit turn(std::atomic<std::thread::id>& x)
+    explicit turn(std::atomic<const void*>& x)
         : thread{x}, before{x.load(std::memory_order_relaxed)} {
-      thread.store(std::this_thread::get_id(), std::memory_order_relaxed);
+      thread.store(mark_of_this_thread(), std::memory_order_relaxed);
     }
     turn(const turn&) = delete;
     turn& operator=(const turn&) = delete;
     ~turn() { thread.store(before, std::memory_order_relaxed); }
-    std::atomic<std::thread::id>& thread;
-    std::thread::id before;
+    std::atomic<const void*>& thread;
+    const void* before;
   };
   const auto now_here = turn{entrance_->running_in};
   event();
@@ -310,9 +315,7 @@ void service_host_state::execute(
     respond.emplace([this, entrance = entrance_,
                      self = caf::actor_cast<service_host_actor>(self_),
                      number](expected<std::string> answer) {
-      if (
-        entrance->running_in.load(std::memory_order_relaxed)
-        == std::this_thread::get_id())
+      if (entrance->running_in.load(std::memory_order_relaxed) == mark_of_this_thread())
         answered(number, std::move(answer));
       else if (answer)
         caf::anon_send(self, call_finished{number, std::move(*answer), {}});
