@@ -1,6 +1,8 @@
 #include "router/sql/supervisor/agent_actor.hpp"
 
 #include <chrono>
+#include <cstdint>
+#include <limits>
 #include <utility>
 
 namespace troupe::router {
@@ -9,6 +11,9 @@ namespace {
 
 // Much longer than writing a part takes.
 constexpr auto read_pause_max = std::chrono::minutes{10};
+
+// A request for a part out of turn ends the copy at its source.
+constexpr auto no_more_parts = std::numeric_limits<std::uint64_t>::max();
 
 constexpr auto script_deadline = std::chrono::minutes{1};
 
@@ -42,6 +47,11 @@ void sql_worker_state::copy(const sql_work& x, std::uint64_t number) {
 
 void sql_worker_state::end(const sql_work& x, error why) {
   target_.reset();
+  // mariadb-backup would keep its lock at the source, and the next attempt would wait for it.
+  if (why && x.what == sql_job_kind::copy)
+    environment_->read_part(
+      self_, x.from.node, {x.ticket, no_more_parts, x.from.process},
+      [](const expected<sql_copy_part>&) {});
   self_->send(agent_, sql_work_ended{x.ticket, x.on.own_port, std::move(why)});
 }
 
@@ -53,8 +63,10 @@ caf::result<sql_copy_part> sql_worker_state::on(const sql_copy_read& x) {
     source_ = std::move(*source);
     next_part_ = 0;
   }
-  if (!source_ || x.number != next_part_)
+  if (!source_ || x.number != next_part_) {
+    source_.reset();
     return fail(ec::wrong_state, "the copy has been interrupted; it begins again");
+  }
   ++next_part_;
   auto bytes = source_->read();
   if (!bytes || bytes->empty())
