@@ -56,11 +56,11 @@ error check_served(const std::vector<troupe::app::served>& all) {
     const auto& interface_name = x.methods->service;
     try {
       const auto name = detail::full_name(interface_name, detail::checked(x.as));
-      if (name != interface_name && !names.insert(name).second)
+      if (!names.insert(name).second)
         return troupe::fail(
           ec::invalid_argument,
           fmt::format(
-            "{} is served twice; give one of them another group or version", name));
+            "{} is served twice; remove one, or give it another group or version", name));
     } catch (const std::invalid_argument& why) {
       return troupe::fail(
         ec::invalid_argument, fmt::format("{}: {}", interface_name, why.what()));

@@ -27,6 +27,7 @@ struct started_cluster {
   std::vector<pid_t> processes; ///< In the order of `nodes`.
   std::vector<started_node> started;
   std::uint32_t shard_count = 0;
+  std::string waiting_program{}; ///< A new one, which nodes that ran already do not have.
 };
 
 /// Checks the options of this call before any file is created or changed.
@@ -111,6 +112,10 @@ expected<started_cluster> start(const up_request& request, const std::string& pr
     return trouble;
   if (auto trouble = directory->write_nodes(result.nodes, result.processes))
     return trouble;
+  if (
+    *remembered && (*remembered)->program != options->program
+    && result.started.size() < result.nodes.size())
+    result.waiting_program = options->program;
   return result;
 }
 
@@ -123,6 +128,10 @@ void tell(const started_cluster& cluster, std::ostream& out) {
   out << cluster.nodes.size()
       << (cluster.nodes.size() == 1 ? " node is" : " nodes are one cluster and")
       << " ready; " << cluster.started.size() << " started now\n";
+  if (!cluster.waiting_program.empty())
+    out
+      << "Nodes that ran already keep their program, and get " << cluster.waiting_program
+      << " at their next start. Add --rolling to replace it in one node after the other.\n";
 }
 
 } // namespace

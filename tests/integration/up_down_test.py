@@ -137,6 +137,13 @@ class UpTroubleTest(LocalClusterTest):
         self.assertIn("2 nodes ended", self.succeeds(self.down()).stdout)
         self.assertTrue(all(map(is_gone, pids)))
 
+    def test_a_new_program_for_running_nodes_is_pointed_out(self):
+        self.first_up(1)
+        self.assertNotIn("--rolling", self.succeeds(self.up()).stdout)
+        other = self.folder / "other"
+        other.symlink_to(TROUPE)
+        self.assertIn("Add --rolling", self.succeeds(self.up("--program", other)).stdout)
+
     def test_a_program_that_cannot_run_is_named(self):
         self.fails(self.up("--nodes", 1, "--base-port", self.base, "--program", "/no/such"), 2,
                    "cannot run /no/such: No such file or directory", "--program")
