@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <cstdlib>
 #include <set>
+#include <stdexcept>
 #include <string_view>
 
 #include <caf/send.hpp>
@@ -15,12 +16,12 @@
 
 namespace troupe {
 
+// Throws for an entity, because few callers look at the outcome of `tell`.
 outcome<detail::actor_access*> detail::actors_for(host& from, bool reads_only) {
   if (from.entity() != nullptr && !reads_only)
-    return fail(
-      code::invalid_argument,
+    throw std::logic_error{
       "an entity can only ask const methods of actors, because its own methods may run "
-      "twice; call a service with 'later'");
+      "twice; call a service with 'later'"};
   if (auto* const found = from.actors())
     return found;
   return fail(code::unreachable, "there are no actors here");

@@ -259,10 +259,9 @@ TEST_CASE_FIXTURE(actor_shop, "actors: a node has a limited number of them") {
 TEST_CASE_FIXTURE(actor_shop, "actors: an entity can only read from them") {
   current = [](troupe::service& in) -> result<void> {
     const auto sum = troupe::actor_ref<tally>{in};
-    CHECK(code_of(sum.tell(&tally::add, 1)) == "invalid_argument");
-    CHECK(code_of(sum.stop()) == "invalid_argument");
-    const auto asked = co_await troupe::outcome_of(sum.ask(&tally::add, 1));
-    CHECK(code_of(asked) == "invalid_argument");
+    CHECK_THROWS_AS(sum.tell(&tally::add, 1), std::logic_error);
+    CHECK_THROWS_AS(sum.stop(), std::logic_error);
+    CHECK_THROWS_AS(static_cast<void>(sum.ask(&tally::add, 1)), std::logic_error);
     co_await sum.ask(&tally::total);
   };
   auto lamp = Item{};
