@@ -2,6 +2,16 @@
 
 namespace troupe::apps {
 
+namespace {
+
+std::string advice_to_call_later(const detail::outgoing_call& x) {
+  return x.service + "." + x.what->name
+         + " has no idempotency_level; an entity cannot wait for it, because its own "
+           "method may run twice; call it with 'later'";
+}
+
+} // namespace
+
 std::uint64_t entity_calls::add(detail::outgoing_call what, detail::caller::reply done) {
   made_.emplace(++last_, made_call{std::move(what), std::move(done)});
   return last_;
@@ -19,16 +29,22 @@ void entity_calls::cancel(std::uint64_t call) {
     host_.cancel(sent->second);
 }
 
+std::optional<std::string> entity_calls::forgotten() const {
+  for (const auto& [number, x] : made_)
+    if (!x.what.what->idempotent)
+      return advice_to_call_later(x.what);
+  return std::nullopt;
+}
+
 void entity_calls::send() {
   while (!made_.empty()) {
     auto next = made_.extract(made_.begin());
     auto& [what, done] = next.mapped();
     if (!what.what->idempotent) {
-      done(fail(
-        code::invalid_argument,
-        what.service + "." + what.what->name
-          + " has no idempotency_level; an entity cannot wait for it, because its own "
-            "method may run twice; call it with 'later'"));
+      const auto why = advice_to_call_later(what);
+      // The method may never look at the result.
+      service_log{host_}.warning("a call of an entity is not made", "why", why);
+      done(fail(code::invalid_argument, why));
       continue;
     }
     const auto number = next.key();

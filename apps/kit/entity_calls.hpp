@@ -27,6 +27,9 @@ public:
   /// Returns a call that will not be sent now; none if it was sent already.
   [[nodiscard]] std::optional<detail::outgoing_call> take(std::uint64_t call);
 
+  /// For a method that has ended: the mistake, if it has left a call that needs `later`.
+  [[nodiscard]] std::optional<std::string> forgotten() const;
+
   /// Sends the calls. Call it when the app's code has returned.
   void send();
 

@@ -6,6 +6,8 @@
 #include <stdexcept>
 #include <utility>
 
+#include <fmt/format.h>
+
 namespace troupe {
 
 detail::entity_access& detail::entity_of(service& x) {
@@ -18,6 +20,14 @@ detail::entity_access& detail::entity_of(service& x) {
 
 namespace apps {
 
+namespace {
+
+bool lacks_receiver_key(const router::outgoing_message& x) {
+  return x.to_entity && x.to_entity->empty();
+}
+
+} // namespace
+
 entity_object::entity_object(
   tools with, const std::function<std::unique_ptr<service>()>& make,
   const std::string& state)
@@ -29,6 +39,8 @@ entity_object::entity_object(
 }
 
 expected<router::entity_changes> entity_object::take_changes(const router::call_id& by) {
+  if (const auto why = calls_->forgotten())
+    return troupe::fail(ec::invalid_argument, *why);
   auto result = router::entity_changes{};
   result.erases = std::exchange(erases_, false);
   auto timers = timers_.take(by, result.erases);
@@ -75,8 +87,19 @@ void entity_object::later(std::uint64_t call, const detail::later_options& optio
     throw std::invalid_argument{
       "only a timer has a name: later(client.Method(request), troupe::in(10min), name)"};
   auto message = message_of(to_message(std::move(*what)));
-  if (undo)
-    add_failure_call(message, message_of(to_message(std::move(*undo))));
+  // A receiver with the empty key may be stored, so only its service can refuse the message.
+  if (lacks_receiver_key(message) && !key().empty())
+    service_log{*this}.warning(
+      "the request of a message lacks the key of its entity", "to",
+      message.service + "." + message.method);
+  if (undo) {
+    auto on_failure = message_of(to_message(std::move(*undo)));
+    if (lacks_receiver_key(on_failure) && !key().empty())
+      throw std::invalid_argument{fmt::format(
+        "the request of the failure method {}.{} lacks the key of its entity",
+        on_failure.service, on_failure.method)};
+    add_failure_call(message, std::move(on_failure));
+  }
   if (options.when)
     timers_.set(options.name, *options.when, std::move(message));
   else

@@ -59,7 +59,7 @@ public:
   void returned() { calls_->send(); }
 
   /// Returns what was changed since the last call. `by` is the call that has ended.
-  /// Fails as `entity_timers::take`.
+  /// Fails as `entity_timers::take`, and if the method has forgotten a `later`.
   [[nodiscard]] expected<router::entity_changes> take_changes(const router::call_id& by);
 
   // For the object.

@@ -250,7 +250,12 @@ std::string entity_service::key_of(const detail::Message& request) const {
 
 std::string entity_service::list(const std::string& key) const {
   auto reply = router::v1::OwnEntitiesQuery::Reply{};
+  auto count = entities_.size();
   for (const auto& x : entities_.list(key, router::listed_entities_max)) {
+    if (x.key.empty() && !x.version) { // It has only refused calls without a key.
+      --count;
+      continue;
+    }
     auto& row = *reply.add_entities();
     row.set_key(x.key);
     if (x.version)
@@ -258,7 +263,7 @@ std::string entity_service::list(const std::string& key) const {
     row.set_calls(x.calls);
     row.set_last_error(x.last_error);
   }
-  reply.set_count(key.empty() ? entities_.size() : reply.entities().size());
+  reply.set_count(key.empty() ? count : reply.entities().size());
   return reply.SerializeAsString();
 }
 

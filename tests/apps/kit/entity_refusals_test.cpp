@@ -1,5 +1,6 @@
 /// What entities refuse, and what erasing leaves.
 #include "apps/kit/entity_service.hpp"
+#include "router/entities/entity_listing.hpp"
 #include "router/entities/entity_rows.hpp"
 #include "router/entities/outgoing_message.hpp"
 #include "storage/model/key_slot.hpp"
@@ -38,6 +39,22 @@ class hiding_shelf final : public shop::Shelf {
   result<shop::Item> Look(const shop::Item&) override { return seat_item(first_key_); }
 
   std::string first_key_ = key();
+};
+
+class careless_shelf final : public shop::Shelf {
+  result<shop::Item> Put(const shop::Item& x) override {
+    state_.change() = x;
+    if (x.count() == 1)
+      static_cast<void>(stock_.Take(x));
+    else
+      later(stock_.Take(x), on_failure(self_.Put(shop::Item{})));
+    return x;
+  }
+  result<shop::Item> Look(const shop::Item&) override { return *state_; }
+
+  state<shop::Item> state_{*this};
+  shop::Stock::client stock_{*this};
+  shop::Shelf::client self_{*this};
 };
 
 /// Is no entity.
@@ -134,6 +151,10 @@ TEST_CASE_FIXTURE(
   CHECK(why.find("the field 'name'") != std::string::npos);
   CHECK(ask("Look", seat_item("")) == "invalid_argument");
   CHECK(rows_of("", storage::space::app).empty());
+  auto listing = router::invocation{};
+  listing.method = router::entities_method;
+  CHECK(ask(listing) == "ok");
+  CHECK(reply.ByteSizeLong() == 0); // Neither a row nor a count.
   auto earlier = router::data_write_request{};
   earlier.in = router::key_slot("");
   earlier.what = router::to_write({"shop.Seat", ""}, {}, 0);
@@ -163,6 +184,17 @@ TEST_CASE_FIXTURE(
     CHECK(ask("Misuse", seat_item("a", mistake)) == "internal");
     CHECK(why.find("timer") != std::string::npos);
   }
+  CHECK(runtime.calls.empty());
+  CHECK(runtime.writes_count == 0);
+}
+
+TEST_CASE_FIXTURE(
+  refusal_fixture, "entity_service: a call that would be lost fails its method") {
+  serve<careless_shelf>();
+  CHECK(ask("Put", seat_item("a", 1)) == "invalid_argument");
+  CHECK(why.find("call it with 'later'") != std::string::npos);
+  CHECK(ask("Put", seat_item("a", 2)) == "internal");
+  CHECK(why.find("shop.Shelf.Put lacks the key") != std::string::npos);
   CHECK(runtime.calls.empty());
   CHECK(runtime.writes_count == 0);
 }
