@@ -50,6 +50,7 @@ public:
   }
 
   void run() {
+    look_at_attachments();
     if (nodes_.empty()) { // Then all other names are unknown, too.
       if (rule_.service != "*")
         expect(rule_.service, services_, "no node provides the service");
@@ -65,6 +66,26 @@ public:
   }
 
 private:
+  void look_at_attachments() {
+    auto names = name_set{};
+    if (const auto* tag = std::get_if<tag_rule>(&rule_.what))
+      names.insert(tag->attached);
+    if (const auto* terms = std::get_if<condition>(&rule_.what)) {
+      for (const auto& term : terms->when)
+        if (term.key.field == condition_field::attached)
+          names.insert(term.key.name);
+      for (const auto& term : terms->then)
+        for (const auto& value : term.values)
+          if (value.of_caller.field == condition_field::attached)
+            names.insert(value.of_caller.name);
+    }
+    for (const auto& name : names)
+      if (name != lower_case(name))
+        warn(fmt::format(
+          "calls over HTTP never have the attachment '{}'; they have '{}'", name,
+          lower_case(name)));
+  }
+
   void look_at(const access_rule& x) {
     for (const auto& method : x.methods)
       expect_method(method);

@@ -84,6 +84,16 @@ TEST_CASE("rule_names: percent and attached need their kind of rule") {
   }
 }
 
+TEST_CASE("unknown_names: an attachment with capital letters gets a warning") {
+  for (const std::string lines :
+       {"condition = 'attached.Lane=a =>'", "condition = '=> tag.lane=$attached.Lane'",
+        "tag = 'lane'\nattached = 'Lane'"}) {
+    CAPTURE(lines);
+    CHECK(warnings_about(lines).ends_with("the attachment 'Lane'; they have 'lane'"));
+  }
+  CHECK(warnings_about("condition = 'attached.lane=A => tag.Lane=$tag.Lane'").empty());
+}
+
 TEST_CASE("unknown_names: a name that no provider has gets a warning") {
   const auto head = std::string{"1:1: warning: rule 'a': "};
   CHECK(
