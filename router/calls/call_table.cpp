@@ -158,8 +158,8 @@ void call_table::attempt(
                        ? before
                        : why_not(chosen, service_);
     end(number, why, now, out);
-  } else if (
-    now >= x.deadline) { // Its provider would refuse it, and seem to have failed.
+  } else if (now >= x.deadline) {
+    // Its provider would refuse it, and seem to have failed.
     end(
       number, fail(ec::deadline_exceeded, "no time is left to call " + service_), now,
       out);

@@ -68,10 +68,11 @@ TEST_CASE("call_table: no mode turns a failed listing into an empty one") {
     auto request = request_of(true);
     request.method = "troupe.keys";
     request.deadline = 0s;
-    const auto out = calls.call(request);
+    CHECK(calls.call(request).endings.empty());
+    const auto out = calls.tick(calls_start);
     REQUIRE(out.endings.size() == 1);
     REQUIRE_FALSE(out.endings[0].result);
-    CHECK(out.endings[0].result.error() == ec::deadline_exceeded);
+    CHECK(out.endings[0].result.error() == ec::unreachable);
   }
 }
 
