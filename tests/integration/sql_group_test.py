@@ -2,6 +2,7 @@
 
 import json
 import os
+import pwd
 import shutil
 import signal
 import threading
@@ -75,7 +76,8 @@ class SqlGroup(SupervisedGroupTest):
         self.fails(self.shell(f"sql init shop {first} {second}"), 1, "a group 'shop' already")
 
     def check_refused_login(self):
-        self.servers.sql(3, "alter user current_user() identified by 'unknown'")
+        user = pwd.getpwuid(os.geteuid()).pw_name
+        self.servers.sql(3, f"create or replace user '{user}'@localhost identified by 'unknown'")
         self.fails(self.shell(f"sql add shop n1:{self.servers.ports[3]}"), 1,
                    "@localhost IDENTIFIED VIA unix_socket; GRANT ALL")
 
