@@ -123,7 +123,7 @@ void app_actors::release() {
   lock.unlock();
 }
 
-outcome<void> app_actors::spawn(detail::actor_plan what) {
+outcome<void> app_actors::spawn(const detail::actor_plan& what) {
   if (auto checked = check_plan(what); !checked)
     return checked;
   const auto lock = std::lock_guard{mutex_};

@@ -40,7 +40,7 @@ public:
 
   app_actors(const service_environment& node, service_place place);
 
-  [[nodiscard]] outcome<void> spawn(detail::actor_plan what);
+  [[nodiscard]] outcome<void> spawn(const detail::actor_plan& what);
   [[nodiscard]] outcome<void> send(const detail::actor_address& to, mailbox::letter what);
   [[nodiscard]] outcome<void> stop(const detail::actor_address& which);
 

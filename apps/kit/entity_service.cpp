@@ -471,7 +471,7 @@ void entity_service::create_object(const std::string& key) {
       [this, key](const auto& name, const auto& which, unsaved_rows own, auto done) {
         entities_.find(key)->add_changed_rows(own);
         page_source{detail::host_of(*this), runtime_, callbacks_, 10s}.list_rows(
-          {methods_.service, key}, name, which, std::move(own), std::move(done));
+          {methods_.service, key}, name, which, own, std::move(done));
       },
       key, timers_,
       [this, key]() -> const router::timer_table& {
@@ -601,13 +601,15 @@ router::service_definition define_entities(
   const detail::method_table& methods, std::function<std::unique_ptr<service>()> make,
   service_place place, const router::entity_config& config) {
   auto outer = std::make_shared<detail::method_table>(methods);
-  outer->methods.push_back(timer_method());
-  for (std::size_t i = 0; i < outer->methods.size(); ++i)
-    outer->methods[i].run = [what = i < methods.methods.size() ? &methods.methods[i]
-                                                               : &timer_method()](
-                              service& to, auto request, auto answer) {
-      static_cast<entity_service&>(to).take(*what, std::move(request), std::move(answer));
+  outer->methods.clear();
+  const auto pass_on = [&outer](const detail::method& what) {
+    outer->methods.emplace_back(what).run = [&what](
+                                              service& to, auto request, auto answer) {
+      static_cast<entity_service&>(to).take(what, std::move(request), std::move(answer));
     };
+  };
+  std::ranges::for_each(methods.methods, pass_on);
+  pass_on(timer_method());
   auto result = router::service_definition{{"", methods.service, ""}, {}};
   const auto* request = methods.methods.at(0).request->GetDescriptor();
   result.entity_field

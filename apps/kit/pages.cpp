@@ -91,11 +91,11 @@ void page_source::list_table(
 
 void page_source::list_rows(
   const router::entity_name& of, const std::string& name,
-  const detail::page_request& which, unsaved_rows unsaved,
+  const detail::page_request& which, const unsaved_rows& unsaved,
   detail::page_receiver done) const {
   auto listing = router::rows_listing(of, name + "/", which.prefix);
-  for (auto& [row, value] : unsaved)
-    listing.rows.unsaved.emplace(router::row_key(of, row), std::move(value));
+  for (const auto& [row, value] : unsaved)
+    listing.rows.unsaved.emplace(router::row_key(of, row), value);
   read_app_page(*this, std::move(listing), which, std::move(done));
 }
 

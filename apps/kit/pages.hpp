@@ -32,7 +32,7 @@ struct page_source {
   /// Lists the `troupe::rows` with this name.
   void list_rows(
     const router::entity_name& of, const std::string& name,
-    const detail::page_request& which, unsaved_rows unsaved,
+    const detail::page_request& which, const unsaved_rows& unsaved,
     detail::page_receiver done) const;
 };
 

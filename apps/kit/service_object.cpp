@@ -136,8 +136,8 @@ public:
   [[nodiscard]] detail::actor_access* actors() override {
     return node_.place().actors != nullptr ? this : nullptr;
   }
-  outcome<void> spawn(detail::actor_plan what) override {
-    return node_.place().actors->spawn(std::move(what));
+  outcome<void> spawn(const detail::actor_plan& what) override {
+    return node_.place().actors->spawn(what);
   }
   outcome<void>
   send(const detail::actor_address& to, detail::actor_message what) override;

@@ -21,6 +21,25 @@ constexpr auto description_age_max = duration{5s};
 
 constexpr std::size_t descriptions_max = 1'000;
 
+void name_caller(external_call& x) {
+  set_caller(x.attachments, x.who.name);
+  if (!x.key.empty() && !x.who.name.empty()) // Others may choose the same key.
+    x.key = x.who.name + '\n' + x.key;
+}
+
+/// Turns the content of `order` into Protobuf.
+error from_json(
+  const description_ptr& description, const google::protobuf::MethodDescriptor& method,
+  call_request& order) {
+  auto content = description->request_from_json(method, order.content);
+  if (!content)
+    return content.error();
+  order.content = std::move(*content);
+  order.form = content_form::protobuf;
+  order.idempotent = order.idempotent || is_idempotent(method);
+  return {};
+}
+
 /// A call that has begun.
 struct begun_call {
   external_call what;
@@ -107,11 +126,8 @@ void external_calls_state::start(
 void external_calls_state::call(
   external_call x, std::function<void(external_answer)> done) {
   const auto trace = x.trace.value().nil() ? trace_id{traces_->draw_uuid()} : x.trace;
-  if (!x.from_outbox) { // Its first attempt has done this.
-    set_caller(x.attachments, x.who.name);
-    if (!x.key.empty() && !x.who.name.empty()) // Others may choose the same key.
-      x.key = x.who.name + '\n' + x.key;
-  }
+  if (!x.from_outbox) // Its first attempt has done this.
+    name_caller(x);
   if (x.deadline && x.limits_deadline) {
     const auto usual = calls_->deadline_of(x.service, x.method)
                          .value_or(duration{environment_->calls.deadline});
@@ -156,28 +172,17 @@ void external_calls_state::call(
     const auto is_silent
       = !found
         && (found.error() == ec::unreachable || found.error() == ec::deadline_exceeded);
-    if (!found && !is_silent) {
-      refuse(found.error());
-      return;
-    }
+    if (!found && !is_silent)
+      return refuse(found.error());
     const auto description = found ? *found : nullptr;
     if (!description) { // The provider translates.
       send(call.service, call.key, std::move(order), end);
       return;
     }
     const auto method = description->find(call.method);
-    if (!method) {
-      refuse(method.error());
-      return;
-    }
-    auto content = description->request_from_json(**method, call.content);
-    if (!content) {
-      refuse(content.error());
-      return;
-    }
-    order.content = std::move(*content);
-    order.form = content_form::protobuf;
-    order.idempotent = order.idempotent || is_idempotent(**method);
+    if (
+      const auto why = method ? from_json(description, **method, order) : method.error())
+      return refuse(why);
     if ((*method)->server_streaming() && !order.id) {
       order.deadline = order.deadline.value_or(environment_->calls.deadline);
       collect_stream(

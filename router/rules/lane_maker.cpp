@@ -98,8 +98,8 @@ void lane_maker::apply_attached_tag(const routing_rule& rule, const tag_rule& ta
     return narrow(rule, own, true);
   allowed_ = in_either(in_both(kept_by(rule, caller_, nullptr), allowed_), own);
   const auto& best = has_any(own) ? own : allowed_;
-  auto kept = in_both(preferred_, best);
-  preferred_ = has_any(kept) ? std::move(kept) : best;
+  const auto kept = in_both(preferred_, best);
+  preferred_ = has_any(kept) ? kept : best;
   // With none left the calls wait, as they do while the only provider restarts.
   tell(rule, "keeps " + names_of(preferred_));
 }

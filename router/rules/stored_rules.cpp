@@ -38,7 +38,7 @@ std::string why_outdated(const std::string& text) {
 } // namespace
 
 expected<std::string> rules_to_store(const std::string& text) {
-  const auto written = normalised_text(rules_as_written(text));
+  auto written = normalised_text(rules_as_written(text));
   const auto rules = parse_rule_file(written, "line");
   if (!rules)
     return rules.error();

@@ -111,8 +111,9 @@ class Examples(LocalClusterTest):
         self.assertEqual(self.post(greet, '{"name":"x"}'), (200, {"text": "Hello, x"}))
         key = ("-H", "Idempotency-Key: 1")
         self.assertEqual(self.post(greet, '{"name":"x"}', *key), (200, {"text": "Hello, x"}))
-        # The same key again is the same call, whatever the request says.
-        self.assertEqual(self.post(greet, '{"name":"y"}', *key), (200, {"text": "Hello, x"}))
+        self.assertEqual(self.post(greet, '{ "name": "x" }', *key), (200, {"text": "Hello, x"}))
+        status, refusal = self.post(greet, '{"name":"y"}', *key)
+        self.assertEqual((status, refusal["code"]), (422, "key_reused"))
         for path, body, status, code, why in (
                 (greet, '{"nme":"x"}', 400, "invalid_argument", "no field 'nme'; it has: name"),
                 (greet, "{name}", 400, "invalid_argument", "not valid JSON"),

@@ -73,7 +73,7 @@ struct actor_message {
 
 class actor_access {
 public:
-  virtual outcome<void> spawn(actor_plan what) = 0;
+  virtual outcome<void> spawn(const actor_plan& what) = 0;
   virtual outcome<void> send(const actor_address& to, actor_message what) = 0;
   virtual outcome<void> stop(const actor_address& which) = 0;
   [[nodiscard]] virtual const std::string& own_name() const = 0;

@@ -46,6 +46,7 @@ public:
     const std::string& table, const std::string& key, row_change what,
     std::function<void(outcome<bool>)> done)
     = 0;
+  // NOLINTNEXTLINE(performance-unnecessary-value-param): overrides keep `done`.
   virtual void list(const std::string& table, const page_request&, page_receiver done) {
     done(fail(code::internal, "the table '" + table + "' cannot be listed here"));
   }
@@ -72,6 +73,7 @@ public:
     const std::string& row, std::function<void(outcome<std::optional<std::string>>)> done)
     = 0;
   virtual void put(const std::string& row, std::optional<std::string> bytes) = 0;
+  // NOLINTNEXTLINE(performance-unnecessary-value-param): overrides keep `done`.
   virtual void list(const std::string& name, const page_request&, page_receiver done) {
     done(fail(code::internal, "the rows '" + name + "' cannot be listed here"));
   }

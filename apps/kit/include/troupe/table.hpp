@@ -157,7 +157,7 @@ public:
       change(x);
       return true;
     };
-    co_await update(std::move(key), with_result);
+    co_await update(key, with_result);
   }
 
 private:
