@@ -27,6 +27,10 @@ void name_caller(external_call& x) {
     x.key = x.who.name + '\n' + x.key;
 }
 
+bool is_silence(const error& x) {
+  return x == ec::unreachable || x == ec::deadline_exceeded;
+}
+
 /// Turns the content of `order` into Protobuf.
 error from_json(
   const description_ptr& description, const google::protobuf::MethodDescriptor& method,
@@ -169,10 +173,7 @@ void external_calls_state::call(
     auto order = request();
     const auto& call = begun->what;
     // If nobody can be reached, the call may still be stored as it is.
-    const auto is_silent
-      = !found
-        && (found.error() == ec::unreachable || found.error() == ec::deadline_exceeded);
-    if (!found && !is_silent)
+    if (!found && !is_silence(found.error()))
       return refuse(found.error());
     const auto description = found ? *found : nullptr;
     if (!description) { // The provider translates.
@@ -185,10 +186,9 @@ void external_calls_state::call(
       return refuse(why);
     if ((*method)->server_streaming() && !order.id) {
       order.deadline = order.deadline.value_or(environment_->calls.deadline);
-      collect_stream(
+      return collect_stream(
         *calls_, to_string(*registry::parse_service_name(call.service)), std::move(order),
         description, **method, end);
-      return;
     }
     send(
       call.service, call.key, std::move(order),
