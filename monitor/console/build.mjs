@@ -11,17 +11,19 @@ for (const name of ["preact", "@preact/signals", "uplot"]) {
   notices.push((await readFile(file, "utf8")).match(/Copyright.*/)[0].trim());
 }
 
-// uPlot's bars, steps and curves, its joining of tables, and its logarithmic scales. The page
-// does not use them, but they stay in the bundle while these lines refer to them.
+// uPlot's bars, steps and curves, its joining of tables, its scales that are not linear, and its
+// scatter plots (mode 2). The page does not use them, but they stay in the bundle while these
+// lines refer to them.
 const unused = /^\s*(uPlot\.(join|range\w+|addGap|orient)|\(paths\.\w+)\s*=.*$/gm;
-const isLogarithmic = /\b(\w+\.)?distr (== (3|4|100)|>= 3)/g;
+const isNotLinear = /\b(\w+\.)?distr (== (2|3|4|100)|>= 3)/g;
 const smaller = {
   name: "smaller",
   setup: to =>
     to.onLoad({ filter: /uPlot\.esm\.js$/ }, async ({ path }) => ({
       contents: (await readFile(path, "utf8"))
         .replace(unused, "")
-        .replace(isLogarithmic, "false"),
+        .replace(isNotLinear, "false")
+        .replace(/(?<![.\w])mode == ([12])/g, (_, mode) => String(mode === "1")),
     })),
 };
 

@@ -58,7 +58,7 @@ export function Databases() {
           <Table<Database>
             rows={value}
             what="servers"
-            empty="This node has no SQL port. The setting sql.listen turns it on."
+            empty="This node has no SQL port (sql.listen), or its group does not exist yet (sql init)."
             id={x => x.server}
             text={x => `${x.group} ${x.server} ${x.state}`}
             urgency={x => (isUsed(x) ? 0 : 1)}
