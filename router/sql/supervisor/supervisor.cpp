@@ -405,7 +405,7 @@ sql_supervisor::server_view sql_supervisor::view(sql_server_id id) const {
   const auto* x = find(id);
   if (x == nullptr)
     return {};
-  // While its node works on it, others may not reach it. Before, it lacks our account.
+  // Others may not reach it while its node works on it. Until then it lacks our account.
   const auto* member = record_ ? record_->find(id) : nullptr;
   const auto is_in_work
     = x->job
