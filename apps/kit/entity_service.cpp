@@ -59,6 +59,7 @@ const detail::method& timer_method() {
     .name = std::string{router::timer_method},
     .idempotent = true, // The table of timers makes it so.
     .request = &router::v1::TimerCall::default_instance(),
+    .run = {},
     .reply = &router::v1::TimerReply::default_instance()};
   return result;
 }

@@ -52,6 +52,31 @@ log_writer_metrics::log_writer_metrics(metrics_registry& registry)
         "troupe_storage_log_sync_seconds",
         "Time until a round's records were durable.")} {}
 
+namespace {
+
+/// While it lives, the log writer may be blocked by a disk that hangs.
+class wait_for_disk {
+public:
+  wait_for_disk(disk_room* room, time_point now)
+      : room_{
+        room != nullptr && room->log_waits_since() == time_point::max() ? room
+                                                                        : nullptr} {
+    if (room_ != nullptr)
+      room_->log_waits_since(now);
+  }
+  wait_for_disk(const wait_for_disk&) = delete;
+  wait_for_disk& operator=(const wait_for_disk&) = delete;
+  ~wait_for_disk() {
+    if (room_ != nullptr)
+      room_->log_waits_since(std::nullopt);
+  }
+
+private:
+  disk_room* room_; // Null within another wait.
+};
+
+} // namespace
+
 void log_writer_state::start(
   log_writer_environment environment, const log_writer_config& config) {
   in_ = std::move(environment);
@@ -73,6 +98,7 @@ void log_writer_state::on(const forget_replica& x) {
 }
 
 void log_writer_state::on(const remove_here& x) {
+  const auto waiting = wait_for_disk{in_.room, in_.context->clock->now()};
   const auto same = logs_.find(x.who.shard);
   TROUPE_ASSERT(
     same == logs_.end() || same->second.files->key().replica != x.who.replica);
@@ -117,6 +143,7 @@ void log_writer_state::on(log_job& x) {
 }
 
 void log_writer_state::on(const create_here& x) {
+  const auto waiting = wait_for_disk{in_.room, in_.context->clock->now()};
   auto made = create_without_rows(
     *in_.files, in_.log, in_.shards_directory, x.node, x.who, x.with);
   if (made)
@@ -128,6 +155,7 @@ void log_writer_state::on(const create_here& x) {
 void log_writer_state::on(const segments_done& x) { settle(in_.log->finish(x.what)); }
 
 void log_writer_state::round() {
+  const auto waiting = wait_for_disk{in_.room, in_.context->clock->now()};
   metrics_->rounds.add();
   const auto jobs = std::exchange(waiting_, {});
   auto why = error{};
@@ -199,14 +227,11 @@ error log_writer_state::serve_reads(entry& log, const log_job& job) {
 }
 
 error log_writer_state::sync() {
+  const auto waiting = wait_for_disk{in_.room, in_.context->clock->now()};
   if (!in_.log->synced()) {
     const auto begin = in_.context->clock->now();
-    if (in_.room != nullptr)
-      in_.room->log_waits_since(begin);
     if (auto why = in_.log->sync())
       return why;
-    if (in_.room != nullptr)
-      in_.room->log_waits_since(std::nullopt);
     metrics_->syncs.add();
     metrics_->sync_time.record(in_.context->clock->now() - begin);
   }
@@ -248,6 +273,7 @@ void log_writer_state::report_damage(const std::vector<log_job>& jobs) {
 
 // The mark is written after the answers, and only now and then, so that it delays no write.
 void log_writer_state::mark_if_due() {
+  const auto waiting = wait_for_disk{in_.room, in_.context->clock->now()};
   const auto now = in_.context->clock->now();
   if (now < mark_at_)
     return;

@@ -12,14 +12,17 @@ namespace {
 
 /// The whole log as it is on disk.
 /// @param opened What the replica has read when it was opened.
-std::vector<record_ptr> records_in(const replica_files& log, const log_tail& opened) {
+std::vector<record_ptr>
+records_in(const replica_files& log, const std::vector<record_ptr>& opened) {
   constexpr auto read_bytes = std::size_t{1} << 20;
   auto result = std::vector<record_ptr>{};
   for (auto next = log.records().base().seq.next(); next <= log.records().end().seq;) {
     auto some = log.read(next, read_bytes);
     // A log refuses reads once a write has failed, perhaps one of another replica.
-    if (!some && some.error() == ec::system && opened.find(next) != nullptr)
-      some = std::vector{*opened.find(next)};
+    if (
+      !some && some.error() == ec::system && !opened.empty()
+      && opened.front()->at.seq == next)
+      some = opened;
     if (!some || some->empty())
       return result; // The checker finds that durable records are missing.
     result.insert(result.end(), some->begin(), some->end());
@@ -174,7 +177,7 @@ void replica_watch::started(const replica& core, const opened_replica& found) {
   const auto& files = *found.files;
   groups_->check(shard, [&](replication_checker& x) {
     x.started(
-      core.state().id(), files.records().base(), records_in(files, core.state().log),
+      core.state().id(), files.records().base(), records_in(files, found.found.tail),
       files.durable_hard());
   });
 }
