@@ -8,6 +8,7 @@ troupe_library(NAME storage_model
     epoch_history.cpp
     evaluator.cpp
     key_slot.cpp
+    patch.cpp
     record.cpp
     record_bytes.cpp
     record_wire.cpp

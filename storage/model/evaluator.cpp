@@ -1,5 +1,7 @@
 #include "storage/model/evaluator.hpp"
 
+#include "storage/model/patch.hpp"
+
 #include <algorithm>
 
 namespace troupe::storage {
@@ -16,6 +18,22 @@ struct holds {
   bool operator()(const has_bytes& x) const { return found && found->bytes == x.bytes; }
 };
 
+/// Returns the effects that replace a row which a precondition has found.
+std::vector<std::uint32_t> revised_by(const conditional_write& what) {
+  auto result = std::vector<std::uint32_t>{};
+  for (std::uint32_t i = 0; i < what.effects.size(); ++i) {
+    const auto& change = what.effects[i];
+    const auto finds_it = [&change](const precondition& x) {
+      return x.space == change.space && !std::holds_alternative<is_absent>(x.what)
+             && x.key == change.key;
+    };
+    if (
+      new_size_of(change) >= patch_keeps_min && std::ranges::any_of(what.when, finds_it))
+      result.push_back(i);
+  }
+  return result;
+}
+
 } // namespace
 
 evaluation evaluate(const conditional_write& what, slot in, const row_view& rows) {
@@ -25,7 +43,7 @@ evaluation evaluate(const conditional_write& what, slot in, const row_view& rows
   });
   if (!met)
     return {{}, what.refusal};
-  return {what.effects, what.reply};
+  return {what.effects, what.reply, revised_by(what)};
 }
 
 } // namespace troupe::storage

@@ -60,6 +60,10 @@ public:
 struct evaluation {
   std::vector<effect> effects; ///< At most one for each row.
   std::string reply;
+
+  /// The indexes of effects on rows that the evaluation has read. These may become patches.
+  /// Others stay whole, so that no replica reads a row for them.
+  std::vector<std::uint32_t> revised{};
 };
 
 /// A command in the encoding of a port, such as INCR or SET NX. Only its evaluator can
@@ -82,6 +86,13 @@ public:
   /// A row whose `expire_at_ms` is not after `wall_ms` counts as absent, and is deleted.
   [[nodiscard]] virtual evaluation evaluate(
     const command& what, slot in, const row_view& rows, std::uint64_t wall_ms) const = 0;
+
+  /// Like `evaluate`, but may write what the shard's format level allows. Masters call this.
+  [[nodiscard]] virtual evaluation evaluate_at_level(
+    std::uint32_t /*format*/, const command& what, slot in, const row_view& rows,
+    std::uint64_t wall_ms) const {
+    return evaluate(what, in, rows, wall_ms);
+  }
 
   /// Returns the reply to a command that only reads. Returns none if the command looked
   /// at a row that has expired. The caller then executes the command as a write, which

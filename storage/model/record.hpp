@@ -1,8 +1,8 @@
 /// The records of a shard's log.
 ///
 /// A write is logged as the changes that it makes and the reply to its client, never as a
-/// command. So applying a record needs no clock and no random numbers, and may be
-/// repeated. A record never changes once it exists. It is encoded when it is made, and the
+/// command. So applying a record needs no clock and no random numbers.
+/// A record never changes once it exists. It is encoded when it is made, and the
 /// same bytes go to the logs of all replicas (docs/internals/formats/record.md).
 #pragma once
 
@@ -95,11 +95,24 @@ struct row_place {
   friend auto operator<=>(const row_place&, const row_place&) = default;
 };
 
+/// Which bytes of a row stay as they are (`storage/model/patch.hpp`).
+struct row_patch {
+  std::uint64_t base_version = 0; ///< Of the row before the change.
+  std::uint32_t front = 0;        ///< So many bytes stay at the beginning,
+  std::uint32_t back = 0;         ///< and so many at the end.
+
+  [[nodiscard]] std::size_t kept() const { return std::size_t{front} + back; }
+  friend bool operator==(const row_patch&, const row_patch&) = default;
+};
+
 /// A change of one row.
 struct effect {
   std::string key;
   std::optional<row> value; ///< None deletes the row.
   storage::space space = storage::space::keys;
+
+  /// If set, `value->bytes` are only those between the bytes that stay.
+  std::optional<row_patch> patch{};
 
   friend bool operator==(const effect&, const effect&) = default;
 };

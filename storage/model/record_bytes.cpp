@@ -20,13 +20,18 @@ constexpr auto record_format = std::uint8_t{1};
 constexpr auto at_record_size = std::size_t{4};
 constexpr auto at_record_format = std::size_t{8};
 
+// The second byte of an effect.
+constexpr auto effect_deletes = std::uint8_t{0};
+constexpr auto effect_puts = std::uint8_t{1};
+constexpr auto effect_patches = std::uint8_t{2};
+
 // -- to bytes. `Out` is a `byte_counter` or a `byte_writer`. The kinds of records are
 // numbered from 1, in the order of `record_payload`.
 
 template <class Out>
 void put_fields(Out& out, const effect& x) {
   out.number(static_cast<std::uint8_t>(x.space));
-  out.number(std::uint8_t{x.value.has_value()});
+  out.number(x.patch ? effect_patches : x.value ? effect_puts : effect_deletes);
   out.text(x.key);
   if (!x.value)
     return;
@@ -34,6 +39,11 @@ void put_fields(Out& out, const effect& x) {
   out.number(x.value->version);
   out.number(x.value->expire_at_ms);
   out.text(x.value->bytes);
+  if (!x.patch)
+    return;
+  out.number(x.patch->base_version);
+  out.number(x.patch->front);
+  out.number(x.patch->back);
 }
 
 template <class Out>
@@ -143,18 +153,24 @@ constexpr auto effect_bytes_min = std::size_t{6};
 
 bool get_fields(byte_reader& in, effect& out) {
   out.space = static_cast<space>(in.number<std::uint8_t>());
-  const auto has_value = in.number<std::uint8_t>();
+  const auto form = in.number<std::uint8_t>();
   out.key = in.text();
-  if (out.space < space::keys || out.space > space::fields || has_value > 1)
+  if (out.space < space::keys || out.space > space::fields || form > effect_patches)
     return false;
-  if (has_value == 0)
+  if (form == effect_deletes)
     return true;
   auto& value = out.value.emplace();
   value.type = in.number<std::uint8_t>();
   value.version = in.number<std::uint64_t>();
   value.expire_at_ms = in.number<std::uint64_t>();
   value.bytes = in.text();
-  return true;
+  if (form == effect_puts)
+    return true;
+  auto& patch = out.patch.emplace();
+  patch.base_version = in.number<std::uint64_t>();
+  patch.front = in.number<std::uint32_t>();
+  patch.back = in.number<std::uint32_t>();
+  return out.space != space::outbox;
 }
 
 bool get_fields(byte_reader& in, write_record& out) {
@@ -251,6 +267,8 @@ bool get_fields(byte_reader& in, slot_move_record& out) {
   for (auto& each : out.data.rows) {
     each.in = slot{in.number<std::uint16_t>()};
     if (!out.slots.contains(each.in) || !get_all(each.effects, effect_bytes_min))
+      return false;
+    if (std::ranges::any_of(each.effects, [](auto& x) { return x.patch.has_value(); }))
       return false;
   }
   return get_all(out.data.clients, client_bytes_min)

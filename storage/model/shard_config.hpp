@@ -86,10 +86,13 @@ struct shard_timing {
 [[nodiscard]] error validate(const shard_timing& x);
 
 /// The latest format level that this program supports.
-inline constexpr auto newest_format = std::uint32_t{2};
+inline constexpr auto newest_format = std::uint32_t{3};
 
 /// The first level that allows records of slot moves.
 inline constexpr auto slot_moves_format = std::uint32_t{2};
+
+/// The first level that allows patches.
+inline constexpr auto patches_format = std::uint32_t{3};
 
 struct shard_config {
   std::vector<member> members; ///< Ascending by replica.

@@ -1,6 +1,7 @@
 #include "storage/replica/writes.hpp"
 
 #include "actors/base/assert.hpp"
+#include "storage/model/patch.hpp"
 #include "storage/replica/beats.hpp"
 #include "storage/replica/commit.hpp"
 #include "storage/replica/full_disk.hpp"
@@ -60,8 +61,9 @@ evaluate_now(const turn& t, const write_request& request, const row_view& rows) 
   if (const auto* plain = std::get_if<conditional_write>(&request.what))
     return evaluate(*plain, request.in, rows);
   TROUPE_ASSERT(t.s.commands != nullptr);
-  return t.s.commands->evaluate(
-    std::get<command>(request.what), request.in, rows, request.wall_ms);
+  return t.s.commands->evaluate_at_level(
+    t.s.config().format, std::get<command>(request.what), request.in, rows,
+    request.wall_ms);
 }
 
 /// Returns the version of the rows that the next record writes.
@@ -76,6 +78,8 @@ void execute(turn& t, const write_request& request, const row_view& rows) {
     refuse(t, request.from, why);
     return;
   }
+  if (t.s.config().format >= patches_format)
+    make_patches(done, request.in, rows);
   const auto version = next_version(t.s, request.in);
   for (auto& e : done.effects) {
     if (e.value)

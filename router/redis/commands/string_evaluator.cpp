@@ -91,4 +91,13 @@ std::optional<std::string> string_evaluator::query(
   return reply;
 }
 
+bool string_evaluator::answer(
+  const data_command& what, slot in, const storage::row_view& rows, std::uint64_t wall_ms,
+  std::string& out) const {
+  const auto reply = query(what, in, rows, wall_ms);
+  if (reply)
+    out += *reply;
+  return reply.has_value();
+}
+
 } // namespace troupe::router

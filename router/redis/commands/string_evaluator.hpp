@@ -63,6 +63,13 @@ public:
     const data_command& what, slot in, const storage::row_view& rows,
     std::uint64_t wall_ms) const;
 
+  /// Appends the reply to `out`. Returns false, with `out` as it was, where `query` returns
+  /// none.
+  /// @pre `what` is a read, and its keys are in the slot `in`.
+  [[nodiscard]] bool answer(
+    const data_command& what, slot in, const storage::row_view& rows,
+    std::uint64_t wall_ms, std::string& out) const;
+
 private:
   string_evaluator_config config_;
 };
