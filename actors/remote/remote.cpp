@@ -3,6 +3,7 @@
 #include "actors/base/assert.hpp"
 
 #include <atomic>
+#include <typeinfo>
 #include <utility>
 
 #include <caf/actor_proxy.hpp>
@@ -40,6 +41,8 @@ public:
     return *ended_ ? claim::refused : carrier_->claim_room(bytes, waiter);
   }
 
+  [[nodiscard]] std::uint32_t link_version() const { return carrier_->link_version(); }
+
   // If the reference has ended since the claim, an empty message to nobody returns the
   // reservation.
   void
@@ -74,7 +77,20 @@ private:
   std::atomic<bool> watched_ = false;
 };
 
+// Null for a local actor. A `dynamic_cast` that fails would search all its base classes.
+remote_reference* as_reference(const caf::strong_actor_ptr& x) {
+  auto* actor = x->get();
+  return typeid(remote_reference) == typeid(*actor)
+           ? static_cast<remote_reference*>(actor)
+           : nullptr;
+}
+
 } // namespace
+
+std::uint32_t link_version_of(const caf::strong_actor_ptr& actor) {
+  const auto* proxy = as_reference(actor);
+  return proxy != nullptr ? proxy->link_version() : local_link_version;
+}
 
 caf::strong_actor_ptr make_reference(
   caf::actor_system& system, std::shared_ptr<remote_carrier> carrier,
@@ -86,7 +102,7 @@ caf::strong_actor_ptr make_reference(
 }
 
 void end_reference(const caf::strong_actor_ptr& reference, error why) {
-  auto* proxy = dynamic_cast<remote_reference*>(reference->get());
+  auto* proxy = as_reference(reference);
   TROUPE_ASSERT(proxy != nullptr);
   proxy->kill_proxy(nullptr, std::move(why));
 }
@@ -94,14 +110,14 @@ void end_reference(const caf::strong_actor_ptr& reference, error why) {
 claim claim_room(
   const caf::strong_actor_ptr& reference, std::size_t bytes,
   const caf::strong_actor_ptr& waiter) {
-  auto* proxy = dynamic_cast<remote_reference*>(reference->get());
+  auto* proxy = as_reference(reference);
   return proxy != nullptr ? proxy->claim_room(bytes, waiter) : claim::granted;
 }
 
 void send_claimed(
   const caf::strong_actor_ptr& reference, caf::strong_actor_ptr from,
   caf::message content, std::size_t bytes) {
-  if (auto* proxy = dynamic_cast<remote_reference*>(reference->get()))
+  if (auto* proxy = as_reference(reference))
     proxy->send_claimed(std::move(from), content, bytes);
   else
     reference->enqueue(

@@ -21,6 +21,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <limits>
 #include <memory>
 #include <string>
 #include <variant>
@@ -75,7 +76,21 @@ public:
   [[nodiscard]] virtual actors::claim
   claim_room(std::size_t bytes, const caf::strong_actor_ptr& waiter)
     = 0;
+
+  /// Implements `actors::link_version_of`.
+  [[nodiscard]] virtual std::uint32_t link_version() const { return 0; }
 };
+
+/// From this version of the link protocol on, a peer knows the messages that carry batches.
+inline constexpr std::uint32_t batch_link_version = 3;
+
+/// What `link_version_of` returns for an actor of this process.
+inline constexpr auto local_link_version = std::numeric_limits<std::uint32_t>::max();
+
+/// Returns the version of the link protocol that the process of `actor` uses with this one, or
+/// 0 if that is not known yet. A message that is chosen by a known version reaches that very
+/// process or nobody, because a reference ends with the incarnation of its node.
+[[nodiscard]] std::uint32_t link_version_of(const caf::strong_actor_ptr& actor);
 
 /// Creates a reference to `target` that sends through `carrier`.
 /// @pre `codecs` outlives the reference.

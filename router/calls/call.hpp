@@ -16,6 +16,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace troupe::router {
 
@@ -77,6 +78,8 @@ struct arrival {
   duration cost{};      ///< How long the call is expected to keep the provider's thread.
   bool waits = false;   ///< It is one of the waiting calls.
   bool counted = false; ///< It counts towards the limits.
+  /// When its wait ended. `invocation::remaining` counts from then.
+  std::optional<time_point> taken_at{};
 
   friend bool operator==(const arrival&, const arrival&) = default;
 };
@@ -101,6 +104,11 @@ struct invocation {
   /// idempotent.
   bool keyed = false;
   stream_kind stream = stream_kind::none;
+  /// All calls of `id.caller` with a smaller number have ended, and get no further attempt.
+  /// 0 says nothing. It is always 0 with `keyed`, because others repeat such calls.
+  std::uint64_t answered_below = 0;
+  /// The sender accepts a `result_batch`. This does not travel: all calls of a batch have it.
+  bool takes_batches = false;
   arrival arrived{};
 
   friend bool operator==(const invocation&, const invocation&) = default;
@@ -154,6 +162,20 @@ struct invocation_result {
   std::uint64_t sent = 0; ///< Messages of the stream so far, with this one.
 
   friend bool operator==(const invocation_result&, const invocation_result&) = default;
+};
+
+/// Calls of one sender to one provider, in their order. Never empty.
+struct call_batch {
+  std::vector<invocation> calls;
+
+  friend bool operator==(const call_batch&, const call_batch&) = default;
+};
+
+/// Results of one provider for one sender, in their order. Never empty.
+struct result_batch {
+  std::vector<invocation_result> results;
+
+  friend bool operator==(const result_batch&, const result_batch&) = default;
 };
 
 } // namespace troupe::router

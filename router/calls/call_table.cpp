@@ -36,6 +36,10 @@ call_table::call(call_request x, call_ended done, time_point now, output& out) {
     return number;
   }
   const auto [number, call] = calls_.add();
+  if (calls_.size() == 1)
+    ended_below_ = number;
+  while (calls_.find(ended_below_) == nullptr)
+    ++ended_below_;
   call.request = std::move(x);
   call.done = std::move(done);
   call.started = now;
@@ -206,7 +210,8 @@ call_table::invocation_of(std::uint64_t number, const pending& x, time_point now
     .from = caller_.who().service,
     .node = caller_.who().node,
     .keyed = x.request.id.has_value(),
-    .stream = x.request.each ? stream_kind_of(x.request) : stream_kind::none};
+    .stream = x.request.each ? stream_kind_of(x.request) : stream_kind::none,
+    .answered_below = x.request.id ? 0 : ended_below_};
 }
 
 void call_table::send_to(

@@ -223,6 +223,7 @@ private:
   random_source traces_;      // Its own, so that ids do not disturb who is picked.
   choice_table_ptr routes_;   // Null until the first are known.
   numbered_table<pending, 16> calls_;
+  std::uint64_t ended_below_ = 1; // No call under way has a smaller number.
   time_point next_deadline_ = time_point::max();
   std::size_t open_streams_ = 0;
   time_point next_beat_ = time_point::max();

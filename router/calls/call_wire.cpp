@@ -48,6 +48,7 @@ std::string encode(const invocation& x) {
   out.set_from(x.from);
   out.set_node(x.node);
   out.set_stream(static_cast<std::uint32_t>(x.stream));
+  out.set_answered_below(x.answered_below);
   return out.SerializeAsString();
 }
 
@@ -96,6 +97,7 @@ expected<invocation> decode_invocation(std::string_view bytes) {
   result.attachments.insert(in.attachments().begin(), in.attachments().end());
   result.keyed = in.keyed();
   result.stream = static_cast<stream_kind>(in.stream());
+  result.answered_below = in.answered_below();
   result.from = std::move(*in.mutable_from());
   result.node = std::move(*in.mutable_node());
   return result;

@@ -196,6 +196,7 @@ void service_host_state::register_provider(std::uint32_t instance) {
 void service_host_state::on(invocation& x) {
   const auto at = now();
   x.remaining -= at - x.arrived.at.value_or(at);
+  x.arrived.taken_at = at;
   const auto* method = find_method(service_, x.method);
   if (method == nullptr) {
     auto result = refusal(
