@@ -82,17 +82,23 @@ std::uint64_t histogram_snapshot::count_up_to(std::uint64_t bound) const noexcep
     std::uint64_t{0});
 }
 
-void histogram::record(std::uint64_t value) noexcept {
-  buckets_[histogram_layout::bucket_of(value)].fetch_add(1, std::memory_order_relaxed);
-  sum_.fetch_add(value, std::memory_order_relaxed);
+void histogram::add(std::uint64_t value, std::uint64_t count) noexcept {
+  buckets_[histogram_layout::bucket_of(value)].fetch_add(
+    count, std::memory_order_relaxed);
+  sum_.fetch_add(value * count, std::memory_order_relaxed);
   auto seen = max_.load(std::memory_order_relaxed);
   while (seen < value
          && !max_.compare_exchange_weak(seen, value, std::memory_order_relaxed)) {
   }
 }
 
-void histogram::record(duration value) noexcept {
-  record(static_cast<std::uint64_t>(std::max(value, duration::zero()).count()));
+void histogram::record(std::uint64_t value) noexcept { add(value, 1); }
+
+void histogram::record(duration value) noexcept { record(value, 1); }
+
+void histogram::record(duration value, std::uint64_t count) noexcept {
+  if (count > 0)
+    add(static_cast<std::uint64_t>(std::max(value, duration::zero()).count()), count);
 }
 
 histogram_snapshot histogram::snapshot() const {

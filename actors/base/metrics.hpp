@@ -119,9 +119,13 @@ public:
   void record(std::uint64_t value) noexcept;
   /// Records the duration in nanoseconds. Negative durations count as 0.
   void record(duration value) noexcept;
+  /// Records `count` equal durations in one step.
+  void record(duration value, std::uint64_t count) noexcept;
   [[nodiscard]] histogram_snapshot snapshot() const;
 
 private:
+  void add(std::uint64_t value, std::uint64_t count) noexcept;
+
   std::array<std::atomic<std::uint64_t>, histogram_layout::bucket_count> buckets_{};
   std::atomic<std::uint64_t> sum_{0};
   std::atomic<std::uint64_t> max_{0};

@@ -1,6 +1,7 @@
 troupe_library(NAME actors_engine
   SOURCES
     asio_loop.cpp
+    asio_queue.cpp
     asio_scheduler.cpp
     asio_watchdog.cpp
     behavior.cpp

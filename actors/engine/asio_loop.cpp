@@ -3,6 +3,8 @@
 #include "actors/base/assert.hpp"
 #include "actors/base/posix_thread.hpp"
 #include "actors/engine/home.hpp"
+#include "actors/engine/node_clock.hpp"
+#include "actors/engine/turn_end.hpp"
 
 #include <algorithm>
 #include <future>
@@ -11,6 +13,7 @@
 
 #include <boost/asio/post.hpp>
 #include <caf/logger.hpp>
+#include <caf/mailbox_element.hpp>
 #include <caf/scheduled_actor.hpp>
 #include <caf/scheduler/abstract_coordinator.hpp>
 
@@ -151,9 +154,9 @@ event_loop* event_loop::run_turns() {
       next = handle_sockets() || has_work() ? this : rest();
     else {
       const auto rests = !has_work();
-      if (rests)
-        sleep_until(next_timer);
-      is_calm_ = !handle_sockets() && rests;
+      const auto had_events
+        = rests && sleep_until(next_timer) ? handle_known_events() : handle_sockets();
+      is_calm_ = rests && !had_events;
     }
     if (next != this)
       return next;
@@ -188,8 +191,10 @@ void event_loop::run_what_is_ready() {
 // A function may add others, which run after all of this list.
 void event_loop::run_all(std::vector<task>& list) {
   running_.swap(list);
-  for (auto& x : running_)
+  for (auto& x : running_) {
+    node_clock::forget_recent();
     x();
+  }
   running_.clear();
 }
 
@@ -203,6 +208,7 @@ steady_clock::time_point event_loop::run_next_job(steady_clock::time_point begin
   run_number_.store(run_number_ + 1, std::memory_order_relaxed);
   const auto* name = name_of(*job);
   running_actor_.store(name, std::memory_order_relaxed);
+  node_clock::forget_recent();
   const auto result = job->resume(this, messages_a_job);
   running_actor_.store(nullptr, std::memory_order_relaxed);
   if (result == caf::resumable::resume_later)
@@ -238,33 +244,45 @@ bool event_loop::has_work() const {
   return ended_ || !jobs_.empty() || !soon_.empty() || !at_turn_end_.empty();
 }
 
-/// Returns whether there was anything to do.
+/// Asks the system for events, once. Returns whether there was anything to do.
 bool event_loop::handle_sockets() {
-  const auto end = steady_clock::now() + share_of_turn;
-  auto result = false;
-  while (sockets_.poll_one() > 0) {
-    result = true;
-    if (steady_clock::now() >= end)
-      break;
-  }
-  return result;
+  node_clock::forget_recent();
+  if (sockets_.poll_one() == 0)
+    return false;
+  handle_known_events();
+  return true;
 }
 
+/// Handles the rest of what the system has reported. Returns whether there was any.
+bool event_loop::handle_known_events() {
+  if (!handlers_.has_ready_handler())
+    return false;
+  const auto end = steady_clock::now() + share_of_turn;
+  do {
+    node_clock::forget_recent();
+    sockets_.poll_one();
+  } while (handlers_.has_ready_handler() && steady_clock::now() < end);
+  return true;
+}
+
+// Handles the first event. Returns false if there is mail, so that the thread has not slept.
 // Whoever puts something into the inbox does it under the lock. So it either comes before
 // the check, or finds the thread asleep.
-void event_loop::sleep_until(steady_clock::time_point due) {
+bool event_loop::sleep_until(steady_clock::time_point due) {
   {
     const auto lock = std::lock_guard{mutex_};
     if (has_mail_)
-      return;
+      return false;
     runner_ = runner::nobody;
   }
+  node_clock::forget_recent();
   if (due == steady_clock::time_point::max())
     sockets_.run_one();
   else
     sockets_.run_one_until(due);
   const auto lock = std::lock_guard{mutex_};
   runner_ = runner::thread;
+  return true;
 }
 
 // -- hosts and guests
@@ -409,6 +427,18 @@ event_loop& event_loops::next_of_app() {
   if (all_.size() == 1)
     return of_node();
   return *all_[data_count_ + next_of_app_++ % (all_.size() - data_count_)];
+}
+
+void send_at_turn_end(caf::strong_actor_ptr receiver, caf::message content) {
+  auto send = [receiver = std::move(receiver), content = std::move(content)]() mutable {
+    receiver->enqueue(
+      caf::make_mailbox_element(nullptr, caf::make_message_id(), {}, std::move(content)),
+      nullptr);
+  };
+  if (auto* loop = event_loop::current())
+    loop->at_turn_end(std::move(send));
+  else
+    send();
 }
 
 caf::execution_unit* home_for_app(event_loops* loops) {

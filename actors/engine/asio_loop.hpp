@@ -2,9 +2,9 @@
 ///
 /// It works in turns. In a turn it runs the actors that have messages and the functions of
 /// `post`, then the functions of `at_turn_end`, and then handles what has arrived at the
-/// sockets. It sleeps when nothing is left. So a message between actors of the same loop
-/// wakes no thread, and everything that one turn writes to a connection leaves in one
-/// system call.
+/// sockets. It asks the system for that once in a turn, and sleeps there if nothing is left.
+/// So a message between actors of the same loop wakes no thread, and everything that one turn
+/// writes to a connection leaves in one system call.
 ///
 /// One thread at a time runs a loop, but not always the same one. The node's loop may be
 /// the *host* of a loop of the app: a host that has nothing else to do runs the turn that a
@@ -19,6 +19,8 @@
 /// A loop knows no protocol. Simulations do without it
 /// (docs/internals/decisions/0011-one-loop.md).
 #pragma once
+
+#include "actors/engine/asio_queue.hpp"
 
 #include <atomic>
 #include <chrono>
@@ -126,7 +128,8 @@ private:
   run_next_job(std::chrono::steady_clock::time_point begin);
   void take_inbox();
   bool handle_sockets();
-  void sleep_until(std::chrono::steady_clock::time_point due);
+  bool handle_known_events();
+  [[nodiscard]] bool sleep_until(std::chrono::steady_clock::time_point due);
   [[nodiscard]] bool has_work() const;
 
   [[nodiscard]] event_loop* rest();
@@ -145,6 +148,7 @@ private:
   boost::asio::io_context sockets_{1}; // Run by one thread at a time.
   boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work_{
     sockets_.get_executor()};
+  handler_queue handlers_{sockets_};
 
   // Used only by the thread that runs the loop:
   std::deque<caf::resumable*> jobs_;

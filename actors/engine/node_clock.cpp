@@ -20,7 +20,27 @@ duration read_clock(clockid_t id) {
   return std::chrono::seconds{t.tv_sec} + std::chrono::nanoseconds{t.tv_nsec};
 }
 
+/// The time of the present run on a loop.
+struct recent_time {
+  bool is_on_loop = false;
+  const node_clock* of = nullptr; // Null if no clock was read.
+  time_point at{};
+};
+
+thread_local constinit auto recent_of_thread = recent_time{};
+
 } // namespace
+
+time_point node_clock::recent() const {
+  auto& kept = recent_of_thread;
+  if (!kept.is_on_loop)
+    return now();
+  if (kept.of != this)
+    kept = {true, this, now()};
+  return kept.at;
+}
+
+void node_clock::forget_recent() { recent_of_thread = {.is_on_loop = true}; }
 
 time_point boottime_clock::now() const { return time_point{read_clock(CLOCK_BOOTTIME)}; }
 

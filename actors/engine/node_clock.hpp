@@ -41,6 +41,14 @@ public:
 
   [[nodiscard]] virtual time_point now() const = 0;
 
+  /// Returns what `now` returned at the first call in this run of an actor, or of another
+  /// function on a loop. Outside of loops, this is `now`. A message of the same run may have
+  /// arrived later, so never judge a lease by it.
+  [[nodiscard]] time_point recent() const;
+
+  /// For loops: the calling thread begins another run.
+  static void forget_recent();
+
   /// Returns the wall-clock time, for timestamps and expiry dates only. It can jump, so
   /// never use it for time-outs or to order events.
   [[nodiscard]] virtual wall_point wall_time() const = 0;

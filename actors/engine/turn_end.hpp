@@ -1,0 +1,13 @@
+/// Lets an actor collect the work of a turn of its loop, and do it in one step.
+#pragma once
+
+#include <caf/actor_control_block.hpp>
+#include <caf/message.hpp>
+
+namespace troupe::actors {
+
+/// Sends `content`, without a sender, when the loop of the calling thread has no other actor
+/// left to run in this turn. Outside of loops, as in simulations, it sends at once.
+void send_at_turn_end(caf::strong_actor_ptr receiver, caf::message content);
+
+} // namespace troupe::actors
