@@ -12,10 +12,12 @@ bool has_handler_in_front(asio_scheduler& x);
 /// the system for events.
 template <auto Mutex, auto Queue, auto Marker>
 struct scheduler_access {
-  friend bool has_handler_in_front(asio_scheduler& x) {
+  friend bool has_handler_in_front(asio_scheduler& x) { return look_into(x); }
+
+  static bool look_into(asio_scheduler& x) {
     const auto lock
       = boost::asio::detail::conditionally_enabled_mutex::scoped_lock{x.*Mutex};
-    const boost::asio::detail::scheduler_operation* front = (x.*Queue).front();
+    const auto* front = (x.*Queue).front();
     return front != nullptr && front != &(x.*Marker);
   }
 };
