@@ -66,6 +66,8 @@ struct provider_entry {
   /// The number of the field that has the key of an entity, in all requests of the service.
   /// 0: the service has no entities.
   std::uint32_t entity_field = 0;
+  /// Its entities know `invocation::answered_below`. Those of 0c2b9207 do not.
+  bool trims_replies = false;
   std::vector<routable_field> routable{};
 
   // What routing rules and people see of its node. Empty: unknown.

@@ -202,6 +202,7 @@ byte_buffer encode(const provider_entry& x) {
   message.set_warm_up_ms(static_cast<std::uint64_t>(x.warm_up.count()));
   message.set_draining(x.draining);
   message.set_entity_field(x.entity_field);
+  message.set_trims_replies(x.trims_replies);
   message.set_node_name(x.node_name);
   message.set_host(x.host);
   message.mutable_tags()->insert(x.tags.begin(), x.tags.end());
@@ -231,6 +232,7 @@ expected<provider_entry> decode_provider(byte_view bytes) {
   result.warm_up = std::chrono::milliseconds{message.warm_up_ms()};
   result.draining = message.draining();
   result.entity_field = message.entity_field();
+  result.trims_replies = message.trims_replies();
   result.node_name = message.node_name();
   result.host = message.host();
   result.tags.insert(message.tags().begin(), message.tags().end());

@@ -30,6 +30,7 @@ struct host_tools {
         in.config_of<router::authorizer_config>(),
         parts::troubles_of(*in.board)} {
     environment.awaits_rules = true;
+    environment.shards = in.board->get<const router::data_client_environment*>();
   }
 
   void release() {

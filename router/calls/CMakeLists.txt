@@ -6,6 +6,7 @@ troupe_library(NAME router_calls
     call_errors.cpp
     call_lines.cpp
     call_table.cpp
+    call_table_entities.cpp
     call_table_failure.cpp
     call_table_joint.cpp
     call_table_stream.cpp
@@ -13,6 +14,7 @@ troupe_library(NAME router_calls
     consumer_nodes.cpp
     entity_key.cpp
     external_calls_actor.cpp
+    host_data_actor.cpp
     host_entrance_actor.cpp
     joint_call.cpp
     keyed_calls.cpp

@@ -104,8 +104,8 @@ struct invocation {
   /// idempotent.
   bool keyed = false;
   stream_kind stream = stream_kind::none;
-  /// All calls of `id.caller` with a smaller number have ended, and get no further attempt.
-  /// 0 says nothing. It is always 0 with `keyed`, because others repeat such calls.
+  /// For entities: the calls of `id.caller` with a smaller number need no stored reply any more.
+  /// Either all attempts of a call that may be executed have such a number, or all have 0.
   std::uint64_t answered_below = 0;
   /// The sender accepts a `result_batch`. This does not travel: all calls of a batch have it.
   bool takes_batches = false;

@@ -36,10 +36,6 @@ call_table::call(call_request x, call_ended done, time_point now, output& out) {
     return number;
   }
   const auto [number, call] = calls_.add();
-  if (calls_.size() == 1)
-    ended_below_ = number;
-  while (calls_.find(ended_below_) == nullptr)
-    ++ended_below_;
   call.request = std::move(x);
   call.done = std::move(done);
   call.started = now;
@@ -143,6 +139,8 @@ void call_table::attempt(
     end(number, why, now, out);
     return;
   }
+  if (routes_->entity_field() != 0)
+    prepare_entity_call(number, x);
   const auto mode = mode_of(x);
   // So that its provider recognises the call when the outbox repeats it.
   if (mode == cluster_mode::failback && !x.request.idempotent && !x.request.id)
@@ -167,6 +165,8 @@ void call_table::attempt(
     end(
       number, fail(ec::deadline_exceeded, "no time is left to call " + service_), now,
       out);
+  } else if (const auto why = entity_obstacle(x, chosen.provider)) {
+    end(number, why, now, out);
   } else if (asks_several(mode)) {
     send_to_several(number, mode, std::move(chosen), now, out);
   } else {
@@ -186,7 +186,7 @@ cluster_mode call_table::mode_of(const pending& x) const {
   // Whoever has given a call its id repeats it, as the outbox does.
   const auto is_repeated = x.request.id && x.request.id->caller != self_;
   if (mode == cluster_mode::failback)
-    return describes || is_repeated ? cluster_mode::failover : mode;
+    return describes || is_repeated || x.trims_replies ? cluster_mode::failover : mode;
   if (!asks_several(mode))
     return mode;
   // Only one provider can execute calls of an entity, and calls with a key.
@@ -211,7 +211,7 @@ call_table::invocation_of(std::uint64_t number, const pending& x, time_point now
     .node = caller_.who().node,
     .keyed = x.request.id.has_value(),
     .stream = x.request.each ? stream_kind_of(x.request) : stream_kind::none,
-    .answered_below = x.request.id ? 0 : ended_below_};
+    .answered_below = x.trims_replies ? answered_below_ : 0};
 }
 
 void call_table::send_to(

@@ -169,8 +169,9 @@ private:
     std::vector<std::shared_ptr<target_load>> tried{}; // Without the present one.
     bool waiting = true;                               // For a provider.
     bool may_have_run = false;                         // In an earlier attempt.
-    std::unique_ptr<joint_call> parts{};               // If several providers execute it.
-    std::uint64_t part_of = 0;                         // The number of another call.
+    bool trims_replies = false;          // Its attempts carry `answered_below`.
+    std::unique_ptr<joint_call> parts{}; // If several providers execute it.
+    std::uint64_t part_of = 0;           // The number of another call.
     counted_call counted{};
     error failure{}; // Set: the call has failed with it, and is being stored.
     std::unique_ptr<open_stream_state> stream{};
@@ -179,6 +180,8 @@ private:
   void set_deadline(pending& x);
   [[nodiscard]] error begin(pending& x) const;
   void attempt(std::uint64_t number, const error& before, time_point now, output& out);
+  void prepare_entity_call(std::uint64_t number, pending& x);
+  [[nodiscard]] error entity_obstacle(const pending& x, std::size_t provider) const;
   template <class Use>
   auto choose_with(const pending& x, const Use& use) const;
   [[nodiscard]] std::vector<choice>
@@ -223,7 +226,7 @@ private:
   random_source traces_;      // Its own, so that ids do not disturb who is picked.
   choice_table_ptr routes_;   // Null until the first are known.
   numbered_table<pending, 16> calls_;
-  std::uint64_t ended_below_ = 1; // No call under way has a smaller number.
+  std::uint64_t answered_below_ = 1; // See `invocation`.
   time_point next_deadline_ = time_point::max();
   std::size_t open_streams_ = 0;
   time_point next_beat_ = time_point::max();

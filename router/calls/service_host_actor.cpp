@@ -74,6 +74,10 @@ void service_host_state::start(
   authorizations_.emplace(environment->authorizers);
   calls_.emplace(
     environment->calls, name_, random, caf::actor_cast<service_client_parts>(self_));
+  if (service_.entity_field != 0 && environment->shards != nullptr)
+    data_.emplace(
+      *this, environment->shards, random.fork(),
+      caf::actor_cast<data_client_parts>(self_));
   if (service_.make_methods)
     take([this] { service_.methods = service_.make_methods(*this); });
   consumers_.resize(service_.methods.size());
@@ -139,6 +143,9 @@ void service_host_state::resume() {
 void service_host_state::read(data_read_request x, rows_answered done) {
   if (held_ && x.shard != storage::catalog_shard)
     return try_later(*this, &service_runtime::read, std::move(x), std::move(done));
+  // Only the node's client knows what all services have written, which a slave must show.
+  if (data_ && !is_for_slaves(x.level))
+    return data_->read(std::move(x), std::move(done));
   ask_data(
     self_, environment_->data, std::move(x),
     [this, done = std::move(done)](const expected<data_reply>& found) {
@@ -149,6 +156,8 @@ void service_host_state::read(data_read_request x, rows_answered done) {
 void service_host_state::write(data_write_request x, rows_answered done) {
   if (held_ && x.shard != storage::catalog_shard)
     return try_later(*this, &service_runtime::write, std::move(x), std::move(done));
+  if (data_)
+    return data_->write(std::move(x), std::move(done));
   ask_data(
     self_, environment_->data, std::move(x),
     [this, done = std::move(done)](const expected<data_reply>& found) {
@@ -172,6 +181,7 @@ void service_host_state::register_provider(std::uint32_t instance) {
       context().clock->wall_time().time_since_epoch())},
     .warm_up = environment_->config.warm_up,
     .entity_field = service_.entity_field,
+    .trims_replies = service_.entity_field != 0,
     .routable = service_.routable,
     .node_name = here.node,
     .host = here.host,
@@ -528,6 +538,9 @@ service_host_actor::behavior_type make_service_host(
     [state](caf::tick_atom, std::uint64_t number) {
       state->take([&] { state->calls().tick(number); });
     },
+    [state](const data_changed& x) { state->take([&] { state->data().on(x); }); },
+    [state](data_answers& x) { state->take([&] { state->data().on(x); }); },
+    [state](const data_node_lost& x) { state->take([&] { state->data().on(x); }); },
     [state](const call_finished& x) { state->take([&] { state->on(x); }); },
     [state](const service_timer& x) { state->take(x.what); },
     [state](atom::give_up) { state->give_up(); },

@@ -11,6 +11,7 @@
 #include "registry/registry_actor.hpp"
 #include "router/calls/call_lines.hpp"
 #include "router/calls/consumer_nodes.hpp"
+#include "router/calls/host_data_actor.hpp"
 #include "router/calls/host_entrance_actor.hpp"
 #include "router/calls/keyed_calls.hpp"
 #include "router/calls/messages.hpp"
@@ -59,6 +60,9 @@ using service_host_actor = caf::typed_actor<
   // See service_client_parts.
   caf::reacts_to<routes_changed>, caf::reacts_to<provider_lost>,
   caf::reacts_to<invocation_result>, caf::reacts_to<caf::tick_atom, std::uint64_t>,
+  // See data_client_parts.
+  caf::reacts_to<data_changed>, caf::reacts_to<data_answers>,
+  caf::reacts_to<data_node_lost>,
   // Private: a handler has answered in another thread.
   caf::reacts_to<call_finished>,
   // Private: a timer of the service.
@@ -86,6 +90,8 @@ struct service_host_environment {
   authorizer_config authorizers{};
   std::shared_ptr<parts::troubles> troubles{}; ///< Null: nobody is told of overload.
   bool awaits_rules = false; ///< Hosts execute no calls until they know who may call.
+  /// For the hosts of entities, which have a client of their own. Null: they use `data`, too.
+  const data_client_environment* shards = nullptr;
 };
 
 class service_host_state : public service_runtime {
@@ -130,6 +136,7 @@ public:
   void tick();
 
   [[nodiscard]] service_client& calls() { return *calls_; }
+  [[nodiscard]] host_data& data() { return *data_; }
 
 private:
   struct asker {
@@ -217,8 +224,9 @@ private:
   bool streams_beat_ = false; // Its timer is set.
   numbered_table<running_call, 16> running_;
   std::optional<caf::typed_response_promise<caf::ok_atom>> finishing_;
-  // Its callbacks belong to the methods. So it ends before them.
+  // Their callbacks belong to the methods. So they end before them.
   std::optional<service_client> calls_;
+  std::optional<host_data> data_;
 };
 
 /// The actor, whose mailbox shows each call to its entrance first.

@@ -339,6 +339,7 @@ void service_router_state::publish(const std::string& called, watched_service& s
        .state = to_string(control.mode),
        .last_resort = x.entry.draining || x.unconfirmed,
        .load = its_load});
+    facts.providers.back().trims_replies = x.entry.trims_replies;
     next->references.push_back(x.reference);
     service.used[key] = its_load;
   }

@@ -2,6 +2,7 @@
 
 #include "actors/base/assert.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace troupe::router {
@@ -19,6 +20,7 @@ choice_table::choice_table(route_facts facts) : facts_{std::move(facts)} {
     TROUPE_ASSERT(find_balancer(of_method.balancer));
   facts_.rules = rules_for(facts_.service, std::move(facts_.rules));
   access_ = take_access_rules(facts_.rules);
+  trims_replies_ = std::ranges::all_of(facts_.providers, &route_provider::trims_replies);
 }
 
 std::shared_ptr<const target_list>

@@ -29,6 +29,7 @@ struct route_provider {
   std::string_view state{};   ///< Why it gets none, for people: "drain".
   bool last_resort = false;   ///< Used only when no other provider can be.
   std::shared_ptr<target_load> load{};
+  bool trims_replies = false; ///< See `provider_entry`.
 };
 
 /// Bounds of a rule's script, for each call.
@@ -71,6 +72,8 @@ public:
     return facts_.providers;
   }
   [[nodiscard]] std::uint32_t entity_field() const { return facts_.entity_field; }
+  /// Whether all providers do so. See `provider_entry`.
+  [[nodiscard]] bool trims_replies() const { return trims_replies_; }
 
   [[nodiscard]] const std::vector<registry::routable_field>& routable() const {
     return facts_.routable;
@@ -105,6 +108,7 @@ public:
 private:
   route_facts facts_;
   std::vector<routing_rule> access_;
+  bool trims_replies_ = false;
   mutable std::mutex mutex_; // Guards `lists_`.
   mutable std::map<std::vector<bool>, std::shared_ptr<const target_list>> lists_;
 };

@@ -1,0 +1,43 @@
+/// The requests of a service's actor to the shards, through a `data_client` of its own.
+///
+/// The requests of all messages that wait in the actor's mailbox leave together, as one message
+/// for each shard. Not thread-safe.
+#pragma once
+
+#include "router/calls/service.hpp"
+#include "router/data/data_client_actor.hpp"
+
+namespace troupe::router {
+
+class host_data {
+public:
+  /// @pre `owner` is the actor of `runtime`, has this object in its state, and passes the
+  /// messages of `data_client_parts` to `on`.
+  host_data(
+    service_runtime& runtime, const data_client_environment* environment,
+    random_source random, const data_client_parts& owner)
+      : runtime_{runtime}, client_{environment, random, owner} {}
+
+  /// They fail as `data_client_actor` does. `done` runs after they have returned.
+  void read(data_read_request x, rows_answered done);
+  void write(data_write_request x, rows_answered done);
+
+  template <class Message>
+  void on(Message& x) {
+    client_.on(x);
+    plan_tick();
+  }
+
+private:
+  [[nodiscard]] data_client::callback with_reply(rows_answered done);
+  void collect();
+  void plan_tick();
+
+  service_runtime& runtime_;
+  data_client client_;
+  bool collecting_ = false;
+  bool asking_ = false; // `read` or `write` is on the stack.
+  time_point tick_at_ = time_point::max();
+};
+
+} // namespace troupe::router
