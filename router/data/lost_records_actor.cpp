@@ -89,7 +89,7 @@ void lost_records_state::go_on() {
       return end(std::move(why));
   }
   now_->versions.clear();
-  if (std::holds_alternative<write_record>(now_->records.back()->payload))
+  if (now_->records.back()->is_write())
     read_versions();
   else
     finish_record(false, {}); // The shard's own records have no content for people.
@@ -118,7 +118,7 @@ error lost_records_state::read_more() {
 
 /// Asks for the version of the next row. A record rarely has more than one.
 void lost_records_state::read_versions() {
-  const auto& record = std::get<write_record>(now_->records.back()->payload);
+  const auto& record = std::get<write_record>(now_->records.back()->payload());
   const auto rows = lost_replay::rows_of(record);
   if (now_->versions.size() == rows.size())
     return write();
@@ -141,7 +141,7 @@ void lost_records_state::read_versions() {
 }
 
 void lost_records_state::write() {
-  const auto& record = std::get<write_record>(now_->records.back()->payload);
+  const auto& record = std::get<write_record>(now_->records.back()->payload());
   auto what = now_->core.again(record, now_->records.back()->at.seq, now_->versions);
   if (!what) {
     ++now_->result.changed;
@@ -165,7 +165,7 @@ void lost_records_state::finish_record(bool written, std::uint64_t version) {
   const auto record = now_->records.back();
   now_->records.pop_back();
   if (written) {
-    now_->core.written(std::get<write_record>(record->payload), version);
+    now_->core.written(std::get<write_record>(record->payload()), version);
     if (
       auto why
       = remove_lost_record(*files_, shards_directory_, now_->left.back().of, record->at))

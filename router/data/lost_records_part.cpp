@@ -68,7 +68,7 @@ std::string_view name_of(storage::space x) {
 }
 
 void add_lost_rows(const storage::record& x, wire::LostRange& out) {
-  const auto* write = std::get_if<storage::write_record>(&x.payload);
+  const auto* write = x.get_if<storage::write_record>();
   if (write == nullptr)
     return;
   for (const auto& e : write->effects) {

@@ -53,7 +53,7 @@ catalog_feed::output catalog_feed::applied(const apply_batch& batch, time_point 
 }
 
 void catalog_feed::take_in(const record& x) {
-  const auto* write = std::get_if<write_record>(&x.payload);
+  const auto* write = x.get_if<write_record>();
   if (write == nullptr)
     return;
   auto written = version_of(x.at);

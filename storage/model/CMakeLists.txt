@@ -10,7 +10,9 @@ troupe_library(NAME storage_model
     key_slot.cpp
     patch.cpp
     record.cpp
+    record_buffer.cpp
     record_bytes.cpp
+    record_view.cpp
     record_wire.cpp
     row_fetch.cpp
     row_iterator.cpp

@@ -65,7 +65,11 @@ public:
     number(static_cast<std::uint32_t>(x.size()));
     raw(as_bytes(x));
   }
-  void raw(byte_view x) { to_ = std::ranges::copy(x, to_).out; }
+  void raw(byte_view x) {
+    if (!x.empty()) // g++ 12 turns `std::ranges::copy` into a loop over single bytes.
+      std::memcpy(to_, x.data(), x.size());
+    to_ += x.size();
+  }
 
   [[nodiscard]] const std::byte* end() const { return to_; }
 

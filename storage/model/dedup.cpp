@@ -101,15 +101,15 @@ dedup_changes dedup_table::apply(std::span<const record_ptr> records) {
 }
 
 void dedup_table::apply(const record& x, touched_rows& touched) {
-  if (const auto* write = std::get_if<write_record>(&x.payload)) {
+  if (const auto* write = x.get_if<write_record>()) {
     apply_write(*write, x.at.seq, touched);
-  } else if (const auto* trim = std::get_if<dedup_trim_record>(&x.payload)) {
+  } else if (const auto* trim = x.get_if<dedup_trim_record>()) {
     apply_trim(*trim, touched);
-  } else if (const auto* start = std::get_if<epoch_start_record>(&x.payload)) {
+  } else if (const auto* start = x.get_if<epoch_start_record>()) {
     touched.limits = touched.limits || start->replies != limits_;
     limits_ = start->replies;
     drop_oldest(touched);
-  } else if (const auto* move = std::get_if<slot_move_record>(&x.payload)) {
+  } else if (const auto* move = x.get_if<slot_move_record>()) {
     for (const auto& each : move->data.closed)
       apply_trim(each, touched);
     for (const auto& each : move->data.clients)

@@ -9,7 +9,7 @@
 /// rows. Until it has done so, nobody finds them, because nobody knows the id.
 #pragma once
 
-#include "storage/model/record.hpp"
+#include "storage/model/record_view.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -47,8 +47,8 @@ inline constexpr auto last_family_key = std::string_view{"last"};
   return {std::string{id}, std::nullopt, space::fields};
 }
 
-[[nodiscard]] inline bool ends_family(const effect& x) {
-  return x.space == space::fields && !x.value && x.key.size() == family_id_bytes;
+[[nodiscard]] inline bool ends_family(const effect_view& x) {
+  return x.space == space::fields && !x.has_value && x.key.size() == family_id_bytes;
 }
 
 } // namespace troupe::storage

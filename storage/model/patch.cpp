@@ -61,14 +61,13 @@ void make_patches(evaluation& done, slot in, const row_view& rows) {
   }
 }
 
-bool apply_patch(const effect& x, row& target) {
+bool apply_patch(const effect_view& x, row& target) {
   if (!patch_fits(x, target.version, target.bytes))
     return false;
-  target.type = x.value->type;
-  target.version = x.value->version;
-  target.expire_at_ms = x.value->expire_at_ms;
-  target.bytes.replace(
-    x.patch->front, target.bytes.size() - x.patch->kept(), x.value->bytes);
+  target.type = x.type;
+  target.version = x.version;
+  target.expire_at_ms = x.expire_at_ms;
+  target.bytes.replace(x.patch->front, target.bytes.size() - x.patch->kept(), x.bytes);
   return true;
 }
 

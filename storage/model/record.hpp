@@ -10,6 +10,7 @@
 #include "storage/model/position.hpp"
 #include "storage/model/shard_config.hpp"
 
+#include <atomic>
 #include <chrono>
 #include <compare>
 #include <cstddef>
@@ -17,6 +18,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <type_traits>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -250,27 +252,62 @@ using record_payload = std::variant<
   write_record, epoch_start_record, shard_config, slot_own_record, dedup_trim_record,
   slot_move_record>;
 
+/// Every record begins with a header of this size, whatever its format.
+inline constexpr std::size_t record_header_bytes = 28;
+
+/// Any thread may read a record.
 struct record {
   /// Encodes the record.
   record(position where, record_payload what);
 
   /// @pre `encoded` is the encoding of the rest.
-  record(position where, record_payload what, byte_buffer encoded)
-      : at{where}, payload{std::move(what)}, bytes{std::move(encoded)} {}
+  record(position where, record_payload what, byte_buffer encoded);
 
-  const position at;
-  const record_payload payload;
-  const byte_buffer bytes;
+  /// For `record_buffer`. @pre `encoded` is a valid write, and outlives the record.
+  struct borrowed {};
+  record(borrowed, position where, byte_view encoded) : at{where}, bytes{encoded} {}
+
+  record(const record& x) : record{x.at, x.payload()} {}
+  record& operator=(const record&) = delete;
+  ~record();
+
+  /// The first call for a write may decode it, and doubles its memory. Code that sees every
+  /// write uses `write_in` (`storage/model/record_view.hpp`) or `get_if`.
+  [[nodiscard]] const record_payload& payload() const;
+
+  /// The index of the payload in `record_payload`.
+  [[nodiscard]] std::size_t kind() const {
+    constexpr auto at_kind = std::size_t{9};
+    return std::to_integer<std::size_t>(bytes[at_kind]) - 1;
+  }
+  [[nodiscard]] bool is_write() const { return kind() == 0; }
+
+  /// Returns null, and decodes nothing, if the record is of another kind.
+  template <class Payload>
+  [[nodiscard]] const Payload* get_if() const {
+    if (is_write() != std::is_same_v<Payload, write_record>)
+      return nullptr;
+    return std::get_if<Payload>(&payload());
+  }
 
   friend bool operator==(const record& a, const record& b) {
-    return a.at == b.at && a.payload == b.payload;
+    return as_text(a.bytes) == as_text(b.bytes);
   }
+
+  const position at;
+  const byte_view bytes;
+
+private:
+  struct decoded;
+  record(position where, const decoded* owned);
+
+  mutable std::atomic<const decoded*> decoded_ = nullptr; // Owned. Set once.
 };
 
 using record_ptr = std::shared_ptr<const record>;
 
-/// Returns the size of a record in a message and on disk. In memory, it needs about twice as
-/// much. All limits on records use it.
+/// Returns the size of a record in a message and on disk. In memory, a write needs about
+/// 100 bytes more. All limits on records use it.
 [[nodiscard]] inline std::size_t bytes_of(const record& x) { return x.bytes.size(); }
 
 /// Returns "write", "epoch_start", "config", "slot_own", "dedup_trim" or "slot_move".

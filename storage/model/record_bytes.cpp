@@ -2,6 +2,8 @@
 
 #include "actors/base/assert.hpp"
 #include "storage/model/byte_fields.hpp"
+#include "storage/model/record_buffer.hpp"
+#include "storage/model/record_view.hpp"
 
 #include <algorithm>
 #include <optional>
@@ -19,11 +21,6 @@ constexpr auto record_format = std::uint8_t{1};
 // Offsets in the header.
 constexpr auto at_record_size = std::size_t{4};
 constexpr auto at_record_format = std::size_t{8};
-
-// The second byte of an effect.
-constexpr auto effect_deletes = std::uint8_t{0};
-constexpr auto effect_puts = std::uint8_t{1};
-constexpr auto effect_patches = std::uint8_t{2};
 
 // -- to bytes. `Out` is a `byte_counter` or a `byte_writer`. The kinds of records are
 // numbered from 1, in the order of `record_payload`.
@@ -134,55 +131,36 @@ void put_fields(Out& out, const slot_move_record& x) {
   put_all(x.data.closed);
 }
 
-/// Writes everything that the checksum covers.
-template <class Out>
-void put_checked(
-  Out& out, std::uint32_t size, const position& at, const record_payload& payload) {
-  out.number(size);
+template <class Payload>
+std::size_t size_with_header(const Payload& x) {
+  auto counter = byte_counter{};
+  put_fields(counter, x);
+  return record_header_bytes + counter.size();
+}
+
+/// @pre `to` has the size of the record.
+template <class Payload>
+void put_record(
+  std::span<std::byte> to, const position& at, std::size_t kind, const Payload& x) {
+  TROUPE_ASSERT(to.size() <= std::numeric_limits<std::uint32_t>::max());
+  auto out = byte_writer{to.data() + at_record_size};
+  out.number(static_cast<std::uint32_t>(to.size()));
   out.number(record_format);
-  out.number(static_cast<std::uint8_t>(payload.index() + 1));
+  out.number(static_cast<std::uint8_t>(kind + 1));
   out.number(std::uint16_t{0});
   out.number(at.at.value());
   out.number(at.seq.value());
-  std::visit([&out](const auto& x) { put_fields(out, x); }, payload);
+  put_fields(out, x);
+  store_u32(to.data(), crc32c(to.subspan(at_record_size)));
 }
 
 // -- from bytes. They return false on values that no encoder writes.
 
-constexpr auto effect_bytes_min = std::size_t{6};
-
 bool get_fields(byte_reader& in, effect& out) {
-  out.space = static_cast<space>(in.number<std::uint8_t>());
-  const auto form = in.number<std::uint8_t>();
-  out.key = in.text();
-  if (out.space < space::keys || out.space > space::fields || form > effect_patches)
-    return false;
-  if (form == effect_deletes)
-    return true;
-  auto& value = out.value.emplace();
-  value.type = in.number<std::uint8_t>();
-  value.version = in.number<std::uint64_t>();
-  value.expire_at_ms = in.number<std::uint64_t>();
-  value.bytes = in.text();
-  if (form == effect_puts)
-    return true;
-  auto& patch = out.patch.emplace();
-  patch.base_version = in.number<std::uint64_t>();
-  patch.front = in.number<std::uint32_t>();
-  patch.back = in.number<std::uint32_t>();
-  return out.space != space::outbox;
-}
-
-bool get_fields(byte_reader& in, write_record& out) {
-  out.request.client = get_client(in);
-  out.request.number = in.number<std::uint64_t>();
-  out.answered_below = in.number<std::uint64_t>();
-  out.in = slot{in.number<std::uint16_t>()};
-  out.reply = in.text();
-  out.effects.resize(in.count(effect_bytes_min));
-  return out.in < slot{slot_count} && std::ranges::all_of(out.effects, [&](effect& x) {
-           return get_fields(in, x);
-         });
+  auto found = effect_view{};
+  const auto is_valid = read_effect(in, found);
+  out = found.copy();
+  return is_valid;
 }
 
 bool get_fields(byte_reader& in, epoch_start_record& out) {
@@ -286,8 +264,6 @@ std::optional<record_payload> get_as(byte_reader& in) {
 
 std::optional<record_payload> get_payload(byte_reader& in, std::uint8_t kind) {
   switch (kind) {
-    case 1:
-      return get_as<write_record>(in);
     case 2:
       return get_as<epoch_start_record>(in);
     case 3:
@@ -311,8 +287,10 @@ error damaged(const std::string& what) {
   return fail(ec::corrupt, "a record is damaged: " + what);
 }
 
+/// Writes stay encoded, in `writes`.
 /// @pre `bytes` is one whole record whose checksum is right.
-expected<record_ptr> decode_checked(byte_view bytes) {
+expected<record_ptr>
+decode_checked(byte_view bytes, record_buffer& writes, std::size_t rest_bytes) {
   auto in = byte_reader{bytes.subspan(at_record_format)};
   if (const auto format = in.number<std::uint8_t>(); format != record_format)
     return fail(
@@ -323,24 +301,49 @@ expected<record_ptr> decode_checked(byte_view bytes) {
   const auto reserved = in.number<std::uint16_t>();
   const auto epoch_at = epoch{in.number<std::uint64_t>()};
   const auto at = position{epoch_at, lsn{in.number<std::uint64_t>()}};
-  auto payload = get_payload(in, kind);
-  if (!payload || reserved != 0 || !is_possible(at))
-    return damaged("a field of " + to_string(at) + " is out of range");
-  return std::make_shared<const record>(
-    at, std::move(*payload), byte_buffer{bytes.begin(), bytes.end()});
+  if (reserved == 0 && is_possible(at)) {
+    if (kind == 1) {
+      if (const auto write = read_write_body(in.rest());
+          write && write->effects.are_valid())
+        return writes.add(at, bytes, rest_bytes);
+    } else if (auto payload = get_payload(in, kind)) {
+      return std::make_shared<const record>(
+        at, std::move(*payload), byte_buffer{bytes.begin(), bytes.end()});
+    }
+  }
+  return damaged("a field of " + to_string(at) + " is out of range");
+}
+
+/// With `takes_rest`, the records behind the first one will go into `writes`, too.
+expected<record_ptr>
+decode_first(byte_view bytes, record_buffer& writes, bool takes_rest) {
+  if (bytes.size() < record_header_bytes)
+    return damaged("it is shorter than its header");
+  const auto size = record_bytes(bytes);
+  if (size < record_header_bytes || size > bytes.size())
+    return damaged("its length is wrong");
+  const auto whole = bytes.first(size);
+  if (crc32c(whole.subspan(at_record_size)) != load_u32(whole.data()))
+    return damaged("its checksum is wrong");
+  return decode_checked(whole, writes, takes_rest ? bytes.size() - size : 0);
 }
 
 } // namespace
 
 byte_buffer encode(const position& at, const record_payload& payload) {
-  auto counter = byte_counter{};
-  put_checked(counter, 0, at, payload);
-  auto result = byte_buffer(at_record_size + counter.size());
-  TROUPE_ASSERT(result.size() <= std::numeric_limits<std::uint32_t>::max());
-  auto out = byte_writer{result.data() + at_record_size};
-  put_checked(out, static_cast<std::uint32_t>(result.size()), at, payload);
-  store_u32(result.data(), crc32c(byte_view{result}.subspan(at_record_size)));
-  return result;
+  return std::visit(
+    [&](const auto& x) {
+      auto result = byte_buffer(size_with_header(x));
+      put_record(result, at, payload.index(), x);
+      return result;
+    },
+    payload);
+}
+
+std::size_t encoded_size(const write_record& x) { return size_with_header(x); }
+
+void encode_into(std::span<std::byte> out, const position& at, const write_record& x) {
+  put_record(out, at, 0, x);
 }
 
 std::string encode_body(const slot_move_record& x) {
@@ -358,15 +361,8 @@ std::size_t record_bytes(byte_view header) {
 }
 
 expected<record_ptr> decode_record(byte_view bytes) {
-  if (bytes.size() < record_header_bytes)
-    return damaged("it is shorter than its header");
-  const auto size = record_bytes(bytes);
-  if (size < record_header_bytes || size > bytes.size())
-    return damaged("its length is wrong");
-  const auto whole = bytes.first(size);
-  if (crc32c(whole.subspan(at_record_size)) != load_u32(whole.data()))
-    return damaged("its checksum is wrong");
-  return decode_checked(whole);
+  auto writes = record_buffer{};
+  return decode_first(bytes, writes, false);
 }
 
 void append_records(byte_buffer& out, std::span<const record_ptr> records) {
@@ -376,8 +372,9 @@ void append_records(byte_buffer& out, std::span<const record_ptr> records) {
 
 expected<std::vector<record_ptr>> decode_records(byte_view bytes) {
   auto result = std::vector<record_ptr>{};
+  auto writes = record_buffer{};
   while (!bytes.empty()) {
-    auto next = decode_record(bytes);
+    auto next = decode_first(bytes, writes, true);
     if (!next)
       return std::move(next.error());
     const auto& at = (*next)->at;

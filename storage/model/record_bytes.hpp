@@ -20,10 +20,12 @@ namespace troupe::storage {
 /// Larger sequence numbers are refused, so that sums with them do not overflow.
 inline constexpr auto lsn_limit = lsn{std::numeric_limits<std::uint64_t>::max() >> 1};
 
-/// Every record begins with a header of this size, whatever its format.
-inline constexpr std::size_t record_header_bytes = 28;
-
 [[nodiscard]] byte_buffer encode(const position& at, const record_payload& payload);
+
+/// The same for a write, into memory of the caller.
+/// @pre `out` has `encoded_size(x)` bytes.
+void encode_into(std::span<std::byte> out, const position& at, const write_record& x);
+[[nodiscard]] std::size_t encoded_size(const write_record& x);
 
 [[nodiscard]] inline byte_view encoded(const record& x) { return x.bytes; }
 

@@ -81,12 +81,12 @@ slot_book::verdict slot_book::judge(const slot_move_record& x) const {
 }
 
 bool slot_book::apply(const record& x) {
-  if (const auto* own = std::get_if<slot_own_record>(&x.payload)) {
+  if (const auto* own = x.get_if<slot_own_record>()) {
     for (const auto& each : own->slots)
       add_slots(owned, each);
     return true;
   }
-  const auto* move = std::get_if<slot_move_record>(&x.payload);
+  const auto* move = x.get_if<slot_move_record>();
   if (move == nullptr)
     return false;
   last = {move->move, move->step, move->slots, move->page};
@@ -98,7 +98,7 @@ bool slot_book::apply(const record& x) {
 }
 
 const slot_range* dropped_by(const record& x) {
-  const auto* move = std::get_if<slot_move_record>(&x.payload);
+  const auto* move = x.get_if<slot_move_record>();
   return move != nullptr && move->step == move_step::drop ? &move->slots : nullptr;
 }
 

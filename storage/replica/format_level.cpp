@@ -55,7 +55,7 @@ bool demand_format(turn& t, std::uint32_t level) {
 }
 
 std::optional<std::string> unsupported_format(const replica_state& s, const record& x) {
-  const auto* config = std::get_if<shard_config>(&x.payload);
+  const auto* config = x.get_if<shard_config>();
   return config != nullptr ? unsupported_format(s, *config) : std::nullopt;
 }
 

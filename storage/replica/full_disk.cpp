@@ -96,9 +96,9 @@ answer_status room_for(
 bool has_room_for(const replica_state& s, const record& x) {
   if (s.disk != disk_level::exhausted)
     return true;
-  if (const auto* write = std::get_if<write_record>(&x.payload))
+  if (const auto* write = x.get_if<write_record>())
     return only_deletes(write->effects);
-  const auto* move = std::get_if<slot_move_record>(&x.payload);
+  const auto* move = x.get_if<slot_move_record>();
   return move == nullptr || move->step != move_step::receive;
 }
 

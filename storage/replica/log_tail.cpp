@@ -15,7 +15,7 @@ log_tail::log_tail(
   for (const auto& x : records) {
     records_.push_back({x, bytes_total_});
     bytes_total_ += bytes_of(*x);
-    if (const auto* changed = std::get_if<shard_config>(&x->payload))
+    if (const auto* changed = x->get_if<shard_config>())
       configs_.emplace_back(x->at.seq, *changed);
   }
 }
@@ -25,7 +25,7 @@ void log_tail::append(const record_ptr& next) {
   history_.append(next->at);
   records_.push_back({next, bytes_total_});
   bytes_total_ += bytes_of(*next);
-  if (const auto* changed = std::get_if<shard_config>(&next->payload))
+  if (const auto* changed = next->get_if<shard_config>())
     configs_.emplace_back(next->at.seq, *changed);
 }
 

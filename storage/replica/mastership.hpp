@@ -97,7 +97,7 @@ struct pending_step {
   record_ptr what;
 
   [[nodiscard]] const slot_move_record& step() const {
-    return std::get<slot_move_record>(what->payload);
+    return std::get<slot_move_record>(what->payload());
   }
 };
 

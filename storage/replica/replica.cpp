@@ -42,7 +42,7 @@ std::optional<std::string> damage_in(const recovered& found, const replica_state
            + to_string(found.applied.at);
   auto has_config = !found.applied.config.members.empty()
                     || std::ranges::any_of(found.tail, [](const record_ptr& x) {
-                         return std::holds_alternative<shard_config>(x->payload);
+                         return x->get_if<shard_config>() != nullptr;
                        });
   // A replica that joins the shard has nothing yet.
   if (!has_config && end.seq > lsn{0})

@@ -25,7 +25,7 @@ bool is_last_family(slot_space in, std::string_view key) {
 } // namespace
 
 void row_table::add(const record& x) {
-  const auto* write = std::get_if<write_record>(&x.payload);
+  const auto* write = x.get_if<write_record>();
   if (write == nullptr)
     return;
   requests_[write->request] = x.at.seq;
@@ -49,7 +49,7 @@ void row_table::add(const record& x) {
 }
 
 void row_table::stored(const record& x) {
-  if (const auto* write = std::get_if<write_record>(&x.payload))
+  if (const auto* write = x.get_if<write_record>())
     requests_.erase(write->request);
   stored_ = x.at.seq;
   shrink();

@@ -52,7 +52,7 @@ slot_reply export_changes(const replica_state& s, const slot_export& x) {
     const auto* found = s.log.find(at.next());
     if (found == nullptr)
       return {.status = slot_status::overtaken};
-    const auto* write = std::get_if<write_record>(&(*found)->payload);
+    const auto* write = (*found)->get_if<write_record>();
     if (write == nullptr || !x.slots.contains(write->in) || write->effects.empty())
       continue;
     if (!page.has_room_for(page_bytes_of(write->effects)))

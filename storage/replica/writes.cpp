@@ -311,7 +311,7 @@ void early_requests_may_go(turn& t) {
 
 void answer_with_record(turn& t, ticket to, lsn seq) {
   const auto& x = **t.s.log.find(seq);
-  const auto& write = std::get<write_record>(x.payload);
+  const auto& write = std::get<write_record>(x.payload());
   // Slots are dropped only after all writes to them are applied, and so answered.
   const auto version_base = t.s.slots.find(write.in)->version_base;
   t.out.answers.push_back(

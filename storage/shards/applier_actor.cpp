@@ -27,10 +27,10 @@ constexpr auto tight_flush_after = duration{std::chrono::seconds{1}};
 
 bool deletes_rows(const apply_batch& batch) {
   return std::ranges::any_of(batch.records, [](const record_ptr& x) {
-    if (const auto* write = std::get_if<write_record>(&x->payload))
+    if (const auto* write = x->get_if<write_record>())
       return std::ranges::any_of(
         write->effects, [](const effect& y) { return !y.value; });
-    return std::holds_alternative<slot_move_record>(x->payload);
+    return x->get_if<slot_move_record>() != nullptr;
   });
 }
 

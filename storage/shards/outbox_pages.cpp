@@ -1,5 +1,7 @@
 #include "storage/shards/outbox_pages.hpp"
 
+#include "storage/model/record_view.hpp"
+
 #include <algorithm>
 #include <map>
 #include <string_view>
@@ -81,7 +83,7 @@ private:
 };
 
 const slot_move_record* dropping_of(const record& x) {
-  const auto* move = std::get_if<slot_move_record>(&x.payload);
+  const auto* move = x.get_if<slot_move_record>();
   return move != nullptr && move->step == move_step::drop ? move : nullptr;
 }
 
@@ -93,11 +95,13 @@ bool has_slot(const std::vector<slot_range>& ranges, slot x) {
 } // namespace
 
 bool concerns_outbox(const record& x) {
-  const auto* write = std::get_if<write_record>(&x.payload);
-  if (write == nullptr)
+  const auto write = write_in(x);
+  if (!write)
     return dropping_of(x) != nullptr;
-  return std::ranges::any_of(
-    write->effects, [](const effect& each) { return each.space == space::outbox; });
+  for (const auto& each : write->effects)
+    if (each.space == space::outbox)
+      return true;
+  return false;
 }
 
 std::vector<slot_range> outbox_pages::open(const outbox_opened& x) {
@@ -122,7 +126,7 @@ std::vector<outbox_row> outbox_pages::add(const outbox_committed& x) {
   auto result = std::vector<outbox_row>{};
   for (const auto& each : x.records) {
     unapplied_.push_back(each);
-    if (const auto* write = std::get_if<write_record>(&each->payload))
+    if (const auto* write = each->get_if<write_record>())
       for (const auto& change : write->effects)
         if (change.space == space::outbox && change.value)
           result.push_back(
@@ -147,7 +151,7 @@ bool outbox_pages::is_losing_slots() const {
 outbox_page outbox_pages::read(const read_outbox& what) const {
   auto newer = std::map<slot, newer_rows>{};
   for (const auto& x : unapplied_)
-    if (const auto* write = std::get_if<write_record>(&x->payload);
+    if (const auto* write = x->get_if<write_record>();
         write != nullptr && what.from.in <= write->in && write->in <= what.last)
       for (const auto& change : write->effects)
         if (change.space == space::outbox)

@@ -1,5 +1,7 @@
 #include "storage/shards/restore_gate.hpp"
 
+#include "storage/model/record_view.hpp"
+
 #include <algorithm>
 #include <charconv>
 #include <string>
@@ -19,10 +21,11 @@ std::uint64_t restore_number(std::string_view text) {
   return result;
 }
 
-bool changes_mark(const std::vector<effect>& x) {
-  return x.size() == 1 && x.front().space == space::app
-         && x.front().key == restore_mark_key;
+bool is_mark(const effect_view& x) {
+  return x.space == space::app && x.key == restore_mark_key;
 }
+
+bool changes_mark(const std::vector<effect>& x) { return x.size() == 1 && is_mark(x[0]); }
 
 conditional_write mark_write(std::uint64_t number, std::optional<row> mark) {
   auto result = restoring_write(
@@ -90,13 +93,15 @@ void restore_gate::reset(std::optional<std::uint64_t> closed_by) {
 }
 
 void restore_gate::appended(const record& x, lsn applied) {
-  const auto* write = std::get_if<write_record>(&x.payload);
-  if (write == nullptr || !changes_mark(write->effects))
+  const auto write = write_in(x);
+  if (!write || write->effects.size() != 1)
+    return;
+  const auto change = *write->effects.begin();
+  if (!is_mark(change))
     return;
   while (changes_.size() > 1 && changes_[1].at <= applied)
     changes_.erase(changes_.begin());
-  changes_.push_back(
-    {x.at.seq, restore_number(write->reply), write->effects.front().value.has_value()});
+  changes_.push_back({x.at.seq, restore_number(write->reply), change.has_value});
 }
 
 void restore_gate::truncated(lsn last) {

@@ -78,7 +78,7 @@ void memory_store::apply_one(const record& x) {
   auto& epochs = now_.applied.epochs;
   if (epochs.empty() || epochs.back().at < x.at.at)
     epochs.push_back({x.at.at, x.at.seq});
-  if (const auto* config = std::get_if<shard_config>(&x.payload))
+  if (const auto* config = x.get_if<shard_config>())
     now_.applied.config = *config;
   now_.applied.slots.apply(x);
   if (const auto* dropped = dropped_by(x))

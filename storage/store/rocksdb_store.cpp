@@ -318,7 +318,7 @@ error rocksdb_store::apply(const apply_batch& batch) {
     at = x->at;
     if (epochs_.empty() || epochs_.back().at < at.at)
       epochs_.push_back({at.at, at.seq});
-    if (const auto* config = std::get_if<shard_config>(&x->payload)) {
+    if (const auto* config = x->get_if<shard_config>()) {
       config_ = *config;
       all.put_own(own_key(own_row::config), encode_config(config_));
     } else if (slots_.apply(*x)) {

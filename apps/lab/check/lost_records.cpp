@@ -47,7 +47,7 @@ error add_kept(disk& files, replica_records& result) {
 } // namespace
 
 void add_values(const storage::record& x, written_values& result) {
-  const auto* write = std::get_if<storage::write_record>(&x.payload);
+  const auto* write = x.get_if<storage::write_record>();
   if (write == nullptr)
     return;
   for (const auto& effect : write->effects) {

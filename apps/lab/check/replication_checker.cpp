@@ -59,7 +59,7 @@ void replication_checker::append(follower& f, const record_ptr& x) {
 }
 
 void replication_checker::note_write(const record& x) {
-  const auto* write = std::get_if<write_record>(&x.payload);
+  const auto* write = x.get_if<write_record>();
   if (write == nullptr)
     return;
   writes_.emplace(x.at, write->request);
@@ -143,7 +143,7 @@ void replication_checker::handled(const replica& core, const replica_output& out
   }
   for (const auto& x : out.append) {
     append(f, x);
-    if (const auto* next = std::get_if<shard_config>(&x->payload); next && s.master)
+    if (const auto* next = x->get_if<shard_config>(); next && s.master)
       check_step(s, x->at, *next);
   }
   if (auto broken = check_invariants(s))

@@ -29,7 +29,7 @@ void slot_checker::handled(shard_id shard, const replica_output& out) {
     if (x->at.seq <= known.applied)
       continue;
     known.applied = x->at.seq;
-    const auto* write = std::get_if<write_record>(&x->payload);
+    const auto* write = x->get_if<write_record>();
     if (write != nullptr && !known.slots.serves(write->in))
       throw property_violated{
         "I12: " + to_string(x->at) + " writes to slot " + to_string(write->in)
@@ -43,7 +43,7 @@ void slot_checker::handled(shard_id shard, const replica_output& out) {
 }
 
 void slot_checker::check_versions(const record& x) {
-  const auto* write = std::get_if<write_record>(&x.payload);
+  const auto* write = x.get_if<write_record>();
   if (write == nullptr)
     return;
   const auto before = versions_[write->in];

@@ -142,7 +142,7 @@ struct old_node {
       const auto records = (*first)->read(end.seq, 1);
       REQUIRE(records);
       CHECK(
-        std::get<storage::write_record>(records->front()->payload).effects.at(0).key
+        std::get<storage::write_record>(records->front()->payload()).effects.at(0).key
         == fmt::format("k{}", end.seq.value()));
       const auto lost = (*first)->lost();
       REQUIRE(lost);

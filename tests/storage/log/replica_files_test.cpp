@@ -78,7 +78,7 @@ TEST_CASE_FIXTURE(
   CHECK(replica->durable() == lsn{2});
   auto records = replica->read(lsn{1}, 10'000);
   REQUIRE(records);
-  CHECK((*records)[0]->payload == record_payload{some_founding().config});
+  CHECK((*records)[0]->payload() == record_payload{some_founding().config});
   CHECK(kind_of(*(*records)[1]) == "slot_own");
 }
 

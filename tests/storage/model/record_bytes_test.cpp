@@ -42,12 +42,12 @@ TEST_CASE("record: every kind comes back as it was, with the same bytes") {
   for (const auto& x : records) {
     CAPTURE(kind_of(*x));
     CHECK(record_bytes(encoded(*x)) == encoded(*x).size());
-    auto longer = x->bytes;
+    auto longer = encode(x->at, x->payload());
     longer.resize(longer.size() + 9);
     const auto back = decode_record(longer);
     REQUIRE(back);
     CHECK(**back == *x);
-    CHECK((*back)->bytes == x->bytes);
+    CHECK((*back)->payload() == x->payload());
   }
 }
 
@@ -72,7 +72,7 @@ TEST_CASE("records: they come back together, and only without a gap") {
 
 TEST_CASE("record: any change of a bit is damage") {
   for (const auto& x : one_of_each()) {
-    auto bytes = x->bytes;
+    auto bytes = encode(x->at, x->payload());
     for (std::size_t i = 0; i < 8 * bytes.size(); ++i) {
       const auto bit = std::byte{1} << (i % 8);
       bytes[i / 8] ^= bit;
@@ -85,7 +85,8 @@ TEST_CASE("record: any change of a bit is damage") {
 }
 
 TEST_CASE("record: one of a later format is refused by name") {
-  auto bytes = make_write(1, 1)->bytes;
+  auto bytes = byte_buffer{};
+  append(bytes, make_write(1, 1)->bytes);
   bytes[8] = std::byte{2};
   const auto found = decode_record(with_checksum(bytes));
   REQUIRE(!found);

@@ -41,7 +41,7 @@ struct formats_fixture : replica_fixture {
       const auto appended = out.append;
       hear(2, 2, beat_ack{core.state().master->round, {}, {}}); // Else it steps down.
       if (!appended.empty())
-        return std::get<shard_config>(appended.at(0)->payload).format;
+        return std::get<shard_config>(appended.at(0)->payload()).format;
     }
     return std::nullopt;
   }
@@ -120,6 +120,6 @@ TEST_CASE("replica: the versions of rows continue those of the slot's last owner
   auto f = replica_fixture{0, replica_fixture::self(), {{slot{0}, slot{99}}, 1'000}};
   f.rule();
   f.out = f.core.write(f.some_write(1), f.now);
-  const auto& write = std::get<write_record>(f.out.append.at(0)->payload);
+  const auto& write = std::get<write_record>(f.out.append.at(0)->payload());
   CHECK(write.effects.at(0).value->version == 1'004);
 }

@@ -49,7 +49,7 @@ struct members_fixture : replica_fixture {
       hear(from, 2, beat_ack{core.state().master->round, {}, {}});
     if (appended.empty())
       return {};
-    return std::get<shard_config>(appended.at(0)->payload).members;
+    return std::get<shard_config>(appended.at(0)->payload()).members;
   }
 
   void commit() {

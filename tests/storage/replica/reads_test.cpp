@@ -138,7 +138,7 @@ TEST_CASE_FIXTURE(fixture, "replica: a fetch has the version that the next write
   auto& what = std::get<conditional_write>(next.what);
   what.when = {{"k", has_version{found->at(0)->version}, space::app}};
   out = core.write(next, now);
-  CHECK(std::get<write_record>(out.append.at(0)->payload).reply == "done");
+  CHECK(std::get<write_record>(out.append.at(0)->payload()).reply == "done");
 }
 
 TEST_CASE_FIXTURE(fixture, "replica: a read sees the writes before it and none behind") {
@@ -184,7 +184,7 @@ TEST_CASE_FIXTURE(fixture, "replica: a read of an expired row deletes it, then a
   out = core.read(read, now);
   CHECK(!out.reads_taken);
   REQUIRE(out.append.size() == 1);
-  const auto& deletion = std::get<write_record>(out.append.at(0)->payload);
+  const auto& deletion = std::get<write_record>(out.append.at(0)->payload());
   REQUIRE(deletion.effects.size() == 1);
   CHECK(!deletion.effects.at(0).value);
   CHECK(deletion.request.client.node == node_id{uuid{0, 1}});

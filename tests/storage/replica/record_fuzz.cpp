@@ -62,7 +62,7 @@ void check_record(const std::string& bytes) {
   const auto found = decode_record(as_bytes(bytes));
   if (!found)
     return;
-  const auto again = encode((*found)->at, (*found)->payload);
+  const auto again = encode((*found)->at, (*found)->payload());
   expect(
     bytes.starts_with(as_text(again)), bytes, "the record has other bytes when encoded");
 }

@@ -127,7 +127,7 @@ TEST_CASE_FIXTURE(
   rule();
   out = core.rows_expired(found, now);
   REQUIRE(out.append.size() == 2);
-  const auto& first = std::get<write_record>(out.append.at(0)->payload);
+  const auto& first = std::get<write_record>(out.append.at(0)->payload());
   CHECK(first.in == slot{1});
   CHECK(first.effects == std::vector<effect>{{"a", std::nullopt}, {"b", std::nullopt}});
   out = core.rows_expired(found, now); // Found again before the deletes are applied.
@@ -146,7 +146,7 @@ TEST_CASE_FIXTURE(
   out = core.rows_expired(found, now);
   REQUIRE(out.append.size() == 1);
   CHECK(
-    std::get<write_record>(out.append.at(0)->payload).effects
+    std::get<write_record>(out.append.at(0)->payload()).effects
     == std::vector{effect{"k", std::nullopt}, end_of_family("familyid")});
 }
 

@@ -191,7 +191,7 @@ TEST_CASE_FIXTURE(watched_replica, "replication_checker: voters change one at a 
 }
 
 TEST_CASE_FIXTURE(watched_replica, "replication_checker: a request is executed once") {
-  records[1] = make_record(1, 2, records[0]->payload);
+  records[1] = make_record(1, 2, records[0]->payload());
   violates("dedup: ", [&] { commit(); });
 }
 

@@ -49,7 +49,7 @@ TEST_CASE_FIXTURE(watched_slots, "slot_checker: the versions of a slot grow") {
   const auto first = make_write(1, 2);
   apply(1, first);
   CHECK_THROWS_WITH_AS(
-    apply(1, make_record(1, 3, first->payload)), doctest::Contains{"versions: "},
+    apply(1, make_record(1, 3, first->payload())), doctest::Contains{"versions: "},
     lab::property_violated);
 }
 
