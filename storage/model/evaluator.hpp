@@ -10,12 +10,14 @@
 
 #include <cstdint>
 #include <exception>
+#include <forward_list>
 #include <functional>
 #include <memory>
 #include <optional>
 #include <stdexcept>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <variant>
 #include <vector>
 
@@ -34,6 +36,31 @@ public:
 /// Thrown by views that must not wait for the disk, if a row is not in memory.
 class cold_row : public std::exception {};
 
+/// A row whose bytes belong to somebody else.
+struct row_ref {
+  std::uint8_t type = 0;
+  std::uint64_t version = 0;
+  std::uint64_t expire_at_ms = 0;
+  std::string_view bytes{};
+
+  [[nodiscard]] row copy() const {
+    return {type, version, expire_at_ms, std::string{bytes}};
+  }
+};
+
+[[nodiscard]] inline row_ref ref_to(const row& x) {
+  return {x.type, x.version, x.expire_at_ms, x.bytes};
+}
+
+/// The rows that a view had to copy for an evaluation.
+using row_copies = std::forward_list<row>;
+
+/// The result of a read that does not wait for the disk.
+struct memory_read {
+  bool is_cold = false; ///< Only the disk knows the row. `value` is then empty.
+  std::optional<row> value{};
+};
+
 class row_iterator;
 
 /// The rows that an evaluation can read. Reading may throw `unreadable_row`.
@@ -46,6 +73,25 @@ public:
 
   [[nodiscard]] virtual std::optional<row>
   get(slot_space in, std::string_view key) const = 0;
+
+  /// Like `get`, but without a copy if the view can avoid it. The result is valid until the
+  /// evaluation ends, if `copies` lives that long.
+  [[nodiscard]] virtual std::optional<row_ref>
+  read(slot_space in, std::string_view key, row_copies& copies) const {
+    auto found = get(in, key);
+    if (!found)
+      return std::nullopt;
+    return ref_to(copies.emplace_front(std::move(*found)));
+  }
+
+  /// Like `get`, but never waits for the disk, and has no effect on `lacks_rows`.
+  [[nodiscard]] virtual memory_read try_get(slot_space in, std::string_view key) const {
+    return {false, get(in, key)};
+  }
+
+  /// Whether the view has shown a row as absent because it is not in memory. The result of
+  /// the evaluation is then discarded, so an evaluator may stop early.
+  [[nodiscard]] virtual bool lacks_rows() const { return false; }
 
   /// Visits the rows of `in` whose keys are not less than `from`, in the order of their
   /// bytes, as of the beginning of the scan. `visit` must not call the view.
@@ -100,6 +146,10 @@ public:
   /// behind. The reply to a command that may write is an error.
   [[nodiscard]] virtual std::optional<std::string> query(
     const command& what, slot in, const row_view& rows, std::uint64_t wall_ms) const = 0;
+
+  /// Returns the key in `space::keys` that the command uses first, so that its row can be
+  /// prefetched. Empty if that is not known.
+  [[nodiscard]] virtual std::string_view first_key(const command&) const { return {}; }
 };
 
 /// The key must not exist.
