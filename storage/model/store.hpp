@@ -20,6 +20,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -70,6 +71,7 @@ struct expired_rows {
   std::vector<row_place> rows;
   std::map<row_place, std::string> families{}; ///< Of the rows that own one.
   std::uint64_t wall_ms = 0;                   ///< The time of day of the search.
+  bool has_more = false;                       ///< The search has ended at its limit.
 
   void add(row_place which, const row& value) {
     if (const auto family = family_of(value); !family.empty())
@@ -89,6 +91,13 @@ struct store_file {
   friend bool operator==(const store_file&, const store_file&) = default;
 };
 
+/// The result of a read that must not wait for the disk.
+enum class row_lookup : std::uint8_t {
+  found,
+  absent,
+  cold, ///< Only the disk knows.
+};
+
 /// Any thread may read or call `flush` or `copy_to` at any time. All other functions are
 /// called by one thread at a time.
 class store : public row_view {
@@ -97,6 +106,31 @@ public:
   [[nodiscard]] virtual std::optional<row>
   get_from_memory(slot_space in, std::string_view key) const {
     return get(in, key);
+  }
+
+  /// Reads a row into `out` unless it would have to wait for the disk. Reuses the memory of
+  /// `out`. May throw `unreadable_row`.
+  [[nodiscard]] virtual row_lookup
+  find_in_memory(slot_space in, std::string_view key, row& out) const {
+    auto found = get(in, key);
+    if (!found)
+      return row_lookup::absent;
+    out = std::move(*found);
+    return row_lookup::found;
+  }
+
+  /// Reads rows, faster than one by one, and returns them in the order of `places`. Ends behind
+  /// the row with which their bytes reach `bytes_max`. They may be of different batches.
+  [[nodiscard]] virtual std::vector<std::optional<row>>
+  get_many(std::span<const row_place> places, std::size_t bytes_max) const {
+    auto result = std::vector<std::optional<row>>{};
+    for (auto bytes = std::size_t{0}; const auto& x : places) {
+      result.push_back(get(x.in, x.key));
+      bytes += result.back() ? result.back()->bytes.size() : 0;
+      if (bytes >= bytes_max)
+        break;
+    }
+    return result;
   }
 
   /// Returns the present rows. Later batches do not change them. The store must outlive
@@ -124,6 +158,12 @@ public:
 
   /// Makes all applied batches durable, and returns the position of the last one.
   [[nodiscard]] virtual expected<position> flush() = 0;
+
+  /// Returns the memory of the changes for which no flush has begun. O(1).
+  [[nodiscard]] virtual std::size_t buffered_bytes() const { return 0; }
+
+  /// Whether `compact` would free a large part of the files. Any thread may call it.
+  [[nodiscard]] virtual bool has_much_garbage() const { return false; }
 
   /// Frees the space of deleted and overwritten rows, a part at a time. `from` is empty at
   /// first, and then the last result. Returns an empty text after the last part. Any thread may
