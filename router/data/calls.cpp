@@ -186,6 +186,7 @@ void data_calls::answered(
   for (auto& each : answers)
     if (auto* call = calls_.find(each.id >> attempt_bits))
       take(*call, each, now, out);
+  drop_idle_timers();
 }
 
 // All attempts are the same request, so any of them may report success. But only the
@@ -360,15 +361,38 @@ void data_calls::set_due(pending& x, time_point when) {
   if (x.due == when)
     return;
   x.due = when;
+  // The newest timer is usually the latest one, and so the last of the heap.
+  if (
+    !timers_.empty() && timers_.back().when == when
+    && timers_.back().last + 1 == x.number) {
+    timers_.back().last = x.number;
+    return;
+  }
   if (timers_.size() > 2 * calls_.size() + 1'024) {
-    std::erase_if(timers_, [&](const timer& each) {
-      const auto* call = calls_.find(each.number);
-      return call == nullptr || call->due != each.when;
-    });
+    std::erase_if(timers_, [this](timer each) { return !is_awaited(each); });
     std::ranges::make_heap(timers_, std::greater{});
   }
-  timers_.push_back({when, x.number});
+  timers_.push_back({when, x.number, x.number});
   std::ranges::push_heap(timers_, std::greater{});
+}
+
+bool data_calls::is_awaited(timer& x) const {
+  for (; x.first <= x.last; ++x.first)
+    if (const auto* call = calls_.find(x.first); call != nullptr && call->due == x.when)
+      return true;
+  return false;
+}
+
+// Calls mostly end in their order. So the heap stays as small as the number of batches under
+// way, and the caller is not woken for calls that have ended.
+void data_calls::drop_idle_timers() {
+  while (!timers_.empty() && !is_awaited(timers_.front()))
+    pop_timer();
+}
+
+void data_calls::pop_timer() {
+  std::ranges::pop_heap(timers_, std::greater{});
+  timers_.pop_back();
 }
 
 duration data_calls::wait_after(unsigned refusal_count) {
@@ -386,21 +410,23 @@ void data_calls::tick(time_point now, output& out) {
       release(state, now, out);
     }
   while (!timers_.empty() && timers_.front().when <= now) {
-    auto due = timers_.front();
-    std::ranges::pop_heap(timers_, std::greater{});
-    timers_.pop_back();
-    auto* x = calls_.find(due.number);
-    if (x == nullptr || x->due != due.when)
-      continue;
-    if (x->deadline <= now) {
-      expire(*x, out);
-    } else {
-      if (x->stage == stage::in_flight)
-        has_failed(*x, now);
-      place(*x);
-      route(*x, now, out);
-    }
+    const auto due = timers_.front();
+    pop_timer();
+    for (auto number = due.first; number <= due.last; ++number)
+      if (auto* x = calls_.find(number); x != nullptr && x->due == due.when)
+        is_due(*x, now, out);
   }
+}
+
+void data_calls::is_due(pending& x, time_point now, output& out) {
+  if (x.deadline <= now) {
+    expire(x, out);
+    return;
+  }
+  if (x.stage == stage::in_flight)
+    has_failed(x, now);
+  place(x);
+  route(x, now, out);
 }
 
 time_point data_calls::wake_at() const {

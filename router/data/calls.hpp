@@ -183,9 +183,11 @@ private:
     waiting held;
   };
 
+  /// For the calls with the numbers from `first` to `last`, which were made together.
   struct timer {
     time_point when;
-    std::uint64_t number = 0;
+    std::uint64_t first = 0;
+    std::uint64_t last = 0;
 
     friend auto operator<=>(const timer&, const timer&) = default;
   };
@@ -222,6 +224,11 @@ private:
     const node_id& node, std::optional<shard_id> shard, time_point now, output& out);
 
   void set_due(pending& x, time_point when);
+  /// Removes calls from the front of `x` that do not wait for it. Returns whether any is left.
+  [[nodiscard]] bool is_awaited(timer& x) const;
+  void drop_idle_timers();
+  void pop_timer();
+  void is_due(pending& x, time_point now, output& out);
   [[nodiscard]] duration wait_after(unsigned refusal_count);
   void expire(pending& x, output& out);
   void end(pending& x, data_outcome outcome, output& out);

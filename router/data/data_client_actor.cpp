@@ -1,6 +1,7 @@
 #include "router/data/data_client_actor.hpp"
 
 #include "actors/base/assert.hpp"
+#include "actors/engine/turn_end.hpp"
 #include "storage/catalog/catalog_wire.hpp"
 
 #include <chrono>
@@ -130,54 +131,68 @@ void data_client::note(const data_outcome& x) {
 }
 
 void data_client::begin(data_call x, under_way entry) {
-  auto out = data_calls::output{};
-  auto id = calls_.call(std::move(x), now(), out);
-  under_way_.emplace(id, std::move(entry));
-  perform(std::move(out));
+  auto [tag, added] = under_way_.add();
+  added = std::move(entry);
+  x.tag = tag;
+  static_cast<void>(calls_.call(std::move(x), now(), out_));
+  perform();
+}
+
+void data_client::flush() {
+  TROUPE_ASSERT(collecting_ > 0);
+  --collecting_;
+  perform();
 }
 
 void data_client::on(const data_changed& x) {
   auto before = std::exchange(snapshot_, x.now);
   calls_.home_is(snapshot_->self);
-  auto out = data_calls::output{};
   for (const auto& [shard, replica] : before->local) {
     const auto found = snapshot_->local.find(shard);
     if (found == snapshot_->local.end() || found->second != replica)
-      calls_.lost(shard, snapshot_->self, now(), out);
+      calls_.lost(shard, snapshot_->self, now(), out_);
   }
-  calls_.map_is(snapshot_->map, now(), out);
-  perform(std::move(out));
+  calls_.map_is(snapshot_->map, now(), out_);
+  perform();
 }
 
 void data_client::on(data_answers& x) {
-  auto out = data_calls::output{};
-  calls_.answered(std::move(x.answers), now(), out);
-  perform(std::move(out));
+  calls_.answered(std::move(x.answers), now(), out_);
+  perform();
 }
 
 void data_client::on(const data_node_lost& x) {
-  auto out = data_calls::output{};
-  calls_.lost(x.node, now(), out);
-  perform(std::move(out));
+  calls_.lost(x.node, now(), out_);
+  perform();
 }
 
 void data_client::tick() {
-  auto out = data_calls::output{};
-  calls_.tick(now(), out);
-  perform(std::move(out));
+  calls_.tick(now(), out_);
+  perform();
 }
 
-void data_client::perform(data_calls::output out) {
-  for (auto& each : out.dispatches)
-    hand_over(std::move(each), *snapshot_, environment_->router, sink_);
-  for (auto& each : out.endings) {
-    auto ended = under_way_.extract(each.id);
-    TROUPE_ASSERT(!ended.empty());
-    if (const auto& write = ended.mapped().write)
-      write->in->ended(write->number);
-    note(each.outcome);
-    ended.mapped().done(std::move(each.outcome));
+// A callback may call `collect`, and leave the `flush` to a later message.
+void data_client::perform() {
+  while (collecting_ == 0 && (!out_.dispatches.empty() || !out_.endings.empty())) {
+    auto out = std::exchange(out_, {});
+    for (auto& each : out.dispatches)
+      hand_over(std::move(each), *snapshot_, environment_->router, sink_);
+    ++collecting_;
+    for (auto& each : out.endings)
+      end(each);
+    --collecting_;
   }
+}
+
+void data_client::end(data_calls::ending& x) {
+  auto* found = under_way_.find(x.tag);
+  TROUPE_ASSERT(found != nullptr);
+  const auto ended = std::move(*found);
+  under_way_.erase(x.tag);
+  if (ended.write)
+    ended.write->in->ended(ended.write->number);
+  note(x.outcome);
+  ended.done(std::move(x.outcome));
 }
 
 // -- catalog_client
@@ -224,6 +239,14 @@ void keep_ticking(pointer self, const actors::actor_context* context) {
   }
 }
 
+void collect_for_turn(pointer self) {
+  if (std::exchange(self->state.collecting, true))
+    return;
+  self->state.calls->collect();
+  actors::send_at_turn_end(
+    caf::actor_cast<caf::strong_actor_ptr>(self), caf::make_message(caf::flush_atom_v));
+}
+
 data_client::callback answer_by(caf::typed_response_promise<data_reply> promise) {
   return [promise](data_outcome x) mutable {
     if (x.status == data_status::done)
@@ -245,12 +268,14 @@ data_client_actor::behavior_type make_data_client(
   return {
     [self, context](data_write_request& x) {
       auto promise = self->make_response_promise<data_reply>();
+      collect_for_turn(self);
       self->state.calls->write(std::move(x), answer_by(promise));
       keep_ticking(self, context);
       return promise;
     },
     [self, context](data_read_request& x) {
       auto promise = self->make_response_promise<data_reply>();
+      collect_for_turn(self);
       self->state.calls->read(std::move(x), answer_by(promise));
       keep_ticking(self, context);
       return promise;
@@ -258,6 +283,10 @@ data_client_actor::behavior_type make_data_client(
     [self](const data_changed& x) { self->state.calls->on(x); },
     [self](data_answers& x) { self->state.calls->on(x); },
     [self](const data_node_lost& x) { self->state.calls->on(x); },
+    [self](caf::flush_atom) {
+      self->state.collecting = false;
+      self->state.calls->flush();
+    },
     [self, context](caf::tick_atom) {
       self->state.ticking = false;
       self->state.calls->tick();

@@ -17,7 +17,6 @@
 #include <cstdint>
 #include <functional>
 #include <list>
-#include <map>
 #include <memory>
 #include <optional>
 
@@ -66,13 +65,22 @@ public:
   void
   move_slots(shard_id shard, storage::slot_request x, duration time_left, callback done);
 
+  /// Until the matching `flush`, requests are only collected, and outcomes wait. Then one
+  /// message goes to each shard. Pairs may be nested. The requests that callbacks make for
+  /// the answers of one message are collected anyway.
+  void collect() { ++collecting_; }
+  void flush();
+
   void on(const data_changed& x);
   void on(data_answers& x);
   void on(const data_node_lost& x);
 
-  /// Handles deadlines and resends. Call it every few milliseconds while calls are under
-  /// way.
+  /// Handles deadlines and resends. Call it at `wake_at`, or every few milliseconds while
+  /// calls are under way.
   void tick();
+
+  /// May be too early. `time_point::max()` if nothing is under way.
+  [[nodiscard]] time_point wake_at() const { return calls_.wake_at(); }
 
   [[nodiscard]] std::size_t calls_count() const { return calls_.size(); }
 
@@ -97,15 +105,18 @@ private:
   [[nodiscard]] write_session* session_with_room();
 
   void begin(data_call x, under_way entry);
-  void perform(data_calls::output out);
+  void perform();
+  void end(data_calls::ending& x);
   [[nodiscard]] time_point now() const { return environment_->context->clock->now(); }
 
   const data_client_environment* environment_;
   data_calls calls_;
   data_snapshot_ptr snapshot_ = std::make_shared<data_snapshot>();
   std::shared_ptr<data_sink> sink_;
-  std::list<write_session> sessions_; // Another one is opened when all are full.
-  std::map<data_call_id, under_way> under_way_;
+  std::list<write_session> sessions_;       // Another one is opened when all are full.
+  numbered_table<under_way, 16> under_way_; // By the tags of their calls.
+  data_calls::output out_;                  // What is not performed yet.
+  std::size_t collecting_ = 0;
   seen_records seen_;
 };
 
@@ -139,13 +150,14 @@ using data_client_actor = caf::typed_actor<
   // See data_client_parts.
   caf::reacts_to<data_changed>, caf::reacts_to<data_answers>,
   caf::reacts_to<data_node_lost>,
-  // Private: the actor's own timer.
-  caf::reacts_to<caf::tick_atom>>;
+  // Private: the actor's own timer, and the end of the loop's turn.
+  caf::reacts_to<caf::tick_atom>, caf::reacts_to<caf::flush_atom>>;
 
 struct data_client_state {
   static inline constexpr const char* name = "data-client";
   std::optional<data_client> calls;
-  bool ticking = false; // Only while calls are under way.
+  bool ticking = false;    // Only while calls are under way.
+  bool collecting = false; // Until the end of the turn.
 };
 
 /// Spawn function.
