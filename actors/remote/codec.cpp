@@ -27,10 +27,18 @@ std::string_view to_string(lane x) { return x == lane::control ? "control" : "bu
 message_codecs::message_codecs() = default;
 
 void message_codecs::add_entry(
-  std::type_index type, const std::string& name, codec entry) {
+  const std::type_info& type, const std::string& name, codec entry) {
   auto [where, is_new] = by_name_.emplace(name, std::move(entry));
   TROUPE_ASSERT(is_new);
   TROUPE_ASSERT(by_type_.emplace(type, &*where).second);
+  by_address_.emplace(&type, &*where);
+}
+
+message_codecs::named_codec message_codecs::find(const std::type_info& type) const {
+  if (const auto found = by_address_.find(&type); found != by_address_.end())
+    return found->second;
+  const auto found = by_type_.find(type);
+  return found != by_type_.end() ? found->second : nullptr;
 }
 
 message_codecs::codec& message_codecs::entry_of(std::type_index type) {
@@ -47,8 +55,8 @@ expected<encoded_message> message_codecs::encode(const caf::message& x) const {
   // CAF's built-in types have a number and no type_info.
   const auto* type = x.size() == 1 ? x.type(0).second : nullptr;
   if (type != nullptr)
-    if (auto found = by_type_.find(*type); found != by_type_.end()) {
-      const auto& [name, entry] = *found->second;
+    if (const auto* found = find(*type)) {
+      const auto& [name, entry] = *found;
       return encoded_message{name, entry.encode(x), entry.lane};
     }
   return fail(
@@ -59,16 +67,20 @@ expected<encoded_message> message_codecs::encode(const caf::message& x) const {
 
 expected<caf::message>
 message_codecs::decode(const std::string& type, std::string_view payload) const {
+  if (const auto found = by_name_.find(type); found != by_name_.end())
+    return found->second.decode(payload);
   if (type == empty_type)
     return caf::message{};
   if (type == error_type)
     return decode_error_message(payload);
-  auto found = by_name_.find(type);
-  if (found == by_name_.end())
-    return fail(
-      ec::not_remotable, "this node knows no message type '" + type
-                           + "'; the sender may run a newer version");
-  return found->second.decode(payload);
+  return fail(
+    ec::not_remotable,
+    "this node knows no message type '" + type + "'; the sender may run a newer version");
+}
+
+bool message_codecs::ends_link(const std::string& type) const {
+  const auto found = by_name_.find(type);
+  return found != by_name_.end() && found->second.ends_link;
 }
 
 bool message_codecs::sign(

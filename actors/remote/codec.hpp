@@ -22,6 +22,7 @@
 #include <string>
 #include <string_view>
 #include <typeindex>
+#include <typeinfo>
 #include <unordered_map>
 #include <vector>
 
@@ -98,6 +99,17 @@ public:
     };
   }
 
+  /// A message of type `T` that does not parse ends the link. Otherwise it is only dropped, and
+  /// the sender of a note would wait in vain.
+  /// @pre `T` was added.
+  template <class T>
+  void end_link_if_malformed() {
+    entry_of(typeid(T)).ends_link = true;
+  }
+
+  /// Whether `end_link_if_malformed` was called for this type.
+  [[nodiscard]] bool ends_link(const std::string& type) const;
+
   /// Notes in a decoded message that `who` has sent it. Returns false if only nodes may send
   /// this type.
   [[nodiscard]] bool
@@ -126,14 +138,19 @@ private:
     std::function<expected<caf::message>(std::string_view)> decode;
     std::function<caf::message(const caf::message&, const error&)> undelivered = {};
     std::function<void(caf::message&, const peer_proof&)> sign = {}; // Null: nodes only.
+    bool ends_link = false;
   };
 
-  void add_entry(std::type_index type, const std::string& name, codec entry);
+  using named_codec = std::unordered_map<std::string, codec>::const_pointer;
+
+  void add_entry(const std::type_info& type, const std::string& name, codec entry);
   codec& entry_of(std::type_index type);
+  [[nodiscard]] named_codec find(const std::type_info& type) const;
 
   std::unordered_map<std::string, codec> by_name_;
-  std::map<std::type_index, std::unordered_map<std::string, codec>::const_pointer>
-    by_type_;
+  std::map<std::type_index, named_codec> by_type_;
+  // Saves the comparison of names. A shared library may have its own copy of a `type_info`.
+  std::unordered_map<const std::type_info*, named_codec> by_address_;
 };
 
 } // namespace troupe::actors

@@ -23,6 +23,8 @@ constexpr std::size_t sweep_size_min = 1'024;
 } // namespace
 
 void export_table::add(const caf::strong_actor_ptr& actor) {
+  if (actors_.contains(actor->id()))
+    return;
   if (actors_.size() >= sweep_at_)
     sweep_at_ = sweep_entries(actors_, sweep_size_min);
   actors_.try_emplace(actor->id(), caf::actor_cast<caf::weak_actor_ptr>(actor));

@@ -3,6 +3,7 @@ troupe_library(NAME cluster_link
     association.cpp
     first_version.cpp
     copies.cpp
+    fixed_payload.cpp
     frame.cpp
     framing.cpp
     greeter.cpp

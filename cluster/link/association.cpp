@@ -128,6 +128,7 @@ void link::take_inbound(
   state.connection = connection;
   state.credit = credit_of(offer.credit);
   association_->process = offer.process;
+  association_->version = offer.version;
   out.frames.push_back(
     {connection, welcome{
                    self_.cluster, self_.self, self_.link_address, offer.version,
@@ -153,6 +154,7 @@ void link::take_ours(
   state.connection = connection;
   state.credit = credit_of(offer.credit);
   association_->process = offer.process;
+  association_->version = offer.version;
   put(out, offer.lane, confirm{}, now);
   if (offer.lane == lane::control)
     out.dials.push_back({association_->id, lane::bulk, association_->where});
@@ -186,6 +188,7 @@ void link::come_up(output& out, time_point now) {
     rival_since_.reset();
   known_ = association_->peer;
   known_process_ = association_->process;
+  known_version_ = association_->version;
   association_->up = true;
   told_up_ = true;
   lost_at_.reset();
@@ -224,6 +227,16 @@ link::output link::broke(connection_id connection, const error& why, time_point 
   } else {
     drop_association(out, why, now);
   }
+  return out;
+}
+
+link::output link::reject(association_id id, const error& why, time_point now) {
+  auto out = output{};
+  if (!up() || association_->id != id)
+    return out;
+  for (auto each : all_lanes) // The peer may notice the end of either lane first.
+    put(out, each, refuse{code_of(why), sentence_of(why)}, now);
+  drop_association(out, why, now);
   return out;
 }
 

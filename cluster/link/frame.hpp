@@ -134,7 +134,10 @@ using link_frame = std::variant<
 
 /// The range of protocol versions that this build supports.
 inline constexpr std::uint32_t link_version_min = 1;
-inline constexpr std::uint32_t link_version_max = 2;
+inline constexpr std::uint32_t link_version_max = 3;
+
+/// From this version on, a payload has a fixed header (fixed_payload.hpp).
+inline constexpr std::uint32_t fixed_payload_version = 3;
 
 /// Returns the credit that a message uses: its size and a fixed overhead. This is never
 /// less than the size of the encoded frame.

@@ -2,15 +2,17 @@
 
 #include "actors/base/assert.hpp"
 
-#include <algorithm>
+#include <cstring>
 #include <limits>
 #include <string>
+#include <utility>
 
 namespace troupe::cluster {
 
 void append_frame(byte_buffer& out, std::string_view body) {
   append_frame(out, body.size(), [body](std::span<std::byte> to) {
-    std::ranges::copy(as_bytes(body), to.begin());
+    if (!body.empty())
+      std::memcpy(to.data(), body.data(), body.size());
   });
 }
 
@@ -30,6 +32,13 @@ void frame_reader::feed(byte_view bytes) {
   buffer_.erase(buffer_.begin(), buffer_.begin() + static_cast<std::ptrdiff_t>(begin_));
   begin_ = 0;
   append(buffer_, bytes);
+}
+
+void frame_reader::adopt(byte_buffer bytes) {
+  if (!empty())
+    return feed(bytes);
+  buffer_ = std::move(bytes);
+  begin_ = 0;
 }
 
 expected<std::optional<std::string_view>> frame_reader::next() {

@@ -37,8 +37,11 @@ public:
   /// Appends the next bytes of the stream.
   void feed(byte_view bytes);
 
+  /// The same, but without a copy if no partial frame is buffered.
+  void adopt(byte_buffer bytes);
+
   /// Returns the body of the next frame, or none if it is incomplete. The view is valid
-  /// until the next call of `feed` or `next`. Fails with ec::too_large or ec::malformed.
+  /// until the next call of `feed`, `adopt` or `next`. Fails with ec::too_large or ec::malformed.
   [[nodiscard]] expected<std::optional<std::string_view>> next();
 
   /// Returns true if no partial frame is buffered.

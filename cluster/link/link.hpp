@@ -152,6 +152,10 @@ public:
   /// Ignored for connections of other links.
   [[nodiscard]] output broke(connection_id connection, const error& why, time_point now);
 
+  /// Ends the association `id`, and tells the peer why: it has sent invalid content. Ignored if
+  /// the association has ended.
+  [[nodiscard]] output reject(association_id id, const error& why, time_point now);
+
   /// Reports that local actors have processed messages of `bytes` bytes.
   [[nodiscard]] output
   consumed(association_id association, actors::lane lane, std::uint64_t bytes);
@@ -198,6 +202,9 @@ public:
   /// The last known identity of the peer, or none before the first association.
   [[nodiscard]] const std::optional<peer_identity>& peer() const { return known_; }
 
+  /// The version of the protocol with the peer, from `up` until `down`. Otherwise 0.
+  [[nodiscard]] std::uint32_t version() const { return told_up_ ? known_version_ : 0; }
+
   [[nodiscard]] std::size_t calls_count() const { return calls_.size(); }
   /// The size of the queued messages without reserved space.
   [[nodiscard]] std::size_t queued_bytes(actors::lane x) const {
@@ -230,6 +237,7 @@ private:
     std::string where;
     std::array<lane_state, 2> lanes;
     std::uint64_t process = 0; // Of the peer.
+    std::uint32_t version = 0;
   };
 
   struct waiting {
@@ -300,6 +308,7 @@ private:
   std::optional<live_association> association_;
   std::optional<peer_identity> known_;
   std::uint64_t known_process_ = 0;
+  std::uint32_t known_version_ = 0;
   std::optional<time_point> rival_since_; // When `is_rival` was true first.
   bool told_up_ = false;                  // `up` was reported, and `down` not yet.
   std::optional<time_point> lost_at_;

@@ -21,6 +21,12 @@ namespace {
 // ended before its first message.
 constexpr std::uint64_t ticks_unused_max = 50;
 
+// Frames share a buffer up to this size. Beyond it, growing would copy more than it saves.
+constexpr auto shared_buffer_bytes_max = std::size_t{64} << 10;
+
+// The memory of a larger burst of messages is given back.
+constexpr auto carried_count_kept = std::size_t{256};
+
 link_target to_link(actors::remote_target x) {
   if (auto* number = std::get_if<caf::actor_id>(&x))
     return actor_number{*number};
@@ -134,6 +140,8 @@ void link_state::start(
 }
 
 link_state::~link_state() {
+  if (carrier_)
+    carrier_->close();
   references_.end_all(fail(ec::link_lost, "the link has ended"));
   for (const auto& x : room_wanted_)
     tell_room_came(x.who);
@@ -188,7 +196,8 @@ void link_state::leave() {
 void link_state::on(const link_offered& x) {
   auto id = x.connection->id();
   connections_.insert_or_assign(
-    id, open_connection{x.connection, frame_reader{config_.frame_bytes_max}});
+    id, open_connection{
+          x.connection, frame_reader{config_.frame_bytes_max}, x.offer.version});
   who_ = x.offer.who;
   serves_client_ = x.offer.peer.role == link_role::client;
   perform(core_->offered(id, x.offer, now()));
@@ -205,15 +214,16 @@ void link_state::on(actors::received& x) {
   if (!connections_.contains(x.connection))
     return;
   metrics_->bytes_in.add(x.bytes.size());
-  core_->heard(x.connection, now());
-  take_bytes(x.connection, x.bytes);
+  const auto at = now();
+  core_->heard(x.connection, at);
+  take_bytes(x.connection, std::move(x.bytes), at);
   // A frame may have ended the connection.
   if (auto found = connections_.find(x.connection); found != connections_.end())
     found->second.connection->read(caf::actor_cast<actors::connection_owner>(self_));
 }
 
-void link_state::take_bytes(connection_id id, const byte_buffer& bytes) {
-  connections_.at(id).reader.feed(bytes);
+void link_state::take_bytes(connection_id id, byte_buffer bytes, time_point at) {
+  connections_.at(id).reader.adopt(std::move(bytes));
   for (;;) {
     auto found = connections_.find(id);
     if (found == connections_.end())
@@ -224,11 +234,11 @@ void link_state::take_bytes(connection_id id, const byte_buffer& bytes) {
     auto frame = body ? decode_link_frame(**body) : expected<link_frame>{body.error()};
     if (!frame) {
       metrics_->malformed.add();
-      perform(core_->broke(id, frame.error(), now()));
+      perform(core_->broke(id, frame.error(), at));
       return;
     }
     metrics_->frames_in.add();
-    perform(core_->arrived(id, std::move(*frame), now()));
+    perform(core_->arrived(id, std::move(*frame), at));
   }
 }
 
@@ -238,27 +248,46 @@ void link_state::on(const actors::disconnected& x) {
 }
 
 void link_state::write(std::vector<link::frame_out>&& frames) {
-  auto buffers = std::map<connection_id, byte_buffer>{};
-  for (auto& [connection, frame] : frames)
-    append_frame(buffers[connection], std::move(frame));
-  for (auto& [connection, bytes] : buffers) {
-    metrics_->bytes_out.add(bytes.size());
-    if (auto found = connections_.find(connection); found != connections_.end())
-      found->second.connection->write(std::move(bytes));
+  for (auto& [connection, frame] : frames) {
+    const auto found = connections_.find(connection);
+    if (found == connections_.end())
+      continue;
+    auto& open = found->second;
+    append_frame(open.written, std::move(frame), open.version);
+    if (open.written.size() >= shared_buffer_bytes_max)
+      send_written();
   }
   metrics_->frames_out.add(frames.size());
 }
 
+void link_state::send_written() {
+  for (auto& [id, open] : connections_)
+    if (!open.written.empty()) {
+      metrics_->bytes_out.add(open.written.size());
+      open.connection->write(std::exchange(open.written, {}));
+    }
+}
+
 // -- messages from this process
 
-void link_state::on(link_carry& x) {
-  if (!may_be_sent(x.message))
-    return;
-  if (x.message.from)
-    exports_.add(x.message.from);
-  auto lane = x.message.content.lane;
-  auto claimed_bytes = x.message.claimed_bytes;
-  perform(core_->send(to_payload(std::move(x.message)), lane, now(), claimed_bytes));
+void link_state::carry() {
+  carrier_->take(carried_);
+  const auto at = now();
+  more_frames_follow_ = true;
+  for (auto& x : carried_) {
+    if (!may_be_sent(x))
+      continue;
+    if (x.from)
+      exports_.add(x.from);
+    const auto lane = x.content.lane;
+    const auto claimed_bytes = x.claimed_bytes;
+    perform(core_->send(to_payload(std::move(x)), lane, at, claimed_bytes));
+  }
+  more_frames_follow_ = false;
+  send_written();
+  carried_.clear();
+  if (carried_.capacity() > carried_count_kept)
+    carried_.shrink_to_fit();
 }
 
 void link_state::on(const link_room_wanted& x) {
@@ -312,7 +341,10 @@ caf::strong_actor_ptr link_state::reference(const actors::remote_target& target)
 // -- the core's output
 
 void link_state::perform(link::output out) {
-  write(std::move(out.frames));
+  if (!out.frames.empty())
+    write(std::move(out.frames));
+  if (!more_frames_follow_ || !out.closes.empty())
+    send_written();
   for (auto id : out.closes)
     if (auto open = connections_.extract(id); !open.empty())
       open.mapped().connection->close();
@@ -322,17 +354,19 @@ void link_state::perform(link::output out) {
     deliver(x);
   for (const auto& x : out.watches)
     watch_here(x);
-  metrics_->failed_calls.add(out.failures.size());
-  for (auto& x : out.failures)
+  for (auto& x : out.failures) {
+    metrics_->failed_calls.add();
     actors::answer_with_error(
       exports_.find(x.from.value()), caf::message_id{x.call}, std::move(x.why));
+  }
   for (const auto& x : out.ended_actors)
     references_.end(to_remote(x.target), fail(x.code, x.why));
   for (const auto& x : out.news)
     tell(x);
   for (const auto& x : out.undelivered)
     return_to_sender(x);
-  metrics_->dropped_notes.add(out.dropped);
+  if (out.dropped > 0)
+    metrics_->dropped_notes.add(out.dropped);
   if (out.released_bytes > 0) {
     room_->give_back(out.released_bytes);
     tell_of_room();
@@ -356,6 +390,7 @@ void link_state::tell(const link::news& x) {
       self_->demonitor(actor);
   if (x.kind == link::news_kind::down)
     references_.end_all(x.why);
+  carrier_->version_is(core_->version());
   self_->send(owner_, link_report{peer_, x});
 }
 
@@ -374,6 +409,11 @@ void link_state::deliver(const link::arrival& x) {
   auto target = target_of(message.to);
   auto mid = mid_of(message);
   auto content = environment_.codecs->decode(message.type, message.content);
+  if (!content && environment_.codecs->ends_link(message.type)) {
+    metrics_->malformed.add();
+    perform(core_->reject(x.association, content.error(), now()));
+    return;
+  }
   if (!content && core_->peer()->role == link_role::client)
     content = explain_unknown_type(message.type, content.error());
   if (
@@ -441,10 +481,10 @@ link_actor::behavior_type make_link(
     std::move(owner));
   return {
     [state](actors::received& x) { state->on(x); },
+    [state](link_carry) { state->carry(); },
     [state](const actors::disconnected& x) { state->on(x); },
     [state](const link_offered& x) { state->on(x); },
     [state](const link_dial_failed& x) { state->on(x); },
-    [state](link_carry& x) { state->on(x); },
     [state](const link_room_wanted& x) { state->on(x); },
     [state](const link_watch& x) { state->on(x); },
     [state](const link_consumed& x) { state->on(x); },

@@ -53,10 +53,8 @@ struct link_dial_failed {
   error why;
 };
 
-/// Sends a message from a remote reference.
-struct link_carry {
-  actors::outgoing message;
-};
+/// Reports that messages from remote references wait in the link's carrier.
+struct link_carry {};
 
 /// Asks to send `actors::room_came` to `who` when there is queue space for `bytes`.
 struct link_room_wanted {
@@ -101,7 +99,7 @@ using link_actor = caf::typed_actor<
   caf::reacts_to<link_offered>,
   // Reports a failed dial.
   caf::reacts_to<link_dial_failed>,
-  // Sends a message from a remote reference.
+  // Sends the messages from remote references.
   caf::reacts_to<link_carry>,
   // Registers an actor that waits for queue space.
   caf::reacts_to<link_room_wanted>,
@@ -137,6 +135,7 @@ struct link_metrics {
   counter& lost;
 };
 
+class link_carrier;
 class receipt_book;
 
 class link_state {
@@ -159,7 +158,7 @@ public:
   void on(const actors::disconnected& x);
   void on(const link_offered& x);
   void on(const link_dial_failed& x);
-  void on(link_carry& x);
+  void carry();
   void on(const link_room_wanted& x);
   void on(const link_watch& x);
   void on(const link_consumed& x);
@@ -180,6 +179,7 @@ private:
   void report_memory();
   void perform(link::output out);
   void write(std::vector<link::frame_out>&& frames);
+  void send_written();
   void deliver(const link::arrival& x);
   [[nodiscard]] caf::strong_actor_ptr target_of(const link_target& x) const;
   void watch_here(const link_target& target);
@@ -190,12 +190,14 @@ private:
   [[nodiscard]] std::shared_ptr<actors::consumption>
   receipt_for(association_id association, actors::lane lane);
   void tell(const link::news& x);
-  void take_bytes(connection_id id, const byte_buffer& bytes);
+  void take_bytes(connection_id id, byte_buffer bytes, time_point at);
   [[nodiscard]] time_point now() const { return environment_.context->clock->now(); }
 
   struct open_connection {
     actors::connection_ptr connection;
     frame_reader reader;
+    std::uint32_t version = 0;
+    byte_buffer written{}; // Frames that the connection does not have yet.
   };
 
   pointer self_;
@@ -207,8 +209,10 @@ private:
   link_owner_actor owner_;
   link_config config_;
   std::optional<link_metrics> metrics_;
-  std::shared_ptr<actors::remote_carrier> carrier_;
-  std::shared_ptr<send_room> room_; // Reserved queue space of the bulk lane.
+  std::shared_ptr<link_carrier> carrier_;
+  std::vector<actors::outgoing> carried_; // A member, to reuse its memory.
+  bool more_frames_follow_ = false;       // So `perform` only collects them.
+  std::shared_ptr<send_room> room_;       // Reserved queue space of the bulk lane.
   std::deque<link_room_wanted> room_wanted_;
   std::map<connection_id, open_connection> connections_;
   actors::export_table exports_;

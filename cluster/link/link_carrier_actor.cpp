@@ -20,8 +20,28 @@ link_carrier::link_carrier(
   link_actor link, std::shared_ptr<send_room> room, std::size_t frame_bytes_max)
     : link_{std::move(link)}, room_{std::move(room)}, frame_bytes_max_{frame_bytes_max} {}
 
+// The actor is woken under the lock. Otherwise another sender could find messages waiting,
+// return, and let the link end before the wake-up has reached it.
 void link_carrier::carry(actors::outgoing message) {
-  caf::anon_send(link_, link_carry{std::move(message)});
+  const auto lock = std::scoped_lock{mutex_};
+  if (is_closed_)
+    return;
+  waiting_.push_back(std::move(message));
+  if (waiting_.size() == 1)
+    caf::anon_send(link_, link_carry{});
+}
+
+void link_carrier::take(std::vector<actors::outgoing>& result) {
+  const auto lock = std::scoped_lock{mutex_};
+  waiting_.swap(result);
+}
+
+// A message may hold the last reference to its sender, so it is destroyed outside of the lock.
+void link_carrier::close() {
+  auto dropped = std::vector<actors::outgoing>{};
+  const auto lock = std::scoped_lock{mutex_};
+  is_closed_ = true;
+  waiting_.swap(dropped);
 }
 
 void link_carrier::watch(

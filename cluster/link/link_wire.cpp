@@ -1,6 +1,7 @@
 #include "cluster/link/link_wire.hpp"
 
 #include "actors/remote/codec_wire.hpp"
+#include "cluster/link/fixed_payload.hpp"
 #include "cluster/link/framing.hpp"
 #include "cluster/model/cluster.pb.h"
 #include "cluster/model/uuid_wire.hpp"
@@ -214,7 +215,10 @@ std::optional<link_frame> read(v1::Frame& in) {
 
 } // namespace
 
-void append_frame(byte_buffer& out, link_frame x) {
+void append_frame(byte_buffer& out, link_frame x, std::uint32_t version) {
+  if (const auto* message = std::get_if<payload>(&x))
+    if (version >= fixed_payload_version)
+      return append_fixed_payload(out, *message);
   auto frame = v1::Frame{};
   std::visit(frame_writer{frame}, std::move(x));
   append_frame(out, frame.ByteSizeLong(), [&frame](std::span<std::byte> to) {
@@ -223,6 +227,8 @@ void append_frame(byte_buffer& out, link_frame x) {
 }
 
 expected<link_frame> decode_link_frame(std::string_view bytes) {
+  if (is_fixed_payload(bytes))
+    return decode_fixed_payload(bytes);
   auto frame = v1::Frame{};
   if (actors::parse_wire(bytes, frame))
     if (auto result = read(frame))

@@ -283,7 +283,10 @@ void link_world::write(std::size_t i, connection_id at, const link_frame& frame)
     found != processes_[i].connections.end() && !found->second.broken,
     "frames go to connections that are open; kind " + std::to_string(frame.index()));
   auto bytes = byte_buffer{};
-  cluster::append_frame(bytes, frame);
+  // A reader accepts the payloads of all versions.
+  cluster::append_frame(
+    bytes, frame,
+    at.value() % 3 == 0 ? cluster::link_version_min : cluster::link_version_max);
   if (disturbed_ && random_.chance(0.000'3)) {
     damaged_ = true;
     bytes[random_.below(bytes.size())] ^= std::byte{1} << random_.below(8);

@@ -39,10 +39,11 @@ TEST_CASE("common_version: the highest version that both support, or none") {
   for (const auto& [low, high, result] : std::vector<row>{
          {1, 1, 1},
          {0, 1, 1},
-         {1, 9, 2},
+         {1, 9, 3},
          {0, 0, std::nullopt},
          {2, 2, 2},
-         {3, 9, std::nullopt},
+         {3, 9, 3},
+         {4, 9, std::nullopt},
          {1, 0, std::nullopt}}) {
     CAPTURE(low);
     CAPTURE(high);
@@ -82,7 +83,7 @@ TEST_CASE("handshake: the offer has the common version") {
   theirs.version_max = 9;
   auto offer = judge(shaking_self(), theirs);
   REQUIRE(offer);
-  CHECK(offer->version == 2);
+  CHECK(offer->version == 3);
   auto answer = judge(shaking_self(), theirs, good_welcome());
   REQUIRE(answer);
   CHECK(answer->version == 1);
@@ -112,8 +113,8 @@ TEST_CASE("handshake: the rules of a hello") {
      std::nullopt, ""},
     {"only newer versions",
      [](auto&, auto& x) {
-       x.version_min = 3;
-       x.version_max = 4;
+       x.version_min = 4;
+       x.version_max = 5;
      },
      ec::version_mismatch, "upgrade"},
     {"only older versions",

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <functional>
 #include <limits>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -72,9 +73,9 @@ std::vector<link_frame> all_frames() {
 }
 
 /// Returns the body of the frame.
-std::string encode(link_frame x) {
+std::string encode(link_frame x, std::uint32_t version = link_version_min) {
   auto bytes = byte_buffer{};
-  append_frame(bytes, std::move(x));
+  append_frame(bytes, std::move(x), version);
   return std::string{as_text(bytes).substr(frame_header_bytes)};
 }
 
@@ -139,6 +140,50 @@ TEST_CASE("link_wire: garbage decodes or is malformed") {
       x = static_cast<char>(random.below(256));
     malformed_or_whole(bytes);
   }
+}
+
+TEST_CASE("link_wire: in version 3, only payloads have another form") {
+  for (const auto& frame : all_frames()) {
+    CAPTURE(frame.index());
+    const auto bytes = encode(frame, 3);
+    CHECK((decode_link_frame(bytes).value() == frame));
+    CHECK(encode(frame, 2) == encode(frame, 1));
+    CHECK((bytes == encode(frame, 1)) != std::holds_alternative<payload>(frame));
+  }
+}
+
+TEST_CASE("link_wire: a fixed header has the documented bytes") {
+  using namespace std::string_literals;
+  const auto x
+    = payload{payload_kind::request, "to"s, actor_number{5}, 0x0607, "t", "ab"};
+  CHECK(
+    encode(x, 3)
+    == "\0\3\1\0\1\0\0\0"s + "\2\0\0\0\0\0\0\0"s + "\5\0\0\0\0\0\0\0"s
+         + "\7\6\0\0\0\0\0\0"s + "totab");
+  CHECK(encode(x, 3).size() <= credit_cost(x));
+}
+
+TEST_CASE("link_wire: a damaged fixed header is malformed, or has only one meaning") {
+  const auto whole = encode(
+    payload{payload_kind::note, std::string{"name"}, {}, 0, "type", "content"}, 3);
+  auto reasons = std::set<std::string>{};
+  const auto check = [&](const std::string& bytes) {
+    if (auto frame = decode_link_frame(bytes))
+      REQUIRE(encode(std::move(*frame), 3) == bytes);
+    else
+      reasons.insert(sentence_of(frame.error()));
+  };
+  for (std::size_t at = 1; at < whole.size(); ++at) {
+    check(whole.substr(0, at));
+    for (auto value = 0; value < 256; ++value)
+      check(std::string{whole}.replace(at, 1, 1, static_cast<char>(value)));
+  }
+  CHECK(
+    reasons
+    == std::set<std::string>{
+      "a payload frame has an unknown kind", "a payload frame has unknown flags",
+      "a payload frame is shorter than its header",
+      "a payload frame is shorter than the names that it announces"});
 }
 
 TEST_CASE("link_wire: an empty frame is malformed") { CHECK(is_malformed(v1::Frame{})); }

@@ -1,4 +1,5 @@
 /// Tests messages between actors on two linked nodes.
+#include "cluster/link/link_carrier_actor.hpp"
 #include "cluster/link/link_wire.hpp"
 #include "tests/cluster/link/links_fixture.hpp"
 
@@ -136,6 +137,67 @@ TEST_CASE_FIXTURE(fixture, "links_actor: a request through a reference is answer
   auto answer = ask<word>(reference(), word{"hello"});
   REQUIRE(answer);
   CHECK(answer->text == "re: hello");
+}
+
+TEST_CASE_FIXTURE(
+  fixture, "links_actor: a reference knows the version while the link is up") {
+  const auto version = [](const echo_actor& x) {
+    return actors::link_version_of(caf::actor_cast<caf::strong_actor_ptr>(x));
+  };
+  CHECK(version(echo) == actors::local_link_version);
+  CHECK(version(reference()) == 0);
+  meet();
+  CHECK(version(reference()) == link_version_max);
+  kill(b);
+  system.advance(2s);
+  CHECK(version(reference()) == 0);
+}
+
+TEST_CASE_FIXTURE(fixture, "links_actor: a burst of messages arrives in order") {
+  meet();
+  const auto to = reference();
+  auto sent = std::vector<std::string>{};
+  for (auto i = 0; i < 300; ++i) { // More than one buffer takes.
+    sent.push_back(std::to_string(i) + std::string(500, 'x'));
+    caf::anon_send(to, word{sent.back()});
+  }
+  system.settle();
+  CHECK(log.words == sent);
+}
+
+TEST_CASE_FIXTURE(
+  fixture, "link_carrier: only the first message that waits wakes the link") {
+  auto wakes = 0;
+  const auto counting = system.spawn([&wakes](caf::event_based_actor*) {
+    return caf::behavior{[&wakes](link_carry) { ++wakes; }};
+  });
+  auto carrier = link_carrier{caf::actor_cast<link_actor>(counting), nullptr, 1'000};
+  const auto taken_after = [&](int count) {
+    for (auto i = 0; i < count; ++i)
+      carrier.carry({});
+    system.settle();
+    auto result = std::vector<actors::outgoing>{};
+    carrier.take(result);
+    return result.size();
+  };
+  CHECK(taken_after(64) == 64);
+  CHECK(wakes == 1);
+  CHECK(taken_after(1) == 1);
+  CHECK(wakes == 2);
+  carrier.close();
+  CHECK(taken_after(1) == 0);
+}
+
+TEST_CASE_FIXTURE(
+  fixture, "links_actor: malformed content ends the link, and both ends know why") {
+  meet();
+  caf::anon_send(caf::actor_cast<caf::actor>(reference()), garbled{});
+  system.settle();
+  for (const auto* x : {&a, &b}) {
+    REQUIRE_FALSE(x->news.empty());
+    CHECK(x->news[0].kind == link::news_kind::lost);
+    CHECK(sentence_of(x->news[0].why) == "the link broke: garbled");
+  }
 }
 
 TEST_CASE_FIXTURE(fixture, "links_actor: a request dials a peer whose address is known") {

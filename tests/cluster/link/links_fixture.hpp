@@ -24,6 +24,9 @@ struct word {
   std::string text;
 };
 
+/// A message whose bytes never parse.
+struct garbled {};
+
 /// A message without a codec.
 struct whisper {
   std::string text;
@@ -32,6 +35,7 @@ struct whisper {
 } // namespace troupe::cluster::links_test
 
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::cluster::links_test::word)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::cluster::links_test::garbled)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::cluster::links_test::whisper)
 
 namespace troupe::cluster::links_test {
@@ -116,6 +120,10 @@ inline void add_codecs(actors::message_codecs& codecs) {
   codecs.add<word>(
     "test.word", lane::bulk, [](const word& x) { return x.text; },
     [](std::string_view bytes) -> expected<word> { return word{std::string{bytes}}; });
+  codecs.add<garbled>(
+    "test.garbled", lane::bulk, [](const garbled&) { return std::string{}; },
+    [](std::string_view) -> expected<garbled> { return fail(ec::malformed, "garbled"); });
+  codecs.end_link_if_malformed<garbled>();
   codecs.tell_undelivered<word>([](const word& x, const error& why) {
     return word{std::string{to_string(code_of(why))} + ": " + x.text};
   });
