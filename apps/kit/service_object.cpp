@@ -47,10 +47,11 @@ duration bounded(std::chrono::milliseconds x) {
 template <class T>
 class replaced {
 public:
-  replaced(T& what, T value) : what_{what}, before_{std::exchange(what, value)} {}
+  replaced(T& what, T value)
+      : what_{what}, before_{std::exchange(what, std::move(value))} {}
   replaced(const replaced&) = delete;
   replaced& operator=(const replaced&) = delete;
-  ~replaced() { what_ = before_; }
+  ~replaced() { what_ = std::move(before_); }
 
 private:
   T& what_;
@@ -213,9 +214,9 @@ void service_object::run(
           content != nullptr ? router::write_content(form, *content)
                              : expected<std::string>{to_error(*why)});
       };
+  const auto begin = x.arrived.taken_at ? *x.arrived.taken_at : runtime_.now();
   const auto scope = replaced{
-    answering_,
-    answered_call{x.id, x.trace, runtime_.now() + x.remaining, x.attachments}};
+    answering_, answered_call{x.id, x.trace, begin + x.remaining, x.attachments}};
   held_.around([&] { what.run(*object_, std::move(request), answer); });
 }
 
@@ -314,7 +315,7 @@ void service_object::cancel(std::uint64_t call) {
 
 void service_object::answered(std::uint64_t number, expected<router::call_answer> x) {
   const auto call = calls_.extract(number);
-  const auto scope = replaced{answering_, call.mapped().on_behalf_of};
+  const auto scope = replaced{answering_, std::move(call.mapped().on_behalf_of)};
   held_.around([&] {
     call.mapped().done(
       x ? outcome<std::string>{std::move(x->content)}

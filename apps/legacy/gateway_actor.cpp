@@ -108,6 +108,8 @@ consumer_actor::behavior_type make_consumer(
     [calls](const routes_changed& x) { calls->on(x); },
     [calls](const provider_lost& x) { calls->on(x); },
     [calls](invocation_result& x) { calls->on(x); },
+    [calls](result_batch& x) { calls->on(x); },
+    [calls](send_held x) { calls->on(x); },
     [calls](caf::tick_atom, std::uint64_t number) { calls->tick(number); },
   };
 }

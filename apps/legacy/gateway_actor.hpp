@@ -43,7 +43,8 @@ using consumer_actor = caf::typed_actor<
   caf::replies_to<call_request>::with<call_answer>,
   // See service_client_parts.
   caf::reacts_to<routes_changed>, caf::reacts_to<provider_lost>,
-  caf::reacts_to<invocation_result>, caf::reacts_to<caf::tick_atom, std::uint64_t>>;
+  caf::reacts_to<invocation_result>, caf::reacts_to<result_batch>,
+  caf::reacts_to<send_held>, caf::reacts_to<caf::tick_atom, std::uint64_t>>;
 
 struct consumer_state {
   consumer_state() = default;

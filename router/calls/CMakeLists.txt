@@ -2,6 +2,8 @@ troupe_library(NAME router_calls
   SOURCES
     admission.cpp
     authorizer_wire.cpp
+    batch_bytes.cpp
+    batcher_actor.cpp
     call_config.cpp
     call_errors.cpp
     call_lines.cpp

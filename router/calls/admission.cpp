@@ -47,7 +47,12 @@ error admission::arrive(std::size_t method, invocation& x, time_point now) {
   auto full = acquire(method);
   if (full && (!x.keyed || waiting >= calls_max_))
     return full;
-  x.arrived = {.at = now, .cost = cost, .waits = true, .counted = !full};
+  x.arrived = {
+    .at = now,
+    .cost = cost,
+    .cost_is_known = methods_[method].cost_is_known.load(unordered),
+    .waits = true,
+    .counted = !full};
   waiting_.fetch_add(1, unordered);
   waiting_cost_.fetch_add(cost.count(), unordered);
   return {};
@@ -114,6 +119,7 @@ void admission::returned(std::size_t method, time_point now) {
   auto& of = methods_[method];
   of.usual.add(now - began_);
   of.cost.store(of.usual.value(), unordered);
+  of.cost_is_known.store(of.usual.is_known(), unordered);
 }
 
 } // namespace troupe::router

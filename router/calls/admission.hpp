@@ -83,6 +83,7 @@ private:
     std::atomic<std::uint32_t> calls_max{0};
     std::atomic<std::uint32_t> calls{0};
     std::atomic<duration> cost{duration::zero()}; // That of `usual`, for other threads.
+    std::atomic<bool> cost_is_known{false};
     usual_time usual;
   };
 

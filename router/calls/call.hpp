@@ -75,7 +75,8 @@ struct call_request {
 /// What the provider's node notes when a call arrives (admission.hpp). It does not travel.
 struct arrival {
   std::optional<time_point> at{};
-  duration cost{};      ///< How long the call is expected to keep the provider's thread.
+  duration cost{}; ///< How long the call is expected to keep the provider's thread.
+  bool cost_is_known = false;
   bool waits = false;   ///< It is one of the waiting calls.
   bool counted = false; ///< It counts towards the limits.
   /// When its wait ended. `invocation::remaining` counts from then.

@@ -1,6 +1,7 @@
 #include "router/calls/call_wire.hpp"
 
 #include "cluster/model/uuid_wire.hpp"
+#include "router/calls/batch_bytes.hpp"
 #include "router/calls/messages.hpp"
 #include "router/calls/router.pb.h"
 
@@ -29,6 +30,36 @@ template <class Message>
 bool parse(std::string_view bytes, Message& out) {
   return bytes.size() <= std::numeric_limits<int>::max()
          && out.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()));
+}
+
+// Nobody repeats an invocation before its deadline: another provider may take it now.
+invocation_result undelivered_call(const invocation& x, const error& why) {
+  return {
+    .id = x.id,
+    .attempt = x.attempt,
+    .outcome = outcome::not_executed,
+    .content = {},
+    .code = code_of(why),
+    .why = sentence_of(why)};
+}
+
+result_batch undelivered_calls(const call_batch& x, const error& why) {
+  auto result = result_batch{};
+  for (const auto& call : x.calls)
+    result.results.push_back(undelivered_call(call, why));
+  return result;
+}
+
+void register_batch_codecs(actors::message_codecs& codecs) {
+  codecs.add<call_batch>(
+    "troupe.calls", actors::lane::bulk, [](const call_batch& x) { return encode(x); },
+    decode_call_batch);
+  codecs.tell_undelivered<call_batch>(undelivered_calls);
+  codecs.end_link_if_malformed<call_batch>();
+  codecs.add<result_batch>(
+    "troupe.results", actors::lane::bulk, [](const result_batch& x) { return encode(x); },
+    decode_result_batch);
+  codecs.end_link_if_malformed<result_batch>();
 }
 
 } // namespace
@@ -141,16 +172,7 @@ void register_codecs(actors::message_codecs& codecs) {
   codecs.add<invocation>(
     "troupe.router.invocation", actors::lane::bulk,
     [](const invocation& x) { return encode(x); }, decode_invocation);
-  // Nobody repeats an invocation before its deadline: another provider may take it now.
-  codecs.tell_undelivered<invocation>([](const invocation& x, const error& why) {
-    return invocation_result{
-      .id = x.id,
-      .attempt = x.attempt,
-      .outcome = outcome::not_executed,
-      .content = {},
-      .code = code_of(why),
-      .why = sentence_of(why)};
-  });
+  codecs.tell_undelivered<invocation>(undelivered_call);
   codecs.add<invocation_result>(
     "troupe.router.result", actors::lane::bulk,
     [](const invocation_result& x) { return encode(x); }, decode_result);
@@ -160,6 +182,7 @@ void register_codecs(actors::message_codecs& codecs) {
   codecs.add<stream_credit>(
     "troupe.router.credit", actors::lane::bulk,
     [](const stream_credit& x) { return encode(x); }, decode_credit);
+  register_batch_codecs(codecs);
 }
 
 } // namespace troupe::router

@@ -217,15 +217,7 @@ void call(
 void invoke(
   const parts::asked& in, const v1::InvokeCommand& x,
   const parts::answer<v1::InvokeCommand>& to) {
-  auto what = external_call{
-    .service = x.service(),
-    .method = x.method(),
-    .content = x.request(),
-    .form = content_form::protobuf,
-    .idempotent = x.idempotent(),
-    .attachments = {x.attachments().begin(), x.attachments().end()}};
-  if (x.has_deadline_ns())
-    what.deadline = duration{x.deadline_ns()};
+  auto what = protobuf_call_of(x);
   if (!cluster::uuid_from_wire(x.ticket(), what.ticket)) {
     to.fail(fail(ec::malformed, "a ticket has 16 bytes"));
     return;

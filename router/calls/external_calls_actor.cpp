@@ -379,6 +379,8 @@ external_calls_actor::behavior_type make_external_calls(
     [state](const routes_changed& x) { state->hear(x); },
     [state](const provider_lost& x) { state->hear(x); },
     [state](invocation_result& x) { state->hear(x); },
+    [state](result_batch& x) { state->hear(x); },
+    [state](send_held x) { state->hear(x); },
     [state](caf::tick_atom, std::uint64_t number) { state->tick(number); },
   };
 }

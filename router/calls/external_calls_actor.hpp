@@ -63,6 +63,21 @@ struct external_call {
   std::optional<time_point> arrived{}; ///< Set by the mailbox of the actor.
 };
 
+/// The call that a request in Protobuf asks for, such as an `InvokeCommand`. Checks nothing.
+template <class Command>
+[[nodiscard]] external_call protobuf_call_of(const Command& x) {
+  auto result = external_call{
+    .service = x.service(),
+    .method = x.method(),
+    .content = x.request(),
+    .form = content_form::protobuf,
+    .idempotent = x.idempotent(),
+    .attachments = {x.attachments().begin(), x.attachments().end()}};
+  if (x.has_deadline_ns())
+    result.deadline = duration{x.deadline_ns()};
+  return result;
+}
+
 struct external_answer {
   error why; ///< None if the call has succeeded.
   std::string content;
@@ -117,7 +132,8 @@ using external_calls_actor = caf::typed_actor<
   caf::replies_to<atom::idle>::with<caf::ok_atom>,
   // See service_client_parts.
   caf::reacts_to<routes_changed>, caf::reacts_to<provider_lost>,
-  caf::reacts_to<invocation_result>, caf::reacts_to<caf::tick_atom, std::uint64_t>>;
+  caf::reacts_to<invocation_result>, caf::reacts_to<result_batch>,
+  caf::reacts_to<send_held>, caf::reacts_to<caf::tick_atom, std::uint64_t>>;
 
 class external_calls_state {
 public:

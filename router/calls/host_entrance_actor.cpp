@@ -5,6 +5,7 @@
 #include "router/calls/messages.hpp"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include <caf/abstract_actor.hpp>
@@ -21,6 +22,31 @@ constexpr auto overload_condition = "provider_overloaded";
 constexpr auto overload_calls_min = 5U;
 constexpr auto overload_period = duration{std::chrono::seconds{15}};
 
+// How long the calls of one message may keep the host's thread.
+constexpr auto batch_cost_max = duration{std::chrono::microseconds{250}};
+
+duration share_of_batch(const arrival& x) {
+  return is_short(x) ? x.cost : batch_cost_max;
+}
+
+/// Moves calls from the front of `x` into parts, until the rest is short enough.
+std::vector<call_batch> split_by_cost(call_batch& x) {
+  auto result = std::vector<call_batch>{};
+  auto first = x.calls.begin();
+  auto cost = duration::zero();
+  for (auto next = first; next != x.calls.end(); ++next) {
+    const auto share = share_of_batch(next->arrived);
+    if (next != first && (cost + share > batch_cost_max || cost == batch_cost_max)) {
+      result.push_back({{std::make_move_iterator(first), std::make_move_iterator(next)}});
+      first = next;
+      cost = duration::zero();
+    }
+    cost += share;
+  }
+  x.calls.erase(x.calls.begin(), first);
+  return result;
+}
+
 void send_result(const caf::strong_actor_ptr& to, invocation_result x) {
   if (to)
     to->enqueue(
@@ -28,6 +54,8 @@ void send_result(const caf::strong_actor_ptr& to, invocation_result x) {
 }
 
 } // namespace
+
+bool is_short(const arrival& x) { return x.cost_is_known && x.cost < batch_cost_max; }
 
 void host_entrance::open(
   const actors::actor_context* context, std::string service,
@@ -61,9 +89,28 @@ void host_entrance::close() {
 bool host_entrance::arrives(invocation& x, const caf::strong_actor_ptr& from) {
   x.arrived = {};
   const auto reached = phase_.load();
-  if (reached == phase::closed)
-    return true;
-  const auto now = context_->clock->now();
+  return reached == phase::closed || admit(x, from, reached, context_->clock->now());
+}
+
+std::vector<call_batch>
+host_entrance::arrives(call_batch& x, const caf::strong_actor_ptr& from) {
+  if (const auto reached = phase_.load(); reached != phase::closed) {
+    const auto now = context_->clock->now();
+    auto kept = x.calls.begin();
+    for (auto& call : x.calls) {
+      if (!admit(call, from, reached, now))
+        continue;
+      if (&call != &*kept)
+        *kept = std::move(call);
+      ++kept;
+    }
+    x.calls.erase(kept, x.calls.end());
+  }
+  return split_by_cost(x);
+}
+
+bool host_entrance::admit(
+  invocation& x, const caf::strong_actor_ptr& from, phase reached, time_point now) {
   x.arrived.at = now;
   if (reached == phase::open)
     return true;
@@ -80,7 +127,7 @@ bool host_entrance::arrives(invocation& x, const caf::strong_actor_ptr& from) {
     return true;
   statistics_[method]->refused(code_of(why));
   shed(why);
-  refuse(x, from, outcome::not_executed, why);
+  send_result(from, refusal_of(x, outcome::not_executed, why));
   return false;
 }
 
@@ -103,8 +150,8 @@ void host_entrance::describe(
     }});
 }
 
-void host_entrance::refuse(
-  const invocation& x, const caf::strong_actor_ptr& to, outcome how, const error& why) {
+invocation_result
+host_entrance::refusal_of(const invocation& x, outcome how, const error& why) {
   auto lock = std::unique_lock{mutex_};
   const auto suppressed = lines_.take(context_->clock->now());
   lock.unlock();
@@ -113,8 +160,7 @@ void host_entrance::refuse(
       "a call was refused", "trace", x.trace, "service", service_, "method", x.method,
       "caller", caller_of(x).empty() ? anonymous_caller : caller_of(x), "node", x.node,
       "why", why, "suppressed", *suppressed);
-  send_result(
-    to, {x.id, x.attempt, how, {}, code_of(why), sentence_of(why), subject_of(why)});
+  return {x.id, x.attempt, how, {}, code_of(why), sentence_of(why), subject_of(why)};
 }
 
 // -- the trouble

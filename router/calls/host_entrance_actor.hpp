@@ -29,6 +29,9 @@
 
 namespace troupe::router {
 
+/// Whether a call is known to keep its provider's thread only for a moment.
+[[nodiscard]] bool is_short(const arrival& x);
+
 class host_entrance {
 public:
   /// @pre `host` owns this object.
@@ -49,8 +52,15 @@ public:
   /// Returns false if `x` is answered already.
   [[nodiscard]] bool arrives(invocation& x, const caf::strong_actor_ptr& from);
 
-  void refuse(
-    const invocation& x, const caf::strong_actor_ptr& to, outcome how, const error& why);
+  /// Removes the calls that are answered already, which may be all. A batch that would keep the
+  /// host's thread for long is split, because other actors get their turn only between
+  /// messages. Returns the parts that go before the rest in `x`.
+  [[nodiscard]] std::vector<call_batch>
+  arrives(call_batch& x, const caf::strong_actor_ptr& from);
+
+  /// Logs that `x` is refused, and returns its result.
+  [[nodiscard]] invocation_result
+  refusal_of(const invocation& x, outcome how, const error& why);
 
   /// Counts a call that the host had no room or no time for.
   void shed(const error& why);
@@ -69,6 +79,8 @@ public:
 private:
   enum class phase : std::uint8_t { closed, open, serving };
 
+  [[nodiscard]] bool
+  admit(invocation& x, const caf::strong_actor_ptr& from, phase reached, time_point now);
   void describe(std::size_t method, const invocation& x, const caf::strong_actor_ptr& to);
   void raise_trouble();
   void review_trouble();

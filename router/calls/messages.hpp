@@ -30,6 +30,12 @@ struct call_finished {
   error why; ///< None: it has succeeded.
 };
 
+/// From a `batcher` to its owner: the turn is over.
+struct send_held {};
+
+/// The timer of a `batcher`.
+struct held_too_long {};
+
 /// Something that a service does after a while.
 struct service_timer {
   std::function<void()> what;
@@ -84,6 +90,10 @@ struct unwatch_routes {
 
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::invocation)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::invocation_result)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::call_batch)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::result_batch)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::send_held)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::held_too_long)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::cancellation)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::stream_credit)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::call_finished)

@@ -7,12 +7,12 @@ namespace troupe::router {
 
 void responder::operator()(expected<std::string> result) const {
   if (!once_->answered.exchange(true))
-    once_->to(std::move(result));
+    once_->pass_on(std::move(result));
 }
 
-responder::once::~once() {
+void responder::once::fail_unless_answered() {
   if (!answered)
-    to(fail(ec::internal, "the handler ended without an answer"));
+    pass_on(fail(ec::internal, "the handler ended without an answer"));
 }
 
 const method_definition*

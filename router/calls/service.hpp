@@ -16,6 +16,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -27,20 +28,37 @@ class responder {
 public:
   using sink = std::function<void(expected<std::string>)>;
 
-  explicit responder(sink to) : once_{std::make_shared<once>(std::move(to))} {}
+  /// @param to Is called as a `sink` is.
+  template <class Sink, class = std::enable_if_t<!std::is_same_v<Sink, responder>>>
+  explicit responder(Sink to) : once_{std::make_shared<once_to<Sink>>(std::move(to))} {}
 
   /// Answers. Later answers are ignored.
   void operator()(expected<std::string> result) const;
 
 private:
   struct once {
-    explicit once(sink x) : to{std::move(x)} {}
+    once() = default;
     once(const once&) = delete;
     once& operator=(const once&) = delete;
-    ~once();
+    virtual ~once() = default;
 
-    sink to;
+    virtual void pass_on(expected<std::string>&& result) = 0;
+    void fail_unless_answered();
+
     std::atomic<bool> answered = false;
+  };
+
+  // Has the function in the same allocation.
+  template <class Sink>
+  struct once_to final : once {
+    explicit once_to(Sink x) : to{std::move(x)} {}
+    once_to(const once_to&) = delete;
+    once_to& operator=(const once_to&) = delete;
+    ~once_to() override { fail_unless_answered(); }
+
+    void pass_on(expected<std::string>&& result) override { to(std::move(result)); }
+
+    Sink to;
   };
 
   std::shared_ptr<once> once_;

@@ -1,6 +1,7 @@
 #include "router/calls/service_client.hpp"
 
 #include "actors/base/assert.hpp"
+#include "router/calls/batcher_actor.hpp"
 #include "router/calls/call_key.hpp"
 #include "router/data/entity_master.hpp"
 #include "router/rules/authorizer.hpp"
@@ -24,6 +25,8 @@ constexpr auto tick_interval_min = duration{5ms};
 
 // A service that was not called for this long is forgotten.
 constexpr auto idle_max = duration{1min};
+
+constexpr auto spare_outputs_max = std::size_t{3};
 
 call_side side_of(call_side node, std::string service) {
   node.service = std::move(service);
@@ -53,9 +56,17 @@ std::string name_of(const service_routes* from, const target_load* provider) {
 
 service_client::service_client(
   const service_client_environment* environment, std::string service,
-  random_source random, const service_client_parts& owner)
+  random_source random, const service_client_parts& owner, batcher* sender)
     : environment_{environment}, who_{side_of(environment->here, std::move(service))},
-      random_{random}, owner_{owner.address()}, lines_{environment->calls.slow_after} {}
+      random_{random}, owner_{owner.address()},
+      own_sender_{
+        sender != nullptr ? nullptr
+                          : std::make_unique<batcher>(
+                            caf::actor_cast<caf::strong_actor_ptr>(owner).get())},
+      sender_{sender != nullptr ? sender : own_sender_.get()},
+      lines_{environment->calls.slow_after} {}
+
+service_client::~service_client() { sender_->flush(); }
 
 service_client::called_service*
 service_client::find(const std::string& service, time_point now) {
@@ -81,6 +92,11 @@ service_client::find(const std::string& service, time_point now) {
   return result;
 }
 
+service_client::called_service* service_client::find(const caller_id& x) {
+  const auto found = callers_.find(x);
+  return found != callers_.end() ? found->second : nullptr;
+}
+
 void service_client::find_entities(call_table& with) const {
   if (const auto* data = environment_->data)
     with.find_entities_with([data, known = data->read()](
@@ -99,11 +115,11 @@ service_client::call(const std::string& service, call_request x, call_ended done
     return {};
   }
   to->last_call = now;
-  auto out = std::exchange(spare_, {});
-  const auto number = to->calls.call(std::move(x), std::move(done), now, out);
+  auto out = empty_output();
+  const auto number = to->calls.call(std::move(x), std::move(done), now, *out);
   const auto result = call_id{to->calls.self(), number};
   plan_tick(to->calls.next_deadline());
-  perform(*to, out, now);
+  perform(*to, std::move(out), now);
   return result;
 }
 
@@ -172,19 +188,19 @@ void service_client::cancel(const call_id& x) {
   if (caller == callers_.end())
     return;
   const auto now = environment_->context->clock->now();
-  auto out = std::exchange(spare_, {});
+  auto out = empty_output();
   auto& service = *caller->second;
-  service.calls.cancel(x.number, now, out);
-  perform(service, out, now);
+  service.calls.cancel(x.number, now, *out);
+  perform(service, std::move(out), now);
 }
 
 void service_client::credit(const call_id& x, std::uint64_t consumed) {
   const auto caller = callers_.find(x.caller);
   if (caller == callers_.end())
     return;
-  auto out = std::exchange(spare_, {});
-  caller->second->calls.credit(x.number, consumed, out);
-  perform(*caller->second, out, environment_->context->clock->now());
+  auto out = empty_output();
+  caller->second->calls.credit(x.number, consumed, *out);
+  perform(*caller->second, std::move(out), environment_->context->clock->now());
 }
 
 void service_client::plan_tick(time_point when) {
@@ -203,13 +219,13 @@ void service_client::on(const routes_changed& x) {
   auto& service = *found->second;
   service.routes = x.now;
   const auto now = environment_->context->clock->now();
-  auto out = std::exchange(spare_, {});
-  service.calls.routes_are(x.now->choices, now, out);
+  auto out = empty_output();
+  service.calls.routes_are(x.now->choices, now, *out);
   plan_tick(service.calls.next_deadline()); // Settings may have changed it.
   // First these, because a callback of a call may lead to the end of `service`.
   for (const auto& tell : std::exchange(service.awaiting_routes, {}))
     tell();
-  perform(service, out, now);
+  perform(service, std::move(out), now);
 }
 
 void service_client::on(const provider_lost& x) {
@@ -218,22 +234,35 @@ void service_client::on(const provider_lost& x) {
     return;
   auto& service = *found->second;
   const auto now = environment_->context->clock->now();
-  auto out = std::exchange(spare_, {});
-  service.calls.lost(*x.provider, x.why, now, out);
+  auto out = empty_output();
+  service.calls.lost(*x.provider, x.why, now, *out);
   plan_tick(service.calls.next_deadline());
-  perform(service, out, now);
+  perform(service, std::move(out), now);
 }
 
-void service_client::on(invocation_result& x) {
-  const auto caller = callers_.find(x.id.caller);
-  if (caller == callers_.end())
-    return;
-  auto& service = *caller->second;
-  const auto now = environment_->context->clock->now();
-  auto out = std::exchange(spare_, {});
-  service.calls.answered(std::move(x), now, out);
-  plan_tick(service.calls.next_deadline());
-  perform(service, out, now);
+void service_client::on(invocation_result& x) { take_results({&x, 1}); }
+
+void service_client::on(result_batch& x) { take_results(x.results); }
+
+void service_client::on(send_held) { sender_->end_turn(); }
+
+// The results of one caller share a reading of the clock, because their callbacks run after
+// all of them.
+void service_client::take_results(std::span<invocation_result> results) {
+  for (auto next = results.begin(); next != results.end();) {
+    const auto caller = next->id.caller;
+    auto* service = find(caller);
+    if (service == nullptr) {
+      ++next;
+      continue;
+    }
+    const auto now = environment_->context->clock->now();
+    auto out = empty_output();
+    for (; next != results.end() && next->id.caller == caller; ++next)
+      service->calls.answered(std::move(*next), now, *out);
+    plan_tick(service->calls.next_deadline());
+    perform(*service, std::move(out), now);
+  }
 }
 
 void service_client::tick(std::uint64_t number) {
@@ -278,32 +307,42 @@ void service_client::forget(time_point now, duration idle_for) {
 
 // -- output
 
-void service_client::perform(
-  called_service& service, call_table::output& out, time_point now) {
-  send(service, out, now);
-  end(out);
+service_client::output_ptr service_client::empty_output() {
+  if (spares_.empty())
+    return std::make_unique<call_table::output>();
+  auto result = std::move(spares_.back());
+  spares_.pop_back();
+  return result;
+}
+
+void service_client::perform(called_service& service, output_ptr out, time_point now) {
+  send(service, *out, now);
+  end(*out);
+  if (spares_.size() < spare_outputs_max)
+    spares_.push_back(std::move(out));
 }
 
 void service_client::send(
   called_service& service, call_table::output& out, time_point now) {
+  if (!out.withdrawals.empty())
+    sender_->flush();
   for (const auto& x : out.withdrawals)
     if (const auto i = index_of(*service.routes, x.provider.get());
         i < service.routes->references.size())
       caf::anon_send(caf::actor_cast<callee>(service.routes->references[i]), x.what);
-  if (!out.sends.empty()) {
-    const auto self = caf::actor_cast<caf::strong_actor_ptr>(owner_);
-    for (auto& [provider, what] : out.sends)
-      service.routes->references[provider]->enqueue(
-        self, caf::make_message_id(), caf::make_message(std::move(what)), nullptr);
-  }
+  for (auto& [provider, what] : out.sends)
+    sender_->send(service.routes->references[provider], std::move(what));
+  if (!out.credits.empty())
+    sender_->flush();
   for (const auto& x : out.credits)
     if (const auto i = index_of(*service.routes, x.provider.get());
         i < service.routes->references.size())
       service.routes->references[i]->enqueue(
         caf::actor_cast<caf::strong_actor_ptr>(owner_), caf::make_message_id(),
         caf::make_message(x.what), nullptr);
-  for (auto& x : std::exchange(out.stores, {}))
-    store(service, std::move(x), out);
+  if (!out.stores.empty())
+    for (auto& x : std::exchange(out.stores, {}))
+      store(service, std::move(x), out);
   for (const auto& x : out.endings)
     log_end(service, x, now);
 }
@@ -337,7 +376,6 @@ void service_client::end(call_table::output& out) {
   out.credits.clear();
   out.messages.clear();
   out.endings.clear();
-  spare_ = std::move(out);
 }
 
 void service_client::log_end(

@@ -1,7 +1,8 @@
 /// Calls services from within an actor: a member of its state.
 ///
 /// A call goes from the actor straight to a provider, which the client picks from the routes
-/// that the node's service router publishes. No other actor handles it.
+/// that the node's service router publishes. No other actor handles it. The calls of a turn
+/// to one provider share a message (batcher_actor.hpp).
 ///
 /// The client subscribes to the routes of a service at the first call, and ends the
 /// subscription when it has not called the service for a minute.
@@ -22,6 +23,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -30,10 +32,13 @@
 
 namespace troupe::router {
 
+class batcher;
+
 /// The messages that an actor with a `service_client` must accept and pass to it.
 using service_client_parts = caf::typed_actor<
   caf::reacts_to<routes_changed>, caf::reacts_to<provider_lost>,
-  caf::reacts_to<invocation_result>,
+  caf::reacts_to<invocation_result>, caf::reacts_to<result_batch>,
+  caf::reacts_to<send_held>,
   // The client's timer.
   caf::reacts_to<caf::tick_atom, std::uint64_t>>;
 
@@ -56,12 +61,14 @@ public:
   static constexpr std::size_t services_max = 1'000;
 
   /// @param service Name of the calling service. Empty if the caller is no service.
+  /// @param sender The owner's, if it has one. It must outlive the client.
   /// @pre `owner` is the actor whose state this is in.
   service_client(
     const service_client_environment* environment, std::string service,
-    random_source random, const service_client_parts& owner);
+    random_source random, const service_client_parts& owner, batcher* sender = nullptr);
   service_client(const service_client&) = delete;
   service_client& operator=(const service_client&) = delete;
+  ~service_client();
 
   /// Calls `service`, written `group/interface:version`. `done` may run before this returns.
   /// It gets what the handler failed with, or ec::deadline_exceeded, ec::link_lost,
@@ -100,6 +107,8 @@ public:
   void on(const routes_changed& x);
   void on(const provider_lost& x);
   void on(invocation_result& x);
+  void on(result_batch& x);
+  void on(send_held);
   void tick(std::uint64_t number);
 
   /// Calls under way, without open streams, which may never end.
@@ -115,13 +124,18 @@ private:
     std::vector<std::function<void()>> awaiting_routes{};
   };
 
+  using output_ptr = std::unique_ptr<call_table::output>;
+
+  [[nodiscard]] output_ptr empty_output();
   [[nodiscard]] called_service* find(const std::string& service, time_point now);
+  [[nodiscard]] called_service* find(const caller_id& x);
+  void take_results(std::span<invocation_result> results);
   void find_entities(call_table& with) const;
   [[nodiscard]] call_table make_table(const std::string& service, random_source random);
-  void perform(called_service& service, call_table::output& out, time_point now);
+  void perform(called_service& service, output_ptr out, time_point now);
   void send(called_service& service, call_table::output& out, time_point now);
   void store(called_service& service, invocation x, call_table::output& out);
-  void end(call_table::output& out);
+  static void end(call_table::output& out);
   void
   log_end(const called_service& service, const call_table::ending& x, time_point now);
   void forget(time_point now, duration idle_for);
@@ -130,12 +144,15 @@ private:
   const service_client_environment* environment_;
   call_side who_;
   random_source random_;
-  caf::actor_addr owner_; // Weak: the owner holds this.
+  caf::actor_addr owner_;               // Weak: the owner holds this.
+  std::unique_ptr<batcher> own_sender_; // Null if the owner has one.
+  batcher* sender_;
   call_lines lines_;
   std::map<std::string, std::unique_ptr<called_service>, std::less<>> services_;
   /// Each service has an id as its caller. Calls with a key have one each.
   std::multimap<caller_id, called_service*> callers_;
-  call_table::output spare_; // Keeps its memory from one event to the next.
+  // Keep their memory from one event to the next. Callbacks make calls, so events are nested.
+  std::vector<output_ptr> spares_;
   actors::wake_timer timer_;
 };
 

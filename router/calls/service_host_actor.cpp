@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <atomic>
 #include <exception>
+#include <typeinfo>
 #include <utility>
 
 #include <caf/actor_cast.hpp>
@@ -47,12 +48,30 @@ std::string host_name(const registry::service_name& service, std::uint32_t insta
 }
 
 void service_host::enqueue(caf::mailbox_element_ptr what, caf::execution_unit* unit) {
-  auto& content = what->content();
-  if (
-    content.size() == 1 && content.match_element<invocation>(0)
-    && !entrance_.arrives(content.get_mutable_as<invocation>(0), what->sender))
-    return;
-  stateful_actor::enqueue(std::move(what), unit);
+  if (enters(*what, unit))
+    stateful_actor::enqueue(std::move(what), unit);
+}
+
+bool service_host::enters(caf::mailbox_element& x, caf::execution_unit* unit) {
+  auto& content = x.content();
+  const auto* type = content.size() == 1 ? content.type(0).second : nullptr;
+  if (type == nullptr)
+    return true;
+  if (*type == typeid(invocation))
+    return entrance_.arrives(content.get_mutable_as<invocation>(0), x.sender);
+  if (*type == typeid(call_batch)) {
+    // `x` keeps the last part, so a link gets its credit back when all parts are handled.
+    auto& batch = content.get_mutable_as<call_batch>(0);
+    for (auto& part : entrance_.arrives(batch, x.sender))
+      stateful_actor::enqueue(
+        caf::make_mailbox_element(x.sender, caf::make_message_id(), {}, std::move(part)),
+        unit);
+    return !batch.calls.empty();
+  }
+  if (*type != typeid(held_too_long))
+    return true;
+  sender_.flush_overdue();
+  return false;
 }
 
 service_host_state::~service_host_state() {
@@ -62,18 +81,21 @@ service_host_state::~service_host_state() {
 }
 
 void service_host_state::start(
-  host_entrance& entrance, const service_host_environment* environment,
+  host_entrance& entrance, batcher& sender, const service_host_environment* environment,
   service_definition service, std::uint32_t instance, random_source random) {
   environment_ = environment;
   service_ = std::move(service);
   name_ = to_string(service_.name);
   entrance_ = &entrance;
+  sender_ = &sender;
+  sender.guard_with(context().clock);
   entrance.open(&context(), name_, environment->troubles);
   keyed_.emplace(environment->config);
   lines_.emplace(environment->config.slow_after);
   authorizations_.emplace(environment->authorizers);
   calls_.emplace(
-    environment->calls, name_, random, caf::actor_cast<service_client_parts>(self_));
+    environment->calls, name_, random, caf::actor_cast<service_client_parts>(self_),
+    sender_);
   if (service_.entity_field != 0 && environment->shards != nullptr)
     data_.emplace(
       *this, environment->shards, random.fork(),
@@ -92,7 +114,7 @@ void service_host_state::start(
 
 // Most answers come in the thread of the host. They need no message.
 template <class Event>
-void service_host_state::take(const Event& event) {
+void service_host_state::take(const Event& event, std::size_t count) {
   struct turn {
     explicit turn(std::atomic<const void*>& x)
         : thread{x}, before{x.load(std::memory_order_relaxed)} {
@@ -105,6 +127,7 @@ void service_host_state::take(const Event& event) {
     const void* before;
   };
   const auto now_here = turn{entrance_->running_in};
+  sender_->begin_event(count > 1 || !self_->mailbox().empty());
   event();
   end_if_finished();
 }
@@ -203,8 +226,17 @@ void service_host_state::register_provider(std::uint32_t instance) {
 
 // -- calls
 
-void service_host_state::on(invocation& x) {
-  const auto at = now();
+// A call begins when the one before it has returned, which saves a reading of the clock.
+void service_host_state::on(call_batch& x) {
+  returned_at_.reset();
+  for (auto& call : x.calls) {
+    const auto at = returned_at_ ? *returned_at_ : now();
+    returned_at_.reset();
+    serve(call, at);
+  }
+}
+
+void service_host_state::serve(invocation& x, time_point at) {
   x.remaining -= at - x.arrived.at.value_or(at);
   x.arrived.taken_at = at;
   const auto* method = find_method(service_, x.method);
@@ -212,7 +244,7 @@ void service_host_state::on(invocation& x) {
     auto result = refusal(
       x, outcome::failed, ec::not_found, name_ + " has no method '" + x.method + "'");
     log_end(x.trace, x.method, {}, result, at);
-    reply({self_->current_sender(), x.attempt}, std::move(result));
+    reply(asker_of(x), std::move(result));
     return;
   }
   auto taken = taken_call{*method, entrance_->load().take(index_of(*method), x, at), at};
@@ -239,11 +271,10 @@ void service_host_state::on_keyed(const invocation& x, taken_call& taken) {
       run(x, taken);
       break;
     case keyed_calls::verdict::running:
-      running_.find(number_of(x.id))
-        ->others.push_back({self_->current_sender(), x.attempt});
+      running_.find(number_of(x.id))->others.push_back(asker_of(x));
       break;
     case keyed_calls::verdict::finished:
-      reply({self_->current_sender(), x.attempt}, std::move(*known.result));
+      reply(asker_of(x), std::move(*known.result));
       break;
   }
 }
@@ -284,7 +315,7 @@ error service_host_state::overload(const invocation& x, taken_call& taken) {
 }
 
 void service_host_state::refuse(const invocation& x, outcome how, const error& why) {
-  entrance_->refuse(x, self_->current_sender(), how, why);
+  reply(asker_of(x), entrance_->refusal_of(x, how, why));
 }
 
 void service_host_state::run(const invocation& x, taken_call& taken) {
@@ -306,7 +337,7 @@ void service_host_state::run(const invocation& x, taken_call& taken) {
   const auto [number, call] = running_.add();
   call = {
     .id = x.id,
-    .first = {self_->current_sender(), x.attempt},
+    .first = asker_of(x),
     .others = {},
     .since = x.arrived.at.value_or(taken.at),
     .trace = x.trace,
@@ -314,9 +345,14 @@ void service_host_state::run(const invocation& x, taken_call& taken) {
     .keyed = x.keyed,
     .counted = counted_call::begin(entrance_->statistics_of(index), 0),
     .place = std::move(taken.place)};
+  if (!is_short(x.arrived)) { // Nothing should wait for it.
+    sender_->flush();
+    sender_->begin_event(false);
+  }
   entrance_->load().begins(index, taken.at);
   execute(number, x, method);
-  entrance_->load().returned(index, now());
+  returned_at_ = now();
+  entrance_->load().returned(index, *returned_at_);
 }
 
 void service_host_state::execute(
@@ -449,15 +485,19 @@ void service_host_state::log_end(
       took, "suppressed", line->suppressed);
 }
 
-void service_host_state::reply(const asker& to, invocation_result x) {
+void service_host_state::reply(const asker& to, invocation_result&& x) {
   x.attempt = to.attempt;
-  if (to.who)
-    self_->send(caf::actor_cast<invoker>(to.who), std::move(x));
+  if (!to.who)
+    return;
+  if (to.takes_batches)
+    return sender_->send(to.who, std::move(x));
+  sender_->flush();
+  self_->send(caf::actor_cast<invoker>(to.who), std::move(x));
 }
 
-void service_host_state::reply(const running_call& to, invocation_result x) {
+void service_host_state::reply(const running_call& to, invocation_result&& x) {
   for (const auto& each : to.others)
-    reply(each, x);
+    reply(each, invocation_result{x});
   reply(to.first, std::move(x));
 }
 
@@ -484,7 +524,13 @@ void service_host_state::end_if_finished() {
   if (
     finishing_ && finishing_->pending() && running_.size() == 0
     && calls_->calls_count() == 0)
-    finishing_->deliver(caf::ok_atom_v);
+    confirm_finish();
+}
+
+// The node closes its links next, and tells its peers that it has sent all results.
+void service_host_state::confirm_finish() {
+  sender_->flush();
+  finishing_->deliver(caf::ok_atom_v);
 }
 
 void service_host_state::give_up() {
@@ -506,7 +552,7 @@ void service_host_state::give_up() {
       keyed_->finished(result, now());
     reply(call, std::move(result));
   }
-  finishing_->deliver(caf::ok_atom_v);
+  confirm_finish();
 }
 
 void service_host_state::tick() {
@@ -519,9 +565,17 @@ service_host_actor::behavior_type make_service_host(
   service_definition service, std::uint32_t instance, random_source random) {
   actors::install_defaults(self, environment->calls->context);
   auto* state = &self->state;
-  state->start(self->entrance(), environment, std::move(service), instance, random);
+  state->start(
+    self->entrance(), self->sender(), environment, std::move(service), instance, random);
   return {
+    // CAF tries the handlers in this order, so the frequent ones come first.
     [state](invocation& x) { state->take([&] { state->on(x); }); },
+    [state](invocation_result& x) { state->take([&] { state->calls().on(x); }); },
+    [state](call_batch& x) { state->take([&] { state->on(x); }, x.calls.size()); },
+    [state](result_batch& x) {
+      state->take([&] { state->calls().on(x); }, x.results.size());
+    },
+    [state](send_held x) { state->calls().on(x); },
     [state](const cancellation& x) { state->take([&] { state->on(x); }); },
     [state](const stream_credit& x) { state->take([&] { state->on(x); }); },
     [state](actors::room_came) { state->take([&] { state->room_came(); }); },
@@ -534,7 +588,6 @@ service_host_actor::behavior_type make_service_host(
     },
     [state](const routes_changed& x) { state->take([&] { state->on(x); }); },
     [state](const provider_lost& x) { state->take([&] { state->calls().on(x); }); },
-    [state](invocation_result& x) { state->take([&] { state->calls().on(x); }); },
     [state](caf::tick_atom, std::uint64_t number) {
       state->take([&] { state->calls().tick(number); });
     },

@@ -9,6 +9,7 @@
 #include "actors/engine/messages.hpp"
 #include "cluster/model/peer.hpp"
 #include "registry/registry_actor.hpp"
+#include "router/calls/batcher_actor.hpp"
 #include "router/calls/call_lines.hpp"
 #include "router/calls/consumer_nodes.hpp"
 #include "router/calls/host_data_actor.hpp"
@@ -46,6 +47,8 @@ struct ask_service {
 using service_host_actor = caf::typed_actor<
   // A call; its result goes to the sender as an invocation_result.
   caf::reacts_to<invocation>, caf::reacts_to<cancellation>,
+  // Several calls. Their results may come as a result_batch.
+  caf::reacts_to<call_batch>,
   // For a stream: its reader has room, or the link to it has.
   caf::reacts_to<stream_credit>, caf::reacts_to<actors::room_came>,
   // Registers that the provider drains. It still executes all calls that arrive: their
@@ -59,7 +62,8 @@ using service_host_actor = caf::typed_actor<
   caf::replies_to<ask_service>::with<std::string>,
   // See service_client_parts.
   caf::reacts_to<routes_changed>, caf::reacts_to<provider_lost>,
-  caf::reacts_to<invocation_result>, caf::reacts_to<caf::tick_atom, std::uint64_t>,
+  caf::reacts_to<invocation_result>, caf::reacts_to<result_batch>,
+  caf::reacts_to<send_held>, caf::reacts_to<caf::tick_atom, std::uint64_t>,
   // See data_client_parts.
   caf::reacts_to<data_changed>, caf::reacts_to<data_answers>,
   caf::reacts_to<data_node_lost>,
@@ -105,7 +109,7 @@ public:
   virtual ~service_host_state();
 
   void start(
-    host_entrance& entrance, const service_host_environment* environment,
+    host_entrance& entrance, batcher& sender, const service_host_environment* environment,
     service_definition service, std::uint32_t instance, random_source random);
 
   call_id call(const std::string& service, call_request what, call_ended done) override;
@@ -120,10 +124,12 @@ public:
   void resume() override;
 
   /// Executes `event`, which may run code of the service.
+  /// @param count Of the calls or results in its message.
   template <class Event>
-  void take(const Event& event);
+  void take(const Event& event, std::size_t count = 1);
 
-  void on(invocation& x);
+  void on(invocation& x) { serve(x, now()); }
+  void on(call_batch& x);
   void on(const cancellation& x);
   void on(const stream_credit& x);
   void room_came();
@@ -142,6 +148,7 @@ private:
   struct asker {
     caf::strong_actor_ptr who;
     std::uint32_t attempt = 1;
+    bool takes_batches = false;
   };
 
   struct running_call {
@@ -173,6 +180,10 @@ private:
   void await_rules();
   /// Registers the provider, if it is time for that.
   void offer();
+  [[nodiscard]] asker asker_of(const invocation& x) const {
+    return {self_->current_sender(), x.attempt, x.takes_batches};
+  }
+  void serve(invocation& x, time_point at);
   void on_keyed(const invocation& x, taken_call& taken);
   /// Returns an error if `x` must not be executed. None: an authorizer decides about it, and
   /// `x` arrives again when it has done so.
@@ -192,8 +203,9 @@ private:
   void log_end(
     trace_id trace, const std::string& method, duration took,
     const invocation_result& result, time_point at);
-  void reply(const asker& to, invocation_result x);
-  void reply(const running_call& to, invocation_result x);
+  void reply(const asker& to, invocation_result&& x);
+  void reply(const running_call& to, invocation_result&& x);
+  void confirm_finish();
   void end_if_finished();
   [[nodiscard]] error
   form_error(const invocation& x, const method_definition& method) const;
@@ -205,7 +217,9 @@ private:
 
   pointer self_;
   host_entrance* entrance_ = nullptr;
-  bool ending_ = false; // The members are being destroyed.
+  batcher* sender_ = nullptr;
+  std::optional<time_point> returned_at_; // When the latest method returned.
+  bool ending_ = false;                   // The members are being destroyed.
   const service_host_environment* environment_ = nullptr;
   service_definition service_;
   std::string name_; // group/interface:version
@@ -239,10 +253,15 @@ public:
   void enqueue(caf::mailbox_element_ptr what, caf::execution_unit* unit) override;
 
   [[nodiscard]] host_entrance& entrance() { return entrance_; }
+  [[nodiscard]] batcher& sender() { return sender_; }
 
 private:
-  host_entrance entrance_{
-    ctrl()}; // Not in the state: senders use it after the actor's end.
+  /// Returns false if the message needs no place in the mailbox.
+  [[nodiscard]] bool enters(caf::mailbox_element& x, caf::execution_unit* unit);
+
+  // Not in the state: other threads use them after the actor's end.
+  host_entrance entrance_{ctrl()};
+  batcher sender_{ctrl()};
 };
 
 /// Spawn function.

@@ -65,6 +65,7 @@ void service_host_state::open_stream(std::uint64_t number, const invocation& x) 
       streams_without_room_.insert(id);
       return false;
     }
+    sender_->flush();
     actors::send_claimed(
       to.who, self,
       caf::make_message(invocation_result{

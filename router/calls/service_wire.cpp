@@ -9,18 +9,18 @@ namespace troupe::router {
 
 error read_content(
   content_form form, const std::string& content, google::protobuf::Message& out) {
-  auto name = out.GetTypeName();
   if (form == content_form::json) {
     auto status = google::protobuf::util::JsonStringToMessage(content, &out);
     if (status.ok())
       return {};
-    return fail(ec::malformed, "not a " + name + ": " + std::string{status.message()});
+    return fail(
+      ec::malformed, "not a " + out.GetTypeName() + ": " + std::string{status.message()});
   }
   if (
     content.size() <= std::numeric_limits<int>::max()
     && out.ParseFromArray(content.data(), static_cast<int>(content.size())))
     return {};
-  return fail(ec::malformed, "not a " + name);
+  return fail(ec::malformed, "not a " + out.GetTypeName());
 }
 
 expected<std::string>

@@ -33,16 +33,10 @@ error read_stream_ticket(const parts::asked& in, const std::string& bytes, uuid&
 void open_stream_for(
   const parts::asked& in, const v1::OpenStreamCommand& x,
   const parts::answer<v1::OpenStreamCommand>& to) {
-  auto what = external_call{
-    .service = x.service(),
-    .method = x.method(),
-    .content = x.request(),
-    .form = content_form::protobuf,
-    .idempotent = x.idempotent(),
-    .attachments = {x.attachments().begin(), x.attachments().end()},
-    .who = {{}, in.who, parts::rights_of(in.who, in.node->board)}};
-  if (x.has_deadline_ns())
-    what.deadline = std::min(duration{x.deadline_ns()}, stream_deadline_max);
+  auto what = protobuf_call_of(x);
+  what.who = {{}, in.who, parts::rights_of(in.who, in.node->board)};
+  if (what.deadline)
+    what.deadline = std::min(*what.deadline, stream_deadline_max);
   auto wrong = read_stream_ticket(in, x.ticket(), what.ticket);
   if (!wrong)
     wrong = check_outside_attachments(what.attachments);

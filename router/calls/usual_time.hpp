@@ -11,7 +11,12 @@ namespace troupe::router {
 
 class usual_time {
 public:
-  void add(duration x) { latest_ = {latest_[1], latest_[2], x}; }
+  void add(duration x) {
+    latest_ = {latest_[1], latest_[2], x};
+    count_ = std::min(count_ + 1, 2);
+  }
+
+  [[nodiscard]] bool is_known() const { return count_ == 2; }
 
   [[nodiscard]] duration value() const {
     const auto [low, high] = std::minmax(latest_[0], latest_[1]);
@@ -20,6 +25,7 @@ public:
 
 private:
   std::array<duration, 3> latest_{};
+  int count_ = 0;
 };
 
 } // namespace troupe::router

@@ -1,6 +1,7 @@
 troupe_test(RING unit
   SOURCES
     admission_test.cpp
+    batch_bytes_test.cpp
     call_lines_test.cpp
     call_table_failover_test.cpp
     call_table_modes_test.cpp
@@ -18,6 +19,7 @@ troupe_test(RING unit
 
 troupe_test(RING actor
   SOURCES
+    batcher_actor_test.cpp
     external_calls_actor_test.cpp
     service_access_test.cpp
     service_host_actor_test.cpp

@@ -25,26 +25,31 @@ struct fake_provider {
   caf::behavior behavior(caf::event_based_actor* self) {
     return {
       [this](const cancellation& x) { cancelled.push_back(x.id); },
-      [this, self](const invocation& x) {
-        auto result = invocation_result{.id = x.id, .attempt = x.attempt};
-        if (x.method == describe_method) {
-          ++describe_count;
-        } else {
-          calls.push_back(x);
-          if (silent)
-            return;
-          if (answer) {
-            result.content = *answer;
-          } else {
-            result.outcome = outcome::failed;
-            result.code = code_of(answer.error());
-            result.why = sentence_of(answer.error());
-            result.app_code = subject_of(answer.error());
-          }
-        }
-        self->send(
-          caf::actor_cast<caf::actor>(self->current_sender()), std::move(result));
+      [this, self](const invocation& x) { take(self, x); },
+      [this, self](const call_batch& x) {
+        for (const auto& each : x.calls)
+          take(self, each);
       }};
+  }
+
+  void take(caf::event_based_actor* self, const invocation& x) {
+    auto result = invocation_result{.id = x.id, .attempt = x.attempt};
+    if (x.method == describe_method) {
+      ++describe_count;
+    } else {
+      calls.push_back(x);
+      if (silent)
+        return;
+      if (answer) {
+        result.content = *answer;
+      } else {
+        result.outcome = outcome::failed;
+        result.code = code_of(answer.error());
+        result.why = sentence_of(answer.error());
+        result.app_code = subject_of(answer.error());
+      }
+    }
+    self->send(caf::actor_cast<caf::actor>(self->current_sender()), std::move(result));
   }
 
   std::vector<invocation> calls;

@@ -32,6 +32,11 @@ struct access_fixture {
         [this, self](const invocation& x) {
           if (!silent)
             answer(self, x);
+        },
+        [this, self](const call_batch& x) {
+          for (const auto& each : x.calls)
+            if (!silent)
+              answer(self, each);
         }};
     });
     const auto load = std::make_shared<target_load>(

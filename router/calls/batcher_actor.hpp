@@ -1,0 +1,86 @@
+/// Collects the calls and results that an actor sends in a turn, and sends one message to each
+/// receiver. What goes to one receiver stays in order.
+///
+/// With the first thing that it holds, it sends `send_held` to its owner. So the owner first
+/// handles what is in its mailbox already, and then calls `flush`.
+///
+/// Code of the app may block its actor while something is held. For such an owner, the batcher
+/// also sets a timer, whose message `held_too_long` must be handled when it is enqueued: on the
+/// thread of the clock, by `flush_overdue`. Only the owner calls the other functions.
+#pragma once
+
+#include "actors/engine/node_clock.hpp"
+#include "router/calls/call.hpp"
+
+#include <chrono>
+#include <cstddef>
+#include <mutex>
+#include <vector>
+
+#include <caf/actor_control_block.hpp>
+
+namespace troupe::router {
+
+class batcher {
+public:
+  /// How long a blocked owner can delay what it has sent.
+  static constexpr auto hold_max = duration{std::chrono::milliseconds{2}};
+
+  /// @pre `owner` outlives this object.
+  explicit batcher(caf::actor_control_block* owner) : owner_{owner} {}
+
+  /// The owner may block. `clock` must outlive it.
+  void guard_with(actors::node_clock* clock) { clock_ = clock; }
+
+  /// The owner begins to handle a message. Unless more work follows, the first few things that
+  /// it sends leave at once, so a lone call costs neither a further message nor a timer.
+  void begin_event(bool more_follows) { at_once_ = more_follows ? 0 : at_once_max; }
+
+  void send(const caf::strong_actor_ptr& to, invocation&& x);
+
+  /// @pre the call had `takes_batches`.
+  void send(const caf::strong_actor_ptr& to, invocation_result&& x);
+
+  /// Sends what is held. Call it before any other message that must not overtake it.
+  void flush();
+
+  /// Handles `send_held`.
+  void end_turn();
+
+  /// Handles `held_too_long`. Any thread may call it.
+  void flush_overdue();
+
+private:
+  static constexpr auto at_once_max = 4;
+
+  /// Has either calls or results.
+  struct parcel {
+    caf::strong_actor_ptr to;
+    std::vector<invocation> calls{};
+    std::vector<invocation_result> results{};
+  };
+
+  [[nodiscard]] bool may_go_at_once();
+  /// Returns where the next call or result for `to` goes. Call it under the lock.
+  [[nodiscard]] parcel&
+  make_room(const caf::strong_actor_ptr& to, bool for_call, std::size_t bytes);
+  void send_all();
+  template <class Message>
+  void deliver(const caf::strong_actor_ptr& to, Message x);
+  void deliver(parcel& x);
+
+  caf::actor_control_block* owner_;
+  actors::node_clock* clock_ = nullptr;
+  int at_once_ = 0;
+  bool may_hold_ = false;       // False: nothing is held, and no other thread is sending.
+  bool turn_end_asked_ = false; // `send_held` is in the mailbox.
+
+  std::mutex mutex_; // Guards all below. Held while they are sent, for their order.
+  std::vector<parcel> parcels_;
+  std::size_t count_ = 0;
+  std::size_t bytes_ = 0;
+  std::size_t usual_size_ = 0; // Of the last parcel, to reserve the next one.
+  bool timer_is_set_ = false;
+};
+
+} // namespace troupe::router
