@@ -2,15 +2,16 @@
 
 #include "actors/base/bytes.hpp"
 
-#include <algorithm>
 #include <bit>
 #include <cstddef>
+#include <cstring>
 
 namespace troupe::router {
 
 namespace {
 
 // The names are those of the paper.
+template <int C, int D>
 class sip_state {
 public:
   explicit sip_state(const sip_key& k)
@@ -19,13 +20,13 @@ public:
 
   void take(std::uint64_t word) {
     v3_ ^= word;
-    rounds(2);
+    rounds(C);
     v0_ ^= word;
   }
 
   std::uint64_t finish() {
     v2_ ^= 0xff;
-    rounds(4);
+    rounds(D);
     return v0_ ^ v1_ ^ v2_ ^ v3_;
   }
 
@@ -51,19 +52,32 @@ private:
   std::uint64_t v3_;
 };
 
+template <int C, int D>
+std::uint64_t sip_hash_with(const sip_key& key, std::string_view text) {
+  constexpr auto word_bytes = std::size_t{8};
+  auto state = sip_state<C, D>{key};
+  auto rest = as_bytes(text);
+  for (; rest.size() >= word_bytes; rest = rest.subspan(word_bytes)) {
+    static_assert(std::endian::native == std::endian::little);
+    auto word = std::uint64_t{0};
+    std::memcpy(&word, rest.data(), word_bytes);
+    state.take(word);
+  }
+  auto last = std::uint64_t{text.size()} << 56U;
+  for (auto i = std::size_t{0}; i < rest.size(); ++i)
+    last |= std::to_integer<std::uint64_t>(rest[i]) << 8 * i;
+  state.take(last);
+  return state.finish();
+}
+
 } // namespace
 
 std::uint64_t sip_hash(const sip_key& key, std::string_view text) {
-  constexpr auto word_bytes = std::size_t{8};
-  auto state = sip_state{key};
-  auto rest = as_bytes(text);
-  for (; rest.size() >= word_bytes; rest = rest.subspan(word_bytes))
-    state.take(load_u64(rest.data()));
-  auto last = std::array<std::byte, word_bytes>{};
-  std::ranges::copy(rest, last.begin());
-  last.back() = static_cast<std::byte>(text.size());
-  state.take(load_u64(last.data()));
-  return state.finish();
+  return sip_hash_with<2, 4>(key, text);
+}
+
+std::uint64_t sip_hash_1_3(const sip_key& key, std::string_view text) {
+  return sip_hash_with<1, 3>(key, text);
 }
 
 } // namespace troupe::router

@@ -15,4 +15,7 @@ using sip_key = std::array<std::uint64_t, 2>;
 
 [[nodiscard]] std::uint64_t sip_hash(const sip_key& key, std::string_view text);
 
+/// SipHash-1-3, which takes half the time. For tables in memory, whose hashes nobody sees.
+[[nodiscard]] std::uint64_t sip_hash_1_3(const sip_key& key, std::string_view text);
+
 } // namespace troupe::router

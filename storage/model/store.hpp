@@ -119,6 +119,14 @@ public:
     return row_lookup::found;
   }
 
+  [[nodiscard]] memory_read try_get(slot_space in, std::string_view key) const final {
+    auto value = row{};
+    const auto found = find_in_memory(in, key, value);
+    if (found == row_lookup::found)
+      return {false, std::move(value)};
+    return {.is_cold = found == row_lookup::cold};
+  }
+
   /// Reads rows, faster than one by one, and returns them in the order of `places`. Ends behind
   /// the row with which their bytes reach `bytes_max`. They may be of different batches.
   [[nodiscard]] virtual std::vector<std::optional<row>>
@@ -189,8 +197,7 @@ public:
   [[nodiscard]] virtual error check_file(const store_file&) const { return {}; }
 };
 
-/// The rows of a store, for a thread that must not wait for the disk: `get` throws
-/// `cold_row` then.
+/// The rows of the store that a replica uses at present.
 class rows_in_memory final : public row_view {
 public:
   /// @pre `from` outlives it.
@@ -201,7 +208,10 @@ public:
 
   [[nodiscard]] std::optional<row>
   get(slot_space in, std::string_view key) const override {
-    return from_->get_from_memory(in, key);
+    return from_->get(in, key);
+  }
+  [[nodiscard]] memory_read try_get(slot_space in, std::string_view key) const override {
+    return from_->try_get(in, key);
   }
   void
   scan(slot_space in, std::string_view from, const row_visitor& visit) const override {

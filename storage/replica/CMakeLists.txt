@@ -3,21 +3,26 @@ troupe_library(NAME storage_replica
     beat_bundles.cpp
     beats.cpp
     commit.cpp
+    direct_reads.cpp
     election.cpp
     following.cpp
     format_level.cpp
     freshness.cpp
     full_disk.cpp
+    grace_periods.cpp
     inbox.cpp
     log_tail.cpp
     membership.cpp
     protocol.cpp
+    reader.cpp
     reads.cpp
     replica.cpp
     replica.proto
     replica_invariants.cpp
     replica_wire.cpp
     resync.cpp
+    row_block.cpp
+    row_index.cpp
     row_loads.cpp
     row_table.cpp
     scans.cpp

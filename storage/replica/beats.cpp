@@ -166,11 +166,16 @@ bool is_fresh(const replica_state& s, time_point now) {
   return now < quorum_deadline(s, now);
 }
 
-bool lease_valid(const replica_state& s, time_point now) {
+bool lease_valid(const replica_state& s, time_point now) { return now < lease_end(s); }
+
+time_point lease_end(const replica_state& s) {
   if (!s.timing().lease_on() || s.master->lease_given_up)
-    return false;
-  auto heard = majority_heard(s, now);
-  return heard != time_point::min() && now < heard + s.timing().lease_usable();
+    return time_point::min();
+  const auto heard = majority_heard(s, time_point::max());
+  // Nobody was heard yet, or the master is the only voter.
+  if (heard == time_point::min() || heard == time_point::max())
+    return heard;
+  return heard + s.timing().lease_usable();
 }
 
 void master_tick(turn& t) {

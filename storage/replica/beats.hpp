@@ -40,6 +40,10 @@ void on(turn& t, replica_id from, const beat_ack& m);
 /// @pre this replica is the master.
 [[nodiscard]] bool lease_valid(const replica_state& s, time_point now);
 
+/// Returns when the lease ends unless more Beats are acknowledged.
+/// @pre this replica is the master.
+[[nodiscard]] time_point lease_end(const replica_state& s);
+
 /// Does what is due: sends the next Beat, tries the next slave when a handover is late,
 /// and gives the mastership up when the majority is silent or the own disk does not sync.
 /// @pre this replica is the master.

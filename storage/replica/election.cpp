@@ -32,7 +32,7 @@ void start_asking(turn& t) {
 void become_master(turn& t) {
   t.s.candidate.reset();
   t.s.known_master = t.s.id();
-  auto& m = t.s.master.emplace(*t.s.stored, t.s.self.row_bytes_max);
+  auto& m = t.s.master.emplace(*t.s.stored, t.s.self.row_bytes_max, ~t.s.self.seed);
   m.since = t.now;
   m.start = t.s.log.end().seq.next();
   for (const auto& x : t.s.config().members) {

@@ -20,11 +20,7 @@ bool deletes_a_row(const std::vector<effect>& changes) {
 // An evaluator has read the rows that it shortens, so one that is not at hand is written
 // blindly. Loading it only to refuse the write would cost more than it is worth.
 std::optional<row> row_at_hand(const effect& x, slot in, const row_view& rows) {
-  try {
-    return rows.get({in, x.space}, x.key);
-  } catch (const cold_row&) {
-    return std::nullopt;
-  }
+  return rows.try_get({in, x.space}, x.key).value;
 }
 
 bool is_silent_for(const turn& t, const peer& slave, int election_timeouts) {

@@ -68,6 +68,7 @@ struct waiting_slot {
   loaded_rows rows;                    ///< For the first request.
   std::size_t row_bytes = 0;           ///< Of `rows`.
   std::deque<client_request> requests; ///< In the order of their arrival.
+  bool is_outdated = false;            ///< The slot was dropped since the load began.
 };
 
 /// A read that has its reply and waits until the reply may be sent.
@@ -108,8 +109,8 @@ struct awaited_export {
 };
 
 struct mastership {
-  mastership(const row_view& store, std::size_t row_bytes_max)
-      : rows{store, row_bytes_max} {}
+  mastership(const row_view& store, std::size_t row_bytes_max, std::uint64_t seed)
+      : rows{store, row_bytes_max, seed} {}
 
   time_point since;
   lsn start;              ///< The EPOCH_START record of this epoch.

@@ -95,8 +95,7 @@ struct store_flushed {
 };
 
 struct rows_found {
-  row_load asked;
-  std::vector<std::optional<row>> rows; ///< Of `asked.rows`, without the last ones.
+  std::vector<finished_load> loads;
 };
 
 /// The answer to a `cold_read`.

@@ -30,6 +30,13 @@ struct row_load {
   std::vector<row_place> rows;
 };
 
+/// `rows` are those of `asked.rows`, in that order. The last ones may be missing, but not all.
+/// They were read after the output that has asked for them.
+struct finished_load {
+  row_load asked;
+  std::vector<std::optional<row>> rows;
+};
+
 struct read_request;
 struct move_request;
 struct scan_job;

@@ -45,7 +45,7 @@ answer_status obstacle_to(const turn& t, const read_request& request) {
     return answer_status::no_quorum;
   if (
     m.reads.size() >= t.s.self.waiting_count_max
-    || m.read_bytes >= t.s.self.reading_bytes_max)
+    || m.read_bytes >= t.s.self.reading_bytes_max || m.rows.is_congested())
     return answer_status::busy;
   return answer_status::ok;
 }
@@ -91,22 +91,6 @@ read_rows(const replica_state& s, const read_request& request, const row_view& r
     std::get<command>(request.what), request.in, rows, request.wall_ms);
 }
 
-std::optional<std::string> read_now(
-  const replica_state& s, slot in, const row_query& query,
-  const std::function<time_point()>& clock) {
-  if (!s.master || s.applied < s.master->start || !owns(s, in))
-    return std::nullopt;
-  try {
-    const auto rows = rows_at_hand{s.master->rows};
-    auto reply = query(rows);
-    if (rows.newest() > s.commit || !lease_valid(s, clock()))
-      return std::nullopt;
-    return reply;
-  } catch (const cold_row&) {
-    return std::nullopt; // The request will load the row.
-  }
-}
-
 void take_read(turn& t, const read_request& request, const rows_at_hand& rows) {
   if (const auto why = obstacle_to(t, request); why != answer_status::ok) {
     t.out.answers.push_back({request.from, why, {}, {}, t.s.known_master});
@@ -118,6 +102,8 @@ void take_read(turn& t, const read_request& request, const rows_at_hand& rows) {
     return;
   }
   auto reply = read_rows(t.s, request, rows);
+  if (rows.lacks_rows())
+    return;
   if (!reply) {
     delete_expired(t, request, rows);
     return;

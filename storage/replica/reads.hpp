@@ -14,7 +14,7 @@
 /// promise of the voters instead. That promise is checked against a clock that was read
 /// *after* the rows: if the process was suspended in between, the rows may be old.
 ///
-/// `read_now` answers most reads of level `lease` in one step, without a request.
+/// Most reads of level `lease` need no request (`direct_reads.hpp`).
 ///
 /// Source: Ongaro's thesis, section 6.4.
 #pragma once
@@ -22,7 +22,6 @@
 #include "storage/model/requests.hpp"
 #include "storage/replica/state.hpp"
 
-#include <functional>
 #include <optional>
 #include <string>
 
@@ -34,14 +33,7 @@ class rows_at_hand;
 [[nodiscard]] std::optional<std::string>
 read_rows(const replica_state& s, const read_request& request, const row_view& rows);
 
-/// Answers a read of level `lease` at once. `clock` is called after the rows were read.
-/// Returns none if this is not possible, or not certain to be right: the caller then makes
-/// a request.
-[[nodiscard]] std::optional<std::string> read_now(
-  const replica_state& s, slot in, const row_query& query,
-  const std::function<time_point()>& clock);
-
-/// Evaluates a read on the rows of this master.
+/// Evaluates a read on the rows of this master. Does nothing if they lack one.
 /// @pre this replica is the master, and the first record of its epoch is applied.
 void take_read(turn& t, const read_request& request, const rows_at_hand& rows);
 

@@ -87,6 +87,8 @@ replica_output replica::handle(time_point now, Event event) {
   late_reads_may_go(t);
   apply_more(t);
   release_more(t);
+  if (state_.master)
+    state_.master->rows.settle();
   result.wake_at = next_wake(t);
   return result;
 }
@@ -150,6 +152,7 @@ replica_output replica::write(write_request request, time_point now) {
 replica_output replica::ask(std::vector<client_request> requests, time_point now) {
   return handle(now, [&](turn& t) {
     t.out.append.reserve(requests.size());
+    prefetch_rows(t, requests);
     for (auto& x : requests)
       on_request(t, std::move(x));
   });
@@ -234,9 +237,12 @@ replica_output replica::log_was_read(
   return handle(now, [&](turn& t) { on_log_was_read(t, asked, records); });
 }
 
-replica_output replica::rows_loaded(
-  const row_load& asked, const std::vector<std::optional<row>>& found, time_point now) {
-  return handle(now, [&](turn& t) { on_rows_loaded(t, asked, found); });
+replica_output
+replica::rows_loaded(const std::vector<finished_load>& loads, time_point now) {
+  return handle(now, [&](turn& t) {
+    for (const auto& x : loads)
+      on_rows_loaded(t, x);
+  });
 }
 
 replica_output replica::page_read(answer page, time_point now) {

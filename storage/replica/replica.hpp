@@ -103,10 +103,8 @@ public:
   /// Log and store were replaced, durably, and `stored` shows the new rows.
   [[nodiscard]] replica_output checkpoint_installed(applied_state x, time_point now);
 
-  /// `found` are the rows of `asked.rows`, in that order. The last ones may be missing, but
-  /// not all. They were read after the output that has asked for them.
-  [[nodiscard]] replica_output rows_loaded(
-    const row_load& asked, const std::vector<std::optional<row>>& found, time_point now);
+  [[nodiscard]] replica_output
+  rows_loaded(const std::vector<finished_load>& loads, time_point now);
 
   /// `page` is what `read_as_of` has returned for a scan.
   [[nodiscard]] replica_output page_read(answer page, time_point now);

@@ -11,22 +11,31 @@
 #include "storage/replica/state.hpp"
 
 #include <optional>
+#include <span>
 #include <string_view>
 #include <vector>
 
 namespace troupe::storage {
 
-/// The rows that a request of a client can read without waiting for the disk.
+/// The rows that one request of a client can read without waiting for the disk.
+///
+/// It shows any other row as absent, and notes it. It also does so when the request has read
+/// many rows from the store, because that would delay others even if all are in its cache.
 class rows_at_hand final : public row_view {
 public:
-  /// `loaded` are the rows that were loaded for the request. May be null.
-  explicit rows_at_hand(const row_table& table, const loaded_rows* loaded = nullptr)
-      : table_{&table}, loaded_{loaded} {}
+  explicit rows_at_hand(row_table& table) : table_{&table} {}
+  rows_at_hand(const rows_at_hand&) = delete;
+  rows_at_hand& operator=(const rows_at_hand&) = delete;
 
-  /// Throws `cold_row` if the row is only on disk. Also throws it when the request has read
-  /// many rows from the store, because it would delay others even if all are in its cache.
+  /// Settles the table if it has grown by rows of the store.
+  ~rows_at_hand() override;
+
   [[nodiscard]] std::optional<row>
   get(slot_space in, std::string_view key) const override;
+  [[nodiscard]] std::optional<row_ref>
+  read(slot_space in, std::string_view key, row_copies& copies) const override;
+  [[nodiscard]] memory_read try_get(slot_space in, std::string_view key) const override;
+  [[nodiscard]] bool lacks_rows() const override { return !missing_.empty(); }
 
   /// May wait for the disk. Only commands of the catalog scan, and their rows are few.
   void
@@ -36,26 +45,36 @@ public:
   /// scan counts as reading all of them.
   [[nodiscard]] lsn newest() const { return newest_; }
 
+  /// Returns the rows that it lacks, each once, in the order of their use.
+  [[nodiscard]] std::vector<row_place> take_missing();
+
 private:
-  const row_table* table_;
-  const loaded_rows* loaded_;
-  mutable std::size_t stored_count_ = 0;
+  [[nodiscard]] const row_block* block_of(slot_space in, std::string_view key) const;
+  [[nodiscard]] std::optional<row_ref> look_up(slot_space in, std::string_view key) const;
+
+  row_table* table_;
+  mutable std::size_t fetch_count_ = 0;
   mutable lsn newest_;
+  mutable std::vector<row_place> missing_;
 };
+
+/// Lets the processor fetch the first rows of all these requests at the same time.
+void prefetch_rows(const turn& t, std::span<const client_request> requests);
 
 /// Whether requests for `in` must wait.
 [[nodiscard]] bool is_loading(const mastership& m, slot in);
 
-/// Lets `request` wait until the rows that it lacks are loaded.
+/// Lets `request` wait until the rows are loaded that its attempt has lacked.
 /// @pre its slot is not loading.
-void load_rows_for(turn& t, client_request&& request);
+void load_rows_for(turn& t, client_request&& request, rows_at_hand& lacking);
 
 /// Lets `request` wait behind others.
 /// @pre its slot is loading.
 void wait_for_load(turn& t, client_request&& request);
 
-/// The host has loaded `found`, the rows of the first keys of `asked`.
-void on_rows_loaded(
-  turn& t, const row_load& asked, const std::vector<std::optional<row>>& found);
+/// The store has deleted the rows of these slots, so loads under way may bring old ones.
+void outdate_loads(mastership& m, const slot_range& slots);
+
+void on_rows_loaded(turn& t, const finished_load& x);
 
 } // namespace troupe::storage

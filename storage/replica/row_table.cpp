@@ -1,193 +1,235 @@
 #include "storage/replica/row_table.hpp"
 
+#include "actors/base/assert.hpp"
+#include "actors/base/random.hpp"
 #include "storage/model/families.hpp"
+#include "storage/model/patch.hpp"
+#include "storage/replica/row_index.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace troupe::storage {
 
 namespace {
 
-// About 190 for the node of the tree, 30 for that of the clock, and 25 to 50 for the index.
-constexpr auto container_bytes = std::size_t{256};
-
-// A drop must not take long, even if all rows were used.
-constexpr auto looks_max = 16;
-
-std::size_t bytes_of(std::string_view key, const std::optional<row>& value) {
-  return container_bytes + key.size() + (value ? value->bytes.size() : 0);
-}
+// While most keys are cold, a look into the store's memory would only precede their load. A few
+// looks remain, which notice when that changes.
+constexpr auto cold_surplus_max = 16U;
+constexpr auto cold_surplus_to_skip = 8U;
+constexpr auto fetches_for_one_look = 16U;
 
 bool is_last_family(slot_space in, std::string_view key) {
   return in.space == space::fields && key == last_family_key;
 }
 
+bool is_end_of_family(const effect_view& x) {
+  return x.space == space::fields && !x.has_value && x.key.size() == family_id_bytes;
+}
+
+router::sip_key hash_key_from(std::uint64_t seed) {
+  auto random = random_source{seed};
+  const auto first = random();
+  return {first, random()};
+}
+
 } // namespace
 
+row_table::row_table(const row_view& store, std::size_t bytes_max, std::uint64_t seed)
+    : store_{&store}, bytes_max_{bytes_max}, index_{std::make_shared<row_index>(
+                                               hash_key_from(seed))},
+      last_change_(slot_count), absent_{row_block::make({}, {}, lsn{0}, std::nullopt)} {}
+
+// -- changes
+
 void row_table::add(const record& x) {
-  const auto* write = x.get_if<write_record>();
-  if (write == nullptr)
+  const auto write = write_in(x);
+  if (!write)
     return;
   requests_[write->request] = x.at.seq;
+  auto has_members = false;
   for (const auto& e : write->effects) {
     const auto in = slot_space{write->in, e.space};
-    if (ends_family(e)) {
-      auto& rows = rows_[in];
-      for (auto i = rows.upper_bound(e.key);
-           i != rows.end() && std::string_view{i->first}.starts_with(e.key); ++i)
-        set(*i, std::nullopt, x.at.seq);
+    if (is_end_of_family(e)) {
+      const auto marks = slot_space{in.slot, family_marks};
+      index_->put(
+        index_->hash_of(marks, e.key),
+        row_block::make(marks, e.key, x.at.seq, std::nullopt));
+      if (has_members)
+        end_family(*write, e, x.at.seq);
     }
-    if (is_last_family(in, e.key))
-      without_families_.reset(in.slot.value());
-    auto* which = row_at(in, e.key);
-    if (which != nullptr)
-      which->second.used = true;
-    else
-      which = &add_row(in, e.key);
-    set(*which, e.value, x.at.seq);
+    has_members = has_members || !family_with(in, e.key).empty();
+    add(in, e, x.at.seq);
   }
 }
 
-void row_table::stored(const record& x) {
-  if (const auto* write = x.get_if<write_record>())
-    requests_.erase(write->request);
-  stored_ = x.at.seq;
-  shrink();
+void row_table::add(slot_space in, const effect_view& x, lsn at) {
+  if (is_last_family(in, x.key))
+    without_families_.reset(in.slot.value());
+  const auto hash = index_->hash_of(in, x.key);
+  auto value = std::optional<row_ref>{};
+  if (x.has_value)
+    value = row_ref{x.type, x.version, x.expire_at_ms, x.bytes};
+  if (x.patch) {
+    const auto* found = index_->find(hash, in, x.key);
+    const auto old = found != nullptr ? found->value() : std::nullopt;
+    TROUPE_ASSERT(value && old && patch_fits(x, old->version, old->bytes));
+    index_->put(
+      hash, row_block::make(in, x.key, at, *value, patched_pieces(x, old->bytes)));
+  } else {
+    index_->put(hash, row_block::make(in, x.key, at, value));
+  }
+  mark_family(in, x.key);
+  auto& last = last_change_[in.slot.value()];
+  changes_.push_back({at, last, hash});
+  last = first_change_ + changes_.size() - 1;
+}
+
+/// Deletes the rows that the record itself has written before `end`. They are not older than
+/// the mark.
+void row_table::end_family(const write_view& write, const effect_view& end, lsn at) {
+  for (const auto& e : write.effects) {
+    if (e.key.data() == end.key.data())
+      return;
+    const auto in = slot_space{write.in, e.space};
+    if (family_with(in, e.key) == end.key)
+      index_->put(
+        index_->hash_of(in, e.key), row_block::make(in, e.key, at, std::nullopt));
+  }
+}
+
+/// An earlier mark was dropped only after the store had its record. So the new one is not older.
+void row_table::mark_family(slot_space in, std::string_view key) {
+  const auto id = family_with(in, key);
+  if (id.empty())
+    return;
+  const auto marks = slot_space{in.slot, family_marks};
+  if (const auto hash = index_->hash_of(marks, id);
+      index_->find(hash, marks, id) == nullptr)
+    index_->put(hash, row_block::make(marks, id, stored_, std::nullopt));
+}
+
+void row_table::stored(lsn last) {
+  stored_ = last;
+  may_shrink_ = true;
+  for (; !changes_.empty() && changes_.front().at <= last; ++first_change_)
+    changes_.pop_front();
 }
 
 void row_table::forget(const slot_range& slots) {
   without_families_.reset();
-  for (auto& [in, rows] : rows_)
-    while (slots.contains(in.slot) && !rows.empty())
-      drop(*rows.begin());
+  index_->drop(slots);
 }
 
-row_table::row_of_table* row_table::row_at(slot_space in, std::string_view key) const {
-  const auto found = index_.find(row_place_view{in, key});
-  return found == index_.end() ? nullptr : *found;
+void row_table::settle() {
+  if (may_shrink_)
+    may_shrink_ = index_->shrink(bytes_max_, stored_);
+  index_->collect();
 }
 
-row_table::row_of_table& row_table::add_row(slot_space in, std::string_view key) const {
-  auto& added = *rows_[in].emplace(key, entry{}).first;
-  added.second.in = in;
-  added.second.place = clock_.insert(clock_.end(), &added);
-  index_.insert(&added);
-  bytes_ += bytes_of(added.first, std::nullopt);
-  return added;
+bool row_table::is_congested() const {
+  return index_->retired_bytes() > retired_bytes_max;
 }
 
-void row_table::set(row_of_table& which, const std::optional<row>& value, lsn at) {
-  auto& [key, x] = which;
-  bytes_ -= bytes_of(key, x.value);
-  x.value = value;
-  bytes_ += bytes_of(key, x.value);
-  x.pending = at;
-}
+// -- single rows
 
-/// Clears `pending` if the store has the change. In `stored`, that would cost a cache miss.
-row_table::entry& row_table::up_to_date(entry& x) const {
-  if (x.pending <= stored_)
-    x.pending = lsn{0};
-  return x;
-}
-
-void row_table::shrink() const {
-  while (bytes_ > bytes_max_ && drop_one()) {
-  }
-}
-
-/// Drops a row by the CLOCK algorithm: one that was used since the last look stays. To keep
-/// the rows in the order of their use would cost more than to find them. Returns false if it
-/// has seen only rows that the store lacks.
-bool row_table::drop_one() const {
-  auto* oldest = static_cast<row_of_table*>(nullptr);
-  for (auto i = 0; i < looks_max && !clock_.empty(); ++i) {
-    auto* which = clock_.front();
-    if (up_to_date(which->second).pending == lsn{0}) {
-      oldest = which;
-      if (!std::exchange(which->second.used, false))
-        break;
-    }
-    clock_.splice(clock_.end(), clock_, clock_.begin());
-  }
-  if (oldest != nullptr)
-    drop(*oldest);
-  return oldest != nullptr;
-}
-
-void row_table::drop(row_of_table& which) const {
-  const auto& [key, x] = which;
-  bytes_ -= bytes_of(key, x.value);
-  clock_.erase(x.place);
-  index_.erase(&which);
-  auto& rows = rows_[x.in];
-  rows.erase(rows.find(key));
-}
-
-const row_table::known_row* row_table::find(slot_space in, std::string_view key) const {
-  static const auto absent = known_row{};
+const row_block* row_table::find(slot_space in, std::string_view key) const {
   if (is_last_family(in, key) && without_families_.test(in.slot.value()))
-    return &absent;
-  auto* found = row_at(in, key);
+    return absent_.get();
+  const auto* found = index_->find(in, key);
+  const auto family = family_with(in, key);
+  if (family.empty())
+    return found;
+  const auto* mark = index_->find({in.slot, family_marks}, family);
+  if (
+    found != nullptr
+    && (mark != nullptr ? found->at() >= mark->at() : found->at() > stored_))
+    return found;
   // The end of a family deletes its rows, but the store may still have them. A late
   // conditional write must not bring them back.
-  if (found == nullptr && in.space == space::fields && key.size() > family_id_bytes)
-    found = row_at(in, key.substr(0, family_id_bytes));
-  if (found == nullptr)
-    return nullptr;
-  found->second.used = true;
-  return &up_to_date(found->second);
+  return mark != nullptr && mark->at() > stored_ ? mark : nullptr;
 }
 
-row_table::keyed_row row_table::first_from(slot_space in, std::string_view from) const {
-  const auto of_slot = rows_.find(in);
-  if (of_slot == rows_.end())
-    return {};
-  const auto found = of_slot->second.lower_bound(from);
-  if (found == of_slot->second.end())
-    return {};
-  return {found->first, &up_to_date(found->second)};
+const row_block* row_table::fetch(slot_space in, std::string_view key) {
+  const auto is_key = in.space == space::keys;
+  if (
+    is_key && cold_surplus_ >= cold_surplus_to_skip
+    && ++skipped_count_ % fetches_for_one_look != 0)
+    return nullptr;
+  const auto found = store_->try_get(in, key);
+  if (is_key && found.is_cold)
+    cold_surplus_ = std::min(cold_surplus_ + 1, cold_surplus_max);
+  else if (is_key && cold_surplus_ > 0)
+    --cold_surplus_;
+  return found.is_cold ? nullptr : &keep(in, key, found.value);
+}
+
+const row_block&
+row_table::keep(slot_space in, std::string_view key, const std::optional<row>& value) {
+  if (!value && is_last_family(in, key)) {
+    without_families_.set(in.slot.value());
+    return *absent_;
+  }
+  may_shrink_ = true;
+  mark_family(in, key);
+  const auto ref = value ? std::optional{ref_to(*value)} : std::nullopt;
+  return index_->put(index_->hash_of(in, key), row_block::make(in, key, stored_, ref));
 }
 
 lsn row_table::pending(slot_space in, std::string_view key) const {
-  auto* found = row_at(in, key);
-  return found == nullptr ? lsn{0} : up_to_date(found->second).pending;
+  const auto* found = find(in, key);
+  return found == nullptr ? lsn{0} : pending(*found);
 }
 
-lsn row_table::pending(const request_id& request) const {
-  auto found = requests_.find(request);
-  return found == requests_.end() ? lsn{0} : found->second;
-}
+// -- scans
 
-std::optional<row> row_table::get(slot_space in, std::string_view key) const {
-  if (const auto* found = find(in, key))
-    return found->value;
-  auto result = store_->get(in, key);
-  if (!result && is_last_family(in, key)) {
-    without_families_.set(in.slot.value());
-    return result;
+template <class Visit>
+void row_table::for_each_unstored(slot in, const Visit& visit) const {
+  for (auto number = last_change_[in.value()]; number >= first_change_;) {
+    const auto& x = changes_[number - first_change_];
+    visit(x);
+    number = x.previous;
   }
-  auto& added = add_row(in, key);
-  added.second.value = result;
-  bytes_ += result ? result->bytes.size() : 0;
-  shrink();
+}
+
+std::size_t row_table::unstored_count(slot in) const {
+  auto result = std::size_t{0};
+  for_each_unstored(in, [&](const change&) { ++result; });
+  return result;
+}
+
+std::vector<const row_block*>
+row_table::unstored(slot_space in, std::string_view prefix, std::string_view from) const {
+  auto result = std::vector<const row_block*>{};
+  auto found = std::vector<const row_block*>{};
+  for_each_unstored(in.slot, [&](const change& x) {
+    found.clear();
+    index_->find_all(x.hash, found);
+    for (const auto* each : found)
+      if (
+        each->at() == x.at && each->in() == in && each->key().starts_with(prefix)
+        && each->key() >= from)
+        result.push_back(each);
+  });
+  std::ranges::sort(result, {}, &row_block::key);
+  result.erase(std::unique(result.begin(), result.end()), result.end());
   return result;
 }
 
 void row_table::scan(
   slot_space in, std::string_view from, const row_visitor& visit) const {
-  const auto& rows = rows_[in];
-  auto next = rows.lower_bound(from);
+  const auto rows = unstored(in, {}, from);
+  auto next = rows.begin();
   auto go_on = true;
   auto visit_own = [&] {
-    if (next->second.value)
-      go_on = visit(next->first, *next->second.value);
+    if (const auto value = (*next)->value())
+      go_on = visit((*next)->key(), value->copy());
     ++next;
   };
   store_->scan(in, from, [&](std::string_view key, const row& value) {
-    while (go_on && next != rows.end() && std::string_view{next->first} < key)
+    while (go_on && next != rows.end() && (*next)->key() < key)
       visit_own();
-    if (go_on && next != rows.end() && key == next->first)
+    if (go_on && next != rows.end() && key == (*next)->key())
       visit_own();
     else if (go_on)
       go_on = visit(key, value);

@@ -1,6 +1,5 @@
 #include "storage/replica/scans.hpp"
 
-#include "storage/model/row_iterator.hpp"
 #include "storage/model/row_scan.hpp"
 #include "storage/replica/reads.hpp"
 #include "storage/replica/slot_moves.hpp"
@@ -28,31 +27,36 @@ slot end_of_slots(const replica_state& s, slot first, slot last) {
 lsn copy_unstored(const row_table& table, scan_job& job) {
   const auto& what = job.what;
   auto newest = lsn{0};
-  auto steps = std::size_t{0};
+  auto changes = std::size_t{0};
   auto count = std::size_t{0};
   auto bytes = std::size_t{0};
   for (auto in = job.first; in < job.end.in; in = in.next()) {
-    const auto place = slot_space{in, what.space};
-    auto found = table.first_from(place, first_key(job, in));
-    while (found.known != nullptr && found.key.starts_with(what.prefix)) {
-      auto key = std::string{found.key};
-      if (steps++ == scan_steps_max || count > what.count_max || bytes > what.bytes_max) {
-        job.end = {in, std::move(key)};
+    changes += table.unstored_count(in);
+    if (in != job.first && changes > scan_steps_max) {
+      job.end = {in};
+      break;
+    }
+    for (const auto* x :
+         table.unstored({in, what.space}, what.prefix, first_key(job, in))) {
+      const auto key = x->key();
+      if (what.heads_only && head_of(key, what.prefix.size()) != key)
+        continue;
+      if (
+        job.unstored.size() == scan_steps_max || count > what.count_max
+        || bytes > what.bytes_max) {
+        job.end = {in, std::string{key}};
         return newest;
       }
-      const auto head = what.heads_only ? head_of(key, what.prefix.size()) : "";
-      const auto& [value, pending] = *found.known;
-      if (pending > lsn{0} && (!what.heads_only || head == key)) {
-        auto& copy = job.unstored.emplace_back(unstored_row{{in, key}, std::nullopt});
-        if (value)
-          copy.value = row{
-            value->type, value->version, value->expire_at_ms,
-            what.without_bytes ? std::string{} : value->bytes};
-        newest = std::max(newest, pending);
-        count += value ? 1 : 0;
-        bytes += key.size() + (value ? copy.value->bytes.size() : 0);
+      auto& copy
+        = job.unstored.emplace_back(unstored_row{{in, std::string{key}}, std::nullopt});
+      if (auto value = x->value()) {
+        if (what.without_bytes)
+          value->bytes = {};
+        copy.value = value->copy();
+        ++count;
       }
-      found = table.first_from(place, head.empty() ? key + '\0' : key_behind(head));
+      newest = std::max(newest, x->at());
+      bytes += key.size() + (copy.value ? copy.value->bytes.size() : 0);
     }
   }
   return newest;
@@ -67,7 +71,9 @@ std::optional<lsn> begin_scan(turn& t, const read_request& request) {
       {request.from, answer_status::ok, "-ERR unknown kind of scan\r\n", {}, {}});
     return std::nullopt;
   }
-  if (t.s.scan_count >= scans_at_once_max) {
+  if (
+    t.s.scan_count >= scans_at_once_max
+    || t.s.master->rows.unstored_count(request.in) > scanned_changes_max) {
     refuse(t, request.from, answer_status::busy);
     return std::nullopt;
   }

@@ -15,6 +15,10 @@ namespace troupe::storage {
 /// Scans that a replica has under way. Each holds a snapshot, and changes of up to a page.
 inline constexpr auto scans_at_once_max = std::size_t{32};
 
+/// A scan is answered with Busy while the store lacks more changes of its first slot. To sort
+/// them would delay other requests. Only a store that is far behind lacks so many.
+inline constexpr auto scanned_changes_max = std::size_t{65'536};
+
 /// Asks the host for the page. Returns the newest record that the store lacks and that the
 /// page depends on, or 0. Returns none if the request was answered instead.
 /// @pre the master owns the slot of `request`, whose command is a scan.

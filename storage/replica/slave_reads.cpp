@@ -21,17 +21,23 @@ constexpr auto patience_beats = 3;
 /// Rows that a read may get before other requests get their turn.
 constexpr auto rows_at_once_max = std::size_t{1'000};
 
-/// The rows of the store, for one read on the thread of the replica.
+/// The rows of the store, for one read on the thread of the replica. It shows rows as absent
+/// that are not in memory.
 class applied_rows final : public row_view {
 public:
   explicit applied_rows(const row_view& stored) : stored_{&stored} {}
 
   [[nodiscard]] std::optional<row>
   get(slot_space in, std::string_view key) const override {
-    if (count_++ == rows_at_once_max)
-      throw cold_row{};
-    return stored_->get(in, key);
+    if (lacks_rows_ || count_++ == rows_at_once_max) {
+      lacks_rows_ = true;
+      return std::nullopt;
+    }
+    auto found = stored_->try_get(in, key);
+    lacks_rows_ = found.is_cold;
+    return std::move(found.value);
   }
+  [[nodiscard]] bool lacks_rows() const override { return lacks_rows_; }
   void
   scan(slot_space in, std::string_view from, const row_visitor& visit) const override {
     stored_->scan(in, from, visit);
@@ -40,6 +46,7 @@ public:
 private:
   const row_view* stored_;
   mutable std::size_t count_ = 0;
+  mutable bool lacks_rows_ = false;
 };
 
 /// Whether the log has another record in place of this one.
@@ -95,17 +102,15 @@ std::optional<replica_id> present_master(const turn& t) {
 
 void answer_from_store(turn& t, read_request&& x) {
   auto cold = cold_read{nullptr, t.s.log.position_of(t.s.applied), present_master(t)};
-  try {
-    const auto rows = applied_rows{*t.s.stored};
-    auto reply = read_old_rows(x, t.s.commands, rows, cold.master.has_value());
-    if (reply)
-      t.out.answers.push_back(
-        {x.from, answer_status::ok, std::move(*reply), cold.at, {}});
-    else
-      refuse(t, x.from, answer_status::not_master);
-  } catch (const cold_row&) {
+  const auto rows = applied_rows{*t.s.stored};
+  auto reply = read_old_rows(x, t.s.commands, rows, cold.master.has_value());
+  if (rows.lacks_rows()) {
     cold.what = std::make_shared<const read_request>(std::move(x));
     t.out.cold_reads.push_back(std::move(cold));
+  } else if (reply) {
+    t.out.answers.push_back({x.from, answer_status::ok, std::move(*reply), cold.at, {}});
+  } else {
+    refuse(t, x.from, answer_status::not_master);
   }
 }
 
@@ -185,29 +190,16 @@ std::optional<duration> age_of_rows(const replica_state& s, time_point now) {
 
 std::optional<direct_reply> read_here(
   const replica_state& s, slot in, const read_terms& terms, const row_query& query,
-  const std::function<time_point()>& clock) {
-  if (s.master) {
-    if (
-      terms.level == read_level::master || s.applied < s.master->start
-      || refusal_by_master(s, terms) != answer_status::ok)
-      return std::nullopt;
-    auto reply = read_now(s, in, query, clock);
-    if (!reply)
-      return std::nullopt;
-    return direct_reply{std::move(*reply), s.log.position_of(s.commit)};
-  }
+  time_point now) {
   if (
-    !is_for_slaves(terms.level)
-    || readiness_of(s, in, terms, clock()) != readiness::ready)
+    s.master || !is_for_slaves(terms.level)
+    || readiness_of(s, in, terms, now) != readiness::ready)
     return std::nullopt;
-  try {
-    auto reply = query(applied_rows{*s.stored});
-    if (!reply)
-      return std::nullopt;
-    return direct_reply{std::move(*reply), s.log.position_of(s.applied)};
-  } catch (const cold_row&) {
-    return std::nullopt; // The request will read it from disk.
-  }
+  const auto rows = applied_rows{*s.stored};
+  auto reply = query(rows);
+  if (!reply || rows.lacks_rows())
+    return std::nullopt;
+  return direct_reply{std::move(*reply), s.log.position_of(s.applied)};
 }
 
 answer read_as_of(const cold_read& x, const evaluator* commands, const row_view& rows) {

@@ -16,7 +16,6 @@
 #include "storage/replica/reads.hpp"
 #include "storage/replica/state.hpp"
 
-#include <functional>
 #include <optional>
 #include <string>
 
@@ -38,12 +37,12 @@ void late_reads_may_go(turn& t);
 /// Returns how old the rows of a slave may be. None if it does not know, or is the master.
 [[nodiscard]] std::optional<duration> age_of_rows(const replica_state& s, time_point now);
 
-/// Answers a read at once, at a master or a slave. `clock` is called after the request has
+/// Answers a read at once, if this replica is a slave. `now` was read after the request had
 /// come. Returns none if this is not possible, or not certain to be right: the caller then
 /// makes a request.
 [[nodiscard]] std::optional<direct_reply> read_here(
   const replica_state& s, slot in, const read_terms& terms, const row_query& query,
-  const std::function<time_point()>& clock);
+  time_point now);
 
 /// Answers a cold read from `rows`, a snapshot that shows everything up to `x.at`. May be
 /// called on any thread.

@@ -31,7 +31,7 @@ answer_status obstacle(const turn& t, slot in) {
     return answer_status::moved;
   if (!is_fresh(t.s, t.now))
     return answer_status::no_quorum;
-  if (t.s.master->handover || is_full(t.s))
+  if (t.s.master->handover || is_full(t.s) || t.s.master->rows.is_congested())
     return answer_status::busy;
   return answer_status::ok;
 }
@@ -74,6 +74,8 @@ std::uint64_t next_version(const replica_state& s, slot in) {
 
 void execute(turn& t, const write_request& request, const row_view& rows) {
   auto done = evaluate_now(t, request, rows);
+  if (rows.lacks_rows())
+    return;
   if (auto why = room_for(t, done.effects, request.in, rows); why != answer_status::ok) {
     refuse(t, request.from, why);
     return;
@@ -150,8 +152,8 @@ void handle(turn& t, client_request&& request) {
     postpone(t, std::move(request));
   else if (is_loading(*t.s.master, slot_of(request)))
     wait_for_load(t, std::move(request));
-  else if (!attempt(t, request, nullptr))
-    load_rows_for(t, std::move(request));
+  else if (auto rows = rows_at_hand{t.s.master->rows}; !attempt(t, request, rows))
+    load_rows_for(t, std::move(request), rows);
 }
 
 void expire(turn& t, std::deque<client_request>& waiting) {
@@ -198,28 +200,12 @@ void refuse(turn& t, ticket to, answer_status why) {
   t.out.answers.push_back({to, why, {}, {}, t.s.known_master});
 }
 
-bool attempt(turn& t, const client_request& request, const loaded_rows* loaded) {
-  const auto rows = rows_at_hand{t.s.master->rows, loaded};
-  try {
-    if (const auto* write = std::get_if<write_request>(&request))
-      execute_once(t, *write, rows);
-    else
-      take_read(t, std::get<read_request>(request), rows);
-    return true;
-  } catch (const cold_row&) {
-    return false; // Evaluation comes before all changes.
-  }
-}
-
-void pretend(const turn& t, const client_request& request, const row_view& rows) {
-  if (const auto* write = std::get_if<write_request>(&request)) {
-    static_cast<void>(evaluate_now(t, *write, rows));
-    return;
-  }
-  const auto& read = std::get<read_request>(request);
-  if (!read_rows(t.s, read, rows)) // `delete_expired` will need more rows.
-    static_cast<void>(
-      t.s.commands->evaluate(std::get<command>(read.what), read.in, rows, read.wall_ms));
+bool attempt(turn& t, const client_request& request, const rows_at_hand& rows) {
+  if (const auto* write = std::get_if<write_request>(&request))
+    execute_once(t, *write, rows);
+  else
+    take_read(t, std::get<read_request>(request), rows);
+  return !rows.lacks_rows();
 }
 
 void on_request(turn& t, client_request&& request) {

@@ -11,17 +11,15 @@
 
 namespace troupe::storage {
 
+class rows_at_hand;
+
 /// Handles a write or a read.
 void on_request(turn& t, client_request&& request);
 
-/// Executes a request with the rows that were loaded for it, which may be null. Returns
-/// whether it could. If not, nothing has changed, and more rows must be loaded.
+/// Executes a request. Returns false, and changes nothing, if `rows` lack one that it needs.
 /// @pre this replica is the master, and the first record of its epoch is applied.
 [[nodiscard]] bool
-attempt(turn& t, const client_request& request, const loaded_rows* loaded);
-
-/// Evaluates a request for its reads of `rows` only.
-void pretend(const turn& t, const client_request& request, const row_view& rows);
+attempt(turn& t, const client_request& request, const rows_at_hand& rows);
 
 /// Answers a request that does nothing.
 void refuse(turn& t, ticket to, answer_status why);

@@ -91,11 +91,16 @@ void replica_shell::follow_reluctance() {
 
 // A master with slaves has reached other nodes, so its node can compare clocks with them.
 // Nothing expires in the catalog.
+actors::wall_trust replica_shell::trust_needed() const {
+  if (who_.shard == catalog_shard)
+    return actors::wall_trust::comparing;
+  return core_->state().config().majority() > 1 ? actors::wall_trust::trusted
+                                                : actors::wall_trust::alone;
+}
+
 bool replica_shell::doubts_clock() const {
   const auto trust = environment_.context->clock->trust();
-  if (trust == actors::wall_trust::trusted || who_.shard == catalog_shard)
-    return false;
-  return trust == actors::wall_trust::comparing || core_->state().config().majority() > 1;
+  return trust != actors::wall_trust::trusted && trust < trust_needed();
 }
 
 // The applier finds the rows again if they have really expired.
@@ -137,6 +142,7 @@ void replica_shell::enqueue(replica_output out) {
   if (environment_.observer != nullptr)
     environment_.observer->handled(*core_, out);
   tell_gate(out);
+  tell_reader();
   core_wake_ = out.wake_at;
   held_.push_back(std::move(out));
   pump();
@@ -185,10 +191,10 @@ void replica_shell::perform(replica_output& out) {
   announce_commits();
   if (out.fetch)
     fetch(*out.fetch);
-  for (auto& x : out.loads)
+  if (!out.loads.empty())
     self_->send(
       environment_.loader,
-      load_job{rows_, std::move(x), caf::actor_cast<replica_actor>(self_)});
+      load_job{rows_, std::move(out.loads), caf::actor_cast<replica_actor>(self_)});
   for (auto& x : out.cold_reads)
     self_->send(
       environment_.loader,
@@ -404,9 +410,7 @@ replica_actor::behavior_type make_replica(
     [shell](const batch_applied& x) { shell->handle(&replica::applied_to, x.seq); },
     [shell](const store_flushed& x) { shell->handle(&replica::flushed_to, x.seq); },
     [shell](const expired_rows& x) { shell->on(x); },
-    [shell](const rows_found& x) {
-      shell->handle(&replica::rows_loaded, x.asked, x.rows);
-    },
+    [shell](const rows_found& x) { shell->handle(&replica::rows_loaded, x.loads); },
     [shell](read_answered& x) { shell->on(x); },
     [shell](actors::room_came x) { shell->on(x); },
     [shell](caf::tick_atom, std::uint64_t number) { shell->tick(number); },

@@ -1,8 +1,7 @@
 /// Runs the core of one replica. It passes messages, requests, timers and completions of
 /// I/O to the core, and performs the core's output in order.
 ///
-/// The actor lives on a data loop, and RESP connections of that loop read through it directly
-/// (`reader.hpp`).
+/// The actor lives on a data loop. RESP connections read its rows directly (`reader.hpp`).
 /// The actor must not be started twice in one incarnation of its node, because the other
 /// replicas could not tell the two apart. So a replica whose actor ends by a bug is
 /// quarantined until the node starts again (docs/internals/decisions/0008).
@@ -160,6 +159,7 @@ private:
   void take_closings(const waiting_client& from, dedup_trim_record& what);
   [[nodiscard]] std::optional<direct_reply>
   read_directly(slot in, const read_terms& terms, const row_query& query);
+  void tell_reader();
 
   // Backups and restores.
   [[nodiscard]] error obstacle_to_cut() const;
@@ -201,6 +201,7 @@ private:
   void tell_outbox();
   void announce_commits();
   void follow_reluctance();
+  [[nodiscard]] actors::wall_trust trust_needed() const;
   [[nodiscard]] bool doubts_clock() const;
   void answer_transfers();
 

@@ -101,13 +101,23 @@ replica_shell::read_directly(slot in, const read_terms& terms, const row_query& 
   if (is_restoring())
     return std::nullopt;
   try {
-    auto reply = read_here(core_->state(), in, terms, query, [this] { return now(); });
+    auto reply = read_here(core_->state(), in, terms, query, now());
     if (reply)
       metrics_->reads.add();
     return reply;
   } catch (const unreadable_row&) {
     return std::nullopt;
   }
+}
+
+// Other threads must know of an event before anybody else can, so this precedes its output.
+void replica_shell::tell_reader() {
+  if (!environment_.reader)
+    return;
+  if (core_->state().master && !is_restoring())
+    environment_.reader->publish(core_->state(), trust_needed(), &metrics_->reads);
+  else
+    environment_.reader->withdraw();
 }
 
 time_point replica_shell::deadline_of(const data_request& x, time_point since) const {

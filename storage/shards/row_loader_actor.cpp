@@ -1,9 +1,12 @@
 #include "storage/shards/row_loader_actor.hpp"
 
+#include "actors/base/assert.hpp"
 #include "storage/replica/slave_reads.hpp"
 
+#include <algorithm>
 #include <cstddef>
-#include <optional>
+#include <iterator>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -11,19 +14,27 @@ namespace troupe::storage {
 
 namespace {
 
-/// Rows that are loaded at one time. The request is then tried again, because it may not
-/// need the others.
+/// Rows that are loaded at one time. A request is then tried again, because it may not need
+/// the others.
 constexpr auto load_bytes_max = std::size_t{16} << 20;
 
-std::vector<std::optional<row>> load(const load_job& x) {
-  auto result = std::vector<std::optional<row>>{};
-  auto bytes = std::size_t{0};
-  for (const auto& place : x.asked.rows) {
-    result.push_back(x.from->get(place.in, place.key));
-    bytes += result.back() ? result.back()->bytes.size() : 0;
-    if (bytes >= load_bytes_max)
-      break;
+/// Reads the rows of the first loads in one call of the store, and removes these from `asked`.
+rows_found load_some(const store& from, std::span<row_load>& asked) {
+  auto places = std::vector<row_place>{};
+  places.reserve(asked.size());
+  for (const auto& x : asked)
+    places.insert(places.end(), x.rows.begin(), x.rows.end());
+  auto found = from.get_many(places, load_bytes_max);
+  auto result = rows_found{};
+  result.loads.reserve(asked.size());
+  for (auto rest = std::span{found}; !rest.empty(); asked = asked.subspan(1)) {
+    const auto own = rest.first(std::min(rest.size(), asked.front().rows.size()));
+    result.loads.push_back(
+      {std::move(asked.front()),
+       {std::make_move_iterator(own.begin()), std::make_move_iterator(own.end())}});
+    rest = rest.subspan(own.size());
   }
+  TROUPE_ASSERT(!result.loads.empty());
   return result;
 }
 
@@ -48,8 +59,8 @@ make_row_loader(row_loader_actor::pointer self, const actors::actor_context* con
   return {
     [self](load_job& x) {
       unless_damaged(self, x.to, [&] {
-        auto found = load(x);
-        self->send(x.to, rows_found{std::move(x.asked), std::move(found)});
+        for (auto rest = std::span{x.asked}; !rest.empty();)
+          self->send(x.to, load_some(*x.from, rest));
       });
     },
     [self](const read_job& x) {

@@ -19,10 +19,10 @@ struct serve_store {
   position at{};       ///< What the store has applied.
 };
 
-/// Rows to be read from disk for a replica.
+/// Rows to be read from disk for a replica: all loads of one event.
 struct load_job {
   std::shared_ptr<const store> from;
-  row_load asked;
+  std::vector<row_load> asked;
   replica_actor to;
 };
 

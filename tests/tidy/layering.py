@@ -42,7 +42,7 @@ LIBRARIES = [
     Rule("Boost.Context", r"boost/context/", (), ("apps/lab/world/virtual_engine.?pp",)),
     Rule("Boost.Container", r"boost/container/", (),  # Small vectors, on the path of each write.
          ("router/redis/commands/data_command.hpp", "router/redis/port/pipeline.hpp",
-          "storage/replica/majority.hpp", "storage/replica/row_table.hpp")),
+          "storage/replica/majority.hpp")),
     Rule("Boost", r"boost/(?!context/|container/)|asio", SOCKETS),
     Rule("RocksDB", r"rocksdb/", ("*/rocksdb_*",)),
     Rule("Lua", r"(lua|lauxlib).*\.hp*$", ("*/lua_*",)),

@@ -5,6 +5,7 @@
 #include "apps/lab/cores/replication_clients.hpp"
 #include "apps/lab/cores/replication_members.hpp"
 #include "apps/lab/plan/flip_log_bit.hpp"
+#include "storage/replica/direct_reads.hpp"
 #include "storage/replica/slave_reads.hpp"
 
 #include <algorithm>
@@ -38,7 +39,7 @@ replica_config config_of(const identity& who, const replication_options& options
     result.apply_bytes_max = 400;
     result.apply_growth_bytes = 60;
     result.unapplied_bytes_max = 800;
-    result.row_bytes_max = 500;
+    result.row_bytes_max = 250;
     result.dedup.replies = {.client_bytes_max = 300, .bytes_max = 500};
   }
   if (options.short_limits) {
@@ -225,6 +226,7 @@ void replication_host::crash(crash_kind how) {
   ++crash_count_;
   ++life_;
   in_.checker->stopped(id(), files_ ? std::optional{files_->durable()} : std::nullopt);
+  reader_.withdraw();
   core_.reset();
   files_.reset();
   log_.reset();
@@ -311,15 +313,22 @@ void replication_host::retire() {
   gone_ = true;
 }
 
+std::optional<direct_reply> replication_host::read_directly(const read_request& x) {
+  const auto query
+    = [&](const row_view& rows) { return storage::read_rows(core_->state(), x, rows); };
+  auto batch = read_batch{local_now(), actors::wall_trust{}};
+  auto rows = direct_rows{batch, {&reader_, x.in}, x.terms()};
+  if (!rows.is_open())
+    return read_here(core_->state(), x.in, x.terms(), query, local_now());
+  auto reply = query(rows);
+  const auto shown = reply ? rows.finish() : std::nullopt;
+  if (!shown)
+    return std::nullopt;
+  return direct_reply{std::move(*reply), *shown};
+}
+
 bool replication_host::read_now(const read_request& x) {
-  if (!core_)
-    return false;
-  auto found = read_here(
-    core_->state(), x.in, x.terms(),
-    [this, &x](const row_view& rows) {
-      return storage::read_rows(core_->state(), x, rows);
-    },
-    [this] { return local_now(); });
+  auto found = core_ ? read_directly(x) : std::nullopt;
   if (!found)
     return false;
   in_.checker->asked(id(), x.from);
@@ -335,6 +344,7 @@ void replication_host::handle(const cause& why, event what) {
     return;
   }
   auto out = what(*core_, local_now());
+  reader_.publish(core_->state(), actors::wall_trust{}, nullptr);
   in_.checker->handled(*core_, out);
   in_.slots->handled(self_.who.shard, out);
   note(why);

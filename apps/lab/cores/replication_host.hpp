@@ -10,6 +10,7 @@
 #include "apps/lab/plan/event_queue.hpp"
 #include "apps/lab/plan/run_trace.hpp"
 #include "storage/log/replica_files.hpp"
+#include "storage/replica/reader.hpp"
 #include "storage/replica/replica.hpp"
 #include "storage/store/memory_store.hpp"
 
@@ -117,6 +118,8 @@ private:
     explicit partly_cold_rows(const replication_host& host) : host_{&host} {}
     [[nodiscard]] std::optional<storage::row>
     get(storage::slot_space in, std::string_view key) const override;
+    [[nodiscard]] storage::memory_read
+    try_get(storage::slot_space in, std::string_view key) const override;
     void scan(
       storage::slot_space in, std::string_view from,
       const storage::row_visitor& visit) const override;
@@ -125,6 +128,8 @@ private:
     const replication_host* host_;
   };
 
+  [[nodiscard]] std::optional<storage::direct_reply>
+  read_directly(const storage::read_request& x);
   void boot();
   void set_clock(time_point local, double rate);
   [[nodiscard]] time_point local_now() const;
@@ -149,7 +154,7 @@ private:
   [[nodiscard]] bool sync_log();
   [[nodiscard]] bool begin_sync();
   void finish_sync(std::uint64_t cut, lsn end);
-  void perform_load(storage::row_load asked);
+  void perform_loads(std::vector<storage::row_load> asked);
   void perform_read(storage::cold_read asked);
   void perform_apply(storage::apply_batch batch);
   void fetch_copy(replica_id from);
@@ -176,6 +181,7 @@ private:
   std::map<storage::store_number, std::shared_ptr<storage::memory_store>> stores_;
   storage::store_number store_number_; ///< Of the one in use.
   partly_cold_rows rows_{*this};
+  storage::replica_reader reader_{nullptr};
   std::optional<storage::founding> founding_;
   storage::node_log_ptr log_;
   std::unique_ptr<storage::replica_files> files_;

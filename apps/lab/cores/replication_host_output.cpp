@@ -128,8 +128,8 @@ void replication_host::perform(replica_output out) {
   }
   if (out.fetch)
     fetch_copy(out.fetch->from);
-  for (auto& asked : out.loads)
-    perform_load(std::move(asked));
+  if (!out.loads.empty())
+    perform_loads(std::move(out.loads));
   for (auto& asked : out.cold_reads)
     perform_read(std::move(asked));
   if (out.apply)
@@ -193,9 +193,14 @@ void replication_host::finish_sync(std::uint64_t cut, lsn end) {
 
 std::optional<row>
 replication_host::partly_cold_rows::get(slot_space in, std::string_view key) const {
-  if (host_->in_.random->chance(0.2))
-    throw cold_row{};
   return host_->stores_.at(host_->store_number_)->get(in, key);
+}
+
+memory_read
+replication_host::partly_cold_rows::try_get(slot_space in, std::string_view key) const {
+  if (host_->in_.random->chance(0.2))
+    return {.is_cold = true};
+  return {false, get(in, key)};
 }
 
 void replication_host::partly_cold_rows::scan(
@@ -204,15 +209,15 @@ void replication_host::partly_cold_rows::scan(
 }
 
 // The rows may be read long before the core gets them.
-void replication_host::perform_load(row_load asked) {
+void replication_host::perform_loads(std::vector<row_load> asked) {
   later(sync_latency(), [this, asked = std::move(asked)] {
-    auto found = std::vector<std::optional<row>>{};
-    for (const auto& place : asked.rows)
-      found.push_back(store().get(place.in, place.key));
-    later(sync_latency(), [this, asked, found = std::move(found)] {
-      handle({"loaded", {}, asked.number}, [asked, found](replica& core, time_point now) {
-        return core.rows_loaded(asked, found, now);
-      });
+    auto found = std::vector<finished_load>{};
+    for (const auto& x : asked)
+      found.push_back({x, store().get_many(x.rows, in_.random->chance(0.2) ? 1 : 1'000)});
+    later(sync_latency(), [this, found = std::move(found)] {
+      handle(
+        {"loaded", {}, found.front().asked.number},
+        [found](replica& core, time_point now) { return core.rows_loaded(found, now); });
     });
   });
 }

@@ -4,7 +4,7 @@
 #include "storage/catalog/evaluator.hpp"
 #include "storage/catalog/placement.hpp"
 #include "storage/catalog/rows.hpp"
-#include "storage/replica/row_table.hpp"
+#include "storage/replica/row_loads.hpp"
 #include "storage/store/memory_store.hpp"
 #include "tests/storage/model/records.hpp"
 
@@ -25,7 +25,7 @@ public:
   explicit catalog(const catalog_limits& limits = {}) : commands_{limits} {}
 
   catalog_reply write(const catalog_command& what) {
-    auto made = commands_.evaluate(encode(what), catalog_slot, rows_, 0);
+    auto made = commands_.evaluate(encode(what), catalog_slot, rows_at_hand{rows_}, 0);
     ++last_;
     for (auto& e : made.effects)
       if (e.value)
@@ -39,7 +39,7 @@ public:
   }
 
   [[nodiscard]] catalog_reply read(const catalog_command& what) const {
-    auto reply = commands_.query(encode(what), catalog_slot, rows_, 0);
+    auto reply = commands_.query(encode(what), catalog_slot, rows_at_hand{rows_}, 0);
     REQUIRE(reply);
     return read_reply(*reply);
   }
@@ -74,7 +74,7 @@ public:
   }
 
   [[nodiscard]] catalog_size size() const {
-    auto found = rows_.get(catalog_slot, catalog_size_row);
+    auto found = rows_at_hand{rows_}.get(catalog_slot, catalog_size_row);
     return found ? decode_catalog_size(found->bytes) : catalog_size{};
   }
 
@@ -104,7 +104,7 @@ private:
 
   catalog_evaluator commands_;
   memory_store store_;
-  row_table rows_{store_, 10'000};
+  mutable row_table rows_{store_, 10'000};
   std::vector<record_ptr> pending_;
   std::uint64_t last_ = 0;
 };

@@ -50,41 +50,6 @@ TEST_CASE_FIXTURE(fixture, "replica: a lease that ran out while reading is no le
   CHECK(sent<beat>().size() == 2);
 }
 
-TEST_CASE_FIXTURE(fixture, "read_now: a master with a lease answers at once") {
-  auto read = [this](const std::function<time_point()>& clock) {
-    return read_now(
-      core.state(), slot{0},
-      [](const row_view& x) {
-        const auto found = x.get(slot{0}, "k");
-        return std::optional{found ? found->bytes : "none"};
-      },
-      clock);
-  };
-  const auto in_time = [this] { return now; };
-  CHECK(!read(in_time));
-  rule();
-  CHECK(read(in_time) == "none");
-  CHECK(!read([this] { return now + 450ms; })); // The lease less the drift.
-  rows.cold = true;
-  CHECK(read(in_time) == "none"); // It was read before.
-
-  out = core.write(some_write(1), now);
-  CHECK(!read(in_time)); // The change is not committed.
-  sync();
-  acked(2, 4);
-  CHECK(read(in_time) == "v");
-}
-
-TEST_CASE_FIXTURE(fixture, "read_now: a row on disk must be asked for") {
-  rule();
-  rows.cold = true;
-  const auto query = [](const row_view& x) {
-    static_cast<void>(x.get(slot{0}, "k"));
-    return std::optional<std::string>{"read"};
-  };
-  CHECK(!read_now(core.state(), slot{0}, query, [this] { return now; }));
-}
-
 TEST_CASE_FIXTURE(fixture, "replica: a read waits until what it shows is committed") {
   rule();
   out = core.write(some_write(1), now);

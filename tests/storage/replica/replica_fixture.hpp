@@ -25,9 +25,11 @@ public:
 
   [[nodiscard]] std::optional<row>
   get(slot_space in, std::string_view key) const override {
-    if (cold)
-      throw cold_row{};
     return from_->get(in, key);
+  }
+  [[nodiscard]] memory_read try_get(slot_space in, std::string_view key) const override {
+    ++looks;
+    return {cold, cold ? std::nullopt : get(in, key)};
   }
   void
   scan(slot_space in, std::string_view from, const row_visitor& visit) const override {
@@ -35,6 +37,7 @@ public:
   }
 
   bool cold = false;
+  mutable std::size_t looks = 0; ///< Calls of `try_get`.
 
 private:
   const store* from_;

@@ -48,7 +48,7 @@ struct cold_fixture : replica_fixture {
   /// The host has loaded what the output has asked for.
   void loaded(const row_load& asked, const std::string& value) {
     out = core.rows_loaded(
-      asked, std::vector{asked.rows.size(), std::optional{row{1, 0, 0, value}}}, now);
+      {{asked, std::vector{asked.rows.size(), std::optional{row{1, 0, 0, value}}}}}, now);
   }
 
   const answer* find(std::uint64_t from) const {
@@ -102,7 +102,7 @@ TEST_CASE_FIXTURE(cold_fixture, "row_loads: the host may load a part of the rows
   out = core.read(read_of(1, "a b a"), now);
   const auto first = out.loads.at(0);
   CHECK(first.rows == places({"a", "b"}));
-  out = core.rows_loaded(first, {row{1, 0, 0, "x"}}, now);
+  out = core.rows_loaded({{first, {row{1, 0, 0, "x"}}}}, now);
   REQUIRE(out.loads.size() == 1);
   CHECK(out.loads[0].rows == places({"b"}));
   loaded(out.loads[0], "y");
@@ -152,7 +152,7 @@ TEST_CASE_FIXTURE(cold_fixture, "row_loads: a request can expire while it waits"
   CHECK(find(1)->status == answer_status::busy);
   loaded(asked, "x");
   out = core.read(read_of(2, "k"), now);
-  CHECK(out.loads.size() == 1); // It does not wait behind anything.
+  CHECK(out.reads_taken); // It does not wait behind anything.
 }
 
 TEST_CASE_FIXTURE(cold_fixture, "row_loads: expired rows of the slot are deleted later") {
@@ -173,7 +173,7 @@ TEST_CASE_FIXTURE(
   read.wall_ms = 1;
   out = core.read(read, now);
   const auto first = out.loads.at(0);
-  out = core.rows_loaded(first, {row{1, 0, 1, "expired"}}, now);
+  out = core.rows_loaded({{first, {row{1, 0, 1, "expired"}}}}, now);
   REQUIRE(out.loads.size() == 1);
   CHECK(out.loads[0].rows == places({"deletions"}));
   loaded(out.loads[0], "");

@@ -1,10 +1,11 @@
 #include "storage/model/families.hpp"
+#include "storage/replica/row_index.hpp"
+#include "storage/replica/row_loads.hpp"
 #include "storage/replica/row_table.hpp"
 #include "storage/store/memory_store.hpp"
 #include "tests/storage/model/records.hpp"
 
 #include <algorithm>
-#include <chrono>
 #include <cstdint>
 #include <string>
 #include <utility>
@@ -50,10 +51,14 @@ struct row_table_fixture {
     batch.records = {x};
     REQUIRE(!store.apply(batch));
     rows.stored(*x);
+    rows.settle();
+  }
+  [[nodiscard]] std::optional<row> get(slot_space in, std::string_view key) {
+    return rows_at_hand{rows}.get(in, key);
   }
   /// Returns the value of a row, "none" if it does not exist.
-  [[nodiscard]] std::string value_of(std::string_view key) const {
-    auto found = rows.get(rows_slot, key);
+  [[nodiscard]] std::string value_of(std::string_view key) {
+    auto found = get(rows_slot, key);
     return found ? found->bytes : "none";
   }
   [[nodiscard]] bool in_memory(std::string_view key) const {
@@ -122,8 +127,8 @@ TEST_CASE_FIXTURE(
 TEST_CASE_FIXTURE(
   row_table_fixture, "row_table: remembers that a slot has no families, until it has") {
   const auto fields = slot_space{rows_slot, space::fields};
-  CHECK(!rows.get(fields, last_family_key));
-  CHECK(!rows.get(fields, last_family_key));
+  CHECK(!get(fields, last_family_key));
+  CHECK(!get(fields, last_family_key));
   CHECK(view.count == 1);
   auto write = write_record{};
   write.in = rows_slot;
@@ -134,7 +139,7 @@ TEST_CASE_FIXTURE(
     rows.forget({slot{0}, rows_slot});
     apply(make_record(1, 1, write));
   }
-  CHECK(rows.get(fields, last_family_key));
+  CHECK(get(fields, last_family_key));
 }
 
 TEST_CASE_FIXTURE(
@@ -145,7 +150,7 @@ TEST_CASE_FIXTURE(
   for (const auto* key : {"familyid1", "familyid2", "familyid3", "familyie1"})
     write.effects.push_back({key, row{0, 1, 0, "v"}, space::fields});
   apply(make_record(1, 1, write));
-  CHECK(rows.get(fields, "familyid1")); // Is now in memory, and the third one is not.
+  CHECK(get(fields, "familyid1")); // Is now in memory, and the third one is not.
   write.effects = {{"familyid2", row{0, 2, 0, "new"}, space::fields}};
   const auto change = add(make_record(1, 2, write));
   write.effects = {end_of_family("familyid")};
@@ -153,60 +158,94 @@ TEST_CASE_FIXTURE(
 
   for (const auto* key : {"familyid1", "familyid2", "familyid3"}) {
     CAPTURE(key);
-    CHECK(!rows.get(fields, key));
+    CHECK(!get(fields, key));
     REQUIRE(rows.find(fields, key) != nullptr);
-    CHECK(rows.find(fields, key)->pending == lsn{3});
+    CHECK(rows.pending(fields, key) == lsn{3});
   }
-  CHECK(rows.get(fields, "familyie1"));
+  CHECK(get(fields, "familyie1"));
   apply(change);
-  CHECK(!rows.get(fields, "familyid2"));
+  CHECK(!get(fields, "familyid2"));
   apply(end);
-  CHECK(!rows.get(fields, "familyid2"));
+  CHECK(!get(fields, "familyid2"));
 }
 
-TEST_CASE("row_table: when full, it drops old rows, but not one that was read") {
-  auto x = row_table_fixture{1'300}; // Five rows.
-  x.apply(x.add(make_write(1, 1, "a")));
-  x.apply(x.add(make_write(1, 2, "b")));
-  x.apply(x.add(make_write(1, 3, "c")));
-  x.apply(x.add(make_write(1, 4, "d")));
-  x.add(make_write(1, 5, "b", "pending"));
-  CHECK(x.value_of("a") == "v");
-  for (auto key : {"e", "f", "g"})
-    CHECK(x.value_of(key) == "none");
-  CHECK(x.in_memory("a"));
-  CHECK(!x.in_memory("c"));
-  CHECK(!x.in_memory("d"));
-  CHECK(x.value_of("b") == "pending");
-  CHECK(x.view.count == 3);
+TEST_CASE_FIXTURE(
+  row_table_fixture, "row_table: a family that is written again has only its new rows") {
+  const auto fields = slot_space{rows_slot, space::fields};
+  const auto field = [](const char* key) {
+    return effect{key, row{0, 1, 0, "v"}, space::fields};
+  };
+  auto write = write_record{};
+  write.in = rows_slot;
+  write.effects = {field("familyid1")};
+  apply(add(make_record(1, 1, write)));
+  write.effects = {field("familyid2"), end_of_family("familyid"), field("familyid3")};
+  const auto again = add(make_record(1, 2, write));
+  SUBCASE("before the store has them") {}
+  SUBCASE("afterwards") {
+    rows.stored(*again);
+    write.effects = {end_of_family("familyid")};
+    apply(make_record(1, 2, write));
+  }
+  CHECK(!get(fields, "familyid1"));
+  CHECK(!get(fields, "familyid2"));
+  CHECK(get(fields, "familyid3"));
 }
 
-/// Returns how long it takes to read one row from each of many slots.
-template <class KeyOf>
-std::chrono::nanoseconds time_to_read(KeyOf key_of) {
-  constexpr auto slots = std::uint16_t{4'000};
-  auto x = row_table_fixture{std::size_t{1} << 30};
-  for (auto i = std::uint16_t{0}; i < slots; ++i) {
-    auto write = write_record{};
-    write.in = slot{i};
-    write.effects = {{key_of(i), row{0, 1, 0, "v"}}};
-    x.add(make_record(1, i + 1U, write));
+TEST_CASE_FIXTURE(row_table_fixture, "row_table: a patch changes the row that was read") {
+  auto write = write_record{};
+  write.in = rows_slot;
+  write.effects = {{"k", row{1, 7, 0, "front-old-back"}}};
+  apply(make_record(1, 1, write));
+  CHECK(value_of("k") == "front-old-back");
+  write.effects = {{"k", row{1, 8, 99, "newer"}, space::keys, row_patch{7, 6, 5}}};
+  add(make_record(1, 2, write));
+  CHECK(get(rows_slot, "k") == row{1, 8, 99, "front-newer-back"});
+}
+
+TEST_CASE("row_table: when full, it drops old rows, but not one that is read") {
+  constexpr auto bytes_max = std::size_t{200'000};
+  auto x = row_table_fixture{bytes_max};
+  x.apply(x.add(make_write(1, 1, "often")));
+  x.add(make_write(1, 2, "pending", "new"));
+  for (auto i = 0; i < 20'000; ++i) {
+    REQUIRE(x.value_of(std::to_string(i)) == "none");
+    REQUIRE(x.in_memory("often"));
   }
-  auto result = std::chrono::nanoseconds::max();
-  for (auto round = 0; round < 5; ++round) {
-    const auto begin = std::chrono::steady_clock::now();
-    for (auto i = std::uint16_t{0}; i < slots; ++i)
-      REQUIRE(x.rows.find(slot{i}, key_of(i)) != nullptr);
-    result = std::min<std::chrono::nanoseconds>(
-      result, std::chrono::steady_clock::now() - begin);
-  }
-  return result;
+  CHECK(x.value_of("pending") == "new");
+  CHECK(x.view.count == 20'000);
+  CHECK(x.rows.index()->bytes() <= bytes_max);
+  CHECK(x.rows.index()->bytes() > bytes_max - 200);
+  CHECK(x.rows.index()->retired_bytes() < 5'000);
+  CHECK(x.rows.index()->longest_search() < 100);
 }
 
 // The first hash of each slot has the same id, so its fields have the same keys everywhere.
 TEST_CASE("row_table: equal keys in many slots are found as fast as others") {
-  const auto equal = time_to_read([](auto) { return std::string{"field"}; });
-  CHECK(equal < 10 * time_to_read([](auto i) { return std::to_string(i); }));
+  auto x = row_table_fixture{std::size_t{1} << 30};
+  for (auto i = std::uint16_t{0}; i < 4'000; ++i)
+    x.rows.keep(slot{i}, "field", std::nullopt);
+  CHECK(x.rows.index()->size() == 4'000);
+  CHECK(x.rows.index()->longest_search() < 100);
+}
+
+TEST_CASE("row_table: a stalled reader congests it, until it goes on") {
+  auto x = row_table_fixture{};
+  const auto value = std::string(std::size_t{1} << 20, 'v');
+  auto seq = std::uint64_t{0};
+  {
+    const auto stalled = read_section{};
+    x.add(make_write(1, ++seq, "k", "first"));
+    const auto* seen = x.rows.find(rows_slot, "k");
+    while (!x.rows.is_congested() && seq < 100) {
+      x.add(make_write(1, ++seq, "k", value));
+      x.rows.settle();
+    }
+    CHECK(seq == 66);
+    CHECK(seen->value()->bytes == "first");
+  }
+  x.rows.settle();
+  CHECK(x.rows.index()->retired_bytes() == 0);
 }
 
 TEST_CASE("row_table: without room, only pending rows are in memory") {

@@ -217,8 +217,7 @@ TEST_CASE_FIXTURE(slave_fixture, "read_here: a slave answers at once if it can")
   const auto read = [this](const read_terms& terms) {
     return read_here(
       core.state(), slot{0}, terms,
-      [](const row_view& x) { return std::optional{x.get(slot{0}, "k")->bytes}; },
-      [this] { return now; });
+      [](const row_view& x) { return x.get(slot{0}, "k").value_or(row{}).bytes; }, now);
   };
   const auto found = read({read_level::session, place_at(2, 3)});
   REQUIRE(found);

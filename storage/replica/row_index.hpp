@@ -1,0 +1,114 @@
+/// A hash table of row blocks that one thread changes while any thread reads.
+///
+/// The table consists of segments with linear probing. A full segment is split in two, so
+/// growing never moves more than a few hundred rows. A reader on another thread may miss a row
+/// that is being moved. It never finds a block that was replaced before it began to look.
+///
+/// Source: Fagin and others, "Extendible hashing" (1979); Knuth, volume 3, algorithm 6.4R.
+#pragma once
+
+#include "actors/base/sip_hash.hpp"
+#include "storage/model/families.hpp"
+#include "storage/replica/grace_periods.hpp"
+#include "storage/replica/row_block.hpp"
+
+#include <array>
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string_view>
+#include <vector>
+
+namespace troupe::storage {
+
+/// Not a space of the store. For the id of a family, it has a *mark*: blocks of the family's
+/// rows that are older than the mark are void. Without a mark, only those that the store lacks
+/// are known to be right. So a family of any size ends with one block.
+inline constexpr auto family_marks = space{0};
+
+/// Returns the id of the family that a row belongs to; empty if there is none.
+[[nodiscard]] inline std::string_view family_with(slot_space in, std::string_view key) {
+  return in.space == space::fields && key.size() > family_id_bytes
+           ? key.substr(0, family_id_bytes)
+           : std::string_view{};
+}
+
+class row_index {
+public:
+  /// What a row costs beside its block: 16 bytes in a segment that is half full, and the
+  /// rounding of the allocator.
+  static constexpr auto row_overhead_bytes = std::size_t{40};
+
+  /// Clients must not know `seed`, or they could choose keys that collide.
+  explicit row_index(const router::sip_key& seed);
+  row_index(const row_index&) = delete;
+  row_index& operator=(const row_index&) = delete;
+  ~row_index();
+
+  // -- for any thread. Others than the owner need a `read_section`.
+
+  [[nodiscard]] std::uint32_t hash_of(slot_space in, std::string_view key) const;
+
+  /// Returns null if the row is not here. Counts as a use of the row.
+  [[nodiscard]] const row_block*
+  find(std::uint32_t hash, slot_space in, std::string_view key) const;
+  [[nodiscard]] const row_block* find(slot_space in, std::string_view key) const {
+    return find(hash_of(in, key), in, key);
+  }
+
+  /// The two stages of prefetching. Call the first for all rows of a batch, then the second.
+  void prefetch_cell(std::uint32_t hash) const;
+  void prefetch_block(std::uint32_t hash) const;
+
+  // -- for the owner. Blocks that leave the table stay valid until `collect`.
+
+  /// Adds a row, or replaces its block.
+  const row_block& put(std::uint32_t hash, row_block::pointer x);
+
+  /// Appends the blocks of all rows with this hash.
+  void find_all(std::uint32_t hash, std::vector<const row_block*>& out) const;
+
+  /// Drops rows until the rest takes `bytes_max`, first those that were not used lately. Keeps
+  /// those that are newer than `stored`. Returns false if it finds hardly any others.
+  [[nodiscard]] bool shrink(std::size_t bytes_max, lsn stored);
+
+  /// Drops all rows of these slots. Reads the whole index, but no other block.
+  void drop(const slot_range& slots);
+
+  /// Frees what has left the table, as far as no reader can use it.
+  void collect();
+
+  [[nodiscard]] std::size_t size() const { return size_; }
+  [[nodiscard]] std::size_t bytes() const { return bytes_; }
+  [[nodiscard]] std::size_t retired_bytes() const { return retired_.bytes(); }
+
+  /// The most cells that a search looks at. For tests. O(rows).
+  [[nodiscard]] std::size_t longest_search() const;
+
+private:
+  struct cell;
+  struct segment;
+  struct directory;
+  struct sweep;
+
+  [[nodiscard]] segment& segment_of(std::uint32_t hash) const;
+  void split(segment& full, std::uint32_t hash);
+  void double_directory();
+  void drop(segment& from, std::size_t place);
+  void sweep_group(sweep& x);
+  void retire(row_block* x);
+
+  // Readers use these, and the owner changes them rarely.
+  alignas(64) const router::sip_key seed_;
+  std::atomic<directory*> directory_;
+
+  alignas(64) std::vector<std::unique_ptr<segment>> segments_;
+  std::size_t size_ = 0;
+  std::size_t bytes_ = 0;
+  std::size_t hand_segment_ = 0; // Where `shrink` goes on.
+  std::size_t hand_group_ = 0;
+  retired_memory retired_;
+};
+
+} // namespace troupe::storage
