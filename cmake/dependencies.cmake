@@ -1,7 +1,7 @@
 # What troupe is built from, all of it packaged by Debian 12 (tools/setup.sh installs it).
 # Targets: CAF::core protobuf::libprotobuf RocksDB::rocksdb spdlog::spdlog Boost::headers
 # Boost::context mimalloc LibEdit::libedit CLI11::CLI11 tomlplusplus::tomlplusplus OpenSSL::SSL
-# fmt::fmt absl::time ISAL::isal Lua::lua RE2::re2 tsl::robin_map
+# fmt::fmt absl::time ISAL::isal Lua::lua RE2::re2 tsl::robin_map Uring::uring
 # nlohmann_json::nlohmann_json doctest::doctest Threads::Threads
 
 # The compiler is faster when malloc asks the system for huge pages.
@@ -53,6 +53,7 @@ endfunction()
 troupe_pkg_config(LibEdit::libedit libedit)
 troupe_pkg_config(ISAL::isal libisal)
 troupe_pkg_config(RE2::re2 re2)
+troupe_pkg_config(Uring::uring liburing)
 # The variant for C++ reports errors by exceptions, so that destructors run.
 troupe_pkg_config(Lua::lua lua5.4-c++)
 
@@ -60,7 +61,7 @@ troupe_pkg_config(Lua::lua lua5.4-c++)
 set(TROUPE_APP_DEPENDENCIES mimalloc CAF::core doctest::doctest protobuf::libprotobuf
   RocksDB::rocksdb spdlog::spdlog fmt::fmt absl::time Boost::context LibEdit::libedit
   tomlplusplus::tomlplusplus OpenSSL::SSL OpenSSL::Crypto ISAL::isal Lua::lua RE2::re2
-  Threads::Threads)
+  Uring::uring Threads::Threads)
 if(CMAKE_CXX_FLAGS MATCHES "-fsanitize") # Sanitizers replace malloc themselves.
   list(REMOVE_ITEM TROUPE_APP_DEPENDENCIES mimalloc)
 endif()

@@ -4,6 +4,11 @@
 
 namespace troupe {
 
+error disk_file::write_durably(std::uint64_t offset, byte_view bytes) {
+  auto trouble = write(offset, bytes);
+  return trouble ? trouble : sync();
+}
+
 std::string parent_of(const std::string& path) {
   auto slash = path.rfind('/');
   return slash == std::string::npos ? std::string{} : path.substr(0, slash);

@@ -26,6 +26,9 @@
 
 namespace troupe {
 
+/// A multiple of the sector size of all common disks.
+inline constexpr std::size_t disk_block_bytes = 4'096;
+
 /// An open file. The destructor closes it without a sync.
 class disk_file {
 public:
@@ -50,6 +53,26 @@ public:
 
   /// Blocks until the bytes and the length are durable (`fdatasync`).
   [[nodiscard]] virtual error sync() = 0;
+
+  /// Blocks until `bytes` are durable at `offset`. Earlier writes need not become durable.
+  [[nodiscard]] virtual error write_durably(std::uint64_t offset, byte_view bytes);
+
+  /// From now on, writes of whole blocks (`disk_block_bytes`) do not use the cache of the
+  /// operating system, if the file system allows that. It changes only their cost.
+  virtual void bypass_cache() {}
+
+  /// Returns a descriptor with which others may do what `write_durably` does for whole blocks;
+  /// negative if there is none at the moment. Does not block.
+  [[nodiscard]] virtual int direct_descriptor() const { return -1; }
+};
+
+/// A call of `write_durably` with whole blocks, for somebody else to make.
+struct block_write {
+  disk_file* file = nullptr;
+  std::uint64_t offset = 0;
+  byte_view bytes{};
+
+  [[nodiscard]] error perform() const { return file->write_durably(offset, bytes); }
 };
 
 struct disk_space {

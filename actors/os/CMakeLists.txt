@@ -3,7 +3,9 @@ troupe_library(NAME actors_os LEVEL 1
     file_lock.cpp
     posix_disk.cpp
     posix_program.cpp
+    posix_write_ring.cpp
+    posix_write_thread.cpp
     process.cpp
     read_text.cpp
     system_error.cpp
-  DEPS troupe::actors_base)
+  DEPS troupe::actors_base Uring::uring Threads::Threads)

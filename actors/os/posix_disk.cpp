@@ -1,6 +1,7 @@
 #include "actors/os/posix_disk.hpp"
 
 #include "actors/base/posix_folder.hpp"
+#include "actors/os/aligned_blocks.hpp"
 
 #include <algorithm>
 #include <cerrno>
@@ -44,14 +45,15 @@ public:
 
   // A failed close loses nothing: the data was synced before, and errors were reported
   // then.
-  ~posix_file() override { static_cast<void>(::close(descriptor_)); }
+  ~posix_file() override {
+    close_direct();
+    static_cast<void>(::close(descriptor_));
+  }
 
   error write(std::uint64_t offset, byte_view bytes) override {
     while (!bytes.empty()) {
-      auto done = until_room(when_full_, bytes.size(), [&] {
-        return ::pwrite(
-          descriptor_, bytes.data(), bytes.size(), static_cast<off_t>(offset));
-      });
+      auto done
+        = until_room(when_full_, bytes.size(), [&] { return write_some(offset, bytes); });
       if (done < 0 && errno == EINTR)
         continue;
       if (done < 0)
@@ -101,8 +103,39 @@ public:
     return {};
   }
 
+  void bypass_cache() override {
+    if (direct_ >= 0)
+      return;
+    direct_ = ::open(path_.c_str(), O_WRONLY | O_DIRECT | O_CLOEXEC);
+    // Otherwise each write would have to remove pages from the cache.
+    if (direct_ >= 0)
+      static_cast<void>(::posix_fadvise(descriptor_, 0, 0, POSIX_FADV_DONTNEED));
+  }
+
+  [[nodiscard]] int direct_descriptor() const override { return direct_; }
+
 private:
+  ssize_t write_some(std::uint64_t offset, byte_view bytes) {
+    const auto at = static_cast<off_t>(offset);
+    if (direct_ >= 0 && (offset | bytes.size()) % disk_block_bytes == 0) {
+      const auto piece = aligned_.copy_of(
+        bytes.first(std::min(bytes.size(), aligned_blocks::bytes_max)));
+      const auto result = ::pwrite(direct_, piece.data(), piece.size(), at);
+      if (result >= 0 || errno != EINVAL)
+        return result;
+      close_direct(); // The file system needs larger blocks.
+    }
+    return ::pwrite(descriptor_, bytes.data(), bytes.size(), at);
+  }
+
+  void close_direct() {
+    if (direct_ >= 0)
+      static_cast<void>(::close(std::exchange(direct_, -1)));
+  }
+
   int descriptor_;
+  int direct_ = -1; // The same file, opened with O_DIRECT.
+  aligned_blocks aligned_;
   std::string path_;
   room_maker when_full_;
 };

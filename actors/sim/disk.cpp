@@ -50,6 +50,8 @@ struct memory_disk::node {
   byte_buffer data;
   std::uint64_t durable_size = 0;
   std::map<std::uint64_t, sector> unsynced; ///< Sector number to durable content.
+  std::map<std::uint64_t, sector>
+    dropped; ///< The same, of those that no sync will write.
 
   // For directories: the content, the durable content, and the changes between them.
   using entries = std::map<std::string, std::shared_ptr<node>>;
@@ -86,6 +88,7 @@ struct memory_disk::node {
         std::copy_n(
           data.begin() + static_cast<std::ptrdiff_t>(begin),
           std::min<std::size_t>(sector_bytes, data.size() - begin), old.begin());
+      unsynced.insert(dropped.extract(i));
       unsynced.try_emplace(i, old);
     }
   }
@@ -100,6 +103,14 @@ struct memory_disk::node {
   void make_durable() {
     durable_size = data.size();
     unsynced.clear();
+  }
+
+  /// Makes the sectors in [from, to) durable.
+  void make_durable(std::uint64_t from, std::uint64_t to) {
+    durable_size = std::max(durable_size, to);
+    unsynced.erase(
+      unsynced.lower_bound(from / sector_bytes),
+      unsynced.lower_bound((to + sector_bytes - 1) / sector_bytes));
   }
 
   static void apply(entries& target, const change& c) {
@@ -137,6 +148,7 @@ private:
   void lose_sectors(survivors& kept) {
     auto full_size = std::max<std::uint64_t>(durable_size, data.size());
     auto size = kept.length(durable_size, data.size());
+    unsynced.merge(dropped);
     if (!unsynced.empty())
       full_size = std::max(full_size, (unsynced.rbegin()->first + 1) * sector_bytes);
     data.resize(static_cast<std::size_t>(full_size));
@@ -146,7 +158,7 @@ private:
         = std::min<std::uint64_t>(sector_bytes, full_size - number * sector_bytes);
       auto durable = byte_view{old}.first(static_cast<std::size_t>(length));
       auto kept_bytes = kept.bytes(durable, {at, durable.size()});
-      std::ranges::copy(durable.subspan(kept_bytes), at + kept_bytes);
+      std::copy_n(durable.data() + kept_bytes, length - kept_bytes, at + kept_bytes);
     }
     data.resize(static_cast<std::size_t>(size));
     make_durable();
@@ -203,14 +215,31 @@ public:
   }
 
   error sync() override {
-    if (auto trouble = owner_->count_change())
+    if (auto trouble = begin_sync())
       return trouble;
-    owner_->count_sync();
     file_->make_durable();
     return {};
   }
 
+  error write_durably(std::uint64_t offset, byte_view bytes) override {
+    if (auto trouble = write(offset, bytes))
+      return trouble;
+    if (auto trouble = begin_sync())
+      return trouble;
+    file_->make_durable(offset, offset + bytes.size());
+    return {};
+  }
+
 private:
+  error begin_sync() {
+    if (auto trouble = owner_->count_change())
+      return trouble;
+    auto trouble = owner_->count_sync();
+    if (trouble)
+      file_->dropped.merge(file_->unsynced);
+    return trouble;
+  }
+
   memory_disk* owner_;
   std::shared_ptr<memory_disk::node> file_;
 };
@@ -221,7 +250,8 @@ memory_disk::memory_disk() { wipe(); }
 
 memory_disk::memory_disk(const memory_disk& other)
     : troupe::disk{}, changes_left_{other.changes_left_}, files_max_{other.files_max_},
-      has_failed_{other.has_failed_}, sync_count_{other.sync_count_} {
+      has_failed_{other.has_failed_}, fails_next_sync_{other.fails_next_sync_},
+      sync_count_{other.sync_count_} {
   // A file may have several names: the present, the durable, and those in between.
   auto made = node::copies{};
   root_ = node::copy(other.root_, made);
@@ -265,6 +295,12 @@ error memory_disk::count_change() {
     return fail(ec::system, "simulated disk failure");
   --*changes_left_;
   return {};
+}
+
+error memory_disk::count_sync() {
+  ++sync_count_;
+  return std::exchange(fails_next_sync_, false) ? fail(ec::system, "simulated I/O error")
+                                                : error{};
 }
 
 std::shared_ptr<memory_disk::node> memory_disk::find(const std::string& path) const {

@@ -5,6 +5,7 @@
 ///
 /// - Each 512-byte sector written since the last sync of its file is independently kept,
 ///   lost or torn.
+/// - `write_durably` is a sync of its own sectors only.
 /// - A file length that was not synced is the new or the old one.
 /// - Of the names changed since the last sync of their directory, only some of the
 ///   earliest changes are kept, because file systems journal them in order.
@@ -12,7 +13,7 @@
 /// What is kept is drawn, or chosen by a test (`survivors`).
 ///
 /// `fail_after` simulates a process that dies in the middle of a sequence of writes.
-/// `flip_bit` simulates bit rot.
+/// `fail_next_sync` simulates an I/O error, and `flip_bit` simulates bit rot.
 #pragma once
 
 #include "actors/base/disk.hpp"
@@ -87,6 +88,10 @@ public:
     has_failed_ = false;
   }
 
+  /// The next sync of a file fails once, as after an I/O error of Linux: its sectors can still be
+  /// read, but no later sync makes them durable unless they are written again.
+  void fail_next_sync() { fails_next_sync_ = true; }
+
   /// Returns true if a change has failed since `fail_after`.
   [[nodiscard]] bool has_failed() const { return has_failed_; }
 
@@ -116,7 +121,8 @@ public:
   [[nodiscard]] error count_change();
   /// Returns an error if a file of `old_size` bytes has no room to grow to `size`.
   [[nodiscard]] error check_room(std::uint64_t old_size, std::uint64_t size) const;
-  void count_sync() { ++sync_count_; }
+  /// Called for each sync of a file. Returns an error if `fail_next_sync` makes it fail.
+  [[nodiscard]] error count_sync();
 
   struct node;
 
@@ -127,6 +133,7 @@ private:
   std::optional<std::uint64_t> changes_left_;
   std::optional<std::uint64_t> files_max_; ///< The bytes of all files together.
   bool has_failed_ = false;
+  bool fails_next_sync_ = false;
   std::uint64_t sync_count_ = 0;
 };
 

@@ -34,6 +34,13 @@ public:
     return inner_->sync();
   }
 
+  void bypass_cache() override { inner_->bypass_cache(); }
+
+  // Writes with the descriptor would not meet the fault.
+  [[nodiscard]] int direct_descriptor() const override {
+    return gate_->is_calm() ? inner_->direct_descriptor() : -1;
+  }
+
 private:
   std::unique_ptr<disk_file> inner_;
   stall_gate* gate_;

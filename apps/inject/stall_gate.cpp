@@ -23,6 +23,11 @@ error stall_gate::check_room() const {
                        : error{};
 }
 
+bool stall_gate::is_calm() const {
+  auto guard = std::lock_guard{mutex_};
+  return weather_ == disk_weather{};
+}
+
 bool stall_gate::is_filled() const {
   auto guard = std::lock_guard{mutex_};
   return weather_.filled;

@@ -25,6 +25,9 @@ public:
   /// Whether only a few megabytes shall seem to be free.
   [[nodiscard]] bool is_filled() const;
 
+  /// Whether no fault is injected.
+  [[nodiscard]] bool is_calm() const;
+
 private:
   mutable std::mutex mutex_;
   std::condition_variable changed_;

@@ -12,6 +12,12 @@ bool io_residents::enter(const std::shared_ptr<io_resident>& resident) {
   return true;
 }
 
+router::socket_poller& io_residents::poller() {
+  if (!poller_)
+    poller_.emplace(context());
+  return *poller_;
+}
+
 void io_residents::leave(const io_resident* resident) { residents_.erase(resident); }
 
 void io_residents::end() {
@@ -26,6 +32,8 @@ void io_residents::stop_all() {
   for (const auto& [key, weak] : std::exchange(residents_, {}))
     if (const auto resident = weak.lock())
       resident->stop();
+  if (poller_)
+    poller_->close();
 }
 
 } // namespace troupe::cluster

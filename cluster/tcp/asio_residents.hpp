@@ -6,9 +6,11 @@
 #pragma once
 
 #include "actors/engine/asio_loop.hpp"
+#include "actors/net/socket_poller_io.hpp"
 
 #include <map>
 #include <memory>
+#include <optional>
 #include <shared_mutex>
 #include <utility>
 
@@ -37,6 +39,9 @@ public:
   ~io_residents() = default;
 
   [[nodiscard]] boost::asio::io_context& context() { return loop_.sockets(); }
+
+  /// Watches the sockets of all connections. Call it on the loop's thread, before the end.
+  [[nodiscard]] router::socket_poller& poller();
 
   /// Runs `f` on the loop's thread, soon. After `end`, drops it and returns false. Any
   /// thread may call this.
@@ -70,6 +75,7 @@ private:
 
   actors::event_loop& loop_;
   std::map<const io_resident*, std::weak_ptr<io_resident>> residents_;
+  std::optional<router::socket_poller> poller_;
 
   // What is posted before the end runs, and nothing is posted after it. A handle, for
   // example, may be used much later.

@@ -13,6 +13,7 @@
 #include <boost/asio/error.hpp>
 #include <sys/socket.h>
 #include <sys/uio.h>
+#include <unistd.h>
 
 namespace troupe::cluster {
 
@@ -61,7 +62,15 @@ tcp_stream::tcp_stream(
 void tcp_stream::start() {
   if (!home_->enter(shared_from_this()))
     return;
-  read_some();
+  auto trouble = error_code{};
+  // Asio would follow each read with one that finds nothing.
+  descriptor_ = socket_.release(trouble);
+  itself_ = shared_from_this();
+  awaits_input_ = true;
+  if (trouble || !home_->poller().add(descriptor_, *this)) {
+    finish(actors::broken(peer_, "the system cannot watch another socket"));
+    return;
+  }
   if (tls_)
     flush_soon(); // The handshake.
 }
@@ -77,7 +86,7 @@ void tcp_stream::read(actors::connection_owner owner) {
   auto reply = answer();
   if (!reading_ && wants_input()) {
     reading_ = true;
-    home_->post([self = shared_from_this()] { self->read_some(); });
+    home_->post([self = shared_from_this()] { self->resume_reading(); });
   }
   lock.unlock();
   reply.send();
@@ -177,7 +186,7 @@ void tcp_stream::charge_to(actors::port_account& account) {
 
 tcp_standing tcp_stream::standing() {
   const auto lock = std::lock_guard{mutex_};
-  if (!socket_.is_open())
+  if (!is_open())
     return tcp_standing::gone;
   if (closed_)
     return tcp_standing::closing;
@@ -187,27 +196,46 @@ tcp_standing tcp_stream::standing() {
 }
 
 void tcp_stream::abort(const char* why) {
-  if (socket_.is_open())
+  if (is_open())
     finish(fail(ec::link_lost, why));
 }
 
 // --- reading, on the loop's thread ---
 
-void tcp_stream::read_some() {
-  socket_.async_read_some(
-    boost::asio::buffer(chunk_),
-    [self = shared_from_this()](error_code code, std::size_t count) {
-      self->on_read(code, count);
-    });
+void tcp_stream::input_arrived(bool ended) {
+  input_ends_ = input_ends_ || ended;
+  if (!awaits_input_)
+    return;
+  const auto self = shared_from_this(); // The read may close the socket.
+  read_some();
 }
 
-void tcp_stream::on_read(error_code code, std::size_t count) {
-  if (!socket_.is_open())
-    return; // It was aborted, or has lingered.
+void tcp_stream::resume_reading() {
+  if (is_open() && !std::exchange(awaits_input_, true))
+    home_->poller().report_soon(descriptor_);
+}
+
+void tcp_stream::read_some() {
+  const auto got = ::recv(descriptor_, chunk_.data(), chunk_.size(), MSG_DONTWAIT);
+  if (got < 0 && errno == EAGAIN)
+    return;
   has_received_ = true;
-  if (!code)
-    take_in(count);
-  else if (tls_ && !tls_->is_open())
+  if (got <= 0) {
+    end_input(
+      got == 0 ? error_code{boost::asio::error::eof}
+               : error_code{errno, boost::system::system_category()});
+    return;
+  }
+  const auto count = static_cast<std::size_t>(got);
+  // A short read has emptied the socket. Whatever comes later is reported again.
+  const auto has_more = count == chunk_.size() || input_ends_;
+  take_in(count);
+  if (has_more && awaits_input_)
+    home_->poller().report_soon(descriptor_);
+}
+
+void tcp_stream::end_input(error_code code) {
+  if (tls_ && !tls_->is_open())
     finish(fail(
       ec::link_lost, "the peer has ended the connection before it has proven its key; it "
                      "may use none, or another one"));
@@ -234,12 +262,10 @@ void tcp_stream::take_in(std::size_t count) {
     append(ahead_, content);
   auto reply = answer();
   reading_ = wants_input();
-  auto more = reading_;
+  awaits_input_ = reading_;
   lock.unlock();
   reply.send();
   adapt_chunk(count);
-  if (more)
-    read_some();
 }
 
 void tcp_stream::adapt_chunk(std::size_t count) {
@@ -293,7 +319,7 @@ void tcp_stream::flush() {
       drop_output();
       break;
     case flow::blocked:
-      await_writable();
+      awaits_room_ = true;
       break;
     case flow::open:
       if (take_output())
@@ -337,12 +363,12 @@ bool tcp_stream::take_output() {
   const auto result = flushing_;
   lock.unlock();
   if (done)
-    shut_down(tcp::socket::shutdown_send);
+    shut_down(SHUT_WR);
   return result;
 }
 
 tcp_stream::flow tcp_stream::send_some() {
-  if (!socket_.is_open())
+  if (!is_open())
     return flow::failed;
   auto views = std::array<byte_view, buffers_max>{};
   auto places = std::array<iovec, buffers_max>{};
@@ -353,22 +379,16 @@ tcp_stream::flow tcp_stream::send_some() {
   auto message = msghdr{};
   message.msg_iov = places.data();
   message.msg_iovlen = count;
-  const auto sent
-    = ::sendmsg(socket_.native_handle(), &message, MSG_DONTWAIT | MSG_NOSIGNAL);
+  const auto sent = ::sendmsg(descriptor_, &message, MSG_DONTWAIT | MSG_NOSIGNAL);
   if (sent < 0)
-    return errno == EAGAIN || errno == EINTR ? flow::blocked : flow::failed;
+    return errno == EAGAIN ? flow::blocked : flow::failed;
   leaving_.drop(static_cast<std::size_t>(sent));
   return flow::open;
 }
 
-void tcp_stream::await_writable() {
-  socket_.async_wait(
-    tcp::socket::wait_write, [self = shared_from_this()](error_code code) {
-      if (code)
-        self->drop_output();
-      else
-        self->flush();
-    });
+void tcp_stream::output_possible() {
+  if (std::exchange(awaits_room_, false))
+    flush_at_turn_end();
 }
 
 // The end of the connection is the reader's to find: behind the bytes that came before
@@ -381,18 +401,19 @@ void tcp_stream::drop_output() {
   unsent_.clear();
   leaving_bytes_ = 0;
   lock.unlock();
-  shut_down(tcp::socket::shutdown_both);
+  shut_down(SHUT_RDWR);
 }
 
-void tcp_stream::shut_down(tcp::socket::shutdown_type how) {
-  auto ignored = error_code{}; // Fails when the peer is gone already, which is as good.
-  socket_.shutdown(how, ignored);
+void tcp_stream::shut_down(int how) const {
+  // Fails when the peer is gone already, which is as good.
+  if (is_open())
+    static_cast<void>(::shutdown(descriptor_, how));
 }
 
 // --- ending, on the loop's thread ---
 
 void tcp_stream::linger() {
-  if (!socket_.is_open())
+  if (!is_open())
     return;
   linger_timer_.expires_after(config_.linger);
   linger_timer_.async_wait([self = shared_from_this()](error_code code) {
@@ -400,13 +421,12 @@ void tcp_stream::linger() {
       self->close_socket();
   });
   auto lock = std::unique_lock{mutex_};
-  auto resume = !std::exchange(reading_, true);
+  reading_ = true;
   auto idle = all_sent();
   lock.unlock();
-  if (resume)
-    read_some();
+  resume_reading();
   if (idle)
-    shut_down(tcp::socket::shutdown_send);
+    shut_down(SHUT_WR);
 }
 
 void tcp_stream::stop() {
@@ -422,14 +442,19 @@ void tcp_stream::stop() {
   close_socket();
 }
 
+// Each caller holds a reference.
 void tcp_stream::close_socket() {
-  if (!socket_.is_open())
-    return;
   auto ignored = error_code{}; // The descriptor is gone whatever this says.
   socket_.close(ignored);
+  if (is_open()) {
+    home_->poller().remove(descriptor_);
+    static_cast<void>(::close(std::exchange(descriptor_, -1)));
+  }
+  awaits_input_ = false;
   lease_ = {};
   linger_timer_.cancel();
   home_->leave(this);
+  itself_.reset();
 }
 
 } // namespace troupe::cluster

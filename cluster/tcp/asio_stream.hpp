@@ -2,7 +2,7 @@
 ///
 /// `read`, `write`, `unsent_bytes` and `close` are for any thread; the socket is used by
 /// the loop's thread only. What is written in one turn of the loop leaves in one system
-/// call.
+/// call, and what has arrived is read with one.
 ///
 /// The loop reads ahead, `read_ahead_bytes` and one chunk at most, so that a `read` is
 /// usually answered on the spot; then it stops, and TCP slows the peer down.
@@ -45,6 +45,7 @@ enum class tcp_standing : std::uint8_t {
 };
 
 class tcp_stream final : public io_resident,
+                         public router::socket_owner,
                          public std::enable_shared_from_this<tcp_stream> {
 public:
   /// @param dialled Whether this process has made the connection.
@@ -80,20 +81,23 @@ private:
   enum class flow { open, blocked, failed };
 
   // On the loop's thread:
+  void input_arrived(bool ended) override;
+  void output_possible() override;
+  void resume_reading();
   void read_some();
-  void on_read(error_code code, std::size_t count);
+  void end_input(error_code code);
   void take_in(std::size_t count);
   void adapt_chunk(std::size_t count);
   [[nodiscard]] error decrypt(byte_view bytes, byte_buffer& out);
   void encrypt_output();
   void finish(error why);
-  void await_writable();
   void flush();
   [[nodiscard]] bool take_output();
   [[nodiscard]] flow send_some();
   void drop_output();
   void linger();
-  void shut_down(boost::asio::ip::tcp::socket::shutdown_type how);
+  void shut_down(int how) const;
+  [[nodiscard]] bool is_open() const { return descriptor_ >= 0; }
   void close_socket();
 
   void flush_at_turn_end();
@@ -111,7 +115,12 @@ private:
   tcp_stream_config config_;
 
   // Touched on the loop's thread only:
-  boost::asio::ip::tcp::socket socket_;
+  boost::asio::ip::tcp::socket socket_; // Until `start`.
+  int descriptor_ = -1;                 // From then on.
+  std::shared_ptr<tcp_stream> itself_;  // For as long as the descriptor is open.
+  bool awaits_input_ = false;           // Not while enough was read ahead.
+  bool input_ends_ = false;             // No event will announce the end again.
+  bool awaits_room_ = false;            // For output.
   boost::asio::steady_timer linger_timer_;
   byte_buffer chunk_;                // Where the system puts what it has received.
   std::size_t small_reads_ = 0;      // In a row, that filled less than a quarter of it.

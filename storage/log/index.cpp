@@ -54,8 +54,13 @@ void log_index::append(position first, lsn last, const log_place& where) {
 }
 
 void log_index::move(position first, lsn last, const log_place& where) {
-  forget(first.seq, last);
-  const auto behind = std::ranges::upper_bound(stretches_, last, {}, &stretch::first);
+  auto behind = stretches_.end();
+  if (
+    !stretches_.empty()
+    && stretches_.back().last >= first.seq) { // Appends need no search.
+    forget(first.seq, last);
+    behind = std::ranges::upper_bound(stretches_, last, {}, &stretch::first);
+  }
   if (behind != stretches_.begin()) {
     auto& x = *std::prev(behind);
     if (

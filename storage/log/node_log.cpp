@@ -1,6 +1,7 @@
 #include "storage/log/node_log.hpp"
 
 #include "actors/base/assert.hpp"
+#include "storage/log/stretch_read.hpp"
 #include "storage/model/record_bytes.hpp"
 
 #include <algorithm>
@@ -9,9 +10,6 @@
 namespace troupe::storage {
 
 namespace {
-
-// The memory of larger rounds is freed.
-constexpr auto kept_buffer_bytes_max = std::size_t{4} << 20;
 
 /// Some of the next records, for one frame.
 struct record_run {
@@ -91,7 +89,9 @@ void node_log::truncate_after(const log_key& of, lsn last) {
 
 void node_log::release(const log_key& of, lsn last) {
   auto& released = logs_.at(of).released;
-  released = std::max(released, last);
+  if (last <= released)
+    return;
+  released = last;
   needs_changed_ = true;
 }
 
@@ -132,7 +132,7 @@ void node_log::state_all() {
 void node_log::begin_segment_if_full(std::size_t bytes) {
   if (!spare_ || open_.back().end() + bytes <= config_.segment_bytes)
     return;
-  old_.push_back({open_.back().number, open_.back().end()});
+  old_.push_back({open_.back().number(), open_.back().end()});
   open_.push_back(std::move(*spare_));
   spare_.reset();
   needs_changed_ = files_changed_ = true;
@@ -170,41 +170,66 @@ log_place node_log::put(
   x.number = last_change_ = next_number_++;
   x.synced = synced_;
   x.prev_crc = log.crc;
-  const auto begin = begin_frame(segment.unwritten);
-  write(segment.unwritten);
-  log.crc = finish_frame(segment.unwritten, begin, segment.number, x).crc;
+  const auto begin = begin_frame(segment.buffer());
+  write(segment.buffer());
+  log.crc = finish_frame(segment.buffer(), begin, segment.number(), x).crc;
   if (!std::exchange(log.changed, true))
     changed_.push_back(of);
-  return {segment.number, segment.written + begin, segment.end()};
+  return {segment.number(), segment.buffer_begin() + begin, segment.end()};
 }
+
+// -- writing
 
 error node_log::write() {
   for (auto& x : open_) {
-    if (x.unwritten.empty())
-      continue;
-    if (auto trouble = x.file->write(x.written, x.unwritten))
-      return trouble;
-    x.written = x.end();
-    x.unwritten.clear();
-    if (x.unwritten.capacity() > kept_buffer_bytes_max)
-      x.unwritten.shrink_to_fit();
+    has_unsynced_ = has_unsynced_ || x.written() < x.end();
+    if (!failure_)
+      failure_ = x.write();
   }
-  return {};
+  return failure_;
 }
 
 error node_log::sync() {
-  if (synced())
-    return {};
+  if (failure_ || synced())
+    return failure_;
+  if (const auto blocks = begin_sync())
+    return end_sync(blocks->perform());
+  failure_ = write_and_sync();
+  if (!failure_)
+    note_synced();
+  return failure_;
+}
+
+error node_log::write_and_sync() {
   if (auto trouble = write())
     return trouble;
   for (const auto& x : open_)
-    if (auto trouble = x.file->sync())
+    if (auto trouble = x.file().sync())
       return trouble;
   while (open_.size() > 1)
     open_.pop_front();
+  has_unsynced_ = false;
+  return {};
+}
+
+std::optional<block_write> node_log::begin_sync() {
+  if (failure_ || synced() || has_unsynced_ || open_.size() > 1)
+    return std::nullopt;
+  return open_.back().begin_blocks();
+}
+
+error node_log::end_sync(error result) {
+  open_.back().end_blocks();
+  failure_ = std::move(result);
+  if (!failure_)
+    note_synced();
+  return failure_;
+}
+
+void node_log::note_synced() {
   synced_ = next_number_ - 1;
   markable_ = last_change_;
-  for (const auto& key : std::exchange(changed_, {})) {
+  for (const auto& key : changed_) {
     const auto found = logs_.find(key);
     if (found == logs_.end())
       continue; // It was removed.
@@ -213,7 +238,16 @@ error node_log::sync() {
     log.durable_hard = log.hard;
     log.changed = false;
   }
-  return {};
+  changed_.clear();
+}
+
+bool node_log::bypass_cache() {
+  auto& file = open_.back().file();
+  file.bypass_cache();
+  bypasses_cache_ = file.direct_descriptor() >= 0;
+  if (spare_ && bypasses_cache_)
+    spare_->file().bypass_cache();
+  return bypasses_cache_;
 }
 
 // -- reading
@@ -228,12 +262,15 @@ node_log::read(const log_key& of, lsn first, std::size_t bytes_max) {
     return fail(
       ec::not_found, directory_ + ": " + to_string(of) + ": the log does not have record "
                        + to_string(first));
-  if (auto trouble = write())
-    return trouble;
   auto result = std::vector<record_ptr>{};
   auto total = std::size_t{0};
   for (auto next = first; next <= records.end().seq && total < bytes_max;) {
     const auto from = *records.find(next);
+    const auto is_written
+      = from.where.in < open_.front().number()
+        || (open_.size() == 1 && from.where.end <= open_.back().written());
+    if (auto trouble = is_written ? error{} : write())
+      return trouble;
     const auto some = read_stretch(of, from, next);
     if (!some && drop_unreadable(of, from, some.error()))
       return fail(ec::not_found, sentence_of(some.error()));
@@ -252,43 +289,24 @@ node_log::read(const log_key& of, lsn first, std::size_t bytes_max) {
 
 expected<std::vector<record_ptr>>
 node_log::read_stretch(const log_key& of, const stretch& from, lsn first) const {
-  const auto path = path_of(from.where.in);
-  const auto file = files_->open(path);
-  if (!file)
-    return file.error();
-  auto bytes = byte_buffer(static_cast<std::size_t>(from.where.bytes()));
-  const auto got = (*file)->read(from.where.begin, bytes);
-  if (!got)
-    return got.error();
-  auto result = std::vector<record_ptr>{};
-  auto next = first;
-  auto why = error{};
-  const auto take = [&](const found_frame& x) {
-    const auto& header = x.header;
-    const auto has_records
-      = header.kind == frame_kind::records || header.kind == frame_kind::moved;
-    if (
-      header.of != of || !has_records || header.first.at != from.at || !x.payload
-      || next < header.first.seq || header.last() < next)
-      return;
-    const auto some = decode_records(*x.payload);
-    if (!some) {
-      why = some.error();
-      return;
-    }
-    for (const auto& record : *some)
-      if (record->at.seq == next && next <= from.last) {
-        result.push_back(record);
-        next = next.next();
-      }
-  };
-  scan_frames(byte_view{bytes}.first(*got), from.where.begin, from.where.in, take);
-  if (why == ec::version_mismatch)
-    return why;
-  if (next != from.last.next())
-    return fail(
-      ec::corrupt, path + ": record " + to_string(next) + " of " + to_string(of)
-                     + " has become unreadable");
+  return storage::read_stretch(*files_, directory_, of, from, first);
+}
+
+std::vector<stretch>
+node_log::plan_read(const log_key& of, lsn first, std::size_t bytes_max) const {
+  auto result = std::vector<stretch>{};
+  const auto log = logs_.find(of);
+  if (log == logs_.end())
+    return result;
+  const auto& records = log->second.records;
+  auto bytes = std::uint64_t{0};
+  for (const auto* x = records.find(first);
+       x != nullptr && x->last <= log->second.durable && bytes < bytes_max;
+       x = records.find(x->last.next())) {
+    // Only a part of the first stretch may be wanted.
+    bytes += x->first < first ? 0 : x->live_bytes;
+    result.push_back(*x);
+  }
   return result;
 }
 

@@ -1,8 +1,9 @@
 /// The log of all replicas of a node.
 ///
 /// Changes of all replicas are collected in memory. `sync` writes them behind each other
-/// into one file and makes them durable with one `fdatasync`. So the number of replicas
-/// does not change the cost of a round.
+/// into one file, with one durable write. So the number of replicas does not change the cost
+/// of a round. The changes themselves never wait for the disk, and `begin_sync` lets another
+/// thread or the kernel do the write.
 ///
 /// The log also stores the epoch and the vote of each replica. An election needs no other
 /// file, and the votes of several replicas share a sync.
@@ -22,6 +23,7 @@
 
 #include "actors/base/disk.hpp"
 #include "storage/log/index.hpp"
+#include "storage/log/open_segment.hpp"
 #include "storage/log/recovery.hpp"
 #include "storage/log/segment.hpp"
 #include "storage/log/synced_mark.hpp"
@@ -128,18 +130,39 @@ public:
   /// not a power failure.
   [[nodiscard]] error write();
 
-  /// Makes all changes durable.
+  /// Makes all changes durable. After a failure, each further call fails, too.
   [[nodiscard]] error sync();
+
+  /// Returns the one write that does what `sync` does. None if there is nothing to write, or if
+  /// more is needed, as at the end of a segment. Does not block. Until `end_sync`, the log must
+  /// not be changed or read.
+  [[nodiscard]] std::optional<block_write> begin_sync();
+
+  /// Takes the result of that write, and returns it.
+  [[nodiscard]] error end_sync(error result);
+
+  /// From now on, writes the segments without the cache of the operating system. Returns false
+  /// if the file system does not allow that.
+  [[nodiscard]] bool bypass_cache();
 
   /// Notes beside the segments how far they are on disk, so that a start notices if they have
   /// lost their end. Cost: one small write without a sync, if there were changes.
   [[nodiscard]] error mark_synced() { return mark_.raise(markable_); }
+
+  /// The same in two steps. `mark` may run beside all other functions.
+  [[nodiscard]] std::uint64_t markable() const { return markable_; }
+  [[nodiscard]] error mark(std::uint64_t number) { return mark_.raise(number); }
 
   /// Reads records from `first` on: at least one, then more until they have `bytes_max`
   /// bytes. Fails with `ec::not_found` if the log does not have `first`. If records are damaged
   /// that the store has, the log begins behind them from now on.
   [[nodiscard]] expected<std::vector<record_ptr>>
   read(const log_key& of, lsn first, std::size_t bytes_max);
+
+  /// Returns the stretches that `read` would read, for `read_stretches` in another thread. Empty
+  /// if the log does not have `first` on disk. Does not block.
+  [[nodiscard]] std::vector<stretch>
+  plan_read(const log_key& of, lsn first, std::size_t bytes_max) const;
 
   // -- damage
 
@@ -172,10 +195,13 @@ public:
 
   // -- disk space
 
-  /// Removes released records if that frees segments. Copies some records out of the oldest
-  /// segment if less than half of the old segments is needed. Call it before each `sync`.
-  /// Cost: at most one frame.
+  /// Removes released records if that frees segments. If less than half of the old segments is
+  /// needed, copies some records out of the oldest one: at once if they are few, otherwise when
+  /// the log has half of `keep_bytes`. Call it before each `sync`. Cost: at most one stretch.
   [[nodiscard]] error clean();
+
+  /// Whether the next `clean` may read from the disk.
+  [[nodiscard]] bool is_cleaning() const { return cleaning_; }
 
   /// Returns the replicas whose records `clean` could not read since the last call, with the
   /// reason. They are damaged.
@@ -204,16 +230,6 @@ public:
   [[nodiscard]] const std::string& directory() const { return directory_; }
 
 private:
-  /// A segment that has changes which are not durable yet, or the newest one.
-  struct open_segment {
-    segment_number number;
-    std::unique_ptr<disk_file> file;
-    std::uint64_t written = 0; ///< The offset of `unwritten`.
-    byte_buffer unwritten{};
-
-    [[nodiscard]] std::uint64_t end() const { return written + unwritten.size(); }
-  };
-
   /// A segment before the newest one.
   struct old_segment {
     segment_number number;
@@ -251,6 +267,8 @@ private:
     std::span<const record_ptr> records);
   void put_state(const log_key& of, replica_log& log);
   void limit(const log_key& of, position base, position end);
+  [[nodiscard]] error write_and_sync();
+  void note_synced();
 
   /// Returns the records of a stretch, from `first` on.
   [[nodiscard]] expected<std::vector<record_ptr>>
@@ -287,6 +305,10 @@ private:
   std::uint64_t last_change_ = 0; // The number of the last other frame.
   std::uint64_t markable_ = 0;    // The same, of the durable ones.
   bool lost_end_ = false;
+
+  error failure_;             // Of a write or sync.
+  bool has_unsynced_ = false; // `write` has left bytes that are not durable.
+  bool bypasses_cache_ = false;
 
   bool working_ = false;       // A segment job is under way.
   bool files_changed_ = true;  // `next_job` may find something to do.

@@ -9,6 +9,16 @@
 
 namespace troupe::storage {
 
+namespace {
+
+/// The records of a segment that are needed.
+struct segment_needs {
+  std::uint64_t bytes = 0;
+  std::uint64_t read_bytes = 0; ///< To copy them.
+};
+
+} // namespace
+
 error node_log::clean() {
   if (cleaning_) {
     for (auto& [key, log] : logs_)
@@ -34,11 +44,20 @@ error node_log::clean() {
 
 /// Finds out which old segments contain records that are needed.
 void node_log::survey() {
-  auto needed = std::map<segment_number, std::uint64_t>{};
-  for (const auto& [key, log] : logs_)
-    for (const auto& x : log.records.stretches())
-      if (x.last > log.released)
-        needed[x.where.in] += x.live_bytes;
+  if (old_.empty())
+    return;
+  auto needed = std::map<segment_number, segment_needs>{};
+  for (const auto& [key, log] : logs_) {
+    auto in = needed.end(); // Most stretches are in the same segment as the one before.
+    for (const auto& x : log.records.stretches()) {
+      if (x.last <= log.released)
+        continue;
+      if (in == needed.end() || in->first != x.where.in)
+        in = needed.try_emplace(x.where.in).first;
+      in->second.bytes += x.live_bytes;
+      in->second.read_bytes += x.where.bytes();
+    }
+  }
   auto first = old_.begin();
   for (; first != old_.end() && !needed.contains(first->number); ++first) {
     drop_records_in(first->number);
@@ -48,9 +67,13 @@ void node_log::survey() {
   auto needed_bytes = std::uint64_t{0};
   for (auto x = first; x != old_.end(); ++x) {
     old_bytes += x->bytes;
-    needed_bytes += needed[x->number];
+    needed_bytes += needed[x->number].bytes;
   }
-  cleaning_ = first == old_.begin() && old_.size() > 1 && 2 * needed_bytes < old_bytes;
+  // A replica with many records is busy, and will release them without any copy.
+  const auto is_cheap = needed[old_.front().number].read_bytes <= std::max<std::uint64_t>(
+                          config_.frame_bytes, config_.segment_bytes / 32);
+  cleaning_ = first == old_.begin() && old_.size() > 1 && 2 * needed_bytes < old_bytes
+              && (is_cheap || old_bytes >= config_.keep_bytes / 2);
 }
 
 /// Moves the beginning of each log behind its records in a segment. They were released.
@@ -68,12 +91,14 @@ void node_log::drop_records_in(segment_number number) {
 }
 
 error node_log::move_records(const log_key& of, replica_log& log, const stretch& from) {
-  const auto found = read(of, from.first, config_.frame_bytes);
+  if (auto trouble = from.where.in < open_.front().number() ? error{} : write())
+    return trouble;
+  const auto found = read_stretch(of, from, from.first);
+  if (!found && drop_unreadable(of, from, found.error()))
+    return fail(ec::not_found, sentence_of(found.error()));
   if (!found)
     return found.error();
-  const auto count
-    = std::min<std::uint64_t>(found->size(), from.last.value() - from.first.value() + 1);
-  const auto records = std::span{*found}.first(static_cast<std::size_t>(count));
+  const auto records = std::span{*found};
   begin_segment_if_full(config_.frame_bytes);
   const auto where = put_records(of, log, frame_kind::moved, records);
   log.records.move(records.front()->at, records.back()->at.seq, where);
@@ -87,10 +112,11 @@ std::optional<segment_job> node_log::next_job() {
   auto used = std::set<segment_number>{};
   for (const auto& [key, log] : logs_)
     for (const auto& x : log.records.stretches())
-      used.insert(x.where.in);
+      used.insert(used.end(), x.where.in);
   // What is left of a damaged replica may be the only copy. Its segments stay in the log for
   // `salvage` until the log is too long. Then they get another name.
   auto job = segment_job{};
+  job.bypasses_cache = bypasses_cache_;
   const auto damaged = segments_of_damaged();
   // Without a whole replica, the log does not grow.
   const auto is_too_long = [this] {
@@ -107,7 +133,7 @@ std::optional<segment_job> node_log::next_job() {
   }
 
   if (!spare_)
-    job.make = open_.back().number.next();
+    job.make = open_.back().number().next();
   // One is kept for the next segment. The oldest ones must go first, because the log has
   // no gaps.
   const auto surplus = unused_.empty() ? 0 : unused_.size() - 1;
@@ -128,7 +154,12 @@ error node_log::finish(const segment_job& job) {
   auto file = files_->open(path_of(*job.make));
   if (!file)
     return std::move(file.error());
-  spare_ = open_segment{*job.make, std::move(*file), segment_header_bytes};
+  auto made = open_segment::at(*job.make, std::move(*file), segment_header_bytes);
+  if (!made)
+    return std::move(made.error());
+  if (bypasses_cache_)
+    made->file().bypass_cache();
+  spare_ = std::move(*made);
   return {};
 }
 

@@ -128,8 +128,12 @@ error node_log::open_end(const log_place& last) {
     }
     if (auto trouble = (*file)->sync())
       return trouble;
-    if (x.number == last.in)
-      open_.push_back({x.number, std::move(*file), last.end});
+    if (x.number != last.in)
+      continue;
+    auto newest = open_segment::at(x.number, std::move(*file), last.end);
+    if (!newest)
+      return std::move(newest.error());
+    open_.push_back(std::move(*newest));
   }
   old_.pop_back();
   return {};

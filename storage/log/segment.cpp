@@ -40,9 +40,11 @@ byte_buffer encode_segment_header(std::uint64_t length) {
 
 /// Fills a file with zeros up to `size`. In larger pieces, ext4 would keep the file in
 /// larger parts of its cache, and each later append would take up to a third more
-/// processor time.
+/// processor time. The syncs of the log wait behind whatever else the disk has to write, so
+/// the zeros never pile up in the cache.
 error fill_up(disk_file& file, std::uint64_t size) {
   constexpr auto piece_bytes = std::uint64_t{64} << 10;
+  constexpr auto unsynced_bytes_max = std::uint64_t{1} << 20;
   const auto present = file.size();
   if (!present)
     return present.error();
@@ -54,6 +56,11 @@ error fill_up(disk_file& file, std::uint64_t size) {
       = file.write(at, byte_view{zeros}.first(static_cast<std::size_t>(length))))
       return trouble;
     at += length;
+    if (
+      file.direct_descriptor() < 0 && at < size
+      && (at - *present) % unsynced_bytes_max == 0)
+      if (auto trouble = file.sync())
+        return trouble;
   }
   return {};
 }
@@ -156,6 +163,8 @@ error perform(
     auto file = make_segment(files, path_of(*job.make), reused);
     if (!file)
       return std::move(file.error());
+    if (job.bypasses_cache)
+      (*file)->bypass_cache();
     if (auto trouble = fill_up(**file, bytes))
       return trouble;
     if (auto trouble = (*file)->write(0, encode_segment_header(bytes)))

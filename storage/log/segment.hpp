@@ -60,6 +60,7 @@ struct segment_job {
   std::vector<segment_number> remove; ///< Ascending. They contain nothing any more.
   /// They leave the log, but have records of a damaged replica. So they are only renamed.
   std::vector<segment_number> keep{};
+  bool bypasses_cache = false; ///< See `disk_file::bypass_cache`.
 };
 
 /// Performs `job`, durably. The new segment has `bytes` bytes. Does not use the log, so it

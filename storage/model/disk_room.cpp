@@ -71,4 +71,11 @@ std::shared_ptr<store> disk_room::take_store_to_compact() {
   return result;
 }
 
+time_point disk_room::log_waits_since() const {
+  auto result = time_point::max();
+  for (const auto& x : log_waits_since_)
+    result = std::min(result, x.load());
+  return result;
+}
+
 } // namespace troupe::storage

@@ -9,7 +9,9 @@
 #include "storage/model/disk_level.hpp"
 #include "storage/model/store.hpp"
 
+#include <array>
 #include <atomic>
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -39,6 +41,9 @@ struct disk_plan {
 /// `wanted_reserve_bytes` is the setting; 0 lets the size of the disk decide.
 [[nodiscard]] disk_plan
 plan_disk(std::uint64_t disk_bytes, std::uint64_t wanted_reserve_bytes);
+
+/// The users of the log's files, which wait independently of each other.
+enum class log_waiter : std::uint8_t { round, worker, reader };
 
 class disk_room {
 public:
@@ -72,11 +77,14 @@ public:
 
   // -- a disk that hangs
 
-  /// Reports since when the log writer waits for the disk; none when it does not.
-  void log_waits_since(std::optional<time_point> x) {
-    log_waits_since_.store(x.value_or(time_point::max()), std::memory_order_relaxed);
+  /// Reports since when `who` waits for the disk; none when it does not.
+  void log_waits_since(log_waiter who, std::optional<time_point> x) {
+    log_waits_since_.at(static_cast<std::size_t>(who))
+      .store(x.value_or(time_point::max()), std::memory_order_relaxed);
   }
-  [[nodiscard]] time_point log_waits_since() const { return log_waits_since_; }
+
+  /// The earliest of them; `time_point::max()` if nobody waits.
+  [[nodiscard]] time_point log_waits_since() const;
 
 private:
   struct garbage {
@@ -87,7 +95,9 @@ private:
   const disk_plan plan_;
   std::atomic<disk_level> level_ = disk_level::ample;
   std::atomic<bool> is_tight_ = false;
-  std::atomic<time_point> log_waits_since_ = time_point::max();
+  std::array<std::atomic<time_point>, 3> log_waits_since_{
+    // By `log_waiter`.
+    time_point::max(), time_point::max(), time_point::max()};
 
   std::mutex mutex_; // Guards all below, and changes of the level.
   time_point tight_until_ = time_point::min();

@@ -4,6 +4,9 @@ troupe_library(NAME storage_shards
     beat_bundler_actor.cpp
     client_table.cpp
     data_wire.cpp
+    log_io.cpp
+    log_round.cpp
+    log_workers_actor.cpp
     log_writer_actor.cpp
     open_replica.cpp
     outbox_actor.cpp
@@ -38,4 +41,4 @@ troupe_library(NAME storage_shards
     shards_actor.cpp
     shards_part.cpp
     storage_config.cpp
-  DEPS troupe::storage_checkpoint troupe::storage_catalog)
+  DEPS troupe::storage_checkpoint troupe::storage_catalog troupe::actors_net troupe::actors_os)

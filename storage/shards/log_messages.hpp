@@ -6,6 +6,7 @@
 #include "storage/shards/open_replica.hpp"
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -118,6 +119,23 @@ struct do_segments {
   disk_room* room = nullptr; ///< May be null.
 };
 
+// -- work that blocks
+
+/// The log writer continues with `then`. Without one, it ends if `why` is an error.
+struct log_work_done {
+  std::function<void(const error&)> then;
+  error why;
+};
+
+using log_work_listener = caf::typed_actor<caf::reacts_to<log_work_done>>;
+
+struct log_work {
+  /// Owns whatever it uses, because the log writer may end meanwhile.
+  std::function<error()> run;
+  std::function<void(const error&)> then{}; ///< Without it, only a failure is answered.
+  log_work_listener to{};                   ///< Null: the worker ends after this work.
+};
+
 } // namespace troupe::storage
 
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::log_job)
@@ -132,3 +150,5 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::list_records)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::check_record)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::segments_done)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::do_segments)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::log_work)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::log_work_done)

@@ -1,239 +1,435 @@
 #include "storage/shards/log_writer_actor.hpp"
 
 #include "actors/base/assert.hpp"
+#include "actors/engine/turn_end.hpp"
+#include "storage/log/stretch_read.hpp"
+#include "storage/shards/log_io.hpp"
+#include "storage/shards/log_round.hpp"
 
-#include <algorithm>
-#include <chrono>
+#include <atomic>
+#include <deque>
+#include <functional>
+#include <map>
+#include <optional>
 #include <utility>
+#include <vector>
 
 #include <caf/actor_cast.hpp>
+#include <caf/send.hpp>
 
 namespace troupe::storage {
 
 namespace {
 
-constexpr auto segment_retry = duration{std::chrono::milliseconds{250}};
+struct log_writer_metrics {
+  explicit log_writer_metrics(metrics_registry& registry)
+      : rounds{registry.make_counter(
+        "troupe_storage_log_rounds_total",
+        "Rounds of the log writer. Each writes the records of all shards with one sync.")},
+        syncs{
+          registry.make_counter("troupe_storage_log_syncs_total", "Syncs of the log.")},
+        sync_time{registry.make_histogram(
+          "troupe_storage_log_sync_seconds",
+          "Time until a round's records were durable.")} {}
 
-/// Reusing an old segment needs no space. The disk is measured in any case: the log has just
-/// begun its last prepared segment, and must learn of a full disk before that one ends.
-bool has_room_for_segment(const do_segments& x, time_point now) {
-  return x.room == nullptr || x.room->has_room_for(*x.files, x.segment_bytes, now)
-         || !x.what.make || !x.what.remove.empty() || !x.what.keep.empty();
-}
-
-} // namespace
-
-segment_maker_actor::behavior_type make_segment_maker(
-  segment_maker_actor::pointer self, const actors::actor_context* context) {
-  actors::install_defaults(self, context);
-  return {[self, context](const do_segments& x) {
-    if (!has_room_for_segment(x, context->clock->now())) {
-      // The job is done without a result, so the log asks again.
-      context->clock->schedule(
-        caf::actor_cast<caf::strong_actor_ptr>(x.to), segment_retry,
-        caf::make_message(segments_done{}));
-      return;
-    }
-    if (auto why = perform(*x.files, x.directory, x.what, x.segment_bytes)) {
-      context->log.error("a file for the log cannot be made", "why", why);
-      self->quit(std::move(why));
-      return;
-    }
-    self->send(x.to, segments_done{x.what});
-  }};
-}
-
-log_writer_metrics::log_writer_metrics(metrics_registry& registry)
-    : rounds{registry.make_counter(
-      "troupe_storage_log_rounds_total",
-      "Rounds of the log writer. Each writes the records of all shards with one sync.")},
-      syncs{registry.make_counter("troupe_storage_log_syncs_total", "Syncs of the log.")},
-      sync_time{registry.make_histogram(
-        "troupe_storage_log_sync_seconds",
-        "Time until a round's records were durable.")} {}
-
-namespace {
-
-/// While it lives, the log writer may be blocked by a disk that hangs.
-class wait_for_disk {
-public:
-  wait_for_disk(disk_room* room, time_point now)
-      : room_{
-        room != nullptr && room->log_waits_since() == time_point::max() ? room
-                                                                        : nullptr} {
-    if (room_ != nullptr)
-      room_->log_waits_since(now);
-  }
-  wait_for_disk(const wait_for_disk&) = delete;
-  wait_for_disk& operator=(const wait_for_disk&) = delete;
-  ~wait_for_disk() {
-    if (room_ != nullptr)
-      room_->log_waits_since(std::nullopt);
-  }
-
-private:
-  disk_room* room_; // Null within another wait.
+  counter& rounds;
+  counter& syncs;
+  histogram& sync_time;
 };
 
 } // namespace
 
-void log_writer_state::start(
-  log_writer_environment environment, const log_writer_config& config) {
-  in_ = std::move(environment);
-  config_ = config;
-  metrics_.emplace(*in_.context->metrics);
-  settle(sync());
+class log_rounds {
+public:
+  using pointer = log_writer_actor::stateful_pointer<log_writer_state>;
+
+  log_rounds(pointer self, log_writer_environment in, const log_writer_config& config)
+      : self_{self}, in_{std::move(in)}, config_{config}, metrics_{*in_.context->metrics},
+        worker_{spawn_worker(log_waiter::worker)}, reader_{
+                                                     spawn_worker(log_waiter::reader)} {}
+  log_rounds(const log_rounds&) = delete;
+  log_rounds& operator=(const log_rounds&) = delete;
+  ~log_rounds();
+
+  void start();
+
+  void on(serve_log& x);
+  void on(log_job& x);
+  void on(const create_here& x);
+  void on(const forget_replica& x);
+  void on(const remove_here& x);
+  void on(const list_records& x);
+  void on(const check_record& x);
+  void on(const segments_done& x);
+  void on(const log_work_done& x);
+  void begin_round();
+  void tick();
+
+private:
+  using work = std::function<error()>;
+  using sequel = std::function<void(const error&)>;
+
+  // Who has the log.
+  [[nodiscard]] log_worker_actor spawn_worker(log_waiter who);
+  void choose_io();
+  void when_free(std::function<void()> errand);
+  void lend(work what, sequel then);
+  void go_on();
+
+  // Rounds.
+  void read_beside_round(log_task& x);
+  void sync();
+  void written(const error& result);
+  void synced(const error& why);
+  void answer();
+  void report_damage();
+  void mark_if_due();
+  void state_all();
+
+  /// Ends the actor if `why` is an error.
+  void settle(const error& why);
+  [[nodiscard]] std::shared_ptr<served_log> find(shard_id shard) const;
+  [[nodiscard]] time_point now() const { return in_.context->clock->now(); }
+  [[nodiscard]] log_work_listener listener() const {
+    return caf::actor_cast<log_work_listener>(self_);
+  }
+
+  pointer self_;
+  log_writer_environment in_;
+  log_writer_config config_;
+  log_writer_metrics metrics_;
+  log_worker_actor worker_;
+  log_worker_actor reader_;
+  std::shared_ptr<log_io> io_; // Null off the loops: the worker makes all writes.
+  std::map<shard_id, std::shared_ptr<served_log>> logs_;
+
+  bool is_busy_ = false; // The worker has the log, or a write is under way.
+  std::deque<std::function<void()>> errands_; // They wait for the log.
+  std::vector<log_task> waiting_;
+  bool wants_round_ = false; // Also without a job.
+  bool is_round_sent_ = false;
+  bool is_in_round_ = false;
+  std::shared_ptr<log_round> round_ = std::make_shared<log_round>();
+  std::optional<time_point> sync_began_;
+
+  std::uint64_t marked_ = 0;
+  time_point mark_at_ = time_point::min();
+  std::shared_ptr<std::atomic<bool>> is_marking_ = std::make_shared<std::atomic<bool>>();
+
+  bool armed_ = false; // The timer runs.
+  bool idle_ = true;   // There was no round since the last tick.
+};
+
+// -- start and end
+
+log_worker_actor log_rounds::spawn_worker(log_waiter who) {
+  auto& system = self_->system();
+  auto result
+    = in_.threads
+        ? system.spawn<caf::detached>(make_log_worker, in_.context, in_.room, who)
+        : system.spawn(make_log_worker, in_.context, in_.room, who);
+  self_->monitor(result);
+  return result;
 }
 
-void log_writer_state::on(serve_log& x) {
-  auto added
-    = logs_.try_emplace(x.shard, entry{std::move(x.files), std::move(x.owner)}).second;
+void log_rounds::start() {
+  self_->set_down_handler([this](const caf::down_msg& x) {
+    settle(fail(ec::system, "its worker has ended: " + render(actors::ours(x.reason))));
+  });
+  auto io = log_io::on_this_loop([this](error result) {
+    caf::anon_send(
+      listener(),
+      log_work_done{[this](const error& why) { written(why); }, std::move(result)});
+  });
+  if (!io)
+    return settle(io.error());
+  io_ = std::move(*io);
+  if (io_)
+    choose_io();
+  when_free([this] { sync(); });
+}
+
+void log_rounds::choose_io() {
+  const auto tell = [this](const error& why) {
+    if (why)
+      in_.context->log.info("the log is written by a thread", "why", sentence_of(why));
+    else
+      in_.context->log.info("the log is written through io_uring");
+  };
+  if (!config_.uses_ring)
+    return tell(fail(ec::wrong_state, "storage.log_io says so"));
+  if (auto why = io_->open_ring())
+    return tell(why);
+  lend(
+    [log = in_.log] {
+      return log->bypass_cache() ? error{}
+                                 : fail(ec::system, "the file system lacks O_DIRECT");
+    },
+    tell);
+}
+
+// A write may be under way, and to close a file may block.
+log_rounds::~log_rounds() {
+  if (io_)
+    io_->leave_loop();
+  caf::anon_send(reader_, log_work{[] { return error{}; }});
+  caf::anon_send(worker_, log_work{[io = io_, log = in_.log, logs = std::move(logs_)] {
+                   if (io)
+                     io->close();
+                   return error{};
+                 }});
+}
+
+void log_rounds::settle(const error& why) {
+  if (!why)
+    return;
+  is_busy_ = true; // For ever.
+  in_.context->log.error("the log cannot be written", "why", why);
+  self_->quit(why);
+}
+
+// -- who has the log
+
+void log_rounds::when_free(std::function<void()> errand) {
+  errands_.push_back(std::move(errand));
+  go_on();
+}
+
+void log_rounds::lend(work what, sequel then) {
+  is_busy_ = true;
+  auto take_back = [this, then = std::move(then)](const error& why) {
+    is_busy_ = false;
+    then(why);
+  };
+  self_->send(worker_, log_work{std::move(what), std::move(take_back), listener()});
+}
+
+void log_rounds::on(const log_work_done& x) {
+  if (x.then)
+    x.then(x.why);
+  else
+    settle(x.why);
+  go_on();
+}
+
+void log_rounds::go_on() {
+  while (!is_busy_ && !errands_.empty()) {
+    const auto errand = std::move(errands_.front());
+    errands_.pop_front();
+    errand();
+  }
+  // All replicas that have work in this turn of the loop join the round.
+  if (
+    !is_busy_ && (wants_round_ || !waiting_.empty())
+    && !std::exchange(is_round_sent_, true))
+    actors::send_at_turn_end(
+      caf::actor_cast<caf::strong_actor_ptr>(self_), caf::make_message(atom::round_v));
+}
+
+// -- replicas
+
+std::shared_ptr<served_log> log_rounds::find(shard_id shard) const {
+  const auto found = logs_.find(shard);
+  return found == logs_.end() ? nullptr : found->second;
+}
+
+void log_rounds::on(serve_log& x) {
+  auto log
+    = std::make_shared<served_log>(served_log{std::move(x.files), std::move(x.owner)});
+  const auto added = logs_.try_emplace(x.shard, std::move(log)).second;
   TROUPE_ASSERT(added);
 }
 
 // Its records stay in the log. If it failed by a bug, the next start of the node needs them.
-void log_writer_state::on(const forget_replica& x) {
+void log_rounds::on(const forget_replica& x) {
+  if (const auto log = find(x.shard))
+    log->is_forgotten = true;
   logs_.erase(x.shard);
-  std::erase_if(waiting_, [&x](const log_job& job) { return job.shard == x.shard; });
+  std::erase_if(waiting_, [](const log_task& each) { return each.log->is_forgotten; });
 }
 
-void log_writer_state::on(const remove_here& x) {
-  const auto waiting = wait_for_disk{in_.room, in_.context->clock->now()};
-  const auto same = logs_.find(x.who.shard);
-  TROUPE_ASSERT(
-    same == logs_.end() || same->second.files->key().replica != x.who.replica);
-  auto why = remove_replica(*in_.files, in_.log, in_.shards_directory, x.who);
-  self_->send(x.to, replica_removed{x.who, std::move(why)});
+void log_rounds::on(const create_here& x) {
+  when_free([this, x] {
+    const auto made = std::make_shared<opened_replica>();
+    lend(
+      [files = in_.files, log = in_.log, directory = in_.shards_directory, x, made] {
+        auto result = create_without_rows(*files, log, directory, x.node, x.who, x.with);
+        if (!result)
+          return std::move(result.error());
+        *made = std::move(*result);
+        return error{};
+      },
+      [this, x, made](const error& why) {
+        self_->send(x.to, replica_created{x.who, std::move(*made), why});
+      });
+  });
 }
 
-void log_writer_state::on(const list_records& x) {
-  const auto found = logs_.find(x.shard);
-  if (found == logs_.end())
+void log_rounds::on(const remove_here& x) {
+  const auto same = find(x.who.shard);
+  TROUPE_ASSERT(!same || same->files->key().replica != x.who.replica);
+  when_free([this, x] {
+    lend(
+      [files = in_.files, log = in_.log, directory = in_.shards_directory, who = x.who] {
+        return remove_replica(*files, log, directory, who);
+      },
+      [this, x](const error& why) {
+        self_->send(x.to, replica_removed{x.who, why});
+      });
+  });
+}
+
+void log_rounds::on(const list_records& x) {
+  when_free([this, x] {
+    const auto log = find(x.shard);
+    if (!log)
+      return;
+    const auto& files = *log->files;
+    auto all = files.records().stretches();
+    std::erase_if(
+      all, [&files](const stretch& each) { return each.last > files.durable(); });
+    self_->send(x.to, records_listed{files.key(), std::move(all)});
+  });
+}
+
+void log_rounds::on(const check_record& x) {
+  when_free([this, x] {
+    const auto log = find(x.shard);
+    if (!log || log->files->records().find(x.seq) == nullptr)
+      return;
+    lend(
+      [files = log->files, seq = x.seq] {
+        const auto records = files->read(seq, 1);
+        return records ? error{} : records.error();
+      },
+      [this, log, shard = x.shard](const error& why) {
+        if (why == ec::not_found) {
+          wants_round_ = true; // The log begins behind the damage now.
+        } else if (why) {
+          auto damage = fail(ec::corrupt, sentence_of(why));
+          in_.context->log.error(
+            "damage was found in the log", "shard", shard, "why", render(damage));
+          self_->send_exit(log->owner, std::move(damage));
+        }
+      });
+  });
+}
+
+void log_rounds::on(const segments_done& x) {
+  when_free([this, x] {
+    lend(
+      [log = in_.log, job = x.what] { return log->finish(job); },
+      [this](const error& why) { settle(why); });
+  });
+}
+
+// -- rounds
+
+void log_rounds::on(log_job& x) {
+  auto log = find(x.shard);
+  if (!log)
     return;
-  const auto& files = *found->second.files;
-  auto all = files.records().stretches();
-  std::erase_if(
-    all, [&files](const stretch& each) { return each.last > files.durable(); });
-  self_->send(x.to, records_listed{files.key(), std::move(all)});
+  waiting_.push_back({std::move(log), std::move(x)});
+  go_on();
 }
 
-void log_writer_state::on(const check_record& x) {
-  const auto found = logs_.find(x.shard);
-  if (found == logs_.end() || found->second.files->records().find(x.seq) == nullptr)
+void log_rounds::begin_round() {
+  is_round_sent_ = false;
+  if (is_busy_)
     return;
-  const auto records = found->second.files->read(x.seq, 1);
-  if (!records && records.error() == ec::not_found) {
-    round(); // The log begins behind the damage now.
-  } else if (!records) {
-    auto why = fail(ec::corrupt, sentence_of(records.error()));
-    in_.context->log.error(
-      "damage was found in the log", "shard", x.shard, "why", render(why));
-    self_->send_exit(found->second.owner, std::move(why));
+  metrics_.rounds.add();
+  wants_round_ = false;
+  is_in_round_ = true;
+  round_->tasks.swap(waiting_);
+  const auto may_lose = round_->may_lose_records();
+  for (auto& x : round_->tasks) {
+    if (may_lose)
+      ++x.log->removal_count;
+    else if (!x.job.reads.empty() && !x.is_repeated)
+      read_beside_round(x);
   }
-}
-
-void log_writer_state::on(log_job& x) {
-  if (!logs_.contains(x.shard))
-    return;
-  // The message arrives behind all that are in the mailbox now, so their jobs belong to
-  // this round.
-  if (waiting_.empty())
-    self_->send(self_, atom::round_v);
-  waiting_.push_back(std::move(x));
-}
-
-void log_writer_state::on(const create_here& x) {
-  const auto waiting = wait_for_disk{in_.room, in_.context->clock->now()};
-  auto made = create_without_rows(
-    *in_.files, in_.log, in_.shards_directory, x.node, x.who, x.with);
-  if (made)
-    self_->send(x.to, replica_created{x.who, std::move(*made), {}});
-  else
-    self_->send(x.to, replica_created{x.who, {}, std::move(made.error())});
-}
-
-void log_writer_state::on(const segments_done& x) { settle(in_.log->finish(x.what)); }
-
-void log_writer_state::round() {
-  const auto waiting = wait_for_disk{in_.room, in_.context->clock->now()};
-  metrics_->rounds.add();
-  const auto jobs = std::exchange(waiting_, {});
-  auto why = error{};
-  for (auto i = jobs.begin(); i != jobs.end() && !why; ++i) {
-    auto& log = logs_.at(i->shard);
-    why = change(log, *i);
-    if (why == ec::corrupt) // Its old records. The other replicas continue.
-      self_->send_exit(log.owner, std::exchange(why, {}));
+  auto* clock = in_.context->clock;
+  if (!round_->is_quick(*in_.log)) {
+    lend(
+      [round = round_, log = in_.log, clock] {
+        return round->change(*log, clock->wall_time());
+      },
+      [this](const error& why) { why ? settle(why) : sync(); });
+  } else if (auto why = round_->change(*in_.log, {})) {
+    settle(why);
+  } else {
+    sync();
   }
-  if (!why)
-    why = in_.log->clean();
-  for (auto& [key, damage] : in_.log->take_unreadable())
-    if (const auto log = logs_.find(key.shard); log != logs_.end())
-      self_->send_exit(log->second.owner, std::move(damage));
-  if (!why)
-    why = sync();
+  go_on();
+}
+
+/// Gives those reads of a job to the reader that need only records which are on disk. If one fails,
+/// or the log loses records meanwhile, a later round repeats it, and so deals with damage.
+void log_rounds::read_beside_round(log_task& x) {
+  std::erase_if(x.job.reads, [&](const log_read& asked) {
+    const auto key = x.log->files->key();
+    auto plan = in_.log->plan_read(key, asked.first, asked.bytes_max);
+    if (plan.empty())
+      return false;
+    const auto found = std::make_shared<log_was_read>(log_was_read{asked, {}});
+    auto read = [files = in_.files, directory = in_.log->directory(), key,
+                 plan = std::move(plan), asked, found] {
+      auto records
+        = read_stretches(*files, directory, key, plan, asked.first, asked.bytes_max);
+      if (!records)
+        return std::move(records.error());
+      found->records = std::move(*records);
+      return error{};
+    };
+    auto then
+      = [this, log = x.log, count = x.log->removal_count, found](const error& why) {
+          if (log->is_forgotten)
+            return;
+          if (!why && log->removal_count == count)
+            return self_->send(log->owner, std::move(*found));
+          auto again = log_task{.log = log, .job = {}, .is_repeated = true};
+          again.job.reads = {found->asked};
+          waiting_.push_back(std::move(again));
+        };
+    self_->send(reader_, log_work{std::move(read), std::move(then), listener()});
+    return true;
+  });
+}
+
+void log_rounds::sync() {
+  if (in_.log->synced())
+    return synced({});
+  sync_began_ = now();
+  const auto blocks = in_.log->begin_sync();
+  if (!blocks) {
+    lend(
+      [log = in_.log] { return log->sync(); }, [this](const error& why) { synced(why); });
+    return;
+  }
+  is_busy_ = true;
+  if (in_.room != nullptr)
+    in_.room->log_waits_since(log_waiter::round, sync_began_);
+  if (io_)
+    return io_->start(*blocks);
+  self_->send(
+    worker_, log_work{
+               [log = in_.log, x = *blocks] { return x.perform(); },
+               [this](const error& why) { written(why); }, listener()});
+}
+
+void log_rounds::written(const error& result) {
+  is_busy_ = false;
+  if (in_.room != nullptr)
+    in_.room->log_waits_since(log_waiter::round, std::nullopt);
+  synced(in_.log->end_sync(result));
+}
+
+void log_rounds::synced(const error& why) {
   if (why)
     return settle(why);
-  answer(jobs);
-  report_damage(jobs);
-  mark_if_due();
-  idle_ = false;
-  if (!std::exchange(armed_, true))
-    in_.context->clock->after(self_, config_.state_after, caf::tick_atom_v);
-}
-
-error log_writer_state::change(entry& log, const log_job& job) {
-  log.cut = job.cut;
-  if (job.save)
-    log.files->save(*job.save);
-  if (job.show_behind)
-    if (auto why = log.files->save_diverged(*job.show_behind, wall_time()))
-      return why;
-  if (job.truncate_after) {
-    if (auto why = log.files->truncate_after(*job.truncate_after, wall_time()))
-      return why;
-    log.changed = true;
-  }
-  if (!job.append.empty()) {
-    log.files->append(job.append);
-    log.changed = true;
-  }
-  if (job.install) {
-    const auto& [what, store] = *job.install;
-    if (auto why = log.files->install(store, what.at, what.common, wall_time()))
-      return why;
-    log.changed = false; // The replica has given up what it wrote before.
-  }
-  if (auto why = serve_reads(log, job))
-    return why;
-  if (job.release)
-    log.files->release(*job.release);
-  if (job.release_if_full)
-    log.files->release_if_full(*job.release_if_full);
-  return {};
-}
-
-error log_writer_state::serve_reads(entry& log, const log_job& job) {
-  for (const auto& asked : job.reads) {
-    auto records = log.files->read(asked.first, asked.bytes_max);
-    if (records)
-      self_->send(log.owner, log_was_read{asked, std::move(*records)});
-    else if (records.error() == ec::not_found)
-      self_->send(log.owner, log_was_read{asked, {}});
-    else
-      return std::move(records.error());
-  }
-  return {};
-}
-
-error log_writer_state::sync() {
-  const auto waiting = wait_for_disk{in_.room, in_.context->clock->now()};
-  if (!in_.log->synced()) {
-    const auto begin = in_.context->clock->now();
-    if (auto why = in_.log->sync())
-      return why;
-    metrics_->syncs.add();
-    metrics_->sync_time.record(in_.context->clock->now() - begin);
+  if (const auto begin = std::exchange(sync_began_, std::nullopt)) {
+    metrics_.syncs.add();
+    metrics_.sync_time.record(now() - *begin);
   }
   if (auto job = in_.log->next_job())
     self_->send(
@@ -241,70 +437,104 @@ error log_writer_state::sync() {
       do_segments{
         in_.files, in_.log->directory(), std::move(*job), in_.log->config().segment_bytes,
         caf::actor_cast<segment_listener>(self_), in_.room});
-  return {};
+  if (!std::exchange(is_in_round_, false))
+    return;
+  report_damage();
+  answer();
+  round_->tasks.clear();
+  mark_if_due();
+  idle_ = false;
+  if (!std::exchange(armed_, true))
+    in_.context->clock->after(self_, config_.state_after, caf::tick_atom_v);
 }
 
-void log_writer_state::answer(const std::vector<log_job>& jobs) {
-  for (const auto& job : jobs) {
-    auto& log = logs_.at(job.shard);
-    if (job.save)
+void log_rounds::answer() {
+  for (auto& x : round_->tasks)
+    if (!x.log->is_forgotten)
+      for (auto& each : x.was_read)
+        self_->send(x.log->owner, std::move(each));
+  for (const auto& x : round_->tasks) {
+    auto& log = *x.log;
+    if (log.is_forgotten)
+      continue;
+    if (x.job.save)
       self_->send(log.owner, log_saved{});
-    if (job.install)
+    if (x.job.install)
       self_->send(log.owner, log_installed{});
     if (std::exchange(log.changed, false))
       self_->send(log.owner, log_synced{log.cut, log.files->durable()});
   }
   for (const auto& key : in_.log->take_shortened())
-    if (const auto log = logs_.find(key.shard); log != logs_.end())
-      self_->send(
-        log->second.owner, log_released{log->second.files->records().base().seq});
+    if (const auto log = find(key.shard)) {
+      ++log->removal_count;
+      self_->send(log->owner, log_released{log->files->records().base().seq});
+    }
 }
 
-void log_writer_state::report_damage(const std::vector<log_job>& jobs) {
+void log_rounds::report_damage() {
+  for (auto& x : round_->tasks)
+    if (x.damage)
+      self_->send_exit(x.log->owner, std::move(x.damage));
+  for (auto& [key, damage] : in_.log->take_unreadable())
+    if (const auto log = find(key.shard))
+      self_->send_exit(log->owner, std::move(damage));
   for (const auto& [key, why] : in_.log->take_harmless())
     in_.context->log.warn(
       "damage was found in the log, in records that the database has; the log begins behind them",
       "shard", key.shard, "why", render(why));
-  const auto may_lose
-    = [](const log_job& x) { return x.truncate_after || x.show_behind || x.install; };
-  if (in_.alarm && std::ranges::any_of(jobs, may_lose))
-    in_.alarm->look_for_lost_records();
+  if (in_.alarm && round_->may_lose_records())
+    self_->send(
+      worker_, log_work{
+                 [alarm = in_.alarm] {
+                   alarm->look_for_lost_records();
+                   return error{};
+                 },
+                 {},
+                 listener()});
 }
 
-// The mark is written after the answers, and only now and then, so that it delays no write.
-void log_writer_state::mark_if_due() {
-  const auto waiting = wait_for_disk{in_.room, in_.context->clock->now()};
-  const auto now = in_.context->clock->now();
-  if (now < mark_at_)
+// -- between rounds
+
+// The mark is written after the answers, and only now and then. No round waits for it.
+void log_rounds::mark_if_due() {
+  const auto number = in_.log->markable();
+  if (number == marked_ || now() < mark_at_ || is_marking_->exchange(true))
     return;
-  mark_at_ = now + config_.mark_interval;
-  settle(in_.log->mark_synced());
+  marked_ = number;
+  mark_at_ = now() + config_.mark_interval;
+  auto mark = [log = in_.log, number, is_marking = is_marking_] {
+    auto why = log->mark(number);
+    *is_marking = false;
+    return why;
+  };
+  self_->send(worker_, log_work{std::move(mark), {}, listener()});
 }
 
-void log_writer_state::tick() {
+void log_rounds::tick() {
+  when_free([this] { state_all(); });
+}
+
+void log_rounds::state_all() {
   armed_ = false;
   mark_if_due();
   in_.log->state_all();
   if (std::exchange(idle_, true))
-    return settle(sync());
+    return sync();
   // The next round syncs it, or else the next tick.
   armed_ = true;
   in_.context->clock->after(self_, config_.state_after, caf::tick_atom_v);
 }
 
-void log_writer_state::settle(const error& why) {
-  if (!why)
-    return;
-  in_.context->log.error("the log cannot be written", "why", why);
-  self_->quit(why);
-}
+log_writer_state::log_writer_state() = default;
+log_writer_state::~log_writer_state() = default;
 
 log_writer_actor::behavior_type make_log_writer(
   log_writer_actor::stateful_pointer<log_writer_state> self,
   log_writer_environment environment, const log_writer_config& config) {
   actors::install_defaults(self, environment.context);
-  auto* state = &self->state;
-  state->start(std::move(environment), config);
+  self->state.rounds = std::make_unique<log_rounds>(self, std::move(environment), config);
+  auto* state = self->state.rounds.get();
+  state->start();
   return {
     [state](serve_log& x) { state->on(x); },
     [state](log_job& x) { state->on(x); },
@@ -314,7 +544,8 @@ log_writer_actor::behavior_type make_log_writer(
     [state](const list_records& x) { state->on(x); },
     [state](const check_record& x) { state->on(x); },
     [state](const segments_done& x) { state->on(x); },
-    [state](atom::round) { state->round(); },
+    [state](const log_work_done& x) { state->on(x); },
+    [state](atom::round) { state->begin_round(); },
     [state](caf::tick_atom) { state->tick(); },
   };
 }

@@ -5,22 +5,22 @@
 /// wait for the next round. So the slower the disk is, the more records share a sync
 /// (docs/internals/decisions/0002).
 ///
-/// New files for the log are made by another actor, so that no round waits for them.
+/// The log writer lives on a loop and never blocks. It performs a usual round in memory, and
+/// `log_io` makes the write. For all that needs the disk otherwise, it lends the log to its
+/// worker, and does not touch the log until the worker has answered. Old records are read by
+/// a second worker and new files are made by a third actor, so that no round waits for them.
 ///
-/// Both actors block on the disk, so production spawns them detached. A disk error ends
-/// them, and with them the node (`actors/base/disk.hpp`). Damage of old records ends only
-/// the replica to which they belong, with ec::corrupt.
+/// A disk error ends the actor, and with it the node (`actors/base/disk.hpp`). Damage of old
+/// records ends only the replica to which they belong, with ec::corrupt.
 #pragma once
 
 #include "actors/engine/behavior.hpp"
 #include "storage/shards/damage_alarm.hpp"
 #include "storage/shards/log_messages.hpp"
+#include "storage/shards/log_workers_actor.hpp"
 
-#include <map>
 #include <memory>
-#include <optional>
 #include <string>
-#include <vector>
 
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
@@ -35,16 +35,10 @@ struct log_writer_config {
 
   /// Least time between two marks of how far the log is on disk (`storage/log/synced_mark.hpp`).
   duration mark_interval = std::chrono::milliseconds{2};
+
+  /// Whether to try io_uring, or to leave all writes to a thread.
+  bool uses_ring = true;
 };
-
-using segment_maker_actor = caf::typed_actor<
-  // Performs a job. Answers with `segments_done`.
-  caf::reacts_to<do_segments>>;
-
-/// Spawn function. The actor ends with the error of the first job that fails.
-/// @pre `context` outlives the actor.
-segment_maker_actor::behavior_type make_segment_maker(
-  segment_maker_actor::pointer self, const actors::actor_context* context);
 
 using log_writer_actor = caf::typed_actor<
   // A replica introduces its files before its first job.
@@ -63,6 +57,8 @@ using log_writer_actor = caf::typed_actor<
   caf::reacts_to<check_record>,
   // From the segment maker.
   caf::reacts_to<segments_done>,
+  // Private: from the workers and from `log_io`.
+  caf::reacts_to<log_work_done>,
   // Private: performs the waiting jobs.
   caf::reacts_to<atom::round>,
   // Private: the actor's timer.
@@ -77,63 +73,21 @@ struct log_writer_environment {
   segment_maker_actor maker;
   std::shared_ptr<damage_alarm> alarm{}; ///< May be null.
   disk_room* room = nullptr;             ///< May be null.
+  bool threads = false;                  ///< Whether to spawn the workers as detached.
 };
 
-struct log_writer_metrics {
-  explicit log_writer_metrics(metrics_registry& registry);
+class log_rounds;
 
-  counter& rounds;
-  counter& syncs;
-  histogram& sync_time;
-};
-
-class log_writer_state {
-public:
+/// The members are in the source, because many files include this header.
+struct log_writer_state {
   static inline constexpr const char* name = "log-writer";
-  using pointer = log_writer_actor::stateful_pointer<log_writer_state>;
 
-  explicit log_writer_state(pointer self) : self_{self} {}
+  log_writer_state();
+  log_writer_state(const log_writer_state&) = delete;
+  log_writer_state& operator=(const log_writer_state&) = delete;
+  ~log_writer_state();
 
-  void start(log_writer_environment environment, const log_writer_config& config);
-
-  void on(serve_log& x);
-  void on(log_job& x);
-  void on(const create_here& x);
-  void on(const forget_replica& x);
-  void on(const remove_here& x);
-  void on(const list_records& x);
-  void on(const check_record& x);
-  void on(const segments_done& x);
-  void round();
-  void tick();
-
-private:
-  struct entry {
-    std::shared_ptr<replica_files> files;
-    replica_actor owner;
-    std::uint64_t cut = 0;
-    bool changed = false; // In this round.
-  };
-
-  [[nodiscard]] error change(entry& log, const log_job& job);
-  [[nodiscard]] wall_point wall_time() const { return in_.context->clock->wall_time(); }
-  [[nodiscard]] error serve_reads(entry& log, const log_job& job);
-  [[nodiscard]] error sync();
-  void answer(const std::vector<log_job>& jobs);
-  void report_damage(const std::vector<log_job>& jobs);
-  void mark_if_due();
-  /// Ends the actor if `why` is an error.
-  void settle(const error& why);
-
-  pointer self_;
-  log_writer_environment in_;
-  log_writer_config config_;
-  std::optional<log_writer_metrics> metrics_;
-  std::map<shard_id, entry> logs_;
-  std::vector<log_job> waiting_;
-  time_point mark_at_ = time_point::min();
-  bool armed_ = false; // The timer runs.
-  bool idle_ = true;   // There was no round since the last tick.
+  std::unique_ptr<log_rounds> rounds;
 };
 
 /// Spawn function. The actor ends with the error of the first change that fails.

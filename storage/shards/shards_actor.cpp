@@ -89,12 +89,14 @@ void shards_state::end_child(const caf::strong_actor_ptr& x) {
 
 void shards_state::start_helpers(node_log_ptr log) {
   const auto maker = watched(spawn_waiting(make_segment_maker, in_.context));
-  log_writer_ = watched(spawn_waiting(
+  log_writer_ = watched(self_->spawn(
     make_log_writer,
     log_writer_environment{
       in_.context, in_.files, shards_directory, std::move(log), maker, in_.alarm,
-      in_.room},
-    log_writer_config{duration{config_.beat}}));
+      in_.room, in_.threads},
+    log_writer_config{
+      .state_after = duration{config_.beat},
+      .uses_ring = config_.log_io == log_io_mode::io_uring}));
   flusher_ = watched(spawn_waiting(make_flusher, in_.context));
   auto applying = applier_config{};
   // The log must keep what is not flushed.

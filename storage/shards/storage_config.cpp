@@ -84,6 +84,11 @@ std::vector<config_key> log_and_shipping_keys() {
       "Largest amount of records of one shard that a node keeps for replicas that are away. "
       "A replica that needs older ones gets a copy of the whole shard instead when it "
       "returns. Larger avoids copies after longer absences; smaller needs less disk space."),
+    key.choice(
+      "log_io", &c::log_io, {log_io_mode::io_uring, log_io_mode::thread},
+      "How the log is written: by the kernel, past the page cache (io_uring), or by a thread, "
+      "through the page cache (thread). The first needs less CPU time. Where the kernel, the "
+      "container or the file system does not allow it, the node uses the thread."),
     key.bytes(
       "resync_rate", &c::resync_rate, {kib(64), gib(16)},
       "Largest number of bytes per second at which a node receives copies of shards. Larger "
@@ -219,6 +224,10 @@ std::size_t segment_bytes_of(const storage_config& x) {
   const auto enough
     = std::max<std::size_t>(x.log_keep_bytes / 8, segment_bytes_min.bytes);
   return std::min(x.segment_bytes, enough);
+}
+
+std::string to_string(log_io_mode x) {
+  return x == log_io_mode::thread ? "thread" : "io_uring";
 }
 
 std::string to_string(rejoin_mode x) {

@@ -28,6 +28,11 @@ enum class rejoin_mode : std::uint8_t {
 
 [[nodiscard]] std::string to_string(rejoin_mode x);
 
+/// Who makes the durable writes of the log.
+enum class log_io_mode : std::uint8_t { io_uring, thread };
+
+[[nodiscard]] std::string to_string(log_io_mode x);
+
 struct storage_config {
   // -- fixed when the cluster is founded; see also `shard_timing`
 
@@ -45,6 +50,7 @@ struct storage_config {
   std::chrono::milliseconds format_after{600'000};
   std::size_t segment_bytes = std::size_t{64} << 20;
   std::size_t log_keep_bytes = std::size_t{1} << 30;
+  log_io_mode log_io = log_io_mode::io_uring;
   std::size_t resync_rate = std::size_t{64} << 20; ///< Bytes per second.
   std::size_t batch_bytes = std::size_t{256} << 10;
   std::size_t credit_bytes = std::size_t{4} << 20;

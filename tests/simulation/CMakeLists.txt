@@ -66,6 +66,7 @@ endforeach()
 troupe_test(NAME node_simulation RING simulation
   FOLDERS apps/node apps/lab registry router/calls monitor/series
   SOURCES
+    disk_hang_sim.cpp
     leave_sim.cpp
     node_sim.cpp
     outside_client.cpp

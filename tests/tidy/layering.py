@@ -54,6 +54,7 @@ LIBRARIES = [
           "apps/lab/plan/run_trace.cpp")),
     Rule("spdlog", r"spdlog/", (), ("actors/base/log.cpp", "actors/base/log_queue.?pp")),
     Rule("mimalloc", r"mimalloc", (), ("apps/node/run_node.cpp",)),
+    Rule("liburing", r"liburing", (), ("actors/os/posix_write_ring.cpp",)),
     Rule("isa-l", r"isa-l", (), ("actors/base/bytes.cpp",)),
     Rule("robin-map", r"tsl/", (), ("storage/replica/row_table.hpp",)),
     Rule("toml++", r"toml\+\+/", (), ("actors/toml/reader.cpp",)),

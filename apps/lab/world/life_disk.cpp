@@ -20,17 +20,21 @@ duration draw_latency(life_disk_environment& in) {
   return in.random.between(pace.sync_min, pace.sync_max);
 }
 
-/// Waits as long as a sync takes. A stall ends early when all faults end or the process
-/// is killed. Code that runs outside of an actor does not wait.
-void wait(life_disk_environment& in) {
+/// A stall ends early when all faults end or the process is killed. Code that runs outside of
+/// an actor does not wait.
+void wait_while_stalled(life_disk_environment& in, const duration& until) {
   constexpr auto look_again = duration{std::chrono::milliseconds{50}};
-  auto before = in.engine->now();
-  in.engine->sleep(draw_latency(in));
-  while (in.gate->alive && in.engine->now() > before
-         && in.pace->stalled_until > in.engine->now()) {
+  for (auto before = duration::min();
+       in.gate->alive && in.engine->now() > before && until > in.engine->now();) {
     before = in.engine->now();
-    in.engine->sleep(std::min(look_again, in.pace->stalled_until - before));
+    in.engine->sleep(std::min(look_again, until - before));
   }
+}
+
+/// Waits as long as a sync takes.
+void wait(life_disk_environment& in) {
+  in.engine->sleep(draw_latency(in));
+  wait_while_stalled(in, in.pace->stalled_until);
 }
 
 /// Syncs and waits, in random order. So the process may be killed when the data is
@@ -55,6 +59,7 @@ public:
       : in_{std::move(in)}, file_{std::move(file)} {}
 
   [[nodiscard]] error write(std::uint64_t offset, byte_view bytes) override {
+    wait_while_stalled(*in_, in_->pace->writes_stalled_until);
     auto why = check(in_);
     return why ? why : file_->write(offset, bytes);
   }
@@ -79,6 +84,13 @@ public:
 
   [[nodiscard]] error sync() override {
     return sync_slowly(in_, [this] { return file_->sync(); });
+  }
+
+  // The bytes are written first, so that a power loss during the wait can tear them.
+  [[nodiscard]] error write_durably(std::uint64_t offset, byte_view bytes) override {
+    auto why = write(offset, bytes);
+    return why ? why
+               : sync_slowly(in_, [&] { return file_->write_durably(offset, bytes); });
   }
 
 private:

@@ -21,7 +21,8 @@ struct disk_pace {
   duration sync_max = std::chrono::milliseconds{2};
   double hiccup_ratio = 0; ///< The part of the syncs that take up to `hiccup_max`.
   duration hiccup_max = std::chrono::milliseconds{500};
-  duration stalled_until{}; ///< No sync ends before this virtual time.
+  duration stalled_until{};        ///< No sync ends before this virtual time.
+  duration writes_stalled_until{}; ///< The same for writes.
 };
 
 /// Shared by all files of a process.

@@ -257,6 +257,8 @@ bool world_nemesis::slow_disk(blow& x) {
 bool world_nemesis::stall_disk(blow& x) {
   auto& one = pick(x);
   one.pace().stalled_until = in_.engine->now() + x.length;
+  if (x.random.chance(0.5))
+    one.pace().writes_stalled_until = one.pace().stalled_until;
   calm_.disturb_node(index_of(one), in_.engine->now() + x.length);
   return one.up();
 }

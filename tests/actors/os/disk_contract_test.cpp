@@ -190,3 +190,20 @@ TEST_CASE("disk: a file is replaced whole, and read whole within a bound") {
     CHECK(code_of_failure(read_file(files, "a", 9)) == ec::too_large);
   });
 }
+
+TEST_CASE("disk: writes that bypass the cache and other ones see each other") {
+  on_each_disk([](disk& files) {
+    constexpr auto block = disk_block_bytes;
+    constexpr auto large = std::size_t{3} << 20U; // More than one piece.
+    auto made = files.create("a");
+    REQUIRE(made);
+    auto& file = **made;
+    file.bypass_cache();
+    REQUIRE(!file.write_durably(0, bytes(std::string(large, 'a'))));
+    REQUIRE(!file.write(block - 1, bytes("bb")));
+    CHECK(text_of(file, block - 2, 4) == "abba");
+    REQUIRE(!file.write_durably(block, bytes(std::string(block, 'c'))));
+    CHECK(text_of(file, block - 2, 4) == "abcc");
+    CHECK(text_of(file, large - 1, 4) == "a");
+  });
+}

@@ -143,3 +143,29 @@ TEST_CASE("memory_disk: files grow only into the room that is left") {
   files.make_room();
   CHECK(!(*file)->truncate(1000));
 }
+
+TEST_CASE("memory_disk: a durable write does not make earlier writes durable") {
+  const auto found = outcomes([](sim::memory_disk& files) {
+    auto file = files.open("f");
+    REQUIRE(!(*file)->write(0, of('b', sector)));
+    REQUIRE(!(*file)->write_durably(sector, of('c', sector)));
+  });
+  CHECK(found.contains(std::string(sector, 'a') + std::string(sector, 'c')));
+  for (const auto& x : found)
+    CHECK(x.substr(sector) == std::string(sector, 'c'));
+}
+
+TEST_CASE("memory_disk: a sync after a failed one does not write what that has dropped") {
+  const auto found = outcomes([](sim::memory_disk& files) {
+    auto file = files.open("f");
+    REQUIRE(!(*file)->write(0, of('b', 2 * sector)));
+    files.fail_next_sync();
+    REQUIRE((*file)->sync() == ec::system);
+    REQUIRE(!(*file)->write(sector, of('c', sector)));
+    REQUIRE(!(*file)->sync());
+    REQUIRE(file_text(files, "f").front() == 'b');
+  });
+  CHECK(found.contains(std::string(sector, 'a') + std::string(sector, 'c')));
+  for (const auto& x : found)
+    CHECK(x.substr(sector) == std::string(sector, 'c'));
+}

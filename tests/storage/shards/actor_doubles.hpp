@@ -65,11 +65,12 @@ std::vector<T> all_of(const std::vector<completion>& told) {
 inline log_writer_actor::behavior_type
 make_idle_log_writer(log_writer_actor::pointer, std::vector<log_job>* jobs) {
   return {
-    [](const serve_log&) {},    [jobs](const log_job& x) { jobs->push_back(x); },
-    [](const create_here&) {},  [](const forget_replica&) {},
-    [](const remove_here&) {},  [](const list_records&) {},
-    [](const check_record&) {}, [](const segments_done&) {},
-    [](atom::round) {},         [](caf::tick_atom) {},
+    [](const serve_log&) {},     [jobs](const log_job& x) { jobs->push_back(x); },
+    [](const create_here&) {},   [](const forget_replica&) {},
+    [](const remove_here&) {},   [](const list_records&) {},
+    [](const check_record&) {},  [](const segments_done&) {},
+    [](const log_work_done&) {}, [](atom::round) {},
+    [](caf::tick_atom) {},
   };
 }
 

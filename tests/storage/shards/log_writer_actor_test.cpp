@@ -70,6 +70,14 @@ struct writer_fixture {
 
   void give(log_job x) { caf::anon_send(writer, std::move(x)); }
 
+  /// Until the log has changes whose write has not been performed yet.
+  void run_until_round_begins() {
+    while (log->synced())
+      REQUIRE(
+        static_cast<caf::scheduler::test_coordinator&>(writer->home_system().scheduler())
+          .try_run_once());
+  }
+
   /// Performs one round with these jobs. Returns how many files were synced.
   template <class... Jobs>
   std::uint64_t syncs_for(Jobs... jobs) {
@@ -198,6 +206,63 @@ TEST_CASE_FIXTURE(writer_fixture, "log_writer: a disk that fails ends it, untold
   CHECK(ended == ec::system);
   CHECK(shards[1].told.empty());
   CHECK(context.logged("the log cannot be written"));
+}
+
+TEST_CASE_FIXTURE(writer_fixture, "log_writer: a sync that fails once ends it, too") {
+  auto ended = error{};
+  writer->attach_functor([&](const error& why) { ended = why; });
+  disk.fail_next_sync();
+  CHECK(syncs_for(append_job(1, 1, 3)) == 1);
+  CHECK(ended == ec::system);
+  CHECK(shards[1].told.empty());
+}
+
+TEST_CASE_FIXTURE(
+  writer_fixture, "log_writer: jobs that arrive during a write share the next") {
+  const auto syncs = disk.sync_count();
+  give(append_job(1, 1, 3));
+  run_until_round_begins();
+  CHECK(shards[1].told.empty());
+  give(append_job(1, 1, 4));
+  give(append_job(2, 1, 3));
+  system.settle();
+  CHECK(disk.sync_count() == syncs + 2);
+  const auto synced = all_of<log_synced>(shards[1].told);
+  REQUIRE(synced.size() == 2);
+  CHECK(synced[0].seq == lsn{3});
+  CHECK(synced[1].seq == lsn{4});
+}
+
+TEST_CASE_FIXTURE(
+  writer_fixture,
+  "log_writer: a replica that ends during a write is not answered, nor its heir") {
+  auto heir = std::vector<completion>{};
+  const auto owner = system.spawn(make_owner, &heir);
+  give(append_job(1, 1, 3));
+  run_until_round_begins();
+  caf::anon_send(writer, forget_replica{shard_id{1}});
+  caf::anon_send(writer, serve_log{shard_id{1}, shards[1].files, owner});
+  system.settle();
+  CHECK(heir.empty());
+  CHECK(shards[1].files->durable() == lsn{3});
+}
+
+TEST_CASE_FIXTURE(
+  writer_fixture, "log_writer: a read that fails beside the rounds is repeated in one") {
+  give(append_job(1, 1, 3, 10'000));
+  system.settle();
+  const auto where = shards[1].files->records().find(lsn{3})->where;
+  disk.flip_bit("node/log/" + segment_name(where.in), where.end - 8'000, 0);
+  auto job = log_job{};
+  job.shard = shard_id{1};
+  job.release_if_full = lsn{3}; // The store has the record.
+  job.reads = {{replica_id{2}, 7, lsn{3}, 10'000}};
+  give(job);
+  system.settle();
+  const auto read = all_of<log_was_read>(shards[1].told);
+  REQUIRE(read.size() == 1);
+  CHECK(read[0].records.empty());
+  CHECK(all_of<log_released>(shards[1].told).at(0).base == lsn{3});
 }
 
 } // namespace troupe::storage::test

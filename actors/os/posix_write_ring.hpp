@@ -1,0 +1,60 @@
+/// Performs durable writes through io_uring, for somebody who must not block.
+///
+/// A write is one request, with O_DIRECT and RWF_DSYNC. No thread waits for the disk, and the
+/// caller makes one system call. One thread at a time may call the functions.
+#pragma once
+
+#include "actors/base/disk.hpp"
+#include "actors/os/aligned_blocks.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+
+struct io_uring;
+
+namespace troupe::storage {
+
+/// How a request to the ring has ended.
+struct ring_result {
+  /// Not all bytes were written, for a reason that a blocking write can deal with, such as a full
+  /// disk. All of them must be written again.
+  bool is_declined = false;
+  error why{}; ///< The disk has failed. Nothing may be repeated.
+};
+
+/// Interprets what the kernel has answered to a write of so many bytes.
+[[nodiscard]] ring_result ring_result_of(int answer, std::size_t bytes);
+
+class write_ring {
+public:
+  /// Fails if the kernel lacks io_uring or forbids it, as the defaults of containers do.
+  [[nodiscard]] static expected<std::unique_ptr<write_ring>> make();
+
+  write_ring(const write_ring&) = delete;
+  write_ring& operator=(const write_ring&) = delete;
+
+  /// Blocks until a write that is under way has ended.
+  ~write_ring();
+
+  /// Reports the end of each write to an edge-triggered epoll.
+  [[nodiscard]] int descriptor() const;
+
+  /// Returns false, and does nothing, if the ring cannot perform this write.
+  /// @pre the result of the last write was taken.
+  [[nodiscard]] bool start(const block_write& x);
+
+  /// Returns the result of a write that has ended, once.
+  [[nodiscard]] std::optional<ring_result> take_result();
+
+private:
+  explicit write_ring(std::unique_ptr<io_uring> ring);
+
+  std::unique_ptr<io_uring> ring_;
+  aligned_blocks aligned_;
+  std::size_t bytes_under_way_ = 0;
+  bool is_broken_ = false;
+};
+
+} // namespace troupe::storage

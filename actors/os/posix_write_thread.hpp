@@ -1,0 +1,50 @@
+/// A thread that performs durable writes for somebody who must not block.
+///
+/// A write costs one wake-up each way. One thread at a time may call the functions.
+#pragma once
+
+#include "actors/base/disk.hpp"
+
+#include <atomic>
+#include <memory>
+#include <optional>
+#include <thread>
+
+#include <semaphore.h>
+
+namespace troupe::storage {
+
+class write_thread {
+public:
+  [[nodiscard]] static expected<std::unique_ptr<write_thread>> make();
+
+  write_thread(const write_thread&) = delete;
+  write_thread& operator=(const write_thread&) = delete;
+
+  /// Blocks until a write that is under way has ended.
+  ~write_thread();
+
+  /// Reports the end of each write to an edge-triggered epoll.
+  [[nodiscard]] int descriptor() const { return ended_; }
+
+  /// @pre the result of the last write was taken. File and bytes outlive the write.
+  void start(const block_write& x);
+
+  /// Returns the result of a write that has ended, once.
+  [[nodiscard]] std::optional<error> take_result();
+
+private:
+  explicit write_thread(int ended);
+
+  void run();
+
+  int ended_; // An eventfd. Its counter cannot overflow, so nobody reads it.
+  sem_t started_{};
+  block_write write_;
+  error result_;
+  std::atomic<bool> has_write_ = false;  // Hands `write_` to the thread.
+  std::atomic<bool> has_result_ = false; // Hands `result_` back.
+  std::thread thread_;
+};
+
+} // namespace troupe::storage

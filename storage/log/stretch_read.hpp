@@ -1,0 +1,28 @@
+/// Reads records from the segments of a log. The functions do not use the log itself, so they
+/// may run in any thread. They fail with `ec::corrupt` if a record is not where it should be,
+/// which also happens if the log has given up its segment meanwhile.
+#pragma once
+
+#include "actors/base/disk.hpp"
+#include "storage/log/index.hpp"
+#include "storage/model/record.hpp"
+
+#include <cstddef>
+#include <span>
+#include <string>
+#include <vector>
+
+namespace troupe::storage {
+
+/// Returns the records of a stretch, from `first` on.
+[[nodiscard]] expected<std::vector<record_ptr>> read_stretch(
+  disk& files, const std::string& directory, const log_key& of, const stretch& from,
+  lsn first);
+
+/// Returns records from `first` on: at least one, then more until they have `bytes_max` bytes.
+/// @pre the stretches follow each other, and the first one contains `first`.
+[[nodiscard]] expected<std::vector<record_ptr>> read_stretches(
+  disk& files, const std::string& directory, const log_key& of,
+  std::span<const stretch> from, lsn first, std::size_t bytes_max);
+
+} // namespace troupe::storage

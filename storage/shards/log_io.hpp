@@ -1,0 +1,59 @@
+/// Makes the durable writes of the log for a loop, which continues meanwhile.
+///
+/// A write goes through io_uring if that is possible, and otherwise to a thread. Runs on the loop
+/// that has made it.
+#pragma once
+
+#include "actors/base/disk.hpp"
+
+#include <functional>
+#include <memory>
+
+namespace troupe::router {
+class input_watch;
+} // namespace troupe::router
+
+namespace troupe::storage {
+
+class write_ring;
+class write_thread;
+
+class log_io {
+public:
+  /// Is called on the loop, with the result of each write.
+  using handler = std::function<void(error)>;
+
+  /// Returns null if the caller does not run on a loop, as in simulations.
+  [[nodiscard]] static expected<std::shared_ptr<log_io>> on_this_loop(handler done);
+
+  log_io(const log_io&) = delete;
+  log_io& operator=(const log_io&) = delete;
+  ~log_io();
+
+  /// Lets writes use io_uring, or returns why they cannot.
+  [[nodiscard]] error open_ring();
+
+  /// @pre the last write has ended. File and bytes outlive the write.
+  void start(const block_write& x);
+
+  /// Ends the calls of the handler. The last call on the loop.
+  void leave_loop();
+
+  /// Blocks until a write that is under way has ended. Any thread may call it after `leave_loop`.
+  void close();
+
+private:
+  explicit log_io(handler done);
+
+  [[nodiscard]] std::unique_ptr<router::input_watch> watch(int descriptor);
+  void take_results();
+
+  handler done_;
+  block_write under_way_;
+  std::unique_ptr<write_thread> thread_;
+  std::unique_ptr<write_ring> ring_; // May be null.
+  std::unique_ptr<router::input_watch> thread_watch_;
+  std::unique_ptr<router::input_watch> ring_watch_;
+};
+
+} // namespace troupe::storage

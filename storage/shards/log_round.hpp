@@ -1,0 +1,49 @@
+/// The jobs that share a sync of the log, and what has become of them.
+///
+/// One thread at a time uses a round: the loop, or the worker while it has the log.
+#pragma once
+
+#include "storage/shards/log_messages.hpp"
+
+#include <cstdint>
+#include <memory>
+#include <vector>
+
+namespace troupe::storage {
+
+/// A replica whose log the log writer serves.
+struct served_log {
+  std::shared_ptr<replica_files> files;
+  replica_actor owner;
+
+  // For whoever has the round:
+  std::uint64_t cut = 0;
+  bool changed = false; ///< In this round.
+
+  // For the loop:
+  bool is_forgotten = false;
+  std::uint64_t removal_count = 0; ///< How often the log may have lost records.
+};
+
+struct log_task {
+  std::shared_ptr<served_log> log;
+  log_job job;
+  std::vector<log_was_read> was_read{};
+  error damage{};           ///< Of old records, which the job had to read.
+  bool is_repeated = false; ///< Its reads have failed outside of a round.
+};
+
+struct log_round {
+  std::vector<log_task> tasks;
+
+  /// Whether a job may give up records, which are then saved in `lost+found`.
+  [[nodiscard]] bool may_lose_records() const;
+
+  /// Whether `change` waits for no disk, and is short enough for a loop.
+  [[nodiscard]] bool is_quick(const node_log& log) const;
+
+  /// Performs the jobs and cleans the log. It remains to be synced.
+  [[nodiscard]] error change(node_log& log, wall_point now);
+};
+
+} // namespace troupe::storage
