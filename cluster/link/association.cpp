@@ -267,13 +267,17 @@ void link::close_connections(output& out) {
 // Fails the requests that were sent. Queued messages are sent in the next association.
 void link::end_association(output& out, const error& why, time_point now) {
   auto was_up = association_->up;
+  const auto heard = std::max(
+    association_->lanes[index(lane::control)].last_heard,
+    association_->lanes[index(lane::bulk)].last_heard);
   close_connections(out);
   association_.reset();
   if (!was_up)
     return;
   lost_at_ = now;
   auto lost = fail(ec::link_lost, "the link broke: " + sentence_of(why));
-  out.news.push_back({news_kind::lost, *known_, why == ec::unreachable ? why : lost});
+  out.news.push_back(
+    {news_kind::lost, *known_, why == ec::unreachable ? why : lost, now - heard});
   auto waits_yet = std::set<std::pair<actor_number, std::uint64_t>>{};
   for (const auto& box : queues_)
     for (const auto& x : box.messages)

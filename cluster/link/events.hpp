@@ -2,6 +2,7 @@
 #pragma once
 
 #include "actors/base/error.hpp"
+#include "actors/base/time.hpp"
 #include "actors/remote/transport.hpp"
 #include "cluster/link/frame.hpp"
 #include "cluster/model/peer.hpp"
@@ -40,6 +41,7 @@ struct link_change {
   /// not started any call that it did not answer. After other errors, an unanswered
   /// call may have been executed.
   error why;
+  duration silent_for{}; ///< With `lost`: the time since the peer was last heard.
 };
 
 } // namespace troupe::cluster

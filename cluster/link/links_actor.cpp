@@ -276,7 +276,7 @@ void links_state::on(const link_report& x) {
     address = found->second.address;
   }
   settle_contacts(x.peer, x.news);
-  fan_out({x.news.kind, x.news.peer, address, x.news.why});
+  fan_out({x.news.kind, x.news.peer, address, x.news.why, x.news.silent_for});
 }
 
 void links_state::fan_out(const link_news& x) {

@@ -24,8 +24,9 @@ namespace troupe::cluster {
 struct link_news {
   link_news_kind kind = link_news_kind::up;
   peer_identity peer;
-  std::string address; ///< Where the peer can be dialled, or empty.
-  error why;           ///< None while the link is up.
+  std::string address;   ///< Where the peer can be dialled, or empty.
+  error why;             ///< None while the link is up.
+  duration silent_for{}; ///< As in `link_change`.
 };
 
 /// Asks to listen on an address.

@@ -117,6 +117,7 @@ membership::output membership::peer_connected(
     seed->second = peer;
   if (peer == self_ || !listens_to(peer) || phase_ != phase::running)
     return finish(now);
+  heard_of(peer);
   const auto* known = table_.find(peer);
   auto as_expected = known != nullptr && known->state == member_state::alive
                      && known->node.incarnation == incarnation;
@@ -127,21 +128,15 @@ membership::output membership::peer_connected(
   return finish(now);
 }
 
-membership::output membership::link_broke(const node_id& peer, time_point now) {
+membership::output
+membership::link_broke(const node_id& peer, time_point now, duration silent_for) {
   begin(now);
   const auto* known = table_.find(peer);
   if (
     phase_ != phase::running || peer == self_ || known == nullptr
     || !present(known->state))
     return finish(now);
-  // The ping of a running probe may itself have caused the failed dial. Do not start
-  // another probe then, but ask the helpers immediately.
-  if (!probing(peer))
-    start_probe(peer, now);
-  else
-    for (auto& [seq, waiting] : probes_)
-      if (waiting.target == peer && !waiting.helpers_asked)
-        ask_helpers(seq, waiting);
+  probe_after_break(peer, silent_for, now);
   return finish(now);
 }
 
@@ -198,6 +193,8 @@ void membership::stood_still(duration lost) {
   for (auto& [seq, waiting] : probes_) {
     waiting.ask_helpers_at += lost;
     waiting.ends_at += lost;
+    if (waiting.silent_since)
+      *waiting.silent_since += lost;
   }
   for (auto& [id, open] : suspicions_)
     open.defer(lost);

@@ -12,7 +12,8 @@
 /// - Each change of a member is reported once.
 /// - Only the member itself can refute a suspicion or change its data.
 /// - A suspected member has `suspicion_min` to refute before it is declared dead, and up
-///   to `suspicion_max` if only one node accuses it although others could.
+///   to `suspicion_max` if only one node accuses it although others could. Only a member
+///   whose link has broken can die sooner (`conclude_failed`).
 /// - Seeds are dialled until they answer, and dead members until they are reclaimed, so
 ///   the parts of a partitioned cluster find each other again.
 /// - The table is bounded: members that died or left are removed after `reclaim_after`.
@@ -22,8 +23,8 @@
 /// per message, O(N) per round of gossip.
 ///
 /// Sources: SWIM (Das, Gupta, Motivala 2002); Lifeguard (Dadgar, Phillips, Currey 2017);
-/// hashicorp/memberlist for full exchanges and defaults. Three rules are our own: see
-/// `moderated`, `outdated_accusation` and `stood_still`.
+/// hashicorp/memberlist for full exchanges and defaults. Four rules are our own: see
+/// `moderated`, `outdated_accusation`, `stood_still` and `conclude_failed`.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -42,6 +43,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -109,8 +111,9 @@ public:
     time_point now);
 
   /// Reports that the link with `peer` broke or could not be established. The peer is
-  /// then probed immediately.
-  [[nodiscard]] output link_broke(const node_id& peer, time_point now);
+  /// then probed immediately. `silent_for` is the time since the link last heard of it.
+  [[nodiscard]] output
+  link_broke(const node_id& peer, time_point now, duration silent_for = {});
 
   /// Changes this node's addresses and meta. Other nodes report the change as `updated`.
   /// @pre the meta has at most `meta_bytes_max` bytes; `leave` was not called.
@@ -147,8 +150,9 @@ private:
     time_point ask_helpers_at;
     time_point ends_at;
     bool helpers_asked = false;
-    std::size_t helper_count = 0;
-    std::set<node_id> silent_helpers; // Those that sent neither ack nor nack.
+    std::vector<node_id> helpers;
+    std::set<node_id> silent_helpers;       // Those that sent neither ack nor nack.
+    std::optional<time_point> silent_since; // If the link with the target has broken.
   };
 
   // A probe on behalf of another node, which asked with a ping_req.
@@ -190,6 +194,8 @@ private:
   void probe_next(time_point now);
   void start_probe(const node_id& target, time_point now);
   [[nodiscard]] bool probing(const node_id& target) const;
+  void probe_after_break(const node_id& target, duration silent_for, time_point now);
+  void heard_of(const node_id& target);
   void advance_probes(time_point now);
   void ask_helpers(probe_seq seq, probe& waiting);
   void conclude_failed(const probe& failed, time_point now);

@@ -38,7 +38,7 @@ void membership_state::on(const link_news& x) {
   if (x.kind == link_news_kind::up)
     perform(core_->peer_connected(x.peer.id, x.peer.incarnation, {}, now()));
   else if (!is_up(x.kind))
-    perform(core_->link_broke(x.peer.id, now()));
+    perform(core_->link_broke(x.peer.id, now(), x.silent_for));
 }
 
 void membership_state::on(const subscribe_members& x) {

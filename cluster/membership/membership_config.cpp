@@ -72,8 +72,9 @@ std::vector<config_key> detection_keys() {
     key(
       "suspicion_mult", &c::suspicion_mult, {2, 32},
       "Shortest time between suspicion and declared death, as a multiple of "
-      "membership.probe_interval * max(1, log10(nodes)). Larger tolerates longer pauses "
-      "and detects deaths later."),
+      "membership.probe_interval * max(1, log10(nodes)). If the link with a node has "
+      "broken, half of this time suffices, counted from its last message. Larger tolerates "
+      "longer pauses and detects deaths later."),
     key(
       "suspicion_max_mult", &c::suspicion_max_mult, {1, 32},
       "Longest time between suspicion and declared death, as a multiple of the shortest. "

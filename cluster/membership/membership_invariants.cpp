@@ -56,8 +56,8 @@ void membership::check_invariants() const {
   for (const auto& [seq, waiting] : probes_) {
     TROUPE_ASSERT(waiting.target != self_ && targets.insert(waiting.target).second);
     TROUPE_ASSERT(waiting.ask_helpers_at <= waiting.ends_at);
-    TROUPE_ASSERT(waiting.silent_helpers.size() <= waiting.helper_count);
-    TROUPE_ASSERT(waiting.helpers_asked || waiting.helper_count == 0);
+    TROUPE_ASSERT(waiting.silent_helpers.size() <= waiting.helpers.size());
+    TROUPE_ASSERT(waiting.helpers_asked || waiting.helpers.empty());
   }
 
   TROUPE_ASSERT(health_.score() <= config_.health_score_max);

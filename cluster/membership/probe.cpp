@@ -41,6 +41,34 @@ bool membership::probing(const node_id& target) const {
     probes_, [&target](const auto& entry) { return entry.second.target == target; });
 }
 
+void membership::probe_after_break(
+  const node_id& target, duration silent_for, time_point now) {
+  const auto was_probing = probing(target);
+  if (!was_probing)
+    start_probe(target, now);
+  auto& [seq, waiting] = *std::ranges::find(
+    probes_, target, [](const auto& entry) { return entry.second.target; });
+  if (!waiting.silent_since)
+    waiting.silent_since = now - silent_for;
+  if (silent_for >= config_.probe_interval) {
+    // The heartbeats of the link were a direct probe. Only the share of the helpers is left.
+    waiting.ask_helpers_at = now;
+    waiting.ends_at = now + config_.probe_timeout * health_.multiplier();
+    ask_helpers(seq, waiting);
+  } else if (was_probing && !waiting.helpers_asked) {
+    // The ping of this probe may itself have caused the failed dial.
+    ask_helpers(seq, waiting);
+  }
+}
+
+void membership::heard_of(const node_id& target) {
+  for (auto& [seq, waiting] : probes_)
+    if (waiting.target == target)
+      waiting.silent_since.reset();
+  if (const auto found = suspicions_.find(target); found != suspicions_.end())
+    found->second.relent();
+}
+
 void membership::advance_probes(time_point now) {
   auto failed = std::vector<probe>{};
   for (auto i = probes_.begin(); i != probes_.end();) {
@@ -63,14 +91,17 @@ void membership::ask_helpers(probe_seq seq, probe& waiting) {
   for (const auto& id : ring_.members())
     if (id != waiting.target && table_.find(id)->state == member_state::alive)
       able.push_back(id);
-  auto helpers = draw(std::move(able), config_.indirect_probe_count, random_);
+  waiting.helpers = draw(std::move(able), config_.indirect_probe_count, random_);
   waiting.helpers_asked = true;
-  waiting.helper_count = helpers.size();
-  waiting.silent_helpers.insert(helpers.begin(), helpers.end());
-  for (const auto& helper : helpers)
+  waiting.silent_helpers = {waiting.helpers.begin(), waiting.helpers.end()};
+  for (const auto& helper : waiting.helpers)
     send(helper, ping_req{seq, waiting.target, claims_for(helper)});
 }
 
+/// A probe can fail because a few messages were lost. A link repeats what is lost, so its
+/// silence is better evidence: it counts as suspicion, and half of the usual time suffices.
+/// That needs an answer of a helper, which shows that this node is not the one that is cut off,
+/// and all confirmations that a suspicion can get.
 void membership::conclude_failed(const probe& failed, time_point now) {
   const auto* known = table_.find(failed.target);
   // If the member is gone, has restarted or has refuted since the probe began, the result
@@ -84,8 +115,16 @@ void membership::conclude_failed(const probe& failed, time_point now) {
   // helpers, count the failed probe itself. memberlist does the same; Lifeguard counts
   // the failed probe in both cases.
   health_.worsen(
-    failed.helper_count == 0 ? 1U : static_cast<unsigned>(failed.silent_helpers.size()));
+    failed.helpers.empty() ? 1U : static_cast<unsigned>(failed.silent_helpers.size()));
   accuse(failed.target, now);
+  if (!failed.silent_since || failed.silent_helpers.size() == failed.helpers.size())
+    return;
+  suspicions_.at(failed.target).hasten(*failed.silent_since);
+  // The helpers wait for confirmations, too, and gossip may pass them by.
+  auto claim = *table_.find(failed.target);
+  claim.accuser = self_;
+  for (const auto& helper : failed.helpers)
+    send(helper, gossip{{claim}});
 }
 
 membership::output
@@ -125,7 +164,8 @@ void membership::advance_relays(time_point now) {
 }
 
 void membership::answer_probe(const node_id& from, probe_seq seq) {
-  if (probes_.erase(seq) > 0) {
+  if (const auto answered = probes_.extract(seq)) {
+    heard_of(answered.mapped().target);
     health_.improve();
     return;
   }

@@ -28,10 +28,23 @@ bool suspicion::confirm(const node_id& accuser) {
   return accusers_.insert(accuser).second;
 }
 
+void suspicion::defer(duration lost) {
+  start_ += lost;
+  if (silent_since_)
+    *silent_since_ += lost;
+}
+
+void suspicion::hasten(time_point silent_since) {
+  silent_since_ = std::min(silent_since, silent_since_.value_or(silent_since));
+}
+
 time_point suspicion::deadline() const {
   auto confirmed = static_cast<unsigned>(accusers_.size() - 1);
-  return start_
-         + suspicion_timeout(confirmed, limits_.expected, limits_.min, limits_.max);
+  const auto usual
+    = start_ + suspicion_timeout(confirmed, limits_.expected, limits_.min, limits_.max);
+  if (!silent_since_ || confirmed < limits_.expected)
+    return usual;
+  return std::min(usual, *silent_since_ + limits_.min / 2);
 }
 
 } // namespace troupe::cluster

@@ -8,6 +8,8 @@
 #include "actors/base/ids.hpp"
 #include "actors/base/time.hpp"
 
+#include <algorithm>
+#include <optional>
 #include <set>
 
 namespace troupe::cluster {
@@ -34,11 +36,17 @@ public:
   [[nodiscard]] bool confirm(const node_id& accuser);
 
   /// Extends the time-out by `lost`, during which this node did not run.
-  void defer(duration lost) { start_ += lost; }
+  void defer(duration lost);
 
-  /// Returns true if the suspicion has lasted for at least `min`.
+  /// With all expected accusers, the time-out is half of `min`, and counts from `silent_since`.
+  void hasten(time_point silent_since);
+
+  /// Undoes `hasten`.
+  void relent() { silent_since_.reset(); }
+
+  /// Returns true if the suspicion has lasted for at least `min`, or until its deadline.
   [[nodiscard]] bool min_elapsed(time_point now) const {
-    return now >= start_ + limits_.min;
+    return now >= std::min(start_ + limits_.min, deadline());
   }
 
   /// When the member is declared dead unless it refutes.
@@ -47,6 +55,7 @@ public:
 private:
   limits limits_;
   time_point start_;
+  std::optional<time_point> silent_since_;
   std::set<node_id> accusers_; // Including the first.
 };
 

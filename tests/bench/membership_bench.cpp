@@ -58,7 +58,8 @@ public:
   explicit membership_bench(const bench_options& chosen)
       : options_{chosen}, random_{chosen.seed}, world_{
                                                   {.node_count = chosen.node_count,
-                                                   .seed = chosen.seed}} {}
+                                                   .seed = chosen.seed,
+                                                   .silences_are_seen = true}} {}
 
   /// False when the nodes do not find each other.
   bool join() {
@@ -190,7 +191,7 @@ private:
 int main(int argc, char** argv) {
   auto x = bench_options{};
   auto app = CLI::App{"Membership alone, simulated: its cost, its speed, its mistakes."};
-  app.add_option("--nodes", x.node_count)->check(CLI::Range(10, 10'000));
+  app.add_option("--nodes", x.node_count)->check(CLI::Range(3, 10'000));
   app.add_option("--seed", x.seed);
   app.add_option("--node-hours", x.node_hours, "of each condition, without crashes")
     ->check(CLI::PositiveNumber);

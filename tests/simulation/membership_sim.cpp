@@ -146,6 +146,38 @@ TEST_CASE("membership crash: all know within the bound, and nobody else is accus
   }
 }
 
+TEST_CASE("membership silence: of few nodes, a stopped one is dead for all within 3 s") {
+  for (std::size_t node_count : {3U, 5U}) {
+    auto found = spread{};
+    for (std::uint64_t seed = 1; seed <= seeds(50); ++seed) {
+      CAPTURE(node_count);
+      CAPTURE(seed);
+      auto chosen = of_size(node_count, seed);
+      chosen.silences_are_seen = true;
+      auto world = settled(chosen);
+      world.pause(1, 60s);
+      auto seen
+        = world.run_until([&] { return world.all_see(1, member_state::dead); }, 3s);
+      REQUIRE(seen);
+      found.add(*seen);
+      CHECK(world.deaths().size() == node_count - 1);
+    }
+    MESSAGE(node_count, " nodes, a stop is known to all: ", found.text());
+  }
+}
+
+TEST_CASE("membership silence: nobody dies of pauses that only just break its links") {
+  for (std::uint64_t seed = 1; seed <= seeds(10); ++seed) {
+    CAPTURE(seed);
+    auto chosen = of_size(seed % 2 == 0 ? 3 : 5, seed);
+    chosen.silences_are_seen = true;
+    auto world = settled(chosen);
+    world.starve(1, 2s, 200ms);
+    world.run_for(5min);
+    CHECK(world.deaths().empty());
+  }
+}
+
 TEST_CASE("membership crash: a restart is known to all by its next incarnation") {
   for (std::uint64_t seed = 1; seed <= seeds(20); ++seed) {
     for (auto pause : {duration{0s}, duration{3s}, duration{60s}}) {

@@ -2,6 +2,7 @@
 
 #include "actors/base/assert.hpp"
 #include "cluster/link/framing.hpp"
+#include "cluster/link/link_config.hpp"
 #include "cluster/link/link_wire.hpp"
 #include "cluster/membership/membership_wire.hpp"
 #include "cluster/membership/messages.hpp"
@@ -59,6 +60,8 @@ void membership_world::start(std::size_t i, const std::vector<std::size_t>& seed
   TROUPE_ASSERT(!x.core);
   x.incarnation = x.incarnation.next();
   x.left = false;
+  x.broken_links.clear();
+  ++x.silence;
   auto self = member{};
   self.node = {x.id, node_name{"n" + std::to_string(i)}, x.incarnation};
   self.endpoints = {address_of(i), "n" + std::to_string(i) + ":6379", {}};
@@ -82,6 +85,7 @@ void membership_world::crash(std::size_t i) {
   x.paused = false;
   x.inbox.clear();
   ++x.wake;
+  fall_silent(i);
 }
 
 void membership_world::leave(std::size_t i) {
@@ -95,6 +99,7 @@ void membership_world::pause(std::size_t i, duration length) {
   if (x.paused)
     return;
   x.paused = true;
+  fall_silent(i);
   events_.after(
     length, [this, i, incarnation = x.incarnation] { resume(i, incarnation); });
 }
@@ -109,6 +114,13 @@ void membership_world::resume(std::size_t i, troupe::incarnation incarnation) {
   if (!x.core || x.incarnation != incarnation || !x.paused)
     return;
   x.paused = false;
+  ++x.silence;
+  for (const auto peer : std::exchange(x.broken_links, {}))
+    events_.after(
+      cluster::link_config{}.redial_min + 4 * draw_delay(), [this, i, incarnation, peer] {
+        if (!nodes_[i].paused)
+          connect(i, incarnation, peer, {});
+      });
   // After a pause, timers and messages may be handled in either order.
   auto timer_first = random_.chance(0.5);
   auto tick = [](auto& core, auto now) { return core.tick(now); };
@@ -119,6 +131,28 @@ void membership_world::resume(std::size_t i, troupe::incarnation incarnation) {
     action();
   if (!timer_first)
     happen(i, tick);
+}
+
+void membership_world::fall_silent(std::size_t i) {
+  const auto link = cluster::link_config{};
+  const auto silence = ++nodes_[i].silence;
+  for (const auto& [peer, used] : nodes_[i].links) {
+    if (now() - used > link.idle_after)
+      continue;
+    // The last heartbeat is up to an interval old, and the peer looks once in each.
+    const auto heard = now() - random_.between(duration{0}, link.heartbeat_interval);
+    const auto silent_for
+      = link.silence_max + random_.between(duration{0}, link.heartbeat_interval);
+    events_.at(heard + silent_for, [this, i, on = peer, silence, silent_for] {
+      if (nodes_[i].silence != silence)
+        return;
+      nodes_[i].broken_links.push_back(on);
+      deliver(
+        on, nodes_[on].incarnation, [of = nodes_[i].id, silent_for](auto& core, auto at) {
+          return core.link_broke(of, at, silent_for);
+        });
+    });
+  }
 }
 
 std::optional<duration>
@@ -249,6 +283,8 @@ void membership_world::send(std::size_t i, const membership::envelope& x) {
         });
     return;
   }
+  if (options_.silences_are_seen)
+    nodes_[i].links[to] = nodes_[to].links[i] = now();
   auto copies = random_.chance(options_.duplicate_ratio) ? 2 : 1;
   const auto message = std::make_shared<const cluster::membership_message>(x.message);
   const auto received = [from = nodes_[i].id, message](auto& core, auto now) {
@@ -268,17 +304,23 @@ void membership_world::redial(std::size_t i, const membership::contact& x) {
   auto to = addresses_.at(x.address);
   fold(to);
   events_.after(2 * draw_delay(), [this, i, to, incarnation = nodes_[i].incarnation, x] {
-    const auto& target = nodes_[to];
-    if (!target.core || target.paused || !reachable(i, to))
-      return;
-    auto met = [](node_id peer, troupe::incarnation of, std::string dialled) {
-      return
-        [=](auto& core, auto now) { return core.peer_connected(peer, of, dialled, now); };
-    };
-    deliver(i, incarnation, met(target.id, target.incarnation, x.address));
-    if (nodes_[i].core && to != i)
-      deliver(to, target.incarnation, met(nodes_[i].id, incarnation, {}));
+    connect(i, incarnation, to, x.address);
   });
+}
+
+void membership_world::connect(
+  std::size_t i, troupe::incarnation incarnation, std::size_t to,
+  const std::string& address) {
+  const auto& target = nodes_[to];
+  if (!target.core || target.paused || !reachable(i, to))
+    return;
+  auto met = [](node_id peer, troupe::incarnation of, std::string dialled) {
+    return
+      [=](auto& core, auto now) { return core.peer_connected(peer, of, dialled, now); };
+  };
+  deliver(i, incarnation, met(target.id, target.incarnation, address));
+  if (nodes_[i].core && to != i)
+    deliver(to, target.incarnation, met(nodes_[i].id, incarnation, {}));
 }
 
 void membership_world::note(std::size_t i, const cluster::member_news& x) {

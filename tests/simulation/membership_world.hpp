@@ -33,6 +33,9 @@ public:
     duration delay_max = std::chrono::milliseconds{10};
     /// Whether the sender of a message to a crashed process is told that the link broke.
     bool breaks_are_seen = false;
+    /// Whether nodes that have exchanged messages lately have a link, which breaks when one of
+    /// them has crashed or stands still, as with the default `link_config`.
+    bool silences_are_seen = false;
   };
 
   /// Node `on` has declared node `of` dead.
@@ -99,6 +102,9 @@ private:
     bool left = false;
     std::uint64_t wake = 0; // Number of the newest timer.
     std::deque<lab::event_queue::action> inbox;
+    std::map<std::size_t, time_point> links; // When each was last used.
+    std::vector<std::size_t> broken_links;   // During this pause.
+    std::uint64_t silence = 0;               // Changes when one begins or ends.
   };
 
   using event
@@ -114,6 +120,10 @@ private:
   void redial(std::size_t i, const cluster::membership::contact& x);
   void note(std::size_t i, const cluster::member_news& x);
   void resume(std::size_t i, troupe::incarnation incarnation);
+  void fall_silent(std::size_t i);
+  void connect(
+    std::size_t i, troupe::incarnation incarnation, std::size_t to,
+    const std::string& address);
   void fold(std::uint64_t x);
   void fold(const cluster::member& x);
   void fold(const cluster::membership_message& x);

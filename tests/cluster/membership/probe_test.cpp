@@ -307,6 +307,36 @@ TEST_CASE("membership probe: helpers are asked once when a dial fails") {
   CHECK(subject.take(subject.core.link_broke(numbered(4), subject.now)).sends.empty());
 }
 
+TEST_CASE("membership probe: a silent link shortens a suspicion only with all evidence") {
+  struct evidence {
+    duration silent_for = 2s;
+    bool helper_answers = true;
+    bool is_confirmed = true;
+    bool link_returns = false;
+  };
+  const auto state_after = [](const evidence& x) {
+    auto subject = driven_membership{};
+    subject.meet(3);
+    const auto asked = sent<ping_req>(
+      subject.take(subject.core.link_broke(numbered(3), subject.now, x.silent_for)));
+    if (x.helper_answers && !asked.empty())
+      (void)subject.hear(2, nack{asked[0].second.seq});
+    (void)subject.pass_answering(500ms, {numbered(3)});
+    if (x.link_returns)
+      (void)subject.take(
+        subject.core.peer_connected(numbered(3), incarnation{1}, {}, subject.now));
+    if (x.is_confirmed)
+      (void)subject.hear(2, gossip{{claim(3, member_state::suspect, 1, 0, 2)}});
+    (void)subject.pass_answering(100ms, {numbered(3)});
+    return subject.state_of(3);
+  };
+  CHECK(state_after({}) == member_state::dead);
+  CHECK(state_after({.silent_for = 1s}) == member_state::suspect);
+  CHECK(state_after({.helper_answers = false}) == member_state::suspect);
+  CHECK(state_after({.is_confirmed = false}) == member_state::suspect);
+  CHECK(state_after({.link_returns = true}) == member_state::suspect);
+}
+
 TEST_CASE("membership probe: broken links to members that are not present are ignored") {
   auto subject = driven_membership{};
   subject.meet(3);
