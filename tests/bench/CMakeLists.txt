@@ -24,7 +24,7 @@ bench_program(caf_yardstick
   DEPS CAF::core "${CAF_IO_LIBRARY}")
 bench_program(resp_load
   SOURCES resp_load.cpp
-  DEPS Boost::headers Threads::Threads)
+  DEPS troupe::storage_model Boost::headers CLI11::CLI11 Threads::Threads)
 bench_program(membership_bench
   SOURCES membership_bench.cpp ../simulation/membership_world.cpp
   DEPS troupe::cluster_membership CLI11::CLI11 nlohmann_json::nlohmann_json)

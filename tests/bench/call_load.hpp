@@ -18,6 +18,8 @@ namespace troupe::bench {
 struct run_result {
   double seconds = 0;
   double p50_us = 0;
+  double p99_us = 0;
+  double p999_us = 0;
   std::uint64_t failures = 0;
 };
 
@@ -50,13 +52,16 @@ public:
   /// @pre `done()`, and there was at least one call.
   [[nodiscard]] run_result result() {
     auto seconds = std::chrono::duration<double>{clock::now() - since_}.count();
-    auto middle = took_.begin() + static_cast<std::ptrdiff_t>(took_.size() / 2);
-    std::ranges::nth_element(took_, middle);
-    auto p50 = std::chrono::duration<double, std::micro>{*middle};
-    return {seconds, p50.count(), failures_};
+    return {seconds, quantile_us(500), quantile_us(990), quantile_us(999), failures_};
   }
 
 private:
+  double quantile_us(std::size_t permille) {
+    auto at = took_.begin() + static_cast<std::ptrdiff_t>(took_.size() * permille / 1000);
+    std::ranges::nth_element(took_, at);
+    return std::chrono::duration<double, std::micro>{*at}.count();
+  }
+
   std::uint64_t calls_;
   std::uint32_t in_flight_;
   std::uint64_t begun_ = 0;

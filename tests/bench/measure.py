@@ -35,12 +35,9 @@ class Side:
 
 def cpu_seconds(processes):
     """What these have used so far, in user and kernel mode."""
-    ticks = 0
-    for pid in (pid for process in processes for pid in process.pids()):
-        stat = Path(f"/proc/{pid}/stat").read_text(encoding="utf-8")
-        user, system = stat.rsplit(")", 1)[1].split()[11:13]
-        ticks += int(user) + int(system)
-    return ticks / os.sysconf("SC_CLK_TCK")
+    # The number of the clock that clock_getcpuclockid(3) returns.
+    return sum(time.clock_gettime(~pid << 3 | 2)
+               for process in processes for pid in process.pids())
 
 
 def context_switches(process):

@@ -90,28 +90,30 @@ class Cluster:
 class Redis:
     """A redis-server with nothing but what it is given."""
 
-    def __init__(self, *flags):
-        self.flags = flags
+    # Debian's redis-tools has the whole program under the name of its checker, and so brings no
+    # service that runs by itself.
+    def __init__(self, *flags, program="/usr/bin/redis-check-rdb"):
+        self.flags, self.program = flags, program
         self.directory = tempfile.mkdtemp(prefix="troupe-bench-redis-")
 
     def __enter__(self):
         self.port = free_base_port()
-        # Debian's redis-tools has the whole program under the name of its checker, and so
-        # brings no service that runs by itself.
+        # Linux shares the cores among sessions first, and a node has its own.
         self.process = subprocess.Popen(
             ["redis-server", "--port", str(self.port), "--bind", "127.0.0.1", "--dir",
-             self.directory, *self.flags], executable="/usr/bin/redis-check-rdb",
-            stdout=subprocess.DEVNULL)
+             self.directory, *map(str, self.flags)], executable=self.program,
+            stdout=subprocess.DEVNULL, start_new_session=True)
         deadline = time.monotonic() + 20
         while subprocess.run(["redis-cli", "-p", str(self.port), "ping"], capture_output=True,
                              check=False).returncode != 0:
             if time.monotonic() > deadline:
-                fail("redis-server does not answer")
+                self.__exit__()
+                fail(f"{self.program} does not answer")
             time.sleep(0.05)
         return self
 
     def __exit__(self, *_):
-        self.process.terminate()
+        self.process.kill()
         self.process.wait(20)
         shutil.rmtree(self.directory, ignore_errors=True)
 
@@ -141,8 +143,12 @@ class Program:
 
     def order(self, calls, in_flight):
         """Returns the seconds that these calls took, and their p50 in us."""
+        return self.times(calls, in_flight)[:2]
+
+    def times(self, calls, in_flight):
+        """The same, followed by p99 and p99.9."""
         print(calls, in_flight, file=self.process.stdin, flush=True)
         result = self.process.stdout.readline().split()
-        if len(result) != 3 or int(result[2]) != 0:
-            fail(f"{' '.join(self.command)}: {result or 'ended'}")
-        return float(result[0]), float(result[1])
+        if len(result) != 5 or int(result[4]) != 0:
+            fail(f"{' '.join(self.command)[:200]}: {result or 'ended'}")
+        return tuple(map(float, result[:4]))

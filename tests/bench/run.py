@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """`make bench`: builds and measures troupe and its yardsticks, as ratios.
 
-    run.py BUILD_DIR [--only TABLE] [--write docs/performance.md] [--quick]
+    run.py BUILD_DIR [--only TABLE] [--work NAME...] [--write docs/performance.md] [--quick]
 
 Prints each table and, with --write, replaces it in the page, where it stands between two marks.
 """
@@ -14,12 +14,16 @@ import subprocess
 from pathlib import Path
 
 from choice_table import bench_choices
+from engine_table import WORKS, bench_engine
 from http_table import bench_http
 from jobs_table import bench_jobs
+from large_data import bench_large
+from loops_table import bench_loops
 from measure import BUSY, Comparison, tell
 from messages_table import bench_messages
 from processes import run
 from sql_table import bench_sql
+from stopped_node import bench_stopped_node
 from tables import (bench_calls, bench_entities, bench_get, bench_hashes, bench_keys,
                     bench_membership, bench_remote_calls, bench_set)
 
@@ -47,7 +51,13 @@ def machine():
             f"RelWithDebInfo with assertions, commit {commit or 'none'}")
 
 
-def compare(name, build, rounds):
+def compare(name, build, rounds, works):
+    if name == "engine":
+        return with_conditions(*bench_engine(build, rounds, works), rounds)
+    if name == "loops":
+        return with_conditions(*bench_loops(build, rounds), rounds)
+    if name == "large":
+        return f"Taken on {machine()}.\n\n{bench_large(build, rounds)}"
     if name == "http":
         return with_conditions(*bench_http(build, rounds), rounds)
     if name == "jobs":
@@ -77,13 +87,15 @@ def write_page(path, part, text):
 
 
 def main():
-    names = [*COMPARISONS, "choices", "http", "jobs", "membership"]
+    names = ["engine", "large", "loops", *COMPARISONS, "choices", "http", "jobs", "membership"]
     parser = argparse.ArgumentParser(description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("build", type=Path)
     parser.add_argument("--only", choices=names, help="the only table to measure")
+    parser.add_argument("--work", nargs="+", choices=WORKS, default=list(WORKS),
+                        help="the only rows of the table engine to measure")
     parser.add_argument("--write", type=Path, help="the page whose tables to replace")
-    parser.add_argument("--quick", action="store_true", help="one round instead of five, and a tenth of the membership")
+    parser.add_argument("--quick", action="store_true", help="one round instead of five, and shorter loads")
     options = parser.parse_args()
     load = os.getloadavg()[0]
     if load > 0.5:
@@ -92,7 +104,8 @@ def main():
     rounds, scale = (1, 10) if options.quick else (5, 1)
     for name in [options.only] if options.only else names:
         text = (bench_membership(options.build / "tests-bin" / "membership_bench", scale)
-                if name == "membership" else compare(name, options.build, rounds))
+                + "\n\n" + bench_stopped_node(options.build, rounds)
+                if name == "membership" else compare(name, options.build, rounds, options.work))
         print(text, flush=True)
         if options.write:
             write_page(options.write, name, text)

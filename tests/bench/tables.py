@@ -7,11 +7,10 @@ from pathlib import Path
 
 from measure import Side, context_switches, tell
 from processes import Cluster, Program, Redis, fail, free_base_port, run
+from resp_loads import CONNECTIONS, KEYS, SET, resp_side
 
-KEYS = 100_000
 HASHES = 10_000
 FIELDS = 10
-CONNECTIONS = 50
 VALUE_BYTES = 64
 PATIENT = {"TROUPE_CALL_DEADLINE": "60 s"}  # The deadline of the yardsticks' calls.
 IN_MEMORY = ("--save", "", "--appendonly", "no")
@@ -71,7 +70,7 @@ def bench_set(programs, comparison):
             with Cluster(troupe, nodes) as cluster:
                 compare_data(comparison, "set", cluster, redis, "redis-server, appendfsync always")
                 if nodes > 1:
-                    compare_replicated(comparison, programs / "tests-bin", cluster, redis)
+                    compare_replicated(comparison, programs, cluster, redis)
                     count_switches(comparison, cluster)
 
 
@@ -96,17 +95,14 @@ def compare_replicated(comparison, programs, cluster, redis):
     with Redis(*DURABLE, "--replicaof", "127.0.0.1", str(redis.port)) as replica:
         run("redis-cli", "-p", redis.port, "wait", 1, 20_000)
         for depth in (1, 16):
-            with (Program(programs / "resp_load", cluster.port, depth) as to_cluster,
-                  Program(programs / "resp_load", redis.port, depth, "wait") as to_redis):
-                replicated = Side("redis-server with a replica, WAIT 1",
-                                  batches_of(depth, to_redis), [redis, replica], (to_redis,))
+            with (resp_side("troupe", programs, [cluster], SET, depth, through_one=True) as one,
+                  resp_side("redis-server with a replica, WAIT 1", programs, [redis, replica], SET,
+                            depth, "--then", "WAIT", 1, 0) as replicated):
                 comparison.add(f"SET, {nodes_of(cluster)}, depth {depth}",
                                Side("troupe", redis_benchmark(cluster, "set", depth), [cluster]),
                                replicated)
-                comparison.add(
-                    f"SET, {nodes_of(cluster)}, all through one, depth {depth}",
-                    Side("troupe", batches_of(depth, to_cluster), [cluster], (to_cluster,)),
-                    replicated)
+                comparison.add(f"SET, {nodes_of(cluster)}, all through one, depth {depth}", one,
+                               replicated)
 
 
 def count_switches(comparison, cluster):
@@ -116,10 +112,6 @@ def count_switches(comparison, cluster):
     comparison.notes.append(
         f"For each SET at depth 1, the threads of all {cluster.count} nodes together make "
         f"{(context_switches(cluster) - before) / count:.2f} context switches.")
-
-
-def batches_of(depth, load):
-    return lambda count: load.order(count // depth, CONNECTIONS)
 
 
 # -- calls
@@ -148,17 +140,14 @@ def bench_calls(programs, comparison):
 
 def bench_entities(programs, comparison):
     """Calls that change an entity, next to SET on the same node: both are durable writes."""
-    programs = programs / "tests-bin"
     in_flight = 64
-    with (Cluster(programs / "service_bench", 1, env=PATIENT) as cluster,
-          Program(programs / "resp_load", cluster.port, 1) as clients):
+    with (Cluster(programs / "tests-bin" / "service_bench", 1, env=PATIENT) as cluster,
+          resp_side(f"SET on the same node, {in_flight} connections", programs, [cluster], SET, 1,
+                    connections=in_flight) as sets):
         for keys in (1, 10_000):
             comparison.add(f"call of {keys:,} {'entity' if keys == 1 else 'entities'}, "
                            f"{in_flight} in flight",
-                           Side("troupe", calls_from(cluster, in_flight, keys), [cluster]),
-                           Side(f"SET on the same node, {in_flight} connections",
-                                lambda count: clients.order(count, in_flight), [cluster],
-                                (clients,)))
+                           Side("troupe", calls_from(cluster, in_flight, keys), [cluster]), sets)
 
 
 def bench_remote_calls(programs, comparison):
@@ -213,7 +202,7 @@ def bench_membership(program, scale):
     lines = ["| nodes | while | somebody knows, s, p50 | p99 | all know, s, p50 | p99 "
              "| false deaths | in node-hours | messages/s | bytes/s |",
              "|---:|---|---:|---:|---:|---:|---:|---:|---:|---:|"]
-    for nodes, hours, crashes in ((100, 100, 100), (1_000, 10, 20)):
+    for nodes, hours, crashes in ((3, 100, 100), (100, 100, 100), (1_000, 10, 20)):
         tell(f"membership of {nodes} nodes")
         printed = run(program, "--nodes", nodes, "--node-hours", hours / scale, "--crashes",
                       crashes // scale, timeout=3_600)

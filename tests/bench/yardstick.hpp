@@ -18,7 +18,8 @@ void obey(Run run) {
   auto in_flight = std::uint32_t{};
   while (std::cin >> calls >> in_flight) {
     const run_result x = run(calls, in_flight);
-    std::cout << x.seconds << ' ' << x.p50_us << ' ' << x.failures << std::endl;
+    std::cout << x.seconds << ' ' << x.p50_us << ' ' << x.p99_us << ' ' << x.p999_us
+              << ' ' << x.failures << std::endl;
   }
 }
 

@@ -1,0 +1,153 @@
+"""Data that exceeds the memory: reads next to Kvrocks, and the table `large` of `make bench`."""
+
+import contextlib
+import random
+import re
+import sys
+import time
+from collections.abc import Callable, Iterator
+from pathlib import Path
+
+from bars import Bar, Bars
+from measure import cpu_seconds, tell
+from processes import Cluster, Redis, fail
+from resp_loads import GET, SET, Server, fill, resp_load, resp_side
+from yardsticks import from_conda_forge
+
+sys.path.append(str(Path(__file__).resolve().parents[1] / "integration"))
+
+from resp_client import Connection  # noqa: E402
+
+MIB = 1 << 20
+VALUES = ("--bytes", 200)
+ROW_TABLE_MIB, BLOCK_CACHE_MIB = 256, 64
+BUDGET_MIB = 1_024
+LARGE_HASH, SMALL_HASH, FIELDS_AT_ONCE = 1_000_000, 1_000, 100
+
+
+def key_counts(rounds: int) -> tuple[int, ...]:
+    return (3_000_000, 10_000_000) if rounds > 1 else (3_000_000,)
+
+
+def await_rest(server: Server) -> None:
+    """Until it has merged the files that it has written."""
+    for _ in range(300):
+        before = cpu_seconds([server])
+        time.sleep(2)
+        if cpu_seconds([server]) - before < 0.1:
+            return
+    fail("a server still computes ten minutes after the last write")
+
+
+def compare_large_reads(build: Path, table: Bars) -> None:
+    program = from_conda_forge(build, "kvrocks")
+    caches = {"TROUPE_STORAGE_ROW_TABLE_BYTES": f"{ROW_TABLE_MIB} MiB",
+              "TROUPE_STORAGE_BLOCK_CACHE_BYTES": f"{BLOCK_CACHE_MIB} MiB"}
+    for keys in key_counts(table.rounds):
+        with (Redis("--rocksdb.block_cache_size", ROW_TABLE_MIB + BLOCK_CACHE_MIB,
+                    program=program) as kvrocks,
+              Cluster(build / "bin" / "troupe", 1, env=caches) as cluster):
+            for name, server in ("Kvrocks", kvrocks), ("troupe", cluster):
+                tell(f"{name} has stored {keys:,} keys in "
+                     f"{fill(build, server, SET, keys, *VALUES):.0f} s")
+            await_rest(kvrocks)
+            await_rest(cluster)
+            with (resp_side("troupe", build, [cluster], GET, 1, "--keys", keys) as ours,
+                  resp_side("Kvrocks", build, [kvrocks], GET, 1, "--keys", keys) as theirs):
+                for side in ours, theirs:
+                    side.run(500_000)  # Fills the caches.
+                table.compare(f"GET, {keys // 1_000_000} million keys", ours, theirs, Bar(1.5, 0.8))
+
+
+def database_mib(cluster: Cluster) -> float:
+    size = 0
+    for file in Path(cluster.directory).glob("**/shard-*/db-*/*"):
+        with contextlib.suppress(FileNotFoundError):
+            size += file.stat().st_size
+    return size / MIB
+
+
+def peak_memory_mib(cluster: Cluster) -> float:
+    status = Path(f"/proc/{cluster.pids()[0]}/status").read_text(encoding="utf-8")
+    return int(re.findall(r"VmHWM:\s*(\d+)", status)[0]) / 1_024
+
+
+def seconds_to_return(cluster: Cluster) -> float:
+    """From `kill -9` until keys of all shards are answered."""
+    began = time.monotonic()
+    cluster.restart_last(cluster.env)
+    with Connection(f"127.0.0.1:{cluster.port}", 60) as client:
+        if not all(client.command("EXISTS", f"key:{i:010}") for i in range(100)):
+            fail("keys are missing after kill -9")
+    return time.monotonic() - began
+
+
+def many_keys(build: Path, keys: int) -> Iterator[str]:
+    with Cluster(build / "bin" / "troupe", 1,
+                 env={"TROUPE_LIMITS_MEMORY": f"{BUDGET_MIB} MiB"}) as cluster:
+        seconds = fill(build, cluster, SET, keys, *VALUES)
+        yield (f"writing {keys:,} keys | {keys / seconds:,.0f} a second, "
+               f"{1e6 * cpu_seconds([cluster]) / keys:.1f} us of CPU each | ")
+        peak = peak_memory_mib(cluster)
+        yield f"ready after a `kill -9` right then | {seconds_to_return(cluster):.1f} s | 10 s"
+        with resp_load(build, cluster, GET, 16, "--keys", keys) as load:
+            load.order(keys // 4 // 16, 50)
+        await_rest(cluster)
+        full = database_mib(cluster)
+        fill(build, cluster, ["DEL", "KEY"], keys)
+        deleted = time.monotonic()
+        while (left := database_mib(cluster)) > full / 10 and time.monotonic() < deleted + 300:
+            time.sleep(1)
+        yield (f"databases after all keys are deleted | {left:,.0f} of {full:,.0f} MiB, after "
+               f"{time.monotonic() - deleted:.0f} s | a tenth, after 300 s")
+        yield (f"most memory, while writing, reading and deleting "
+               f"| {max(peak, peak_memory_mib(cluster)):,.0f} MiB | {BUDGET_MIB:,} MiB")
+
+
+def costs_per_field(build: Path, size: int) -> dict[str, float]:
+    """CPU time in us, with as many hashes of this size as have a million fields together."""
+    names = [f"hash:{i}" for i in range(LARGE_HASH // size)]
+    with (Cluster(build / "bin" / "troupe", 1) as cluster,
+          Connection(f"127.0.0.1:{cluster.port}", 60) as client):
+        def write(name: str) -> int:
+            return sum(client.command("HSET", name, *(
+                x for i in range(FIELDS_AT_ONCE)
+                for x in (f"field:{first + i}", random.randbytes(10).hex())))
+                for first in range(0, size, FIELDS_AT_ONCE))
+
+        def read(name: str) -> int:
+            return sum(value is not None for _ in range(size // FIELDS_AT_ONCE)
+                       for value in client.command("HMGET", name, *(
+                           f"field:{random.randrange(size)}" for _ in range(FIELDS_AT_ONCE))))
+
+        def scan(name: str) -> int:
+            cursor, fields = "0", set()
+            while True:
+                cursor, page = client.command("HSCAN", name, cursor, "COUNT", FIELDS_AT_ONCE)
+                fields.update(page[::2])
+                if cursor == "0":
+                    return len(fields)
+
+        def cost(work: Callable[[str], int]) -> float:
+            before = cpu_seconds([cluster])
+            if (count := sum(map(work, names))) != LARGE_HASH:
+                fail(f"{work.__name__} has found {count:,} of {LARGE_HASH:,} fields")
+            return 1e6 * (cpu_seconds([cluster]) - before) / count
+
+        return {"HSET": cost(write), "HMGET": cost(read), "HSCAN": cost(scan)}
+
+
+def large_hash(build: Path) -> Iterator[str]:
+    small, large = (costs_per_field(build, size) for size in (SMALL_HASH, LARGE_HASH))
+    for command, cost in large.items():
+        yield (f"{command}, CPU per field in a hash of a million and in hashes of a thousand "
+               f"| {cost:.1f} and {small[command]:.1f} us, ratio {cost / small[command]:.2f} | 2")
+
+
+def bench_large(build: Path, rounds: int) -> str:
+    lines = ["| what | measured | at most |", "|---|---|---|"]
+    for rows in many_keys(build, key_counts(rounds)[-1]), large_hash(build):
+        for row in rows:
+            lines.append(f"| {row} |")
+            tell(lines[-1])
+    return "\n".join(lines)

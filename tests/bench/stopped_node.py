@@ -1,0 +1,39 @@
+"""How soon real nodes know that one of them stands still, for the table `membership`."""
+
+import os
+import signal
+import time
+from pathlib import Path
+from statistics import median
+
+from processes import Cluster, fail
+
+PATIENCE = 60
+
+
+def seconds_until(cluster: Cluster, state: str) -> float:
+    """Until the first two nodes show the third one in this state."""
+    began = time.monotonic()
+    for node in 1, 2:
+        while not any(x["name"] == "n3" and x["state"] == state
+                      for x in cluster.shell(node, "members")["members"]):
+            if time.monotonic() > began + PATIENCE:
+                fail(f"n3 is not {state} for n{node} after {PATIENCE} s")
+            time.sleep(0.02)
+    return time.monotonic() - began
+
+
+def bench_stopped_node(build: Path, rounds: int) -> str:
+    times = []
+    with Cluster(build / "bin" / "troupe", 3) as cluster:
+        victim = cluster.pids()[-1]
+        for _ in range(rounds):
+            time.sleep(10)  # Nodes that have missed answers are more patient for a while.
+            os.kill(victim, signal.SIGSTOP)
+            try:
+                times.append(seconds_until(cluster, "dead"))
+            finally:
+                os.kill(victim, signal.SIGCONT)
+            seconds_until(cluster, "alive")
+    return (f"Of three real nodes, one that was stopped with SIGSTOP was dead for both others "
+            f"after {median(times):.1f} s; the longest of {rounds} rounds took {max(times):.1f} s.")

@@ -1,0 +1,56 @@
+"""Gets the yardsticks that Debian lacks. They stay in the build directory."""
+
+import os
+import shutil
+import subprocess
+from pathlib import Path
+
+from measure import tell
+
+ROOT = Path(__file__).resolve().parents[2]
+RELEASE = "0c2b9207"
+SECONDS_MAX = 2 * 3_600
+
+
+class Missing(Exception):
+    """A yardstick cannot be had. The text says why."""
+
+
+def must_succeed(*command: str | Path, cwd: Path = ROOT) -> None:
+    done = subprocess.run(command, cwd=cwd, capture_output=True, text=True, check=False,
+                          timeout=SECONDS_MAX)
+    if done.returncode != 0:
+        last_line = (done.stdout + done.stderr).strip().rsplit("\n", 1)[-1]
+        raise Missing(f"{command[0]} has failed: {last_line}")
+
+
+def from_conda_forge(build: Path, name: str) -> Path:
+    """The program of the package with the same name."""
+    prefix = build.resolve() / "yardsticks" / name
+    program = prefix / "bin" / name
+    if not program.exists():
+        if shutil.which("micromamba") is None:
+            raise Missing(f"{name} is installed with micromamba, which is not in the PATH")
+        tell(f"installing {name} into {prefix}")
+        must_succeed("micromamba", "create", "--yes", "--quiet", "--prefix", prefix,
+                     "--override-channels", "--channel", "conda-forge", name)
+    return program
+
+
+def service_bench_of_release(build: Path) -> Path:
+    """Builds it from the history of this repository, unless RELEASE_BUILD names a build."""
+    sources = build.resolve() / "yardsticks" / RELEASE
+    given = os.environ.get("RELEASE_BUILD")
+    program = Path(given or sources / "build") / "tests-bin" / "service_bench"
+    if program.exists():
+        return program
+    if given:
+        raise Missing(f"RELEASE_BUILD is set, but {program} does not exist")
+    tell(f"building commit {RELEASE} in {sources}; that takes a while, but only once")
+    sources.mkdir(parents=True, exist_ok=True)
+    must_succeed("git", "archive", "--output", sources / "sources.tar", RELEASE)
+    must_succeed("tar", "-xf", "sources.tar", cwd=sources)
+    must_succeed("cmake", "--preset", "release", cwd=sources)
+    must_succeed("cmake", "--build", "build", "--target", "service_bench",
+                 "-j", os.environ.get("JOBS", str(os.cpu_count())), cwd=sources)
+    return program
