@@ -27,12 +27,13 @@ bool batcher::may_go_at_once() {
   return true;
 }
 
-void batcher::send(const caf::strong_actor_ptr& to, invocation&& x) {
+void batcher::send(const caf::strong_actor_ptr& to, invocation&& x, time_point now) {
   x.takes_batches = true;
   if (!may_go_at_once()) {
     const auto lock = std::scoped_lock{mutex_};
     make_room(to, true, batched_bytes(x)).calls.push_back(std::move(x));
   } else if (actors::link_version_of(to) == actors::local_link_version) {
+    x.arrived.at = now; // The provider need not read the clock again.
     deliver(to, std::move(x));
   } else {
     auto alone = parcel{to};

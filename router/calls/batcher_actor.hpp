@@ -36,7 +36,8 @@ public:
   /// it sends leave at once, so a lone call costs neither a further message nor a timer.
   void begin_event(bool more_follows) { at_once_ = more_follows ? 0 : at_once_max; }
 
-  void send(const caf::strong_actor_ptr& to, invocation&& x);
+  /// @param now When `x.remaining` was computed.
+  void send(const caf::strong_actor_ptr& to, invocation&& x, time_point now);
 
   /// @pre the call had `takes_batches`.
   void send(const caf::strong_actor_ptr& to, invocation_result&& x);

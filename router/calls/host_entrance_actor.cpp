@@ -87,9 +87,10 @@ void host_entrance::close() {
 }
 
 bool host_entrance::arrives(invocation& x, const caf::strong_actor_ptr& from) {
-  x.arrived = {};
   const auto reached = phase_.load();
-  return reached == phase::closed || admit(x, from, reached, context_->clock->now());
+  return reached == phase::closed
+         || admit(
+           x, from, reached, x.arrived.at ? *x.arrived.at : context_->clock->now());
 }
 
 std::vector<call_batch>

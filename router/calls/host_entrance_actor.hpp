@@ -50,6 +50,7 @@ public:
   void close();
 
   /// Returns false if `x` is answered already.
+  /// @pre `x.arrived` is empty, or has only the present time.
   [[nodiscard]] bool arrives(invocation& x, const caf::strong_actor_ptr& from);
 
   /// Removes the calls that are answered already, which may be all. A batch that would keep the

@@ -145,6 +145,7 @@ bool service_host_state::wait_for(
   auto come_back = [this, from = self_->current_sender(), call = x, since = now()] {
     auto again = call;
     again.remaining -= now() - since;
+    again.arrived = {};
     self_->enqueue(
       from, caf::make_message_id(), caf::make_message(std::move(again)),
       self_->context());

@@ -331,7 +331,7 @@ void service_client::send(
         i < service.routes->references.size())
       caf::anon_send(caf::actor_cast<callee>(service.routes->references[i]), x.what);
   for (auto& [provider, what] : out.sends)
-    sender_->send(service.routes->references[provider], std::move(what));
+    sender_->send(service.routes->references[provider], std::move(what), now);
   if (!out.credits.empty())
     sender_->flush();
   for (const auto& x : out.credits)
