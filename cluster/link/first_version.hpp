@@ -2,7 +2,7 @@
 ///
 /// This program works with nodes and shells of 0c2b9207, and not with those of 7d9aa6a.
 /// Their hellos and welcomes are equal, byte for byte. Only the words differ with which they
-/// refuse a version. So the greeter provokes such a refusal, by offering version 2 alone.
+/// refuse a version. So the greeter provokes such a refusal, by not offering version 1.
 /// docs/internals/formats/link.md has the exchange.
 #pragma once
 
