@@ -36,10 +36,13 @@ troupe_library(NAME ${kit}
     connection.cpp
     connection_streams.cpp
     entity_calls.cpp
+    entity_events.cpp
     entity_jobs.cpp
     entity_object.cpp
     entity_reply.cpp
+    entity_runner.cpp
     entity_service.cpp
+    entity_store.cpp
     entity_watches.cpp
     entity_timers.cpp
     mailbox.cpp

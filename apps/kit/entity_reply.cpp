@@ -2,6 +2,7 @@
 
 #include "apps/kit/service_object.hpp"
 #include "router/calls/keyed_calls.hpp"
+#include "router/calls/service_wire.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -15,29 +16,28 @@ namespace troupe::apps {
 
 // Replies are stored as "r" and the message, failures as "f", the code, a zero and the text.
 std::string encode_reply(const detail::Message* reply, const failure* why) {
-  return reply != nullptr ? "r" + reply->SerializeAsString()
-                          : "f" + why->code + '\0' + why->why;
+  if (reply == nullptr)
+    return "f" + why->code + '\0' + why->why;
+  auto result = std::string(1, 'r');
+  reply->AppendToString(&result);
+  return result;
 }
 
-void pass_reply(
-  const detail::method& method, std::string_view stored,
-  const detail::method::answer& to) {
+expected<std::string> decode_reply(
+  const detail::method& method, std::string_view stored, router::content_form form) {
   const auto content = stored.substr(std::min<std::size_t>(1, stored.size()));
   if (stored.starts_with('r')) {
+    if (form == router::content_form::protobuf)
+      return std::string{content};
     const auto reply = std::unique_ptr<detail::Message>{method.reply->New()};
-    if (reply->ParseFromArray(content.data(), static_cast<int>(content.size()))) {
-      to(reply.get(), nullptr);
-      return;
-    }
+    if (reply->ParseFromArray(content.data(), static_cast<int>(content.size())))
+      return router::write_content(form, *reply);
   } else if (const auto end = content.find('\0'); end != std::string_view::npos) {
-    const auto why = fail(content.substr(0, end), std::string{content.substr(end + 1)});
-    to(nullptr, &why);
-    return;
+    return to_error(fail(content.substr(0, end), std::string{content.substr(end + 1)}));
   }
-  const auto why = fail(
-    code::internal,
+  return troupe::fail(
+    ec::internal,
     "the call was executed, but its stored reply has another type than expected");
-  to(nullptr, &why);
 }
 
 std::string hash_of_request(const detail::Message& x) {

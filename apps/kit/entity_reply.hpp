@@ -1,6 +1,8 @@
 /// The result of a method of an entity, as it is stored for callers that repeat their call.
 #pragma once
 
+#include "router/calls/service.hpp"
+
 #include <cstddef>
 #include <optional>
 #include <string>
@@ -15,11 +17,9 @@ namespace troupe::apps {
 /// One of the two is null.
 [[nodiscard]] std::string encode_reply(const detail::Message* reply, const failure* why);
 
-/// Decodes a result that `encode_reply` has made, and answers a repeated call of `method` with
-/// it.
-void pass_reply(
-  const detail::method& method, std::string_view stored,
-  const detail::method::answer& to);
+/// Returns the answer to a call of `method` whose result `encode_reply` has made.
+[[nodiscard]] expected<std::string> decode_reply(
+  const detail::method& method, std::string_view stored, router::content_form form);
 
 /// Is stored beside the reply. The order of the fields and of the entries of maps does not count.
 [[nodiscard]] std::string hash_of_request(const detail::Message& x);

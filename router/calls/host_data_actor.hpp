@@ -29,14 +29,12 @@ public:
   }
 
 private:
-  [[nodiscard]] data_client::callback with_reply(rows_answered done);
   void collect();
   void plan_tick();
 
   service_runtime& runtime_;
   data_client client_;
   bool collecting_ = false;
-  bool asking_ = false; // `read` or `write` is on the stack.
   time_point tick_at_ = time_point::max();
 };
 

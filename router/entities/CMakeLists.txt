@@ -6,7 +6,6 @@ troupe_library(NAME router_entities
     delivery_turns.cpp
     entity_config.cpp
     entity_rows.cpp
-    entity_set.cpp
     failed_messages.cpp
     message_marks.cpp
     message_place.cpp
@@ -16,6 +15,7 @@ troupe_library(NAME router_entities
     outbox_queue.cpp
     outbox_reading.cpp
     outgoing_message_wire.cpp
+    recent_replies.cpp
     subscription.cpp
     timer.proto
     timer_queue.cpp
@@ -26,4 +26,4 @@ troupe_library(NAME router_entities
     failed_messages_actor.cpp
     message_details_wire.cpp
     outbox_part.cpp
-  DEPS troupe::router_calls)
+  DEPS troupe::router_calls tsl::robin_map)

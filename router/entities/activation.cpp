@@ -91,7 +91,7 @@ error activation::obstacle(const entity_call& x, time_point now) const {
     return fail(
       ec::busy, describe(name_) + " is refused for a while, because it keeps failing: "
                   + last_exception_);
-  if (known_.size() >= config_->waiting_max)
+  if (known_.size() >= config().waiting_max)
     return fail(ec::busy, "too many calls wait for " + describe(name_));
   return {};
 }
@@ -125,8 +125,8 @@ activation::output activation::threw(error why, time_point now) {
   } else {
     last_exception_ = sentence_of(why);
     reply(out, call.id, std::move(why));
-    if (++exceptions_ >= config_->exceptions_max) {
-      refused_until_ = now + config_->refuse_for;
+    if (++exceptions_ >= config().exceptions_max) {
+      refused_until_ = now + config().refuse_for;
       answer_waiting(
         out, fail(ec::busy, describe(name_) + " keeps failing: " + last_exception_));
     }
@@ -244,15 +244,41 @@ void activation::send_round(output& out) {
 void activation::write_round(output& out) {
   auto what = entity_write{
     copy_->version, copy_->bytes, sent_->rows, std::exchange(sent_->messages, {}), {}};
-  for (const auto& x : sent_->calls)
-    if (x.keeps_reply)
-      what.replies.emplace_back(x.call.id, x.reply);
+  const auto terms = reply_terms{surroundings_->wall_ms(), config()};
+  keep_replies(what, terms);
   if (!sent_->timer_rows.empty())
     what.timers = encode(copy_->timers);
   what.timer_rows = std::exchange(sent_->timer_rows, {});
-  sent_->writes_state = exists() || sent_->erases || what.timers;
+  sent_->writes_state = exists() || sent_->erases || what.timers || !what.recent.empty();
   what.life = sent_->writes_state ? std::optional{copy_->life} : std::nullopt;
-  out.write = write{std::move(what), sent_->deadline()};
+  out.write = write{std::move(what), sent_->deadline(), terms.expire_at_ms()};
+}
+
+// If the write fails, the copy is dropped, and with it what is changed here.
+void activation::keep_replies(entity_write& to, const reply_terms& terms) {
+  auto& recent = copy_->replies;
+  auto has_trimmed_calls = false;
+  for (const auto& x : sent_->calls)
+    if (x.keeps_reply && x.call.is_trimmed()) {
+      recent.trim(x.call.id.caller, x.call.answered_below, to.trimmed);
+      has_trimmed_calls = true;
+    } else if (x.keeps_reply) {
+      to.replies.emplace_back(x.call.id, x.reply);
+    }
+  if (!has_trimmed_calls)
+    return;
+  recent.drop_expired(terms);
+  const auto had_all_repeats = recent.has_all_repeats();
+  for (const auto& [call, text, keeps_reply] : sent_->calls) {
+    if (!keeps_reply || !call.is_trimmed())
+      continue;
+    if (call.repeated || !had_all_repeats) // Another attempt may have left only a row.
+      to.unanswered.push_back(call.id);
+    if (!recent.add(call.id, call.answered_below, call.repeated, text, terms))
+      to.overflow.emplace_back(call.id, text);
+  }
+  to.recent = recent.encode();
+  to.recent_expire_at_ms = recent.expire_at_ms(terms);
 }
 
 // Under overload, each call would begin just before its deadline, and none would end in time. So
@@ -272,14 +298,8 @@ void activation::run_next(output& out, time_point now) {
       fail(ec::deadline_exceeded, "the call waited too long for " + describe(name_)));
     waiting_.pop_front();
   }
-  while (!waiting_.empty() && !waiting_.front().may_be_stored
-         && overtakes(waiting_.front().call)) {
-    reply(
-      out, waiting_.front().call.id,
-      fail(
-        ec::busy, describe(name_) + " has not executed the message before this one yet"));
+  while (!waiting_.empty() && answer_instead(out, waiting_.front()))
     waiting_.pop_front();
-  }
   if (waiting_.empty() || round_is_full() || is_erasing())
     return;
   if (!copy_ || waiting_.front().may_be_stored) {
@@ -290,6 +310,43 @@ void activation::run_next(output& out, time_point now) {
   running_since_ = now;
   waiting_.pop_front();
   out.run = run{running_->id, std::exchange(renewed_, false)};
+}
+
+/// Answers a call that must not run, and returns whether it has done so.
+bool activation::answer_instead(output& out, waiting_call& x) {
+  if (x.may_be_stored)
+    return false;
+  if (overtakes(x.call)) {
+    reply(
+      out, x.call.id,
+      fail(
+        ec::busy, describe(name_) + " has not executed the message before this one yet"));
+    return true;
+  }
+  return copy_ && answer_from(out, copy_->replies, x);
+}
+
+/// The same by what `known` says. If it names a row, lets the call look that up once.
+bool activation::answer_from(output& out, const recent_replies& known, waiting_call& x) {
+  using verdict = recent_replies::verdict;
+  if (!x.call.is_trimmed())
+    return false;
+  const auto found = known.look_up(x.call.id);
+  if (found.what == verdict::kept) {
+    reply(out, x.call.id, std::string{found.reply});
+    return true;
+  }
+  if (found.what == verdict::answered || x.was_executed) {
+    reply(
+      out, x.call.id,
+      fail(
+        ec::deadline_exceeded,
+        "the call has come too late for " + describe(name_) + " to know its reply"));
+    return true;
+  }
+  x.was_executed = found.what == verdict::in_row;
+  x.may_be_stored = x.was_executed;
+  return false;
 }
 
 // If the write of the predecessor fails, all later calls run again, and come here again.
@@ -332,13 +389,6 @@ activation::output activation::fetched(
   TROUPE_ASSERT(fetching_ && replies.size() == fetching_->calls.size());
   auto out = output{};
   const auto asked = *std::exchange(fetching_, std::nullopt);
-  if (asked.state) {
-    copy_ = std::move(state);
-    if (!copy_->version)
-      copy_->life = entity_life::erased;
-    erased_below_.clear();
-    renewed_ = true;
-  }
   auto known = std::map<call_id, std::optional<std::string>>{};
   for (std::size_t i = 0; i < replies.size(); ++i)
     known.emplace(asked.calls[i], std::move(replies[i]));
@@ -348,11 +398,18 @@ activation::output activation::fetched(
       return false;
     x.may_be_stored = false;
     if (!found->second)
-      return false;
+      return answer_from(out, state.replies, x);
     note_stored(x.call);
     reply(out, x.call.id, std::move(*found->second));
     return true;
   });
+  if (asked.state) {
+    copy_ = std::move(state);
+    if (!copy_->version)
+      copy_->life = entity_life::erased;
+    erased_below_.clear();
+    renewed_ = true;
+  }
   go_on(out, now);
   return out;
 }

@@ -11,7 +11,8 @@
 /// check its version before they reply.
 ///
 /// The reply to a call that must not be executed twice is stored with its changes. If the
-/// call comes again, to this node or to another one, it gets that reply.
+/// call comes again, to this node or to another one, it gets that reply. It is one of the
+/// `recent_replies` if its caller says which calls have ended, and a row otherwise.
 ///
 /// A call that erases the entity ends its round. The write of that round deletes the first page
 /// of the entity's rows. If more are left, further writes delete them before the next call runs.
@@ -28,7 +29,8 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <deque>
+#include <functional>
+#include <list>
 #include <optional>
 #include <set>
 #include <string>
@@ -36,6 +38,12 @@
 #include <vector>
 
 namespace troupe::router {
+
+/// What all activations of a service share.
+struct entity_surroundings {
+  entity_config config;
+  std::function<std::uint64_t()> wall_ms; ///< Returns the milliseconds since 1970.
+};
 
 class activation {
 public:
@@ -55,6 +63,7 @@ public:
   struct write {
     entity_write what;
     time_point deadline;
+    std::uint64_t replies_expire_at_ms = 0; ///< For `to_write`.
   };
 
   /// Asks for the present version of the state. Report with `checked` or `failed`.
@@ -84,9 +93,11 @@ public:
     std::optional<activation::run> run;
   };
 
-  /// @pre `config` outlives the activation.
-  activation(entity_name name, const entity_config& config)
-      : name_{std::move(name)}, config_{&config} {}
+  /// @pre `surroundings` outlives the activation.
+  activation(entity_name name, const entity_surroundings& surroundings)
+      : name_{std::move(name)}, surroundings_{&surroundings} {}
+
+  [[nodiscard]] const entity_name& name() const { return name_; }
 
   /// Ignores a call that is under way already: there will be one answer.
   [[nodiscard]] output call(entity_call x, time_point now);
@@ -95,7 +106,7 @@ public:
   /// The method has thrown an exception.
   [[nodiscard]] output threw(error why, time_point now);
 
-  /// `state` is what was found, if it was asked for. `replies` are in the order of
+  /// `state` is what was found, or only its recent replies if it was not asked for. `replies` are in the order of
   /// `fetch::calls`, each none if it is not stored.
   [[nodiscard]] output fetched(
     stored_state state, std::vector<std::optional<std::string>> replies, time_point now);
@@ -137,7 +148,7 @@ public:
 
   /// Whether nothing is lost when the activation is dropped.
   [[nodiscard]] bool idle(time_point now) const {
-    return known_.empty() && !sent_ && now >= refused_until_;
+    return known_.empty() && !sent_ && !fetching_ && now >= refused_until_;
   }
 
   /// Of the stored state; none if it is not known.
@@ -151,7 +162,7 @@ public:
   [[nodiscard]] std::size_t bytes() const {
     return sizeof(*this) + name_.key.size()
            + stored_messages_.capacity() * sizeof(call_id)
-           + (copy_ ? copy_->bytes.size() + copy_->timers.size() * timer_bytes : 0);
+           + (copy_ ? copy_->bytes.size() + copy_->timers.size() * timer_bytes + 2 * copy_->replies.bytes() : 0);
   }
 
 private:
@@ -160,6 +171,7 @@ private:
   struct waiting_call {
     entity_call call;
     bool may_be_stored = false; // Its reply must be looked up first.
+    bool was_executed = false; // So it must not run even if the row of its reply is gone.
   };
   struct ended_call {
     entity_call call;
@@ -183,6 +195,7 @@ private:
     [[nodiscard]] time_point deadline() const;
   };
 
+  [[nodiscard]] const entity_config& config() const { return surroundings_->config; }
   [[nodiscard]] error obstacle(const entity_call& x, time_point now) const;
   [[nodiscard]] bool round_is_full() const;
   [[nodiscard]] bool first_is_too_late(time_point now) const;
@@ -192,6 +205,10 @@ private:
   void change_timer(round& in, const std::string& name, std::optional<new_timer> to);
   void continue_erasing(output& out, time_point now);
   void write_round(output& out);
+  void keep_replies(entity_write& to, const reply_terms& terms);
+  [[nodiscard]] bool answer_instead(output& out, waiting_call& x);
+  [[nodiscard]] bool
+  answer_from(output& out, const recent_replies& known, waiting_call& x);
   [[nodiscard]] bool overtakes(const entity_call& x) const;
   void note_stored(const entity_call& x);
   void start_fetch(output& out);
@@ -205,10 +222,10 @@ private:
   void reply(output& out, const call_id& to, expected<std::string> what);
 
   entity_name name_;
-  const entity_config* config_;
+  const entity_surroundings* surroundings_;
 
-  std::set<call_id> known_; // All calls under way.
-  std::deque<waiting_call> waiting_;
+  std::set<call_id> known_;         // All calls under way.
+  std::list<waiting_call> waiting_; // Takes no memory while it is empty.
   std::optional<entity_call> running_;
   time_point running_since_;
   usual_time run_time_;

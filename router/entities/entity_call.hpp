@@ -6,6 +6,7 @@
 
 #include "actors/base/time.hpp"
 #include "router/calls/call.hpp"
+#include "router/entities/recent_replies.hpp"
 #include "router/entities/timer.hpp"
 
 #include <compare>
@@ -38,6 +39,12 @@ struct entity_call {
     = false; ///< It comes from an outbox, so other calls may name it in `after`.
   /// It is refused unless the entity has executed this message a moment before.
   std::optional<call_id> after{};
+  std::uint64_t answered_below = 0; ///< See `invocation`.
+
+  /// Whether its reply belongs to the `recent_replies`. Otherwise it gets a row, if any.
+  [[nodiscard]] bool is_trimmed() const {
+    return answered_below != 0 && !idempotent && !keyed;
+  }
 };
 
 /// What a call has changed.
@@ -80,6 +87,7 @@ struct stored_state {
   std::string bytes;
   entity_life life = entity_life::exists; ///< Ignored without a version.
   timer_table timers{};
+  recent_replies replies{};
 };
 
 /// A message for the outbox. Its number is unique among those of its call.
@@ -104,6 +112,14 @@ struct entity_write {
   std::optional<entity_life> life = entity_life::exists;
   std::optional<std::string> timers{}; ///< The new table. Empty: its row is deleted.
   std::map<entity_timer, std::optional<new_timer>> timer_rows{}; ///< None: it is deleted.
+
+  /// The new row of the `recent_replies`. Empty: it stays as it is.
+  std::string recent{};
+  std::uint64_t recent_expire_at_ms = 0;
+  /// Replies for which `recent` has no room. The version of the state proves that they are new.
+  std::vector<std::pair<call_id, std::string>> overflow{};
+  std::vector<call_id> unanswered{}; ///< None of these calls may have a row with a reply.
+  std::vector<call_id> trimmed{};    ///< The rows of their replies are deleted.
 };
 
 } // namespace troupe::router

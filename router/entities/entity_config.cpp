@@ -11,7 +11,13 @@ const std::vector<config_key>& entity_config::keys() {
     key(
       "retention", &c::retention, {1s, 24h},
       "Time for which an entity recognises a repeated call, so that it counts once. Longer "
-      "covers callers that retry late, and costs a row for each call in that time."),
+      "covers callers that retry late, and costs a row for each message and each call with a "
+      "key in that time."),
+    key(
+      "replies_bytes_max", &c::replies_bytes_max, {byte_size{256}, mib(1)},
+      "Size of the row with an entity's recent replies, which each of its writes contains. It "
+      "has room for one caller for each 256 bytes. Further replies get a row each, which is "
+      "slower. Larger suits entities with very many callers."),
     key(
       "idle_after", &c::idle_after, {10ms, 24h},
       "An entity without calls leaves the memory after this time. Longer saves reading its "

@@ -19,6 +19,7 @@ struct entity_config {
   std::uint32_t timers_max = 10'000;
   std::uint32_t exceptions_max = 5;
   std::chrono::milliseconds refuse_for{10'000};
+  byte_size replies_bytes_max = kib(16);
 
   /// The settings with their descriptions and ranges.
   [[nodiscard]] static const std::vector<config_key>& keys();

@@ -71,13 +71,36 @@ void add_timers(
   }
 }
 
+void add_replies(
+  storage::conditional_write& to, const entity_name& of, entity_write& what,
+  std::uint64_t expire_at_ms) {
+  if (!what.recent.empty())
+    to.effects.push_back(
+      {recent_replies_key(of),
+       storage::row{0, 0, what.recent_expire_at_ms, std::move(what.recent)}, space::app});
+  for (const auto& each : what.replies)
+    what.unanswered.push_back(each.first);
+  for (const auto& call : what.unanswered)
+    to.when.push_back({reply_key(of, call), storage::is_absent{}, space::app});
+  for (auto* replies : {&what.replies, &what.overflow})
+    for (auto& [call, reply] : *replies)
+      to.effects.push_back(
+        {reply_key(of, call), storage::row{0, 0, expire_at_ms, std::move(reply)},
+         space::app});
+  for (const auto& call : what.trimmed)
+    to.effects.push_back({reply_key(of, call), std::nullopt, space::app});
+}
+
 } // namespace
 
 // The size keeps the rows of a key apart from those of a longer one.
 std::string state_key(const entity_name& of) {
-  auto result = "e" + of.service + "/";
+  auto result = std::string{};
+  result.reserve(of.service.size() + of.key.size() + 7); // With the letter of a part.
+  result.append(1, 'e').append(of.service).append(1, '/');
   append_big_endian(result, static_cast<std::uint32_t>(of.key.size()));
-  return result + of.key;
+  result += of.key;
+  return result;
 }
 
 std::string row_key(const entity_name& of, std::string_view name) {
@@ -87,6 +110,8 @@ std::string row_key(const entity_name& of, std::string_view name) {
 std::string reply_key(const entity_name& of, const call_id& call) {
   return call_key(of, 'c', call);
 }
+
+std::string recent_replies_key(const entity_name& of) { return state_key(of) + 'c'; }
 
 std::string table_key(std::string_view table, std::string_view key) {
   return std::string{"t"}.append(table).append("/").append(key);
@@ -122,7 +147,8 @@ storage::conditional_write
 to_write(const entity_name& of, entity_write what, std::uint64_t replies_expire_at_ms) {
   auto result = storage::conditional_write{
     {}, {}, std::string{write_done}, std::string{write_refused}};
-  const auto state = state_key(of);
+  result.effects.reserve(2 + what.rows.size() + what.messages.size());
+  auto state = state_key(of);
   if (what.version)
     result.when.push_back({state, storage::has_version{*what.version}, space::app});
   else
@@ -132,7 +158,8 @@ to_write(const entity_name& of, entity_write what, std::uint64_t replies_expire_
     const auto type = static_cast<std::uint8_t>(*what.life);
     const auto expires = what.life == entity_life::erased ? replies_expire_at_ms : 0;
     result.effects.push_back(
-      {state, storage::row{type, 0, expires, std::move(what.state)}, space::app});
+      {std::move(state), storage::row{type, 0, expires, std::move(what.state)},
+       space::app});
   }
   add_timers(result, of, what);
   for (auto& [name, value] : what.rows) {
@@ -141,12 +168,7 @@ to_write(const entity_name& of, entity_write what, std::uint64_t replies_expire_
       change.value = storage::row{0, 0, 0, std::move(*value)};
     result.effects.push_back(std::move(change));
   }
-  for (auto& [call, reply] : what.replies) {
-    const auto key = reply_key(of, call);
-    result.when.push_back({key, storage::is_absent{}, space::app});
-    result.effects.push_back(
-      {key, storage::row{0, 0, replies_expire_at_ms, std::move(reply)}, space::app});
-  }
+  add_replies(result, of, what, replies_expire_at_ms);
   auto order = message_order{};
   for (auto& x : what.messages) {
     ++order.position;
@@ -162,6 +184,7 @@ keys_of(const entity_name& of, bool state, const std::vector<call_id>& calls) {
   auto result = std::vector<std::string>{};
   if (state)
     result = {state_key(of), timers_key(of)};
+  result.push_back(recent_replies_key(of));
   for (const auto& x : calls)
     result.push_back(reply_key(of, x));
   return result;
@@ -182,6 +205,13 @@ expected<fetched_entity> read_entity(std::string_view reply, bool state) {
       if (!timers)
         return fail(ec::corrupt, "the table of the entity's timers cannot be read");
       result.state.timers = std::move(*timers);
+    }
+  if (next != rows->end())
+    if (const auto& x = *next++) {
+      auto recent = recent_replies::decode(x->bytes);
+      if (!recent)
+        return fail(ec::corrupt, "the recent replies of the entity cannot be read");
+      result.state.replies = std::move(*recent);
     }
   for (; next != rows->end(); ++next)
     result.replies.push_back(

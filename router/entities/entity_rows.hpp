@@ -5,6 +5,7 @@
 ///     entity    = "e" service "/" size:u32 key part      ; size of the key, big-endian
 ///     part      = ""                                     ; the state
 ///               | "r" name                               ; a row of the entity
+///               | "c"                                    ; its recent replies; expires
 ///               | "c" caller:16 number:u64               ; the reply to a call; expires
 ///               | "c" caller:16 number:u64 "h"           ; the hash of its request; expires
 ///               | "t"                                    ; the table of its timers
@@ -35,6 +36,7 @@ namespace troupe::router {
 [[nodiscard]] std::string state_key(const entity_name& of);
 [[nodiscard]] std::string row_key(const entity_name& of, std::string_view name);
 [[nodiscard]] std::string reply_key(const entity_name& of, const call_id& call);
+[[nodiscard]] std::string recent_replies_key(const entity_name& of);
 [[nodiscard]] std::string table_key(std::string_view table, std::string_view key);
 [[nodiscard]] std::string request_hash_key(const entity_name& of, const call_id& call);
 [[nodiscard]] std::string timers_key(const entity_name& of);
@@ -56,12 +58,13 @@ inline constexpr auto write_refused = std::string_view{"refused"};
 [[nodiscard]] storage::conditional_write
 to_write(const entity_name& of, entity_write what, std::uint64_t replies_expire_at_ms);
 
-/// Returns the keys of the state and the timers, if wanted, and of the replies to `calls`.
+/// Returns the keys of the state and the timers, if wanted, of the recent replies, and of the
+/// replies to `calls`.
 [[nodiscard]] std::vector<std::string>
 keys_of(const entity_name& of, bool state, const std::vector<call_id>& calls);
 
 struct fetched_entity {
-  stored_state state;
+  stored_state state; ///< If it was not wanted, it has only the recent replies.
   std::vector<std::optional<std::string>> replies;
 };
 

@@ -39,7 +39,8 @@ public:
 
   /// A message did not fit into the memory.
   void left_on_disk(slot in, const std::string& service, time_point now);
-  /// The same, and its lane is not in memory either.
+  /// A message did not fit into the memory, and no other message of its lane is in memory. Until
+  /// the slot is read again, a new message cannot be taken for the first of its lane.
   void lane_left_on_disk(slot in, const std::string& service, time_point now);
   /// A lane leaves the memory before its slot was read to the end.
   void lane_left_unsure(slot in, const std::string& service);

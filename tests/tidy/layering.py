@@ -56,7 +56,7 @@ LIBRARIES = [
     Rule("mimalloc", r"mimalloc", (), ("apps/node/run_node.cpp",)),
     Rule("liburing", r"liburing", (), ("actors/os/posix_write_ring.cpp",)),
     Rule("isa-l", r"isa-l", (), ("actors/base/bytes.cpp",)),
-    Rule("robin-map", r"tsl/", (), ("storage/replica/row_table.hpp",)),
+    Rule("robin-map", r"tsl/", (), ("router/entities/entity_set.hpp", "storage/replica/row_table.hpp",)),
     Rule("toml++", r"toml\+\+/", (), ("actors/toml/reader.cpp",)),
     Rule("Abseil", r"absl/", (), ("router/jobs/time_zone_rules.hpp",)),
     Rule("CLI11", r"CLI/", (), ("apps/entry/command_line.cpp",)),

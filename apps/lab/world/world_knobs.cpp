@@ -7,6 +7,7 @@
 #include "router/calls/service_host_config.hpp"
 #include "router/data/calls.hpp"
 #include "router/data/forwards.hpp"
+#include "router/entities/entity_config.hpp"
 #include "router/redis/port/pipeline.hpp"
 #include "storage/shards/storage_config.hpp"
 
@@ -106,12 +107,14 @@ const auto knobs = std::array{
   knob{
     "forgetful_providers",
     [](config_set& x) { x.of<router::service_host_config>().retention = 25s; }},
-  // Replies are dropped before their clients have confirmed them.
+  // Replies are dropped before their clients have confirmed them, and most of those of
+  // entities need rows of their own.
   knob{
     "few_replies",
     [](config_set& x) {
       x.of<storage::storage_config>().client_reply_bytes_max = kib_bytes;
       x.of<storage::storage_config>().reply_bytes_max = 64 * kib_bytes;
+      x.of<router::entity_config>().replies_bytes_max = byte_size{256};
     }},
   // A restarted replica finds a part of its records in its store, and the log without
   // its beginning.

@@ -19,6 +19,7 @@ troupe_test(RING simulation
     messages_sim.cpp
     outbox_sim.cpp
     overload_sim.cpp
+    replies_sim.cpp
     streams_sim.cpp
     timers_sim.cpp
     rules_sim.cpp

@@ -1,4 +1,5 @@
 #include "apps/kit/entity_service.hpp"
+#include "storage/model/key_slot.hpp"
 #include "tests/apps/kit/shard_runtime.hpp"
 #include "tests/support/test_context.hpp"
 
@@ -66,6 +67,7 @@ struct shelf_node {
     auto x = router::invocation{};
     x.id = {router::caller_id{uuid{1, 1}}, id};
     x.attempt = static_cast<std::uint32_t>(attempt);
+    x.answered_below = trims ? id : 0;
     x.remaining = 3s;
     x.method = method;
     x.content = request.SerializeAsString();
@@ -92,6 +94,7 @@ struct shelf_node {
   std::vector<router::method_definition> methods;
   std::map<std::uint64_t, std::string> answers;
   int answers_count = 0;
+  bool trims = false; ///< Each call says that all before it have ended.
 };
 
 struct entity_fixture {
@@ -127,6 +130,28 @@ TEST_CASE_FIXTURE(entity_fixture, "entity_service: a call that is repeated count
   CHECK(b.ask("Look", 3, 0) == "8");
   CHECK(b.ask("Put", 1, 7) == "7"); // Even if nobody says that it is repeated.
   CHECK(b.ask("Look", 4, 0) == "8");
+}
+
+TEST_CASE_FIXTURE(
+  entity_fixture, "entity_service: the stored rows do not grow with calls") {
+  a.trims = b.trims = true;
+  for (std::uint64_t i = 1; i <= 1'000; ++i)
+    REQUIRE((i % 100 == 0 ? b : a).ask("Put", i, 1) == std::to_string(i));
+  auto rows_count = 0;
+  auto bytes = std::size_t{0};
+  rows.scan(
+    {router::key_slot("lamp"), storage::space::app}, {},
+    [&](std::string_view, const storage::row& x) {
+      ++rows_count;
+      bytes += x.bytes.size();
+      return true;
+    });
+  CHECK(rows_count == 3); // The state, the part, and the recent replies.
+  CHECK(bytes < 100);
+  CHECK(a.ask("Put", 1'000, 1) == "1000");
+  CHECK(a.ask("Put", 999, 1) == "deadline_exceeded");
+  CHECK(b.ask("Put", 3, 1, 2) == "deadline_exceeded");
+  CHECK(b.ask("Look", 1'001, 0) == "1000");
 }
 
 TEST_CASE_FIXTURE(

@@ -74,6 +74,85 @@ TEST_CASE(
   CHECK(calls.lost(*x.loads[3], link_cut).sends.size() == 1);
 }
 
+namespace {
+
+/// The first `trimming_count` providers know `answered_below`.
+choice_table_ptr
+entity_routes(const cast& x, std::size_t trimming_count, std::size_t count) {
+  auto facts = route_facts{
+    .service = "demo",
+    .entity_field = 1,
+    .settings = {x.settings, {}},
+    .retries = std::make_shared<retry_budget>(retry_budget_config{})};
+  for (auto i = std::size_t{0}; i < count; ++i) {
+    facts.providers.push_back(x.provider(i));
+    facts.providers.back().trims_replies = i < trimming_count;
+  }
+  return std::make_shared<const choice_table>(std::move(facts));
+}
+
+} // namespace
+
+TEST_CASE("call_table: an entity learns of the oldest call that may be repeated") {
+  const auto x = cast{1};
+  auto calls = subject{{}, entity_routes(x, 1, 1)};
+  auto keyed = request_of(false);
+  keyed.id = call_id{caller_id{uuid{2, 2}}, 1};
+  auto watch = request_of(false);
+  watch.each = std::make_shared<const std::function<void(std::string)>>();
+  for (const auto& other : {request_of(true), keyed, watch})
+    CHECK(calls.call(other).sends.at(0).what.answered_below == 0);
+  const auto oldest = calls.call(request_of(false)).sends.at(0);
+  const auto next = calls.call(request_of(false)).sends.at(0);
+  CHECK(oldest.what.answered_below == 4);
+  CHECK(calls.answered(result_for(next, outcome::answered)).endings.size() == 1);
+  CHECK(calls.call(request_of(false)).sends.at(0).what.answered_below == 4);
+  CHECK(calls.answered(result_for(oldest, outcome::answered)).endings.size() == 1);
+  CHECK(calls.call(request_of(false)).sends.at(0).what.answered_below == 6);
+}
+
+TEST_CASE("call_table: a call that began beside an old provider never gets a number") {
+  const auto x = cast{2};
+  auto calls = subject{{}, entity_routes(x, 1, 2)};
+  const auto first = calls.call(request_of(false)).sends.at(0);
+  CHECK(first.what.answered_below == 0);
+  CHECK(calls.routes_are(entity_routes(x, 2, 2)).sends.empty());
+  CHECK(
+    calls.lost(*x.loads[first.provider], link_cut).sends.at(0).what.answered_below == 0);
+}
+
+TEST_CASE("call_table: a call with a number is not repeated at an old provider") {
+  const auto x = cast{8};
+  auto calls = subject{{}, entity_routes(x, 1, 1)};
+  const auto first = calls.call(request_of(false)).sends.at(0);
+  SUBCASE("another one knows the number") {
+    CHECK(calls.routes_are(entity_routes(x, 2, 8)).sends.empty());
+    const auto again = calls.lost(*x.loads[0], link_cut).sends.at(0);
+    CHECK(again.provider == 1);
+    CHECK(again.what.answered_below == 1);
+  }
+  SUBCASE("none does") {
+    CHECK(calls.routes_are(entity_routes(x, 0, 8)).sends.empty());
+    const auto out = calls.lost(*x.loads[0], link_cut);
+    CHECK(out.sends.empty());
+    CHECK(out.endings.at(0).result.error() == ec::link_lost);
+  }
+  SUBCASE("unless it was surely not executed") {
+    CHECK(calls.routes_are(entity_routes(x, 0, 8)).sends.empty());
+    const auto out = calls.answered(result_for(first, outcome::not_executed, ec::busy));
+    CHECK(out.sends.at(0).what.answered_below == 0);
+  }
+}
+
+TEST_CASE("call_table: a call that the outbox may repeat has no number") {
+  auto x = cast{1};
+  x.settings.mode = cluster_mode::failback;
+  auto calls = subject{{}, entity_routes(x, 1, 1)};
+  const auto sent = calls.call(request_of(false)).sends.at(0).what;
+  CHECK(sent.keyed);
+  CHECK(sent.answered_below == 0);
+}
+
 TEST_CASE("call_table: the loss of another provider touches nothing") {
   const auto x = cast{2};
   auto calls = subject{{}, x.table({x.provider(0)})};

@@ -14,8 +14,9 @@ using namespace std::chrono_literals;
 namespace {
 
 struct activation_fixture {
-  entity_config config;
-  activation core{some_entity, config};
+  test_surroundings around;
+  entity_config& config = around.config;
+  activation core{some_entity, around};
   activation::output out;
   time_point now{1h};
   std::string memory; // The state, as the methods of the entity see it.
@@ -408,4 +409,64 @@ TEST_CASE_FIXTURE(
     call(3, {.is_message = true, .after = call_number(2)});
     CHECK(runs(3));
   }
+}
+
+TEST_CASE_FIXTURE(
+  activation_fixture,
+  "activation: a first attempt with a number needs no row of its own") {
+  call(1, {.answered_below = 1});
+  load();
+  append("b", "first");
+  const auto what = to_write(some_entity, out.write->what, 1);
+  CHECK(what.when.size() == 1);
+  CHECK(what.effects.size() == 2);
+  out = core.written(8, now);
+  call(1, {.answered_below = 1});
+  CHECK(answers() == "1=first ");
+  call(2, {.answered_below = 2});
+  append("c");
+  out = core.written(9, now);
+  call(1, {.answered_below = 1});
+  CHECK(answers() == "1=deadline_exceeded ");
+  CHECK(!out.run);
+}
+
+TEST_CASE_FIXTURE(
+  activation_fixture, "activation: a call whose long reply is gone does not run again") {
+  call(1, {.answered_below = 1});
+  load();
+  append("b", std::string(100'000, 'x'));
+  CHECK(out.write->what.overflow.size() == 1);
+  out = core.written(8, now);
+  call(1, {.answered_below = 1});
+  REQUIRE(out.fetch);
+  out = core.fetched({}, {std::nullopt}, now);
+  CHECK(answers() == "1=deadline_exceeded ");
+  CHECK(core.idle(now));
+}
+
+TEST_CASE_FIXTURE(
+  activation_fixture, "activation: a repeat finds a recent reply that its copy lacks") {
+  call(1, {.idempotent = true});
+  load();
+  read("a");
+  out = core.checked(7, now);
+  call(2, {.repeated = true, .answered_below = 2});
+  auto found = stored_state{};
+  REQUIRE(found.replies.add(call_number(2), 2, false, "elsewhere", {1, config}));
+  out = core.fetched(found, {std::nullopt}, now);
+  CHECK(answers() == "2=elsewhere ");
+  CHECK(!out.run);
+}
+
+TEST_CASE_FIXTURE(
+  activation_fixture,
+  "activation: recent replies alone create only a mark that expires") {
+  call(1, {.repeated = true, .answered_below = 1});
+  out = core.fetched({}, {std::nullopt}, now);
+  read("nothing");
+  REQUIRE(out.write);
+  CHECK(out.write->what.life == entity_life::erased);
+  for (const auto& x : to_write(some_entity, out.write->what, 1).effects)
+    CHECK(x.value->expire_at_ms != 0);
 }

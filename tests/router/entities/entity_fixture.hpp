@@ -18,6 +18,15 @@ inline const auto some_entity = entity_name{"test.Counter", "x"};
 
 inline call_id call_number(std::uint64_t i) { return {caller_id{uuid{1, 1}}, i}; }
 
+/// Default settings, and a wall clock that the test sets.
+struct test_surroundings : entity_surroundings {
+  test_surroundings() : entity_surroundings{{}, [this] { return present_ms; }} {}
+  test_surroundings(const test_surroundings&) = delete;
+  test_surroundings& operator=(const test_surroundings&) = delete;
+
+  std::uint64_t present_ms = 1'000'000;
+};
+
 /// The rows of one slot, with the versions that a shard would give them.
 class slot_rows final : public storage::row_view {
 public:
@@ -34,6 +43,10 @@ public:
     auto done = storage::evaluate(what, slot{0}, *this);
     ++end;
     for (auto& x : done.effects) {
+      if (!x.value) {
+        rows.erase({x.space, x.key});
+        continue;
+      }
       x.value->version = end;
       rows[{x.space, x.key}] = *x.value;
     }
@@ -41,7 +54,7 @@ public:
   }
 
   /// Answers a fetch of an activation.
-  [[nodiscard]] fetched_entity read(const activation::fetch& x) const {
+  [[nodiscard]] fetched_entity fetch(const activation::fetch& x) const {
     const auto keys = keys_of(some_entity, x.state, x.calls);
     return *read_entity(storage::fetch_rows({}, slot{0}, keys, *this), x.state);
   }

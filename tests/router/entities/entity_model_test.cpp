@@ -1,5 +1,6 @@
 // Two nodes run the same entity, and everything goes wrong that can. A counter shows whether
 // a call was lost or counted twice: each `Add` returns a number that no other one returns.
+// One caller has no `answered_below`, as those of 0c2b9207. Some replies are long.
 
 #include "actors/base/random.hpp"
 #include "tests/router/entities/entity_fixture.hpp"
@@ -22,18 +23,20 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr auto adds_count = std::uint64_t{60};
+constexpr auto model_callers_count = std::uint64_t{4};
 
 class entity_world {
 public:
   explicit entity_world(std::uint64_t seed) : random_{seed} {
-    config_.waiting_max = 8;
+    around_.config.waiting_max = 8;
+    around_.config.replies_bytes_max = byte_size{std::uint64_t{256} << (seed % 4)};
     for (auto& x : nodes_)
       start(x);
   }
 
   void run() {
     for (std::uint64_t i = 1; i <= adds_count; ++i)
-      calls_.push_back({call_number(i)});
+      calls_.push_back({{caller_id{uuid{1, i % model_callers_count}}, i}});
     auto steps = 0;
     while (std::ranges::any_of(calls_, [](const auto& x) { return !x.reply; })) {
       REQUIRE(++steps < 200'000);
@@ -54,7 +57,7 @@ private:
   };
 
   void start(node& x) {
-    x.core = std::make_unique<activation>(some_entity, config_);
+    x.core = std::make_unique<activation>(some_entity, around_);
     ++x.life;
   }
 
@@ -66,19 +69,50 @@ private:
       auto event = std::move(events_[which]);
       events_.erase(events_.begin() + static_cast<std::ptrdiff_t>(which));
       event();
+    } else if (!delayed_.empty() && random_.chance(0.15)) {
+      std::swap(delayed_[random_.below(delayed_.size())], delayed_.back());
+      const auto arrive = std::move(delayed_.back());
+      delayed_.pop_back();
+      arrive();
     } else if (random_.chance(0.01)) {
       start(nodes_[random_.below(2)]); // A crash. What it has sent is still under way.
     } else {
-      send(calls_[random_.below(calls_.size())]);
+      // Mostly one of the oldest, so that replies are trimmed while repeats are under way.
+      const auto open
+        = std::ranges::find_if(calls_, [](const auto& x) { return !x.reply; });
+      const auto end = static_cast<std::size_t>(open - calls_.begin()) + 12;
+      const auto back = random_.below(random_.chance(0.8) ? 16 : end);
+      send(calls_[std::min(end - std::min(back, end), calls_.size() - 1)]);
     }
   }
 
   // Clients also repeat calls that are still under way, or have been answered.
   void send(client_call& x) {
     auto& to = nodes_[random_.below(2)];
-    const auto call = entity_call{
-      .id = x.id, .repeated = std::exchange(x.sent, true), .deadline = now_ + 50ms};
-    perform(to, to.core->call(call, now_));
+    const auto arrive = [this, &to, id = x.id, repeated = std::exchange(x.sent, true),
+                         number = answered_below(x)] {
+      const auto call = entity_call{
+        .id = id,
+        .repeated = repeated,
+        .deadline = now_ + 50ms,
+        .answered_below = number};
+      perform(to, to.core->call(call, now_));
+    };
+    if (random_.chance(0.2))
+      delayed_.emplace_back(arrive);
+    else
+      arrive();
+  }
+
+  [[nodiscard]] std::uint64_t answered_below(const client_call& x) const {
+    if (x.id.number % model_callers_count == 0)
+      return 0;
+    return std::ranges::find_if(
+             calls_,
+             [&x](const client_call& each) {
+               return each.id.caller == x.id.caller && (!each.reply || each.id == x.id);
+             })
+      ->id.number;
   }
 
   /// Runs `what` later, unless the node has crashed by then.
@@ -105,7 +139,7 @@ private:
       });
     if (out.fetch)
       events_.emplace_back([this, &at, life = at.life, asked = *out.fetch] {
-        later(at, life, [this, found = rows_.read(asked)](activation& x) {
+        later(at, life, [this, found = rows_.fetch(asked)](activation& x) {
           return x.fetched(found.state, found.replies, now_);
         });
       });
@@ -120,7 +154,8 @@ private:
         return x.threw(fail(ec::internal, "chance"), now_);
       const auto count = std::to_string((before.empty() ? 0 : std::stoull(before)) + 1);
       const auto row = "call/" + std::to_string(what.which.number);
-      return x.ended({count, false, {count, {{row, count}}, {"sent"}}}, now_);
+      const auto reply = count + std::string(what.which.number % 5 == 0 ? 200 : 0, ' ');
+      return x.ended({reply, false, {count, {{row, count}}, {"sent"}}}, now_);
     });
   }
 
@@ -173,12 +208,13 @@ private:
   }
 
   random_source random_;
-  entity_config config_;
+  test_surroundings around_;
   time_point now_{1h};
   slot_rows rows_;
   std::array<node, 2> nodes_;
   std::vector<client_call> calls_;
   std::vector<std::function<void()>> events_;
+  std::vector<std::function<void()>> delayed_; // Attempts that arrive much later.
 };
 
 } // namespace

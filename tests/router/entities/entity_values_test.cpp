@@ -24,7 +24,7 @@ TEST_CASE("entity_rows: what is written is read again, and only once") {
     {{call, 0, "message"}},
     {{call, "reply"}}};
   CHECK(rows.execute(to_write(some_entity, what, 99)) == 1);
-  const auto found = rows.read({true, {call_number(2), call}, {}});
+  const auto found = rows.fetch({true, {call_number(2), call}, {}});
   CHECK(found.state.version == 1);
   CHECK(found.state.bytes == "state");
   CHECK(found.replies == std::vector<std::optional<std::string>>{std::nullopt, "reply"});
@@ -51,6 +51,7 @@ TEST_CASE("entity_rows: no two entities share a row") {
   auto keys = std::set<std::string>{};
   for (const auto& x : names) {
     CHECK(keys.insert(state_key(x)).second);
+    CHECK(keys.insert(recent_replies_key(x)).second);
     CHECK(keys.insert(row_key(x, "")).second);
     CHECK(keys.insert(row_key(x, "x")).second);
     CHECK(keys.insert(reply_key(x, call_number(1))).second);
@@ -72,36 +73,54 @@ TEST_CASE("entity_key: a text field is found in any message") {
 }
 
 TEST_CASE("entity_set: idle entities leave, those with calls stay") {
-  auto config = entity_config{};
+  auto around = test_surroundings{};
+  auto& config = around.config;
   auto now = time_point{1h};
-  auto all = entity_set{"test.Counter", config};
+  auto all = entity_set<activation>{"test.Counter", around, {}};
   static_cast<void>(all.at("busy", now).call({.id = call_number(1)}, now));
   static_cast<void>(all.at("idle", now));
   static_cast<void>(all.at("used", now));
   now += config.idle_after / 2;
   static_cast<void>(all.at("used", now));
-  CHECK(all.passivate(now).empty());
+  all.passivate(now);
+  CHECK(all.size() == 3);
   now += config.idle_after / 2;
-  CHECK(all.passivate(now) == std::vector<std::string>{"idle"});
-  CHECK(all.find("busy"));
-  CHECK(!all.find("idle"));
+  all.passivate(now);
+  CHECK(all.list("busy", 1).size() == 1);
+  CHECK(all.list("idle", 1).empty());
   CHECK(all.size() == 2);
 }
 
 TEST_CASE("entity_set: beyond the bytes, the oldest leave first") {
-  auto config = entity_config{};
+  auto around = test_surroundings{};
+  auto& config = around.config;
   config.bytes_max = kib(25);
   const auto now = time_point{1h};
-  auto all = entity_set{"test.Counter", config};
+  auto all = entity_set<activation>{"test.Counter", around, {}};
   for (const auto* key : {"a", "b", "c"}) {
     auto& x = all.at(key, now);
     static_cast<void>(x.call({.id = call_number(1)}, now));
     static_cast<void>(x.fetched({1, std::string(10'000, 'x')}, {}, now));
     static_cast<void>(x.ended({"ok"}, now));
     static_cast<void>(x.checked(1, now));
-    all.changed(key);
+    all.changed(x);
   }
   CHECK(all.bytes() > 30'000);
-  CHECK(all.passivate(now) == std::vector<std::string>{"a"});
+  all.passivate(now);
+  CHECK(all.list("a", 1).empty());
+  CHECK(all.size() == 2);
   CHECK(all.bytes() < 25 * 1'024);
+}
+
+TEST_CASE("entity_set: entities with calls are listed first, and then by their keys") {
+  const auto around = test_surroundings{};
+  const auto now = time_point{1h};
+  auto all = entity_set<activation>{"test.Counter", around, {}};
+  for (const auto* key : {"c", "a", "z", "b"})
+    static_cast<void>(all.at(key, now));
+  static_cast<void>(all.at("z", now).call({.id = call_number(1)}, now));
+  auto keys = std::string{};
+  for (const auto* x : all.list({}, 3))
+    keys += x->name().key;
+  CHECK(keys == "zab");
 }

@@ -1,0 +1,114 @@
+/// The replies of one entity that their callers may still ask for.
+///
+/// Each call says below which number its caller needs no reply any more
+/// (`invocation::answered_below`). Those replies are dropped, and a late attempt of such a call is
+/// refused. A caller is forgotten when it has not called for `entity.retention`.
+///
+/// All of this is one row, which is written together with the state. So the version of the state
+/// proves that a copy is current, and a new call needs no look at the shard. The row has at most
+/// `entity.replies_bytes_max`; a reply that does not fit gets a row of its own.
+///
+/// Not thread-safe. Cost: O(callers) and O(replies of the caller).
+/// Source: the client sessions of Ongaro's thesis on Raft, section 6.3, and
+/// docs/internals/decisions/0021-replies-of-entities.md.
+#pragma once
+
+#include "router/calls/call.hpp"
+#include "router/entities/entity_config.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace troupe::router {
+
+/// When a write is made, and its limits.
+struct reply_terms {
+  std::uint64_t now_ms = 0; ///< Since 1970.
+  const entity_config& config;
+
+  /// When a reply of this write may be deleted.
+  [[nodiscard]] std::uint64_t expire_at_ms() const {
+    return now_ms + static_cast<std::uint64_t>(config.retention.count());
+  }
+};
+
+class recent_replies {
+public:
+  enum class verdict : std::uint8_t {
+    unknown,  ///< The call was not executed, or only a row of its own says so.
+    kept,     ///< It was executed; `reply` has its reply.
+    in_row,   ///< It was executed, and its reply has a row of its own.
+    answered, ///< It has ended at its caller, and must not be executed any more.
+  };
+  struct answer {
+    verdict what = verdict::unknown;
+    std::string_view reply{};
+  };
+
+  [[nodiscard]] answer look_up(const call_id& x) const;
+
+  /// Whether a first attempt that is `unknown` was surely not executed as a later attempt.
+  [[nodiscard]] bool has_all_repeats() const { return !unlisted_repeats_; }
+
+  /// Drops the replies that `of` needs no more. Appends to `rows` those with rows of their own.
+  void
+  trim(const caller_id& of, std::uint64_t answered_below, std::vector<call_id>& rows);
+
+  /// Forgets the callers that have not called for `entity.retention`.
+  void drop_expired(const reply_terms& terms);
+
+  /// Returns false if the reply does not fit, and needs a row of its own.
+  /// @pre the call is `unknown`.
+  [[nodiscard]] bool add(
+    const call_id& to, std::uint64_t answered_below, bool is_repeat,
+    std::string_view reply, const reply_terms& terms);
+
+  /// When the whole row may be deleted. It changes rarely, so that the index of expiry does, too.
+  [[nodiscard]] std::uint64_t expire_at_ms(const reply_terms& terms) const;
+
+  /// The size of `encode()`.
+  [[nodiscard]] std::size_t bytes() const { return bytes_; }
+
+  /// See docs/internals/formats/store.md.
+  [[nodiscard]] std::string encode() const;
+  /// Returns none if the bytes are malformed.
+  [[nodiscard]] static std::optional<recent_replies> decode(std::string_view bytes);
+
+private:
+  /// The clock of this node may be ahead of the one that has set the time. So the first write
+  /// that finds it passed only sets a last one, by its own clock.
+  struct expiry {
+    std::uint64_t at_ms = 0;
+    bool is_last = false;
+
+    void renew(const reply_terms& terms);
+    [[nodiscard]] bool has_passed(const reply_terms& terms);
+  };
+
+  struct reply_entry {
+    std::uint64_t number = 0;
+    bool in_row = false;
+    std::string bytes{};
+  };
+
+  struct caller_entry {
+    caller_id id;
+    std::uint64_t answered_below = 0;
+    expiry until{};
+    std::vector<reply_entry> replies{}; // Ascending.
+  };
+
+  static constexpr auto head_bytes = std::size_t{13};
+
+  [[nodiscard]] caller_entry* enter(const caller_id& id, const reply_terms& terms);
+
+  std::vector<caller_entry> callers_;
+  std::optional<expiry> unlisted_repeats_; // Of rows that `callers_` had no room for.
+  std::size_t bytes_ = head_bytes;
+};
+
+} // namespace troupe::router
