@@ -7,6 +7,9 @@ namespace troupe::storage {
 
 namespace {
 
+/// A client keeps room for so many replies after a burst.
+constexpr auto spare_replies_max = std::size_t{64};
+
 /// Whether `more` bytes fit beside `used` ones. 0 is no limit.
 bool fits(std::uint64_t used, std::uint64_t more, std::uint64_t bytes_max) {
   return bytes_max == 0 || used + more <= bytes_max;
@@ -14,8 +17,8 @@ bool fits(std::uint64_t used, std::uint64_t more, std::uint64_t bytes_max) {
 
 kept_reply no_reply(slot in) { return {{}, {}, true, in}; }
 
-kept_reply reply_of(const std::string& bytes, lsn at, slot in) {
-  return {bytes, bytes.size() > short_reply_bytes ? at : lsn{0}, false, in};
+kept_reply reply_of(std::string_view bytes, lsn at, slot in) {
+  return {std::string{bytes}, bytes.size() > short_reply_bytes ? at : lsn{0}, false, in};
 }
 
 } // namespace
@@ -89,9 +92,11 @@ dedup_changes dedup_table::apply(std::span<const record_ptr> records) {
   auto result = dedup_changes{};
   for (const auto& client : touched.clients) {
     auto found = clients_.find(client);
-    result.clients.emplace_hint(
-      result.clients.end(), client,
-      found != clients_.end() ? std::optional{found->second.row} : std::nullopt);
+    auto& changed = result.clients[client];
+    if (found == clients_.end())
+      continue;
+    found->second.is_touched = false;
+    changed = found->second.row;
   }
   for (const auto& node : touched.nodes)
     result.nodes.emplace_hint(result.nodes.end(), node, nodes_.at(node));
@@ -101,7 +106,7 @@ dedup_changes dedup_table::apply(std::span<const record_ptr> records) {
 }
 
 void dedup_table::apply(const record& x, touched_rows& touched) {
-  if (const auto* write = x.get_if<write_record>()) {
+  if (const auto write = write_in(x)) {
     apply_write(*write, x.at.seq, touched);
   } else if (const auto* trim = x.get_if<dedup_trim_record>()) {
     apply_trim(*trim, touched);
@@ -120,21 +125,31 @@ void dedup_table::apply(const record& x, touched_rows& touched) {
 dedup_table::client_entry* dedup_table::enter_client(
   const client_id& id, std::uint64_t answered_below, touched_rows& touched) {
   if (touched.last == nullptr || touched.last->first != id) {
-    if (enter_incarnation(id.node, id.incarnation, touched).is_closed(id))
-      return nullptr;
-    touched.clients.insert(id);
-    touched.last = &*clients_.try_emplace(id).first;
+    auto found = clients_.find(id);
+    if (found == clients_.end()) { // Closed clients have no row.
+      if (enter_incarnation(id.node, id.incarnation, touched).is_closed(id))
+        return nullptr;
+      found = clients_.try_emplace(id).first;
+    }
+    touched.last = &*found;
+    touch(*found, touched);
   }
   auto& entry = *touched.last;
-  auto& row = entry.second.row;
-  row.answered_below = std::max(row.answered_below, answered_below);
-  forget_answered(entry);
+  if (auto& row = entry.second.row; answered_below > row.answered_below) {
+    row.answered_below = answered_below;
+    forget_answered(entry);
+  }
   return &entry;
+}
+
+void dedup_table::touch(client_entry& x, touched_rows& touched) {
+  if (!std::exchange(x.second.is_touched, true))
+    touched.clients.push_back(x.first);
 }
 
 // If the client's incarnation has ended meanwhile, the write keeps its effects but gets
 // no row. A retry is refused, which also prevents a second execution.
-void dedup_table::apply_write(const write_record& x, lsn at, touched_rows& touched) {
+void dedup_table::apply_write(const write_view& x, lsn at, touched_rows& touched) {
   auto* entry = enter_client(x.request.client, x.answered_below, touched);
   if (entry == nullptr || x.request.number < entry->second.row.answered_below)
     return;
@@ -183,7 +198,8 @@ node_row& dedup_table::enter_incarnation(
 // -- replies
 
 void dedup_table::keep(client_entry& of, std::uint64_t number, kept_reply reply) {
-  auto& place = of.second.row.replies[number];
+  auto& replies = of.second.row.replies;
+  auto& place = replies.try_emplace(replies.cend(), number)->second;
   discount(of, number, place);
   auto counts = reply.at != lsn{0};
   if (
@@ -196,15 +212,18 @@ void dedup_table::keep(client_entry& of, std::uint64_t number, kept_reply reply)
 void dedup_table::forget_answered(client_entry& of) {
   auto& row = of.second.row;
   auto end = row.replies.lower_bound(row.answered_below);
-  for (auto i = row.replies.begin(); i != end; i = row.replies.erase(i))
+  for (auto i = row.replies.begin(); i != end; ++i)
     discount(of, i->first, i->second);
+  row.replies.erase(row.replies.begin(), end);
+  if (row.replies.capacity() > spare_replies_max + 4 * row.replies.size())
+    row.replies.shrink_to_fit();
 }
 
 dedup_table::client_map::iterator
 dedup_table::erase(client_map::iterator which, touched_rows& touched) {
   for (const auto& [number, reply] : which->second.row.replies)
     discount(*which, number, reply);
-  touched.clients.insert(which->first);
+  touch(*which, touched);
   touched.last = nullptr;
   return clients_.erase(which);
 }
@@ -218,7 +237,7 @@ void dedup_table::drop_oldest(touched_rows& touched) {
     auto& reply = entry.second.row.replies.at(number);
     discount(entry, number, reply);
     reply = no_reply(reply.in);
-    touched.clients.insert(client);
+    touch(entry, touched);
   }
 }
 

@@ -15,7 +15,7 @@
 /// changes. Closing connections is O(clients of the node).
 #pragma once
 
-#include "storage/model/record.hpp"
+#include "storage/model/record_view.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -27,6 +27,8 @@
 #include <string>
 #include <utility>
 #include <vector>
+
+#include <boost/container/flat_map.hpp>
 
 namespace troupe::storage {
 
@@ -63,7 +65,9 @@ struct kept_reply {
 /// What is known of a client.
 struct client_row {
   std::uint64_t answered_below = 0;
-  std::map<std::uint64_t, kept_reply> replies; ///< By request, from `answered_below` on.
+  /// By request, from `answered_below` on. They come and go in ascending order, so an array
+  /// holds them without an allocation for each.
+  boost::container::flat_map<std::uint64_t, kept_reply> replies;
 
   friend bool operator==(const client_row&, const client_row&) = default;
 };
@@ -133,6 +137,7 @@ private:
   struct remembered_client {
     client_row row;
     std::uint64_t reply_bytes = 0; // Of those that count towards the limits.
+    bool is_touched = false;       // By the batch that is being applied.
 
     friend bool operator==(const remembered_client&, const remembered_client&) = default;
   };
@@ -141,14 +146,14 @@ private:
 
   /// What the records of a batch have changed so far.
   struct touched_rows {
-    std::set<client_id> clients;
+    std::vector<client_id> clients; // Some may be there twice.
     std::set<node_id> nodes;
     bool limits = false;
     client_entry* last = nullptr; // Of the last write; many have the same client.
   };
 
   void apply(const record& x, touched_rows& touched);
-  void apply_write(const write_record& x, lsn at, touched_rows& touched);
+  void apply_write(const write_view& x, lsn at, touched_rows& touched);
   void apply_trim(const dedup_trim_record& x, touched_rows& touched);
   void apply_moved(const moved_client& x, lsn at, touched_rows& touched);
   /// Returns the row of the client, or null if its connection is closed.
@@ -157,6 +162,7 @@ private:
   node_row& enter_incarnation(
     const node_id& node, troupe::incarnation incarnation, touched_rows& touched);
   client_map::iterator erase(client_map::iterator which, touched_rows& touched);
+  static void touch(client_entry& x, touched_rows& touched);
   void forget_answered(client_entry& of);
   void keep(client_entry& of, std::uint64_t number, kept_reply reply);
   void drop_oldest(touched_rows& touched);

@@ -6,6 +6,7 @@ troupe_test(RING unit
     evaluator_test.cpp
     key_slot_test.cpp
     record_bytes_test.cpp
+    record_view_test.cpp
     row_scan_test.cpp
     slot_book_test.cpp
     storage_wire_test.cpp
