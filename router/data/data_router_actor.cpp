@@ -55,6 +55,8 @@ std::vector<storage::data_request> take_chunk(std::vector<storage::data_request>
     bytes += bytes_of(each);
     return bytes > chunk_bytes;
   });
+  if (end == x.end())
+    return std::exchange(x, {});
   if (end == x.begin())
     ++end;
   auto result = std::vector<storage::data_request>(
@@ -226,6 +228,9 @@ void data_router_state::send(
     return;
   }
   auto deadline = longest_wait(requests.requests);
+  requests.is_flat
+    = actors::link_version_of(caf::actor_cast<caf::strong_actor_ptr>(known.replica))
+      >= actors::batch_link_version;
   self_->request(known.replica, deadline, std::move(requests))
     .then(
       [this, batch] { forwards_->taken(batch); },

@@ -71,10 +71,12 @@ struct data_answer {
 struct remote_requests {
   shard_id shard;
   std::vector<data_request> requests;
+  bool is_flat = false; ///< Encoded without Protobuf, which earlier versions cannot read.
 };
 struct remote_answers {
   shard_id shard;
   std::vector<data_answer> answers;
+  bool is_flat = false; ///< As for the requests.
 };
 
 /// Receives the answers to requests from the same process. Called in the replica's

@@ -3,6 +3,7 @@ troupe_library(NAME storage_shards
     applier_actor.cpp
     beat_bundler_actor.cpp
     client_table.cpp
+    data_bytes.cpp
     data_wire.cpp
     log_io.cpp
     log_round.cpp

@@ -4,8 +4,8 @@
 #include "storage/model/data.pb.h"
 #include "storage/model/record_wire.hpp"
 #include "storage/replica/messages.hpp"
+#include "storage/shards/data_bytes.hpp"
 
-#include <chrono>
 #include <optional>
 #include <set>
 #include <utility>
@@ -13,9 +13,6 @@
 namespace troupe::storage {
 
 namespace {
-
-/// Longer times are refused, so that sums with them do not overflow.
-constexpr auto lag_max_limit = duration{std::chrono::hours{24 * 365}};
 
 // -- to Protobuf
 
@@ -236,6 +233,8 @@ bool get(v1::DataAnswer& in, data_answer& out) {
 } // namespace
 
 std::string encode(const remote_requests& x) {
+  if (x.is_flat && have_flat_form(x.requests))
+    return encode_flat(x);
   auto out = v1::DataRequests{};
   out.set_shard(x.shard.value());
   for (const auto& from : x.requests) {
@@ -249,6 +248,8 @@ std::string encode(const remote_requests& x) {
 }
 
 std::string encode(const remote_answers& x) {
+  if (x.is_flat)
+    return encode_flat(x);
   auto out = v1::DataAnswers{};
   out.set_shard(x.shard.value());
   for (const auto& from : x.answers) {
@@ -273,6 +274,8 @@ std::string encode(const remote_answers& x) {
 }
 
 expected<remote_requests> decode_requests(std::string_view bytes) {
+  if (is_flat(bytes))
+    return decode_flat_requests(bytes);
   auto malformed = [] { return fail(ec::malformed, "not valid requests of clients"); };
   auto in = v1::DataRequests{};
   if (!parse(as_bytes(bytes), in))
@@ -285,6 +288,8 @@ expected<remote_requests> decode_requests(std::string_view bytes) {
 }
 
 expected<remote_answers> decode_answers(std::string_view bytes) {
+  if (is_flat(bytes))
+    return decode_flat_answers(bytes);
   auto malformed = [] { return fail(ec::malformed, "not valid answers to clients"); };
   auto in = v1::DataAnswers{};
   if (!parse(as_bytes(bytes), in))

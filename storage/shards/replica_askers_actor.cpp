@@ -31,9 +31,7 @@ public:
       auto bytes = answers_.next_bytes();
       switch (actors::claim_room(to_, bytes, self())) {
         case actors::claim::granted:
-          actors::send_claimed(
-            to_, self(), caf::make_message(remote_answers{shard_, answers_.take()}),
-            bytes);
+          actors::send_claimed(to_, self(), caf::make_message(next_message()), bytes);
           break;
         case actors::claim::refused:
           refused_ = true;
@@ -56,6 +54,12 @@ public:
 private:
   [[nodiscard]] caf::strong_actor_ptr self() const {
     return caf::actor_cast<caf::strong_actor_ptr>(owner_->self_);
+  }
+
+  [[nodiscard]] remote_answers next_message() {
+    return {
+      shard_, answers_.take(),
+      actors::link_version_of(to_) >= actors::batch_link_version};
   }
 
   void add(std::vector<data_answer> answers) {

@@ -329,3 +329,18 @@ TEST_CASE("data_calls: the defaults are valid, and a bad value is named") {
   CHECK(why == ec::invalid_config);
   CHECK(render(why).find("data.retry_max") != std::string::npos);
 }
+
+TEST_CASE("data_calls: calls made together are each sent again, and wake nobody after") {
+  auto a = asker{};
+  for (std::uint64_t i = 1; i <= 4; ++i)
+    static_cast<void>(a.calls.call(write_call(i), t0, a.out));
+  const auto sent = a.out.dispatches.at(0).requests;
+  a.answer(sent.at(0), storage::answer_status::ok);
+  a.answer(sent.at(2), storage::answer_status::ok);
+  a.tick(1s);
+  REQUIRE(a.out.dispatches.at(0).requests.size() == 2);
+  a.answer(sent.at(1), storage::answer_status::ok, 1s);
+  CHECK(a.calls.wake_at() == t0 + 2s);
+  a.answer(sent.at(3), storage::answer_status::ok, 1s);
+  CHECK(a.calls.wake_at() == time_point::max());
+}

@@ -237,6 +237,16 @@ TEST_CASE("data_client: its session opens with its first write and closes with i
   CHECK(x.sessions.open_count() == 0);
 }
 
+TEST_CASE("data_client: the writes of a turn share one message") {
+  auto x = data_client_fixture{};
+  x.tell_map({{s1, {1, n1}}});
+  for (auto i = 0; i < 3; ++i)
+    x.system.self()->send(x.client, write_request());
+  x.system.settle();
+  REQUIRE(x.log_of(n1, s1).local.size() == 1);
+  CHECK(x.log_of(n1, s1).local[0].requests.size() == 3);
+}
+
 namespace {
 
 /// An actor with a catalog client.

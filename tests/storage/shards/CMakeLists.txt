@@ -1,6 +1,7 @@
 troupe_test(RING unit
   SOURCES
     damage_alarm_test.cpp
+    data_bytes_test.cpp
     data_wire_test.cpp
     open_replica_test.cpp
     outbox_pages_test.cpp
