@@ -41,6 +41,7 @@ public:
   }
   void id(const uuid& x) { size_ += x.value().size(); }
   void text(std::string_view x) { size_ += sizeof(std::uint32_t) + x.size(); }
+  void raw(byte_view x) { size_ += x.size(); }
 
   [[nodiscard]] std::size_t size() const { return size_; }
 

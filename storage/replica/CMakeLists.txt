@@ -10,9 +10,11 @@ troupe_library(NAME storage_replica
     freshness.cpp
     full_disk.cpp
     grace_periods.cpp
+    group_commit.cpp
     inbox.cpp
     log_tail.cpp
     membership.cpp
+    pending_requests.cpp
     protocol.cpp
     reader.cpp
     reads.cpp
@@ -32,5 +34,6 @@ troupe_library(NAME storage_replica
     slot_moves.cpp
     state.cpp
     status.cpp
+    stream_bundles.cpp
     writes.cpp
   DEPS troupe::cluster_link troupe::storage_model tsl::robin_map)

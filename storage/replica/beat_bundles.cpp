@@ -1,7 +1,5 @@
 #include "storage/replica/beat_bundles.hpp"
 
-#include "actors/base/assert.hpp"
-
 #include <utility>
 #include <variant>
 
@@ -19,7 +17,6 @@ bool may_be_bundled(const message& x) {
 }
 
 beat_bundles::advice beat_bundles::add(const node_id& to, message& x, time_point now) {
-  TROUPE_ASSERT(is_beat(x));
   auto& peer = peers_[to];
   if (peer.understands) {
     waiting_[to].messages.push_back(std::move(x));

@@ -8,7 +8,7 @@
 /// Nodes of an earlier version do not understand bundles. So a peer gets bundles only
 /// after it has sent one itself. To start this, each node sends its peers an empty
 /// bundle, and repeats it until the peer answers. Until then, messages are sent one by
-/// one.
+/// one. A second instance collects the messages of streams (`stream_bundles.hpp`).
 ///
 /// Does no I/O and is not thread-safe. Cost: O(log peers) for each message.
 #pragma once
@@ -48,7 +48,6 @@ public:
   };
 
   /// Moves from `x` if it is bundled.
-  /// @pre `is_beat(x)`.
   [[nodiscard]] advice add(const node_id& to, message& x, time_point now);
 
   /// A bundle came from this incarnation of the peer. Returns whether to answer with an

@@ -70,9 +70,9 @@ void announce(turn& t) {
   t.out.told.emplace_back(became_master{t.s.at});
 }
 
-/// Returns the bytes of the records up to `last` that the store lacks.
+/// Returns the load of the records up to `last` that the store lacks.
 std::size_t waiting_bytes(const replica_state& s, lsn last) {
-  return s.log.bytes_after(s.applied) - s.log.bytes_after(last);
+  return s.log.load_after(s.applied) - s.log.load_after(last);
 }
 
 /// Whether the records up to `last` should wait for another interval.
@@ -131,11 +131,12 @@ void apply_more(turn& t) {
     return;
   t.s.apply_at = time_point::max();
   auto batch = apply_batch{};
+  const auto load_before = t.s.log.load_after(t.s.applied);
   auto bytes = std::size_t{0};
   while (t.s.applying < last && bytes < t.s.self.apply_bytes_max) {
     const auto* next = t.s.log.find(t.s.applying.next());
     TROUPE_ASSERT(next != nullptr);
-    bytes += bytes_of(**next);
+    bytes = load_before - t.s.log.load_after(t.s.applying.next());
     batch.records.push_back(*next);
     t.s.applying = t.s.applying.next();
   }
@@ -147,11 +148,12 @@ std::size_t unapplied_bytes(const replica_state& s) { return waiting_bytes(s, s.
 
 void on_applied(turn& t, lsn seq) {
   TROUPE_ASSERT(seq == t.s.applying);
-  for (auto next = t.s.applied.next(); next <= seq; next = next.next()) {
-    const auto& x = **t.s.log.find(next);
-    t.s.slots.apply(x);
-    if (t.s.master)
-      t.s.master->rows.stored(x);
+  for (auto next = t.s.applied.next(); next <= seq; next = next.next())
+    if (const auto& x = **t.s.log.find(next); !x.is_write())
+      t.s.slots.apply(x);
+  if (t.s.master) {
+    t.s.master->rows.stored(seq);
+    t.s.master->requests.stored(seq);
   }
   t.s.applied = seq;
   evict_records(t);

@@ -62,15 +62,24 @@ public:
   /// @pre all of them are in memory.
   [[nodiscard]] std::size_t bytes_after(lsn after) const;
 
+  /// The same, plus the bytes that their patches keep. The rows that a record changes take
+  /// about so much memory until the store has them.
+  [[nodiscard]] std::size_t load_after(lsn after) const;
+
 private:
   struct entry {
     record_ptr what;
     std::size_t bytes_before = 0; ///< Bytes of all records ever appended before.
+    std::size_t load_before = 0;
   };
+
+  void keep(const record_ptr& x);
+  [[nodiscard]] const entry* entry_of(lsn seq) const;
 
   epoch_history history_;
   std::deque<entry> records_;
   std::size_t bytes_total_ = 0;
+  std::size_t load_total_ = 0;
   std::vector<std::pair<lsn, shard_config>> configs_{{}};
 };
 

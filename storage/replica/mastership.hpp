@@ -3,7 +3,9 @@
 #pragma once
 
 #include "storage/model/disk_level.hpp"
+#include "storage/model/record_buffer.hpp"
 #include "storage/model/requests.hpp"
+#include "storage/replica/pending_requests.hpp"
 #include "storage/replica/row_table.hpp"
 
 #include <cstddef>
@@ -108,6 +110,13 @@ struct awaited_export {
   time_point until = time_point::min();
 };
 
+/// The records behind `released` wait to be committed together (`group_commit.hpp`).
+struct commit_group {
+  lsn released;
+  time_point release_at = time_point::max(); ///< At the latest.
+  bool is_urgent = false;
+};
+
 struct mastership {
   mastership(const row_view& store, std::size_t row_bytes_max, std::uint64_t seed)
       : rows{store, row_bytes_max, seed} {}
@@ -129,6 +138,9 @@ struct mastership {
   std::optional<transfer> handover;
   time_point handover_after; ///< When a master that must go may try again to hand over.
 
+  commit_group group;
+  record_buffer records;
+  pending_requests requests;
   row_table rows;
   /// The newest record that changes the outbox or deletes expired rows. A batch with such a
   /// record waits for one interval only: the outbox keeps such records in memory until they are

@@ -12,6 +12,7 @@
 #include "storage/replica/protocol.hpp"
 #include "storage/replica/reader.hpp"
 #include "storage/replica/status.hpp"
+#include "storage/replica/stream_bundles.hpp"
 
 #include <cstdint>
 #include <memory>
@@ -37,7 +38,7 @@ struct shipment {
   message what;
 };
 
-/// A Beat or an acknowledgement that may be bundled with others to the same node.
+/// A Beat, a `ship`, or an acknowledgement of either, which may be bundled with others to the same node.
 struct node_beat {
   node_id to;
   message what;
@@ -281,6 +282,8 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::apply_start)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::apply_job)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::message)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::beat_bundle)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::ship_bundle)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::ack_bundle)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::remote_requests)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::remote_answers)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::replica_status)

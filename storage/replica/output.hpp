@@ -100,6 +100,9 @@ struct replica_output {
   std::optional<lsn> truncate_after; ///< First save what is cut in lost+found.
   std::vector<record_ptr> append;
   std::uint64_t cut = 0; ///< Truncations so far; part of the report.
+  /// More records are coming. The host may keep these, and those that it has kept before, from
+  /// the disk until an output without this flag.
+  bool append_may_wait = false;
 
   /// Then replace log and store. Report with `checkpoint_installed` when it is on disk.
   std::optional<checkpoint_install> install;

@@ -6,6 +6,7 @@
 #include "storage/replica/election.hpp"
 #include "storage/replica/format_level.hpp"
 #include "storage/replica/full_disk.hpp"
+#include "storage/replica/group_commit.hpp"
 #include "storage/replica/inbox.hpp"
 #include "storage/replica/membership.hpp"
 #include "storage/replica/reads.hpp"
@@ -63,7 +64,9 @@ time_point next_wake(const turn& t) {
   if (t.s.quarantined)
     return time_point::max();
   if (t.s.master)
-    return std::min({next_master_tick(t), t.s.master->deadline, t.s.apply_at});
+    return std::min(
+      {next_master_tick(t), t.s.master->deadline, t.s.master->group.release_at,
+       t.s.apply_at});
   return std::min({t.s.election_at, t.s.apply_at, t.s.late.wake_at});
 }
 
@@ -82,9 +85,11 @@ replica_output replica::handle(time_point now, Event event) {
   result.cut = state_.cut;
   auto t = turn{state_, result, now};
   event(t);
-  if (state_.master)
-    ship_all(t); // All records of the event go out together.
   late_reads_may_go(t);
+  if (state_.master) {
+    release_group(t);
+    ship_all(t); // All records of the event go out together.
+  }
   apply_more(t);
   release_more(t);
   if (state_.master)

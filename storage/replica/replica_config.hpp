@@ -35,6 +35,10 @@ struct replica_config {
   /// delays other messages less.
   std::size_t batch_bytes = std::size_t{256} << 10;
 
+  /// Longest time that a write waits for the commit of earlier ones, so that it shares its
+  /// syncs and messages with later ones. 0 switches that off.
+  duration group_delay_max{};
+
   /// Maximum bytes of records that are sent to a slave but not acknowledged.
   std::size_t credit_bytes = std::size_t{4} << 20;
 

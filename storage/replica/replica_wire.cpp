@@ -322,6 +322,23 @@ expected<beat_bundle> decode_beat_bundle(std::string_view bytes) {
   return result;
 }
 
+namespace {
+
+template <class Bundle>
+void add_bundle_codec(
+  actors::message_codecs& codecs, const char* name, actors::lane lane) {
+  codecs.add<Bundle>(
+    name, lane, [](const Bundle& x) { return encode_bundle(x.messages); },
+    [](std::string_view bytes) -> expected<Bundle> {
+      auto messages = decode_bundle(bytes);
+      if (!messages)
+        return std::move(messages.error());
+      return Bundle{std::move(*messages)};
+    });
+}
+
+} // namespace
+
 // Votes and Beats are small and urgent, so they must not wait behind records.
 void register_replica_codecs(actors::message_codecs& codecs) {
   codecs.add<message>(
@@ -339,6 +356,8 @@ void register_replica_codecs(actors::message_codecs& codecs) {
   codecs.add<beat_bundle>(
     "troupe.storage.beats", actors::lane::control,
     [](const beat_bundle& x) { return encode(x); }, decode_beat_bundle);
+  add_bundle_codec<ship_bundle>(codecs, "troupe.ships", actors::lane::bulk);
+  add_bundle_codec<ack_bundle>(codecs, "troupe.acks", actors::lane::control);
 }
 
 } // namespace troupe::storage

@@ -46,7 +46,6 @@ void row_table::add(const record& x) {
   const auto write = write_in(x);
   if (!write)
     return;
-  requests_[write->request] = x.at.seq;
   auto has_members = false;
   for (const auto& e : write->effects) {
     const auto in = slot_space{write->in, e.space};

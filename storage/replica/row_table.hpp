@@ -25,17 +25,7 @@
 #include <string_view>
 #include <vector>
 
-#include <tsl/robin_map.h>
-
 namespace troupe::storage {
-
-/// For tables of requests. Numbers ascend, so they spread well by themselves.
-struct request_hash {
-  std::size_t operator()(const request_id& x) const {
-    constexpr auto spread = std::size_t{0x9e37'79b9'7f4a'7c15};
-    return static_cast<std::size_t>(x.client.connection * spread + x.number);
-  }
-};
 
 class row_index;
 
@@ -57,17 +47,7 @@ public:
 
   /// The store has the changes of the records up to `last`. Touches no row.
   void stored(lsn last);
-  void stored(const record& x) {
-    if (const auto write = write_in(x))
-      requests_.erase(write->request);
-    stored(x.at.seq);
-  }
-
-  /// Returns the record of a request if the store lacks it; else 0.
-  [[nodiscard]] lsn pending(const request_id& request) const {
-    const auto found = requests_.find(request);
-    return found == requests_.end() ? lsn{0} : found->second;
-  }
+  void stored(const record& x) { stored(x.at.seq); }
 
   /// The store has deleted all rows of these slots.
   /// @pre it has all their changes.
@@ -140,8 +120,6 @@ private:
   bool may_shrink_ = true;    // False while the store lacks nearly all rows.
   unsigned cold_surplus_ = 0; // By so many, recent fetches of keys were cold more often.
   unsigned skipped_count_ = 0;
-
-  tsl::robin_map<request_id, lsn, request_hash> requests_;
 
   std::deque<change> changes_;
   std::uint64_t first_change_ = 1;         // The number of the front of `changes_`.

@@ -28,12 +28,17 @@ void ship_batch(
 
 /// Returns the next records in memory; none when they must be read from disk.
 std::vector<record_ptr> next_batch(const turn& t, lsn first) {
+  constexpr auto usual_count_max = std::size_t{1'024};
   auto result = std::vector<record_ptr>{};
   auto bytes = std::size_t{0};
-  for (auto seq = first; bytes < t.s.self.batch_bytes; seq = seq.next()) {
+  const auto last = t.s.master->group.released;
+  for (auto seq = first; seq <= last && bytes < t.s.self.batch_bytes; seq = seq.next()) {
     const auto* found = t.s.log.find(seq);
     if (found == nullptr)
       break;
+    if (result.empty())
+      result.reserve(
+        std::min<std::size_t>(last.value() + 1 - first.value(), usual_count_max));
     bytes += bytes_of(**found);
     result.push_back(*found);
   }
@@ -61,7 +66,7 @@ void refer_to_copy(turn& t, replica_id to, std::uint64_t stream, const position&
 }
 
 void fill(turn& t, replica_id to, outgoing_stream& stream) {
-  while (stream.sent < t.s.log.end().seq && has_credit(stream) && !stream.reading
+  while (stream.sent < t.s.master->group.released && has_credit(stream) && !stream.reading
          && has_next(t, stream)) {
     auto first = stream.sent.next();
     auto records = next_batch(t, first);

@@ -141,6 +141,7 @@ struct turn {
   replica_state& s;
   replica_output& out;
   time_point now;
+  bool is_fresh = false; ///< An earlier write of this event has found that the master is.
 };
 
 /// Sends a message of the current epoch.

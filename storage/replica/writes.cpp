@@ -5,6 +5,7 @@
 #include "storage/replica/beats.hpp"
 #include "storage/replica/commit.hpp"
 #include "storage/replica/full_disk.hpp"
+#include "storage/replica/group_commit.hpp"
 #include "storage/replica/reads.hpp"
 #include "storage/replica/row_loads.hpp"
 #include "storage/replica/slave_reads.hpp"
@@ -21,15 +22,16 @@ namespace {
 
 /// Whether the majority or the store is too far behind for the log to grow.
 bool is_full(const replica_state& s) {
-  return s.log.bytes_after(s.commit) > s.self.uncommitted_bytes_max
+  return s.log.load_after(s.commit) > s.self.uncommitted_bytes_max
          || unapplied_bytes(s) > s.self.unapplied_bytes_max;
 }
 
 /// Returns why the master cannot take a write to `in` now; `ok` when it can.
-answer_status obstacle(const turn& t, slot in) {
+answer_status obstacle(turn& t, slot in) {
   if (!owns(t.s, in))
     return answer_status::moved;
-  if (!is_fresh(t.s, t.now))
+  t.is_fresh = t.is_fresh || is_fresh(t.s, t.now);
+  if (!t.is_fresh)
     return answer_status::no_quorum;
   if (t.s.master->handover || is_full(t.s) || t.s.master->rows.is_congested())
     return answer_status::busy;
@@ -49,10 +51,14 @@ request_id next_own_request(replica_state& s) {
 void wait_for(turn& t, const write_request& request, lsn seq) {
   auto mode = request.mode.value_or(t.s.timing().ack);
   auto& m = *t.s.master;
-  auto place = m.waiters.end();
-  if (!m.waiters.empty() && seq < m.waiters.back().seq) // The request is repeated.
-    place = std::ranges::upper_bound(m.waiters, seq, {}, &write_waiter::seq);
-  m.waiters.insert(place, {seq, request.from, mode, request.deadline});
+  const auto waiter = write_waiter{seq, request.from, mode, request.deadline};
+  if (m.waiters.empty() || seq >= m.waiters.back().seq)
+    m.waiters.push_back(waiter);
+  else // The request is repeated.
+    m.waiters.insert(
+      std::ranges::upper_bound(m.waiters, seq, {}, &write_waiter::seq), waiter);
+  if (mode != ack_mode::quorum && seq > m.group.released)
+    release_soon(t);
   m.deadline = std::min(m.deadline, request.deadline);
 }
 
@@ -100,7 +106,7 @@ void execute(turn& t, const write_request& request, const row_view& rows) {
 /// reply.
 void execute_once(turn& t, const write_request& request, const row_view& rows) {
   using verdict = dedup_table::verdict;
-  if (auto seq = t.s.master->rows.pending(request.request); seq > lsn{0}) {
+  if (auto seq = t.s.master->requests.find(request.request); seq > lsn{0}) {
     wait_for(t, request, seq);
     advance_commit(t); // The record may already be as durable as this request demands.
     return;
@@ -277,8 +283,15 @@ void on_sessions_closed(turn& t, dedup_trim_record closed) {
 
 record_ptr append_own(turn& t, record_payload payload) {
   auto& m = *t.s.master;
-  auto made = std::make_shared<const record>(
-    position{t.s.at, t.s.log.end().seq.next()}, std::move(payload));
+  const auto at = position{t.s.at, t.s.log.end().seq.next()};
+  auto made = record_ptr{};
+  if (const auto* write = std::get_if<write_record>(&payload)) {
+    made = m.records.add(at, *write);
+    m.requests.add(write->request, at.seq);
+  } else {
+    made = std::make_shared<const record>(at, std::move(payload));
+    release_soon(t);
+  }
   t.s.log.append(made);
   t.out.append.push_back(made);
   m.rows.add(*made);
@@ -297,11 +310,11 @@ void early_requests_may_go(turn& t) {
 
 void answer_with_record(turn& t, ticket to, lsn seq) {
   const auto& x = **t.s.log.find(seq);
-  const auto& write = std::get<write_record>(x.payload());
+  const auto write = write_in(x).value();
   // Slots are dropped only after all writes to them are applied, and so answered.
   const auto version_base = t.s.slots.find(write.in)->version_base;
   t.out.answers.push_back(
-    {to, answer_status::ok, write.reply, x.at, {}, {}, version_base});
+    {to, answer_status::ok, std::string{write.reply}, x.at, {}, {}, version_base});
 }
 
 void expire_clients(turn& t) {

@@ -19,19 +19,20 @@ std::optional<waiting_client> client_table::take(ticket x) {
   return result;
 }
 
-void answer_batches::add(const std::shared_ptr<answer_sink>& to, data_answer x) {
+void answer_batches::add(const std::shared_ptr<answer_sink>& to, data_answer&& x) {
   auto found = std::ranges::find(batches_, to, &batch::to);
   if (found == batches_.end()) {
-    constexpr auto usual_count = std::size_t{8};
     found = batches_.insert(found, batch{to, {}});
-    found->answers.reserve(usual_count);
+    found->answers.reserve(std::exchange(expected_count_, 0));
   }
   found->answers.push_back(std::move(x));
 }
 
 void answer_batches::deliver(shard_id from) {
-  for (auto& x : std::exchange(batches_, {}))
+  for (auto& x : batches_)
     x.to->take(from, std::move(x.answers));
+  batches_.clear();
+  expected_count_ = 0;
 }
 
 } // namespace troupe::storage

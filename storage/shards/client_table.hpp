@@ -38,7 +38,10 @@ private:
 
 class answer_batches {
 public:
-  void add(const std::shared_ptr<answer_sink>& to, data_answer x);
+  void add(const std::shared_ptr<answer_sink>& to, data_answer&& x);
+
+  /// So many answers are coming, probably for one asker.
+  void expect(std::size_t count) { expected_count_ = count; }
 
   /// Delivers all answers, to each asker in the order in which they were added.
   void deliver(shard_id from);
@@ -49,6 +52,7 @@ private:
     std::vector<data_answer> answers;
   };
   std::vector<batch> batches_; // Few: an event answers few askers.
+  std::size_t expected_count_ = 0;
 };
 
 } // namespace troupe::storage

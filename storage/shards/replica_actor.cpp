@@ -7,6 +7,7 @@
 #include "storage/shards/outbox_pages.hpp"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include <caf/actor_cast.hpp>
@@ -144,7 +145,14 @@ void replica_shell::enqueue(replica_output out) {
   tell_gate(out);
   tell_reader();
   core_wake_ = out.wake_at;
-  held_.push_back(std::move(out));
+  if (pumping_ || saving_ || out.hard || !held_.empty()) {
+    held_.push_back(std::move(out));
+  } else { // The usual case needs no queue.
+    pumping_ = true;
+    change_log(out);
+    perform(out);
+    pumping_ = false;
+  }
   pump();
 }
 
@@ -165,12 +173,26 @@ void replica_shell::pump() {
 }
 
 void replica_shell::change_log(replica_output& out) {
-  if (
-    !out.hard && !out.truncate_after && out.append.empty() && !out.install
-    && out.reads.empty() && !out.release && !out.release_if_full)
-    return;
+  auto bytes = std::size_t{0};
   for (const auto& x : out.append)
-    metrics_->log_bytes.add(bytes_of(*x));
+    bytes += bytes_of(*x);
+  if (bytes > 0)
+    metrics_->log_bytes.add(bytes);
+  const auto only_appends = !out.hard && !out.truncate_after && !out.install
+                            && out.reads.empty() && !out.release && !out.release_if_full;
+  if (only_appends && !out.append.empty()) {
+    gathered_.cut = out.cut;
+    if (gathered_.append.empty())
+      gathered_.append = std::move(out.append);
+    else
+      std::ranges::move(out.append, std::back_inserter(gathered_.append));
+  }
+  if (!gathered_.append.empty() && (!only_appends || !out.append_may_wait)) {
+    gathered_.shard = who_.shard;
+    self_->send(environment_.log_writer, std::exchange(gathered_, {}));
+  }
+  if (only_appends)
+    return;
   auto job = log_job{};
   job.shard = who_.shard;
   job.save = out.hard;
@@ -205,11 +227,8 @@ void replica_shell::perform(replica_output& out) {
     self_->send(environment_.applier, apply_job{who_.shard, std::move(*out.apply)});
   if (out.reads_taken)
     enqueue(core_->confirm_reads(now()));
-  if (!out.answers.empty()) {
-    const auto at = now();
-    for (auto& x : out.answers)
-      settle(x, at);
-  }
+  if (!out.answers.empty())
+    settle(out.answers);
   for (const auto& x : out.told)
     tell(x);
 }

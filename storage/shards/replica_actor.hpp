@@ -44,6 +44,7 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <span>
 #include <vector>
 
 #include <caf/stateful_actor.hpp>
@@ -60,7 +61,7 @@ struct replica_environment {
   const actors::actor_context* context = nullptr;
   const evaluator* commands = nullptr;
   note_sender links;
-  beat_bundler_actor beats; ///< If null, Beats are sent through the links as well.
+  beat_bundler_actor beats; ///< If null, nothing is bundled.
   log_writer_actor log_writer;
   applier_actor applier;
   row_loader_actor loader;
@@ -190,10 +191,11 @@ private:
   void begin_digest();
   void perform(replica_output& out);
   void use_store(const position& at);
-  void settle(answer& x, time_point now);
+  void settle(std::span<answer> answers);
   void tell(const news& x);
   void tell_listener();
-  void answer_now(const waiting_client& to, data_answer x);
+  void answer_now(const waiting_client& to, data_answer&& x);
+  [[nodiscard]] data_answer answer_for(const waiting_client& client, answer& x) const;
   /// Ends the handling of an event: delivers answers, sets the timer, updates metrics.
   void finish();
   void answer_waits();
@@ -254,6 +256,7 @@ private:
 
   std::deque<replica_output> held_;
   std::optional<replica_output> saving_; // Waits until its hard state is durable.
+  log_job gathered_;                     // Records that may wait for more.
   bool pumping_ = false;
   time_point core_wake_ = time_point::max();
   actors::wake_timer alarm_;

@@ -8,6 +8,40 @@
 
 namespace troupe::storage {
 
+namespace {
+
+/// Counts answered requests and their latencies. Those that arrived together are counted in
+/// one step, because the metrics are atomic.
+class latency_runs {
+public:
+  latency_runs(counter& total, histogram& times) : total_{&total}, times_{&times} {}
+  latency_runs(const latency_runs&) = delete;
+  latency_runs& operator=(const latency_runs&) = delete;
+  ~latency_runs() { end_run(); }
+
+  void add(duration latency) {
+    if (latency != latency_)
+      end_run();
+    latency_ = latency;
+    ++count_;
+  }
+
+private:
+  void end_run() {
+    if (count_ == 0)
+      return;
+    total_->add(count_);
+    times_->record(latency_, std::exchange(count_, 0));
+  }
+
+  counter* total_;
+  histogram* times_;
+  duration latency_{};
+  std::uint64_t count_ = 0;
+};
+
+} // namespace
+
 // -- requests
 
 void replica_shell::on(local_requests& x) { take(x.requests, x.to); }
@@ -130,32 +164,39 @@ void replica_shell::on(read_answered& x) {
   if (x.of_scan)
     enqueue(core_->page_read(std::move(x.what), now()));
   else
-    settle(x.what, now());
+    settle({&x.what, 1});
   finish();
 }
 
-void replica_shell::settle(answer& x, time_point now) {
-  auto client = clients_.take(x.to);
-  if (!client)
-    return;
-  auto out = data_answer{client->id, x.status,     std::move(x.reply),
-                         x.at,       std::nullopt, client->is_read};
+void replica_shell::settle(std::span<answer> answers) {
+  const auto at = environment_.context->clock->recent();
+  auto reads = latency_runs{metrics_->reads, metrics_->read_time};
+  auto writes = latency_runs{metrics_->writes, metrics_->commit_time};
+  answers_.expect(answers.size());
+  for (auto& x : answers) {
+    auto client = clients_.take(x.to);
+    if (!client)
+      continue;
+    if (x.status == answer_status::ok)
+      (client->is_read ? reads : writes).add(std::max(at - client->since, duration{0}));
+    answer_now(*client, answer_for(*client, x));
+  }
+}
+
+data_answer replica_shell::answer_for(const waiting_client& client, answer& x) const {
+  auto out = data_answer{client.id, x.status,     std::move(x.reply),
+                         x.at,      std::nullopt, client.is_read};
   out.at_most = x.at_most;
   out.version_base = x.version_base;
   if (x.status == answer_status::not_master)
     out.master = node_of(x.hint);
   // Readers do not care whether the expired row has been deleted yet.
-  if (client->is_read && x.status == answer_status::unknown)
+  if (client.is_read && x.status == answer_status::unknown)
     out.status = answer_status::no_quorum;
-  if (out.status == answer_status::ok) {
-    (client->is_read ? metrics_->reads : metrics_->writes).add();
-    (client->is_read ? metrics_->read_time : metrics_->commit_time)
-      .record(now - client->since);
-  }
-  answer_now(*client, std::move(out));
+  return out;
 }
 
-void replica_shell::answer_now(const waiting_client& to, data_answer x) {
+void replica_shell::answer_now(const waiting_client& to, data_answer&& x) {
   if (x.status != answer_status::ok) {
     metrics_->refusals.add();
     x.reply.clear();

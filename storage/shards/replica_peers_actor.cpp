@@ -68,15 +68,10 @@ void replica_shell::send(message& x) {
     return; // The CONFIG with this replica was cut off.
   if (environment_.observer != nullptr)
     environment_.observer->sending(*core_, x);
-  if (environment_.beats && may_be_bundled(x)) {
+  if (environment_.beats && (is_of_stream(x) || may_be_bundled(x)))
     self_->send(environment_.beats, node_beat{*node, std::move(x)});
-    return;
-  }
-  auto content = std::holds_alternative<ship>(x.body)
-                   ? caf::make_message(shipment{std::move(x)})
-                   : caf::make_message(std::move(x));
-  self_->send(
-    environment_.links, cluster::post{*node, shard_name(who_.shard), std::move(content)});
+  else
+    self_->send(environment_.links, post_of(*node, std::move(x)));
 }
 
 // -- the CONFIG

@@ -94,6 +94,7 @@ replica_config shards_state::config_of(const identity& who) {
   result.seed = (*random_)();
   result.disk_stall = config_.disk_stall;
   result.batch_bytes = config_.batch_bytes;
+  result.group_delay_max = config_.group_commit_delay;
   result.credit_bytes = config_.credit_bytes;
   result.uncommitted_bytes_max = config_.uncommitted_bytes_max;
   result.unapplied_bytes_max = config_.unapplied_bytes_max;

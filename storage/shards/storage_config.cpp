@@ -124,6 +124,11 @@ std::vector<config_key> store_keys() {
   constexpr auto key = config_section<c>{"storage"};
   return {
     key(
+      "group_commit_delay", &c::group_commit_delay, {0ms, 100ms},
+      "Longest time that a write waits for the commit of earlier writes to its shard, so that "
+      "it shares its syncs and messages with later ones. A lone write never waits. Longer saves "
+      "CPU time under load; 0 gives the lowest latency between distant nodes."),
+    key(
       "apply_interval", &c::apply_interval, {0ms, 10s},
       "Time that committed writes wait in memory until they are written to RocksDB together. "
       "They are in the log and visible to readers before that. Longer saves CPU time. It "

@@ -71,7 +71,8 @@ TEST_CASE("replication: what should happen under all faults does") {
   for (const auto* what :
        {"quorum writes", "weak writes", "lease reads", "master reads", "truncations",
         "replies found again", "messages lost", "histories judged", "given up", "refused",
-        "repeated: ok", "repeated: answered", "repeated: session_expired"})
+        "repeated: ok", "repeated: answered", "repeated: session_expired",
+        "writes gathered"})
     wanted.emplace_back(what);
   for (const auto& what : wanted)
     CHECK_MESSAGE(total[what] > 0, "never happened: ", what);

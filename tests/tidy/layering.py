@@ -42,7 +42,7 @@ LIBRARIES = [
     Rule("Boost.Context", r"boost/context/", (), ("apps/lab/world/virtual_engine.?pp",)),
     Rule("Boost.Container", r"boost/container/", (),  # Small vectors, on the path of each write.
          ("router/redis/commands/data_command.hpp", "router/redis/port/pipeline.hpp",
-          "storage/replica/majority.hpp")),
+          "storage/model/dedup.hpp", "storage/replica/majority.hpp")),
     Rule("Boost", r"boost/(?!context/|container/)|asio", SOCKETS),
     Rule("RocksDB", r"rocksdb/", ("*/rocksdb_*",)),
     Rule("Lua", r"(lua|lauxlib).*\.hp*$", ("*/lua_*",)),
@@ -56,7 +56,8 @@ LIBRARIES = [
     Rule("mimalloc", r"mimalloc", (), ("apps/node/run_node.cpp",)),
     Rule("liburing", r"liburing", (), ("actors/os/posix_write_ring.cpp",)),
     Rule("isa-l", r"isa-l", (), ("actors/base/bytes.cpp",)),
-    Rule("robin-map", r"tsl/", (), ("router/entities/entity_set.hpp", "storage/replica/row_table.hpp",)),
+    Rule("robin-map", r"tsl/", (),
+         ("router/entities/entity_set.hpp", "storage/replica/pending_requests.hpp")),
     Rule("toml++", r"toml\+\+/", (), ("actors/toml/reader.cpp",)),
     Rule("Abseil", r"absl/", (), ("router/jobs/time_zone_rules.hpp",)),
     Rule("CLI11", r"CLI/", (), ("apps/entry/command_line.cpp",)),

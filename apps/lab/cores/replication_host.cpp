@@ -30,6 +30,8 @@ replica_config config_of(const identity& who, const replication_options& options
   result.who = who;
   result.incarnation = incarnation{0};
   result.format_after = 500ms;
+  // Longer than most syncs and shorter than some, so that groups end in both ways.
+  result.group_delay_max = options.one_by_one ? 0ms : options.tiny_batches ? 20ms : 2ms;
   if (options.tiny_batches) {
     result.batch_bytes = 300;
     result.credit_bytes = 600;
@@ -231,7 +233,7 @@ void replication_host::crash(crash_kind how) {
   files_.reset();
   log_.reset();
   held_.clear();
-  saving_ = front_saved_ = syncing_ = sync_again_ = false;
+  saving_ = front_saved_ = syncing_ = sync_again_ = owes_sync_ = false;
   cut_ = 0;
   wake_at_ = time_point::max();
   paused_until_ = {};

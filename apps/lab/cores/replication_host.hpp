@@ -43,6 +43,7 @@ public:
     /// Called after each event of the core.
     std::function<void()> after_event;
     std::function<const replication_host&(replica_id)> host_of;
+    std::function<void(const std::string&)> count;
   };
 
   replication_host(
@@ -206,6 +207,7 @@ private:
   bool front_saved_ = false;
   bool syncing_ = false;
   bool sync_again_ = false;
+  bool owes_sync_ = false; // For records that were allowed to wait.
   std::uint64_t cut_ = 0;
   time_point wake_at_ = time_point::max();
 };

@@ -104,7 +104,12 @@ bool replication_host::change_log(const replica_output& out) {
   }
   if (out.install && !install_copy(*out.install))
     return false;
-  return (!out.truncate_after && out.append.empty()) || begin_sync();
+  owes_sync_ = owes_sync_ || out.truncate_after || !out.append.empty();
+  if (out.append_may_wait) {
+    in_.count("writes gathered");
+    return true;
+  }
+  return !std::exchange(owes_sync_, false) || begin_sync();
 }
 
 void replication_host::perform(replica_output out) {

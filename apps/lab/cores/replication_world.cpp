@@ -83,6 +83,7 @@ replication_host& replication_world::add_host(std::optional<founding> with) {
     nemesis_->after_event();
   };
   in.host_of = [this](replica_id x) -> const replication_host& { return host_of(x); };
+  in.count = [this](const std::string& what) { count(what); };
   auto who = identity{simulated_cluster, the_shard, replica_of(i)};
   hosts_.push_back(
     std::make_unique<replication_host>(std::move(in), who, node_of(i), options_));

@@ -5,10 +5,12 @@ troupe_test(RING unit
     formats_test.cpp
     freshness_test.cpp
     full_disk_test.cpp
+    group_commit_test.cpp
     log_tail_test.cpp
     master_test.cpp
     membership_test.cpp
     moves_test.cpp
+    pending_requests_test.cpp
     reads_test.cpp
     reluctance_test.cpp
     replica_wire_test.cpp
@@ -26,4 +28,5 @@ troupe_test(RING unit
 
 troupe_fuzzer(record_fuzz.cpp
   storage/model/record.cpp storage/model/record_bytes.cpp storage/model/shard_config.cpp
+  storage/model/record_buffer.cpp storage/model/record_view.cpp
   storage/replica/shipment_bytes.cpp)

@@ -75,3 +75,13 @@ TEST_CASE("shard_config: settings that break promises are refused") {
   long_lease.timing.lease = 2 * long_lease.timing.election_timeout;
   CHECK(validate(long_lease) == ec::invalid_config);
 }
+
+TEST_CASE("log_tail: the load of a record includes what its patches keep") {
+  auto log = tail_of(1);
+  auto write = write_record{};
+  write.effects = {{"k", row{}, space::keys, row_patch{1, 5'000, 20}}};
+  log.append(make_record(1, 2, write));
+  CHECK(log.load_after(lsn{0}) == log.bytes_after(lsn{0}) + 5'020);
+  log.truncate_after(lsn{1});
+  CHECK(log.load_after(lsn{0}) == log.bytes_after(lsn{0}));
+}

@@ -74,6 +74,11 @@ void check_shipment(const std::string& bytes) {
   expect(encode_shipment(*found) == bytes, bytes, "the message has other bytes again");
 }
 
+void check_bundle(const std::string& bytes) {
+  if (const auto found = decode_bundle(bytes))
+    expect(encode_bundle(*found) == bytes, bytes, "the bundle has other bytes again");
+}
+
 message shipment_of(std::vector<record_ptr> records) {
   const auto& first = records.front()->at;
   return {
@@ -98,6 +103,9 @@ int main(int count, char** arguments) {
   auto header = shipment;
   for (const auto& x : records)
     header.resize(header.size() - x->bytes.size());
+  auto messages = std::vector(2, shipment_of({records.front()}));
+  messages.front().body = troupe::storage::ship_ack{};
+  const auto bundle = encode_bundle(messages);
   return troupe::router::test::run_fuzzer(
     count, arguments, [&](troupe::random_source& random) {
       check_record(spoiled_record(*records[random.below(records.size())], random));
@@ -107,5 +115,8 @@ int main(int count, char** arguments) {
         bytes += random.chance(0.8) ? std::string{troupe::as_text(x->bytes)}
                                     : spoiled_record(*x, random);
       check_shipment(bytes);
+      bytes = bundle;
+      spoil(bytes, 0, random);
+      check_bundle(bytes);
     });
 }

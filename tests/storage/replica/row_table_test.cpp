@@ -101,15 +101,6 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(
-  row_table_fixture, "row_table: a request is known until the store has it") {
-  auto x = add(make_write(1, 1));
-  auto request = std::get<write_record>(x->payload()).request;
-  CHECK(rows.pending(request) == lsn{1});
-  apply(x);
-  CHECK(rows.pending(request) == lsn{0});
-}
-
-TEST_CASE_FIXTURE(
   row_table_fixture, "row_table: the store is asked for a row only once") {
   apply(make_write(1, 1, "k", "v"));
   CHECK(!in_memory("k"));

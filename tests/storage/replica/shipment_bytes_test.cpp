@@ -1,5 +1,6 @@
 #include "storage/model/record_bytes.hpp"
 #include "storage/replica/shipment_bytes.hpp"
+#include "storage/replica/stream_bundles.hpp"
 #include "tests/storage/model/records.hpp"
 
 #include <limits>
@@ -104,6 +105,35 @@ TEST_CASE("shipment: cut and changed bytes are refused") {
   later[0] = 2;
   CHECK(
     sentence_of(decode_shipment(later).error()).find("format is 2") != std::string::npos);
+}
+
+TEST_CASE("shipment: a bundle comes back as it was, and only whole messages of it") {
+  auto sent = std::vector{shipped({}, {1, 1}), shipped({}, {}), shipped({}, {})};
+  sent[1].body = ship_ack{lsn{3}, lsn{2}, 1'000, true};
+  const auto bytes = encode_bundle(sent);
+  REQUIRE(decode_bundle(bytes));
+  CHECK(*decode_bundle(bytes) == sent);
+  auto accepted = std::size_t{0};
+  for (std::size_t size = 0; size < bytes.size(); ++size)
+    accepted += decode_bundle(std::string_view{bytes}.substr(0, size)) ? 1 : 0;
+  CHECK(accepted == sent.size());
+  sent[1].body = ship_ack{lsn_limit.next(), lsn{2}, 0};
+  CHECK(!decode_bundle(encode_bundle(sent)));
+}
+
+TEST_CASE("shipment: bundles are limited, and no acknowledgement waits for a large one") {
+  auto ack = shipped({}, {});
+  ack.body = ship_ack{};
+  const auto small = shipped({}, {1});
+  const auto large
+    = shipment_of({1, {}, {make_write(1, 1, "k", std::string(200'000, 'v'))}, {}});
+  const auto together = bundle_streams({ack, small, small});
+  CHECK(together.acks.messages.empty());
+  CHECK(together.ships.at(0).messages == std::vector{small, small, ack});
+  const auto apart = bundle_streams({large, small, ack, large});
+  CHECK(apart.acks.messages == std::vector{ack});
+  CHECK(apart.ships.at(0).messages == std::vector{large, small});
+  CHECK(apart.ships.at(1).messages == std::vector{large});
 }
 
 } // namespace troupe::storage

@@ -33,6 +33,12 @@ message some_beat(std::uint32_t shard) {
   return result;
 }
 
+message of_stream(std::uint32_t shard, message_body body) {
+  auto result = some_beat(shard);
+  result.body = std::move(body);
+  return result;
+}
+
 struct beat_bundler_fixture {
   troupe::test::deterministic_system system;
   troupe::test::test_context context{system};
@@ -103,6 +109,37 @@ TEST_CASE_FIXTURE(
   beat_bundler_fixture, "beat_bundler: each replica gets what is for it") {
   tell(peer, beat_bundle{{some_beat(1), some_beat(2), some_beat(1)}});
   CHECK(heard == std::vector{some_beat(1), some_beat(1)});
+}
+
+TEST_CASE_FIXTURE(
+  beat_bundler_fixture,
+  "beat_bundler: records and acknowledgements of a turn share one") {
+  tell(peer, ack_bundle{});
+  posts.clear();
+  const auto all
+    = std::vector{of_stream(1, ship{}), of_stream(2, ship{}), of_stream(3, ship_ack{})};
+  for (const auto& x : all)
+    caf::anon_send(bundler, node_beat{peer.id, x});
+  system.settle();
+  REQUIRE(posts.size() == 1);
+  CHECK(posts[0].content.get_as<ship_bundle>(0).messages == all);
+  tell(node_beat{peer.id, all[2]});
+  CHECK(posts.at(1).content.get_as<ack_bundle>(0).messages.size() == 1);
+  tell(peer, ship_bundle{all});
+  CHECK(heard == std::vector{all[0]});
+}
+
+TEST_CASE_FIXTURE(
+  beat_bundler_fixture, "beat_bundler: a peer that bundles only Beats gets shipments") {
+  tell(peer, beat_bundle{});
+  posts.clear();
+  tell(node_beat{peer.id, of_stream(1, ship{})});
+  tell(node_beat{peer.id, of_stream(1, ship_ack{})});
+  REQUIRE(posts.size() == 3);
+  CHECK(posts[0].content.get_as<ack_bundle>(0).messages.empty());
+  CHECK(posts[1].name == "shard/1");
+  CHECK(posts[1].content.match_elements<shipment>());
+  CHECK(posts[2].content.match_elements<message>());
 }
 
 } // namespace troupe::storage

@@ -34,7 +34,7 @@ struct lone_replica {
   std::vector<cluster::post> posts;
   replica_actor replica;
 
-  explicit lone_replica(const replica_limits& limits = {}) {
+  explicit lone_replica(const replica_limits& limits = {}, replica_config config = {}) {
     REQUIRE(!disk.make_directory("node"));
     log = open_log(disk);
     REQUIRE(!create_replica(
@@ -51,7 +51,6 @@ struct lone_replica {
     environment.links = system.spawn(make_post_log, &posts);
     environment.log_writer = system.spawn(make_idle_log_writer, &jobs);
     environment.applier = system.spawn(make_idle_applier, &applies);
-    auto config = replica_config{};
     config.who = replica_number(1);
     replica = system.spawn(make_replica, environment, limits, config, std::move(*opened));
     system.settle();
@@ -307,6 +306,22 @@ TEST_CASE("replica_actor: a request waits no longer than it says, or than allowe
   CHECK(sink->find(2) == nullptr);
   it.system.advance(200ms);
   CHECK(sink->find(2) != nullptr);
+}
+
+TEST_CASE("replica_actor: writes that wait for a commit become one job of the log") {
+  auto config = replica_config{};
+  config.group_delay_max = 2ms;
+  auto it = lone_replica{{}, config};
+  it.rule();
+  it.jobs.clear();
+  for (std::uint64_t i = 1; i <= 4; ++i)
+    (void)it.ask({write_of(i, "put k v")});
+  REQUIRE(it.jobs.size() == 1);
+  SUBCASE("when their time is over") { it.system.advance(2ms); }
+  SUBCASE("before the new epoch is saved") { it.hear(3, 3, stale{}); }
+  REQUIRE(it.jobs.size() >= 2);
+  CHECK(it.jobs[1].append.size() == 3);
+  CHECK(!it.jobs[1].save);
 }
 
 } // namespace troupe::storage::test

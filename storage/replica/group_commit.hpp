@@ -1,0 +1,25 @@
+/// Lets writes share the syncs and messages that commit them.
+///
+/// This file owns `group` of `mastership`.
+///
+/// A record is *released* when it may go to the disk and to the slaves. While released records
+/// are not committed, a master gathers new ones, and then releases them together. So a lone
+/// write never waits, and under load a sync on each replica serves many. No record waits for
+/// longer than `replica_config::group_delay_max`.
+/// Source: Nagle's algorithm (RFC 896), with the commit as acknowledgement.
+#pragma once
+
+#include "storage/replica/state.hpp"
+
+namespace troupe::storage {
+
+/// The newest record need not wait for a commit, so it is released at the end of the event.
+/// @pre this replica is the master.
+void release_soon(turn& t);
+
+/// Releases the gathered records if it is time, or else lets the host keep them from the disk.
+/// Called at the end of each event, before records are shipped.
+/// @pre this replica is the master.
+void release_group(turn& t);
+
+} // namespace troupe::storage

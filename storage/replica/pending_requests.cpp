@@ -1,0 +1,52 @@
+#include "storage/replica/pending_requests.hpp"
+
+#include <algorithm>
+#include <cstring>
+#include <iterator>
+
+namespace troupe::storage {
+
+// Connections are numbered in order, so they spread well by themselves. The end of a node's id
+// is random.
+std::size_t pending_requests::client_hash::operator()(const client_id& x) const {
+  const auto& node = x.node.value().value();
+  auto end = std::size_t{0};
+  std::memcpy(&end, node.data() + node.size() - sizeof(end), sizeof(end));
+  return end + static_cast<std::size_t>(x.connection);
+}
+
+void pending_requests::add(const request_id& request, lsn seq) {
+  auto& all = clients_[request.client];
+  if (all.empty()) {
+    constexpr auto usual_count = std::size_t{16};
+    all.reserve(usual_count);
+  }
+  if (all.empty() || all.back().number < request.number)
+    all.push_back({request.number, seq});
+  else
+    all.insert(
+      std::ranges::lower_bound(all, request.number, {}, &entry::number),
+      {request.number, seq});
+}
+
+lsn pending_requests::find(const request_id& request) const {
+  const auto client = clients_.find(request.client);
+  if (client == clients_.end() || client->second.back().number < request.number)
+    return lsn{0};
+  const auto found
+    = std::ranges::lower_bound(client->second, request.number, {}, &entry::number);
+  return found->number == request.number ? found->seq : lsn{0};
+}
+
+void pending_requests::stored(lsn last) {
+  for (auto i = clients_.begin(); i != clients_.end();) {
+    std::erase_if(i.value(), [last](const entry& x) { return x.seq <= last; });
+    i = i->second.empty() ? clients_.erase(i) : std::next(i);
+  }
+  // This loop visits all buckets, also those that a burst of clients has left.
+  constexpr auto buckets_kept = std::size_t{1'024};
+  if (clients_.bucket_count() > buckets_kept + 8 * clients_.size())
+    clients_.rehash(0);
+}
+
+} // namespace troupe::storage

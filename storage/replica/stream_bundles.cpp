@@ -1,0 +1,49 @@
+#include "storage/replica/stream_bundles.hpp"
+
+#include <utility>
+#include <variant>
+
+namespace troupe::storage {
+
+namespace {
+
+/// So many bytes of records delay an acknowledgement by less than a message of its own costs.
+constexpr auto bytes_before_acks_max = std::size_t{32} << 10;
+
+std::size_t shipped_bytes(const message& x) {
+  auto result = std::size_t{0};
+  if (const auto* body = std::get_if<ship>(&x.body))
+    for (const auto& each : body->records)
+      result += bytes_of(*each);
+  return result;
+}
+
+} // namespace
+
+bool is_of_stream(const message& x) {
+  return std::holds_alternative<ship>(x.body) || std::holds_alternative<ship_ack>(x.body);
+}
+
+stream_bundles bundle_streams(std::vector<message> messages) {
+  auto result = stream_bundles{};
+  auto last_bytes = std::size_t{0};
+  for (auto& x : messages) {
+    if (std::holds_alternative<ship_ack>(x.body)) {
+      result.acks.messages.push_back(std::move(x));
+      continue;
+    }
+    const auto bytes = shipped_bytes(x);
+    if (result.ships.empty() || last_bytes + bytes > ship_bundle_bytes_max) {
+      result.ships.emplace_back();
+      last_bytes = 0;
+    }
+    last_bytes += bytes;
+    result.ships.back().messages.push_back(std::move(x));
+  }
+  if (result.ships.size() == 1 && last_bytes <= bytes_before_acks_max)
+    for (auto& x : std::exchange(result.acks.messages, {}))
+      result.ships.back().messages.push_back(std::move(x));
+  return result;
+}
+
+} // namespace troupe::storage

@@ -1,0 +1,93 @@
+// When a master lets writes wait for others.
+
+#include "tests/storage/replica/replica_fixture.hpp"
+
+#include <doctest/doctest.h>
+
+namespace troupe::storage::test {
+
+namespace {
+
+/// Replica 2 is subscribed. Record 4 is a write that is on its way to it.
+struct gathering_master : replica_fixture {
+  static replica_config settings() {
+    auto result = self();
+    result.group_delay_max = 2ms;
+    result.batch_bytes = 1'000;
+    return result;
+  }
+
+  gathering_master() : replica_fixture{0, settings()} {
+    rule();
+    hear(
+      2, 2,
+      subscribe{8, end_of(*this), {{epoch{1}, lsn{1}}, {epoch{2}, lsn{3}}}, 1'000'000});
+    out = core.write(some_write(1), now);
+  }
+
+  /// Returns how many records the last output lets go.
+  std::size_t released_count() const {
+    const auto ships = sent<ship>();
+    CHECK(ships.empty() == out.append_may_wait);
+    return ships.empty() ? 0 : ships.at(0).records.size();
+  }
+};
+
+} // namespace
+
+TEST_CASE_FIXTURE(gathering_master, "group_commit: a lone write does not wait") {
+  CHECK(released_count() == 1);
+  sync();
+  acked(2, 4);
+  out = core.write(some_write(2), now);
+  CHECK(released_count() == 1);
+}
+
+TEST_CASE_FIXTURE(gathering_master, "group_commit: writes wait for the commit before") {
+  for (std::uint64_t i = 2; i <= 4; ++i) {
+    out = core.write(some_write(i), now);
+    CHECK(released_count() == 0);
+  }
+  out = core.synced_to(0, lsn{4}, now);
+  CHECK(released_count() == 0);
+  acked(2, 4);
+  CHECK(released_count() == 3);
+}
+
+TEST_CASE_FIXTURE(gathering_master, "group_commit: no write waits longer than allowed") {
+  out = core.write(some_write(2), now);
+  const auto due = now + 2ms;
+  now += 1ms;
+  out = core.write(some_write(3), now);
+  CHECK(out.wake_at == due);
+  now = due;
+  tick();
+  CHECK(released_count() == 2);
+  CHECK(out.wake_at > due + 2ms);
+}
+
+TEST_CASE_FIXTURE(
+  gathering_master, "group_commit: a write that needs no commit goes on") {
+  out = core.write(some_write(2), now);
+  auto weak = some_write(3);
+  weak.mode = ack_mode::async;
+  out = core.write(weak, now);
+  CHECK(released_count() == 2);
+}
+
+TEST_CASE_FIXTURE(gathering_master, "group_commit: a full batch goes on") {
+  auto large = some_write(2);
+  large.what
+    = conditional_write{{}, {{"k", row{1, 0, 0, std::string(1'000, 'v')}}}, "", ""};
+  out = core.write(large, now);
+  CHECK(released_count() == 1);
+}
+
+TEST_CASE_FIXTURE(gathering_master, "group_commit: nothing waits after the mastership") {
+  out = core.write(some_write(2), now);
+  REQUIRE(out.append_may_wait);
+  hear(3, 3, stale{});
+  CHECK(!out.append_may_wait);
+}
+
+} // namespace troupe::storage::test
