@@ -8,6 +8,7 @@ troupe_library(NAME storage_shards
     log_io.cpp
     log_round.cpp
     log_workers_actor.cpp
+    load_bundler_actor.cpp
     log_writer_actor.cpp
     open_replica.cpp
     outbox_actor.cpp

@@ -215,7 +215,7 @@ void replica_shell::perform(replica_output& out) {
     fetch(*out.fetch);
   if (!out.loads.empty())
     self_->send(
-      environment_.loader,
+      environment_.loads ? environment_.loads : load_taker{environment_.loader},
       load_job{rows_, std::move(out.loads), caf::actor_cast<replica_actor>(self_)});
   for (auto& x : out.cold_reads)
     self_->send(

@@ -65,6 +65,7 @@ struct replica_environment {
   log_writer_actor log_writer;
   applier_actor applier;
   row_loader_actor loader;
+  load_taker loads;                ///< If null, `loader` gets the loads as well.
   scrubber_actor scrubber;         ///< May be null.
   copy_source_actor copies;        ///< May be null.
   copy_fetcher_actor fetcher;      ///< If null, no copy of another replica ever arrives.

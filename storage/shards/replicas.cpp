@@ -2,6 +2,7 @@
 #include "actors/engine/supervisor_config.hpp"
 #include "storage/catalog/evaluator.hpp"
 #include "storage/catalog/genesis.hpp"
+#include "storage/shards/load_bundler_actor.hpp"
 #include "storage/shards/shards_actor.hpp"
 #include "storage/store/directory.hpp"
 
@@ -144,6 +145,11 @@ void shards_state::start_replica(const identity& who, opened_replica opened) {
     feed_ = caf::actor_cast<caf::strong_actor_ptr>(feed);
   }
   auto* home = actors::home_for_data(in_.loops, shard.value());
+  auto& bundler = load_bundlers_[home];
+  if (!bundler)
+    bundler = watched(
+      actors::spawn_at(home, self_->system(), make_load_bundler, in_.context, loaders_));
+  environment.loads = bundler;
   const auto reader = std::make_shared<replica_reader>(home);
   environment.reader = reader;
   reconciler_->opened({shard, who.replica}, opened.found.damage.has_value());

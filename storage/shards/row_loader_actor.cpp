@@ -4,6 +4,7 @@
 #include "storage/replica/slave_reads.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <cstddef>
 #include <iterator>
 #include <span>
@@ -17,6 +18,12 @@ namespace {
 /// Rows that are loaded at one time. A request is then tried again, because it may not need
 /// the others.
 constexpr auto load_bytes_max = std::size_t{16} << 20;
+
+/// A row that takes longer was not in the system's cache.
+constexpr auto cached_row_time_max = std::chrono::microseconds{60};
+
+/// One loader works on a bundle for at most so long.
+constexpr auto bundle_time_max = std::chrono::milliseconds{1};
 
 /// Reads the rows of the first loads in one call of the store, and removes these from `asked`.
 rows_found load_some(const store& from, std::span<row_load>& asked) {
@@ -51,18 +58,50 @@ void unless_damaged(
   }
 }
 
+void load_all(row_loader_actor::pointer self, load_job& x, std::span<row_load> rest) {
+  unless_damaged(self, x.to, [&] {
+    while (!rest.empty())
+      self->send(x.to, load_some(*x.from, rest));
+  });
+}
+
+void load_together(
+  row_loader_actor::pointer self, const actors::node_clock& clock, load_bundle& x) {
+  auto answers = std::vector<std::pair<replica_actor, rows_found>>{};
+  const auto begin = clock.now();
+  auto next = x.jobs.begin();
+  for (auto before = begin; next != x.jobs.end();) {
+    auto& job = *next++;
+    const auto load_count = static_cast<int>(job.asked.size());
+    unless_damaged(self, job.to, [&] {
+      auto rest = std::span{job.asked};
+      auto found = load_some(*job.from, rest);
+      if (rest.empty()) {
+        answers.emplace_back(job.to, std::move(found));
+        return;
+      }
+      self->send(job.to, std::move(found)); // It is large.
+      load_all(self, job, rest);
+    });
+    const auto now = clock.now();
+    const auto took = now - std::exchange(before, now);
+    if (took > load_count * cached_row_time_max || now - begin > bundle_time_max)
+      break;
+  }
+  for (auto i = std::size_t{0}; next != x.jobs.end(); ++i)
+    self->send(x.helpers->at(i % x.helpers->size()), std::move(*next++));
+  for (auto& [to, found] : answers)
+    self->send(to, std::move(found));
+}
+
 } // namespace
 
 row_loader_actor::behavior_type
 make_row_loader(row_loader_actor::pointer self, const actors::actor_context* context) {
   actors::install_defaults(self, context);
   return {
-    [self](load_job& x) {
-      unless_damaged(self, x.to, [&] {
-        for (auto rest = std::span{x.asked}; !rest.empty();)
-          self->send(x.to, load_some(*x.from, rest));
-      });
-    },
+    [self](load_job& x) { load_all(self, x, x.asked); },
+    [self, context](load_bundle& x) { load_together(self, *context->clock, x); },
     [self](const read_job& x) {
       unless_damaged(self, x.to, [&] {
         self->send(

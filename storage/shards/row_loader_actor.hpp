@@ -9,13 +9,27 @@
 #include "actors/engine/behavior.hpp"
 #include "storage/shards/store_messages.hpp"
 
+#include <memory>
+#include <vector>
+
 #include <caf/typed_event_based_actor.hpp>
 
 namespace troupe::storage {
 
+using load_taker = caf::typed_actor<caf::reacts_to<load_job>>;
+
+/// The jobs of all replicas of a loop in one turn.
+///
+/// To wake a thread costs as much as to read a row from the system's cache. So one loader takes
+/// them all, and answers at the end. If reading is slow, it passes the rest to the `helpers`.
+struct load_bundle {
+  std::vector<load_job> jobs;
+  std::shared_ptr<const std::vector<load_taker>> helpers; ///< May include the receiver.
+};
+
 using row_loader_actor = caf::typed_actor<
-  // Reads rows. Answers with `rows_found`.
-  caf::reacts_to<load_job>,
+  // Read rows. Answer with `rows_found`.
+  caf::reacts_to<load_job>, caf::reacts_to<load_bundle>,
   // Executes a `cold_read`. Answers with `read_answered`.
   caf::reacts_to<read_job>>;
 
@@ -25,3 +39,5 @@ row_loader_actor::behavior_type
 make_row_loader(row_loader_actor::pointer self, const actors::actor_context* context);
 
 } // namespace troupe::storage
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::load_bundle)

@@ -194,6 +194,7 @@ private:
   flusher_actor flusher_;
   applier_actor applier_;
   std::vector<row_loader_actor> loaders_;
+  std::map<caf::execution_unit*, load_taker> load_bundlers_; // One for each loop.
   log_writer_actor log_writer_;
   beat_bundler_actor beats_;
   outbox_actor outbox_;

@@ -16,3 +16,9 @@ TEST_CASE("sip_hash: gives the values of the paper's reference program") {
   CHECK(sip_hash(key, text.substr(0, 8)) == 0x93f5f5799a932462);
   CHECK(sip_hash(key, text) == 0xa129ca6149be45e5); // Appendix A.
 }
+
+// CPython hashes bytes with SipHash-1-3: PYTHONHASHSEED=0 python3 -c 'print(hash(b"troupe"))'
+TEST_CASE("sip_hash: with fewer rounds, it gives the values of CPython") {
+  CHECK(sip_hash_1_3({0, 0}, "troupe") == 0x698f1a2ede8e9c4f);
+  CHECK(sip_hash_1_3({0, 0}, "key:000000012345678") == 0x8cee97f872738f33);
+}

@@ -1,6 +1,7 @@
 troupe_test(RING unit
   SOURCES
     beat_bundles_test.cpp
+    direct_reads_test.cpp
     election_test.cpp
     formats_test.cpp
     freshness_test.cpp
@@ -15,6 +16,7 @@ troupe_test(RING unit
     reluctance_test.cpp
     replica_wire_test.cpp
     resync_test.cpp
+    row_index_test.cpp
     row_loads_test.cpp
     row_table_test.cpp
     scans_test.cpp

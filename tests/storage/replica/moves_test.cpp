@@ -1,3 +1,4 @@
+#include "storage/replica/direct_reads.hpp"
 #include "storage/replica/slave_reads.hpp"
 #include "tests/storage/replica/replica_fixture.hpp"
 
@@ -120,6 +121,36 @@ TEST_CASE_FIXTURE(
     REQUIRE(answers.size() == 3);
     CHECK(answers[1].status == answer_status::moved);
   }
+}
+
+TEST_CASE_FIXTURE(moving_master, "slot moves: direct reads end with the freeze") {
+  auto reader = replica_reader{nullptr};
+  const auto serves = [&](slot in) {
+    reader.publish(core.state(), {}, nullptr);
+    auto batch = read_batch{now, {}};
+    return direct_rows{batch, {&reader, in}, {}}.is_open();
+  };
+  CHECK(serves(moving_slots.last));
+  ask(slot_move_record{1, move_step::freeze, moving_slots});
+  CHECK(!serves(moving_slots.last));
+  settle();
+  CHECK(!serves(moving_slots.last));
+  reply_to(slot_move_record{1, move_step::drop, moving_slots});
+  CHECK(!serves(moving_slots.last));
+  CHECK(serves(moving_slots.last.next()));
+}
+
+TEST_CASE_FIXTURE(moving_master, "slot moves: a load from before the move is repeated") {
+  rows.cold = true;
+  out = core.read(some_read(read_level::lease), now);
+  const auto asked = out.loads.at(0);
+  reply_to(slot_move_record{1, move_step::freeze, moving_slots});
+  reply_to(slot_move_record{1, move_step::drop, moving_slots});
+  reply_to(slot_move_record{2, move_step::receive, moving_slots});
+  reply_to(slot_move_record{2, move_step::own, moving_slots, 0, 500});
+  out = core.rows_loaded({{asked, {row{1, 1, 0, "old"}}}}, now);
+  CHECK(!out.reads_taken);
+  CHECK(out.loads.size() == 1);
 }
 
 TEST_CASE_FIXTURE(moving_master, "slot moves: the new owner knows replies and versions") {

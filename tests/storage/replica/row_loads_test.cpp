@@ -1,5 +1,6 @@
 // Requests for rows that are only on disk.
 
+#include "storage/replica/grace_periods.hpp"
 #include "tests/storage/replica/data_samples.hpp"
 #include "tests/storage/replica/replica_fixture.hpp"
 
@@ -76,6 +77,71 @@ TEST_CASE_FIXTURE(cold_fixture, "row_loads: requests for a slot wait in their or
   out = core.confirm_reads(now);
   REQUIRE(find(2));
   CHECK(find(2)->reply == "ab");
+}
+
+TEST_CASE_FIXTURE(cold_fixture, "row_loads: a cold row is looked for and loaded once") {
+  rows.looks = 0;
+  out = core.read(read_of(1, "a b c"), now);
+  CHECK(rows.looks == 1);
+  loaded(out.loads.at(0), "x");
+  out = core.read(read_of(2, "a b c"), now);
+  CHECK(out.reads_taken);
+  CHECK(rows.looks == 1);
+}
+
+TEST_CASE_FIXTURE(
+  cold_fixture, "row_loads: while most keys are cold, few are looked for") {
+  auto number = std::uint16_t{0};
+  const auto looks_for_reads = [&](int count) {
+    rows.looks = 0;
+    for (; count > 0; --count) {
+      ++number;
+      out = core.read(read_of(number, "k", slot{number}), now);
+    }
+    return rows.looks;
+  };
+  CHECK(looks_for_reads(168) == 18);
+  rows.cold = false;
+  static_cast<void>(looks_for_reads(160));
+  CHECK(looks_for_reads(50) == 50);
+}
+
+TEST_CASE_FIXTURE(cold_fixture, "row_loads: a blind write does not use the store") {
+  rows.looks = 0;
+  out = core.write(some_write(1), now);
+  CHECK(out.append.size() == 1);
+  CHECK(rows.looks == 0);
+}
+
+TEST_CASE("row_loads: loaded rows last until the request ends, even without room") {
+  auto config = replica_fixture::self();
+  config.row_bytes_max = 0;
+  auto x = replica_fixture{0, config};
+  x.rule();
+  x.rows.cold = true;
+  auto read = x.some_read(read_level::lease);
+  read.what = command{"get a b"};
+  x.out = x.core.read(read, x.now);
+  for (const auto* value : {"x", "y"})
+    x.out = x.core.rows_loaded({{x.out.loads.at(0), {row{1, 0, 0, value}}}}, x.now);
+  x.out = x.core.confirm_reads(x.now);
+  CHECK(x.out.answers.at(0).reply == "x y");
+}
+
+TEST_CASE("row_loads: a master takes no request while a reader keeps too much memory") {
+  auto x = replica_fixture{};
+  x.rule();
+  auto& table = const_cast<row_table&>(x.core.state().master->rows);
+  {
+    const auto stalled = read_section{};
+    table.keep(
+      slot{1}, "k", row{1, 1, 0, std::string(row_table::retired_bytes_max, 'x')});
+    table.settle();
+    x.out = x.core.ask({x.some_write(1), x.some_read(read_level::lease)}, x.now);
+    CHECK(std::ranges::count(x.out.answers, answer_status::busy, &answer::status) == 2);
+  }
+  x.tick();
+  CHECK(x.core.write(x.some_write(1), x.now).append.size() == 1);
 }
 
 TEST_CASE_FIXTURE(cold_fixture, "row_loads: other slots do not wait") {

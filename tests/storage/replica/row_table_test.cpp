@@ -173,11 +173,7 @@ TEST_CASE_FIXTURE(
   write.effects = {field("familyid2"), end_of_family("familyid"), field("familyid3")};
   const auto again = add(make_record(1, 2, write));
   SUBCASE("before the store has them") {}
-  SUBCASE("afterwards") {
-    rows.stored(*again);
-    write.effects = {end_of_family("familyid")};
-    apply(make_record(1, 2, write));
-  }
+  SUBCASE("afterwards") { apply(again); }
   CHECK(!get(fields, "familyid1"));
   CHECK(!get(fields, "familyid2"));
   CHECK(get(fields, "familyid3"));

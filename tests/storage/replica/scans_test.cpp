@@ -144,6 +144,18 @@ TEST_CASE_FIXTURE(scanning_master, "scans: the loop copies no more than a page n
   CHECK(out.cold_reads.at(0).scan->unstored.size() == 4);
 }
 
+TEST_CASE_FIXTURE(scanning_master, "scans: the loop does not sort very many changes") {
+  auto x = some_write(++number);
+  x.in = slot{5};
+  std::get<conditional_write>(x.what).effects.assign(
+    scanned_changes_max + 1, {"k", std::nullopt, space::app});
+  out = core.write(std::move(x), now);
+  CHECK(page_of(slot{0}, {}).next == scan_place{slot{5}});
+  out = core.read(
+    {ticket{999}, read_level::lease, slot{5}, {}, to_command({}), 0, now + 5s}, now);
+  CHECK(out.answers.at(0).status == answer_status::busy);
+}
+
 TEST_CASE_FIXTURE(scanning_master, "scans: too many at once are refused") {
   auto last = answer{};
   for (std::size_t i = 0; i < scans_at_once_max; ++i)

@@ -19,6 +19,7 @@ troupe_test(RING actor
     copy_actors_test.cpp
     log_writer_actor_test.cpp
     replica_actor_test.cpp
+    row_loader_actor_test.cpp
     scrubber_actor_test.cpp
     shard_actor_test.cpp
     shard_fixture.cpp
