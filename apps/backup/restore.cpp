@@ -4,6 +4,7 @@
 // one shard after the other, and compares each of its slots with the backup
 // (router/backups/slot_restore.hpp). Then it writes the settings, waits until the calls from
 // before it have ended, and opens the shards.
+#include "actors/base/random.hpp"
 #include "actors/os/system_error.hpp"
 #include "actors/parts/readable.hpp"
 #include "apps/backup/files.hpp"
@@ -350,6 +351,10 @@ private:
     const auto slots = storage::slots_of_copy(copy_path_);
     if (!slots)
       return slots.error();
+    const auto format = storage::format_of_copy(copy_path_);
+    if (!format)
+      return format.error();
+    format_ = *format;
     if (!had_data_) {
       const auto is_used = has_data(copy_path_);
       if (!is_used)
@@ -386,7 +391,12 @@ private:
     const auto replies_until = storage::to_wall_ms(time_of_day() + reply_lifetime);
     for (const auto in : slots) {
       const auto count = router::restore_slot(
-        {in, &rows, &present, replies_until},
+        {.in = in,
+         .backup = &rows,
+         .present = &present,
+         .replies_expire_at_ms = replies_until,
+         .format = format_,
+         .hash_seed = hash_seed_},
         [&](const std::vector<storage::effect>& x) { return to.add(in, x); });
       if (auto why = count ? to.pulse() : count.error())
         return why;
@@ -421,6 +431,8 @@ private:
   std::string copy_path_;
   std::size_t slot_count_ = 0; // Of the shards that were restored.
   std::size_t row_count_ = 0;
+  std::uint32_t format_ = 1; // Of the shard that is being restored.
+  std::uint64_t hash_seed_ = entropy_seed();
   bool had_data_ = false;   // When the shards closed.
   duration longest_call_{}; // Of the messages and jobs that were under way then.
 };

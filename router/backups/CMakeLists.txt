@@ -7,4 +7,4 @@ troupe_library(NAME router_backups LEVEL 1
     cut_questions.cpp
     entries_wire.cpp
     restore_questions.cpp
-  DEPS troupe::router_entities)
+  DEPS troupe::router_entities troupe::router_redis_commands)

@@ -2,6 +2,8 @@
 
 #include "router/entities/outbox_keys.hpp"
 #include "router/entities/outgoing_message.hpp"
+#include "router/redis/commands/stored_hash.hpp"
+#include "router/redis/commands/string_evaluator.hpp"
 #include "storage/model/families.hpp"
 #include "storage/shards/restore_gate.hpp"
 
@@ -92,15 +94,23 @@ private:
     return rows.get({what_->in, space::fields}, storage::last_family_key);
   }
 
-  /// The families of the backup follow the last one of the slot, without gaps.
+  [[nodiscard]] bool becomes_family(space in, const row& x) const {
+    return in == space::keys && x.type == small_hash_row
+           && what_->format < small_hashes_format;
+  }
+
+  /// The families of the backup follow the last one of the slot, without gaps. Then come those
+  /// that small hashes become.
   void number_families() {
     if (const auto last = last_family_of(*what_->present))
       last_family_ = read_big_endian(last->bytes);
-    if (!last_family_of(*what_->backup))
+    if (!last_family_of(*what_->backup) && what_->format >= small_hashes_format)
       return;
     scan(*what_->backup, space::keys, [&](std::string_view, const row& value) {
       if (const auto id = storage::family_of(value); !id.empty())
         restored_.push_back(read_big_endian(id));
+      else if (becomes_family(space::keys, value))
+        ++converted_count_;
     });
     std::ranges::sort(restored_);
   }
@@ -179,6 +189,8 @@ private:
 
   void copy_rows(space in) {
     scan(*what_->backup, in, [&](std::string_view key, const row& value) {
+      if (becomes_family(in, value))
+        return copy_as_family(key, value);
       auto change = storage::effect{std::string{key}, value, in};
       const auto is_family = in == space::fields
                              || (in == space::keys && !storage::family_of(value).empty());
@@ -205,6 +217,13 @@ private:
     });
   }
 
+  void copy_as_family(std::string_view key, const row& small) {
+    const auto id = family_id(last_family_ + restored_.size() + ++converted_);
+    ++row_count_;
+    for (auto& x : as_family(key, small, id, what_->hash_seed))
+      add(std::move(x), true);
+  }
+
   void add(storage::effect x, bool has_new_family) {
     const auto bytes
       = effect_bytes + x.key.size() + (x.value ? x.value->bytes.size() : 0);
@@ -216,7 +235,8 @@ private:
     if (has_new_family && !std::exchange(has_last_, true))
       next_.push_back(
         {std::string{storage::last_family_key},
-         row{0, 0, 0, family_id(last_family_ + restored_.size())}, space::fields});
+         row{0, 0, 0, family_id(last_family_ + restored_.size() + converted_count_)},
+         space::fields});
   }
 
   void flush() {
@@ -231,6 +251,8 @@ private:
   const restore_writer* write_;
   std::vector<std::uint64_t> restored_;       // The families of the backup, ascending.
   std::uint64_t last_family_ = 0;             // Of the slot, before the restore.
+  std::uint64_t converted_count_ = 0;         // Small hashes that become families,
+  std::uint64_t converted_ = 0;               // and those that have.
   std::vector<message_order> message_orders_; // Of the backup, ascending.
   std::vector<storage::effect> next_;
   std::size_t bytes_ = 0; // Of `next_`.

@@ -3,7 +3,8 @@
 /// A value of the backup replaces the cluster's value of the same name as a whole, and all other
 /// values stay. Three kinds of values have several rows:
 ///
-/// - A hash gets a family that the slot has never had. The family that it replaces ends.
+/// - A hash gets a family that the slot has never had. The family that it replaces ends. A small
+///   hash stays one row, if the format level of the shard allows that.
 /// - An entity loses the rows, replies and unsent messages that the backup does not have.
 /// - A job loses the unsent messages that the backup does not have.
 ///
@@ -36,6 +37,9 @@ struct slot_restore {
   std::uint64_t replies_expire_at_ms = 0;
 
   std::size_t write_bytes_max = std::size_t{256} << 10; ///< A single row may be larger.
+
+  std::uint32_t format = storage::newest_format; ///< The shard has at least this level.
+  std::uint64_t hash_seed = 0; ///< For small hashes that become families.
 };
 
 /// Returns how many rows of the backup it has passed to `write`.

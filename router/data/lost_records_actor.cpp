@@ -88,7 +88,7 @@ void lost_records_state::go_on() {
     if (auto why = read_more())
       return end(std::move(why));
   }
-  now_->versions.clear();
+  now_->rows.clear();
   if (now_->records.back()->is_write())
     read_versions();
   else
@@ -120,13 +120,13 @@ error lost_records_state::read_more() {
 void lost_records_state::read_versions() {
   const auto& record = std::get<write_record>(now_->records.back()->payload());
   const auto rows = lost_replay::rows_of(record);
-  if (now_->versions.size() == rows.size())
+  if (now_->rows.size() == rows.size())
     return write();
-  const auto& next = rows[now_->versions.size()];
+  const auto& next = rows[now_->rows.size()];
   auto request = data_read_request{};
   request.in = next.in.slot;
   request.keys = {next.key};
-  request.what = row_fetch{next.in.space, true};
+  request.what = row_fetch{next.in.space, !lost_replay::needs_bytes(record)};
   request.time_left = replay_deadline;
   ask_data(self_, data_, std::move(request), [this](expected<data_reply> reply) {
     if (!reply)
@@ -134,15 +134,14 @@ void lost_records_state::read_versions() {
     const auto found = decode_rows(reply->reply);
     if (!found || found->size() != 1)
       return end(fail(ec::malformed, "the versions of rows are malformed"));
-    const auto& row = found->front();
-    now_->versions.push_back(row ? std::optional{row->version} : std::nullopt);
+    now_->rows.push_back(found->front());
     read_versions();
   });
 }
 
 void lost_records_state::write() {
   const auto& record = std::get<write_record>(now_->records.back()->payload());
-  auto what = now_->core.again(record, now_->records.back()->at.seq, now_->versions);
+  auto what = now_->core.again(record, now_->records.back()->at.seq, now_->rows);
   if (!what) {
     ++now_->result.changed;
     return finish_record(false, {});

@@ -88,7 +88,7 @@ private:
     lsn next;  // Behind them.
     shard_id shard;
     lost_replayed result;
-    std::vector<std::optional<std::uint64_t>> versions; // Of the rows of the next record.
+    std::vector<std::optional<storage::row>> rows; // Of the next record, as they are now.
   };
 
   void go_on();

@@ -13,6 +13,8 @@
 #include <string_view>
 #include <utility>
 
+#include <fmt/format.h>
+
 namespace troupe::router {
 
 namespace {
@@ -76,9 +78,13 @@ void add_lost_rows(const storage::record& x, wire::LostRange& out) {
     row.set_lsn(x.at.seq.value());
     row.set_space(std::string{name_of(e.space)});
     row.set_key(printable(e.key));
-    if (e.value)
-      row.set_value(
-        printable(std::string_view{e.value->bytes}.substr(0, shown_value_bytes)));
+    if (!e.value)
+      continue;
+    auto value = printable(std::string_view{e.value->bytes}.substr(0, shown_value_bytes));
+    if (e.patch)
+      value = fmt::format(
+        "({} bytes stay){}({} bytes stay)", e.patch->front, value, e.patch->back);
+    row.set_value(std::move(value));
   }
 }
 

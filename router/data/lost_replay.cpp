@@ -1,8 +1,10 @@
 #include "router/data/lost_replay.hpp"
 
 #include "storage/model/families.hpp"
+#include "storage/model/patch.hpp"
 
-#include <cstddef>
+#include <algorithm>
+#include <utility>
 
 namespace troupe::router {
 
@@ -16,29 +18,42 @@ std::vector<row_place> lost_replay::rows_of(const write_record& x) {
   return result;
 }
 
+bool lost_replay::needs_bytes(const write_record& x) {
+  return std::ranges::any_of(
+    x.effects, [](const effect& e) { return e.patch.has_value(); });
+}
+
 std::optional<conditional_write> lost_replay::again(
-  const write_record& x, lsn at,
-  const std::vector<std::optional<std::uint64_t>>& versions) const {
+  const write_record& x, lsn at, const std::vector<std::optional<row>>& found) const {
   auto result = conditional_write{};
-  const auto rows = rows_of(x);
   // The versions in the record show the version base of its slot. A record that only deletes
   // has none; then rows of a slot that has moved count as changed.
   auto unchanged_max = common_.value();
   for (const auto& e : x.effects)
     if (e.value && e.value->version >= at.value())
       unchanged_max = e.value->version - at.value() + common_.value();
-  for (std::size_t i = 0; i < rows.size(); ++i) {
-    auto condition = precondition{rows[i].key, is_absent{}, rows[i].in.space};
-    if (versions[i]) {
-      const auto own = own_.find(rows[i]);
-      const auto is_own = own != own_.end() && own->second == *versions[i];
-      if (*versions[i] > unchanged_max && !is_own)
-        return std::nullopt;
-      condition.what = has_version{*versions[i]};
-    }
-    result.when.push_back(std::move(condition));
-  }
   result.effects = x.effects;
+  auto next = found.begin();
+  for (auto& e : result.effects) {
+    if (ends_family(e))
+      continue;
+    auto present = *next++;
+    auto& condition = result.when.emplace_back(precondition{e.key, is_absent{}, e.space});
+    if (present) {
+      condition.what = has_version{present->version};
+      const auto own = own_.find({{x.in, e.space}, e.key});
+      if (own != own_.end() && own->second.now == present->version)
+        present->version = own->second.lost; // Which a patch names.
+      else if (present->version > unchanged_max)
+        return std::nullopt;
+    }
+    if (!e.patch)
+      continue;
+    if (!present || !apply_patch(e, *present))
+      return std::nullopt;
+    e.value = std::move(present);
+    e.patch.reset();
+  }
   result.reply = "written";
   result.refusal = "changed";
   return result;
@@ -47,7 +62,7 @@ std::optional<conditional_write> lost_replay::again(
 void lost_replay::written(const write_record& x, std::uint64_t version) {
   for (const auto& e : x.effects)
     if (e.value)
-      own_.insert_or_assign({{x.in, e.space}, e.key}, version);
+      own_.insert_or_assign({{x.in, e.space}, e.key}, own_row{e.value->version, version});
 }
 
 } // namespace troupe::router

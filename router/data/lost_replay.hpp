@@ -4,7 +4,8 @@
 /// rows show that: a row that was last written by a record which all replicas have is as old as
 /// that record. If one row of a record has changed, the whole record is left out, because its
 /// rows may depend on each other. A row that does not exist counts as unchanged, although it
-/// may have been deleted since.
+/// may have been deleted since. A patch is written as a whole row, and only if the row that it was
+/// made for is there.
 ///
 /// Does no I/O and is not thread-safe.
 #pragma once
@@ -28,19 +29,28 @@ public:
   [[nodiscard]] static std::vector<storage::row_place>
   rows_of(const storage::write_record& x);
 
+  /// Whether `again` needs the bytes of the rows, too.
+  [[nodiscard]] static bool needs_bytes(const storage::write_record& x);
+
   /// Returns the lost write `x`, ready to be sent again, or none if one of its rows has
-  /// changed since. `at` is the LSN of the lost write. `versions` are the present ones of
-  /// `rows_of(x)`, none for rows that do not exist.
+  /// changed since. `at` is the LSN of the lost write. `found` are the present `rows_of(x)`,
+  /// none for those that do not exist. Only rows with a patch need their bytes.
   [[nodiscard]] std::optional<storage::conditional_write> again(
     const storage::write_record& x, lsn at,
-    const std::vector<std::optional<std::uint64_t>>& versions) const;
+    const std::vector<std::optional<storage::row>>& found) const;
 
   /// The record was written again, with this version. Later ones may change the same rows.
   void written(const storage::write_record& x, std::uint64_t version);
 
 private:
+  /// The versions of a row that was written again.
+  struct own_row {
+    std::uint64_t lost = 0;
+    std::uint64_t now = 0;
+  };
+
   lsn common_;
-  std::map<storage::row_place, std::uint64_t> own_; // Versions that it has written.
+  std::map<storage::row_place, own_row> own_;
 };
 
 } // namespace troupe::router

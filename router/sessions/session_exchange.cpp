@@ -20,6 +20,9 @@ namespace {
 using namespace std::chrono_literals;
 namespace fields = troupe_session;
 
+// The version of an attribute is that of its own row.
+static_assert(fields::times_field == versioned_hash_field);
+
 // Long enough for an election.
 constexpr auto step_deadline = duration{5s};
 
@@ -131,14 +134,15 @@ void session_exchange::create_session() {
 }
 
 void session_exchange::clear_key() {
-  if (owner_ && !is_hash(*owner_))
+  if (owner_ && !is_hash(storage::ref_to(*owner_)))
     return in_.respond(refused(409, "the key of this session holds something else"));
   if (!owner_)
     return begin_again();
   auto change = storage::conditional_write{};
   change.when = {{order_.key, storage::has_version{owner_->version}}};
-  change.effects
-    = {{order_.key, std::nullopt}, storage::end_of_family(storage::family_of(*owner_))};
+  change.effects = {{order_.key, std::nullopt}};
+  if (const auto family = storage::family_of(*owner_); !family.empty())
+    change.effects.push_back(storage::end_of_family(family));
   auto request = data_write_request{};
   request.what = std::move(change);
   write(
@@ -170,6 +174,7 @@ void session_exchange::renew_session() {
   const auto key = part_of(fields::times_field);
   change.when = {unchanged(key, times_row_)};
   change.effects = {effect_on(key, times_row_, fields::to_text(times_))};
+  change.owner = order_.key;
   change.reply = integer_reply(1);
   change.refusal = integer_reply(0);
   auto request = data_write_request{};
@@ -213,10 +218,11 @@ void session_exchange::replace_attribute(const storage::row& present) {
   const auto field = fields::field_of(order_.attribute);
   const auto key = part_of(field);
   auto change = storage::conditional_write{};
-  // The row of the key changes when fields come or go, so `:version` still exists. Others
-  // may change its value meanwhile, because they change other attributes.
+  // The bytes of the key's row change when fields come or go, so `:version` still exists.
+  // Others may change its value meanwhile, because they change other attributes.
   change.when
-    = {unchanged(key, present), {order_.key, storage::has_version{owner_->version}}};
+    = {unchanged(key, present), {order_.key, storage::has_bytes{owner_->bytes}}};
+  change.owner = order_.key;
   change.effects = {effect_on(key, present, order_.value)};
   if (version_row_)
     change.effects.push_back(effect_on(
@@ -359,6 +365,7 @@ void session_exchange::change_version(const next& then) {
   change.when = {unchanged(key, *version_row_)};
   change.effects = {
     effect_on(key, *version_row_, version_after(*version_row_, fields::version_field))};
+  change.owner = order_.key;
   auto request = data_write_request{};
   request.what = std::move(change);
   // If it is refused, the version has changed already, or the session has ended.

@@ -86,8 +86,11 @@ std::optional<std::uint64_t> number_in(const std::optional<std::string>& text) {
 bool read_hash(
   const stored_hash& hash, const std::vector<std::string>& names, web_session& out) {
   const auto is_spring = out.form == session_form::spring;
+  const auto text = [&hash](std::string_view field) {
+    return std::optional<std::string>{hash.find(field)};
+  };
   const auto value = [&](const std::string& field) {
-    const auto found = hash.find(field);
+    const auto found = text(field);
     return found ? java_value(*found) : std::nullopt;
   };
   out.user = first_value(names, [&](const std::string& name) {
@@ -99,7 +102,7 @@ bool read_hash(
   }
   if (out.user.empty())
     out.user = hash.find(troupe_session::user_field).value_or("");
-  const auto times = troupe_session::parse_times(hash.find(troupe_session::times_field));
+  const auto times = troupe_session::parse_times(text(troupe_session::times_field));
   if (times)
     out.created_ms = times->created_ms;
   return times.has_value();

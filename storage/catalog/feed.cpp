@@ -3,6 +3,7 @@
 #include "actors/base/assert.hpp"
 #include "storage/catalog/placement.hpp"
 #include "storage/catalog/rows.hpp"
+#include "storage/model/patch.hpp"
 
 #include <algorithm>
 #include <string_view>
@@ -62,6 +63,12 @@ void catalog_feed::take_in(const record& x) {
     if (!key)
       continue;
     changed_at_ = written;
+    if (e.patch) {
+      auto& old = entries_.at(std::string{*key});
+      const auto [front, between, back] = patched_pieces(e, old.value);
+      old = entry{written, std::string{front}.append(between).append(back)};
+      continue;
+    }
     if (e.value) {
       entries_.insert_or_assign(std::string{*key}, entry{written, e.value->bytes});
       deleted_.erase(std::string{*key});

@@ -34,6 +34,14 @@ std::vector<std::uint32_t> revised_by(const conditional_write& what) {
   return result;
 }
 
+void add_owner(
+  const std::string& key, slot in, const row_view& rows, std::vector<effect>& to) {
+  const auto changes_it
+    = [&key](const effect& x) { return x.space == space::keys && x.key == key; };
+  if (auto found = rows.get(in, key); found && std::ranges::none_of(to, changes_it))
+    to.push_back({key, std::move(found)});
+}
+
 } // namespace
 
 evaluation evaluate(const conditional_write& what, slot in, const row_view& rows) {
@@ -43,7 +51,10 @@ evaluation evaluate(const conditional_write& what, slot in, const row_view& rows
   });
   if (!met)
     return {{}, what.refusal};
-  return {what.effects, what.reply, revised_by(what)};
+  auto result = evaluation{what.effects, what.reply, revised_by(what)};
+  if (what.owner)
+    add_owner(*what.owner, in, rows, result.effects);
+  return result;
 }
 
 } // namespace troupe::storage

@@ -184,6 +184,10 @@ struct conditional_write {
   std::string reply;
   std::string refusal; ///< The reply if a precondition does not hold.
 
+  /// If the effects change a family: the key of its owner. That row gets a new version, and
+  /// stays as it is otherwise. Masters of earlier versions ignore this.
+  std::optional<std::string> owner{};
+
   friend bool operator==(const conditional_write&, const conditional_write&) = default;
 };
 

@@ -1,7 +1,7 @@
 /// Families: rows that belong to another row, such as the fields of a hash.
 ///
-/// The owner is a row of `space::keys`. Its type is `owner_row`, and its bytes begin with the
-/// id of the family. The other rows are in `space::fields` of the same slot. Their keys begin
+/// The owner is a row of `space::keys`. Its type says that it is one, and its bytes begin
+/// with the id of the family. The other rows are in `space::fields` of the same slot. Their keys begin
 /// with that id, and are longer.
 ///
 /// No id is used twice in a slot. So a family of any size ends with one change: whoever
@@ -19,8 +19,14 @@
 
 namespace troupe::storage {
 
-/// `row::type` of owners.
+/// `row::type` of the owners that every format level has: hashes.
 inline constexpr std::uint8_t owner_row = 2;
+
+/// Whether rows of this type own a family. The range is for further kinds of values, so that
+/// expiry, deletion and restores need not know them.
+[[nodiscard]] constexpr bool owns_family(std::uint8_t type) {
+  return type == owner_row || (type >= 64 && type < 96);
+}
 
 inline constexpr std::size_t family_id_bytes = 8;
 
@@ -29,8 +35,10 @@ inline constexpr std::size_t family_id_bytes = 8;
 inline constexpr auto last_family_key = std::string_view{"last"};
 
 /// Returns the id of the family that the row owns; empty if it owns none.
-[[nodiscard]] inline std::string_view family_of(const row& x) {
-  if (x.type != owner_row || x.bytes.size() < family_id_bytes)
+/// @param x a `row` or `row_ref`
+template <class Row>
+[[nodiscard]] std::string_view family_of(const Row& x) {
+  if (!owns_family(x.type) || x.bytes.size() < family_id_bytes)
     return {};
   return std::string_view{x.bytes}.substr(0, family_id_bytes);
 }

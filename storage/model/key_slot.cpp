@@ -7,18 +7,21 @@ namespace troupe::router {
 
 namespace {
 
-constexpr std::array<std::uint16_t, 256> make_table() {
-  auto result = std::array<std::uint16_t, 256>{};
-  for (std::uint32_t i = 0; i < result.size(); ++i) {
+using crc16_table = std::array<std::uint16_t, 256>;
+
+/// Table `n` has the checksums of each byte with `n` zeros behind it.
+constexpr auto crc16_tables = [] {
+  auto result = std::array<crc16_table, 4>{};
+  for (std::uint32_t i = 0; i < 256; ++i) {
     auto crc = i << 8;
-    for (int bit = 0; bit < 8; ++bit)
-      crc = (crc & 0x8000U) != 0 ? crc << 1 ^ 0x1021U : crc << 1;
-    result[i] = static_cast<std::uint16_t>(crc);
+    for (auto& table : result) {
+      for (int bit = 0; bit < 8; ++bit)
+        crc = (crc & 0x8000U) != 0 ? crc << 1 ^ 0x1021U : crc << 1;
+      table[i] = static_cast<std::uint16_t>(crc);
+    }
   }
   return result;
-}
-
-constexpr auto crc16_table = make_table();
+}();
 
 std::string_view hashed_part(std::string_view key) {
   auto open = key.find('{');
@@ -34,9 +37,15 @@ std::string_view hashed_part(std::string_view key) {
 
 std::uint16_t crc16(std::string_view bytes) {
   auto crc = std::uint32_t{0};
-  for (auto c : bytes)
-    crc = (crc << 8 & 0xffffU)
-          ^ crc16_table[(crc >> 8 ^ static_cast<unsigned char>(c)) & 0xffU];
+  const auto entry = [&bytes](std::size_t table, std::size_t at, std::uint32_t with) {
+    const auto byte = static_cast<unsigned char>(bytes[at]);
+    return std::uint32_t{crc16_tables[table][(byte ^ with) & 0xffU]};
+  };
+  // Byte by byte, each lookup would wait for the one before.
+  for (; bytes.size() >= 4; bytes.remove_prefix(4))
+    crc = entry(3, 0, crc >> 8) ^ entry(2, 1, crc) ^ entry(1, 2, 0) ^ entry(0, 3, 0);
+  for (; !bytes.empty(); bytes.remove_prefix(1))
+    crc = (crc << 8 & 0xffffU) ^ entry(0, 0, crc >> 8);
   return static_cast<std::uint16_t>(crc);
 }
 

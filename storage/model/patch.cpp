@@ -52,11 +52,12 @@ void make_patch(effect& x, std::uint64_t old_version, std::string_view old_bytes
 } // namespace
 
 void make_patches(evaluation& done, slot in, const row_view& rows) {
+  auto copies = row_copies{};
   for (const auto index : done.revised) {
     auto& x = done.effects[index];
     if (!x.value || x.value->bytes.size() < patch_keeps_min || x.space == space::outbox)
       continue;
-    if (const auto old = rows.get({in, x.space}, x.key))
+    if (const auto old = rows.read({in, x.space}, x.key, copies))
       make_patch(x, old->version, old->bytes);
   }
 }

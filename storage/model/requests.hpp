@@ -80,10 +80,19 @@ struct read_request {
   [[nodiscard]] read_terms terms() const { return {level, seen, lag_max}; }
 };
 
+/// The records that change the slots of an export, from its cursor up to `until`.
+struct exported_changes {
+  std::vector<record_ptr> records;
+  lsn until;
+  bool more = false; ///< Later records are applied.
+};
+
 /// What the mover of slots asks.
 struct move_request {
   ticket from;
   slot_request what;
+  std::optional<exported_changes>
+    changes{}; ///< Set by the master, for a read of the store.
 };
 
 using client_request = std::variant<write_request, read_request>;

@@ -29,11 +29,26 @@ bool get_cursor(byte_reader& in, export_cursor& out) {
          && out.row.in.space <= space::fields;
 }
 
+/// The last field of a request. It is left out if it is 0, as earlier versions expect it.
+template <class Out>
+void put_last_format(Out& out, std::uint32_t x) {
+  if (x != 0)
+    out.number(x);
+}
+
+bool get_last_format(byte_reader& in, std::uint32_t& out) {
+  if (in.done())
+    return true;
+  out = in.number<std::uint32_t>();
+  return out != 0 && in.done();
+}
+
 bool get_export(byte_reader& in, slot_export& out) {
   out.what = static_cast<export_kind>(in.number<std::uint8_t>());
   out.bytes_max = in.number<std::uint64_t>();
   return out.what >= export_kind::rows && out.what <= export_kind::clients
-         && get_range(in, out.slots) && get_cursor(in, out.from) && in.done();
+         && get_range(in, out.slots) && get_cursor(in, out.from)
+         && get_last_format(in, out.target_format);
 }
 
 } // namespace
@@ -47,6 +62,9 @@ std::string encode(const slot_request& x) {
       out.number(wanted->bytes_max);
       put_range(out, wanted->slots);
       put_cursor(out, wanted->from);
+      put_last_format(out, wanted->target_format);
+    } else if (const auto* prepare = std::get_if<prepare_move>(&x)) {
+      put_last_format(out, prepare->format);
     }
   });
   return step != nullptr ? head + encode_body(*step) : head;
@@ -57,7 +75,7 @@ expected<slot_request> decode_slot_request(std::string_view bytes) {
   const auto kind = in.number<std::uint8_t>();
   auto result = slot_request{};
   if (
-    (kind == 1 && in.done())
+    (kind == 1 && get_last_format(in, result.emplace<prepare_move>().format))
     || (kind == 2 && get_export(in, result.emplace<slot_export>()))
     || (kind == 3 && decode_body(in.rest(), result.emplace<slot_move_record>())))
     return result;
@@ -87,8 +105,8 @@ expected<slot_reply> decode_slot_reply(std::string_view bytes) {
   return fail(ec::malformed, "not a valid reply about a move of slots");
 }
 
-std::size_t page_bytes_of(const effect& x) {
-  return page_item_bytes + x.key.size() + (x.value ? x.value->bytes.size() : 0);
+std::size_t page_bytes_of(const effect_view& x) {
+  return page_item_bytes + x.key.size() + x.bytes.size();
 }
 
 std::size_t page_bytes_of(const moved_client& x) {

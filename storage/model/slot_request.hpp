@@ -6,7 +6,7 @@
 #pragma once
 
 #include "actors/base/error.hpp"
-#include "storage/model/record.hpp"
+#include "storage/model/record_view.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -19,6 +19,10 @@ namespace troupe::storage {
 
 /// Asks whether the shard can take part in a move. It raises its format level if it must.
 struct prepare_move {
+  /// The level that the rows of the source need; 0 for the one that has moves. Masters of
+  /// earlier versions can read only requests with 0.
+  std::uint32_t format = 0;
+
   friend bool operator==(const prepare_move&, const prepare_move&) = default;
 };
 
@@ -44,6 +48,10 @@ struct slot_export {
   export_cursor from{};
   std::uint64_t bytes_max = 0; ///< A single row, record or client may be larger.
 
+  /// The level that the target is known to have; 0 as in `prepare_move`. A source with a higher
+  /// one refuses, because the target might not understand its rows.
+  std::uint32_t target_format = 0;
+
   friend bool operator==(const slot_export&, const slot_export&) = default;
 };
 
@@ -53,7 +61,7 @@ using slot_request = std::variant<prepare_move, slot_export, slot_move_record>;
 enum class slot_status : std::uint8_t {
   done = 1,
   refused = 2,    ///< The request contradicts the shard's log.
-  old_format = 3, ///< Not all replicas are known to support moves.
+  old_format = 3, ///< Not all replicas, or not the target, are known to have the level.
   overtaken = 4,  ///< The master no longer has the changes behind the cursor.
 };
 
@@ -62,9 +70,16 @@ struct slot_reply {
   /// Of an export: where to continue. Otherwise `after` is the last applied record.
   export_cursor next{};
   bool more = false; ///< Of an export: the page was too small for all.
-  std::uint64_t version_max
-    = 0;                   ///< Of a record: no row of its slots has a higher version.
+  /// Of a record: no row of its slots has a higher version. Otherwise see `format`.
+  std::uint64_t version_max = 0;
   slot_move_record page{}; ///< Of an export. It lacks the numbers of move and page.
+
+  /// After `prepare_move`: the latest level that the master supports. Of an export that is
+  /// refused with `old_format`: the level that the target needs. 0 from earlier versions, which
+  /// read no reply with a further field.
+  [[nodiscard]] std::uint32_t format() const {
+    return static_cast<std::uint32_t>(version_max);
+  }
 
   friend bool operator==(const slot_reply&, const slot_reply&) = default;
 };
@@ -76,7 +91,7 @@ struct slot_reply {
 [[nodiscard]] expected<slot_reply> decode_slot_reply(std::string_view bytes);
 
 /// Returns about the number of bytes that the value takes in a page.
-[[nodiscard]] std::size_t page_bytes_of(const effect& x);
+[[nodiscard]] std::size_t page_bytes_of(const effect_view& x);
 [[nodiscard]] std::size_t page_bytes_of(const moved_client& x);
 [[nodiscard]] std::size_t page_bytes_of(const std::vector<effect>& x);
 

@@ -31,6 +31,7 @@ troupe_library(NAME storage_replica
     shipment_bytes.cpp
     shipping.cpp
     slave_reads.cpp
+    slot_exports.cpp
     slot_moves.cpp
     state.cpp
     status.cpp

@@ -23,6 +23,12 @@ std::uint32_t common_format(const replica_state& s) {
   return result;
 }
 
+/// Whether the shard has had no other master, and no other level. Records of epoch 1 are those
+/// that it was created with.
+bool is_being_founded(const replica_state& s) {
+  return s.config().format == 1 && s.log.epoch_at(before(s.master->start)) == epoch{1};
+}
+
 } // namespace
 
 void raise_format(turn& t) {
@@ -34,7 +40,9 @@ void raise_format(turn& t) {
   }
   if (!m.newer_format_since)
     m.newer_format_since = t.now;
-  if (t.now < *m.newer_format_since + t.s.self.format_after || !may_change_config(t))
+  const auto is_due = t.now >= *m.newer_format_since + t.s.self.format_after
+                      || (t.s.self.format_at_founding && is_being_founded(t.s));
+  if (!is_due || !may_change_config(t))
     return;
   auto next = t.s.config();
   next.format = common;

@@ -24,6 +24,9 @@ struct replica_config {
   /// long. Until then, an update of the program can be taken back.
   duration format_after = std::chrono::minutes{10};
 
+  /// The first master of a shard does not wait: there is no update to take back.
+  bool format_at_founding = false;
+
   /// Seed of all random decisions.
   std::uint64_t seed = 0;
 

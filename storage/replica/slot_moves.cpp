@@ -4,6 +4,7 @@
 #include "storage/replica/format_level.hpp"
 #include "storage/replica/full_disk.hpp"
 #include "storage/replica/row_loads.hpp"
+#include "storage/replica/slot_exports.hpp"
 #include "storage/replica/writes.hpp"
 
 #include <algorithm>
@@ -17,75 +18,6 @@ namespace {
 
 /// For how many election timeouts records are kept for a mover that has stopped asking.
 constexpr auto export_patience = 10;
-
-/// Collects one page of an export.
-class export_page {
-public:
-  explicit export_page(const slot_export& of) : bytes_max_{of.bytes_max} {
-    reply.next = of.from;
-    reply.page.slots = of.slots;
-  }
-
-  /// Counts the bytes if they fit. The first item always does.
-  [[nodiscard]] bool has_room_for(std::size_t bytes) {
-    reply.more = bytes_ > 0 && bytes_ + bytes > bytes_max_;
-    bytes_ += bytes;
-    return !reply.more;
-  }
-
-  [[nodiscard]] std::vector<effect>& effects_of(slot in) {
-    auto& rows = reply.page.data.rows;
-    if (rows.empty() || rows.back().in != in)
-      rows.push_back({in, {}});
-    return rows.back().effects;
-  }
-
-  slot_reply reply;
-
-private:
-  std::uint64_t bytes_max_;
-  std::uint64_t bytes_ = 0;
-};
-
-slot_reply export_changes(const replica_state& s, const slot_export& x) {
-  auto page = export_page{x};
-  for (auto& at = page.reply.next.after; at < s.applied; at = at.next()) {
-    const auto* found = s.log.find(at.next());
-    if (found == nullptr)
-      return {.status = slot_status::overtaken};
-    const auto* write = (*found)->get_if<write_record>();
-    if (write == nullptr || !x.slots.contains(write->in) || write->effects.empty())
-      continue;
-    if (!page.has_room_for(page_bytes_of(write->effects)))
-      break;
-    std::ranges::copy(write->effects, std::back_inserter(page.effects_of(write->in)));
-  }
-  return std::move(page.reply);
-}
-
-// Closed connections have no client. So the last page lists them, and is not older than any
-// page before it.
-slot_reply export_clients(const replica_state& s, const slot_export& x) {
-  auto page = export_page{x};
-  auto& data = page.reply.page.data;
-  s.dedup.export_clients(x.slots, x.from.client, [&](moved_client client) {
-    page.reply.next.client = client.id;
-    if (!page.has_room_for(page_bytes_of(client)))
-      return false;
-    data.clients.push_back(std::move(client));
-    return true;
-  });
-  if (!page.reply.more)
-    data.closed = s.dedup.export_closed();
-  page.reply.next.after = s.applying;
-  return std::move(page.reply);
-}
-
-slot_space space_after(slot_space x) {
-  if (x.space == space::fields)
-    return {x.slot.next(), space::keys};
-  return {x.slot, static_cast<space>(static_cast<std::uint8_t>(x.space) + 1)};
-}
 
 void reply_to(turn& t, ticket to, const slot_reply& x) {
   t.out.answers.push_back(
@@ -104,14 +36,22 @@ void take_export(turn& t, move_request&& request) {
   if (t.s.slots.count_of(x.slots) != x.slots.size())
     return reply_to(t, request.from, {.status = slot_status::refused});
   keep_changes(t, x.from.after);
-  if (x.what == export_kind::changes)
-    reply_to(t, request.from, export_changes(t.s, x));
-  else if (x.what == export_kind::clients)
-    reply_to(t, request.from, export_clients(t.s, x));
-  else
-    t.out.cold_reads.push_back(
-      {nullptr, t.s.log.position_of(t.s.applied), std::nullopt,
-       std::make_shared<const move_request>(std::move(request))});
+  const auto format = t.s.config().format;
+  if (format > std::max(x.target_format, slot_moves_format))
+    return reply_to(
+      t, request.from, {.status = slot_status::old_format, .version_max = format});
+  if (x.what == export_kind::clients)
+    return reply_to(t, request.from, export_clients(t.s, x));
+  if (x.what == export_kind::changes) {
+    request.changes = find_changes(t.s, x);
+    if (!request.changes)
+      return reply_to(t, request.from, {.status = slot_status::overtaken});
+    if (!has_patches(*request.changes))
+      return reply_to(t, request.from, export_changes(x, *request.changes, nullptr));
+  }
+  t.out.cold_reads.push_back(
+    {nullptr, t.s.log.position_of(t.s.applied), std::nullopt,
+     std::make_shared<const move_request>(std::move(request))});
 }
 
 void confirm_step(turn& t, ticket to, const slot_range& slots) {
@@ -162,8 +102,11 @@ answer_status obstacle_to_move(const turn& t) {
 void on_move_request(turn& t, move_request&& request) {
   if (const auto why = obstacle_to_move(t); why != answer_status::ok)
     return refuse(t, request.from, why);
-  if (t.s.log.config_at(t.s.commit).format < slot_moves_format) {
-    if (demand_format(t, slot_moves_format))
+  const auto* prepare = std::get_if<prepare_move>(&request.what);
+  const auto format
+    = std::max(slot_moves_format, prepare != nullptr ? prepare->format : 0);
+  if (t.s.log.config_at(t.s.commit).format < format) {
+    if (demand_format(t, format))
       return refuse(t, request.from, answer_status::busy);
     return reply_to(t, request.from, {.status = slot_status::old_format});
   }
@@ -172,7 +115,9 @@ void on_move_request(turn& t, move_request&& request) {
   if (std::holds_alternative<slot_export>(request.what))
     return take_export(t, std::move(request));
   keep_changes(t, t.s.applied);
-  reply_to(t, request.from, {.next = {.after = t.s.applied}});
+  reply_to(
+    t, request.from,
+    {.next = {.after = t.s.applied}, .version_max = t.s.self.format_max});
 }
 
 bool is_moving(const replica_state& s, slot x) {
@@ -211,19 +156,9 @@ void evict_records(turn& t) {
 answer
 export_rows(const move_request& request, const position& at, const row_view& rows) {
   const auto& x = std::get<slot_export>(request.what);
-  auto page = export_page{x};
-  auto from = std::max(x.from.row, row_place{x.slots.first, {}});
-  for (; from.in.slot <= x.slots.last && !page.reply.more;
-       from = {space_after(from.in), {}})
-    rows.scan(from.in, from.key, [&](std::string_view key, const row& value) {
-      auto copy = effect{std::string{key}, value, from.in.space};
-      if (page.has_room_for(page_bytes_of(copy)))
-        page.effects_of(from.in.slot).push_back(std::move(copy));
-      else
-        page.reply.next.row = {from.in, std::move(copy.key)};
-      return !page.reply.more;
-    });
-  return {request.from, answer_status::ok, encode(page.reply), at, {}};
+  const auto page = request.changes ? export_changes(x, *request.changes, &rows)
+                                    : export_stored_rows(x, rows);
+  return {request.from, answer_status::ok, encode(page), at, {}};
 }
 
 } // namespace troupe::storage

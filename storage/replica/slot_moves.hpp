@@ -29,7 +29,7 @@ void step_may_end(turn& t);
 /// within the limits of `replica_config`.
 void evict_records(turn& t);
 
-/// Answers an export of rows. `rows` is a snapshot with at least the records up to `at`.
+/// Answers an export that reads the store. `rows` is a snapshot with at least the records up to `at`.
 [[nodiscard]] answer
 export_rows(const move_request& request, const position& at, const row_view& rows);
 

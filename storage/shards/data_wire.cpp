@@ -34,6 +34,8 @@ void put(const conditional_write& x, v1::ConditionalWrite& out) {
     storage::put(from, *out.add_effects());
   out.set_reply(x.reply);
   out.set_refusal(x.refusal);
+  if (x.owner)
+    out.set_owner(*x.owner);
 }
 
 void put_terms(const data_read& x, v1::DataRead& out) {
@@ -112,6 +114,8 @@ bool get(v1::Precondition& in, precondition& out) {
 }
 
 bool get(v1::ConditionalWrite& in, conditional_write& out) {
+  if (in.has_owner())
+    out.owner = in.owner();
   for (auto& from : *in.mutable_when())
     if (!get(from, out.when.emplace_back()))
       return false;

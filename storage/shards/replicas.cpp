@@ -105,6 +105,7 @@ replica_config shards_state::config_of(const identity& who) {
   result.apply_after = who.shard == catalog_shard ? 0ms : config_.apply_interval;
   result.apply_intervals_max = config_.apply_intervals_max;
   result.format_after = config_.format_after;
+  result.format_at_founding = config_.format_at_founding;
   result.move_tail_bytes = config_.move_tail_bytes;
   result.row_bytes_max = config_.row_table_bytes / genesis_.shard_count;
   result.dedup.replies = {config_.client_reply_bytes_max, config_.reply_bytes_max};

@@ -68,7 +68,11 @@ std::vector<config_key> shard_group_keys() {
       "After an update of all nodes, a shard begins to use the new formats of its log when "
       "its replicas have supported them for this long. Until then, the nodes can return to "
       "the earlier version; afterwards, that version cannot read the data. Longer leaves "
-      "more time to notice that an update was a mistake.")};
+      "more time to notice that an update was a mistake."),
+    key(
+      "format_at_founding", &c::format_at_founding,
+      "A new shard begins at once with the newest formats that all its replicas support. "
+      "Turn it off if nodes of an earlier version are to join a new cluster.")};
 }
 
 std::vector<config_key> log_and_shipping_keys() {

@@ -48,6 +48,7 @@ struct storage_config {
 
   std::chrono::milliseconds disk_stall{2'000};
   std::chrono::milliseconds format_after{600'000};
+  bool format_at_founding = true;
   std::size_t segment_bytes = std::size_t{64} << 20;
   std::size_t log_keep_bytes = std::size_t{1} << 30;
   log_io_mode log_io = log_io_mode::io_uring;

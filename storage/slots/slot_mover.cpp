@@ -27,7 +27,7 @@ std::string reason_of(slot_status x, shard_id of) {
   const auto shard = "shard " + to_string(of);
   if (x == slot_status::old_format)
     return "a replica of " + shard
-           + " does not answer, or runs a version that cannot move slots";
+           + " does not answer, or runs a version that cannot move these slots";
   if (x == slot_status::overtaken)
     return "the slots change faster than they are copied (storage.move_tail_bytes), or the "
            "master of their shard has changed";
@@ -89,16 +89,21 @@ slot_mover::output slot_mover::written(std::uint64_t version, time_point now) {
 
 slot_mover::output
 slot_mover::answered(slot_reply x, const position& at, time_point now) {
+  if (x.status == slot_status::old_format && x.format() > copied_.target_format)
+    return raise_target(x.format(), now);
   if (x.status != slot_status::done)
     return give_up(reason_of(x.status, asked_), now);
   switch (stage_) {
     case stage::preparing_catalog:
       return ask(stage::preparing_target, moving_.to, prepare_move{});
     case stage::preparing_target:
+      target_format_max_ = x.format();
       return ask(stage::preparing_source, moving_.from, prepare_move{});
     case stage::preparing_source:
       copied_ = {.cursor = {.after = x.next.after}};
       return begin();
+    case stage::raising_target:
+      return ask_page(copied_.kind);
     case stage::exporting:
       return exported(std::move(x), now);
     case stage::receiving:
@@ -181,7 +186,16 @@ slot_mover::output slot_mover::ask_page(export_kind what) {
   copied_.kind = what;
   return ask(
     stage::exporting, moving_.from,
-    slot_export{what, moving_.slots, copied_.cursor, config_.page_bytes.bytes});
+    slot_export{
+      what, moving_.slots, copied_.cursor, config_.page_bytes.bytes,
+      copied_.target_format});
+}
+
+slot_mover::output slot_mover::raise_target(std::uint32_t format, time_point now) {
+  if (format > target_format_max_) // It could not even read the request.
+    return give_up(reason_of(slot_status::old_format, moving_.to), now);
+  copied_.target_format = format;
+  return ask(stage::raising_target, moving_.to, prepare_move{format});
 }
 
 slot_mover::output slot_mover::exported(slot_reply x, time_point now) {

@@ -4,8 +4,9 @@
 ///
 /// 1. The catalog gets the move, with a new number.
 /// 2. Their rows are copied page by page. After each page, the changes that clients have made
-///    meanwhile are copied from the source's log. Changes are effects, so applying one to a
-///    row that already has it does no harm.
+///    meanwhile are copied from the source's log. Changes are whole rows, so applying one to
+///    a row that already has it does no harm. If the source has a higher format level than the
+///    target, the target raises its own first.
 /// 3. The source freezes the slots. The last changes and the kept replies are copied.
 /// 4. One write to the catalog commits the move and changes the map.
 /// 5. The target takes the slots, the source drops them, and the catalog forgets the move.
@@ -86,6 +87,7 @@ private:
     preparing_catalog, // So that each of its replicas can take the move over.
     preparing_target,
     preparing_source,
+    raising_target, // To the format level of the source.
     throttled,
     exporting,
     receiving,
@@ -105,6 +107,7 @@ private:
     position received_at{}; // Of the last page, in the target's log.
     std::optional<lsn> frozen_at{};
     std::uint64_t version_max = 0;
+    std::uint32_t target_format = 0; // The level that the target was asked for.
   };
 
   output read();
@@ -114,6 +117,7 @@ private:
   output ask_step(stage next, shard_id to, move_step step);
   output begin();
   output ask_page(export_kind what);
+  output raise_target(std::uint32_t format, time_point now);
   output exported(slot_reply x, time_point now);
   output copy_more(time_point now);
   output commit();
@@ -132,6 +136,7 @@ private:
     writing_; // While it is set, `stage_` is the stage after the write.
   shard_id asked_;
   std::size_t failure_count_ = 0;
+  std::uint32_t target_format_max_ = 0; // The latest level that its master supports.
   slot_transfer moving_;
   progress copied_;
 };

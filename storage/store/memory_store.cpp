@@ -1,6 +1,7 @@
 #include "storage/store/memory_store.hpp"
 
 #include "actors/base/assert.hpp"
+#include "storage/model/patch.hpp"
 #include "storage/model/record_bytes.hpp"
 
 namespace troupe::storage {
@@ -53,7 +54,9 @@ expected<applied_state> memory_store::load() {
 error memory_store::apply(const apply_batch& batch) {
   for (const auto& x : batch.records) {
     TROUPE_ASSERT(x->at.seq == now_.applied.at.seq.next());
-    apply_one(*x);
+    if (!apply_one(*x))
+      return fail(
+        ec::corrupt, "a patch of " + to_string(x->at) + " does not fit its row");
     now_.applied.at = x->at;
   }
   for (const auto& [client, row] : batch.dedup.clients) {
@@ -68,7 +71,7 @@ error memory_store::apply(const apply_batch& batch) {
   return {};
 }
 
-void memory_store::apply_one(const record& x) {
+bool memory_store::apply_one(const record& x) {
   const auto bytes = encoded(x);
   // Two checksums with different seeds make 64 bits.
   auto low = crc32c(bytes, static_cast<std::uint32_t>(now_.digest));
@@ -87,21 +90,31 @@ void memory_store::apply_one(const record& x) {
       std::erase_if(
         rows_to_change(slot{static_cast<std::uint16_t>(part * part_slots)}),
         [&](const auto& each) { return dropped->contains(each.first.first.slot); });
-  for_each_effect(x, [this](slot in, const effect& e) { change({in, e.space}, e); });
+  auto fits = true;
+  for_each_change(x, [&](slot in, const effect_view& e) {
+    fits = fits && change({in, e.space}, e);
+  });
+  return fits;
 }
 
-void memory_store::change(slot_space in, const effect& x) {
-  if (x.value && x.value->expire_at_ms != 0)
-    now_.expiries.insert({x.value->expire_at_ms, {in, x.key}});
+bool memory_store::change(slot_space in, const effect_view& x) {
+  if (x.expire_at_ms != 0)
+    now_.expiries.insert({x.expire_at_ms, {in, std::string{x.key}}});
   auto& rows = rows_to_change(in.slot);
   auto key = key_of_row{in, x.key};
-  if (x.value)
-    rows.insert_or_assign(std::move(key), *x.value);
-  else if (ends_family(x))
+  if (x.patch) {
+    const auto found = rows.find(key);
+    return found != rows.end() && apply_patch(x, found->second);
+  }
+  auto whole = x.copy();
+  if (whole.value)
+    rows.insert_or_assign(std::move(key), *std::move(whole.value));
+  else if (ends_family(whole))
     rows.erase(
-      rows.lower_bound(key), rows.lower_bound(key_of_row{in, family_after(x.key)}));
+      rows.lower_bound(key), rows.lower_bound(key_of_row{in, family_after(whole.key)}));
   else
     rows.erase(key);
+  return true;
 }
 
 std::uint64_t memory_store::next_expiry_ms() const {

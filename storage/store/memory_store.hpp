@@ -1,6 +1,7 @@
 /// A store in memory, for tests and simulations. Not thread-safe.
 #pragma once
 
+#include "storage/model/record_view.hpp"
 #include "storage/model/store.hpp"
 
 #include <array>
@@ -78,8 +79,9 @@ private:
 
   [[nodiscard]] const row_map& rows_of(slot in) const;
   [[nodiscard]] row_map& rows_to_change(slot in);
-  void apply_one(const record& x);
-  void change(slot_space in, const effect& x);
+  /// Return false if a patch was made for another row.
+  [[nodiscard]] bool apply_one(const record& x);
+  [[nodiscard]] bool change(slot_space in, const effect_view& x);
 
   contents now_;
   contents flushed_;

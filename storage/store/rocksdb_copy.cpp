@@ -131,6 +131,20 @@ expected<slot_book> slots_of_copy(const std::string& path) {
   return copy ? slots_in(**copy, path) : copy.error();
 }
 
+expected<std::uint32_t> format_of_copy(const std::string& path) {
+  const auto copy = open_copy(path);
+  if (!copy)
+    return copy.error();
+  auto bytes = std::string{};
+  const auto status = (*copy)->Get({}, own_key(own_row::config), &bytes);
+  if (status.IsNotFound())
+    return shard_config{}.format;
+  if (auto trouble = to_error(status, path))
+    return trouble;
+  const auto config = decode_config(bytes);
+  return config ? expected<std::uint32_t>{config->format} : config.error();
+}
+
 error read_copy(const std::string& path, const copied_row_visitor& visit) {
   const auto copy = open_copy(path);
   if (!copy)

@@ -23,6 +23,9 @@ namespace troupe::storage {
 /// Returns the slots of the shard at the moment of the copy.
 [[nodiscard]] expected<slot_book> slots_of_copy(const std::string& path);
 
+/// Returns the format level of the shard at the moment of the copy.
+[[nodiscard]] expected<std::uint32_t> format_of_copy(const std::string& path);
+
 /// Called for a row of a copy. An error ends the reading.
 using copied_row_visitor
   = std::function<error(slot_space in, std::string_view key, row value)>;

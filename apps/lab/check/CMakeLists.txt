@@ -14,4 +14,4 @@ troupe_library(NAME apps_lab_check LEVEL 1
     run_checks.cpp
     slot_checker.cpp
     violation.cpp
-  DEPS troupe::apps_lab_plan)
+  DEPS troupe::apps_lab_plan troupe::router_redis_commands)

@@ -1,7 +1,9 @@
 #include "apps/lab/check/slot_checker.hpp"
 
 #include "apps/lab/check/replication_checker.hpp"
+#include "router/redis/commands/string_evaluator.hpp"
 #include "storage/catalog/placement.hpp"
+#include "storage/model/record_view.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -17,6 +19,18 @@ std::size_t served_count(const slot_book& book, const slot_range& x) {
   const auto frozen = slot_book{{{book.last.slots}}};
   return book.count_of(x)
          - (book.last.step == move_step::freeze ? frozen.count_of(x) : 0);
+}
+
+void check_format(const record& x, std::uint32_t format) {
+  for_each_change(x, [&](slot, const effect_view& e) {
+    const auto is_small_hash = e.space == space::keys && e.type == router::small_hash_row;
+    if (
+      (e.patch && format < patches_format)
+      || (is_small_hash && format < router::small_hashes_format))
+      throw property_violated{
+        "formats: " + to_string(x.at) + " has what level " + std::to_string(format)
+        + " does not allow"};
+  });
 }
 
 } // namespace
@@ -35,6 +49,9 @@ void slot_checker::handled(shard_id shard, const replica_output& out) {
         "I12: " + to_string(x->at) + " writes to slot " + to_string(write->in)
         + ", which its shard does not serve"};
     check_versions(*x);
+    if (const auto* config = x->get_if<shard_config>())
+      known.format = config->format;
+    check_format(*x, known.format);
     if (!known.slots.apply(*x))
       continue;
     move_count_ += known.slots.last.step == move_step::own ? 1 : 0;

@@ -1,5 +1,5 @@
-/// Checks the slots of all shards together: no slot is served by two shards (I12), and the
-/// versions of its rows grow wherever it moves.
+/// Checks the slots of all shards together: no slot is served by two shards (I12), the
+/// versions of its rows grow wherever it moves, and no shard gets what its format level forbids.
 ///
 /// It sees each committed record of a shard once, when the first replica applies it.
 #pragma once
@@ -26,6 +26,7 @@ private:
   struct known_shard {
     lsn applied;
     storage::slot_book slots;
+    std::uint32_t format = 1;
   };
 
   void check_versions(const storage::record& x);

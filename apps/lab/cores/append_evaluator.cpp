@@ -22,7 +22,7 @@ evaluation append_evaluator::evaluate(
   if (found && has_expired(*found, wall_ms))
     found.reset();
   auto value = (found ? found->bytes : std::string{}) + what.bytes.substr(space + 1);
-  return {{{key, row{1, 0, 0, value}}}, value};
+  return {{{key, row{1, 0, 0, value}}}, value, {0}};
 }
 
 std::optional<std::string> append_evaluator::query(

@@ -57,6 +57,10 @@ storage::command request_of(const std::vector<std::string>& words) {
 /// the hash.
 constexpr auto hash_mark = 'h';
 
+/// The other field of these hashes. With it, a change of a small hash is logged as a patch. A
+/// large value makes the hash a family.
+constexpr auto other_field_bytes = std::size_t{48};
+
 bool is_in_hash(const std::string& key) { return key.ends_with(hash_mark); }
 
 /// The operation as a command of Redis.
@@ -67,7 +71,9 @@ std::vector<std::string> words_of(const std::string& key, const register_operati
   if (is_in_hash(key) && x.argument.empty())
     return {"del", key};
   if (is_in_hash(key))
-    return {"hset", key, "field", padded(x.argument)};
+    return {"hset",  key,
+            "field", padded(x.argument),
+            "other", std::string(other_field_bytes, padding)};
   if (x.call == register_call::read)
     return {"get", key};
   if (x.call == register_call::append)
@@ -222,6 +228,27 @@ void world_clients::begin(std::size_t client) {
     const auto call = calls[random_.below(calls.size())];
     begin_one(client, pick_key(), call);
   }
+  constexpr auto renewal_chance = 0.2;
+  if (random_.chance(renewal_chance))
+    renew(client, random_.below(keys_.size()));
+}
+
+/// The key expires long after the run. So its history must not show the renewal, whatever the
+/// answer is.
+void world_clients::renew(std::size_t client, std::size_t key) {
+  constexpr auto years_in_seconds = "100000000";
+  auto which = operation{};
+  which.key = key;
+  which.generation = keys_[key].generation;
+  const auto name = name_of(which);
+  auto request = router::data_write_request{};
+  request.in = router::key_slot(name);
+  request.what = random_.chance(0.75) ? request_of({"expire", name, years_in_seconds})
+                                      : request_of({"persist", name});
+  request.time_left = config_.deadline;
+  ask<router::data_reply>(
+    in_.engine->system(), clients_[client].connection->client(), 2 * config_.deadline,
+    std::move(request), [](const router::data_reply&) {}, [](const error&) {});
 }
 
 void world_clients::check() {

@@ -125,6 +125,7 @@ private:
   void for_each_pair(const std::function<void(std::size_t, std::size_t)>& begin);
   void think(std::size_t client);
   void begin(std::size_t client);
+  void renew(std::size_t client, std::size_t key);
   void begin_one(std::size_t client, std::size_t key, register_call what);
   [[nodiscard]] bool connect(client_state& x);
   [[nodiscard]] std::size_t pick_key();

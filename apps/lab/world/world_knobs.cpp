@@ -162,6 +162,13 @@ const auto knobs = std::array{
       x.of<storage::storage_config>().log_keep_bytes = 32 * kib_bytes;
       x.of<storage::storage_config>().flush_after = 200ms;
     }},
+  // The format level rises while clients write, and not in all shards at once.
+  knob{
+    "late_formats",
+    [](config_set& x) {
+      x.of<storage::storage_config>().format_at_founding = false;
+      x.of<storage::storage_config>().format_after = 10s;
+    }},
 };
 
 } // namespace

@@ -13,6 +13,7 @@ troupe_library(NAME router_redis_commands
     live_rows.cpp
     pattern.cpp
     port_command_rows.cpp
+    small_hash.cpp
     stored_hash.cpp
     string_commands.cpp
     string_evaluator.cpp

@@ -5,8 +5,10 @@
 #pragma once
 
 #include "router/redis/commands/command_table.hpp"
+#include "router/redis/protocol/reply.hpp"
 
 #include <span>
+#include <type_traits>
 
 namespace troupe::router {
 
@@ -16,19 +18,30 @@ inline constexpr auto keys_with_values = key_positions{1, -1, 2};
 
 /// The row of a read or write. Commands with options or numbers need `parse` and
 /// `verbatim_count`; see `command_spec`.
+/// @param execute the `answer_function` of a read, or the `evaluate_function` of a write
+template <class Function>
 constexpr command_spec data_spec(
-  std::string_view name, std::uint8_t number, int arity, std::string_view flags,
+  std::string_view name, std::uint16_t number, int arity, std::string_view flags,
   key_positions keys, std::string_view group, std::string_view since,
-  std::string_view summary, command_spec::evaluate_function evaluate,
+  std::string_view summary, Function execute,
   command_spec::parse_function parse = nullptr, std::size_t verbatim_count = 0) {
   const auto id = command_id{number};
   const auto kind = is_read(id) ? command_kind::read : command_kind::write;
   auto result
     = command_spec{name, id, arity, flags, keys, kind, group, since, summary, {}};
-  result.evaluate = evaluate;
+  if constexpr (std::is_same_v<Function, command_spec::answer_function>)
+    result.answer = execute;
+  else
+    result.evaluate = execute;
   result.parse = parse;
   result.verbatim_count = verbatim_count;
   return result;
+}
+
+/// Takes back the part of a reply that begins at `begin`, and appends an error instead.
+inline void replace_by_error(std::string& out, std::size_t begin, std::string_view text) {
+  out.resize(begin);
+  put_error(out, text);
 }
 
 /// Of Redis's group "string".

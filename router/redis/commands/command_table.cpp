@@ -19,18 +19,48 @@ public:
           hash_scan_commands(), port_commands()})
       by_name_.insert(by_name_.end(), part.begin(), part.end());
     std::ranges::sort(by_name_, {}, &command_spec::name);
-    for (const auto& x : by_name_)
+    for (const auto& x : by_name_) {
       by_id_.at(static_cast<std::size_t>(x.id)) = &x;
+      auto place = first_place_of(x.name);
+      while (by_hash_.at(place) != nullptr)
+        ++place;
+      by_hash_.at(place) = &x;
+    }
   }
 
   [[nodiscard]] std::span<const command_spec> by_name() const { return by_name_; }
   [[nodiscard]] const command_spec* find(command_id id) const {
-    return by_id_[static_cast<std::size_t>(id)];
+    return id < command_id_end ? by_id_[static_cast<std::size_t>(id)] : nullptr;
+  }
+  [[nodiscard]] const command_spec* find(std::string_view name) const {
+    const auto* const* next = &by_hash_[first_place_of(name)];
+    while (*next != nullptr && !is_name_of(**next, name))
+      ++next;
+    return *next;
   }
 
 private:
+  static constexpr auto hash_count = std::size_t{1024};
+
+  /// The same for all letter cases.
+  static std::size_t first_place_of(std::string_view name) {
+    constexpr auto hashed_bytes_max = std::size_t{16};
+    auto result = std::size_t{0};
+    for (const auto c : name.substr(0, hashed_bytes_max))
+      result = result * 31 + (static_cast<std::uint8_t>(c) | 0x20U);
+    return result % hash_count;
+  }
+
+  static bool is_name_of(const command_spec& x, std::string_view name) {
+    return std::ranges::equal(x.name, name, [](char lower, char any) {
+      return lower == (any >= 'A' && any <= 'Z' ? any + ('a' - 'A') : any);
+    });
+  }
+
   std::vector<command_spec> by_name_;
-  std::array<const command_spec*, 256> by_id_{};
+  std::array<const command_spec*, static_cast<std::size_t>(command_id_end)> by_id_{};
+  // Linear probing. The second half is for those that move behind the last place.
+  std::array<const command_spec*, 2 * hash_count> by_hash_{};
 };
 
 const command_index& all_rows() {
@@ -88,12 +118,10 @@ bool command_spec::accepts(std::size_t argument_count) const {
 std::span<const command_spec> all_commands() { return all_rows().by_name(); }
 
 const command_spec* find_data_command(command_id id) {
-  return id < command_id::client ? all_rows().find(id) : nullptr;
+  return is_read(id) || is_write(id) ? all_rows().find(id) : nullptr;
 }
 
-const command_spec* find_command(std::string_view name) {
-  return find_in(all_commands(), name, 0);
-}
+const command_spec* find_command(std::string_view name) { return all_rows().find(name); }
 
 const command_spec*
 find_subcommand(const command_spec& container, std::string_view name) {

@@ -15,9 +15,9 @@ struct data_command;
 class live_rows;
 struct string_evaluator_config;
 
-/// Identifies a command. Reads (1 to 31) and writes (32 to 127) have no names here; their
-/// rows give the numbers. These are sent between nodes, so none is ever reused.
-enum class command_id : std::uint8_t {
+/// Identifies a command. Reads (1 to 31, 256 to 511) and writes (32 to 127, 512 to 1023) have
+/// no names here; their rows give the numbers. These are sent between nodes, so none is ever reused.
+enum class command_id : std::uint16_t {
   // Answered at the port.
   auth = 128,
   call,
@@ -53,9 +53,14 @@ enum class command_id : std::uint8_t {
   wait,
 };
 
-[[nodiscard]] constexpr bool is_read(command_id x) { return x < command_id{32}; }
+/// No command has this number or a higher one.
+inline constexpr auto command_id_end = command_id{1024};
+
+[[nodiscard]] constexpr bool is_read(command_id x) {
+  return x < command_id{32} || (x >= command_id{256} && x < command_id{512});
+}
 [[nodiscard]] constexpr bool is_write(command_id x) {
-  return !is_read(x) && x < command_id::auth;
+  return !is_read(x) && (x < command_id::auth || x >= command_id{512});
 }
 
 enum class command_kind : std::uint8_t {
@@ -84,6 +89,11 @@ struct command_spec {
   using evaluate_function = std::string (*)(
     const data_command& x, live_rows& rows, const string_evaluator_config& limits);
 
+  /// Appends the reply to `out`. Changes nothing, but may delete rows that have expired.
+  using answer_function = void (*)(
+    const data_command& x, live_rows& rows, const string_evaluator_config& limits,
+    std::string& out);
+
   /// Sets the flags and the number of `out` from a request. Returns Redis's error, or ""
   /// if there is none.
   using parse_function = std::string (*)(request_arguments request, data_command& out);
@@ -101,8 +111,9 @@ struct command_spec {
   std::span<const command_spec> subcommands; ///< Ascending by name.
 
   // Of reads and writes:
-  evaluate_function evaluate = nullptr;
-  parse_function parse = nullptr; ///< Null if all arguments are sent verbatim.
+  evaluate_function evaluate = nullptr; ///< Of writes.
+  answer_function answer = nullptr;     ///< Of reads.
+  parse_function parse = nullptr;       ///< Null if all arguments are sent verbatim.
   /// How many arguments after the name are sent verbatim, keys first; 0: all. `parse`
   /// reads the others.
   std::size_t verbatim_count = 0;

@@ -28,48 +28,50 @@ template <bool Replaces>
 std::string rename(const data_command& x, live_rows& rows, const limits&) {
   const auto from = x.arguments[0];
   const auto to = x.arguments[1];
-  auto found = rows.find(from);
+  const auto found = rows.find(from);
   if (!found)
     return error_reply("ERR no such key");
   if (!Replaces && rows.find(to))
     return integer_reply(0);
   if (from != to) {
     rows.remove(from);
-    rows.put(to, *std::move(found));
+    rows.put(to, found->copy());
   }
   return Replaces ? simple_reply("OK") : integer_reply(1);
 }
 
 // -- DUMP and RESTORE
 
-std::string dump_key(const data_command& x, live_rows& rows, const limits& most) {
+void dump_key(
+  const data_command& x, live_rows& rows, const limits& most, std::string& out) {
   const auto found = rows.find(x.arguments[0]);
   if (!found)
-    return nil_reply();
+    return put_nil(out);
   auto result = std::string{};
   if (is_string(*found)) {
-    result = dump(found->bytes);
+    result = dump(std::string{found->bytes});
   } else if (is_hash(*found)) {
     const auto hash = stored_hash{rows, x.arguments[0]};
     auto fields = fields_and_values{};
     auto bytes = std::size_t{0};
     if (hash.size() <= most.hash_fields_max)
-      for (auto& name : hash.all_names()) {
-        auto value = hash.find(name).value_or(std::string{});
+      for (const auto name : hash.all_names()) {
+        const auto value = hash.find(name).value_or("");
         bytes += name.size() + value.size();
         if (bytes > most.value_max.bytes)
           break;
-        fields.emplace_back(std::move(name), std::move(value));
+        fields.emplace_back(name, value);
       }
     if (fields.size() == hash.size())
       result = dump(fields);
   } else {
-    return error_reply(wrong_type);
+    return put_error(out, wrong_type);
   }
   if (result.empty() || result.size() > most.value_max.bytes)
-    return error_reply(
+    return put_error(
+      out,
       "ERR the value is too large for RESTORE (resp.bulk_max or resp.hash_fields_max)");
-  return bulk_reply(result);
+  put_bulk(out, result);
 }
 
 /// The options of RESTORE. IDLETIME and FREQ are for the eviction of keys, which does not
@@ -148,7 +150,7 @@ std::string restore(const data_command& x, live_rows& rows, const limits& most) 
       "ERR the hash has more than " + std::to_string(most.hash_fields_max)
       + " fields (resp.hash_fields_max), or names above 64 KiB");
   if (x.has(flag::expires))
-    put_until(rows, key, rows.find(key).value(), *expiry);
+    put_until(rows, key, rows.find(key).value().copy(), *expiry);
   return simple_reply("OK");
 }
 

@@ -10,10 +10,16 @@ namespace troupe::router {
 
 namespace {
 
-void put_varint(std::string& out, std::uint64_t x) {
+/// The first byte of a command whose number follows. No earlier version has such a command.
+constexpr auto wide_id_mark = std::uint8_t{255};
+
+constexpr auto varint_bytes_max = std::size_t{10};
+
+char* put_varint(char* to, std::uint64_t x) {
   for (; x >= 0x80; x >>= 7)
-    out += static_cast<char>((x & 0x7f) | 0x80);
-  out += static_cast<char>(x);
+    *to++ = static_cast<char>((x & 0x7f) | 0x80);
+  *to++ = static_cast<char>(x);
+  return to;
 }
 
 std::uint64_t zigzag(std::int64_t x) {
@@ -54,6 +60,18 @@ public:
     return false;
   }
 
+  [[nodiscard]] bool id(command_id& result) {
+    auto first = std::uint8_t{};
+    if (!byte(first))
+      return false;
+    auto number = std::uint64_t{first};
+    if (first == wide_id_mark && !varint(number))
+      return false;
+    result = static_cast<command_id>(number);
+    return number < static_cast<std::uint64_t>(command_id_end)
+           && (first == wide_id_mark) == (result >= command_id::auth);
+  }
+
   [[nodiscard]] bool text(std::string_view& result) {
     auto length = std::uint64_t{};
     if (!varint(length) || length > rest_.size())
@@ -71,17 +89,23 @@ private:
 
 } // namespace
 
+std::string parse_data_command(
+  const command_spec& spec, request_arguments request, data_command& out) {
+  out.spec = &spec;
+  out.flags = 0;
+  out.number = 0;
+  const auto count = spec.verbatim_count > 0 ? spec.verbatim_count : request.size() - 1;
+  out.arguments.clear();
+  for (const auto& x : request.subspan(1, count))
+    out.arguments.push_back(x);
+  return spec.parse != nullptr ? spec.parse(request, out) : std::string{};
+}
+
 std::variant<data_command, command_syntax_error>
 parse_data_command(const command_spec& spec, request_arguments request) {
   auto result = data_command{};
-  result.spec = &spec;
-  auto count = spec.verbatim_count > 0 ? spec.verbatim_count : request.size() - 1;
-  auto arguments = request.subspan(1, count);
-  result.arguments.assign(arguments.begin(), arguments.end());
-  if (spec.parse != nullptr) {
-    if (auto trouble = spec.parse(request, result); !trouble.empty())
-      return command_syntax_error{std::move(trouble)};
-  }
+  if (auto trouble = parse_data_command(spec, request, result); !trouble.empty())
+    return command_syntax_error{std::move(trouble)};
   return result;
 }
 
@@ -97,20 +121,22 @@ std::optional<slot> common_slot(const data_command& x) {
 }
 
 storage::command encode(const data_command& x) {
-  auto size = std::size_t{24};
+  auto size = 3 * varint_bytes_max; // Number of the command, flags, number and count.
   for (const auto& argument : x.arguments)
-    size += argument.size() + 5;
-  auto result = storage::command{};
-  auto& out = result.bytes;
-  out.reserve(size);
-  out += static_cast<char>(x.spec->id);
-  put_varint(out, x.flags);
-  put_varint(out, zigzag(x.number));
-  put_varint(out, x.arguments.size());
+    size += argument.size() + (argument.size() < 0x80 ? 1 : varint_bytes_max);
+  auto result = storage::command{std::string(size, '\0')};
+  auto* to = result.bytes.data();
+  if (x.spec->id >= command_id::auth)
+    *to++ = static_cast<char>(wide_id_mark);
+  to = put_varint(to, static_cast<std::uint64_t>(x.spec->id));
+  to = put_varint(to, x.flags);
+  to = put_varint(to, zigzag(x.number));
+  to = put_varint(to, x.arguments.size());
   for (const auto& argument : x.arguments) {
-    put_varint(out, argument.size());
-    out += argument;
+    to = put_varint(to, argument.size());
+    to += argument.copy(to, argument.size());
   }
+  result.bytes.resize(static_cast<std::size_t>(to - result.bytes.data()));
   return result;
 }
 
@@ -124,14 +150,14 @@ storage::command encode_request(request_arguments request) {
 
 std::optional<data_command> decode_data_command(std::string_view bytes) {
   auto in = reader{bytes};
-  auto what = std::uint8_t{};
+  auto what = command_id{};
   auto flags = std::uint64_t{};
   auto number = std::uint64_t{};
   auto count = std::uint64_t{};
-  if (!in.byte(what) || !in.varint(flags) || !in.varint(number) || !in.varint(count))
+  if (!in.id(what) || !in.varint(flags) || !in.varint(number) || !in.varint(count))
     return std::nullopt;
   auto result = data_command{};
-  result.spec = find_data_command(command_id{what});
+  result.spec = find_data_command(what);
   result.flags = static_cast<std::uint16_t>(flags);
   result.number = unzigzag(number);
   // An argument takes at least one byte, so a forged count cannot allocate much memory.
@@ -140,14 +166,23 @@ std::optional<data_command> decode_data_command(std::string_view bytes) {
   auto expected_count = result.spec->verbatim_count;
   if (expected_count > 0 ? count != expected_count : !result.spec->accepts(count + 1))
     return std::nullopt;
-  result.arguments.resize(count);
-  for (auto& argument : result.arguments) {
-    if (!in.text(argument))
+  for (; count > 0; --count) {
+    if (!in.text(result.arguments.emplace_back()))
       return std::nullopt;
   }
   if (in.rest_bytes() > 0)
     return std::nullopt;
   return result;
+}
+
+std::string_view first_argument_of(std::string_view bytes) {
+  auto in = reader{bytes};
+  auto what = command_id{};
+  auto skipped = std::uint64_t{};
+  auto result = std::string_view{};
+  const auto is_valid = in.id(what) && in.varint(skipped) && in.varint(skipped)
+                        && in.varint(skipped) && in.text(result);
+  return is_valid ? result : std::string_view{};
 }
 
 } // namespace troupe::router

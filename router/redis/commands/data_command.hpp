@@ -74,6 +74,10 @@ struct command_syntax_error {
 [[nodiscard]] std::variant<data_command, command_syntax_error>
 parse_data_command(const command_spec& spec, request_arguments request);
 
+/// The same, for a command that is used again. Returns Redis's error, or "" if there is none.
+[[nodiscard]] std::string parse_data_command(
+  const command_spec& spec, request_arguments request, data_command& out);
+
 /// Returns the slot that all keys are in. None if they are in several.
 [[nodiscard]] std::optional<slot> common_slot(const data_command& x);
 
@@ -86,5 +90,9 @@ parse_data_command(const command_spec& spec, request_arguments request);
 /// Returns none if `bytes` are not the encoding of a valid command. The result points
 /// into `bytes`.
 [[nodiscard]] std::optional<data_command> decode_data_command(std::string_view bytes);
+
+/// Returns the first argument of an encoded command, without a check of the rest. Empty if
+/// there is none.
+[[nodiscard]] std::string_view first_argument_of(std::string_view bytes);
 
 } // namespace troupe::router

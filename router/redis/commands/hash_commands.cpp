@@ -27,51 +27,56 @@ bool is_long_name(std::string_view x) { return x.size() > field_name_bytes_max; 
 
 // -- reads
 
-std::string hget(const data_command& x, live_rows& rows, const limits&) {
+void hget(const data_command& x, live_rows& rows, const limits&, std::string& out) {
   const auto hash = stored_hash{rows, x.arguments[0]};
   if (hash.is_other())
-    return error_reply(wrong_type);
+    return put_error(out, wrong_type);
   const auto found = hash.find(x.arguments[1]);
-  return found ? bulk_reply(*found) : nil_reply();
+  if (found)
+    put_bulk(out, *found);
+  else
+    put_nil(out);
 }
 
-std::string hmget(const data_command& x, live_rows& rows, const limits& most) {
+void hmget(const data_command& x, live_rows& rows, const limits& most, std::string& out) {
   const auto hash = stored_hash{rows, x.arguments[0]};
   if (hash.is_other())
-    return error_reply(wrong_type);
-  auto result = std::string{};
-  put_array(result, x.arguments.size() - 1);
+    return put_error(out, wrong_type);
+  const auto begin = out.size();
+  put_array(out, x.arguments.size() - 1);
   for (const auto& field : x.from(1)) {
     if (const auto found = hash.find(field))
-      put_bulk(result, *found);
+      put_bulk(out, *found);
     else
-      put_nil(result);
-    if (result.size() > most.reply_max.bytes)
-      return error_reply(
+      put_nil(out);
+    if (out.size() - begin > most.reply_max.bytes)
+      return replace_by_error(
+        out, begin,
         "ERR the values exceed " + to_text(most.reply_max)
-        + " together (resp.request_max); ask for fewer at a time");
+          + " together (resp.request_max); ask for fewer at a time");
   }
-  return result;
 }
 
-std::string hexists(const data_command& x, live_rows& rows, const limits&) {
-  const auto hash = stored_hash{rows, x.arguments[0]};
-  return hash.is_other() ? error_reply(wrong_type)
-                         : integer_reply(hash.find(x.arguments[1]) ? 1 : 0);
-}
-
-std::string hlen(const data_command& x, live_rows& rows, const limits&) {
-  const auto hash = stored_hash{rows, x.arguments[0]};
-  return hash.is_other() ? error_reply(wrong_type)
-                         : integer_reply(static_cast<std::int64_t>(hash.size()));
-}
-
-std::string hstrlen(const data_command& x, live_rows& rows, const limits&) {
+void hexists(const data_command& x, live_rows& rows, const limits&, std::string& out) {
   const auto hash = stored_hash{rows, x.arguments[0]};
   if (hash.is_other())
-    return error_reply(wrong_type);
+    return put_error(out, wrong_type);
+  put_integer(out, hash.find(x.arguments[1]) ? 1 : 0);
+}
+
+void hlen(const data_command& x, live_rows& rows, const limits&, std::string& out) {
+  const auto hash = stored_hash{rows, x.arguments[0]};
+  if (hash.is_other())
+    return put_error(out, wrong_type);
+  put_integer(out, static_cast<std::int64_t>(hash.size()));
+}
+
+void hstrlen(const data_command& x, live_rows& rows, const limits&, std::string& out) {
+  const auto hash = stored_hash{rows, x.arguments[0]};
+  if (hash.is_other())
+    return put_error(out, wrong_type);
   const auto found = hash.find(x.arguments[1]);
-  return integer_reply(found ? static_cast<std::int64_t>(found->size()) : 0);
+  put_integer(out, found ? static_cast<std::int64_t>(found->size()) : 0);
 }
 
 // -- writes

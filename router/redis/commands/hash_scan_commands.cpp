@@ -18,6 +18,8 @@
 #include <set>
 #include <utility>
 
+#include <fmt/format.h>
+
 namespace troupe::router {
 
 namespace {
@@ -26,45 +28,67 @@ using limits = string_evaluator_config;
 
 enum class field_parts : std::uint8_t { names, values, both };
 
-std::string too_large(const std::string& what, const limits& most) {
-  return error_reply(
-    "ERR " + what + " exceeds " + to_text(most.reply_max) + " (resp.request_max) or "
-    + std::to_string(most.hash_fields_max)
-    + " fields (resp.hash_fields_max); read it in parts with HSCAN and a small COUNT");
+using field_names = std::vector<std::string_view>;
+
+std::string too_large(std::string_view what, const limits& most) {
+  return fmt::format(
+    "ERR {} exceeds {} (resp.request_max) or {} fields (resp.hash_fields_max); read it in "
+    "parts with HSCAN and a small COUNT",
+    what, to_text(most.reply_max), most.hash_fields_max);
 }
 
-/// Returns an array with the fields of these names.
-std::string reply_with(
-  const stored_hash& hash, const std::vector<std::string>& names, field_parts parts,
-  const limits& most) {
-  auto body = std::string{};
-  auto count = std::size_t{0};
-  for (const auto& name : names) {
-    if (parts != field_parts::values) {
-      put_bulk(body, name);
-      ++count;
+/// Appends an array with the fields of these names. Returns false, with `out` as it was, if
+/// they exceed `bytes_max`.
+bool put_fields(
+  std::string& out, const stored_hash& hash, const field_names& names, field_parts parts,
+  std::size_t bytes_max) {
+  const auto begin = out.size();
+  put_array(out, names.size() * (parts == field_parts::both ? 2 : 1));
+  const auto body = out.size();
+  for (const auto name : names) {
+    if (parts != field_parts::values)
+      put_bulk(out, name);
+    if (parts != field_parts::names)
+      put_bulk(out, hash.find(name).value_or(""));
+    if (out.size() - body > bytes_max) {
+      out.resize(begin);
+      return false;
     }
-    if (parts != field_parts::names) {
-      put_bulk(body, hash.find(name).value_or(std::string{}));
-      ++count;
-    }
-    if (body.size() > most.reply_max.bytes)
-      return too_large("the reply", most);
   }
-  auto result = std::string{};
-  put_array(result, count);
-  return result + body;
+  return true;
+}
+
+void put_fields_or_error(
+  std::string& out, const stored_hash& hash, const field_names& names, field_parts parts,
+  const limits& most) {
+  if (!put_fields(out, hash, names, parts, most.reply_max.bytes))
+    put_error(out, too_large("the reply", most));
 }
 
 /// HGETALL, HKEYS and HVALS.
 template <field_parts Parts>
-std::string whole_hash(const data_command& x, live_rows& rows, const limits& most) {
+void whole_hash(
+  const data_command& x, live_rows& rows, const limits& most, std::string& out) {
   const auto hash = stored_hash{rows, x.arguments[0]};
   if (hash.is_other())
-    return error_reply(wrong_type);
-  if (hash.size() > most.hash_fields_max)
-    return too_large("the hash", most);
-  return reply_with(hash, hash.all_names(), Parts, most);
+    return put_error(out, wrong_type);
+  const auto size = hash.size();
+  if (size > most.hash_fields_max)
+    return put_error(out, too_large("the hash", most));
+  if (!hash.is_small())
+    return put_fields_or_error(out, hash, hash.all_names(), Parts, most);
+  const auto begin = out.size();
+  put_array(out, size * (Parts == field_parts::both ? 2 : 1));
+  const auto body = out.size();
+  for (auto in = hash.small_fields(); !in.at_end();) {
+    const auto field = in.next();
+    if (Parts != field_parts::values)
+      put_bulk(out, field.name);
+    if (Parts != field_parts::names)
+      put_bulk(out, field.value);
+  }
+  if (out.size() - body > most.reply_max.bytes)
+    replace_by_error(out, begin, too_large("the reply", most));
 }
 
 // -- HSCAN
@@ -111,73 +135,86 @@ std::string read_hscan(request_arguments request, data_command&) {
 // a page.
 constexpr auto match_steps_max = std::size_t{20'000'000};
 
-/// Returns the fields with these names, or a part of them if their values are too large for
-/// one reply. Then `position` becomes that of the first one that is missing.
-std::string reply_with_some(
-  const stored_hash& hash, std::vector<std::string> names, std::uint32_t& position,
-  const limits& most) {
-  auto result = reply_with(hash, names, field_parts::both, most);
-  if (!result.starts_with('-'))
-    return result;
-  const auto position_of
-    = [&hash](const std::string& name) { return hash.position_of(name); };
-  std::ranges::sort(names, {}, position_of);
-  while (result.starts_with('-') && names.size() > 1) {
-    const auto kept = names.size() / 2;
-    const auto next = position_of(names[kept]);
-    if (next == position_of(names[0]))
-      break; // The next call would return the same.
-    position = next;
-    names.resize(kept);
-    result = reply_with(hash, names, field_parts::both, most);
+/// A part of a scan: names, and the position at which the next part begins. 0 is the end.
+struct scanned_names {
+  field_names names;
+  std::uint32_t next = 0;
+};
+
+/// Returns none if the pattern takes too long.
+std::optional<scanned_names>
+scan_names(const stored_hash& hash, std::uint32_t from, const scan_options& options) {
+  auto result = scanned_names{};
+  auto steps_left = match_steps_max;
+  const auto add_if_it_matches = [&](std::string_view name) {
+    if (matches_pattern(options.pattern, name, steps_left))
+      result.names.push_back(name);
+  };
+  // All at once, from any cursor. So no scan is under way when the hash becomes a family.
+  if (hash.is_small()) {
+    std::ranges::for_each(hash.all_names(), add_if_it_matches);
+  } else {
+    // A page has 8 to 32 names, so this reads about as many names as were asked for.
+    auto pages_left = std::min(options.count, std::int64_t{10'000}) / 16 + 1;
+    result.next = from;
+    do {
+      const auto page = hash.page_at(result.next);
+      for (const auto name : hash.names_in(page))
+        if (hash.position_of(name) >= result.next)
+          add_if_it_matches(name);
+      result.next = hash.position_behind(page);
+    } while (result.next != 0 && --pages_left > 0 && steps_left > match_steps_max / 2);
   }
-  return result;
+  return steps_left == 0 ? std::nullopt : std::optional{std::move(result)};
+}
+
+/// Leaves the later half of the names to the next part. Returns false if that cannot be done.
+bool halve(const stored_hash& hash, scanned_names& x) {
+  if (x.names.size() <= 1)
+    return false;
+  const auto position_of
+    = [&hash](std::string_view name) { return hash.position_of(name); };
+  std::ranges::sort(x.names, {}, position_of);
+  const auto kept = x.names.size() / 2;
+  x.next = position_of(x.names[kept]);
+  x.names.resize(kept);
+  return x.next != position_of(x.names[0]); // Else the next call would return the same.
 }
 
 /// HSCAN key cursor [MATCH pattern] [COUNT count]. Like Redis, it reads the options only if
 /// there is such a hash.
-std::string hscan(const data_command& x, live_rows& rows, const limits& most) {
+void hscan(const data_command& x, live_rows& rows, const limits& most, std::string& out) {
   const auto hash = stored_hash{rows, x.arguments[0]};
   if (hash.is_other())
-    return error_reply(wrong_type);
+    return put_error(out, wrong_type);
   auto options = scan_options{};
-  auto names = std::vector<std::string>{};
-  auto position = std::uint32_t{0};
-  if (hash.size() > 0) {
-    const auto words = x.from(2);
-    if (auto trouble = read_scan_options(words, options); !trouble.empty())
-      return error_reply(trouble);
-    position = static_cast<std::uint32_t>(parse_cursor(x.arguments[1]).value_or(0));
-    // A page has 8 to 32 names, so this reads about as many names as were asked for.
-    auto pages_left = std::min(options.count, std::int64_t{10'000}) / 16 + 1;
-    auto steps_left = match_steps_max;
-    do {
-      const auto page = hash.page_at(position);
-      for (auto& name : hash.names_in(page))
-        if (
-          hash.position_of(name) >= position
-          && matches_pattern(options.pattern, name, steps_left))
-          names.push_back(std::move(name));
-      if (steps_left == 0)
-        return error_reply("ERR MATCH takes too long; use a shorter pattern");
-      position = hash.position_behind(page);
-    } while (position != 0 && --pages_left > 0 && steps_left > match_steps_max / 2);
-  }
-  auto fields = reply_with_some(hash, std::move(names), position, most);
-  if (fields.starts_with('-'))
-    return fields;
-  auto result = std::string{};
-  put_array(result, 2);
-  put_bulk(result, std::to_string(position));
-  return result + fields;
+  if (hash.size() > 0)
+    if (const auto trouble = read_scan_options(x.from(2), options); !trouble.empty())
+      return put_error(out, trouble);
+  const auto from = static_cast<std::uint32_t>(parse_cursor(x.arguments[1]).value_or(0));
+  auto part = scan_names(hash, from, options);
+  if (!part)
+    return put_error(out, "ERR MATCH takes too long; use a shorter pattern");
+  const auto bytes_max
+    = hash.is_small() ? std::numeric_limits<std::size_t>::max() : most.reply_max.bytes;
+  const auto begin = out.size();
+  do {
+    out.resize(begin);
+    put_array(out, 2);
+    put_bulk(out, std::to_string(part->next));
+    if (put_fields(out, hash, part->names, field_parts::both, bytes_max))
+      return;
+  } while (halve(hash, *part));
+  replace_by_error(out, begin, too_large("the reply", most));
 }
 
 // -- HRANDFIELD
 
 /// Draws a field; each has the same chance. Returns none if the names are not in memory.
-std::optional<std::string> draw_field(const stored_hash& hash, random_source& random) {
-  if (hash.page_count() == 1) {
-    auto names = hash.names_in(0);
+std::optional<std::string_view>
+draw_field(const stored_hash& hash, random_source& random) {
+  if (hash.page_count() <= 1) {
+    const auto names = hash.all_names();
     return names.empty() ? std::nullopt
                          : std::optional{names[random.below(names.size())]};
   }
@@ -186,46 +223,48 @@ std::optional<std::string> draw_field(const stored_hash& hash, random_source& ra
   constexpr auto places = std::uint64_t{64};
   constexpr auto empty_pages_max = 20;
   for (auto empty_pages = 0; empty_pages < empty_pages_max;) {
-    auto names
+    const auto names
       = hash.names_in(static_cast<std::uint32_t>(random.below(hash.page_count())));
     if (const auto place = random.below(places); place < names.size())
-      return std::move(names[place]);
+      return names[place];
     empty_pages += names.empty() ? 1 : 0;
   }
   return std::nullopt;
 }
 
-std::vector<std::string> draw_any(
+field_names draw_any(
   const stored_hash& hash, std::uint64_t count, random_source& random,
   const limits& most) {
-  auto result = std::vector<std::string>{};
+  auto result = field_names{};
   // Each draw reads some pages, so many draws take longer than reading all names once.
-  if (count > hash.page_count() && hash.size() <= most.hash_fields_max) {
+  if (
+    hash.is_small()
+    || (count > hash.page_count() && hash.size() <= most.hash_fields_max)) {
     const auto names = hash.all_names();
     while (!names.empty() && result.size() < count)
       result.push_back(names[random.below(names.size())]);
     return result;
   }
   while (result.size() < count) {
-    auto name = draw_field(hash, random);
+    const auto name = draw_field(hash, random);
     if (!name)
       break;
-    result.push_back(*std::move(name));
+    result.push_back(*name);
   }
   return result;
 }
 
 /// Draws `count` fields without repetition.
-std::vector<std::string>
+field_names
 draw_different(const stored_hash& hash, std::uint64_t count, random_source& random) {
   constexpr auto few = 3; // Draws are rarely repeated if there are three times as many.
-  if (count * few < hash.size()) {
-    auto result = std::set<std::string>{};
+  if (!hash.is_small() && count * few < hash.size()) {
+    auto result = std::set<std::string_view>{};
     while (result.size() < count) {
-      auto name = draw_field(hash, random);
+      const auto name = draw_field(hash, random);
       if (!name)
         break;
-      result.insert(*std::move(name));
+      result.insert(*name);
     }
     return {result.begin(), result.end()};
   }
@@ -256,26 +295,27 @@ std::string read_hrandfield(request_arguments request, data_command&) {
   return *count < -most / 2 || *count > most / 2 ? "ERR value is out of range" : "";
 }
 
-std::string hrandfield(const data_command& x, live_rows& rows, const limits& most) {
+void hrandfield(
+  const data_command& x, live_rows& rows, const limits& most, std::string& out) {
   const auto hash = stored_hash{rows, x.arguments[0]};
   if (hash.is_other())
-    return error_reply(wrong_type);
+    return put_error(out, wrong_type);
   auto random
     = random_source{static_cast<std::uint64_t>(x.number) ^ (rows.wall_ms() << 20)};
   if (x.arguments.size() == 1) {
     const auto name = hash.size() == 0 ? std::nullopt : draw_field(hash, random);
-    return name ? bulk_reply(*name) : nil_reply();
+    return name ? put_bulk(out, *name) : put_nil(out);
   }
   const auto count = parse_integer(x.arguments[1]).value_or(0);
   const auto wanted = static_cast<std::uint64_t>(count < 0 ? -(count + 1) + 1 : count);
   const auto parts = x.arguments.size() > 2 ? field_parts::both : field_parts::names;
   if (hash.size() == 0 || count == 0)
-    return reply_with(hash, {}, parts, most);
+    return put_array(out, 0);
   if ((count < 0 ? wanted : std::min(wanted, hash.size())) > most.hash_fields_max)
-    return too_large("the reply", most);
+    return put_error(out, too_large("the reply", most));
   const auto names = count < 0 ? draw_any(hash, wanted, random, most)
                                : draw_different(hash, wanted, random);
-  return reply_with(hash, names, parts, most);
+  put_fields_or_error(out, hash, names, parts, most);
 }
 
 constexpr command_spec random_spec(command_spec x) {

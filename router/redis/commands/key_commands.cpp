@@ -11,7 +11,6 @@
 #include <algorithm>
 #include <array>
 #include <limits>
-#include <utility>
 
 namespace troupe::router {
 
@@ -19,7 +18,6 @@ namespace {
 
 using flag = data_flag;
 using limits = string_evaluator_config;
-using storage::row;
 
 std::string del(const data_command& x, live_rows& rows, const limits&) {
   auto count = std::int64_t{0};
@@ -32,18 +30,19 @@ std::string del(const data_command& x, live_rows& rows, const limits&) {
   return integer_reply(count);
 }
 
-std::string exists(const data_command& x, live_rows& rows, const limits&) {
-  return integer_reply(std::ranges::count_if(
-    x.arguments, [&](const auto& key) { return rows.find(key).has_value(); }));
+void exists(const data_command& x, live_rows& rows, const limits&, std::string& out) {
+  put_integer(out, std::ranges::count_if(x.arguments, [&](const auto& key) {
+                return rows.find(key).has_value();
+              }));
 }
 
-std::string type(const data_command& x, live_rows& rows, const limits&) {
+void type(const data_command& x, live_rows& rows, const limits&, std::string& out) {
   const auto found = rows.find(x.arguments[0]);
   if (!found)
-    return simple_reply("none");
+    return put_simple(out, "none");
   if (is_hash(*found))
-    return simple_reply("hash");
-  return simple_reply(is_string(*found) ? "string" : "unknown");
+    return put_simple(out, "hash");
+  put_simple(out, is_string(*found) ? "string" : "unknown");
 }
 
 // -- expiry
@@ -86,7 +85,7 @@ std::string read_expire(request_arguments request, data_command& out) {
 
 /// Whether the command's conditions let the row expire `at`. A row without an expiry
 /// counts as one that expires after all others.
-bool may_expire(const data_command& x, const row& found, std::int64_t at) {
+bool may_expire(const data_command& x, const storage::row_ref& found, std::int64_t at) {
   const auto expires = found.expire_at_ms != 0;
   const auto now = static_cast<std::int64_t>(found.expire_at_ms);
   if (x.has(flag::if_absent) && expires)
@@ -102,36 +101,36 @@ std::string expire(const data_command& x, live_rows& rows, const limits&) {
   const auto at = expiry_of(x, rows);
   if (!at)
     return error_reply(bad_expiry(x));
-  auto found = rows.find(x.arguments[0]);
+  const auto found = rows.find(x.arguments[0]);
   if (!found || !may_expire(x, *found, *at))
     return integer_reply(0);
-  put_until(rows, x.arguments[0], *std::move(found), *at);
+  put_until(rows, x.arguments[0], found->copy(), *at);
   return integer_reply(1);
 }
 
 std::string persist(const data_command& x, live_rows& rows, const limits&) {
-  auto found = rows.find(x.arguments[0]);
+  const auto found = rows.find(x.arguments[0]);
   if (!found || found->expire_at_ms == 0)
     return integer_reply(0);
-  found->expire_at_ms = 0;
-  rows.put(x.arguments[0], *std::move(found));
+  rows.revise(x.arguments[0], *found).expire_at_ms = 0;
   return integer_reply(1);
 }
 
 /// -2: there is no such key; -1: it does not expire.
 template <time_unit In, bool FromNow>
-std::string time_to_live(const data_command& x, live_rows& rows, const limits&) {
+void time_to_live(
+  const data_command& x, live_rows& rows, const limits&, std::string& out) {
   const auto found = rows.find(x.arguments[0]);
   if (!found)
-    return integer_reply(-2);
+    return put_integer(out, -2);
   if (found->expire_at_ms == 0)
-    return integer_reply(-1);
+    return put_integer(out, -1);
   constexpr auto most = std::uint64_t{std::numeric_limits<std::int64_t>::max()};
   const auto time = found->expire_at_ms - (FromNow ? rows.wall_ms() : 0);
   const auto milliseconds = static_cast<std::int64_t>(std::min(time, most));
   if (In == time_unit::milliseconds)
-    return integer_reply(milliseconds);
-  return integer_reply(milliseconds / 1'000 + (milliseconds % 1'000 >= 500 ? 1 : 0));
+    return put_integer(out, milliseconds);
+  put_integer(out, milliseconds / 1'000 + (milliseconds % 1'000 >= 500 ? 1 : 0));
 }
 
 constexpr auto key_rows = std::to_array<command_spec>({

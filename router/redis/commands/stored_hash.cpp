@@ -2,6 +2,7 @@
 
 #include "actors/base/bytes.hpp"
 #include "actors/base/sip_hash.hpp"
+#include "router/redis/commands/row_types.hpp"
 
 #include <algorithm>
 #include <array>
@@ -31,10 +32,10 @@ std::uint32_t page_of(std::uint32_t hash, std::uint32_t page_count) {
 std::uint32_t origin_of(std::uint32_t x) { return x ^ std::bit_floor(x); }
 
 std::uint32_t reversed(std::uint32_t bits) {
-  auto result = std::uint32_t{0};
-  for (auto i = 0; i < 32; ++i, bits >>= 1)
-    result = result << 1 | (bits & 1);
-  return result;
+  bits = (bits & 0x5555'5555U) << 1 | (bits >> 1 & 0x5555'5555U);
+  bits = (bits & 0x3333'3333U) << 2 | (bits >> 2 & 0x3333'3333U);
+  bits = (bits & 0x0f0f'0f0fU) << 4 | (bits >> 4 & 0x0f0f'0f0fU);
+  return __builtin_bswap32(bits);
 }
 
 /// Appends a name to a page.
@@ -55,25 +56,116 @@ void for_each_name(std::string_view page, Visit visit) {
   }
 }
 
+class no_stored_rows final : public storage::row_view {
+public:
+  std::optional<storage::row> get(storage::slot_space, std::string_view) const override {
+    return std::nullopt;
+  }
+  void scan(
+    storage::slot_space, std::string_view, const storage::row_visitor&) const override {}
+};
+
 } // namespace
 
-bool is_hash(const storage::row& x) {
-  return x.type == storage::owner_row && x.bytes.size() == head_bytes;
+bool is_hash(const storage::row_ref& x) {
+  return x.type == small_hash_row
+         || (x.type == storage::owner_row && x.bytes.size() == head_bytes);
+}
+
+std::vector<storage::effect> as_family(
+  std::string_view key, const storage::row& small, std::string_view id,
+  std::uint64_t hash_seed) {
+  const auto none = no_stored_rows{};
+  auto rows = live_rows{none, slot{0}, 0, {.hash_seed = hash_seed}};
+  rows.put(key, small);
+  stored_hash{rows, key}.become_family(id);
+  return rows.take_changes().effects;
 }
 
 stored_hash::stored_hash(live_rows& rows, std::string_view key)
     : rows_{&rows}, key_{key} {
-  auto found = rows.find(key);
-  if (!found)
+  const auto found = rows.find(key);
+  is_other_ = found && !is_hash(*found);
+  head_ = found.value_or(storage::row_ref{small_hash_row, 0, 0, {}});
+  if (is_other_ || head_.type == small_hash_row)
     return;
-  is_other_ = !is_hash(*found);
-  if (is_other_)
-    return;
-  head_ = *std::move(found);
   const auto* bytes = as_bytes(head_.bytes).data();
+  family_ = storage::family_of(head_);
   size_ = load_u64(bytes + size_at);
   page_count_ = load_u32(bytes + page_count_at);
   seed_ = load_u64(bytes + seed_at);
+}
+
+std::optional<std::string_view> stored_hash::find(std::string_view field) const {
+  return is_small() ? find_field(head_.bytes, field).value
+                    : rows_->find_part(key_of_field(field));
+}
+
+bool stored_hash::stays_small(const field_place& place, const hash_field& x) const {
+  return head_.bytes.size() - place.size + stored_size_of(x)
+           <= rows_->forms().small_hash_bytes_max
+         && place.index < small_hash_fields_max && x.name != versioned_hash_field;
+}
+
+bool stored_hash::put(std::string_view field, std::string_view value) {
+  if (is_small()) {
+    const auto place = find_field(head_.bytes, field);
+    if (stays_small(place, {field, value})) {
+      auto& changed = rows_->revise(key_, head_);
+      put_field(changed.bytes, place, {field, value});
+      head_ = storage::ref_to(changed);
+      return !place.value;
+    }
+    become_family(rows_->add_family());
+  }
+  return put_in_family(field, value);
+}
+
+bool stored_hash::remove(std::string_view field) {
+  if (!is_small())
+    return remove_from_family(field);
+  const auto place = find_field(head_.bytes, field);
+  if (!place.value)
+    return false;
+  if (place.size == head_.bytes.size()) {
+    forget();
+    return true;
+  }
+  auto& changed = rows_->revise(key_, head_);
+  changed.bytes.erase(place.at, place.size);
+  head_ = storage::ref_to(changed);
+  return true;
+}
+
+void stored_hash::forget() {
+  rows_->remove(key_);
+  head_ = {small_hash_row, 0, 0, {}};
+  page_count_ = 0;
+}
+
+std::vector<std::string_view> stored_hash::all_names() const {
+  auto result = std::vector<std::string_view>{};
+  if (is_small())
+    for (auto in = small_fields(); !in.at_end();)
+      result.push_back(in.next().name);
+  for (auto page = std::uint32_t{0}; page < page_count_; ++page)
+    for_each_name(
+      read_page(page), [&](std::string_view name) { result.push_back(name); });
+  return result;
+}
+
+// -- families
+
+void stored_hash::become_family(std::string_view id) {
+  const auto fields = std::string{head_.bytes}; // `save` replaces them.
+  family_ = id;
+  size_ = 0;
+  page_count_ = 1;
+  seed_ = rows_->forms().hash_seed;
+  for (auto in = small_hash_reader{fields}; !in.at_end();) {
+    const auto field = in.next();
+    put_in_family(field.name, field.value);
+  }
 }
 
 std::uint32_t stored_hash::hash_of(std::string_view field) const {
@@ -81,36 +173,30 @@ std::uint32_t stored_hash::hash_of(std::string_view field) const {
 }
 
 std::string stored_hash::key_of_field(std::string_view field) const {
-  return family().append("f").append(field);
+  return std::string{family_}.append("f").append(field);
 }
 
 std::string stored_hash::key_of_page(std::uint32_t page) const {
   auto number = std::array<std::byte, 4>{};
   store_u32(number.data(), page);
-  return family().append("p").append(as_text(number));
+  return std::string{family_}.append("p").append(as_text(number));
 }
 
-std::string stored_hash::read_page(std::uint32_t page) const {
-  return rows_->find_part(key_of_page(page)).value_or(std::string{});
+std::string_view stored_hash::read_page(std::uint32_t page) const {
+  return rows_->find_part(key_of_page(page)).value_or(std::string_view{});
 }
 
-std::optional<std::string> stored_hash::find(std::string_view field) const {
-  return size_ == 0 ? std::nullopt : rows_->find_part(key_of_field(field));
-}
-
-bool stored_hash::put(std::string_view field, std::string_view value) {
-  if (size_ == 0) {
-    head_ = {storage::owner_row, 0, 0, rows_->add_family()};
-    page_count_ = 1;
-    seed_ = rows_->hash_seed();
-  }
+bool stored_hash::put_in_family(std::string_view field, std::string_view value) {
   auto key = key_of_field(field);
   const auto is_new = !rows_->find_part(key);
   rows_->put_part(std::move(key), std::string{value});
-  if (!is_new)
+  if (!is_new) {
+    if (rows_->forms().writes_owners)
+      save();
     return false;
+  }
   const auto home = page_of(hash_of(field), page_count_);
-  auto page = read_page(home);
+  auto page = std::string{read_page(home)};
   put_name(page, field);
   rows_->put_part(key_of_page(home), std::move(page));
   if (++size_ > page_count_ * fields_per_page)
@@ -119,7 +205,7 @@ bool stored_hash::put(std::string_view field, std::string_view value) {
   return true;
 }
 
-bool stored_hash::remove(std::string_view field) {
+bool stored_hash::remove_from_family(std::string_view field) {
   if (!find(field))
     return false;
   rows_->remove_part(key_of_field(field));
@@ -157,36 +243,25 @@ void stored_hash::split_page() {
 void stored_hash::merge_page() {
   const auto last = --page_count_;
   const auto to = origin_of(last);
-  rows_->put_part(key_of_page(to), read_page(to) + read_page(last));
+  rows_->put_part(key_of_page(to), std::string{read_page(to)}.append(read_page(last)));
   rows_->remove_part(key_of_page(last));
 }
 
 void stored_hash::save() {
-  if (size_ == 0) {
-    rows_->remove(key_);
-    return;
-  }
-  head_.bytes.resize(head_bytes);
+  if (size_ == 0)
+    return forget();
   auto numbers = std::array<std::byte, head_bytes - size_at>{};
   store_u64(numbers.data(), size_);
   store_u32(numbers.data() + (page_count_at - size_at), page_count_);
   store_u64(numbers.data() + (seed_at - size_at), seed_);
-  head_.bytes.replace(size_at, numbers.size(), as_text(numbers));
-  rows_->put(key_, head_);
+  auto bytes = std::string{family_}.append(as_text(numbers));
+  rows_->put(key_, {storage::owner_row, 0, head_.expire_at_ms, std::move(bytes)});
 }
 
-std::vector<std::string> stored_hash::names_in(std::uint32_t page) const {
-  auto result = std::vector<std::string>{};
-  for_each_name(
-    read_page(page), [&](std::string_view name) { result.emplace_back(name); });
-  return result;
-}
-
-std::vector<std::string> stored_hash::all_names() const {
-  auto result = std::vector<std::string>{};
-  for (auto page = std::uint32_t{0}; page < page_count_; ++page)
-    for (auto& name : names_in(page))
-      result.push_back(std::move(name));
+std::vector<std::string_view> stored_hash::names_in(std::uint32_t page) const {
+  auto result = std::vector<std::string_view>{};
+  result.reserve(2 * fields_per_page);
+  for_each_name(read_page(page), [&](std::string_view name) { result.push_back(name); });
   return result;
 }
 

@@ -1,6 +1,9 @@
 /// A hash in the rows of a slot, during the evaluation of one command.
 ///
-/// Each field is a row of its own, so a change of one field does not touch the others. The
+/// A small hash is one row (`small_hash.hpp`). When it outgrows that, it becomes a family,
+/// and stays one.
+///
+/// There, each field is a row of its own, so a change of one does not touch the others. The
 /// names of the fields are in further rows, the pages, so that all fields can be found
 /// without a scan: a scan would have to read the disk, and a master must not wait for it.
 /// docs/internals/formats/store.md has the rows.
@@ -14,6 +17,7 @@
 #pragma once
 
 #include "router/redis/commands/live_rows.hpp"
+#include "router/redis/commands/small_hash.hpp"
 #include "storage/model/families.hpp"
 
 #include <cstddef>
@@ -28,9 +32,20 @@ namespace troupe::router {
 /// A change of one field rewrites a page, so names must be much smaller than a record.
 inline constexpr std::size_t field_name_bytes_max = std::size_t{64} << 10;
 
-/// Whether the row of a key holds a hash.
-[[nodiscard]] bool is_hash(const storage::row& x);
+/// A hash with this field is a family, however small. It is a web session, and their HTTP port
+/// reads the rows of its fields for their versions, also on nodes of earlier versions.
+inline constexpr auto versioned_hash_field = std::string_view{":times"};
 
+/// Whether the row of a key holds a hash, in either form.
+[[nodiscard]] bool is_hash(const storage::row_ref& x);
+
+/// Returns the rows that hold a small hash as the family `id`, for a shard whose format level
+/// has no small hashes. The first is that of the key.
+[[nodiscard]] std::vector<storage::effect> as_family(
+  std::string_view key, const storage::row& small, std::string_view id,
+  std::uint64_t hash_seed);
+
+/// Names and values that it returns are valid until its next change.
 class stored_hash {
 public:
   /// Looks the key up. `rows` and `key` must outlive this object.
@@ -41,9 +56,19 @@ public:
 
   /// Returns the number of fields. 0 if there is no such key: a hash without fields does
   /// not exist.
-  [[nodiscard]] std::uint64_t size() const { return size_; }
+  [[nodiscard]] std::uint64_t size() const {
+    return is_small() ? count_fields(head_.bytes) : size_;
+  }
 
-  [[nodiscard]] std::optional<std::string> find(std::string_view field) const;
+  /// Whether all fields are in the row of the key, or there are none.
+  [[nodiscard]] bool is_small() const { return page_count_ == 0; }
+
+  /// @pre `is_small()`
+  [[nodiscard]] small_hash_reader small_fields() const {
+    return small_hash_reader{head_.bytes};
+  }
+
+  [[nodiscard]] std::optional<std::string_view> find(std::string_view field) const;
 
   /// Returns whether the field is new.
   bool put(std::string_view field, std::string_view value);
@@ -51,12 +76,17 @@ public:
   /// Returns whether there was such a field. Without its last field, the hash is deleted.
   bool remove(std::string_view field);
 
-  // Names. Page numbers start from 0. A hash of up to 16 fields has one page, in which the
-  // names are in the order of their creation.
+  /// Moves the fields to the new family `id`.
+  /// @pre `is_small()`
+  void become_family(std::string_view id);
+
+  /// In the order of their creation if the hash is small, or has up to 16 fields.
+  [[nodiscard]] std::vector<std::string_view> all_names() const;
+
+  // The rest is for families. Page numbers start from 0.
 
   [[nodiscard]] std::uint32_t page_count() const { return page_count_; }
-  [[nodiscard]] std::vector<std::string> names_in(std::uint32_t page) const;
-  [[nodiscard]] std::vector<std::string> all_names() const;
+  [[nodiscard]] std::vector<std::string_view> names_in(std::uint32_t page) const;
 
   // Positions are for scans during which the hash changes. They go from 0 to 2^32, and
   // the position of a field never changes.
@@ -67,13 +97,15 @@ public:
   [[nodiscard]] std::uint32_t position_behind(std::uint32_t page) const;
 
 private:
-  [[nodiscard]] std::string family() const {
-    return std::string{storage::family_of(head_)};
-  }
+  [[nodiscard]] bool stays_small(const field_place& place, const hash_field& x) const;
+  /// Deletes the hash, which has lost its last field.
+  void forget();
+  bool put_in_family(std::string_view field, std::string_view value);
+  bool remove_from_family(std::string_view field);
   [[nodiscard]] std::uint32_t hash_of(std::string_view field) const;
   [[nodiscard]] std::string key_of_field(std::string_view field) const;
   [[nodiscard]] std::string key_of_page(std::uint32_t page) const;
-  [[nodiscard]] std::string read_page(std::uint32_t page) const;
+  [[nodiscard]] std::string_view read_page(std::uint32_t page) const;
   void split_page();
   void merge_page();
   void save();
@@ -81,7 +113,10 @@ private:
   live_rows* rows_;
   std::string_view key_;
   bool is_other_ = false;
-  storage::row head_; // Of the key.
+  storage::row_ref head_{}; // Of the key.
+
+  // Of a family.
+  std::string family_;
   std::uint64_t size_ = 0;
   std::uint32_t page_count_ = 0;
   std::uint64_t seed_ = 0;

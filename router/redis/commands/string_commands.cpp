@@ -20,54 +20,60 @@ namespace {
 using flag = data_flag;
 using limits = string_evaluator_config;
 using storage::row;
+using storage::row_ref;
 
 row string_of(std::string_view bytes) { return {string_row, 0, 0, std::string{bytes}}; }
 
-std::string value_or_nil(const std::optional<row>& found) {
+std::string value_or_nil(const std::optional<row_ref>& found) {
   return found ? bulk_reply(found->bytes) : nil_reply();
 }
 
 // -- reads
 
-std::string get(const data_command& x, live_rows& rows, const limits&) {
+void get(const data_command& x, live_rows& rows, const limits&, std::string& out) {
   const auto found = rows.find(x.arguments[0]);
-  return found && !is_string(*found) ? error_reply(wrong_type) : value_or_nil(found);
+  if (!found)
+    put_nil(out);
+  else if (is_string(*found))
+    put_bulk(out, found->bytes);
+  else
+    put_error(out, wrong_type);
 }
 
-std::string mget(const data_command& x, live_rows& rows, const limits& most) {
-  auto result = std::string{};
-  put_array(result, x.arguments.size());
+void mget(const data_command& x, live_rows& rows, const limits& most, std::string& out) {
+  const auto begin = out.size();
+  put_array(out, x.arguments.size());
   for (const auto& key : x.arguments) {
     const auto found = rows.find(key);
     if (found && is_string(*found))
-      put_bulk(result, found->bytes);
+      put_bulk(out, found->bytes);
     else
-      put_nil(result);
-    if (result.size() > most.reply_max.bytes)
-      return error_reply(
+      put_nil(out);
+    if (out.size() - begin > most.reply_max.bytes)
+      return replace_by_error(
+        out, begin,
         "ERR the values exceed " + to_text(most.reply_max)
-        + " together (resp.request_max); ask for fewer at a time");
+          + " together (resp.request_max); ask for fewer at a time");
   }
-  return result;
 }
 
-std::string strlen(const data_command& x, live_rows& rows, const limits&) {
+void strlen(const data_command& x, live_rows& rows, const limits&, std::string& out) {
   const auto found = rows.find(x.arguments[0]);
   if (found && !is_string(*found))
-    return error_reply(wrong_type);
-  return integer_reply(found ? static_cast<std::int64_t>(found->bytes.size()) : 0);
+    return put_error(out, wrong_type);
+  put_integer(out, found ? static_cast<std::int64_t>(found->bytes.size()) : 0);
 }
 
 /// GETRANGE key first last. Negative positions count from the end.
-std::string getrange(const data_command& x, live_rows& rows, const limits&) {
+void getrange(const data_command& x, live_rows& rows, const limits&, std::string& out) {
   const auto first = parse_integer(x.arguments[1]);
   const auto last = parse_integer(x.arguments[2]);
   if (!first || !last)
-    return error_reply(not_an_integer);
+    return put_error(out, not_an_integer);
   const auto found = rows.find(x.arguments[0]);
   if (found && !is_string(*found))
-    return error_reply(wrong_type);
-  const auto bytes = found ? std::string_view{found->bytes} : std::string_view{};
+    return put_error(out, wrong_type);
+  const auto bytes = found ? found->bytes : std::string_view{};
   const auto size = static_cast<std::int64_t>(bytes.size());
   auto position = [size](std::int64_t from) {
     return std::max(from < 0 ? from + size : from, std::int64_t{0});
@@ -76,8 +82,9 @@ std::string getrange(const data_command& x, live_rows& rows, const limits&) {
   const auto end = std::min(position(*last), size - 1) + 1;
   // A range that ends before it starts is empty, even if both are before the first byte.
   if (begin >= end || (*first < 0 && *last < *first))
-    return bulk_reply({});
-  return bulk_reply(
+    return put_bulk(out, {});
+  put_bulk(
+    out,
     bytes.substr(static_cast<std::size_t>(begin), static_cast<std::size_t>(end - begin)));
 }
 
@@ -148,6 +155,8 @@ private:
 };
 
 std::string read_set(request_arguments request, data_command& out) {
+  if (request.size() == 3)
+    return {};
   return value_options{true, out}.read(request.subspan(3));
 }
 
@@ -161,7 +170,7 @@ std::string read_setex(request_arguments request, data_command& out) {
 
 std::string set(const data_command& x, live_rows& rows, const limits&) {
   const auto key = x.arguments[0];
-  auto found = std::optional<row>{};
+  auto found = std::optional<row_ref>{};
   // A plain SET does not read the row: that would be most of its cost.
   if (
     x.has(flag::reply_old) || x.has(flag::if_absent) || x.has(flag::if_present)
@@ -195,7 +204,7 @@ std::string read_getex(request_arguments request, data_command& out) {
 
 std::string getex(const data_command& x, live_rows& rows, const limits&) {
   const auto key = x.arguments[0];
-  auto found = rows.find(key);
+  const auto found = rows.find(key);
   if (!found)
     return nil_reply();
   if (!is_string(*found))
@@ -205,10 +214,9 @@ std::string getex(const data_command& x, live_rows& rows, const limits&) {
     const auto expiry = expiry_of(x, rows);
     if (!expiry)
       return error_reply(bad_expiry(x));
-    put_until(rows, key, *std::move(found), *expiry);
+    put_until(rows, key, found->copy(), *expiry);
   } else if (x.has(flag::drop_expiry) && found->expire_at_ms != 0) {
-    found->expire_at_ms = 0;
-    rows.put(key, *std::move(found));
+    rows.revise(key, *found).expire_at_ms = 0;
   }
   return reply;
 }
@@ -248,16 +256,18 @@ std::string msetnx(const data_command& x, live_rows& rows, const limits& most) {
 }
 
 std::string append(const data_command& x, live_rows& rows, const limits& most) {
-  auto found = rows.find(x.arguments[0]);
+  const auto found = rows.find(x.arguments[0]);
   if (found && !is_string(*found))
     return error_reply(wrong_type);
-  auto value = found ? *std::move(found) : string_of({});
-  if (value.bytes.size() + x.arguments[1].size() > most.value_max.bytes)
+  const auto old = found.value_or(row_ref{string_row, 0, 0, {}});
+  const auto size = old.bytes.size() + x.arguments[1].size();
+  if (size > most.value_max.bytes)
     return error_reply("ERR string exceeds maximum allowed size (resp.bulk_max)");
-  value.bytes += x.arguments[1];
-  const auto length = static_cast<std::int64_t>(value.bytes.size());
+  auto value = row{string_row, 0, old.expire_at_ms, {}};
+  value.bytes.reserve(size);
+  value.bytes.append(old.bytes).append(x.arguments[1]);
   rows.put(x.arguments[0], std::move(value));
-  return integer_reply(length);
+  return integer_reply(static_cast<std::int64_t>(size));
 }
 
 template <std::int64_t By>
@@ -281,18 +291,17 @@ std::string read_decrby(request_arguments request, data_command& out) {
 }
 
 std::string add(const data_command& x, live_rows& rows, const limits&) {
-  auto found = rows.find(x.arguments[0]);
+  const auto found = rows.find(x.arguments[0]);
   if (found && !is_string(*found))
     return error_reply(wrong_type);
-  auto value = found ? *std::move(found) : string_of("0");
-  const auto number = parse_integer(value.bytes);
+  const auto old = found.value_or(row_ref{string_row, 0, 0, "0"});
+  const auto number = parse_integer(old.bytes);
   if (!number)
     return error_reply(not_an_integer);
   auto sum = std::int64_t{};
   if (__builtin_add_overflow(*number, x.number, &sum))
     return error_reply("ERR increment or decrement would overflow");
-  value.bytes = std::to_string(sum);
-  rows.put(x.arguments[0], std::move(value));
+  rows.put(x.arguments[0], {string_row, 0, old.expire_at_ms, std::to_string(sum)});
   return integer_reply(sum);
 }
 

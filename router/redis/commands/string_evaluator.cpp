@@ -2,9 +2,11 @@
 
 #include "router/redis/commands/data_command.hpp"
 #include "router/redis/commands/live_rows.hpp"
+#include "router/redis/commands/small_hash.hpp"
 #include "router/redis/protocol/reply.hpp"
 #include "storage/model/key_slot.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace troupe::router {
@@ -16,11 +18,13 @@ namespace {
 std::optional<data_command> understand(const storage::command& what, slot in) {
   auto result = decode_data_command(what.bytes);
   if (!result)
-    return std::nullopt;
+    return result;
   auto at_home = true;
   result->for_each_key(
     [&](std::string_view key) { at_home = at_home && key_slot(key) == in; });
-  return at_home ? std::move(result) : std::nullopt;
+  if (!at_home)
+    result.reset();
+  return result;
 }
 
 /// A record of the log must fit into a message to the slaves. It may be a little larger
@@ -43,6 +47,25 @@ std::string too_many_changes(const string_evaluator_config& x) {
     + " (resp.request_max); nothing was changed, so try with fewer keys or fields");
 }
 
+write_forms forms_at(std::uint32_t format, const string_evaluator_config& x) {
+  if (format < small_hashes_format)
+    return {.hash_seed = x.hash_seed};
+  return {
+    .hash_seed = x.hash_seed,
+    .small_hash_bytes_max
+    = std::min<std::size_t>(x.small_hash_max.bytes, small_hash_bytes_limit),
+    .writes_owners = true};
+}
+
+std::string
+reply_to(const data_command& x, live_rows& rows, const string_evaluator_config& most) {
+  if (x.spec->evaluate != nullptr)
+    return x.spec->evaluate(x, rows, most);
+  auto result = std::string{};
+  x.spec->answer(x, rows, most, result);
+  return result;
+}
+
 std::string not_understood() {
   return error_reply(
     "ERR malformed command, or one that this node's version does not know");
@@ -60,16 +83,26 @@ error string_evaluator_config::validate() const {
 storage::evaluation string_evaluator::evaluate(
   const storage::command& what, slot in, const storage::row_view& rows,
   std::uint64_t wall_ms) const {
-  auto found = understand(what, in);
+  return evaluate_at_level(1, what, in, rows, wall_ms);
+}
+
+storage::evaluation string_evaluator::evaluate_at_level(
+  std::uint32_t format, const storage::command& what, slot in,
+  const storage::row_view& rows, std::uint64_t wall_ms) const {
+  const auto found = understand(what, in);
   if (!found)
     return {{}, not_understood()};
-  auto live = live_rows{rows, in, wall_ms, config_.hash_seed};
-  auto result = storage::evaluation{};
-  result.reply = found->spec->evaluate(*found, live, config_);
-  result.effects = live.take_effects();
+  auto live = live_rows{rows, in, wall_ms, forms_at(format, config_)};
+  auto reply = reply_to(*found, live, config_);
+  auto result = live.take_changes();
+  result.reply = std::move(reply);
   if (bytes_of(result) > most_changed(config_).bytes)
-    return {{}, too_many_changes(config_)};
+    result = {{}, too_many_changes(config_)};
   return result;
+}
+
+std::string_view string_evaluator::first_key(const storage::command& what) const {
+  return first_argument_of(what.bytes);
 }
 
 std::optional<std::string> string_evaluator::query(
@@ -84,20 +117,21 @@ std::optional<std::string> string_evaluator::query(
 std::optional<std::string> string_evaluator::query(
   const data_command& what, slot in, const storage::row_view& rows,
   std::uint64_t wall_ms) const {
-  auto live = live_rows{rows, in, wall_ms};
-  auto reply = what.spec->evaluate(what, live, config_);
-  if (live.changed())
-    return std::nullopt;
-  return reply;
+  auto result = std::optional<std::string>{std::in_place};
+  if (!answer(what, in, rows, wall_ms, *result))
+    result.reset();
+  return result;
 }
 
 bool string_evaluator::answer(
   const data_command& what, slot in, const storage::row_view& rows, std::uint64_t wall_ms,
   std::string& out) const {
-  const auto reply = query(what, in, rows, wall_ms);
-  if (reply)
-    out += *reply;
-  return reply.has_value();
+  const auto begin = out.size();
+  auto live = live_rows{rows, in, wall_ms};
+  what.spec->answer(what, live, config_, out);
+  if (live.changed())
+    out.resize(begin);
+  return !live.changed();
 }
 
 } // namespace troupe::router

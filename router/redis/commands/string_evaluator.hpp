@@ -6,6 +6,7 @@
 #pragma once
 
 #include "actors/base/config.hpp"
+#include "router/redis/commands/row_types.hpp"
 #include "storage/model/evaluator.hpp"
 
 #include <cstdint>
@@ -16,13 +17,9 @@ namespace troupe::router {
 
 struct data_command;
 
-/// `row::type` of strings.
-inline constexpr std::uint8_t string_row = 1;
-
-/// Whether the row holds a string. Other folders may store rows of other types.
-[[nodiscard]] inline bool is_string(const storage::row& x) {
-  return x.type == string_row;
-}
+/// The first format level that has small hashes, and in which each change of a family writes
+/// its owner.
+inline constexpr auto small_hashes_format = std::uint32_t{3};
 
 inline constexpr auto wrong_type
   = "WRONGTYPE Operation against a key holding the wrong kind of value";
@@ -41,6 +38,9 @@ struct string_evaluator_config {
   /// For the hashes that this node creates; see `stored_hash`. Clients must not know it.
   std::uint64_t hash_seed = 0;
 
+  /// A larger hash is a family. Each change of a small one copies it, on every replica.
+  byte_size small_hash_max = kib(4);
+
   /// None, or ec::invalid_config naming key, value and range.
   [[nodiscard]] error validate() const;
 };
@@ -49,9 +49,16 @@ class string_evaluator final : public storage::evaluator {
 public:
   explicit string_evaluator(string_evaluator_config config = {}) : config_{config} {}
 
+  /// Writes only what format level 1 allows.
   [[nodiscard]] storage::evaluation evaluate(
     const storage::command& what, slot in, const storage::row_view& rows,
     std::uint64_t wall_ms) const override;
+
+  [[nodiscard]] storage::evaluation evaluate_at_level(
+    std::uint32_t format, const storage::command& what, slot in,
+    const storage::row_view& rows, std::uint64_t wall_ms) const override;
+
+  [[nodiscard]] std::string_view first_key(const storage::command& what) const override;
 
   [[nodiscard]] std::optional<std::string> query(
     const storage::command& what, slot in, const storage::row_view& rows,

@@ -1,6 +1,8 @@
 #include "router/backups/slot_restore.hpp"
 #include "router/entities/entity_rows.hpp"
 #include "router/entities/outgoing_message.hpp"
+#include "router/redis/commands/row_types.hpp"
+#include "router/redis/commands/stored_hash.hpp"
 #include "storage/model/families.hpp"
 
 #include <map>
@@ -84,15 +86,16 @@ public:
 struct restored_slot {
   slot_rows backup;
   slot_rows present;
+  std::uint32_t format = storage::newest_format;
 
   /// Each write has one row.
   [[nodiscard]] restore_writes plan() const {
     auto result = restore_writes{};
-    const auto count
-      = restore_slot({slot{1}, &backup, &present, 5'000, 1}, [&](std::vector<effect> x) {
-          result.push_back(std::move(x));
-          return error{};
-        });
+    const auto count = restore_slot(
+      {slot{1}, &backup, &present, 5'000, 1, format}, [&](std::vector<effect> x) {
+        result.push_back(std::move(x));
+        return error{};
+      });
     REQUIRE(count);
     return result;
   }
@@ -116,6 +119,29 @@ TEST_CASE_FIXTURE(
   CHECK(present.names(space::fields, family(1)).empty());
   CHECK(present.names(space::fields, family(2)) == "card;");
   CHECK(present.names(space::fields, family(3)) == "mail;");
+}
+
+TEST_CASE_FIXTURE(
+  restored_slot, "slot_restore: a small hash is a family below its format level") {
+  const auto small = row{small_hash_row, 0, 99, "\001a\001x\001b\001y"};
+  backup.all[{space::keys, "ann"}] = backup.all[{space::keys, "eve"}] = small;
+  backup.put_hash("bob", 7, "card");
+  present.put_hash("ann", 1, "phone");
+  format = 2;
+  restore();
+  CHECK(present.family_of("bob") == family(2));
+  CHECK(present.family_of("ann") == family(3));
+  CHECK(present.family_of("eve") == family(4));
+  CHECK(present.last() == family(4));
+  CHECK(present.all.at({space::keys, "eve"}).expire_at_ms == 99);
+  auto live = live_rows{present, slot{1}, 0};
+  const auto hash = stored_hash{live, "eve"};
+  CHECK(hash.all_names() == std::vector<std::string_view>{"a", "b"});
+  CHECK(hash.find("b") == "y");
+  format = 3;
+  restore();
+  CHECK(present.all.at({space::keys, "eve"}) == small);
+  CHECK(present.names(space::fields, family(4)).empty());
 }
 
 TEST_CASE_FIXTURE(

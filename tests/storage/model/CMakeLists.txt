@@ -5,6 +5,7 @@ troupe_test(RING unit
     epoch_history_test.cpp
     evaluator_test.cpp
     key_slot_test.cpp
+    patch_test.cpp
     record_bytes_test.cpp
     record_view_test.cpp
     row_scan_test.cpp

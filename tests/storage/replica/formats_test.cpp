@@ -22,7 +22,10 @@ replica_config of_later_version() {
 
 /// Replica 1 supports the format levels up to 3, and is the master.
 struct formats_fixture : replica_fixture {
-  formats_fixture() : replica_fixture{0, of_later_version()} { rule(); }
+  explicit formats_fixture(const replica_config& own = of_later_version())
+      : replica_fixture{0, own} {
+    rule();
+  }
 
   void subscribes(std::uint64_t from, std::uint32_t format_max) {
     auto x = subscribe{};
@@ -48,6 +51,21 @@ struct formats_fixture : replica_fixture {
 };
 
 } // namespace
+
+TEST_CASE("replica: only the first level of a new shard does not wait") {
+  auto config = of_later_version();
+  config.format_after = 1h;
+  config.format_at_founding = true;
+  auto master = formats_fixture{config};
+  master.subscribes(2, 3);
+  CHECK(!master.next_level());
+  master.subscribes(3, 2);
+  CHECK(master.next_level() == 2U);
+  master.sync();
+  master.acked(2, 4);
+  master.subscribes(3, 3); // An update, which may be taken back.
+  CHECK(!master.next_level());
+}
 
 TEST_CASE_FIXTURE(
   formats_fixture,

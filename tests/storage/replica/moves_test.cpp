@@ -45,6 +45,17 @@ struct moving_master : replica_fixture {
     note();
   }
 
+  /// Replaces the end of a row of 100 bytes, and names its version, so that a patch is logged.
+  void revise(std::uint64_t number, const std::string& key, char last) {
+    auto x = some_write(number);
+    auto& what = std::get<conditional_write>(x.what);
+    if (const auto old = store.get(slot{0}, key))
+      what.when = {{key, has_version{old->version}}};
+    what.effects = {{key, row{1, 0, 0, std::string(99, 'v') + last}}};
+    out = core.write(std::move(x), now);
+    settle();
+  }
+
   /// Commits and applies everything, also what that appends.
   void settle() {
     while (core.state().applied < end_of(*this).seq) {
@@ -95,6 +106,57 @@ TEST_CASE_FIXTURE(
   REQUIRE(changes.page.data.rows.at(0).effects.size() == 1);
   CHECK(changes.page.data.rows[0].effects[0].value == store.get(slot{0}, "a"));
   CHECK(changes.next.after == core.state().applied);
+}
+
+TEST_CASE("slot moves: a source exports only for a target with its own level") {
+  auto source = moving_master{3};
+  const auto prepared = source.reply_to(prepare_move{});
+  CHECK(prepared.format() == newest_format);
+  auto wanted = slot_export{export_kind::rows, moving_slots, prepared.next, 1};
+  CHECK(source.reply_to(wanted).status == slot_status::done);
+  source.ask(prepare_move{3});
+  source.settle();
+  const auto refused = source.reply_to(wanted);
+  CHECK(refused.status == slot_status::old_format);
+  CHECK(refused.format() == 3);
+  wanted.target_format = 3;
+  CHECK(source.reply_to(wanted).status == slot_status::done);
+  CHECK(moving_master{2}.reply_to(prepare_move{3}).status == slot_status::old_format);
+}
+
+TEST_CASE(
+  "slot moves: only requests with a level differ from those of earlier versions") {
+  CHECK(encode(prepare_move{}) == "\x01");
+  const auto plain = slot_export{export_kind::rows, moving_slots, {}, 1};
+  auto with_level = plain;
+  with_level.target_format = 3;
+  CHECK(encode(with_level) == encode(plain) + std::string{"\x03\0\0\0", 4});
+  for (const auto& x : std::vector<slot_request>{prepare_move{3}, plain, with_level})
+    CHECK((*decode_slot_request(encode(x)) == x));
+}
+
+TEST_CASE("slot moves: patches are exported as whole rows, within the size of a page") {
+  auto source = moving_master{3};
+  source.ask(prepare_move{3});
+  source.settle();
+  source.revise(1, "a", '0');
+  source.revise(2, "b", '0');
+  auto wanted = slot_export{export_kind::changes, moving_slots, {}, 150, 3};
+  wanted.from = source.reply_to(prepare_move{}).next;
+  source.revise(3, "a", '1');
+  source.revise(4, "a", '2');
+  source.revise(5, "b", '3');
+  const auto& last = **source.core.state().log.find(end_of(source).seq);
+  REQUIRE(last.get_if<write_record>()->effects.at(0).patch);
+  for (const auto* key : {"a", "b"}) {
+    const auto reply = source.reply_to(wanted);
+    CHECK(
+      reply.page.data.rows.at(0).effects
+      == std::vector{effect{key, source.store.get(slot{0}, key)}});
+    CHECK(reply.more == (key[0] == 'a'));
+    wanted.from = reply.next;
+  }
+  CHECK(wanted.from.after == last.at.seq);
 }
 
 TEST_CASE_FIXTURE(

@@ -24,7 +24,8 @@ conditional_write some_conditional() {
      {std::string{"b\0", 2}, std::nullopt},
      {"a", row{}, space::app}},
     "done",
-    "refused"};
+    "refused",
+    "owner"};
 }
 
 /// Encodes and decodes a request; none if it is refused.

@@ -20,6 +20,8 @@ struct mover_fixture {
   std::uint64_t answer_count = 0;
   std::string steps;                   ///< "2 receive, 1 freeze, "
   std::optional<move_step> unanswered; ///< The shard fails at this step, once.
+  std::uint32_t source_format = 0;
+  std::uint32_t format_max = 0; ///< That masters say they support.
 
   void want(std::uint16_t last, std::uint32_t shard) {
     catalog.wanted
@@ -34,7 +36,16 @@ struct mover_fixture {
       if (unanswered == step->step && std::exchange(unanswered, std::nullopt))
         return core.failed("no master", now);
     }
-    return core.answered({}, {epoch{1}, lsn{++answer_count}}, now);
+    auto reply = slot_reply{};
+    if (const auto* prepare = std::get_if<prepare_move>(&x.what)) {
+      reply.version_max = format_max;
+      if (prepare->format != 0)
+        steps += to_string(x.to) + " level " + std::to_string(prepare->format) + ", ";
+    }
+    if (const auto* wanted = std::get_if<slot_export>(&x.what);
+        wanted != nullptr && wanted->target_format < source_format)
+      reply = {.status = slot_status::old_format, .version_max = source_format};
+    return core.answered(reply, {epoch{1}, lsn{++answer_count}}, now);
   }
 
   /// Goes on until the mover is idle or rests.
@@ -87,6 +98,19 @@ TEST_CASE_FIXTURE(
   run(core.tick(now));
   CHECK(catalog.plan.owners.ranges == catalog.wanted->ranges);
   CHECK(catalog.plan.trouble.empty());
+}
+
+TEST_CASE_FIXTURE(mover_fixture, "slot_mover: the target gets the level of the source") {
+  want(9, 2);
+  source_format = 3;
+  run(core.mastership(true));
+  CHECK(steps == "1 thaw, 2 drop, "); // Its master could not read the request.
+  CHECK(catalog.plan.trouble.find("a replica of shard 2") != std::string::npos);
+  steps.clear();
+  format_max = 3;
+  now += mover_config{}.retry_after;
+  run(core.tick(now));
+  CHECK(steps == "2 level 3, 1 freeze, 2 receive, 2 own, 1 drop, ");
 }
 
 TEST_CASE_FIXTURE(mover_fixture, "slot_mover: it ends the move of its predecessor") {

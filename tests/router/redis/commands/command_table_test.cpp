@@ -50,7 +50,9 @@ TEST_CASE("command_table: no two rows have one number, and kinds agree with numb
     CHECK(is_read(x.id) == (x.kind == command_kind::read));
     CHECK(is_write(x.id) == (x.kind == command_kind::write));
     CHECK(x.is_data() == (x.keys.first > 0));
-    CHECK(x.is_data() == (x.evaluate != nullptr));
+    CHECK(is_read(x.id) == (x.answer != nullptr));
+    CHECK(is_write(x.id) == (x.evaluate != nullptr));
+    CHECK(find_command(x.name) == &x);
   }
 }
 

@@ -203,6 +203,22 @@ TEST_CASE("data_command: nodes of earlier versions read the same bytes") {
   CHECK(bytes_of({"decr", "k"}) == std::string{"\x2c\x00\x01\x01\x01k", 6});
 }
 
+TEST_CASE("data_command: a number above one byte follows a mark that none has") {
+  auto x = understood({"get", "k"});
+  auto later = *x.spec;
+  later.id = command_id{300};
+  x.spec = &later;
+  const auto bytes = encode(x).bytes;
+  CHECK(bytes == std::string{"\xff\xac\x02\0\0\x01\x01k", 8});
+  CHECK(first_argument_of(bytes) == "k");
+  CHECK(!decode_data_command(bytes)); // No row has this number.
+  CHECK(is_read(later.id));
+  CHECK(is_write(command_id{512}));
+  // AUTH and CALL, which are no data commands.
+  CHECK(!decode_data_command({"\x80\0\0\x01\x01k", 6}));
+  CHECK(!decode_data_command({"\xff\x81\x01\0\0\x02\x01k\x01v", 10}));
+}
+
 TEST_CASE("data_command: every data command has a sample here") {
   for (const auto& spec : all_commands()) {
     auto named = [&](const words& x) { return x[0] == spec.name; };

@@ -8,6 +8,7 @@
 #include "router/redis/protocol/reply.hpp"
 #include "storage/model/families.hpp"
 #include "storage/model/key_slot.hpp"
+#include "storage/model/patch.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -47,7 +48,9 @@ public:
   void apply(slot in, const std::vector<storage::effect>& effects) {
     for (const auto& x : effects) {
       const auto place = std::pair{storage::slot_space{in, x.space}, x.key};
-      if (x.value)
+      if (x.patch)
+        REQUIRE(storage::apply_patch(x, rows_.at(place)));
+      else if (x.value)
         rows_[place] = *x.value;
       else if (storage::ends_family(x))
         rows_.erase(
@@ -86,6 +89,8 @@ struct string_evaluator_fixture {
   rows_in_memory rows;
   slot in = key_slot("{k}");
   std::uint64_t now = noon;
+  std::uint32_t format = 1; ///< From level 3 on, rows have versions and patches.
+  std::uint64_t version = 0;
   std::vector<storage::effect> effects; ///< Of the last write.
 
   explicit string_evaluator_fixture(
@@ -101,7 +106,14 @@ struct string_evaluator_fixture {
   }
 
   std::string write(const std::string& line) {
-    auto done = commands.evaluate(encoded(line), in, rows, now);
+    auto done = commands.evaluate_at_level(format, encoded(line), in, rows, now);
+    if (format >= storage::patches_format) {
+      storage::make_patches(done, in, rows);
+      ++version;
+    }
+    for (auto& x : done.effects)
+      if (x.value)
+        x.value->version = version;
     effects = std::move(done.effects);
     rows.apply(in, effects);
     return done.reply;

@@ -38,6 +38,9 @@ std::string summary(const std::vector<storage::effect>& effects) {
 } // namespace
 
 TEST_CASE("string_evaluator: replies what Redis 7 was recorded to reply") {
+  auto format = std::uint32_t{1};
+  SUBCASE("with hashes as families") {}
+  SUBCASE("with small hashes and patches") { format = storage::newest_format; }
   auto file = std::ifstream{
     troupe::test::source_path("tests/router/redis/commands/redis_replies.txt")};
   auto shard = std::optional<string_evaluator_fixture>{};
@@ -47,6 +50,7 @@ TEST_CASE("string_evaluator: replies what Redis 7 was recorded to reply") {
   for (auto line = std::string{}; std::getline(file, line);) {
     if (line.starts_with("# ")) {
       shard.emplace(string_evaluator_config{});
+      shard->format = format;
       section = line;
     } else if (line.starts_with("> ")) {
       command = line.substr(2);

@@ -1,0 +1,105 @@
+#include "actors/base/random.hpp"
+#include "storage/model/patch.hpp"
+#include "storage/model/record_bytes.hpp"
+#include "storage/store/memory_store.hpp"
+#include "tests/storage/model/records.hpp"
+
+#include <memory>
+#include <string>
+
+#include <doctest/doctest.h>
+
+namespace troupe::storage::test {
+namespace {
+
+/// A store with the row "k", whose version is 1.
+struct patched_store {
+  const slot in{7};
+  memory_store store;
+
+  explicit patched_store(const std::string& bytes = std::string(1'000, 'v')) {
+    REQUIRE(!store.apply({{make_write(1, 1, "k", bytes)}, {}}));
+  }
+
+  [[nodiscard]] effect logged(const row& next) const {
+    auto done = evaluate(
+      conditional_write{{{"k", has_version{1}}}, {{"k", next}}, "", ""}, in, store);
+    make_patches(done, in, store);
+    return done.effects.at(0);
+  }
+
+  [[nodiscard]] record_ptr record_with(const effect& x, std::uint64_t at = 2) const {
+    auto write = write_record{};
+    write.in = in;
+    write.effects = {x};
+    return std::make_shared<const record>(position{epoch{1}, lsn{at}}, write);
+  }
+};
+
+std::string two_letter_text(random_source& random, std::uint64_t size_max) {
+  auto result = std::string(random.below(size_max), 'a');
+  for (auto& c : result)
+    c = random.chance(0.1) ? 'b' : c;
+  return result;
+}
+
+} // namespace
+
+TEST_CASE("patch: the store has the row that the evaluation has made") {
+  auto random = random_source{1};
+  auto patch_count = 0;
+  for (auto i = 0; i < 1'000; ++i) {
+    const auto front = two_letter_text(random, 100);
+    const auto back = two_letter_text(random, 100);
+    auto shard = patched_store{front + two_letter_text(random, 50) + back};
+    const auto next = row{9, 2, 77, front + two_letter_text(random, 50) + back};
+    const auto change = shard.logged(next);
+    patch_count += change.patch ? 1 : 0;
+    CHECK(new_size_of(change) == next.bytes.size());
+    const auto received = decode_record(encoded(*shard.record_with(change)));
+    REQUIRE(received);
+    REQUIRE(!shard.store.apply({{*received}, {}}));
+    REQUIRE(shard.store.get(shard.in, "k") == next);
+  }
+  CHECK(patch_count > 800);
+  CHECK(patch_count < 1'000);
+}
+
+TEST_CASE("patch: a renewal has the same size for any value") {
+  for (const auto size : {patch_keeps_min, std::size_t{1} << 20}) {
+    const auto bytes = std::string(size, 'v');
+    const auto shard = patched_store{bytes};
+    CHECK(bytes_of(*shard.record_with(shard.logged({1, 2, 77, bytes}))) == 130);
+  }
+}
+
+TEST_CASE_FIXTURE(patched_store, "patch: a row that differs mostly is logged whole") {
+  CHECK(!logged({1, 2, 0, std::string(400, 'v') + std::string(600, 'w')}).patch);
+}
+
+TEST_CASE_FIXTURE(patched_store, "patch: a store refuses one for another row") {
+  auto change = logged({1, 2, 77, std::string(1'000, 'v')});
+  SUBCASE("with another version") { change.patch->base_version = 5; }
+  SUBCASE("with fewer bytes") { change.patch->back = 1; }
+  SUBCASE("that is absent") { change.key = "other"; }
+  CHECK(store.apply({{record_with(change)}, {}}) == ec::corrupt);
+}
+
+TEST_CASE_FIXTURE(patched_store, "patch: one in the outbox or in a move is damage") {
+  auto change = logged({1, 2, 77, std::string(1'000, 'v')});
+  auto step = slot_move_record{1, move_step::receive, {in, in}};
+  step.data.rows = {{in, {change}}};
+  CHECK(!decode_record(encode({epoch{1}, lsn{2}}, step)));
+  change.space = space::outbox;
+  CHECK(!decode_record(encoded(*record_with(change))));
+}
+
+TEST_CASE_FIXTURE(patched_store, "conditional_write: it writes the owner that it names") {
+  auto write = conditional_write{{}, {{"familyid1", row{}, space::fields}}, "", ""};
+  write.owner = "k";
+  CHECK(evaluate(write, in, store).effects.at(1) == effect{"k", store.get(in, "k")});
+  write.owner = "none";
+  CHECK(evaluate(write, in, store).effects == write.effects);
+}
+
+} // namespace troupe::storage::test
