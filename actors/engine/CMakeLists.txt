@@ -8,6 +8,7 @@ troupe_library(NAME actors_engine
     directory.cpp
     engine_config.cpp
     node_clock.cpp
+    posix_cores.cpp
     supervisor.cpp
     supervisor_actor.cpp
     supervisor_config.cpp

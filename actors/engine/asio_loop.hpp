@@ -185,7 +185,7 @@ private:
 /// The loops of a process, and a thread for each.
 ///
 /// The *data loops* run replicas and the connections of Redis clients. The first of them is
-/// the node's loop, which also runs links, timers and the rest of the node. The remaining
+/// the node's loop, which also runs links, the timers of the app and the rest of the node. The remaining
 /// loops run the code of the app, which may keep a thread busy for longer than a replica can
 /// wait (docs/internals/decisions/0011-one-loop.md).
 ///

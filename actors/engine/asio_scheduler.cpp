@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <atomic>
+#include <memory>
 #include <mutex>
 #include <utility>
 #include <vector>
@@ -22,6 +23,13 @@ class loop_clock final : public caf::detail::simple_actor_clock {
 
 public:
   explicit loop_clock(event_loop& loop) : loop_{loop} {}
+
+  /// From now on, delayed messages that `loop` sends wait in a clock of their own, which is
+  /// returned. They cannot be cancelled, and most are for the sender itself. So such a timer
+  /// wakes only one thread. Call it before the first timer is set.
+  loop_clock& branch_for(event_loop& loop) {
+    return *branches_.emplace_back(std::make_unique<loop_clock>(loop));
+  }
 
   void set_ordinary_timeout(
     time_point due, caf::abstract_actor* self, caf::atom_value type,
@@ -49,6 +57,10 @@ public:
   void schedule_message(
     time_point due, caf::strong_actor_ptr receiver,
     caf::mailbox_element_ptr content) override {
+    const auto* sender = event_loop::current();
+    for (const auto& x : branches_)
+      if (&x->loop_ == sender)
+        return x->schedule_message(due, std::move(receiver), std::move(content));
     change([&] { base::schedule_message(due, std::move(receiver), std::move(content)); });
   }
   void schedule_message(
@@ -62,6 +74,8 @@ public:
   /// The last reference to an actor may be in a timer. Then the actor ends, and changes the
   /// timers. So they are destroyed outside of `change`.
   void cancel_all() override {
+    for (const auto& x : branches_)
+      x->cancel_all();
     auto all = schedule_map{};
     change([&] {
       actor_lookup_.clear();
@@ -110,6 +124,7 @@ private:
   }
 
   event_loop& loop_;
+  std::vector<std::unique_ptr<loop_clock>> branches_;
   std::atomic<time_point> next_ = time_point::max(); // Changed under the mutex.
   // A cancelled timer may have the last reference to its actor, whose end cancels others.
   std::recursive_mutex mutex_;
@@ -130,11 +145,16 @@ public:
 
 protected:
   void start() override {
-    for (const auto& loop : loops_.all())
-      loop->serve(
-        system(), loop.get() == &loops_.of_node()
-                    ? event_loop::timers{[this] { return clock_.fire(); }}
-                    : event_loop::timers{});
+    auto clocks = std::vector<loop_clock*>(loops_.all().size());
+    clocks.front() = &clock_;
+    for (std::size_t i = 1; i < loops_.data_count(); ++i)
+      clocks[i] = &clock_.branch_for(loops_.of_data(i));
+    for (std::size_t i = 0; i < clocks.size(); ++i)
+      loops_.all()[i]->serve(
+        system(), clocks[i] != nullptr ? event_loop::timers{[of_loop = clocks[i]] {
+          return of_loop->fire();
+        }}
+                                       : event_loop::timers{});
     base::start();
   }
 

@@ -8,10 +8,19 @@ using namespace std::chrono_literals;
 
 namespace {
 
-// The default number of shards. Further loops would have connections but no replicas.
-constexpr auto default_data_loops_max = std::size_t{4};
+// More have not been measured. Links, and the log of all shards, limit what they could gain.
+constexpr auto default_data_loops_max = std::size_t{8};
+
+// The same if `engine.loops` is set: those who set it want loops for their app.
+constexpr auto chosen_data_loops_max = std::size_t{4};
 
 } // namespace
+
+std::size_t
+engine_config::cores_for(std::size_t machine_count, std::size_t usable_count) const {
+  return std::max(
+    usable_count, std::min(machine_count, std::size_t{data_loop_count} + 1));
+}
 
 std::size_t engine_config::loops_for(std::size_t core_count) const {
   return loop_count > 0 ? loop_count : std::max<std::size_t>(core_count, 2);
@@ -19,7 +28,8 @@ std::size_t engine_config::loops_for(std::size_t core_count) const {
 
 std::size_t engine_config::data_loops_for(std::size_t core_count) const {
   const auto all = loops_for(core_count);
-  const auto half = loop_count > 0 ? std::min(all / 2, default_data_loops_max) : 1;
+  const auto half
+    = std::min(all / 2, loop_count > 0 ? chosen_data_loops_max : default_data_loops_max);
   const auto wanted = data_loop_count > 0 ? std::size_t{data_loop_count} : half;
   return std::max<std::size_t>(std::min(wanted, all - 1), 1);
 }
@@ -31,16 +41,16 @@ const std::vector<config_key>& engine_config::keys() {
     key(
       "loops", &c::loop_count, {0, 1'024},
       "Number of threads that execute actors. Some of them run the node itself "
-      "(engine.data_loops). The others run the services of the app. 0 means one per core, "
-      "and at least 2. With 1, a service that computes for long delays the node.")
+      "(engine.data_loops). The others run the services of the app. 0 means one per core "
+      "within the CPU limit of the control group, and at least 2. With 1, a service that computes for long delays the node.")
       .with_flag("--loops"),
     key(
       "data_loops", &c::data_loop_count, {0, 1'024},
       "How many of engine.loops run replicas and the connections of Redis clients. The "
       "first one also runs the rest of the node. Larger uses more cores for data, but more "
-      "commands pass from one thread to another, and fewer loops remain for the app. The "
-      "app keeps at least one. 0 means one; but if engine.loops is set, half of them, and "
-      "at most 4."),
+      "writes pass from one thread to another, and fewer loops remain for the app. The "
+      "app keeps at least one. 0 means half of the loops: at most 8, or at most 4 if "
+      "engine.loops is set."),
     key(
       "turn_max", &c::turn_max, {10ms, 1min},
       "An actor that computes for longer than this without a pause is named in the log, "

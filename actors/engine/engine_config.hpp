@@ -16,6 +16,11 @@ struct engine_config {
   std::uint32_t data_loop_count = 0;
   std::chrono::milliseconds turn_max{250};
 
+  /// The cores to plan with, if the process may use `usable_count` of the machine's. Such a
+  /// limit does not reduce a number of data loops that was set.
+  [[nodiscard]] std::size_t
+  cores_for(std::size_t machine_count, std::size_t usable_count) const;
+
   /// The number of loops on a machine with so many cores.
   [[nodiscard]] std::size_t loops_for(std::size_t core_count) const;
 

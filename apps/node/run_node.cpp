@@ -5,6 +5,7 @@
 #include "actors/engine/asio_watchdog.hpp"
 #include "actors/engine/engine_config.hpp"
 #include "actors/engine/node_clock.hpp"
+#include "actors/engine/posix_cores.hpp"
 #include "actors/engine/system_config.hpp"
 #include "actors/limits/limits_config.hpp"
 #include "actors/limits/posix_descriptors.hpp"
@@ -239,7 +240,8 @@ storage::shards_tools tools_for_shards(
 }
 
 actors::event_loops loops_of(const actors::engine_config& threads) {
-  const auto core_count = std::thread::hardware_concurrency();
+  const auto core_count
+    = threads.cores_for(std::thread::hardware_concurrency(), actors::usable_core_count());
   return actors::event_loops{
     threads.loops_for(core_count), threads.data_loops_for(core_count)};
 }

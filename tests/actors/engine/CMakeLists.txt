@@ -19,4 +19,5 @@ troupe_test(RING integration ALONE "turn_watchdog"
   SOURCES
     asio_loop_test.cpp
     boottime_clock_test.cpp
+    posix_cores_test.cpp
   DEPS troupe::actors_engine)

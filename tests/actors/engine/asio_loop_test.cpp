@@ -2,7 +2,9 @@
 #include "actors/engine/asio_watchdog.hpp"
 #include "actors/engine/engine_config.hpp"
 #include "actors/engine/home.hpp"
+#include "actors/engine/node_clock.hpp"
 #include "actors/engine/system_config.hpp"
+#include "actors/engine/turn_end.hpp"
 
 #include <atomic>
 #include <chrono>
@@ -138,20 +140,92 @@ TEST_CASE(
   loops.next_of_app().run_and_settle([] {});
 }
 
-TEST_CASE("engine_config: half of the chosen loops are for data, and the app keeps one") {
+TEST_CASE("engine_config: half of the loops are for data, and the app keeps one") {
   const auto data_loops = [](std::uint32_t all, std::uint32_t data, std::size_t cores) {
     return engine_config{.loop_count = all, .data_loop_count = data}.data_loops_for(
       cores);
   };
   CHECK(data_loops(0, 0, 1) == 1);
   CHECK(data_loops(0, 0, 2) == 1);
-  CHECK(data_loops(0, 0, 64) == 1);
+  CHECK(data_loops(0, 0, 3) == 1);
+  CHECK(data_loops(0, 0, 8) == 4);
+  CHECK(data_loops(0, 0, 64) == 8);
   CHECK(data_loops(64, 0, 64) == 4);
   CHECK(data_loops(1, 0, 2) == 1);
   CHECK(data_loops(4, 0, 2) == 2);
   CHECK(data_loops(0, 8, 64) == 8);
   CHECK(data_loops(4, 8, 2) == 3);
   CHECK(data_loops(1, 8, 2) == 1);
+}
+
+TEST_CASE(
+  "engine_config: a CPU limit reduces the loops, but not data loops that were set") {
+  CHECK(engine_config{}.cores_for(64, 4) == 4);
+  const auto chosen = engine_config{.data_loop_count = 8};
+  CHECK(chosen.data_loops_for(chosen.cores_for(64, 4)) == 8);
+  CHECK(chosen.data_loops_for(chosen.cores_for(4, 4)) == 3);
+}
+
+TEST_CASE("event_loops: the timers of a data loop do not need the node's loop") {
+  auto loops = event_loops{3, 2};
+  auto config = system_config{loops};
+  auto system = caf::actor_system{config};
+  auto clock = boottime_clock{system};
+  auto rang = std::promise<void>{};
+  const auto ring = rang.get_future().share();
+  auto in_time = std::promise<bool>{};
+  loops.of_node().post([&] {
+    spawn_at(&loops.of_data(1), system, [&](caf::event_based_actor* self) {
+      clock.schedule(self->ctrl(), 1ms, caf::make_message(1));
+      return caf::behavior{[&](int) { rang.set_value(); }};
+    });
+    in_time.set_value(ring.wait_for(patience) == std::future_status::ready);
+  });
+  CHECK(in_time.get_future().get());
+  loops.of_node().run_and_settle([] {});
+}
+
+TEST_CASE_FIXTURE(loops_fixture, "event_loop: the recent time is read once in a run") {
+  const auto clock = boottime_clock{system};
+  const auto time_passes = [&] {
+    for (const auto begin = clock.now(); clock.now() == begin;)
+      ;
+  };
+  auto times = std::vector<time_point>{};
+  const auto look = [&] {
+    times.push_back(clock.recent());
+    time_passes();
+    times.push_back(clock.recent());
+  };
+  first().run_and_settle([&] {
+    look();
+    first().post(look);
+  });
+  look();
+  CHECK(times[0] == times[1]);
+  CHECK(times[1] < times[2]);
+  CHECK(times[2] == times[3]);
+  CHECK(times[4] < times[5]); // Outside of loops.
+}
+
+TEST_CASE_FIXTURE(
+  loops_fixture, "event_loop: a message can wait for the end of the turn") {
+  auto order = std::string{};
+  auto ended = std::promise<void>{};
+  const auto subject = system.spawn([&](caf::event_based_actor*) {
+    return caf::behavior{[&](int x) {
+      order += std::to_string(x);
+      if (order.size() == 2)
+        ended.set_value();
+    }};
+  });
+  first().run_and_settle([&] {
+    send_at_turn_end(
+      caf::actor_cast<caf::strong_actor_ptr>(subject), caf::make_message(2));
+    caf::anon_send(subject, 1);
+  });
+  REQUIRE(ended.get_future().wait_for(patience) == std::future_status::ready);
+  CHECK(order == "12");
 }
 
 TEST_CASE_FIXTURE(
