@@ -65,7 +65,9 @@ void command_pipe::send_input() {
     std::ranges::copy_n(
       input_.begin(), static_cast<std::ptrdiff_t>(part), pipeline_.space(part).begin());
     input_.erase(0, part);
-    pipeline_.received(part, {cluster, facts}, out);
+    auto batch = router::command_batch{};
+    pipeline_.look_ahead(part, batch);
+    pipeline_.take_ahead({cluster, facts}, out);
   }
   perform(std::move(out));
 }

@@ -4,10 +4,13 @@ troupe_library(NAME router_redis_port
     clients_io.cpp
     cluster_replies.cpp
     cluster_view.cpp
+    command_batch.cpp
     command_replies.cpp
     connection_io.cpp
+    direct_reader_io.cpp
     facts_io.cpp
     info.cpp
+    local_shards.cpp
     mailbox_io.cpp
     outcome_reply.cpp
     pipeline.cpp

@@ -5,8 +5,8 @@
 #include "router/redis/protocol/reply.hpp"
 
 #include <algorithm>
+#include <array>
 #include <chrono>
-#include <functional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -22,6 +22,9 @@ using boost::asio::ip::tcp;
 
 // Deadlines are checked up to this late, so that one timer covers many commands.
 constexpr auto timer_grain = std::chrono::milliseconds{1};
+
+// Room for the endings of a turn that is kept after a burst.
+constexpr auto kept_ending_count_max = std::size_t{2'048};
 
 constexpr auto client_refusal
   = std::string_view{"-ERR max number of clients reached\r\n"};
@@ -40,7 +43,8 @@ resp_clients::resp_clients(
     : shared_{shared}, loop_{loop}, poller_{loop_.sockets()}, timer_{loop_.sockets()},
       memory_timer_{loop_.sockets()}, mailbox_{std::make_shared<resp_mailbox>(
                                         [this] { loop_.post([this] { take_mail(); }); })},
-      calls_{shared.settings.calls, random_source{seed}}, facts_{shared} {
+      calls_{shared.settings.calls, random_source{seed}}, facts_{shared},
+      tally_{shared.metrics} {
   poller_.charge_to(shared.environment.account);
 }
 
@@ -147,6 +151,31 @@ void resp_clients::forget(resp_connection& x) {
 
 // -- turns
 
+// Input that is not parsed may be much work. It is done at once, because the loop limits the
+// time for the sockets of a turn, but not for its end.
+void resp_clients::arrived(resp_connection& x, bool is_parsed) {
+  arrived_.push_back(&x);
+  if (!is_parsed || batch_.is_full())
+    execute_batch();
+  need_turn_end();
+}
+
+void resp_clients::execute_batch() {
+  if (arrived_.empty())
+    return;
+  // Only the last connection may have no command in the batch, which then is not full.
+  auto groups = std::array<parsed_commands, command_batch::capacity>{};
+  TROUPE_ASSERT(arrived_.size() <= groups.size());
+  std::ranges::transform(arrived_, groups.begin(), &resp_connection::ahead);
+  auto rows = reader();
+  rows.prefetch({groups.data(), arrived_.size()});
+  const auto in = facts(rows);
+  for (auto* x : arrived_)
+    x->take_ahead(in);
+  arrived_.clear();
+  batch_.clear();
+}
+
 void resp_clients::wants_turn_end(resp_connection& x) {
   if (!x.enter_flushing())
     return;
@@ -160,10 +189,14 @@ void resp_clients::need_turn_end() {
 }
 
 void resp_clients::end_turn() {
-  turn_end_due_ = false;
+  execute_batch();
   perform();
-  for (auto* x : std::exchange(flushing_, {}))
+  turn_end_due_ = false;
+  visiting_.swap(flushing_);
+  for (auto* x : visiting_)
     x->flush();
+  visiting_.clear();
+  tally_.publish();
   arm_timer();
   if (!turn_end_due_) // Otherwise a list may still refer to them.
     forgotten_.clear();
@@ -173,14 +206,22 @@ void resp_clients::end_turn() {
 // make new calls.
 void resp_clients::perform() {
   while (!out_.dispatches.empty() || !out_.endings.empty()) {
-    auto out = std::exchange(out_, {});
-    for (auto& each : out.dispatches)
+    std::swap(out_, performing_);
+    for (auto& each : performing_.dispatches)
       send(each);
+    performing_.dispatches.clear();
+    if (performing_.endings.empty())
+      continue;
     const auto at = now();
-    for (auto& each : out.endings)
+    for (auto& each : performing_.endings)
       settle(each, at);
-    for (auto* x : std::exchange(settled_, {}))
+    performing_.endings.clear();
+    if (performing_.endings.capacity() > kept_ending_count_max)
+      performing_.endings.shrink_to_fit();
+    visiting_.swap(settled_);
+    for (auto* x : visiting_)
       x->resume();
+    visiting_.clear();
   }
 }
 
@@ -204,45 +245,13 @@ void resp_clients::send(data_calls::dispatch& what) {
   calls_.answered(std::move(answers), now(), out_);
 }
 
-void resp_clients::call(resp_connection& asker, const resp_call& call, data_call what) {
+void resp_clients::call(resp_connection& asker, const resp_call& call, data_call&& what) {
   auto [tag, added] = callers_.add();
   added = {&asker, call};
   what.tag = tag;
   // The id is not needed: `settle` finds the caller by the tag.
   static_cast<void>(calls_.call(std::move(what), call.since, out_));
   need_turn_end();
-}
-
-std::optional<near_reply>
-resp_clients::read(const data_command& what, slot in, const seen_records* seen) const {
-  const auto& port = shared_.settings.port;
-  const auto shard = snapshot_->map->shard_of(in);
-  const auto found = shard ? snapshot_->readers.find(*shard) : snapshot_->readers.end();
-  if (
-    found == snapshot_->readers.end() || !found->second
-    || !found->second->lives_on(loop_))
-    return std::nullopt;
-  auto terms = storage::read_terms{port.reads};
-  if (seen != nullptr) {
-    // A replica that was removed from the shard cannot measure its lag.
-    const auto& members = snapshot_->map->find(*shard)->replicas;
-    if (std::ranges::find(members, snapshot_->self) == members.end())
-      return std::nullopt;
-    terms = {
-      storage::read_level::slave, snapshot_->map->needed_of(*shard, seen->of(*shard)),
-      port.read_lag_max};
-  }
-  const auto& with = shared_.environment;
-  const auto query = [&](const storage::row_view& rows) {
-    return with.evaluator->query(
-      what, in, rows, storage::to_wall_ms(with.clock->wall_time()));
-  };
-  // By reference, because a copy of `query` would allocate memory for each read.
-  auto reply = found->second->read(in, terms, std::cref(query));
-  if (!reply)
-    return std::nullopt;
-  shared_.metrics.read_latency.record(now() - began_);
-  return near_reply{std::move(reply->reply), {*shard, reply->at}};
 }
 
 void resp_clients::settle(data_calls::ending& x, time_point now) {
@@ -263,10 +272,6 @@ void resp_clients::take_mail() {
   // The map comes first, so that requests that are sent again go to the present master.
   if (mail_.changed)
     take_snapshot(at);
-  auto answer_count = out_.endings.size();
-  for (const auto& answers : mail_.answers)
-    answer_count += answers.size();
-  out_.endings.reserve(answer_count);
   for (auto& answers : mail_.answers)
     calls_.answered(std::move(answers), at, out_);
   for (const auto& node : mail_.lost)
@@ -278,6 +283,7 @@ void resp_clients::take_mail() {
 void resp_clients::take_snapshot(time_point now) {
   const auto before = std::exchange(snapshot_, shared_.environment.board->read());
   facts_.snapshot_is(snapshot_);
+  local_ = local_shards{*snapshot_};
   calls_.home_is(snapshot_->self);
   calls_.map_is(snapshot_->map, now, out_);
   for (const auto& [shard, replica] : before->local) {

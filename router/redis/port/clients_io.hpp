@@ -1,6 +1,7 @@
 /// The connections of the RESP port that live on one loop, and their calls to shards.
 ///
-/// At the end of each turn of the loop, one message goes to each shard that was asked, and
+/// Commands that arrive in the same turn are executed in batches, whichever connections they
+/// come from. At the end of each turn of the loop, one message goes to each shard that was asked, and
 /// one system call sends the replies of each connection.
 /// Everything but the constructor, `loop` and the mailbox runs on the loop's thread.
 #pragma once
@@ -10,6 +11,7 @@
 #include "actors/net/socket_poller_io.hpp"
 #include "router/data/calls.hpp"
 #include "router/data/messages.hpp"
+#include "router/redis/port/direct_reader_io.hpp"
 #include "router/redis/port/facts_io.hpp"
 #include "router/redis/port/mailbox_io.hpp"
 
@@ -35,7 +37,7 @@ struct resp_call {
   time_point since;
 };
 
-class resp_clients final : near_rows, public actors::port_protocol {
+class resp_clients final : public actors::port_protocol {
 public:
   resp_clients(resp_shared& shared, actors::event_loop& loop, std::uint64_t seed);
   resp_clients(const resp_clients&) = delete;
@@ -65,13 +67,19 @@ public:
 
   [[nodiscard]] resp_shared& shared() const { return shared_; }
   [[nodiscard]] time_point now() const { return shared_.environment.clock->now(); }
+  [[nodiscard]] time_point recent() const { return shared_.environment.clock->recent(); }
+  [[nodiscard]] resp_tally& tally() { return tally_; }
+
+  /// For commands that have arrived by now.
+  [[nodiscard]] direct_reader reader() const {
+    return {shared_, *snapshot_->map, local_, loop_};
+  }
 
   /// Returns what a pipeline needs to execute commands. The result is valid until the next
-  /// event. The latency of direct reads is measured from this call.
-  [[nodiscard]] port_environment facts() {
-    began_ = now();
-    auto result = facts_.at(began_);
-    result.rows = this;
+  /// event.
+  [[nodiscard]] port_environment facts(direct_reader& rows) {
+    auto result = facts_.at(recent());
+    result.rows = &rows;
     if (shared_.environment.keys) {
       result.keys = &shared_.environment.keys;
       result.key_version = shared_.environment.key_version();
@@ -85,9 +93,16 @@ public:
     return of_port ? of_port() : nullptr;
   }
 
+  /// Where connections put the commands that have just arrived. Never full.
+  [[nodiscard]] command_batch& batch() { return batch_; }
+
+  /// Calls `take_ahead` of the connection: at once unless all its input `is_parsed` into the
+  /// batch, and at the end of the turn at the latest.
+  void arrived(resp_connection& x, bool is_parsed);
+
   /// Sends a request to a shard. The connection gets the outcome by `settled`, at the end
   /// of this turn at the earliest.
-  void call(resp_connection& asker, const resp_call& call, data_call what);
+  void call(resp_connection& asker, const resp_call& call, data_call&& what);
 
   /// Calls `flush` of the connection at the end of the turn.
   void wants_turn_end(resp_connection& x);
@@ -119,8 +134,7 @@ private:
     resp_call call;
   };
 
-  [[nodiscard]] std::optional<near_reply>
-  read(const data_command& what, slot in, const seen_records* seen) const override;
+  void execute_batch();
   void take_mail();
   void take_snapshot(time_point now);
   void need_turn_end();
@@ -141,17 +155,22 @@ private:
   std::shared_ptr<resp_mailbox> mailbox_;
   resp_mailbox::content mail_;
   data_snapshot_ptr snapshot_ = std::make_shared<data_snapshot>();
+  local_shards local_; // Of the snapshot.
   data_calls calls_;
   data_calls::output out_;
+  data_calls::output performing_;  // A member to reuse its memory.
   numbered_table<caller> callers_; // By the tags of their calls.
 
   resp_facts facts_;
-  time_point began_; // When the commands arrived that are being executed.
+  resp_tally tally_;
+  command_batch batch_;
+  std::vector<resp_connection*> arrived_; // They have commands in the batch.
 
   std::unordered_map<resp_connection*, std::shared_ptr<resp_connection>> connections_;
   std::vector<std::shared_ptr<resp_connection>> forgotten_; // Until the turn ends.
   std::vector<resp_connection*> settled_;  // Their calls have ended; call `resume`.
   std::vector<resp_connection*> flushing_; // Call `flush` at the end of the turn.
+  std::vector<resp_connection*> visiting_; // One of these two, while it is gone through.
   bool turn_end_due_ = false;
   bool closed_ = false;
 };

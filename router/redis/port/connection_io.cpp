@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <charconv>
 #include <chrono>
+#include <cstring>
 #include <limits>
 #include <utility>
 
@@ -26,9 +27,6 @@ constexpr auto goodbye = 2s;
 
 // Fits most pipelines, so that the input buffer seldom changes its size.
 constexpr auto input_bytes_min = std::size_t{2} << 10;
-
-// Memory that the buffer for replies keeps while it is empty.
-constexpr auto kept_output_bytes = std::size_t{64} << 10;
 
 /// Lets the kernel probe a silent client, and close the connection after three probes without
 /// an answer. Returns false if the connection is broken.
@@ -91,12 +89,21 @@ void resp_connection::readable() {
 }
 
 void resp_connection::received(std::string_view bytes) {
-  clients_.shared().metrics.received_bytes.add(bytes.size());
-  std::ranges::copy(
-    bytes, pipeline_.space(std::max(bytes.size(), input_bytes_min)).begin());
-  auto out = resp_pipeline::output{};
+  clients_.tally().received_bytes += bytes.size();
+  std::memcpy(
+    pipeline_.space(std::max(bytes.size(), input_bytes_min)).data(), bytes.data(),
+    bytes.size());
   note_pressure();
-  pipeline_.received(bytes.size(), clients_.facts(), out);
+  const auto is_parsed = pipeline_.look_ahead(bytes.size(), clients_.batch());
+  clients_.arrived(*this, is_parsed);
+}
+
+void resp_connection::take_ahead(const port_environment& in) {
+  if (phase_ == phase::closed)
+    return;
+  note_pressure();
+  resp_pipeline::output out; // Braces would fill the room for requests with zeros.
+  pipeline_.take_ahead(in, out);
   perform(out);
   report_memory();
   clients_.wants_turn_end(*this);
@@ -118,9 +125,12 @@ void resp_connection::read_on() {
 
 void resp_connection::take_commands() {
   note_pressure();
-  auto out = resp_pipeline::output{};
-  pipeline_.resume(clients_.facts(), out);
-  perform(out);
+  if (!pipeline_.is_drained()) {
+    auto rows = clients_.reader();
+    resp_pipeline::output out;
+    pipeline_.resume(clients_.facts(rows), out);
+    perform(out);
+  }
   report_memory();
 }
 
@@ -146,15 +156,15 @@ void resp_connection::report_memory() {
 // -- calls
 
 void resp_connection::perform(resp_pipeline::output& out) {
-  auto& metrics = clients_.shared().metrics;
-  metrics.commands.add(out.command_count);
-  metrics.rejected.add(out.rejected_count);
-  metrics.redirects.add(out.redirect_count);
+  auto& tally = clients_.tally();
+  tally.commands += out.command_count;
+  tally.rejected += out.rejected_count;
+  tally.redirects += out.redirect_count;
   for (auto& x : out.calls)
     ask(std::move(x));
   if (out.requests.empty() && out.waits.empty())
     return;
-  const auto now = clients_.now();
+  const auto now = clients_.recent();
   for (auto& x : out.requests)
     ask(x, now);
   for (const auto& x : out.waits)
@@ -229,21 +239,21 @@ void resp_connection::called(std::uint64_t ticket, std::string reply) {
 }
 
 void resp_connection::settled(
-  const resp_call& call, data_outcome outcome, time_point now) {
+  const resp_call& call, data_outcome&& outcome, time_point now) {
   --call_count_;
-  auto& metrics = clients_.shared().metrics;
   if (outcome.status != data_status::done)
-    metrics.failures_of(outcome.status).add();
+    clients_.shared().metrics.failures_of(outcome.status).add();
   const auto wait = waits_.find(call.ticket);
   if (wait != waits_.end())
     return settled_wait(wait, std::move(outcome));
   const auto took = now - call.since;
   if (call.write_number != 0)
     writes_->ended(call.write_number);
-  (call.write_number != 0 ? metrics.write_latency : metrics.read_latency).record(took);
+  auto& tally = clients_.tally();
+  (call.write_number != 0 ? tally.write_latency : tally.read_latency).add(took);
   if (phase_ == phase::closed)
     return; // Nobody would read the reply.
-  auto out = resp_pipeline::output{};
+  resp_pipeline::output out;
   pipeline_.ended(call.ticket, std::move(outcome), out);
   perform(out);
 }
@@ -288,6 +298,8 @@ void resp_connection::leave() {
 
 // -- output
 
+void resp_connection::output_moved() { clients_.wants_turn_end(*this); }
+
 void resp_connection::flush() {
   in_flushing_ = false;
   if (phase_ == phase::closed || phase_ == phase::leaving)
@@ -310,13 +322,12 @@ void resp_connection::flush() {
 // what stays in the pipeline counts towards its limit. One system call sends many replies.
 void resp_connection::send_replies() {
   while (pipeline_.has_replies() && stream_.unsent_bytes() == 0) {
-    pipeline_.take_replies(output_);
-    clients_.shared().metrics.sent_bytes.add(output_.size());
-    if (!stream_.send(output_, {}))
+    const auto replies = pipeline_.replies();
+    clients_.tally().publish();
+    clients_.shared().metrics.sent_bytes.add(replies.size());
+    if (!stream_.send(replies, {}))
       return close();
-    output_.clear();
-    if (output_.capacity() > kept_output_bytes)
-      output_.shrink_to_fit();
+    pipeline_.drop_replies();
     take_commands();
   }
 }
@@ -383,7 +394,6 @@ void resp_connection::close() {
   phase_ = phase::closed;
   stream_.close();
   pipeline_.abandon();
-  std::string{}.swap(output_);
   timer_.cancel(); // Its handler would keep our memory until then.
   leave_if_idle();
 }

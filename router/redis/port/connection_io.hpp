@@ -41,8 +41,12 @@ public:
   /// Takes over the socket, and starts reading. Call it once.
   void start(boost::asio::ip::tcp::socket socket);
 
+  /// For `resp_clients::arrived`; see `resp_pipeline::look_ahead`.
+  [[nodiscard]] parsed_commands ahead() const { return pipeline_.ahead(); }
+  void take_ahead(const port_environment& in);
+
   /// Reports the outcome of a call. Call `resume` after the last of several.
-  void settled(const resp_call& call, data_outcome outcome, time_point now);
+  void settled(const resp_call& call, data_outcome&& outcome, time_point now);
   void resume();
 
   /// Answers `resp_clients::waits_for_memory`.
@@ -72,7 +76,7 @@ private:
   };
 
   void readable() override;
-  void output_moved() override { flush(); }
+  void output_moved() override;
   void broken() override { close(); }
 
   [[nodiscard]] bool wants_input() const;
@@ -113,7 +117,6 @@ private:
   resp_clients& clients_;
   socket_stream stream_;
   resp_pipeline pipeline_;
-  std::string output_; // For `send_replies`; a member to reuse its memory.
   std::optional<write_session> writes_;             // None before the first write.
   std::map<std::uint64_t, replication_wait> waits_; // By ticket.
   std::size_t call_count_ = 0;                      // Under way.

@@ -6,7 +6,7 @@
 
 namespace troupe::router {
 
-std::string reply_of(data_outcome x) {
+std::string reply_of(data_outcome&& x) {
   switch (x.status) {
     case data_status::done:
       return std::move(x.reply);

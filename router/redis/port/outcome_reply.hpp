@@ -10,6 +10,6 @@ namespace troupe::router {
 /// Returns the shard's reply, or an error that names the shard. CLUSTERDOWN and TRYAGAIN
 /// mean that nothing was done; clients retry these by themselves. UNKNOWN means that the
 /// command may have been executed; clients do not retry it.
-[[nodiscard]] std::string reply_of(data_outcome x);
+[[nodiscard]] std::string reply_of(data_outcome&& x);
 
 } // namespace troupe::router

@@ -20,6 +20,9 @@ namespace {
 /// Capacity that `arguments_` keeps after a command with many arguments.
 constexpr std::size_t kept_argument_count_max = 1'024;
 
+/// Memory that the buffer for replies keeps while it is empty.
+constexpr std::size_t kept_reply_bytes_max = std::size_t{64} << 10;
+
 /// Reads that may be under way before the size of any reply is known.
 constexpr std::size_t first_read_count = 8;
 
@@ -101,36 +104,104 @@ void resp_pipeline::received(std::size_t bytes, const port_environment& in, outp
   resume(in, out);
 }
 
+bool resp_pipeline::look_ahead(std::size_t bytes, command_batch& batch) {
+  parser_.received(bytes);
+  is_drained_ = false;
+  ahead_ = may_take() ? add_to(batch) : parsed_commands{};
+  auto parsed_bytes = std::size_t{0};
+  for (const auto& x : ahead_)
+    parsed_bytes += x.request_bytes;
+  return parsed_bytes == parser_.pending_bytes();
+}
+
+void resp_pipeline::take_ahead(const port_environment& in, output& out) {
+  take(std::exchange(ahead_, {}), in, out);
+  resume(in, out);
+}
+
 void resp_pipeline::resume(const port_environment& in, output& out) {
-  // Empty buffers of many connections would use up the node's budget.
-  const auto kept_bytes = std::size_t{pressure_ == memory_pressure::none ? 256U : 2U}
-                          << 10U;
+  ahead_ = {};
+  is_drained_ = false;
   while (may_take()) {
-    is_stranger_ = in.keys != nullptr && client_.who.role == actors::key_role::none;
-    parser_.restrict_size(is_stranger_);
-    switch (parser_.next(arguments_)) {
-      case resp_parser::outcome::request:
-        ++out.command_count;
-        ++taken_count_;
-        execute(arguments_, in, out);
-        closing_ = closing_ || last_command_ == taken_count_;
-        if (arguments_.capacity() > kept_argument_count_max)
-          arguments_ = {};
-        parser_.free_if_above(kept_bytes); // The loop may end before `more`.
-        break;
-      case resp_parser::outcome::more:
-        parser_.free_if_above(kept_bytes);
-        if (stopping_ && !last_command_)
-          last_command_ = taken_count_ + (parser_.pending_bytes() > 0 ? 1 : 0);
-        closing_ = closing_ || last_command_ == taken_count_;
-        return;
-      case resp_parser::outcome::broken:
-        answer_now(error_reply(parser_.trouble()));
-        ++out.rejected_count;
-        closing_ = true;
-        return;
-    }
+    note_stranger(in);
+    if (!take_batch(in, out) && !take_next(in, out))
+      return;
   }
+}
+
+void resp_pipeline::note_stranger(const port_environment& in) {
+  is_stranger_ = in.keys != nullptr && client_.who.role == actors::key_role::none;
+  parser_.restrict_size(is_stranger_);
+}
+
+parsed_commands resp_pipeline::add_to(command_batch& batch) const {
+  return batch.add(parser_, config_.in_flight_max - waiting_.size());
+}
+
+bool resp_pipeline::take_batch(const port_environment& in, output& out) {
+  if (parser_.pending_bytes() == 0)
+    return false;
+  command_batch batch; // Braces would fill its memory with zeros.
+  const auto commands = add_to(batch);
+  if (commands.empty())
+    return false;
+  if (in.rows != nullptr)
+    in.rows->prefetch({&commands, 1});
+  take(commands, in, out);
+  return true;
+}
+
+// The commands behind a limit, or behind the loss of a key, stay in the input.
+void resp_pipeline::take(
+  parsed_commands commands, const port_environment& in, output& out) {
+  for (auto& x : commands) {
+    if (!may_take() || is_stranger_)
+      break;
+    parser_.skip(x.request_bytes);
+    ++out.command_count;
+    ++taken_count_;
+    if (in.keys != nullptr && refuse(refusal_of(*x.what.spec, client_, in), out))
+      note_stranger(in);
+    else
+      execute_data(x, in, out);
+    closing_ = closing_ || last_command_ == taken_count_;
+  }
+  free_input();
+}
+
+bool resp_pipeline::take_next(const port_environment& in, output& out) {
+  const auto found = parser_.next(arguments_);
+  if (found == resp_parser::outcome::broken) {
+    refuse(error_reply(parser_.trouble()), out);
+    closing_ = true;
+    return false;
+  }
+  if (found == resp_parser::outcome::request) {
+    ++out.command_count;
+    ++taken_count_;
+    execute(arguments_, in, out);
+    if (arguments_.capacity() > kept_argument_count_max)
+      arguments_ = {};
+  } else {
+    is_drained_ = parser_.pending_bytes() == 0;
+    if (stopping_ && !last_command_)
+      last_command_ = taken_count_ + (is_drained_ ? 0 : 1);
+  }
+  closing_ = closing_ || last_command_ == taken_count_;
+  free_input();
+  return found == resp_parser::outcome::request;
+}
+
+// Empty buffers of many connections would use up the node's budget.
+void resp_pipeline::free_input() {
+  parser_.free_if_above(
+    std::size_t{pressure_ == memory_pressure::none ? 256U : 2U} << 10U);
+}
+
+void resp_pipeline::drop_replies() {
+  replies_.clear();
+  if (replies_.capacity() > kept_reply_bytes_max)
+    replies_.shrink_to_fit();
 }
 
 std::optional<std::uint64_t> resp_pipeline::unfinished_command() const {
@@ -158,6 +229,7 @@ void resp_pipeline::abandon() {
   in_flight_bytes_ = held_reply_bytes_ = 0;
   std::string{}.swap(replies_);
   arguments_ = {};
+  ahead_ = {};
   parser_ = resp_parser{config_.limits};
 }
 
@@ -179,15 +251,12 @@ void resp_pipeline::execute(
     return;
   }
   auto found = look_up_command(request);
-  if (found.spec == nullptr) {
-    answer_now(error_reply(found.trouble));
-    ++out.rejected_count;
-  } else if (const auto refusal = refusal_of(*found.spec, client_, in);
-             !refusal.empty()) {
-    answer_now(refusal);
-    ++out.rejected_count;
-  } else if (found.spec->is_data()) {
-    execute_data(*found.spec, request, in, out);
+  const auto refusal = found.spec == nullptr ? error_reply(found.trouble)
+                                             : refusal_of(*found.spec, client_, in);
+  if (refuse(refusal, out))
+    return;
+  if (found.spec->is_data()) {
+    parse_and_execute(*found.spec, request, in, out);
   } else if (found.spec->id == command_id::wait) {
     execute_wait(request, in.cluster, out);
   } else if (found.spec->id == command_id::call) {
@@ -200,56 +269,80 @@ void resp_pipeline::execute(
   }
 }
 
-void resp_pipeline::execute_data(
+bool resp_pipeline::refuse(std::string_view refusal, output& out) {
+  if (refusal.empty())
+    return false;
+  answer_now(refusal);
+  ++out.rejected_count;
+  return true;
+}
+
+void resp_pipeline::parse_and_execute(
   const command_spec& spec, request_arguments request, const port_environment& in,
   output& out) {
   auto parsed = parse_data_command(spec, request);
   if (const auto* wrong = std::get_if<command_syntax_error>(&parsed)) {
-    answer_now(error_reply(wrong->text));
-    ++out.rejected_count;
+    refuse(error_reply(wrong->text), out);
     return;
   }
-  auto& command = std::get<data_command>(parsed);
-  if (const auto refusal = refusal_of(command, client_.who.rights); !refusal.empty()) {
-    answer_now(refusal);
-    ++out.rejected_count;
-    return;
-  }
-  if (spec.is_random)
-    command.number = static_cast<std::int64_t>((client_.id << 32) + taken_count_);
-  const auto home = common_slot(command);
+  auto command = parsed_command{std::get<data_command>(std::move(parsed))};
+  const auto home = common_slot(command.what);
   if (!home) {
-    answer_now(error_reply("CROSSSLOT Keys in request don't hash to the same slot"));
-    ++out.rejected_count;
+    if (!refuse(refusal_of(command.what, client_.who.rights), out))
+      refuse(error_reply("CROSSSLOT Keys in request don't hash to the same slot"), out);
     return;
   }
-  const auto writes = is_write(spec.id);
-  if (redirects(*home, writes, in.cluster)) {
-    if (auto to = in.cluster.elsewhere(*home)) {
-      answer_now(moved_reply(*home, *to));
+  command.in = *home;
+  const auto commands = parsed_commands{&command, 1};
+  if (in.rows != nullptr)
+    in.rows->prefetch({&commands, 1});
+  execute_data(command, in, out);
+}
+
+void resp_pipeline::execute_data(
+  parsed_command& x, const port_environment& in, output& out) {
+  auto& command = x.what;
+  if (client_.who.rights && refuse(refusal_of(command, client_.who.rights), out))
+    return;
+  if (command.spec->is_random)
+    command.number = static_cast<std::int64_t>((client_.id << 32) + taken_count_);
+  const auto writes = is_write(command.spec->id);
+  if (redirects(x.in, writes, in.cluster)) {
+    if (auto to = in.cluster.elsewhere(x.in)) {
+      answer_now(moved_reply(x.in, *to));
       ++out.redirect_count;
       return;
     }
   }
-  const auto for_slaves = !writes && may_ask_slaves(*home, in.cluster);
-  if (!writes && in.rows != nullptr && may_overtake(*home, for_slaves)) {
-    if (const auto found = in.rows->read(command, *home, for_slaves ? &seen_ : nullptr)) {
-      read_replies_.saw(found->reply.size()); // The next reads may have to ask the shard.
-      seen_.saw(found->shows);
-      answer_now(found->reply);
-      return;
-    }
-  }
-  auto made = pipeline_request{
-    .in = *home, .writes = writes, .what = encode(command), .keys = {}};
+  const auto for_slaves = !writes && may_ask_slaves(x.in, in.cluster);
+  if (
+    !writes && in.rows != nullptr && may_overtake(x.in, for_slaves)
+    && read_near(x, for_slaves, *in.rows))
+    return;
+  auto made
+    = pipeline_request{.in = x.in, .writes = writes, .what = encode(command), .keys = {}};
   if (!made.writes)
     command.for_each_key([&](std::string_view key) { made.keys.emplace_back(key); });
   if (for_slaves) {
-    const auto shard = in.cluster.map().shard_of(*home);
+    const auto shard = in.cluster.map().shard_of(x.in);
     made.for_slaves = true;
     made.seen = seen_record{*shard, seen_.of(*shard)};
   }
   send(std::move(made), out);
+}
+
+bool resp_pipeline::read_near(const parsed_command& x, bool for_slaves, near_rows& rows) {
+  auto& to = waiting_.empty() ? replies_ : waiting_.back().after;
+  const auto size_before = to.size();
+  const auto shows = rows.read(x, for_slaves ? &seen_ : nullptr, to);
+  if (!shows)
+    return false;
+  const auto bytes = to.size() - size_before;
+  if (!waiting_.empty())
+    held_reply_bytes_ += bytes;
+  read_replies_.saw(bytes); // The next reads may have to ask the shard.
+  seen_.saw(*shows);
+  return true;
 }
 
 /// Whether slaves may answer the next read of the slot. They do not know of writes that are
@@ -329,13 +422,15 @@ void resp_pipeline::execute_call(request_arguments request, output& out) {
   release_held(out);
 }
 
-void resp_pipeline::send(pipeline_request request, output& out) {
+void resp_pipeline::send(pipeline_request&& request, output& out) {
   request.ticket = first_ticket_ + waiting_.size();
-  auto bytes = bytes_of(request);
-  auto kind = request.writes ? request_kind::write : request_kind::read;
-  waiting_.push_back({kind, request.in, bytes, {}, {}, {}, {}});
+  const auto bytes = bytes_of(request);
+  auto& added = waiting_.emplace_back();
+  added.kind = request.writes ? request_kind::write : request_kind::read;
+  added.in = request.in;
+  added.bytes = bytes;
   if (request.for_slaves)
-    waiting_.back().repeat = std::make_unique<pipeline_request>(request);
+    added.repeat = std::make_unique<pipeline_request>(request);
   (request.writes ? write_replies_ : read_replies_).asked();
   in_flight_bytes_ += bytes;
   out.requests.push_back(std::move(request));
@@ -343,7 +438,7 @@ void resp_pipeline::send(pipeline_request request, output& out) {
 
 void resp_pipeline::send(pipeline_wait wait, output& out) {
   wait.ticket = first_ticket_ + waiting_.size();
-  wait.written.assign(written_.begin(), written_.end());
+  wait.written = written_;
   waiting_.emplace_back();
   out.waits.push_back(std::move(wait));
 }
@@ -366,7 +461,7 @@ void resp_pipeline::release_held(output& out) {
   }
 }
 
-void resp_pipeline::ended(std::uint64_t ticket, data_outcome outcome, output& out) {
+void resp_pipeline::ended(std::uint64_t ticket, data_outcome&& outcome, output& out) {
   if (ticket < first_ticket_ || ticket - first_ticket_ >= waiting_.size())
     return;
   auto& x = waiting_[ticket - first_ticket_];
@@ -375,10 +470,8 @@ void resp_pipeline::ended(std::uint64_t ticket, data_outcome outcome, output& ou
   const auto writes = x.kind == request_kind::write;
   if (outcome.status == data_status::done && outcome.shard) {
     x.shows = seen_record{*outcome.shard, outcome.shows()};
-    if (writes) {
-      auto& last = written_[*outcome.shard];
-      last = std::max(last, outcome.at);
-    }
+    if (writes)
+      note_written({*outcome.shard, outcome.at});
   } else if (outcome.status == data_status::record_lost && outcome.shard) {
     seen_.forget(*outcome.shard); // The client is told once.
   }
@@ -386,6 +479,15 @@ void resp_pipeline::ended(std::uint64_t ticket, data_outcome outcome, output& ou
   calling_ = false; // No other command is under way beside a call.
   write_answered(out);
   release_held(out);
+}
+
+void resp_pipeline::note_written(const seen_record& x) {
+  const auto found = std::ranges::lower_bound(
+    written_, x.shard, {}, &std::pair<shard_id, storage::position>::first);
+  if (found == written_.end() || found->first != x.shard)
+    written_.emplace(found, x.shard, x.at);
+  else
+    found->second = std::max(found->second, x.at);
 }
 
 /// Whether an earlier reply has shown a newer state of the shard.
@@ -403,7 +505,7 @@ void resp_pipeline::read_again(slot_of_reply& x, output& out) {
   out.requests.push_back(std::move(request));
 }
 
-void resp_pipeline::take_reply(slot_of_reply& to, std::string reply) {
+void resp_pipeline::take_reply(slot_of_reply& to, std::string&& reply) {
   held_reply_bytes_ += reply.size();
   if (to.kind == request_kind::read)
     read_replies_.answered(reply.size());

@@ -15,6 +15,9 @@
 /// A call of a service may read and write any key. So it begins when all earlier commands
 /// are answered, and the later ones wait for its reply.
 ///
+/// Commands on data are parsed in batches, before the first of them is executed
+/// (`command_batch`). That changes neither their order nor any limit.
+///
 /// Bounds: it takes no more commands while `in_flight_max` are unanswered, or a limit on
 /// bytes is reached. The caller then stops reading from the socket, which slows the
 /// client down. Missing replies count with the size that is expected of them, so that
@@ -27,14 +30,14 @@
 #include "actors/base/config_key.hpp"
 #include "router/data/calls.hpp"
 #include "router/redis/commands/data_command.hpp"
+#include "router/redis/port/near_rows.hpp"
 #include "router/redis/port/port_commands.hpp"
 #include "router/redis/port/reply_forecast.hpp"
+#include "router/redis/port/vector_queue.hpp"
 #include "router/redis/protocol/parser.hpp"
 
 #include <cstddef>
 #include <cstdint>
-#include <deque>
-#include <map>
 #include <memory>
 #include <optional>
 #include <span>
@@ -140,17 +143,36 @@ public:
 
   /// Returns a buffer for up to `bytes` of input.
   /// @pre `wants_input()`.
-  [[nodiscard]] std::span<char> space(std::size_t bytes) { return parser_.space(bytes); }
+  [[nodiscard]] std::span<char> space(std::size_t bytes) {
+    ahead_ = {};
+    return parser_.space(bytes);
+  }
 
   /// Takes `bytes` of input from the buffer of the last `space`.
   void received(std::size_t bytes, const port_environment& in, output& out);
 
+  /// Like `received`, but only adds the first commands to `batch`, which other connections may
+  /// share. Returns whether these are all of the input. The caller passes `ahead()` to
+  /// `near_rows::prefetch`, and then calls `take_ahead`, before it clears the batch.
+  bool look_ahead(std::size_t bytes, command_batch& batch);
+
+  /// The commands of `look_ahead`. Empty if another event has come since.
+  [[nodiscard]] parsed_commands ahead() const { return ahead_; }
+
+  /// Executes `ahead()`, and then goes on as `resume` does.
+  void take_ahead(const port_environment& in, output& out);
+
   /// Reports the outcome of a request or wait. Late and repeated reports are ignored.
   /// Call `resume` after the last of several reports.
-  void ended(std::uint64_t ticket, data_outcome outcome, output& out);
+  void ended(std::uint64_t ticket, data_outcome&& outcome, output& out);
 
   /// Continues with input that arrived earlier. Call it after `ended` and `take_replies`.
   void resume(const port_environment& in, output& out);
+
+  /// Whether `resume` would have nothing to do.
+  [[nodiscard]] bool is_drained() const {
+    return is_drained_ && pressure_ == memory_pressure::none;
+  }
 
   /// The number of the command of which only a part has arrived, or of the login. None if
   /// there is no such command, or if the port must not read from the client now.
@@ -181,15 +203,18 @@ public:
   [[nodiscard]] bool wants_input() const { return may_take(); }
 
   /// Stops taking commands, after the one that has arrived in part. Call `resume` then.
-  void stop() { stopping_ = true; }
+  void stop() {
+    stopping_ = true;
+    is_drained_ = false;
+  }
 
   /// Returns what to write to the socket.
   [[nodiscard]] std::string take_replies() { return std::exchange(replies_, {}); }
   [[nodiscard]] bool has_replies() const { return !replies_.empty(); }
 
-  /// As above, but swaps buffers, so that the caller can reuse its memory.
-  /// @pre `emptied` is empty.
-  void take_replies(std::string& emptied) { emptied.swap(replies_); }
+  /// As above, in two steps that keep the buffer for the next replies.
+  [[nodiscard]] std::string_view replies() const { return replies_; }
+  void drop_replies();
 
   /// Size of the replies that were not taken, including those that wait for earlier ones.
   [[nodiscard]] std::size_t reply_bytes() const {
@@ -224,12 +249,24 @@ private:
     std::size_t slave_count = 0; // The reply if the connection has written nothing.
   };
 
+  void note_stranger(const port_environment& in);
+  /// These return whether they have taken a command.
+  [[nodiscard]] bool take_batch(const port_environment& in, output& out);
+  [[nodiscard]] bool take_next(const port_environment& in, output& out);
+  void take(parsed_commands commands, const port_environment& in, output& out);
+  [[nodiscard]] parsed_commands add_to(command_batch& batch) const;
+  void free_input();
+
   void execute(request_arguments request, const port_environment& in, output& out);
-  void execute_data(
+  /// Answers with `refusal`, unless that is empty. Returns whether it has.
+  bool refuse(std::string_view refusal, output& out);
+  void parse_and_execute(
     const command_spec& spec, request_arguments request, const port_environment& in,
     output& out);
+  void execute_data(parsed_command& x, const port_environment& in, output& out);
+  [[nodiscard]] bool read_near(const parsed_command& x, bool for_slaves, near_rows& rows);
   void execute_wait(request_arguments request, const cluster_view& cluster, output& out);
-  void send(pipeline_request request, output& out);
+  void send(pipeline_request&& request, output& out);
   void send(pipeline_wait wait, output& out);
   void execute_call(request_arguments request, output& out);
   /// Sends the held WAIT or CALL once all earlier commands are answered.
@@ -238,12 +275,13 @@ private:
   [[nodiscard]] bool may_overtake(slot in, bool by_slave) const;
   [[nodiscard]] bool may_ask_slaves(slot in, const cluster_view& cluster) const;
   void answer_now(std::string_view reply);
+  void note_written(const seen_record& x);
   void write_answered(output& out);
   [[nodiscard]] bool is_too_old(const slot_of_reply& x) const;
   void read_again(slot_of_reply& x, output& out);
 
   [[nodiscard]] bool may_take() const;
-  void take_reply(slot_of_reply& to, std::string reply);
+  void take_reply(slot_of_reply& to, std::string&& reply);
   [[nodiscard]] bool redirects(slot in, bool writes, const cluster_view& cluster) const;
 
   resp_pipeline_config config_;
@@ -253,20 +291,22 @@ private:
   std::vector<std::string_view>
     arguments_; // Of the current command; a member to reuse its memory.
 
+  parsed_commands ahead_;
+  bool is_drained_ = false; // `resume` has taken all input.
   std::uint64_t taken_count_ = 0;
 
-  std::deque<slot_of_reply> waiting_; // In the order of the commands.
-  std::uint64_t first_ticket_ = 1;    // Of the first in `waiting_`.
-  std::size_t in_flight_bytes_ = 0;   // Of the requests in `waiting_`.
-  std::size_t held_reply_bytes_ = 0;  // Of the replies in `waiting_`.
-  reply_forecast read_replies_;       // For the reads in `waiting_`.
-  reply_forecast write_replies_{0};   // For the writes; most replies are short.
+  vector_queue<slot_of_reply, 32> waiting_; // In the order of the commands.
+  std::uint64_t first_ticket_ = 1;          // Of the first in `waiting_`.
+  std::size_t in_flight_bytes_ = 0;         // Of the requests in `waiting_`.
+  std::size_t held_reply_bytes_ = 0;        // Of the replies in `waiting_`.
+  reply_forecast read_replies_;             // For the reads in `waiting_`.
+  reply_forecast write_replies_{0};         // For the writes; most replies are short.
   // Until earlier commands are answered:
   std::optional<held_wait> held_wait_;
   std::optional<pipeline_call> held_call_;
   bool calling_ = false; // A service.
 
-  std::map<shard_id, storage::position> written_;
+  std::vector<std::pair<shard_id, storage::position>> written_; // Ascending by shard.
   seen_records seen_;
   std::string replies_;
   memory_pressure pressure_ = memory_pressure::none;

@@ -4,9 +4,7 @@
 
 #include "actors/access/rights.hpp"
 #include "actors/base/error.hpp"
-#include "router/data/seen_records.hpp"
 #include "router/redis/commands/command_table.hpp"
-#include "router/redis/commands/data_command.hpp"
 #include "router/redis/port/cluster_view.hpp"
 #include "router/redis/port/info.hpp"
 
@@ -38,35 +36,13 @@ struct client_state {
 using key_check = std::function<expected<actors::client_identity>(
   std::string_view text, std::string_view peer)>;
 
-/// The reply to a read, and the newest record that it may show.
-struct near_reply {
-  std::string reply;
-  seen_record shows;
-};
-
-/// Reads rows without a message to their shard, if its replica lives on the loop of the
-/// port.
-class near_rows {
-public:
-  near_rows() = default;
-  near_rows(const near_rows&) = delete;
-  near_rows& operator=(const near_rows&) = delete;
-
-  /// Returns the reply to a read, or none if the shard must be asked. With `seen`, a slave
-  /// may answer, if it shows at least these records.
-  /// @pre the keys of `what` are in the slot `in`.
-  [[nodiscard]] virtual std::optional<near_reply>
-  read(const data_command& what, slot in, const seen_records* seen) const = 0;
-
-protected:
-  ~near_rows() = default;
-};
+class near_rows;
 
 /// What the commands report. Valid during the call only.
 struct port_environment {
   const cluster_view& cluster;
   const port_facts& facts;
-  const near_rows* rows = nullptr; ///< May be null.
+  near_rows* rows = nullptr;       ///< May be null.
   const key_check* keys = nullptr; ///< Null: clients need no key.
   std::uint64_t key_version = 0;   ///< Changes when keys or rights may have changed.
 };

@@ -114,10 +114,12 @@ key_check check_for(const parts::environment& in) {
     };
 }
 
-/// Changes when a key may have become invalid, or rights have changed.
-std::uint64_t version_of_keys(const parts::board& board) {
-  return board.get<std::shared_ptr<cluster::client_gate>>()->version()
-         + board.get<std::shared_ptr<actors::rights_book>>()->version();
+/// The number changes when a key may have become invalid, or rights have changed.
+std::function<std::uint64_t()> version_of_keys(const parts::board& board) {
+  return [gate = board.get<std::shared_ptr<cluster::client_gate>>(),
+          rights = board.get<std::shared_ptr<actors::rights_book>>()] {
+    return gate->version() + rights->version();
+  };
 }
 
 std::vector<actors::event_loop*> further_data_loops(const actors::event_loops& loops) {
@@ -157,7 +159,7 @@ expected<std::unique_ptr<parts::port>> open_port(parts::environment& in) {
          call_service(in, std::move(x), done);
        },
      .keys = check_for(in),
-     .key_version = [&in] { return version_of_keys(*in.board); },
+     .key_version = version_of_keys(*in.board),
      .certificates = std::move(*certificates),
      .log = in.context.log,
      .version = in.board->get<parts::program>().version,

@@ -43,4 +43,17 @@ resp_metrics::resp_metrics(metrics_registry& registry)
       {{"outcome", std::string{to_string(status)}}});
 }
 
+void resp_tally::publish() {
+  const auto move_to = [](counter& target, std::uint64_t& count) {
+    if (count > 0)
+      target.add(std::exchange(count, 0));
+  };
+  move_to(metrics.received_bytes, received_bytes);
+  move_to(metrics.commands, commands);
+  move_to(metrics.rejected, rejected);
+  move_to(metrics.redirects, redirects);
+  read_latency.publish();
+  write_latency.publish();
+}
+
 } // namespace troupe::router

@@ -6,6 +6,8 @@
 
 #include <array>
 #include <cstddef>
+#include <cstdint>
+#include <utility>
 
 namespace troupe::router {
 
@@ -30,6 +32,48 @@ struct resp_metrics {
   std::array<counter*, static_cast<std::size_t>(data_status::disk_full) + 1> failures{};
   histogram& read_latency;
   histogram& write_latency;
+};
+
+/// Durations for a histogram. The commands of a batch have equal ones, which are recorded in one
+/// step.
+class latency_tally {
+public:
+  explicit latency_tally(histogram& target) : target_{target} {}
+
+  void add(duration x) {
+    if (x != value_)
+      publish();
+    value_ = x;
+    ++count_;
+  }
+
+  void publish() {
+    if (count_ > 0)
+      target_.record(value_, std::exchange(count_, 0));
+  }
+
+private:
+  histogram& target_;
+  duration value_{};
+  std::uint64_t count_ = 0;
+};
+
+/// What one loop has counted and not yet added to the metrics, which all loops share.
+struct resp_tally {
+  explicit resp_tally(const resp_metrics& target)
+      : metrics{target}, read_latency{target.read_latency}, write_latency{
+                                                              target.write_latency} {}
+
+  /// Call it before replies are sent, so that a client finds its commands counted.
+  void publish();
+
+  const resp_metrics& metrics;
+  std::uint64_t received_bytes = 0;
+  std::uint64_t commands = 0;
+  std::uint64_t rejected = 0;
+  std::uint64_t redirects = 0;
+  latency_tally read_latency;
+  latency_tally write_latency;
 };
 
 } // namespace troupe::router

@@ -26,6 +26,25 @@ std::string_view text_of(std::span<const char> bytes) {
   return {bytes.data(), bytes.size()};
 }
 
+/// Takes a line such as "$12\r\n" from the front of `rest`. Returns none unless the line is whole,
+/// begins with `type`, and has a number in its shortest form.
+std::optional<std::size_t> take_number_line(std::string_view& rest, char type) {
+  constexpr auto digits_max = std::size_t{9};
+  if (!rest.starts_with(type))
+    return std::nullopt;
+  const auto last = std::min(rest.size(), 1 + digits_max);
+  auto result = std::size_t{0};
+  auto i = std::size_t{1};
+  for (; i < last && rest[i] >= '0' && rest[i] <= '9'; ++i)
+    result = result * 10 + static_cast<std::size_t>(rest[i] - '0');
+  if (
+    i == 1 || (i > 2 && rest[1] == '0') || rest.size() < i + 2 || rest[i] != '\r'
+    || rest[i + 1] != '\n')
+    return std::nullopt;
+  rest.remove_prefix(i + 2);
+  return result;
+}
+
 } // namespace
 
 const std::vector<config_key>& resp_limits::keys() {
@@ -111,6 +130,28 @@ resp_parser::outcome resp_parser::next(std::vector<std::string_view>& arguments)
     if (done)
       return *done;
   }
+}
+
+resp_parser::peeked
+resp_parser::peek(std::size_t offset, std::span<std::string_view> arguments) const {
+  if (at_ > 0 || restricted_ || !trouble_.empty())
+    return {};
+  const auto input = text_of(unread().subspan(offset));
+  auto rest = input;
+  const auto count = take_number_line(rest, '*').value_or(0);
+  if (count == 0 || count > std::min(arguments.size(), limits_.argument_count_max))
+    return {};
+  for (auto& argument : arguments.first(count)) {
+    const auto length = take_number_line(rest, '$');
+    if (
+      !length || *length > limits_.bulk_max.bytes || rest.size() < *length + 2
+      || rest[*length] != '\r' || rest[*length + 1] != '\n')
+      return {};
+    argument = {rest.data(), *length};
+    rest.remove_prefix(*length + 2);
+  }
+  const auto bytes = input.size() - rest.size();
+  return bytes <= limits_.request_max.bytes ? peeked{bytes, count} : peeked{};
 }
 
 std::optional<resp_parser::outcome>

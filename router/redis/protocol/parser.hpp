@@ -83,6 +83,24 @@ public:
   /// parser's buffer, until the next call. After `broken`, every call returns `broken`.
   [[nodiscard]] outcome next(std::vector<std::string_view>& arguments);
 
+  struct peeked {
+    std::size_t bytes = 0; ///< 0: only `next` can say what is there.
+    std::size_t argument_count = 0;
+  };
+
+  /// Finds the request that begins `offset` bytes behind the last one, and does not take it.
+  /// Finds only a whole, valid array whose arguments fit into `arguments`, and nothing while
+  /// sizes are restricted or `next` has read a part of a request.
+  /// @pre `offset` is the size of requests that were found in this way.
+  [[nodiscard]] peeked
+  peek(std::size_t offset, std::span<std::string_view> arguments) const;
+
+  /// Takes the request that `peek` has found at offset 0.
+  void skip(std::size_t bytes) {
+    begin_ += bytes;
+    scanned_ = 0;
+  }
+
   /// Frees the buffer if it is empty and has grown beyond `kept_bytes_max`. Invalidates the
   /// arguments of earlier requests.
   void free_if_above(std::size_t kept_bytes_max) {

@@ -7,22 +7,31 @@ namespace troupe::router {
 
 namespace {
 
-constexpr std::string_view line_end = "\r\n";
+// Single characters are appended without a call.
+void put_line_end(std::string& out) {
+  out += '\r';
+  out += '\n';
+}
 
 void put_number_line(std::string& out, char type, std::int64_t number) {
-  auto digits = std::array<char, 20>{}; // Enough for the smallest number and its sign.
-  auto* end = digits.data() + digits.size();
-  auto written = std::to_chars(digits.data(), end, number);
   out += type;
-  out.append(digits.data(), written.ptr);
-  out += line_end;
+  if (number >= 0 && number < 100) { // Most lengths.
+    if (number >= 10)
+      out += static_cast<char>('0' + number / 10);
+    out += static_cast<char>('0' + number % 10);
+  } else {
+    auto digits = std::array<char, 20>{}; // Enough for the smallest number and its sign.
+    const auto* end = std::to_chars(digits.begin(), digits.end(), number).ptr;
+    out.append(digits.data(), static_cast<std::size_t>(end - digits.data()));
+  }
+  put_line_end(out);
 }
 
 void put_line(std::string& out, char type, std::string_view text) {
   out += type;
   for (auto c : text)
     out += c == '\r' || c == '\n' ? ' ' : c;
-  out += line_end;
+  put_line_end(out);
 }
 
 } // namespace
@@ -38,7 +47,7 @@ void put_integer(std::string& out, std::int64_t number) {
 void put_bulk(std::string& out, std::string_view bytes) {
   put_number_line(out, '$', static_cast<std::int64_t>(bytes.size()));
   out += bytes;
-  out += line_end;
+  put_line_end(out);
 }
 
 void put_nil(std::string& out) { out += "$-1\r\n"; }

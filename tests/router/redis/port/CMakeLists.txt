@@ -5,6 +5,8 @@ troupe_test(RING unit
     command_replies_test.cpp
     command_watch_test.cpp
     info_test.cpp
+    local_shards_test.cpp
+    pipeline_batch_test.cpp
     pipeline_call_test.cpp
     pipeline_near_rows_test.cpp
     pipeline_readonly_test.cpp
@@ -12,6 +14,8 @@ troupe_test(RING unit
     pipeline_unfinished_test.cpp
     port_commands_test.cpp
     port_config_test.cpp
+    resp_metrics_test.cpp
+    vector_queue_test.cpp
   DEPS troupe::router_redis_port)
 
 troupe_test(RING integration ALONE "end a command in time"

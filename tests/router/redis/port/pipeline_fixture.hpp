@@ -17,7 +17,7 @@ struct pipeline_fixture : cluster_fixture {
   router::resp_pipeline pipeline{config, 17, "127.0.0.1:50000"};
   router::cluster_view view = seen_by(1);
   router::port_facts facts;
-  const router::near_rows* rows = nullptr;
+  router::near_rows* rows = nullptr;
   router::resp_pipeline::output out; ///< Of all events so far.
 
   void restart() { pipeline = {config, 17, "127.0.0.1:50000"}; }

@@ -14,12 +14,14 @@ using troupe::test::pipeline_fixture;
 namespace {
 
 struct one_value final : near_rows {
-  [[nodiscard]] std::optional<near_reply>
-  read(const data_command&, slot, const seen_records* seen) const override {
+  void prefetch(std::span<const parsed_commands>) override {}
+  [[nodiscard]] std::optional<seen_record>
+  read(const parsed_command&, const seen_records* seen, std::string& out) override {
     for_slaves = seen != nullptr;
-    return reply ? std::optional{near_reply{*reply, shows}} : std::nullopt;
+    out += reply.value_or("");
+    return reply ? std::optional{shows} : std::nullopt;
   }
-  mutable bool for_slaves = false; ///< Of the last read.
+  bool for_slaves = false; ///< Of the last read.
   seen_record shows{shard_id{1}, {}};
   std::optional<std::string> reply = "near\r\n"; ///< None: the shard must be asked.
 };

@@ -190,6 +190,50 @@ TEST_CASE("resp_parser: once broken, nothing more is found") {
   CHECK(found.requests.empty());
 }
 
+TEST_CASE("resp_parser: peek finds only what next would find") {
+  const auto limits = resp_limits{
+    .argument_count_max = 4, .bulk_max = {25}, .inline_max = {32}, .request_max = {90}};
+  constexpr auto damage = std::string_view{"0019-$*\r\n"};
+  auto random = random_source{5};
+  auto found_count = 0;
+  for (auto round = 0; round < 5'000; ++round) {
+    auto bytes = draw_request(random);
+    const auto place = random.below(bytes.size());
+    if (random.chance(0.3))
+      bytes.insert(place, 1, damage[random.below(damage.size())]);
+    else if (random.chance(0.2))
+      bytes.resize(place);
+    auto parser = resp_parser{limits};
+    feed(parser, bytes + "*");
+    auto words = std::array<std::string_view, 8>{};
+    const auto found = parser.peek(0, words);
+    if (found.bytes == 0)
+      continue;
+    ++found_count;
+    const auto peeked = request(words.begin(), words.begin() + found.argument_count);
+    REQUIRE(parse(bytes.substr(0, found.bytes), limits) == parsed{{peeked}, ""});
+    parser.skip(found.bytes);
+    REQUIRE(parser.pending_bytes() == bytes.size() + 1 - found.bytes);
+  }
+  CHECK(found_count > 1'000);
+}
+
+TEST_CASE("resp_parser: peek finds nothing within a request, or for a stranger") {
+  constexpr auto ping = std::string_view{"*1\r\n$4\r\nPING\r\n"};
+  auto words = std::array<std::string_view, 8>{};
+  auto parser = resp_parser{};
+  auto found = parsed{};
+  feed(parser, "*1\r\n$14\r\n");
+  CHECK(drain(parser, found));
+  feed(parser, ping); // It is the argument.
+  CHECK(parser.peek(0, words).bytes == 0);
+  parser = resp_parser{};
+  feed(parser, ping);
+  CHECK(parser.peek(0, words).bytes == ping.size());
+  parser.restrict_size(true);
+  CHECK(parser.peek(0, words).bytes == 0);
+}
+
 TEST_CASE("resp_parser: finds the same in chunks of any size as in one piece") {
   auto limits = resp_limits{
     .argument_count_max = 64,

@@ -19,6 +19,11 @@ TEST_CASE("resp_reply: each kind is written as RESP2 has it") {
   CHECK(nil_reply() == "$-1\r\n");
 }
 
+TEST_CASE("resp_reply: numbers of any length are written in decimal") {
+  for (auto i = -110; i <= 1'100; ++i)
+    REQUIRE(integer_reply(i) == ":" + std::to_string(i) + "\r\n");
+}
+
 TEST_CASE("resp_reply: an array is its count and what is put behind it") {
   auto out = std::string{};
   put_array(out, 2);

@@ -1,0 +1,54 @@
+/// Answers reads from the rows of this node's replicas: from a master on any loop, and from a
+/// slave on its own loop.
+///
+/// It reads the clocks once, at the first read. So an object serves only commands that have
+/// arrived, and whose predecessors were answered, before it was created.
+#pragma once
+
+#include "actors/engine/asio_loop.hpp"
+#include "router/redis/port/facts_io.hpp"
+#include "router/redis/port/local_shards.hpp"
+#include "router/redis/port/near_rows.hpp"
+
+#include <cstdint>
+#include <optional>
+
+namespace troupe::router {
+
+class direct_reader final : public near_rows {
+public:
+  /// @pre all arguments outlive it, and `loop` runs the caller.
+  direct_reader(
+    const resp_shared& shared, const data_map& map, const local_shards& shards,
+    const actors::event_loop& loop)
+      : shared_{shared}, map_{map}, shards_{shards}, loop_{loop} {}
+  direct_reader(const direct_reader&) = delete;
+  direct_reader& operator=(const direct_reader&) = delete;
+
+  /// Records the latency of its reads, whose replies leave together.
+  ~direct_reader();
+
+  void prefetch(std::span<const parsed_commands> groups) override;
+  [[nodiscard]] std::optional<seen_record>
+  read(const parsed_command& x, const seen_records* seen, std::string& out) override;
+
+private:
+  [[nodiscard]] storage::read_batch& batch();
+  [[nodiscard]] std::optional<storage::position>
+  read_with(const storage::read_terms& terms, const parsed_command& x, std::string& out);
+  [[nodiscard]] std::optional<storage::position> read_at_slave(
+    const storage::read_terms& terms, const parsed_command& x, std::string& out) const;
+
+  const resp_shared& shared_;
+  const data_map& map_;
+  const local_shards& shards_;
+  const actors::event_loop& loop_;
+
+  // From the first read on:
+  std::optional<storage::read_batch> batch_;
+  time_point began_;
+  std::uint64_t wall_ms_ = 0;
+  std::uint64_t read_count_ = 0;
+};
+
+} // namespace troupe::router
