@@ -1,7 +1,7 @@
 # What troupe is built from, all of it packaged by Debian 12 (tools/setup.sh installs it).
 # Targets: CAF::core protobuf::libprotobuf RocksDB::rocksdb spdlog::spdlog Boost::headers
 # Boost::context mimalloc LibEdit::libedit CLI11::CLI11 tomlplusplus::tomlplusplus OpenSSL::SSL
-# fmt::fmt absl::time ISAL::isal Lua::lua RE2::re2 tsl::robin_map Uring::uring
+# fmt::fmt absl::time absl::hash ISAL::isal Lua::lua RE2::re2 tsl::robin_map Uring::uring
 # nlohmann_json::nlohmann_json doctest::doctest Threads::Threads
 
 # The compiler is faster when malloc asks the system for huge pages.
@@ -61,7 +61,7 @@ troupe_pkg_config(Lua::lua lua5.4-c++)
 set(TROUPE_APP_DEPENDENCIES mimalloc CAF::core doctest::doctest protobuf::libprotobuf
   RocksDB::rocksdb spdlog::spdlog fmt::fmt absl::time Boost::context LibEdit::libedit
   tomlplusplus::tomlplusplus OpenSSL::SSL OpenSSL::Crypto ISAL::isal Lua::lua RE2::re2
-  Uring::uring Threads::Threads)
+  Uring::uring absl::hash Threads::Threads)
 if(CMAKE_CXX_FLAGS MATCHES "-fsanitize") # Sanitizers replace malloc themselves.
   list(REMOVE_ITEM TROUPE_APP_DEPENDENCIES mimalloc)
 endif()

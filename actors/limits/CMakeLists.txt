@@ -3,5 +3,6 @@ troupe_library(NAME actors_limits
     limits_config.cpp
     limits_part.cpp
     posix_descriptors.cpp
+    posix_memory.cpp
     ticker_actor.cpp
   DEPS troupe::actors_net troupe::actors_parts)

@@ -7,6 +7,11 @@ const std::vector<config_key>& limits_config::keys() {
   constexpr auto key = config_section<c>{"limits"};
   static const auto result = std::vector{
     key(
+      "memory", &c::memory, {byte_size{}, gib(4'096)},
+      "Memory of the node, from which the sizes of its caches follow. 0 is half of the "
+      "machine's memory, or the limit of the node's cgroup if that is less. Larger answers "
+      "more reads from memory; smaller leaves more to other programs."),
+    key(
       "client_memory", &c::client_memory, {mib(64), gib(1'024)},
       "Memory for the requests and replies of the clients of all ports together. Larger "
       "lets more clients move large values at the same time; smaller closes clients that "
@@ -24,6 +29,9 @@ error limits_config::validate() const {
     return invalid_setting(
       "limits.disk_reserve",
       "is " + to_text(disk_reserve) + "; it must be 0, or at least 8 MiB");
+  if (memory.bytes > 0 && memory < mib(256))
+    return invalid_setting(
+      "limits.memory", "is " + to_text(memory) + "; it must be 0, or at least 256 MiB");
   return check_ranges(keys(), *this);
 }
 

@@ -10,6 +10,7 @@
 namespace troupe::actors {
 
 struct limits_config {
+  byte_size memory{}; ///< 0: it follows from the machine.
   byte_size client_memory = mib(256);
   byte_size disk_reserve{}; ///< 0: it follows from the size of the disk.
 

@@ -9,6 +9,7 @@
 #include "actors/engine/system_config.hpp"
 #include "actors/limits/limits_config.hpp"
 #include "actors/limits/posix_descriptors.hpp"
+#include "actors/limits/posix_memory.hpp"
 #include "actors/net/port_budget.hpp"
 #include "actors/os/posix_disk.hpp"
 #include "apps/inject/injected_disk.hpp"
@@ -193,7 +194,8 @@ struct budgets {
             "a write waits, because the disk is full", "remedy",
             "delete files of other programs, or enlarge the disk");
         }},
-        stores{config.of<storage::store_config>()} {
+        memory{plan_caches(config.of<actors::limits_config>())},
+        stores{config.of<storage::store_config>().following(memory)} {
     when_full = [this](std::uint64_t bytes) { return ballast.make_room(bytes); };
     store_files = storage::make_waiting_env(when_full);
     stores.open_files_max = ports.plan().files_per_store;
@@ -206,10 +208,16 @@ struct budgets {
       found ? found->bytes : 0, config.of<actors::limits_config>().disk_reserve.bytes);
   }
 
+  static storage::memory_plan plan_caches(const actors::limits_config& x) {
+    return storage::plan_memory(
+      actors::memory_budget_bytes(x.memory.bytes), x.client_memory.bytes);
+  }
+
   actors::port_budget ports;
   storage::disk_plan space;
   storage::ballast ballast;
   storage::room_maker when_full;
+  storage::memory_plan memory;
   storage::store_config stores;
   std::shared_ptr<rocksdb::Env> store_files;
 };
@@ -226,7 +234,7 @@ void keep_free_memory_longer() {
 /// @pre The arguments outlive the result.
 storage::shards_tools tools_for_shards(
   const storage::rocksdb_engine& stores, storage::posix_disk& disk,
-  mastership_recorder& masterships) {
+  mastership_recorder& masterships, const storage::memory_plan& memory) {
   return {
     .open_store =
       [&](const std::string& directory, storage::store_number number) {
@@ -236,7 +244,8 @@ storage::shards_tools tools_for_shards(
       [&](const std::string& directory) {
         return storage::check_copy(disk.path_of(directory));
       },
-    .observer = &masterships};
+    .observer = &masterships,
+    .memory = memory};
 }
 
 actors::event_loops loops_of(const actors::engine_config& threads) {
@@ -312,7 +321,7 @@ int run(
       .transport = &transport,
       .codecs = &codecs,
       .disk = &disk,
-      .shards = tools_for_shards(stores, disk, masterships),
+      .shards = tools_for_shards(stores, disk, masterships, limits.memory),
       .log = log->get(),
       .seed = random(),
       .pid = static_cast<std::uint64_t>(getpid()),

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <utility>
 
 namespace troupe::storage {
 
@@ -9,6 +10,9 @@ namespace {
 
 // Whoever makes room goes on deleting after writes have resumed, and expects that space too.
 constexpr auto tight_after_low = std::chrono::minutes{10};
+
+// So a store in which rows are deleted all the time is compacted once a minute at most.
+constexpr auto garbage_after = std::chrono::minutes{1};
 
 } // namespace
 
@@ -47,28 +51,65 @@ bool disk_room::has_room_for(disk& files, std::uint64_t bytes, time_point now) {
 void disk_room::store_changed(
   shard_id shard, const std::shared_ptr<store>& rows, bool has_deleted) {
   const auto lock = std::lock_guard{mutex_};
-  auto& x = changed_[shard];
+  auto& x = stores_[shard];
+  x.may_have_garbage = x.may_have_garbage || has_deleted || x.rows.expired();
   x.rows = rows;
+  x.has_changed = true;
   x.has_deleted = x.has_deleted || has_deleted;
+}
+
+std::vector<shard_id> disk_room::order_compaction(std::optional<shard_id> only) {
+  const auto lock = std::lock_guard{mutex_};
+  auto result = std::vector<shard_id>{};
+  for (auto& [shard, x] : stores_)
+    if (only.value_or(shard) == shard && !x.rows.expired()) {
+      x.is_ordered = true;
+      result.push_back(shard);
+    }
+  return result;
+}
+
+std::shared_ptr<store> disk_room::take_store_to_compact(time_point now) {
+  if (auto urgent = take_urgent_store())
+    return urgent;
+  while (auto asked = take_store_to_ask(now))
+    if (asked->has_much_garbage())
+      return asked;
+  return nullptr;
 }
 
 // A compaction needs space before it frees some. Without deletes it frees only overwritten
 // rows, which is worth the work only while writes are refused, and not the last space.
-std::shared_ptr<store> disk_room::take_store_to_compact() {
+std::shared_ptr<store> disk_room::take_urgent_store() {
   const auto lock = std::lock_guard{mutex_};
-  const auto is_due = [this](const auto& x) {
-    return level() == disk_level::low || (is_tight() && x.second.has_deleted);
+  std::erase_if(stores_, [](const auto& x) { return x.second.rows.expired(); });
+  const auto is_due = [this](const auto& each) {
+    const auto& x = each.second;
+    return x.is_ordered || (level() == disk_level::low && x.has_changed)
+           || (is_tight() && x.has_deleted);
   };
-  auto found
-    = std::find_if(changed_.upper_bound(last_compacted_), changed_.end(), is_due);
-  if (found == changed_.end())
-    found = std::ranges::find_if(changed_, is_due);
-  if (found == changed_.end())
+  auto found = std::find_if(stores_.upper_bound(last_compacted_), stores_.end(), is_due);
+  if (found == stores_.end())
+    found = std::ranges::find_if(stores_, is_due);
+  if (found == stores_.end())
     return nullptr;
   last_compacted_ = found->first;
-  auto result = found->second.rows.lock();
-  changed_.erase(found);
-  return result;
+  found->second = {.rows = found->second.rows};
+  return found->second.rows.lock();
+}
+
+// The store that has waited longest goes first.
+std::shared_ptr<store> disk_room::take_store_to_ask(time_point now) {
+  const auto lock = std::lock_guard{mutex_};
+  for (auto& [shard, x] : stores_)
+    if (std::exchange(x.may_have_garbage, false))
+      x.ask_at = std::min(x.ask_at, now + garbage_after);
+  const auto first = std::ranges::min_element(
+    stores_, {}, [](const auto& x) { return x.second.ask_at; });
+  if (first == stores_.end() || first->second.ask_at > now)
+    return nullptr;
+  first->second.ask_at = time_point::max();
+  return first->second.rows.lock();
 }
 
 time_point disk_room::log_waits_since() const {

@@ -17,6 +17,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <vector>
 
 namespace troupe::storage {
 
@@ -72,8 +73,12 @@ public:
   void
   store_changed(shard_id shard, const std::shared_ptr<store>& rows, bool has_deleted);
 
-  /// Returns a store that should be compacted now, or null. Stores take turns.
-  [[nodiscard]] std::shared_ptr<store> take_store_to_compact();
+  /// Has the store of a shard compacted soon, or all stores. Returns their shards. Does not block.
+  [[nodiscard]] std::vector<shard_id> order_compaction(std::optional<shard_id> only);
+
+  /// Returns a store that should be compacted now, or null. Stores take turns. One that was opened
+  /// or has deleted rows is asked for its garbage a minute later. That may block.
+  [[nodiscard]] std::shared_ptr<store> take_store_to_compact(time_point now);
 
   // -- a disk that hangs
 
@@ -89,8 +94,15 @@ public:
 private:
   struct garbage {
     std::weak_ptr<store> rows;
+    bool has_changed = false; // Since its last compaction, like the next two.
     bool has_deleted = false;
+    bool is_ordered = false;
+    bool may_have_garbage = false; // Since it was last asked.
+    time_point ask_at = time_point::max();
   };
+
+  [[nodiscard]] std::shared_ptr<store> take_urgent_store();
+  [[nodiscard]] std::shared_ptr<store> take_store_to_ask(time_point now);
 
   const disk_plan plan_;
   std::atomic<disk_level> level_ = disk_level::ample;
@@ -101,7 +113,7 @@ private:
 
   std::mutex mutex_; // Guards all below, and changes of the level.
   time_point tight_until_ = time_point::min();
-  std::map<shard_id, garbage> changed_; // Since their last compaction.
+  std::map<shard_id, garbage> stores_;
   shard_id last_compacted_;
 };
 

@@ -33,9 +33,6 @@ public:
   using known_failure::known_failure;
 };
 
-/// Thrown by views that must not wait for the disk, if a row is not in memory.
-class cold_row : public std::exception {};
-
 /// A row whose bytes belong to somebody else.
 struct row_ref {
   std::uint8_t type = 0;

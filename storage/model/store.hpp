@@ -91,42 +91,10 @@ struct store_file {
   friend bool operator==(const store_file&, const store_file&) = default;
 };
 
-/// The result of a read that must not wait for the disk.
-enum class row_lookup : std::uint8_t {
-  found,
-  absent,
-  cold, ///< Only the disk knows.
-};
-
 /// Any thread may read or call `flush` or `copy_to` at any time. All other functions are
 /// called by one thread at a time.
 class store : public row_view {
 public:
-  /// Like `get`, but throws `cold_row` if it would have to wait for the disk.
-  [[nodiscard]] virtual std::optional<row>
-  get_from_memory(slot_space in, std::string_view key) const {
-    return get(in, key);
-  }
-
-  /// Reads a row into `out` unless it would have to wait for the disk. Reuses the memory of
-  /// `out`. May throw `unreadable_row`.
-  [[nodiscard]] virtual row_lookup
-  find_in_memory(slot_space in, std::string_view key, row& out) const {
-    auto found = get(in, key);
-    if (!found)
-      return row_lookup::absent;
-    out = std::move(*found);
-    return row_lookup::found;
-  }
-
-  [[nodiscard]] memory_read try_get(slot_space in, std::string_view key) const final {
-    auto value = row{};
-    const auto found = find_in_memory(in, key, value);
-    if (found == row_lookup::found)
-      return {false, std::move(value)};
-    return {.is_cold = found == row_lookup::cold};
-  }
-
   /// Reads rows, faster than one by one, and returns them in the order of `places`. Ends behind
   /// the row with which their bytes reach `bytes_max`. They may be of different batches.
   [[nodiscard]] virtual std::vector<std::optional<row>>
@@ -157,8 +125,8 @@ public:
 
   /// Returns rows that have expired at `wall_ms`, the earliest first.
   ///
-  /// The store has a list of all expiry times that rows were written with. This call
-  /// looks at `count_max` entries at most. It removes entries whose row was overwritten
+  /// The store has an index of the expiry times that rows were written with. This call
+  /// reads and returns `count_max` rows at most. It removes entries whose row was overwritten
   /// or deleted since. An expired row is returned again by later calls until it is
   /// deleted.
   [[nodiscard]] virtual expected<expired_rows>

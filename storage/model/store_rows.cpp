@@ -3,6 +3,7 @@
 #include "actors/base/bytes.hpp"
 
 #include <algorithm>
+#include <bit>
 #include <concepts>
 
 namespace troupe::storage {
@@ -91,21 +92,29 @@ std::optional<slot_space> place_of(std::string_view stored) {
 
 std::string row_key(slot_space in, std::string_view key) {
   auto result = std::string{};
-  result.reserve(row_key_prefix_bytes + key.size());
-  result += row_prefix(in);
-  result += key;
+  write_row_key(in, key, result);
   return result;
 }
 
+void write_row_key(slot_space in, std::string_view key, std::string& out) {
+  out.resize(row_key_prefix_bytes + key.size());
+  out[0] = static_cast<char>(in.slot.value() >> 8U);
+  out[1] = static_cast<char>(in.slot.value());
+  out[2] = static_cast<char>(in.space);
+  key.copy(&out[row_key_prefix_bytes], key.size());
+}
+
 std::array<char, row_header_bytes> row_header(const row& x) {
+  return row_header(x.type, x.version, x.expire_at_ms);
+}
+
+std::array<char, row_header_bytes>
+row_header(std::uint8_t type, std::uint64_t version, std::uint64_t expire_at_ms) {
   auto bytes = std::array<std::byte, row_header_bytes>{};
-  bytes[0] = std::byte{x.type};
-  store_u64(&bytes[1], x.version);
-  store_u64(&bytes[9], x.expire_at_ms);
-  auto result = std::array<char, row_header_bytes>{};
-  std::ranges::transform(
-    bytes, result.begin(), [](std::byte b) { return static_cast<char>(b); });
-  return result;
+  bytes[0] = std::byte{type};
+  store_u64(&bytes[1], version);
+  store_u64(&bytes[9], expire_at_ms);
+  return std::bit_cast<std::array<char, row_header_bytes>>(bytes);
 }
 
 bool read_row_header(std::string_view stored, row& out) {

@@ -32,7 +32,7 @@ enum class own_row : std::uint8_t {
   client = 4,  ///< A client of the deduplication table.
   node = 5,    ///< A node of the deduplication table.
   replies = 6, ///< The limits of the replies in the deduplication table.
-  expiry = 7,  ///< An expiry time that a row was written with; no value.
+  expiry = 7,  ///< The expiry time of a row; no value.
 };
 
 /// Returns how the keys of all rows of `in` begin, and no others.
@@ -42,6 +42,9 @@ enum class own_row : std::uint8_t {
 [[nodiscard]] std::string row_end(slot_space in);
 
 [[nodiscard]] std::string row_key(slot_space in, std::string_view key);
+
+/// The same into `out`, whose memory it uses again.
+void write_row_key(slot_space in, std::string_view key, std::string& out);
 
 /// Returns the slot and the space of a row; none if the key is not that of one.
 [[nodiscard]] std::optional<slot_space> place_of(std::string_view stored);
@@ -54,6 +57,8 @@ enum class own_row : std::uint8_t {
 
 /// Returns the first part of a row's value. The bytes of the row follow.
 [[nodiscard]] std::array<char, row_header_bytes> row_header(const row& x);
+[[nodiscard]] std::array<char, row_header_bytes>
+row_header(std::uint8_t type, std::uint64_t version, std::uint64_t expire_at_ms);
 
 /// Return false if `stored` is too short. The first does not read `row::bytes`.
 [[nodiscard]] bool read_row_header(std::string_view stored, row& out);

@@ -96,6 +96,8 @@ bool apply_is_due(const turn& t, lsn last) {
   // A new master serves nobody before the store has the records of earlier masters.
   auto awaited = (t.s.master && (t.s.applied < t.s.master->start || t.s.master->moving))
                  || !t.s.late.waiting.empty();
+  const auto deletion = t.s.master ? t.s.master->search_waits_for : lsn{0};
+  awaited = awaited || (t.s.applied < deletion && deletion <= last);
   return awaited || t.s.apply_until || t.now >= t.s.apply_at
          || waiting_bytes(t.s, last) >= t.s.self.apply_bytes_max;
 }

@@ -146,6 +146,8 @@ struct mastership {
   /// record waits for one interval only: the outbox keeps such records in memory until they are
   /// stored, and the search for expired rows continues after the deletions are stored.
   lsn last_urgent;
+  /// The last deletion of a search that has left expired rows. It is applied without waiting.
+  lsn search_waits_for;
   std::deque<write_waiter> waiters; ///< In the order of their records.
   /// Requests that came before `start` was applied, or while their slot moves.
   std::deque<client_request> early;

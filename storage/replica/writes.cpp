@@ -269,6 +269,8 @@ void delete_expired(turn& t, const expired_rows& found) {
     auto request = next_own_request(t.s);
     append_own(t, write_record{request, request.number, in, std::move(deletes), {}});
     t.s.master->last_urgent = t.s.log.end().seq;
+    if (found.has_more)
+      t.s.master->search_waits_for = t.s.log.end().seq;
   }
 }
 

@@ -1,6 +1,7 @@
 #include "storage/shards/applier_actor.hpp"
 
 #include "actors/base/assert.hpp"
+#include "storage/model/record_view.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -27,10 +28,12 @@ constexpr auto tight_flush_after = duration{std::chrono::seconds{1}};
 
 bool deletes_rows(const apply_batch& batch) {
   return std::ranges::any_of(batch.records, [](const record_ptr& x) {
-    if (const auto* write = x->get_if<write_record>())
-      return std::ranges::any_of(
-        write->effects, [](const effect& y) { return !y.value; });
-    return x->get_if<slot_move_record>() != nullptr;
+    if (!x->is_write())
+      return x->get_if<slot_move_record>() != nullptr;
+    auto result = false;
+    for_each_change(
+      *x, [&](slot, const effect_view& y) { result = result || !y.has_value; });
+    return result;
   });
 }
 
@@ -60,6 +63,7 @@ void applier_state::start(
 }
 
 void applier_state::on(serve_store& x) {
+  on(forget_replica{x.shard});
   auto made = entry{};
   made.what = std::move(x.what);
   made.owner = std::move(x.owner);
@@ -67,10 +71,15 @@ void applier_state::on(serve_store& x) {
   // Here and now, because this actor alone changes the store.
   if (made.feed)
     self_->send(made.feed, apply_start{x.shard, x.at, made.what, made.what->snapshot()});
-  const auto place = stores_.insert_or_assign(x.shard, std::move(made)).first;
+  const auto place = stores_.emplace(x.shard, std::move(made)).first;
   if (config_.room != nullptr)
     config_.room->store_changed(x.shard, place->second.what, false);
   search_if_due(x.shard, place->second);
+}
+
+void applier_state::on(const forget_replica& x) {
+  if (const auto gone = stores_.extract(x.shard))
+    dirty_bytes_ -= gone.mapped().dirty_bytes;
 }
 
 void applier_state::give_up(const entry& x, error why) {
@@ -91,13 +100,26 @@ void applier_state::on(apply_job& x) {
     return;
   }
   self_->send(to.owner, batch_applied{x.batch.last().seq});
-  to.dirty_bytes += bytes_of(x.batch);
-  to.has_deleted = to.has_deleted || deletes_rows(x.batch);
-  to.dirty_since = std::min(to.dirty_since, now());
+  to.applied_bytes += bytes_of(x.batch);
+  if ((!to.has_deleted || to.has_more_expired) && deletes_rows(x.batch)) {
+    to.has_deleted = true;
+    if (to.has_more_expired)
+      to.search_at = now();
+  }
+  count_dirty(to);
   flush_if_due(x.shard, to);
+  flush_largest_if_due();
   search_if_due(x.shard, to);
   if (to.feed)
     self_->send(to.feed, std::move(x));
+}
+
+void applier_state::count_dirty(entry& x) {
+  // Until its flush has begun, a store still has the old changes.
+  const auto bytes = std::max(x.applied_bytes, x.flushing ? 0 : x.what->buffered_bytes());
+  dirty_bytes_ += bytes - std::exchange(x.dirty_bytes, bytes);
+  if (bytes > 0)
+    x.dirty_since = std::min(x.dirty_since, now());
 }
 
 void applier_state::flush_if_due(shard_id shard, entry& x) {
@@ -112,31 +134,61 @@ void applier_state::flush_if_due(shard_id shard, entry& x) {
     alarm_.plan(self_, *context_->clock, due);
     return;
   }
+  flush(shard, x);
+}
+
+// If the largest is being flushed, it waits for that: flushing small ones would free little.
+void applier_state::flush_largest_if_due() {
+  if (dirty_bytes_ < config_.unflushed_bytes_max || stores_.empty())
+    return;
+  auto& [shard, x] = *std::ranges::max_element(
+    stores_, {}, [](const auto& each) { return each.second.dirty_bytes; });
+  if (!x.flushing)
+    flush(shard, x);
+}
+
+void applier_state::flush(shard_id shard, entry& x) {
   x.flushing = true;
   x.flushes_deletes = std::exchange(x.has_deleted, false);
-  x.dirty_bytes = 0;
+  x.applied_bytes = 0;
+  dirty_bytes_ -= std::exchange(x.dirty_bytes, 0);
   x.dirty_since = time_point::max();
   self_->send(flusher_, flush_store{shard, x.what, self_});
 }
 
-void applier_state::search_if_due(shard_id shard, entry& x) {
-  if (x.search_at <= now()) {
-    x.search_at = time_point::max();
-    auto wall_ms = to_wall_ms(context_->clock->wall_time());
-    if (x.what->next_expiry_ms() <= wall_ms) {
-      auto found = x.what->find_expired(wall_ms, config_.expiry_rows_max);
-      if (!found) {
-        context_->log.error(
-          "a store cannot be searched for expired rows", "shard", shard, "why",
-          found.error());
-        give_up(x, std::move(found.error()));
-        return;
-      }
-      found->wall_ms = wall_ms;
-      if (!found->rows.empty())
-        self_->send(x.owner, std::move(*found));
-    }
+/// Returns false if the store has failed.
+bool applier_state::search(shard_id shard, entry& x) {
+  x.search_at = time_point::max();
+  x.has_more_expired = false;
+  const auto wall_ms = to_wall_ms(context_->clock->wall_time());
+  if (x.what->next_expiry_ms() > wall_ms)
+    return true;
+  const auto buffered = x.what->buffered_bytes();
+  auto found = x.what->find_expired(wall_ms, config_.expiry_rows_max);
+  if (!found) {
+    context_->log.error(
+      "a store cannot be searched for expired rows", "shard", shard, "why",
+      found.error());
+    give_up(x, std::move(found.error()));
+    return false;
   }
+  found->wall_ms = wall_ms;
+  x.has_more_expired = found->has_more;
+  if (!found->rows.empty())
+    self_->send(x.owner, std::move(*found));
+  else if (found->has_more) // It has only removed outdated entries.
+    x.search_at = now();
+  if (x.what->buffered_bytes() > buffered) {
+    x.has_deleted = true;
+    count_dirty(x);
+    flush_if_due(shard, x);
+  }
+  return true;
+}
+
+void applier_state::search_if_due(shard_id shard, entry& x) {
+  if (x.search_at <= now() && !search(shard, x))
+    return;
   if (x.what->next_expiry_ms() == no_expiry)
     return;
   const auto pause = pause_before(
@@ -159,7 +211,9 @@ void applier_state::on(const flush_done& x) {
   if (config_.room != nullptr)
     config_.room->store_changed(x.shard, from.what, from.flushes_deletes);
   self_->send(from.owner, store_flushed{x.seq});
+  count_dirty(from);
   flush_if_due(x.shard, from);
+  flush_largest_if_due();
 }
 
 void applier_state::tick(std::uint64_t number) {

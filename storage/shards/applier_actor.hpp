@@ -27,12 +27,17 @@ struct applier_config {
   /// after a crash more records are applied again.
   std::size_t flush_bytes = std::size_t{32} << 20;
 
+  /// When all stores together have so many applied bytes, the one with the most is flushed.
+  /// This bounds their memory, and the time of a start after a crash.
+  std::size_t unflushed_bytes_max = std::size_t{64} << 20;
+
   /// Longest time between applying a record and flushing it. Shorter lets the log be
   /// deleted sooner.
   duration flush_after = std::chrono::seconds{30};
 
   /// Time between two searches of a store for expired rows. A store in which no row
-  /// expires is not searched.
+  /// expires is not searched. After a search that has ended at its limit, the next one begins
+  /// as soon as the found rows are deleted.
   duration expiry_interval = std::chrono::milliseconds{100};
 
   /// Rows that one search looks at.
@@ -77,7 +82,7 @@ public:
     const applier_config& config);
 
   void on(serve_store& x);
-  void on(const forget_replica& x) { stores_.erase(x.shard); }
+  void on(const forget_replica& x);
   void on(apply_job& x);
   void on(const flush_done& x);
   void tick(std::uint64_t number);
@@ -87,17 +92,24 @@ private:
     std::shared_ptr<store> what;
     replica_actor owner;
     apply_listener feed;
-    std::size_t dirty_bytes = 0; // Applied since the last flush began.
+    std::size_t applied_bytes = 0; // Of records, since the last flush began.
+    std::size_t dirty_bytes
+      = 0; // The same, or the memory of their changes if that is more.
     time_point dirty_since = time_point::max();
     bool flushing = false;
     bool has_deleted = false; // Rows, since the last flush began.
     bool flushes_deletes = false;
     time_point search_at = time_point::max(); // When to search for expired rows.
+    bool has_more_expired = false;            // Than the last search has returned.
   };
 
   /// Ends the replica if its store is damaged, or else this actor.
   void give_up(const entry& x, error why);
+  void count_dirty(entry& x);
   void flush_if_due(shard_id shard, entry& x);
+  void flush_largest_if_due();
+  void flush(shard_id shard, entry& x);
+  [[nodiscard]] bool search(shard_id shard, entry& x);
   void search_if_due(shard_id shard, entry& x);
   [[nodiscard]] time_point now() const { return context_->clock->now(); }
 
@@ -106,6 +118,7 @@ private:
   flusher_actor flusher_;
   applier_config config_;
   std::map<shard_id, entry> stores_;
+  std::size_t dirty_bytes_ = 0; // Of all stores.
   actors::wake_timer alarm_;
 };
 

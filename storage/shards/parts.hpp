@@ -4,6 +4,7 @@
 #include "actors/parts/part.hpp"
 #include "storage/shards/open_replica.hpp"
 #include "storage/shards/replica_observer.hpp"
+#include "storage/store/memory_plan.hpp"
 
 namespace troupe::storage {
 
@@ -12,6 +13,7 @@ struct shards_tools {
   store_opener open_store{};
   copy_checker check_copy{};
   replica_observer* observer = nullptr; ///< Of all replicas; may be null.
+  memory_plan memory{};
 };
 
 /// The node's replicas of shards. Needs `shards_tools` and `cluster::charter` on the board;

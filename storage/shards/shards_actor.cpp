@@ -101,6 +101,7 @@ void shards_state::start_helpers(node_log_ptr log) {
   auto applying = applier_config{};
   // The log must keep what is not flushed.
   applying.flush_bytes = std::min(applying.flush_bytes, config_.log_keep_bytes / 4);
+  applying.unflushed_bytes_max = config_.unflushed_bytes_max;
   applying.room = in_.room;
   applying.flush_after = config_.flush_after;
   applying.expiry_interval = config_.expiry_interval;

@@ -46,7 +46,10 @@ std::vector<actors::child_spec> children(parts::environment& in) {
       shards_directory);
     in.board->put(environment.alarm);
     environment.reluctant = reluctance_of(*in.board);
-    auto config = in.config_of<storage_config>();
+    auto memory = tools.memory;
+    memory.write_buffer_bytes
+      = in.config_of<store_config>().following(memory).write_buffer_bytes;
+    auto config = in.config_of<storage_config>().following(memory);
     // The sizes of segments and flushes follow from it.
     if (environment.room != nullptr)
       if (const auto most = environment.room->plan().work_bytes())

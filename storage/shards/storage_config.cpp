@@ -143,12 +143,15 @@ std::vector<config_key> store_keys() {
       "A busy shard waits up to this many times storage.apply_interval, unless messages or "
       "jobs are waiting. Larger saves CPU time; with smaller, reads from slaves and lists "
       "of sessions are more recent."),
-    key.bytes(
-      "row_table_bytes", &c::row_table_bytes, {kib(0), gib(1'024)},
-      "Memory for recently read and written keys that are in RocksDB, too. Each shard that "
-      "this node is master of can use its share of it. Larger reads more keys without "
-      "RocksDB, which takes several times as long. Keys that RocksDB lacks need up to "
-      "storage.uncommitted_bytes_max and storage.unapplied_bytes_max in addition."),
+    or_automatic(
+      &c::row_table_bytes,
+      key.bytes(
+        "row_table_bytes", &c::row_table_bytes, {kib(0), gib(1'024)},
+        "Memory for recently read and written keys that are in RocksDB, too. Each shard that "
+        "this node is master of can use its share of it. Larger reads more keys without "
+        "RocksDB, which takes several times as long. Keys that RocksDB lacks need up to "
+        "storage.uncommitted_bytes_max and storage.unapplied_bytes_max in addition. auto "
+        "follows limits.memory.")),
     key(
       "loaders", &c::loader_count, {1, 64},
       "Number of threads that read keys from disk that are not in memory. More read more "
@@ -193,8 +196,9 @@ std::vector<config_key> upkeep_keys() {
       "Shorter frees their memory sooner."),
     key(
       "expiry_rows_max", &c::expiry_rows_max, {1, 1'000'000},
-      "Largest number of expired keys that one search deletes. Larger keeps up with more "
-      "expiring keys, smaller delays other work less.")};
+      "Largest number of expired keys that one search deletes. If more have expired, the next "
+      "search follows as soon as these are deleted. Larger needs fewer syncs of the log, "
+      "smaller delays other work less.")};
 }
 
 } // namespace
@@ -207,6 +211,14 @@ const std::vector<config_key>& storage_config::keys() {
         all.push_back(std::move(x));
     return all;
   }();
+  return result;
+}
+
+storage_config storage_config::following(const memory_plan& plan) const {
+  auto result = *this;
+  result.row_table_bytes = size_or(row_table_bytes, plan.row_table_bytes);
+  // The other half of the buffer takes changes during a flush.
+  result.unflushed_bytes_max = std::min(unflushed_bytes_max, plan.write_buffer_bytes / 2);
   return result;
 }
 

@@ -10,6 +10,7 @@
 #include "actors/base/config_key.hpp"
 #include "actors/base/error.hpp"
 #include "storage/model/shard_config.hpp"
+#include "storage/store/memory_plan.hpp"
 
 #include <chrono>
 #include <cstddef>
@@ -61,7 +62,7 @@ struct storage_config {
   std::chrono::milliseconds group_commit_delay{2};
   std::chrono::milliseconds apply_interval{100};
   std::uint32_t apply_intervals_max = 5;
-  std::size_t row_table_bytes = std::size_t{256} << 20;
+  std::size_t row_table_bytes = automatic_bytes;
   std::uint32_t loader_count = 4;
   std::size_t client_reply_bytes_max = std::size_t{1} << 20;
   std::size_t reply_bytes_max = std::size_t{16} << 20;
@@ -73,6 +74,12 @@ struct storage_config {
   /// A shard in which no key expires is not searched.
   std::chrono::milliseconds expiry_interval{100};
   std::uint32_t expiry_rows_max = 1'000;
+
+  /// No setting: `following` lowers it to half of the stores' write buffer.
+  std::size_t unflushed_bytes_max = automatic_bytes;
+
+  /// Returns it with the sizes of `plan` in place of automatic ones.
+  [[nodiscard]] storage_config following(const memory_plan& plan) const;
 
   /// The settings with their descriptions and ranges.
   [[nodiscard]] static const std::vector<config_key>& keys();

@@ -134,6 +134,13 @@ public:
       when_full_, 0, [&] { return target()->CreateDirIfMissing(name, options, dbg); });
   }
 
+  IOStatus LinkFile(
+    const std::string& from, const std::string& to, const IOOptions& options,
+    IODebugContext* dbg) override {
+    return until_it_fits(
+      when_full_, 0, [&] { return target()->LinkFile(from, to, options, dbg); });
+  }
+
   IOStatus RenameFile(
     const std::string& from, const std::string& to, const IOOptions& options,
     IODebugContext* dbg) override {

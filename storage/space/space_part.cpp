@@ -137,18 +137,19 @@ private:
   bool hangs_ = false;
 };
 
-/// Compacts one store after the other while space is short.
+/// Compacts one store after the other: for its garbage, for lack of space, or on order.
 class store_compactor {
 public:
   explicit store_compactor(parts::environment& in)
       : context_{in.context}, room_{*in.board->get<disk_room*>()},
         compactions_{in.context.metrics->make_counter(
           "troupe_limits_compactions_total",
-          "Stores that were compacted because disk space was short.")} {}
+          "Stores that were compacted to free disk space.")} {}
 
   /// Blocks.
   duration step() {
-    auto rows = from_.empty() ? room_.take_store_to_compact() : under_way_.lock();
+    auto rows = from_.empty() ? room_.take_store_to_compact(context_.clock->now())
+                              : under_way_.lock();
     if (!rows) {
       from_.clear();
       return room_.is_tight() ? duration{250ms} : duration{2 * idle_disk_interval};
@@ -162,7 +163,7 @@ public:
     if (from_.empty())
       compactions_.add();
     // Half of the time at most, and less while clients can write.
-    const auto rest = room_.level() == disk_level::ample ? 4 : 1;
+    const auto rest = room_.level() == disk_level::ample ? 2 : 1;
     return std::max<duration>(rest * (context_.clock->now() - begin), 50ms);
   }
 

@@ -1,16 +1,21 @@
 troupe_library(NAME storage_store
   SOURCES
+    change_buffer.cpp
     directory.cpp
     memory_copies.cpp
+    memory_plan.cpp
     memory_store.cpp
-    rocksdb_changes.cpp
+    rocksdb_apply.cpp
     rocksdb_compaction.cpp
     rocksdb_copy.cpp
     rocksdb_engine.cpp
     rocksdb_error.cpp
+    rocksdb_expiry.cpp
     rocksdb_failure.cpp
+    rocksdb_flush.cpp
+    rocksdb_rows.cpp
     rocksdb_scrub.cpp
     rocksdb_store.cpp
     store_config.cpp
     store_wire.cpp
-  DEPS troupe::actors_os troupe::storage_model RocksDB::rocksdb)
+  DEPS troupe::actors_os troupe::storage_model RocksDB::rocksdb absl::hash)

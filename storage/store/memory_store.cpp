@@ -136,6 +136,7 @@ memory_store::find_expired(std::uint64_t wall_ms, std::size_t count_max) {
       i = now_.expiries.erase(i);
     }
   }
+  result.has_more = i != now_.expiries.end() && i->first <= wall_ms;
   return result;
 }
 

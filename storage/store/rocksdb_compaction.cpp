@@ -2,9 +2,11 @@
 #include "storage/store/rocksdb_store.hpp"
 
 #include <algorithm>
+#include <utility>
 #include <vector>
 
 #include <rocksdb/metadata.h>
+#include <rocksdb/table_properties.h>
 
 namespace troupe::storage {
 
@@ -13,9 +15,34 @@ namespace {
 // About a second of work, after which the caller can do something else, or end.
 constexpr auto compaction_step_bytes = std::uint64_t{64} << 20;
 
+// Less is not worth a compaction.
+constexpr auto garbage_bytes_min = std::uint64_t{256} << 10;
+
 } // namespace
 
+// The threshold is a third, so a compaction writes at most twice as much as it frees.
+bool rocksdb_store::has_much_garbage() const {
+  auto tables = rocksdb::TablePropertiesCollection{};
+  if (!rows_->GetPropertiesOfAllTables(&tables).ok())
+    return false;
+  auto all = rocksdb::TableProperties{};
+  for (const auto& [name, x] : tables)
+    all.Add(*x);
+  // What a range has deleted before the store was opened is not known.
+  const auto is_first = !has_looked_for_garbage_.exchange(true);
+  const auto bytes = all.raw_key_size + all.raw_value_size;
+  if (bytes < garbage_bytes_min || all.num_deletions == 0)
+    return false;
+  return 3 * all.num_deletions >= all.num_entries - all.num_deletions
+         || 3 * deleted_bytes_ >= bytes || (is_first && all.num_range_deletions > 0);
+}
+
 expected<std::string> rocksdb_store::compact(const std::string& from) {
+  if (from.empty()) {
+    if (auto flushed = flush(); !flushed)
+      return std::move(flushed.error());
+    deleted_bytes_ = 0;
+  }
   auto tables = std::vector<rocksdb::LiveFileMetaData>{};
   rows_->GetLiveFilesMetaData(&tables);
   std::erase_if(tables, [&](const auto& x) { return x.largestkey <= from; });
@@ -33,6 +60,9 @@ expected<std::string> rocksdb_store::compact(const std::string& from) {
   options.exclusive_manual_compaction = false;
   options.allow_write_stall
     = true; // Otherwise it waits for the files that it would merge.
+  // Deletions can reach the last level without a merge, or for the sake of a snapshot.
+  options.bottommost_level_compaction
+    = rocksdb::BottommostLevelCompaction::kForceOptimized;
   const auto first = rocksdb::Slice{from};
   const auto last = rocksdb::Slice{next};
   const auto status = rows_->CompactRange(

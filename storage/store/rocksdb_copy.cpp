@@ -96,17 +96,17 @@ private:
 expected<store_copy> rocksdb_store::copy_to(const std::string& name) {
   const auto path = directory_ + "/" + name;
   auto result = store_copy{};
+  if (auto flushed = flush(); !flushed)
+    return std::move(flushed.error());
   if (auto trouble = to_error(rows_->GetDbIdentity(result.database), directory_))
     return trouble;
   rocksdb::Checkpoint* made = nullptr;
   if (auto trouble = to_error(rocksdb::Checkpoint::Create(rows_.get(), &made), path))
     return trouble;
   const auto checkpoint = std::unique_ptr<rocksdb::Checkpoint>{made};
-  // 0: flushes all rows first. Otherwise the copy would lack them, because RocksDB's own
-  // log is off.
   if (auto trouble = to_error(checkpoint->CreateCheckpoint(path, 0), path))
     return trouble;
-  // Records are applied during the checkpoint, so read the position from the copy.
+  // The store may be flushed again during the checkpoint, so read the position from the copy.
   const auto copy = open_copy(path);
   if (!copy)
     return copy.error();

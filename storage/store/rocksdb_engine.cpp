@@ -2,7 +2,6 @@
 
 #include "actors/os/posix_disk.hpp"
 #include "storage/store/directory.hpp"
-#include "storage/store/rocksdb_changes.hpp"
 #include "storage/store/rocksdb_store.hpp"
 
 #include <algorithm>
@@ -13,28 +12,30 @@
 #include <rocksdb/filter_policy.h>
 #include <rocksdb/options.h>
 #include <rocksdb/table.h>
-#include <rocksdb/write_buffer_manager.h>
 
 namespace troupe::storage {
 
 namespace {
 
-void share_memory(rocksdb::Options& out, const store_config& config) {
+void share_cache(rocksdb::Options& out, std::size_t cache_bytes) {
+  // Few parts, because the index of a file that an earlier version has written takes 1 MiB.
+  constexpr auto part_bits = 2;
   auto table = rocksdb::BlockBasedTableOptions{};
-  table.block_cache = rocksdb::NewLRUCache(config.block_cache_bytes);
+  table.block_cache = rocksdb::NewLRUCache(cache_bytes, part_bits);
   // Otherwise they take memory outside of the cache: about 2 % of all data.
   table.cache_index_and_filter_blocks = true;
+  // In pieces of 4 KiB, so that a read which misses the cache loads little.
+  table.index_type = rocksdb::BlockBasedTableOptions::kTwoLevelIndexSearch;
+  table.partition_filters = true;
+  table.pin_top_level_index_and_filter = true;
   table.pin_l0_filter_and_index_blocks_in_cache = true;
   table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(10));
   table.format_version = 5;
+  table.checksum = rocksdb::kXXH3;
   out.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
 
-  out.write_buffer_manager
-    = std::make_shared<rocksdb::WriteBufferManager>(config.write_buffer_bytes);
-  out.write_buffer_size = std::clamp(
-    config.write_buffer_bytes / 2, std::size_t{1} << 20, std::size_t{64} << 20);
-  out.max_write_buffer_number = 4; // Applying continues during a flush or two.
-  // The memory that a store takes for its first row. A node may have a thousand stores.
+  // Only the migration of old stores writes to RocksDB's memory tables.
+  out.write_buffer_size = std::size_t{16} << 20;
   out.arena_block_size = std::size_t{64} << 10;
 }
 
@@ -57,7 +58,6 @@ void bound_files(rocksdb::Options& out) {
   out.max_log_file_size = std::size_t{1} << 20;
   out.keep_log_file_num = 2;
   out.compression = rocksdb::kLZ4Compression;
-  out.bottommost_compression = rocksdb::kZSTD;
   out.level_compaction_dynamic_level_bytes = true;
 }
 
@@ -85,8 +85,9 @@ rocksdb_engine::rocksdb_engine(const store_config& config, rocksdb::Env* env)
     : options_{std::make_unique<rocksdb::Options>()} {
   if (env != nullptr)
     options_->env = env;
-  share_memory(*options_, config);
-  rocksdb_changes::speed_up(*options_);
+  const auto sizes = config.following(memory_plan{});
+  buffers_ = std::make_shared<buffer_budget>(sizes.write_buffer_bytes);
+  share_cache(*options_, sizes.block_cache_bytes);
   share_threads(*options_, config);
   leave_durability_to_us(*options_);
   bound_files(*options_);
@@ -95,6 +96,8 @@ rocksdb_engine::rocksdb_engine(const store_config& config, rocksdb::Env* env)
 
 rocksdb_engine::~rocksdb_engine() = default;
 
+std::size_t rocksdb_engine::buffered_bytes() const { return buffers_->used_bytes(); }
+
 expected<std::shared_ptr<store>>
 rocksdb_engine::open_store(const std::string& directory, store_number number) const {
   auto files = posix_disk{directory};
@@ -102,7 +105,7 @@ rocksdb_engine::open_store(const std::string& directory, store_number number) co
   auto open = [&](const std::string& name, bool is_new) -> error {
     auto options = *options_;
     options.create_if_missing = is_new;
-    auto opened = rocksdb_store::open(std::move(options), directory, name);
+    auto opened = rocksdb_store::open(std::move(options), buffers_, directory, name);
     if (!opened)
       return std::move(opened.error());
     result = std::move(*opened);

@@ -22,6 +22,8 @@ struct Options;
 
 namespace troupe::storage {
 
+class buffer_budget;
+
 class rocksdb_engine {
 public:
   /// `env` is RocksDB's access to the operating system; null is the default. It must
@@ -45,7 +47,11 @@ public:
   /// The options of every store, for code that fills one without records.
   [[nodiscard]] const rocksdb::Options& options() const { return *options_; }
 
+  /// Returns the memory of the changes that the files of all stores lack.
+  [[nodiscard]] std::size_t buffered_bytes() const;
+
 private:
+  std::shared_ptr<buffer_budget> buffers_;
   std::unique_ptr<rocksdb::Options> options_; ///< For every store.
 };
 

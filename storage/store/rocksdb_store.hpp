@@ -1,10 +1,10 @@
 /// A store in RocksDB.
 ///
-/// A batch of records is written as one RocksDB batch, together with the position of its
-/// last record. RocksDB's own log is switched off. After a crash the store has the state
-/// after some batch, and the shard's log has the records behind it
-/// (docs/internals/formats/store.md, docs/internals/decisions/0002-log-as-durability.md).
-/// There is only one column family, so that a flush writes all rows of the same moment.
+/// Applied batches go into a buffer in memory. A flush begins a new buffer, and adds the old one
+/// to the database as one file, which also has the position of its last record. RocksDB's own log
+/// and memory tables are not used. After a crash the store has the state of some flush, and the
+/// shard's log has the records behind it (docs/internals/formats/store.md,
+/// docs/internals/decisions/0002-log-as-durability.md).
 ///
 /// After the first failed change, all later changes and flushes fail with the same error.
 /// The caller must end the process. A read that fails throws `unreadable_row`.
@@ -13,8 +13,13 @@
 #include "actors/base/error.hpp"
 #include "storage/model/store.hpp"
 #include "storage/model/store_rows.hpp"
+#include "storage/store/buffer_budget.hpp"
+#include "storage/store/change_buffer.hpp"
+#include "storage/store/rocksdb_expiry.hpp"
 #include "storage/store/rocksdb_failure.hpp"
+#include "storage/store/rocksdb_rows.hpp"
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -29,23 +34,29 @@ namespace troupe::storage {
 class rocksdb_store final : public store {
 public:
   /// Opens the database `name` in `directory`. `options` say whether it may be created.
-  [[nodiscard]] static expected<std::shared_ptr<rocksdb_store>>
-  open(rocksdb::Options options, const std::string& directory, const std::string& name);
+  [[nodiscard]] static expected<std::shared_ptr<rocksdb_store>> open(
+    rocksdb::Options options, std::shared_ptr<buffer_budget> budget,
+    const std::string& directory, const std::string& name);
 
   [[nodiscard]] std::optional<row>
   get(slot_space in, std::string_view key) const override;
+  [[nodiscard]] memory_read try_get(slot_space in, std::string_view key) const override;
+  [[nodiscard]] std::vector<std::optional<row>>
+  get_many(std::span<const row_place> places, std::size_t bytes_max) const override;
   void
   scan(slot_space in, std::string_view from, const row_visitor& visit) const override;
-  [[nodiscard]] std::optional<row>
-  get_from_memory(slot_space in, std::string_view key) const override;
   [[nodiscard]] std::unique_ptr<row_view> snapshot() const override;
 
   [[nodiscard]] expected<applied_state> load() override;
   [[nodiscard]] error apply(const apply_batch& batch) override;
-  [[nodiscard]] std::uint64_t next_expiry_ms() const override { return next_expiry_ms_; }
+  [[nodiscard]] std::uint64_t next_expiry_ms() const override {
+    return expiries_.next_ms();
+  }
   [[nodiscard]] expected<expired_rows>
   find_expired(std::uint64_t wall_ms, std::size_t count_max) override;
   [[nodiscard]] expected<position> flush() override;
+  [[nodiscard]] std::size_t buffered_bytes() const override { return open_bytes_; }
+  [[nodiscard]] bool has_much_garbage() const override;
   [[nodiscard]] expected<std::string> compact(const std::string& from) override;
   [[nodiscard]] expected<store_copy> copy_to(const std::string& name) override;
   [[nodiscard]] std::function<std::uint64_t()> digest_of_now() const override;
@@ -53,47 +64,59 @@ public:
   [[nodiscard]] error check_file(const store_file& x) const override;
 
 private:
-  class moment; // A snapshot.
-
   rocksdb_store(
     std::string directory, std::unique_ptr<rocksdb::DB> rows,
-    std::shared_ptr<rocksdb_failure> failure)
-      : directory_{std::move(directory)}, failure_{std::move(failure)}, rows_{std::move(
-                                                                          rows)} {}
+    std::shared_ptr<rocksdb_failure> failure, std::shared_ptr<buffer_budget> budget);
 
-  [[nodiscard]] std::optional<row>
-  get(const rocksdb::ReadOptions& when, slot_space in, std::string_view key) const;
-  void scan(
-    rocksdb::ReadOptions when, slot_space in, std::string_view from,
-    const row_visitor& visit) const;
+  /// @pre `buffers_mutex_` or `change_mutex_` is locked.
+  [[nodiscard]] rocksdb_rows published_rows() const;
+  [[nodiscard]] rocksdb_rows present_rows() const;
+  [[nodiscard]] std::unique_ptr<rocksdb_snapshot> make_snapshot() const;
 
-  [[nodiscard]] std::uint64_t digest(rocksdb::ReadOptions when) const;
   [[nodiscard]] error load_first_rows();
   [[nodiscard]] error load_dedup(dedup_table& out) const;
-  [[nodiscard]] error load_next_expiry();
-  [[nodiscard]] error write(rocksdb::WriteBatch& what, const char* doing);
-  /// Adds the row to `to` if it still has the expiry time `x`. Returns whether it has.
-  [[nodiscard]] expected<bool> add_expired(const expiry_row& x, expired_rows& to) const;
 
-  /// Returns the value of one of the store's own rows; empty if there is none.
+  /// Returns the value of one of the store's own rows in files; empty if there is none.
   [[nodiscard]] expected<std::string> read_own(const std::string& key) const;
-  [[nodiscard]] position applied() const;
+
+  // All of these need `change_mutex_`.
+  void take(const record& x);
+  void take(slot in, const effect_view& x);
+  void take(const dedup_changes& x);
+  [[nodiscard]] row patched(const effect_view& x) const;
+  void put_own(const std::string& key, const std::string& value);
+  void publish();
+
+  [[nodiscard]] error make_room();
+  /// @pre `flush_mutex_` is locked.
+  [[nodiscard]] expected<position> flush_alone();
 
   std::string directory_; // That of the replica.
   std::shared_ptr<rocksdb_failure> failure_;
   std::unique_ptr<rocksdb::DB> rows_;
+  buffer_budget::share memory_;
 
-  // State after the last batch. The mutex guards `applied_`, which `flush` reads in
-  // another thread.
-  mutable std::mutex mutex_;
+  // The three mutexes are locked in this order. Readers take only the last one, and nobody waits
+  // for the disk with it.
+  std::mutex flush_mutex_;
+  space_set expiring_spaces_;
+
+  std::mutex change_mutex_;
   position applied_;
   shard_config config_;
   slot_book slots_;
   std::vector<epoch_start> epochs_;
+  expiry_search expiries_;
+  std::string key_; // Of the row that is being changed.
+  std::size_t flushing_bytes_ = 0;
 
-  // Only the applying thread uses it. No row of kind `expiry` is before this time. A
-  // search begins here, because RocksDB is slow at skipping deleted rows.
-  std::uint64_t next_expiry_ms_ = no_expiry;
+  mutable std::mutex buffers_mutex_; // Replacing a buffer needs `change_mutex_`, too.
+  std::shared_ptr<change_buffer> open_ = std::make_shared<change_buffer>();
+  std::shared_ptr<change_buffer> flushing_; // May be null.
+
+  std::atomic<std::size_t> open_bytes_ = 0;
+  std::atomic<std::uint64_t> deleted_bytes_ = 0; // Since the last compaction began.
+  mutable std::atomic<bool> has_looked_for_garbage_ = false;
 };
 
 } // namespace troupe::storage

@@ -8,20 +8,32 @@ const std::vector<config_key>& store_config::keys() {
   using c = store_config;
   constexpr auto key = config_section<c>{"storage"};
   static const auto result = std::vector{
-    key.bytes(
-      "block_cache_bytes", &c::block_cache_bytes, {mib(1), gib(1'024)},
-      "Memory for recently read rows and their indexes, shared by all shards of this "
-      "node. Larger reads less from the disk."),
-    key.bytes(
-      "write_buffer_bytes", &c::write_buffer_bytes, {mib(4), gib(64)},
-      "Memory for rows that are not yet written to RocksDB files, shared by all shards of "
-      "this node. Larger writes fewer and larger files, which saves merging later; after "
-      "a crash, this much must be replayed from the log."),
+    or_automatic(
+      &c::block_cache_bytes,
+      key.bytes(
+        "block_cache_bytes", &c::block_cache_bytes, {mib(1), gib(1'024)},
+        "Memory for recently read rows and their indexes, shared by all shards of this "
+        "node. Larger reads less from the disk. auto follows limits.memory.")),
+    or_automatic(
+      &c::write_buffer_bytes,
+      key.bytes(
+        "write_buffer_bytes", &c::write_buffer_bytes, {mib(4), gib(64)},
+        "Memory for rows that are not yet written to RocksDB files, shared by all shards of "
+        "this node. Larger writes fewer and larger files, which saves merging later; after "
+        "a crash, about this much must be replayed from the log. auto follows limits.memory, "
+        "up to 128 MiB.")),
     // One thread to flush and one to merge: a long merge must not delay every flush.
     key(
       "background_threads", &c::background_thread_count, {2, 64},
       "Number of threads that write RocksDB files and merge them. More keep up with "
       "heavier writing, and take processor and disk time from the rest of the node.")};
+  return result;
+}
+
+store_config store_config::following(const memory_plan& plan) const {
+  auto result = *this;
+  result.block_cache_bytes = size_or(block_cache_bytes, plan.block_cache_bytes);
+  result.write_buffer_bytes = size_or(write_buffer_bytes, plan.write_buffer_bytes);
   return result;
 }
 

@@ -51,6 +51,8 @@ const auto knobs = std::array{
       x.of<storage::storage_config>().uncommitted_bytes_max = 256 * kib_bytes;
       x.of<storage::storage_config>().unapplied_bytes_max = 256 * kib_bytes;
       x.of<storage::storage_config>().row_table_bytes = 4 * kib_bytes;
+      x.of<storage::storage_config>().unflushed_bytes_max = 16 * kib_bytes;
+      x.of<storage::storage_config>().expiry_rows_max = 1;
     }},
   // A cut of some seconds is a death, and then a return in the same incarnation.
   knob{

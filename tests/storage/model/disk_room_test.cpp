@@ -1,4 +1,5 @@
 #include "storage/model/disk_room.hpp"
+#include "tests/storage/shards/wrapped_store.hpp"
 
 #include <doctest/doctest.h>
 
@@ -30,6 +31,54 @@ TEST_CASE("disk room: a level ends only clearly above its threshold") {
   CHECK(room.is_tight());
   room.measured(900, time_point{std::chrono::minutes{10}});
   CHECK_FALSE(room.is_tight());
+}
+
+struct littered_store final : test::wrapped_store {
+  [[nodiscard]] bool has_much_garbage() const override {
+    ++question_count;
+    return is_littered;
+  }
+  bool is_littered = true;
+  mutable int question_count = 0;
+};
+
+TEST_CASE("disk room: a store with much garbage is compacted a minute after deletions") {
+  auto room = disk_room{{}};
+  const auto rows = std::make_shared<littered_store>();
+  const auto take_at = [&](int second) {
+    return room.take_store_to_compact(time_point{std::chrono::seconds{second}});
+  };
+  room.store_changed(
+    shard_id{1}, rows, false); // It may have garbage from before the start.
+  CHECK(take_at(0) == nullptr);
+  CHECK(take_at(60) == rows);
+  room.store_changed(shard_id{1}, rows, false);
+  CHECK(take_at(100) == nullptr);
+  CHECK(take_at(200) == nullptr);
+  room.store_changed(shard_id{1}, rows, true);
+  CHECK(take_at(200) == nullptr);
+  room.store_changed(shard_id{1}, rows, true); // Further deletions do not put it off.
+  CHECK(take_at(259) == nullptr);
+  CHECK(take_at(260) == rows);
+  rows->is_littered = false;
+  room.store_changed(shard_id{1}, rows, true);
+  for (const auto second : {300, 400, 500})
+    CHECK(take_at(second) == nullptr);
+  CHECK(rows->question_count == 3);
+}
+
+TEST_CASE("disk room: an order compacts a store once, whatever its garbage") {
+  auto room = disk_room{{}};
+  const auto first = std::make_shared<test::wrapped_store>();
+  const auto second = std::make_shared<test::wrapped_store>();
+  room.store_changed(shard_id{1}, first, false);
+  room.store_changed(shard_id{2}, second, false);
+  CHECK(room.order_compaction(shard_id{3}).empty());
+  CHECK(room.order_compaction(shard_id{2}) == std::vector{shard_id{2}});
+  CHECK(room.take_store_to_compact({}) == second);
+  CHECK(room.take_store_to_compact({}) == nullptr);
+  CHECK(room.order_compaction(std::nullopt).size() == 2);
+  CHECK(room.take_store_to_compact({}) == first);
 }
 
 } // namespace

@@ -134,6 +134,23 @@ TEST_CASE_FIXTURE(
   CHECK(out.append.empty());
 }
 
+TEST_CASE("replica: the deletions of a search that has more to find do not wait") {
+  auto patient = fixture::self();
+  patient.apply_after = 100ms;
+  for (const auto has_more : {false, true}) {
+    auto f = fixture{0, patient};
+    f.rule();
+    auto found = expired_rows{lsn{3}, {{slot{1}, "a"}, {slot{2}, "k"}}};
+    found.has_more = has_more;
+    f.out = f.core.rows_expired(found, f.now);
+    f.sync();
+    f.acked(2, 4);
+    CHECK(!f.out.apply);
+    f.acked(2, 5);
+    CHECK(f.out.apply.has_value() == has_more);
+  }
+}
+
 TEST_CASE_FIXTURE(
   fixture, "replica: the family of an expired row ends in the same record") {
   rule();

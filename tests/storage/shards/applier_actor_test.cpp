@@ -34,7 +34,11 @@ public:
       return fail(*trouble, "no space");
     return rows.flush();
   }
+  [[nodiscard]] std::size_t buffered_bytes() const override {
+    return flush_count == 0 ? first_buffer_bytes : 0;
+  }
 
+  std::size_t first_buffer_bytes = 0;
   std::optional<ec> trouble;
   int flush_count = 0;
   int search_count = 0;
@@ -55,7 +59,11 @@ struct applier_fixture {
   flusher_actor flusher = system.spawn(make_flusher, &context);
   applier_actor applier = system.spawn(
     make_applier, &context, flusher,
-    applier_config{.flush_bytes = 5'000, .flush_after = 30s});
+    applier_config{
+      .flush_bytes = 5'000,
+      .unflushed_bytes_max = 7'000,
+      .flush_after = 30s,
+      .expiry_rows_max = 2});
   replica_actor owner;
   std::uint64_t last = 0;
 
@@ -190,6 +198,47 @@ TEST_CASE_FIXTURE(
   system.advance(10s);
   CHECK(all_of<expired_rows>(told).size() == 2);
   CHECK(rows->search_count == 3);
+}
+
+TEST_CASE_FIXTURE(applier_fixture, "applier: short records with large rows are flushed") {
+  rows->first_buffer_bytes = 5'000;
+  apply(10);
+  CHECK(rows->flush_count == 1);
+}
+
+TEST_CASE_FIXTURE(
+  applier_fixture,
+  "applier: of stores that have too much together, the largest is flushed") {
+  const auto other = std::make_shared<failing_store>();
+  caf::anon_send(applier, serve_store{shard_id{2}, other, owner, {}});
+  apply(4'000);
+  for (const auto seq : {1U, 2U}) {
+    CHECK(rows->flush_count == 0);
+    caf::anon_send(
+      applier,
+      apply_job{shard_id{2}, {{make_write(1, seq, "k", std::string(1'500, 'x'))}, {}}});
+    system.settle();
+  }
+  CHECK(rows->flush_count == 1);
+  CHECK(other->flush_count == 0);
+}
+
+TEST_CASE_FIXTURE(
+  applier_fixture, "applier: many expired rows are found as fast as they are deleted") {
+  for (const auto* key : {"a", "b", "c", "d", "e", "f", "g"})
+    apply(key, 1s);
+  system.advance(1s);
+  for (std::size_t round = 0; round < 4; ++round) {
+    const auto found = all_of<expired_rows>(told);
+    REQUIRE(found.size() == round + 1);
+    CHECK(found.back().has_more == (round < 3));
+    auto remove = write_record{};
+    for (const auto& x : found.back().rows)
+      remove.effects.push_back({x.key, std::nullopt});
+    apply(make_record(1, last + 1, remove));
+    system.advance(1ms);
+  }
+  CHECK(!rows->get(slot{0}, "g"));
 }
 
 } // namespace troupe::storage::test

@@ -1,1 +1,5 @@
-troupe_test(RING integration SOURCES rocksdb_waiting_files_test.cpp DEPS troupe::storage_space)
+troupe_test(RING integration
+  SOURCES
+    memory_budget_test.cpp
+    rocksdb_waiting_files_test.cpp
+  DEPS troupe::storage_space)

@@ -1,5 +1,6 @@
 troupe_test(RING unit
   SOURCES
+    change_buffer_test.cpp
     directory_test.cpp
     memory_store_test.cpp
     store_config_test.cpp
@@ -9,6 +10,8 @@ troupe_test(RING unit
 troupe_test(RING integration
   SOURCES
     faulty_file_system.cpp
+    rocksdb_buffer_test.cpp
     rocksdb_faults_test.cpp
+    rocksdb_space_test.cpp
     rocksdb_store_test.cpp
   DEPS troupe::storage_store)

@@ -369,6 +369,25 @@ TEST_CASE_TEMPLATE_DEFINE(
   CHECK(scanned(t.rows(), here) == "a=3 c=4 ");
 }
 
+TEST_CASE_TEMPLATE_DEFINE(
+  "store: many rows are read in their order, up to a limit", World, contract_many) {
+  auto t = store_contract<World>{};
+  auto places = std::vector<row_place>{};
+  for (auto i = 0; i < 40; ++i) {
+    places.push_back({here, std::to_string(i)});
+    if (i % 3 != 2)
+      t.write(here, {put(places.back().key, fmt::format("{:10}", i))});
+    if (i == 25)
+      REQUIRE(t.rows().flush());
+  }
+  t.write(here, {remove("3"), put("4", "0123456789")});
+  const auto all = t.rows().get_many(places, 9'999);
+  REQUIRE(all.size() == places.size());
+  for (std::size_t i = 0; i < all.size(); ++i)
+    CHECK(all[i] == t.rows().get(here, places[i].key));
+  CHECK(t.rows().get_many(places, 21).size() == 5);
+}
+
 /// Returns "key " for each row found.
 inline std::string
 expired(store& rows, std::uint64_t wall_ms, std::size_t count_max = 99) {
@@ -393,6 +412,8 @@ TEST_CASE_TEMPLATE_DEFINE(
   CHECK(expired(t.rows(), 999).empty());
   CHECK(expired(t.rows(), 2'999) == "a b ");
   CHECK(expired(t.rows(), 69'999, 2) == "a b ");
+  CHECK(t.rows().find_expired(69'999, 2)->has_more);
+  CHECK_FALSE(t.rows().find_expired(69'999, 3)->has_more);
   CHECK(t.rows().find_expired(1'000, 9)->as_of == t.log.end().seq);
   REQUIRE(t.rows().flush());
   t.crash();
@@ -468,6 +489,7 @@ TEST_CASE_TEMPLATE_DEFINE(
   TEST_CASE_TEMPLATE_INVOKE(contract_empty, World);                                      \
   TEST_CASE_TEMPLATE_INVOKE(contract_row, World);                                        \
   TEST_CASE_TEMPLATE_INVOKE(contract_replace, World);                                    \
+  TEST_CASE_TEMPLATE_INVOKE(contract_many, World);                                       \
   TEST_CASE_TEMPLATE_INVOKE(contract_scan, World);                                       \
   TEST_CASE_TEMPLATE_INVOKE(contract_iterator, World);                                   \
   TEST_CASE_TEMPLATE_INVOKE(contract_spaces, World);                                     \

@@ -166,6 +166,18 @@ IOStatus faulty_file_system::RenameFile(
   return status;
 }
 
+IOStatus faulty_file_system::LinkFile(
+  const std::string& from, const std::string& to, const IOOptions& options,
+  IODebugContext* debug) {
+  auto status = begin_change();
+  if (status.ok())
+    status = target()->LinkFile(from, to, options, debug);
+  auto lock = std::scoped_lock{mutex_};
+  if (const auto linked = files_.find(from); status.ok() && linked != files_.end())
+    files_.insert_or_assign(to, linked->second);
+  return status;
+}
+
 IOStatus faulty_file_system::DeleteFile(
   const std::string& path, const IOOptions& options, IODebugContext* debug) {
   auto status = begin_change();

@@ -69,10 +69,9 @@ struct flushed_store : contract {
 
 TEST_CASE_FIXTURE(flushed_store, "rocksdb_store: rows on disk are not read by surprise") {
   world.start();
-  CHECK_THROWS_AS(
-    static_cast<void>(rows().get_from_memory(here, "a")), storage::cold_row);
+  CHECK(rows().try_get(here, "a").is_cold);
   CHECK(rows().get(here, "a")->bytes == "1");
-  CHECK(rows().get_from_memory(here, "a")->bytes == "1");
+  CHECK(rows().try_get(here, "a").value.value().bytes == "1");
 }
 
 TEST_CASE("rocksdb_store: a row in a file that is not open is cold, and not damaged") {
@@ -93,9 +92,7 @@ TEST_CASE("rocksdb_store: a row in a file that is not open is cold, and not dama
   REQUIRE(rows->compact({}));
   REQUIRE(rows->files().size() > config.open_files_max);
   for (auto i = 0; i < count; ++i)
-    CHECK_THROWS_AS(
-      static_cast<void>(rows->get_from_memory(here, std::to_string(i))),
-      storage::cold_row);
+    CHECK(rows->try_get(here, std::to_string(i)).is_cold);
   CHECK(rows->get(here, "0")->bytes == value);
 
   SUBCASE("and a compaction frees the space of deleted rows") {

@@ -14,7 +14,7 @@
 
 namespace troupe::test {
 
-/// The smallest buffers, so that RocksDB also flushes by itself.
+/// The smallest buffers, so that stores also flush by themselves.
 inline storage::store_config small_stores() {
   auto result = storage::store_config{};
   result.block_cache_bytes = std::size_t{1} << 20;

@@ -33,4 +33,33 @@ TEST_CASE("store_config: what cannot work is refused with key, value and range")
   }
 }
 
+TEST_CASE("store_config: automatic sizes follow the budget, and explicit ones stay") {
+  const auto plan = plan_memory(gib(4).bytes + mib(384).bytes, mib(256).bytes);
+  CHECK(plan.row_table_bytes == gib(1).bytes);
+  auto config = store_config{};
+  CHECK(config.following(plan).block_cache_bytes == mib(512).bytes);
+  CHECK(config.following(plan).write_buffer_bytes == mib(128).bytes);
+  config.block_cache_bytes = mib(64).bytes;
+  CHECK(config.following(plan).block_cache_bytes == mib(64).bytes);
+}
+
+TEST_CASE("store_config: caches take at most half of a budget") {
+  for (auto budget = mib(256).bytes; budget < gib(999).bytes; budget += budget / 2) {
+    const auto x = plan_memory(budget, mib(256).bytes);
+    CHECK(x.row_table_bytes + x.block_cache_bytes + x.write_buffer_bytes <= budget / 2);
+    CHECK(!store_config{}.following(x).validate());
+  }
+}
+
+TEST_CASE("store_config: a size can be set to auto and back") {
+  const auto& key = store_config::keys().front();
+  auto all = config_set{};
+  CHECK(key.print(all) == "auto");
+  REQUIRE(!key.read(all, "2 MiB"));
+  CHECK(key.print(all) == "2 MiB");
+  REQUIRE(!key.read(all, "auto"));
+  CHECK(all.of<store_config>().block_cache_bytes == automatic_bytes);
+  CHECK(key.read(all, "automatic"));
+}
+
 } // namespace troupe::storage

@@ -1,0 +1,316 @@
+#include "storage/store/change_buffer.hpp"
+
+#include "storage/model/families.hpp"
+#include "storage/model/store_rows.hpp"
+
+#include <algorithm>
+#include <functional>
+#include <iterator>
+#include <new>
+#include <utility>
+
+#include <absl/hash/hash.h>
+
+namespace troupe::storage {
+
+/// Its bytes follow it in memory.
+struct change_buffer::version {
+  const version* older = nullptr;
+  std::atomic<change_number> number = 0; // Readers read the rest only if they may see it.
+  std::uint32_t capacity = 0;
+  std::uint32_t size = 0;
+  bool is_deleted = false;
+
+  [[nodiscard]] char* data() { return reinterpret_cast<char*>(this + 1); }
+  [[nodiscard]] std::string_view bytes() const {
+    return {reinterpret_cast<const char*>(this + 1), size};
+  }
+};
+
+struct change_buffer::dropping {
+  const dropping* older = nullptr;
+  change_number number = 0;
+  slot_range slots;
+};
+
+struct change_buffer::bucket {
+  std::atomic<entry*> what = nullptr;
+  std::size_t hash = 0; // Set before `what`.
+};
+
+namespace {
+
+constexpr auto family_key_bytes = row_key_prefix_bytes + family_id_bytes;
+
+// Its seed differs between processes, so clients cannot choose keys that collide.
+std::size_t hash_of_key(std::string_view key) {
+  return absl::Hash<std::string_view>{}(key);
+}
+
+std::uint32_t first_bytes_of(std::string_view key) {
+  auto result = std::uint32_t{0};
+  for (std::size_t i = 0; i < sizeof(result); ++i)
+    result = result << 8U | (i < key.size() ? static_cast<std::uint8_t>(key[i]) : 0U);
+  return result;
+}
+
+constexpr auto in_key_order
+  = [](const change_buffer::sorted_entry& a, const change_buffer::sorted_entry& b) {
+      return a.prefix != b.prefix ? a.prefix < b.prefix : a.what->key() < b.what->key();
+    };
+
+} // namespace
+
+bool is_family_key(std::string_view key) {
+  if (key.size() != family_key_bytes)
+    return false;
+  const auto in = place_of(key);
+  return in && in->space == space::fields;
+}
+
+// -- memory
+
+// Blocks begin small, because a node may have a thousand stores with a few changes each.
+std::byte* change_buffer::arena::allocate(std::size_t bytes) {
+  constexpr auto block_bytes_min = std::size_t{1} << 10;
+  constexpr auto block_bytes_max = std::size_t{64} << 10;
+  constexpr auto alignment = alignof(void*);
+  bytes = (bytes + alignment - 1) / alignment * alignment;
+  if (bytes > left_) {
+    const auto block_bytes = std::clamp(bytes_, block_bytes_min, block_bytes_max);
+    if (bytes > block_bytes / 8)
+      return add_block(bytes);
+    next_ = add_block(block_bytes);
+    left_ = block_bytes;
+  }
+  left_ -= bytes;
+  return std::exchange(next_, next_ + bytes);
+}
+
+std::byte* change_buffer::arena::add_block(std::size_t bytes) {
+  bytes_ += bytes;
+  return blocks_.emplace_back(static_cast<std::byte*>(::operator new(bytes))).get();
+}
+
+change_buffer::change_buffer() : sorted_{std::make_shared<sorted_entries>()} { grow(); }
+
+change_buffer::~change_buffer() = default;
+
+std::size_t change_buffer::bytes() const {
+  if (last_change_ == 0)
+    return 0;
+  // The smaller tables together are as large as the last one.
+  return keys_.bytes() + values_.bytes() + 2 * tables_.back()->size() * sizeof(bucket)
+         + 2 * entry_count_ * sizeof(sorted_entry)
+         + expiries_.capacity() * sizeof(expiring_entry);
+}
+
+// -- the hash table
+
+const change_buffer::entry* change_buffer::entry_of(std::string_view key) const {
+  const auto hash = hash_of_key(key);
+  const auto& buckets = *table_.load(std::memory_order_acquire);
+  for (auto i = hash;; ++i) {
+    const auto& x = buckets[i & (buckets.size() - 1)];
+    const auto* found = x.what.load(std::memory_order_acquire);
+    if (found == nullptr || (x.hash == hash && found->key_ == key))
+      return found;
+  }
+}
+
+change_buffer::entry& change_buffer::enter(std::string_view key) {
+  if (4 * entry_count_ >= 3 * tables_.back()->size())
+    grow();
+  const auto hash = hash_of_key(key);
+  auto& buckets = *tables_.back();
+  for (auto i = hash;; ++i) {
+    auto& x = buckets[i & (buckets.size() - 1)];
+    if (auto* found = x.what.load(std::memory_order_relaxed)) {
+      if (x.hash == hash && found->key_ == key)
+        return *found;
+      continue;
+    }
+    auto* made = new (keys_.allocate(sizeof(entry) + key.size())) entry{};
+    auto* text = reinterpret_cast<char*>(made + 1);
+    made->key_ = {text, key.copy(text, key.size())};
+    x.hash = hash;
+    x.what.store(made, std::memory_order_release);
+    ++entry_count_;
+    unpublished_.push_back({first_bytes_of(key), made});
+    return *made;
+  }
+}
+
+// A reader of the old table lacks only keys that were published after it has begun.
+void change_buffer::grow() {
+  constexpr auto first_size = std::size_t{16};
+  auto larger
+    = std::make_unique<table>(tables_.empty() ? first_size : 2 * tables_.back()->size());
+  const auto mask = larger->size() - 1;
+  if (!tables_.empty())
+    for (const auto& x : *tables_.back())
+      if (auto* what = x.what.load(std::memory_order_relaxed)) {
+        auto i = x.hash & mask;
+        while ((*larger)[i].what.load(std::memory_order_relaxed) != nullptr)
+          i = (i + 1) & mask;
+        (*larger)[i].hash = x.hash;
+        (*larger)[i].what.store(what, std::memory_order_relaxed);
+      }
+  table_.store(larger.get(), std::memory_order_release);
+  tables_.push_back(std::move(larger));
+}
+
+// -- writing
+
+// A version that is not published is used again, so a key needs one for each batch.
+change_buffer::version& change_buffer::next_version(entry& of, std::size_t bytes) {
+  auto* result = of.newest_.load(std::memory_order_relaxed);
+  const auto is_unseen = of.last_change_ > published_.load(std::memory_order_relaxed);
+  of.last_change_ = ++last_change_;
+  if (!is_unseen || result->capacity < bytes)
+    result = new (values_.allocate(sizeof(version) + bytes))
+      version{.older = result, .capacity = static_cast<std::uint32_t>(bytes)};
+  result->number.store(last_change_, std::memory_order_relaxed);
+  result->size = static_cast<std::uint32_t>(bytes);
+  of.newest_.store(result, std::memory_order_release);
+  return *result;
+}
+
+void change_buffer::put(
+  std::string_view key, std::string_view header, std::string_view bytes,
+  std::uint64_t expire_at_ms) {
+  auto& changed = enter(key);
+  auto& made = next_version(changed, header.size() + bytes.size());
+  made.is_deleted = false;
+  header.copy(made.data(), header.size());
+  bytes.copy(made.data() + header.size(), bytes.size());
+  if (expire_at_ms != 0)
+    add_expiry({expire_at_ms, &changed});
+}
+
+void change_buffer::remove(std::string_view key) {
+  next_version(enter(key), 0).is_deleted = true;
+  if (is_family_key(key))
+    ends_families_.store(true, std::memory_order_relaxed);
+}
+
+void change_buffer::drop(const slot_range& slots) {
+  const auto* made = new (values_.allocate(sizeof(dropping)))
+    dropping{last_drop_.load(std::memory_order_relaxed), ++last_change_, slots};
+  last_drop_.store(made, std::memory_order_release);
+}
+
+void change_buffer::publish() {
+  if (!unpublished_.empty()) {
+    const auto lock = std::scoped_lock{unsorted_mutex_};
+    unsorted_.insert(unsorted_.end(), unpublished_.begin(), unpublished_.end());
+    unpublished_.clear();
+  }
+  published_.store(last_change_, std::memory_order_release);
+}
+
+// -- times of expiry
+
+void change_buffer::add_expiry(const expiring_entry& x) {
+  expiries_.push_back(x);
+  std::push_heap(expiries_.begin(), expiries_.end(), std::greater<>{});
+}
+
+std::optional<change_buffer::expiring_entry>
+change_buffer::take_expiry(std::uint64_t until_ms) {
+  if (expiries_.empty() || expiries_.front().at_ms > until_ms)
+    return std::nullopt;
+  const auto result = expiries_.front();
+  while (!expiries_.empty() && expiries_.front() == result) { // A row may keep its time.
+    std::pop_heap(expiries_.begin(), expiries_.end(), std::greater<>{});
+    expiries_.pop_back();
+  }
+  return result;
+}
+
+std::optional<std::uint64_t> change_buffer::next_expiry_ms() const {
+  return expiries_.empty() ? std::nullopt : std::optional{expiries_.front().at_ms};
+}
+
+// -- reading
+
+const change_buffer::version*
+change_buffer::version_of(const entry* x, change_number as_of) {
+  const version* result
+    = x != nullptr ? x->newest_.load(std::memory_order_acquire) : nullptr;
+  while (result != nullptr && result->number.load(std::memory_order_relaxed) > as_of)
+    result = result->older;
+  return result;
+}
+
+/// Returns the last change that has dropped the key's slot or ended its family; 0 if none has.
+change_number
+change_buffer::last_range_deletion(std::string_view key, change_number as_of) const {
+  auto result = change_number{0};
+  for (const auto* x = last_drop_.load(std::memory_order_acquire); x != nullptr;
+       x = x->older) {
+    const auto in = place_of(key);
+    if (x->number <= as_of && in && x->slots.contains(in->slot))
+      result = std::max(result, x->number);
+  }
+  const auto family = key.substr(0, family_key_bytes);
+  if (ends_families_.load(std::memory_order_relaxed) && is_family_key(family))
+    if (const auto* end = version_of(entry_of(family), as_of);
+        end != nullptr && end->is_deleted)
+      result = std::max(result, end->number.load(std::memory_order_relaxed));
+  return result;
+}
+
+buffered_value change_buffer::value_of(
+  std::string_view key, const entry* found, change_number as_of) const {
+  const auto deleted_at = last_range_deletion(key, as_of);
+  const auto* last = version_of(found, as_of);
+  if (last == nullptr)
+    return {deleted_at != 0};
+  if (last->is_deleted || last->number.load(std::memory_order_relaxed) < deleted_at)
+    return {true};
+  return {true, last->bytes()};
+}
+
+std::shared_ptr<const change_buffer::sorted_entries> change_buffer::in_order() const {
+  const auto sorting = std::scoped_lock{sorted_mutex_};
+  auto added = sorted_entries{};
+  {
+    const auto lock = std::scoped_lock{unsorted_mutex_};
+    added.swap(unsorted_);
+  }
+  if (added.empty())
+    return sorted_;
+  std::sort(added.begin(), added.end(), in_key_order);
+  auto all = sorted_entries{};
+  all.reserve(sorted_->size() + added.size());
+  // Searches instead of comparing with each older key, because few may have been added.
+  auto older = sorted_->begin();
+  for (const auto& x : added) {
+    const auto behind = std::lower_bound(older, sorted_->end(), x, in_key_order);
+    all.insert(all.end(), std::exchange(older, behind), behind);
+    all.push_back(x);
+  }
+  all.insert(all.end(), older, sorted_->end());
+  sorted_ = std::make_shared<const sorted_entries>(std::move(all));
+  return sorted_;
+}
+
+std::size_t change_buffer::lower_bound(const sorted_entries& all, std::string_view key) {
+  const auto prefix = first_bytes_of(key);
+  const auto found
+    = std::partition_point(all.begin(), all.end(), [&](const sorted_entry& x) {
+        return x.prefix != prefix ? x.prefix < prefix : x.what->key() < key;
+      });
+  return static_cast<std::size_t>(found - all.begin());
+}
+
+std::vector<slot_range> change_buffer::dropped_slots() const {
+  auto result = std::vector<slot_range>{};
+  for (const auto* x = last_drop_.load(std::memory_order_acquire); x != nullptr;
+       x = x->older)
+    result.push_back(x->slots);
+  return result;
+}
+
+} // namespace troupe::storage

@@ -1,0 +1,54 @@
+/// The sizes of the caches and buffers of storage, as they follow from the memory of a node.
+#pragma once
+
+#include "actors/base/config_key.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <limits>
+#include <string>
+#include <string_view>
+#include <utility>
+
+namespace troupe::storage {
+
+/// The defaults are for programs that have no budget, such as the simulator.
+struct memory_plan {
+  std::size_t row_table_bytes = std::size_t{256} << 20;
+  std::size_t block_cache_bytes = std::size_t{64} << 20;
+  std::size_t write_buffer_bytes = std::size_t{32} << 20;
+};
+
+/// `client_bytes` is the part of the budget that clients may take.
+[[nodiscard]] memory_plan
+plan_memory(std::uint64_t budget_bytes, std::uint64_t client_bytes);
+
+/// The value of a setting that follows the plan. Its text is "auto".
+inline constexpr auto automatic_bytes = std::numeric_limits<std::size_t>::max();
+
+[[nodiscard]] inline std::size_t size_or(std::size_t setting, std::size_t planned) {
+  return setting == automatic_bytes ? planned : setting;
+}
+
+/// Returns the key of `member` so that it also takes "auto".
+template <class Config>
+[[nodiscard]] config_key
+or_automatic(std::size_t Config::*member, const config_key& sized) {
+  auto result = sized;
+  result.range = "auto, or " + sized.range;
+  result.read = [member, read = sized.read](config_set& all, std::string_view text) {
+    if (text != "auto")
+      return read(all, text);
+    all.of<Config>().*member = automatic_bytes;
+    return error{};
+  };
+  result.print = [member, print = sized.print](const config_set& all) {
+    return all.of<Config>().*member == automatic_bytes ? std::string{"auto"} : print(all);
+  };
+  result.check = [member, check = sized.check](const config_set& all) {
+    return all.of<Config>().*member == automatic_bytes ? error{} : check(all);
+  };
+  return result;
+}
+
+} // namespace troupe::storage

@@ -1,0 +1,223 @@
+#include "storage/store/rocksdb_flush.hpp"
+
+#include "storage/model/families.hpp"
+#include "storage/model/store_rows.hpp"
+
+#include <algorithm>
+#include <deque>
+#include <memory>
+#include <tuple>
+#include <utility>
+#include <vector>
+
+#include <rocksdb/iterator.h>
+#include <rocksdb/sst_file_writer.h>
+
+namespace troupe::storage {
+
+namespace {
+
+constexpr auto unfinished_file = "/flush.partial";
+
+rocksdb::Options options_of_file(const rocksdb::DB& of) {
+  auto result = of.GetOptions();
+  result.bottommost_compression = rocksdb::kDisableCompressionOption;
+  return result;
+}
+
+/// Throws `unreadable_row` at the first error.
+class table_writer {
+public:
+  table_writer(const change_buffer& changes, const rocksdb_rows& to, space_set& expiring)
+      : changes_{&changes}, to_{&to}, expiring_{&expiring}, were_expiring_{expiring},
+        path_{to.files->GetName() + unfinished_file}, file_{
+                                                        rocksdb::EnvOptions{},
+                                                        options_of_file(*to.files),
+                                                        to.files->DefaultColumnFamily(),
+                                                        false} {}
+
+  flushed_buffer write() {
+    // After a crash, that name can be a second link to a file that is in use.
+    if (const auto status = to_->files->GetEnv()->DeleteFile(path_);
+        !status.ok() && !to_->files->GetEnv()->FileExists(path_).IsNotFound())
+      check(status);
+    check(file_.Open(path_));
+    for (const auto& x : changes_->dropped_slots())
+      remove_range(
+        row_prefix(x.first),
+        row_prefix(slot{static_cast<std::uint16_t>(x.last.value() + 1)}));
+    const auto entries = changes_->in_order();
+    for (const auto& x : *entries)
+      add(*x.what);
+    remove_members_before(own_key(own_row::epochs));
+    find_outdated_expiries();
+    write_expiries();
+    estimate_deleted_rows();
+    check(file_.Finish());
+    hand_over();
+    return std::move(result_);
+  }
+
+private:
+  struct index_change {
+    std::string key;
+    bool removes = false;
+  };
+
+  void check(const rocksdb::Status& status) const {
+    if (!status.ok())
+      to_->give_up(status, "flushing");
+  }
+
+  void add(const change_buffer::entry& x) {
+    const auto key = x.key();
+    remove_members_before(key);
+    if (is_expiry_key(key)) {
+      index_.push_back({std::string{key}, true}); // Buffers have only removed entries.
+      return;
+    }
+    const auto value = changes_->value_of(key, &x, changes_->published()).bytes;
+    if (!value && is_family_key(key)) {
+      remove_family(key);
+      return;
+    }
+    check(value ? file_.Put(key, *value) : file_.Delete(key));
+    const auto in = place_of(key);
+    if (!in)
+      return;
+    const auto expire_at_ms = value ? to_->row_of(*value, false).expire_at_ms : 0;
+    if (!value)
+      deleted_.push_back(key);
+    if ((!value || expire_at_ms != 0) && were_expiring_[index_of(in->space)])
+      replaced_.push_back(key);
+    if (expire_at_ms != 0) {
+      index_.push_back({expiry_key(expire_at_ms, key), false});
+      expiring_->set(index_of(in->space));
+    }
+  }
+
+  // -- ranges
+
+  /// Deletes no row of the same file.
+  void remove_range(const std::string& begin, const std::string& end) {
+    check(file_.DeleteRange(begin, end));
+    const auto range = rocksdb::Range{begin, end};
+    auto bytes = std::uint64_t{0};
+    check(to_->files->GetApproximateSizes(&range, 1, &bytes));
+    result_.deleted_bytes += bytes;
+  }
+
+  /// Deletes the rows of a small family one by one. RocksDB can delete a range at once, but
+  /// every such range slows down all reads until it is compacted away.
+  void remove_family(std::string_view key) {
+    constexpr auto single_rows_max = std::size_t{256};
+    family_end_ = row_key(*place_of(key), family_after(std::string{key_in_slot(key)}));
+    family_bound_ = family_end_;
+    if (!members_) {
+      auto how = rocksdb::ReadOptions{};
+      how.iterate_upper_bound = &family_bound_;
+      how.max_skippable_internal_keys = 4 * single_rows_max; // Rows deleted earlier.
+      members_.reset(to_->files->NewIterator(how));
+    }
+    for (members_->Seek(key); members_->Valid() && ended_.size() <= single_rows_max;
+         members_->Next()) {
+      ended_.push_back(members_->key().ToString());
+      result_.deleted_bytes += members_->key().size() + members_->value().size();
+    }
+    if (members_->status().IsIncomplete() || ended_.size() > single_rows_max) {
+      ended_.clear();
+      members_.reset();
+      remove_range(std::string{key}, family_end_);
+    } else {
+      check(members_->status());
+    }
+  }
+
+  /// Deletes the rows of an ended family up to `key`. The change of `key` replaces its own.
+  void remove_members_before(std::string_view key) {
+    for (; !ended_.empty() && ended_.front() <= key; ended_.pop_front())
+      if (ended_.front() != key)
+        check(file_.Delete(ended_.front()));
+  }
+
+  // -- the index of expiry times
+
+  // A row that was overwritten by one that never expires keeps its entry until that is due.
+  // Otherwise every write would cost a read.
+  void find_outdated_expiries() {
+    to_->get_many(replaced_, [this](std::size_t i, auto old) {
+      if (const auto at_ms = old ? to_->row_of(*old, false).expire_at_ms : 0; at_ms != 0)
+        index_.push_back({expiry_key(at_ms, replaced_[i]), true});
+      return true;
+    });
+  }
+
+  // If an entry is both removed and added, the row has that time again or still.
+  void write_expiries() {
+    std::sort(index_.begin(), index_.end(), [](const auto& a, const auto& b) {
+      return std::tie(a.key, a.removes) < std::tie(b.key, b.removes);
+    });
+    auto last = std::string_view{};
+    for (const auto& x : index_) {
+      if (std::exchange(last, x.key) == x.key)
+        continue;
+      check(x.removes ? file_.Delete(x.key) : file_.Put(x.key, {}));
+      if (!x.removes && !result_.first_expiry_key)
+        result_.first_expiry_key = x.key;
+    }
+  }
+
+  // -- the end
+
+  // The number of deletions alone would overlook a few large rows among many small ones.
+  void estimate_deleted_rows() {
+    constexpr auto sample_count = std::size_t{32};
+    const auto step = deleted_.size() / sample_count + 1;
+    auto sample = std::vector<std::string_view>{};
+    for (std::size_t i = 0; i < deleted_.size(); i += step)
+      sample.push_back(deleted_[i]);
+    to_->get_many(sample, [&](std::size_t i, auto old) {
+      result_.deleted_bytes += old ? step * (sample[i].size() + old->size()) : 0;
+      return true;
+    });
+  }
+
+  void hand_over() {
+    members_.reset();
+    // RocksDB would take any number of files. This waits while it is behind with merging them.
+    check(to_->files->Flush(rocksdb::FlushOptions{}));
+    auto how = rocksdb::IngestExternalFileOptions{};
+    how.move_files = true;
+    how.write_global_seqno = false; // A file never changes.
+    check(to_->files->IngestExternalFile({path_}, how));
+  }
+
+  const change_buffer* changes_;
+  const rocksdb_rows* to_;
+  space_set* expiring_;
+  space_set were_expiring_;
+  std::string path_;
+  rocksdb::SstFileWriter file_;
+  flushed_buffer result_;
+
+  std::vector<index_change> index_;
+  std::vector<std::string_view> replaced_; // Rows that may have an entry in the index.
+  std::vector<std::string_view> deleted_;
+
+  std::string family_end_;
+  rocksdb::Slice family_bound_;
+  std::unique_ptr<rocksdb::Iterator> members_;
+  std::deque<std::string>
+    ended_; // Stored rows of the last ended family, still to delete.
+};
+
+} // namespace
+
+expected<flushed_buffer>
+flush_buffer(const change_buffer& changes, const rocksdb_rows& to, space_set& expiring) {
+  return unless_unreadable([&]() -> expected<flushed_buffer> {
+    return table_writer{changes, to, expiring}.write();
+  });
+}
+
+} // namespace troupe::storage

@@ -1,0 +1,31 @@
+/// Writes a buffer as one sorted file, which RocksDB then takes over as a whole.
+///
+/// The file has the last change of each row, the applied position, and the changes of the index
+/// of expiry times. So after a crash, the database has all of it or nothing.
+#pragma once
+
+#include "actors/base/error.hpp"
+#include "storage/store/change_buffer.hpp"
+#include "storage/store/rocksdb_expiry.hpp"
+#include "storage/store/rocksdb_rows.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+namespace troupe::storage {
+
+struct flushed_buffer {
+  std::optional<std::string>
+    first_expiry_key{};            ///< The least one that the index has got.
+  std::uint64_t deleted_bytes = 0; ///< An estimate, without compression.
+};
+
+/// Blocks, also while RocksDB has too many files to merge. `expiring` has the spaces with entries
+/// in the index, and gets those of the new entries.
+/// @pre `to` has no buffers, `changes` has at least one change and no writer, and nobody else
+/// changes the database.
+[[nodiscard]] expected<flushed_buffer>
+flush_buffer(const change_buffer& changes, const rocksdb_rows& to, space_set& expiring);
+
+} // namespace troupe::storage

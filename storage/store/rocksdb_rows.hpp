@@ -1,0 +1,136 @@
+/// Reads the rows of a store: its buffers, laid over its files.
+///
+/// Keys and values have the form of `storage/model/store_rows.hpp`. A read that fails notes the
+/// error as the store's failure, and throws `unreadable_row`.
+#pragma once
+
+#include "storage/model/evaluator.hpp"
+#include "storage/store/change_buffer.hpp"
+#include "storage/store/rocksdb_failure.hpp"
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include <rocksdb/db.h>
+#include <rocksdb/snapshot.h>
+
+namespace troupe::storage {
+
+/// A buffer, and the last of its changes that a reader sees.
+struct buffer_view {
+  std::shared_ptr<const change_buffer> changes{}; ///< May be null.
+  change_number as_of = 0;
+};
+
+/// The open buffer, and the one that is being flushed. The files may already have the latter.
+using buffer_views = std::array<buffer_view, 2>;
+
+/// Cheap to copy. Without a snapshot, it reads the files as they are at each call.
+struct rocksdb_rows {
+  rocksdb::DB* files = nullptr;
+  rocksdb_failure* failure = nullptr;
+  buffer_views buffers{};
+  const rocksdb::Snapshot* snapshot = nullptr;
+
+  /// Asks only the buffers.
+  [[nodiscard]] buffered_value find_buffered(std::string_view key) const;
+
+  /// With `rocksdb::kBlockCacheTier`, the result may be cold.
+  [[nodiscard]] memory_read get_row(std::string_view key, rocksdb::ReadTier tier) const;
+
+  /// Receives the index of a key, and its value if it has one. Returns whether to continue.
+  using value_visitor = std::function<bool(std::size_t, std::optional<std::string_view>)>;
+
+  /// Visits the values in the order of `keys`.
+  void get_many(std::span<const std::string_view> keys, const value_visitor& visit) const;
+
+  [[nodiscard]] row row_of(std::string_view value, bool with_bytes = true) const;
+
+  [[noreturn]] void give_up(const rocksdb::Status& status, const char* doing) const;
+  [[noreturn]] void give_up(error why) const;
+};
+
+/// Walks through keys in their order. It is cheaper to seek again than to make another one.
+class merged_iterator {
+public:
+  /// @pre `rows` outlives it, and has a snapshot unless no buffer can be flushed meanwhile.
+  explicit merged_iterator(const rocksdb_rows& rows, rocksdb::ReadOptions how = {});
+  merged_iterator(const merged_iterator&) = delete;
+  merged_iterator& operator=(const merged_iterator&) = delete;
+  ~merged_iterator() = default;
+
+  /// Return false if there is no further key before `end`.
+  [[nodiscard]] bool seek(std::string_view from, std::string end);
+  [[nodiscard]] bool next();
+
+  /// @pre the last `seek` or `next` has returned true.
+  [[nodiscard]] std::string_view key() const { return key_; }
+  [[nodiscard]] std::string_view value() const { return value_; }
+
+private:
+  struct cursor {
+    const buffer_view* of = nullptr;
+    std::shared_ptr<const change_buffer::sorted_entries> entries{}; // Null: no buffer.
+    std::size_t index = 0;
+    const change_buffer::entry* at_key = nullptr; // If it stands at `key_`.
+
+    [[nodiscard]] const change_buffer::entry* current() const {
+      return entries && index < entries->size() ? (*entries)[index].what : nullptr;
+    }
+  };
+
+  [[nodiscard]] bool find_least_key();
+  [[nodiscard]] std::optional<std::string_view> value_at_key() const;
+  void leave_key();
+  [[nodiscard]] bool settle();
+
+  const rocksdb_rows* rows_;
+  std::array<cursor, 2> cursors_;
+  std::string end_;
+  rocksdb::Slice bound_;
+  std::unique_ptr<rocksdb::Iterator> stored_;
+  bool stored_is_at_key_ = false;
+  std::string_view key_;
+  std::string_view value_;
+};
+
+/// The rows as of one moment.
+class rocksdb_snapshot final : public row_view {
+public:
+  /// @pre the open buffer of `rows` is not flushed during this call.
+  explicit rocksdb_snapshot(rocksdb_rows rows);
+
+  [[nodiscard]] std::optional<row>
+  get(slot_space in, std::string_view key) const override;
+  void
+  scan(slot_space in, std::string_view from, const row_visitor& visit) const override;
+  [[nodiscard]] std::unique_ptr<row_iterator> iterate() const override;
+
+  /// Hashes the rows that are equal on all replicas.
+  [[nodiscard]] std::uint64_t digest() const;
+
+  [[nodiscard]] const rocksdb_rows& rows() const { return rows_; }
+
+private:
+  rocksdb::ManagedSnapshot snapshot_;
+  rocksdb_rows rows_;
+};
+
+/// Returns the error of a read that `work` has made, or else its result.
+template <class Work>
+[[nodiscard]] auto unless_unreadable(const Work& work) -> decltype(work()) {
+  try {
+    return work();
+  } catch (const unreadable_row& failure) {
+    return failure.why();
+  }
+}
+
+} // namespace troupe::storage

@@ -1,0 +1,64 @@
+#include "storage/model/store_rows.hpp"
+#include "storage/store/change_buffer.hpp"
+
+#include <string>
+
+#include <doctest/doctest.h>
+
+namespace troupe::storage {
+namespace {
+
+std::string shown(const change_buffer& in, const std::string& key, change_number as_of) {
+  const auto found = in.find(key, as_of);
+  return found.is_known ? std::string{found.bytes.value_or("deleted")} : "unknown";
+}
+
+TEST_CASE("change_buffer: a reader sees the changes up to its number") {
+  auto buffer = change_buffer{};
+  const auto key = row_key(slot{1}, "k");
+  buffer.put(key, "a", "1");
+  CHECK(shown(buffer, key, buffer.published()) == "unknown");
+  buffer.publish();
+  const auto first = buffer.published();
+  buffer.drop({slot{0}, slot{1}});
+  buffer.publish();
+  const auto second = buffer.published();
+  buffer.put(key, "b", "2");
+  CHECK(shown(buffer, key, first) == "a1");
+  CHECK(shown(buffer, key, second) == "deleted");
+  CHECK(shown(buffer, key, all_changes) == "b2");
+  CHECK(shown(buffer, row_key(slot{0}, "other"), second) == "deleted");
+  CHECK(shown(buffer, row_key(slot{2}, "other"), second) == "unknown");
+}
+
+TEST_CASE("change_buffer: a key that a batch changes many times takes its memory once") {
+  auto buffer = change_buffer{};
+  CHECK(buffer.bytes() == 0);
+  const auto value = std::string(1'000, 'x');
+  for (auto i = 0; i < 1'000; ++i)
+    buffer.put(row_key(slot{1}, "k"), {}, value);
+  CHECK(buffer.bytes() < 4 * value.size());
+}
+
+TEST_CASE("change_buffer: keys are sorted again only when there are new ones") {
+  auto buffer = change_buffer{};
+  for (const auto* key : {"d", "b"})
+    buffer.put(key, {}, "1");
+  buffer.publish();
+  const auto first = buffer.in_order();
+  buffer.put("b", {}, "2");
+  buffer.publish();
+  CHECK(buffer.in_order() == first);
+  for (const auto* key : {"e", "c", "a"})
+    buffer.put(key, {}, "3");
+  buffer.publish();
+  auto keys = std::string{};
+  const auto second = buffer.in_order();
+  for (const auto& x : *second)
+    keys += x.what->key();
+  CHECK(keys == "abcde");
+  CHECK(first->size() == 2);
+}
+
+} // namespace
+} // namespace troupe::storage
