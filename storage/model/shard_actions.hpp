@@ -27,6 +27,10 @@ struct shard_action {
 [[nodiscard]] shard_action digest_action();
 [[nodiscard]] std::vector<parts::question> digest_questions();
 
+/// Frees the space of deleted and overwritten rows on all nodes.
+[[nodiscard]] shard_action compact_action();
+[[nodiscard]] std::vector<parts::question> compact_questions();
+
 /// Lists, shows and replays the records that were removed from the log of a replica. The part
 /// `lost-records` of the router answers its questions.
 [[nodiscard]] shard_action lost_action();

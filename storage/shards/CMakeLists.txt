@@ -37,6 +37,7 @@ troupe_library(NAME storage_shards
     replica_reconciler.cpp
     replicas.cpp
     scrubber_actor.cpp
+    shard_compact_part.cpp
     shard_digest_part.cpp
     shard_lost_part.cpp
     shard_rows_wire.cpp

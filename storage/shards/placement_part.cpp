@@ -326,6 +326,7 @@ const std::vector<shard_action>& shard_actions() {
     {"add", "shard add", parts::showing(ask_add, view_add)},
     rejoin_action(),
     digest_action(),
+    compact_action(),
     lost_action(),
   };
   return result;
@@ -347,6 +348,8 @@ error run_shard_action(
 
 std::vector<parts::question> placement_questions() {
   auto result = digest_questions();
+  for (auto& x : compact_questions())
+    result.push_back(std::move(x));
   for (auto& x :
        {parts::seeing(parts::answering(plan)), parts::seeing(parts::answering(await)),
         parts::answering(transfer), parts::among_nodes(parts::answering(transfer_own)),
@@ -377,6 +380,8 @@ parts::part placement_part() {
           "shard rejoin SHARD NODE       lets a former master give up the records that only "
           "it has (storage.rejoin).\n"
           "shard digest [SHARD]          compares the rows of all replicas.\n"
+          "shard compact [SHARD]         frees the disk space of deleted and overwritten rows "
+          "on all nodes, in the background.\n"
           "shard lost list [SHARD]       lists records that were removed from the log of a "
           "replica, because its master did not have them.\n"
           "shard lost show SHARD         shows what they contain.\n"
