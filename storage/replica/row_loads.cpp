@@ -63,10 +63,7 @@ void remember_rows(waiting_slot& waiting, const finished_load& x) {
 
 } // namespace
 
-rows_at_hand::~rows_at_hand() {
-  if (fetch_count_ > 0)
-    table_->settle();
-}
+rows_at_hand::~rows_at_hand() { table_->settle(); }
 
 const row_block* rows_at_hand::block_of(slot_space in, std::string_view key) const {
   if (const auto* found = table_->find(in, key)) {

@@ -27,7 +27,7 @@ public:
   rows_at_hand(const rows_at_hand&) = delete;
   rows_at_hand& operator=(const rows_at_hand&) = delete;
 
-  /// Settles the table if it has grown by rows of the store.
+  /// Settles the table, so that a batch of requests needs no more memory than one.
   ~rows_at_hand() override;
 
   [[nodiscard]] std::optional<row>
