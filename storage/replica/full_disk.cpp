@@ -1,5 +1,6 @@
 #include "storage/replica/full_disk.hpp"
 
+#include "storage/model/patch.hpp"
 #include "storage/replica/following.hpp"
 
 #include <algorithm>
@@ -21,6 +22,22 @@ bool deletes_a_row(const std::vector<effect>& changes) {
 // blindly. Loading it only to refuse the write would cost more than it is worth.
 std::optional<row> row_at_hand(const effect& x, slot in, const row_view& rows) {
   return rows.try_get({in, x.space}, x.key).value;
+}
+
+bool is_empty_patch(const std::vector<effect>& changes) {
+  return changes.size() == 1 && changes[0].patch && changes[0].value->bytes.empty();
+}
+
+/// Whether the record will only say that a part of a row is gone, such as a field of a small
+/// hash. That is a delete, too.
+bool only_cuts(const turn& t, const evaluation& done, slot in, const row_view& rows) {
+  if (t.s.config().format < patches_format || done.effects.size() != 1)
+    return false;
+  auto logged = done;
+  make_patches(logged, in, rows);
+  return is_empty_patch(logged.effects)
+         && new_size_of(logged.effects[0])
+              < rows.get({in, done.effects[0].space}, done.effects[0].key)->bytes.size();
 }
 
 bool is_silent_for(const turn& t, const peer& slave, int election_timeouts) {
@@ -72,12 +89,13 @@ disk_level level_of_majority(const turn& t) {
   return levels[std::min<std::size_t>(t.s.config().majority(), levels.size()) - 1];
 }
 
-answer_status room_for(
-  const turn& t, const std::vector<effect>& changes, slot in, const row_view& rows) {
+answer_status
+room_for(const turn& t, const evaluation& done, slot in, const row_view& rows) {
+  const auto& changes = done.effects;
   const auto level = level_of_majority(t);
   if (
     (level == disk_level::ample && t.s.disk != disk_level::exhausted)
-    || only_deletes(changes))
+    || only_deletes(changes) || only_cuts(t, done, in, rows))
     return answer_status::ok;
   if (
     level == disk_level::exhausted
@@ -93,7 +111,7 @@ bool has_room_for(const replica_state& s, const record& x) {
   if (s.disk != disk_level::exhausted)
     return true;
   if (const auto* write = x.get_if<write_record>())
-    return only_deletes(write->effects);
+    return only_deletes(write->effects) || is_empty_patch(write->effects);
   const auto* move = x.get_if<slot_move_record>();
   return move == nullptr || move->step != move_step::receive;
 }

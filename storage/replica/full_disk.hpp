@@ -26,8 +26,8 @@ adds_data(const std::vector<effect>& changes, slot in, const row_view& rows);
 [[nodiscard]] disk_level level_of_majority(const turn& t);
 
 /// Returns `ok` if the master has room for the changes, or else the answer to their client.
-[[nodiscard]] answer_status room_for(
-  const turn& t, const std::vector<effect>& changes, slot in, const row_view& rows);
+[[nodiscard]] answer_status
+room_for(const turn& t, const evaluation& done, slot in, const row_view& rows);
 
 /// Whether a slave has room for the record.
 [[nodiscard]] bool has_room_for(const replica_state& s, const record& x);

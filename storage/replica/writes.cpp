@@ -82,7 +82,7 @@ void execute(turn& t, const write_request& request, const row_view& rows) {
   auto done = evaluate_now(t, request, rows);
   if (rows.lacks_rows())
     return;
-  if (auto why = room_for(t, done.effects, request.in, rows); why != answer_status::ok) {
+  if (auto why = room_for(t, done, request.in, rows); why != answer_status::ok) {
     refuse(t, request.from, why);
     return;
   }

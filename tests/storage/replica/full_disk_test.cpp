@@ -65,6 +65,36 @@ TEST_CASE_FIXTURE(full_disk_fixture, "full disk: what adds nothing goes on") {
   CHECK(change(std::nullopt) == answer_status::ok);
 }
 
+TEST_CASE("full disk: a patch that only removes a part of a row is a delete") {
+  auto config = replica_fixture::self();
+  config.format_at_founding = true;
+  auto master = full_disk_fixture{replica_fixture{0, config}};
+  master.rule();
+  for (const auto slave : {2U, 3U}) {
+    const auto& log = master.core.state().log;
+    master.hear(
+      slave, 2, subscribe{1, log.end(), log.history().tail_from(lsn{1}), 1'000'000, 3});
+  }
+  master.now += 100ms;
+  master.tick();
+  REQUIRE(master.core.state().config().format == 3);
+  const auto kept = std::string(40, 'k');
+  REQUIRE(master.set("gone" + kept) == answer_status::ok);
+  master.out = master.core.disk_is(disk_level::exhausted, master.now);
+  master.slave_has(2, disk_level::exhausted);
+  const auto is_taken = [&](const row& next) {
+    auto request = master.some_write(++master.write_count);
+    request.what
+      = conditional_write{{{"k", has_bytes{"gone" + kept}}}, {{"k", next}}, "", ""};
+    master.out = master.core.write(request, master.now);
+    return !master.out.append.empty();
+  };
+  CHECK(!is_taken({1, 0, 99, "gone" + kept}));
+  CHECK(!is_taken({1, 0, 0, "new" + kept}));
+  REQUIRE(is_taken({1, 0, 0, kept}));
+  CHECK(has_room_for(master.core.state(), *master.out.append[0])); // As a slave decides.
+}
+
 TEST_CASE_FIXTURE(
   full_disk_fixture, "full disk: a master without room lets clients retry") {
   rule();
