@@ -9,6 +9,8 @@ namespace troupe::storage::test {
 namespace {
 
 struct full_disk_fixture : replica_fixture {
+  using replica_fixture::replica_fixture;
+
   std::uint64_t write_count = 0;
 
   void slave_has(std::uint64_t slave, disk_level level) {
@@ -68,7 +70,7 @@ TEST_CASE_FIXTURE(full_disk_fixture, "full disk: what adds nothing goes on") {
 TEST_CASE("full disk: a patch that only removes a part of a row is a delete") {
   auto config = replica_fixture::self();
   config.format_at_founding = true;
-  auto master = full_disk_fixture{replica_fixture{0, config}};
+  auto master = full_disk_fixture{0, config};
   master.rule();
   for (const auto slave : {2U, 3U}) {
     const auto& log = master.core.state().log;
