@@ -157,6 +157,8 @@ function(troupe_executable NAME)
   target_link_libraries(${NAME} PRIVATE ${arg_DEPS} troupe_warnings)
   if(NOT CMAKE_CXX_FLAGS MATCHES "-fsanitize")
     target_link_libraries(${NAME} PRIVATE mimalloc) # Replaces malloc.
+  else()
+    target_link_libraries(${NAME} PRIVATE $<TARGET_NAME_IF_EXISTS:troupe_thread_sanitizer>)
   endif()
 endfunction()
 

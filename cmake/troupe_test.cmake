@@ -121,7 +121,8 @@ function(troupe_test)
   else()
     troupe_sources(${arg_NAME} 0 ${arg_SOURCES})
   endif()
-  target_link_libraries(${arg_NAME} PRIVATE troupe_test_main ${arg_DEPS} troupe_test_warnings)
+  target_link_libraries(${arg_NAME} PRIVATE troupe_test_main ${arg_DEPS} troupe_test_warnings
+    $<TARGET_NAME_IF_EXISTS:troupe_thread_sanitizer>)
   set_target_properties(${arg_NAME} PROPERTIES
     RUNTIME_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}/tests-bin")
 

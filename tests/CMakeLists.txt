@@ -7,6 +7,12 @@ set_source_files_properties(support/source_path.cpp PROPERTIES
 target_link_libraries(troupe_test_main
   PUBLIC doctest::doctest troupe::actors_remote PRIVATE troupe_warnings)
 
+# All programs get it, also those that are shipped.
+if(CMAKE_CXX_FLAGS MATCHES "-fsanitize=thread")
+  add_library(troupe_thread_sanitizer OBJECT support/thread_sanitizer.cpp)
+  target_link_libraries(troupe_thread_sanitizer PUBLIC CAF::core ${CMAKE_DL_LIBS})
+endif()
+
 # A folder's tests appear with the folder's first test.
 foreach(folder IN LISTS TROUPE_FOLDERS ITEMS simulation integration bench tidy)
   if(EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt")

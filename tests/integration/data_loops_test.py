@@ -8,6 +8,7 @@ from local_cluster import TIMEOUT, LocalClusterTest, environment, main
 from resp_client import Connection
 
 CLIENTS = 12  # With three nodes, two on each data loop of each node.
+PAIRS = 8  # Of keys; one for each client.
 COUNTERS = [f"counter{i}" for i in range(20)]  # Of all shards.
 
 
@@ -57,6 +58,29 @@ class DataLoopsTest(LocalClusterTest):
             used = processor_ticks(pid) - earlier
             self.assertGreater(used["troupe-loop"], 0, used)
             self.assertGreater(used["troupe-data"], 0, used)
+        self.succeeds(self.down())
+
+    def run_pipelines(self, number, address):
+        """Writes two keys together, and reads those of all clients in batches."""
+        own, newest = f"{{pair{number}}}", Counter()
+        reads = "".join(f"*3\r\n$4\r\nMGET\r\n$8\r\n{{pair{i}}}a\r\n$8\r\n{{pair{i}}}b\r\n"
+                        for i in range(PAIRS)).encode()
+        with Connection(address, TIMEOUT) as connection:
+            for value in range(1, 101):
+                connection.command("MSET", own + "a", value, own + "b", value)
+                newest[number] = value
+                connection.socket.sendall(reads * 5)
+                for i in [*range(PAIRS)] * 5:
+                    first, second = connection.read()
+                    self.assertEqual(first, second)
+                    self.assertGreaterEqual(int(first or 0), newest[i])
+                    newest[i] = int(first or 0)
+
+    def test_all_loops_read_rows_that_others_write(self):
+        self.first_up(1, env=environment(TROUPE_ENGINE_LOOPS="8"))
+        address = self.nodes()[0]["resp"]
+        with ThreadPoolExecutor(PAIRS) as pool:
+            list(pool.map(self.run_pipelines, range(PAIRS), [address] * PAIRS))
         self.succeeds(self.down())
 
     def check_one_data_loop(self, loops):
