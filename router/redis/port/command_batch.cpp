@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <array>
 #include <string_view>
-#include <utility>
-#include <variant>
 
 namespace troupe::router {
 
@@ -32,13 +30,14 @@ bool command_batch::add(request_arguments request, std::size_t bytes) {
   const auto* spec = look_up_command(request).spec;
   if (spec == nullptr || !spec->is_data())
     return false;
-  auto parsed = parse_data_command(*spec, request);
-  auto* command = std::get_if<data_command>(&parsed);
-  const auto home = command != nullptr ? common_slot(*command) : std::nullopt;
-  if (!home)
-    return false;
   auto& added = commands_.emplace_back();
-  added.what = std::move(*command);
+  const auto home = parse_data_command(*spec, request, added.what).empty()
+                      ? common_slot(added.what)
+                      : std::nullopt;
+  if (!home) {
+    commands_.pop_back();
+    return false;
+  }
   added.in = *home;
   added.request_bytes = bytes;
   return true;

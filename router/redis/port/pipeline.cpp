@@ -280,12 +280,12 @@ bool resp_pipeline::refuse(std::string_view refusal, output& out) {
 void resp_pipeline::parse_and_execute(
   const command_spec& spec, request_arguments request, const port_environment& in,
   output& out) {
-  auto parsed = parse_data_command(spec, request);
-  if (const auto* wrong = std::get_if<command_syntax_error>(&parsed)) {
-    refuse(error_reply(wrong->text), out);
+  auto command = parsed_command{};
+  if (const auto wrong = parse_data_command(spec, request, command.what);
+      !wrong.empty()) {
+    refuse(error_reply(wrong), out);
     return;
   }
-  auto command = parsed_command{std::get<data_command>(std::move(parsed))};
   const auto home = common_slot(command.what);
   if (!home) {
     if (!refuse(refusal_of(command.what, client_.who.rights), out))
