@@ -51,6 +51,22 @@ class Writer:
             if self.options.hashes:
                 client.command("HSET", "hash", phase, phase.upper())
                 self.replies["HGET", "hash", phase] = phase.upper()
+            if self.options.patches:
+                self.write_patches(client, phase)
+
+    def write_patches(self, client: Connection, phase: str) -> None:
+        """Changes parts of a string, of a small hash, and of one that outgrows its row."""
+        self.replies["STRLEN", "text"] = client.command("APPEND", "text", phase * 20)
+        self.replies["GETRANGE", "text", "-20", "-1"] = (phase * 20)[-20:]
+        for key, count in (("small", 5), ("grown", 100)):
+            for i in range(count):
+                client.command("HSET", key, f"{phase}:{i}", f"field {i}")
+            client.command("HDEL", key, f"{phase}:1")
+            self.replies["HMGET", key, f"{phase}:0", f"{phase}:1"] = ["field 0", None]
+            self.replies["HLEN", key] = client.command("HLEN", key)
+        for key in ("text", "small", "grown"):
+            client.command("PEXPIREAT", key, YEAR_2100_MS + len(phase))
+            self.replies["PEXPIRETIME", key] = YEAR_2100_MS + len(phase)
 
     def write_expiring(self, client: Connection, phase: str) -> None:
         session = f"session:{phase}"
@@ -99,6 +115,10 @@ def one_node(nodes: BareNodes, writer: Writer, options: argparse.Namespace) -> N
     nodes.wait_until_served(1)
     writer.write(nodes.resp(1), "first")
     writer.overwrite(nodes.resp(1), "{b}large", options.megabytes)
+    if options.patches:  # The first phase is then in the databases, and the second in the log.
+        nodes.stop(1)
+        nodes.start(options.program, 1, *options.flag)
+        nodes.wait_until_served(1)
     writer.write(nodes.resp(1), "second")
     for command in options.shell:
         succeed(options.program, "shell", "--connect", nodes.link(1), "-c", command)
@@ -107,7 +127,10 @@ def one_node(nodes: BareNodes, writer: Writer, options: argparse.Namespace) -> N
     if options.backup:
         succeed(options.program, "backup", "--connect", nodes.link(1),
                 "--to", nodes.folder / "backup")
-    nodes.stop(1)
+    if options.patches:
+        nodes.kill(1)
+    else:
+        nodes.stop(1)
     if options.refused_by:
         nodes.start(options.refused_by, 1)
         if nodes.processes[1].wait(60) == 0 or "version_mismatch" not in nodes.log(1):
@@ -187,6 +210,7 @@ def parse_options() -> argparse.Namespace:
     parser.add_argument("--three-killed", action="store_true", help="three nodes, during a sale")
     parser.add_argument("--messages", action="store_true", help="till_app: messages and timers")
     parser.add_argument("--hashes", action="store_true", help="the release has hashes")
+    parser.add_argument("--patches", action="store_true", help="of format level 3; kills the node")
     parser.add_argument("--backup", action="store_true", help="the release has backups")
     parser.add_argument("--refused-by", type=Path, help="a program that then refuses to start")
     parser.add_argument("--flag", action="append", default=[], help="for the nodes")

@@ -5,6 +5,7 @@ This runs a few thousand commands. For a longer run, or to repeat one:
     cd build && COMMANDS=100000 SEED=8841 python3 ../tests/integration/redis_comparison_test.py
 """
 
+import json
 import os
 import random
 import shutil
@@ -14,7 +15,7 @@ import time
 from collections import deque
 
 from local_cluster import (TIMEOUT, LocalClusterTest, environment, free_base_port, main,
-                           wait_until)
+                           troupe, wait_until)
 from resp_client import Connection, RespError
 
 COMMANDS = int(os.environ.get("COMMANDS", "6000"))
@@ -50,7 +51,8 @@ class Server(Connection):
 
 
 class Workload:
-    """Draws commands. Some hashes stay small and others get hundreds of fields."""
+    """Draws commands. Some hashes stay in one row. Others outgrow it, by their number of
+    fields or by a long value."""
 
     def __init__(self, seed):
         self.random = random.Random(seed)
@@ -64,6 +66,8 @@ class Workload:
 
     def value(self):
         draw = self.random
+        if draw.random() < 0.01:
+            return "y" * draw.randrange(3000, 5000)
         return draw.choice([str(draw.randrange(-100, 100)), f"{draw.uniform(-5, 5):.3f}", "",
                             "text", "x" * draw.randrange(200), str(2**63 - 1)])
 
@@ -176,6 +180,10 @@ class RedisComparison(LocalClusterTest):
         for x in self.servers:
             self.addCleanup(x.close)
 
+    def levels(self):
+        run = troupe("shell", "--connect", self.nodes()[0]["link"], "--json", "-c", "shards")
+        return {x["format"] for x in json.loads(self.succeeds(run).stdout)}
+
     def ask(self, *words):
         return [x.command(*words) for x in self.servers]
 
@@ -216,7 +224,8 @@ class RedisComparison(LocalClusterTest):
 
     def test_random_commands_get_the_same_replies(self):
         print(f"SEED={SEED} COMMANDS={COMMANDS}", file=sys.stderr)
-        self.first_up(1, env=FEW_ROWS_IN_MEMORY)
+        self.first_up(1, env=dict(FEW_ROWS_IN_MEMORY, TROUPE_STORAGE_FORMAT_AT_FOUNDING="false"))
+        self.assertEqual(self.levels(), {1})
         redis = self.start_redis()
         self.connect(redis)
         draw = Workload(SEED)
@@ -228,10 +237,13 @@ class RedisComparison(LocalClusterTest):
             if i % 10 == 0:
                 self.ask("PEXPIRE", draw.key(), 1)
                 time.sleep(0.01)
-            if i == batches // 2:  # The node goes on with what it has on disk.
+            # The node goes on with what it has on disk: first with the hashes of format level 1,
+            # and then with small hashes and patches.
+            if i in (batches // 4, 3 * batches // 4):
                 self.compare_all()
                 self.succeeds(self.down())
-                self.succeeds(self.up(env=FEW_ROWS_IN_MEMORY))
+                self.succeeds(self.up(env=dict(FEW_ROWS_IN_MEMORY, TROUPE_STORAGE_FORMAT_AFTER="0 s")))
+                wait_until(lambda: min(self.levels()) >= 3, "format level 3")
                 self.connect(redis)
                 self.compare_all()
         self.compare_all()

@@ -11,10 +11,49 @@ import time
 
 from local_cluster import (TIMEOUT, TROUPE, LocalClusterTest, environment, main, troupe,
                            wait_until)
-from sharded_load import Load
+from resp_client import Connection
+from sharded_load import Load, Writer, tag_in
 
 EARLIER = os.path.realpath(os.environ.get("EARLIER_TROUPE", ""))
 CURRENT = os.path.realpath(TROUPE)
+NEWEST_LEVEL = 3
+NO_WAIT = environment(TROUPE_STORAGE_FORMAT_AFTER="0 s")
+YEAR_2100_MS = 4_102_444_800_000
+
+
+class HashWriter(Writer):
+    """Lets one hash after another outgrow its row, and renews it after each field."""
+
+    FIELDS = 150
+
+    def __init__(self, shard, addresses, first):
+        super().__init__(shard["shard"], tag_in(shard["slots"], f"h{first}"),
+                         addresses[first:] + addresses[:first])
+        self.hashes = {}
+        self.expiries = {}
+        self.number = 0
+
+    def write_on(self, connection, _):
+        """Repeats both commands after a broken connection, which changes nothing."""
+        while not self.stopping.is_set():
+            key, field = (str(x) for x in divmod(self.number, self.FIELDS))
+            key, value = f"{{{self.tag}}}:hash:{key}", f"value {self.number}"
+            connection.command("HSET", key, field, value)
+            self.hashes.setdefault(key, {})[field] = value
+            connection.command("PEXPIREAT", key, YEAR_2100_MS + self.number)
+            self.expiries[key] = YEAR_2100_MS + self.number
+            self.times.append(time.monotonic())
+            self.number += 1
+
+    def differences(self, address):
+        result = []
+        with Connection(address) as connection:
+            for key, fields in self.hashes.items():
+                found = connection.command("HGETALL", key)
+                if (dict(zip(found[::2], found[1::2])) != fields
+                        or connection.command("PEXPIRETIME", key) != self.expiries[key]):
+                    result.append(key)
+        return result
 
 
 class UpgradeTest(LocalClusterTest):
@@ -25,8 +64,12 @@ class UpgradeTest(LocalClusterTest):
     def programs(self):
         return [os.readlink(f"/proc/{pid}/exe") for pid in self.pids()]
 
-    def roll(self, *arguments):
-        self.succeeds(self.up("--rolling", "--program", CURRENT, "--watch", "2 s", *arguments))
+    def roll(self, *arguments, program=CURRENT):
+        self.succeeds(
+            self.up("--rolling", "--program", program, "--watch", "2 s", *arguments, env=NO_WAIT))
+
+    def levels(self):
+        return {x["format"] for x in self.ask("shards")}
 
     def holders(self):
         """The names of all nodes with replicas; None while a replica moves."""
@@ -43,18 +86,33 @@ class UpgradeTest(LocalClusterTest):
         self.succeeds(subprocess.run(
             [EARLIER, "up", "--dir", self.directory, "--nodes", "3", "--base-port",
              str(self.base)],
-            capture_output=True, text=True, timeout=TIMEOUT, check=False, env=environment()))
+            capture_output=True, text=True, timeout=TIMEOUT, check=False, env=NO_WAIT))
         self.assertEqual(self.programs(), [EARLIER] * 3)
         shards = [x for x in self.ask("shards") if x["slots"]]
-        with Load(shards, [node["resp"] for node in self.nodes()]) as load:
+        addresses = [node["resp"] for node in self.nodes()]
+        load = Load(shards, addresses)
+        # Through each node, so that ports and masters of both versions meet.
+        hash_writers = [HashWriter(x, addresses, first) for x in shards for first in range(3)]
+        load.writers += hash_writers
+        with load:
             self.each_writer_continues(load)
             for count in (1, 2):
                 self.roll("--only", f"n{count}")
                 self.assertEqual(self.programs(), [CURRENT] * count + [EARLIER] * (3 - count))
                 self.each_writer_continues(load)
+
+            # While one replica is of the earlier version, that version reads what is written.
+            self.roll("--only", "n1", program=EARLIER)
+            self.assertEqual(self.programs(), [EARLIER, CURRENT, EARLIER])
+            self.each_writer_continues(load)
+            self.assertEqual([x for x in self.ask("shard digest") if not x["equal"]], [])
+
             self.roll()
             self.assertEqual(self.programs(), [CURRENT] * 3)
-            self.each_writer_continues(load)
+            wait_until(lambda: self.levels() == {NEWEST_LEVEL}, "the newest format level")
+            counts = [len(x.hashes) for x in hash_writers]
+            wait_until(lambda: all(len(x.hashes) > n + 1 for x, n in zip(hash_writers, counts)),
+                       "each writer has let a small hash grow")
 
             # The members of shards that the earlier version has created can change.
             self.succeeds(self.up("--nodes", 4))
@@ -63,6 +121,8 @@ class UpgradeTest(LocalClusterTest):
             self.each_writer_continues(load)
         print(f"{load.count()} writes were acknowledged", flush=True)
         self.assertEqual([x.refusals for x in load.writers if x.refusals], [])
+        self.assertEqual([key for x in hash_writers
+                          for key in x.differences(self.nodes()[3]["resp"])], [])
         self.assertEqual(load.lost(self.nodes()[3]["resp"]), [])
         self.assertEqual([x for x in self.ask("shard digest") if not x["equal"]], [])
 
