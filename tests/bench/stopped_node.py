@@ -16,7 +16,7 @@ def seconds_until(cluster: Cluster, state: str) -> float:
     began = time.monotonic()
     for node in 1, 2:
         while not any(x["name"] == "n3" and x["state"] == state
-                      for x in cluster.shell(node, "members")["members"]):
+                      for x in cluster.shell(node, "members")):
             if time.monotonic() > began + PATIENCE:
                 fail(f"n3 is not {state} for n{node} after {PATIENCE} s")
             time.sleep(0.02)
