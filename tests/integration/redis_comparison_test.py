@@ -242,7 +242,8 @@ class RedisComparison(LocalClusterTest):
             if i in (batches // 4, 3 * batches // 4):
                 self.compare_all()
                 self.succeeds(self.down())
-                self.succeeds(self.up(env=dict(FEW_ROWS_IN_MEMORY, TROUPE_STORAGE_FORMAT_AFTER="0 s")))
+                self.succeeds(
+                    self.up(env=dict(FEW_ROWS_IN_MEMORY, TROUPE_STORAGE_FORMAT_AFTER="0 s")))
                 wait_until(lambda: min(self.levels()) >= 3, "format level 3")
                 self.connect(redis)
                 self.compare_all()
