@@ -57,6 +57,7 @@ troupe_script_test(idle_nodes_test ALONE 30 FOLDERS apps/node actors/engine clus
 troupe_script_test(shell_test 1 85 FOLDERS apps/shell apps/base cluster registry
   NEEDS counter_app)
 troupe_script_test(keys_test 2 20 FOLDERS router/access cluster/keys)
+troupe_script_test(log_io_test 1 5 FOLDERS storage/log storage/shards actors/os)
 troupe_script_test(joining_test 1 8 FOLDERS cluster/link cluster/founding)
 troupe_script_test(access_test 1 12 FOLDERS router/access actors/access cluster/keys
   NEEDS counter_app)
