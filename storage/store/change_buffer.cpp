@@ -42,10 +42,7 @@ namespace {
 
 constexpr auto family_key_bytes = row_key_prefix_bytes + family_id_bytes;
 
-// Its seed differs between processes, so clients cannot choose keys that collide.
-std::size_t hash_of_key(std::string_view key) {
-  return absl::Hash<std::string_view>{}(key);
-}
+constexpr auto cache_line_bytes = std::size_t{64};
 
 std::uint32_t first_bytes_of(std::string_view key) {
   auto result = std::uint32_t{0};
@@ -60,6 +57,10 @@ constexpr auto in_key_order
     };
 
 } // namespace
+
+// The seed differs between processes, so clients cannot choose keys that collide.
+hashed_key::hashed_key(std::string_view key)
+    : text{key}, hash{absl::Hash<std::string_view>{}(key)} {}
 
 bool is_family_key(std::string_view key) {
   if (key.size() != family_key_bytes)
@@ -107,21 +108,39 @@ std::size_t change_buffer::bytes() const {
 
 // -- the hash table
 
-const change_buffer::entry* change_buffer::entry_of(std::string_view key) const {
-  const auto hash = hash_of_key(key);
+const change_buffer::entry* change_buffer::entry_of(const hashed_key& key) const {
   const auto& buckets = *table_.load(std::memory_order_acquire);
-  for (auto i = hash;; ++i) {
+  for (auto i = key.hash;; ++i) {
     const auto& x = buckets[i & (buckets.size() - 1)];
     const auto* found = x.what.load(std::memory_order_acquire);
-    if (found == nullptr || (x.hash == hash && found->key_ == key))
+    if (found == nullptr || (x.hash == key.hash && found->key_ == key.text))
       return found;
   }
 }
 
-change_buffer::entry& change_buffer::enter(std::string_view key) {
+void change_buffer::prefetch(std::span<const hashed_key> keys) const {
+  const auto& buckets = *tables_.back();
+  const auto mask = buckets.size() - 1;
+  for (const auto& key : keys)
+    __builtin_prefetch(&buckets[key.hash & mask]);
+  for (const auto& key : keys)
+    for (auto i = key.hash;; ++i) {
+      const auto* found = buckets[i & mask].what.load(std::memory_order_relaxed);
+      if (found == nullptr)
+        break;
+      if (buckets[i & mask].hash == key.hash) {
+        __builtin_prefetch(found);
+        __builtin_prefetch(
+          reinterpret_cast<const char*>(found + 1) + key.text.size() - 1);
+        break;
+      }
+    }
+}
+
+change_buffer::entry& change_buffer::enter(const hashed_key& wanted) {
   if (4 * entry_count_ >= 3 * tables_.back()->size())
     grow();
-  const auto hash = hash_of_key(key);
+  const auto& [key, hash] = wanted;
   auto& buckets = *tables_.back();
   for (auto i = hash;; ++i) {
     auto& x = buckets[i & (buckets.size() - 1)];
@@ -177,7 +196,7 @@ change_buffer::version& change_buffer::next_version(entry& of, std::size_t bytes
 }
 
 void change_buffer::put(
-  std::string_view key, std::string_view header, std::string_view bytes,
+  const hashed_key& key, std::string_view header, std::string_view bytes,
   std::uint64_t expire_at_ms) {
   auto& changed = enter(key);
   auto& made = next_version(changed, header.size() + bytes.size());
@@ -188,9 +207,9 @@ void change_buffer::put(
     add_expiry({expire_at_ms, &changed});
 }
 
-void change_buffer::remove(std::string_view key) {
+void change_buffer::remove(const hashed_key& key) {
   next_version(enter(key), 0).is_deleted = true;
-  if (is_family_key(key))
+  if (is_family_key(key.text))
     ends_families_.store(true, std::memory_order_relaxed);
 }
 
@@ -303,6 +322,18 @@ std::size_t change_buffer::lower_bound(const sorted_entries& all, std::string_vi
         return x.prefix != prefix ? x.prefix < prefix : x.what->key() < key;
       });
   return static_cast<std::size_t>(found - all.begin());
+}
+
+void change_buffer::prefetch_ahead(const sorted_entries& all, std::size_t index) {
+  constexpr auto distance = std::size_t{8};
+  if (index + 2 * distance >= all.size())
+    return;
+  __builtin_prefetch(all[index + 2 * distance].what);
+  const auto& soon = *all[index + distance].what;
+  const auto* value = reinterpret_cast<const char*>(soon.newest_.load());
+  __builtin_prefetch(&soon.key_.back());
+  __builtin_prefetch(value);
+  __builtin_prefetch(value + cache_line_bytes);
 }
 
 std::vector<slot_range> change_buffer::dropped_slots() const {

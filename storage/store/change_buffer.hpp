@@ -18,6 +18,8 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <span>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -38,6 +40,16 @@ struct buffered_value {
 
 /// Whether deleting this key deletes a family (`storage/model/families.hpp`).
 [[nodiscard]] bool is_family_key(std::string_view key);
+
+/// A key with its hash, so that a prefetch and the change after it compute that once.
+struct hashed_key {
+  hashed_key() = default;
+  hashed_key(std::string_view key);
+  hashed_key(const std::string& key) : hashed_key{std::string_view{key}} {}
+
+  std::string_view text;
+  std::size_t hash = 0;
+};
 
 class change_buffer {
   struct version;
@@ -75,12 +87,15 @@ public:
 
   // -- for the writer
 
+  /// Loads the entries of keys into the processor's cache, all at the same time.
+  void prefetch(std::span<const hashed_key> keys) const;
+
   /// Sets the value to `header` followed by `bytes`. `expire_at_ms` is 0, or the time at which
   /// `take_expiry` returns the key.
   void put(
-    std::string_view key, std::string_view header, std::string_view bytes,
+    const hashed_key& key, std::string_view header, std::string_view bytes,
     std::uint64_t expire_at_ms = 0);
-  void remove(std::string_view key);
+  void remove(const hashed_key& key);
   void drop(const slot_range& slots);
 
   /// Shows all changes to readers at once.
@@ -116,6 +131,9 @@ public:
   [[nodiscard]] static std::size_t
   lower_bound(const sorted_entries& all, std::string_view key);
 
+  /// For a caller who reads all values in order, and is at `index`.
+  static void prefetch_ahead(const sorted_entries& all, std::size_t index);
+
   [[nodiscard]] std::vector<slot_range> dropped_slots() const;
 
 private:
@@ -141,8 +159,8 @@ private:
     std::size_t bytes_ = 0;
   };
 
-  [[nodiscard]] const entry* entry_of(std::string_view key) const;
-  [[nodiscard]] entry& enter(std::string_view key);
+  [[nodiscard]] const entry* entry_of(const hashed_key& key) const;
+  [[nodiscard]] entry& enter(const hashed_key& key);
   void grow();
   [[nodiscard]] version& next_version(entry& of, std::size_t bytes);
   [[nodiscard]] static const version* version_of(const entry* x, change_number as_of);

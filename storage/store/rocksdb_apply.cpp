@@ -21,6 +21,7 @@ error rocksdb_store::apply(const apply_batch& batch) {
   return unless_unreadable([&] {
     for (const auto& x : batch.records)
       take(*x);
+    take_group();
     take(batch.dedup);
     put_own(own_key(own_row::applied), encode_applied({applied_, epochs_.size()}));
     publish();
@@ -36,6 +37,7 @@ void rocksdb_store::take(const record& x) {
     put_own(own_key(own_row::epochs), encode_epochs(epochs_));
   }
   if (!x.is_write()) {
+    take_group();
     if (const auto* config = x.get_if<shard_config>()) {
       config_ = *config;
       put_own(own_key(own_row::config), encode_config(config_));
@@ -45,36 +47,47 @@ void rocksdb_store::take(const record& x) {
     if (const auto* dropped = dropped_by(x))
       open_->drop(*dropped);
   }
-  for_each_change(x, [this](slot in, const effect_view& change) { take(in, change); });
+  for_each_change(x, [this](slot in, const effect_view& change) {
+    const auto i = group_.count++;
+    write_row_key({in, change.space}, change.key, group_.texts.at(i));
+    group_.keys.at(i) = group_.texts.at(i);
+    group_.changes.at(i) = change;
+    if (group_.count == change_group::count_max)
+      take_group();
+  });
 }
 
-void rocksdb_store::take(slot in, const effect_view& x) {
-  write_row_key({in, x.space}, x.key, key_);
+void rocksdb_store::take_group() {
+  const auto keys = std::span{group_.keys}.first(std::exchange(group_.count, 0));
+  open_->prefetch(keys);
+  for (std::size_t i = 0; i < keys.size(); ++i)
+    take(keys[i], group_.changes.at(i));
+}
+
+void rocksdb_store::take(const hashed_key& key, const effect_view& x) {
   if (!x.has_value) {
-    open_->remove(key_);
+    open_->remove(key);
     return;
   }
   const auto header = row_header(x.type, x.version, x.expire_at_ms);
   const auto start = std::string_view{header.data(), header.size()};
   if (x.patch)
-    open_->put(key_, start, patched(x).bytes, x.expire_at_ms);
+    open_->put(key, start, patched(key.text, x).bytes, x.expire_at_ms);
   else
-    open_->put(key_, start, x.bytes, x.expire_at_ms);
+    open_->put(key, start, x.bytes, x.expire_at_ms);
   if (x.expire_at_ms != 0)
     expiries_.buffered(x.expire_at_ms);
 }
 
-/// Returns the row `key_` with the patch applied.
-row rocksdb_store::patched(const effect_view& x) const {
+row rocksdb_store::patched(std::string_view key, const effect_view& x) const {
   auto rows = published_rows();
   rows.buffers[0].as_of = all_changes;
-  auto old = rows.get_row(key_, rocksdb::kReadAllTier).value;
+  auto old = rows.get_row(key);
   if (!old || !apply_patch(x, *old))
     rows.give_up(fail(
-      ec::corrupt,
-      fmt::format(
-        "record {} changes a row that the store does not have in that version",
-        applied_.seq.value())));
+      ec::corrupt, fmt::format(
+                     "a patch of version {} of a row does not fit the stored row",
+                     x.patch->base_version)));
   return std::move(*old);
 }
 

@@ -47,8 +47,10 @@ public:
         row_prefix(x.first),
         row_prefix(slot{static_cast<std::uint16_t>(x.last.value() + 1)}));
     const auto entries = changes_->in_order();
-    for (const auto& x : *entries)
-      add(*x.what);
+    for (std::size_t i = 0; i < entries->size(); ++i) {
+      change_buffer::prefetch_ahead(*entries, i);
+      add(*(*entries)[i].what);
+    }
     remove_members_before(own_key(own_row::epochs));
     find_outdated_expiries();
     write_expiries();

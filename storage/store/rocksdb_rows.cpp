@@ -70,9 +70,13 @@ buffered_value rocksdb_rows::find_buffered(std::string_view key) const {
   return {};
 }
 
-memory_read rocksdb_rows::get_row(std::string_view key, rocksdb::ReadTier tier) const {
+std::optional<row> rocksdb_rows::get_row(std::string_view key) const {
   if (const auto found = find_buffered(key); found.is_known)
-    return found.bytes ? memory_read{false, row_of(*found.bytes)} : memory_read{};
+    return found.bytes ? std::optional{row_of(*found.bytes)} : std::nullopt;
+  return get_stored(key, rocksdb::kReadAllTier).value;
+}
+
+memory_read rocksdb_rows::get_stored(std::string_view key, rocksdb::ReadTier tier) const {
   auto how = rocksdb::ReadOptions{};
   how.snapshot = snapshot;
   how.read_tier = tier;
@@ -210,7 +214,7 @@ rocksdb_snapshot::rocksdb_snapshot(rocksdb_rows rows)
 }
 
 std::optional<row> rocksdb_snapshot::get(slot_space in, std::string_view key) const {
-  return rows_.get_row(row_key(in, key), rocksdb::kReadAllTier).value;
+  return rows_.get_row(row_key(in, key));
 }
 
 void rocksdb_snapshot::scan(

@@ -42,8 +42,11 @@ struct rocksdb_rows {
   /// Asks only the buffers.
   [[nodiscard]] buffered_value find_buffered(std::string_view key) const;
 
-  /// With `rocksdb::kBlockCacheTier`, the result may be cold.
-  [[nodiscard]] memory_read get_row(std::string_view key, rocksdb::ReadTier tier) const;
+  [[nodiscard]] std::optional<row> get_row(std::string_view key) const;
+
+  /// Asks only the files. With `rocksdb::kBlockCacheTier`, the result may be cold.
+  [[nodiscard]] memory_read
+  get_stored(std::string_view key, rocksdb::ReadTier tier) const;
 
   /// Receives the index of a key, and its value if it has one. Returns whether to continue.
   using value_visitor = std::function<bool(std::size_t, std::optional<std::string_view>)>;

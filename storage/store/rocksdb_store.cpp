@@ -58,11 +58,19 @@ std::unique_ptr<rocksdb_snapshot> rocksdb_store::make_snapshot() const {
 }
 
 std::optional<row> rocksdb_store::get(slot_space in, std::string_view key) const {
-  return present_rows().get_row(row_key(in, key), rocksdb::kReadAllTier).value;
+  return present_rows().get_row(row_key(in, key));
 }
 
 memory_read rocksdb_store::try_get(slot_space in, std::string_view key) const {
-  return present_rows().get_row(row_key(in, key), rocksdb::kBlockCacheTier);
+  const auto rows = present_rows();
+  const auto stored_key = row_key(in, key);
+  if (const auto found = rows.find_buffered(stored_key); found.is_known)
+    return found.bytes ? memory_read{false, rows.row_of(*found.bytes)} : memory_read{};
+  if (!odds_.is_worth_a_look())
+    return {.is_cold = true};
+  auto result = rows.get_stored(stored_key, rocksdb::kBlockCacheTier);
+  odds_.looked(result.is_cold);
+  return result;
 }
 
 std::vector<std::optional<row>>

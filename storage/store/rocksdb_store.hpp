@@ -14,11 +14,13 @@
 #include "storage/model/store.hpp"
 #include "storage/model/store_rows.hpp"
 #include "storage/store/buffer_budget.hpp"
+#include "storage/store/cache_odds.hpp"
 #include "storage/store/change_buffer.hpp"
 #include "storage/store/rocksdb_expiry.hpp"
 #include "storage/store/rocksdb_failure.hpp"
 #include "storage/store/rocksdb_rows.hpp"
 
+#include <array>
 #include <atomic>
 #include <cstdint>
 #include <functional>
@@ -64,6 +66,15 @@ public:
   [[nodiscard]] error check_file(const store_file& x) const override;
 
 private:
+  /// Changes whose rows are prefetched together.
+  struct change_group {
+    static constexpr std::size_t count_max = 16;
+    std::array<std::string, count_max> texts;
+    std::array<hashed_key, count_max> keys; // Of `texts`.
+    std::array<effect_view, count_max> changes;
+    std::size_t count = 0;
+  };
+
   rocksdb_store(
     std::string directory, std::unique_ptr<rocksdb::DB> rows,
     std::shared_ptr<rocksdb_failure> failure, std::shared_ptr<buffer_budget> budget);
@@ -81,9 +92,10 @@ private:
 
   // All of these need `change_mutex_`.
   void take(const record& x);
-  void take(slot in, const effect_view& x);
+  void take_group();
+  void take(const hashed_key& key, const effect_view& x);
   void take(const dedup_changes& x);
-  [[nodiscard]] row patched(const effect_view& x) const;
+  [[nodiscard]] row patched(std::string_view key, const effect_view& x) const;
   void put_own(const std::string& key, const std::string& value);
   void publish();
 
@@ -107,13 +119,14 @@ private:
   slot_book slots_;
   std::vector<epoch_start> epochs_;
   expiry_search expiries_;
-  std::string key_; // Of the row that is being changed.
+  change_group group_;
   std::size_t flushing_bytes_ = 0;
 
   mutable std::mutex buffers_mutex_; // Replacing a buffer needs `change_mutex_`, too.
   std::shared_ptr<change_buffer> open_ = std::make_shared<change_buffer>();
   std::shared_ptr<change_buffer> flushing_; // May be null.
 
+  mutable cache_odds odds_;
   std::atomic<std::size_t> open_bytes_ = 0;
   std::atomic<std::uint64_t> deleted_bytes_ = 0; // Since the last compaction began.
   mutable std::atomic<bool> has_looked_for_garbage_ = false;

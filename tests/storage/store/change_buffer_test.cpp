@@ -43,14 +43,14 @@ TEST_CASE("change_buffer: a key that a batch changes many times takes its memory
 TEST_CASE("change_buffer: keys are sorted again only when there are new ones") {
   auto buffer = change_buffer{};
   for (const auto* key : {"d", "b"})
-    buffer.put(key, {}, "1");
+    buffer.put(std::string{key}, {}, "1");
   buffer.publish();
   const auto first = buffer.in_order();
-  buffer.put("b", {}, "2");
+  buffer.put(std::string{"b"}, {}, "2");
   buffer.publish();
   CHECK(buffer.in_order() == first);
   for (const auto* key : {"e", "c", "a"})
-    buffer.put(key, {}, "3");
+    buffer.put(std::string{key}, {}, "3");
   buffer.publish();
   auto keys = std::string{};
   const auto second = buffer.in_order();

@@ -128,4 +128,23 @@ TEST_CASE_FIXTURE(filled_store, "rocksdb_store: a read of a large file loads lit
   CHECK(rocksdb::get_perf_context()->block_read_byte / read_count < 16'000);
 }
 
+TEST_CASE_FIXTURE(
+  filled_store, "rocksdb_store: a cache that has few of the rows is seldom asked") {
+  write_each(2'000, [&](const auto& key) { return put(key, noise(200)); });
+  crash();
+  const auto cold_count = [&](const std::string& key) {
+    auto result = 0;
+    for (auto i = 0; i < 1'000; ++i)
+      result += rows().try_get(here, key).is_cold ? 1 : 0;
+    return result;
+  };
+  CHECK(cold_count("7") == 1'000);
+  write(here, {put("buffered", "1")});
+  CHECK(cold_count("buffered") == 0);
+  REQUIRE(rows().get(here, "7"));
+  const auto until_it_notices = cold_count("7");
+  CHECK(until_it_notices > 0);
+  CHECK(until_it_notices < 100);
+}
+
 } // namespace troupe::test
