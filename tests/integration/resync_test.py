@@ -91,6 +91,31 @@ class ResyncTest(LocalClusterTest):
             self.assertTrue(shard["equal"], shard)
             self.assertEqual(len(shard["replicas"]), 3, shard)
 
+    def store_bytes(self, node):
+        """The disk space of the table files of a node's data shard."""
+        folder = Path(node["data_dir"], "shards")
+        while True:
+            with contextlib.suppress(FileNotFoundError):  # A file was removed meanwhile.
+                return sum(x.stat().st_size for x in folder.glob("shard-1-*/db-*/*.sst"))
+
+    def test_shard_compact_frees_the_space_of_deleted_keys_on_all_nodes(self):
+        nodes, count = self.nodes(), 1_000
+        with Connection(nodes[0]["resp"], timeout=60) as connection:
+            for i in range(count // 10):
+                connection.command("SET", f"k{i}", os.urandom(10 * VALUE).hex())
+            self.check_digests()  # All replicas have applied the rows.
+            self.ask("shard compact")  # It begins with a flush.
+            wait_until(lambda: all(self.store_bytes(x) > count * VALUE for x in nodes),
+                       "the rows are in files")
+            for i in range(count // 10):
+                connection.command("DEL", f"k{i}")
+        self.check_digests()  # All replicas have applied the deletions.
+        self.assertEqual([x["shards"] for x in self.ask("shard compact 1")], [[1]] * 3)
+        self.assertEqual(self.ask("shard compact 7"), [])
+        wait_until(lambda: all(self.store_bytes(x) < count * VALUE / 10 for x in nodes),
+                   "the files are small")
+        self.check_digests()
+
     def test_a_node_that_was_away_for_too_long_gets_copies(self):
         first, other, away = self.nodes()
         self.end(away["pid"])
