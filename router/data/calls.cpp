@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <span>
 #include <utility>
 
 namespace troupe::router {
@@ -23,6 +24,16 @@ constexpr auto attempt_bits = 16U;
 // Reads get this many times the patience of writes. A large reply may wait for room in
 // the link, and asking again would read and send it twice.
 constexpr auto read_patience = 3;
+
+constexpr auto requests_at_first = std::size_t{16};
+
+template <class T>
+void prefetch_object(const T& x) {
+  constexpr auto line_bytes = std::size_t{64};
+  const auto bytes = std::as_bytes(std::span{&x, 1});
+  for (std::size_t i = 0; i < bytes.size(); i += line_bytes)
+    __builtin_prefetch(&bytes[i]);
+}
 
 } // namespace
 
@@ -136,12 +147,13 @@ void data_calls::send(pending& x, const node_id& to, time_point now, output& out
   auto group = std::ranges::find_if(out.dispatches, [&](const dispatch& each) {
     return each.shard == *x.shard && each.node == to;
   });
-  if (group == out.dispatches.end()) {
-    constexpr auto usual_count = std::size_t{8};
+  if (group == out.dispatches.end())
     group = out.dispatches.insert(group, dispatch{*x.shard, to, {}});
-    group->requests.reserve(usual_count);
-  }
-  group->requests.push_back(x.request);
+  auto& requests = group->requests;
+  if (
+    requests.size() == requests.capacity()) // Requests are large, so moving them is slow.
+    requests.reserve(std::max(requests_at_first, 4 * requests.size()));
+  requests.push_back(x.request);
 }
 
 void data_calls::hold(pending& x) {
@@ -183,6 +195,10 @@ void data_calls::release(shard_state& shard, time_point now, output& out) {
 
 void data_calls::answered(
   std::vector<storage::data_answer> answers, time_point now, output& out) {
+  // The calls have left the cache while they waited. Their loads overlap here.
+  for (const auto& each : answers)
+    if (const auto* call = calls_.find(each.id >> attempt_bits))
+      prefetch_object(*call);
   for (auto& each : answers)
     if (auto* call = calls_.find(each.id >> attempt_bits))
       take(*call, each, now, out);

@@ -16,32 +16,33 @@ std::size_t pending_requests::client_hash::operator()(const client_id& x) const 
 }
 
 void pending_requests::add(const request_id& request, lsn seq) {
-  auto& all = clients_[request.client];
+  auto& [highest, all] = clients_[request.client];
   if (all.empty()) {
     constexpr auto usual_count = std::size_t{16};
     all.reserve(usual_count);
   }
-  if (all.empty() || all.back().number < request.number)
+  if (highest < request.number)
     all.push_back({request.number, seq});
   else
     all.insert(
       std::ranges::lower_bound(all, request.number, {}, &entry::number),
       {request.number, seq});
+  highest = std::max(highest, request.number);
 }
 
 lsn pending_requests::find(const request_id& request) const {
   const auto client = clients_.find(request.client);
-  if (client == clients_.end() || client->second.back().number < request.number)
+  if (client == clients_.end() || client->second.highest < request.number)
     return lsn{0};
-  const auto found
-    = std::ranges::lower_bound(client->second, request.number, {}, &entry::number);
-  return found->number == request.number ? found->seq : lsn{0};
+  const auto& all = client->second.entries;
+  const auto found = std::ranges::lower_bound(all, request.number, {}, &entry::number);
+  return found != all.end() && found->number == request.number ? found->seq : lsn{0};
 }
 
 void pending_requests::stored(lsn last) {
   for (auto i = clients_.begin(); i != clients_.end();) {
-    std::erase_if(i.value(), [last](const entry& x) { return x.seq <= last; });
-    i = i->second.empty() ? clients_.erase(i) : std::next(i);
+    std::erase_if(i.value().entries, [last](const entry& x) { return x.seq <= last; });
+    i = i->second.entries.empty() ? clients_.erase(i) : std::next(i);
   }
   // This loop visits all buckets, also those that a burst of clients has left.
   constexpr auto buckets_kept = std::size_t{1'024};

@@ -34,12 +34,17 @@ private:
     lsn seq;
   };
 
+  struct of_client {
+    std::uint64_t highest
+      = 0; // No entry has a higher number. Spares `find` a cache miss.
+    std::vector<entry> entries; // Ascending by number; not empty.
+  };
+
   struct client_hash {
     std::size_t operator()(const client_id& x) const;
   };
 
-  // The entries ascend by number, and no vector is empty.
-  tsl::robin_map<client_id, std::vector<entry>, client_hash> clients_;
+  tsl::robin_map<client_id, of_client, client_hash> clients_;
 };
 
 } // namespace troupe::storage

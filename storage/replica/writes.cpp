@@ -22,6 +22,10 @@ namespace {
 
 /// Whether the majority or the store is too far behind for the log to grow.
 bool is_full(const replica_state& s) {
+  const auto smaller_limit
+    = std::min(s.self.uncommitted_bytes_max, s.self.unapplied_bytes_max);
+  if (s.log.load_after(s.applied) <= smaller_limit)
+    return false; // The usual case, with one look at the log.
   return s.log.load_after(s.commit) > s.self.uncommitted_bytes_max
          || unapplied_bytes(s) > s.self.unapplied_bytes_max;
 }
