@@ -15,14 +15,16 @@ namespace {
 struct release_load {
   static constexpr auto seats_count = std::size_t{3};
 
-  /// Makes `count` calls, 12 at a time, on a node that is not the master of the first shard.
+  /// Makes `count` calls on a node that is not the master of the first shard: 12 at a time,
+  /// and the last one of each seat alone, so that all replies before it are dropped.
   void run(std::size_t count) {
     auto& nodes = cluster.nodes;
     auto from = std::size_t{0};
     while (is_first_master(nodes.at(from)))
       ++from;
     for (const auto end = begun + count; begun < end; ++begun) {
-      REQUIRE(nodes.run_until(2min, [&] { return begun - ended < 12; }));
+      const auto at_once = end - begun > seats_count ? 12U : 1U;
+      REQUIRE(nodes.run_until(2min, [&] { return begun - ended < at_once; }));
       call(nodes.at(from), seat_name(begun % seats_count));
     }
     REQUIRE(nodes.run_until(2min, [&] { return ended == begun; }));
@@ -76,8 +78,8 @@ TEST_CASE("replies: calls without a key count once, and leave one row for each e
   for (std::size_t i = 0; i < release_load::seats_count; ++i)
     parts_count += static_cast<std::size_t>(cluster.look(seat_name(i)).parts_size());
   CHECK(parts_count == load.begun);
-  // The states, the recent replies, and the long ones of the last calls of each caller.
-  CHECK(cluster.rows_in(storage::space::app, "e").size() < 50);
+  // The states, the recent replies, and the last reply to each of at most seven callers.
+  CHECK(cluster.rows_in(storage::space::app, "e").size() <= 9 * release_load::seats_count);
   nodes.run_for(70s);
   CHECK(cluster.rows_in(storage::space::app, "e").size() == release_load::seats_count);
 }
