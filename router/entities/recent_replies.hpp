@@ -23,6 +23,8 @@
 #include <string_view>
 #include <vector>
 
+#include <boost/container/small_vector.hpp>
+
 namespace troupe::router {
 
 /// When a write is made, and its limits.
@@ -99,14 +101,15 @@ private:
     caller_id id;
     std::uint64_t answered_below = 0;
     expiry until{};
-    std::vector<reply_entry> replies{}; // Ascending.
+    boost::container::small_vector<reply_entry, 1> replies{}; // Ascending.
   };
 
   static constexpr auto head_bytes = std::size_t{13};
 
   [[nodiscard]] caller_entry* enter(const caller_id& id, const reply_terms& terms);
 
-  std::vector<caller_entry> callers_;
+  // Most entities have one caller with one reply, which then costs no further cache misses.
+  boost::container::small_vector<caller_entry, 1> callers_;
   std::optional<expiry> unlisted_repeats_; // Of rows that `callers_` had no room for.
   std::size_t bytes_ = head_bytes;
 };

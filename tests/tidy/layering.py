@@ -43,6 +43,7 @@ LIBRARIES = [
     Rule("Boost.Container", r"boost/container/", (),  # Small vectors, on the path of each write.
          ("router/redis/commands/data_command.hpp", "router/redis/port/pipeline.hpp",
           "router/redis/port/command_batch.hpp", "router/redis/port/direct_reader_io.cpp",
+          "router/entities/recent_replies.hpp",
           "storage/model/dedup.hpp", "storage/replica/majority.hpp")),
     Rule("Boost", r"boost/(?!context/|container/)|asio", SOCKETS),
     Rule("RocksDB", r"rocksdb/", ("*/rocksdb_*",)),
