@@ -13,10 +13,9 @@ namespace troupe::router {
 
 namespace {
 
-// Others repeat a call with a key. Entities keep no replies to idempotent calls and streams.
-bool only_its_caller_repeats(const call_request& x) {
-  return !x.id && !x.idempotent && !x.each;
-}
+// Others repeat a call with a key, and a stream has no reply. A call that is idempotent for its
+// caller counts, because the entity keeps its reply unless the method says so, too.
+bool only_its_caller_repeats(const call_request& x) { return !x.id && !x.each; }
 
 } // namespace
 

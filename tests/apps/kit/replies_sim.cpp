@@ -79,7 +79,8 @@ TEST_CASE("replies: calls without a key count once, and leave one row for each e
     parts_count += static_cast<std::size_t>(cluster.look(seat_name(i)).parts_size());
   CHECK(parts_count == load.begun);
   // The states, the recent replies, and the last reply to each of at most seven callers.
-  CHECK(cluster.rows_in(storage::space::app, "e").size() <= 9 * release_load::seats_count);
+  CHECK(
+    cluster.rows_in(storage::space::app, "e").size() <= 9 * release_load::seats_count);
   nodes.run_for(70s);
   CHECK(cluster.rows_in(storage::space::app, "e").size() == release_load::seats_count);
 }

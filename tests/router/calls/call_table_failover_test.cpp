@@ -100,15 +100,15 @@ TEST_CASE("call_table: an entity learns of the oldest call that may be repeated"
   keyed.id = call_id{caller_id{uuid{2, 2}}, 1};
   auto watch = request_of(false);
   watch.each = std::make_shared<const std::function<void(std::string)>>();
-  for (const auto& other : {request_of(true), keyed, watch})
+  for (const auto& other : {keyed, watch})
     CHECK(calls.call(other).sends.at(0).what.answered_below == 0);
-  const auto oldest = calls.call(request_of(false)).sends.at(0);
+  const auto oldest = calls.call(request_of(true)).sends.at(0);
   const auto next = calls.call(request_of(false)).sends.at(0);
-  CHECK(oldest.what.answered_below == 4);
+  CHECK(oldest.what.answered_below == 3);
   CHECK(calls.answered(result_for(next, outcome::answered)).endings.size() == 1);
-  CHECK(calls.call(request_of(false)).sends.at(0).what.answered_below == 4);
+  CHECK(calls.call(request_of(false)).sends.at(0).what.answered_below == 3);
   CHECK(calls.answered(result_for(oldest, outcome::answered)).endings.size() == 1);
-  CHECK(calls.call(request_of(false)).sends.at(0).what.answered_below == 6);
+  CHECK(calls.call(request_of(false)).sends.at(0).what.answered_below == 5);
 }
 
 TEST_CASE("call_table: a call that began beside an old provider never gets a number") {
