@@ -70,7 +70,6 @@ struct waiting_slot {
   loaded_rows rows;                    ///< For the first request.
   std::size_t row_bytes = 0;           ///< Of `rows`.
   std::deque<client_request> requests; ///< In the order of their arrival.
-  bool is_outdated = false;            ///< The slot was dropped since the load began.
 };
 
 /// A read that has its reply and waits until the reply may be sent.

@@ -156,14 +156,6 @@ void wait_for_load(turn& t, client_request&& request) {
   requests.push_back(std::move(request));
 }
 
-void outdate_loads(mastership& m, const slot_range& slots) {
-  for (auto& [in, waiting] : m.loads)
-    if (slots.contains(in)) {
-      waiting.is_outdated = true;
-      waiting.rows.clear();
-    }
-}
-
 void on_rows_loaded(turn& t, const finished_load& x) {
   if (!t.s.master)
     return;
@@ -173,11 +165,11 @@ void on_rows_loaded(turn& t, const finished_load& x) {
   if (which == m.loads.end() || which->second.load != x.asked.number)
     return;
   auto& waiting = which->second;
-  auto is_for_first = !std::exchange(waiting.is_outdated, false);
   for (const auto& [place, value] : waiting.rows)
     keep_row(m.rows, place, value);
-  for (auto i = std::size_t{0}; is_for_first && i < x.rows.size(); ++i)
+  for (auto i = std::size_t{0}; i < x.rows.size(); ++i)
     keep_row(m.rows, x.asked.rows.at(i), x.rows[i]);
+  auto is_for_first = true;
   while (!waiting.requests.empty()) {
     const auto& request = waiting.requests.front();
     if (auto rows = rows_at_hand{m.rows}; !attempt(t, request, rows)) {

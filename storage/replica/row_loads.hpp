@@ -72,9 +72,6 @@ void load_rows_for(turn& t, client_request&& request, rows_at_hand& lacking);
 /// @pre its slot is loading.
 void wait_for_load(turn& t, client_request&& request);
 
-/// The store has deleted the rows of these slots, so loads under way may bring old ones.
-void outdate_loads(mastership& m, const slot_range& slots);
-
 void on_rows_loaded(turn& t, const finished_load& x);
 
 } // namespace troupe::storage

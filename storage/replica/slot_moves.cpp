@@ -3,7 +3,6 @@
 #include "storage/replica/beats.hpp"
 #include "storage/replica/format_level.hpp"
 #include "storage/replica/full_disk.hpp"
-#include "storage/replica/row_loads.hpp"
 #include "storage/replica/slot_exports.hpp"
 #include "storage/replica/writes.hpp"
 
@@ -133,10 +132,8 @@ void step_may_end(turn& t) {
   auto& m = *t.s.master;
   if (!m.moving || t.s.applied < m.moving->what->at.seq)
     return;
-  if (const auto* dropped = dropped_by(*m.moving->what)) {
+  if (const auto* dropped = dropped_by(*m.moving->what))
     m.rows.forget(*dropped);
-    outdate_loads(m, *dropped);
-  }
   confirm_step(t, m.moving->from, m.moving->step().slots);
   m.moving.reset();
 }

@@ -202,7 +202,7 @@ TEST_CASE_FIXTURE(moving_master, "slot moves: direct reads end with the freeze")
   CHECK(serves(moving_slots.last.next()));
 }
 
-TEST_CASE_FIXTURE(moving_master, "slot moves: a load from before the move is repeated") {
+TEST_CASE_FIXTURE(moving_master, "slot moves: a row that was loaded before is not kept") {
   rows.cold = true;
   out = core.read(some_read(read_level::lease), now);
   const auto asked = out.loads.at(0);
@@ -212,6 +212,7 @@ TEST_CASE_FIXTURE(moving_master, "slot moves: a load from before the move is rep
   reply_to(slot_move_record{2, move_step::own, moving_slots, 0, 500});
   out = core.rows_loaded({{asked, {row{1, 1, 0, "old"}}}}, now);
   CHECK(!out.reads_taken);
+  out = core.read(some_read(read_level::lease), now);
   CHECK(out.loads.size() == 1);
 }
 
