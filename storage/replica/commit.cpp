@@ -3,6 +3,7 @@
 #include "actors/base/assert.hpp"
 #include "storage/replica/beats.hpp"
 #include "storage/replica/following.hpp"
+#include "storage/replica/format_level.hpp"
 #include "storage/replica/majority.hpp"
 #include "storage/replica/reads.hpp"
 #include "storage/replica/resync.hpp"
@@ -161,6 +162,7 @@ void on_applied(turn& t, lsn seq) {
   evict_records(t);
   if (t.s.master) {
     step_may_end(t);
+    raise_first_format(t);
     early_requests_may_go(t);
   } else {
     reopen_stream(t);

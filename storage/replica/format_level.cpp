@@ -49,6 +49,11 @@ void raise_format(turn& t) {
   change_config(t, std::move(next));
 }
 
+void raise_first_format(turn& t) {
+  if (t.s.self.format_at_founding && is_being_founded(t.s))
+    raise_format(t);
+}
+
 bool demand_format(turn& t, std::uint32_t level) {
   if (t.s.config().format >= level)
     return true;

@@ -19,6 +19,10 @@ namespace troupe::storage {
 /// @pre this replica is the master.
 void raise_format(turn& t);
 
+/// Does that before the first beat if the shard is new, so that its first writes have the level.
+/// @pre this replica is the master.
+void raise_first_format(turn& t);
+
 /// Raises the level without waiting for `format_after`, because somebody needs a feature of it.
 /// Returns false if not all members are known to support the level.
 /// @pre this replica is the master.

@@ -52,6 +52,24 @@ struct formats_fixture : replica_fixture {
 
 } // namespace
 
+TEST_CASE("replica: a new shard has its level before its first write") {
+  auto config = of_later_version();
+  config.format_at_founding = true;
+  auto master = replica_fixture{0, config};
+  master.win();
+  for (const auto slave : {2U, 3U}) {
+    const auto& log = master.core.state().log;
+    master.hear(
+      slave, 2, subscribe{1, log.end(), log.history().tail_from(lsn{1}), 1'000'000, 3});
+  }
+  const auto start = end_of(master).seq;
+  master.sync();
+  if (!master.out.apply)
+    master.acked(2, start.value());
+  master.out = master.core.applied_to(start, master.now);
+  CHECK(master.core.state().config().format == 3);
+}
+
 TEST_CASE("replica: only the first level of a new shard does not wait") {
   auto config = of_later_version();
   config.format_after = 1h;
