@@ -39,7 +39,7 @@ class LogIo(LocalClusterTest):
                     self.assertEqual(client.command("GET", key), value, key)
                 for size in (1, 100, 5_000, 900_000) * 6:
                     key = f"key{len(written)}"
-                    written[key] = key.encode() + b"v" * size
+                    written[key] = key + "v" * size
                     client.command("SET", key, written[key])
             nodes.kill(1)
             return [x for x in nodes.log(1).splitlines() if "the log is written" in x][-1]
