@@ -2,6 +2,12 @@
 
 namespace troupe::cluster {
 
+// The poller needs a descriptor, and when the first connection comes there may be none.
+io_residents::io_residents(actors::event_loop& loop) : loop_{loop} {
+  loop_.run_and_settle(
+    [this] { poller_ = std::make_unique<router::socket_poller>(context()); });
+}
+
 bool io_residents::enter(const std::shared_ptr<io_resident>& resident) {
   // `ended_` is written on this thread alone.
   if (ended_) {
@@ -10,12 +16,6 @@ bool io_residents::enter(const std::shared_ptr<io_resident>& resident) {
   }
   residents_.emplace(resident.get(), resident);
   return true;
-}
-
-router::socket_poller& io_residents::poller() {
-  if (!poller_)
-    poller_.emplace(context());
-  return *poller_;
 }
 
 void io_residents::leave(const io_resident* resident) { residents_.erase(resident); }
@@ -32,8 +32,7 @@ void io_residents::stop_all() {
   for (const auto& [key, weak] : std::exchange(residents_, {}))
     if (const auto resident = weak.lock())
       resident->stop();
-  if (poller_)
-    poller_->close();
+  poller_->close();
 }
 
 } // namespace troupe::cluster

@@ -10,7 +10,6 @@
 
 #include <map>
 #include <memory>
-#include <optional>
 #include <shared_mutex>
 #include <utility>
 
@@ -32,8 +31,8 @@ public:
 
 class io_residents {
 public:
-  /// @pre `loop` outlives this object and all residents.
-  explicit io_residents(actors::event_loop& loop) : loop_{loop} {}
+  /// @pre `loop` outlives this object and all residents. Not called on the loop's thread.
+  explicit io_residents(actors::event_loop& loop);
   io_residents(const io_residents&) = delete;
   io_residents& operator=(const io_residents&) = delete;
   ~io_residents() = default;
@@ -41,7 +40,7 @@ public:
   [[nodiscard]] boost::asio::io_context& context() { return loop_.sockets(); }
 
   /// Watches the sockets of all connections. Call it on the loop's thread, before the end.
-  [[nodiscard]] router::socket_poller& poller();
+  [[nodiscard]] router::socket_poller& poller() { return *poller_; }
 
   /// Runs `f` on the loop's thread, soon. After `end`, drops it and returns false. Any
   /// thread may call this.
@@ -75,7 +74,7 @@ private:
 
   actors::event_loop& loop_;
   std::map<const io_resident*, std::weak_ptr<io_resident>> residents_;
-  std::optional<router::socket_poller> poller_;
+  std::unique_ptr<router::socket_poller> poller_;
 
   // What is posted before the end runs, and nothing is posted after it. A handle, for
   // example, may be used much later.

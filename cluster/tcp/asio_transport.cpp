@@ -50,8 +50,6 @@ asio_transport::asio_transport(
     : shared_{
       std::make_shared<shared>(loop, std::move(config), std::move(accept_failed))} {
   TROUPE_ASSERT(!shared_->config.validate());
-  // It needs a descriptor, and later there may be none.
-  shared_->home->post([home = shared_->home] { static_cast<void>(home->poller()); });
 }
 
 asio_transport::~asio_transport() { shared_->home->end(); }
