@@ -65,8 +65,6 @@ def compare(name, build, rounds, works):
         return with_conditions(*bench_jobs(build, rounds), rounds)
     if name == "choices":
         return with_conditions(*bench_choices(build, rounds), rounds)
-    if name == "set" and rounds > 1:
-        rounds *= 3  # A round of writes varies by an eighth, because the threads share cores.
     comparison = Comparison(rounds)
     COMPARISONS[name](build, comparison)
     return with_conditions(comparison.table(), comparison.busy, rounds)

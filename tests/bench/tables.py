@@ -55,54 +55,51 @@ def compare_data(comparison, test, cluster, redis, name):
 
 
 def bench_get(programs, comparison):
-    with Redis(*IN_MEMORY) as redis:
-        redis_benchmark(redis, "set", 16)(3 * KEYS)
-        for nodes in (1, 3):
-            with Cluster(programs / "bin" / "troupe", nodes) as cluster:
-                redis_benchmark(cluster, "set", 16)(3 * KEYS)
-                compare_data(comparison, "get", cluster, redis, "redis-server in memory")
+    with Redis(*IN_MEMORY) as redis, Cluster(programs / "bin" / "troupe", 3) as cluster:
+        for server in redis, cluster:
+            redis_benchmark(server, "set", 16)(3 * KEYS)
+        compare_data(comparison, "get", cluster, redis, "redis-server in memory")
 
 
 def bench_set(programs, comparison):
     troupe = programs / "bin" / "troupe"
     with Redis(*DURABLE) as redis:
-        for nodes in (1, 3):
-            with Cluster(troupe, nodes) as cluster:
-                compare_data(comparison, "set", cluster, redis, "redis-server, appendfsync always")
-                if nodes > 1:
-                    compare_replicated(comparison, programs, cluster, redis)
-                    count_switches(comparison, cluster)
+        name = "redis-server, appendfsync always"
+        with Cluster(troupe, 1) as cluster:
+            for what, command, depth, connections in (
+                    ("SET, one node, one connection", SET, 1, 1),
+                    ("SET with EX, one node, depth 16", (*SET, "EX", "600"), 16, CONNECTIONS)):
+                with (resp_side("troupe", programs, [cluster], command, depth,
+                                connections=connections) as ours,
+                      resp_side(name, programs, [redis], command, depth,
+                                connections=connections) as theirs):
+                    comparison.add(what, ours, theirs)
+        with Cluster(troupe, 3) as cluster:
+            compare_forwarded(comparison, programs, cluster, redis)
+            count_switches(comparison, cluster)
 
 
 def bench_hashes(programs, comparison):
-    """One field is written, or all are read."""
+    """One field is written."""
     value = "x" * VALUE_BYTES
     fill = ("HSET", *(x for i in range(FIELDS) for x in (f"field{i}", value)))
-    with Redis(*IN_MEMORY) as memory, Redis(*DURABLE) as durable:
-        for redis in memory, durable:
-            redis_benchmark(redis, fill, 16)(5 * HASHES)
-        for nodes in (1, 3):
-            with Cluster(programs / "bin" / "troupe", nodes) as cluster:
-                redis_benchmark(cluster, fill, 16)(5 * HASHES)
-                compare_data(comparison, ("HSET", "field3", value), cluster, durable,
-                             "redis-server, appendfsync always")
-                compare_data(comparison, ("HGETALL",), cluster, memory,
-                             "redis-server in memory")
+    with Redis(*DURABLE) as redis, Cluster(programs / "bin" / "troupe", 1) as cluster:
+        for server in redis, cluster:
+            redis_benchmark(server, fill, 16)(5 * HASHES)
+        compare_data(comparison, ("HSET", "field3", "__rand_int__" + value[12:]), cluster, redis,
+                     "redis-server, appendfsync always")
 
 
-def compare_replicated(comparison, programs, cluster, redis):
+def compare_forwarded(comparison, programs, cluster, redis):
     """Each write is on two machines before its client hears of it."""
     with Redis(*DURABLE, "--replicaof", "127.0.0.1", str(redis.port)) as replica:
         run("redis-cli", "-p", redis.port, "wait", 1, 20_000)
         for depth in (1, 16):
-            with (resp_side("troupe", programs, [cluster], SET, depth, through_one=True) as one,
+            with (resp_side("troupe", programs, [cluster], SET, depth, through_one=True) as ours,
                   resp_side("redis-server with a replica, WAIT 1", programs, [redis, replica], SET,
-                            depth, "--then", "WAIT", 1, 0) as replicated):
-                comparison.add(f"SET, {nodes_of(cluster)}, depth {depth}",
-                               Side("troupe", redis_benchmark(cluster, "set", depth), [cluster]),
-                               replicated)
-                comparison.add(f"SET, {nodes_of(cluster)}, all through one, depth {depth}", one,
-                               replicated)
+                            depth, "--then", "WAIT", 1, 0) as theirs):
+                comparison.add(f"SET, {nodes_of(cluster)}, all through one, depth {depth}", ours,
+                               theirs)
 
 
 def count_switches(comparison, cluster):
