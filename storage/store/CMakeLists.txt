@@ -5,6 +5,7 @@ troupe_library(NAME storage_store
     memory_copies.cpp
     memory_plan.cpp
     memory_store.cpp
+    posix_table_file.cpp
     rocksdb_apply.cpp
     rocksdb_compaction.cpp
     rocksdb_copy.cpp
@@ -13,6 +14,7 @@ troupe_library(NAME storage_store
     rocksdb_expiry.cpp
     rocksdb_failure.cpp
     rocksdb_flush.cpp
+    rocksdb_page_cache.cpp
     rocksdb_rows.cpp
     rocksdb_scrub.cpp
     rocksdb_store.cpp

@@ -1,4 +1,4 @@
-/// Tells whether a look into RocksDB's cache is likely to spare a read from disk.
+/// Tells whether a look into the caches is likely to spare a read from disk.
 ///
 /// A look that fails costs nearly half as much as the read that follows it. So while more than
 /// three of four fail, only a sample is taken. Thread-safe; a lost update does no harm.

@@ -69,6 +69,8 @@ expected<std::string> rocksdb_store::compact(const std::string& from) {
     options, from.empty() ? nullptr : &first, next.empty() ? nullptr : &last);
   if (auto trouble = failure_->note(status, "compacting"))
     return trouble;
+  const auto alone = std::scoped_lock{flush_mutex_};
+  open_all_files();
   return next;
 }
 

@@ -2,6 +2,7 @@
 
 #include "actors/os/posix_disk.hpp"
 #include "storage/store/directory.hpp"
+#include "storage/store/rocksdb_page_cache.hpp"
 #include "storage/store/rocksdb_store.hpp"
 
 #include <algorithm>
@@ -64,9 +65,8 @@ void bound_files(rocksdb::Options& out) {
 /// A flush or a merge needs space for its result before it frees any.
 void fit_budgets(rocksdb::Options& out, const store_config& config) {
   out.max_open_files = static_cast<int>(config.open_files_max);
-  // Each part of the table cache keeps at least one file open, and there are 64 by default.
-  if (config.open_files_max < store_config{}.open_files_max)
-    out.table_cache_numshardbits = 0;
+  // With several parts, one could close files while another has room.
+  out.table_cache_numshardbits = 0;
   // Otherwise a reader on a loop may be the one who deletes obsolete files.
   out.avoid_unnecessary_blocking_io = true;
   if (!config.merge_bytes_max)
@@ -83,8 +83,8 @@ void fit_budgets(rocksdb::Options& out, const store_config& config) {
 
 rocksdb_engine::rocksdb_engine(const store_config& config, rocksdb::Env* env)
     : options_{std::make_unique<rocksdb::Options>()} {
-  if (env != nullptr)
-    options_->env = env;
+  env_ = make_page_cache_env(env != nullptr ? *env : *rocksdb::Env::Default());
+  options_->env = env_.get();
   const auto sizes = config.following(memory_plan{});
   buffers_ = std::make_shared<buffer_budget>(sizes.write_buffer_bytes);
   share_cache(*options_, sizes.block_cache_bytes);
@@ -105,7 +105,8 @@ rocksdb_engine::open_store(const std::string& directory, store_number number) co
   auto open = [&](const std::string& name, bool is_new) -> error {
     auto options = *options_;
     options.create_if_missing = is_new;
-    auto opened = rocksdb_store::open(std::move(options), buffers_, directory, name);
+    auto opened
+      = rocksdb_store::open(std::move(options), env_, buffers_, directory, name);
     if (!opened)
       return std::move(opened.error());
     result = std::move(*opened);

@@ -51,6 +51,7 @@ public:
   [[nodiscard]] std::size_t buffered_bytes() const;
 
 private:
+  std::shared_ptr<rocksdb::Env> env_;
   std::shared_ptr<buffer_budget> buffers_;
   std::unique_ptr<rocksdb::Options> options_; ///< For every store.
 };

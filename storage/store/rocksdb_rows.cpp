@@ -3,6 +3,7 @@
 #include "actors/base/bytes.hpp"
 #include "storage/model/row_iterator.hpp"
 #include "storage/model/store_rows.hpp"
+#include "storage/store/rocksdb_page_cache.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -73,21 +74,27 @@ buffered_value rocksdb_rows::find_buffered(std::string_view key) const {
 std::optional<row> rocksdb_rows::get_row(std::string_view key) const {
   if (const auto found = find_buffered(key); found.is_known)
     return found.bytes ? std::optional{row_of(*found.bytes)} : std::nullopt;
-  return get_stored(key, rocksdb::kReadAllTier).value;
+  return get_stored(key, read_reach::disk).value;
 }
 
-memory_read rocksdb_rows::get_stored(std::string_view key, rocksdb::ReadTier tier) const {
+memory_read rocksdb_rows::get_stored(std::string_view key, read_reach reach) const {
   auto how = rocksdb::ReadOptions{};
   how.snapshot = snapshot;
-  how.read_tier = tier;
+  auto cache = std::optional<page_cache_only>{};
+  if (reach == read_reach::page_cache)
+    cache.emplace();
+  else if (reach == read_reach::block_cache)
+    how.read_tier = rocksdb::kBlockCacheTier;
   auto value = rocksdb::PinnableSlice{};
   const auto status = files->Get(how, files->DefaultColumnFamily(), key, &value);
+  if (cache && cache->has_missed())
+    return {.is_cold = true};
   if (status.IsNotFound())
     return {};
   // If the file with the key is not open, RocksDB reports success and no value.
   if (
     status.IsIncomplete()
-    || (status.ok() && value.empty() && tier == rocksdb::kBlockCacheTier))
+    || (status.ok() && value.empty() && reach == read_reach::block_cache))
     return {.is_cold = true};
   if (!status.ok())
     give_up(status, "reading a row");

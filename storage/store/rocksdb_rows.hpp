@@ -32,6 +32,9 @@ struct buffer_view {
 /// The open buffer, and the one that is being flushed. The files may already have the latter.
 using buffer_views = std::array<buffer_view, 2>;
 
+/// How far a read of files may go.
+enum class read_reach : std::uint8_t { block_cache, page_cache, disk };
+
 /// Cheap to copy. Without a snapshot, it reads the files as they are at each call.
 struct rocksdb_rows {
   rocksdb::DB* files = nullptr;
@@ -44,9 +47,8 @@ struct rocksdb_rows {
 
   [[nodiscard]] std::optional<row> get_row(std::string_view key) const;
 
-  /// Asks only the files. With `rocksdb::kBlockCacheTier`, the result may be cold.
-  [[nodiscard]] memory_read
-  get_stored(std::string_view key, rocksdb::ReadTier tier) const;
+  /// Asks only the files. The result is cold if the row is out of reach.
+  [[nodiscard]] memory_read get_stored(std::string_view key, read_reach reach) const;
 
   /// Receives the index of a key, and its value if it has one. Returns whether to continue.
   using value_visitor = std::function<bool(std::size_t, std::optional<std::string_view>)>;

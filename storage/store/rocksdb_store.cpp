@@ -7,17 +7,22 @@
 #include <string_view>
 #include <utility>
 
+#include <rocksdb/iterator.h>
+#include <rocksdb/metadata.h>
+
 namespace troupe::storage {
 
 rocksdb_store::rocksdb_store(
-  std::string directory, std::unique_ptr<rocksdb::DB> rows,
-  std::shared_ptr<rocksdb_failure> failure, std::shared_ptr<buffer_budget> budget)
+  std::string directory, std::shared_ptr<rocksdb::Env> env,
+  std::unique_ptr<rocksdb::DB> rows, std::shared_ptr<rocksdb_failure> failure,
+  std::shared_ptr<buffer_budget> budget)
     : directory_{std::move(directory)}, failure_{std::move(failure)},
-      rows_{std::move(rows)}, memory_{std::move(budget)} {}
+      env_{std::move(env)}, rows_{std::move(rows)}, memory_{std::move(budget)} {}
 
 expected<std::shared_ptr<rocksdb_store>> rocksdb_store::open(
-  rocksdb::Options options, std::shared_ptr<buffer_budget> budget,
-  const std::string& directory, const std::string& name) {
+  rocksdb::Options options, std::shared_ptr<rocksdb::Env> env,
+  std::shared_ptr<buffer_budget> budget, const std::string& directory,
+  const std::string& name) {
   auto failure = std::make_shared<rocksdb_failure>(directory);
   options.listeners.push_back(failure);
   auto path = directory + "/" + name;
@@ -25,14 +30,34 @@ expected<std::shared_ptr<rocksdb_store>> rocksdb_store::open(
   if (auto trouble = to_error(rocksdb::DB::Open(options, path, &opened), path))
     return trouble;
   auto result = std::shared_ptr<rocksdb_store>{new rocksdb_store{
-    directory, std::unique_ptr<rocksdb::DB>{opened}, std::move(failure),
+    directory, std::move(env), std::unique_ptr<rocksdb::DB>{opened}, std::move(failure),
     std::move(budget)}};
   if (auto trouble = result->load_first_rows())
     return trouble;
+  result->open_all_files();
   return unless_unreadable([&]() -> expected<std::shared_ptr<rocksdb_store>> {
     result->expiring_spaces_ = result->expiries_.start(result->present_rows());
     return result;
   });
+}
+
+// RocksDB opens the files that it makes, and closes none while they fit its limit. Half of that is
+// left for the files that merges make before the next call.
+void rocksdb_store::open_all_files() {
+  constexpr auto other_file_count = 10; // RocksDB keeps them back.
+  auto tables = std::vector<rocksdb::LiveFileMetaData>{};
+  rows_->GetLiveFilesMetaData(&tables);
+  const auto fits
+    = 2 * std::ssize(tables) <= rows_->GetDBOptions().max_open_files - other_file_count;
+  if (fits && !files_are_open_) {
+    auto how = rocksdb::ReadOptions{};
+    how.fill_cache = false;
+    how.max_skippable_internal_keys = 1;
+    const auto i = std::unique_ptr<rocksdb::Iterator>{rows_->NewIterator(how)};
+    for (const auto& x : tables)
+      i->Seek(x.smallestkey); // Whoever needs a row of a damaged file finds that out.
+  }
+  files_are_open_ = fits;
 }
 
 // -- reading
@@ -68,7 +93,8 @@ memory_read rocksdb_store::try_get(slot_space in, std::string_view key) const {
     return found.bytes ? memory_read{false, rows.row_of(*found.bytes)} : memory_read{};
   if (!odds_.is_worth_a_look())
     return {.is_cold = true};
-  auto result = rows.get_stored(stored_key, rocksdb::kBlockCacheTier);
+  auto result = rows.get_stored(
+    stored_key, files_are_open_ ? read_reach::page_cache : read_reach::block_cache);
   odds_.looked(result.is_cold);
   return result;
 }
@@ -213,6 +239,7 @@ expected<position> rocksdb_store::flush_alone() {
   if (!written)
     return written.error();
   deleted_bytes_ += written->deleted_bytes;
+  open_all_files();
 
   const auto lock = std::scoped_lock{change_mutex_};
   if (written->first_expiry_key)

@@ -35,10 +35,12 @@ namespace troupe::storage {
 
 class rocksdb_store final : public store {
 public:
-  /// Opens the database `name` in `directory`. `options` say whether it may be created.
+  /// Opens the database `name` in `directory`. `options` say whether it may be created. `env`
+  /// is theirs, and from `make_page_cache_env`.
   [[nodiscard]] static expected<std::shared_ptr<rocksdb_store>> open(
-    rocksdb::Options options, std::shared_ptr<buffer_budget> budget,
-    const std::string& directory, const std::string& name);
+    rocksdb::Options options, std::shared_ptr<rocksdb::Env> env,
+    std::shared_ptr<buffer_budget> budget, const std::string& directory,
+    const std::string& name);
 
   [[nodiscard]] std::optional<row>
   get(slot_space in, std::string_view key) const override;
@@ -76,8 +78,9 @@ private:
   };
 
   rocksdb_store(
-    std::string directory, std::unique_ptr<rocksdb::DB> rows,
-    std::shared_ptr<rocksdb_failure> failure, std::shared_ptr<buffer_budget> budget);
+    std::string directory, std::shared_ptr<rocksdb::Env> env,
+    std::unique_ptr<rocksdb::DB> rows, std::shared_ptr<rocksdb_failure> failure,
+    std::shared_ptr<buffer_budget> budget);
 
   /// @pre `buffers_mutex_` or `change_mutex_` is locked.
   [[nodiscard]] rocksdb_rows published_rows() const;
@@ -99,12 +102,14 @@ private:
   void put_own(const std::string& key, const std::string& value);
   void publish();
 
+  void open_all_files();
   [[nodiscard]] error make_room();
   /// @pre `flush_mutex_` is locked.
   [[nodiscard]] expected<position> flush_alone();
 
   std::string directory_; // That of the replica.
   std::shared_ptr<rocksdb_failure> failure_;
+  std::shared_ptr<rocksdb::Env> env_;
   std::unique_ptr<rocksdb::DB> rows_;
   buffer_budget::share memory_;
 
@@ -127,6 +132,7 @@ private:
   std::shared_ptr<change_buffer> flushing_; // May be null.
 
   mutable cache_odds odds_;
+  std::atomic<bool> files_are_open_ = false;
   std::atomic<std::size_t> open_bytes_ = 0;
   std::atomic<std::uint64_t> deleted_bytes_ = 0; // Since the last compaction began.
   mutable std::atomic<bool> has_looked_for_garbage_ = false;

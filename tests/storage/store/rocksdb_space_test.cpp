@@ -132,6 +132,7 @@ TEST_CASE_FIXTURE(
   filled_store, "rocksdb_store: a cache that has few of the rows is seldom asked") {
   write_each(2'000, [&](const auto& key) { return put(key, noise(200)); });
   crash();
+  evict_files(rows());
   const auto cold_count = [&](const std::string& key) {
     auto result = 0;
     for (auto i = 0; i < 1'000; ++i)

@@ -17,6 +17,7 @@
 
 #include <doctest/doctest.h>
 #include <rocksdb/db.h>
+#include <sys/uio.h>
 
 TYPE_TO_STRING_AS("rocksdb", troupe::test::rocksdb_world);
 
@@ -69,9 +70,24 @@ struct flushed_store : contract {
 
 TEST_CASE_FIXTURE(flushed_store, "rocksdb_store: rows on disk are not read by surprise") {
   world.start();
+  evict_files(rows());
   CHECK(rows().try_get(here, "a").is_cold);
   CHECK(rows().get(here, "a")->bytes == "1");
   CHECK(rows().try_get(here, "a").value.value().bytes == "1");
+}
+
+TEST_CASE_FIXTURE(flushed_store, "rocksdb_store: a row in the page cache is not cold") {
+  world.start();
+  // Some file systems, such as tmpfs, cannot promise not to wait.
+  const auto descriptor = ::open(file_of_rows(world.directory()).c_str(), O_RDONLY);
+  auto byte = char{};
+  const auto piece = iovec{&byte, 1};
+  REQUIRE(pread(descriptor, &byte, 1, 0) == 1);
+  const auto can_promise = preadv2(descriptor, &piece, 1, 0, RWF_NOWAIT) == 1;
+  close(descriptor);
+  const auto found = rows().try_get(here, "a");
+  CHECK(found.is_cold == !can_promise);
+  CHECK(found.value.has_value() == can_promise);
 }
 
 TEST_CASE("rocksdb_store: a row in a file that is not open is cold, and not damaged") {

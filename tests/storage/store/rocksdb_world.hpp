@@ -10,7 +10,9 @@
 #include <string>
 
 #include <doctest/doctest.h>
+#include <fcntl.h>
 #include <rocksdb/env.h>
+#include <unistd.h>
 
 namespace troupe::test {
 
@@ -20,6 +22,17 @@ inline storage::store_config small_stores() {
   result.block_cache_bytes = std::size_t{1} << 20;
   result.write_buffer_bytes = std::size_t{4} << 20;
   return result;
+}
+
+/// Removes the files of a store from the page cache.
+inline void evict_files(const storage::store& rows) {
+  for (const auto& x : rows.files()) {
+    const auto descriptor = ::open(x.path.c_str(), O_RDONLY | O_CLOEXEC);
+    REQUIRE(descriptor >= 0);
+    CHECK(fdatasync(descriptor) == 0);
+    CHECK(posix_fadvise(descriptor, 0, 0, POSIX_FADV_DONTNEED) == 0);
+    close(descriptor);
+  }
 }
 
 class rocksdb_world {

@@ -1,0 +1,32 @@
+/// Lets a thread that must not wait for the disk read rows whose blocks the operating system has
+/// in its page cache. That costs much less than handing the read to another thread.
+#pragma once
+
+#include <memory>
+
+#include <rocksdb/env.h>
+
+namespace troupe::storage {
+
+/// Returns an environment that obeys `page_cache_only`, and is like `base` otherwise.
+[[nodiscard]] std::shared_ptr<rocksdb::Env> make_page_cache_env(rocksdb::Env& base);
+
+/// While it exists, RocksDB fails on this thread wherever it would need the disk for a table file.
+///
+/// RocksDB also makes a reader wait while another thread opens the file. So use it only on a
+/// database whose files are all open.
+class page_cache_only {
+public:
+  page_cache_only();
+  page_cache_only(const page_cache_only&) = delete;
+  page_cache_only& operator=(const page_cache_only&) = delete;
+  ~page_cache_only();
+
+  /// If so, the result of the read means nothing.
+  [[nodiscard]] bool has_missed() const { return has_missed_; }
+
+private:
+  bool has_missed_ = false;
+};
+
+} // namespace troupe::storage
