@@ -2,6 +2,7 @@
 
 #include "actors/base/assert.hpp"
 #include "storage/model/record_view.hpp"
+#include "storage/shards/background_actor.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -42,6 +43,7 @@ bool deletes_rows(const apply_batch& batch) {
 flusher_actor::behavior_type
 make_flusher(flusher_actor::pointer self, const actors::actor_context* context) {
   actors::install_defaults(self, context);
+  run_in_background(*self);
   return {[self, context](const flush_store& x) {
     auto flushed = x.what->flush();
     if (flushed) {
@@ -230,6 +232,7 @@ applier_actor::behavior_type make_applier(
   const actors::actor_context* context, flusher_actor flusher,
   const applier_config& config) {
   actors::install_defaults(self, context);
+  run_in_background(*self);
   auto* state = &self->state;
   state->start(context, std::move(flusher), config);
   return {

@@ -3,6 +3,7 @@
 #include "storage/log/replica_files.hpp"
 #include "storage/log/segment.hpp"
 #include "storage/log/stretch_check.hpp"
+#include "storage/shards/background_actor.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -126,6 +127,7 @@ scrubber_actor::behavior_type make_scrubber(
   scrubber_actor::stateful_pointer<scrubber_state> self, scrubber_environment environment,
   const scrubber_config& config) {
   actors::install_defaults(self, environment.context);
+  run_in_background(*self);
   auto* state = &self->state;
   state->start(std::move(environment), config);
   return {

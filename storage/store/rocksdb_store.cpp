@@ -1,5 +1,6 @@
 #include "storage/store/rocksdb_store.hpp"
 
+#include "actors/base/posix_thread.hpp"
 #include "storage/store/rocksdb_error.hpp"
 #include "storage/store/rocksdb_flush.hpp"
 #include "storage/store/store_wire.hpp"
@@ -11,6 +12,18 @@
 #include <rocksdb/metadata.h>
 
 namespace troupe::storage {
+
+namespace {
+
+/// RocksDB's own lower priorities would starve its threads on a busy machine.
+class background_priority final : public rocksdb::EventListener {
+public:
+  void OnCompactionBegin(rocksdb::DB*, const rocksdb::CompactionJobInfo&) override {
+    run_in_background();
+  }
+};
+
+} // namespace
 
 rocksdb_store::rocksdb_store(
   std::string directory, std::shared_ptr<rocksdb::Env> env,
@@ -25,6 +38,7 @@ expected<std::shared_ptr<rocksdb_store>> rocksdb_store::open(
   const std::string& name) {
   auto failure = std::make_shared<rocksdb_failure>(directory);
   options.listeners.push_back(failure);
+  options.listeners.push_back(std::make_shared<background_priority>());
   auto path = directory + "/" + name;
   rocksdb::DB* opened = nullptr;
   if (auto trouble = to_error(rocksdb::DB::Open(options, path, &opened), path))

@@ -1,13 +1,16 @@
-"""Both ways to write the log, and the choice between them."""
+"""Both ways to write the log, and the choice between them, and the threads that give way."""
 
+import contextlib
 import ctypes
 import errno
+import os
 import struct
 import sys
 import threading
+from pathlib import Path
 
 from bare_nodes import BareNodes
-from local_cluster import TROUPE, LocalClusterTest, main
+from local_cluster import TROUPE, LocalClusterTest, main, wait_until
 from resp_client import Connection
 
 IO_URING_SETUP = 425  # The same on all architectures.
@@ -63,6 +66,21 @@ class LogIo(LocalClusterTest):
 
             nodes.start(TROUPE, 1)
             live(nodes)
+
+    def test_threads_that_nobody_waits_for_give_way(self):
+        with BareNodes(self.folder, 1) as nodes:
+            nodes.start(TROUPE, 1)
+            nodes.wait_until_served(1)
+
+            def in_background():
+                tasks = Path(f"/proc/{nodes.processes[1].pid}/task").iterdir()
+                with contextlib.suppress(OSError):  # A thread has ended.
+                    return [(x / "comm").read_text().strip() for x in tasks
+                            if os.sched_getscheduler(int(x.name)) == os.SCHED_BATCH]
+                return []
+
+            wait_until(lambda: len(in_background()) >= 3, "applier, flusher and scrubber")
+            self.assertFalse({"troupe-loop", "troupe-log"} & set(in_background()))
 
 
 if __name__ == "__main__":

@@ -1,0 +1,16 @@
+/// The priority of actors whose bursts of work would otherwise delay the loops and the log.
+#pragma once
+
+#include "actors/base/posix_thread.hpp"
+
+#include <caf/abstract_actor.hpp>
+
+namespace troupe::storage {
+
+/// Call it in a spawn function. Has no effect unless the actor has a thread of its own.
+inline void run_in_background(const caf::abstract_actor& self) {
+  if (self.getf(caf::abstract_actor::is_detached_flag))
+    troupe::run_in_background();
+}
+
+} // namespace troupe::storage
