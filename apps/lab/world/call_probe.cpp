@@ -18,6 +18,9 @@ constexpr auto again = "Again"; // Idempotent.
 constexpr auto think_max = 300ms;
 constexpr auto work_max = 60ms;
 
+// Work ends at a multiple of this time, so that providers have several results at once.
+constexpr auto work_tick = duration{40ms};
+
 // Some work takes longer than a link needs to come back, so that a call is repeated
 // while it runs. It also takes longer than the default `call.deadline`.
 constexpr auto long_work_max = 4s;
@@ -103,9 +106,23 @@ void call_probe::execute(
         + ", which is not idempotent and ran on "
         + (*in_.machines)[first.machine]->name());
   }
-  in_.engine->after(draw_work(), [this, respond, x, content = what.content] {
+  after_work(draw_work(), [this, respond, x, content = what.content] {
     answer(x.machine, content, respond);
   });
+}
+
+// Actors run between two events of the engine, so all that ends at one time shares an event.
+void call_probe::after_work(duration length, std::function<void()> what) {
+  const auto now = in_.engine->now();
+  const auto end = ((now + length) / work_tick + 1) * work_tick;
+  auto& ending = work_ends_[end];
+  if (ending.empty())
+    in_.engine->after(end - now, [this, end] {
+      const auto ended = work_ends_.extract(end);
+      for (const auto& each : ended.mapped())
+        each();
+    });
+  ending.push_back(std::move(what));
 }
 
 /// Each answer differs from all others, also when it is a failure.

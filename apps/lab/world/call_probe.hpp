@@ -85,6 +85,7 @@ private:
   void answer(
     std::size_t machine, const std::string& content, const router::responder& respond);
   [[nodiscard]] duration draw_work();
+  void after_work(duration length, std::function<void()> what);
   void think();
   void call_any();
   void check_from(std::size_t machine, std::size_t call_count);
@@ -103,6 +104,7 @@ private:
   std::set<execution> executions_;                  // Of calls that must not run twice.
   std::map<router::call_id, execution> only_;       // Of those without a key.
   std::map<std::string, call_under_way> under_way_; // By content, which is unique.
+  std::map<duration, std::vector<std::function<void()>>> work_ends_;
   std::uint64_t token_count_ = 0;
   std::uint64_t answer_count_ = 0; // Of handlers.
   std::uint64_t answered_count_ = 0;
