@@ -58,7 +58,7 @@ class Writer:
         """Changes parts of a string, of a small hash, and of one that outgrows its row."""
         self.replies["STRLEN", "text"] = client.command("APPEND", "text", phase * 20)
         self.replies["GETRANGE", "text", "-20", "-1"] = (phase * 20)[-20:]
-        for key, count in (("small", 5), ("grown", 100)):
+        for key, count in (("small", 20), ("grown", 100)):
             for i in range(count):
                 client.command("HSET", key, f"{phase}:{i}", f"field {i}")
             client.command("HDEL", key, f"{phase}:1")
@@ -67,6 +67,14 @@ class Writer:
         for key in ("text", "small", "grown"):
             client.command("PEXPIREAT", key, YEAR_2100_MS + len(phase))
             self.replies["PEXPIRETIME", key] = YEAR_2100_MS + len(phase)
+
+    def patch_back_and_forth(self, address: str) -> None:
+        """Leaves patches that only the log has. The backup before them gets the same replies."""
+        with Connection(address) as client:
+            for value in ("another value", "field 0"):
+                client.command("HSET", "small", "second:0", value)
+            client.command("PERSIST", "text")
+            client.command("PEXPIREAT", "text", self.replies["PEXPIRETIME", "text"])
 
     def write_expiring(self, client: Connection, phase: str) -> None:
         session = f"session:{phase}"
@@ -115,10 +123,6 @@ def one_node(nodes: BareNodes, writer: Writer, options: argparse.Namespace) -> N
     nodes.wait_until_served(1)
     writer.write(nodes.resp(1), "first")
     writer.overwrite(nodes.resp(1), "{b}large", options.megabytes)
-    if options.patches:  # The first phase is then in the databases, and the second in the log.
-        nodes.stop(1)
-        nodes.start(options.program, 1, *options.flag)
-        nodes.wait_until_served(1)
     writer.write(nodes.resp(1), "second")
     for command in options.shell:
         succeed(options.program, "shell", "--connect", nodes.link(1), "-c", command)
@@ -128,6 +132,7 @@ def one_node(nodes: BareNodes, writer: Writer, options: argparse.Namespace) -> N
         succeed(options.program, "backup", "--connect", nodes.link(1),
                 "--to", nodes.folder / "backup")
     if options.patches:
+        writer.patch_back_and_forth(nodes.resp(1))
         nodes.kill(1)
     else:
         nodes.stop(1)
@@ -196,7 +201,8 @@ def pack(folder: Path, to: Path) -> None:
         entry.uid = entry.gid = 0
         entry.uname = entry.gname = ""
         entry.mtime = 0
-        return None if entry.name.endswith(".log") and "/" not in entry.name else entry
+        is_log = entry.name.endswith(".log") and "/" not in entry.name
+        return None if is_log or entry.name.endswith("/BALLAST") else entry
 
     with tarfile.open(to, "w:xz") as archive:
         for path in sorted(folder.iterdir()):

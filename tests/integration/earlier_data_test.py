@@ -8,15 +8,17 @@ from unittest import mock
 
 from data_samples import MALL, SAMPLES, SampleTest
 from fake_time import FAKETIME, WITHOUT_DEADLOCK
-from local_cluster import PROGRAMS, TROUPE, main, troupe, wait_until
+from local_cluster import PROGRAMS, TROUPE, environment, main, troupe, wait_until
+from resp_client import Connection
 
 
 class EarlierDataTest(SampleTest):
     def test_each_sample_has_a_case(self):
         self.assertEqual(
             sorted(str(x.relative_to(SAMPLES)) for x in SAMPLES.glob("*/*.tar.xz")),
-            ["0c2b9207/one-node.tar.xz", "2ac48d97/one-node.tar.xz", "4cff9560/messages.tar.xz",
-             "7d9aa6a/one-node.tar.xz", "7d9aa6a/three-killed.tar.xz", "a14a56d/one-node.tar.xz"])
+            ["0c2b9207/one-node.tar.xz", "2ac48d97/one-node.tar.xz", "2d855e48/one-node.tar.xz",
+             "4cff9560/messages.tar.xz", "7d9aa6a/one-node.tar.xz", "7d9aa6a/three-killed.tar.xz",
+             "a14a56d/one-node.tar.xz"])
 
     def test_a_node_of_7d9aa6a_is_migrated_after_a_refused_start(self):
         nodes = self.unpack(SAMPLES / "7d9aa6a" / "one-node")
@@ -31,6 +33,9 @@ class EarlierDataTest(SampleTest):
 
     def test_format_level_2_opens(self):
         self.start_and_check(self.unpack(SAMPLES / "0c2b9207" / "one-node"), MALL)
+
+    def test_format_level_3_opens(self):
+        self.start_and_check(self.unpack(SAMPLES / "2d855e48" / "one-node"), MALL)
 
     def test_a_log_that_states_its_length_opens(self):
         self.start_and_check(self.unpack(SAMPLES / "2ac48d97" / "one-node"), MALL)
@@ -71,9 +76,16 @@ class EarlierDataTest(SampleTest):
     def test_a_backup_of_format_2_is_restored(self):
         self.restore("2ac48d97")
 
-    def restore(self, commit):
+    def test_a_backup_of_level_3_is_restored_at_level_1(self):
+        self.restore("2d855e48", TROUPE_STORAGE_FORMAT_AT_FOUNDING="false")
+        node = self.nodes()[0]
+        self.assertEqual({x["format"] for x in self.ask(node["link"], "shards")}, {1})
+        with Connection(node["resp"]) as client:  # A small hash would be scanned at once.
+            self.assertNotEqual(client.command("HSCAN", "small", 0, "COUNT", 1)[0], "0")
+
+    def restore(self, commit, **variables):
         self.unpack(SAMPLES / commit / "one-node")
-        self.first_up(1, "--shards", 3, "--program", MALL)
+        self.first_up(1, "--shards", 3, "--program", MALL, env=environment(**variables))
         node = self.nodes()[0]
         self.succeeds(
             troupe("restore", "--connect", node["link"], "--from", self.folder / "backup"))
