@@ -367,6 +367,22 @@ class HangingDisk(Nodes):
         run("mkfs.ext4", "-q", image, "200M")
         self.mount(number, "-o", "loop", image)
 
+    def test_the_device_is_flushed_before_each_answer(self):
+        self.mount_ext4(1)
+        self.found(None)
+        client = self.client(1)
+        self.repeat(client, "SET", "a", "first")
+        device = self.disk(1).stat().st_dev
+        counters = Path(f"/sys/dev/block/{os.major(device)}:{os.minor(device)}/stat")
+
+        def flushes():
+            return int(counters.read_text(encoding="utf-8").split()[15])
+
+        for i in range(50):
+            before = flushes()
+            client.command("SET", "a", i)
+            self.assertGreater(flushes(), before, i)
+
     def test_the_node_of_a_master_goes_on_answering(self):
         self.mount_ext4(1)
         self.found(None, DISK_BYTES, DISK_BYTES)

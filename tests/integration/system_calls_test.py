@@ -68,6 +68,7 @@ class SystemCallsTest(LocalClusterTest):
             # For the request, and for the log: io_uring interrupts a wait before it reports.
             self.assertLessEqual(calls.count("epoll_wait"), 3, calls)
             self.assertFalse({"timerfd_settime", "epoll_ctl"} & set(calls), calls)
+            self.assertLessEqual(len(calls), 6, calls)  # And one that starts the log's write.
 
 
 if __name__ == "__main__":
