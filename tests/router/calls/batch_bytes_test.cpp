@@ -15,6 +15,7 @@ namespace {
 invocation batched_call(std::uint64_t number, const std::string& method = "Add") {
   return {
     .id = {caller_id{uuid{1, 2}}, number},
+    .trace = {},
     .service = "eu/shop.Cart:2",
     .method = method,
     .content = "12345678",

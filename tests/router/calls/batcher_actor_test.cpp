@@ -95,7 +95,9 @@ struct batch_fixture {
     for (std::size_t i = 1; i <= count; ++i)
       batch.calls.push_back(
         {.id = {caller_id{uuid{0, 1}}, i},
+         .trace = {},
          .remaining = 1min,
+         .service = {},
          .method = "Run",
          .content = content,
          .takes_batches = true});
@@ -241,7 +243,9 @@ TEST_CASE("host_entrance: a batch is split by the time that its calls take") {
       entrance.load().begins(0, {});
       entrance.load().returned(0, time_point{took});
     }
-    auto batch = call_batch{std::vector(5, invocation{.method = "Run"})};
+    auto call = invocation{};
+    call.method = "Run";
+    auto batch = call_batch{std::vector(5, call)};
     auto result = std::vector<std::size_t>{};
     for (const auto& part : entrance.arrives(batch, nullptr))
       result.push_back(part.calls.size());
