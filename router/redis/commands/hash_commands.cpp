@@ -97,6 +97,7 @@ std::optional<std::int64_t> set_fields(const data_command& x, live_rows& rows) {
   auto hash = stored_hash{rows, x.arguments[0]};
   if (hash.is_other())
     return std::nullopt;
+  hash.expect_puts(x.arguments.size() / 2);
   auto result = std::int64_t{0};
   for (std::size_t i = 1; i + 1 < x.arguments.size(); i += 2)
     result += hash.put(x.arguments[i], x.arguments[i + 1]) ? 1 : 0;

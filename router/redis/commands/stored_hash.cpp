@@ -14,6 +14,7 @@ namespace troupe::router {
 namespace {
 
 constexpr auto fields_per_page = std::uint64_t{16};
+constexpr auto name_size_bytes = std::size_t{4}; // Before each name of a page.
 
 // The row of the key: family, size:u64, page_count:u32, seed:u64.
 constexpr auto size_at = storage::family_id_bytes;
@@ -40,7 +41,7 @@ std::uint32_t reversed(std::uint32_t bits) {
 
 /// Appends a name to a page.
 void put_name(std::string& page, std::string_view name) {
-  auto size = std::array<std::byte, 4>{};
+  auto size = std::array<std::byte, name_size_bytes>{};
   store_u32(size.data(), static_cast<std::uint32_t>(name.size()));
   page += as_text(size);
   page += name;
@@ -48,11 +49,10 @@ void put_name(std::string& page, std::string_view name) {
 
 template <class Visit>
 void for_each_name(std::string_view page, Visit visit) {
-  constexpr auto size_bytes = std::size_t{4};
-  while (page.size() >= size_bytes) {
+  while (page.size() >= name_size_bytes) {
     const auto size = std::size_t{load_u32(as_bytes(page).data())};
-    visit(page.substr(size_bytes, size));
-    page.remove_prefix(std::min(page.size(), size_bytes + size));
+    visit(page.substr(name_size_bytes, size));
+    page.remove_prefix(std::min(page.size(), name_size_bytes + size));
   }
 }
 
@@ -186,9 +186,19 @@ std::string_view stored_hash::read_page(std::uint32_t page) const {
   return rows_->find_part(key_of_page(page)).value_or(std::string_view{});
 }
 
+bool stored_hash::has_in_family(std::string_view field, std::string_view key) const {
+  if (!looks_into_pages_)
+    return rows_->find_part(key).has_value();
+  auto result = false;
+  for_each_name(
+    read_page(page_of(hash_of(field), page_count_)),
+    [&](std::string_view name) { result = result || name == field; });
+  return result;
+}
+
 bool stored_hash::put_in_family(std::string_view field, std::string_view value) {
   auto key = key_of_field(field);
-  const auto is_new = !rows_->find_part(key);
+  const auto is_new = !has_in_family(field, key);
   rows_->put_part(std::move(key), std::string{value});
   if (!is_new) {
     if (rows_->forms().writes_owners)
@@ -196,7 +206,10 @@ bool stored_hash::put_in_family(std::string_view field, std::string_view value) 
     return false;
   }
   const auto home = page_of(hash_of(field), page_count_);
-  auto page = std::string{read_page(home)};
+  const auto names = read_page(home);
+  auto page = std::string{};
+  page.reserve(names.size() + name_size_bytes + field.size());
+  page += names;
   put_name(page, field);
   rows_->put_part(key_of_page(home), std::move(page));
   if (++size_ > page_count_ * fields_per_page)

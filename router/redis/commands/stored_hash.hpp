@@ -70,6 +70,10 @@ public:
 
   [[nodiscard]] std::optional<std::string_view> find(std::string_view field) const;
 
+  /// Announces `count` calls of `put`. Many fields at once are mostly new, so their pages are
+  /// needed anyway. A page also shows that a field is new, which saves a search on the disk.
+  void expect_puts(std::size_t count) { looks_into_pages_ = count >= 8; }
+
   /// Returns whether the field is new.
   bool put(std::string_view field, std::string_view value);
 
@@ -100,6 +104,7 @@ private:
   [[nodiscard]] bool stays_small(const field_place& place, const hash_field& x) const;
   /// Deletes the hash, which has lost its last field.
   void forget();
+  [[nodiscard]] bool has_in_family(std::string_view field, std::string_view key) const;
   bool put_in_family(std::string_view field, std::string_view value);
   bool remove_from_family(std::string_view field);
   [[nodiscard]] std::uint32_t hash_of(std::string_view field) const;
@@ -117,6 +122,7 @@ private:
 
   // Of a family.
   std::string family_;
+  bool looks_into_pages_ = false;
   std::uint64_t size_ = 0;
   std::uint32_t page_count_ = 0;
   std::uint64_t seed_ = 0;

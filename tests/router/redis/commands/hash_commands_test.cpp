@@ -77,6 +77,15 @@ TEST_CASE_FIXTURE(hash_fixture, "hash: a new field costs the same in a large has
   CHECK(rows.take_read_bytes() < 100);
 }
 
+TEST_CASE_FIXTURE(hash_fixture, "hash: many fields at once read only pages") {
+  write("HSET {k}h a " + std::string(10'000, 'v'));
+  (void)rows.take_read_bytes();
+  CHECK(write("HSET {k}h a 1 b 2 c 3 d 4 e 5 f 6 g 7 b 8") == ":6\r\n");
+  CHECK(rows.take_read_bytes() < 100);
+  CHECK(texts("HMGET {k}h a b") == std::vector<std::string>{"1", "8"});
+  CHECK(texts("HKEYS {k}h").size() == 7);
+}
+
 TEST_CASE("hash: no names fall into one page whatever the seed") {
   // With the seed 0, these are in the same one of up to 256 pages.
   auto found = std::vector<std::string>{};
