@@ -10,7 +10,6 @@
 #include <string>
 #include <string_view>
 #include <utility>
-#include <variant>
 
 #include <boost/asio/buffer.hpp>
 #include <caf/send.hpp>
@@ -206,56 +205,24 @@ void resp_clients::end_turn() {
 // When a call has ended, its connection may continue with input that it has received, and
 // make new calls.
 void resp_clients::perform() {
-  send_dispatches();
-  while (!out_.endings.empty()) {
-    settle_endings();
-    send_dispatches();
-  }
-}
-
-// Dispatches that are held stay in the output, where later requests join them in order.
-void resp_clients::send_dispatches() {
-  while (!out_.dispatches.empty()) {
-    const auto count = paced_write_count();
-    if (pacer_.holds(count, recent()))
-      return;
-    pacer_.sent(count, recent());
-    performing_.dispatches.swap(out_.dispatches);
+  while (!out_.dispatches.empty() || !out_.endings.empty()) {
+    std::swap(out_, performing_);
     for (auto& each : performing_.dispatches)
       send(each);
     performing_.dispatches.clear();
+    if (performing_.endings.empty())
+      continue;
+    const auto at = now();
+    for (auto& each : performing_.endings)
+      settle(each, at);
+    performing_.endings.clear();
+    if (performing_.endings.capacity() > kept_ending_count_max)
+      performing_.endings.shrink_to_fit();
+    visiting_.swap(settled_);
+    for (auto* x : visiting_)
+      x->resume();
+    visiting_.clear();
   }
-}
-
-/// The number of requests to send, if all are writes that `write_pacer` may hold; else 0.
-std::size_t resp_clients::paced_write_count() const {
-  const auto is_write = [](const storage::data_request& x) {
-    return std::holds_alternative<storage::data_write>(x.what);
-  };
-  auto result = std::size_t{0};
-  for (const auto& x : out_.dispatches) {
-    const auto* local = local_.find(x.requests.front().in);
-    if (
-      local == nullptr || !local->is_only_replica
-      || !std::ranges::all_of(x.requests, is_write))
-      return 0;
-    result += x.requests.size();
-  }
-  return result;
-}
-
-void resp_clients::settle_endings() {
-  performing_.endings.swap(out_.endings);
-  const auto at = now();
-  for (auto& each : performing_.endings)
-    settle(each, at);
-  performing_.endings.clear();
-  if (performing_.endings.capacity() > kept_ending_count_max)
-    performing_.endings.shrink_to_fit();
-  visiting_.swap(settled_);
-  for (auto* x : visiting_)
-    x->resume();
-  visiting_.clear();
 }
 
 void resp_clients::send(data_calls::dispatch& what) {
@@ -305,10 +272,8 @@ void resp_clients::take_mail() {
   // The map comes first, so that requests that are sent again go to the present master.
   if (mail_.changed)
     take_snapshot(at);
-  for (auto& answers : mail_.answers) {
-    pacer_.answered(answers.size());
+  for (auto& answers : mail_.answers)
     calls_.answered(std::move(answers), at, out_);
-  }
   for (const auto& node : mail_.lost)
     calls_.lost(node, at, out_);
   mail_.clear();
@@ -330,9 +295,7 @@ void resp_clients::take_snapshot(time_point now) {
 }
 
 void resp_clients::arm_timer() {
-  auto when = calls_.wake_at();
-  if (!out_.dispatches.empty())
-    when = std::min(when, pacer_.until());
+  const auto when = calls_.wake_at();
   if (when >= armed_ || closed_)
     return;
   armed_ = when;

@@ -14,7 +14,6 @@
 #include "router/redis/port/direct_reader_io.hpp"
 #include "router/redis/port/facts_io.hpp"
 #include "router/redis/port/mailbox_io.hpp"
-#include "router/redis/port/write_pacer.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -141,9 +140,6 @@ private:
   void need_turn_end();
   void end_turn();
   void perform();
-  void send_dispatches();
-  [[nodiscard]] std::size_t paced_write_count() const;
-  void settle_endings();
   void send(data_calls::dispatch& what);
   void settle(data_calls::ending& x, time_point now);
   void arm_timer();
@@ -162,8 +158,7 @@ private:
   local_shards local_; // Of the snapshot.
   data_calls calls_;
   data_calls::output out_;
-  data_calls::output performing_; // A member to reuse its memory.
-  write_pacer pacer_;
+  data_calls::output performing_;  // A member to reuse its memory.
   numbered_table<caller> callers_; // By the tags of their calls.
 
   resp_facts facts_;

@@ -12,9 +12,7 @@ local_shards::local_shards(const data_snapshot& of) {
     const auto* route = of.map->find(x.shard);
     const auto is_member
       = route != nullptr && std::ranges::count(route->replicas, of.self) > 0;
-    ranges_.push_back(
-      {x.slots, x.shard, found->second.get(), is_member,
-       is_member && route->replicas.size() == 1});
+    ranges_.push_back({x.slots, x.shard, found->second.get(), is_member});
   }
   auto next = std::uint16_t{0};
   for (std::size_t i = 0; i < first_of_.size(); ++i) {

@@ -20,7 +20,6 @@ public:
     const storage::replica_reader* reader = nullptr;
     /// A replica that was removed from its shard cannot measure its lag.
     bool is_member = false;
-    bool is_only_replica = false;
   };
 
   local_shards() = default;

@@ -16,7 +16,6 @@ troupe_test(RING unit
     port_config_test.cpp
     resp_metrics_test.cpp
     vector_queue_test.cpp
-    write_pacer_test.cpp
   DEPS troupe::router_redis_port)
 
 troupe_test(RING integration ALONE "end a command in time"

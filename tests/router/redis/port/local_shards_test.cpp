@@ -43,8 +43,7 @@ bool agree_on(slot in, const local_shards& local, const data_snapshot& snapshot)
     return found == nullptr;
   return found != nullptr && found->shard == owner
          && found->reader == snapshot.readers.at(*owner).get()
-         && found->is_member == (owner == shard_id{1})
-         && found->is_only_replica == found->is_member;
+         && found->is_member == (owner == shard_id{1});
 }
 
 } // namespace
