@@ -38,6 +38,17 @@ bool deletes_rows(const apply_batch& batch) {
   });
 }
 
+// A search grows with the writes up to this multiple of `expiry_rows_max`.
+constexpr auto search_growth_max = std::size_t{32};
+
+std::size_t expiring_rows_in(const apply_batch& batch) {
+  auto result = std::size_t{0};
+  for (const auto& x : batch.records)
+    for_each_change(
+      *x, [&](slot, const effect_view& y) { result += y.expire_at_ms != 0 ? 1 : 0; });
+  return result;
+}
+
 } // namespace
 
 flusher_actor::behavior_type
@@ -108,6 +119,8 @@ void applier_state::on(apply_job& x) {
     if (to.has_more_expired)
       to.search_at = now();
   }
+  if (to.has_more_expired)
+    to.new_expiring_rows += expiring_rows_in(x.batch);
   count_dirty(to);
   flush_if_due(x.shard, to);
   flush_largest_if_due();
@@ -162,11 +175,15 @@ void applier_state::flush(shard_id shard, entry& x) {
 bool applier_state::search(shard_id shard, entry& x) {
   x.search_at = time_point::max();
   x.has_more_expired = false;
+  // While it is behind, it takes more than was written meanwhile, however fast that is.
+  const auto count_max = std::min(
+    config_.expiry_rows_max + std::exchange(x.new_expiring_rows, 0),
+    search_growth_max * config_.expiry_rows_max);
   const auto wall_ms = to_wall_ms(context_->clock->wall_time());
   if (x.what->next_expiry_ms() > wall_ms)
     return true;
   const auto buffered = x.what->buffered_bytes();
-  auto found = x.what->find_expired(wall_ms, config_.expiry_rows_max);
+  auto found = x.what->find_expired(wall_ms, count_max);
   if (!found) {
     context_->log.error(
       "a store cannot be searched for expired rows", "shard", shard, "why",

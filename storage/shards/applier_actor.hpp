@@ -40,7 +40,7 @@ struct applier_config {
   /// as soon as the found rows are deleted.
   duration expiry_interval = std::chrono::milliseconds{100};
 
-  /// Rows that one search looks at.
+  /// Rows that one search looks at, unless it must keep up with writes.
   std::size_t expiry_rows_max = 1'000;
 
   /// While it is tight, stores are flushed soon, so that the log can be deleted and deleted
@@ -101,6 +101,7 @@ private:
     bool flushes_deletes = false;
     time_point search_at = time_point::max(); // When to search for expired rows.
     bool has_more_expired = false;            // Than the last search has returned.
+    std::size_t new_expiring_rows = 0;        // Applied since then.
   };
 
   /// Ends the replica if its store is damaged, or else this actor.

@@ -196,8 +196,9 @@ std::vector<config_key> upkeep_keys() {
       "Shorter frees their memory sooner."),
     key(
       "expiry_rows_max", &c::expiry_rows_max, {1, 1'000'000},
-      "Largest number of expired keys that one search deletes. If more have expired, the next "
-      "search follows as soon as these are deleted. Larger needs fewer syncs of the log, "
+      "Number of expired keys that one search deletes. If more have expired, the next "
+      "search follows as soon as these are deleted, and takes as many more as were written "
+      "meanwhile, up to 32 times this number. Larger needs fewer syncs of the log, "
       "smaller delays other work less.")};
 }
 

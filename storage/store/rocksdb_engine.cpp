@@ -59,6 +59,7 @@ void bound_files(rocksdb::Options& out) {
   out.max_log_file_size = std::size_t{1} << 20;
   out.keep_log_file_num = 2;
   out.compression = rocksdb::kLZ4Compression;
+  out.bytes_per_sync = 1 << 20; // Otherwise a sync of the log waits behind a whole file.
   out.level_compaction_dynamic_level_bytes = true;
 }
 

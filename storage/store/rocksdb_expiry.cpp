@@ -46,8 +46,12 @@ public:
   std::optional<std::string> search_index(const std::string& from, change_buffer& open) {
     auto entries = std::vector<expiry_row>{};
     auto first = std::optional<std::string>{};
-    auto i = merged_iterator{*rows_};
+    // Without the buffers, which it would sort. They have only removed entries.
+    const auto files = rocksdb_rows{rows_->files, rows_->failure};
+    auto i = merged_iterator{files};
     for (auto is_valid = i.seek(from, end_of_index()); is_valid; is_valid = i.next()) {
+      if (rows_->find_buffered(i.key()).is_known)
+        continue;
       auto entry = entry_in(*rows_, i.key());
       if (entry.at_ms > wall_ms_ || entries.size() == count_max_) {
         stops_before(entry.at_ms);
@@ -56,16 +60,20 @@ public:
       }
       entries.push_back(std::move(entry));
     }
+    // Neighbours share the blocks of filters and indexes.
+    std::sort(entries.begin(), entries.end(), [](const auto& a, const auto& b) {
+      return a.of < b.of;
+    });
     auto keys = std::vector<std::string>{};
     for (const auto& x : entries)
       keys.push_back(row_key(x.of.in, x.of.key));
     const auto views = std::vector<std::string_view>{keys.begin(), keys.end()};
-    auto has_kept = false;
     rows_->get_many(views, [&](std::size_t at, auto value) {
+      auto key = own_key(entries[at]);
       if (!add_if_current(entries[at].at_ms, keys[at], value))
-        open.remove(own_key(entries[at]));
-      else if (!std::exchange(has_kept, true))
-        first = own_key(entries[at]);
+        open.remove(key);
+      else if (!first || key < *first)
+        first = std::move(key);
       return true;
     });
     return first;

@@ -29,12 +29,11 @@ rocksdb::Options options_of_file(const rocksdb::DB& of) {
 class table_writer {
 public:
   table_writer(const change_buffer& changes, const rocksdb_rows& to, space_set& expiring)
-      : changes_{&changes}, to_{&to}, expiring_{&expiring}, were_expiring_{expiring},
-        path_{to.files->GetName() + unfinished_file}, file_{
-                                                        rocksdb::EnvOptions{},
-                                                        options_of_file(*to.files),
-                                                        to.files->DefaultColumnFamily(),
-                                                        false} {}
+      : changes_{&changes}, to_{&to}, expiring_{&expiring},
+        were_expiring_{expiring}, path_{to.files->GetName() + unfinished_file},
+        file_{
+          rocksdb::EnvOptions{to.files->GetDBOptions()}, options_of_file(*to.files),
+          to.files->DefaultColumnFamily(), false} {}
 
   flushed_buffer write() {
     // After a crash, that name can be a second link to a file that is in use.
@@ -90,7 +89,7 @@ private:
     const auto expire_at_ms = value ? to_->row_of(*value, false).expire_at_ms : 0;
     if (!value)
       deleted_.push_back(key);
-    if ((!value || expire_at_ms != 0) && were_expiring_[index_of(in->space)])
+    if (expire_at_ms != 0 && were_expiring_[index_of(in->space)])
       replaced_.push_back(key);
     if (expire_at_ms != 0) {
       index_.push_back({expiry_key(expire_at_ms, key), false});
@@ -147,6 +146,17 @@ private:
   // A row that was overwritten by one that never expires keeps its entry until that is due.
   // Otherwise every write would cost a read.
   void find_outdated_expiries() {
+    // A search has removed the entries of most rows that were deleted because they expired.
+    auto searched = std::vector<std::string>{};
+    for (const auto& x : index_)
+      if (auto entry = expiry_row{}; x.removes && read_own_key(x.key, entry))
+        searched.push_back(row_key(entry.of.in, entry.of.key));
+    std::sort(searched.begin(), searched.end());
+    for (const auto key : deleted_)
+      if (
+        were_expiring_[index_of(place_of(key)->space)]
+        && !std::binary_search(searched.begin(), searched.end(), key))
+        replaced_.push_back(key);
     to_->get_many(replaced_, [this](std::size_t i, auto old) {
       if (const auto at_ms = old ? to_->row_of(*old, false).expire_at_ms : 0; at_ms != 0)
         index_.push_back({expiry_key(at_ms, replaced_[i]), true});

@@ -241,4 +241,18 @@ TEST_CASE_FIXTURE(
   CHECK(!rows->get(slot{0}, "g"));
 }
 
+TEST_CASE_FIXTURE(
+  applier_fixture, "applier: a search that is behind grows with the writes") {
+  for (auto i = 0; i < 9; ++i)
+    apply(std::to_string(i), 1s);
+  system.advance(1s);
+  REQUIRE(all_of<expired_rows>(told).back().rows.size() == 2);
+  for (const auto* key : {"a", "b", "c"})
+    apply(key, 1h);
+  system.advance(100ms);
+  CHECK(all_of<expired_rows>(told).back().rows.size() == 5);
+  system.advance(100ms);
+  CHECK(all_of<expired_rows>(told).back().rows.size() == 2);
+}
+
 } // namespace troupe::storage::test
