@@ -151,6 +151,7 @@ TEST_CASE_FIXTURE(read_master, "direct_reads: a read shows all of a write or not
   commit();
   SUBCASE("if the write is in the table") {}
   SUBCASE("if its row was dropped, and read from the store") {
+    // NOLINTNEXTLINE(cppcoreguidelines-pro-type-const-cast): no event does only this.
     auto& table = const_cast<row_table&>(core.state().master->rows);
     table.forget({slot{0}, slot{0}});
     REQUIRE(table.fetch(slot{0}, "b") != nullptr);

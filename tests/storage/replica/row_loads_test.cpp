@@ -131,6 +131,7 @@ TEST_CASE("row_loads: loaded rows last until the request ends, even without room
 TEST_CASE("row_loads: a master takes no request while a reader keeps too much memory") {
   auto x = replica_fixture{};
   x.rule();
+  // NOLINTNEXTLINE(cppcoreguidelines-pro-type-const-cast): no event does only this.
   auto& table = const_cast<row_table&>(x.core.state().master->rows);
   {
     const auto stalled = read_section{};

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include <caf/event_based_actor.hpp>
 #include <doctest/doctest.h>
 
 namespace troupe::storage::test {
