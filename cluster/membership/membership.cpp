@@ -190,6 +190,7 @@ void membership::begin(time_point now) {
 /// has the same aim, but detects the problem indirectly.
 void membership::stood_still(duration lost) {
   health_.worsen(1);
+  resumed_at_ = now_;
   for (auto& [seq, waiting] : probes_) {
     waiting.ask_helpers_at += lost;
     waiting.ends_at += lost;

@@ -233,6 +233,7 @@ private:
 
   time_point now_;
   time_point promised_wake_ = time_point::max(); // `next_wake` of the last output.
+  time_point resumed_at_ = time_point::min();    // When this process last stood still.
   time_point next_probe_;
   time_point next_gossip_; // Only relevant while the queue is not empty.
   time_point next_push_pull_;

@@ -48,9 +48,11 @@ void membership::probe_after_break(
     start_probe(target, now);
   auto& [seq, waiting] = *std::ranges::find(
     probes_, target, [](const auto& entry) { return entry.second.target; });
+  // A process that stands still hears nobody, so that time says nothing about the target.
+  const auto silent_since = std::max(now - silent_for, resumed_at_);
   if (!waiting.silent_since)
-    waiting.silent_since = now - silent_for;
-  if (silent_for >= config_.probe_interval) {
+    waiting.silent_since = silent_since;
+  if (now - silent_since >= config_.probe_interval) {
     // The heartbeats of the link were a direct probe. Only the share of the helpers is left.
     waiting.ask_helpers_at = now;
     waiting.ends_at = now + config_.probe_timeout * health_.multiplier();

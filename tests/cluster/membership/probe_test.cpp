@@ -337,6 +337,20 @@ TEST_CASE("membership probe: a silent link shortens a suspicion only with all ev
   CHECK(state_after({.link_returns = true}) == member_state::suspect);
 }
 
+TEST_CASE("membership probe: a pause of this node is no silence of its peers") {
+  auto subject = driven_membership{};
+  subject.meet(3);
+  subject.now += 10s;
+  const auto asked = sent<ping_req>(
+    subject.take(subject.core.link_broke(numbered(3), subject.now, 10s)));
+  CHECK(asked.empty());
+  for (const auto& [helper, question] : asked)
+    (void)subject.hear(2, nack{question.seq});
+  (void)subject.hear(2, gossip{{claim(3, member_state::suspect, 1, 0, 2)}});
+  (void)subject.pass_answering(1'500ms, {numbered(3)});
+  CHECK(subject.state_of(3) == member_state::suspect);
+}
+
 TEST_CASE("membership probe: broken links to members that are not present are ignored") {
   auto subject = driven_membership{};
   subject.meet(3);
