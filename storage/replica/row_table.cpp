@@ -23,10 +23,6 @@ bool is_last_family(slot_space in, std::string_view key) {
   return in.space == space::fields && key == last_family_key;
 }
 
-bool is_end_of_family(const effect_view& x) {
-  return x.space == space::fields && !x.has_value && x.key.size() == family_id_bytes;
-}
-
 router::sip_key hash_key_from(std::uint64_t seed) {
   auto random = random_source{seed};
   const auto first = random();
@@ -49,7 +45,7 @@ void row_table::add(const record& x) {
   auto has_members = false;
   for (const auto& e : write->effects) {
     const auto in = slot_space{write->in, e.space};
-    if (is_end_of_family(e)) {
+    if (ends_family(e)) {
       const auto marks = slot_space{in.slot, family_marks};
       index_->put(
         index_->hash_of(marks, e.key),
