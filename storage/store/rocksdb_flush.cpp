@@ -54,8 +54,9 @@ public:
     find_outdated_expiries();
     write_expiries();
     estimate_deleted_rows();
-    check(file_.Finish());
-    hand_over();
+    auto written = rocksdb::ExternalSstFileInfo{};
+    check(file_.Finish(&written));
+    hand_over(written);
     return std::move(result_);
   }
 
@@ -194,14 +195,30 @@ private:
     });
   }
 
-  void hand_over() {
+  /// Opens the files that may have `key`, and leaves its blocks in the page cache.
+  void touch(const std::string& key) const {
+    auto how = rocksdb::ReadOptions{};
+    how.fill_cache = false;
+    how.max_skippable_internal_keys = 1;
+    const auto i = std::unique_ptr<rocksdb::Iterator>{to_->files->NewIterator(how)};
+    i->Seek(key); // Whoever needs a row of a damaged file finds that out.
+  }
+
+  void hand_over(const rocksdb::ExternalSstFileInfo& written) {
     members_.reset();
     // RocksDB would take any number of files. This waits while it is behind with merging them.
     check(to_->files->Flush(rocksdb::FlushOptions{}));
     auto how = rocksdb::IngestExternalFileOptions{};
     how.move_files = true;
     how.write_global_seqno = false; // A file never changes.
+    // RocksDB seeks the file's first key while it holds a lock that readers on loops need.
+    touch(written.smallest_key);
+    if (written.num_range_del_entries > 0)
+      touch(written.smallest_range_del_key);
     check(to_->files->IngestExternalFile({path_}, how));
+    // It opens the file only while it uses less than a quarter of its descriptors. A loop would
+    // wait for the loader that opens it later.
+    touch(written.smallest_key);
   }
 
   const change_buffer* changes_;

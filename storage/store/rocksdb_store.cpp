@@ -55,8 +55,8 @@ expected<std::shared_ptr<rocksdb_store>> rocksdb_store::open(
   });
 }
 
-// RocksDB opens the files that it makes, and closes none while they fit its limit. Half of that is
-// left for the files that merges make before the next call.
+// Flushes and merges open the files that they make, and RocksDB closes none while they fit its
+// limit. Half of that is left for the files that merges make before the next call.
 void rocksdb_store::open_all_files() {
   constexpr auto other_file_count = 10; // RocksDB keeps them back.
   auto tables = std::vector<rocksdb::LiveFileMetaData>{};

@@ -123,6 +123,27 @@ TEST_CASE("rocksdb_store: a row in a file that is not open is cold, and not dama
   }
 }
 
+TEST_CASE("rocksdb_store: a flush leaves its file open, so that no reader opens it") {
+  auto config = small_stores();
+  config.open_files_max = 20; // RocksDB itself then opens only two ingested files.
+  const auto directory = temporary_directory{};
+  const auto rows = storage::rocksdb_engine{config}.open_store(directory.path()).value();
+  auto log = applied_log{};
+  for (const auto* key : {"a", "b", "c"}) {
+    log.add(write_of(here, {put(key, "1")}));
+    log.apply_rest(*rows);
+    REQUIRE(rows->flush());
+  }
+  auto open_files = std::set<std::filesystem::path>{};
+  for (const auto& x : std::filesystem::directory_iterator{"/proc/self/fd"}) {
+    auto is_closed = std::error_code{};
+    open_files.insert(std::filesystem::read_symlink(x.path(), is_closed));
+  }
+  REQUIRE(rows->files().size() == 3);
+  for (const auto& x : rows->files())
+    CHECK(open_files.contains(std::filesystem::canonical(x.path)));
+}
+
 TEST_CASE("rocksdb_store: equal logs make equal digests, however they were applied") {
   auto at_once = contract{};
   auto in_parts = contract{};
