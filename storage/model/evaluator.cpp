@@ -18,7 +18,8 @@ struct holds {
   bool operator()(const has_bytes& x) const { return found && found->bytes == x.bytes; }
 };
 
-/// Returns the effects that replace a row which a precondition has found.
+/// Returns the effects that replace a row which a precondition has found. A row with several
+/// effects is left out: a patch would not fit what the effect before it has left.
 std::vector<std::uint32_t> revised_by(const conditional_write& what) {
   auto result = std::vector<std::uint32_t>{};
   for (std::uint32_t i = 0; i < what.effects.size(); ++i) {
@@ -27,8 +28,12 @@ std::vector<std::uint32_t> revised_by(const conditional_write& what) {
       return x.space == change.space && !std::holds_alternative<is_absent>(x.what)
              && x.key == change.key;
     };
+    const auto changes_it = [&change](const effect& x) {
+      return x.space == change.space && x.key == change.key;
+    };
     if (
-      new_size_of(change) >= patch_keeps_min && std::ranges::any_of(what.when, finds_it))
+      new_size_of(change) >= patch_keeps_min && std::ranges::any_of(what.when, finds_it)
+      && std::ranges::count_if(what.effects, changes_it) == 1)
       result.push_back(i);
   }
   return result;

@@ -6,6 +6,7 @@
 
 #include <memory>
 #include <string>
+#include <vector>
 
 #include <doctest/doctest.h>
 
@@ -75,6 +76,15 @@ TEST_CASE("patch: a renewal has the same size for any value") {
 
 TEST_CASE_FIXTURE(patched_store, "patch: a row that differs mostly is logged whole") {
   CHECK(!logged({1, 2, 0, std::string(400, 'v') + std::string(600, 'w')}).patch);
+}
+
+TEST_CASE_FIXTURE(patched_store, "patch: a row that a write changes twice gets none") {
+  const auto effects = std::vector<effect>{
+    {"k", std::nullopt}, {"k", row{1, 2, 0, std::string(1'000, 'v')}}};
+  auto done
+    = evaluate(conditional_write{{{"k", has_version{1}}}, effects, "", ""}, in, store);
+  make_patches(done, in, store);
+  CHECK(done.effects == effects);
 }
 
 TEST_CASE_FIXTURE(patched_store, "patch: a store refuses one for another row") {
