@@ -6,13 +6,14 @@
 
 namespace troupe::storage {
 
-// Connections are numbered in order, so they spread well by themselves. The end of a node's id
-// is random.
+// The end of a node's id is random. Connections are numbered in order: without the scattering,
+// each node would fill a run of buckets, and a search would walk the overlap of two runs.
 std::size_t pending_requests::client_hash::operator()(const client_id& x) const {
   const auto& node = x.node.value().value();
-  auto end = std::size_t{0};
+  auto end = std::uint64_t{0};
   std::memcpy(&end, node.data() + node.size() - sizeof(end), sizeof(end));
-  return end + static_cast<std::size_t>(x.connection);
+  constexpr auto golden_ratio = std::uint64_t{0x9e37'79b9'7f4a'7c15};
+  return static_cast<std::size_t>((end + x.connection) * golden_ratio >> 32U);
 }
 
 void pending_requests::add(const request_id& request, lsn seq) {
