@@ -1,5 +1,6 @@
 #include "storage/replica/stream_bundles.hpp"
 
+#include <algorithm>
 #include <utility>
 #include <variant>
 
@@ -16,6 +17,12 @@ std::size_t shipped_bytes(const message& x) {
     for (const auto& each : body->records)
       result += bytes_of(*each);
   return result;
+}
+
+/// On the bulk lane, the acknowledgement that ends the pause could overtake this one. The
+/// stream would then stay paused until the master asks again.
+bool pauses_stream(const message& x) {
+  return std::get<ship_ack>(x.body).credit_bytes == 0;
 }
 
 } // namespace
@@ -40,7 +47,9 @@ stream_bundles bundle_streams(std::vector<message> messages) {
     last_bytes += bytes;
     result.ships.back().messages.push_back(std::move(x));
   }
-  if (result.ships.size() == 1 && last_bytes <= bytes_before_acks_max)
+  if (
+    result.ships.size() == 1 && last_bytes <= bytes_before_acks_max
+    && std::ranges::none_of(result.acks.messages, pauses_stream))
     for (auto& x : std::exchange(result.acks.messages, {}))
       result.ships.back().messages.push_back(std::move(x));
   return result;

@@ -123,7 +123,7 @@ TEST_CASE("shipment: a bundle comes back as it was, and only whole messages of i
 
 TEST_CASE("shipment: bundles are limited, and no acknowledgement waits for a large one") {
   auto ack = shipped({}, {});
-  ack.body = ship_ack{};
+  ack.body = ship_ack{lsn{3}, lsn{2}, 1'000};
   const auto small = shipped({}, {1});
   const auto large
     = shipment_of({1, {}, {make_write(1, 1, "k", std::string(200'000, 'v'))}, {}});
@@ -134,6 +134,14 @@ TEST_CASE("shipment: bundles are limited, and no acknowledgement waits for a lar
   CHECK(apart.acks.messages == std::vector{ack});
   CHECK(apart.ships.at(0).messages == std::vector{large, small});
   CHECK(apart.ships.at(1).messages == std::vector{large});
+}
+
+TEST_CASE("shipment: an acknowledgement that pauses a stream stays on the control lane") {
+  auto ack = shipped({}, {});
+  ack.body = ship_ack{lsn{3}, lsn{2}, 0};
+  const auto bundles = bundle_streams({ack, shipped({}, {1})});
+  CHECK(bundles.acks.messages == std::vector{ack});
+  CHECK(bundles.ships.at(0).messages.size() == 1);
 }
 
 } // namespace troupe::storage

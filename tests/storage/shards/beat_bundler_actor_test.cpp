@@ -116,8 +116,9 @@ TEST_CASE_FIXTURE(
   "beat_bundler: records and acknowledgements of a turn share one") {
   tell(peer, ack_bundle{});
   posts.clear();
-  const auto all
-    = std::vector{of_stream(1, ship{}), of_stream(2, ship{}), of_stream(3, ship_ack{})};
+  const auto all = std::vector{
+    of_stream(1, ship{}), of_stream(2, ship{}),
+    of_stream(3, ship_ack{lsn{3}, lsn{2}, 1'000})};
   for (const auto& x : all)
     caf::anon_send(bundler, node_beat{peer.id, x});
   system.settle();
