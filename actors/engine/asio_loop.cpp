@@ -265,10 +265,13 @@ bool event_loop::handle_known_events() {
   return true;
 }
 
-// Handles the first event. Returns false if there is mail, so that the thread has not slept.
+// Handles the first event. Returns false if the thread has not slept, because there is mail or
+// a timer is due.
 // Whoever puts something into the inbox does it under the lock. So it either comes before
 // the check, or finds the thread asleep.
 bool event_loop::sleep_until(steady_clock::time_point due) {
+  if (due <= steady_clock::now()) // Asio would return without asking for events.
+    return false;
   {
     const auto lock = std::lock_guard{mutex_};
     if (has_mail_)

@@ -9,6 +9,7 @@
 #include <atomic>
 #include <chrono>
 #include <future>
+#include <memory>
 #include <string>
 #include <thread>
 #include <vector>
@@ -293,6 +294,24 @@ TEST_CASE_FIXTURE(loops_fixture, "event_loop: busy actors leave time for sockets
   CHECK(posted.get_future().wait_for(patience) == std::future_status::ready);
   for (const auto& x : busy)
     caf::anon_send_exit(x, caf::exit_reason::user_shutdown);
+}
+
+// Timers for actors of other loops give this one no work of its own.
+TEST_CASE_FIXTURE(loops_fixture, "event_loop: dense timers leave time for sockets") {
+  using moment = std::chrono::steady_clock::time_point;
+  const auto is_due = std::make_shared<std::atomic<bool>>(false);
+  first().serve(system, [is_due] { return *is_due ? moment{} : moment::max(); });
+  auto event = boost::asio::steady_timer{first().sockets(), 1ms};
+  auto handled = std::promise<void>{};
+  const auto result = handled.get_future();
+  first().post([&] {
+    *is_due = true;
+    event.async_wait([&](boost::system::error_code) { handled.set_value(); });
+  });
+  CHECK(result.wait_for(patience) == std::future_status::ready);
+  *is_due = false;
+  result.wait();
+  first().run_and_settle([] {});
 }
 
 TEST_CASE("event_loop: the end of a turn comes after everything else") {
