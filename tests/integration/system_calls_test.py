@@ -39,7 +39,9 @@ class SystemCallsTest(LocalClusterTest):
 
     def trace(self, client, command, *more):
         path = self.folder / "trace"
-        with subprocess.Popen(["strace", "-f", "-s", "64", "-o", path, "-p", str(self.pids()[0])],
+        # With some clock sources, such as those of older virtual machines, the time is a call.
+        strace = ["strace", "-f", "-s", "64", "-e", "trace=!clock_gettime"]
+        with subprocess.Popen([*strace, "-o", path, "-p", str(self.pids()[0])],
                               stderr=subprocess.PIPE, text=True) as tracer:
             try:
                 self.assertIn("attached", tracer.stderr.readline())
