@@ -4,7 +4,7 @@ import contextlib
 import time
 from collections.abc import Callable, Sequence
 from pathlib import Path
-from statistics import median
+from statistics import mean
 
 from bars import Bar, Bars
 from large_data import compare_large_reads
@@ -12,12 +12,12 @@ from measure import Side, cpu_seconds, tell
 from processes import Cluster, Redis, fail, run
 from resp_loads import CONNECTIONS, GET, KEYS, SET, Server, fill, resp_load, resp_side
 from tables import DURABLE, FIELDS, HASHES, IN_MEMORY, PATIENT, calls_from
-from yardsticks import RELEASE, Missing, from_conda_forge, service_bench_of_release
+from yardsticks import RELEASE, Missing, from_conda_forge, service_bench_of_release, versions
 
 ENTITIES = 10_000
 IN_FLIGHT = 64
 FIXED_RATE = 10_000
-FIXED_RATE_SECONDS = 4
+FIXED_RATE_SECONDS = 10
 
 
 def compare_command(build: Path, table: Bars, what: str, command: Sequence[str],
@@ -108,19 +108,21 @@ def compare_remote_calls(build: Path, table: Bars) -> None:
 
 
 def compare_latency(build: Path, table: Bars) -> None:
+    count = FIXED_RATE * FIXED_RATE_SECONDS
     with (Redis(*DURABLE) as redis, Cluster(build / "bin" / "troupe", 1) as cluster,
           resp_load(build, cluster, SET, 1, "--rate", FIXED_RATE) as to_cluster,
           resp_load(build, redis, SET, 1, "--rate", FIXED_RATE) as to_redis):
         tell(f"{FIXED_RATE:,} SET a second, against Redis")
-        rounds = [[load.times(FIXED_RATE * FIXED_RATE_SECONDS, CONNECTIONS)[1:]
-                   for load in (to_cluster, to_redis)] for _ in range(table.rounds)]
-    ours, theirs = ([median(x) for x in zip(*side)] for side in zip(*rounds))
-    table.add(f"p99 of SET at a fixed rate (us of time, not of CPU) | {ours[1]:,.0f} "
-              f"| {FIXED_RATE:,} | Redis | {theirs[1]:,.0f} | {FIXED_RATE:,}",
-              ours[1] / theirs[1], [a[1] / b[1] for a, b in rounds], Bar(2, 1))
+        rounds = [[load.times(count, CONNECTIONS) for load in (to_cluster, to_redis)]
+                  for _ in range(table.rounds)]
+    # Not the medians, which would leave out the rounds in which files are written.
+    ours, theirs = ([mean(x) for x in zip(*side)] for side in zip(*rounds))
+    own, other = (f"{p99:,.0f} | {count / seconds:,.0f}" for seconds, _, p99, _ in (ours, theirs))
+    table.add(f"p99 of SET at a fixed rate (us of time, not of CPU) | {own} | Redis | {other}",
+              ours[2] / theirs[2], [a[2] / b[2] for a, b in rounds], Bar(2, 1))
     table.notes.append(
-        "At the fixed rate, p50 and p99.9 are {0:,.0f} and {2:,.0f} us for troupe, and {3:,.0f} "
-        "and {5:,.0f} us for Redis.".format(*ours, *theirs))
+        f"At the fixed rate, p50 and p99.9 are {ours[1]:,.0f} and {ours[3]:,.0f} us for troupe, "
+        f"and {theirs[1]:,.0f} and {theirs[3]:,.0f} us for Redis.")
 
 
 WORKS: dict[str, Callable[[Path, Bars], None]] = {
@@ -139,4 +141,5 @@ def bench_engine(build: Path, rounds: int, works: Sequence[str]) -> tuple[str, f
         except Missing as why:
             table.notes.append(f"**Not measured: `{name}`**, because {why}.")
             tell(table.notes[-1])
+    table.notes.append(f"Peers: {versions(build)}.")
     return table.table(), table.busy

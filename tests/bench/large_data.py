@@ -1,4 +1,4 @@
-"""Data that exceeds the memory: reads next to Kvrocks, and the table `large` of `make bench`."""
+"""Data that exceeds the caches: reads next to Kvrocks, and the table `large` of `make bench`."""
 
 import contextlib
 import random
@@ -8,7 +8,7 @@ import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
-from bars import Bar, Bars
+from bars import Bar, Bars, judged
 from measure import cpu_seconds, tell
 from processes import Cluster, Redis, fail
 from resp_loads import GET, SET, Server, fill, resp_load, resp_side
@@ -72,12 +72,12 @@ def peak_memory_mib(cluster: Cluster) -> float:
     return int(re.findall(r"VmHWM:\s*(\d+)", status)[0]) / 1_024
 
 
-def seconds_to_return(cluster: Cluster) -> float:
-    """From `kill -9` until keys of all shards are answered."""
+def seconds_to_return(cluster: Cluster, keys: int) -> float:
+    """From `kill -9` until the last keys are answered, which only the log had."""
     began = time.monotonic()
     cluster.restart_last(cluster.env)
     with Connection(f"127.0.0.1:{cluster.port}", 60) as client:
-        if not all(client.command("EXISTS", f"key:{i:010}") for i in range(100)):
+        if not all(client.command("EXISTS", f"key:{i:010}") for i in range(keys - 100, keys)):
             fail("keys are missing after kill -9")
     return time.monotonic() - began
 
@@ -86,22 +86,26 @@ def many_keys(build: Path, keys: int) -> Iterator[str]:
     with Cluster(build / "bin" / "troupe", 1,
                  env={"TROUPE_LIMITS_MEMORY": f"{BUDGET_MIB} MiB"}) as cluster:
         seconds = fill(build, cluster, SET, keys, *VALUES)
-        yield (f"writing {keys:,} keys | {keys / seconds:,.0f} a second, "
-               f"{1e6 * cpu_seconds([cluster]) / keys:.1f} us of CPU each | ")
+        yield f"writing {keys:,} keys | {keys / seconds:,.0f} a second | "
         peak = peak_memory_mib(cluster)
-        yield f"ready after a `kill -9` right then | {seconds_to_return(cluster):.1f} s | 10 s"
+        seconds = seconds_to_return(cluster, keys)
+        figure = judged(f"{seconds:.1f} s", seconds <= 10)
+        yield f"ready after a `kill -9` right then | {figure} | 10 s"
         with resp_load(build, cluster, GET, 16, "--keys", keys) as load:
             load.order(keys // 4 // 16, 50)
         await_rest(cluster)
-        full = database_mib(cluster)
+        if (full := database_mib(cluster)) == 0:
+            fail(f"no database is found in {cluster.directory}")
         fill(build, cluster, ["DEL", "KEY"], keys)
         deleted = time.monotonic()
         while (left := database_mib(cluster)) > full / 10 and time.monotonic() < deleted + 300:
             time.sleep(1)
-        yield (f"databases after all keys are deleted | {left:,.0f} of {full:,.0f} MiB, after "
-               f"{time.monotonic() - deleted:.0f} s | a tenth, after 300 s")
-        yield (f"most memory, while writing, reading and deleting "
-               f"| {max(peak, peak_memory_mib(cluster)):,.0f} MiB | {BUDGET_MIB:,} MiB")
+        figure = judged(f"{left:,.0f} of {full:,.0f} MiB after {time.monotonic() - deleted:.0f} s",
+                        left <= full / 10)
+        yield f"databases after all keys are deleted | {figure} | a tenth after 300 s"
+        peak = max(peak, peak_memory_mib(cluster))
+        figure = judged(f"{peak:,.0f} MiB", peak <= BUDGET_MIB)
+        yield f"most memory, while writing, reading and deleting | {figure} | {BUDGET_MIB:,} MiB"
 
 
 def costs_per_field(build: Path, size: int) -> dict[str, float]:
@@ -132,6 +136,7 @@ def costs_per_field(build: Path, size: int) -> dict[str, float]:
             before = cpu_seconds([cluster])
             if (count := sum(map(work, names))) != LARGE_HASH:
                 fail(f"{work.__name__} has found {count:,} of {LARGE_HASH:,} fields")
+            await_rest(cluster)
             return 1e6 * (cpu_seconds([cluster]) - before) / count
 
         return {"HSET": cost(write), "HMGET": cost(read), "HSCAN": cost(scan)}
@@ -140,8 +145,9 @@ def costs_per_field(build: Path, size: int) -> dict[str, float]:
 def large_hash(build: Path) -> Iterator[str]:
     small, large = (costs_per_field(build, size) for size in (SMALL_HASH, LARGE_HASH))
     for command, cost in large.items():
+        ratio = judged(f"{cost / small[command]:.2f}", cost <= 2 * small[command])
         yield (f"{command}, CPU per field in a hash of a million and in hashes of a thousand "
-               f"| {cost:.1f} and {small[command]:.1f} us, ratio {cost / small[command]:.2f} | 2")
+               f"| {cost:.1f} and {small[command]:.1f} us, ratio {ratio} | 2")
 
 
 def bench_large(build: Path, rounds: int) -> str:

@@ -3,12 +3,13 @@
 import contextlib
 from pathlib import Path
 
-from bars import alternate, mean_cpu_us
+from bars import alternate, judged, mean_cpu_us
 from measure import Others, tell
 from processes import Cluster
 from resp_loads import GET, KEYS, SET, fill, resp_side
 
 LOOPS = (1, 2, 4, 8)
+AT_MOST = 1.2  # Times the CPU time with one loop.
 SHARDS = 8  # The writes of a shard have one loop.
 
 
@@ -47,6 +48,7 @@ def bench_loops(build: Path, rounds: int) -> tuple[str, float]:
                 shares = [busiest_share(x, thread_seconds(node)) for x, node in zip(before, nodes)]
                 busy = max(busy, others.share())
             lines.append(f"| {command[0]}, depth {depth} | " + " | ".join(
-                f"{cost:.2f} us ({cost / costs[0]:.2f}), {share:.0%}"
+                f"{cost:.2f} us "
+                f"({judged(f'{cost / costs[0]:.2f}', cost <= AT_MOST * costs[0])}), {share:.0%}"
                 for cost, share in zip(costs, shares)) + " |")
     return "\n".join(lines), busy

@@ -1,11 +1,13 @@
 """Gets the yardsticks that Debian lacks. They stay in the build directory."""
 
 import os
+import re
 import shutil
 import subprocess
 from pathlib import Path
 
 from measure import tell
+from processes import run
 
 ROOT = Path(__file__).resolve().parents[2]
 RELEASE = "0c2b9207"
@@ -17,8 +19,11 @@ class Missing(Exception):
 
 
 def must_succeed(*command: str | Path, cwd: Path = ROOT) -> None:
-    done = subprocess.run(command, cwd=cwd, capture_output=True, text=True, check=False,
-                          timeout=SECONDS_MAX)
+    try:
+        done = subprocess.run(command, cwd=cwd, capture_output=True, text=True, check=False,
+                              timeout=SECONDS_MAX)
+    except (OSError, subprocess.TimeoutExpired) as why:
+        raise Missing(f"{command[0]} has failed: {why}") from why
     if done.returncode != 0:
         last_line = (done.stdout + done.stderr).strip().rsplit("\n", 1)[-1]
         raise Missing(f"{command[0]} has failed: {last_line}")
@@ -35,6 +40,15 @@ def from_conda_forge(build: Path, name: str) -> Path:
         must_succeed("micromamba", "create", "--yes", "--quiet", "--prefix", prefix,
                      "--override-channels", "--channel", "conda-forge", name)
     return program
+
+
+def versions(build: Path) -> str:
+    """Of Redis, and of what is installed from conda-forge."""
+    programs = {"Redis": Path("/usr/bin/redis-cli"),
+                "Valkey": build / "yardsticks/valkey-server/bin/valkey-server",
+                "Kvrocks": build / "yardsticks/kvrocks/bin/kvrocks"}
+    return ", ".join(name + " " + re.findall(r"\d+\.\d+\.\d+", run(program, "--version"))[0]
+                     for name, program in programs.items() if program.exists())
 
 
 def service_bench_of_release(build: Path) -> Path:
