@@ -91,10 +91,9 @@ memory_read rocksdb_rows::get_stored(std::string_view key, read_reach reach) con
     return {.is_cold = true};
   if (status.IsNotFound())
     return {};
-  // If the file with the key is not open, RocksDB reports success and no value.
-  if (
-    status.IsIncomplete()
-    || (status.ok() && value.empty() && reach == read_reach::block_cache))
+  // Errors are for a reader that may wait, because damage is noted on disk. If the file with the
+  // key is not open, RocksDB reports success and no value.
+  if (reach != read_reach::disk && (!status.ok() || value.size() < row_header_bytes))
     return {.is_cold = true};
   if (!status.ok())
     give_up(status, "reading a row");

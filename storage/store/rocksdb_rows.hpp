@@ -47,7 +47,8 @@ struct rocksdb_rows {
 
   [[nodiscard]] std::optional<row> get_row(std::string_view key) const;
 
-  /// Asks only the files. The result is cold if the row is out of reach.
+  /// Asks only the files. The result is cold if the row is out of reach. Only a read
+  /// that may go to the disk fails; for the others, a damaged row is cold.
   [[nodiscard]] memory_read get_stored(std::string_view key, read_reach reach) const;
 
   /// Receives the index of a key, and its value if it has one. Returns whether to continue.

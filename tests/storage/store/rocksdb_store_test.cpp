@@ -249,6 +249,11 @@ TEST_CASE("rocksdb_store: a block that rotted is never read as rows") {
   SUBCASE("by key") {
     CHECK_THROWS_AS(static_cast<void>(t.rows().get(here, "a")), unreadable_row);
   }
+  SUBCASE("by key, after a reader that must not wait has left it alone") {
+    CHECK(t.rows().try_get(here, "a").is_cold);
+    CHECK(t.rows().flush());
+    CHECK_THROWS_AS(static_cast<void>(t.rows().get(here, "a")), unreadable_row);
+  }
   SUBCASE("by a scan") { CHECK_THROWS_AS(scanned(t.rows(), here), unreadable_row); }
   SUBCASE("by a snapshot") {
     CHECK_THROWS_AS(
