@@ -14,6 +14,7 @@ troupe_library(NAME storage_store
     rocksdb_expiry.cpp
     rocksdb_failure.cpp
     rocksdb_flush.cpp
+    rocksdb_ingestion.cpp
     rocksdb_page_cache.cpp
     rocksdb_rows.cpp
     rocksdb_scrub.cpp

@@ -2,6 +2,7 @@
 
 #include "actors/os/posix_disk.hpp"
 #include "storage/store/directory.hpp"
+#include "storage/store/rocksdb_ingestion.hpp"
 #include "storage/store/rocksdb_page_cache.hpp"
 #include "storage/store/rocksdb_store.hpp"
 
@@ -84,7 +85,8 @@ void fit_budgets(rocksdb::Options& out, const store_config& config) {
 
 rocksdb_engine::rocksdb_engine(const store_config& config, rocksdb::Env* env)
     : options_{std::make_unique<rocksdb::Options>()} {
-  env_ = make_page_cache_env(env != nullptr ? *env : *rocksdb::Env::Default());
+  env_ = make_page_cache_env(
+    *make_ingestion_env(env != nullptr ? *env : *rocksdb::Env::Default()));
   options_->env = env_.get();
   const auto sizes = config.following(memory_plan{});
   buffers_ = std::make_shared<buffer_budget>(sizes.write_buffer_bytes);

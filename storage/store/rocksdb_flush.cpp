@@ -2,6 +2,7 @@
 
 #include "storage/model/families.hpp"
 #include "storage/model/store_rows.hpp"
+#include "storage/store/rocksdb_ingestion.hpp"
 
 #include <algorithm>
 #include <deque>
@@ -208,14 +209,11 @@ private:
     members_.reset();
     // RocksDB would take any number of files. This waits while it is behind with merging them.
     check(to_->files->Flush(rocksdb::FlushOptions{}));
-    auto how = rocksdb::IngestExternalFileOptions{};
-    how.move_files = true;
-    how.write_global_seqno = false; // A file never changes.
     // RocksDB seeks the file's first key while it holds a lock that readers on loops need.
     touch(written.smallest_key);
     if (written.num_range_del_entries > 0)
       touch(written.smallest_range_del_key);
-    check(to_->files->IngestExternalFile({path_}, how));
+    check(ingest_file(*to_->files, path_));
     // It opens the file only while it uses less than a quarter of its descriptors. A loop would
     // wait for the loader that opens it later.
     touch(written.smallest_key);

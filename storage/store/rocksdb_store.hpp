@@ -36,7 +36,7 @@ namespace troupe::storage {
 class rocksdb_store final : public store {
 public:
   /// Opens the database `name` in `directory`. `options` say whether it may be created. `env`
-  /// is theirs, and from `make_page_cache_env`.
+  /// is theirs, and from `make_page_cache_env` over `make_ingestion_env`.
   [[nodiscard]] static expected<std::shared_ptr<rocksdb_store>> open(
     rocksdb::Options options, std::shared_ptr<rocksdb::Env> env,
     std::shared_ptr<buffer_budget> budget, const std::string& directory,

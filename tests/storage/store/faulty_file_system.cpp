@@ -45,7 +45,7 @@ private:
   }
 
   IOStatus synced() {
-    auto status = owner_->begin_change();
+    auto status = owner_->begin_sync(path_);
     if (status.ok())
       owner_->synced(path_);
     return status;
@@ -90,6 +90,11 @@ void faulty_file_system::mend() {
   changes_left_.reset();
 }
 
+void faulty_file_system::fail_one_sync(std::string name) {
+  auto lock = std::scoped_lock{mutex_};
+  unsyncable_ = std::move(name);
+}
+
 bool faulty_file_system::has_failed() const {
   auto lock = std::scoped_lock{mutex_};
   return has_failed_;
@@ -105,6 +110,15 @@ IOStatus faulty_file_system::begin_change() {
   }
   --*changes_left_;
   return IOStatus::OK();
+}
+
+IOStatus faulty_file_system::begin_sync(const std::string& path) {
+  if (auto lock = std::scoped_lock{mutex_};
+      unsyncable_ && path.find(*unsyncable_) != std::string::npos) {
+    unsyncable_.reset();
+    return IOStatus::IOError("ordered");
+  }
+  return begin_change();
 }
 
 void faulty_file_system::appended(const std::string& path, std::uint64_t bytes) {

@@ -27,6 +27,9 @@ public:
   void fail_after(std::uint64_t changes, rocksdb::IOStatus how);
   void mend();
 
+  /// Fails the next sync of a file that has `name` in its path, and nothing else.
+  void fail_one_sync(std::string name);
+
   /// Whether a change has failed since the last `fail_after`.
   [[nodiscard]] bool has_failed() const;
 
@@ -56,6 +59,7 @@ public:
 
   // Called by its files before each change, and after each that has succeeded.
   [[nodiscard]] rocksdb::IOStatus begin_change();
+  [[nodiscard]] rocksdb::IOStatus begin_sync(const std::string& path);
   void appended(const std::string& path, std::uint64_t bytes);
   void synced(const std::string& path);
 
@@ -68,6 +72,7 @@ private:
   mutable std::mutex mutex_; // RocksDB's threads write as well.
   std::optional<std::uint64_t> changes_left_;
   rocksdb::IOStatus how_;
+  std::optional<std::string> unsyncable_;
   bool has_failed_ = false;
   std::map<std::string, length> files_;
 };

@@ -282,6 +282,23 @@ TEST_CASE("rocksdb_store: a flush that failed is never said to have worked later
   CHECK(scanned(t.rows(), here) == "a=1 ");
 }
 
+TEST_CASE("rocksdb_store: a manifest that could not be synced keeps the file it names") {
+  auto t = faulty_world{};
+  auto log = applied_log{};
+  log.add(write_of(here, {put("a", "1")}));
+  log.apply_rest(t.rows());
+  REQUIRE(t.rows().flush());
+  log.add(write_of(here, {put("a", "2")}));
+  log.apply_rest(t.rows());
+  t.files->fail_one_sync("MANIFEST");
+  const auto flushed = t.rows().flush();
+  REQUIRE(!flushed);
+  CHECK(code_of(flushed.error()) == ec::system);
+  t.world.crash();
+  log.resume(t.rows());
+  CHECK(scanned(t.rows(), here) == "a=2 ");
+}
+
 TEST_CASE("rocksdb_store: a failure of RocksDB's own threads stays, though they go on") {
   auto directory = temporary_directory{};
   auto failure = storage::rocksdb_failure{directory.path()};
