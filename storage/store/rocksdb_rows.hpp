@@ -110,7 +110,7 @@ private:
 /// The rows as of one moment.
 class rocksdb_snapshot final : public row_view {
 public:
-  /// @pre the open buffer of `rows` is not flushed during this call.
+  /// Must be discarded if a flush of the open buffer of `rows` has begun before it returns.
   explicit rocksdb_snapshot(rocksdb_rows rows);
 
   [[nodiscard]] std::optional<row>

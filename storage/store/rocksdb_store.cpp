@@ -91,9 +91,14 @@ rocksdb_rows rocksdb_store::present_rows() const {
   return published_rows();
 }
 
+// Not under `buffers_mutex_`, which the loops need: a snapshot waits for RocksDB's mutex, and an
+// ingestion reads files with that. It is taken again if a flush has begun meanwhile.
 std::unique_ptr<rocksdb_snapshot> rocksdb_store::make_snapshot() const {
-  const auto lock = std::scoped_lock{buffers_mutex_};
-  return std::make_unique<rocksdb_snapshot>(published_rows());
+  for (;;) {
+    auto result = std::make_unique<rocksdb_snapshot>(present_rows());
+    if (present_rows().buffers[0].changes == result->rows().buffers[0].changes)
+      return result;
+  }
 }
 
 std::optional<row> rocksdb_store::get(slot_space in, std::string_view key) const {
