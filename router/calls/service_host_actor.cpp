@@ -4,6 +4,7 @@
 #include "router/calls/held_request.hpp"
 #include "router/calls/temporary_codes.hpp"
 #include "router/data/ask_data.hpp"
+#include "router/data/table_key_mark.hpp"
 #include "storage/catalog/placement.hpp"
 
 #include <algorithm>
@@ -11,6 +12,7 @@
 #include <exception>
 #include <typeinfo>
 #include <utility>
+#include <variant>
 
 #include <caf/actor_cast.hpp>
 #include <caf/mailbox_element.hpp>
@@ -38,6 +40,15 @@ const void* mark_of_this_thread() {
 
 invocation_result refusal(const invocation& x, outcome how, ec code, std::string why) {
   return {x.id, x.attempt, how, {}, code, std::move(why)};
+}
+
+// A slave must show all that the services of a node have written to tables or read from them.
+// Only the node's client knows that, and only if it has made those reads. A scan may list a table.
+bool needs_client_of_node(const data_read_request& x) {
+  return is_for_slaves(x.level) || !std::holds_alternative<storage::row_fetch>(x.what)
+         || std::ranges::any_of(x.keys, [](const std::string& key) {
+              return key.starts_with(table_key_mark);
+            });
 }
 
 } // namespace
@@ -166,8 +177,7 @@ void service_host_state::resume() {
 void service_host_state::read(data_read_request x, rows_answered done) {
   if (held_ && x.shard != storage::catalog_shard)
     return try_later(*this, &service_runtime::read, std::move(x), std::move(done));
-  // Only the node's client knows what all services have written, which a slave must show.
-  if (data_ && !is_for_slaves(x.level))
+  if (data_ && !needs_client_of_node(x))
     return data_->read(std::move(x), std::move(done));
   ask_data(
     self_, environment_->data, std::move(x),

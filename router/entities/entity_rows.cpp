@@ -1,5 +1,6 @@
 #include "router/entities/entity_rows.hpp"
 
+#include "router/data/table_key_mark.hpp"
 #include "router/entities/outgoing_message.hpp"
 
 #include <algorithm>
@@ -114,7 +115,7 @@ std::string reply_key(const entity_name& of, const call_id& call) {
 std::string recent_replies_key(const entity_name& of) { return state_key(of) + 'c'; }
 
 std::string table_key(std::string_view table, std::string_view key) {
-  return std::string{"t"}.append(table).append("/").append(key);
+  return std::string(1, table_key_mark).append(table).append("/").append(key);
 }
 
 std::string request_hash_key(const entity_name& of, const call_id& call) {

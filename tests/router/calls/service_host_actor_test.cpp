@@ -10,6 +10,7 @@
 
 #include <caf/actor_cast.hpp>
 #include <caf/event_based_actor.hpp>
+#include <caf/send.hpp>
 #include <doctest/doctest.h>
 
 namespace troupe::router {
@@ -28,6 +29,20 @@ make_registry(caf::event_based_actor*, std::vector<registry::provider_entry>* en
 /// Knows no providers.
 caf::behavior make_router(caf::event_based_actor*) {
   return {[](const watch_routes&) {}, [](const unwatch_routes&) {}};
+}
+
+/// Knows no shards.
+caf::behavior make_silent_data_router(caf::event_based_actor*) {
+  return {[](const subscribe_data&) {}};
+}
+
+/// Stands for the data client of the node. Notes the keys that it is asked for.
+caf::behavior
+make_noting_client(caf::event_based_actor*, std::vector<std::string>* keys) {
+  return {[keys](const data_read_request& x) {
+    keys->push_back(x.keys.empty() ? std::string{"scan"} : x.keys.front());
+    return data_reply{};
+  }};
 }
 
 /// Sends calls to the host, and notes what comes back.
@@ -165,6 +180,41 @@ TEST_CASE_FIXTURE(
   CHECK(kept.empty());
   REQUIRE(results.size() == 3);
   CHECK(results[2].content == results[0].content);
+}
+
+TEST_CASE_FIXTURE(
+  host_fixture, "service_host: entities read tables through the client of their node") {
+  auto keys = std::vector<std::string>{};
+  auto shards = data_client_environment{};
+  shards.context = &context;
+  shards.router
+    = caf::actor_cast<data_router_actor>(system.spawn(make_silent_data_router));
+  environment.shards = &shards;
+  environment.data
+    = caf::actor_cast<data_client_actor>(system.spawn(make_noting_client, &keys));
+  auto service = service_definition{{"", "test.Entity", ""}, {}};
+  service.entity_field = 1;
+  service.make_methods = [](service_runtime& runtime) {
+    const auto ignore = [](const expected<data_reply>&) {};
+    auto request = data_read_request{};
+    request.time_left = 5s;
+    runtime.read(request, ignore);
+    request.what = storage::row_fetch{};
+    for (const auto* key : {"etest.Entity/", "tprices/lamp"}) {
+      request.keys = {std::string{key}};
+      runtime.read(request, ignore);
+    }
+    return std::vector<method_definition>{
+      {"Look", true, [](const invocation&, const responder&) {}}};
+  };
+  const auto entities
+    = system.spawn(make_service_host, &environment, service, 1U, random_source{2});
+  system.settle();
+  CHECK(keys == std::vector<std::string>{"scan", "tprices/lamp"});
+  caf::anon_send_exit(entities, caf::exit_reason::kill);
+  system.settle();
+  environment.data = nullptr;
+  environment.shards = nullptr;
 }
 
 TEST_CASE_FIXTURE(
