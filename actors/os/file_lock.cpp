@@ -83,6 +83,15 @@ bool is_locked(const std::string& path) {
   return result;
 }
 
+bool wait_until_unlocked(const std::string& path, duration patience) {
+  const auto descriptor = ::open(path.c_str(), O_RDWR | O_CLOEXEC);
+  if (descriptor < 0)
+    return true;
+  const auto result = lock_within(descriptor, patience) != EWOULDBLOCK;
+  static_cast<void>(::close(descriptor)); // Nothing was written.
+  return result;
+}
+
 std::optional<pid_t> last_holder(const std::string& path) {
   const auto descriptor = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
   if (descriptor < 0)

@@ -44,6 +44,10 @@ private:
 /// called with some patience.
 [[nodiscard]] bool is_locked(const std::string& path);
 
+/// Waits for at most `patience` until nobody has a lock on `path`, not even a shared one. Returns
+/// false if somebody still has. A file that cannot be opened counts as unlocked.
+[[nodiscard]] bool wait_until_unlocked(const std::string& path, duration patience);
+
 /// The process id that the last holder wrote into `path`. It does not prove who holds the
 /// lock now: a new holder replaces the id only after it has taken the lock.
 [[nodiscard]] std::optional<pid_t> last_holder(const std::string& path);

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include <fcntl.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -106,7 +107,11 @@ public:
   void bypass_cache() override {
     if (direct_ >= 0)
       return;
-    direct_ = ::open(path_.c_str(), O_WRONLY | O_DIRECT | O_CLOEXEC);
+    direct_ = ::open(path_.c_str(), O_RDWR | O_DIRECT | O_CLOEXEC);
+    // A write through io_uring can outlive the process. It keeps the file open, and so this
+    // lock, for which the next process waits.
+    if (direct_ >= 0 && ::flock(direct_, LOCK_SH | LOCK_NB) != 0)
+      close_direct();
     // Otherwise each write would have to remove pages from the cache.
     if (direct_ >= 0)
       static_cast<void>(::posix_fadvise(descriptor_, 0, 0, POSIX_FADV_DONTNEED));

@@ -4,6 +4,7 @@
 #include "actors/base/disk.hpp"
 #include "actors/os/posix_disk.hpp"
 #include "apps/migration/marker.hpp"
+#include "storage/shards/messages.hpp"
 
 #include <algorithm>
 #include <array>
@@ -12,6 +13,8 @@
 #include <string_view>
 #include <system_error>
 #include <vector>
+
+#include <fmt/format.h>
 
 namespace troupe::apps {
 
@@ -26,6 +29,9 @@ constexpr auto marker_bytes_max = std::size_t{4'096};
 /// `data_directory_locked` holds the lock for an instant while it checks, so wait longer
 /// than that before reporting that another node uses the directory.
 constexpr auto data_lock_patience = std::chrono::milliseconds{300};
+
+/// A healthy disk needs milliseconds.
+constexpr auto earlier_write_patience = std::chrono::seconds{60};
 
 /// Whether a directory may contain the file `name` before a node has used it: files of an
 /// interrupted first start, and the directory that mkfs creates.
@@ -85,6 +91,25 @@ error write_marker(storage::posix_disk& files) {
   return replace_file(files, std::string{marker_name}, as_bytes(marker_text));
 }
 
+/// The last write of a killed node may still be on its way to the disk. If it arrived after our
+/// first ones, it would overwrite them. Its segment is locked until it has ended.
+error await_earlier_writes(storage::posix_disk& files) {
+  const auto names = files.list(storage::log_directory);
+  if (!names) // There is no log yet, or its recovery says what is wrong.
+    return {};
+  for (const auto& name : *names) {
+    const auto path = files.path_of(storage::log_directory) + "/" + name;
+    if (!wait_until_unlocked(path, earlier_write_patience))
+      return fail(
+        ec::system,
+        fmt::format(
+          "{} is still locked, probably by a write of the node's last process; check "
+          "whether the disk hangs, and start the node again",
+          path));
+  }
+  return {};
+}
+
 error explain(const error& trouble, const std::string& path) {
   if (trouble == ec::in_use)
     return fail(
@@ -109,6 +134,8 @@ expected<data_directory> data_directory::open(const std::string& path) {
   auto lock = file_lock::take(lock_file_of(path), data_lock_patience);
   if (!lock)
     return explain(lock.error(), path);
+  if (auto trouble = await_earlier_writes(files))
+    return trouble;
   if (auto trouble = write_marker(files))
     return explain(trouble, path);
   return data_directory{path, std::move(*lock)};

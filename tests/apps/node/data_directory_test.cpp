@@ -1,11 +1,15 @@
+#include "actors/os/posix_disk.hpp"
 #include "apps/node/data_directory.hpp"
 #include "tests/support/temporary_directory.hpp"
 
+#include <atomic>
+#include <chrono>
 #include <filesystem>
 #include <fstream>
 #include <iterator>
 #include <optional>
 #include <string>
+#include <thread>
 
 #include <doctest/doctest.h>
 #include <unistd.h>
@@ -58,6 +62,30 @@ TEST_CASE("data_directory: a second node on it is refused, and told who holds it
     == "the data directory " + folder.path() + " belongs to a running node: "
          + folder.path() + "/LOCK is locked by process " + std::to_string(::getpid())
          + "; end that one, or name another directory (node.data_dir, --data-dir)");
+}
+
+TEST_CASE("data_directory: it opens only when no direct write can reach the log") {
+  const auto folder = temporary_directory{};
+  { REQUIRE(data_directory::open(folder.path())); }
+  fs::create_directories(folder.path() + "/shards/log");
+  auto files = storage::posix_disk{folder.path()};
+  auto segment = files.create("shards/log/1.seg");
+  REQUIRE(segment);
+  (*segment)->bypass_cache();
+  if ((*segment)->direct_descriptor() < 0) {
+    MESSAGE("this file system lacks O_DIRECT");
+    return;
+  }
+  CHECK_FALSE(wait_until_unlocked(files.path_of("shards/log/1.seg"), duration{}));
+  // A write in the kernel keeps the file open in the same way.
+  auto has_ended = std::atomic<bool>{false};
+  const auto slow_write = std::jthread{[&] {
+    std::this_thread::sleep_for(std::chrono::milliseconds{100});
+    has_ended = true;
+    segment->reset();
+  }};
+  CHECK(data_directory::open(folder.path()));
+  CHECK(has_ended.load());
 }
 
 TEST_CASE("data_directory: the lock moves with the object") {
