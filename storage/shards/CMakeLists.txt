@@ -6,7 +6,9 @@ troupe_library(NAME storage_shards
     data_bytes.cpp
     data_wire.cpp
     log_io.cpp
+    log_replicas_actor.cpp
     log_round.cpp
+    log_rounds_actor.cpp
     log_workers_actor.cpp
     load_bundler_actor.cpp
     log_writer_actor.cpp
