@@ -10,7 +10,7 @@ const std::vector<config_key>& data_calls_config::keys() {
   static const auto result = std::vector{
     key(
       "calls_max", &c::calls_max, {1, 10'000'000},
-      "Largest number of requests to shards that the RESP port, or one "
+      "Largest number of requests to shards that each data loop of the RESP port, or one "
       "actor, may have in progress. Further requests fail with 'busy'."),
     key(
       "bytes_max", &c::bytes_max, {kib(1), gib(64)},
