@@ -1,5 +1,6 @@
 #include "storage/model/evaluator.hpp"
 
+#include "storage/model/families.hpp"
 #include "storage/model/patch.hpp"
 
 #include <algorithm>
@@ -18,10 +19,17 @@ struct holds {
   bool operator()(const has_bytes& x) const { return found && found->bytes == x.bytes; }
 };
 
+/// Each effect is compared with each precondition. So a write with more, such as the replay of a
+/// large lost record, gets no patches.
+constexpr auto patched_conditions_max = std::size_t{16};
+
 /// Returns the effects that replace a row which a precondition has found. A row with several
-/// effects is left out: a patch would not fit what the effect before it has left.
+/// effects is left out, and the end of its family counts as one: a patch would not fit what the
+/// effect before it has left.
 std::vector<std::uint32_t> revised_by(const conditional_write& what) {
   auto result = std::vector<std::uint32_t>{};
+  if (what.when.size() > patched_conditions_max)
+    return result;
   for (std::uint32_t i = 0; i < what.effects.size(); ++i) {
     const auto& change = what.effects[i];
     const auto finds_it = [&change](const precondition& x) {
@@ -29,7 +37,8 @@ std::vector<std::uint32_t> revised_by(const conditional_write& what) {
              && x.key == change.key;
     };
     const auto changes_it = [&change](const effect& x) {
-      return x.space == change.space && x.key == change.key;
+      return x.space == change.space
+             && (ends_family(x) ? change.key.starts_with(x.key) : x.key == change.key);
     };
     if (
       new_size_of(change) >= patch_keeps_min && std::ranges::any_of(what.when, finds_it)

@@ -1,4 +1,5 @@
 #include "actors/base/random.hpp"
+#include "storage/model/families.hpp"
 #include "storage/model/patch.hpp"
 #include "storage/model/record_bytes.hpp"
 #include "storage/store/memory_store.hpp"
@@ -85,6 +86,25 @@ TEST_CASE_FIXTURE(patched_store, "patch: a row that a write changes twice gets n
     = evaluate(conditional_write{{{"k", has_version{1}}}, effects, "", ""}, in, store);
   make_patches(done, in, store);
   CHECK(done.effects == effects);
+}
+
+TEST_CASE_FIXTURE(patched_store, "patch: a row whose family the write ends gets none") {
+  const auto member
+    = effect{"familyid1", row{0, 2, 0, std::string(1'000, 'v')}, space::fields};
+  REQUIRE(!store.apply({{record_with(member)}, {}}));
+  auto write
+    = conditional_write{{{member.key, has_version{2}, space::fields}}, {member}, "", ""};
+  CHECK(evaluate(write, in, store).revised.size() == 1);
+  write.effects = {end_of_family("familyid"), member};
+  CHECK(evaluate(write, in, store).revised.empty());
+}
+
+TEST_CASE_FIXTURE(patched_store, "patch: a write with many preconditions gets none") {
+  const auto when = std::vector<precondition>(17, precondition{"k", has_version{1}});
+  const auto change = effect{"k", row{1, 2, 0, std::string(1'000, 'v')}};
+  const auto done = evaluate(conditional_write{when, {change}, "", ""}, in, store);
+  CHECK(done.effects.size() == 1);
+  CHECK(done.revised.empty());
 }
 
 TEST_CASE_FIXTURE(patched_store, "patch: a store refuses one for another row") {
