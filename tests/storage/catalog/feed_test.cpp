@@ -108,6 +108,27 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(
+  catalog_feed_fixture, "catalog_feed: a patch is told as the whole value") {
+  tell_state();
+  const auto patch = [](const std::string& key, std::string between, row_patch how) {
+    auto result = put(key, std::move(between));
+    result.patch = how;
+    return result;
+  };
+  auto out = core->applied(
+    batch_of(
+      {change(3, 10, {patch("a", "23", {8, 1, 0}), put("c", "front old back")}),
+       change(3, 11, {patch("c", "newer", {10, 6, 5})}),
+       change(3, 12, {patch("c", "", {11, 6, 4})})}),
+    feed_start);
+  REQUIRE(out.changes);
+  CHECK(
+    *out.changes
+    == registry::catalog_delta{
+      {3, 9}, {3, 12}, {entry("a", {3, 10}, "123"), entry("c", {3, 12}, "front back")}});
+}
+
+TEST_CASE_FIXTURE(
   catalog_feed_fixture, "catalog_feed: records that change no entry are not told") {
   tell_state();
   auto out = core->applied(
