@@ -69,6 +69,12 @@ std::optional<position> direct_rows::finish() {
   return position{permit_->at, commit_};
 }
 
+void direct_rows::prefetch(
+  slot_space in, std::string_view prefix,
+  std::span<const std::string_view> suffixes) const {
+  permit_->rows->prefetch(in, prefix, suffixes);
+}
+
 std::optional<row> direct_rows::get(slot_space in, std::string_view key) const {
   const auto found = look_up(in, key);
   return found ? std::optional{found->copy()} : std::nullopt;

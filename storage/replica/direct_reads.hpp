@@ -13,6 +13,7 @@
 /// Source: docs/internals/decisions/0010-row-table.md.
 #pragma once
 
+#include "storage/model/row_prefetcher.hpp"
 #include "storage/replica/grace_periods.hpp"
 #include "storage/replica/reader.hpp"
 
@@ -70,7 +71,7 @@ private:
 };
 
 /// The rows of one slot, for one command.
-class direct_rows final : public row_view {
+class direct_rows final : public row_view, public row_prefetcher {
 public:
   /// `batch` and the key of `first` must outlive it.
   direct_rows(read_batch& batch, const wanted_row& first, const read_terms& terms);
@@ -88,6 +89,9 @@ public:
   [[nodiscard]] std::optional<row_ref>
   read(slot_space in, std::string_view key, row_copies& copies) const override;
   [[nodiscard]] bool lacks_rows() const override { return lacks_rows_; }
+  void prefetch(
+    slot_space in, std::string_view prefix,
+    std::span<const std::string_view> suffixes) const override;
 
   /// Only the replica can scan, so this counts as a missing row.
   void scan(slot_space, std::string_view, const row_visitor&) const override {

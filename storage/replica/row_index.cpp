@@ -1,8 +1,10 @@
 #include "storage/replica/row_index.hpp"
 
 #include "actors/base/assert.hpp"
+#include "storage/model/row_prefetcher.hpp"
 
 #include <algorithm>
+#include <string>
 #include <utility>
 
 namespace troupe::storage {
@@ -165,6 +167,22 @@ void row_index::prefetch_block(std::uint32_t hash) const {
       __builtin_prefetch(reinterpret_cast<const char*>(&at) + i * cache_line_bytes);
     return true;
   }));
+}
+
+void row_index::prefetch(
+  slot_space in, std::string_view prefix,
+  std::span<const std::string_view> suffixes) const {
+  auto hashes = std::array<std::uint32_t, announced_rows_max>{};
+  const auto count = std::min(suffixes.size(), hashes.size());
+  auto key = std::string{prefix};
+  for (auto i = std::size_t{0}; i < count; ++i) {
+    key.resize(prefix.size());
+    key += suffixes[i];
+    hashes[i] = hash_of(in, key);
+    prefetch_cell(hashes[i]);
+  }
+  for (const auto hash : std::span{hashes}.first(count))
+    prefetch_block(hash);
 }
 
 std::size_t row_index::longest_search() const {

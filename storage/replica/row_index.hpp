@@ -17,6 +17,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <span>
 #include <string_view>
 #include <vector>
 
@@ -60,6 +61,11 @@ public:
   /// The two stages of prefetching. Call the first for all rows of a batch, then the second.
   void prefetch_cell(std::uint32_t hash) const;
   void prefetch_block(std::uint32_t hash) const;
+
+  /// Both stages, for `row_prefetcher`.
+  void prefetch(
+    slot_space in, std::string_view prefix,
+    std::span<const std::string_view> suffixes) const;
 
   // -- for the owner. Blocks that leave the table stay valid until `collect`.
 

@@ -102,6 +102,12 @@ memory_read rows_at_hand::try_get(slot_space in, std::string_view key) const {
   return {false, value ? std::optional{value->copy()} : std::nullopt};
 }
 
+void rows_at_hand::prefetch(
+  slot_space in, std::string_view prefix,
+  std::span<const std::string_view> suffixes) const {
+  table_->index()->prefetch(in, prefix, suffixes);
+}
+
 void rows_at_hand::scan(
   slot_space in, std::string_view from, const row_visitor& visit) const {
   newest_ = lsn{std::numeric_limits<std::uint64_t>::max()};

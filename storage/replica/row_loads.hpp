@@ -8,6 +8,7 @@
 /// This file owns `loads` of `mastership` and `load_count` of `replica_state`.
 #pragma once
 
+#include "storage/model/row_prefetcher.hpp"
 #include "storage/replica/state.hpp"
 
 #include <optional>
@@ -21,7 +22,7 @@ namespace troupe::storage {
 ///
 /// It shows any other row as absent, and notes it. It also does so when the request has read
 /// many rows from the store, because that would delay others even if all are in its cache.
-class rows_at_hand final : public row_view {
+class rows_at_hand final : public row_view, public row_prefetcher {
 public:
   explicit rows_at_hand(row_table& table) : table_{&table} {}
   rows_at_hand(const rows_at_hand&) = delete;
@@ -36,6 +37,9 @@ public:
   read(slot_space in, std::string_view key, row_copies& copies) const override;
   [[nodiscard]] memory_read try_get(slot_space in, std::string_view key) const override;
   [[nodiscard]] bool lacks_rows() const override { return !missing_.empty(); }
+  void prefetch(
+    slot_space in, std::string_view prefix,
+    std::span<const std::string_view> suffixes) const override;
 
   /// May wait for the disk. Only commands of the catalog scan, and their rows are few.
   void

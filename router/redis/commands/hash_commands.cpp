@@ -43,9 +43,10 @@ void hmget(const data_command& x, live_rows& rows, const limits& most, std::stri
   if (hash.is_other())
     return put_error(out, wrong_type);
   const auto begin = out.size();
-  put_array(out, x.arguments.size() - 1);
-  for (const auto& field : x.from(1)) {
-    if (const auto found = hash.find(field))
+  const auto names = x.from(1);
+  put_array(out, names.size());
+  for (auto i = std::size_t{0}; i < names.size(); ++i) {
+    if (const auto found = hash.find(names, i))
       put_bulk(out, *found);
     else
       put_nil(out);
@@ -97,11 +98,7 @@ std::optional<std::int64_t> set_fields(const data_command& x, live_rows& rows) {
   auto hash = stored_hash{rows, x.arguments[0]};
   if (hash.is_other())
     return std::nullopt;
-  hash.expect_puts(x.arguments.size() / 2);
-  auto result = std::int64_t{0};
-  for (std::size_t i = 1; i + 1 < x.arguments.size(); i += 2)
-    result += hash.put(x.arguments[i], x.arguments[i + 1]) ? 1 : 0;
-  return result;
+  return static_cast<std::int64_t>(hash.put_all(x.from(1)));
 }
 
 std::string hset(const data_command& x, live_rows& rows, const limits&) {

@@ -45,11 +45,11 @@ bool put_fields(
   const auto begin = out.size();
   put_array(out, names.size() * (parts == field_parts::both ? 2 : 1));
   const auto body = out.size();
-  for (const auto name : names) {
+  for (auto i = std::size_t{0}; i < names.size(); ++i) {
     if (parts != field_parts::values)
-      put_bulk(out, name);
+      put_bulk(out, names[i]);
     if (parts != field_parts::names)
-      put_bulk(out, hash.find(name).value_or(""));
+      put_bulk(out, hash.find(names, i).value_or(""));
     if (out.size() - body > bytes_max) {
       out.resize(begin);
       return false;

@@ -2,6 +2,7 @@
 
 #include "storage/model/families.hpp"
 #include "storage/model/patch.hpp"
+#include "storage/model/row_prefetcher.hpp"
 
 #include <utility>
 
@@ -75,6 +76,12 @@ void live_rows::put_part(std::string key, std::string bytes) {
 
 void live_rows::remove_part(std::string key) {
   parts_.insert_or_assign(std::move(key), std::nullopt);
+}
+
+void live_rows::prefetch_parts(
+  std::string_view prefix, std::span<const std::string_view> suffixes) const {
+  if (const auto* view = dynamic_cast<const storage::row_prefetcher*>(stored_))
+    view->prefetch({in_, storage::space::fields}, prefix, suffixes);
 }
 
 /// Returns the family that a changed row owned before the command.

@@ -17,6 +17,7 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -62,6 +63,10 @@ public:
   [[nodiscard]] std::optional<std::string_view> find_part(std::string_view key) const;
   void put_part(std::string key, std::string bytes);
   void remove_part(std::string key);
+
+  /// See `storage::row_prefetcher`. Does nothing for a view that cannot prefetch.
+  void prefetch_parts(
+    std::string_view prefix, std::span<const std::string_view> suffixes) const;
 
   /// Returns the changes, without a reply. Call it once, at the end.
   [[nodiscard]] storage::evaluation take_changes();

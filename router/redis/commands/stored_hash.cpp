@@ -3,6 +3,7 @@
 #include "actors/base/bytes.hpp"
 #include "actors/base/sip_hash.hpp"
 #include "router/redis/commands/row_types.hpp"
+#include "storage/model/row_prefetcher.hpp"
 
 #include <algorithm>
 #include <array>
@@ -13,8 +14,15 @@ namespace troupe::router {
 
 namespace {
 
+constexpr auto page_mark = "p"; // Between the family and the number of a page.
 constexpr auto fields_per_page = std::uint64_t{16};
 constexpr auto name_size_bytes = std::size_t{4}; // Before each name of a page.
+
+// So many fields of one command are worth prefetching. In a write they are mostly new, so their
+// pages are needed anyway. A page also shows that a field is new, which saves a search on the disk.
+constexpr auto many_fields = std::size_t{8};
+
+using storage::announced_rows_max;
 
 // The row of the key: family, size:u64, page_count:u32, seed:u64.
 constexpr auto size_at = storage::family_id_bytes;
@@ -101,6 +109,13 @@ std::optional<std::string_view> stored_hash::find(std::string_view field) const 
                     : rows_->find_part(key_of_field(field));
 }
 
+std::optional<std::string_view>
+stored_hash::find(std::span<const std::string_view> names, std::size_t index) const {
+  if (!is_small() && names.size() >= many_fields && index % announced_rows_max == 0)
+    rows_->prefetch_parts(key_of_field({}), names.subspan(index));
+  return find(names[index]);
+}
+
 bool stored_hash::stays_small(const field_place& place, const hash_field& x) const {
   return head_.bytes.size() - place.size + stored_size_of(x)
            <= rows_->forms().small_hash_bytes_max
@@ -119,6 +134,18 @@ bool stored_hash::put(std::string_view field, std::string_view value) {
     become_family(rows_->add_family());
   }
   return put_in_family(field, value);
+}
+
+std::size_t stored_hash::put_all(std::span<const std::string_view> fields) {
+  const auto count = fields.size() / 2;
+  looks_into_pages_ = count >= many_fields;
+  auto result = std::size_t{0};
+  for (auto i = std::size_t{0}; i < count; ++i) {
+    if (!is_small() && count >= many_fields && i % announced_rows_max == 0)
+      prefetch_for_puts(fields.subspan(2 * i));
+    result += put(fields[2 * i], fields[2 * i + 1]) ? 1U : 0U;
+  }
+  return result;
 }
 
 bool stored_hash::remove(std::string_view field) {
@@ -179,39 +206,54 @@ std::string stored_hash::key_of_field(std::string_view field) const {
 std::string stored_hash::key_of_page(std::uint32_t page) const {
   auto number = std::array<std::byte, 4>{};
   store_u32(number.data(), page);
-  return std::string{family_}.append("p").append(as_text(number));
+  return std::string{family_}.append(page_mark).append(as_text(number));
 }
 
 std::string_view stored_hash::read_page(std::uint32_t page) const {
   return rows_->find_part(key_of_page(page)).value_or(std::string_view{});
 }
 
-bool stored_hash::has_in_family(std::string_view field, std::string_view key) const {
-  if (!looks_into_pages_)
-    return rows_->find_part(key).has_value();
-  auto result = false;
+/// Only the pages will be read. But the master looks for the row of each field when it appends
+/// the record.
+void stored_hash::prefetch_for_puts(std::span<const std::string_view> fields) const {
+  const auto count = std::min(fields.size() / 2, announced_rows_max);
+  auto names = std::array<std::string_view, announced_rows_max>{};
+  auto numbers = std::array<std::array<std::byte, 4>, announced_rows_max>{};
+  auto pages = std::array<std::string_view, announced_rows_max>{};
+  for (auto i = std::size_t{0}; i < count; ++i) {
+    names[i] = fields[2 * i];
+    store_u32(numbers[i].data(), page_of(hash_of(names[i]), page_count_));
+    pages[i] = as_text(numbers[i]);
+  }
+  rows_->prefetch_parts(family_ + page_mark, std::span{pages}.first(count));
+  rows_->prefetch_parts(key_of_field({}), std::span{names}.first(count));
+}
+
+bool stored_hash::add_name(std::string_view field) {
+  auto key = key_of_page(page_of(hash_of(field), page_count_));
+  const auto names = rows_->find_part(key).value_or(std::string_view{});
+  auto is_there = false;
   for_each_name(
-    read_page(page_of(hash_of(field), page_count_)),
-    [&](std::string_view name) { result = result || name == field; });
-  return result;
+    names, [&](std::string_view name) { is_there = is_there || name == field; });
+  if (is_there)
+    return false;
+  auto page = std::string{};
+  page.reserve(names.size() + name_size_bytes + field.size());
+  page += names;
+  put_name(page, field);
+  rows_->put_part(std::move(key), std::move(page));
+  return true;
 }
 
 bool stored_hash::put_in_family(std::string_view field, std::string_view value) {
   auto key = key_of_field(field);
-  const auto is_new = !has_in_family(field, key);
+  const auto is_new = (looks_into_pages_ || !rows_->find_part(key)) && add_name(field);
   rows_->put_part(std::move(key), std::string{value});
   if (!is_new) {
     if (rows_->forms().writes_owners)
       save();
     return false;
   }
-  const auto home = page_of(hash_of(field), page_count_);
-  const auto names = read_page(home);
-  auto page = std::string{};
-  page.reserve(names.size() + name_size_bytes + field.size());
-  page += names;
-  put_name(page, field);
-  rows_->put_part(key_of_page(home), std::move(page));
   if (++size_ > page_count_ * fields_per_page)
     split_page();
   save();

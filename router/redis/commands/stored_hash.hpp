@@ -23,6 +23,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -70,12 +71,16 @@ public:
 
   [[nodiscard]] std::optional<std::string_view> find(std::string_view field) const;
 
-  /// Announces `count` calls of `put`. Many fields at once are mostly new, so their pages are
-  /// needed anyway. A page also shows that a field is new, which saves a search on the disk.
-  void expect_puts(std::size_t count) { looks_into_pages_ = count >= 8; }
+  /// Finds the field `names[index]`, and prefetches those that follow. Call it for each index
+  /// in order.
+  [[nodiscard]] std::optional<std::string_view>
+  find(std::span<const std::string_view> names, std::size_t index) const;
 
   /// Returns whether the field is new.
   bool put(std::string_view field, std::string_view value);
+
+  /// Takes names and values in turn. Returns how many fields are new.
+  std::size_t put_all(std::span<const std::string_view> fields);
 
   /// Returns whether there was such a field. Without its last field, the hash is deleted.
   bool remove(std::string_view field);
@@ -104,7 +109,9 @@ private:
   [[nodiscard]] bool stays_small(const field_place& place, const hash_field& x) const;
   /// Deletes the hash, which has lost its last field.
   void forget();
-  [[nodiscard]] bool has_in_family(std::string_view field, std::string_view key) const;
+  void prefetch_for_puts(std::span<const std::string_view> fields) const;
+  /// Returns false if its page has the name already.
+  bool add_name(std::string_view field);
   bool put_in_family(std::string_view field, std::string_view value);
   bool remove_from_family(std::string_view field);
   [[nodiscard]] std::uint32_t hash_of(std::string_view field) const;

@@ -142,6 +142,16 @@ TEST_CASE_FIXTURE(read_master, "direct_reads: a prefetched row is not copied") {
   CHECK(!direct_rows{batch, wanted[1], {}}.is_open());
 }
 
+TEST_CASE_FIXTURE(read_master, "direct_reads: announcing an absent row is no read") {
+  auto batch = read_batch{now, wall_trust::trusted};
+  auto view = direct_rows{batch, {&reader, slot{0}, "a"}, {}};
+  REQUIRE(view.is_open());
+  auto suffixes = std::vector<std::string_view>(2 * announced_rows_max, "bsent");
+  suffixes.front() = "";
+  view.prefetch(slot{0}, "a", suffixes);
+  CHECK(view.finish());
+}
+
 TEST_CASE_FIXTURE(read_master, "direct_reads: a read shows all of a write or nothing") {
   auto batch = read_batch{now, wall_trust::trusted};
   auto view = direct_rows{batch, {&reader, slot{0}, "a"}, {}};

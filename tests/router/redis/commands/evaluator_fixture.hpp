@@ -9,12 +9,15 @@
 #include "storage/model/families.hpp"
 #include "storage/model/key_slot.hpp"
 #include "storage/model/patch.hpp"
+#include "storage/model/row_prefetcher.hpp"
 
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -29,10 +32,12 @@ using storage::row;
 
 inline constexpr auto noon = std::uint64_t{1'795'785'762'104};
 
-class rows_in_memory final : public storage::row_view {
+class rows_in_memory final : public storage::row_view, public storage::row_prefetcher {
 public:
   std::optional<row> get(storage::slot_space in, std::string_view key) const override {
     looked_up_ += in.space == storage::space::keys ? 1 : 0;
+    if (in.space == storage::space::fields && !announced_.contains(key))
+      ++unannounced_;
     auto found = rows_.find({in, std::string{key}});
     if (found == rows_.end() || (hides_parts && in.space == storage::space::fields))
       return std::nullopt;
@@ -43,6 +48,20 @@ public:
   void scan(
     storage::slot_space, std::string_view, const storage::row_visitor&) const override {
     FAIL("no command scans");
+  }
+
+  void prefetch(
+    storage::slot_space, std::string_view prefix,
+    std::span<const std::string_view> suffixes) const override {
+    for (const auto x :
+         suffixes.first(std::min(suffixes.size(), storage::announced_rows_max)))
+      announced_.insert(std::string{prefix}.append(x));
+  }
+
+  /// How many reads of a family's rows were not prefetched, since the last call.
+  [[nodiscard]] std::size_t take_unannounced() {
+    announced_.clear();
+    return std::exchange(unannounced_, 0);
   }
 
   void apply(slot in, const std::vector<storage::effect>& effects) {
@@ -81,6 +100,8 @@ private:
   std::map<std::pair<storage::slot_space, std::string>, row> rows_;
   mutable std::size_t looked_up_ = 0;
   mutable std::size_t read_bytes_ = 0;
+  mutable std::set<std::string, std::less<>> announced_;
+  mutable std::size_t unannounced_ = 0;
 };
 
 /// A shard, and the port before it.

@@ -86,6 +86,25 @@ TEST_CASE_FIXTURE(hash_fixture, "hash: many fields at once read only pages") {
   CHECK(texts("HKEYS {k}h").size() == 7);
 }
 
+TEST_CASE_FIXTURE(hash_fixture, "hash: commands on many fields prefetch their rows") {
+  constexpr auto count = 150;
+  constexpr auto pages = 10;
+  fill(count);
+  auto names = std::string{};
+  auto fields = std::string{};
+  for (auto i = 0; i < count; ++i) {
+    names += " " + name(i);
+    fields += " " + name(i) + " new";
+  }
+  (void)rows.take_unannounced();
+  CHECK(write("HSET {k}h" + fields) == ":0\r\n");
+  CHECK(rows.take_unannounced() == 0);
+  CHECK(texts("HMGET {k}h" + names) == std::vector<std::string>(count, "new"));
+  CHECK(rows.take_unannounced() == 0);
+  CHECK(texts("HVALS {k}h") == std::vector<std::string>(count, "new"));
+  CHECK(rows.take_unannounced() == pages);
+}
+
 TEST_CASE("hash: no names fall into one page whatever the seed") {
   // With the seed 0, these are in the same one of up to 256 pages.
   auto found = std::vector<std::string>{};
