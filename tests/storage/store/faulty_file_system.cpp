@@ -90,9 +90,10 @@ void faulty_file_system::mend() {
   changes_left_.reset();
 }
 
-void faulty_file_system::fail_one_sync(std::string name) {
+void faulty_file_system::fail_one_sync(std::string name, unsigned skipped) {
   auto lock = std::scoped_lock{mutex_};
   unsyncable_ = std::move(name);
+  syncs_left_ = skipped;
 }
 
 bool faulty_file_system::has_failed() const {
@@ -114,7 +115,7 @@ IOStatus faulty_file_system::begin_change() {
 
 IOStatus faulty_file_system::begin_sync(const std::string& path) {
   if (auto lock = std::scoped_lock{mutex_};
-      unsyncable_ && path.find(*unsyncable_) != std::string::npos) {
+      unsyncable_ && path.find(*unsyncable_) != std::string::npos && syncs_left_-- == 0) {
     unsyncable_.reset();
     return IOStatus::IOError("ordered");
   }

@@ -27,8 +27,8 @@ public:
   void fail_after(std::uint64_t changes, rocksdb::IOStatus how);
   void mend();
 
-  /// Fails the next sync of a file that has `name` in its path, and nothing else.
-  void fail_one_sync(std::string name);
+  /// Of the syncs of files with `name` in their path, fails the one after `skipped` others.
+  void fail_one_sync(std::string name, unsigned skipped);
 
   /// Whether a change has failed since the last `fail_after`.
   [[nodiscard]] bool has_failed() const;
@@ -73,6 +73,7 @@ private:
   std::optional<std::uint64_t> changes_left_;
   rocksdb::IOStatus how_;
   std::optional<std::string> unsyncable_;
+  unsigned syncs_left_ = 0;
   bool has_failed_ = false;
   std::map<std::string, length> files_;
 };

@@ -290,7 +290,7 @@ TEST_CASE("rocksdb_store: a manifest that could not be synced keeps the file it 
   REQUIRE(t.rows().flush());
   log.add(write_of(here, {put("a", "2")}));
   log.apply_rest(t.rows());
-  t.files->fail_one_sync("MANIFEST");
+  t.files->fail_one_sync("MANIFEST", 1); // The first only reserves the file's number.
   const auto flushed = t.rows().flush();
   REQUIRE(!flushed);
   CHECK(code_of(flushed.error()) == ec::system);
