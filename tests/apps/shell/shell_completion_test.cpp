@@ -70,7 +70,8 @@ TEST_CASE("completion: actions are completed, and the names that follow them") {
   };
   CHECK(after("slots ") == words{"cancel", "move", "moves", "rebalance"});
   CHECK(after("slots re") == words{"rebalance"});
-  CHECK(after("shard ") == words{"add", "digest", "lost", "rejoin", "transfer"});
+  CHECK(
+    after("shard ") == words{"add", "compact", "digest", "lost", "rejoin", "transfer"});
   CHECK(after("shard transfer ") == words{"0", "1"});
   CHECK(after("shard transfer 1 n") == words{"n2", "n10"});
   CHECK(after("shard lost ") == words{"dismiss", "list", "replay", "show"});
