@@ -203,6 +203,14 @@ private:
       found->shards.push_back(shard);
   }
 
+  /// A move to such a node would take a repair back.
+  [[nodiscard]] static bool
+  has_damaged_replica(const planned_shard& x, const node_id& id) {
+    return x.master && std::ranges::any_of(x.master->members, [&](const member& y) {
+             return y.node == id && x.damaged.contains(y.replica);
+           });
+  }
+
   [[nodiscard]] std::optional<node_id>
   best_target(const planned_shard& x, const std::optional<member>& leaving) const {
     const auto shard = x.wanted.shard;
@@ -216,8 +224,8 @@ private:
       const auto has_returned
         = leaving && !is_same && name_of(leaving->node) == node.name.value();
       auto rank = std::tuple{
-        is_same, !has_returned, neighbours(x, leaving, id), count_of(replica_counts_, id),
-        node.name};
+        is_same || has_damaged_replica(x, id), !has_returned, neighbours(x, leaving, id),
+        count_of(replica_counts_, id), node.name};
       if (!result || rank < best) {
         result = id;
         best = std::move(rank);

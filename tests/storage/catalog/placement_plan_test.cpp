@@ -269,6 +269,17 @@ TEST_CASE("placement_plan: a damaged replica moves, or is made anew on its node"
   CHECK(again.joining == member{replica_id{4}, damaged.node, member_role::voter});
 }
 
+TEST_CASE("placement_plan: a repair does not return to the damaged replica") {
+  auto x = planned_cluster::of_three(5, 1);
+  auto& shard = x.shard(1);
+  shard.damaged.insert(shard.wanted.members[1].replica);
+  const auto first = next_steps(x.in).replicas.at(0);
+  REQUIRE(first.joining.node == plan_node(4));
+  shard.wanted = with_move(shard.wanted, first);
+  x.empties(4, "n4 is drained");
+  CHECK(next_steps(x.in).replicas.at(0).joining.node == plan_node(5));
+}
+
 TEST_CASE("placement_plan: a repair under way names the damage") {
   for (const auto node_count : {3U, 4U}) {
     auto x = planned_cluster::of_three(node_count, 1);
