@@ -54,7 +54,9 @@ class GrowAndShrink(LocalClusterTest):
             self.succeeds(self.up("--nodes", 5, env=environment(**QUIET)))
             self.await_holders({"n1", "n2", "n3", "n4", "n5"})
             for name in ("n1", "n2"):
-                self.ask("drain", name)
+                # It is refused while n1 hands a mastership over.
+                wait_until(lambda node=name: self.shell("drain", node).returncode == 0,
+                           f"{name} is drained")
             self.await_holders({"n3", "n4", "n5"})
             n1, n2 = self.nodes()[:2]
             self.end(n1["pid"])
