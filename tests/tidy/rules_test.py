@@ -178,7 +178,7 @@ class LayeringTest(RuleTest):
             ("spdlog/spdlog.h", "actors/base/log.cpp", "actors/base/log.hpp"),
             ("mimalloc.h", "apps/node/run_node.cpp", "apps/node/node.cpp"),
             ("isa-l/crc.h", "actors/base/bytes.cpp", "storage/log/log.cpp"),
-            ("tsl/robin_map.h", "storage/replica/row_table.hpp", "storage/replica/a.hpp"),
+            ("tsl/robin_map.h", "storage/replica/pending_requests.hpp", "storage/replica/a.hpp"),
             ("toml++/toml.h", "actors/toml/reader.cpp", "apps/node/config_file.cpp"),
             ("absl/time/time.h", "router/jobs/time_zone_rules.hpp", "router/jobs/schedule.cpp"),
             ("CLI/CLI.hpp", "apps/entry/command_line.cpp", "apps/node/flags.cpp"),
