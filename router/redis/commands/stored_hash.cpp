@@ -66,7 +66,8 @@ void for_each_name(std::string_view page, Visit visit) {
 
 class no_stored_rows final : public storage::row_view {
 public:
-  std::optional<storage::row> get(storage::slot_space, std::string_view) const override {
+  [[nodiscard]] std::optional<storage::row>
+  get(storage::slot_space, std::string_view) const override {
     return std::nullopt;
   }
   void scan(
