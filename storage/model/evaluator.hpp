@@ -14,6 +14,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <span>
 #include <stdexcept>
 #include <string>
 #include <string_view>
@@ -107,6 +108,9 @@ struct evaluation {
   /// The indexes of effects on rows that the evaluation has read. These may become patches.
   /// Others stay whole, so that no replica reads a row for them.
   std::vector<std::uint32_t> revised{};
+
+  /// For `evaluator::committed`. The log does not have them, so a failover may lose them.
+  std::string notes{};
 };
 
 /// A command in the encoding of a port, such as INCR or SET NX. Only its evaluator can
@@ -147,6 +151,21 @@ public:
   /// Returns the key in `space::keys` that the command uses first, so that its row can be
   /// prefetched. Empty if that is not known.
   [[nodiscard]] virtual std::string_view first_key(const command&) const { return {}; }
+
+  /// Commands for one slot keep their order only within a lane. So a command that waits for
+  /// the disk delays no other lane. All other requests are in lane 0.
+  [[nodiscard]] virtual std::uint64_t lane_of(const command&) const { return 0; }
+
+  /// Returns a command that deletes these rows of `space::keys` if they have expired. None:
+  /// it is enough that the master deletes them with their families.
+  [[nodiscard]] virtual std::optional<command>
+  command_to_expire(slot /*in*/, std::span<const std::string_view> /*keys*/) const {
+    return std::nullopt;
+  }
+
+  /// Receives the notes of each evaluation when the master has committed it, in the order of
+  /// the log. Called in the thread of the replica; must not block.
+  virtual void committed(std::string_view /*notes*/) const {}
 };
 
 /// The key must not exist.

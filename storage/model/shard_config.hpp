@@ -86,7 +86,7 @@ struct shard_timing {
 [[nodiscard]] error validate(const shard_timing& x);
 
 /// The latest format level that this program supports.
-inline constexpr auto newest_format = std::uint32_t{3};
+inline constexpr auto newest_format = std::uint32_t{4};
 
 /// The first level that allows records of slot moves.
 inline constexpr auto slot_moves_format = std::uint32_t{2};

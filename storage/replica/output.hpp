@@ -116,6 +116,7 @@ struct replica_output {
   std::vector<cold_read> cold_reads;
   std::optional<apply_batch> apply; ///< Report with `applied_to` when readers see it.
   bool reads_taken = false;         ///< Read the clock again and call `confirm_reads`.
+  std::vector<std::string> notes;   ///< Pass each to `evaluator::committed`.
   std::vector<answer> answers;
   std::vector<news> told;
   std::optional<lsn> release; ///< The log up to here may be deleted: all members have it.
