@@ -2,8 +2,8 @@
 
 #include "router/entities/outbox_keys.hpp"
 #include "router/entities/outgoing_message.hpp"
-#include "router/redis/commands/stored_hash.hpp"
 #include "router/redis/commands/string_evaluator.hpp"
+#include "router/redis/values/stored_hash.hpp"
 #include "storage/model/families.hpp"
 #include "storage/shards/restore_gate.hpp"
 

@@ -2,9 +2,9 @@
 
 #include "router/redis/commands/data_command.hpp"
 #include "router/redis/commands/dump.hpp"
-#include "router/redis/commands/stored_hash.hpp"
 #include "router/redis/protocol/read_reply.hpp"
 #include "router/redis/protocol/reply.hpp"
+#include "router/redis/values/stored_hash.hpp"
 #include "storage/model/families.hpp"
 #include "storage/model/key_slot.hpp"
 #include "storage/model/row_fetch.hpp"

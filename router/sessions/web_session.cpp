@@ -1,8 +1,8 @@
 #include "router/sessions/web_session.hpp"
 
 #include "actors/base/config_value.hpp"
-#include "router/redis/commands/stored_hash.hpp"
 #include "router/redis/commands/string_evaluator.hpp"
+#include "router/redis/values/stored_hash.hpp"
 #include "router/sessions/stored_value_wire.hpp"
 #include "router/sessions/troupe_session.hpp"
 

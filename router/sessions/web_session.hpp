@@ -5,7 +5,7 @@
 #include "actors/base/config.hpp"
 #include "actors/base/config_key.hpp"
 #include "actors/base/error.hpp"
-#include "router/redis/commands/live_rows.hpp"
+#include "router/redis/values/live_rows.hpp"
 
 #include <chrono>
 #include <cstdint>

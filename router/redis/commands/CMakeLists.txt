@@ -10,11 +10,7 @@ troupe_library(NAME router_redis_commands
     hash_commands.cpp
     hash_scan_commands.cpp
     key_commands.cpp
-    live_rows.cpp
-    pattern.cpp
     port_command_rows.cpp
-    small_hash.cpp
-    stored_hash.cpp
     string_commands.cpp
     string_evaluator.cpp
-  DEPS troupe::storage_model troupe::router_redis_protocol)
+  DEPS troupe::router_redis_values)

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "router/redis/commands/data_command.hpp"
-#include "router/redis/commands/live_rows.hpp"
+#include "router/redis/values/live_rows.hpp"
 
 #include <cstdint>
 #include <optional>

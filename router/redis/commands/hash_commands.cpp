@@ -4,10 +4,10 @@
 #include "router/redis/commands/command_rows.hpp"
 #include "router/redis/commands/expiry.hpp"
 #include "router/redis/commands/float_text.hpp"
-#include "router/redis/commands/stored_hash.hpp"
 #include "router/redis/commands/string_evaluator.hpp"
 #include "router/redis/protocol/integer.hpp"
 #include "router/redis/protocol/reply.hpp"
+#include "router/redis/values/stored_hash.hpp"
 
 #include <array>
 #include <cmath>

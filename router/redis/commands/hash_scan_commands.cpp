@@ -5,11 +5,11 @@
 #include "actors/base/random.hpp"
 #include "router/redis/commands/command_rows.hpp"
 #include "router/redis/commands/expiry.hpp"
-#include "router/redis/commands/pattern.hpp"
-#include "router/redis/commands/stored_hash.hpp"
 #include "router/redis/commands/string_evaluator.hpp"
 #include "router/redis/protocol/integer.hpp"
 #include "router/redis/protocol/reply.hpp"
+#include "router/redis/values/pattern.hpp"
+#include "router/redis/values/stored_hash.hpp"
 
 #include <algorithm>
 #include <array>

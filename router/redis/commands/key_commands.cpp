@@ -4,9 +4,9 @@
 #include "actors/base/letter_case.hpp"
 #include "router/redis/commands/command_rows.hpp"
 #include "router/redis/commands/expiry.hpp"
-#include "router/redis/commands/stored_hash.hpp"
 #include "router/redis/commands/string_evaluator.hpp"
 #include "router/redis/protocol/reply.hpp"
+#include "router/redis/values/stored_hash.hpp"
 
 #include <algorithm>
 #include <array>

@@ -1,9 +1,9 @@
 #include "router/redis/commands/string_evaluator.hpp"
 
 #include "router/redis/commands/data_command.hpp"
-#include "router/redis/commands/live_rows.hpp"
-#include "router/redis/commands/small_hash.hpp"
 #include "router/redis/protocol/reply.hpp"
+#include "router/redis/values/live_rows.hpp"
+#include "router/redis/values/small_hash.hpp"
 #include "storage/model/key_slot.hpp"
 
 #include <algorithm>

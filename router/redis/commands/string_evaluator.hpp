@@ -6,7 +6,7 @@
 #pragma once
 
 #include "actors/base/config.hpp"
-#include "router/redis/commands/row_types.hpp"
+#include "router/redis/values/row_types.hpp"
 #include "storage/model/evaluator.hpp"
 
 #include <cstdint>

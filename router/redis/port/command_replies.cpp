@@ -1,9 +1,9 @@
 #include "router/redis/port/command_replies.hpp"
 
 #include "actors/base/letter_case.hpp"
-#include "router/redis/commands/pattern.hpp"
 #include "router/redis/port/info.hpp"
 #include "router/redis/protocol/reply.hpp"
+#include "router/redis/values/pattern.hpp"
 
 #include <algorithm>
 #include <string_view>

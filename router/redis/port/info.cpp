@@ -1,8 +1,8 @@
 #include "router/redis/port/info.hpp"
 
 #include "actors/base/letter_case.hpp"
-#include "router/redis/commands/pattern.hpp"
 #include "router/redis/protocol/reply.hpp"
+#include "router/redis/values/pattern.hpp"
 
 #include <algorithm>
 #include <array>

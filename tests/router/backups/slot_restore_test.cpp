@@ -1,8 +1,8 @@
 #include "router/backups/slot_restore.hpp"
 #include "router/entities/entity_rows.hpp"
 #include "router/entities/outgoing_message.hpp"
-#include "router/redis/commands/row_types.hpp"
-#include "router/redis/commands/stored_hash.hpp"
+#include "router/redis/values/row_types.hpp"
+#include "router/redis/values/stored_hash.hpp"
 #include "storage/model/families.hpp"
 
 #include <map>

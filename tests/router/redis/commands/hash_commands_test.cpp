@@ -1,6 +1,6 @@
 #include "actors/base/sip_hash.hpp"
-#include "router/redis/commands/stored_hash.hpp"
 #include "router/redis/protocol/read_reply.hpp"
+#include "router/redis/values/stored_hash.hpp"
 #include "tests/router/redis/commands/evaluator_fixture.hpp"
 
 #include <algorithm>

@@ -1,7 +1,7 @@
 // Format level 3: hashes in one row, their growth into families, and what their changes log.
 
 #include "actors/base/random.hpp"
-#include "router/redis/commands/stored_hash.hpp"
+#include "router/redis/values/stored_hash.hpp"
 #include "tests/router/redis/commands/evaluator_fixture.hpp"
 
 #include <string>

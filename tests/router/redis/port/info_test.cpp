@@ -1,5 +1,5 @@
-#include "router/redis/commands/pattern.hpp"
 #include "router/redis/port/info.hpp"
+#include "router/redis/values/pattern.hpp"
 #include "tests/router/data/cluster_fixture.hpp"
 
 #include <chrono>

@@ -1,8 +1,8 @@
-#include "router/redis/commands/stored_hash.hpp"
+#include "router/redis/values/stored_hash.hpp"
 
 #include "actors/base/bytes.hpp"
 #include "actors/base/sip_hash.hpp"
-#include "router/redis/commands/row_types.hpp"
+#include "router/redis/values/row_types.hpp"
 #include "storage/model/row_prefetcher.hpp"
 
 #include <algorithm>

@@ -1,4 +1,4 @@
-#include "router/redis/commands/small_hash.hpp"
+#include "router/redis/values/small_hash.hpp"
 
 namespace troupe::router {
 

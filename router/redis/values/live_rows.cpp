@@ -1,4 +1,4 @@
-#include "router/redis/commands/live_rows.hpp"
+#include "router/redis/values/live_rows.hpp"
 
 #include "storage/model/families.hpp"
 #include "storage/model/patch.hpp"

@@ -1,4 +1,4 @@
-#include "router/redis/commands/pattern.hpp"
+#include "router/redis/values/pattern.hpp"
 
 #include <algorithm>
 #include <cstddef>

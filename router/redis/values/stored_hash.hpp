@@ -16,8 +16,8 @@
 /// names that all fall into one page, and each new field would rewrite all of them.
 #pragma once
 
-#include "router/redis/commands/live_rows.hpp"
-#include "router/redis/commands/small_hash.hpp"
+#include "router/redis/values/live_rows.hpp"
+#include "router/redis/values/small_hash.hpp"
 #include "storage/model/families.hpp"
 
 #include <cstddef>

@@ -1,0 +1,7 @@
+troupe_library(NAME router_redis_values
+  SOURCES
+    live_rows.cpp
+    pattern.cpp
+    small_hash.cpp
+    stored_hash.cpp
+  DEPS troupe::storage_model troupe::router_redis_protocol)
