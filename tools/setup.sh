@@ -10,7 +10,7 @@ packages=(
   clang-19 g++ cmake ninja-build ccache mold pkg-config git python3
   libcaf-dev protobuf-compiler libprotobuf-dev libprotoc-dev librocksdb-dev libspdlog-dev
   libboost-dev libboost-context-dev libedit-dev libcli11-dev libtomlplusplus-dev nlohmann-json3-dev
-  liblua5.4-dev libssl-dev zlib1g-dev libisal-dev libmimalloc-dev libre2-dev robin-map-dev
+  liblua5.4-dev liblua5.1-0-dev libssl-dev zlib1g-dev libisal-dev libmimalloc-dev libre2-dev robin-map-dev
   liburing-dev
   libfmt-dev libabsl-dev doctest-dev tzdata
 )

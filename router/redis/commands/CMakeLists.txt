@@ -5,6 +5,7 @@ troupe_library(NAME router_redis_commands
     copy_commands.cpp
     data_command.cpp
     dump.cpp
+    execute.cpp
     expiry.cpp
     float_text.cpp
     hash_commands.cpp

@@ -38,26 +38,35 @@ constexpr command_spec data_spec(
   return result;
 }
 
+[[nodiscard]] constexpr command_spec
+with_keys(command_spec::keys_function find, command_spec x) {
+  x.find_keys = find;
+  return x;
+}
+
+/// The row of a command such as XGROUP. The rows of its subcommands are `data_spec`s with names
+/// like "xgroup|create". Their arguments begin with the subcommand.
+/// @param number one of a command that the port answers
+[[nodiscard]] constexpr command_spec container_spec(
+  std::string_view name, std::uint16_t number, std::string_view group,
+  std::string_view since, std::string_view summary,
+  std::span<const command_spec> subcommands) {
+  return {name,    command_id{number}, -2, "", {}, command_kind::server, group, since,
+          summary, subcommands};
+}
+
 /// Takes back the part of a reply that begins at `begin`, and appends an error instead.
 inline void replace_by_error(std::string& out, std::size_t begin, std::string_view text) {
   out.resize(begin);
   put_error(out, text);
 }
 
-/// Of Redis's group "string".
-[[nodiscard]] std::span<const command_spec> string_commands();
-
-/// Of Redis's group "generic": for rows of any type.
-[[nodiscard]] std::span<const command_spec> key_commands();
-
-/// Those that copy a whole value to another key, or out of the database and back.
+// The rows of each file.
 [[nodiscard]] std::span<const command_spec> copy_commands();
-
-/// Of Redis's group "hash": those on single fields, and those on many.
 [[nodiscard]] std::span<const command_spec> hash_commands();
 [[nodiscard]] std::span<const command_spec> hash_scan_commands();
-
-/// Those that need no shard.
+[[nodiscard]] std::span<const command_spec> key_commands();
 [[nodiscard]] std::span<const command_spec> port_commands();
+[[nodiscard]] std::span<const command_spec> string_commands();
 
 } // namespace troupe::router

@@ -1,5 +1,6 @@
 #include "router/redis/commands/command_table.hpp"
 
+#include "actors/base/assert.hpp"
 #include "actors/base/letter_case.hpp"
 #include "router/redis/commands/command_rows.hpp"
 
@@ -15,12 +16,12 @@ class command_index {
 public:
   command_index() {
     for (auto part :
-         {string_commands(), key_commands(), copy_commands(), hash_commands(),
-          hash_scan_commands(), port_commands()})
+         {copy_commands(), hash_commands(), hash_scan_commands(), key_commands(),
+          port_commands(), string_commands()})
       by_name_.insert(by_name_.end(), part.begin(), part.end());
     std::ranges::sort(by_name_, {}, &command_spec::name);
     for (const auto& x : by_name_) {
-      by_id_.at(static_cast<std::size_t>(x.id)) = &x;
+      add_by_id(x);
       auto place = first_place_of(x.name);
       while (by_hash_.at(place) != nullptr)
         ++place;
@@ -41,6 +42,14 @@ public:
 
 private:
   static constexpr auto hash_count = std::size_t{1024};
+
+  void add_by_id(const command_spec& x) {
+    auto& place = by_id_.at(static_cast<std::size_t>(x.id));
+    TROUPE_ASSERT(place == nullptr);
+    place = &x;
+    for (const auto& subcommand : x.subcommands)
+      add_by_id(subcommand);
+  }
 
   /// The same for all letter cases.
   static std::size_t first_place_of(std::string_view name) {

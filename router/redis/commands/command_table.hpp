@@ -8,6 +8,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace troupe::router {
 
@@ -53,14 +54,15 @@ enum class command_id : std::uint16_t {
   wait,
 };
 
-/// No command has this number or a higher one.
-inline constexpr auto command_id_end = command_id{1024};
+/// Further commands that the port answers have the numbers from 1024 on. No command has this number or a higher one.
+inline constexpr auto command_id_end = command_id{1280};
 
 [[nodiscard]] constexpr bool is_read(command_id x) {
   return x < command_id{32} || (x >= command_id{256} && x < command_id{512});
 }
 [[nodiscard]] constexpr bool is_write(command_id x) {
-  return !is_read(x) && (x < command_id::auth || x >= command_id{512});
+  return !is_read(x)
+         && (x < command_id::auth || (x >= command_id{512} && x < command_id{1024}));
 }
 
 enum class command_kind : std::uint8_t {
@@ -98,6 +100,10 @@ struct command_spec {
   /// if there is none.
   using parse_function = std::string (*)(request_arguments request, data_command& out);
 
+  /// Returns the indexes of the keys among the arguments after the name. These may be any that
+  /// the command `accepts`; if they are wrong, it may return no keys.
+  using keys_function = std::vector<std::size_t> (*)(request_arguments arguments);
+
   std::string_view name; ///< In lower case; a subcommand is "container|subcommand".
   command_id id;
   /// Number of arguments, including the name. If negative, the minimum.
@@ -119,6 +125,8 @@ struct command_spec {
   std::size_t verbatim_count = 0;
   /// The reply is random. The port sends a different number with each request, as a seed.
   bool is_random = false;
+  /// For keys that `keys` cannot describe, such as those of ZUNION. COMMAND still reports `keys`.
+  keys_function find_keys = nullptr;
 
   /// Whether a request may have that many arguments, including the name.
   [[nodiscard]] bool accepts(std::size_t argument_count) const;
@@ -155,6 +163,11 @@ struct command_lookup {
 /// @pre `arguments` are those after the name, and as many as `spec` accepts.
 template <class Visit>
 void for_each_key(const command_spec& spec, request_arguments arguments, Visit visit) {
+  if (spec.find_keys != nullptr) {
+    for (const auto index : spec.find_keys(arguments))
+      visit(arguments[index]);
+    return;
+  }
   if (spec.keys.first == 0)
     return;
   auto count = static_cast<int>(arguments.size());

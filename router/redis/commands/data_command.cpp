@@ -13,6 +13,9 @@ namespace {
 /// The first byte of a command whose number follows. No earlier version has such a command.
 constexpr auto wide_id_mark = std::uint8_t{255};
 
+/// The first byte of a command whose origin is not the default. The origin follows.
+constexpr auto origin_mark = std::uint8_t{254};
+
 constexpr auto varint_bytes_max = std::size_t{10};
 
 char* put_varint(char* to, std::uint64_t x) {
@@ -20,6 +23,15 @@ char* put_varint(char* to, std::uint64_t x) {
     *to++ = static_cast<char>((x & 0x7f) | 0x80);
   *to++ = static_cast<char>(x);
   return to;
+}
+
+char* put_origin(char* to, const command_origin& x) {
+  *to++ = static_cast<char>(origin_mark);
+  *to++ = static_cast<char>(x.protocol);
+  *to++ = static_cast<char>(x.database.policy);
+  to = put_varint(to, x.database.id);
+  to = put_varint(to, x.database.bytes_max);
+  return put_varint(to, x.lane);
 }
 
 std::uint64_t zigzag(std::int64_t x) {
@@ -58,6 +70,24 @@ public:
         return true;
     }
     return false;
+  }
+
+  [[nodiscard]] bool origin(command_origin& result) {
+    if (!rest_.starts_with(static_cast<char>(origin_mark)))
+      return true;
+    rest_.remove_prefix(1);
+    auto protocol = std::uint8_t{};
+    auto policy = std::uint8_t{};
+    auto database = std::uint64_t{};
+    if (
+      !byte(protocol) || !byte(policy) || !varint(database)
+      || !varint(result.database.bytes_max) || !varint(result.lane))
+      return false;
+    result.protocol = resp_version{protocol};
+    result.database.id = static_cast<std::uint32_t>(database);
+    result.database.policy = eviction_policy{policy};
+    return (protocol == 2 || protocol == 3) && database == result.database.id
+           && result.database.policy <= eviction_policy::volatile_ttl;
   }
 
   [[nodiscard]] bool id(command_id& result) {
@@ -122,10 +152,15 @@ std::optional<slot> common_slot(const data_command& x) {
 
 storage::command encode(const data_command& x) {
   auto size = 3 * varint_bytes_max; // Number of the command, flags, number and count.
+  const auto has_origin = x.origin != command_origin{};
+  if (has_origin)
+    size += 3 * varint_bytes_max;
   for (const auto& argument : x.arguments)
     size += argument.size() + (argument.size() < 0x80 ? 1 : varint_bytes_max);
   auto result = storage::command{std::string(size, '\0')};
   auto* to = result.bytes.data();
+  if (has_origin)
+    to = put_origin(to, x.origin);
   if (x.spec->id >= command_id::auth)
     *to++ = static_cast<char>(wide_id_mark);
   to = put_varint(to, static_cast<std::uint64_t>(x.spec->id));
@@ -154,9 +189,11 @@ std::optional<data_command> decode_data_command(std::string_view bytes) {
   auto flags = std::uint64_t{};
   auto number = std::uint64_t{};
   auto count = std::uint64_t{};
-  if (!in.id(what) || !in.varint(flags) || !in.varint(number) || !in.varint(count))
-    return std::nullopt;
   auto result = data_command{};
+  if (
+    !in.origin(result.origin) || !in.id(what) || !in.varint(flags) || !in.varint(number)
+    || !in.varint(count))
+    return std::nullopt;
   result.spec = find_data_command(what);
   result.flags = static_cast<std::uint16_t>(flags);
   result.number = unzigzag(number);
@@ -180,9 +217,15 @@ std::string_view first_argument_of(std::string_view bytes) {
   auto what = command_id{};
   auto skipped = std::uint64_t{};
   auto result = std::string_view{};
-  const auto is_valid = in.id(what) && in.varint(skipped) && in.varint(skipped)
-                        && in.varint(skipped) && in.text(result);
+  auto origin = command_origin{};
+  const auto is_valid = in.origin(origin) && in.id(what) && in.varint(skipped)
+                        && in.varint(skipped) && in.varint(skipped) && in.text(result);
   return is_valid ? result : std::string_view{};
+}
+
+command_origin origin_of(std::string_view bytes) {
+  auto result = command_origin{};
+  return reader{bytes}.origin(result) ? result : command_origin{};
 }
 
 } // namespace troupe::router

@@ -5,6 +5,8 @@
 #pragma once
 
 #include "router/redis/commands/command_table.hpp"
+#include "router/redis/protocol/reply.hpp"
+#include "router/redis/values/database.hpp"
 #include "storage/model/evaluator.hpp"
 
 #include <cstddef>
@@ -31,6 +33,17 @@ enum class data_flag : std::uint16_t {
   expires = 128,    ///< `number` is an expiry.
   from_now = 256,   ///< `number` counts from the time of evaluation, not from 1970.
   replaces = 512,   ///< REPLACE
+  blocks = 1024,    ///< See `blocking.hpp`.
+};
+
+/// What a command needs of the connection that has sent it.
+struct command_origin {
+  resp_version protocol = resp_version::two;
+  database_terms database{};
+  /// See `storage::evaluator::lane_of`. 0 in the spread database, else one for each connection.
+  std::uint64_t lane = 0;
+
+  friend bool operator==(const command_origin&, const command_origin&) = default;
 };
 
 struct data_command {
@@ -40,7 +53,9 @@ struct data_command {
   std::int64_t number = 0;
   /// Keys and values, and other arguments that are sent verbatim.
   boost::container::small_vector<std::string_view, 4> arguments;
+  command_origin origin{};
 
+  [[nodiscard]] resp_version protocol() const { return origin.protocol; }
   /// Returns the arguments from the one at `first` on.
   [[nodiscard]] request_arguments from(std::size_t first) const {
     return {arguments.data() + first, arguments.size() - first};
@@ -94,5 +109,8 @@ parse_data_command(const command_spec& spec, request_arguments request);
 /// Returns the first argument of an encoded command, without a check of the rest. Empty if
 /// there is none.
 [[nodiscard]] std::string_view first_argument_of(std::string_view bytes);
+
+/// The same for its origin.
+[[nodiscard]] command_origin origin_of(std::string_view bytes);
 
 } // namespace troupe::router

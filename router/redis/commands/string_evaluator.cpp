@@ -1,6 +1,7 @@
 #include "router/redis/commands/string_evaluator.hpp"
 
 #include "router/redis/commands/data_command.hpp"
+#include "router/redis/commands/execute.hpp"
 #include "router/redis/protocol/reply.hpp"
 #include "router/redis/values/live_rows.hpp"
 #include "router/redis/values/small_hash.hpp"
@@ -17,7 +18,7 @@ namespace {
 /// `in`: a row that is stored under another slot would never be found.
 std::optional<data_command> understand(const storage::command& what, slot in) {
   auto result = decode_data_command(what.bytes);
-  if (!result)
+  if (!result || !result->origin.database.is_spread())
     return result;
   auto at_home = true;
   result->for_each_key(
@@ -57,15 +58,6 @@ write_forms forms_at(std::uint32_t format, const string_evaluator_config& x) {
     .writes_owners = true};
 }
 
-std::string
-reply_to(const data_command& x, live_rows& rows, const string_evaluator_config& most) {
-  if (x.spec->evaluate != nullptr)
-    return x.spec->evaluate(x, rows, most);
-  auto result = std::string{};
-  x.spec->answer(x, rows, most, result);
-  return result;
-}
-
 std::string not_understood() {
   return error_reply(
     "ERR malformed command, or one that this node's version does not know");
@@ -92,8 +84,12 @@ storage::evaluation string_evaluator::evaluate_at_level(
   const auto found = understand(what, in);
   if (!found)
     return {{}, not_understood()};
-  auto live = live_rows{rows, in, wall_ms, forms_at(format, config_)};
-  auto reply = reply_to(*found, live, config_);
+  auto forms = forms_at(format, config_);
+  if (config_.listener != nullptr)
+    forms.noted_events = config_.listener->wanted_events();
+  auto live = live_rows{rows, in, wall_ms, forms, found->origin.database};
+  auto reply = std::string{};
+  execute_on(live, *found, config_, reply);
   auto result = live.take_changes();
   result.reply = std::move(reply);
   if (bytes_of(result) > most_changed(config_).bytes)
@@ -103,6 +99,15 @@ storage::evaluation string_evaluator::evaluate_at_level(
 
 std::string_view string_evaluator::first_key(const storage::command& what) const {
   return first_argument_of(what.bytes);
+}
+
+std::uint64_t string_evaluator::lane_of(const storage::command& what) const {
+  return origin_of(what.bytes).lane;
+}
+
+void string_evaluator::committed(std::string_view notes) const {
+  if (config_.listener != nullptr)
+    config_.listener->take(notes);
 }
 
 std::optional<std::string> string_evaluator::query(
@@ -127,7 +132,7 @@ bool string_evaluator::answer(
   const data_command& what, slot in, const storage::row_view& rows, std::uint64_t wall_ms,
   std::string& out) const {
   const auto begin = out.size();
-  auto live = live_rows{rows, in, wall_ms};
+  auto live = live_rows{rows, in, wall_ms, {}, what.origin.database};
   what.spec->answer(what, live, config_, out);
   if (live.changed())
     out.resize(begin);

@@ -1,11 +1,12 @@
 /// Evaluates data commands on the rows of a shard, as Redis 7 does.
 ///
-/// Replies are RESP2. Bytes that are not a valid command get an error reply.
+/// Bytes that are not a valid command get an error reply.
 /// Pure and stateless: one instance serves all shards of a node, from any thread.
 /// Source: Redis 7.0, t_string.c, expire.c, db.c.
 #pragma once
 
 #include "actors/base/config.hpp"
+#include "router/redis/values/notes.hpp"
 #include "router/redis/values/row_types.hpp"
 #include "storage/model/evaluator.hpp"
 
@@ -41,6 +42,9 @@ struct string_evaluator_config {
   /// A larger hash is a family. Each change of a small one copies it, on every replica.
   byte_size small_hash_max = kib(4);
 
+  /// Gets the notes of committed evaluations. May be null; must outlive the evaluator.
+  note_reader* listener = nullptr;
+
   /// None, or ec::invalid_config naming key, value and range.
   [[nodiscard]] error validate() const;
 };
@@ -59,6 +63,8 @@ public:
     const storage::row_view& rows, std::uint64_t wall_ms) const override;
 
   [[nodiscard]] std::string_view first_key(const storage::command& what) const override;
+  [[nodiscard]] std::uint64_t lane_of(const storage::command& what) const override;
+  void committed(std::string_view notes) const override;
 
   [[nodiscard]] std::optional<std::string> query(
     const storage::command& what, slot in, const storage::row_view& rows,

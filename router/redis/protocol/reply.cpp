@@ -56,6 +56,64 @@ void put_array(std::string& out, std::size_t count) {
   put_number_line(out, '*', static_cast<std::int64_t>(count));
 }
 
+void put_null(std::string& out, resp_version in) {
+  out += in == resp_version::two ? "$-1\r\n" : "_\r\n";
+}
+
+void put_null_array(std::string& out, resp_version in) {
+  out += in == resp_version::two ? "*-1\r\n" : "_\r\n";
+}
+
+void put_map(std::string& out, resp_version in, std::size_t pair_count) {
+  if (in == resp_version::two)
+    put_array(out, 2 * pair_count);
+  else
+    put_number_line(out, '%', static_cast<std::int64_t>(pair_count));
+}
+
+void put_set(std::string& out, resp_version in, std::size_t count) {
+  put_number_line(
+    out, in == resp_version::two ? '*' : '~', static_cast<std::int64_t>(count));
+}
+
+void put_push(std::string& out, resp_version in, std::size_t count) {
+  put_number_line(
+    out, in == resp_version::two ? '*' : '>', static_cast<std::int64_t>(count));
+}
+
+void put_double(std::string& out, resp_version in, double x) {
+  auto digits = std::array<char, 32>{};
+  const auto* end
+    = std::to_chars(digits.begin(), digits.end(), x, std::chars_format::general, 17).ptr;
+  const auto text
+    = std::string_view{digits.data(), static_cast<std::size_t>(end - digits.data())};
+  if (in == resp_version::two)
+    put_bulk(out, text);
+  else
+    put_line(out, ',', text);
+}
+
+void put_verbatim(std::string& out, resp_version in, std::string_view text) {
+  if (in == resp_version::two)
+    return put_bulk(out, text);
+  constexpr auto kind = std::string_view{"txt:"};
+  put_number_line(out, '=', static_cast<std::int64_t>(kind.size() + text.size()));
+  out.append(kind).append(text);
+  put_line_end(out);
+}
+
+std::string null_reply(resp_version in) {
+  auto result = std::string{};
+  put_null(result, in);
+  return result;
+}
+
+std::string null_array_reply(resp_version in) {
+  auto result = std::string{};
+  put_null_array(result, in);
+  return result;
+}
+
 std::string simple_reply(std::string_view text) {
   auto result = std::string{};
   put_simple(result, text);

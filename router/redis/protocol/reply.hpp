@@ -1,6 +1,6 @@
-/// Appends RESP2 replies to a buffer.
+/// Appends replies to a buffer.
 ///
-/// Source: Redis serialization protocol specification, version 2.
+/// Source: Redis serialization protocol specification, versions 2 and 3.
 #pragma once
 
 #include <cstddef>
@@ -9,6 +9,8 @@
 #include <string_view>
 
 namespace troupe::router {
+
+enum class resp_version : std::uint8_t { two = 2, three = 3 };
 
 /// `+text`. Line breaks in the text become spaces.
 void put_simple(std::string& out, std::string_view text);
@@ -29,6 +31,27 @@ void put_nil(std::string& out);
 /// `*count`. The caller appends that many replies.
 void put_array(std::string& out, std::size_t count);
 
+// These have types of their own in RESP3. The caller appends the elements.
+
+/// `$-1` or `_`.
+void put_null(std::string& out, resp_version in);
+
+/// `*-1` or `_`.
+void put_null_array(std::string& out, resp_version in);
+
+/// In RESP2, an array of names and values in turn.
+void put_map(std::string& out, resp_version in, std::size_t pair_count);
+void put_set(std::string& out, resp_version in, std::size_t count);
+void put_push(std::string& out, resp_version in, std::size_t count);
+
+/// With 17 significant digits, as Redis 7.0 writes it. In RESP2, a bulk string.
+void put_double(std::string& out, resp_version in, double x);
+
+/// Text for people, such as that of INFO. In RESP2, a bulk string.
+void put_verbatim(std::string& out, resp_version in, std::string_view text);
+
+[[nodiscard]] std::string null_reply(resp_version in);
+[[nodiscard]] std::string null_array_reply(resp_version in);
 [[nodiscard]] std::string simple_reply(std::string_view text);
 [[nodiscard]] std::string error_reply(std::string_view text);
 [[nodiscard]] std::string integer_reply(std::int64_t number);

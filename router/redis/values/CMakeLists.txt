@@ -1,6 +1,7 @@
 troupe_library(NAME router_redis_values
   SOURCES
     live_rows.cpp
+    notes.cpp
     pattern.cpp
     small_hash.cpp
     stored_hash.cpp

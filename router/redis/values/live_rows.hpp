@@ -1,14 +1,16 @@
-/// The rows of a slot during the evaluation of one command. Hides expired rows, and shows
-/// the changes that the command has made so far.
+/// The rows of a slot during one evaluation: a command, a transaction or a script. Hides
+/// expired rows, and shows the changes that were made so far.
 ///
 /// Finding an expired row adds its deletion to the changes. So does deleting or replacing a
 /// row that owns a family (`storage/model/families.hpp`), with the end of the family. Keys must
-/// outlive this object.
+/// live until `end_command`.
 ///
-/// Reading copies nothing. What it returns is valid until the evaluation ends; for a row
-/// that the command has changed, until its next change.
+/// Reading copies nothing. The row of a key stays valid until `end_command`, even if the key is
+/// put or removed; only `revise` changes it in place. A part is valid until its next change.
 #pragma once
 
+#include "router/redis/values/database.hpp"
+#include "router/redis/values/notes.hpp"
 #include "storage/model/evaluator.hpp"
 
 #include <cstddef>
@@ -29,17 +31,25 @@ struct write_forms {
   std::uint64_t hash_seed = 0;          ///< See `string_evaluator_config`.
   std::size_t small_hash_bytes_max = 0; ///< 0: every hash is a family.
   bool writes_owners = false;           ///< Each change of a family writes its owner.
+  std::uint16_t noted_events = 0;       ///< See `note_reader::wanted_events`.
 };
 
 class live_rows {
 public:
   live_rows(
     const storage::row_view& stored, slot in, std::uint64_t wall_ms,
-    const write_forms& forms = {})
-      : stored_{&stored}, in_{in}, wall_ms_{wall_ms}, forms_{forms} {}
+    const write_forms& forms = {}, const database_terms& database = {})
+      : stored_{&stored}, in_{in}, wall_ms_{wall_ms}, forms_{forms}, database_{database} {
+  }
 
+  [[nodiscard]] slot in() const { return in_; }
   [[nodiscard]] std::uint64_t wall_ms() const { return wall_ms_; }
   [[nodiscard]] const write_forms& forms() const { return forms_; }
+  [[nodiscard]] const database_terms& database() const { return database_; }
+
+  /// Whether a row was shown as absent because it is only on disk. The evaluation is then
+  /// discarded and repeated, so a command may return at once, with any reply.
+  [[nodiscard]] bool lacks_rows() const { return stored_->lacks_rows(); }
 
   /// Returns none if there is no such row, or if it has expired.
   [[nodiscard]] std::optional<storage::row_ref> find(std::string_view key);
@@ -51,10 +61,10 @@ public:
   /// @param found what `find` has returned for the key, or the row to begin with
   [[nodiscard]] storage::row& revise(std::string_view key, const storage::row_ref& found);
 
-  void remove(std::string_view key) { change_of(key).value.reset(); }
+  void remove(std::string_view key) { replace(key); }
 
   /// Whether there are changes, including deletions of expired rows.
-  [[nodiscard]] bool changed() const { return !changes_.empty() || !parts_.empty(); }
+  [[nodiscard]] bool changed() const { return first_.has_value() || !parts_.empty(); }
 
   /// Returns the id of a new family. Its owner must be put as well.
   [[nodiscard]] std::string add_family();
@@ -64,9 +74,24 @@ public:
   void put_part(std::string key, std::string bytes);
   void remove_part(std::string key);
 
+  /// Like `put_part`, for a row that `find_part` has returned. The log gets only the difference.
+  void revise_part(std::string key, std::string bytes);
+
   /// See `storage::row_prefetcher`. Does nothing for a view that cannot prefetch.
   void prefetch_parts(
     std::string_view prefix, std::span<const std::string_view> suffixes) const;
+
+  /// Makes a keyspace notification, if any client may want it.
+  void notify(event_class of, std::string_view event, std::string_view key) {
+    if ((forms_.noted_events & static_cast<std::uint16_t>(of)) != 0)
+      add_note({note_kind::event, database_.id, key, event, of});
+  }
+
+  /// A changed list, sorted set or stream gets a `note_kind::ready` without this.
+  void add_note(const note& x) { put_note(notes_, x); }
+
+  /// Call it after each command of a transaction or script.
+  void end_command();
 
   /// Returns the changes, without a reply. Call it once, at the end.
   [[nodiscard]] storage::evaluation take_changes();
@@ -74,25 +99,50 @@ public:
 private:
   using family_ids = std::set<std::string_view>;
 
+  /// What has become of the row of a key.
+  struct key_change {
+    std::optional<storage::row> value{};
+    /// The family of the stored row, if that was read; empty if it owns none.
+    std::optional<std::string_view> stored_family{};
+    bool may_be_patch = false;
+  };
+  using key_changes = std::map<std::string, key_change, std::less<>>;
+
+  struct first_change {
+    std::string key;
+    key_change what{};
+    bool is_replaced = false; // `later_` has the key then.
+  };
+
+  struct part_change {
+    std::optional<std::string> bytes{};
+    bool may_be_patch = false;
+  };
+
   [[nodiscard]] bool has_expired(std::uint64_t expire_at_ms) const {
     return expire_at_ms != 0 && expire_at_ms <= wall_ms_;
   }
-  [[nodiscard]] storage::effect* find_change(std::string_view key);
-  [[nodiscard]] storage::effect& change_of(std::string_view key);
-  [[nodiscard]] family_ids ended_families() const;
+  [[nodiscard]] key_change* find_change(std::string_view key);
+  /// Returns a change without a value. An earlier one keeps its bytes until `end_command`.
+  key_change& replace(std::string_view key);
+  template <class Visit>
+  void for_each_change(Visit visit);
+  [[nodiscard]] family_ids ended_families();
   [[nodiscard]] std::string_view stored_family(std::string_view key) const;
 
   const storage::row_view* stored_;
   slot in_;
   std::uint64_t wall_ms_;
   write_forms forms_;
+  database_terms database_;
   mutable storage::row_copies copies_;
 
-  std::vector<storage::effect> changes_; // Of keys.
-  // The indexes of all changes but the first. Most commands have only that.
-  std::map<std::string_view, std::size_t> later_changes_;
-  std::map<std::string, std::optional<std::string>, std::less<>> parts_; // Changed ones.
-  std::string added_family_;
+  std::optional<first_change> first_; // Most commands change one key.
+  key_changes later_;
+  std::vector<key_changes::node_type> replaced_;
+  std::map<std::string, part_change, std::less<>> parts_;
+  std::set<std::string, std::less<>> added_families_;
+  std::string notes_;
 
   // The last stored row that was looked for.
   std::optional<std::string_view> last_key_;

@@ -4,15 +4,73 @@
 /// folders may store rows of other types.
 #pragma once
 
+#include "storage/model/families.hpp"
+
+#include <array>
+#include <cstddef>
 #include <cstdint>
+#include <string_view>
 
 namespace troupe::router {
 
 inline constexpr std::uint8_t string_row = 1;
 
-/// A hash whose fields are in its own row (`small_hash.hpp`). A larger one is a
-/// `storage::owner_row`.
+// Values whose elements are in the row of their key.
 inline constexpr std::uint8_t small_hash_row = 32;
+inline constexpr std::uint8_t small_list_row = 33;
+inline constexpr std::uint8_t small_set_row = 34;
+inline constexpr std::uint8_t small_sorted_set_row = 35;
+inline constexpr std::uint8_t small_stream_row = 36;
+
+// Values that own a family. A large hash is a `storage::owner_row`.
+inline constexpr std::uint8_t list_row = 65;
+inline constexpr std::uint8_t set_row = 66;
+inline constexpr std::uint8_t sorted_set_row = 67;
+inline constexpr std::uint8_t stream_row = 68;
+
+/// The first format level that has lists, sets, sorted sets, streams and numbered databases.
+inline constexpr auto collections_format = std::uint32_t{4};
+
+enum class value_type : std::uint8_t {
+  unknown,
+  string,
+  hash,
+  list,
+  set,
+  sorted_set,
+  stream
+};
+
+[[nodiscard]] constexpr value_type value_type_of(std::uint8_t row_type) {
+  switch (row_type) {
+    case string_row:
+      return value_type::string;
+    case small_hash_row:
+    case storage::owner_row:
+      return value_type::hash;
+    case small_list_row:
+    case list_row:
+      return value_type::list;
+    case small_set_row:
+    case set_row:
+      return value_type::set;
+    case small_sorted_set_row:
+    case sorted_set_row:
+      return value_type::sorted_set;
+    case small_stream_row:
+    case stream_row:
+      return value_type::stream;
+    default:
+      return value_type::unknown;
+  }
+}
+
+/// As TYPE says it.
+[[nodiscard]] constexpr std::string_view to_string(value_type x) {
+  constexpr auto names = std::to_array<std::string_view>(
+    {"unknown", "string", "hash", "list", "set", "zset", "stream"});
+  return names.at(static_cast<std::size_t>(x));
+}
 
 /// @param x a `storage::row` or `storage::row_ref`
 template <class Row>

@@ -1,0 +1,65 @@
+/// What an evaluation tells to clients other than its own. The master's node receives the notes
+/// when the evaluation is committed (`storage::evaluation::notes`).
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace troupe::router {
+
+/// The classes of keyspace notifications, as bits.
+enum class event_class : std::uint16_t {
+  generic = 1,     ///< g
+  string = 2,      ///< $
+  list = 4,        ///< l
+  set = 8,         ///< s
+  hash = 16,       ///< h
+  sorted_set = 32, ///< z
+  expired = 64,    ///< x
+  evicted = 128,   ///< e
+  stream = 256,    ///< t
+  new_key = 512,   ///< n
+};
+
+enum class note_kind : std::uint8_t {
+  message,       ///< PUBLISH: `name` is the channel, and `text` the message.
+  shard_message, ///< SPUBLISH.
+  event,         ///< A keyspace notification: `name` is the key, and `text` the event.
+  ready,         ///< The key `name` may have something for a blocked client.
+};
+
+struct note {
+  note_kind kind{};
+  std::uint32_t database = 0; ///< See `database_terms::id`.
+  std::string_view name{};
+  std::string_view text{};
+  event_class of{}; ///< Of an event.
+};
+
+void put_note(std::string& notes, const note& x);
+
+/// The result points into `notes`.
+/// @pre `put_note` has written them.
+[[nodiscard]] std::vector<note> read_notes(std::string_view notes);
+
+/// Passes notes on to the clients of all nodes. Thread-safe; no function blocks.
+class note_reader {
+public:
+  note_reader() = default;
+  note_reader(const note_reader&) = delete;
+  note_reader& operator=(const note_reader&) = delete;
+  virtual ~note_reader() = default;
+
+  /// The bits of `event_class` for which evaluations make notes.
+  [[nodiscard]] virtual std::uint16_t wanted_events() const = 0;
+
+  /// For the reply of a PUBLISH or SPUBLISH in a transaction or script.
+  [[nodiscard]] virtual std::int64_t
+  receiver_count(note_kind kind, std::string_view channel) const = 0;
+
+  virtual void take(std::string_view notes) = 0;
+};
+
+} // namespace troupe::router
