@@ -1,0 +1,92 @@
+/// What a feature, such as scripts, adds to the RESP port.
+///
+/// The port knows a feature only by this interface. All loops of the port call it, so each
+/// function must be thread-safe and must not block.
+#pragma once
+
+#include "actors/access/rights.hpp"
+#include "router/redis/commands/data_command.hpp"
+
+#include <cstdint>
+#include <forward_list>
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace troupe::router {
+
+/// The connection that has sent a command.
+struct port_client {
+  actors::client_identity who{};
+  command_origin origin{};    ///< The protocol, and the selected database.
+  std::optional<slot> home{}; ///< Of that database; none if it is the spread one.
+
+  /// The set of databases that its key or port is bound to; empty for the common set.
+  std::string database_set{};
+  std::uint32_t database_number = 0; ///< As SELECT names it.
+
+  /// It uses the port for cluster clients, which ask each master for its own keys.
+  bool own_shards_only = false;
+};
+
+/// A command that the port cannot answer at once. It begins when all earlier commands of its
+/// connection are answered, and the later ones wait for its reply.
+struct port_task {
+  const command_spec* spec = nullptr;
+  std::vector<std::string> words{}; ///< The whole request. `spec` accepts their number.
+  port_client client{};
+};
+
+/// Takes the reply in the client's protocol. Call it once, on any thread, also before the
+/// function that got it returns, and within a deadline.
+using task_done = std::function<void(std::string reply)>;
+
+using config_values = std::vector<std::pair<std::string, std::string>>;
+
+/// What has become of a command in `port_feature::prepare`.
+struct preparation {
+  std::string refusal{}; ///< The reply, if the command must not be sent.
+
+  /// The port passes the command to `run` as a task, ignores that reply, and prepares the
+  /// command once more. If the result is the same, it answers with `refusal`.
+  bool needs_task = false;
+};
+
+class port_feature {
+public:
+  port_feature() = default;
+  port_feature(const port_feature&) = delete;
+  port_feature& operator=(const port_feature&) = delete;
+  virtual ~port_feature() = default;
+
+  /// Whether the port passes this command or subcommand to `run`; if it reads or writes data, to
+  /// `prepare`. The port asks once, when it opens.
+  [[nodiscard]] virtual bool serves(const command_spec& spec) const = 0;
+
+  /// The port has checked the login, but no rights to keys.
+  virtual void run(port_task task, task_done done) = 0;
+
+  /// Changes a parsed command before it is encoded, also one of a transaction. The port has
+  /// found its slot, and checked the rights to its keys.
+  /// @param texts keeps what new arguments point to
+  [[nodiscard]] virtual preparation prepare(
+    data_command& /*x*/, const port_client& /*client*/,
+    std::forward_list<std::string>& /*texts*/) {
+    return {};
+  }
+
+  /// Adds its names, in lower case, and their values for CONFIG GET.
+  virtual void add_config(const port_client& /*client*/, config_values& /*out*/) const {}
+
+  /// CONFIG SET of one of these names. The reply is `+OK` or an error.
+  virtual void set_config(
+    const port_client& /*client*/, const std::string& /*name*/,
+    const std::string& /*value*/, task_done done) {
+    done(error_reply("ERR CONFIG SET failed - can't set immutable config"));
+  }
+};
+
+} // namespace troupe::router
