@@ -1,0 +1,42 @@
+/// The id of an entry of a stream.
+#pragma once
+
+#include <compare>
+#include <cstdint>
+#include <limits>
+#include <optional>
+#include <string>
+
+namespace troupe::router {
+
+struct stream_id {
+  std::uint64_t ms = 0;
+  std::uint64_t sequence = 0;
+
+  friend auto operator<=>(const stream_id&, const stream_id&) = default;
+};
+
+inline constexpr auto stream_id_max = stream_id{
+  std::numeric_limits<std::uint64_t>::max(), std::numeric_limits<std::uint64_t>::max()};
+
+/// Returns none for `stream_id_max`.
+[[nodiscard]] constexpr std::optional<stream_id> id_after(stream_id x) {
+  if (x == stream_id_max)
+    return std::nullopt;
+  return x.sequence == stream_id_max.sequence ? stream_id{x.ms + 1, 0}
+                                              : stream_id{x.ms, x.sequence + 1};
+}
+
+/// Returns none for 0-0.
+[[nodiscard]] constexpr std::optional<stream_id> id_before(stream_id x) {
+  if (x == stream_id{})
+    return std::nullopt;
+  return x.sequence == 0 ? stream_id{x.ms - 1, stream_id_max.sequence}
+                         : stream_id{x.ms, x.sequence - 1};
+}
+
+[[nodiscard]] inline std::string to_string(stream_id x) {
+  return std::to_string(x.ms) + '-' + std::to_string(x.sequence);
+}
+
+} // namespace troupe::router
