@@ -40,4 +40,12 @@ std::string refusal_of(const data_command& x, const actors::rights_ptr& rights) 
              "arguments");
 }
 
+std::string channel_refusal(
+  std::string_view channel, actors::right needed, const actors::rights_ptr& rights) {
+  if (actors::permits(rights, needed, channel))
+    return {};
+  return error_reply(
+    "NOPERM this user has no permissions to access one of the channels used as arguments");
+}
+
 } // namespace troupe::router

@@ -5,6 +5,7 @@
 #include "router/redis/commands/data_command.hpp"
 
 #include <string>
+#include <string_view>
 
 namespace troupe::router {
 
@@ -13,5 +14,10 @@ namespace troupe::router {
 /// both.
 [[nodiscard]] std::string
 refusal_of(const data_command& x, const actors::rights_ptr& rights);
+
+/// The same for a channel. Publishing needs `right::write` to its name, and subscribing
+/// `right::read`.
+[[nodiscard]] std::string channel_refusal(
+  std::string_view channel, actors::right needed, const actors::rights_ptr& rights);
 
 } // namespace troupe::router

@@ -1,0 +1,37 @@
+/// Scripts at the RESP port: finds the text for EVAL and EVALSHA, and passes SCRIPT on to the
+/// `script_keeper`. The part `redis-scripts` puts a `script_feature*` on the board.
+#pragma once
+
+#include "router/redis/commands/port_feature.hpp"
+
+#include <functional>
+#include <utility>
+
+namespace troupe::router {
+
+class script_book;
+
+class script_feature final : public port_feature {
+public:
+  /// Hands a task to the `script_keeper`. Must be thread-safe.
+  using keeper_function = std::function<void(port_task, task_done)>;
+
+  /// @pre `book` outlives it.
+  script_feature(script_book* book, keeper_function keeper)
+      : book_{book}, keeper_{std::move(keeper)} {}
+
+  [[nodiscard]] bool serves(const command_spec& spec) const override;
+  void run(port_task task, task_done done) override;
+
+  /// A new script of EVAL needs a task, which stores it, but has no refusal: it runs in any case.
+  /// A command may be prepared more than once.
+  [[nodiscard]] preparation prepare(
+    data_command& x, const port_client& client,
+    std::forward_list<std::string>& texts) override;
+
+private:
+  script_book* book_;
+  keeper_function keeper_;
+};
+
+} // namespace troupe::router
