@@ -1,0 +1,64 @@
+/// A list in the rows of a slot, during the evaluation of one command: a `counted_tree` without
+/// keys. Its header says what happens if rows are only on disk.
+#pragma once
+
+#include "router/redis/values/counted_tree.hpp"
+#include "router/redis/values/row_types.hpp"
+
+#include <cstdint>
+#include <functional>
+#include <span>
+#include <string_view>
+
+namespace troupe::router {
+
+enum class list_end : std::uint8_t { left, right };
+
+/// Each change writes the row of the key, and keeps its expiry. Elements that it returns are
+/// valid until its next change. Use one object for a key at a time.
+class stored_list {
+public:
+  /// Looks the key up. `rows` and `key` must outlive this object.
+  stored_list(live_rows& rows, std::string_view key)
+      : value_{rows, key, small_list_row, list_row} {}
+
+  /// Whether the key holds something else. Then no other function may be called.
+  [[nodiscard]] bool is_other() const { return value_.is_other(); }
+  [[nodiscard]] std::string_view key() const { return value_.key(); }
+
+  /// 0 if there is no such key: a list without elements does not exist.
+  [[nodiscard]] std::uint64_t size() const { return value_.tree().size(); }
+
+  /// @pre `index < size()`
+  [[nodiscard]] std::string_view at(std::uint64_t index) const;
+
+  /// See `counted_tree::visit`. The elements are the values.
+  void visit(
+    std::uint64_t from, std::uint64_t to, tree_direction direction,
+    const tree_visitor& visitor) const {
+    value_.tree().visit(from, to, direction, visitor);
+  }
+
+  /// Visits all elements from the left, while `visitor` returns true.
+  void for_each(const std::function<bool(std::string_view)>& visitor) const;
+
+  /// Pushes one element after the other. Large batches are many times faster than single ones.
+  void push(list_end at, std::span<const std::string_view> elements);
+
+  /// @pre `index <= size()`
+  void insert(std::uint64_t index, std::string_view element);
+
+  /// @pre `index < size()`
+  void replace(std::uint64_t index, std::string_view element);
+
+  /// Removes up to `count` elements.
+  void drop(list_end at, std::uint64_t count);
+
+  /// @pre `indexes` ascend strictly, and are less than `size()`.
+  void erase(std::span<const std::uint64_t> indexes);
+
+private:
+  tree_value value_;
+};
+
+} // namespace troupe::router

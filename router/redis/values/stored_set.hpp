@@ -1,0 +1,63 @@
+/// A set in the rows of a slot, during the evaluation of one command: a `counted_tree` without
+/// values. Its header says what happens if rows are only on disk.
+///
+/// The key of a member is its position, which is a hash value, and then the member. So a number
+/// can say where a scan continues, however the set changes. Ranks give fair random members.
+#pragma once
+
+#include "router/redis/values/counted_tree.hpp"
+#include "router/redis/values/row_types.hpp"
+
+#include <cstdint>
+#include <functional>
+#include <span>
+#include <string_view>
+
+namespace troupe::router {
+
+/// Returns whether to continue.
+using member_visitor = std::function<bool(std::string_view member)>;
+
+/// Each change writes the row of the key, and keeps its expiry. Members that it returns are
+/// valid until its next change. Change a key only while it has one object.
+class stored_set {
+public:
+  /// Looks the key up. `rows` and `key` must outlive this object.
+  stored_set(live_rows& rows, std::string_view key)
+      : value_{rows, key, small_set_row, set_row} {}
+
+  /// Whether the key holds something else. Then no other function may be called.
+  [[nodiscard]] bool is_other() const { return value_.is_other(); }
+  [[nodiscard]] std::string_view key() const { return value_.key(); }
+
+  /// 0 if there is no such key: a set without members does not exist.
+  [[nodiscard]] std::uint64_t size() const { return value_.tree().size(); }
+
+  [[nodiscard]] bool contains(std::string_view member) const;
+
+  /// @pre `rank < size()`
+  [[nodiscard]] std::string_view at(std::uint64_t rank) const;
+
+  /// Visits the members in the order of their ranks.
+  void for_each(const member_visitor& visitor) const;
+
+  /// Visits the members whose positions are not less than `from`. When `visitor` has returned
+  /// false, it still gets the other members of the same position. Returns the position at which
+  /// to continue; 0 at the end.
+  [[nodiscard]] std::uint32_t
+  scan(std::uint32_t from, const member_visitor& visitor) const;
+
+  /// Returns how many members are new. Large batches are many times faster than single ones.
+  std::uint64_t add(std::span<const std::string_view> members);
+
+  /// Returns how many members are gone.
+  std::uint64_t remove(std::span<const std::string_view> members);
+
+  /// @pre `ranks` ascend strictly, and are less than `size()`.
+  void remove_ranks(std::span<const std::uint64_t> ranks);
+
+private:
+  tree_value value_;
+};
+
+} // namespace troupe::router

@@ -1,0 +1,112 @@
+/// The bytes of a page of a `counted_tree`: entries, each a key and a value.
+///
+/// There is no header, not even a count. So a change of one entry changes one stretch of the
+/// bytes, which is what a patch logs. No function reads outside of the page, whatever its bytes
+/// are. docs/internals/formats/collections.md has the grammar.
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+namespace troupe::router {
+
+inline constexpr std::size_t tree_page_bytes_max = 1024;
+
+/// A longer key has a row of its own. Its page keeps so many bytes, for comparisons.
+inline constexpr std::size_t tree_key_bytes_in_page = 128;
+
+/// A longer value has a row of its own. Its page keeps none of its bytes.
+inline constexpr std::size_t tree_value_bytes_in_page = 400;
+
+inline void put_tree_number(std::string& out, std::uint64_t x) {
+  for (; x >= 0x80; x >>= 7)
+    out += static_cast<char>((x & 0x7f) | 0x80);
+  out += static_cast<char>(x);
+}
+
+/// A key or a value.
+struct tree_text {
+  std::string_view start{}; ///< All its bytes, unless it has a row.
+  std::uint64_t size = 0;
+  std::uint64_t row = 0; ///< 0: none.
+};
+
+inline void put_tree_text(std::string& out, const tree_text& x) {
+  put_tree_number(out, x.start.size() << 1 | (x.row != 0 ? 1U : 0U));
+  out += x.start;
+  if (x.row != 0) {
+    put_tree_number(out, x.size);
+    put_tree_number(out, x.row);
+  }
+}
+
+/// An entry of an inner page.
+struct tree_child {
+  /// No key below the child is less, and all keys before it are. Empty in the first entry.
+  tree_text bound{};
+  std::uint64_t row = 0;
+  std::uint64_t count = 0; ///< Of the entries in the leaves below.
+};
+
+inline void put_tree_child(std::string& out, const tree_child& x) {
+  put_tree_text(out, x.bound);
+  put_tree_number(out, x.row);
+  put_tree_number(out, x.count);
+}
+
+class tree_page_reader {
+public:
+  explicit tree_page_reader(std::string_view page, std::size_t at = 0)
+      : page_{page}, at_{at} {}
+
+  [[nodiscard]] bool at_end() const { return at_ >= page_.size(); }
+  [[nodiscard]] std::size_t at() const { return at_; }
+
+  std::uint64_t number() {
+    auto result = std::uint64_t{0};
+    for (auto shift = 0U; shift < 64 && !at_end(); shift += 7) {
+      const auto byte = static_cast<std::uint8_t>(page_[at_++]);
+      result |= std::uint64_t{byte & 0x7fU} << shift;
+      if (byte < 0x80)
+        break;
+    }
+    return result;
+  }
+
+  tree_text text() {
+    const auto mark = number();
+    const auto size = std::min<std::size_t>(mark >> 1, page_.size() - at_);
+    auto result = tree_text{{page_.data() + at_, size}, size};
+    at_ += size;
+    if ((mark & 1) != 0) {
+      result.size = number();
+      result.row = number();
+    }
+    return result;
+  }
+
+  tree_child child() {
+    auto result = tree_child{text()};
+    result.row = number();
+    result.count = number();
+    return result;
+  }
+
+  /// Skips an entry. Returns how many entries of leaves it stands for.
+  std::uint64_t skip(bool is_leaf) {
+    if (!is_leaf)
+      return child().count;
+    text();
+    text();
+    return 1;
+  }
+
+private:
+  std::string_view page_;
+  std::size_t at_;
+};
+
+} // namespace troupe::router
