@@ -71,6 +71,14 @@ void announce(turn& t) {
   t.out.told.emplace_back(became_master{t.s.at});
 }
 
+void pass_notes(turn& t) {
+  auto& m = *t.s.master;
+  for (; !m.notes.empty() && m.notes.front().seq <= t.s.commit; m.notes.pop_front()) {
+    m.note_bytes -= m.notes.front().bytes.size();
+    t.out.notes.push_back(std::move(m.notes.front().bytes));
+  }
+}
+
 /// Returns the load of the records up to `last` that the store lacks.
 std::size_t waiting_bytes(const replica_state& s, lsn last) {
   return s.log.load_after(s.applied) - s.log.load_after(last);
@@ -110,6 +118,7 @@ void advance_commit(turn& t) {
   if (held > t.s.commit && t.s.log.epoch_at(held) == t.s.at) {
     t.s.commit = held;
     announce(t);
+    pass_notes(t);
     reads_may_go(t);
   }
   answer_writes(t);

@@ -12,11 +12,13 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <limits>
 #include <list>
 #include <map>
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 
 namespace troupe::storage {
 
@@ -53,6 +55,9 @@ struct peer {
   std::optional<outgoing_stream> stream;
 };
 
+/// Marks a write by which the master deletes expired rows. It gets no answer.
+inline constexpr auto no_client = ticket{std::numeric_limits<std::uint64_t>::max()};
+
 /// A client that waits for its write to be acknowledged.
 struct write_waiter {
   lsn seq; ///< Its record.
@@ -61,15 +66,35 @@ struct write_waiter {
   time_point deadline;
 };
 
-/// Rows that were loaded from disk for a request.
-using loaded_rows = std::map<row_place, std::optional<row>>;
+/// Requests that keep their order: a slot, and the result of `evaluator::lane_of`.
+using lane_id = std::pair<slot, std::uint64_t>;
 
-/// A slot whose requests wait until rows are loaded from disk.
-struct waiting_slot {
+/// A row that a waiting request has asked for.
+struct asked_row {
+  std::uint64_t load = 0; ///< The number of the last `row_load` that has it.
+  bool has_arrived = false;
+  std::optional<row> value{};
+};
+
+/// A lane whose requests wait until rows are loaded from disk.
+struct waiting_lane {
   std::uint64_t load = 0;              ///< The number of the `row_load` under way.
-  loaded_rows rows;                    ///< For the first request.
+  std::map<row_place, asked_row> rows; ///< For the first request.
   std::size_t row_bytes = 0;           ///< Of `rows`.
   std::deque<client_request> requests; ///< In the order of their arrival.
+};
+
+/// A row that is in `waiting_lane::rows`. Other lanes may write it meanwhile.
+struct watched_row {
+  std::size_t lane_count = 0;
+  std::uint64_t outdated_loads
+    = 0; ///< Loads up to this number began before its last change.
+};
+
+/// What `evaluator::committed` gets when the record is committed.
+struct pending_notes {
+  lsn seq;
+  std::string bytes;
 };
 
 /// A read that has its reply and waits until the reply may be sent.
@@ -150,7 +175,11 @@ struct mastership {
   std::deque<write_waiter> waiters; ///< In the order of their records.
   /// Requests that came before `start` was applied, or while their slot moves.
   std::deque<client_request> early;
-  std::map<slot, waiting_slot> loads;
+  std::map<lane_id, waiting_lane> loads;
+  std::map<std::uint64_t, lane_id> lane_of_load; ///< Of those under way.
+  std::map<row_place, watched_row> watched;
+  std::deque<pending_notes> notes; ///< In the order of their records.
+  std::size_t note_bytes = 0;
   std::list<pending_read> reads; ///< In the order of their arrival.
   std::size_t read_bytes = 0;    ///< Bytes of their replies.
 

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <array>
+#include <iterator>
 #include <limits>
 #include <set>
 #include <string>
@@ -42,23 +43,39 @@ first_row_of(const client_request& request, const evaluator* commands) {
   return {in, commands->first_key(*what)};
 }
 
-void ask_for_rows(turn& t, slot in, waiting_slot& waiting, rows_at_hand& lacking) {
+void ask_for_rows(turn& t, lane_id lane, waiting_lane& waiting, rows_at_hand& lacking) {
+  auto& m = *t.s.master;
   waiting.load = ++t.s.load_count;
-  t.out.loads.push_back({waiting.load, in, lacking.take_missing()});
+  m.lane_of_load.emplace(waiting.load, lane);
+  t.out.loads.push_back({waiting.load, lane.first, lacking.take_missing()});
+  for (const auto& place : t.out.loads.back().rows)
+    if (waiting.rows.insert_or_assign(place, asked_row{waiting.load}).second)
+      ++m.watched[place].lane_count;
 }
 
-void keep_row(row_table& table, const row_place& place, const std::optional<row>& value) {
-  if (table.find(place.in, place.key) == nullptr)
-    table.keep(place.in, place.key, value);
-}
-
-/// Keeps the rows for the next attempt of the same request. The table may drop them by then.
-void remember_rows(waiting_slot& waiting, const finished_load& x) {
+/// Keeps the rows for further attempts of the same request. The table may drop them by then.
+void remember_rows(waiting_lane& waiting, const finished_load& x) {
   for (auto i = std::size_t{0}; i < x.rows.size(); ++i) {
     const auto& place = x.asked.rows.at(i);
-    waiting.rows.insert_or_assign(place, x.rows[i]);
+    waiting.rows.at(place) = {x.asked.number, true, x.rows[i]};
     waiting.row_bytes += place.key.size() + (x.rows[i] ? x.rows[i]->bytes.size() : 0);
   }
+}
+
+void fill_table(mastership& m, const waiting_lane& waiting) {
+  for (const auto& [place, x] : waiting.rows) {
+    const auto is_valid = x.has_arrived && x.load > m.watched.at(place).outdated_loads;
+    if (is_valid && m.rows.find(place.in, place.key) == nullptr)
+      m.rows.keep(place.in, place.key, x.value);
+  }
+}
+
+void drop_asked_rows(mastership& m, waiting_lane& waiting) {
+  for (const auto& [place, x] : waiting.rows)
+    if (const auto found = m.watched.find(place); --found->second.lane_count == 0)
+      m.watched.erase(found);
+  waiting.rows.clear();
+  waiting.row_bytes = 0;
 }
 
 } // namespace
@@ -139,21 +156,33 @@ void prefetch_rows(const turn& t, std::span<const client_request> requests) {
     index.prefetch_block(hash);
 }
 
-bool is_loading(const mastership& m, slot in) { return m.loads.contains(in); }
+lane_id lane_of(const replica_state& s, const client_request& request) {
+  const auto* what
+    = std::visit([](const auto& x) { return std::get_if<command>(&x.what); }, request);
+  if (ticket_of(request) == no_client)
+    return {slot_of(request), std::numeric_limits<std::uint64_t>::max()};
+  return {
+    slot_of(request),
+    what != nullptr && s.commands != nullptr ? s.commands->lane_of(*what) : 0};
+}
+
+bool is_loading(const replica_state& s, const client_request& request) {
+  return !s.master->loads.empty() && s.master->loads.contains(lane_of(s, request));
+}
 
 void load_rows_for(turn& t, client_request&& request, rows_at_hand& lacking) {
-  const auto in = slot_of(request);
-  auto& waiting = t.s.master->loads[in];
+  const auto lane = lane_of(t.s, request);
+  auto& waiting = t.s.master->loads[lane];
   TROUPE_ASSERT(waiting.requests.empty());
   waiting.requests.push_back(std::move(request));
   t.s.master->deadline
     = std::min(t.s.master->deadline, deadline_of(waiting.requests.front()));
-  ask_for_rows(t, in, waiting, lacking);
+  ask_for_rows(t, lane, waiting, lacking);
 }
 
 void wait_for_load(turn& t, client_request&& request) {
   auto& m = *t.s.master;
-  auto& requests = m.loads.at(slot_of(request)).requests;
+  auto& requests = m.loads.at(lane_of(t.s, request)).requests;
   if (requests.size() >= t.s.self.waiting_count_max) {
     refuse(t, ticket_of(request), answer_status::busy);
     return;
@@ -166,34 +195,46 @@ void on_rows_loaded(turn& t, const finished_load& x) {
   if (!t.s.master)
     return;
   auto& m = *t.s.master;
-  const auto which = m.loads.find(x.asked.in);
   // A load of an earlier mastership may have missed changes since then.
-  if (which == m.loads.end() || which->second.load != x.asked.number)
+  const auto lane = m.lane_of_load.extract(x.asked.number);
+  if (lane.empty())
     return;
-  auto& waiting = which->second;
-  for (const auto& [place, value] : waiting.rows)
-    keep_row(m.rows, place, value);
-  for (auto i = std::size_t{0}; i < x.rows.size(); ++i)
-    keep_row(m.rows, x.asked.rows.at(i), x.rows[i]);
-  auto is_for_first = true;
+  auto& waiting = m.loads.at(lane.mapped());
+  remember_rows(waiting, x);
+  fill_table(m, waiting);
   while (!waiting.requests.empty()) {
     const auto& request = waiting.requests.front();
     if (auto rows = rows_at_hand{m.rows}; !attempt(t, request, rows)) {
-      if (is_for_first)
-        remember_rows(waiting, x);
       if (waiting.row_bytes < loaded_bytes_max) {
-        ask_for_rows(t, x.asked.in, waiting, rows);
+        ask_for_rows(t, lane.mapped(), waiting, rows);
         return;
       }
       refuse(t, ticket_of(request), answer_status::busy);
     }
     waiting.requests.pop_front();
-    // The request may have changed the rows.
-    is_for_first = false;
-    waiting.rows.clear();
-    waiting.row_bytes = 0;
+    drop_asked_rows(m, waiting);
   }
-  m.loads.erase(which);
+  drop_asked_rows(m, waiting); // All requests may have expired.
+  m.loads.erase(lane.mapped());
+}
+
+void outdate_loads(replica_state& s, const write_record& x) {
+  auto& watched = s.master->watched;
+  const auto first = watched.lower_bound({x.in, {}});
+  if (first == watched.end() || first->first.in.slot != x.in)
+    return;
+  for (const auto& e : x.effects)
+    if (const auto found = watched.find({{x.in, e.space}, e.key}); found != watched.end())
+      found->second.outdated_loads = s.load_count;
+}
+
+void forget_loads(mastership& m, const slot_range& slots) {
+  auto i = m.loads.lower_bound({slots.first, 0});
+  for (; i != m.loads.end() && i->first.first <= slots.last; i = m.loads.erase(i)) {
+    m.lane_of_load.erase(i->second.load);
+    drop_asked_rows(m, i->second);
+    std::ranges::move(i->second.requests, std::back_inserter(m.early));
+  }
 }
 
 } // namespace troupe::storage

@@ -1,11 +1,12 @@
 /// Requests that need rows which are only on disk.
 ///
 /// The thread of the replica must not wait for the disk. So the host loads the rows, and
-/// then the request is tried again. Later requests for the same slot wait behind it, so a
-/// client's requests keep their order. Nothing changes the slot while it has such a queue:
-/// this is why loaded rows are still right when they arrive.
+/// then the request is tried again. Later requests of the same lane wait behind it, so a
+/// client's requests keep their order. Other lanes go on, and may write the same rows. So a
+/// loaded row is used only if it was not written since its load began.
 ///
-/// This file owns `loads` of `mastership` and `load_count` of `replica_state`.
+/// This file owns `loads`, `lane_of_load` and `watched` of `mastership`, and `load_count` of
+/// `replica_state`.
 #pragma once
 
 #include "storage/model/row_prefetcher.hpp"
@@ -65,17 +66,26 @@ private:
 /// Lets the processor fetch the first rows of all these requests at the same time.
 void prefetch_rows(const turn& t, std::span<const client_request> requests);
 
-/// Whether requests for `in` must wait.
-[[nodiscard]] bool is_loading(const mastership& m, slot in);
+[[nodiscard]] lane_id lane_of(const replica_state& s, const client_request& request);
+
+/// Whether `request` must wait behind others.
+[[nodiscard]] bool is_loading(const replica_state& s, const client_request& request);
 
 /// Lets `request` wait until the rows are loaded that its attempt has lacked.
-/// @pre its slot is not loading.
+/// @pre its lane is not loading.
 void load_rows_for(turn& t, client_request&& request, rows_at_hand& lacking);
 
 /// Lets `request` wait behind others.
-/// @pre its slot is loading.
+/// @pre its lane is loading.
 void wait_for_load(turn& t, client_request&& request);
 
 void on_rows_loaded(turn& t, const finished_load& x);
+
+/// Call it for each write that the master appends.
+void outdate_loads(replica_state& s, const write_record& x);
+
+/// Rows that are being loaded may be outdated when the slots are served again. So their
+/// requests begin anew then.
+void forget_loads(mastership& m, const slot_range& slots);
 
 } // namespace troupe::storage

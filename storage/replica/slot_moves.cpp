@@ -3,11 +3,11 @@
 #include "storage/replica/beats.hpp"
 #include "storage/replica/format_level.hpp"
 #include "storage/replica/full_disk.hpp"
+#include "storage/replica/row_loads.hpp"
 #include "storage/replica/slot_exports.hpp"
 #include "storage/replica/writes.hpp"
 
 #include <algorithm>
-#include <iterator>
 #include <memory>
 #include <utility>
 
@@ -58,14 +58,6 @@ void confirm_step(turn& t, ticket to, const slot_range& slots) {
     t, to,
     {.next = {.after = t.s.applied},
      .version_max = t.s.slots.version_max(slots, t.s.applied)});
-}
-
-/// Rows that are being loaded may be outdated when the slots are served again. So their
-/// requests begin anew then.
-void forget_loads(mastership& m, const slot_range& slots) {
-  auto i = m.loads.lower_bound(slots.first);
-  for (; i != m.loads.end() && i->first <= slots.last; i = m.loads.erase(i))
-    std::ranges::move(i->second.requests, std::back_inserter(m.early));
 }
 
 void take_step(turn& t, ticket from, slot_move_record&& x) {

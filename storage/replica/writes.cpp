@@ -14,6 +14,7 @@
 #include <algorithm>
 #include <limits>
 #include <map>
+#include <span>
 #include <utility>
 
 namespace troupe::storage {
@@ -24,6 +25,8 @@ namespace {
 bool is_full(const replica_state& s) {
   const auto smaller_limit
     = std::min(s.self.uncommitted_bytes_max, s.self.unapplied_bytes_max);
+  if (s.master->note_bytes > s.self.uncommitted_bytes_max)
+    return true;
   if (s.log.load_after(s.applied) <= smaller_limit)
     return false; // The usual case, with one look at the log.
   return s.log.load_after(s.commit) > s.self.uncommitted_bytes_max
@@ -84,7 +87,7 @@ std::uint64_t next_version(const replica_state& s, slot in) {
 
 void execute(turn& t, const write_request& request, const row_view& rows) {
   auto done = evaluate_now(t, request, rows);
-  if (rows.lacks_rows())
+  if (rows.lacks_rows() || (request.from == no_client && done.effects.empty()))
     return;
   if (auto why = room_for(t, done, request.in, rows); why != answer_status::ok) {
     refuse(t, request.from, why);
@@ -103,7 +106,25 @@ void execute(turn& t, const write_request& request, const row_view& rows) {
     t, write_record{
          request.request, request.answered_below, request.in, std::move(done.effects),
          std::move(done.reply)});
-  wait_for(t, request, appended->at.seq);
+  auto& m = *t.s.master;
+  if (!done.notes.empty()) {
+    m.note_bytes += done.notes.size();
+    m.notes.push_back({appended->at.seq, std::move(done.notes)});
+  }
+  if (request.from == no_client)
+    m.last_urgent = m.search_waits_for = appended->at.seq;
+  else
+    wait_for(t, request, appended->at.seq);
+}
+
+/// Executes a write of the master itself. It is numbered only now, because it may have waited.
+void execute_own(turn& t, write_request write, const row_view& rows) {
+  write.request = next_own_request(t.s);
+  write.answered_below = write.request.number;
+  if (auto why = obstacle(t, write.in); why != answer_status::ok)
+    refuse(t, write.from, why);
+  else
+    execute(t, write, rows);
 }
 
 /// Executes a request, unless it was executed before: then answers it with the first
@@ -160,10 +181,45 @@ void postpone(turn& t, client_request&& request) {
 void handle(turn& t, client_request&& request) {
   if (is_moving(t.s, slot_of(request)))
     postpone(t, std::move(request));
-  else if (is_loading(*t.s.master, slot_of(request)))
+  else if (is_loading(t.s, request))
     wait_for_load(t, std::move(request));
   else if (auto rows = rows_at_hand{t.s.master->rows}; !attempt(t, request, rows))
     load_rows_for(t, std::move(request), rows);
+}
+
+/// Deletes expired rows of one slot. Those that it leaves are found again.
+void delete_in_slot(
+  turn& t, slot in, std::span<const row_place* const> rows, const expired_rows& found) {
+  auto keys = std::vector<std::string_view>{};
+  for (const auto* x : rows)
+    if (x->in.space == space::keys)
+      keys.emplace_back(x->key);
+  auto by_command = keys.empty() || t.s.commands == nullptr
+                      ? std::nullopt
+                      : t.s.commands->command_to_expire(in, keys);
+  auto deletes = std::vector<effect>{};
+  for (const auto* x : rows) {
+    if (by_command && x->in.space == space::keys)
+      continue;
+    deletes.push_back({x->key, std::nullopt, x->in.space});
+    const auto own = found.families.find(*x);
+    // In other spaces, services define the types of rows.
+    if (x->in.space == space::keys && own != found.families.end())
+      deletes.push_back(end_of_family(own->second));
+  }
+  if (!deletes.empty()) {
+    auto request = next_own_request(t.s);
+    append_own(t, write_record{request, request.number, in, std::move(deletes), {}});
+    t.s.master->last_urgent = t.s.log.end().seq;
+    if (found.has_more)
+      t.s.master->search_waits_for = t.s.log.end().seq;
+  }
+  if (!by_command)
+    return;
+  auto write = client_request{write_request{
+    no_client, {}, 0, in, *std::move(by_command), found.wall_ms, std::nullopt}};
+  if (!is_moving(t.s, in) && !is_loading(t.s, write))
+    handle(t, std::move(write));
 }
 
 void expire(turn& t, std::deque<client_request>& waiting) {
@@ -185,7 +241,7 @@ void expire_writes(turn& t) {
     return true;
   });
   expire(t, m.early);
-  for (auto& [in, x] : m.loads)
+  for (auto& [lane, x] : m.loads)
     expire(t, x.requests);
 }
 
@@ -195,7 +251,7 @@ time_point earliest_deadline(const mastership& m) {
     result = std::min(result, x.deadline);
   for (const auto& x : m.early)
     result = std::min(result, deadline_of(x));
-  for (const auto& [in, waiting] : m.loads) {
+  for (const auto& [lane, waiting] : m.loads) {
     for (const auto& x : waiting.requests)
       result = std::min(result, deadline_of(x));
   }
@@ -207,14 +263,18 @@ time_point earliest_deadline(const mastership& m) {
 } // namespace
 
 void refuse(turn& t, ticket to, answer_status why) {
-  t.out.answers.push_back({to, why, {}, {}, t.s.known_master});
+  if (to != no_client)
+    t.out.answers.push_back({to, why, {}, {}, t.s.known_master});
 }
 
 bool attempt(turn& t, const client_request& request, const rows_at_hand& rows) {
-  if (const auto* write = std::get_if<write_request>(&request))
-    execute_once(t, *write, rows);
-  else
+  const auto* write = std::get_if<write_request>(&request);
+  if (write == nullptr)
     take_read(t, std::get<read_request>(request), rows);
+  else if (write->from == no_client)
+    execute_own(t, *write, rows);
+  else
+    execute_once(t, *write, rows);
   return !rows.lacks_rows();
 }
 
@@ -237,17 +297,12 @@ void on_request(turn& t, client_request&& request) {
 void delete_expired(turn& t, const read_request& read, const row_view& rows) {
   auto write = write_request{};
   write.from = read.from;
-  write.request = next_own_request(t.s);
-  write.answered_below = write.request.number;
   write.in = read.in;
   write.what = std::get<command>(read.what); // Others do not look at the time.
   write.wall_ms = read.wall_ms;
   write.mode = ack_mode::quorum;
   write.deadline = read.deadline;
-  if (auto why = obstacle(t, write.in); why != answer_status::ok)
-    refuse(t, write.from, why);
-  else
-    execute(t, write, rows);
+  execute_own(t, std::move(write), rows);
 }
 
 void delete_expired(turn& t, const expired_rows& found) {
@@ -255,27 +310,15 @@ void delete_expired(turn& t, const expired_rows& found) {
   // pending. Rows that have expired are found again.
   if (!t.s.master || t.s.applied < t.s.master->start || t.s.applied > found.as_of)
     return;
-  auto by_slot = std::map<slot, std::vector<effect>>{};
+  auto by_slot = std::map<slot, std::vector<const row_place*>>{};
   for (const auto& x : found.rows) {
     if (t.s.master->rows.pending(x.in, x.key) > lsn{0})
       continue;
-    auto& deletes = by_slot[x.in.slot];
-    deletes.push_back({x.key, std::nullopt, x.in.space});
-    const auto own = found.families.find(x);
-    // In other spaces, services define the types of rows.
-    if (x.in.space == space::keys && own != found.families.end())
-      deletes.push_back(end_of_family(own->second));
+    by_slot[x.in.slot].push_back(&x);
   }
-  for (auto& [in, deletes] : by_slot) {
-    // A slot does not change while rows of it are loaded.
-    if (obstacle(t, in) != answer_status::ok || is_loading(*t.s.master, in))
-      continue;
-    auto request = next_own_request(t.s);
-    append_own(t, write_record{request, request.number, in, std::move(deletes), {}});
-    t.s.master->last_urgent = t.s.log.end().seq;
-    if (found.has_more)
-      t.s.master->search_waits_for = t.s.log.end().seq;
-  }
+  for (const auto& [in, rows] : by_slot)
+    if (obstacle(t, in) == answer_status::ok)
+      delete_in_slot(t, in, rows, found);
 }
 
 void on_sessions_closed(turn& t, dedup_trim_record closed) {
@@ -294,6 +337,7 @@ record_ptr append_own(turn& t, record_payload payload) {
   if (const auto* write = std::get_if<write_record>(&payload)) {
     made = m.records.add(at, *write);
     m.requests.add(write->request, at.seq);
+    outdate_loads(t.s, *write);
   } else {
     made = std::make_shared<const record>(at, std::move(payload));
     release_soon(t);
@@ -338,12 +382,14 @@ void fail_waiting_clients(turn& t) {
   for (const auto& x : m.waiters)
     t.out.answers.push_back(
       {x.from, answer_status::unknown, {}, t.s.log.position_of(x.seq), hint});
-  for (const auto& x : m.early)
-    t.out.answers.push_back({ticket_of(x), answer_status::not_master, {}, {}, hint});
-  for (const auto& [in, waiting] : m.loads) {
-    for (const auto& x : waiting.requests)
-      t.out.answers.push_back({ticket_of(x), answer_status::not_master, {}, {}, hint});
-  }
+  auto turn_away = [&](const std::deque<client_request>& requests) {
+    for (const auto& x : requests)
+      if (ticket_of(x) != no_client)
+        t.out.answers.push_back({ticket_of(x), answer_status::not_master, {}, {}, hint});
+  };
+  turn_away(m.early);
+  for (const auto& [lane, waiting] : m.loads)
+    turn_away(waiting.requests);
   for (const auto& x : m.reads)
     t.out.answers.push_back({x.from, answer_status::not_master, {}, {}, hint});
   if (m.moving)

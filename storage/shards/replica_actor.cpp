@@ -227,6 +227,8 @@ void replica_shell::perform(replica_output& out) {
     self_->send(environment_.applier, apply_job{who_.shard, std::move(*out.apply)});
   if (out.reads_taken)
     enqueue(core_->confirm_reads(now()));
+  for (const auto& x : out.notes)
+    environment_.commands->committed(x);
   if (!out.answers.empty())
     settle(out.answers);
   for (const auto& x : out.told)

@@ -20,7 +20,7 @@ namespace troupe::storage::test {
 using namespace std::chrono_literals;
 
 /// Executes "get k", "put k v" and "append k v". "expire k v" writes a row that has
-/// expired already.
+/// expired already. A fourth word of a write is its lane, and a fifth its notes.
 class word_evaluator final : public evaluator {
 public:
   [[nodiscard]] evaluation evaluate(
@@ -40,7 +40,19 @@ public:
       old += words[2];
     else
       old = words[2];
-    return {{{words[1], row{1, 0, words[0] == "expire" ? 1U : 0U, old}}}, old};
+    const auto notes = words.size() > 4 ? words[4] : std::string{};
+    return {{{words[1], row{1, 0, words[0] == "expire" ? 1U : 0U, old}}}, old, {}, notes};
+  }
+
+  [[nodiscard]] std::uint64_t lane_of(const command& what) const override {
+    const auto words = split(what.bytes);
+    return words[0] != "get" && words.size() > 3 ? std::stoull(words[3]) : 0;
+  }
+
+  /// The key "own" expires by a command.
+  [[nodiscard]] std::optional<command>
+  command_to_expire(slot, std::span<const std::string_view> keys) const override {
+    return keys.front() == "own" ? std::optional{command{"get own"}} : std::nullopt;
   }
 
   [[nodiscard]] std::optional<std::string> query(

@@ -222,15 +222,89 @@ TEST_CASE_FIXTURE(cold_fixture, "row_loads: a request can expire while it waits"
   CHECK(out.reads_taken); // It does not wait behind anything.
 }
 
-TEST_CASE_FIXTURE(cold_fixture, "row_loads: expired rows of the slot are deleted later") {
+TEST_CASE_FIXTURE(cold_fixture, "row_loads: a row may expire while it is loaded") {
   out = core.read(read_of(1, "k"), now);
-  const auto found = expired_rows{core.state().applied, {{slot{0}, "k"}}};
   const auto asked = out.loads.at(0);
+  out = core.rows_expired({core.state().applied, {{slot{0}, "k"}}}, now);
+  CHECK(out.append.size() == 1);
+  sync();
+  acked(2, core.state().log.end().seq.value());
+  loaded(asked, "x");
+  out = core.confirm_reads(now);
+  REQUIRE(find(1));
+  CHECK(find(1)->reply == "none");
+}
+
+TEST_CASE_FIXTURE(cold_fixture, "row_loads: a cold row delays only its own lane") {
+  auto other = some_write(2);
+  other.what = command{"append j b 2"};
+  out = core.ask({append(1, "a 1"), other, append(3, "c 1")}, now);
+  REQUIRE(out.loads.size() == 2);
+  const auto first = out.loads[0];
+  loaded(row_load{out.loads[1]}, "");
+  CHECK(out.append.size() == 1);
+  loaded(first, "");
+  CHECK(out.append.size() == 2);
+  CHECK(core.state().master->watched.empty());
+}
+
+TEST_CASE("row_loads: a row that another lane has written meanwhile is loaded again") {
+  auto config = replica_fixture::self();
+  config.row_table_bytes = 0;
+  auto x = replica_fixture{0, config};
+  x.rule();
+  x.rows.cold = true;
+  auto write = [&](std::uint64_t number, const std::string& words) {
+    auto request = some_write(number);
+    request.what = command{words};
+    x.out = x.core.write(request, x.now);
+    return x.out.loads.at(0);
+  };
+  const auto slow = write(1, "append k a 1");
+  const auto fast = write(2, "append k b 2");
+  x.out = x.core.rows_loaded({{fast, {std::nullopt}}}, x.now);
+  const auto end = x.core.state().log.end().seq;
+  x.sync();
+  x.acked(2, end.value());
+  x.out = x.core.applied_to(end, x.now);
+  REQUIRE(x.core.state().master->rows.find(slot{0}, "k") == nullptr);
+
+  x.out = x.core.rows_loaded({{slow, {std::nullopt}}}, x.now);
+  CHECK(x.out.append.empty());
+  x.out = x.core.rows_loaded({{x.out.loads.at(0), {row{1, 0, 0, "b"}}}}, x.now);
+  REQUIRE(x.out.append.size() == 1);
+  CHECK(write_in(*x.out.append[0])->reply == "ba");
+}
+
+TEST_CASE_FIXTURE(
+  cold_fixture, "row_loads: an evaluator's own expiry waits for its rows") {
+  auto found = expired_rows{core.state().applied, {{slot{0}, "own"}}};
+  found.wall_ms = 5;
   out = core.rows_expired(found, now);
   CHECK(out.append.empty());
-  loaded(asked, "x");
-  out = core.rows_expired(found, now);
-  CHECK(out.append.size() == 1);
+  const auto asked = out.loads.at(0);
+  CHECK(core.rows_expired(found, now).loads.empty());
+  out = core.rows_loaded({{asked, {row{1, 0, 1, "expired"}}}}, now);
+  loaded(row_load{out.loads.at(0)}, "");
+  REQUIRE(out.append.size() == 1);
+  sync();
+  acked(2, core.state().log.end().seq.value());
+  CHECK(out.answers.empty());
+}
+
+TEST_CASE_FIXTURE(replica_fixture, "replica: notes are passed on with their commit") {
+  rule();
+  auto request = some_write(1);
+  request.what = command{"put k v 0 hello"};
+  request.mode = ack_mode::async;
+  out = core.write(request, now);
+  CHECK(out.notes.empty());
+  sync();
+  CHECK(out.answers.size() == 1);
+  CHECK(out.notes.empty());
+  acked(2, core.state().log.end().seq.value());
+  CHECK(out.notes == std::vector<std::string>{"hello"});
+  CHECK(core.state().master->note_bytes == 0);
 }
 
 TEST_CASE_FIXTURE(
