@@ -8,6 +8,12 @@
 
 namespace troupe::router {
 
+/// Returns the error -OOM if the command has the flag `denyoom`, and its database is full; else
+/// nothing. `execute_on` checks that until a command of the evaluation has written, as Redis does
+/// for scripts. A transaction must check all its commands before it begins.
+[[nodiscard]] std::string
+refusal_if_full(const live_rows& rows, const command_spec& spec);
+
 /// Appends the reply to `out`.
 /// @pre the keys of `x` belong to the slot of `rows`.
 void execute_on(

@@ -6,11 +6,13 @@
 #pragma once
 
 #include "actors/base/config.hpp"
+#include "router/redis/values/database_statistics.hpp"
 #include "router/redis/values/notes.hpp"
 #include "router/redis/values/row_types.hpp"
 #include "storage/model/evaluator.hpp"
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 
@@ -62,6 +64,9 @@ public:
     std::uint32_t format, const storage::command& what, slot in,
     const storage::row_view& rows, std::uint64_t wall_ms) const override;
 
+  /// Hits, misses, expired and evicted keys of the evaluations on this node.
+  [[nodiscard]] database_statistics& statistics() const { return *statistics_; }
+
   [[nodiscard]] std::string_view first_key(const storage::command& what) const override;
   [[nodiscard]] std::uint64_t lane_of(const storage::command& what) const override;
   void committed(std::string_view notes) const override;
@@ -85,6 +90,8 @@ public:
 
 private:
   string_evaluator_config config_;
+  std::unique_ptr<database_statistics> statistics_
+    = std::make_unique<database_statistics>();
 };
 
 } // namespace troupe::router

@@ -1,5 +1,6 @@
 troupe_library(NAME router_redis_values
   SOURCES
+    database_statistics.cpp
     live_rows.cpp
     notes.cpp
     pattern.cpp

@@ -1,7 +1,11 @@
 /// A database, as far as the master of its slot must know it. Each command carries this.
 #pragma once
 
+#include "storage/model/record.hpp"
+
 #include <cstdint>
+#include <optional>
+#include <string_view>
 
 namespace troupe::router {
 
@@ -15,6 +19,39 @@ enum class eviction_policy : std::uint8_t {
   allkeys_random,
   volatile_random,
   volatile_ttl,
+};
+
+/// As Redis names it: "allkeys-lru".
+[[nodiscard]] std::string_view to_string(eviction_policy x);
+[[nodiscard]] std::optional<eviction_policy> parse_eviction_policy(std::string_view name);
+
+/// The id of a database is its number, plus this times the index of its set.
+inline constexpr auto databases_per_set = std::uint32_t{16};
+inline constexpr auto database_sets_max = std::uint32_t{256};
+inline constexpr auto database_id_end = databases_per_set * database_sets_max;
+
+/// Returns the slot of a database. No two have the same one. Consecutive numbers, and the same
+/// number of consecutive sets, are far apart, and so usually on different shards.
+/// @pre `id` is not 0, and below `database_id_end`.
+[[nodiscard]] slot slot_of_database(std::uint32_t id);
+
+/// Returns the id of the database that lives in this slot; 0 if none does.
+[[nodiscard]] std::uint32_t database_in(slot in);
+
+/// All rows of such a database in `space::keys` begin with this. No key of the spread database
+/// in its slot does, because the hash tag belongs to a slot without a database.
+inline constexpr auto database_row_prefix = std::string_view{"\xff{x}"};
+
+[[nodiscard]] inline bool is_database_row(slot in, std::string_view key) {
+  return key.starts_with(database_row_prefix) && database_in(in) != 0;
+}
+
+struct database_size {
+  std::uint64_t keys = 0;
+  std::uint64_t expiring = 0; ///< Keys with an expiry.
+  std::uint64_t bytes = 0;    ///< What counts against the budget.
+
+  friend bool operator==(const database_size&, const database_size&) = default;
 };
 
 struct database_terms {

@@ -90,6 +90,27 @@ public:
   /// A changed list, sorted set or stream gets a `note_kind::ready` without this.
   void add_note(const note& x) { put_note(notes_, x); }
 
+  /// For WATCH: differs after each change of the key. In the spread database it is the same
+  /// again if an absent key was created and then deleted.
+  [[nodiscard]] std::uint64_t watch_version(std::string_view key);
+
+  /// Whether the database exceeds its budget, although keys were evicted as far as possible.
+  [[nodiscard]] bool is_full() const;
+
+  /// `undo` takes back all changes and notes since the last `mark`. Both take time only for what
+  /// has changed in between. Call them between commands.
+  void mark();
+  void undo();
+
+  /// Takes back all changes and notes of the evaluation.
+  void discard();
+
+  /// Grows by its size and 64 for each row or part that is read or written, also again.
+  [[nodiscard]] std::size_t work() const;
+
+  /// The same for those that are written, less what was taken back.
+  [[nodiscard]] std::size_t changed_bytes() const;
+
   /// Call it after each command of a transaction or script.
   void end_command();
 

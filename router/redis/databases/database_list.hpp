@@ -1,0 +1,75 @@
+/// The sets of databases of a cluster, the keys that are bound to them, and the settings of
+/// databases. They are the text of an entry in the catalog:
+///
+///     set 1 shop
+///     key shop-app shop
+///     database 17 max_bytes=104857600 policy=allkeys-lru ack=async
+///
+/// The common set has the index 0, an empty name and no line. Ids and slots follow from the index
+/// of a set (`database.hpp`), so sets are never removed.
+#pragma once
+
+#include "actors/base/error.hpp"
+#include "router/redis/values/database.hpp"
+#include "storage/model/shard_config.hpp"
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace troupe::router {
+
+/// All that a port needs to send the commands of a database.
+struct database_place {
+  database_terms terms{};
+  std::optional<slot> home{};             ///< None for the spread database.
+  std::optional<storage::ack_mode> ack{}; ///< None: that of the shard.
+
+  friend bool operator==(const database_place&, const database_place&) = default;
+};
+
+class database_list {
+public:
+  /// The name of the entry in the catalog.
+  static constexpr auto document = std::string_view{"redis-databases"};
+
+  using key_bindings = std::map<std::string, std::string, std::less<>>;
+
+  /// Skips lines and settings that this version does not know. Fails with ec::malformed.
+  [[nodiscard]] static expected<database_list> parse(std::string_view text);
+  [[nodiscard]] std::string text() const;
+
+  /// Returns none if there is no such set, or if `number` is not below `databases_per_set`.
+  [[nodiscard]] std::optional<database_place>
+  find(std::string_view set, std::uint32_t number) const;
+
+  /// Returns the set that a key for apps is bound to; empty for the common one.
+  [[nodiscard]] std::string set_of(std::string_view key_name) const;
+
+  /// Their names, by their indexes.
+  [[nodiscard]] const std::vector<std::string>& sets() const { return sets_; }
+  [[nodiscard]] const key_bindings& bindings() const { return bindings_; }
+
+  /// Does nothing if the set exists. Fails for a wrong name, and if there are too many sets.
+  [[nodiscard]] error add_set(std::string_view name);
+
+  /// An empty `set` binds the key to the common set again.
+  [[nodiscard]] error bind(std::string_view key_name, std::string_view set);
+
+  /// @param name "max_bytes", "policy" or "ack"
+  [[nodiscard]] error change(
+    std::string_view set, std::uint32_t number, std::string_view name,
+    std::string_view value);
+
+private:
+  [[nodiscard]] bool read_line(std::string_view line);
+
+  std::vector<std::string> sets_{""};
+  key_bindings bindings_;
+  std::map<std::uint32_t, database_place> changed_; // By id.
+};
+
+} // namespace troupe::router

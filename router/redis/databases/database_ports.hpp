@@ -1,0 +1,29 @@
+/// Further RESP ports of a node, each for one set of databases.
+#pragma once
+
+#include "actors/base/address.hpp"
+#include "actors/base/config_key.hpp"
+#include "actors/base/error.hpp"
+
+#include <string>
+#include <vector>
+
+namespace troupe::router {
+
+struct database_port {
+  std::string set;
+  actors::address where;
+};
+
+/// The part `redis_databases` has its schema.
+struct database_ports_config {
+  std::vector<std::string> database_ports; ///< Each is "SET=HOST:PORT".
+
+  [[nodiscard]] static const std::vector<config_key>& keys();
+  [[nodiscard]] error validate() const;
+
+  /// @pre `validate()` is none.
+  [[nodiscard]] std::vector<database_port> ports() const;
+};
+
+} // namespace troupe::router

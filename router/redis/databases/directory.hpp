@@ -1,0 +1,116 @@
+/// What this node knows about the databases of the cluster, and the commands on whole databases.
+///
+/// The part `redis_databases` puts a `database_directory*` on the board when it is prepared.
+/// Thread-safe; no function blocks.
+#pragma once
+
+#include "router/redis/commands/port_feature.hpp"
+#include "router/redis/databases/database_list.hpp"
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+namespace troupe::router {
+
+/// The databases of a set that have keys, by their numbers. The spread one has no `bytes`.
+using database_sizes = std::map<std::uint32_t, database_size>;
+using sizes_done = std::function<void(expected<database_sizes>)>;
+
+/// Changes the list in the catalog. `apply` may be called several times.
+struct list_change {
+  std::function<error(database_list&)> apply;
+  std::function<void(const error&)> done;
+};
+
+struct size_count {
+  std::string set;
+  bool own_shards_only = false;
+  bool may_be_old = false; ///< See `database_directory::recent_sizes`.
+  sizes_done done;
+};
+
+struct keyspace_command {
+  port_task task;
+  task_done done;
+};
+
+/// What the directory leaves to its actor.
+using database_work = std::variant<list_change, size_count, keyspace_command>;
+
+class database_directory final : public port_feature {
+public:
+  /// Grows when `find` or `set_of` may return something else.
+  [[nodiscard]] std::uint64_t version() const { return version_; }
+
+  /// Never null.
+  [[nodiscard]] std::shared_ptr<const database_list> list() const;
+
+  /// Returns the set of a key for apps; empty for the common one. None if this node has never
+  /// read the catalog, and the key has a name: the client must try again.
+  [[nodiscard]] std::optional<std::string> set_of(std::string_view key_name) const;
+
+  /// Finds the databases of the common set from the start. Returns none for a set that needs
+  /// `open`, and if `number` is not below `databases_per_set`.
+  [[nodiscard]] std::optional<database_place>
+  find(std::string_view set, std::uint32_t number) const {
+    return list()->find(set, number);
+  }
+
+  /// Reads the catalog, and creates the set unless it exists. Then `find` and `set_of` succeed.
+  /// `done` gets the text of an error for a Redis client, or an empty one, on any thread.
+  void open(std::string set, std::function<void(std::string)> done);
+
+  /// Counts the keys of a set. That reads all keys of the spread database.
+  void count_sizes(std::string set, sizes_done done);
+
+  /// The same for INFO: answers within a fraction of a second, and never fails. The counts may be
+  /// old, and lack the databases that could not be counted yet.
+  void recent_sizes(
+    std::string set, bool own_shards_only, std::function<void(database_sizes)> done);
+
+  void change(list_change x) { pass_on(std::move(x)); }
+
+  /// SCAN, KEYS, DBSIZE, RANDOMKEY, FLUSHDB, FLUSHALL, SWAPDB, CLUSTER COUNTKEYSINSLOT and
+  /// CLUSTER GETKEYSINSLOT. The first five are also reads and writes, so that transactions and
+  /// scripts can use them in a database of one slot. Outside of these, `run` serves them.
+  [[nodiscard]] bool serves(const command_spec& spec) const override;
+  void run(port_task task, task_done done) override;
+
+  /// `databases`, `maxmemory` and `maxmemory-policy`.
+  void add_config(const port_client& client, config_values& out) const override;
+  void set_config(
+    const port_client& client, const std::string& name, const std::string& value,
+    task_done done) override;
+
+  // For its part and its actor:
+
+  /// Ignores a version of the catalog's entry that is not newer. Returns whether it was.
+  bool replace(database_list x, std::uint64_t entry_version);
+
+  /// Work fails at once while there is no worker.
+  void work_goes_to(std::function<void(database_work)> worker);
+  void release() { work_goes_to({}); }
+
+private:
+  void pass_on(database_work x);
+
+  mutable std::mutex mutex_; // Guards all but `version_`.
+  std::shared_ptr<const database_list> list_ = std::make_shared<database_list>();
+  std::optional<std::uint64_t> entry_version_;
+  std::function<void(database_work)> worker_;
+  std::atomic<std::uint64_t> version_ = 0;
+};
+
+/// Answers work that cannot be done.
+void refuse(const database_work& x, const error& why);
+
+} // namespace troupe::router
