@@ -6,10 +6,12 @@ troupe_library(NAME router_redis_port
     cluster_view.cpp
     command_batch.cpp
     command_replies.cpp
+    command_stats.cpp
     connection_io.cpp
     direct_reader_io.cpp
     facts_io.cpp
     info.cpp
+    info_feature_io.cpp
     local_shards.cpp
     mailbox_io.cpp
     outcome_reply.cpp

@@ -1,9 +1,11 @@
-/// Replies to INFO and CONFIG GET.
+/// Replies to INFO.
 #pragma once
 
 #include "actors/base/time.hpp"
 #include "router/redis/commands/command_table.hpp"
+#include "router/redis/commands/keyspace_source.hpp"
 #include "router/redis/port/cluster_view.hpp"
+#include "router/redis/port/command_stats.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -33,13 +35,28 @@ struct port_facts {
   std::vector<std::pair<std::string, std::string>> config;
 };
 
-/// Returns the named sections, or all if `sections` is empty. Like Redis, ignores unknown
-/// names.
-[[nodiscard]] std::string info_reply(
-  request_arguments sections, const cluster_view& cluster, const port_facts& facts);
+/// What only INFO needs.
+struct info_statistics {
+  std::string run_id{}; ///< 40 hex digits that change with each start.
+  std::uint64_t wall_ms = 0;
+  std::uint64_t blocked_count = 0;
+  std::uint64_t refused_total = 0; ///< Connections.
+  std::uint64_t received_bytes = 0;
+  std::uint64_t sent_bytes = 0;
+  std::uint64_t memory_peak_bytes = 0;
+  duration user_time{};
+  duration system_time{};
+  command_totals commands{};
+  keyspace_report databases{};
+};
 
-/// Returns the settings whose names match one of the patterns.
-[[nodiscard]] std::string
-config_get_reply(request_arguments patterns, const port_facts& facts);
+/// Whether the reply for these sections uses `info_statistics::databases`.
+[[nodiscard]] bool info_needs_databases(request_arguments sections);
+
+/// Returns the named sections, or the default ones if `sections` is empty. Like Redis, ignores
+/// unknown names.
+[[nodiscard]] std::string info_reply(
+  request_arguments sections, const port_facts& facts, const port_client& client,
+  const info_statistics& statistics = {});
 
 } // namespace troupe::router

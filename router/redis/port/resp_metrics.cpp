@@ -34,7 +34,10 @@ resp_metrics::resp_metrics(metrics_registry& registry)
         "Time from a command of a Redis client to its reply.", {{"kind", "read"}})},
       write_latency{registry.make_histogram(
         "troupe_router_resp_command_seconds",
-        "Time from a command of a Redis client to its reply.", {{"kind", "write"}})} {
+        "Time from a command of a Redis client to its reply.", {{"kind", "write"}})},
+      blocked{registry.make_gauge(
+        "troupe_router_resp_blocked_connections",
+        "Connections that wait in a blocking command.")} {
   for (auto status :
        {data_status::no_quorum, data_status::busy, data_status::unknown,
         data_status::too_large, data_status::record_lost, data_status::disk_full})

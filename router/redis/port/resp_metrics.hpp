@@ -3,10 +3,12 @@
 
 #include "actors/base/metrics.hpp"
 #include "router/data/calls.hpp"
+#include "router/redis/port/command_stats.hpp"
 
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <utility>
 
 namespace troupe::router {
@@ -32,6 +34,8 @@ struct resp_metrics {
   std::array<counter*, static_cast<std::size_t>(data_status::disk_full) + 1> failures{};
   histogram& read_latency;
   histogram& write_latency;
+  gauge& blocked; ///< Connections that wait in BLPOP or the like.
+  std::shared_ptr<command_stats> by_command = std::make_shared<command_stats>();
 };
 
 /// Durations for a histogram. The commands of a batch have equal ones, which are recorded in one
@@ -61,8 +65,8 @@ private:
 /// What one loop has counted and not yet added to the metrics, which all loops share.
 struct resp_tally {
   explicit resp_tally(const resp_metrics& target)
-      : metrics{target}, read_latency{target.read_latency}, write_latency{
-                                                              target.write_latency} {}
+      : metrics{target}, read_latency{target.read_latency},
+        write_latency{target.write_latency}, by_command{target.by_command->add_tally()} {}
 
   /// Call it before replies are sent, so that a client finds its commands counted.
   void publish();
@@ -74,6 +78,7 @@ struct resp_tally {
   std::uint64_t redirects = 0;
   latency_tally read_latency;
   latency_tally write_latency;
+  command_tally& by_command; ///< Needs no `publish`.
 };
 
 } // namespace troupe::router

@@ -1,6 +1,7 @@
 troupe_library(NAME router_redis_values
   SOURCES
     database_statistics.cpp
+    keyspace_counters.cpp
     live_rows.cpp
     notes.cpp
     pattern.cpp

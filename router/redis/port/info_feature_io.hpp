@@ -1,0 +1,46 @@
+/// Serves INFO: collects the numbers of the port, the process and the databases.
+#pragma once
+
+#include "router/redis/commands/keyspace_source.hpp"
+#include "router/redis/port/facts_io.hpp"
+
+#include <cstdint>
+#include <mutex>
+#include <string>
+
+namespace troupe::router {
+
+class info_feature final : public port_feature {
+public:
+  /// Both must outlive this object. Without `databases`, INFO shows none.
+  info_feature(const resp_shared& shared, keyspace_source* databases);
+
+  [[nodiscard]] bool serves(const command_spec& spec) const override {
+    return spec.id == command_id::info || spec.name == "config|resetstat";
+  }
+  void run(port_task task, task_done done) override;
+
+private:
+  struct port_totals {
+    std::uint64_t accepted = 0;
+    std::uint64_t refused = 0;
+    std::uint64_t commands = 0;
+    std::uint64_t received_bytes = 0;
+    std::uint64_t sent_bytes = 0;
+  };
+
+  [[nodiscard]] port_totals totals() const;
+  void collect(port_facts& facts, info_statistics& statistics);
+  void reset(const port_client& client);
+
+  const resp_shared& shared_;
+  keyspace_source* databases_;
+  std::string run_id_;
+
+  std::mutex mutex_;
+  port_totals at_reset_;
+  std::uint64_t memory_bytes_ = 0;
+  time_point memory_due_ = time_point::min();
+};
+
+} // namespace troupe::router
