@@ -3,6 +3,7 @@
 #include "actors/base/config_value.hpp"
 
 #include <algorithm>
+#include <charconv>
 
 namespace troupe::cluster {
 
@@ -12,6 +13,7 @@ constexpr auto inject_word = std::string_view{"inject"};
 constexpr auto clocks_word = std::string_view{"clocks"};
 constexpr auto zone_word = std::string_view{"zone="};
 constexpr auto roles_word = std::string_view{"roles="};
+constexpr auto resp_word = std::string_view{"resp_cluster="};
 
 std::vector<node_role> roles_in(std::string_view text) {
   auto result = std::vector<node_role>{};
@@ -59,6 +61,8 @@ std::string encode(const member_meta& x) {
     words.push_back(std::string{roles_word} + print_value(x.roles));
   if (x.compares_clocks)
     words.emplace_back(clocks_word);
+  if (x.resp_cluster_port != 0)
+    words.push_back(std::string{resp_word} + std::to_string(x.resp_cluster_port));
   auto result = std::string{};
   for (const auto& word : words)
     result += (result.empty() ? "" : " ") + word;
@@ -78,6 +82,10 @@ member_meta decode_member_meta(std::string_view text) {
       result.zone = word.substr(zone_word.size());
     else if (word.starts_with(roles_word))
       result.roles = roles_in(word.substr(roles_word.size()));
+    else if (word.starts_with(resp_word))
+      std::from_chars(
+        word.data() + resp_word.size(), word.data() + word.size(),
+        result.resp_cluster_port);
     text.remove_prefix(std::min(end + 1, text.size()));
   }
   return result;

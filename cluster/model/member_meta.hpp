@@ -30,6 +30,8 @@ struct member_meta {
   std::string zone; ///< Machines that can fail together. Empty: none was configured.
   std::vector<node_role> roles = all_node_roles();
   bool compares_clocks = false; ///< Earlier versions do not.
+  std::uint16_t resp_cluster_port
+    = 0; ///< For clients of Redis Cluster; 0: the normal one.
 
   [[nodiscard]] bool has(node_role x) const;
 

@@ -1,5 +1,6 @@
 #include "router/data/map_builder.hpp"
 
+#include "cluster/model/member_meta.hpp"
 #include "storage/catalog/placement_wire.hpp"
 
 #include <algorithm>
@@ -17,6 +18,14 @@ error unreadable(const registry::view_entry& x, const error& why) {
 
 bool is_placement(const std::string& key) {
   return key.starts_with(storage::placement_prefix);
+}
+
+/// If the node has a port for clients of Redis Cluster, `resp` is "host:port,that port".
+cluster::node_endpoints endpoints_in_map(const cluster::member& x) {
+  auto result = x.endpoints;
+  if (const auto port = cluster::decode_member_meta(x.meta).resp_cluster_port; port != 0)
+    result.resp += ',' + std::to_string(port);
+  return result;
 }
 
 } // namespace
@@ -128,7 +137,8 @@ void data_map_builder::member(const cluster::member_news& x) {
     case died:
     case left:
       nodes_[about.node.id] = {
-        about.node.name, about.node.incarnation, about.endpoints, present(about.state)};
+        about.node.name, about.node.incarnation, endpoints_in_map(about),
+        present(about.state)};
       break;
     case reclaimed:
       nodes_.erase(about.node.id);

@@ -18,7 +18,7 @@ public:
     for (auto part :
          {copy_commands(), hash_commands(), hash_scan_commands(), key_commands(),
           port_commands(), string_commands()})
-      by_name_.insert(by_name_.end(), part.begin(), part.end());
+      add(part);
     std::ranges::sort(by_name_, {}, &command_spec::name);
     for (const auto& x : by_name_) {
       add_by_id(x);
@@ -42,6 +42,14 @@ public:
 
 private:
   static constexpr auto hash_count = std::size_t{1024};
+
+  void add(std::span<const command_spec> rows) {
+    for (const auto& x : rows)
+      if (x.has_flag("internal"))
+        add_by_id(x);
+      else
+        by_name_.push_back(x);
+  }
 
   void add_by_id(const command_spec& x) {
     auto& place = by_id_.at(static_cast<std::size_t>(x.id));
@@ -122,6 +130,16 @@ bool command_spec::accepts(std::size_t argument_count) const {
   auto count = static_cast<std::int64_t>(argument_count);
   auto has_halves = keys.step == 2 && count % 2 == 0; // A key without its value.
   return !has_halves && (arity >= 0 ? count == arity : count >= -arity);
+}
+
+bool command_spec::has_flag(std::string_view word) const {
+  for (auto rest = flags; !rest.empty();) {
+    const auto end = std::min(rest.find(' '), rest.size());
+    if (rest.substr(0, end) == word)
+      return true;
+    rest.remove_prefix(std::min(end + 1, rest.size()));
+  }
+  return false;
 }
 
 std::span<const command_spec> all_commands() { return all_rows().by_name(); }

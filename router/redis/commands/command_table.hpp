@@ -52,6 +52,33 @@ enum class command_id : std::uint16_t {
   readwrite,
   select,
   wait,
+  asking,
+  client_kill,
+  client_list,
+  client_no_evict,
+  client_reply,
+  client_tracking,
+  cluster_countkeysinslot,
+  cluster_getkeysinslot,
+  config_resetstat,
+  config_set,
+  discard,
+  exec,
+  latency,
+  latency_histogram,
+  latency_history,
+  latency_latest,
+  latency_reset,
+  multi,
+  reset,
+  role,
+  slowlog,
+  slowlog_get,
+  slowlog_len,
+  slowlog_reset,
+  time,
+  unwatch,
+  watch,
 };
 
 /// Further commands that the port answers have the numbers from 1024 on. No command has this number or a higher one.
@@ -130,6 +157,8 @@ struct command_spec {
 
   /// Whether a request may have that many arguments, including the name.
   [[nodiscard]] bool accepts(std::size_t argument_count) const;
+  /// Whether `flags` has this word. A row with "internal" is found only by its number.
+  [[nodiscard]] bool has_flag(std::string_view word) const;
   /// Whether it reads or writes data.
   [[nodiscard]] bool is_data() const {
     return kind == command_kind::read || kind == command_kind::write;

@@ -23,6 +23,10 @@ constexpr auto connection_flags = std::string_view{"noscript loading stale"};
 constexpr auto greeting_flags
   = std::string_view{"noscript loading stale fast no_auth allow_busy"};
 
+constexpr auto admin_flags = std::string_view{"admin noscript loading stale"};
+constexpr auto transaction_flags
+  = std::string_view{"noscript loading stale fast allow_busy"};
+
 constexpr auto client_subcommands = std::array{
   spec(
     "client|getname", id::client_getname, 2, connection_flags, no_keys, kind::connection,
@@ -34,14 +38,35 @@ constexpr auto client_subcommands = std::array{
     "client|info", id::client_info, 2, connection_flags, no_keys, kind::connection,
     "connection", "6.2.0", "Returns information about the current client connection."),
   spec(
+    "client|kill", id::client_kill, -3, admin_flags, no_keys, kind::connection,
+    "connection", "2.4.0", "Close connections of this node"),
+  spec(
+    "client|list", id::client_list, -2, admin_flags, no_keys, kind::connection,
+    "connection", "2.4.0", "List the connections of this node"),
+  spec(
+    "client|no-evict", id::client_no_evict, 3, admin_flags, no_keys, kind::connection,
+    "connection", "7.0.0", "Accepted for tools; has no effect"),
+  spec(
+    "client|reply", id::client_reply, 3, connection_flags, no_keys, kind::connection,
+    "connection", "3.2.0", "Accepts only ON"),
+  spec(
     "client|setinfo", id::client_setinfo, 4, connection_flags, no_keys, kind::connection,
     "connection", "7.2.0", "Set client or connection specific info"),
   spec(
     "client|setname", id::client_setname, 3, connection_flags, no_keys, kind::connection,
     "connection", "2.6.9", "Set the current connection name"),
+  spec(
+    "client|tracking", id::client_tracking, -3, connection_flags, no_keys,
+    kind::connection, "connection", "6.0.0", "Accepts only OFF"),
 };
 
 constexpr auto cluster_subcommands = std::array{
+  spec(
+    "cluster|countkeysinslot", id::cluster_countkeysinslot, 3, "stale", no_keys,
+    kind::cluster, "cluster", "3.0.0", "Count the keys of database 0 in a slot"),
+  spec(
+    "cluster|getkeysinslot", id::cluster_getkeysinslot, 4, "stale", no_keys,
+    kind::cluster, "cluster", "3.0.0", "List keys of database 0 in a slot"),
   spec(
     "cluster|info", id::cluster_info, 2, "stale", no_keys, kind::cluster, "cluster",
     "3.0.0", "Provides info about Redis Cluster node state"),
@@ -85,9 +110,45 @@ constexpr auto config_subcommands = std::array{
   spec(
     "config|get", id::config_get, -3, "admin noscript loading stale", no_keys,
     kind::server, "server", "2.0.0", "Get the values of configuration parameters"),
+  spec(
+    "config|resetstat", id::config_resetstat, 2, admin_flags, no_keys, kind::server,
+    "server", "2.0.0", "Reset the statistics of INFO on this node"),
+  spec(
+    "config|set", id::config_set, -4, admin_flags, no_keys, kind::server, "server",
+    "2.0.0", "Change configuration parameters"),
+};
+
+constexpr auto latency_subcommands = std::array{
+  spec(
+    "latency|histogram", id::latency_histogram, -2, admin_flags, no_keys, kind::server,
+    "server", "7.0.0", "Always empty; the metrics have the latencies"),
+  spec(
+    "latency|history", id::latency_history, 3, admin_flags, no_keys, kind::server,
+    "server", "2.8.13", "Always empty; there is no latency monitor"),
+  spec(
+    "latency|latest", id::latency_latest, 2, admin_flags, no_keys, kind::server, "server",
+    "2.8.13", "Always empty; there is no latency monitor"),
+  spec(
+    "latency|reset", id::latency_reset, -2, admin_flags, no_keys, kind::server, "server",
+    "2.8.13", "Accepted for tools; has no effect"),
+};
+
+constexpr auto slowlog_subcommands = std::array{
+  spec(
+    "slowlog|get", id::slowlog_get, -2, "admin loading stale", no_keys, kind::server,
+    "server", "2.2.12", "Always empty; slow commands are not recorded"),
+  spec(
+    "slowlog|len", id::slowlog_len, 2, "admin loading stale", no_keys, kind::server,
+    "server", "2.2.12", "Always 0; slow commands are not recorded"),
+  spec(
+    "slowlog|reset", id::slowlog_reset, 2, "admin loading stale", no_keys, kind::server,
+    "server", "2.2.12", "Accepted for tools; has no effect"),
 };
 
 constexpr auto port_rows = std::array{
+  spec(
+    "asking", id::asking, 1, "fast", no_keys, kind::connection, "cluster", "3.0.0",
+    "Accepted for cluster clients; has no effect"),
   spec(
     "auth", id::auth, -2, greeting_flags, no_keys, kind::connection, "connection",
     "1.0.0", "Authenticate to the server"),
@@ -107,14 +168,27 @@ constexpr auto port_rows = std::array{
     "config", id::config, -2, "", no_keys, kind::server, "server", "2.0.0",
     "A container for server configuration commands", config_subcommands),
   spec(
+    "discard", id::discard, 1, transaction_flags, no_keys, kind::connection,
+    "transactions", "2.0.0", "Drop the commands that were queued since MULTI"),
+  spec(
     "echo", id::echo, 2, "loading stale fast", no_keys, kind::connection, "connection",
     "1.0.0", "Echo the given string"),
+  spec(
+    "exec", id::exec, 1, "noscript loading stale skip_slowlog", no_keys, kind::connection,
+    "transactions", "1.2.0",
+    "Execute the commands that were queued since MULTI, atomically"),
   spec(
     "hello", id::hello, -1, greeting_flags, no_keys, kind::connection, "connection",
     "6.0.0", "Handshake with Redis"),
   spec(
     "info", id::info, -1, "loading stale", no_keys, kind::server, "server", "1.0.0",
     "Get information and statistics about the server"),
+  spec(
+    "latency", id::latency, -2, "", no_keys, kind::server, "server", "2.8.13",
+    "A container for latency commands", latency_subcommands),
+  spec(
+    "multi", id::multi, 1, transaction_flags, no_keys, kind::connection, "transactions",
+    "1.2.0", "Begin a transaction"),
   spec(
     "ping", id::ping, -1, "fast", no_keys, kind::connection, "connection", "1.0.0",
     "Ping the server"),
@@ -130,12 +204,30 @@ constexpr auto port_rows = std::array{
     "cluster", "3.0.0",
     "Disables read queries for a connection to a cluster replica node"),
   spec(
+    "reset", id::reset, 1, greeting_flags, no_keys, kind::connection, "connection",
+    "6.2.0", "Return the connection to the state of a new one"),
+  spec(
+    "role", id::role, 1, "noscript loading stale fast", no_keys, kind::server, "server",
+    "2.8.12", "Reports a master, because every node accepts writes"),
+  spec(
     "select", id::select, 2, "loading stale fast", no_keys, kind::connection,
     "connection", "1.0.0", "Change the selected database for the current connection"),
+  spec(
+    "slowlog", id::slowlog, -2, "", no_keys, kind::server, "server", "2.2.12",
+    "A container for slow log commands", slowlog_subcommands),
+  spec(
+    "time", id::time, 1, "loading stale fast", no_keys, kind::server, "server", "2.6.0",
+    "Return the time of day of this node"),
+  spec(
+    "unwatch", id::unwatch, 1, transaction_flags, no_keys, kind::connection,
+    "transactions", "2.2.0", "Forget all watched keys"),
   spec(
     "wait", id::wait, 3, "noscript", no_keys, kind::connection, "generic", "3.0.0",
     "Wait for the synchronous replication of all the write commands sent in the context "
     "of the current connection"),
+  spec(
+    "watch", id::watch, -2, transaction_flags, all_keys, kind::connection, "transactions",
+    "2.2.0", "Let the next EXEC fail if one of the keys changes"),
 };
 
 } // namespace

@@ -38,6 +38,9 @@ struct port_task {
   const command_spec* spec = nullptr;
   std::vector<std::string> words{}; ///< The whole request. `spec` accepts their number.
   port_client client{};
+
+  /// With `own_shards_only`: the shards that the cluster's map shows at this node.
+  std::vector<shard_id> own_shards{};
 };
 
 /// Takes the reply in the client's protocol. Call it once, on any thread, also before the
@@ -51,7 +54,8 @@ struct preparation {
   std::string refusal{}; ///< The reply, if the command must not be sent.
 
   /// The port passes the command to `run` as a task, ignores that reply, and prepares the
-  /// command once more. If the result is the same, it answers with `refusal`.
+  /// command once more. If the result is the same, it answers with `refusal`, or sends the command
+  /// if that is empty.
   bool needs_task = false;
 };
 

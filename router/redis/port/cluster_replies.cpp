@@ -2,6 +2,7 @@
 
 #include "router/redis/protocol/reply.hpp"
 
+#include <algorithm>
 #include <string_view>
 #include <vector>
 
@@ -11,21 +12,22 @@ namespace {
 
 using std::to_string;
 
-void put_slot_node(std::string& out, const std::string& id, const shown_endpoint& resp) {
+void put_slot_node(
+  std::string& out, resp_version in, const std::string& id, const shown_endpoint& resp) {
   put_array(out, 4);
   put_bulk(out, resp.host);
   put_integer(out, resp.port);
   put_bulk(out, id);
-  put_array(out, 0); // No further metadata.
+  put_map(out, in, 0); // No further metadata.
 }
-void put_slot_node(std::string& out, const shown_node& x) {
-  put_slot_node(out, shown_id(x.id), x.resp);
+void put_slot_node(std::string& out, resp_version in, const shown_node& x) {
+  put_slot_node(out, in, shown_id(x.id), x.resp);
 }
 
 void put_shard_node(
-  std::string& out, const std::string& id, const shown_endpoint& resp,
+  std::string& out, resp_version in, const std::string& id, const shown_endpoint& resp,
   std::string_view role) {
-  put_array(out, 14);
+  put_map(out, in, 7);
   put_bulk(out, "id");
   put_bulk(out, id);
   put_bulk(out, "port");
@@ -42,8 +44,19 @@ void put_shard_node(
   put_bulk(out, "online");
 }
 
-void put_shard_node(std::string& out, const shown_node& x, std::string_view role) {
-  put_shard_node(out, shown_id(x.id), x.resp, role);
+/// The replicas of a master, as CLUSTER NODES shows them. Each address occurs once.
+std::vector<shown_slave> replicas_of(const shown_node& master, const cluster_view& x) {
+  auto result = std::vector<shown_slave>{};
+  for (const auto& [id, node] : x.nodes())
+    if (node.master == master.id && node.present && !node.resp.empty())
+      result.push_back({shown_id(id), node.resp});
+  for (const auto& shard : x.shards())
+    for (const auto& slave : shard.slaves)
+      if (
+        shard.master == master.id
+        && std::ranges::find(result, slave.resp, &shown_slave::resp) == result.end())
+        result.push_back(slave);
+  return result;
 }
 
 std::string line_of(const shown_slave& x, const shown_node& master) {
@@ -72,7 +85,7 @@ std::string line_of(const shown_node& x, const node_id& self) {
 
 } // namespace
 
-std::string cluster_slots_reply(const cluster_view& x) {
+std::string cluster_slots_reply(const cluster_view& x, resp_version in) {
   auto body = std::string{};
   auto count = std::size_t{0};
   for (const auto& shard : x.shards()) {
@@ -81,11 +94,11 @@ std::string cluster_slots_reply(const cluster_view& x) {
       put_array(body, 3 + shard.replicas.size() + shard.slaves.size());
       put_integer(body, range.first.value());
       put_integer(body, range.last.value());
-      put_slot_node(body, *x.find(shard.master));
+      put_slot_node(body, in, *x.find(shard.master));
       for (const auto& replica : shard.replicas)
-        put_slot_node(body, *x.find(replica));
+        put_slot_node(body, in, *x.find(replica));
       for (const auto& slave : shard.slaves)
-        put_slot_node(body, slave.id, slave.resp);
+        put_slot_node(body, in, slave.id, slave.resp);
     }
   }
   auto result = std::string{};
@@ -93,39 +106,42 @@ std::string cluster_slots_reply(const cluster_view& x) {
   return result + body;
 }
 
-std::string cluster_shards_reply(const cluster_view& x) {
+std::string cluster_shards_reply(const cluster_view& x, resp_version in) {
   auto result = std::string{};
-  put_array(result, x.shards().size());
-  for (const auto& shard : x.shards()) {
-    put_array(result, 4);
+  put_array(result, x.master_count());
+  for (const auto& [id, master] : x.nodes()) {
+    if (master.slots.empty())
+      continue;
+    put_map(result, in, 2);
     put_bulk(result, "slots");
-    put_array(result, 2 * shard.slots.size());
-    for (const auto& range : shard.slots) {
+    put_array(result, 2 * master.slots.size());
+    for (const auto& range : master.slots) {
       put_integer(result, range.first.value());
       put_integer(result, range.last.value());
     }
+    const auto replicas = replicas_of(master, x);
     put_bulk(result, "nodes");
-    put_array(result, 1 + shard.replicas.size() + shard.slaves.size());
-    put_shard_node(result, *x.find(shard.master), "master");
-    for (const auto& replica : shard.replicas)
-      put_shard_node(result, *x.find(replica), "replica");
-    for (const auto& slave : shard.slaves)
-      put_shard_node(result, slave.id, slave.resp, "replica");
+    put_array(result, 1 + replicas.size());
+    put_shard_node(result, in, shown_id(id), master.resp, "master");
+    for (const auto& replica : replicas)
+      put_shard_node(result, in, replica.id, replica.resp, "replica");
   }
   return result;
 }
 
-std::string cluster_nodes_reply(const cluster_view& x) {
+std::string cluster_nodes_reply(const cluster_view& x, resp_version in) {
   auto lines = std::string{};
   for (const auto& [id, node] : x.nodes())
     lines += line_of(node, x.self());
   for (const auto& shard : x.shards())
     for (const auto& slave : shard.slaves)
       lines += line_of(slave, *x.find(shard.master));
-  return bulk_reply(lines);
+  auto result = std::string{};
+  put_verbatim(result, in, lines);
+  return result;
 }
 
-std::string cluster_info_reply(const cluster_view& x) {
+std::string cluster_info_reply(const cluster_view& x, resp_version in) {
   auto highest = epoch{};
   for (const auto& [id, node] : x.nodes())
     highest = std::max(highest, node.at);
@@ -142,7 +158,9 @@ std::string cluster_info_reply(const cluster_view& x) {
   text += "\r\ncluster_size:" + to_string(x.master_count());
   text += "\r\ncluster_current_epoch:" + to_string(highest);
   text += "\r\ncluster_my_epoch:" + to_string(mine);
-  return bulk_reply(text + "\r\n");
+  auto result = std::string{};
+  put_verbatim(result, in, text + "\r\n");
+  return result;
 }
 
 std::string moved_reply(slot in, const shown_endpoint& to) {

@@ -93,7 +93,14 @@ void cluster_view::show_nodes() {
   for (const auto& [id, x] : map_->nodes()) {
     auto& shown = nodes_[id];
     shown.id = id;
-    shown.resp = split_endpoint(x.endpoints.resp);
+    // "host:port", or "host:port,port for cluster clients".
+    const auto resp = std::string_view{x.endpoints.resp};
+    const auto comma = std::min(resp.find(','), resp.size());
+    shown.resp = split_endpoint(resp.substr(0, comma));
+    shown.plain_port = shown.resp.port;
+    if (comma < resp.size() && !shown.resp.empty())
+      std::from_chars(
+        resp.data() + comma + 1, resp.data() + resp.size(), shown.resp.port);
     shown.link_port = split_endpoint(x.endpoints.link).port;
     shown.present = x.present;
   }
@@ -105,20 +112,18 @@ void cluster_view::show_masters() {
     if (slots.empty())
       continue; // The catalog: it owns no slots, and clients do not see it.
     assigned_count_ += size_of(slots);
-    auto master = route.master ? nodes_.find(*route.master) : nodes_.end();
-    if (master == nodes_.end()) {
-      if (const auto instead = stand_in(route, nodes_))
-        shards_.push_back({shard, std::move(slots), *instead, {}});
+    const auto* master = route.master ? find(*route.master) : nullptr;
+    if (master != nullptr)
+      served_count_ += size_of(slots);
+    const auto shown = master == nullptr      ? stand_in(route, nodes_)
+                       : master->resp.empty() ? gateway(shard, nodes_)
+                                              : route.master;
+    if (!shown)
       continue;
-    }
-    served_count_ += size_of(slots);
-    auto& node = master->second;
+    auto& node = nodes_.at(*shown);
     node.slots.insert(node.slots.end(), slots.begin(), slots.end());
     node.at = std::max(node.at, route.at);
-    if (!node.resp.empty())
-      shards_.push_back({shard, std::move(slots), node.id, {}});
-    else if (const auto instead = gateway(shard, nodes_))
-      shards_.push_back({shard, std::move(slots), *instead, {}});
+    shards_.push_back({shard, std::move(slots), *shown, {}});
   }
   for (auto& [id, node] : nodes_)
     sort_and_join(node.slots);
@@ -135,7 +140,7 @@ void cluster_view::show_replicas() {
       auto& node = found->second;
       if (node.present && !node.resp.empty())
         shard.replicas.push_back(id);
-      if (!node.master && !nodes_.at(shard.master).slots.empty()) {
+      if (!node.master) {
         node.master = shard.master;
         node.at = nodes_.at(shard.master).at;
       }
@@ -150,7 +155,7 @@ void cluster_view::show_slaves(std::uint32_t port_offset) {
       if (node == nullptr || !node->present || node->resp.empty() || id == shard.master)
         continue;
       auto resp = node->resp;
-      resp.port = static_cast<std::uint16_t>(resp.port + port_offset);
+      resp.port = static_cast<std::uint16_t>(node->plain_port + port_offset);
       shard.slaves.push_back({shown_slave_id(id, shard.shard), std::move(resp)});
     }
   }
@@ -177,6 +182,14 @@ std::optional<shown_endpoint> cluster_view::elsewhere(slot in) const {
   if (node == nullptr || node->resp.empty())
     return std::nullopt;
   return node->resp;
+}
+
+std::vector<shard_id> cluster_view::own_shards() const {
+  auto result = std::vector<shard_id>{};
+  for (const auto& x : shards_)
+    if (x.master == self_)
+      result.push_back(x.shard);
+  return result;
 }
 
 std::size_t cluster_view::master_count() const {

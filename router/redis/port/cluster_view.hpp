@@ -7,6 +7,9 @@
 /// as a replica of the master of its lowest shard. Ranges of slots name only those nodes
 /// as replicas, because clients count masters that way.
 ///
+/// A master that clients cannot reach is replaced by a node that forwards their commands. A node
+/// with a port for cluster clients is shown with that port.
+///
 /// If clients want to read from slaves, each slave is shown as a node of its own. Its port is
 /// that of its node plus `slave_port_offset`, and its id has the number of its shard.
 ///
@@ -45,6 +48,7 @@ struct shown_endpoint {
 struct shown_node {
   node_id id;
   shown_endpoint resp;
+  std::uint16_t plain_port = 0; ///< That of `resp.advertise`.
   std::uint16_t link_port = 0;
   bool present = false;
   std::vector<storage::slot_range> slots; ///< Of a master: ascending, merged.
@@ -90,6 +94,9 @@ public:
   /// Returns the address of the slot's master for clients. None if the master is this
   /// node or is unknown.
   [[nodiscard]] std::optional<shown_endpoint> elsewhere(slot in) const;
+
+  /// The shards that are shown at this node.
+  [[nodiscard]] std::vector<shard_id> own_shards() const;
 
   /// Slots that belong to a shard, and those among them whose shard has a master.
   [[nodiscard]] std::size_t assigned_count() const { return assigned_count_; }

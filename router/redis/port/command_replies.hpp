@@ -4,18 +4,21 @@
 #pragma once
 
 #include "router/redis/commands/command_table.hpp"
+#include "router/redis/protocol/reply.hpp"
 
 #include <string>
 
 namespace troupe::router {
 
 /// COMMAND, or COMMAND INFO with names. The entry of an unknown name is nil.
-[[nodiscard]] std::string command_info_reply(request_arguments names);
+[[nodiscard]] std::string
+command_info_reply(request_arguments names, resp_version in = resp_version::two);
 
 /// COMMAND DOCS. Leaves unknown names out.
-[[nodiscard]] std::string command_docs_reply(request_arguments names);
+[[nodiscard]] std::string
+command_docs_reply(request_arguments names, resp_version in = resp_version::two);
 
-/// COMMAND LIST with `FILTERBY PATTERN x`, or nothing.
+/// COMMAND LIST with `FILTERBY` and `PATTERN`, `ACLCAT` or `MODULE`, or nothing.
 [[nodiscard]] std::string command_list_reply(request_arguments filter);
 
 /// COMMAND GETKEYS: the keys of the request.
