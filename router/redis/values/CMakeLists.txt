@@ -2,6 +2,7 @@ troupe_library(NAME router_redis_values
   SOURCES
     database_statistics.cpp
     keyspace_counters.cpp
+    leases.cpp
     live_rows.cpp
     notes.cpp
     pattern.cpp

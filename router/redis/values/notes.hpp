@@ -2,6 +2,8 @@
 /// when the evaluation is committed (`storage::evaluation::notes`).
 #pragma once
 
+#include "router/redis/values/leases.hpp"
+
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -56,10 +58,17 @@ public:
   [[nodiscard]] virtual std::uint16_t wanted_events() const = 0;
 
   /// For the reply of a PUBLISH or SPUBLISH in a transaction or script.
-  [[nodiscard]] virtual std::int64_t
-  receiver_count(note_kind kind, std::string_view channel) const = 0;
+  [[nodiscard]] virtual std::int64_t receiver_count(const note& message) const = 0;
 
   virtual void take(std::string_view notes) = 0;
+
+  /// A master has stepped down with notes whose records the next master may still commit.
+  virtual void dropped() {}
+
+  [[nodiscard]] lease_hints& leases() { return leases_; }
+
+private:
+  lease_hints leases_;
 };
 
 } // namespace troupe::router

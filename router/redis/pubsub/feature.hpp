@@ -1,0 +1,25 @@
+/// PUBSUB, and the setting `notify-keyspace-events` of CONFIG.
+#pragma once
+
+#include "router/redis/commands/port_feature.hpp"
+
+namespace troupe::router {
+
+class pubsub_hub;
+
+class pubsub_feature final : public port_feature {
+public:
+  explicit pubsub_feature(pubsub_hub& hub) : hub_{&hub} {}
+
+  [[nodiscard]] bool serves(const command_spec& spec) const override;
+  void run(port_task task, task_done done) override;
+  void add_config(const port_client& client, config_values& out) const override;
+  void set_config(
+    const port_client& client, const std::string& name, const std::string& value,
+    task_done done) override;
+
+private:
+  pubsub_hub* hub_;
+};
+
+} // namespace troupe::router

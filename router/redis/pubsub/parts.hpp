@@ -1,0 +1,11 @@
+/// The part of a node that this folder provides.
+#pragma once
+
+#include "actors/parts/part.hpp"
+
+namespace troupe::router {
+
+/// Publishes a `pubsub_hub*`, the same object as a `note_reader*`, and a `pubsub_feature*`.
+[[nodiscard]] parts::part pubsub_part();
+
+} // namespace troupe::router

@@ -1,0 +1,38 @@
+/// The leases of GETLEASE, as far as other writes must know them.
+///
+/// A lease is a row of its own. A write of its key deletes that row and wakes the waiting clients.
+/// So that no write has to look for the row, each node remembers the leases that it has seen.
+/// A new master may not know one. Such a lease is still void while the key has another version.
+#pragma once
+
+#include <array>
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+namespace troupe::router {
+
+/// Returns the key of the lease's row in `space::app`.
+[[nodiscard]] std::string lease_row_key(std::uint32_t database, std::string_view key);
+
+/// Thread-safe, without locks.
+class lease_hints {
+public:
+  void saw(std::uint32_t database, std::string_view key, std::uint64_t until_ms);
+
+  [[nodiscard]] bool any_at(std::uint64_t wall_ms) const {
+    return latest_ms_.load(std::memory_order_relaxed) > wall_ms;
+  }
+
+  /// May be true for a key without a lease.
+  [[nodiscard]] bool
+  may_have(std::uint32_t database, std::string_view key, std::uint64_t wall_ms) const;
+
+private:
+  std::atomic<std::uint64_t> latest_ms_ = 0;
+  std::array<std::atomic<std::uint64_t>, 4'096> until_ms_{}; // By a hash of the key.
+};
+
+} // namespace troupe::router
