@@ -1,5 +1,7 @@
 troupe_library(NAME router_redis_commands
   SOURCES
+    bitfield_commands.cpp
+    bitmap_commands.cpp
     command_rights.cpp
     command_table.cpp
     copy_commands.cpp
@@ -10,8 +12,11 @@ troupe_library(NAME router_redis_commands
     float_text.cpp
     hash_commands.cpp
     hash_scan_commands.cpp
+    hyperloglog_commands.cpp
     key_commands.cpp
+    lcs_commands.cpp
     port_command_rows.cpp
+    string_bytes.cpp
     string_commands.cpp
     string_evaluator.cpp
   DEPS troupe::router_redis_values)

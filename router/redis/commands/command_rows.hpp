@@ -62,10 +62,14 @@ inline void replace_by_error(std::string& out, std::size_t begin, std::string_vi
 }
 
 // The rows of each file.
+[[nodiscard]] std::span<const command_spec> bitfield_commands();
+[[nodiscard]] std::span<const command_spec> bitmap_commands();
 [[nodiscard]] std::span<const command_spec> copy_commands();
 [[nodiscard]] std::span<const command_spec> hash_commands();
 [[nodiscard]] std::span<const command_spec> hash_scan_commands();
+[[nodiscard]] std::span<const command_spec> hyperloglog_commands();
 [[nodiscard]] std::span<const command_spec> key_commands();
+[[nodiscard]] std::span<const command_spec> lcs_commands();
 [[nodiscard]] std::span<const command_spec> port_commands();
 [[nodiscard]] std::span<const command_spec> string_commands();
 

@@ -16,7 +16,8 @@ class command_index {
 public:
   command_index() {
     for (auto part :
-         {copy_commands(), hash_commands(), hash_scan_commands(), key_commands(),
+         {bitfield_commands(), bitmap_commands(), copy_commands(), hash_commands(),
+          hash_scan_commands(), hyperloglog_commands(), key_commands(), lcs_commands(),
           port_commands(), string_commands()})
       add(part);
     std::ranges::sort(by_name_, {}, &command_spec::name);

@@ -42,9 +42,25 @@ std::optional<std::int64_t> expiry_of(const data_command& x, const live_rows& ro
   return x.number + base;
 }
 
+bool is_past(const live_rows& rows, std::int64_t at) { return at <= signed_wall(rows); }
+
+void change_expiry(
+  live_rows& rows, std::string_view key, const storage::row_ref& found, std::int64_t at) {
+  if (is_past(rows, at))
+    rows.remove(key);
+  else
+    rows.revise(key, found).expire_at_ms = static_cast<std::uint64_t>(at);
+  rows.notify(event_class::generic, is_past(rows, at) ? "del" : "expire", key);
+}
+
+void remove_expiry(live_rows& rows, std::string_view key, const storage::row_ref& found) {
+  rows.revise(key, found).expire_at_ms = 0;
+  rows.notify(event_class::generic, "persist", key);
+}
+
 void put_until(
   live_rows& rows, std::string_view key, storage::row value, std::int64_t at) {
-  if (at <= signed_wall(rows)) {
+  if (is_past(rows, at)) {
     rows.remove(key);
     return;
   }

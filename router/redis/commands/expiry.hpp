@@ -33,6 +33,15 @@ read_expiry(std::string_view text, time_unit in, bool may_be_past, data_command&
 [[nodiscard]] std::optional<std::int64_t>
 expiry_of(const data_command& x, const live_rows& rows);
 
+[[nodiscard]] bool is_past(const live_rows& rows, std::int64_t at);
+
+/// Lets a row expire `at`, or deletes it when that is past. Makes the notification.
+void change_expiry(
+  live_rows& rows, std::string_view key, const storage::row_ref& found, std::int64_t at);
+
+/// Makes the notification, too.
+void remove_expiry(live_rows& rows, std::string_view key, const storage::row_ref& found);
+
 /// Puts `value` to expire `at`, or deletes the key when that is past.
 void put_until(
   live_rows& rows, std::string_view key, storage::row value, std::int64_t at);

@@ -35,7 +35,7 @@ void hget(const data_command& x, live_rows& rows, const limits&, std::string& ou
   if (found)
     put_bulk(out, *found);
   else
-    put_nil(out);
+    put_null(out, x.protocol());
 }
 
 void hmget(const data_command& x, live_rows& rows, const limits& most, std::string& out) {
@@ -49,7 +49,7 @@ void hmget(const data_command& x, live_rows& rows, const limits& most, std::stri
     if (const auto found = hash.find(names, i))
       put_bulk(out, *found);
     else
-      put_nil(out);
+      put_null(out, x.protocol());
     if (out.size() - begin > most.reply_max.bytes)
       return replace_by_error(
         out, begin,
@@ -98,7 +98,9 @@ std::optional<std::int64_t> set_fields(const data_command& x, live_rows& rows) {
   auto hash = stored_hash{rows, x.arguments[0]};
   if (hash.is_other())
     return std::nullopt;
-  return static_cast<std::int64_t>(hash.put_all(x.from(1)));
+  const auto added = hash.put_all(x.from(1));
+  rows.notify(event_class::hash, "hset", x.arguments[0]);
+  return static_cast<std::int64_t>(added);
 }
 
 std::string hset(const data_command& x, live_rows& rows, const limits&) {
@@ -121,6 +123,7 @@ std::string hsetnx(const data_command& x, live_rows& rows, const limits&) {
   if (hash.find(x.arguments[1]))
     return integer_reply(0);
   hash.put(x.arguments[1], x.arguments[2]);
+  rows.notify(event_class::hash, "hset", x.arguments[0]);
   return integer_reply(1);
 }
 
@@ -137,6 +140,7 @@ std::string hextend(const data_command& x, live_rows& rows, const limits&) {
   if (!hash.find(x.arguments[1]) || hash.find(x.arguments[2]))
     return integer_reply(0);
   hash.put(x.arguments[2], x.arguments[3]);
+  rows.notify(event_class::hash, "hset", x.arguments[0]);
   return integer_reply(1);
 }
 
@@ -147,6 +151,11 @@ std::string hdel(const data_command& x, live_rows& rows, const limits&) {
   auto count = std::int64_t{0};
   for (const auto& field : x.from(1))
     count += hash.remove(field) ? 1 : 0;
+  if (count > 0) {
+    rows.notify(event_class::hash, "hdel", x.arguments[0]);
+    if (hash.is_empty())
+      rows.notify(event_class::generic, "del", x.arguments[0]);
+  }
   return integer_reply(count);
 }
 
@@ -169,6 +178,7 @@ std::string hincrby(const data_command& x, live_rows& rows, const limits&) {
   if (__builtin_add_overflow(*number, x.number, &sum))
     return error_reply("ERR increment or decrement would overflow");
   hash.put(x.arguments[1], std::to_string(sum));
+  rows.notify(event_class::hash, "hincrby", x.arguments[0]);
   return integer_reply(sum);
 }
 
@@ -193,6 +203,7 @@ std::string hincrbyfloat(const data_command& x, live_rows& rows, const limits&) 
     return error_reply("ERR increment would produce NaN or Infinity");
   const auto text = to_float_text(sum);
   hash.put(x.arguments[1], text);
+  rows.notify(event_class::hash, "hincrbyfloat", x.arguments[0]);
   return bulk_reply(text);
 }
 

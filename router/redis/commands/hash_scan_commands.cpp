@@ -26,7 +26,15 @@ namespace {
 
 using limits = string_evaluator_config;
 
-enum class field_parts : std::uint8_t { names, values, both };
+/// What a reply has of each field. Only RESP3 has maps and arrays of pairs.
+enum class field_parts : std::uint8_t { names, values, both, map, pairs };
+
+void put_fields_head(std::string& out, field_parts parts, std::size_t count) {
+  if (parts == field_parts::map)
+    put_map(out, resp_version::three, count);
+  else
+    put_array(out, count * (parts == field_parts::both ? 2 : 1));
+}
 
 using field_names = std::vector<std::string_view>;
 
@@ -43,9 +51,11 @@ bool put_fields(
   std::string& out, const stored_hash& hash, const field_names& names, field_parts parts,
   std::size_t bytes_max) {
   const auto begin = out.size();
-  put_array(out, names.size() * (parts == field_parts::both ? 2 : 1));
+  put_fields_head(out, parts, names.size());
   const auto body = out.size();
   for (auto i = std::size_t{0}; i < names.size(); ++i) {
+    if (parts == field_parts::pairs)
+      put_array(out, 2);
     if (parts != field_parts::values)
       put_bulk(out, names[i]);
     if (parts != field_parts::names)
@@ -75,10 +85,12 @@ void whole_hash(
   const auto size = hash.size();
   if (size > most.hash_fields_max)
     return put_error(out, too_large("the hash", most));
+  const auto is_map = Parts == field_parts::both && x.protocol() == resp_version::three;
+  const auto parts = is_map ? field_parts::map : Parts;
   if (!hash.is_small())
-    return put_fields_or_error(out, hash, hash.all_names(), Parts, most);
+    return put_fields_or_error(out, hash, hash.all_names(), parts, most);
   const auto begin = out.size();
-  put_array(out, size * (Parts == field_parts::both ? 2 : 1));
+  put_fields_head(out, parts, size);
   const auto body = out.size();
   for (auto in = hash.small_fields(); !in.at_end();) {
     const auto field = in.next();
@@ -304,11 +316,13 @@ void hrandfield(
     = random_source{static_cast<std::uint64_t>(x.number) ^ (rows.wall_ms() << 20)};
   if (x.arguments.size() == 1) {
     const auto name = hash.size() == 0 ? std::nullopt : draw_field(hash, random);
-    return name ? put_bulk(out, *name) : put_nil(out);
+    return name ? put_bulk(out, *name) : put_null(out, x.protocol());
   }
   const auto count = parse_integer(x.arguments[1]).value_or(0);
   const auto wanted = static_cast<std::uint64_t>(count < 0 ? -(count + 1) + 1 : count);
-  const auto parts = x.arguments.size() > 2 ? field_parts::both : field_parts::names;
+  const auto with_values
+    = x.protocol() == resp_version::three ? field_parts::pairs : field_parts::both;
+  const auto parts = x.arguments.size() > 2 ? with_values : field_parts::names;
   if (hash.size() == 0 || count == 0)
     return put_array(out, 0);
   if ((count < 0 ? wanted : std::min(wanted, hash.size())) > most.hash_fields_max)

@@ -6,7 +6,7 @@
 #include "router/redis/commands/expiry.hpp"
 #include "router/redis/commands/string_evaluator.hpp"
 #include "router/redis/protocol/reply.hpp"
-#include "router/redis/values/stored_hash.hpp"
+#include "router/redis/values/row_types.hpp"
 
 #include <algorithm>
 #include <array>
@@ -24,6 +24,7 @@ std::string del(const data_command& x, live_rows& rows, const limits&) {
   for (const auto& key : x.arguments) {
     if (rows.find(key)) {
       rows.remove(key);
+      rows.notify(event_class::generic, "del", key);
       ++count;
     }
   }
@@ -38,11 +39,7 @@ void exists(const data_command& x, live_rows& rows, const limits&, std::string& 
 
 void type(const data_command& x, live_rows& rows, const limits&, std::string& out) {
   const auto found = rows.find(x.arguments[0]);
-  if (!found)
-    return put_simple(out, "none");
-  if (is_hash(*found))
-    return put_simple(out, "hash");
-  put_simple(out, is_string(*found) ? "string" : "unknown");
+  put_simple(out, found ? to_string(value_type_of(found->type)) : "none");
 }
 
 // -- expiry
@@ -104,7 +101,7 @@ std::string expire(const data_command& x, live_rows& rows, const limits&) {
   const auto found = rows.find(x.arguments[0]);
   if (!found || !may_expire(x, *found, *at))
     return integer_reply(0);
-  put_until(rows, x.arguments[0], found->copy(), *at);
+  change_expiry(rows, x.arguments[0], *found, *at);
   return integer_reply(1);
 }
 
@@ -112,7 +109,7 @@ std::string persist(const data_command& x, live_rows& rows, const limits&) {
   const auto found = rows.find(x.arguments[0]);
   if (!found || found->expire_at_ms == 0)
     return integer_reply(0);
-  rows.revise(x.arguments[0], *found).expire_at_ms = 0;
+  remove_expiry(rows, x.arguments[0], *found);
   return integer_reply(1);
 }
 
@@ -154,6 +151,9 @@ constexpr auto key_rows = std::to_array<command_spec>({
   data_spec(
     "type", 9, 2, "readonly fast", one_key, "generic", "1.0.0",
     "Determine the type stored at key", type),
+  data_spec(
+    "touch", 361, -2, "readonly fast", all_keys, "generic", "3.2.1",
+    "Count the keys that exist, which marks them as used", exists),
   data_spec("del", 46, -2, "write", all_keys, "generic", "1.0.0", "Delete a key", del),
   data_spec(
     "unlink", 47, -2, "write fast", all_keys, "generic", "4.0.0",

@@ -4,12 +4,15 @@
 #include "actors/base/letter_case.hpp"
 #include "router/redis/commands/command_rows.hpp"
 #include "router/redis/commands/expiry.hpp"
+#include "router/redis/commands/float_text.hpp"
+#include "router/redis/commands/string_bytes.hpp"
 #include "router/redis/commands/string_evaluator.hpp"
 #include "router/redis/protocol/integer.hpp"
 #include "router/redis/protocol/reply.hpp"
 
 #include <algorithm>
 #include <array>
+#include <cmath>
 #include <limits>
 #include <utility>
 
@@ -24,8 +27,21 @@ using storage::row_ref;
 
 row string_of(std::string_view bytes) { return {string_row, 0, 0, std::string{bytes}}; }
 
-std::string value_or_nil(const std::optional<row_ref>& found) {
-  return found ? bulk_reply(found->bytes) : nil_reply();
+std::string value_or_nil(const std::optional<row_ref>& found, const data_command& x) {
+  return found ? bulk_reply(found->bytes) : null_reply(x.protocol());
+}
+
+void set_string(live_rows& rows, std::string_view key, row value) {
+  rows.put(key, std::move(value));
+  rows.notify(event_class::string, "set", key);
+}
+
+void set_string_until(live_rows& rows, std::string_view key, row value, std::int64_t at) {
+  put_until(rows, key, std::move(value), at);
+  rows.notify(event_class::string, "set", key);
+  rows.notify(event_class::generic, "expire", key);
+  if (is_past(rows, at))
+    rows.notify(event_class::expired, "expired", key);
 }
 
 // -- reads
@@ -33,7 +49,7 @@ std::string value_or_nil(const std::optional<row_ref>& found) {
 void get(const data_command& x, live_rows& rows, const limits&, std::string& out) {
   const auto found = rows.find(x.arguments[0]);
   if (!found)
-    put_nil(out);
+    put_null(out, x.protocol());
   else if (is_string(*found))
     put_bulk(out, found->bytes);
   else
@@ -48,7 +64,7 @@ void mget(const data_command& x, live_rows& rows, const limits& most, std::strin
     if (found && is_string(*found))
       put_bulk(out, found->bytes);
     else
-      put_nil(out);
+      put_null(out, x.protocol());
     if (out.size() - begin > most.reply_max.bytes)
       return replace_by_error(
         out, begin,
@@ -189,13 +205,13 @@ std::string set(const data_command& x, live_rows& rows, const limits&) {
     if (found && x.has(flag::keep_expiry))
       value.expire_at_ms = found->expire_at_ms;
     if (x.has(flag::expires))
-      put_until(rows, key, std::move(value), *expiry);
+      set_string_until(rows, key, std::move(value), *expiry);
     else
-      rows.put(key, std::move(value));
+      set_string(rows, key, std::move(value));
   }
   if (x.has(flag::reply_old))
-    return value_or_nil(found);
-  return sets ? simple_reply("OK") : nil_reply();
+    return value_or_nil(found, x);
+  return sets ? simple_reply("OK") : null_reply(x.protocol());
 }
 
 std::string read_getex(request_arguments request, data_command& out) {
@@ -206,17 +222,17 @@ std::string getex(const data_command& x, live_rows& rows, const limits&) {
   const auto key = x.arguments[0];
   const auto found = rows.find(key);
   if (!found)
-    return nil_reply();
+    return null_reply(x.protocol());
   if (!is_string(*found))
     return error_reply(wrong_type);
-  auto reply = value_or_nil(found);
+  auto reply = value_or_nil(found, x);
   if (x.has(flag::expires)) {
     const auto expiry = expiry_of(x, rows);
     if (!expiry)
       return error_reply(bad_expiry(x));
-    put_until(rows, key, found->copy(), *expiry);
+    change_expiry(rows, key, *found, *expiry);
   } else if (x.has(flag::drop_expiry) && found->expire_at_ms != 0) {
-    rows.revise(key, *found).expire_at_ms = 0;
+    remove_expiry(rows, key, *found);
   }
   return reply;
 }
@@ -227,22 +243,24 @@ std::string getset(const data_command& x, live_rows& rows, const limits&) {
   const auto found = rows.find(x.arguments[0]);
   if (found && !is_string(*found))
     return error_reply(wrong_type);
-  rows.put(x.arguments[0], string_of(x.arguments[1]));
-  return value_or_nil(found);
+  set_string(rows, x.arguments[0], string_of(x.arguments[1]));
+  return value_or_nil(found, x);
 }
 
 std::string getdel(const data_command& x, live_rows& rows, const limits&) {
   const auto found = rows.find(x.arguments[0]);
   if (found && !is_string(*found))
     return error_reply(wrong_type);
-  if (found)
+  if (found) {
     rows.remove(x.arguments[0]);
-  return value_or_nil(found);
+    rows.notify(event_class::generic, "del", x.arguments[0]);
+  }
+  return value_or_nil(found, x);
 }
 
 std::string mset(const data_command& x, live_rows& rows, const limits&) {
   for (std::size_t i = 0; i < x.arguments.size(); i += 2)
-    rows.put(x.arguments[i], string_of(x.arguments[i + 1]));
+    set_string(rows, x.arguments[i], string_of(x.arguments[i + 1]));
   return simple_reply("OK");
 }
 
@@ -256,18 +274,40 @@ std::string msetnx(const data_command& x, live_rows& rows, const limits& most) {
 }
 
 std::string append(const data_command& x, live_rows& rows, const limits& most) {
-  const auto found = rows.find(x.arguments[0]);
+  const auto key = x.arguments[0];
+  const auto found = rows.find(key);
   if (found && !is_string(*found))
     return error_reply(wrong_type);
-  const auto old = found.value_or(row_ref{string_row, 0, 0, {}});
-  const auto size = old.bytes.size() + x.arguments[1].size();
+  const auto old_size = found ? found->bytes.size() : 0;
+  const auto size = old_size + x.arguments[1].size();
   if (size > most.value_max.bytes)
-    return error_reply("ERR string exceeds maximum allowed size (resp.bulk_max)");
-  auto value = row{string_row, 0, old.expire_at_ms, {}};
-  value.bytes.reserve(size);
-  value.bytes.append(old.bytes).append(x.arguments[1]);
-  rows.put(x.arguments[0], std::move(value));
+    return error_reply(string_too_long);
+  x.arguments[1].copy(&revise_string(rows, key, found, size)[old_size], size - old_size);
+  rows.notify(event_class::string, "append", key);
   return integer_reply(static_cast<std::int64_t>(size));
+}
+
+/// SETRANGE key offset value
+std::string setrange(const data_command& x, live_rows& rows, const limits& most) {
+  const auto key = x.arguments[0];
+  const auto offset = parse_integer(x.arguments[1]);
+  const auto value = x.arguments[2];
+  if (!offset)
+    return error_reply(not_an_integer);
+  if (*offset < 0)
+    return error_reply("ERR offset is out of range");
+  const auto found = rows.find(key);
+  if (found && !is_string(*found))
+    return error_reply(wrong_type);
+  if (value.empty())
+    return integer_reply(found ? static_cast<std::int64_t>(found->bytes.size()) : 0);
+  const auto begin = static_cast<std::size_t>(*offset);
+  if (begin + value.size() > most.value_max.bytes)
+    return error_reply(string_too_long);
+  auto& bytes = revise_string(rows, key, found, begin + value.size());
+  value.copy(&bytes[begin], value.size());
+  rows.notify(event_class::string, "setrange", key);
+  return integer_reply(static_cast<std::int64_t>(bytes.size()));
 }
 
 template <std::int64_t By>
@@ -302,7 +342,26 @@ std::string add(const data_command& x, live_rows& rows, const limits&) {
   if (__builtin_add_overflow(*number, x.number, &sum))
     return error_reply("ERR increment or decrement would overflow");
   rows.put(x.arguments[0], {string_row, 0, old.expire_at_ms, std::to_string(sum)});
+  rows.notify(event_class::string, "incrby", x.arguments[0]);
   return integer_reply(sum);
+}
+
+std::string incrbyfloat(const data_command& x, live_rows& rows, const limits&) {
+  const auto found = rows.find(x.arguments[0]);
+  if (found && !is_string(*found))
+    return error_reply(wrong_type);
+  const auto old = found.value_or(row_ref{string_row, 0, 0, "0"});
+  const auto number = parse_float(old.bytes);
+  const auto increment = parse_float(x.arguments[1]);
+  if (!number || !increment)
+    return error_reply("ERR value is not a valid float");
+  const auto sum = *number + *increment;
+  if (!std::isfinite(sum))
+    return error_reply("ERR increment would produce NaN or Infinity");
+  const auto text = to_float_text(sum);
+  rows.put(x.arguments[0], {string_row, 0, old.expire_at_ms, text});
+  rows.notify(event_class::string, "incrbyfloat", x.arguments[0]);
+  return bulk_reply(text);
 }
 
 constexpr auto string_rows = std::to_array<command_spec>({
@@ -361,6 +420,15 @@ constexpr auto string_rows = std::to_array<command_spec>({
   data_spec(
     "decrby", 45, 3, "write denyoom fast", one_key, "string", "1.0.0",
     "Decrement the integer value of a key by the given number", add, read_decrby, 1),
+  data_spec(
+    "substr", 360, 4, "readonly", one_key, "string", "1.0.0",
+    "Get a substring of the string stored at a key", getrange),
+  data_spec(
+    "incrbyfloat", 650, 3, "write denyoom fast", one_key, "string", "2.6.0",
+    "Increment the float value of a key by the given amount", incrbyfloat),
+  data_spec(
+    "setrange", 651, 4, "write denyoom", one_key, "string", "2.2.0",
+    "Overwrite a part of a string, from the given offset on", setrange),
 });
 
 } // namespace

@@ -1,6 +1,9 @@
 troupe_library(NAME router_redis_values
   SOURCES
+    bitmap.cpp
+    common_subsequence.cpp
     database_statistics.cpp
+    hyperloglog.cpp
     keyspace_counters.cpp
     leases.cpp
     live_rows.cpp

@@ -61,6 +61,8 @@ public:
     return is_small() ? count_fields(head_.bytes) : size_;
   }
 
+  [[nodiscard]] bool is_empty() const { return is_small() && head_.bytes.empty(); }
+
   /// Whether all fields are in the row of the key, or there are none.
   [[nodiscard]] bool is_small() const { return page_count_ == 0; }
 
