@@ -9,6 +9,10 @@ troupe_library(NAME router_redis_values
     live_rows.cpp
     notes.cpp
     pattern.cpp
+    score_index.cpp
     small_hash.cpp
     stored_hash.cpp
+    stored_sorted_set.cpp
+    stored_stream.cpp
+    stream_groups.cpp
   DEPS troupe::storage_model troupe::router_redis_protocol)

@@ -1,41 +1,113 @@
 /// A sorted set in the rows of a slot, during the evaluation of one command.
+///
+/// Its order is a `counted_tree` whose keys are score and member. The tree's header says what
+/// happens if rows are only on disk. A set that has a family also has a `score_index`; a smaller
+/// one is searched. docs/internals/formats/sorted-sets-and-streams.md has the rows.
+///
+/// Scores are never NaN, and -0 is stored as 0. Ranks start from 0.
+/// Cost: O(log n) for each member that is changed or ranked, O(1) for a score.
 #pragma once
 
+#include "router/redis/values/counted_tree.hpp"
 #include "router/redis/values/live_rows.hpp"
+#include "router/redis/values/score_index.hpp"
 
 #include <cstdint>
-#include <functional>
 #include <optional>
+#include <span>
+#include <string>
 #include <string_view>
+#include <vector>
 
 namespace troupe::router {
 
-/// Returns whether to continue. Must not change the set. `member` is valid during the call.
-using member_visitor = std::function<bool(std::string_view member, double score)>;
+/// The ranks from `from` to before `to`.
+struct rank_range {
+  std::uint64_t from = 0;
+  std::uint64_t to = 0;
+
+  [[nodiscard]] std::uint64_t size() const { return to > from ? to - from : 0; }
+};
+
+/// Brings members into the order of a sorted set.
+void sort_by_score(std::span<scored_member> members);
 
 class stored_sorted_set {
 public:
   /// Looks the key up. `rows` and `key` must outlive this object.
   stored_sorted_set(live_rows& rows, std::string_view key);
+  stored_sorted_set(const stored_sorted_set&) = delete;
+  stored_sorted_set& operator=(const stored_sorted_set&) = delete;
 
   /// Whether the key holds something else. Then no other function may be called.
-  [[nodiscard]] bool is_other() const;
+  [[nodiscard]] bool is_other() const { return is_other_; }
 
   /// 0 if there is no such key.
-  [[nodiscard]] std::uint64_t size() const;
+  [[nodiscard]] std::uint64_t size() const { return order_.size(); }
 
   [[nodiscard]] std::optional<double> score_of(std::string_view member) const;
+  [[nodiscard]] std::optional<std::uint64_t> rank_of(std::string_view member) const;
+
+  /// Counts the members with a lower score, and if `with_equal` also those with this one.
+  [[nodiscard]] std::uint64_t count_below(double score, bool with_equal) const;
+
+  /// The same for the bytes of members. The result means nothing unless the members ascend
+  /// with their ranks, as they do if all have one score.
+  [[nodiscard]] std::uint64_t count_below(std::string_view member, bool with_equal) const;
+
+  void
+  visit(rank_range ranks, tree_direction direction, const scored_visitor& each) const;
 
   /// Visits the members from the one with rank `first` on, in ascending order.
-  void visit(std::uint64_t first, const member_visitor& each) const;
+  void visit(std::uint64_t first, const scored_visitor& each) const {
+    visit({first, size()}, tree_direction::forward, each);
+  }
+
+  /// Counts the bytes of members without reading long ones. Stops above `bytes_max`.
+  [[nodiscard]] std::uint64_t bytes_of(rank_range ranks, std::uint64_t bytes_max) const;
+
+  [[nodiscard]] std::vector<scored_member> copy(rank_range ranks) const;
+
+  /// See `score_index::scan`. A set without a family is visited as a whole.
+  [[nodiscard]] std::uint32_t scan(std::uint32_t from, const scored_visitor& each) const;
 
   /// Returns whether the member is new.
-  /// @pre `score` is not NaN.
   bool put(std::string_view member, double score);
+
+  /// The same, for a caller that knows `score_of(member)`.
+  void put(std::string_view member, double score, std::optional<double> old_score);
+
+  /// Returns whether there was such a member.
+  bool remove(std::string_view member);
+
+  /// Takes time for the members that go, or for those that stay if these are far fewer.
+  void remove(rank_range ranks);
+
+  /// Returns the ranks of the members that `remove` would have to read.
+  [[nodiscard]] std::vector<rank_range> ranks_to_read(rank_range removed) const;
+
+  /// Replaces all members. Many times faster than `put`.
+  /// @pre they are different, and in the order of `sort_by_score`.
+  void assign(std::span<const scored_member> members);
 
   /// Writes the row of the key, which keeps its expiry, or deletes it if the set is empty.
   /// Call it after the last change.
   void save();
+
+private:
+  stored_sorted_set(
+    live_rows& rows, std::string_view key, const std::optional<storage::row_ref>& found);
+
+  /// Reads the head of the index, and returns the root of the tree.
+  [[nodiscard]] std::string_view read_head(const std::optional<storage::row_ref>& found);
+  [[nodiscard]] bool is_faster_to_rebuild(rank_range removed) const;
+
+  std::string_view key_;
+  bool is_other_;
+  std::uint64_t expire_at_ms_;
+  tree_family family_;
+  score_index scores_;
+  counted_tree order_;
 };
 
 } // namespace troupe::router

@@ -1,11 +1,15 @@
 /// The id of an entry of a stream.
 #pragma once
 
+#include "router/redis/values/packed_bytes.hpp"
+
 #include <compare>
+#include <cstddef>
 #include <cstdint>
 #include <limits>
 #include <optional>
 #include <string>
+#include <string_view>
 
 namespace troupe::router {
 
@@ -37,6 +41,23 @@ inline constexpr auto stream_id_max = stream_id{
 
 [[nodiscard]] inline std::string to_string(stream_id x) {
   return std::to_string(x.ms) + '-' + std::to_string(x.sequence);
+}
+
+inline constexpr auto stream_id_bytes = std::size_t{16};
+
+/// Returns bytes that have the order of the ids.
+[[nodiscard]] inline std::string key_of_id(stream_id x) {
+  auto result = std::string{};
+  put_ordered(result, x.ms);
+  put_ordered(result, x.sequence);
+  return result;
+}
+
+/// Reads the start of `key`.
+[[nodiscard]] inline stream_id id_from_key(std::string_view key) {
+  auto in = packed_reader{key};
+  const auto ms = in.ordered();
+  return {ms, in.ordered()};
 }
 
 } // namespace troupe::router

@@ -1,0 +1,68 @@
+/// Numbers and texts in the rows of sorted sets and streams.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+namespace troupe::router {
+
+/// Appends 7 bits in each byte, the lowest first.
+inline void put_packed(std::string& out, std::uint64_t x) {
+  for (; x >= 0x80; x >>= 7)
+    out += static_cast<char>((x & 0x7f) | 0x80);
+  out += static_cast<char>(x);
+}
+
+inline void put_packed_text(std::string& out, std::string_view text) {
+  put_packed(out, text.size());
+  out += text;
+}
+
+/// Appends 8 bytes, the highest first, so that keys have the order of their numbers.
+inline void put_ordered(std::string& out, std::uint64_t x) {
+  for (auto shift = 56; shift >= 0; shift -= 8)
+    out += static_cast<char>(x >> shift);
+}
+
+/// Behind the end, it reads zeros and empty texts: a row that is only on disk appears empty.
+class packed_reader {
+public:
+  explicit packed_reader(std::string_view bytes) : rest_{bytes} {}
+
+  [[nodiscard]] bool at_end() const { return rest_.empty(); }
+  [[nodiscard]] std::string_view rest() const { return rest_; }
+
+  std::string_view bytes(std::size_t count) {
+    const auto result = rest_.substr(0, count);
+    rest_.remove_prefix(result.size());
+    return result;
+  }
+
+  std::uint64_t number() {
+    auto result = std::uint64_t{0};
+    for (auto shift = 0; shift < 64 && !rest_.empty(); shift += 7) {
+      const auto next = static_cast<std::uint8_t>(rest_.front());
+      rest_.remove_prefix(1);
+      result |= std::uint64_t{next & 0x7fU} << shift;
+      if (next < 0x80)
+        break;
+    }
+    return result;
+  }
+
+  std::uint64_t ordered() {
+    auto result = std::uint64_t{0};
+    for (const auto x : bytes(8))
+      result = result << 8 | static_cast<std::uint8_t>(x);
+    return result;
+  }
+
+  std::string_view text() { return bytes(number()); }
+
+private:
+  std::string_view rest_;
+};
+
+} // namespace troupe::router
