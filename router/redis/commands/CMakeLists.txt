@@ -15,8 +15,10 @@ troupe_library(NAME router_redis_commands
     hyperloglog_commands.cpp
     key_commands.cpp
     lcs_commands.cpp
+    object_commands.cpp
     port_command_rows.cpp
     string_bytes.cpp
     string_commands.cpp
     string_evaluator.cpp
+    unsupported_commands.cpp
   DEPS troupe::router_redis_values)

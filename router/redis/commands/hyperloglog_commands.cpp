@@ -72,10 +72,12 @@ std::string pfadd(const data_command& x, live_rows& rows, const limits&) {
 struct hll_union {
   hll_registers registers{};
   bool has_dense = false;
+  std::optional<std::int64_t> stored_count{}; ///< Replaces the registers.
 };
 
 /// Merges the values of all keys. Returns an error, or "" if there is none.
 std::string read_hll_union(const data_command& x, live_rows& rows, hll_union& out) {
+  const auto counts_one = x.arguments.size() == 1 && is_read(x.spec->id);
   if (x.arguments.size() > hll_keys_max)
     return "ERR more than " + std::to_string(hll_keys_max)
            + " keys; merge fewer at a time with PFMERGE";
@@ -83,9 +85,13 @@ std::string read_hll_union(const data_command& x, live_rows& rows, hll_union& ou
     const auto found = rows.find(key);
     if (const auto trouble = hll_trouble(found); !trouble.empty())
       return std::string{trouble};
-    if (found && !merge_hll_into(out.registers, found->bytes))
+    if (!found)
+      continue;
+    if (counts_one)
+      out.stored_count = stored_hll_count(found->bytes);
+    if (!out.stored_count && !merge_hll_into(out.registers, found->bytes))
       return corrupt_hll;
-    out.has_dense = out.has_dense || (found && is_dense_hll(found->bytes));
+    out.has_dense = out.has_dense || is_dense_hll(found->bytes);
   }
   return {};
 }
@@ -93,14 +99,10 @@ std::string read_hll_union(const data_command& x, live_rows& rows, hll_union& ou
 /// PFCOUNT key [key ...]. Redis stores the count of a single key in its value. Here that would
 /// turn a read into a record of the log, which costs more than to count again.
 void pfcount(const data_command& x, live_rows& rows, const limits&, std::string& out) {
-  if (x.arguments.size() == 1)
-    if (const auto found = rows.find(x.arguments[0]); found && hll_trouble(found).empty())
-      if (const auto count = stored_hll_count(found->bytes))
-        return put_integer(out, *count);
   auto all = hll_union{};
   if (const auto trouble = read_hll_union(x, rows, all); !trouble.empty())
     return put_error(out, trouble);
-  put_integer(out, estimate_count(all.registers));
+  put_integer(out, all.stored_count ? *all.stored_count : estimate_count(all.registers));
 }
 
 /// PFMERGE destination [key ...]

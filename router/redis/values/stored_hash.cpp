@@ -249,6 +249,9 @@ bool stored_hash::add_name(std::string_view field) {
 bool stored_hash::put_in_family(std::string_view field, std::string_view value) {
   auto key = key_of_field(field);
   const auto is_new = (looks_into_pages_ || !rows_->find_part(key)) && add_name(field);
+  // A database that counts its bytes must know the size of the value that is replaced.
+  if (!is_new && looks_into_pages_ && !rows_->database().is_spread())
+    static_cast<void>(rows_->find_part(key));
   rows_->put_part(std::move(key), std::string{value});
   if (!is_new) {
     if (rows_->forms().writes_owners)

@@ -146,9 +146,7 @@ private:
 class noted_in_memory final : public note_reader {
 public:
   std::uint16_t wanted_events() const override { return wanted; }
-  std::int64_t receiver_count(note_kind, std::string_view) const override {
-    return receivers;
-  }
+  std::int64_t receiver_count(const note&) const override { return receivers; }
   void take(std::string_view notes) override { all.append(notes); }
 
   std::uint16_t wanted = 0;
