@@ -2,7 +2,7 @@
 #pragma once
 
 #include "router/redis/commands/port_feature.hpp"
-#include "router/redis/values/keyspace_counters.hpp"
+#include "router/redis/values/database_statistics.hpp"
 
 #include <cstdint>
 #include <functional>
@@ -13,10 +13,8 @@ namespace troupe::router {
 struct database_report {
   std::uint32_t number = 0; ///< As SELECT names it.
   database_terms terms{};
-  std::uint64_t key_count = 0;
-  std::uint64_t expiring_count = 0;
-  std::uint64_t bytes = 0;
-  keyspace_counts counts{};
+  database_size size{};
+  key_counts counts{};
 };
 
 /// The databases of one set, ascending by number.

@@ -3,9 +3,10 @@
 
 #include "actors/base/time.hpp"
 #include "router/redis/commands/command_table.hpp"
-#include "router/redis/values/keyspace_counters.hpp"
 
 #include <array>
+#include <atomic>
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -16,6 +17,20 @@
 #include <string_view>
 
 namespace troupe::router {
+
+/// A number that one thread increases and any thread reads.
+class own_count {
+public:
+  void add(std::uint64_t n) {
+    value_.store(value_.load(std::memory_order_relaxed) + n, std::memory_order_relaxed);
+  }
+  [[nodiscard]] std::uint64_t value() const {
+    return value_.load(std::memory_order_relaxed);
+  }
+
+private:
+  std::atomic<std::uint64_t> value_{0};
+};
 
 struct command_counts {
   std::uint64_t calls = 0;

@@ -16,7 +16,7 @@
 namespace troupe::router {
 
 /// Returns whether to continue.
-using member_visitor = std::function<bool(std::string_view member)>;
+using set_visitor = std::function<bool(std::string_view member)>;
 
 /// Each change writes the row of the key, and keeps its expiry. Members that it returns are
 /// valid until its next change. Change a key only while it has one object.
@@ -39,13 +39,12 @@ public:
   [[nodiscard]] std::string_view at(std::uint64_t rank) const;
 
   /// Visits the members in the order of their ranks.
-  void for_each(const member_visitor& visitor) const;
+  void for_each(const set_visitor& visitor) const;
 
   /// Visits the members whose positions are not less than `from`. When `visitor` has returned
   /// false, it still gets the other members of the same position. Returns the position at which
   /// to continue; 0 at the end.
-  [[nodiscard]] std::uint32_t
-  scan(std::uint32_t from, const member_visitor& visitor) const;
+  [[nodiscard]] std::uint32_t scan(std::uint32_t from, const set_visitor& visitor) const;
 
   /// Returns how many members are new. Large batches are many times faster than single ones.
   std::uint64_t add(std::span<const std::string_view> members);
