@@ -1,0 +1,11 @@
+troupe_library(NAME router_redis_rdb
+  SOURCES
+    checksum.cpp
+    dump_payload.cpp
+    file_reader.cpp
+    input.cpp
+    packed.cpp
+    stream_reader.cpp
+    value_item.cpp
+    value_reader.cpp
+  DEPS troupe::router_redis_values ISAL::isal)

@@ -1,0 +1,57 @@
+/// The numbers of the RDB format, up to version 12.
+///
+/// Source: Redis 7.4, rdb.h.
+#pragma once
+
+#include <cstdint>
+
+namespace troupe::router {
+
+/// The first byte of an entry of a file, or of a DUMP payload.
+enum class rdb_code : std::uint8_t {
+  string = 0,
+  list = 1,
+  set = 2,
+  sorted_set_with_texts = 3,
+  hash = 4,
+  sorted_set = 5,
+  early_module = 6,
+  module_value = 7,
+  hash_zipmap = 9,
+  list_ziplist = 10,
+  set_intset = 11,
+  sorted_set_ziplist = 12,
+  hash_ziplist = 13,
+  list_quicklist = 14,
+  stream_1 = 15,
+  hash_listpack = 16,
+  sorted_set_listpack = 17,
+  list_quicklist_2 = 18,
+  stream_2 = 19,
+  set_listpack = 20,
+  stream_3 = 21,
+  early_expiring_hash = 22,
+  early_expiring_hash_listpack = 23,
+  expiring_hash = 24,
+  expiring_hash_listpack = 25,
+
+  // Only in files.
+  slot_sizes = 244,
+  function_library = 245,
+  early_function = 246,
+  module_data = 247,
+  idle_time = 248,
+  frequency = 249,
+  auxiliary = 250,
+  database_sizes = 251,
+  expiry_ms = 252,
+  expiry_seconds = 253,
+  select_database = 254,
+  end = 255,
+};
+
+// The flags of an entry of a stream.
+inline constexpr auto entry_is_deleted = std::int64_t{1};
+inline constexpr auto entry_has_same_fields = std::int64_t{2};
+
+} // namespace troupe::router

@@ -1,0 +1,82 @@
+/// The compact containers in which Redis keeps small collections.
+///
+/// Source: Redis 7.4, ziplist.c, listpack.c, intset.c and zipmap.c.
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace troupe::router {
+
+enum class packing : std::uint8_t { ziplist, listpack, intset, zipmap };
+
+/// Room for an element that is stored as an integer.
+using integer_digits = std::array<char, 20>;
+
+/// Reads the elements of an untrusted container from its beginning. Allocates nothing.
+class packed_reader {
+public:
+  /// `bytes` must outlive this object.
+  packed_reader(packing form, std::string_view bytes);
+
+  /// Whether the container was intact so far. At the end, this includes its count.
+  [[nodiscard]] bool is_good() const {
+    return is_good_ && (!rest_.empty() || !count_ || *count_ == read_count_);
+  }
+  [[nodiscard]] bool at_end() const { return !is_good_ || rest_.empty(); }
+
+  /// The result points into the container or into `digits`. To read beyond the end is an error.
+  std::string_view next(integer_digits& digits);
+
+  /// Any other element is an error.
+  std::int64_t next_integer();
+
+private:
+  struct element {
+    std::string_view text{};
+    std::optional<std::int64_t> number{};
+  };
+
+  void read_header(std::size_t size);
+  std::string_view take(std::uint64_t size);
+  std::uint64_t unsigned_of(unsigned size);
+  std::int64_t signed_of(unsigned size);
+  element read();
+  element read_ziplist();
+  element read_listpack();
+  element read_zipmap();
+
+  packing form_;
+  std::string_view rest_; // Without the end mark.
+  bool is_good_ = true;
+  std::optional<std::uint64_t> count_; // None if the header has no room for it.
+  std::uint64_t read_count_ = 0;
+  unsigned width_ = 0; // Of an intset.
+};
+
+class listpack_writer {
+public:
+  void add(std::string_view x);
+  void add(std::int64_t x);
+
+  [[nodiscard]] std::size_t bytes() const { return elements_.size(); }
+  void append(const listpack_writer& other);
+
+  /// Returns the listpack with its header and its end mark.
+  [[nodiscard]] std::string finish() const;
+
+private:
+  void end_element(std::size_t begin);
+
+  std::string elements_;
+  std::size_t count_ = 0;
+};
+
+/// Appends the lower `size` bytes of `x`.
+void put_little_endian(std::string& out, std::uint64_t x, unsigned size);
+
+} // namespace troupe::router

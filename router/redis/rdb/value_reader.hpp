@@ -1,0 +1,29 @@
+/// Reads one value in any encoding of Redis 2 to 7.4.
+///
+/// Source: Redis 7.4, rdb.c (rdbLoadObject).
+#pragma once
+
+#include "router/redis/rdb/format.hpp"
+#include "router/redis/rdb/input.hpp"
+#include "router/redis/rdb/value_item.hpp"
+
+#include <cstdint>
+#include <string>
+
+namespace troupe::router {
+
+/// Passes the items of the value to `each`. Afterwards `in` has the trouble or the refusal, if
+/// there is one: the items so far are then only a part. If `each` returns false, the trouble is
+/// ec::cancelled. An empty collection, which old files may have, has no items.
+void read_rdb_value(rdb_input& in, rdb_code type, const item_sink& each);
+
+/// Skips what a module has stored, and returns the name of the module.
+std::string skip_module_data(rdb_input& in);
+
+/// Passes an item on, unless the value is damaged or refused, or the item is too large.
+void pass_item(rdb_input& in, const value_item& x, const item_sink& each);
+
+/// @param version 1 to 3
+void read_rdb_stream(rdb_input& in, int version, const item_sink& each);
+
+} // namespace troupe::router
