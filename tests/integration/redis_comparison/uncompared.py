@@ -1,0 +1,19 @@
+"""The commands of troupe that are not compared with Redis, each with the reason."""
+
+REASONS = {
+    "Redis has no such command": "call hextend client|setinfo",
+    "troupe answers that it does not support the command": """
+        geoadd geodist geohash geopos georadius georadius_ro georadiusbymember
+        georadiusbymember_ro geosearch geosearchstore function fcall fcall_ro module""",
+    "a Redis without a cluster refuses the command": """
+        asking readonly readwrite cluster|countkeysinslot cluster|getkeysinslot cluster|info
+        cluster|keyslot cluster|myid cluster|nodes cluster|shards cluster|slots""",
+    "the reply describes the server or its connections": """
+        client|id client|info client|list command command|count command|docs command|list
+        config|get config|resetstat info latency|histogram latency|history latency|latest
+        latency|reset role slowlog|get slowlog|len slowlog|reset pubsub|numpat""",
+    "troupe has keys in the place of users and passwords": "auth",
+    "the command ends a connection or its replies": "quit client|kill client|reply",
+}
+
+UNCOMPARED = {name: reason for reason, names in REASONS.items() for name in names.split()}
