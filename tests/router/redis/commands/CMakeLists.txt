@@ -5,6 +5,9 @@ troupe_test(RING unit
     data_command_test.cpp
     dump_test.cpp
     hash_commands_test.cpp
+    hyperloglog_commands_test.cpp
+    object_commands_test.cpp
     small_hash_test.cpp
+    string_commands_test.cpp
     string_evaluator_test.cpp
   DEPS troupe::router_redis_commands)

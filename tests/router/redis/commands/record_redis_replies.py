@@ -4,7 +4,8 @@
     redis-server --port 6799 --save '' &
     tests/router/redis/commands/record_redis_replies.py --port 6799
 
-Each section begins with an empty database, WHICH IS FLUSHED: use a server of your own."""
+Each section begins with an empty database, WHICH IS FLUSHED: use a server of your own. A section
+whose title begins with RESP3 uses that protocol."""
 
 import argparse
 import pathlib
@@ -27,8 +28,8 @@ class Connection:
         kind, count = line[:1], line[1:].strip()
         if kind == b"$" and int(count) >= 0:
             line += self.stream.read(int(count) + 2)
-        if kind == b"*":
-            line += b"".join(self.reply() for _ in range(int(count)))
+        if kind in b"*~%":
+            line += b"".join(self.reply() for _ in range(int(count) * (2 if kind == b"%" else 1)))
         return line
 
 
@@ -43,6 +44,7 @@ def main():
         lines.append(line)
         if line.startswith("# "):
             redis.ask("FLUSHALL")
+            redis.ask("HELLO 3" if line.startswith("# RESP3") else "HELLO 2")
         elif line.startswith("> "):
             reply = redis.ask(line[2:]).decode()
             lines.append("< " + reply.replace("\r", "\\r").replace("\n", "\\n"))

@@ -51,6 +51,8 @@ TEST_CASE("string_evaluator: replies what Redis 7 was recorded to reply") {
     if (line.starts_with("# ")) {
       shard.emplace(string_evaluator_config{});
       shard->format = format;
+      if (line.starts_with("# RESP3"))
+        shard->origin.protocol = resp_version::three;
       section = line;
     } else if (line.starts_with("> ")) {
       command = line.substr(2);
