@@ -7,6 +7,7 @@ troupe_library(NAME router_redis_commands
     copy_commands.cpp
     data_command.cpp
     dump.cpp
+    element_replies.cpp
     execute.cpp
     expiry.cpp
     float_text.cpp
@@ -15,8 +16,13 @@ troupe_library(NAME router_redis_commands
     hyperloglog_commands.cpp
     key_commands.cpp
     lcs_commands.cpp
+    list_commands.cpp
+    list_pop_commands.cpp
     object_commands.cpp
     port_command_rows.cpp
+    set_algebra_commands.cpp
+    set_commands.cpp
+    sort_commands.cpp
     string_bytes.cpp
     string_commands.cpp
     string_evaluator.cpp

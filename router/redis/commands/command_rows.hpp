@@ -70,8 +70,13 @@ inline void replace_by_error(std::string& out, std::size_t begin, std::string_vi
 [[nodiscard]] std::span<const command_spec> hyperloglog_commands();
 [[nodiscard]] std::span<const command_spec> key_commands();
 [[nodiscard]] std::span<const command_spec> lcs_commands();
+[[nodiscard]] std::span<const command_spec> list_commands();
+[[nodiscard]] std::span<const command_spec> list_pop_commands();
 [[nodiscard]] std::span<const command_spec> object_commands();
 [[nodiscard]] std::span<const command_spec> port_commands();
+[[nodiscard]] std::span<const command_spec> set_algebra_commands();
+[[nodiscard]] std::span<const command_spec> set_commands();
+[[nodiscard]] std::span<const command_spec> sort_commands();
 [[nodiscard]] std::span<const command_spec> string_commands();
 [[nodiscard]] std::span<const command_spec> unsupported_commands();
 

@@ -2,154 +2,212 @@
 
 #include "actors/base/letter_case.hpp"
 #include "router/redis/protocol/reply.hpp"
-#include "router/redis/values/pattern.hpp"
 
 #include <algorithm>
 #include <array>
 #include <chrono>
+#include <iterator>
+
+#include <fmt/format.h>
 
 namespace troupe::router {
 
 namespace {
 
-using std::to_string;
+struct info_source {
+  const port_facts& facts;
+  const port_client& client;
+  const info_statistics& statistics;
 
-void put(std::string& out, std::string_view name, std::string_view value) {
-  out += name;
-  out += ':';
-  out += value;
-  out += "\r\n";
-}
-
-void put(std::string& out, std::string_view name, std::uint64_t value) {
-  put(out, name, to_string(value));
-}
-
-std::string server_section(const cluster_view&, const port_facts& facts) {
-  auto seconds = std::chrono::duration_cast<std::chrono::seconds>(facts.uptime).count();
-  auto out = std::string{"# Server\r\n"};
-  put(out, "redis_version", redis_version);
-  put(out, "troupe_version", facts.version);
-  put(out, "redis_mode", "cluster");
-  put(out, "process_id", facts.process_id);
-  put(out, "tcp_port", facts.port);
-  put(out, "uptime_in_seconds", to_string(seconds));
-  put(out, "uptime_in_days", to_string(seconds / 86'400));
-  return out;
-}
-
-std::string clients_section(const cluster_view&, const port_facts& facts) {
-  auto out = std::string{"# Clients\r\n"};
-  put(out, "connected_clients", facts.connection_count);
-  put(out, "maxclients", facts.connection_count_max);
-  return out;
-}
-
-std::string memory_section(const cluster_view&, const port_facts& facts) {
-  auto out = std::string{"# Memory\r\n"};
-  put(out, "used_memory", facts.memory_bytes);
-  put(out, "maxmemory", "0");
-  return out;
-}
-
-std::string persistence_section(const cluster_view&, const port_facts&) {
-  auto out = std::string{"# Persistence\r\n"};
-  put(out, "loading", "0");
-  put(out, "async_loading", "0");
-  return out;
-}
-
-std::string stats_section(const cluster_view&, const port_facts& facts) {
-  auto out = std::string{"# Stats\r\n"};
-  put(out, "total_connections_received", facts.connections_total);
-  put(out, "total_commands_processed", facts.commands_total);
-  return out;
-}
-
-std::string replication_section(const cluster_view& cluster, const port_facts&) {
-  auto out = std::string{"# Replication\r\n"};
-  const auto* self = cluster.find(cluster.self());
-  const auto* master
-    = self != nullptr && self->is_replica() ? cluster.find(*self->master) : nullptr;
-  put(out, "role", master != nullptr ? "slave" : "master");
-  if (master != nullptr) {
-    put(out, "master_host", master->resp.host);
-    put(out, "master_port", master->resp.port);
-    put(out, "master_link_status", "up");
-    put(out, "master_sync_in_progress", "0");
+  /// The database that the client has selected.
+  [[nodiscard]] database_report selected() const {
+    const auto found = std::ranges::find(
+      statistics.databases, client.database_number, &database_report::number);
+    return found == statistics.databases.end() ? database_report{} : *found;
   }
-  auto slaves = std::ranges::count_if(
-    cluster.nodes(), [&](const auto& x) { return x.second.master == cluster.self(); });
-  put(out, "connected_slaves", to_string(slaves));
-  return out;
-}
-
-std::string cluster_section(const cluster_view&, const port_facts&) {
-  return "# Cluster\r\ncluster_enabled:1\r\n";
-}
-
-struct section {
-  std::string_view name;
-  std::string (*text)(const cluster_view&, const port_facts&);
 };
 
-constexpr auto sections_known = std::to_array<section>({
-  {"server", server_section},
-  {"clients", clients_section},
-  {"memory", memory_section},
-  {"persistence", persistence_section},
-  {"stats", stats_section},
-  {"replication", replication_section},
-  {"cluster", cluster_section},
-});
-
-bool wants_all(request_arguments sections) {
-  constexpr auto everything
-    = std::to_array<std::string_view>({"default", "all", "everything"});
-  return sections.empty() || std::ranges::any_of(sections, [&](std::string_view x) {
-           return std::ranges::any_of(everything, [x](std::string_view name) {
-             return equals_ignoring_case(x, name);
-           });
-         });
+template <class Value>
+void put_info(std::string& out, std::string_view name, const Value& value) {
+  fmt::format_to(std::back_inserter(out), "{}:{}\r\n", name, value);
 }
+
+/// Also adds the line for people: "used_memory_human:1.65M".
+void put_info_bytes(std::string& out, std::string_view name, std::uint64_t bytes) {
+  put_info(out, name, bytes);
+  constexpr auto units = std::string_view{"BKMGTPE"};
+  auto unit = std::size_t{0};
+  auto amount = static_cast<double>(bytes);
+  for (; amount >= 1024; amount /= 1024)
+    ++unit;
+  put_info(
+    out, fmt::format("{}_human", name),
+    fmt::format("{:.{}f}{}", amount, unit == 0 ? 0 : 2, units[unit]));
+}
+
+void put_server_info(std::string& out, const info_source& in) {
+  const auto seconds
+    = std::chrono::duration_cast<std::chrono::seconds>(in.facts.uptime).count();
+  put_info(out, "redis_version", redis_version);
+  put_info(out, "troupe_version", in.facts.version);
+  put_info(out, "redis_mode", in.client.home ? "standalone" : "cluster");
+  put_info(out, "os", "Linux");
+  put_info(out, "arch_bits", 8 * sizeof(void*));
+  put_info(out, "process_id", in.facts.process_id);
+  put_info(out, "run_id", in.statistics.run_id);
+  put_info(out, "tcp_port", in.facts.port);
+  put_info(out, "server_time_usec", in.statistics.wall_ms * 1000);
+  put_info(out, "uptime_in_seconds", seconds);
+  put_info(out, "uptime_in_days", seconds / 86'400);
+}
+
+void put_clients_info(std::string& out, const info_source& in) {
+  put_info(out, "connected_clients", in.facts.connection_count);
+  put_info(out, "maxclients", in.facts.connection_count_max);
+  put_info(out, "blocked_clients", in.statistics.blocked_count);
+}
+
+void put_memory_info(std::string& out, const info_source& in) {
+  // Dashboards divide used_memory by maxmemory, so both must be about the same thing.
+  const auto& terms = in.client.origin.database;
+  const auto data_bytes = in.selected().size.bytes;
+  const auto used = terms.bytes_max > 0 ? data_bytes : in.facts.memory_bytes;
+  put_info_bytes(out, "used_memory", used);
+  put_info_bytes(out, "used_memory_rss", in.facts.memory_bytes);
+  put_info_bytes(
+    out, "used_memory_peak", std::max(used, in.statistics.memory_peak_bytes));
+  put_info(out, "used_memory_dataset", data_bytes);
+  put_info_bytes(out, "maxmemory", terms.bytes_max);
+  put_info(out, "maxmemory_policy", to_string(terms.policy));
+}
+
+void put_persistence_info(std::string& out, const info_source&) {
+  put_info(out, "loading", 0);
+  put_info(out, "async_loading", 0);
+  put_info(out, "rdb_bgsave_in_progress", 0);
+  put_info(out, "aof_enabled", 1); // Acknowledged writes are in a log on disk.
+  put_info(out, "aof_rewrite_in_progress", 0);
+}
+
+void put_stats_info(std::string& out, const info_source& in) {
+  const auto sum_of = [&in](std::uint64_t key_counts::*count) {
+    auto result = std::uint64_t{0};
+    for (const auto& x : in.statistics.databases)
+      result += x.counts.*count;
+    return result;
+  };
+  auto error_count = std::uint64_t{0};
+  for (const auto& [code, count] : in.statistics.commands.errors)
+    error_count += count;
+  put_info(out, "total_connections_received", in.facts.connections_total);
+  put_info(out, "total_commands_processed", in.facts.commands_total);
+  put_info(out, "instantaneous_ops_per_sec", in.statistics.commands_per_second);
+  put_info(out, "total_net_input_bytes", in.statistics.received_bytes);
+  put_info(out, "total_net_output_bytes", in.statistics.sent_bytes);
+  put_info(out, "rejected_connections", in.statistics.refused_total);
+  put_info(out, "expired_keys", sum_of(&key_counts::expired));
+  put_info(out, "evicted_keys", sum_of(&key_counts::evicted));
+  put_info(out, "keyspace_hits", sum_of(&key_counts::hits));
+  put_info(out, "keyspace_misses", sum_of(&key_counts::misses));
+  put_info(out, "total_error_replies", error_count);
+}
+
+/// Each node takes writes, and clients refuse to write to a slave.
+void put_replication_info(std::string& out, const info_source&) {
+  put_info(out, "role", "master");
+  put_info(out, "connected_slaves", 0);
+}
+
+void put_cpu_info(std::string& out, const info_source& in) {
+  const auto in_seconds = [](duration x) {
+    return fmt::format("{:.6f}", std::chrono::duration<double>{x}.count());
+  };
+  put_info(out, "used_cpu_sys", in_seconds(in.statistics.system_time));
+  put_info(out, "used_cpu_user", in_seconds(in.statistics.user_time));
+}
+
+void put_commands_info(std::string& out, const info_source& in) {
+  for (const auto& [name, x] : in.statistics.commands.commands) {
+    const auto microseconds = x.nanoseconds / 1000;
+    const auto each = static_cast<double>(microseconds)
+                      / static_cast<double>(std::max<std::uint64_t>(x.calls, 1));
+    put_info(
+      out, fmt::format("cmdstat_{}", name),
+      fmt::format(
+        "calls={},usec={},usec_per_call={:.2f},rejected_calls={},failed_calls={}",
+        x.calls, microseconds, each, x.rejected, x.failed));
+  }
+}
+
+void put_errors_info(std::string& out, const info_source& in) {
+  for (const auto& [code, count] : in.statistics.commands.errors)
+    put_info(out, "errorstat_" + code, fmt::format("count={}", count));
+}
+
+void put_cluster_info(std::string& out, const info_source& in) {
+  put_info(out, "cluster_enabled", in.client.home ? 0 : 1);
+}
+
+void put_keyspace_info(std::string& out, const info_source& in) {
+  for (const auto& x : in.statistics.databases)
+    if (x.size.keys > 0)
+      put_info(
+        out, fmt::format("db{}", x.number),
+        fmt::format("keys={},expires={},avg_ttl=0", x.size.keys, x.size.expiring));
+}
+
+struct info_section {
+  std::string_view name;
+  std::string_view heading;
+  void (*put)(std::string&, const info_source&);
+  bool needs_databases = false;
+  bool is_default = true;
+
+  [[nodiscard]] bool is_among(request_arguments wanted) const {
+    if (wanted.empty())
+      return is_default;
+    return std::ranges::any_of(wanted, [this](std::string_view x) {
+      return equals_ignoring_case(x, name) || equals_ignoring_case(x, "all")
+             || equals_ignoring_case(x, "everything")
+             || (is_default && equals_ignoring_case(x, "default"));
+    });
+  }
+};
+
+constexpr auto info_sections = std::to_array<info_section>({
+  {"server", "Server", put_server_info},
+  {"clients", "Clients", put_clients_info},
+  {"memory", "Memory", put_memory_info, true},
+  {"persistence", "Persistence", put_persistence_info},
+  {"stats", "Stats", put_stats_info, true},
+  {"replication", "Replication", put_replication_info},
+  {"cpu", "CPU", put_cpu_info},
+  {"commandstats", "Commandstats", put_commands_info, false, false},
+  {"errorstats", "Errorstats", put_errors_info},
+  {"cluster", "Cluster", put_cluster_info},
+  {"keyspace", "Keyspace", put_keyspace_info, true},
+});
 
 } // namespace
 
-std::string info_reply(
-  request_arguments sections, const cluster_view& cluster, const port_facts& facts) {
-  auto all = wants_all(sections);
-  auto text = std::string{};
-  for (const auto& known : sections_known) {
-    auto named = [&](std::string_view x) { return equals_ignoring_case(x, known.name); };
-    if (!all && std::ranges::none_of(sections, named))
-      continue;
-    if (!text.empty())
-      text += "\r\n";
-    text += known.text(cluster, facts);
-  }
-  return bulk_reply(text);
+bool info_needs_databases(request_arguments sections) {
+  return std::ranges::any_of(info_sections, [&](const info_section& x) {
+    return x.needs_databases && x.is_among(sections);
+  });
 }
 
-std::string config_get_reply(request_arguments patterns, const port_facts& facts) {
-  auto known = facts.config;
-  known.emplace_back("appendonly", "yes"); // Acknowledged writes are on disk.
-  known.emplace_back("cluster-enabled", "yes");
-  known.emplace_back("databases", "1");
-  known.emplace_back("maxclients", to_string(facts.connection_count_max));
-  known.emplace_back("maxmemory", "0");
-  known.emplace_back("port", to_string(facts.port));
-  known.emplace_back("save", "");
-  std::erase_if(known, [&](const auto& x) {
-    return std::ranges::none_of(patterns, [&](std::string_view pattern) {
-      return matches_pattern(lower_case(pattern), x.first);
-    });
-  });
-  auto result = std::string{};
-  put_array(result, 2 * known.size());
-  for (const auto& [name, value] : known) {
-    put_bulk(result, name);
-    put_bulk(result, value);
+std::string info_reply(
+  request_arguments sections, const port_facts& facts, const port_client& client,
+  const info_statistics& statistics) {
+  auto text = std::string{};
+  for (const auto& x : info_sections) {
+    if (!x.is_among(sections))
+      continue;
+    text += fmt::format("{}# {}\r\n", text.empty() ? "" : "\r\n", x.heading);
+    x.put(text, {facts, client, statistics});
   }
+  auto result = std::string{};
+  put_verbatim(result, client.origin.protocol, text);
   return result;
 }
 

@@ -40,6 +40,7 @@ struct info_statistics {
   std::string run_id{}; ///< 40 hex digits that change with each start.
   std::uint64_t wall_ms = 0;
   std::uint64_t blocked_count = 0;
+  std::uint64_t commands_per_second = 0;
   std::uint64_t refused_total = 0; ///< Connections.
   std::uint64_t received_bytes = 0;
   std::uint64_t sent_bytes = 0;

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <mutex>
+#include <optional>
 #include <string>
 
 namespace troupe::router {
@@ -39,8 +40,12 @@ private:
 
   std::mutex mutex_;
   port_totals at_reset_;
+
+  // Of the last sample. At most one is taken each second, when a client asks.
+  std::optional<time_point> sampled_;
+  std::uint64_t sampled_commands_ = 0;
+  std::uint64_t commands_per_second_ = 0;
   std::uint64_t memory_bytes_ = 0;
-  time_point memory_due_ = time_point::min();
 };
 
 } // namespace troupe::router

@@ -194,8 +194,7 @@ void tree_value::save() {
 
 void tree_value::remove() {
   rows().remove(key_);
-  tree_.forget();
-  family_.forget();
+  start_over();
   expire_at_ms_ = 0;
 }
 

@@ -229,6 +229,12 @@ public:
   /// Deletes the key and its family, whatever the size.
   void remove();
 
+  /// Makes the tree empty, whatever its size. The next `save` ends the former family.
+  void start_over() {
+    tree_.forget();
+    family_.forget();
+  }
+
 private:
   tree_value(
     live_rows& rows, std::string_view key, std::uint8_t small_type,

@@ -1,6 +1,7 @@
 #include "router/redis/values/stored_list.hpp"
 
 #include <array>
+#include <string>
 #include <vector>
 
 namespace troupe::router {
@@ -45,6 +46,34 @@ void stored_list::drop(list_end at, std::uint64_t count) {
   const auto from = at == list_end::left ? 0 : size() - count;
   value_.tree().erase_range(from, from + count);
   value_.save();
+}
+
+void stored_list::trim(std::uint64_t from, std::uint64_t to) {
+  // A record has room for the deletion of some 200,000 rows, but a family ends with one change.
+  constexpr auto many = std::uint64_t{1'000};
+  constexpr auto copied_bytes_max = std::uint64_t{4} << 20;
+  if (from == to)
+    return drop(list_end::left, size());
+  if (size() > many && to - from < size() / 8) {
+    auto kept = std::vector<std::string>{};
+    auto bytes = std::uint64_t{0};
+    visit(from, to, tree_direction::forward, [&](const tree_entry& x) {
+      bytes += x.value_size() + sizeof(std::string);
+      if (bytes <= copied_bytes_max)
+        kept.emplace_back(x.value());
+      return bytes <= copied_bytes_max;
+    });
+    if (value_.rows().lacks_rows())
+      return;
+    if (kept.size() == to - from) {
+      value_.start_over();
+      return push(
+        list_end::right, std::vector<std::string_view>{kept.begin(), kept.end()});
+    }
+  }
+  drop(list_end::right, size() - to);
+  if (!value_.rows().lacks_rows())
+    drop(list_end::left, from);
 }
 
 void stored_list::erase(std::span<const std::uint64_t> indexes) {

@@ -54,6 +54,11 @@ public:
   /// Removes up to `count` elements.
   void drop(list_end at, std::uint64_t count);
 
+  /// Keeps the elements from `from` to before `to`. Takes time for those that go, or for those
+  /// that stay if these are far fewer.
+  /// @pre `from <= to <= size()`
+  void trim(std::uint64_t from, std::uint64_t to);
+
   /// @pre `indexes` ascend strictly, and are less than `size()`.
   void erase(std::span<const std::uint64_t> indexes);
 

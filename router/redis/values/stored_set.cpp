@@ -79,6 +79,46 @@ void stored_set::for_each(const set_visitor& visitor) const {
   });
 }
 
+std::vector<set_member> stored_set::members() const {
+  auto result = std::vector<set_member>{};
+  result.reserve(size());
+  value_.tree().visit(0, size(), tree_direction::forward, [&](const tree_entry& x) {
+    result.push_back({position_of_set_entry(x), member_of_set_entry(x)});
+    return true;
+  });
+  return result;
+}
+
+void stored_set::filter(std::vector<set_member>& candidates, bool keeps_members) const {
+  if (candidates.size() * set_lookup_cost < size()) {
+    std::erase_if(
+      candidates, [&](const set_member& x) { return contains(x.name) != keeps_members; });
+    return;
+  }
+  auto kept = candidates.begin();
+  auto next = candidates.begin();
+  const auto pass = [&](bool is_member) {
+    if (is_member == keeps_members)
+      *kept++ = *next;
+    ++next;
+  };
+  value_.tree().visit(0, size(), tree_direction::forward, [&](const tree_entry& x) {
+    const auto position = position_of_set_entry(x);
+    while (next != candidates.end() && next->position < position)
+      pass(false);
+    while (next != candidates.end() && next->position == position) {
+      const auto order = next->name.compare(member_of_set_entry(x));
+      if (order > 0)
+        break;
+      pass(order == 0);
+    }
+    return next != candidates.end();
+  });
+  while (next != candidates.end())
+    pass(false);
+  candidates.erase(kept, candidates.end());
+}
+
 std::uint32_t stored_set::scan(std::uint32_t from, const set_visitor& visitor) const {
   auto key = std::string{};
   put_set_key(key, from, {});

@@ -8,15 +8,28 @@
 #include "router/redis/values/counted_tree.hpp"
 #include "router/redis/values/row_types.hpp"
 
+#include <compare>
 #include <cstdint>
 #include <functional>
 #include <span>
 #include <string_view>
+#include <vector>
 
 namespace troupe::router {
 
 /// Returns whether to continue.
 using set_visitor = std::function<bool(std::string_view member)>;
+
+/// Members of all sets have the same order, so sets can be merged.
+struct set_member {
+  std::uint32_t position = 0;
+  std::string_view name{};
+
+  friend auto operator<=>(const set_member&, const set_member&) = default;
+};
+
+/// To look up a member takes about as long as to visit so many.
+inline constexpr std::uint64_t set_lookup_cost = 32;
 
 /// Each change writes the row of the key, and keeps its expiry. Members that it returns are
 /// valid until its next change. Change a key only while it has one object.
@@ -40,6 +53,14 @@ public:
 
   /// Visits the members in the order of their ranks.
   void for_each(const set_visitor& visitor) const;
+
+  /// Ascending.
+  [[nodiscard]] std::vector<set_member> members() const;
+
+  /// Keeps those of `candidates` that are members, or else those that are not.
+  /// Cost: the lesser of `size()` and `set_lookup_cost` for each candidate.
+  /// @pre they ascend.
+  void filter(std::vector<set_member>& candidates, bool keeps_members) const;
 
   /// Visits the members whose positions are not less than `from`. When `visitor` has returned
   /// false, it still gets the other members of the same position. Returns the position at which

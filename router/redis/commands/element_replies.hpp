@@ -1,0 +1,86 @@
+/// What the commands on lists and sets share: checks of arguments, and replies of bounded size.
+#pragma once
+
+#include "router/redis/commands/data_command.hpp"
+#include "router/redis/commands/string_evaluator.hpp"
+#include "router/redis/values/stored_set.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace troupe::router {
+
+inline constexpr auto count_is_negative = "ERR value is out of range, must be positive";
+inline constexpr auto key_count_is_wrong = "ERR numkeys should be greater than 0";
+inline constexpr auto options_are_wrong = "ERR syntax error";
+
+/// Members of sets that one command may visit. That takes a few tenths of a second.
+inline constexpr std::uint64_t visited_members_max = 4'000'000;
+
+/// Returns none unless `text` is an integer of at least `least`, which is not negative.
+[[nodiscard]] std::optional<std::uint64_t>
+parse_at_least(std::string_view text, std::int64_t least);
+
+/// A `keys_function` for arguments in which the one at `CountAt` says how many keys follow it.
+template <std::size_t CountAt>
+[[nodiscard]] std::vector<std::size_t> keys_behind_count(request_arguments arguments) {
+  auto result = std::vector<std::size_t>{};
+  const auto count = parse_at_least(arguments[CountAt], 1);
+  if (count && *count < arguments.size() - CountAt)
+    while (result.size() < *count)
+      result.push_back(CountAt + 1 + result.size());
+  return result;
+}
+
+/// A `parse_function` that only checks. The master reads the options again with `Read`, which
+/// takes the arguments after the name.
+template <class Options, std::string (*Read)(request_arguments, Options&)>
+[[nodiscard]] std::string only_check(request_arguments request, data_command& /*out*/) {
+  auto options = Options{};
+  return Read(request.subspan(1), options);
+}
+
+/// Appends elements to a reply, up to `reply_max`.
+class element_writer {
+public:
+  /// The reply begins at the current end of `out`.
+  element_writer(std::string& out, const string_evaluator_config& limits)
+      : out_{&out}, begin_{out.size()}, most_{limits.reply_max} {}
+
+  /// Whether so many elements can fit at all. If not, the reply is too large.
+  [[nodiscard]] bool has_room_for(std::uint64_t count);
+
+  /// Returns false if the reply is too large.
+  bool put(std::string_view element);
+
+  /// Replaces a reply that is too large by an error, and then returns false.
+  /// @param remedy what the client can do instead
+  bool finish(std::string_view remedy);
+
+private:
+  std::string* out_;
+  std::size_t begin_;
+  byte_size most_;
+  bool is_too_large_ = false;
+};
+
+/// Redis keeps so many integers in a sorted array, and clients have come to rely on their order.
+inline constexpr std::size_t ordered_integers_max = 512;
+
+/// Sorts up to `ordered_integers_max` members by value, if all are integers. Returns whether it has.
+bool order_integers(std::vector<set_member>& members);
+
+/// Appends the members as a set, or an error. Returns false for an error.
+bool put_members(
+  std::string& out, resp_version in, std::vector<set_member> members,
+  const string_evaluator_config& limits);
+
+/// The error of a command that would visit more than `visited_members_max`.
+[[nodiscard]] std::string too_many_members();
+
+} // namespace troupe::router

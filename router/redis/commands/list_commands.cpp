@@ -1,0 +1,332 @@
+/// Commands on one list that neither pop nor block.
+///
+/// Source: Redis 7.0, t_list.c.
+#include "actors/base/letter_case.hpp"
+#include "router/redis/commands/command_rows.hpp"
+#include "router/redis/commands/element_replies.hpp"
+#include "router/redis/commands/expiry.hpp"
+#include "router/redis/protocol/integer.hpp"
+#include "router/redis/values/stored_list.hpp"
+
+#include <algorithm>
+#include <array>
+#include <limits>
+#include <vector>
+
+namespace troupe::router {
+
+namespace {
+
+using list_limits = string_evaluator_config;
+
+std::uint64_t list_distance_of(std::int64_t x) {
+  const auto bits = static_cast<std::uint64_t>(x);
+  return x < 0 ? 0 - bits : bits;
+}
+
+/// Reads a long element only if its size is right.
+bool list_entry_is(const tree_entry& x, std::string_view element) {
+  return x.value_size() == element.size() && x.value() == element;
+}
+
+std::string list_size_reply(const stored_list& list) {
+  return integer_reply(static_cast<std::int64_t>(list.size()));
+}
+
+template <list_end At, bool Creates>
+std::string list_push(const data_command& x, live_rows& rows, const list_limits&) {
+  auto list = stored_list{rows, x.arguments[0]};
+  if (list.is_other())
+    return error_reply(wrong_type);
+  if (Creates || list.size() > 0) {
+    list.push(At, x.from(1));
+    rows.notify(event_class::list, At == list_end::left ? "lpush" : "rpush", list.key());
+  }
+  return list_size_reply(list);
+}
+
+void list_length(
+  const data_command& x, live_rows& rows, const list_limits&, std::string& out) {
+  const auto list = stored_list{rows, x.arguments[0]};
+  if (list.is_other())
+    return put_error(out, wrong_type);
+  put_integer(out, static_cast<std::int64_t>(list.size()));
+}
+
+// -- indexes and ranges
+
+/// A negative index counts from the end. Returns none if there is no such element.
+std::optional<std::uint64_t> list_place_of(std::int64_t index, std::uint64_t size) {
+  const auto distance = list_distance_of(index);
+  if (index < 0 ? distance > size : distance >= size)
+    return std::nullopt;
+  return index < 0 ? size - distance : distance;
+}
+
+void list_index(
+  const data_command& x, live_rows& rows, const list_limits&, std::string& out) {
+  const auto list = stored_list{rows, x.arguments[0]};
+  if (list.is_other())
+    return put_error(out, wrong_type);
+  const auto index = parse_integer(x.arguments[1]);
+  if (!index && list.size() > 0)
+    return put_error(out, not_an_integer);
+  const auto place = list_place_of(index.value_or(0), list.size());
+  return place ? put_bulk(out, list.at(*place)) : put_null(out, x.protocol());
+}
+
+std::string list_set(const data_command& x, live_rows& rows, const list_limits&) {
+  auto list = stored_list{rows, x.arguments[0]};
+  if (list.is_other())
+    return error_reply(wrong_type);
+  if (list.size() == 0)
+    return error_reply("ERR no such key");
+  const auto index = parse_integer(x.arguments[1]);
+  if (!index)
+    return error_reply(not_an_integer);
+  const auto place = list_place_of(*index, list.size());
+  if (!place)
+    return error_reply("ERR index out of range");
+  list.replace(*place, x.arguments[2]);
+  rows.notify(event_class::list, "lset", list.key());
+  return simple_reply("OK");
+}
+
+std::string read_list_range(request_arguments request, data_command&) {
+  return parse_integer(request[2]) && parse_integer(request[3]) ? "" : not_an_integer;
+}
+
+struct list_stretch {
+  std::uint64_t from = 0;
+  std::uint64_t to = 0;
+};
+
+list_stretch list_stretch_of(const data_command& x, std::uint64_t size) {
+  const auto count = static_cast<std::int64_t>(size);
+  const auto index = [&](std::size_t argument) {
+    const auto given = parse_integer(x.arguments[argument]).value_or(0);
+    return given < 0 ? count + given : given;
+  };
+  const auto first = std::max(index(1), std::int64_t{0});
+  const auto last = std::min(index(2), count - 1);
+  if (first > last)
+    return {};
+  return {static_cast<std::uint64_t>(first), static_cast<std::uint64_t>(last + 1)};
+}
+
+void list_range(
+  const data_command& x, live_rows& rows, const list_limits& limits, std::string& out) {
+  const auto list = stored_list{rows, x.arguments[0]};
+  if (list.is_other())
+    return put_error(out, wrong_type);
+  const auto range = list_stretch_of(x, list.size());
+  auto writer = element_writer{out, limits};
+  put_array(out, range.to - range.from);
+  if (writer.has_room_for(range.to - range.from))
+    list.visit(range.from, range.to, tree_direction::forward, [&](const tree_entry& e) {
+      return writer.put(e.value());
+    });
+  writer.finish("read the list in smaller ranges");
+}
+
+std::string list_trim(const data_command& x, live_rows& rows, const list_limits&) {
+  auto list = stored_list{rows, x.arguments[0]};
+  if (list.is_other())
+    return error_reply(wrong_type);
+  if (list.size() > 0) {
+    const auto range = list_stretch_of(x, list.size());
+    list.trim(range.from, range.to);
+    rows.notify(event_class::list, "ltrim", list.key());
+    if (list.size() == 0)
+      rows.notify(event_class::generic, "del", list.key());
+  }
+  return simple_reply("OK");
+}
+
+// -- searches
+
+struct list_search {
+  std::string_view element{};
+  bool is_from_right = false;
+  std::uint64_t skipped = 0;    ///< Matches before the first that counts.
+  std::uint64_t wanted = 0;     ///< 0: all.
+  std::uint64_t length_max = 0; ///< 0: the whole list.
+};
+
+/// Returns the indexes of the matches, in the order of the search.
+std::vector<std::uint64_t> search_list(const stored_list& list, list_search x) {
+  auto result = std::vector<std::uint64_t>{};
+  const auto length
+    = x.length_max == 0 ? list.size() : std::min(x.length_max, list.size());
+  const auto from = x.is_from_right ? list.size() - length : 0;
+  const auto direction
+    = x.is_from_right ? tree_direction::backward : tree_direction::forward;
+  list.visit(from, from + length, direction, [&](const tree_entry& e) {
+    if (!list_entry_is(e, x.element))
+      return true;
+    if (x.skipped > 0)
+      --x.skipped;
+    else
+      result.push_back(e.rank());
+    return x.wanted == 0 || result.size() < x.wanted;
+  });
+  return result;
+}
+
+std::string read_list_remove(request_arguments request, data_command&) {
+  return parse_integer(request[2]) ? "" : not_an_integer;
+}
+
+std::string list_remove(const data_command& x, live_rows& rows, const list_limits&) {
+  auto list = stored_list{rows, x.arguments[0]};
+  if (list.is_other())
+    return error_reply(wrong_type);
+  const auto count = parse_integer(x.arguments[1]).value_or(0);
+  auto found = search_list(
+    list, {.element = x.arguments[2],
+           .is_from_right = count < 0,
+           .wanted = list_distance_of(count)});
+  if (found.empty() || rows.lacks_rows())
+    return integer_reply(0);
+  if (count < 0)
+    std::ranges::reverse(found);
+  list.erase(found);
+  rows.notify(event_class::list, "lrem", list.key());
+  if (list.size() == 0)
+    rows.notify(event_class::generic, "del", list.key());
+  return integer_reply(static_cast<std::int64_t>(found.size()));
+}
+
+std::string read_list_insert(request_arguments request, data_command&) {
+  return equals_ignoring_case(request[2], "before")
+             || equals_ignoring_case(request[2], "after")
+           ? ""
+           : options_are_wrong;
+}
+
+std::string list_insert(const data_command& x, live_rows& rows, const list_limits&) {
+  auto list = stored_list{rows, x.arguments[0]};
+  if (list.is_other())
+    return error_reply(wrong_type);
+  if (list.size() == 0)
+    return integer_reply(0);
+  const auto found = search_list(list, {.element = x.arguments[2], .wanted = 1});
+  if (found.empty() || rows.lacks_rows())
+    return integer_reply(-1);
+  const auto is_after = equals_ignoring_case(x.arguments[1], "after");
+  list.insert(found.front() + (is_after ? 1 : 0), x.arguments[3]);
+  rows.notify(event_class::list, "linsert", list.key());
+  return list_size_reply(list);
+}
+
+struct list_position_options {
+  list_search search{.wanted = 1};
+  bool has_count = false;
+};
+
+/// LPOS key element [RANK rank] [COUNT count] [MAXLEN length]
+std::string read_list_position(request_arguments words, list_position_options& out) {
+  out.search.element = words[1];
+  for (auto i = std::size_t{2}; i < words.size(); i += 2) {
+    if (i + 1 == words.size())
+      return options_are_wrong;
+    const auto amount = parse_at_least(words[i + 1], 0);
+    if (equals_ignoring_case(words[i], "rank")) {
+      const auto rank = parse_integer(words[i + 1]);
+      if (!rank)
+        return not_an_integer;
+      if (*rank == 0)
+        return "ERR RANK can't be zero: use 1 to start from the first match, 2 from the "
+               "second ... or use negative to start from the end of the list";
+      out.search.is_from_right = *rank < 0;
+      // Redis cannot negate the lowest integer, and takes it as -1.
+      const auto is_lowest = *rank == std::numeric_limits<std::int64_t>::min();
+      out.search.skipped = is_lowest ? 0 : list_distance_of(*rank) - 1;
+    } else if (equals_ignoring_case(words[i], "count")) {
+      if (!amount)
+        return "ERR COUNT can't be negative";
+      out.search.wanted = *amount;
+      out.has_count = true;
+    } else if (equals_ignoring_case(words[i], "maxlen")) {
+      if (!amount)
+        return "ERR MAXLEN can't be negative";
+      out.search.length_max = *amount;
+    } else {
+      return options_are_wrong;
+    }
+  }
+  return {};
+}
+
+void list_position(
+  const data_command& x, live_rows& rows, const list_limits& limits, std::string& out) {
+  auto options = list_position_options{};
+  if (const auto trouble = read_list_position(x.from(0), options); !trouble.empty())
+    return put_error(out, trouble);
+  const auto list = stored_list{rows, x.arguments[0]};
+  if (list.is_other())
+    return put_error(out, wrong_type);
+  constexpr auto index_bytes = std::uint64_t{12}; // Enough below 10^9.
+  const auto count_max = limits.reply_max.bytes / index_bytes;
+  if (options.search.wanted == 0 || options.search.wanted > count_max)
+    options.search.wanted = count_max + 1;
+  const auto found = search_list(list, options.search);
+  if (found.size() > count_max)
+    return put_error(
+      out, "ERR the reply exceeds " + to_text(limits.reply_max)
+             + " (resp.request_max); use a smaller COUNT");
+  if (options.has_count)
+    put_array(out, found.size());
+  else if (found.empty())
+    put_null(out, x.protocol());
+  for (const auto index : found)
+    put_integer(out, static_cast<std::int64_t>(index));
+}
+
+constexpr auto list_command_rows = std::to_array<command_spec>({
+  data_spec(
+    "llen", 256, 2, "readonly fast", one_key, "list", "1.0.0",
+    "Count the elements of a list", list_length),
+  data_spec(
+    "lindex", 257, 3, "readonly", one_key, "list", "1.0.0",
+    "Get the element at an index of a list", list_index),
+  data_spec(
+    "lrange", 258, 4, "readonly", one_key, "list", "1.0.0",
+    "Get the elements between two indexes of a list", list_range, read_list_range),
+  data_spec(
+    "lpos", 259, -3, "readonly", one_key, "list", "6.0.6",
+    "Find the indexes of an element in a list", list_position,
+    only_check<list_position_options, read_list_position>),
+  data_spec(
+    "lpush", 512, -3, "write denyoom fast", one_key, "list", "1.0.0",
+    "Add elements at the left end of a list", list_push<list_end::left, true>),
+  data_spec(
+    "rpush", 513, -3, "write denyoom fast", one_key, "list", "1.0.0",
+    "Add elements at the right end of a list", list_push<list_end::right, true>),
+  data_spec(
+    "lpushx", 514, -3, "write denyoom fast", one_key, "list", "2.2.0",
+    "Add elements at the left end of a list that exists",
+    list_push<list_end::left, false>),
+  data_spec(
+    "rpushx", 515, -3, "write denyoom fast", one_key, "list", "2.2.0",
+    "Add elements at the right end of a list that exists",
+    list_push<list_end::right, false>),
+  data_spec(
+    "lset", 516, 4, "write denyoom", one_key, "list", "1.0.0",
+    "Replace the element at an index of a list", list_set),
+  data_spec(
+    "ltrim", 517, 4, "write", one_key, "list", "1.0.0",
+    "Keep only the elements between two indexes of a list", list_trim, read_list_range),
+  data_spec(
+    "lrem", 518, 4, "write", one_key, "list", "1.0.0",
+    "Remove occurrences of an element from a list", list_remove, read_list_remove),
+  data_spec(
+    "linsert", 519, 5, "write denyoom", one_key, "list", "2.2.0",
+    "Add an element next to another one in a list", list_insert, read_list_insert),
+});
+
+} // namespace
+
+std::span<const command_spec> list_commands() { return list_command_rows; }
+
+} // namespace troupe::router

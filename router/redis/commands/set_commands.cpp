@@ -1,0 +1,398 @@
+/// Commands on the members of one set, and SMOVE.
+///
+/// Source: Redis 7.0, t_set.c and db.c.
+#include "actors/base/letter_case.hpp"
+#include "actors/base/random.hpp"
+#include "router/redis/commands/command_rows.hpp"
+#include "router/redis/commands/element_replies.hpp"
+#include "router/redis/commands/expiry.hpp"
+#include "router/redis/protocol/integer.hpp"
+#include "router/redis/values/pattern.hpp"
+#include "router/redis/values/stored_set.hpp"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <limits>
+#include <set>
+#include <vector>
+
+namespace troupe::router {
+
+namespace {
+
+using set_limits = string_evaluator_config;
+
+void notify_set_removal(
+  const stored_set& members, std::string_view event, live_rows& rows) {
+  rows.notify(event_class::set, event, members.key());
+  if (members.size() == 0)
+    rows.notify(event_class::generic, "del", members.key());
+}
+
+std::string set_add(const data_command& x, live_rows& rows, const set_limits&) {
+  auto members = stored_set{rows, x.arguments[0]};
+  if (members.is_other())
+    return error_reply(wrong_type);
+  const auto count = members.add(x.from(1));
+  if (count > 0)
+    rows.notify(event_class::set, "sadd", members.key());
+  return integer_reply(static_cast<std::int64_t>(count));
+}
+
+std::string set_remove(const data_command& x, live_rows& rows, const set_limits&) {
+  auto members = stored_set{rows, x.arguments[0]};
+  if (members.is_other())
+    return error_reply(wrong_type);
+  const auto count = members.remove(x.from(1));
+  if (count > 0)
+    notify_set_removal(members, "srem", rows);
+  return integer_reply(static_cast<std::int64_t>(count));
+}
+
+std::string set_move(const data_command& x, live_rows& rows, const set_limits&) {
+  auto source = stored_set{rows, x.arguments[0]};
+  auto target = stored_set{rows, x.arguments[1]};
+  if (!source.is_other() && source.size() == 0)
+    return integer_reply(0);
+  if (source.is_other() || target.is_other())
+    return error_reply(wrong_type);
+  if (source.key() == target.key())
+    return integer_reply(source.contains(x.arguments[2]) ? 1 : 0);
+  if (source.remove(x.from(2)) == 0)
+    return integer_reply(0);
+  notify_set_removal(source, "srem", rows);
+  if (target.add(x.from(2)) > 0)
+    rows.notify(event_class::set, "sadd", target.key());
+  return integer_reply(1);
+}
+
+void set_size(
+  const data_command& x, live_rows& rows, const set_limits&, std::string& out) {
+  const auto members = stored_set{rows, x.arguments[0]};
+  if (members.is_other())
+    return put_error(out, wrong_type);
+  put_integer(out, static_cast<std::int64_t>(members.size()));
+}
+
+/// SISMEMBER and SMISMEMBER.
+template <bool IsArray>
+void set_contains(
+  const data_command& x, live_rows& rows, const set_limits&, std::string& out) {
+  const auto members = stored_set{rows, x.arguments[0]};
+  if (members.is_other())
+    return put_error(out, wrong_type);
+  if (IsArray)
+    put_array(out, x.arguments.size() - 1);
+  for (const auto member : x.from(1))
+    put_integer(out, members.contains(member) ? 1 : 0);
+}
+
+/// Returns false, with an error in `out`, if the reply is too large.
+bool put_whole_set(
+  std::string& out, resp_version in, const stored_set& members,
+  const set_limits& limits) {
+  if (members.size() <= ordered_integers_max)
+    return put_members(out, in, members.members(), limits);
+  auto writer = element_writer{out, limits};
+  put_set(out, in, members.size());
+  if (writer.has_room_for(members.size()))
+    members.for_each([&](std::string_view x) { return writer.put(x); });
+  return writer.finish("read sets in parts with SSCAN");
+}
+
+void set_members(
+  const data_command& x, live_rows& rows, const set_limits& limits, std::string& out) {
+  const auto members = stored_set{rows, x.arguments[0]};
+  if (members.is_other())
+    return put_error(out, wrong_type);
+  put_whole_set(out, x.protocol(), members, limits);
+}
+
+// -- random members
+
+random_source random_for_set(const data_command& x, const live_rows& rows) {
+  return random_source{static_cast<std::uint64_t>(x.number) ^ (rows.wall_ms() << 20)};
+}
+
+bool is_much_of_set(std::uint64_t count, std::uint64_t size) {
+  return count >= size / set_lookup_cost;
+}
+
+bool takes_too_long_in_set(std::uint64_t count, std::uint64_t size) {
+  return size > visited_members_max && count > visited_members_max / set_lookup_cost;
+}
+
+/// Returns `count` different ranks, ascending.
+/// @pre `count <= size`
+std::vector<std::uint64_t>
+draw_set_ranks(std::uint64_t count, std::uint64_t size, random_source& random) {
+  if (!is_much_of_set(count, size)) { // So draws are rarely repeated.
+    auto drawn = std::set<std::uint64_t>{};
+    while (drawn.size() < count)
+      drawn.insert(random.below(size));
+    return {drawn.begin(), drawn.end()};
+  }
+  // Source: Knuth, "The Art of Computer Programming", 3.4.2, algorithm S.
+  auto result = std::vector<std::uint64_t>{};
+  for (auto rank = std::uint64_t{0}; result.size() < count; ++rank)
+    if (random.below(size - rank) < count - result.size())
+      result.push_back(rank);
+  return result;
+}
+
+void put_set_ranks(
+  element_writer& writer, const stored_set& members,
+  std::span<const std::uint64_t> ranks) {
+  const auto reads_all = is_much_of_set(ranks.size(), members.size());
+  const auto all = reads_all ? members.members() : std::vector<set_member>{};
+  if (reads_all && all.size() < members.size()) // Pages are lacking.
+    return;
+  for (const auto rank : ranks)
+    if (!writer.put(reads_all ? all[rank].name : members.at(rank)))
+      return;
+}
+
+/// SPOP key [count]
+std::string read_set_pop(request_arguments request, data_command&) {
+  if (request.size() > 3)
+    return options_are_wrong;
+  return request.size() == 3 && !parse_at_least(request[2], 0) ? count_is_negative : "";
+}
+
+std::string set_pop(const data_command& x, live_rows& rows, const set_limits& limits) {
+  auto members = stored_set{rows, x.arguments[0]};
+  if (members.is_other())
+    return error_reply(wrong_type);
+  auto random = random_for_set(x, rows);
+  auto result = std::string{};
+  auto ranks = std::vector<std::uint64_t>{};
+  const auto size = members.size();
+  if (x.arguments.size() == 1) {
+    if (size == 0)
+      return null_reply(x.protocol());
+    ranks.push_back(random.below(size));
+    put_bulk(result, members.at(ranks.front()));
+  } else {
+    const auto count = std::min(parse_at_least(x.arguments[1], 0).value_or(0), size);
+    if (takes_too_long_in_set(count, size))
+      return error_reply(too_many_members());
+    ranks = draw_set_ranks(count, size, random);
+    auto writer = element_writer{result, limits};
+    if (count == size) {
+      if (!put_whole_set(result, x.protocol(), members, limits))
+        return result;
+    } else {
+      put_set(result, x.protocol(), count);
+      put_set_ranks(writer, members, ranks);
+    }
+    if (!writer.finish("nothing was removed, so try with a smaller count"))
+      return result;
+  }
+  if (!ranks.empty() && !rows.lacks_rows()) {
+    members.remove_ranks(ranks);
+    notify_set_removal(members, "spop", rows);
+  }
+  return result;
+}
+
+/// SRANDMEMBER key [count]
+std::string read_set_random(request_arguments request, data_command&) {
+  if (request.size() != 3)
+    return request.size() > 3 ? options_are_wrong : "";
+  const auto count = parse_integer(request[2]);
+  if (!count)
+    return not_an_integer;
+  return *count == std::numeric_limits<std::int64_t>::min()
+           ? "ERR value is out of range, value must between -9223372036854775807 and "
+             "9223372036854775807"
+           : "";
+}
+
+void set_random(
+  const data_command& x, live_rows& rows, const set_limits& limits, std::string& out) {
+  const auto members = stored_set{rows, x.arguments[0]};
+  if (members.is_other())
+    return put_error(out, wrong_type);
+  auto random = random_for_set(x, rows);
+  const auto size = members.size();
+  if (x.arguments.size() == 1)
+    return size == 0 ? put_null(out, x.protocol())
+                     : put_bulk(out, members.at(random.below(size)));
+  const auto given = parse_integer(x.arguments[1]).value_or(0);
+  const auto bits = static_cast<std::uint64_t>(given);
+  if (size == 0)
+    return put_array(out, 0);
+  if (given > 0 && bits >= size) { // An array in both protocols.
+    put_whole_set(out, resp_version::two, members, limits);
+    return;
+  }
+  const auto count = given < 0 ? 0 - bits : bits;
+  if (takes_too_long_in_set(count, size))
+    return put_error(out, too_many_members());
+  auto writer = element_writer{out, limits};
+  put_array(out, count);
+  if (writer.has_room_for(count)) {
+    auto ranks
+      = given < 0 ? std::vector<std::uint64_t>{} : draw_set_ranks(count, size, random);
+    while (ranks.size() < count)
+      ranks.push_back(random.below(size));
+    put_set_ranks(writer, members, ranks);
+  }
+  writer.finish("use a smaller count");
+}
+
+// -- SSCAN
+
+/// Like `strtoul`, with which Redis reads it: a sign is allowed, and an empty text is 0.
+std::optional<std::uint64_t> parse_set_cursor(std::string_view text) {
+  auto result = std::uint64_t{0};
+  if (text.empty())
+    return result;
+  const auto is_negative = text.front() == '-';
+  text.remove_prefix(is_negative || text.front() == '+' ? 1 : 0);
+  const auto* end = text.data() + text.size();
+  const auto parsed = std::from_chars(text.data(), end, result);
+  if (parsed.ec != std::errc{} || parsed.ptr != end)
+    return std::nullopt;
+  return is_negative ? 0 - result : result;
+}
+
+std::string read_set_cursor(request_arguments request, data_command&) {
+  return parse_set_cursor(request[2]) ? "" : "ERR invalid cursor";
+}
+
+/// One call of SSCAN.
+class set_scan_part {
+public:
+  explicit set_scan_part(const set_limits& limits)
+      : bytes_max_{limits.reply_max.bytes / 2} {}
+
+  /// Returns Redis's error, or "" if there is none.
+  std::string read_options(request_arguments words) {
+    for (auto i = std::size_t{0}; i < words.size(); i += 2) {
+      const auto is_count = equals_ignoring_case(words[i], "count");
+      if (i + 1 == words.size() || !(is_count || equals_ignoring_case(words[i], "match")))
+        return options_are_wrong;
+      if (!is_count) {
+        pattern_ = words[i + 1];
+        continue;
+      }
+      const auto count = parse_integer(words[i + 1]);
+      if (!count || *count < 1)
+        return count ? options_are_wrong : not_an_integer;
+      count_ = std::min(static_cast<std::uint64_t>(*count), count_max);
+    }
+    return {};
+  }
+
+  void put(std::string& out, const stored_set& members, std::uint32_t from) {
+    auto next = std::uint32_t{0};
+    if (!take_small_set(members))
+      next = members.scan(from, [this](std::string_view x) { return take(x); });
+    if (steps_left_ == 0)
+      return put_error(out, "ERR MATCH takes too long; use a shorter pattern");
+    put_array(out, 2);
+    put_bulk(out, std::to_string(next));
+    put_array(out, found_.size());
+    for (const auto x : found_)
+      put_bulk(out, x);
+  }
+
+private:
+  // These bound how long a scan holds up its shard.
+  static constexpr auto count_max = std::uint64_t{100'000};
+  static constexpr auto steps_max = std::size_t{20'000'000};
+
+  /// Returns whether the part has room for more.
+  bool take(std::string_view member) {
+    if (pattern_ == "*" || matches_pattern(pattern_, member, steps_left_))
+      found_.push_back(member);
+    bytes_ += member.size();
+    return ++seen_ < count_ && bytes_ < bytes_max_ && steps_left_ > steps_max / 2;
+  }
+
+  /// Redis returns a small set of integers in one part, from any cursor.
+  bool take_small_set(const stored_set& members) {
+    if (members.size() > ordered_integers_max)
+      return false;
+    auto are_integers = true;
+    members.for_each(
+      [&](std::string_view x) { return are_integers = parse_integer(x).has_value(); });
+    if (!are_integers)
+      return false;
+    auto all = members.members();
+    order_integers(all);
+    for (const auto& x : all)
+      take(x.name);
+    return true;
+  }
+
+  std::string_view pattern_ = "*";
+  std::uint64_t count_ = 10;
+  std::uint64_t bytes_max_;
+  std::vector<std::string_view> found_;
+  std::uint64_t seen_ = 0;
+  std::uint64_t bytes_ = 0;
+  std::size_t steps_left_ = steps_max;
+};
+
+/// SSCAN key cursor [MATCH pattern] [COUNT count]. Like Redis, it reads the options only if there
+/// is such a set.
+void set_scan(
+  const data_command& x, live_rows& rows, const set_limits& limits, std::string& out) {
+  const auto members = stored_set{rows, x.arguments[0]};
+  if (members.is_other())
+    return put_error(out, wrong_type);
+  auto part = set_scan_part{limits};
+  if (members.size() > 0)
+    if (const auto trouble = part.read_options(x.from(2)); !trouble.empty())
+      return put_error(out, trouble);
+  part.put(
+    out, members,
+    static_cast<std::uint32_t>(parse_set_cursor(x.arguments[1]).value_or(0)));
+}
+
+constexpr command_spec seeded_set_spec(command_spec x) {
+  x.is_random = true;
+  return x;
+}
+
+constexpr auto set_command_rows = std::to_array<command_spec>({
+  data_spec(
+    "scard", 260, 2, "readonly fast", one_key, "set", "1.0.0",
+    "Count the members of a set", set_size),
+  data_spec(
+    "sismember", 261, 3, "readonly fast", one_key, "set", "1.0.0",
+    "Tell whether a set has a member", set_contains<false>),
+  data_spec(
+    "smismember", 262, -3, "readonly fast", one_key, "set", "6.2.0",
+    "Tell which of several members a set has", set_contains<true>),
+  data_spec(
+    "smembers", 263, 2, "readonly", one_key, "set", "1.0.0", "Get all members of a set",
+    set_members),
+  seeded_set_spec(data_spec(
+    "srandmember", 264, -2, "readonly", one_key, "set", "1.0.0",
+    "Get random members of a set", set_random, read_set_random)),
+  data_spec(
+    "sscan", 265, -3, "readonly", one_key, "set", "2.8.0",
+    "Get the members of a set in parts", set_scan, read_set_cursor),
+  data_spec(
+    "sadd", 530, -3, "write denyoom fast", one_key, "set", "1.0.0",
+    "Add members to a set", set_add),
+  data_spec(
+    "srem", 531, -3, "write fast", one_key, "set", "1.0.0", "Remove members from a set",
+    set_remove),
+  data_spec(
+    "smove", 532, 4, "write fast", {1, 2, 1}, "set", "1.0.0",
+    "Move a member from one set to another", set_move),
+  seeded_set_spec(data_spec(
+    "spop", 533, -2, "write fast", one_key, "set", "1.0.0",
+    "Take random members from a set", set_pop, read_set_pop)),
+});
+
+} // namespace
+
+std::span<const command_spec> set_commands() { return set_command_rows; }
+
+} // namespace troupe::router
