@@ -1,9 +1,9 @@
 #include "router/sessions/session_exchange.hpp"
 
 #include "router/redis/commands/data_command.hpp"
-#include "router/redis/commands/dump.hpp"
 #include "router/redis/protocol/read_reply.hpp"
 #include "router/redis/protocol/reply.hpp"
+#include "router/redis/rdb/dump_payload.hpp"
 #include "router/redis/values/stored_hash.hpp"
 #include "storage/model/families.hpp"
 #include "storage/model/key_slot.hpp"
@@ -114,9 +114,10 @@ void session_exchange::open_session() {
 
 void session_exchange::create_session() {
   const auto times = fields::times{in_.wall_ms(), order_.idle_s};
-  const auto hash = dump(fields_and_values{
-    {std::string{fields::times_field}, fields::to_text(times)},
-    {std::string{fields::version_field}, "new"}});
+  auto writer = dump_writer{};
+  writer.add({item_kind::field, fields::times_field, fields::to_text(times)});
+  writer.add({item_kind::field, fields::version_field, "new"});
+  const auto hash = writer.finish();
   const auto life = std::to_string(times.life_ms());
   auto request = data_write_request{};
   // The only command that creates a hash together with its expiry.

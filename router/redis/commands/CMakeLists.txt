@@ -6,7 +6,6 @@ troupe_library(NAME router_redis_commands
     command_table.cpp
     copy_commands.cpp
     data_command.cpp
-    dump.cpp
     element_replies.cpp
     execute.cpp
     expiry.cpp
@@ -14,6 +13,7 @@ troupe_library(NAME router_redis_commands
     hash_commands.cpp
     hash_scan_commands.cpp
     hyperloglog_commands.cpp
+    import_commands.cpp
     key_commands.cpp
     lcs_commands.cpp
     list_commands.cpp
@@ -23,8 +23,9 @@ troupe_library(NAME router_redis_commands
     set_algebra_commands.cpp
     set_commands.cpp
     sort_commands.cpp
+    stored_items.cpp
     string_bytes.cpp
     string_commands.cpp
     string_evaluator.cpp
     unsupported_commands.cpp
-  DEPS troupe::router_redis_values)
+  DEPS troupe::router_redis_rdb)

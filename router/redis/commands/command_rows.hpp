@@ -68,6 +68,7 @@ inline void replace_by_error(std::string& out, std::size_t begin, std::string_vi
 [[nodiscard]] std::span<const command_spec> hash_commands();
 [[nodiscard]] std::span<const command_spec> hash_scan_commands();
 [[nodiscard]] std::span<const command_spec> hyperloglog_commands();
+[[nodiscard]] std::span<const command_spec> import_commands();
 [[nodiscard]] std::span<const command_spec> key_commands();
 [[nodiscard]] std::span<const command_spec> lcs_commands();
 [[nodiscard]] std::span<const command_spec> list_commands();

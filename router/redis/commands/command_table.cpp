@@ -17,10 +17,10 @@ public:
   command_index() {
     for (auto part :
          {bitfield_commands(), bitmap_commands(), copy_commands(), hash_commands(),
-          hash_scan_commands(), hyperloglog_commands(), key_commands(), lcs_commands(),
-          list_commands(), list_pop_commands(), object_commands(), port_commands(),
-          set_algebra_commands(), set_commands(), sort_commands(), string_commands(),
-          unsupported_commands()})
+          hash_scan_commands(), hyperloglog_commands(), import_commands(), key_commands(),
+          lcs_commands(), list_commands(), list_pop_commands(), object_commands(),
+          port_commands(), set_algebra_commands(), set_commands(), sort_commands(),
+          string_commands(), unsupported_commands()})
       add(part);
     std::ranges::sort(by_name_, {}, &command_spec::name);
     for (const auto& x : by_name_) {

@@ -3,7 +3,6 @@ troupe_test(RING unit
     command_rights_test.cpp
     command_table_test.cpp
     data_command_test.cpp
-    dump_test.cpp
     hash_commands_test.cpp
     hyperloglog_commands_test.cpp
     object_commands_test.cpp

@@ -1,0 +1,72 @@
+/// The commands that `troupe redis` sends to masters. Clients cannot name them.
+///
+/// A *run* numbers its steps, and sends them in batches. Each slot stores the run and the
+/// position of the last step in the same record as the batch, and skips what it has. So a batch
+/// may be sent again, also by the next process after a crash.
+/// docs/internals/formats/import.md has the bytes.
+#pragma once
+
+#include "router/redis/commands/data_command.hpp"
+#include "router/redis/commands/stored_items.hpp"
+#include "router/redis/rdb/value_item.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+
+namespace troupe::router {
+
+/// While a database follows a Redis, this is added to each expiry. Only the source may decide
+/// that a key has expired: a command that renews it may still be on its way.
+inline constexpr auto held_expiry = std::uint64_t{1} << 62;
+
+/// The key in which a value grows until its last piece has arrived. It belongs to the slot `in`,
+/// and listings leave it out.
+[[nodiscard]] std::string staging_key(slot in);
+
+struct import_step {
+  std::uint64_t position = 0; ///< Ascends within a run, from 1.
+  bool continues = false;     ///< It belongs to the transaction of the step before it.
+  storage::command what{};    ///< Without an origin.
+};
+
+/// Its reply is the number of steps that are done, at least 1; the caller sends the others again.
+/// After an error nothing is done. If a step has failed, the error is "STEP index text".
+/// If a later run has written to the slot, it begins with "FENCED".
+[[nodiscard]] storage::command batch_command(
+  const database_terms& database, slot in, std::uint64_t run,
+  std::span<const import_step> steps);
+
+struct value_piece {
+  std::string_view key;
+  std::string_view items; ///< See `put_item`.
+  bool is_first = true;
+  bool is_last = true; ///< The value then replaces that of the key.
+  std::uint64_t expire_at_ms = 0;
+};
+
+/// A step.
+[[nodiscard]] storage::command piece_command(slot in, const value_piece& x);
+
+/// A step that takes `held_expiry` from the expiry of the key, if it has that.
+[[nodiscard]] storage::command release_command(std::string_view key);
+
+/// How far the digest of a stored value is.
+struct digest_progress {
+  value_type type = value_type::unknown; ///< Unknown if there is no such key.
+  std::uint64_t expire_at_ms = 0;
+  value_digest digest{};
+  walk_cursor at{};
+  bool is_done = false;
+};
+
+/// A read that continues a digest for some milliseconds.
+[[nodiscard]] storage::command digest_command(
+  const database_terms& database, std::string_view key, const digest_progress& so_far);
+
+/// Returns none for an error.
+[[nodiscard]] std::optional<digest_progress> read_digest_reply(std::string_view reply);
+
+} // namespace troupe::router
