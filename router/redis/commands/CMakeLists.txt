@@ -23,7 +23,20 @@ troupe_library(NAME router_redis_commands
     set_algebra_commands.cpp
     set_commands.cpp
     sort_commands.cpp
+    sorted_set_changes.cpp
+    sorted_set_commands.cpp
+    sorted_set_pop_commands.cpp
+    sorted_set_range_commands.cpp
+    sorted_set_text.cpp
+    sorted_set_union_commands.cpp
     stored_items.cpp
+    stream_commands.cpp
+    stream_group_commands.cpp
+    stream_info_commands.cpp
+    stream_pending_commands.cpp
+    stream_progress.cpp
+    stream_read_commands.cpp
+    stream_text.cpp
     string_bytes.cpp
     string_commands.cpp
     string_evaluator.cpp

@@ -78,6 +78,15 @@ inline void replace_by_error(std::string& out, std::size_t begin, std::string_vi
 [[nodiscard]] std::span<const command_spec> set_algebra_commands();
 [[nodiscard]] std::span<const command_spec> set_commands();
 [[nodiscard]] std::span<const command_spec> sort_commands();
+[[nodiscard]] std::span<const command_spec> sorted_set_commands();
+[[nodiscard]] std::span<const command_spec> sorted_set_pop_commands();
+[[nodiscard]] std::span<const command_spec> sorted_set_range_commands();
+[[nodiscard]] std::span<const command_spec> sorted_set_union_commands();
+[[nodiscard]] std::span<const command_spec> stream_commands();
+[[nodiscard]] std::span<const command_spec> stream_group_commands();
+[[nodiscard]] std::span<const command_spec> stream_info_commands();
+[[nodiscard]] std::span<const command_spec> stream_pending_commands();
+[[nodiscard]] std::span<const command_spec> stream_read_commands();
 [[nodiscard]] std::span<const command_spec> string_commands();
 [[nodiscard]] std::span<const command_spec> unsupported_commands();
 

@@ -16,11 +16,33 @@ class command_index {
 public:
   command_index() {
     for (auto part :
-         {bitfield_commands(), bitmap_commands(), copy_commands(), hash_commands(),
-          hash_scan_commands(), hyperloglog_commands(), import_commands(), key_commands(),
-          lcs_commands(), list_commands(), list_pop_commands(), object_commands(),
-          port_commands(), set_algebra_commands(), set_commands(), sort_commands(),
-          string_commands(), unsupported_commands()})
+         {bitfield_commands(),
+          bitmap_commands(),
+          copy_commands(),
+          hash_commands(),
+          hash_scan_commands(),
+          hyperloglog_commands(),
+          import_commands(),
+          key_commands(),
+          lcs_commands(),
+          list_commands(),
+          list_pop_commands(),
+          object_commands(),
+          port_commands(),
+          set_algebra_commands(),
+          set_commands(),
+          sort_commands(),
+          sorted_set_commands(),
+          sorted_set_pop_commands(),
+          sorted_set_range_commands(),
+          sorted_set_union_commands(),
+          stream_commands(),
+          stream_group_commands(),
+          stream_info_commands(),
+          stream_pending_commands(),
+          stream_read_commands(),
+          string_commands(),
+          unsupported_commands()})
       add(part);
     std::ranges::sort(by_name_, {}, &command_spec::name);
     for (const auto& x : by_name_) {

@@ -1,0 +1,77 @@
+/// Scores, members and ranges in the requests and replies of sorted sets.
+///
+/// Source: Redis 7.0, t_zset.c.
+#pragma once
+
+#include "router/redis/protocol/reply.hpp"
+#include "router/redis/values/stored_sorted_set.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace troupe::router {
+
+/// Parses a number in any form of C, also "inf". Returns none for any other text, NaN, and
+/// numbers out of range.
+[[nodiscard]] std::optional<double> parse_score(std::string_view text);
+
+enum class range_kind : std::uint8_t { rank, score, lex };
+
+/// One end of a range. Only the members for its kind have a meaning.
+struct range_end {
+  std::int64_t rank = 0; ///< If negative, from the end.
+  double score = 0;
+  std::string_view member{};
+  int infinity = 0; ///< -1 for "-", 1 for "+".
+  bool is_exclusive = false;
+};
+
+struct member_range {
+  range_kind kind = range_kind::rank;
+  range_end min{};
+  range_end max{};
+
+  /// Reads the ends for `kind`. Returns Redis's error, or "" if there is none.
+  [[nodiscard]] std::string read(std::string_view min_text, std::string_view max_text);
+
+  /// The result is within the set, and its end is not before its start.
+  [[nodiscard]] rank_range ranks_in(const stored_sorted_set& set) const;
+};
+
+/// How a reply shows a member.
+enum class member_form : std::uint8_t {
+  alone,
+  flat, ///< Its score follows it.
+  pair, ///< An array of it and its score.
+};
+
+[[nodiscard]] constexpr member_form member_form_of(bool with_scores, resp_version in) {
+  if (!with_scores)
+    return member_form::alone;
+  return in == resp_version::two ? member_form::flat : member_form::pair;
+}
+
+/// Appends an array of members to a reply.
+class member_writer {
+public:
+  /// The members must follow, unless one exceeds `bytes_max`.
+  member_writer(
+    std::string& out, std::uint64_t count, member_form form, resp_version in,
+    std::uint64_t bytes_max);
+
+  /// Returns `fits()`.
+  bool put(std::string_view member, double score);
+  bool put(const stored_sorted_set& set, rank_range ranks, tree_direction direction);
+
+  [[nodiscard]] bool fits() const { return out_->size() <= size_max_; }
+
+private:
+  std::string* out_;
+  member_form form_;
+  resp_version in_;
+  std::uint64_t size_max_;
+};
+
+} // namespace troupe::router

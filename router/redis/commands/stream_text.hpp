@@ -1,0 +1,80 @@
+/// Ids and entries in the requests and replies of streams.
+///
+/// Functions that return a string return Redis's error, or "" if there is none.
+/// Source: Redis 7.0, t_stream.c.
+#pragma once
+
+#include "router/redis/commands/data_command.hpp"
+#include "router/redis/values/stored_stream.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace troupe::router {
+
+inline constexpr auto bad_stream_id
+  = "ERR Invalid stream ID specified as stream command argument";
+
+/// Parses "ms-sequence" or "ms".
+[[nodiscard]] std::optional<stream_id>
+parse_stream_id(std::string_view text, std::uint64_t missing_sequence = 0);
+
+/// Also parses "-" and "+".
+[[nodiscard]] std::optional<stream_id>
+parse_stream_bound(std::string_view text, std::uint64_t missing_sequence = 0);
+
+[[nodiscard]] std::string
+read_stream_ids(request_arguments words, std::vector<stream_id>& out);
+
+/// These also read "(id", and give the first or last id within the range.
+[[nodiscard]] std::string read_first_id(std::string_view text, stream_id& out);
+[[nodiscard]] std::string read_last_id(std::string_view text, stream_id& out);
+
+/// Lets the port check a request with the function by which the master reads the arguments.
+template <class Request, std::string (*Read)(request_arguments, Request&)>
+std::string check_stream_request(request_arguments request, data_command&) {
+  auto asked = Request{};
+  return Read(request.subspan(1), asked);
+}
+
+void put_stream_id(std::string& out, stream_id x);
+void put_stream_entry(std::string& out, stream_id id, stream_fields fields);
+
+/// Appends the entry with that index, or a null if there is none.
+void put_stream_entry_at(
+  std::string& out, const stored_stream& stream, std::uint64_t index, resp_version in);
+
+/// Appends an array of the entries from `from` to before `to`. Returns false, with a part of it
+/// appended, if `out` outgrows `size_max`.
+[[nodiscard]] bool put_stream_entries(
+  std::string& out, const stored_stream& stream, std::uint64_t from, std::uint64_t to,
+  tree_direction direction, std::size_t size_max);
+
+/// The elements of an array whose length is not known in advance.
+struct counted_replies {
+  std::size_t count = 0;
+  std::string bytes{};
+
+  /// Returns where to append one more element.
+  std::string& add() {
+    ++count;
+    return bytes;
+  }
+
+  void put_into(std::string& out) const {
+    put_array(out, count);
+    out += bytes;
+  }
+};
+
+// Errors.
+[[nodiscard]] std::string no_key_or_group(std::string_view key, std::string_view group);
+[[nodiscard]] std::string no_such_group(std::string_view key, std::string_view group);
+/// @param x a subcommand of XGROUP or XINFO
+[[nodiscard]] std::string bad_stream_subcommand(const data_command& x);
+
+} // namespace troupe::router
