@@ -6,6 +6,7 @@ troupe_library(NAME router_redis_commands
     command_table.cpp
     copy_commands.cpp
     data_command.cpp
+    database_commands.cpp
     element_replies.cpp
     execute.cpp
     expiry.cpp

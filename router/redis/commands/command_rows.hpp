@@ -65,6 +65,7 @@ inline void replace_by_error(std::string& out, std::size_t begin, std::string_vi
 [[nodiscard]] std::span<const command_spec> bitfield_commands();
 [[nodiscard]] std::span<const command_spec> bitmap_commands();
 [[nodiscard]] std::span<const command_spec> copy_commands();
+[[nodiscard]] std::span<const command_spec> database_commands();
 [[nodiscard]] std::span<const command_spec> hash_commands();
 [[nodiscard]] std::span<const command_spec> hash_scan_commands();
 [[nodiscard]] std::span<const command_spec> hyperloglog_commands();

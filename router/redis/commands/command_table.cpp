@@ -19,6 +19,7 @@ public:
          {bitfield_commands(),
           bitmap_commands(),
           copy_commands(),
+          database_commands(),
           hash_commands(),
           hash_scan_commands(),
           hyperloglog_commands(),

@@ -1,8 +1,10 @@
 #include "router/redis/commands/string_evaluator.hpp"
 
 #include "router/redis/commands/data_command.hpp"
+#include "router/redis/commands/database_commands.hpp"
 #include "router/redis/commands/execute.hpp"
 #include "router/redis/protocol/reply.hpp"
+#include "router/redis/values/eviction.hpp"
 #include "router/redis/values/live_rows.hpp"
 #include "router/redis/values/small_hash.hpp"
 #include "storage/model/key_slot.hpp"
@@ -18,6 +20,8 @@ namespace {
 /// `in`: a row that is stored under another slot would never be found.
 std::optional<data_command> understand(const storage::command& what, slot in) {
   auto result = decode_data_command(what.bytes);
+  if (result && result->origin.database.id >= database_id_end)
+    result.reset();
   if (!result || !result->origin.database.is_spread())
     return result;
   auto at_home = true;
@@ -63,6 +67,25 @@ std::string not_understood() {
     "ERR malformed command, or one that this node's version does not know");
 }
 
+bool writes_collections(const storage::evaluation& x) {
+  return std::ranges::any_of(x.effects, [](const storage::effect& e) {
+    return e.space == storage::space::keys && e.value
+           && needs_collections_format(e.value->type);
+  });
+}
+
+std::string format_too_low() {
+  return error_reply(
+    "TRYAGAIN lists, sets, sorted sets, streams and further databases need format level 4, which "
+    "this shard gets when all nodes are upgraded; nothing was changed");
+}
+
+/// Others must not fail, or wait for the disk, because the database is full.
+bool evicts_first(const data_command& x) {
+  return !x.origin.database.is_spread() && is_write(x.spec->id)
+         && x.spec->id != flushdb_id && x.spec->id != expire_rows_id;
+}
+
 } // namespace
 
 error string_evaluator_config::validate() const {
@@ -85,16 +108,40 @@ storage::evaluation string_evaluator::evaluate_at_level(
   if (!found)
     return {{}, not_understood()};
   auto forms = forms_at(format, config_);
-  if (config_.listener != nullptr)
-    forms.noted_events = config_.listener->wanted_events();
-  auto live = live_rows{rows, in, wall_ms, forms, found->origin.database};
+  forms.uses = uses_.get();
+  if (auto* listener = config_.listener) {
+    forms.noted_events = listener->wanted_events();
+    forms.leases = listener->leases().any_at(wall_ms) ? &listener->leases() : nullptr;
+  }
+  const auto& database = found->origin.database;
+  auto live = live_rows{rows, in, wall_ms, forms, database};
+  if (evicts_first(*found))
+    make_room(live, database, what.bytes.size());
   auto reply = std::string{};
   execute_on(live, *found, config_, reply);
   auto result = live.take_changes();
   result.reply = std::move(reply);
-  if (bytes_of(result) > most_changed(config_).bytes)
+  if (
+    format < collections_format
+    && (database.is_spread() ? writes_collections(result) : !result.effects.empty()))
+    result = {{}, format_too_low()};
+  else if (bytes_of(result) > most_changed(config_).bytes)
     result = {{}, too_many_changes(config_)};
+  else if (live.counts() != key_counts{} && !rows.lacks_rows())
+    statistics_->add(database.id, live.counts());
   return result;
+}
+
+std::optional<storage::command> string_evaluator::command_to_expire(
+  slot in, std::span<const std::string_view> keys) const {
+  const auto is_of_database = [in](std::string_view x) { return is_database_row(in, x); };
+  if (std::ranges::any_of(keys, is_of_database))
+    return command_to_expire_rows(database_in(in), keys);
+  const auto events = config_.listener != nullptr ? config_.listener->wanted_events() : 0;
+  if ((events & static_cast<int>(event_class::expired)) != 0)
+    return command_to_expire_rows(0, keys);
+  statistics_->add(0, {.expired = keys.size()});
+  return std::nullopt;
 }
 
 std::string_view string_evaluator::first_key(const storage::command& what) const {
@@ -132,10 +179,13 @@ bool string_evaluator::answer(
   const data_command& what, slot in, const storage::row_view& rows, std::uint64_t wall_ms,
   std::string& out) const {
   const auto begin = out.size();
-  auto live = live_rows{rows, in, wall_ms, {}, what.origin.database};
+  auto live = live_rows{rows, in, wall_ms, {.uses = uses_.get()}, what.origin.database};
+  live.set_reading(true);
   what.spec->answer(what, live, config_, out);
   if (live.changed())
     out.resize(begin);
+  else if (!rows.lacks_rows())
+    statistics_->add(what.origin.database.id, live.counts());
   return !live.changed();
 }
 

@@ -1,20 +1,24 @@
 /// Evaluates data commands on the rows of a shard, as Redis 7 does.
 ///
 /// Bytes that are not a valid command get an error reply.
-/// Pure and stateless: one instance serves all shards of a node, from any thread.
+/// One instance serves all shards of a node, from any thread. Its only state are statistics, and
+/// the uses of keys by which evictions choose.
 /// Source: Redis 7.0, t_string.c, expire.c, db.c.
 #pragma once
 
 #include "actors/base/config.hpp"
 #include "router/redis/values/database_statistics.hpp"
 #include "router/redis/values/notes.hpp"
+#include "router/redis/values/recent_uses.hpp"
 #include "router/redis/values/row_types.hpp"
 #include "storage/model/evaluator.hpp"
 
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
+#include <string_view>
 
 namespace troupe::router {
 
@@ -69,6 +73,8 @@ public:
 
   [[nodiscard]] std::string_view first_key(const storage::command& what) const override;
   [[nodiscard]] std::uint64_t lane_of(const storage::command& what) const override;
+  [[nodiscard]] std::optional<storage::command>
+  command_to_expire(slot in, std::span<const std::string_view> keys) const override;
   void committed(std::string_view notes) const override;
 
   [[nodiscard]] std::optional<std::string> query(
@@ -92,6 +98,7 @@ private:
   string_evaluator_config config_;
   std::unique_ptr<database_statistics> statistics_
     = std::make_unique<database_statistics>();
+  std::unique_ptr<recent_uses> uses_ = std::make_unique<recent_uses>();
 };
 
 } // namespace troupe::router

@@ -28,8 +28,14 @@ struct database_place {
   std::optional<slot> home{};             ///< None for the spread database.
   std::optional<storage::ack_mode> ack{}; ///< None: that of the shard.
 
+  /// It gets the writes of another Redis. Ports refuse those of clients with `followed_error`.
+  bool is_followed = false;
+
   friend bool operator==(const database_place&, const database_place&) = default;
 };
+
+inline constexpr auto followed_error
+  = "READONLY this database follows another Redis; it takes writes when that has finished";
 
 class database_list {
 public:
@@ -59,10 +65,15 @@ public:
   /// An empty `set` binds the key to the common set again.
   [[nodiscard]] error bind(std::string_view key_name, std::string_view set);
 
-  /// @param name "max_bytes", "policy" or "ack"
+  /// @param name "max_bytes", "policy", "ack" or "followed"
   [[nodiscard]] error change(
     std::string_view set, std::uint32_t number, std::string_view name,
     std::string_view value);
+
+  /// The databases whose settings are not the default ones, by id.
+  [[nodiscard]] const std::map<std::uint32_t, database_place>& changed() const {
+    return changed_;
+  }
 
 private:
   [[nodiscard]] bool read_line(std::string_view line);
@@ -71,5 +82,9 @@ private:
   key_bindings bindings_;
   std::map<std::uint32_t, database_place> changed_; // By id.
 };
+
+/// Reads a size as Redis' configuration does: "100mb" has 1024 * 1024 * 100 bytes, "100m" has
+/// 100,000,000. It also takes "100MiB".
+[[nodiscard]] std::optional<std::uint64_t> parse_memory(std::string_view text);
 
 } // namespace troupe::router

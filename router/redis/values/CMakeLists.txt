@@ -1,15 +1,21 @@
 troupe_library(NAME router_redis_values
   SOURCES
     bitmap.cpp
+    changed_rows.cpp
     common_subsequence.cpp
     counted_tree.cpp
+    database.cpp
     database_statistics.cpp
+    eviction.cpp
     hyperloglog.cpp
+    key_index.cpp
     leases.cpp
     live_rows.cpp
     notes.cpp
     pattern.cpp
+    recent_uses.cpp
     score_index.cpp
+    slot_database.cpp
     small_hash.cpp
     stored_hash.cpp
     stored_list.cpp

@@ -46,6 +46,11 @@ inline constexpr auto database_row_prefix = std::string_view{"\xff{x}"};
   return key.starts_with(database_row_prefix) && database_in(in) != 0;
 }
 
+/// An import builds a large value under such a key. Lists of keys and evictions leave it out.
+[[nodiscard]] inline bool is_staging_key(std::string_view key) {
+  return key.starts_with("\xff\xffimport");
+}
+
 struct database_size {
   std::uint64_t keys = 0;
   std::uint64_t expiring = 0; ///< Keys with an expiry.
@@ -62,6 +67,13 @@ struct database_terms {
   std::uint64_t bytes_max = 0; ///< 0: no limit.
 
   [[nodiscard]] bool is_spread() const { return id == 0; }
+
+  /// Whether evictions must know when and how often keys are used.
+  [[nodiscard]] bool goes_by_uses() const {
+    return bytes_max != 0 && policy >= eviction_policy::allkeys_lru
+           && policy <= eviction_policy::volatile_lfu;
+  }
+
   friend bool operator==(const database_terms&, const database_terms&) = default;
 };
 

@@ -1,15 +1,13 @@
 #include "router/redis/values/live_rows.hpp"
 
+#include "router/redis/values/leases.hpp"
+#include "router/redis/values/recent_uses.hpp"
 #include "router/redis/values/row_types.hpp"
-#include "storage/model/families.hpp"
-#include "storage/model/patch.hpp"
 #include "storage/model/row_prefetcher.hpp"
 
 #include <utility>
 
 namespace troupe::router {
-
-using storage::last_family_key;
 
 namespace {
 
@@ -21,161 +19,145 @@ bool clients_may_wait_for(const storage::row& x) {
 
 } // namespace
 
-live_rows::key_change* live_rows::find_change(std::string_view key) {
-  if (!first_)
-    return nullptr;
-  if (!first_->is_replaced && first_->key == key)
-    return &first_->what;
-  const auto found = later_.find(key);
-  return found == later_.end() ? nullptr : &found->second;
+live_rows live_rows::scratch() const {
+  auto forms = forms_;
+  forms.uses = nullptr;
+  return {rows_.stored(), in(), wall_ms_, forms, database_};
 }
 
-live_rows::key_change& live_rows::replace(std::string_view key) {
-  auto made = key_change{};
-  if (auto* earlier = find_change(key)) {
-    if (!earlier->value)
-      return *earlier;
-    made = {std::nullopt, earlier->stored_family, earlier->may_be_patch};
-    if (earlier == &first_->what)
-      first_->is_replaced = true;
-    else
-      replaced_.push_back(later_.extract(later_.find(key)));
-  } else if (key == last_key_) {
-    made.stored_family
-      = last_found_ ? storage::family_of(*last_found_) : std::string_view{};
-    made.may_be_patch
-      = last_found_ && last_found_->bytes.size() >= storage::patch_keeps_min;
+slot_database& live_rows::in_one_slot() {
+  if (!one_slot_)
+    one_slot_.emplace(rows_, wall_ms_, forms_.hash_seed);
+  return *one_slot_;
+}
+
+void live_rows::note_use(std::string_view key) {
+  if (forms_.uses != nullptr && database_.goes_by_uses())
+    forms_.uses->add(database_.id, key);
+}
+
+std::optional<storage::row_ref> live_rows::peek(std::string_view key) {
+  auto result = find_even_expired(key);
+  if (result && has_expired(result->expire_at_ms)) {
+    expire(key);
+    result.reset();
   }
-  if (!first_)
-    return first_.emplace(first_change{std::string{key}, std::move(made)}).what;
-  return later_.emplace(key, std::move(made)).first->second;
+  return result;
 }
 
 std::optional<storage::row_ref> live_rows::find(std::string_view key) {
-  if (const auto* change = find_change(key))
-    return change->value ? std::optional{storage::ref_to(*change->value)} : std::nullopt;
-  last_key_ = key;
-  last_found_ = stored_->read(in_, key, copies_);
-  if (last_found_ && has_expired(last_found_->expire_at_ms)) {
-    remove(key);
-    notify(event_class::expired, "expired", key);
-    return std::nullopt;
+  auto result = peek(key);
+  if (is_reading_) {
+    ++(result ? counts_.hits : counts_.misses);
+    if (result)
+      note_use(key);
   }
-  return last_found_;
+  return result;
+}
+
+void live_rows::before_write(std::string_view key) {
+  if (is_noted(event_class::new_key) && !peek(key))
+    notify(event_class::new_key, "new", key);
+  note_use(key);
 }
 
 void live_rows::put(std::string_view key, storage::row value) {
-  auto& change = replace(key);
-  if (!has_expired(value.expire_at_ms))
-    change.value = std::move(value);
+  if (has_expired(value.expire_at_ms))
+    return remove(key);
+  before_write(key);
+  rows_.put(row_to_change(key), std::move(value));
 }
 
 storage::row& live_rows::revise(std::string_view key, const storage::row_ref& found) {
-  auto* change = find_change(key);
-  auto& value = (change != nullptr ? *change : replace(key)).value;
-  if (!value)
-    value = found.copy();
-  return *value;
+  before_write(key);
+  return rows_.revise(row_to_change(key), found);
 }
-
-std::string live_rows::add_family() {
-  const auto last = find_part(last_family_key);
-  auto result = storage::family_after(
-    last ? std::string{*last} : std::string(storage::family_id_bytes, '\0'));
-  put_part(std::string{last_family_key}, result);
-  added_families_.insert(result);
-  return result;
-}
-
-std::optional<std::string_view> live_rows::find_part(std::string_view key) const {
-  if (const auto found = parts_.find(key); found != parts_.end())
-    return found->second.bytes;
-  if (added_families_.contains(key.substr(0, storage::family_id_bytes)))
-    return std::nullopt; // To look for it on disk would only take time.
-  const auto found = stored_->read({in_, storage::space::fields}, key, copies_);
-  return found ? std::optional{found->bytes} : std::nullopt;
-}
-
-void live_rows::put_part(std::string key, std::string bytes) {
-  parts_[std::move(key)].bytes = std::move(bytes);
-}
-
-void live_rows::revise_part(std::string key, std::string bytes) {
-  // A part that this evaluation has put before may never have been read.
-  const auto [place, is_new] = parts_.try_emplace(std::move(key));
-  place->second = {std::move(bytes), is_new || place->second.may_be_patch};
-}
-
-void live_rows::remove_part(std::string key) { parts_[std::move(key)].bytes.reset(); }
 
 void live_rows::prefetch_parts(
   std::string_view prefix, std::span<const std::string_view> suffixes) const {
-  if (const auto* view = dynamic_cast<const storage::row_prefetcher*>(stored_))
-    view->prefetch({in_, storage::space::fields}, prefix, suffixes);
+  if (const auto* view = dynamic_cast<const storage::row_prefetcher*>(&rows_.stored()))
+    view->prefetch({in(), storage::space::fields}, prefix, suffixes);
 }
 
-void live_rows::end_command() {
-  replaced_.clear();
-  last_key_.reset();
+std::uint64_t live_rows::watch_version(std::string_view key) {
+  if (const auto found = peek(key))
+    return 2 * found->version + 1;
+  return database_.is_spread() ? 0 : 2 * in_one_slot().creation_version(key);
 }
 
-template <class Visit>
-void live_rows::for_each_change(Visit visit) {
-  if (first_ && !first_->is_replaced)
-    visit(first_->key, first_->what);
-  for (auto& [key, change] : later_)
-    visit(key, change);
+void live_rows::expire(std::string_view key) {
+  remove(key);
+  notify(event_class::expired, "expired", key);
+  ++counts_.expired;
 }
 
-/// Returns the family that a changed row owned before the evaluation.
-std::string_view live_rows::stored_family(std::string_view key) const {
-  // A plain SET has not read the row: that would be most of its cost. So it reads the row
-  // only if the slot has had families.
-  if (!stored_->read({in_, storage::space::fields}, last_family_key, copies_))
-    return {};
-  const auto old = stored_->read(in_, key, copies_);
-  return old ? storage::family_of(*old) : std::string_view{};
+void live_rows::evict(std::string_view key) {
+  remove(key);
+  notify(event_class::evicted, "evicted", key);
+  ++counts_.evicted;
 }
 
-live_rows::family_ids live_rows::ended_families() {
-  auto result = family_ids{added_families_.begin(), added_families_.end()};
-  for_each_change([&](const std::string& key, const key_change& x) {
-    const auto id = x.stored_family ? *x.stored_family : stored_family(key);
-    if (!id.empty() && (!x.value || storage::family_of(*x.value) != id))
-      result.insert(id);
-  });
-  if (!result.empty())
-    for_each_change([&](const std::string&, const key_change& x) {
-      if (x.value)
-        result.erase(storage::family_of(*x.value));
-    });
-  return result;
+std::optional<database_terms> live_rows::expire_row(std::string_view row) {
+  const auto found = rows_.peek(row);
+  if (!found || !has_expired(found->expire_at_ms))
+    return std::nullopt;
+  if (database_.is_spread()) {
+    expire(row);
+  } else if (!row.starts_with(database_row_prefix)) { // A key of the spread database.
+    rows_.remove(row);
+    if (is_noted(event_class::expired))
+      add_note({note_kind::event, 0, row, "expired", event_class::expired});
+  } else if (const auto key = in_one_slot().key_of(row)) {
+    expire(*key);
+  } else {
+    return in_one_slot().take_expired(row, *found);
+  }
+  return std::nullopt;
+}
+
+void live_rows::mark() {
+  if (one_slot_)
+    one_slot_->save();
+  rows_.mark();
+  marked_note_bytes_ = notes_.size();
+  marked_expired_ = counts_.expired;
+}
+
+void live_rows::undo() {
+  rows_.undo();
+  one_slot_.reset();
+  notes_.resize(marked_note_bytes_);
+  counts_.expired = marked_expired_;
+}
+
+void live_rows::discard() {
+  rows_.discard();
+  one_slot_.reset();
+  notes_.clear();
+  marked_note_bytes_ = 0;
+  counts_.expired = counts_.evicted = marked_expired_ = 0;
+}
+
+void live_rows::wake_waiters(std::string_view key, const storage::row& value) {
+  const auto ends_lease
+    = forms_.leases != nullptr && forms_.leases->may_have(database_.id, key, wall_ms_);
+  if (ends_lease)
+    remove_side(lease_row_key(database_.id, key));
+  if (ends_lease || clients_may_wait_for(value))
+    add_note({note_kind::ready, database_.id, key});
 }
 
 storage::evaluation live_rows::take_changes() {
-  auto result = storage::evaluation{};
-  const auto ended = ended_families();
-  auto add = [&result](storage::effect&& x, bool may_be_patch) {
-    if (may_be_patch && x.value)
-      result.revised.push_back(static_cast<std::uint32_t>(result.effects.size()));
-    result.effects.push_back(std::move(x));
-  };
-  result.effects.reserve((first_ ? 1 : 0) + later_.size() + ended.size() + parts_.size());
-  for_each_change([&](auto& key, key_change& x) {
-    if (x.value && clients_may_wait_for(*x.value))
-      add_note({note_kind::ready, database_.id, key});
-    add({std::move(key), std::move(x.value)}, x.may_be_patch);
-  });
-  for (const auto id : ended)
-    result.effects.push_back(storage::end_of_family(id));
-  for (auto& [key, part] : parts_) {
-    if (ended.contains(std::string_view{key}.substr(0, storage::family_id_bytes)))
-      continue;
-    auto value = std::optional<storage::row>{};
-    if (part.bytes)
-      value = storage::row{0, 0, 0, *std::move(part.bytes)};
-    add({key, std::move(value), storage::space::fields}, part.may_be_patch);
-  }
+  if (!database_.is_spread() && changed())
+    in_one_slot().finish();
+  rows_.for_each_value(
+    [this](std::string_view row, const std::optional<storage::row>& value) {
+      if (!value)
+        return;
+      if (const auto key = one_slot_ ? one_slot_->key_of(row) : std::optional{row})
+        wake_waiters(*key, *value);
+    });
+  auto result = rows_.take_changes();
   result.notes = std::move(notes_);
   return result;
 }

@@ -1,30 +1,34 @@
-/// The rows of a slot during one evaluation: a command, a transaction or a script. Hides
+/// The keys of a database during one evaluation: a command, a transaction or a script. Hides
 /// expired rows, and shows the changes that were made so far.
 ///
 /// Finding an expired row adds its deletion to the changes. So does deleting or replacing a
 /// row that owns a family (`storage/model/families.hpp`), with the end of the family. Keys must
-/// live until `end_command`.
+/// live until `end_command`. They are those of clients; a database that lives in one slot has
+/// other names for their rows (`slot_database`).
 ///
 /// Reading copies nothing. The row of a key stays valid until `end_command`, even if the key is
 /// put or removed; only `revise` changes it in place. A part is valid until its next change.
 #pragma once
 
+#include "router/redis/values/changed_rows.hpp"
 #include "router/redis/values/database.hpp"
+#include "router/redis/values/database_statistics.hpp"
 #include "router/redis/values/notes.hpp"
+#include "router/redis/values/slot_database.hpp"
 #include "storage/model/evaluator.hpp"
 
 #include <cstddef>
 #include <cstdint>
-#include <functional>
-#include <map>
 #include <optional>
-#include <set>
 #include <span>
 #include <string>
 #include <string_view>
-#include <vector>
+#include <utility>
 
 namespace troupe::router {
+
+class lease_hints;
+class recent_uses;
 
 /// How a command stores what it writes.
 struct write_forms {
@@ -32,6 +36,8 @@ struct write_forms {
   std::size_t small_hash_bytes_max = 0; ///< 0: every hash is a family.
   bool writes_owners = false;           ///< Each change of a family writes its owner.
   std::uint16_t noted_events = 0;       ///< See `note_reader::wanted_events`.
+  const lease_hints* leases = nullptr;  ///< Null: no key has a lease.
+  recent_uses* uses = nullptr;          ///< Null: evictions know only of writes.
 };
 
 class live_rows {
@@ -39,20 +45,28 @@ public:
   live_rows(
     const storage::row_view& stored, slot in, std::uint64_t wall_ms,
     const write_forms& forms = {}, const database_terms& database = {})
-      : stored_{&stored}, in_{in}, wall_ms_{wall_ms}, forms_{forms}, database_{database} {
-  }
+      : rows_{stored, in}, wall_ms_{wall_ms}, forms_{forms}, database_{database} {}
+  live_rows(const live_rows&) = delete;
+  live_rows& operator=(const live_rows&) = delete;
 
-  [[nodiscard]] slot in() const { return in_; }
+  /// Returns the same rows without the changes, to try a command.
+  [[nodiscard]] live_rows scratch() const;
+
+  [[nodiscard]] slot in() const { return rows_.in(); }
   [[nodiscard]] std::uint64_t wall_ms() const { return wall_ms_; }
   [[nodiscard]] const write_forms& forms() const { return forms_; }
   [[nodiscard]] const database_terms& database() const { return database_; }
 
   /// Whether a row was shown as absent because it is only on disk. The evaluation is then
   /// discarded and repeated, so a command may return at once, with any reply.
-  [[nodiscard]] bool lacks_rows() const { return stored_->lacks_rows(); }
+  [[nodiscard]] bool lacks_rows() const { return rows_.stored().lacks_rows(); }
 
-  /// Returns none if there is no such row, or if it has expired.
+  /// Returns none if there is no such row, or if it has expired. In a read, it counts as a hit
+  /// or miss, and as a use of the key.
   [[nodiscard]] std::optional<storage::row_ref> find(std::string_view key);
+
+  /// Like `find`, but counts nothing.
+  [[nodiscard]] std::optional<storage::row_ref> peek(std::string_view key);
 
   /// Deletes the row if `value` has expired already.
   void put(std::string_view key, storage::row value);
@@ -61,29 +75,45 @@ public:
   /// @param found what `find` has returned for the key, or the row to begin with
   [[nodiscard]] storage::row& revise(std::string_view key, const storage::row_ref& found);
 
-  void remove(std::string_view key) { replace(key); }
+  void remove(std::string_view key) { rows_.remove(row_to_change(key)); }
 
   /// Whether there are changes, including deletions of expired rows.
-  [[nodiscard]] bool changed() const { return first_.has_value() || !parts_.empty(); }
+  [[nodiscard]] bool changed() const { return rows_.changed(); }
 
   /// Returns the id of a new family. Its owner must be put as well.
-  [[nodiscard]] std::string add_family();
+  [[nodiscard]] std::string add_family() { return rows_.add_family(); }
 
-  // The rows of families, by their whole keys. They do not expire.
-  [[nodiscard]] std::optional<std::string_view> find_part(std::string_view key) const;
-  void put_part(std::string key, std::string bytes);
-  void remove_part(std::string key);
+  // The rows of families, by their whole keys. They do not expire. The key that is the id and
+  // two bytes 0xff is reserved.
+  [[nodiscard]] std::optional<std::string_view> find_part(std::string_view key) const {
+    return rows_.find_part(key);
+  }
+  void put_part(std::string key, std::string bytes) {
+    rows_.put_part(std::move(key), std::move(bytes));
+  }
+  void remove_part(std::string key) { rows_.remove_part(std::move(key)); }
 
   /// Like `put_part`, for a row that `find_part` has returned. The log gets only the difference.
-  void revise_part(std::string key, std::string bytes);
+  void revise_part(std::string key, std::string bytes) {
+    rows_.revise_part(std::move(key), std::move(bytes));
+  }
 
   /// See `storage::row_prefetcher`. Does nothing for a view that cannot prefetch.
   void prefetch_parts(
     std::string_view prefix, std::span<const std::string_view> suffixes) const;
 
+  // The rows of `space::app`, including those that have expired. No budget counts them.
+  [[nodiscard]] std::optional<storage::row_ref> find_side(std::string_view key) const {
+    return rows_.find_side(key);
+  }
+  void put_side(std::string key, storage::row value) {
+    rows_.change_side(std::move(key), std::move(value));
+  }
+  void remove_side(std::string key) { rows_.change_side(std::move(key), std::nullopt); }
+
   /// Makes a keyspace notification, if any client may want it.
   void notify(event_class of, std::string_view event, std::string_view key) {
-    if ((forms_.noted_events & static_cast<std::uint16_t>(of)) != 0)
+    if (is_noted(of))
       add_note({note_kind::event, database_.id, key, event, of});
   }
 
@@ -95,7 +125,8 @@ public:
   [[nodiscard]] std::uint64_t watch_version(std::string_view key);
 
   /// Whether the database exceeds its budget, although keys were evicted as far as possible.
-  [[nodiscard]] bool is_full() const;
+  [[nodiscard]] bool is_full() const { return is_full_; }
+  void set_full(bool x) { is_full_ = x; }
 
   /// `undo` takes back all changes and notes since the last `mark`. Both take time only for what
   /// has changed in between. Call them between commands.
@@ -106,68 +137,69 @@ public:
   void discard();
 
   /// Grows by its size and 64 for each row or part that is read or written, also again.
-  [[nodiscard]] std::size_t work() const;
+  [[nodiscard]] std::size_t work() const { return rows_.work(); }
 
-  /// The same for those that are written, less what was taken back.
-  [[nodiscard]] std::size_t changed_bytes() const;
+  /// For what takes time without touching rows: about 256 for each microsecond.
+  void add_work(std::size_t bytes) { rows_.add_work(bytes); }
+
+  /// Like `work`, for the rows that are written, less what was taken back.
+  [[nodiscard]] std::size_t changed_bytes() const { return rows_.changed_bytes(); }
+
+  // For commands on a whole database:
+
+  /// @pre the database is not the spread one.
+  [[nodiscard]] slot_database& in_one_slot();
+
+  [[nodiscard]] bool has_expired(std::uint64_t expire_at_ms) const {
+    return expire_at_ms != 0 && expire_at_ms <= wall_ms_;
+  }
+  [[nodiscard]] std::optional<storage::row_ref> find_even_expired(std::string_view key) {
+    return rows_.find(database_.is_spread() ? key : in_one_slot().row_of(key));
+  }
+
+  /// These delete a key, with a notification and a count.
+  void expire(std::string_view key);
+  void evict(std::string_view key);
+
+  /// Deletes a row of the slot if it has expired, or does the work that it stands for. Returns
+  /// terms if that work is `make_room`.
+  /// @param row as the store names it
+  [[nodiscard]] std::optional<database_terms> expire_row(std::string_view row);
+
+  /// Says whether the next calls of `find` are those of a read.
+  void set_reading(bool x) { is_reading_ = x; }
+  [[nodiscard]] const key_counts& counts() const { return counts_; }
 
   /// Call it after each command of a transaction or script.
-  void end_command();
+  void end_command() { rows_.end_command(); }
 
   /// Returns the changes, without a reply. Call it once, at the end.
   [[nodiscard]] storage::evaluation take_changes();
 
 private:
-  using family_ids = std::set<std::string_view>;
-
-  /// What has become of the row of a key.
-  struct key_change {
-    std::optional<storage::row> value{};
-    /// The family of the stored row, if that was read; empty if it owns none.
-    std::optional<std::string_view> stored_family{};
-    bool may_be_patch = false;
-  };
-  using key_changes = std::map<std::string, key_change, std::less<>>;
-
-  struct first_change {
-    std::string key;
-    key_change what{};
-    bool is_replaced = false; // `later_` has the key then.
-  };
-
-  struct part_change {
-    std::optional<std::string> bytes{};
-    bool may_be_patch = false;
-  };
-
-  [[nodiscard]] bool has_expired(std::uint64_t expire_at_ms) const {
-    return expire_at_ms != 0 && expire_at_ms <= wall_ms_;
+  [[nodiscard]] bool is_noted(event_class of) const {
+    return (forms_.noted_events & static_cast<std::uint16_t>(of)) != 0;
   }
-  [[nodiscard]] key_change* find_change(std::string_view key);
-  /// Returns a change without a value. An earlier one keeps its bytes until `end_command`.
-  key_change& replace(std::string_view key);
-  template <class Visit>
-  void for_each_change(Visit visit);
-  [[nodiscard]] family_ids ended_families();
-  [[nodiscard]] std::string_view stored_family(std::string_view key) const;
+  [[nodiscard]] std::string_view row_to_change(std::string_view key) {
+    return database_.is_spread() ? key : in_one_slot().row_to_change(key);
+  }
+  void before_write(std::string_view key);
+  void note_use(std::string_view key);
+  void wake_waiters(std::string_view key, const storage::row& value);
 
-  const storage::row_view* stored_;
-  slot in_;
+  changed_rows rows_;
   std::uint64_t wall_ms_;
   write_forms forms_;
   database_terms database_;
-  mutable storage::row_copies copies_;
-
-  std::optional<first_change> first_; // Most commands change one key.
-  key_changes later_;
-  std::vector<key_changes::node_type> replaced_;
-  std::map<std::string, part_change, std::less<>> parts_;
-  std::set<std::string, std::less<>> added_families_;
+  std::optional<slot_database> one_slot_; // From its first use on.
   std::string notes_;
+  key_counts counts_;
+  bool is_reading_ = false;
+  bool is_full_ = false;
 
-  // The last stored row that was looked for.
-  std::optional<std::string_view> last_key_;
-  std::optional<storage::row_ref> last_found_;
+  // At the last mark.
+  std::size_t marked_note_bytes_ = 0;
+  std::uint64_t marked_expired_ = 0;
 };
 
 } // namespace troupe::router

@@ -28,6 +28,10 @@ inline constexpr std::uint8_t set_row = 66;
 inline constexpr std::uint8_t sorted_set_row = 67;
 inline constexpr std::uint8_t stream_row = 68;
 
+// The rows of a database that lives in one slot, besides those of its keys.
+inline constexpr std::uint8_t database_mark_row = 63;
+inline constexpr std::uint8_t database_head_row = 95; ///< Owns the index of the keys.
+
 /// The first format level that has lists, sets, sorted sets, streams and numbered databases.
 inline constexpr auto collections_format = std::uint32_t{4};
 
@@ -63,6 +67,10 @@ enum class value_type : std::uint8_t {
     default:
       return value_type::unknown;
   }
+}
+
+[[nodiscard]] constexpr bool needs_collections_format(std::uint8_t row_type) {
+  return value_type_of(row_type) > value_type::hash || row_type == database_head_row;
 }
 
 /// As TYPE says it.

@@ -1,0 +1,21 @@
+/// The actions of the shell command `redis` that show and change the list of databases.
+#pragma once
+
+#include "actors/parts/command.hpp"
+
+#include <string_view>
+#include <vector>
+
+namespace troupe::router {
+
+struct redis_action {
+  std::string_view name;
+  std::string_view usage; ///< With the name: "bind KEY SET".
+  std::string_view about;
+  parts::command_run run; ///< The first of its arguments is the name.
+};
+
+/// They use the flags --set and --database.
+[[nodiscard]] std::vector<redis_action> database_actions();
+
+} // namespace troupe::router

@@ -1,0 +1,61 @@
+/// Remembers when and how often keys were used on this node, for the evictions of its masters.
+///
+/// Reads write no row, so this is all that is known of them. It is a table of fixed size, in which
+/// a key displaces another with the same place. Time is the version of the last write to the
+/// database, so that it can be compared with the versions of rows.
+///
+/// Thread-safe; of two changes at the same time, one may be lost.
+/// Memory: 8 MiB, from the first use on.
+#pragma once
+
+#include "router/redis/values/database.hpp"
+
+#include <array>
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <mutex>
+#include <string_view>
+
+namespace troupe::router {
+
+struct key_use {
+  std::uint64_t version = 0; ///< At its last use; 0 if that is not known.
+  std::uint8_t count = 0;
+};
+
+class recent_uses {
+public:
+  /// @pre `database` is below `database_id_end`, here and below.
+  void version_is(std::uint32_t database, std::uint64_t version);
+  void add(std::uint32_t database, std::string_view key);
+  [[nodiscard]] key_use of(std::uint32_t database, std::string_view key);
+
+  /// Lowers the count of a key by an eighth, so that earlier uses matter less and less.
+  void age(std::uint32_t database, std::string_view key);
+
+private:
+  static constexpr auto cell_count = std::size_t{1} << 20;
+
+  struct table {
+    std::array<std::atomic<std::uint64_t>, database_id_end> versions{};
+    std::array<std::atomic<std::uint64_t>, cell_count> cells{};
+  };
+
+  struct place {
+    std::atomic<std::uint64_t>* cell;
+    std::uint64_t mark; // Further bits of the key's hash.
+
+    /// Returns the content of the cell, or that for a key without uses.
+    [[nodiscard]] std::uint64_t read() const;
+  };
+
+  [[nodiscard]] table& all();
+  [[nodiscard]] place place_of(std::uint32_t database, std::string_view key);
+
+  std::once_flag made_;
+  std::unique_ptr<table> table_;
+};
+
+} // namespace troupe::router

@@ -1,0 +1,149 @@
+/// A database that lives in one slot, during one evaluation: where the rows of its keys are, the
+/// index of these keys, and its counts.
+///
+/// The rows of keys have a prefix with the *generation*. `flush` begins a new one, and leaves a row
+/// that has expired. Each time the master wants to delete that row, it deletes a part of the old
+/// generation instead. So that goes on at any master.
+///
+/// Reads use only the head, which changes with the generation. So they do not wait for the commit
+/// of writes to other keys. docs/internals/formats/store.md describes the rows.
+#pragma once
+
+#include "router/redis/values/changed_rows.hpp"
+#include "router/redis/values/database.hpp"
+#include "router/redis/values/key_index.hpp"
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace troupe::router {
+
+struct listed_key {
+  std::string name;
+  bool expires = false;
+};
+
+struct listed_keys {
+  std::vector<listed_key> keys;
+  std::uint64_t next = 0; ///< The position of the next part; 0 at the end.
+};
+
+class slot_database {
+public:
+  /// @param seed a secret for the hash of a new index
+  slot_database(changed_rows& rows, std::uint64_t wall_ms, std::uint64_t seed);
+
+  /// Returns the key of the row of a client's key. It is valid until the next call.
+  [[nodiscard]] std::string_view row_of(std::string_view key);
+
+  /// The same, before that row is changed.
+  [[nodiscard]] std::string_view row_to_change(std::string_view key);
+
+  /// The inverse of `row_of`. None for other rows, including those of other generations.
+  [[nodiscard]] std::optional<std::string_view> key_of(std::string_view row) const;
+
+  /// `bytes` is as before the evaluation, or 0 after `flush`.
+  [[nodiscard]] database_size size();
+
+  /// Returns about `count` keys from a position on, including those that have expired. It may
+  /// return fewer, or none, although more follow.
+  [[nodiscard]] listed_keys
+  list(std::uint64_t from, std::size_t count, bool only_expiring);
+
+  /// Returns how many rows of average size have these bytes; at least 1.
+  [[nodiscard]] std::size_t rows_in(std::size_t bytes);
+
+  void flush();
+
+  /// For WATCH: grows when the key is created, and with one of 4096 other keys.
+  [[nodiscard]] std::uint64_t creation_version(std::string_view key);
+
+  // For evictions:
+
+  /// What a stored row counts against the budget.
+  [[nodiscard]] std::uint64_t
+  bytes_of(std::string_view key, const storage::row_ref& x) const;
+
+  /// The position of the next sample.
+  [[nodiscard]] std::uint64_t hand() { return counts().hand; }
+  void move_hand(std::uint64_t to);
+
+  /// The version of the last write before the evaluation.
+  [[nodiscard]] std::uint64_t last_version();
+
+  /// Drops a key from the index whose row is missing, as after an abandoned restore.
+  void unlist(const listed_key& x);
+
+  /// Lets the master go on with evictions by these terms, without a client. None: it need not.
+  void evict_later(const std::optional<database_terms>& terms);
+
+  /// Does the work that an expired row of the database stands for, if it is not that of a key.
+  /// Returns the terms of `evict_later` if it is that row.
+  [[nodiscard]] std::optional<database_terms>
+  take_expired(std::string_view row, const storage::row_ref& found);
+
+  /// Brings the index and the numbers of keys up to date, and puts them among the changes.
+  void save();
+
+  /// The same with the count of bytes. Call it once, at the end.
+  void finish();
+
+private:
+  struct head_row {
+    std::string family{}; // Empty until the database has had a key.
+    std::uint32_t generation = 0;
+    std::uint64_t seed = 0;
+  };
+
+  struct counts_row {
+    std::array<index_size, 2> indexes{}; // Of keys without and with an expiry.
+    std::uint64_t bytes = 0;
+    std::uint64_t hand = 0;
+    bool evicts_later = false;
+  };
+
+  /// What the index says of a key.
+  struct listing {
+    bool exists = false;
+    bool expires = false;
+    bool owns_family = false;
+
+    friend bool operator==(const listing&, const listing&) = default;
+  };
+
+  [[nodiscard]] static head_row read_head(std::string_view bytes);
+  [[nodiscard]] static listing listing_of(const std::optional<storage::row_ref>& x);
+  [[nodiscard]] static std::string prefix_of(std::uint32_t generation);
+  [[nodiscard]] static storage::row
+  row_of_head(const head_row& x, std::uint64_t expire_at_ms);
+  [[nodiscard]] counts_row read_counts(const head_row& of) const;
+  void write_counts(const head_row& of, const counts_row& x);
+  [[nodiscard]] key_index
+  index_of(const head_row& of, counts_row& sizes, bool expiring) const;
+  [[nodiscard]] counts_row& counts();
+  void begin_generation(std::uint32_t number);
+  void update_index();
+  void count_bytes();
+  [[nodiscard]] std::uint64_t stored_bytes_of(std::string_view family) const;
+  void sweep(std::string_view row, const head_row& old);
+
+  changed_rows* rows_;
+  std::uint64_t wall_ms_;
+  std::uint64_t seed_;
+  head_row head_;
+  std::string prefix_;
+  std::string row_; // The result of `row_of`.
+  std::optional<counts_row> counts_;
+  bool has_changed_ = false; // Since `save`.
+  std::map<std::string, listing, std::less<>>
+    unlisted_; // Changed keys, as the index has them.
+};
+
+} // namespace troupe::router
