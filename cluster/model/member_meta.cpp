@@ -61,8 +61,8 @@ std::string encode(const member_meta& x) {
     words.push_back(std::string{roles_word} + print_value(x.roles));
   if (x.compares_clocks)
     words.emplace_back(clocks_word);
-  if (x.resp_cluster_port != 0)
-    words.push_back(std::string{resp_word} + std::to_string(x.resp_cluster_port));
+  if (x.resp_cluster_port)
+    words.push_back(std::string{resp_word} + std::to_string(*x.resp_cluster_port));
   auto result = std::string{};
   for (const auto& word : words)
     result += (result.empty() ? "" : " ") + word;
@@ -85,7 +85,7 @@ member_meta decode_member_meta(std::string_view text) {
     else if (word.starts_with(resp_word))
       std::from_chars(
         word.data() + resp_word.size(), word.data() + word.size(),
-        result.resp_cluster_port);
+        result.resp_cluster_port.emplace());
     text.remove_prefix(std::min(end + 1, text.size()));
   }
   return result;

@@ -5,6 +5,7 @@
 #include "actors/base/error.hpp"
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -30,8 +31,8 @@ struct member_meta {
   std::string zone; ///< Machines that can fail together. Empty: none was configured.
   std::vector<node_role> roles = all_node_roles();
   bool compares_clocks = false; ///< Earlier versions do not.
-  std::uint16_t resp_cluster_port
-    = 0; ///< For clients of Redis Cluster; 0: the normal one.
+  /// For clients of Redis Cluster; 0: the normal one. None: a version without RESP3.
+  std::optional<std::uint16_t> resp_cluster_port{};
 
   [[nodiscard]] bool has(node_role x) const;
 

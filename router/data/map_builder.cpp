@@ -20,11 +20,11 @@ bool is_placement(const std::string& key) {
   return key.starts_with(storage::placement_prefix);
 }
 
-/// If the node has a port for clients of Redis Cluster, `resp` is "host:port,that port".
+/// Appends `member_meta::resp_cluster_port` to `resp`, if there is one: "host:port,port".
 cluster::node_endpoints endpoints_in_map(const cluster::member& x) {
   auto result = x.endpoints;
-  if (const auto port = cluster::decode_member_meta(x.meta).resp_cluster_port; port != 0)
-    result.resp += ',' + std::to_string(port);
+  if (const auto port = cluster::decode_member_meta(x.meta).resp_cluster_port)
+    result.resp += ',' + std::to_string(*port);
   return result;
 }
 

@@ -41,5 +41,6 @@ troupe_library(NAME router_redis_commands
     string_bytes.cpp
     string_commands.cpp
     string_evaluator.cpp
+    transaction_commands.cpp
     unsupported_commands.cpp
   DEPS troupe::router_redis_rdb)

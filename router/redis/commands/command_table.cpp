@@ -43,6 +43,7 @@ public:
           stream_pending_commands(),
           stream_read_commands(),
           string_commands(),
+          transaction_commands(),
           unsupported_commands()})
       add(part);
     std::ranges::sort(by_name_, {}, &command_spec::name);
@@ -143,11 +144,14 @@ std::string unknown_command(request_arguments request) {
 }
 
 std::string unknown_subcommand(const command_spec& container, std::string_view name) {
+  const auto text
+    = "ERR unknown subcommand '" + std::string{name.substr(0, quoted_bytes_max)};
+  if (find_subcommand(container, "help") != nullptr)
+    return text + "'. Try " + upper_case(container.name) + " HELP.";
   auto known = std::string{};
   for (const auto& x : container.subcommands)
     known += ' ' + upper_case(x.name.substr(container.name.size() + 1));
-  return "ERR unknown subcommand '" + std::string{name.substr(0, quoted_bytes_max)}
-         + "'. " + upper_case(container.name) + " has:" + known;
+  return text + "'. " + upper_case(container.name) + " has:" + known;
 }
 
 } // namespace

@@ -30,6 +30,8 @@ struct port_client {
 
   /// It uses the port for cluster clients, which ask each master for its own keys.
   bool own_shards_only = false;
+
+  std::uint64_t id = 0; ///< As CLIENT ID says it.
 };
 
 /// A command that the port cannot answer at once. It begins when all earlier commands of its

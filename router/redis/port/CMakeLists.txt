@@ -1,12 +1,19 @@
 troupe_library(NAME router_redis_port
   SOURCES
     call_options.cpp
+    client_filter.cpp
+    client_list_io.cpp
+    client_state.cpp
     clients_io.cpp
     cluster_replies.cpp
     cluster_view.cpp
     command_batch.cpp
+    command_order.cpp
     command_replies.cpp
+    command_runner.cpp
+    command_runner_port.cpp
     command_stats.cpp
+    config_commands.cpp
     connection_io.cpp
     direct_reader_io.cpp
     facts_io.cpp
@@ -16,11 +23,17 @@ troupe_library(NAME router_redis_port
     mailbox_io.cpp
     outcome_reply.cpp
     pipeline.cpp
+    pipeline_config.cpp
     port_commands.cpp
     port_config.cpp
     port_io.cpp
+    reply_queue.cpp
     resp_metrics.cpp
+    split_job.cpp
+    transaction.cpp
+    transaction_jobs.cpp
   COLD
     admin.proto
     redis_part.cpp
-  DEPS troupe::router_calls troupe::router_redis_commands)
+  DEPS troupe::router_calls troupe::router_redis_databases troupe::router_redis_pubsub
+    troupe::router_redis_scripts)

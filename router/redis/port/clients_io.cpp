@@ -65,16 +65,21 @@ void resp_clients::close() {
 }
 
 void resp_clients::leave() {
-  for (const auto& [key, x] : connections_)
+  for (const auto& x : open_connections())
     x->leave();
 }
 
 void resp_clients::close_connections() {
-  auto open = std::vector<std::shared_ptr<resp_connection>>{};
-  for (const auto& [key, x] : connections_)
-    open.push_back(x);
-  for (const auto& x : open)
+  for (const auto& x : open_connections())
     x->close();
+}
+
+std::vector<std::shared_ptr<resp_connection>> resp_clients::open_connections() const {
+  auto result = std::vector<std::shared_ptr<resp_connection>>{};
+  for (const auto& [key, x] : connections_)
+    if (!x->is_closed())
+      result.push_back(x);
+  return result;
 }
 
 // -- connections
@@ -90,9 +95,13 @@ void resp_clients::serve(tcp::socket socket, std::size_t listener) {
   metrics.accepted.add();
   metrics.connections.add(1);
   const auto peer = peer_of(socket);
-  const auto readonly = listener > 0;
-  auto connection
-    = std::make_shared<resp_connection>(*this, ++shared_.last_client_id, peer, readonly);
+  auto terms = shared_.listeners.at(listener);
+  // Random, so that the connections of different nodes have different lanes.
+  terms.lane_base = (shared_.environment.seed * 0x9e37'79b9'7f4a'7c15U) >> 16U;
+  terms.since = recent();
+  terms.hub = shared_.environment.hub;
+  auto connection = std::make_shared<resp_connection>(
+    *this, ++shared_.last_client_id, peer, std::move(terms));
   connections_.emplace(connection.get(), connection);
   connection->start(std::move(socket));
 }
@@ -276,6 +285,8 @@ void resp_clients::take_mail() {
     calls_.answered(std::move(answers), at, out_);
   for (const auto& node : mail_.lost)
     calls_.lost(node, at, out_);
+  for (const auto& visit : mail_.visits)
+    visit(*this);
   mail_.clear();
   need_turn_end();
 }

@@ -3,7 +3,7 @@
 /// Commands that arrive in the same turn are executed in batches, whichever connections they
 /// come from. At the end of each turn of the loop, one message goes to each shard that was asked, and
 /// one system call sends the replies of each connection.
-/// Everything but the constructor, `loop` and the mailbox runs on the loop's thread.
+/// Everything but the constructor, `loop` and `mailbox` runs on the loop's thread.
 #pragma once
 
 #include "actors/engine/asio_loop.hpp"
@@ -35,6 +35,7 @@ struct resp_call {
   std::uint64_t ticket = 0; ///< Identifies the command in the connection's pipeline.
   std::uint64_t write_number = 0; ///< In the write session; 0 for reads and waits.
   time_point since;
+  const command_spec* spec = nullptr; ///< For statistics; may be null.
 };
 
 class resp_clients final : public actors::port_protocol {
@@ -48,7 +49,7 @@ public:
 
   void start() override;
 
-  /// A connection of any listener but the first begins as after READONLY.
+  /// The connection begins as `resp_shared::listeners` says.
   void serve(boost::asio::ip::tcp::socket socket, std::size_t listener) override;
   void refuse(boost::asio::ip::tcp::socket socket) override;
 
@@ -58,6 +59,9 @@ public:
   void leave() override;
   void close_connections() override;
   void close() override;
+
+  [[nodiscard]] const std::shared_ptr<resp_mailbox>& mailbox() const { return mailbox_; }
+  [[nodiscard]] std::vector<std::shared_ptr<resp_connection>> open_connections() const;
 
   // For the connections:
 
@@ -80,6 +84,7 @@ public:
   [[nodiscard]] port_environment facts(direct_reader& rows) {
     auto result = facts_.at(recent());
     result.rows = &rows;
+    result.tally = &tally_.by_command;
     if (shared_.environment.keys) {
       result.keys = &shared_.environment.keys;
       result.key_version = shared_.environment.key_version();

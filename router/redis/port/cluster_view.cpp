@@ -93,14 +93,17 @@ void cluster_view::show_nodes() {
   for (const auto& [id, x] : map_->nodes()) {
     auto& shown = nodes_[id];
     shown.id = id;
-    // "host:port", or "host:port,port for cluster clients".
+    // "host:port,port for cluster clients", or of an earlier version "host:port".
     const auto resp = std::string_view{x.endpoints.resp};
     const auto comma = std::min(resp.find(','), resp.size());
     shown.resp = split_endpoint(resp.substr(0, comma));
     shown.plain_port = shown.resp.port;
-    if (comma < resp.size() && !shown.resp.empty())
-      std::from_chars(
-        resp.data() + comma + 1, resp.data() + resp.size(), shown.resp.port);
+    shown.speaks_resp3 = comma < resp.size();
+    auto port = std::uint16_t{0};
+    if (shown.speaks_resp3)
+      std::from_chars(resp.data() + comma + 1, resp.data() + resp.size(), port);
+    if (port != 0 && !shown.resp.empty())
+      shown.resp.port = port;
     shown.link_port = split_endpoint(x.endpoints.link).port;
     shown.present = x.present;
   }
@@ -182,6 +185,15 @@ std::optional<shown_endpoint> cluster_view::elsewhere(slot in) const {
   if (node == nullptr || node->resp.empty())
     return std::nullopt;
   return node->resp;
+}
+
+// Nodes that open no ports, as in simulations, announce nothing.
+bool cluster_view::has_node_without_resp3() const {
+  const auto* own = find(self_);
+  return own != nullptr && own->speaks_resp3
+         && std::ranges::any_of(nodes_, [](const auto& x) {
+              return x.second.present && !x.second.speaks_resp3;
+            });
 }
 
 std::vector<shard_id> cluster_view::own_shards() const {

@@ -51,6 +51,7 @@ struct shown_node {
   std::uint16_t plain_port = 0; ///< That of `resp.advertise`.
   std::uint16_t link_port = 0;
   bool present = false;
+  bool speaks_resp3 = false;
   std::vector<storage::slot_range> slots; ///< Of a master: ascending, merged.
   std::optional<node_id> master;          ///< Of a replica.
   epoch at; ///< The highest of its shards; a replica has its master's.
@@ -94,6 +95,9 @@ public:
   /// Returns the address of the slot's master for clients. None if the master is this
   /// node or is unknown.
   [[nodiscard]] std::optional<shown_endpoint> elsewhere(slot in) const;
+
+  /// Whether a node of an earlier version is running.
+  [[nodiscard]] bool has_node_without_resp3() const;
 
   /// The shards that are shown at this node.
   [[nodiscard]] std::vector<shard_id> own_shards() const;

@@ -10,6 +10,7 @@
 #include "storage/replica/direct_reads.hpp"
 
 #include <cstddef>
+#include <optional>
 #include <span>
 
 #include <boost/container/static_vector.hpp>
@@ -38,13 +39,16 @@ public:
   /// Parses up to `count_max` of the next requests of `input`. Stops before the first that is
   /// incomplete, long, or no valid command on the data of one slot. The result is valid until
   /// `clear`, or until the buffer of `input` changes.
-  [[nodiscard]] parsed_commands add(const resp_parser& input, std::size_t count_max);
+  /// @param home the slot of the selected database, unless that is the spread one
+  [[nodiscard]] parsed_commands
+  add(const resp_parser& input, std::size_t count_max, std::optional<slot> home = {});
 
   [[nodiscard]] bool is_full() const { return commands_.size() == capacity; }
   void clear() { commands_.clear(); }
 
 private:
-  [[nodiscard]] bool add(request_arguments request, std::size_t bytes);
+  [[nodiscard]] bool
+  add(request_arguments request, std::size_t bytes, std::optional<slot> home);
 
   boost::container::static_vector<parsed_command, capacity> commands_;
 };

@@ -50,12 +50,12 @@ std::uint32_t replica_count(const data_outcome& x) {
 } // namespace
 
 resp_connection::resp_connection(
-  resp_clients& clients, std::uint64_t id, std::string peer, bool readonly)
+  resp_clients& clients, std::uint64_t id, std::string peer, connection_terms terms)
     : clients_{clients}, stream_{clients.poller(), *this},
-      pipeline_{clients.shared().settings.pipeline, id, std::move(peer)},
+      pipeline_{
+        clients.shared().settings.pipeline, id, std::move(peer),
+        with_wake(std::move(terms))},
       watch_{clients.shared().settings.port.command_deadline}, timer_{clients.context()} {
-  if (readonly)
-    pipeline_.begin_readonly();
 }
 
 void resp_connection::start(boost::asio::ip::tcp::socket socket) {
@@ -76,7 +76,7 @@ bool resp_connection::wants_input() const {
 
 void resp_connection::readable() {
   if (!wants_input())
-    return; // `flush` reads on when the pipeline has room again.
+    return end_arrived(); // `flush` reads on when the pipeline has room again.
   const auto input = stream_.read();
   if (input.end == socket_stream::ending::broken)
     close();
@@ -116,6 +116,21 @@ void resp_connection::input_ended() {
   clients_.wants_turn_end(*this);
 }
 
+void resp_connection::end_arrived() {
+  if (!pipeline_.is_blocked())
+    return;
+  take_commands();
+  clients_.wants_turn_end(*this);
+}
+
+// Such a client must not pop an element, which nobody would read.
+bool resp_connection::notice_gone_client() {
+  if (!pipeline_.is_blocked() || (phase_ == phase::open && !stream_.input_ends()))
+    return false;
+  pipeline_.give_up_blocked();
+  return true;
+}
+
 void resp_connection::read_on() {
   if (wants_input() && !stream_.awaits_input())
     stream_.await_input();
@@ -125,7 +140,7 @@ void resp_connection::read_on() {
 
 void resp_connection::take_commands() {
   note_pressure();
-  if (!pipeline_.is_drained()) {
+  if (notice_gone_client() || !pipeline_.is_drained()) {
     auto rows = clients_.reader();
     resp_pipeline::output out;
     pipeline_.resume(clients_.facts(rows), out);
@@ -150,6 +165,8 @@ void resp_connection::memory_may_be_free() {
 }
 
 void resp_connection::report_memory() {
+  if (phase_ == phase::closed)
+    return;
   stream_.holds(pipeline_.held_bytes(), pipeline_.expected_reply_bytes());
 }
 
@@ -160,8 +177,15 @@ void resp_connection::perform(resp_pipeline::output& out) {
   tally.commands += out.command_count;
   tally.rejected += out.rejected_count;
   tally.redirects += out.redirect_count;
+  if (out.closes) {
+    clients_.too_slow(pipeline_.client(), pipeline_.reply_bytes());
+    return close();
+  }
+  count_as_blocked(pipeline_.is_blocked());
   for (auto& x : out.calls)
     ask(std::move(x));
+  for (auto& x : out.errands)
+    ask(x);
   if (out.requests.empty() && out.waits.empty())
     return;
   const auto now = clients_.recent();
@@ -173,15 +197,15 @@ void resp_connection::perform(resp_pipeline::output& out) {
 
 void resp_connection::ask(pipeline_request& x, time_point now) {
   const auto& shared = clients_.shared();
-  auto call = resp_call{x.ticket, 0, now};
+  auto call = resp_call{x.ticket, 0, now, x.spec};
   auto what = data_call{std::nullopt, x.in, {}, now + shared.settings.port.deadline};
   if (x.writes) {
     if (!writes_)
       writes_.emplace(shared.environment.sessions->open());
     const auto request = writes_->begin();
     call.write_number = request.number;
-    what.what = storage::data_write{
-      request, writes_->answered_below(), std::move(x.what), std::nullopt};
+    what.what
+      = storage::data_write{request, writes_->answered_below(), std::move(x.what), x.ack};
   } else {
     auto read = storage::data_read{
       shared.settings.port.reads, std::move(x.keys), std::move(x.what)};
@@ -214,17 +238,47 @@ void resp_connection::ask(const pipeline_wait& x, time_point now) {
 
 void resp_connection::ask(pipeline_call x) {
   const auto& environment = clients_.shared().environment;
-  const auto done = [loop = &clients_.loop(), weak = weak_from_this(),
-                     ticket = x.ticket](std::string reply) {
-    loop->post([weak, ticket, reply = std::move(reply)] {
-      if (const auto self = weak.lock())
-        self->called(ticket, reply);
-    });
-  };
+  const auto done = reply_to(x.ticket);
   if (environment.call)
     environment.call(std::move(x), done);
   else
     done(error_reply("ERR this port calls no services"));
+}
+
+void resp_connection::ask(pipeline_errand& x) { x.start(reply_to(x.ticket)); }
+
+task_done resp_connection::reply_to(std::uint64_t ticket) {
+  return
+    [mailbox = clients_.mailbox(), weak = weak_from_this(), ticket](std::string reply) {
+      mailbox->visit([weak, ticket, reply = std::move(reply)](resp_clients&) mutable {
+        if (const auto self = weak.lock())
+          self->called(ticket, std::move(reply));
+      });
+    };
+}
+
+// The hub does not call it after the end of the pipeline, but this object may end before the visit.
+connection_terms resp_connection::with_wake(connection_terms x) {
+  x.wake = [this, mailbox = clients_.mailbox()] {
+    mailbox->visit([weak = weak_from_this()](resp_clients&) {
+      if (const auto self = weak.lock())
+        self->woken();
+    });
+  };
+  return x;
+}
+
+void resp_connection::woken() {
+  if (phase_ == phase::closed || phase_ == phase::leaving)
+    return;
+  pipeline_.woken();
+  take_commands();
+  clients_.wants_turn_end(*this);
+}
+
+void resp_connection::count_as_blocked(bool x) {
+  if (std::exchange(is_counted_as_blocked_, x) != x)
+    clients_.shared().metrics.blocked.add(x ? 1 : -1);
 }
 
 void resp_connection::called(std::uint64_t ticket, std::string reply) {
@@ -235,7 +289,8 @@ void resp_connection::called(std::uint64_t ticket, std::string reply) {
   auto out = resp_pipeline::output{};
   pipeline_.ended(ticket, std::move(outcome), out);
   perform(out);
-  resume();
+  take_commands();
+  clients_.wants_turn_end(*this);
 }
 
 void resp_connection::settled(
@@ -251,6 +306,13 @@ void resp_connection::settled(
     writes_->ended(call.write_number);
   auto& tally = clients_.tally();
   (call.write_number != 0 ? tally.write_latency : tally.read_latency).add(took);
+  if (call.spec != nullptr) {
+    tally.by_command.took(*call.spec, took);
+    if (outcome.status == data_status::done)
+      tally.by_command.answered(*call.spec, outcome.reply);
+    else
+      tally.by_command.answered(*call.spec, reply_of(data_outcome{outcome}));
+  }
   if (phase_ == phase::closed)
     return; // Nobody would read the reply.
   resp_pipeline::output out;
@@ -372,8 +434,7 @@ void resp_connection::look_at_command() {
 bool resp_connection::done() const {
   if (stream_.unsent_bytes() > 0 || pipeline_.has_replies() || waits_for_memory_)
     return false;
-  return pipeline_.finished()
-         || (phase_ == phase::half_closed && pipeline_.in_flight_count() == 0);
+  return pipeline_.finished() || (phase_ == phase::half_closed && pipeline_.is_idle());
 }
 
 void resp_connection::say_goodbye() {
@@ -394,6 +455,7 @@ void resp_connection::close() {
   phase_ = phase::closed;
   stream_.close();
   pipeline_.abandon();
+  count_as_blocked(false);
   timer_.cancel(); // Its handler would keep our memory until then.
   leave_if_idle();
 }

@@ -36,7 +36,7 @@ class resp_connection final : public socket_stream_owner,
                               public std::enable_shared_from_this<resp_connection> {
 public:
   resp_connection(
-    resp_clients& clients, std::uint64_t id, std::string peer, bool readonly);
+    resp_clients& clients, std::uint64_t id, std::string peer, connection_terms terms);
 
   /// Takes over the socket, and starts reading. Call it once.
   void start(boost::asio::ip::tcp::socket socket);
@@ -62,6 +62,10 @@ public:
   /// in part.
   void leave();
 
+  [[nodiscard]] bool is_closed() const { return phase_ == phase::closed; }
+  [[nodiscard]] const client_state& client() const { return pipeline_.client(); }
+  [[nodiscard]] client_activity activity() const { return pipeline_.activity(); }
+
   /// Return whether the connection was not yet in the list of that name in
   /// `resp_clients`, and note that it is now.
   [[nodiscard]] bool enter_flushing() { return !std::exchange(in_flushing_, true); }
@@ -76,6 +80,7 @@ private:
   };
 
   void readable() override;
+  void end_arrived() override;
   void output_moved() override;
   void broken() override { close(); }
 
@@ -91,7 +96,17 @@ private:
   void ask(pipeline_request& x, time_point now);
   void ask(const pipeline_wait& x, time_point now);
   void ask(pipeline_call x);
+  void ask(pipeline_errand& x);
+  /// Returns a function that passes a reply to `called`, from any thread.
+  [[nodiscard]] task_done reply_to(std::uint64_t ticket);
   void called(std::uint64_t ticket, std::string reply);
+
+  /// Adds the function by which the hub wakes this connection.
+  [[nodiscard]] connection_terms with_wake(connection_terms x);
+  void woken();
+  /// Returns whether it has given up a blocked command, because the client's input has ended.
+  [[nodiscard]] bool notice_gone_client();
+  void count_as_blocked(bool x);
   void settled_wait(
     std::map<std::uint64_t, replication_wait>::iterator which, data_outcome outcome);
 
@@ -132,6 +147,7 @@ private:
   boost::asio::steady_timer timer_; // For `remind`.
   bool reminder_due_ = false;       // `look_at_command` is scheduled.
   bool waits_for_memory_ = false;
+  bool is_counted_as_blocked_ = false;
   bool in_flushing_ = false;
   bool in_settled_ = false;
 };

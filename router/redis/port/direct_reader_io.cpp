@@ -33,7 +33,11 @@ void direct_reader::prefetch(std::span<const parsed_commands> groups) {
       if (local == nullptr)
         continue;
       x.shard = local->shard;
-      x.row = {local->reader, {x.in, storage::space::keys}, x.what.arguments.front()};
+      const auto& arguments = x.what.arguments;
+      x.row = {
+        local->reader,
+        {x.in, storage::space::keys},
+        arguments.empty() ? "" : arguments.front()};
       reads.push_back(&x);
       rows.push_back(x.row);
     }

@@ -9,7 +9,9 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <optional>
+#include <vector>
 
 namespace troupe::router {
 
@@ -23,12 +25,16 @@ struct resp_shared {
   const resp_environment environment;
   resp_metrics metrics;
   const time_point started;
-  std::uint16_t port = 0; ///< Set before the port starts.
+  // Set before the port starts:
+  std::uint16_t port = 0;
+  std::vector<connection_terms> listeners; ///< How the connections of each begin.
+  feature_table features;
+
   std::atomic<std::size_t> client_count = 0;
   std::atomic<std::uint64_t> last_client_id = 0;
 };
 
-/// The facts; refreshed when they are read.
+/// What the commands of one loop can use of the node.
 class resp_facts {
 public:
   explicit resp_facts(const resp_shared& shared);
@@ -39,14 +45,11 @@ public:
   [[nodiscard]] port_environment at(time_point now);
 
 private:
-  void refresh(time_point now);
-
   const resp_shared& shared_;
   data_snapshot_ptr snapshot_;
   std::optional<cluster_view> view_; // Of the snapshot.
   port_facts facts_;
-  time_point refreshed_ = time_point::min();
-  time_point memory_due_ = time_point::min();
+  std::function<wall_point()> wall_time_;
 };
 
 } // namespace troupe::router

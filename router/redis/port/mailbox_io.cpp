@@ -9,6 +9,7 @@ namespace troupe::router {
 void resp_mailbox::content::clear() {
   answers.clear();
   lost.clear();
+  visits.clear();
   changed = false;
 }
 
@@ -34,6 +35,10 @@ void resp_mailbox::lost(const node_id& node) {
 
 void resp_mailbox::changed(const data_snapshot_ptr&) {
   put([](content& x) { x.changed = true; });
+}
+
+void resp_mailbox::visit(std::function<void(resp_clients&)> what) {
+  put([&](content& x) { x.visits.push_back(std::move(what)); });
 }
 
 void resp_mailbox::take_all(content& emptied) {

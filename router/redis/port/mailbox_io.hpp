@@ -1,5 +1,5 @@
 /// Passes events from actors to the loop of the RESP port: answers, broken links to
-/// nodes, and new maps.
+/// nodes, new maps, and what features tell to connections.
 ///
 /// Actors add events from any thread, without waiting. The port takes all of
 /// them at once, and is woken only for the first one since it last did so. Replicas keep
@@ -17,15 +17,18 @@
 
 namespace troupe::router {
 
+class resp_clients;
+
 class resp_mailbox final : public data_sink, public data_watcher {
 public:
   struct content {
     std::vector<std::vector<storage::data_answer>> answers; ///< Each of one shard.
     std::vector<node_id> lost;
+    std::vector<std::function<void(resp_clients&)>> visits;
     bool changed = false; ///< The board has a new snapshot.
 
     [[nodiscard]] bool empty() const {
-      return answers.empty() && lost.empty() && !changed;
+      return answers.empty() && lost.empty() && visits.empty() && !changed;
     }
     void clear();
   };
@@ -37,6 +40,9 @@ public:
   void take(shard_id from, std::vector<storage::data_answer> answers) override;
   void lost(const node_id& node) override;
   void changed(const data_snapshot_ptr& now) override;
+
+  /// Calls `what` on the loop, unless the port closes first.
+  void visit(std::function<void(resp_clients&)> what);
 
   /// Swaps the events with `emptied`, whose memory is reused.
   /// @pre `emptied` is empty.

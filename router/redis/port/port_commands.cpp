@@ -1,14 +1,15 @@
 #include "router/redis/port/port_commands.hpp"
 
-#include "actors/base/assert.hpp"
 #include "actors/base/letter_case.hpp"
 #include "router/redis/port/cluster_replies.hpp"
 #include "router/redis/port/command_replies.hpp"
+#include "router/redis/port/config_commands.hpp"
 #include "router/redis/protocol/integer.hpp"
 #include "router/redis/protocol/reply.hpp"
 #include "storage/model/key_slot.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <limits>
 #include <utility>
 
@@ -35,13 +36,23 @@ std::string ping(request_arguments request) {
   return request.size() == 2 ? bulk_reply(request[1]) : simple_reply("PONG");
 }
 
-std::string select(std::string_view index) {
-  auto number = parse_integer(index);
+std::string not_served(const command_spec& spec) {
+  return error_reply("ERR this port does not serve '" + std::string{spec.name} + "'");
+}
+
+std::string select_database(
+  std::string_view index, client_state& client, const port_environment& in) {
+  const auto number = parse_integer(index);
   constexpr auto most = std::numeric_limits<std::int32_t>::max();
-  if (!number || *number < -most - 1 || *number > most)
+  if (!number)
     return error_reply("ERR value is not an integer or out of range");
-  if (*number != 0)
-    return error_reply("ERR SELECT is not allowed in cluster mode");
+  if (*number < -most - 1 || *number > most)
+    return error_reply(
+      "ERR value is out of range, value must between -2147483648 and 2147483647");
+  if (*number < 0 || *number >= databases_per_set)
+    return error_reply("ERR DB index is out of range");
+  client.database_number = static_cast<std::uint32_t>(*number);
+  find_database(client, in);
   return simple_reply(ok);
 }
 
@@ -65,30 +76,61 @@ set_info(std::string_view attribute, std::string_view value, client_state& clien
   return simple_reply(ok);
 }
 
-std::string client_info(const client_state& x) {
-  return bulk_reply(
-    "id=" + to_string(x.id) + " addr=" + x.peer + " name=" + x.name
-    + " flags=" + (x.readonly ? "r" : "N") + " db=0 resp=2 lib-name=" + x.library
-    + " lib-ver=" + x.library_version + '\n');
+/// CLIENT NO-EVICT, REPLY and TRACKING
+std::string switch_of_client(const command_spec& spec, std::string_view word) {
+  const auto value = lower_case(word);
+  if (value != "on" && value != "off" && (value != "skip" || spec.id != id::client_reply))
+    return error_reply("ERR syntax error");
+  if (spec.id == id::client_reply && value != "on")
+    return error_reply("ERR CLIENT REPLY OFF and SKIP are not supported");
+  if (spec.id == id::client_tracking && value == "on")
+    return error_reply(
+      "ERR CLIENT TRACKING is not supported; turn client-side caching off in the library");
+  return simple_reply(ok);
 }
 
-std::string greeting(const client_state& client, const port_environment& in) {
-  const auto* self = in.cluster.find(in.cluster.self());
-  auto is_replica = self != nullptr && self->is_replica();
+std::string time_of_day(const command_spec& spec, const port_environment& in) {
+  if (in.wall_time == nullptr)
+    return not_served(spec);
+  const auto since_1970 = (*in.wall_time)().time_since_epoch();
+  const auto microseconds
+    = std::chrono::duration_cast<std::chrono::microseconds>(since_1970).count();
   auto out = std::string{};
-  put_array(out, 14);
+  put_array(out, 2);
+  put_bulk(out, to_string(microseconds / 1'000'000));
+  put_bulk(out, to_string(microseconds % 1'000'000));
+  return out;
+}
+
+/// The replies of a Redis whose slow log and latency monitor are switched off, as CONFIG GET says.
+std::string answer_for_monitors(const command_spec& spec, resp_version protocol) {
+  auto out = std::string{};
+  if (spec.id == id::latency_histogram)
+    put_map(out, protocol, 0);
+  else if (spec.id == id::latency_reset || spec.id == id::slowlog_len)
+    put_integer(out, 0);
+  else if (spec.id == id::slowlog_reset)
+    put_simple(out, ok);
+  else
+    put_array(out, 0);
+  return out;
+}
+
+std::string greeting(const client_state& client) {
+  auto out = std::string{};
+  put_map(out, client.protocol, 7);
   put_bulk(out, "server");
   put_bulk(out, "redis");
   put_bulk(out, "version");
   put_bulk(out, redis_version);
   put_bulk(out, "proto");
-  put_integer(out, 2);
+  put_integer(out, static_cast<std::int64_t>(client.protocol));
   put_bulk(out, "id");
   put_integer(out, static_cast<std::int64_t>(client.id));
   put_bulk(out, "mode");
-  put_bulk(out, "cluster");
+  put_bulk(out, client.is_standalone() ? "standalone" : "cluster");
   put_bulk(out, "role");
-  put_bulk(out, is_replica ? "replica" : "master");
+  put_bulk(out, "master"); // Each node accepts writes.
   put_bulk(out, "modules");
   put_array(out, 0);
   return out;
@@ -107,9 +149,12 @@ std::string log_in(
     return error_reply("WRONGPASS " + troupe::sentence_of(who.error()));
   if (user != "default" && user != who->name)
     return error_reply(wrong);
+  if (auto refusal = refusal_of_set(*who, client, in); !refusal.empty())
+    return refusal;
   client.who = std::move(*who);
   client.key = key;
   client.checked_at = in.key_version;
+  find_database(client, in);
   return {};
 }
 
@@ -127,15 +172,18 @@ auth(request_arguments request, client_state& client, const port_environment& in
   return trouble.empty() ? simple_reply(ok) : trouble;
 }
 
-/// HELLO [2 [AUTH user password] [SETNAME name]]
+/// HELLO [version [AUTH user password] [SETNAME name]]
 std::string
 hello(request_arguments request, client_state& client, const port_environment& in) {
+  auto protocol = client.protocol;
   if (request.size() > 1) {
-    auto protocol = parse_integer(request[1]);
-    if (!protocol)
+    const auto number = parse_integer(request[1]);
+    if (!number)
       return error_reply("ERR Protocol version is not an integer or out of range");
-    if (*protocol != 2)
+    // Masters make the replies. Clients that fall back to RESP2 must go on doing so in an upgrade.
+    if (*number != 2 && (*number != 3 || in.cluster.has_node_without_resp3()))
       return error_reply("NOPROTO unsupported protocol version");
+    protocol = static_cast<resp_version>(*number);
   }
   auto name = client.name;
   for (std::size_t i = 2; i < request.size(); ++i) {
@@ -159,7 +207,8 @@ hello(request_arguments request, client_state& client, const port_environment& i
       "select the RESP protocol version at the same time");
   if (auto reply = set_name(name, client); reply.starts_with('-'))
     return reply;
-  return greeting(client, in);
+  client.protocol = protocol;
+  return greeting(client);
 }
 
 std::string answer_for_cluster(
@@ -168,77 +217,64 @@ std::string answer_for_cluster(
   switch (spec.id) {
     case id::cluster_slots:
       client.asked_for_map = true;
-      return cluster_slots_reply(cluster);
+      return cluster_slots_reply(cluster, client.protocol);
     case id::cluster_shards:
       client.asked_for_map = true;
-      return cluster_shards_reply(cluster);
+      return cluster_shards_reply(cluster, client.protocol);
     case id::cluster_nodes:
       client.asked_for_map = true;
-      return cluster_nodes_reply(cluster);
+      return cluster_nodes_reply(cluster, client.protocol);
     case id::cluster_keyslot:
       return integer_reply(key_slot(request[2]).value());
     case id::cluster_myid:
       return bulk_reply(shown_id(cluster.self()));
+    case id::cluster_info:
+      return cluster_info_reply(cluster, client.protocol);
     default:
-      TROUPE_ASSERT(spec.id == id::cluster_info);
-      return cluster_info_reply(cluster);
+      return not_served(spec);
   }
 }
 
 std::string answer_for_server(
-  const command_spec& spec, request_arguments request, const port_environment& in) {
+  const command_spec& spec, request_arguments request, const client_state& client,
+  const port_environment& in) {
   switch (spec.id) {
     case id::command:
-      return command_info_reply({});
+      return command_info_reply({}, client.protocol);
     case id::command_count:
       return integer_reply(static_cast<std::int64_t>(all_commands().size()));
     case id::command_docs:
-      return command_docs_reply(request.subspan(2));
+      return command_docs_reply(request.subspan(2), client.protocol);
     case id::command_getkeys:
       return command_getkeys_reply(request.subspan(2));
     case id::command_info:
-      return command_info_reply(request.subspan(2));
+      return command_info_reply(request.subspan(2), client.protocol);
     case id::command_list:
       return command_list_reply(request.subspan(2));
     case id::config_get:
-      return config_get_reply(request.subspan(2), in.facts);
+      return config_get_reply(request.subspan(2), client, in);
+    case id::info:
+      return info_reply(request.subspan(1), in.facts, port_client_of(client));
+    case id::role:
+      return "*3\r\n" + bulk_reply("master") + ":0\r\n*0\r\n"; // It has no single offset.
+    case id::time:
+      return time_of_day(spec, in);
     default:
-      TROUPE_ASSERT(spec.id == id::info);
-      return info_reply(request.subspan(1), in.cluster, in.facts);
+      return spec.name.starts_with("latency|") || spec.name.starts_with("slowlog|")
+               ? answer_for_monitors(spec, client.protocol)
+               : not_served(spec);
   }
 }
 
 } // namespace
 
-std::string
-refusal_of(const command_spec& spec, client_state& client, const port_environment& in) {
-  using actors::key_role;
-  if (
-    in.keys == nullptr || spec.id == id::auth || spec.id == id::hello
-    || spec.id == id::quit)
-    return {};
-  if (client.who.role != key_role::none && client.checked_at != in.key_version) {
-    client.checked_at = in.key_version;
-    auto who = (*in.keys)(client.key, client.peer);
-    client.who = who ? std::move(*who) : actors::client_identity{};
-  }
-  if (client.who.role == key_role::none)
-    return error_reply("NOAUTH Authentication required.");
-  const auto uses_services = spec.is_data() || spec.id == id::call || spec.id == id::wait;
-  if (client.who.role == key_role::viewer && uses_services)
-    return error_reply(
-      "NOPERM this user has no permissions to run the '" + std::string{spec.name}
-      + "' command");
-  return {};
-}
-
 std::string answer_at_port(
   const command_spec& spec, request_arguments request, client_state& client,
-  const port_environment& in) {
+  const client_activity& activity, const port_environment& in) {
   if (spec.kind == command_kind::cluster)
     return answer_for_cluster(spec, request, client, in.cluster);
   if (spec.kind == command_kind::server)
-    return answer_for_server(spec, request, in);
+    return answer_for_server(spec, request, client, in);
   switch (spec.id) {
     case id::auth:
       return auth(request, client, in);
@@ -247,7 +283,7 @@ std::string answer_at_port(
     case id::echo:
       return bulk_reply(request[1]);
     case id::select:
-      return select(request[1]);
+      return select_database(request[1], client, in);
     case id::hello:
       return hello(request, client, in);
     case id::readonly:
@@ -257,16 +293,27 @@ std::string answer_at_port(
       client.readonly = false;
       return simple_reply(ok);
     case id::client_getname:
-      return client.name.empty() ? nil_reply() : bulk_reply(client.name);
+      return client.name.empty() ? null_reply(client.protocol) : bulk_reply(client.name);
     case id::client_id:
       return integer_reply(static_cast<std::int64_t>(client.id));
-    case id::client_info:
-      return client_info(client);
+    case id::client_info: {
+      auto out = std::string{};
+      put_verbatim(out, client.protocol, client_line(client, activity, in.now));
+      return out;
+    }
+    case id::client_no_evict:
+    case id::client_reply:
+    case id::client_tracking:
+      return switch_of_client(spec, request[2]);
+    case id::asking: // A node never answers -ASK.
+    case id::quit:
+      return simple_reply(ok);
     case id::client_setinfo:
       return set_info(request[2], request[3], client);
-    default:
-      TROUPE_ASSERT(spec.id == id::client_setname);
+    case id::client_setname:
       return set_name(request[2], client);
+    default:
+      return not_served(spec);
   }
 }
 

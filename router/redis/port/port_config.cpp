@@ -21,6 +21,13 @@ const std::vector<config_key>& resp_port_config::keys() {
       "The address that clients on other machines dial, when it differs from resp.listen. "
       "Empty means the same."),
     key(
+      "cluster_port", &c::cluster_port, {0, 65'535},
+      "A second port on the host of resp.listen and resp.advertise, for clients of Redis Cluster. "
+      "The cluster's map names it, and it always redirects, so that these clients follow each "
+      "change of a master. 0 opens a free one above 61000 if resp.listen is a loopback address "
+      "that is advertised as it is, and resp.redirect is auto. Elsewhere 0 opens none, because a "
+      "firewall may block it. The port of resp.listen opens none."),
+    key(
       "slave_port_offset", &c::slave_port_offset, {0, 65'535},
       "Lists the slaves of all shards in CLUSTER SLOTS, SHARDS and NODES, for clients that "
       "read from slaves. Because a node is the master of some shards and has slaves of "

@@ -18,6 +18,7 @@ namespace troupe::router {
 struct resp_port_config {
   actors::address listen{"127.0.0.1", 6400};
   actors::address advertise{};
+  std::uint32_t cluster_port = 0;
   std::uint32_t slave_port_offset = 0;
   std::chrono::milliseconds deadline{5'000};
 

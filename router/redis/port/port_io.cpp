@@ -2,8 +2,11 @@
 
 #include "actors/engine/asio_loop.hpp"
 #include "actors/net/port_server_io.hpp"
+#include "router/redis/databases/directory.hpp"
+#include "router/redis/port/client_list_io.hpp"
 #include "router/redis/port/clients_io.hpp"
 #include "router/redis/port/facts_io.hpp"
+#include "router/redis/port/info_feature_io.hpp"
 
 #include <cstdint>
 #include <deque>
@@ -26,6 +29,11 @@ public:
     server_.limit(shared_.environment.account);
     for (auto* other : shared_.environment.more_loops)
       server_.add_loop(*other, add_clients(*other));
+    for (auto* feature : shared_.environment.features)
+      shared_.features.add(feature);
+    shared_.features.add(shared_.environment.databases);
+    shared_.features.add(&info_);
+    shared_.features.add(&client_list_);
   }
 
   [[nodiscard]] const actors::address& where() const override { return server_.where(); }
@@ -34,26 +42,67 @@ public:
     server_.drain(within, std::move(done));
   }
 
+  [[nodiscard]] std::uint16_t cluster_port() const override { return cluster_port_; }
+
   error start(const actors::address& where) {
-    if (auto why = server_.listen(where, "resp.listen"))
+    if (auto why = listen(where, "resp.listen", {}))
       return why;
     shared_.port = server_.where().port;
     if (const auto offset = shared_.settings.port.slave_port_offset; offset > 0) {
       const auto port = static_cast<std::uint16_t>(shared_.port + offset);
-      if (auto why = server_.listen({where.host, port}, "resp.slave_port_offset"))
+      if (
+        auto why
+        = listen({where.host, port}, "resp.slave_port_offset", {.readonly = true}))
         return why;
     }
+    for (const auto& x : shared_.settings.database_ports)
+      if (auto why = listen(x.where, "resp.database_ports", {.database_set = x.set}))
+        return why;
+    if (auto why = listen_for_cluster_clients(where.host))
+      return why;
     server_.start();
     return {};
   }
 
 private:
+  error
+  listen(const actors::address& where, std::string_view setting, connection_terms terms) {
+    auto result = server_.listen(where, setting);
+    if (!result)
+      shared_.listeners.push_back(std::move(terms));
+    return result;
+  }
+
+  error listen_for_cluster_clients(const std::string& host) {
+    const auto listen_at = [&](std::uint32_t number) {
+      const auto port = static_cast<std::uint16_t>(number);
+      auto result = listen({host, port}, "resp.cluster_port", {.is_cluster_port = true});
+      cluster_port_ = result ? std::uint16_t{0} : port;
+      return result;
+    };
+    if (const auto port = shared_.settings.port.cluster_port; port != 0)
+      return port == shared_.port ? error{} : listen_at(port);
+    // Linux assigns no port of this range by itself. The same one is tried first after a restart,
+    // because clients remember it. If all are in use, cluster clients use the normal port.
+    constexpr auto first = 61'000U;
+    constexpr auto count = 4'000U;
+    for (auto i = 0U;
+         shared_.settings.chooses_cluster_port && cluster_port_ == 0 && i < 16; ++i)
+      static_cast<void>(listen_at(first + (shared_.port + 251 * i) % count));
+    return {};
+  }
+
   resp_clients& add_clients(actors::event_loop& loop) {
-    return clients_.emplace_back(
-      shared_, loop, shared_.environment.seed + clients_.size());
+    auto& result
+      = clients_.emplace_back(shared_, loop, shared_.environment.seed + clients_.size());
+    client_list_.add_loop(result.mailbox());
+    return result;
   }
 
   resp_shared shared_;
+  info_feature info_{shared_, shared_.environment.keyspace};
+  client_list_feature client_list_;
+  std::uint16_t cluster_port_ = 0;
   std::deque<resp_clients> clients_; // One for each loop.
   actors::port_server server_;
 };

@@ -22,7 +22,9 @@
 #include "router/data/board.hpp"
 #include "router/data/calls.hpp"
 #include "router/data/sessions.hpp"
+#include "router/redis/commands/keyspace_source.hpp"
 #include "router/redis/commands/string_evaluator.hpp"
+#include "router/redis/databases/database_ports.hpp"
 #include "router/redis/port/pipeline.hpp"
 #include "router/redis/port/port_config.hpp"
 
@@ -44,6 +46,9 @@ struct resp_port_settings {
   resp_port_config port;
   resp_pipeline_config pipeline;
   data_calls_config calls;
+  std::vector<database_port> database_ports{};
+  /// With a `port.cluster_port` of 0, the port chooses one for cluster clients.
+  bool chooses_cluster_port = false;
 };
 
 /// What a port needs of its node. Everything pointed to must outlive the port. All its loops
@@ -70,6 +75,12 @@ struct resp_environment {
   std::string version; ///< Of the program.
   std::uint64_t seed = 0;
   actors::port_account* account = nullptr; ///< Null: only the port's own limits apply.
+
+  // Each may be null:
+  std::vector<port_feature*> features{};
+  database_directory* databases = nullptr; ///< Is a feature, too.
+  keyspace_source* keyspace = nullptr;
+  pubsub_hub* hub = nullptr;
 };
 
 class resp_port {
@@ -96,6 +107,9 @@ public:
 
   /// The address in use, with the real port if 0 was asked for.
   [[nodiscard]] virtual const actors::address& where() const = 0;
+
+  /// The port for clients of Redis Cluster; 0 if they use the normal one.
+  [[nodiscard]] virtual std::uint16_t cluster_port() const = 0;
 };
 
 } // namespace troupe::router

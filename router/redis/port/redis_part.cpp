@@ -4,6 +4,7 @@
 #include "actors/parts/rights_of.hpp"
 #include "actors/parts/view.hpp"
 #include "cluster/keys/client_keys.hpp"
+#include "cluster/model/member_meta.hpp"
 #include "router/calls/external_calls_actor.hpp"
 #include "router/data/data_client_actor.hpp"
 #include "router/data/data_router_actor.hpp"
@@ -12,13 +13,17 @@
 #include "router/redis/commands/command_rights.hpp"
 #include "router/redis/commands/data_command.hpp"
 #include "router/redis/commands/string_evaluator.hpp"
+#include "router/redis/databases/directory.hpp"
 #include "router/redis/port/admin.pb.h"
 #include "router/redis/port/call_options.hpp"
 #include "router/redis/port/parts.hpp"
 #include "router/redis/port/port_io.hpp"
 #include "router/redis/protocol/read_reply.hpp"
 #include "router/redis/protocol/reply.hpp"
+#include "router/redis/pubsub/feature.hpp"
+#include "router/redis/scripts/script_feature.hpp"
 #include "storage/model/key_slot.hpp"
+#include "storage/shards/storage_config.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -41,7 +46,8 @@ void prepare_redis(parts::environment& in) {
     .value_max = limits.bulk_max,
     .reply_max = limits.request_max,
     .hash_fields_max = limits.hash_fields_max,
-    .hash_seed = in.random()});
+    .hash_seed = in.random(),
+    .listener = in.board->get<note_reader*>()});
   in.board->put(evaluator);
   in.board->put(static_cast<const storage::evaluator*>(evaluator));
 }
@@ -129,17 +135,37 @@ std::vector<actors::event_loop*> further_data_loops(const actors::event_loops& l
   return result;
 }
 
+resp_port_settings settings_of_port(const parts::environment& in) {
+  const auto& port = in.config_of<resp_port_config>();
+  auto pipeline = in.config_of<resp_pipeline_config>();
+  pipeline.limits = in.config_of<resp_limits>();
+  pipeline.stored_replies_max
+    = {in.config_of<storage::storage_config>().client_reply_bytes_max};
+  return {
+    port, pipeline, in.config_of<data_calls_config>(),
+    in.config_of<database_ports_config>().ports(),
+    pipeline.redirect == redirect_mode::automatic
+      && cluster::is_loopback(port.listen.host) && port.advertise == port.listen};
+}
+
+/// Ports open before the node tells others about itself.
+void announce_cluster_port(parts::board& board, std::uint16_t port) {
+  auto self = board.get<cluster::member>();
+  auto meta = cluster::decode_member_meta(self.meta);
+  meta.resp_cluster_port = port;
+  self.meta = encode(meta);
+  board.put(std::move(self));
+}
+
 expected<std::unique_ptr<parts::port>> open_port(parts::environment& in) {
+  announce_cluster_port(*in.board, 0);
   if (in.board->get<cluster::member>().endpoints.resp.empty())
     return {nullptr}; // The node does not have the role `access`.
   auto certificates = client_certificates(in);
   if (!certificates)
     return certificates.error();
-  const auto& port = in.config_of<resp_port_config>();
-  auto pipeline = in.config_of<resp_pipeline_config>();
-  pipeline.limits = in.config_of<resp_limits>();
   auto opened = resp_port::open(
-    port.listen, {port, pipeline, in.config_of<data_calls_config>()},
+    in.config_of<resp_port_config>().listen, settings_of_port(in),
     {.loop = &in.loops->of_node(),
      .more_loops = further_data_loops(*in.loops),
      .clock = in.context.clock,
@@ -165,9 +191,14 @@ expected<std::unique_ptr<parts::port>> open_port(parts::environment& in) {
      .version = in.board->get<parts::program>().version,
      .seed = in.random(),
      .account = actors::open_account(
-       in.board->get<actors::port_budget*>(), actors::port_kind::resp)});
+       in.board->get<actors::port_budget*>(), actors::port_kind::resp),
+     .features = {in.board->get<script_feature*>(), in.board->get<pubsub_feature*>()},
+     .databases = in.board->get<database_directory*>(),
+     .keyspace = in.board->get<keyspace_source*>(),
+     .hub = in.board->get<pubsub_hub*>()});
   if (!opened)
     return opened.error();
+  announce_cluster_port(*in.board, (*opened)->cluster_port());
   return {std::make_unique<resp_port_of_node>(std::move(*opened))};
 }
 
@@ -214,12 +245,13 @@ void execute(const parts::asked& in, const v1::DataCommand& x, const execute_ans
                               : "ERR '" + x.words(0) + "' does not read or write data"));
     return;
   }
-  const auto parsed = parse_data_command(*found.spec, words);
+  auto parsed = parse_data_command(*found.spec, words);
   if (const auto* wrong = std::get_if<command_syntax_error>(&parsed)) {
     reply_with(to, error_reply(wrong->text));
     return;
   }
-  const auto& command = std::get<data_command>(parsed);
+  auto& command = std::get<data_command>(parsed);
+  command.drop(data_flag::blocks);
   if (const auto refusal = refusal_of(command, parts::rights_of(in.who, in.node->board));
       !refusal.empty()) {
     reply_with(to, refusal);
@@ -338,7 +370,7 @@ parts::part redis_part() {
   return {
     .name = "redis",
     .stage = parts::part_stage::member,
-    .needs = {"data"},
+    .needs = {"data", "pubsub"},
     .config
     = {schema_of<resp_port_config>(), schema_of<resp_pipeline_config>(), schema_of<resp_limits>()},
     .prepare = prepare_redis,

@@ -25,6 +25,9 @@ public:
   /// Reports the size of a reply that nobody had to wait for.
   void saw(std::size_t bytes) { each_ = std::max(bytes, each_ - each_ / 16); }
 
+  /// The expected size of one reply.
+  [[nodiscard]] std::size_t each() const { return each_; }
+
   /// The expected size of all missing replies.
   [[nodiscard]] std::size_t bytes() const { return missing_count_ * each_; }
 

@@ -9,4 +9,5 @@ troupe_test(RING unit
     small_hash_test.cpp
     string_commands_test.cpp
     string_evaluator_test.cpp
+    transaction_commands_test.cpp
   DEPS troupe::router_redis_commands)

@@ -49,7 +49,9 @@ TEST_CASE("command_table: no two rows have one number, and kinds agree with numb
       CHECK(ids.insert(sub.id).second);
     CHECK(is_read(x.id) == (x.kind == command_kind::read));
     CHECK(is_write(x.id) == (x.kind == command_kind::write));
-    CHECK(x.is_data() == (x.keys.first > 0));
+    CHECK(
+      (x.is_data() || x.keys.first == 0 || x.id == command_id::watch
+       || x.group == "pubsub"));
     CHECK(is_read(x.id) == (x.answer != nullptr));
     CHECK(is_write(x.id) == (x.evaluate != nullptr));
     CHECK(find_command(x.name) == &x);
@@ -100,7 +102,9 @@ TEST_CASE("command_table: says what is wrong in Redis's words") {
   CHECK(trouble_of({"CLUSTER"}) == "ERR wrong number of arguments for 'cluster' command");
   CHECK(
     trouble_of({"CLUSTER", "FOO"})
-    == "ERR unknown subcommand 'FOO'. CLUSTER has: INFO KEYSLOT MYID NODES SHARDS SLOTS");
+    == "ERR unknown subcommand 'FOO'. CLUSTER has: COUNTKEYSINSLOT GETKEYSINSLOT INFO KEYSLOT "
+       "MYID NODES SHARDS SLOTS");
+  CHECK(trouble_of({"xgroup", "x"}) == "ERR unknown subcommand 'x'. Try XGROUP HELP.");
   CHECK(
     trouble_of({"cluster", "keyslot"})
     == "ERR wrong number of arguments for 'cluster|keyslot' command");
@@ -124,4 +128,9 @@ TEST_CASE("command_table: keys are where the table says") {
   CHECK(keys_of({"rename", "a", "b"}) == std::vector<std::string>{"a", "b"});
   CHECK(keys_of({"hset", "a", "f", "1", "g", "2"}) == std::vector<std::string>{"a"});
   CHECK(keys_of({"ping"}).empty());
+}
+
+TEST_CASE("command_table: an internal row is found only by its number") {
+  CHECK(find_data_command(command_id{700})->name == "transaction");
+  CHECK(find_command("transaction") == nullptr);
 }

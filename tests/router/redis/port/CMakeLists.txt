@@ -1,8 +1,11 @@
 troupe_test(RING unit
   SOURCES
+    client_filter_test.cpp
     cluster_replies_test.cpp
     cluster_view_test.cpp
+    command_order_test.cpp
     command_replies_test.cpp
+    command_runner_test.cpp
     command_watch_test.cpp
     info_test.cpp
     local_shards_test.cpp
@@ -15,6 +18,8 @@ troupe_test(RING unit
     port_commands_test.cpp
     port_config_test.cpp
     resp_metrics_test.cpp
+    split_job_test.cpp
+    transaction_test.cpp
     vector_queue_test.cpp
   DEPS troupe::router_redis_port)
 

@@ -44,13 +44,13 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(
-  cluster_fixture, "cluster_replies: SHARDS names each shard with its slots and nodes") {
+  cluster_fixture, "cluster_replies: SHARDS names each master with its slots and nodes") {
   shards.erase(shard_id{1});
   shards.erase(shard_id{2});
   ranges.erase(ranges.begin(), ranges.begin() + 2);
   CHECK(
     cluster_shards_reply(seen_by(1))
-    == "*1\r\n*4\r\n$5\r\nslots\r\n*4\r\n:10923\r\n:16382\r\n:16383\r\n:16383\r\n"
+    == "*1\r\n*4\r\n$5\r\nslots\r\n*2\r\n:10923\r\n:16383\r\n"
        "$5\r\nnodes\r\n*2\r\n"
          + shard_node(1, "master") + shard_node(3, "replica"));
 }
@@ -58,13 +58,13 @@ TEST_CASE_FIXTURE(
 TEST_CASE_FIXTURE(cluster_fixture, "cluster_replies: NODES has one line for each node") {
   ranges.pop_back();
   nodes.at(node_of(2)).present = false;
-  shards.at(shard_id{2}).master.reset();
+  shards.at(shard_id{2}).master.reset(); // Node 1 stands in.
   ranges[0] = {{slot{7}, slot{7}}, shard_id{1}};
   auto lines
-    = node_text(1) + " 127.0.0.1:7501@7401 master - 0 0 5 connected 7 10923-16382\n"
+    = node_text(1) + " 127.0.0.1:7501@7401 master - 0 0 9 connected 7 5461-16382\n"
       + node_text(2) + " 127.0.0.1:7502@7402 slave,fail " + node_text(1)
-      + " 0 0 5 disconnected\n" + node_text(3) + " 127.0.0.1:7503@7403 myself,slave "
-      + node_text(1) + " 0 0 5 connected\n" + node_text(4)
+      + " 0 0 9 disconnected\n" + node_text(3) + " 127.0.0.1:7503@7403 myself,slave "
+      + node_text(1) + " 0 0 9 connected\n" + node_text(4)
       + " ::1:7504@7404 master - 0 0 0 connected\n";
   CHECK(
     cluster_nodes_reply(seen_by(3))
@@ -115,4 +115,43 @@ TEST_CASE_FIXTURE(
 
 TEST_CASE("cluster_replies: MOVED names the slot and where its master is") {
   CHECK(moved_reply(slot{866}, {"10.0.0.1", 7'501}) == "-MOVED 866 10.0.0.1:7501\r\n");
+}
+
+TEST_CASE_FIXTURE(
+  cluster_fixture,
+  "cluster_replies: all give a gateway the slots of a master without a port") {
+  nodes.at(node_of(2)).endpoints.resp.clear();
+  const auto view = seen_by(4);
+  CHECK(view.own_shards() == std::vector{shard_id{2}});
+  CHECK(
+    cluster_slots_reply(view).find(":5461\r\n:10922\r\n" + slot_node("::1", 4))
+    != std::string::npos);
+  const auto lines = cluster_nodes_reply(view);
+  CHECK(
+    lines.find("::1:7504@7404 myself,master - 0 0 9 connected 5461-10922\n")
+    != std::string::npos);
+  CHECK(lines.find("5461") == lines.rfind("5461"));
+  CHECK(
+    cluster_shards_reply(view).find(
+      ":5461\r\n:10922\r\n$5\r\nnodes\r\n*1\r\n*14\r\n$2\r\nid\r\n$40\r\n" + node_text(4))
+    != std::string::npos);
+}
+
+TEST_CASE_FIXTURE(
+  cluster_fixture, "cluster_replies: the map names the port for cluster clients") {
+  nodes.at(node_of(1)).endpoints.resp += ",64501";
+  nodes.at(node_of(2)).endpoints.resp += ",0";
+  const auto view = seen_by(2, 1'000);
+  CHECK(view.elsewhere(slot{0}) == shown_endpoint{"127.0.0.1", 64'501});
+  const auto lines = cluster_nodes_reply(view);
+  for (const auto* each : {":64501@7401 master", ":7502@7402 myself", ":8501@0 slave"})
+    CHECK(lines.find(each) != std::string::npos);
+}
+
+TEST_CASE_FIXTURE(cluster_fixture, "cluster_replies: RESP3 has maps and verbatim texts") {
+  const auto view = seen_by(1);
+  CHECK(cluster_shards_reply(view, resp_version::three).starts_with("*2\r\n%2\r\n"));
+  CHECK(cluster_slots_reply(view, resp_version::three).ends_with("%0\r\n"));
+  CHECK(cluster_nodes_reply(view, resp_version::three).starts_with('='));
+  CHECK(cluster_info_reply(view, resp_version::three).starts_with('='));
 }

@@ -29,13 +29,13 @@ TEST_CASE("command_replies: COMMAND INFO is nil for what there is not") {
 }
 
 TEST_CASE("command_replies: a container's subcommands are inside it") {
-  CHECK(
-    command_info_reply(words{"config"})
-    == "*1\r\n*10\r\n$6\r\nconfig\r\n:-2\r\n*0\r\n:0\r\n:0\r\n:0\r\n*1\r\n+@slow\r\n"
-       "*0\r\n*0\r\n*1\r\n"
-       "*10\r\n$10\r\nconfig|get\r\n:-3\r\n*4\r\n+admin\r\n+noscript\r\n+loading\r\n"
-       "+stale\r\n:0\r\n:0\r\n:0\r\n*3\r\n+@admin\r\n+@slow\r\n+@dangerous\r\n"
-       "*0\r\n*0\r\n*0\r\n");
+  CHECK(command_info_reply(words{"config"})
+          .starts_with(
+            "*1\r\n*10\r\n$6\r\nconfig\r\n:-2\r\n*0\r\n:0\r\n:0\r\n:0\r\n*1\r\n+@slow\r\n"
+            "*0\r\n*0\r\n*3\r\n"
+            "*10\r\n$10\r\nconfig|get\r\n:-3\r\n*4\r\n+admin\r\n+noscript\r\n+loading\r\n"
+            "+stale\r\n:0\r\n:0\r\n:0\r\n*3\r\n+@admin\r\n+@slow\r\n+@dangerous\r\n"
+            "*0\r\n*0\r\n*0\r\n"));
   CHECK(command_info_reply(words{"config|get"}).starts_with("*1\r\n*10\r\n$10\r\n"));
 }
 
@@ -54,12 +54,15 @@ TEST_CASE("command_replies: COMMAND DOCS passes over what there is not") {
   CHECK(command_docs_reply({}).starts_with(head));
 }
 
-TEST_CASE("command_replies: COMMAND LIST filters by pattern only") {
+TEST_CASE("command_replies: COMMAND LIST filters by pattern and category") {
   CHECK(
     command_list_reply(words{"FilterBy", "pattern", "MSE*"})
     == "*2\r\n$4\r\nmset\r\n$6\r\nmsetnx\r\n");
-  CHECK(command_list_reply(words{"filterby", "module", "x"}) == "-ERR syntax error\r\n");
-  CHECK(command_list_reply({}).starts_with("*" + std::to_string(all_commands().size())));
+  CHECK(command_list_reply(words{"filterby", "module", "x"}) == "*0\r\n");
+  CHECK(
+    command_list_reply(words{"filterby", "aclcat", "transaction"}).starts_with("*5\r\n"));
+  CHECK(command_list_reply(words{"filterby", "x", "x"}) == "-ERR syntax error\r\n");
+  CHECK(command_list_reply({}).find("\r\nconfig|get\r\n") != std::string::npos);
 }
 
 TEST_CASE("command_replies: COMMAND GETKEYS finds a request's keys") {
@@ -83,4 +86,21 @@ TEST_CASE("command_replies: a request for too many names is refused") {
   names.pop_back();
   CHECK(command_info_reply(names).starts_with("*1024\r\n"));
   CHECK(command_docs_reply(names).starts_with("*2048\r\n"));
+}
+
+TEST_CASE("command_replies: keys that a function finds are movable") {
+  CHECK(command_info_reply(words{"zunion"}).find("+movablekeys") != std::string::npos);
+  CHECK(
+    command_getkeys_reply(words{"zunion", "1", "a", "withscores"})
+    == "*1\r\n$1\r\na\r\n");
+  CHECK(command_getkeys_reply(words{"eval", "return 1", "0"}) == "*0\r\n");
+}
+
+TEST_CASE("command_replies: RESP3 has sets, maps and nulls") {
+  CHECK(
+    command_info_reply(words{"get", "nosuch"}, resp_version::three)
+    == "*2\r\n*10\r\n$3\r\nget\r\n:2\r\n~2\r\n+readonly\r\n+fast\r\n:1\r\n:1\r\n:1\r\n"
+       "~3\r\n+@string\r\n+@read\r\n+@fast\r\n~0\r\n~0\r\n~0\r\n_\r\n");
+  CHECK(command_docs_reply(words{"echo"}, resp_version::three)
+          .starts_with("%1\r\n$4\r\necho\r\n%3\r\n"));
 }

@@ -1,11 +1,14 @@
 /// One connection to the port of node 1, for tests.
 #pragma once
 
+#include "router/redis/databases/directory.hpp"
 #include "router/redis/port/pipeline.hpp"
 #include "router/redis/protocol/reply.hpp"
 #include "tests/router/data/cluster_fixture.hpp"
 
 #include <algorithm>
+#include <chrono>
+#include <functional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -20,11 +23,31 @@ struct pipeline_fixture : cluster_fixture {
   router::near_rows* rows = nullptr;
   router::resp_pipeline::output out; ///< Of all events so far.
 
-  void restart() { pipeline = {config, 17, "127.0.0.1:50000"}; }
+  router::feature_table features;
+  router::database_directory* databases = nullptr;
+  const router::key_check* keys = nullptr;
+  std::function<wall_point()> wall_time
+    = [] { return wall_point{std::chrono::microseconds{1'700'000'000'000'042}}; };
+
+  void restart(router::connection_terms terms = {}) {
+    pipeline = {config, 17, "127.0.0.1:50000", std::move(terms)};
+  }
+
+  [[nodiscard]] router::port_environment environment() const {
+    return {
+      .cluster = view,
+      .facts = facts,
+      .rows = rows,
+      .keys = keys,
+      .features = &features,
+      .databases = databases,
+      .database_version = databases != nullptr ? databases->version() : 0,
+      .wall_time = &wall_time};
+  }
 
   void receive(std::string_view bytes) {
     std::ranges::copy(bytes, pipeline.space(bytes.size()).begin());
-    pipeline.received(bytes.size(), {view, facts, rows}, out);
+    pipeline.received(bytes.size(), environment(), out);
   }
 
   /// Sends one inline request, and returns what is to be written.
@@ -35,7 +58,7 @@ struct pipeline_fixture : cluster_fixture {
 
   void end(std::uint64_t ticket, router::data_outcome outcome) {
     pipeline.ended(ticket, std::move(outcome), out);
-    pipeline.resume({view, facts, rows}, out);
+    pipeline.resume(environment(), out);
   }
 
   /// The shard has answered with this reply.

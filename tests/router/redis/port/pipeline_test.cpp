@@ -145,9 +145,10 @@ TEST_CASE_FIXTURE(
   CHECK(ask("GET").starts_with("-ERR wrong number of arguments for 'get' command"));
   CHECK(ask("SET a 1 FOO") == "-ERR syntax error\r\n");
   CHECK(ask("NOSUCH").starts_with("-ERR unknown command 'NOSUCH'"));
-  CHECK(ask("MGET a b") == "-CROSSSLOT Keys in request don't hash to the same slot\r\n");
   CHECK(
-    ask("MSET {b}x 1 b 2 bar 3")
+    ask("RENAME a b") == "-CROSSSLOT Keys in request don't hash to the same slot\r\n");
+  CHECK(
+    ask("MSETNX {b}x 1 b 2 bar 3")
     == "-CROSSSLOT Keys in request don't hash to the same slot\r\n");
   CHECK(request_count() == 0);
   CHECK_FALSE(pipeline.finished());
@@ -193,7 +194,7 @@ TEST_CASE_FIXTURE(
 TEST_CASE_FIXTURE(
   pipeline_fixture,
   "resp_pipeline: requests leave at once, in the order of the commands") {
-  receive("SET b 1\r\nGET b\r\nSET b 2\r\nMGET bar\r\n");
+  receive("SET b 1\r\nGET b\r\nSET b 2\r\nMGET {b}ar\r\n");
   REQUIRE(request_count() == 4);
   for (std::size_t i = 0; i < 4; ++i) {
     CHECK(out.requests[i].ticket == i + 1);

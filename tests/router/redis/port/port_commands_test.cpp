@@ -16,14 +16,17 @@ TEST_CASE_FIXTURE(pipeline_fixture, "port_commands: PING and ECHO give back what
   CHECK(ask("ECHO \"a\\r\\nb\"") == "$4\r\na\r\nb\r\n");
 }
 
-TEST_CASE_FIXTURE(pipeline_fixture, "port_commands: there is one database, 0") {
+TEST_CASE_FIXTURE(pipeline_fixture, "port_commands: there are 16 databases") {
   CHECK(ask("SELECT 0") == "+OK\r\n");
-  CHECK(ask("SELECT 1") == "-ERR SELECT is not allowed in cluster mode\r\n");
+  CHECK(ask("SELECT 15") == "+OK\r\n");
+  CHECK(ask("SELECT 16") == "-ERR DB index is out of range\r\n");
+  CHECK(ask("SELECT -1") == "-ERR DB index is out of range\r\n");
   CHECK(ask("SELECT x") == "-ERR value is not an integer or out of range\r\n");
-  CHECK(ask("SELECT 2147483648") == "-ERR value is not an integer or out of range\r\n");
+  CHECK(ask("SELECT 2147483648").starts_with("-ERR value is out of range"));
+  CHECK(pipeline.client().database_number == 15);
 }
 
-TEST_CASE_FIXTURE(pipeline_fixture, "port_commands: HELLO greets in protocol 2 only") {
+TEST_CASE_FIXTURE(pipeline_fixture, "port_commands: HELLO greets in protocol 2 or 3") {
   auto greeting = ask("HELLO");
   CHECK(
     greeting
@@ -31,7 +34,9 @@ TEST_CASE_FIXTURE(pipeline_fixture, "port_commands: HELLO greets in protocol 2 o
        "$5\r\nproto\r\n:2\r\n$2\r\nid\r\n:17\r\n$4\r\nmode\r\n$7\r\ncluster\r\n"
        "$4\r\nrole\r\n$6\r\nmaster\r\n$7\r\nmodules\r\n*0\r\n");
   CHECK(ask("HELLO 2") == greeting);
-  CHECK(ask("HELLO 3") == "-NOPROTO unsupported protocol version\r\n");
+  CHECK(ask("HELLO 3").starts_with("%7\r\n"));
+  CHECK(ask("CLIENT GETNAME") == "_\r\n");
+  CHECK(ask("CONFIG GET save") == "%1\r\n$4\r\nsave\r\n$0\r\n\r\n");
   CHECK(ask("HELLO 4") == "-NOPROTO unsupported protocol version\r\n");
   CHECK(ask("HELLO x") == "-ERR Protocol version is not an integer or out of range\r\n");
 }
@@ -74,10 +79,12 @@ TEST_CASE_FIXTURE(pipeline_fixture, "port_commands: a client can tell of its lib
     == "-ERR lib-name cannot contain spaces, newlines or special characters.\r\n");
   CHECK(ask("CLIENT ID") == ":17\r\n");
   CHECK(ask("READONLY") == "+OK\r\n");
+  const auto line = ask("CLIENT INFO");
   CHECK(
-    ask("CLIENT INFO")
-    == "$84\r\nid=17 addr=127.0.0.1:50000 name= flags=r db=0 resp=2 lib-name=ioredis "
-       "lib-ver=5.3.2\n\r\n");
+    line.find("id=17 addr=127.0.0.1:50000 name= age=0 idle=0 flags=r db=0 ")
+    != std::string::npos);
+  CHECK(line.ends_with(
+    "cmd=client|info user=default resp=2 lib-name=ioredis lib-ver=5.3.2\n\r\n"));
 }
 
 TEST_CASE_FIXTURE(
@@ -88,7 +95,7 @@ TEST_CASE_FIXTURE(
   CHECK_FALSE(pipeline.client().asked_for_map);
   CHECK(ask("CLUSTER SLOTS").starts_with("*4\r\n"));
   CHECK(pipeline.client().asked_for_map);
-  CHECK(ask("CLUSTER SHARDS").starts_with("*3\r\n"));
+  CHECK(ask("CLUSTER SHARDS").starts_with("*2\r\n"));
   CHECK(ask("CLUSTER NODES").find("myself,master") != std::string::npos);
 }
 
@@ -122,7 +129,43 @@ TEST_CASE_FIXTURE(
       for (int i = 2; i < std::max(sub.arity, -sub.arity); ++i)
         line += " 1";
       CAPTURE(line);
-      CHECK_FALSE(ask(line).empty());
+      CHECK((!ask(line).empty() || pipeline.in_flight_count() == 1));
     }
   }
+}
+
+TEST_CASE_FIXTURE(
+  pipeline_fixture, "port_commands: RESP3 waits until all nodes speak it") {
+  nodes.at(node_of(1)).endpoints.resp += ",0";
+  view = seen_by(1);
+  CHECK(ask("HELLO 3") == "-NOPROTO unsupported protocol version\r\n");
+  nodes.at(node_of(2)).endpoints.resp += ",0";
+  nodes.at(node_of(3)).endpoints.resp = ",0";
+  nodes.at(node_of(4)).present = false;
+  view = seen_by(1);
+  CHECK(ask("HELLO 3").starts_with("%7"));
+}
+
+TEST_CASE_FIXTURE(
+  pipeline_fixture, "port_commands: RESET makes the connection a new one") {
+  receive("HELLO 3 SETNAME me\r\nSELECT 2\r\nREADONLY\r\nMULTI\r\nSET a 1\r\n");
+  CHECK(ask("RESET").ends_with("+QUEUED\r\n+RESET\r\n"));
+  CHECK(ask("EXEC") == "-ERR EXEC without MULTI\r\n");
+  CHECK(ask("CLIENT GETNAME") == "$-1\r\n");
+  CHECK(pipeline.client().origin() == command_origin{});
+  CHECK_FALSE(pipeline.client().readonly);
+}
+
+TEST_CASE_FIXTURE(
+  pipeline_fixture, "port_commands: tools get the answers that they need") {
+  CHECK(ask("TIME") == "*2\r\n$10\r\n1700000000\r\n$2\r\n42\r\n");
+  CHECK(ask("ROLE") == "*3\r\n$6\r\nmaster\r\n:0\r\n*0\r\n");
+  CHECK(ask("ASKING") == "+OK\r\n");
+  CHECK(ask("SLOWLOG GET 1") == "*0\r\n");
+  CHECK(ask("SLOWLOG LEN") == ":0\r\n");
+  CHECK(ask("LATENCY LATEST") == "*0\r\n");
+  CHECK(ask("CLIENT NO-EVICT on") == "+OK\r\n");
+  CHECK(ask("CLIENT TRACKING off") == "+OK\r\n");
+  CHECK(ask("CLIENT TRACKING on").starts_with("-ERR CLIENT TRACKING is not supported"));
+  CHECK(ask("CLIENT REPLY SKIP").starts_with("-ERR CLIENT REPLY OFF and SKIP"));
 }

@@ -1,0 +1,200 @@
+#include "router/redis/commands/transaction_commands.hpp"
+
+#include "router/redis/commands/command_rows.hpp"
+#include "router/redis/commands/execute.hpp"
+#include "router/redis/commands/string_evaluator.hpp"
+#include "router/redis/protocol/integer.hpp"
+#include "storage/model/key_slot.hpp"
+
+#include <algorithm>
+#include <array>
+#include <deque>
+#include <optional>
+#include <unordered_map>
+#include <utility>
+#include <vector>
+
+namespace troupe::router {
+
+namespace {
+
+/// Longer arguments are sent once, however often they occur. Each EVALSHA carries its script.
+constexpr auto transaction_shared_bytes_min = std::size_t{256};
+
+/// See `live_rows::work`. The master's thread also sends heartbeats.
+constexpr auto transaction_work_max = std::size_t{256} << 20;
+
+/// Takes a number and the space behind it from `text`. Returns none unless it is below `end`.
+std::optional<std::size_t> transaction_index(std::string_view& text, std::size_t end) {
+  const auto space = text.find(' ');
+  const auto number = parse_integer(text.substr(0, space));
+  if (
+    space == std::string_view::npos || !number
+    || static_cast<std::size_t>(*number) >= end)
+    return std::nullopt;
+  text.remove_prefix(space + 1);
+  return static_cast<std::size_t>(*number);
+}
+
+/// Fills in the arguments that the last command shares with itself or with earlier ones.
+bool transaction_share(std::string_view references, std::vector<data_command>& commands) {
+  auto& arguments = commands.back().arguments;
+  while (!references.empty()) {
+    const auto to = transaction_index(references, arguments.size());
+    const auto command = transaction_index(references, commands.size());
+    if (!to || !command)
+      return false;
+    const auto& earlier = commands[*command].arguments;
+    const auto from = transaction_index(references, earlier.size());
+    if (!from)
+      return false;
+    arguments[*to] = earlier[*from];
+  }
+  return true;
+}
+
+bool transaction_has_key(const live_rows& rows, std::string_view key) {
+  return !rows.database().is_spread() || key_slot(key) == rows.in();
+}
+
+/// Returns none if a command is malformed or unknown, or has a key of another slot.
+std::optional<std::vector<data_command>> transaction_decode(
+  request_arguments encoded, const command_origin& origin, const live_rows& rows) {
+  auto result = std::vector<data_command>{};
+  for (std::size_t i = 0; i + 1 < encoded.size(); i += 2) {
+    auto command = decode_data_command(encoded[i]);
+    if (!command || command->spec->has_flag("internal"))
+      return std::nullopt;
+    command->origin = origin;
+    result.push_back(*std::move(command));
+    auto is_valid = transaction_share(encoded[i + 1], result);
+    result.back().for_each_key([&](std::string_view key) {
+      is_valid = is_valid && transaction_has_key(rows, key);
+    });
+    if (!is_valid)
+      return std::nullopt;
+  }
+  return result;
+}
+
+std::string transaction_version(live_rows& rows, std::string_view key) {
+  return integer_reply(static_cast<std::int64_t>(rows.watch_version(key)));
+}
+
+void transaction_watch(
+  const data_command& x, live_rows& rows, const string_evaluator_config&,
+  std::string& out) {
+  put_array(out, x.arguments.size());
+  for (const auto key : x.arguments)
+    out += transaction_version(rows, key);
+}
+
+/// Returns the reply if the transaction must not begin; else nothing.
+std::string transaction_refusal(
+  request_arguments watched, std::span<const data_command> commands,
+  resp_version protocol, live_rows& rows) {
+  if (!watched.empty() && !rows.forms().writes_owners)
+    return error_reply(
+      "EXECABORT Transaction discarded because of: WATCH needs format level 3; finish the "
+      "upgrade of the cluster");
+  auto has_changed = false;
+  // No early end, so that all cold rows are loaded at once.
+  for (std::size_t i = 0; i < watched.size(); i += 2)
+    if (
+      !transaction_has_key(rows, watched[i])
+      || transaction_version(rows, watched[i]) != watched[i + 1])
+      has_changed = true;
+  if (has_changed)
+    return null_array_reply(protocol);
+  for (const auto& command : commands)
+    if (const auto full = refusal_if_full(rows, *command.spec); !full.empty())
+      return "-EXECABORT Transaction discarded because of: " + full.substr(1);
+  return {};
+}
+
+std::string transaction_evaluate(
+  const data_command& x, live_rows& rows, const string_evaluator_config& limits) {
+  const auto pairs = x.from(1);
+  const auto watched_count = static_cast<std::size_t>(x.number);
+  const auto commands
+    = pairs.size() % 2 == 0 && watched_count <= pairs.size() / 2
+        ? transaction_decode(pairs.subspan(2 * watched_count), x.origin, rows)
+        : std::nullopt;
+  if (!commands)
+    return error_reply(
+      "EXECABORT Transaction discarded because of: a malformed command, or one that this "
+      "node's version does not know");
+  auto result
+    = transaction_refusal(pairs.first(2 * watched_count), *commands, x.protocol(), rows);
+  if (!result.empty())
+    return result;
+  put_array(result, commands->size());
+  for (const auto& command : *commands) {
+    const auto is_too_long = rows.work() > transaction_work_max;
+    if (!is_too_long)
+      execute_on(rows, command, limits, result);
+    if (is_too_long || result.size() > limits.reply_max.bytes) {
+      rows.discard();
+      return error_reply(
+        is_too_long
+          ? "EXECABORT Transaction discarded because of: it takes too long; nothing "
+            "was changed, so try with fewer commands"
+          : "EXECABORT Transaction discarded because of: its reply exceeds "
+            "resp.request_max; nothing was changed");
+    }
+  }
+  return result;
+}
+
+constexpr auto transaction_rows = std::array{
+  data_spec(
+    "watch-versions", 410, -2, "internal", all_keys, "transactions", "2.2.0", "",
+    transaction_watch),
+  data_spec(
+    "transaction", 700, -2, "internal", {}, "transactions", "1.2.0", "",
+    transaction_evaluate),
+};
+
+} // namespace
+
+const command_spec& watch_versions_spec() { return transaction_rows[0]; }
+
+storage::command encode_transaction(
+  const watched_keys& watched, std::span<const data_command> commands,
+  const command_origin& origin) {
+  auto result = data_command{};
+  result.spec = &transaction_rows[1];
+  result.number = static_cast<std::int64_t>(watched.size());
+  result.origin = origin;
+  result.arguments.emplace_back(); // The key to prefetch.
+  for (const auto& [key, version] : watched) {
+    result.arguments.emplace_back(key);
+    result.arguments.emplace_back(version);
+  }
+  auto texts = std::deque<std::string>{};
+  auto places = std::unordered_map<std::string_view, std::string>{};
+  for (std::size_t i = 0; i < commands.size(); ++i) {
+    auto command = commands[i];
+    command.origin = {};
+    if (i == 0 && command.spec->keys.first == 1)
+      result.arguments.front() = command.arguments.front();
+    auto references = std::string{};
+    for (std::size_t k = 0; k < command.arguments.size(); ++k) {
+      if (command.arguments[k].size() < transaction_shared_bytes_min)
+        continue;
+      const auto [place, is_new] = places.try_emplace(
+        command.arguments[k], std::to_string(i) + ' ' + std::to_string(k) + ' ');
+      if (is_new)
+        continue;
+      references += std::to_string(k) + ' ' + place->second;
+      command.arguments[k] = {};
+    }
+    result.arguments.emplace_back(texts.emplace_back(encode(command).bytes));
+    result.arguments.emplace_back(texts.emplace_back(std::move(references)));
+  }
+  return encode(result);
+}
+
+std::span<const command_spec> transaction_commands() { return transaction_rows; }
+
+} // namespace troupe::router

@@ -1,0 +1,28 @@
+/// The commands that the port makes of WATCH and EXEC. Clients cannot name them.
+///
+/// A transaction is one command, and so one record of the log: atomic, and executed once.
+/// docs/internals/formats/command.md describes its arguments.
+#pragma once
+
+#include "router/redis/commands/data_command.hpp"
+
+#include <functional>
+#include <map>
+#include <span>
+#include <string>
+
+namespace troupe::router {
+
+/// What the master has reported for each key, as the reply of an integer.
+using watched_keys = std::map<std::string, std::string, std::less<>>;
+
+/// Its arguments are keys, and its reply is an array with the version of each.
+[[nodiscard]] const command_spec& watch_versions_spec();
+
+/// Returns a write whose reply is that of EXEC.
+/// @pre all keys belong to the slot that it is sent to, and no command has `data_flag::blocks`.
+[[nodiscard]] storage::command encode_transaction(
+  const watched_keys& watched, std::span<const data_command> commands,
+  const command_origin& origin);
+
+} // namespace troupe::router

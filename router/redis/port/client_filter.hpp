@@ -1,0 +1,49 @@
+/// The connections that CLIENT LIST shows, or that CLIENT KILL closes.
+///
+/// A client sees only connections to its own set of databases. Unless it is an operator, it closes
+/// only those with its own key.
+#pragma once
+
+#include "router/redis/port/client_state.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+namespace troupe::router {
+
+class client_filter {
+public:
+  /// @pre `task` is CLIENT LIST or CLIENT KILL.
+  explicit client_filter(const port_task& task);
+
+  /// The reply if the request is wrong; else nothing.
+  [[nodiscard]] const std::string& refusal() const { return refusal_; }
+
+  [[nodiscard]] bool kills() const { return kills_; }
+  [[nodiscard]] bool
+  matches(const client_state& x, const client_activity& activity) const;
+
+  /// @param lines of the `count` connections that have matched
+  [[nodiscard]] std::string reply(std::size_t count, const std::string& lines) const;
+
+private:
+  /// These return an error in the words of Redis, or nothing.
+  [[nodiscard]] std::string read_list(const std::vector<std::string>& words);
+  [[nodiscard]] std::string read_kill(const std::vector<std::string>& words);
+  [[nodiscard]] std::string read_type(const std::string& word);
+
+  port_client by_;
+  bool kills_;
+  bool is_old_form_ = false; // CLIENT KILL address
+  bool skips_itself_ = false;
+  std::set<std::uint64_t> ids_; // Empty: any.
+  std::optional<std::string> type_;
+  std::optional<std::string> address_;
+  std::optional<std::string> user_;
+  std::string refusal_;
+};
+
+} // namespace troupe::router

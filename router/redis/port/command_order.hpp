@@ -1,0 +1,64 @@
+/// Decides when a command must wait for earlier commands of its connection.
+///
+/// A master keeps the order only within a slot: another shard may have no master, and a row of
+/// another slot may be on disk. But a client of "one Redis" relies on the order of all its
+/// commands, for example to release a lock after its writes.
+///
+/// Pure. Cost: O(1). Not thread-safe; each connection owns one.
+#pragma once
+
+#include "router/redis/commands/data_command.hpp"
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <string_view>
+
+namespace troupe::router {
+
+/// Which commands may be under way in several slots at once. Reads always may.
+enum class overlap_mode : std::uint8_t { nothing, loads, all };
+
+[[nodiscard]] std::string_view to_string(overlap_mode x);
+
+enum class order_class : std::uint8_t {
+  read,
+  load,  ///< An unconditional SET, HSET, EXPIRE or RESTORE.
+  write, ///< Any other write with a short reply.
+  take,  ///< A write whose reply may have values, such as LPOP or a script.
+};
+
+[[nodiscard]] order_class order_class_of(const data_command& x);
+
+class command_order {
+public:
+  [[nodiscard]] bool must_wait(order_class what, slot in, overlap_mode mode) const;
+
+  void began(order_class what, slot in) {
+    auto& x = of(what);
+    x.is_mixed = x.count > 0 && (x.is_mixed || x.in != in);
+    x.in = in;
+    ++x.count;
+  }
+
+  void ended(order_class what) { --of(what).count; }
+
+  [[nodiscard]] std::size_t count_of(order_class what) const {
+    return all_[static_cast<std::size_t>(what)].count;
+  }
+
+private:
+  struct under_way {
+    std::size_t count = 0;
+    slot in{};
+    bool is_mixed = false; // They may be in several slots.
+  };
+
+  [[nodiscard]] under_way& of(order_class what) {
+    return all_[static_cast<std::size_t>(what)];
+  }
+
+  std::array<under_way, 4> all_{};
+};
+
+} // namespace troupe::router

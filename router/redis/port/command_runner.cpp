@@ -1,0 +1,468 @@
+#include "router/redis/port/command_runner.hpp"
+
+#include "actors/base/letter_case.hpp"
+#include "router/redis/commands/command_rights.hpp"
+#include "router/redis/databases/directory.hpp"
+#include "router/redis/port/cluster_replies.hpp"
+#include "router/redis/port/split_job.hpp"
+#include "router/redis/port/transaction_jobs.hpp"
+
+#include <forward_list>
+#include <utility>
+
+namespace troupe::router {
+
+namespace {
+
+/// The first words of HTTP requests. A web page could make a browser connect to the port;
+/// the rest of its request must not be executed as commands.
+bool is_http(std::string_view name) {
+  return equals_ignoring_case(name, "post") || equals_ignoring_case(name, "host:");
+}
+
+bool runs_inside_multi(const command_spec& x) {
+  using id = command_id;
+  return x.id == id::discard || x.id == id::exec || x.id == id::multi || x.id == id::quit
+         || x.id == id::reset || x.id == id::watch;
+}
+
+/// Redis queues `MSET a 1 b`, and reports the error at EXEC.
+bool lacks_last_value(const command_spec* x, request_arguments request) {
+  return x != nullptr && x->keys.step == 2 && request.size() > 3;
+}
+
+bool has_any_key(const data_command& x) {
+  auto result = false;
+  x.for_each_key([&](std::string_view) { result = true; });
+  return result;
+}
+
+} // namespace
+
+class command_runner::steps final : public job_steps {
+public:
+  steps(command_runner& runner, const port_environment& in, pipeline_output& out)
+      : runner_{runner}, in_{in}, out_{out} {}
+
+  [[nodiscard]] bool has_room() const override {
+    return runner_.queue_.is_idle() || runner_.has_room();
+  }
+
+  void send(data_command&& x, slot in) override {
+    auto command = parsed_command{std::move(x), in};
+    command.what.origin = client().origin();
+    const auto commands = parsed_commands{&command, 1};
+    if (in_.rows != nullptr)
+      in_.rows->prefetch({&commands, 1});
+    runner_.send(command, order_class_of(command.what), inner(*command.what.spec));
+  }
+
+  void send_write(storage::command&& what, slot in) override {
+    runner_.send_write(std::move(what), in, inner(*runner_.job_spec_));
+  }
+
+  void run(const command_spec& spec, const std::vector<std::string>& words) override {
+    const auto request = views_of_words(words);
+    runner_.execute_at_port(inner(spec, request));
+  }
+
+  void start(std::function<void(task_done)> errand) override {
+    runner_.start(std::move(errand), reply_route::inner, out_);
+  }
+
+  [[nodiscard]] const client_state& client() const override { return runner_.client_; }
+  [[nodiscard]] const port_environment& environment() const override { return in_; }
+  [[nodiscard]] queued_transaction& current_transaction() override {
+    return runner_.transaction_;
+  }
+
+private:
+  [[nodiscard]] context
+  inner(const command_spec& spec, request_arguments request = {}) const {
+    return {spec, request, in_, out_, reply_route::inner};
+  }
+
+  command_runner& runner_;
+  const port_environment& in_;
+  pipeline_output& out_;
+};
+
+command_runner::command_runner(
+  const resp_pipeline_config& config, std::uint64_t id, std::string peer,
+  connection_terms terms)
+    : config_{config}, queue_{config} {
+  client_.id = id;
+  client_.peer = std::move(peer);
+  client_.readonly = terms.readonly;
+  client_.active_at = terms.since;
+  if (terms.database_set.empty()) { // What `find_database` finds before any change.
+    client_.has_database = true;
+    client_.database_version = 0;
+  }
+  client_.terms = std::move(terms);
+}
+
+// -- the way of a command
+
+void command_runner::execute(
+  request_arguments request, const port_environment& in, pipeline_output& out) {
+  if (is_http(request[0])) {
+    has_quit_ = true;
+    return;
+  }
+  auto found = look_up_command(request);
+  if (found.spec == nullptr) {
+    const auto* named = find_command(request[0]);
+    if (named != nullptr && named->id == command_id::exec) {
+      transaction_ = {};
+      found.trouble.replace(0, 3, "EXECABORT Transaction discarded because of:");
+    }
+    if (!transaction_.is_open() || !lacks_last_value(named, request))
+      return refuse(named, error_reply(found.trouble), in, out);
+    found.spec = named;
+  }
+  const auto& spec = *found.spec;
+  const auto c = context{spec, request, in, out};
+  if (!admit(c))
+    return;
+  if (const auto reply = only_subscribes() ? answer_subscriber(spec, request) : "";
+      !reply.empty())
+    return answer(reply, c);
+  if (!client_.has_database && !reach_database(c))
+    return;
+  if (transaction_.is_open() && !runs_inside_multi(spec))
+    queue_in_transaction(c);
+  else if (spec.is_data() && !is_keyspace_task(spec, in) && !is_pubsub_command(spec))
+    parse_and_execute(c);
+  else if (!queue_.is_idle() && needs_idle_queue(c))
+    hold(c);
+  else
+    execute_at_port(c);
+}
+
+bool command_runner::try_parsed(
+  parsed_command& x, const port_environment& in, pipeline_output& out) {
+  const auto c = context{*x.what.spec, {}, in, out};
+  if (
+    is_pubsub_command(c.spec)
+    || (in.feature_of(c.spec) != nullptr && is_keyspace_task(c.spec, in)))
+    return false;
+  if (!admit(c))
+    return true;
+  const auto result = execute_data(x, c);
+  is_stalled_ = result == progress::must_wait;
+  return result == progress::taken;
+}
+
+bool command_runner::admit(const context& c) {
+  client_.last_command = &c.spec;
+  client_.active_at = c.in.now;
+  if (c.in.keys == nullptr)
+    return true;
+  const auto refusal = refusal_of(c.spec, client_, c.in);
+  if (!refusal.empty())
+    refuse(refusal, c);
+  return refusal.empty();
+}
+
+// Returns whether the command can go on now.
+bool command_runner::reach_database(const context& c) {
+  // The facts about the node and the cluster are there also while the catalog is not.
+  const auto describes
+    = c.spec.id == command_id::info || c.spec.id == command_id::config_get
+      || (c.spec.kind == command_kind::cluster && c.in.feature_of(c.spec) == nullptr);
+  if (
+    c.spec.group == "connection" && c.spec.id != command_id::select
+    && c.in.feature_of(c.spec) == nullptr)
+    return true;
+  if (!opening_reply_ && c.in.databases != nullptr) {
+    hold(c);
+    if (!queue_.is_idle())
+      return false;
+    opening_reply_.emplace();
+    const auto open
+      = [directory = c.in.databases, set = client_.database_set](task_done done) {
+          directory->open(set, [done = std::move(done)](const std::string& trouble) {
+            done(trouble.empty() ? trouble : error_reply(trouble));
+          });
+        };
+    start(open, reply_route::inner, c.out);
+    return false;
+  }
+  find_database(client_, c.in);
+  if (client_.has_database || describes)
+    return true;
+  auto refusal = refusal_of_set(client_.who, client_, c.in);
+  if (refusal.empty())
+    refusal = opening_reply_.value_or("");
+  refuse(
+    refusal.empty() ? error_reply("TRYAGAIN this node does not know the databases yet")
+                    : refusal,
+    c);
+  return false;
+}
+
+// -- commands on data
+
+void command_runner::parse_and_execute(const context& c) {
+  auto command = parsed_command{};
+  if (const auto wrong = parse_data_command(c.spec, c.request, command.what);
+      !wrong.empty())
+    return refuse(error_reply(wrong), c);
+  const auto of_keys
+    = client_.database.home ? client_.database.home : common_slot(command.what);
+  if (!of_keys && has_any_key(command.what)) {
+    if (const auto refusal = refusal_of(command.what, client_.who.rights);
+        !refusal.empty())
+      return refuse(refusal, c);
+    if (is_redirected() || !can_split(c.spec))
+      return refuse(
+        error_reply("CROSSSLOT Keys in request don't hash to the same slot"), c);
+    count_call(c.spec, c.in);
+    return begin_job(make_split_job(command.what, config_.limits.request_max.bytes), c);
+  }
+  command.in = slot_for(client_, of_keys);
+  const auto commands = parsed_commands{&command, 1};
+  if (c.in.rows != nullptr)
+    c.in.rows->prefetch({&commands, 1});
+  const auto result = execute_data(command, c);
+  if (result != progress::taken)
+    hold(c);
+  if (result == progress::needs_task && queue_.is_idle()) {
+    has_run_task_ = true;
+    start(task_for(c), reply_route::inner, c.out);
+  }
+}
+
+command_runner::progress
+command_runner::execute_data(parsed_command& x, const context& c) {
+  auto& command = x.what;
+  if (client_.who.rights) {
+    if (const auto refusal = refusal_of(command, client_.who.rights); !refusal.empty()) {
+      refuse(refusal, c);
+      return progress::taken;
+    }
+  }
+  if (
+    is_redirected() && (c.request.empty() || has_any_key(command))
+    && redirect(x.in, is_write(c.spec.id), c))
+    return progress::taken;
+  const auto what = order_class_of(command);
+  const auto blocks = command.has(data_flag::blocks);
+  if (!queue_.is_idle() && (blocks || queue_.must_wait(what, x.in, overlap())))
+    return progress::must_wait;
+  command.origin = client_.origin();
+  if (c.spec.is_random)
+    command.number = static_cast<std::int64_t>(next_seed());
+  if (c.in.feature_of(c.spec) != nullptr)
+    return prepare_and_send(x, what, c);
+  count_call(c.spec, c.in);
+  if (blocks && client_.terms.hub != nullptr) {
+    auto begun = pubsub_client::output{};
+    pubsub().block(command, x.in, begun);
+    perform(std::move(begun), c.out);
+    serve_pubsub(c.in, c.out);
+  } else {
+    command.drop(data_flag::blocks);
+    send(x, what, c);
+  }
+  return progress::taken;
+}
+
+command_runner::progress
+command_runner::prepare_and_send(parsed_command& x, order_class what, const context& c) {
+  auto texts = std::forward_list<std::string>{};
+  const auto prepared
+    = c.in.feature_of(c.spec)->prepare(x.what, port_client_of(client_), texts);
+  if (prepared.needs_task && !has_run_task_)
+    return progress::needs_task;
+  count_call(c.spec, c.in);
+  if (prepared.refusal.empty())
+    send(x, what, c);
+  else
+    answer(prepared.refusal, c);
+  return progress::taken;
+}
+
+void command_runner::send(parsed_command& x, order_class what, const context& c) {
+  const auto writes = what != order_class::read;
+  const auto is_counted = c.to == reply_route::client;
+  // Slaves do not know of writes that are under way, and their versions may be old.
+  const auto shard = client_.readonly && !writes && !queue_.has_writes()
+                         && &c.spec != &watch_versions_spec()
+                       ? c.in.cluster.map().shard_of(x.in)
+                       : std::nullopt;
+  if (!writes && c.in.rows != nullptr) {
+    const auto reply = queue_.read_near(x, shard.has_value(), *c.in.rows, c.to);
+    if (c.in.tally != nullptr && is_counted)
+      c.in.tally->answered(c.spec, reply);
+    if (!reply.empty())
+      return;
+  }
+  auto made = pipeline_request{
+    .in = x.in,
+    .writes = writes,
+    .what = encode(x.what),
+    .keys = {},
+    .ack = client_.database.ack,
+    .spec = is_counted ? &c.spec : nullptr};
+  if (!writes && !client_.database.home)
+    x.what.for_each_key([&](std::string_view key) { made.keys.emplace_back(key); });
+  if (shard) {
+    made.for_slaves = true;
+    made.seen = seen_record{*shard, queue_.seen_of(*shard)};
+  }
+  queue_.send(std::move(made), what, c.to, c.out);
+}
+
+void command_runner::send_write(storage::command&& what, slot in, const context& c) {
+  queue_.send(
+    {.in = in,
+     .writes = true,
+     .what = std::move(what),
+     .keys = {},
+     .ack = client_.database.ack,
+     .spec = c.to == reply_route::client ? &c.spec : nullptr},
+    order_class::take, c.to, c.out);
+}
+
+// Returns whether it has answered.
+bool command_runner::redirect(slot in, bool writes, const context& c) {
+  // A client that has sent READONLY is served by any node that holds the slot.
+  if (client_.readonly && !writes && c.in.cluster.holds(in))
+    return false;
+  const auto to = c.in.cluster.elsewhere(in);
+  if (!to)
+    return false;
+  const auto reply = moved_reply(in, *to);
+  queue_.answer_now(reply);
+  ++c.out.redirect_count;
+  if (c.in.tally != nullptr)
+    c.in.tally->rejected(&c.spec, reply);
+  return true;
+}
+
+bool command_runner::is_redirected() const {
+  return (client_.terms.is_cluster_port || config_.redirect == redirect_mode::always
+          || (client_.asked_for_map && config_.redirect == redirect_mode::automatic))
+         && !client_.is_standalone();
+}
+
+// A cluster client knows that it talks to several servers.
+overlap_mode command_runner::overlap() const {
+  return is_redirected() ? overlap_mode::all : config_.overlap;
+}
+
+// -- replies
+
+void command_runner::answer(std::string_view reply, const context& c) {
+  if (c.in.tally != nullptr)
+    c.in.tally->answered(c.spec, reply);
+  queue_.answer_now(reply, c.to);
+}
+
+void command_runner::refuse(
+  const command_spec* spec, std::string_view reply, const port_environment& in,
+  pipeline_output& out) {
+  transaction_.spoil();
+  queue_.answer_now(reply);
+  ++out.rejected_count;
+  if (in.tally != nullptr)
+    in.tally->rejected(spec, reply);
+}
+
+void command_runner::count_call(const command_spec& spec, const port_environment& in) {
+  if (in.tally != nullptr)
+    in.tally->called(spec);
+}
+
+// -- what is under way
+
+void command_runner::ended(
+  std::uint64_t ticket, data_outcome&& outcome, pipeline_output& out) {
+  queue_.ended(ticket, std::move(outcome), out);
+  is_stalled_ = false;
+  awaits_all_ = awaits_all_ && !queue_.is_idle();
+}
+
+void command_runner::go_on(const port_environment& in, pipeline_output& out) {
+  if (client_.database_version != in.database_version)
+    find_database(client_, in);
+  if (pubsub_)
+    serve_pubsub(in, out);
+  if (job_)
+    advance_job(in, out);
+  else if (!held_.empty() && !is_stalled_ && !awaits_all_)
+    execute_held(in, out);
+}
+
+void command_runner::hold(const context& c) {
+  held_.assign(c.request.begin(), c.request.end());
+  held_bytes_ = bytes_of_words(c.request);
+  is_stalled_ = true;
+}
+
+void command_runner::execute_held(const port_environment& in, pipeline_output& out) {
+  for (auto& x : queue_.take_inner())
+    if (opening_reply_)
+      opening_reply_ = std::move(x.bytes);
+  const auto words = std::exchange(held_, {});
+  held_bytes_ = 0;
+  execute(views_of_words(words), in, out);
+  if (held_.empty()) {
+    opening_reply_.reset();
+    has_run_task_ = false;
+  }
+}
+
+void command_runner::start(
+  std::function<void(task_done)> errand, reply_route to, pipeline_output& out) {
+  awaits_all_ = true;
+  out.errands.push_back({queue_.add_other(to), std::move(errand)});
+}
+
+void command_runner::begin_job(std::unique_ptr<port_job> job, const context& c) {
+  job_ = std::move(job);
+  job_spec_ = &c.spec;
+  job_has_begun_ = false;
+  advance_job(c.in, c.out);
+}
+
+void command_runner::advance_job(const port_environment& in, pipeline_output& out) {
+  job_has_begun_ = job_has_begun_ || queue_.is_idle();
+  auto of_job = steps{*this, in, out};
+  for (auto goes_on = job_has_begun_; goes_on;) {
+    for (auto& x : queue_.take_inner())
+      job_->answered(std::move(x.bytes));
+    const auto size_before = queue_.size();
+    if (const auto reply = job_->advance(of_job)) {
+      job_.reset();
+      return answer(*reply, {*job_spec_, {}, in, out});
+    }
+    goes_on = queue_.has_inner() || queue_.size() > size_before;
+  }
+}
+
+void command_runner::abandon() {
+  queue_.abandon();
+  transaction_ = {};
+  held_ = {};
+  held_bytes_ = 0;
+  job_.reset();
+  pubsub_.reset();
+  is_stalled_ = awaits_all_ = false;
+}
+
+client_activity command_runner::activity() const {
+  const auto counts = pubsub_ ? pubsub_->counts() : pubsub_client::subscription_counts{};
+  return {
+    counts.channels,
+    counts.patterns,
+    counts.shard_channels,
+    transaction_.is_open() ? std::optional{transaction_.commands().size()} : std::nullopt,
+    is_blocked(),
+    queue_.reply_bytes(),
+    held_bytes()};
+}
+
+} // namespace troupe::router

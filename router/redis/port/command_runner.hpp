@@ -1,0 +1,176 @@
+/// Executes the commands of one connection in their order: answers some at once, and makes
+/// requests, jobs and errands of the others.
+///
+/// A command on data leaves at once, unless it would overtake another (`command_order`). A command
+/// that may concern any key, such as CALL, SCAN or PUBLISH, begins when all earlier ones are
+/// answered, and the later ones wait for its reply.
+///
+/// Pure, but for the calls of features. Not thread-safe; each connection owns one.
+#pragma once
+
+#include "router/redis/port/port_job.hpp"
+#include "router/redis/port/reply_queue.hpp"
+#include "router/redis/port/transaction.hpp"
+#include "router/redis/pubsub/client.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace troupe::router {
+
+class command_runner {
+public:
+  command_runner(
+    const resp_pipeline_config& config, std::uint64_t id, std::string peer,
+    connection_terms terms);
+
+  void begin_readonly() { client_.readonly = client_.terms.readonly = true; }
+
+  /// @pre not `is_busy()`, and `go_on` has seen this environment.
+  void
+  execute(request_arguments request, const port_environment& in, pipeline_output& out);
+
+  /// The same for a command of a batch. Returns false if it has not taken it: then the runner is
+  /// busy, or the command needs `execute`.
+  /// @pre `takes_batches()`.
+  [[nodiscard]] bool
+  try_parsed(parsed_command& x, const port_environment& in, pipeline_output& out);
+
+  /// Answers with an error for a command that is not executed.
+  /// @param spec null if it is unknown
+  void refuse(
+    const command_spec* spec, std::string_view reply, const port_environment& in,
+    pipeline_output& out);
+
+  /// Call `go_on` after these three.
+  void ended(std::uint64_t ticket, data_outcome&& outcome, pipeline_output& out);
+  void woken() { is_woken_ = true; }
+  void stop_blocking() { may_block_ = false; }
+
+  /// Continues the command that it has begun, and passes messages on.
+  void go_on(const port_environment& in, pipeline_output& out);
+
+  void abandon();
+
+  /// Whether the next command must wait.
+  [[nodiscard]] bool is_busy() const {
+    return is_stalled_ || awaits_all_ || job_ || !held_.empty()
+           || (pubsub_ && pubsub_->is_busy());
+  }
+
+  /// Whether the limits allow another request. Missing replies count with their expected size.
+  [[nodiscard]] bool has_room() const {
+    return queue_.size() < config_.in_flight_max
+           && queue_.request_bytes() < config_.in_flight_bytes_max.bytes
+           && queue_.reply_bytes() + queue_.expected_bytes() < config_.output_max.bytes;
+  }
+
+  [[nodiscard]] bool takes_batches() const {
+    return client_.has_database && !transaction_.is_open() && !only_subscribes();
+  }
+  [[nodiscard]] bool has_quit() const { return has_quit_; }
+  [[nodiscard]] bool is_blocked() const { return pubsub_ && pubsub_->is_blocked(); }
+  [[nodiscard]] bool has_messages() const { return pubsub_ && pubsub_->has_messages(); }
+
+  [[nodiscard]] std::size_t held_bytes() const {
+    return queue_.held_bytes() + held_bytes_ + transaction_.held_bytes()
+           + (job_ ? job_->held_bytes() : 0);
+  }
+  [[nodiscard]] client_activity activity() const;
+
+  [[nodiscard]] const resp_pipeline_config& config() const { return config_; }
+  [[nodiscard]] const client_state& client() const { return client_; }
+  [[nodiscard]] reply_queue& queue() { return queue_; }
+  [[nodiscard]] const reply_queue& queue() const { return queue_; }
+
+private:
+  class steps;
+  enum class progress : std::uint8_t { taken, must_wait, needs_task };
+
+  /// A command, and the event in which it is executed.
+  struct context {
+    const command_spec& spec;
+    request_arguments request; // Empty in a batch.
+    const port_environment& in;
+    pipeline_output& out;
+    reply_route to = reply_route::client;
+  };
+
+  // command_runner.cpp: the choice of the way, commands on data, and what is under way.
+  [[nodiscard]] bool admit(const context& c);
+  [[nodiscard]] bool reach_database(const context& c);
+  void parse_and_execute(const context& c);
+  [[nodiscard]] progress execute_data(parsed_command& x, const context& c);
+  [[nodiscard]] progress
+  prepare_and_send(parsed_command& x, order_class what, const context& c);
+  void send(parsed_command& x, order_class what, const context& c);
+  void send_write(storage::command&& what, slot in, const context& c);
+  [[nodiscard]] bool redirect(slot in, bool writes, const context& c);
+  [[nodiscard]] bool is_redirected() const;
+  [[nodiscard]] overlap_mode overlap() const;
+  [[nodiscard]] std::uint64_t next_seed() { return (client_.id << 32) + ++seed_count_; }
+
+  void answer(std::string_view reply, const context& c);
+  void refuse(std::string_view reply, const context& c) {
+    refuse(&c.spec, reply, c.in, c.out);
+  }
+  static void count_call(const command_spec& spec, const port_environment& in);
+  /// Executes the command again when another has ended.
+  void hold(const context& c);
+  void execute_held(const port_environment& in, pipeline_output& out);
+  void start(std::function<void(task_done)> errand, reply_route to, pipeline_output& out);
+  void begin_job(std::unique_ptr<port_job> job, const context& c);
+  void advance_job(const port_environment& in, pipeline_output& out);
+
+  // command_runner_port.cpp: the commands that are not on data.
+  [[nodiscard]] bool needs_idle_queue(const context& c) const;
+  void execute_at_port(const context& c);
+  [[nodiscard]] std::function<void(task_done)> task_for(const context& c) const;
+  void execute_wait(const context& c);
+  void execute_call(const context& c);
+  void reset(const context& c);
+  void queue_in_transaction(const context& c);
+  void execute_in_transaction_group(const context& c);
+  void execute_watch(const context& c);
+  void execute_exec(const context& c);
+
+  [[nodiscard]] bool only_subscribes() const {
+    return pubsub_ && client_.protocol == resp_version::two && pubsub_->is_subscribed();
+  }
+  [[nodiscard]] pubsub_client& pubsub();
+  [[nodiscard]] pubsub_caller caller() const;
+  void execute_pubsub(const context& c);
+  void serve_pubsub(const port_environment& in, pipeline_output& out);
+  void perform(pubsub_client::output&& x, pipeline_output& out);
+
+  resp_pipeline_config config_;
+  client_state client_;
+  reply_queue queue_;
+  queued_transaction transaction_;
+  std::uint64_t seed_count_ = 0;
+
+  bool is_stalled_ = false; // The next command waits until another has ended.
+  bool awaits_all_ = false; // It waits until all have ended.
+  bool has_quit_ = false;
+
+  std::vector<std::string> held_; // A command that has not begun.
+  std::size_t held_bytes_ = 0;
+  // What errands have done for it:
+  std::optional<std::string> opening_reply_;
+  bool has_run_task_ = false;
+
+  std::unique_ptr<port_job> job_;
+  const command_spec* job_spec_ = nullptr;
+  bool job_has_begun_ = false;
+
+  std::unique_ptr<pubsub_client> pubsub_; // Null until a command needs it.
+  bool is_woken_ = false;
+  bool may_block_ = true;
+};
+
+} // namespace troupe::router

@@ -1,0 +1,257 @@
+/// The commands that are not on data, as far as they need more than a `client_state`.
+#include "router/redis/port/call_options.hpp"
+#include "router/redis/port/command_runner.hpp"
+#include "router/redis/port/config_commands.hpp"
+#include "router/redis/port/port_commands.hpp"
+#include "router/redis/port/transaction_jobs.hpp"
+#include "router/redis/protocol/integer.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <limits>
+#include <utility>
+
+namespace troupe::router {
+
+namespace {
+
+/// Further messages stay with their `pubsub_client`, which shares and bounds them.
+constexpr auto pushed_bytes_max = std::size_t{256} << 10;
+
+} // namespace
+
+// Each database has a lane of its own, in which a later command could overtake.
+bool command_runner::needs_idle_queue(const context& c) const {
+  using id = command_id;
+  return c.spec.id == id::call || c.spec.id == id::reset || c.spec.id == id::select
+         || c.spec.id == id::wait || c.in.feature_of(c.spec) != nullptr
+         || is_pubsub_command(c.spec);
+}
+
+void command_runner::execute_at_port(const context& c) {
+  using id = command_id;
+  if (c.spec.id == id::exec)
+    return execute_exec(c);
+  count_call(c.spec, c.in);
+  if (c.spec.kind == command_kind::cluster && client_.is_standalone()) {
+    answer(error_reply("ERR This instance has cluster support disabled"), c);
+  } else if (c.in.feature_of(c.spec) != nullptr) {
+    start(task_for(c), c.to, c.out);
+  } else if (is_pubsub_command(c.spec)) {
+    execute_pubsub(c);
+  } else if (c.spec.group == "transactions") {
+    execute_in_transaction_group(c);
+  } else if (c.spec.id == id::wait) {
+    execute_wait(c);
+  } else if (c.spec.id == id::call) {
+    execute_call(c);
+  } else if (c.spec.id == id::reset) {
+    reset(c);
+  } else if (c.spec.id == id::config_set) {
+    begin_job(make_config_set_job(c.request.subspan(2)), c);
+  } else {
+    has_quit_ = c.spec.id == id::quit;
+    if (has_quit_)
+      pubsub_.reset();
+    answer(answer_at_port(c.spec, c.request, client_, activity(), c.in), c);
+  }
+}
+
+std::function<void(task_done)> command_runner::task_for(const context& c) const {
+  auto task
+    = port_task{&c.spec, {c.request.begin(), c.request.end()}, port_client_of(client_)};
+  if (config_.redirect == redirect_mode::always && !client_.is_standalone())
+    task.client.own_shards_only = true;
+  if (task.client.own_shards_only)
+    task.own_shards = c.in.cluster.own_shards();
+  return [feature = c.in.feature_of(c.spec), task = std::move(task)](
+           task_done done) mutable { feature->run(std::move(task), std::move(done)); };
+}
+
+/// WAIT count milliseconds
+void command_runner::execute_wait(const context& c) {
+  const auto count = parse_integer(c.request[1]);
+  const auto milliseconds = parse_integer(c.request[2]);
+  if (!count)
+    return answer(error_reply("ERR value is not an integer or out of range"), c);
+  if (!milliseconds)
+    return answer(error_reply("ERR timeout is not an integer or out of range"), c);
+  if (*milliseconds < 0)
+    return answer(error_reply("ERR timeout is negative"), c);
+  if (queue_.written().empty())
+    return answer(
+      integer_reply(static_cast<std::int64_t>(c.in.cluster.slave_count())), c);
+  constexpr auto most = std::int64_t{std::numeric_limits<std::uint32_t>::max()};
+  constexpr auto longest = std::chrono::milliseconds{std::chrono::hours{24 * 365}};
+  auto& wait = c.out.waits.emplace_back();
+  wait.ticket = queue_.add_other(c.to);
+  wait.written = queue_.written();
+  if (c.to == reply_route::client) // In a transaction it only counts.
+    wait.replica_count
+      = static_cast<std::uint32_t>(std::clamp(*count, std::int64_t{0}, most));
+  if (*milliseconds > 0)
+    wait.timeout = std::min(std::chrono::milliseconds{*milliseconds}, longest);
+}
+
+/// CALL service method [json [DEADLINE ms] [ATTACH name value]...]
+void command_runner::execute_call(const context& c) {
+  const auto& request = c.request;
+  if (request.size() > 4 && !is_call_option(request[4]))
+    return refuse(
+      error_reply("ERR CALL takes a service, a method and one JSON text; quote the "
+                  "JSON if it contains spaces"),
+      c);
+  auto call = pipeline_call{
+    queue_.add_other(c.to), std::string{request[1]}, std::string{request[2]},
+    std::string{request.size() >= 4 ? request[3] : "{}"}, client_.who};
+  for (auto i = std::size_t{4}; i < request.size(); ++i)
+    call.options.emplace_back(request[i]);
+  awaits_all_ = true;
+  c.out.calls.push_back(std::move(call));
+}
+
+void command_runner::reset(const context& c) {
+  transaction_ = {};
+  pubsub_.reset();
+  client_.name.clear();
+  client_.protocol = resp_version::two;
+  client_.readonly = client_.terms.readonly;
+  client_.who = {};
+  client_.key.clear();
+  client_.database_number = 0;
+  find_database(client_, c.in);
+  answer(simple_reply("RESET"), c);
+}
+
+// -- transactions
+
+void command_runner::queue_in_transaction(const context& c) {
+  const auto refusal = transaction_.add(c.spec, c.request, client_, c.in, config_.limits);
+  if (refusal.empty())
+    queue_.answer_now(simple_reply("QUEUED"));
+  else
+    refuse(refusal, c);
+}
+
+/// MULTI, DISCARD, WATCH and UNWATCH
+void command_runner::execute_in_transaction_group(const context& c) {
+  using id = command_id;
+  const auto is_open = transaction_.is_open();
+  if (c.spec.id == id::watch)
+    return execute_watch(c);
+  if (c.spec.id == id::multi && is_open)
+    return answer(error_reply("ERR MULTI calls can not be nested"), c);
+  if (c.spec.id == id::discard && !is_open)
+    return answer(error_reply("ERR DISCARD without MULTI"), c);
+  if (c.spec.id == id::multi)
+    transaction_.open();
+  else
+    transaction_ = {};
+  answer(simple_reply("OK"), c);
+}
+
+void command_runner::execute_watch(const context& c) {
+  if (transaction_.is_open())
+    return answer(error_reply("ERR WATCH inside MULTI is not allowed"), c);
+  const auto keys = c.request.subspan(1);
+  const auto is_permitted = std::ranges::all_of(keys, [this](std::string_view key) {
+    return actors::permits(client_.who.rights, actors::right::read, key);
+  });
+  const auto refusal
+    = is_permitted
+        ? transaction_.begin_watch(keys, client_, config_.limits)
+        : error_reply("NOPERM this user has no permissions to access one of the "
+                      "keys used as arguments");
+  if (!refusal.empty()) {
+    transaction_.watch_failed();
+    return answer(refusal, c);
+  }
+  // It is not redirected: the client may go on here, and then its EXEC is.
+  begin_job(make_watch_job(keys), c);
+}
+
+void command_runner::execute_exec(const context& c) {
+  if (!transaction_.is_open()) {
+    count_call(c.spec, c.in);
+    return answer(error_reply("ERR EXEC without MULTI"), c);
+  }
+  const auto seed = next_seed();
+  auto plan = transaction_.plan(client_, c.in, seed);
+  const auto in = slot_for(client_, plan.of_keys);
+  const auto is_one_request = plan.record && plan.need_tasks.empty()
+                              && plan.in_record.size() == transaction_.commands().size();
+  if (is_one_request && queue_.must_wait(order_class::take, in, overlap())) {
+    awaits_all_ = true; // Planning it after each reply would take too long.
+    return hold(c);
+  }
+  auto ended = std::exchange(transaction_, {});
+  if (plan.refusal.empty() && plan.of_keys && is_redirected() && redirect(in, true, c))
+    return;
+  count_call(c.spec, c.in);
+  if (!plan.refusal.empty())
+    return answer(plan.refusal, c);
+  for (const auto index : plan.in_record)
+    count_call(*ended.commands()[index].spec, c.in);
+  if (is_one_request)
+    send_write(*std::move(plan.record), in, c);
+  else
+    begin_job(
+      make_exec_job(std::move(ended), plan, seed, config_.limits.request_max.bytes), c);
+}
+
+// -- subscriptions, and commands that block
+
+pubsub_client& command_runner::pubsub() {
+  if (!pubsub_)
+    pubsub_ = std::make_unique<pubsub_client>(*client_.terms.hub, client_.terms.wake);
+  return *pubsub_;
+}
+
+pubsub_caller command_runner::caller() const {
+  return {client_.protocol, client_.database.terms.id, client_.who.rights};
+}
+
+void command_runner::execute_pubsub(const context& c) {
+  if (client_.terms.hub == nullptr)
+    return answer(error_reply("ERR this port has no channels"), c);
+  auto begun = pubsub_client::output{};
+  pubsub().execute(c.spec, c.request, caller(), begun);
+  perform(std::move(begun), c.out);
+}
+
+void command_runner::serve_pubsub(const port_environment& in, pipeline_output& out) {
+  auto next = pubsub_client::output{};
+  check_key_again(client_, in);
+  if (in.keys != nullptr && client_.who.role == actors::key_role::none) {
+    out.closes = out.closes || pubsub_->is_subscribed(); // Its key was revoked.
+    if (pubsub_->is_blocked())
+      pubsub_->unblock("NOAUTH Authentication required.", next);
+  }
+  if (!may_block_ && pubsub_->is_blocked())
+    pubsub_->unblock("", next);
+  if (pubsub_->is_busy())
+    for (auto& x : queue_.take_inner())
+      pubsub_->attempt_ended(x.status, std::move(x.bytes), next);
+  if (!out.closes && (std::exchange(is_woken_, false) || pubsub_->has_messages())) {
+    const auto limit = std::min<std::size_t>(pushed_bytes_max, config_.output_max.bytes);
+    pubsub_->poll(caller(), limit - std::min(limit, queue_.ready().size()), next);
+  }
+  perform(std::move(next), out);
+}
+
+void command_runner::perform(pubsub_client::output&& x, pipeline_output& out) {
+  queue_.push(x.replies);
+  out.closes = out.closes || x.closes;
+  if (!x.attempt)
+    return;
+  auto& attempt = *x.attempt;
+  queue_.send(
+    {.in = attempt.in,
+     .writes = attempt.writes,
+     .what = std::move(attempt.what),
+     .keys = std::move(attempt.keys),
+     .ack = client_.database.ack},
+    attempt.writes ? order_class::take : order_class::read, reply_route::inner, out);
+}
+
+} // namespace troupe::router

@@ -1,0 +1,72 @@
+/// What a pipeline asks its caller to do.
+#pragma once
+
+#include "router/data/call.hpp"
+#include "router/redis/commands/port_feature.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <boost/container/small_vector.hpp>
+
+namespace troupe::router {
+
+/// A read or write for the shard of a slot.
+struct pipeline_request {
+  std::uint64_t ticket = 0; ///< Identifies it in `ended`.
+  slot in;
+  bool writes = false;
+  storage::command what;
+  std::vector<std::string> keys;     ///< Of a read only.
+  bool for_slaves = false;           ///< Slaves may answer this read.
+  std::optional<seen_record> seen{}; ///< They must show at least this; none: anything.
+  std::optional<storage::ack_mode> ack{}; ///< Of a write; none: that of the shard.
+  const command_spec* spec = nullptr; ///< For statistics; null for a part of a command.
+};
+
+/// A WAIT command. The caller asks each shard how many slaves hold the write in
+/// `written`, and calls `ended` with the lowest number as an integer reply.
+struct pipeline_wait {
+  std::uint64_t ticket = 0;
+  std::uint32_t replica_count = 0; ///< How many slaves the client wants.
+  std::optional<duration> timeout; ///< None: the port's own deadline.
+  /// The last write of the connection to each shard; not empty.
+  std::vector<std::pair<shard_id, storage::position>> written;
+};
+
+/// A CALL command. The caller calls the service, and then `ended` with the reply.
+struct pipeline_call {
+  std::uint64_t ticket = 0;
+  std::string service;
+  std::string method;
+  std::string json;
+  actors::client_identity who{};
+  std::vector<std::string> options{}; ///< The arguments after the JSON.
+};
+
+/// Work for a feature. The caller calls `start`, and later `ended` with the reply.
+struct pipeline_errand {
+  std::uint64_t ticket = 0;
+  std::function<void(task_done)> start;
+};
+
+/// Events add to it.
+struct pipeline_output {
+  boost::container::small_vector<pipeline_request, 16> requests; ///< In this order.
+  std::vector<pipeline_wait> waits;                              ///< After them.
+  std::vector<pipeline_call> calls;     ///< After all others are answered.
+  std::vector<pipeline_errand> errands; ///< The same.
+  bool closes
+    = false; ///< Close the connection at once: its subscriptions have lost messages.
+  // For statistics:
+  std::size_t command_count = 0;
+  std::size_t rejected_count = 0; ///< Unknown or malformed commands.
+  std::size_t redirect_count = 0; ///< Commands answered with MOVED.
+};
+
+} // namespace troupe::router

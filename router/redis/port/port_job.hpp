@@ -1,0 +1,76 @@
+/// A command that takes several steps, such as an MGET of keys in several slots.
+///
+/// A job begins when all earlier commands of its connection are answered, and the later ones wait
+/// for its reply. Pure. Not thread-safe.
+#pragma once
+
+#include "router/redis/port/client_state.hpp"
+#include "router/redis/port/pipeline_output.hpp"
+
+#include <cstddef>
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace troupe::router {
+
+class queued_transaction;
+
+/// What a job can do. Each step leads to one `port_job::answered`, in the order of the steps.
+class job_steps {
+public:
+  job_steps() = default;
+  job_steps(const job_steps&) = delete;
+  job_steps& operator=(const job_steps&) = delete;
+
+  /// Whether the limits of the connection allow another `send`.
+  [[nodiscard]] virtual bool has_room() const = 0;
+
+  /// Sends a read or write, without checks.
+  virtual void send(data_command&& x, slot in) = 0;
+  virtual void send_write(storage::command&& what, slot in) = 0;
+
+  // No other step may be under way beside these:
+
+  /// Executes a command that the port or a feature answers.
+  virtual void run(const command_spec& spec, const std::vector<std::string>& words) = 0;
+  virtual void start(std::function<void(task_done)> errand) = 0;
+
+  [[nodiscard]] virtual const client_state& client() const = 0;
+  [[nodiscard]] virtual const port_environment& environment() const = 0;
+  [[nodiscard]] virtual queued_transaction& current_transaction() = 0;
+
+protected:
+  ~job_steps() = default;
+};
+
+class port_job {
+public:
+  port_job() = default;
+  port_job(const port_job&) = delete;
+  port_job& operator=(const port_job&) = delete;
+  virtual ~port_job() = default;
+
+  /// Takes the next steps. Returns the reply to the command once no step is under way.
+  [[nodiscard]] virtual std::optional<std::string> advance(job_steps& steps) = 0;
+
+  virtual void answered(std::string reply) = 0;
+
+  [[nodiscard]] virtual std::size_t held_bytes() const = 0;
+};
+
+/// Memory of a copy of the request.
+[[nodiscard]] inline std::size_t bytes_of_words(request_arguments words) {
+  auto result = words.size() * sizeof(std::string);
+  for (const auto x : words)
+    result += x.size();
+  return result;
+}
+
+[[nodiscard]] inline std::vector<std::string_view>
+views_of_words(const std::vector<std::string>& words) {
+  return {words.begin(), words.end()};
+}
+
+} // namespace troupe::router

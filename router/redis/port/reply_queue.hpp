@@ -1,0 +1,147 @@
+/// The commands of one connection that are under way, and their replies.
+///
+/// Shards may answer in any order; a reply waits until those before it are there. An inner request
+/// is a part of a command. Its reply keeps its place in the order, but does not go to the client.
+///
+/// After READONLY, slaves may answer reads. The client still sees all that it has written or
+/// read before: each read names the newest record that the client has seen. While writes are
+/// under way, reads go to the master behind them. If a slave's reply is older than one before
+/// it, which was on its way at the same time, the queue reads again. Rows can also be read
+/// directly, without a request (`near_rows`). To keep the order, that happens only while the
+/// connection waits for no write, and for no read of the same slot.
+///
+/// Pure. Not thread-safe; each connection owns one.
+#pragma once
+
+#include "router/redis/port/command_order.hpp"
+#include "router/redis/port/near_rows.hpp"
+#include "router/redis/port/pipeline_config.hpp"
+#include "router/redis/port/pipeline_output.hpp"
+#include "router/redis/port/reply_forecast.hpp"
+#include "router/redis/port/vector_queue.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace troupe::router {
+
+enum class reply_route : std::uint8_t { client, inner };
+
+struct inner_reply {
+  data_status status = data_status::done;
+  std::string bytes;
+};
+
+class reply_queue {
+public:
+  explicit reply_queue(const resp_pipeline_config& config);
+
+  /// Gives the request its ticket, and adds it to `out`.
+  void send(pipeline_request&& x, order_class what, reply_route to, pipeline_output& out);
+
+  /// Returns the ticket for a wait, call or errand.
+  [[nodiscard]] std::uint64_t add_other(reply_route to);
+
+  /// Adds a reply behind those of all commands so far.
+  /// @pre `to` is the client, or the queue is idle.
+  void answer_now(std::string_view reply, reply_route to = reply_route::client);
+
+  /// Adds messages of subscriptions, which wait for no reply.
+  void push(std::string_view messages) { ready_ += messages; }
+
+  /// Answers the read from `rows` if that keeps the order. Returns its reply, which is valid until
+  /// the next call; nothing if the shard must be asked.
+  [[nodiscard]] std::string_view
+  read_near(const parsed_command& x, bool by_slave, near_rows& rows, reply_route to);
+
+  /// Late and repeated reports are ignored.
+  void ended(std::uint64_t ticket, data_outcome&& outcome, pipeline_output& out);
+
+  void abandon();
+
+  /// Whether the command would overtake others, or make its master drop a stored reply.
+  [[nodiscard]] bool must_wait(order_class what, slot in, overlap_mode mode) const;
+
+  [[nodiscard]] bool is_idle() const { return waiting_.empty(); }
+  [[nodiscard]] std::size_t size() const { return waiting_.size(); }
+  [[nodiscard]] bool has_writes() const { return write_count_ > 0; }
+  [[nodiscard]] storage::position seen_of(shard_id shard) const {
+    return seen_.of(shard);
+  }
+
+  /// The last write to each shard, ascending by shard.
+  [[nodiscard]] const std::vector<std::pair<shard_id, storage::position>>&
+  written() const {
+    return written_;
+  }
+
+  /// The replies that can be sent.
+  [[nodiscard]] std::string_view ready() const { return ready_; }
+  [[nodiscard]] std::string take_ready() { return std::exchange(ready_, {}); }
+  void drop_ready();
+
+  [[nodiscard]] bool has_inner() const { return !inner_.empty(); }
+  [[nodiscard]] std::vector<inner_reply> take_inner() {
+    return std::exchange(inner_, {});
+  }
+
+  [[nodiscard]] std::size_t request_bytes() const { return request_bytes_; }
+  [[nodiscard]] std::size_t reply_bytes() const {
+    return ready_.size() + held_reply_bytes_;
+  }
+  [[nodiscard]] std::size_t expected_bytes() const {
+    return read_replies_.bytes() + write_replies_.bytes();
+  }
+  [[nodiscard]] std::size_t held_bytes() const {
+    // A command that is under way exists twice: as it was sent, and for sending it again.
+    return 2 * request_bytes_ + held_reply_bytes_
+           + (ready_.empty() ? 0 : ready_.capacity());
+  }
+
+private:
+  /// A command that waits for a shard.
+  struct slot_of_reply {
+    std::optional<order_class> what; // None: no read or write.
+    reply_route to = reply_route::client;
+    data_status status = data_status::done;
+    slot in; // Of a read or write.
+    std::size_t bytes = 0;
+    std::optional<std::string> reply;
+    std::string after;                // Replies to later commands that needed no shard.
+    std::optional<seen_record> shows; // What the reply may show at most.
+    std::unique_ptr<pipeline_request> repeat; // If the reply is too old; for slaves only.
+
+    [[nodiscard]] bool writes() const { return what && what != order_class::read; }
+  };
+
+  [[nodiscard]] bool may_overtake(slot in, bool by_slave) const;
+  void note_written(const seen_record& x);
+  void take_reply(slot_of_reply& to, std::string&& reply);
+  void pass_on_answered(pipeline_output& out);
+  [[nodiscard]] bool is_too_old(const slot_of_reply& x) const;
+  void read_again(slot_of_reply& x, pipeline_output& out);
+
+  vector_queue<slot_of_reply, 32> waiting_; // In the order of the commands.
+  std::uint64_t first_ticket_ = 1;          // Of the first in `waiting_`.
+  std::size_t request_bytes_ = 0;           // Of the requests in `waiting_`.
+  std::size_t held_reply_bytes_ = 0;        // Of the replies in `waiting_`.
+  std::size_t write_count_ = 0;             // In `waiting_`.
+  command_order order_;                     // Of `waiting_`.
+  reply_forecast read_replies_;             // For the reads in `waiting_`.
+  reply_forecast write_replies_{0};         // For the writes; most replies are short.
+  reply_forecast taken_replies_;            // Knows the size for `order_class::take`.
+  std::size_t stored_bytes_max_;
+
+  std::vector<std::pair<shard_id, storage::position>> written_;
+  seen_records seen_;
+  std::string ready_;
+  std::vector<inner_reply> inner_;
+};
+
+} // namespace troupe::router

@@ -1,0 +1,192 @@
+#include "router/redis/port/transaction.hpp"
+
+#include "router/redis/commands/command_rights.hpp"
+#include "router/redis/databases/directory.hpp"
+#include "router/redis/port/port_job.hpp"
+#include "router/redis/protocol/integer.hpp"
+#include "router/redis/pubsub/client.hpp"
+#include "storage/model/key_slot.hpp"
+
+#include <algorithm>
+#include <forward_list>
+#include <utility>
+
+namespace troupe::router {
+
+namespace {
+
+std::string transaction_crosses_slots() {
+  return error_reply(
+    "CROSSSLOT Keys in request don't hash to the same slot; a transaction needs keys with the "
+    "same {tag}, or another database than 0");
+}
+
+std::string transaction_too_large() {
+  return error_reply(
+    "ERR the transaction and its watched keys exceed resp.request_max or "
+    "resp.argument_count_max");
+}
+
+std::string transaction_aborted(const std::string& why) {
+  return error_reply("EXECABORT Transaction discarded because of: " + why);
+}
+
+bool is_allowed_in_transaction(
+  const command_spec& spec, request_arguments request, const client_state& client) {
+  using id = command_id;
+  if (spec.id == id::select) // A wrong number fails at EXEC.
+    return parse_integer(request[1]).value_or(client.database_number)
+           == client.database_number;
+  return spec.id != id::auth && spec.id != id::call && spec.id != id::config_set
+         && spec.id != id::hello && (spec.is_data() || !is_pubsub_command(spec));
+}
+
+std::string
+parse_queued(const command_spec& spec, request_arguments request, data_command& out) {
+  return spec.accepts(request.size()) ? parse_data_command(spec, request, out)
+                                      : look_up_command(request).trouble;
+}
+
+std::string refusal_of_queued(const data_command& x, const client_state& client) {
+  if (is_pubsub_command(*x.spec))
+    return channel_refusal(x.arguments.front(), actors::right::write, client.who.rights);
+  return refusal_of(x, client.who.rights);
+}
+
+} // namespace
+
+bool is_keyspace_task(const command_spec& x, const port_environment& in) {
+  return in.databases != nullptr && in.feature_of(x) == in.databases;
+}
+
+void queued_transaction::spoil() { is_spoiled_ = is_open_; }
+
+bool queued_transaction::count_in(request_arguments words, const resp_limits& limits) {
+  auto bytes = bytes_;
+  for (const auto x : words)
+    bytes += x.size();
+  if (
+    bytes > limits.request_max.bytes
+    || argument_count_ + words.size() > limits.argument_count_max)
+    return false;
+  bytes_ = bytes;
+  argument_count_ += words.size();
+  return true;
+}
+
+std::string queued_transaction::add(
+  const command_spec& spec, request_arguments request, const client_state& client,
+  const port_environment& in, const resp_limits& limits) {
+  if (!is_allowed_in_transaction(spec, request, client))
+    return error_reply("ERR Command not allowed inside a transaction");
+  const auto is_in_record
+    = spec.is_data() && (client.database.home || !is_keyspace_task(spec, in));
+  if (is_in_record && client.who.rights) {
+    auto command = data_command{};
+    if (parse_queued(spec, request, command).empty())
+      if (auto why = refusal_of_queued(command, client); !why.empty())
+        return why;
+  }
+  if (is_spoiled_)
+    return {};
+  if (!count_in(request, limits))
+    return transaction_too_large();
+  commands_.push_back({&spec, {request.begin(), request.end()}, is_in_record});
+  return {};
+}
+
+std::string queued_transaction::begin_watch(
+  request_arguments keys, const client_state& client, const resp_limits& limits) {
+  const auto& database = client.database;
+  if (watched_slot_ && watched_database_ != database.terms.id)
+    return error_reply("ERR all watched keys must be in one database");
+  const auto in = watched_slot_.value_or(database.home.value_or(key_slot(keys.front())));
+  if (!database.home && !std::ranges::all_of(keys, [in](auto x) {
+        return key_slot(x) == in;
+      }))
+    return transaction_crosses_slots();
+  auto added = std::vector<std::string_view>{};
+  for (const auto key : keys)
+    if (!watched_.contains(key))
+      added.push_back(key);
+  if (!count_in(added, limits))
+    return transaction_too_large();
+  watched_slot_ = in;
+  watched_database_ = database.terms.id;
+  return {};
+}
+
+void queued_transaction::watch(std::string_view key, std::string_view version) {
+  watched_.emplace(key, version);
+}
+
+std::size_t queued_transaction::early_count() const {
+  if (!watched_.empty())
+    return 0;
+  return static_cast<std::size_t>(
+    std::ranges::find(commands_, true, &queued_command::is_in_record)
+    - commands_.begin());
+}
+
+std::string queued_transaction::refusal(const client_state& client) const {
+  if (is_spoiled_)
+    return error_reply("EXECABORT Transaction discarded because of previous errors.");
+  if (has_failed_watch_)
+    return transaction_aborted("an earlier WATCH has failed");
+  if (watched_slot_ && watched_database_ != client.database.terms.id)
+    return transaction_aborted("its watched keys are in another database");
+  // Such a command would be executed after the record, and delete what later commands write.
+  const command_spec* late_write = nullptr;
+  for (const auto& x : std::span{commands_}.subspan(early_count())) {
+    if (x.is_in_record && late_write != nullptr)
+      return transaction_aborted(
+        "'" + std::string{late_write->name}
+        + "' must be at its end, or without WATCH at its beginning");
+    if (!x.is_in_record && x.spec->has_flag("write"))
+      late_write = x.spec;
+  }
+  return {};
+}
+
+transaction_plan queued_transaction::plan(
+  const client_state& client, const port_environment& in, std::uint64_t seed) const {
+  auto result = transaction_plan{.refusal = refusal(client), .of_keys = watched_slot_};
+  auto parsed = std::vector<data_command>{};
+  auto texts = std::forward_list<std::string>{};
+  const auto by = port_client_of(client);
+  for (std::size_t i = 0; i < commands_.size() && result.refusal.empty(); ++i) {
+    if (!commands_[i].is_in_record)
+      continue;
+    const auto& spec = *commands_[i].spec;
+    auto x = data_command{};
+    x.origin = by.origin;
+    auto trouble = parse_queued(spec, views_of_words(commands_[i].words), x);
+    trouble = trouble.empty() ? refusal_of_queued(x, client) : error_reply(trouble);
+    if (trouble.empty() && !by.home)
+      x.for_each_key([&](std::string_view key) {
+        const auto of_key = key_slot(key);
+        if (std::exchange(result.of_keys, of_key).value_or(of_key) != of_key)
+          result.refusal = transaction_crosses_slots();
+      });
+    x.drop(data_flag::blocks);
+    if (spec.is_random)
+      x.number = static_cast<std::int64_t>(seed + (std::uint64_t{i} << 44));
+    if (auto* feature = in.feature_of(spec); feature != nullptr && trouble.empty()) {
+      auto prepared = feature->prepare(x, by, texts);
+      if (prepared.needs_task)
+        result.need_tasks.push_back(i);
+      trouble = std::move(prepared.refusal);
+    }
+    if (trouble.empty()) {
+      result.in_record.push_back(i);
+      parsed.push_back(std::move(x));
+    } else {
+      result.errors.emplace(i, std::move(trouble));
+    }
+  }
+  if (result.refusal.empty() && (!parsed.empty() || !watched_.empty()))
+    result.record = encode_transaction(watched_, parsed, by.origin);
+  return result;
+}
+
+} // namespace troupe::router

@@ -1,0 +1,100 @@
+/// What a connection has watched, and what it has queued since MULTI.
+///
+/// Together they have the limits of one request. The commands on data become one command for
+/// their master (`transaction_commands.hpp`). The port and its features answer the others before or
+/// after that (`transaction_jobs.hpp`).
+///
+/// Pure. Not thread-safe.
+#pragma once
+
+#include "router/redis/commands/transaction_commands.hpp"
+#include "router/redis/port/client_state.hpp"
+#include "router/redis/protocol/parser.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace troupe::router {
+
+struct queued_command {
+  const command_spec* spec = nullptr;
+  std::vector<std::string> words{};
+  bool is_in_record = false; ///< The master executes it.
+};
+
+/// How to execute the queued commands.
+struct transaction_plan {
+  std::string refusal{};         ///< The reply to EXEC, if nothing may be executed.
+  std::optional<slot> of_keys{}; ///< None if there are no keys.
+  std::optional<storage::command> record{}; ///< None if no master is needed.
+
+  // By the index of the command:
+  std::vector<std::size_t> in_record{};
+  std::map<std::size_t, std::string> errors{}; ///< Such as those of syntax.
+  std::vector<std::size_t> need_tasks{};       ///< See `preparation::needs_task`.
+};
+
+class queued_transaction {
+public:
+  [[nodiscard]] bool is_open() const { return is_open_; }
+  void open() { is_open_ = true; }
+
+  /// Lets EXEC fail, because a command was refused. Does nothing outside MULTI.
+  void spoil();
+
+  /// Returns the error if the command cannot be queued; else nothing.
+  [[nodiscard]] std::string add(
+    const command_spec& spec, request_arguments request, const client_state& client,
+    const port_environment& in, const resp_limits& limits);
+
+  /// Returns the error if these keys cannot be watched, too; else nothing.
+  [[nodiscard]] std::string begin_watch(
+    request_arguments keys, const client_state& client, const resp_limits& limits);
+
+  /// @pre `begin_watch` has succeeded.
+  [[nodiscard]] slot watched_slot() const { return *watched_slot_; }
+
+  /// A key that is watched already keeps its version.
+  void watch(std::string_view key, std::string_view version);
+
+  /// Lets EXEC fail. A client that has not waited for the reply to WATCH relies on it.
+  void watch_failed() { has_failed_watch_ = true; }
+
+  /// @param seed for random commands
+  [[nodiscard]] transaction_plan
+  plan(const client_state& client, const port_environment& in, std::uint64_t seed) const;
+
+  [[nodiscard]] const std::vector<queued_command>& commands() const { return commands_; }
+
+  /// The commands before this index that are not in the record are executed before it.
+  [[nodiscard]] std::size_t early_count() const;
+
+  [[nodiscard]] std::size_t held_bytes() const {
+    return bytes_ + argument_count_ * sizeof(std::string);
+  }
+
+private:
+  [[nodiscard]] bool count_in(request_arguments words, const resp_limits& limits);
+  [[nodiscard]] std::string refusal(const client_state& client) const;
+
+  bool is_open_ = false;
+  bool is_spoiled_ = false;
+  std::vector<queued_command> commands_;
+
+  watched_keys watched_;
+  std::optional<slot> watched_slot_;
+  std::uint32_t watched_database_ = 0;
+  bool has_failed_watch_ = false;
+
+  std::size_t bytes_ = 0;
+  std::size_t argument_count_ = 0;
+};
+
+/// Whether a feature answers the command outside transactions, although it has a row for masters.
+[[nodiscard]] bool is_keyspace_task(const command_spec& x, const port_environment& in);
+
+} // namespace troupe::router

@@ -1,0 +1,80 @@
+/// A connection whose requests are evaluated on rows in memory, and a feature for it.
+#pragma once
+
+#include "tests/router/redis/commands/evaluator_fixture.hpp"
+#include "tests/router/redis/port/pipeline_fixture.hpp"
+
+#include <set>
+#include <string>
+#include <vector>
+
+namespace troupe::test {
+
+/// Serves the commands in `names`, and has the setting `colour`.
+class noting_feature final : public router::port_feature {
+public:
+  explicit noting_feature(std::set<std::string_view> served) : names{std::move(served)} {}
+
+  bool serves(const router::command_spec& spec) const override {
+    return names.contains(spec.name);
+  }
+  void run(router::port_task task, router::task_done done) override {
+    tasks.push_back(std::move(task));
+    done("+DONE\r\n");
+  }
+  router::preparation prepare(
+    router::data_command&, const router::port_client&,
+    std::forward_list<std::string>&) override {
+    return tasks.empty() ? router::preparation{"-NOSCRIPT x\r\n", true} : after_task;
+  }
+  void add_config(const router::port_client&, router::config_values& out) const override {
+    out.emplace_back("colour", colour);
+  }
+  void set_config(
+    const router::port_client&, const std::string&, const std::string& value,
+    router::task_done done) override {
+    colour = value;
+    done("+OK\r\n");
+  }
+
+  std::set<std::string_view> names;
+  std::vector<router::port_task> tasks;
+  router::preparation after_task;
+  std::string colour = "red";
+};
+
+struct served_fixture : pipeline_fixture {
+  router::redis_fixture shard;
+  std::size_t served_count = 0; ///< Of `out.requests`.
+
+  /// Answers all requests and errands, also those that follow from them.
+  void serve() {
+    while (served_count < out.requests.size() || !out.errands.empty()) {
+      for (auto& x : std::exchange(out.errands, {}))
+        x.start([&](std::string reply) { answer(x.ticket, std::move(reply)); });
+      if (served_count == out.requests.size())
+        continue;
+      const auto x = out.requests[served_count++];
+      shard.in = x.in;
+      const auto reply = x.writes ? std::nullopt : shard.query(x.what);
+      answer(x.ticket, reply ? *reply : shard.write(x.what));
+    }
+  }
+
+  /// Sends commands that are separated by commas, and returns their replies.
+  std::string talk(std::string lines) {
+    std::ranges::replace(lines, ',', '\n');
+    receive(lines + "\n");
+    serve();
+    return pipeline.take_replies();
+  }
+
+  /// Executes a command of another client of the same database.
+  void interfere(const std::string& line) {
+    shard.origin = pipeline.client().origin();
+    shard.in = pipeline.client().database.home.value_or(key_slot("{k}"));
+    REQUIRE_FALSE(shard.reply_to(line).starts_with('-'));
+  }
+};
+
+} // namespace troupe::test
