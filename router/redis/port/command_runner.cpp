@@ -31,6 +31,10 @@ bool lacks_last_value(const command_spec* x, request_arguments request) {
   return x != nullptr && x->keys.step == 2 && request.size() > 3;
 }
 
+bool changes_data(const command_spec& x) {
+  return is_write(x.id) && !is_pubsub_command(x) && !x.name.ends_with("_ro");
+}
+
 bool has_any_key(const data_command& x) {
   auto result = false;
   x.for_each_key([&](std::string_view) { result = true; });
@@ -157,9 +161,11 @@ bool command_runner::try_parsed(
 bool command_runner::admit(const context& c) {
   client_.last_command = &c.spec;
   client_.active_at = c.in.now;
-  if (c.in.keys == nullptr)
+  if (c.in.keys == nullptr && !client_.database.is_followed)
     return true;
-  const auto refusal = refusal_of(c.spec, client_, c.in);
+  auto refusal = refusal_of(c.spec, client_, c.in);
+  if (refusal.empty() && client_.database.is_followed && changes_data(c.spec))
+    refusal = error_reply(followed_error);
   if (!refusal.empty())
     refuse(refusal, c);
   return refusal.empty();

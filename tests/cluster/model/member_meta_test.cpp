@@ -9,6 +9,8 @@ using namespace troupe::cluster;
 
 TEST_CASE("member_meta: text reads back, and defaults need none") {
   const auto samples = std::vector<std::pair<member_meta, std::string>>{
+    {{.resp_cluster_port = 0}, "resp_cluster=0"},
+    {{.resp_cluster_port = 64'501}, "resp_cluster=64501"},
     {{}, ""},
     {{true, "", all_node_roles()}, "inject"},
     {{false, "rack-7", all_node_roles()}, "zone=rack-7"},

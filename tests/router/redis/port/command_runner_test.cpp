@@ -70,7 +70,7 @@ TEST_CASE_FIXTURE(
 TEST_CASE_FIXTURE(
   directory_fixture, "command_runner: a bound key has databases of its own") {
   publish("set 1 shop\nset 2 blog\nkey app shop\n");
-  keys = &any_name;
+  login = &any_name;
   CHECK(talk("HELLO 2 AUTH default app").find("standalone") != std::string::npos);
   talk("GET a");
   CHECK(out.requests.back().in == slot_of_database(databases_per_set));
@@ -101,7 +101,7 @@ TEST_CASE_FIXTURE(
 
 TEST_CASE_FIXTURE(
   directory_fixture, "command_runner: a viewer changes nothing and sees no data") {
-  keys = &any_name;
+  login = &any_name;
   publish("");
   CHECK(talk("AUTH viewer,TIME").starts_with("+OK\r\n*2"));
   for (const auto* line :
@@ -159,4 +159,12 @@ TEST_CASE_FIXTURE(
   serve();
   CHECK(pipeline.take_replies() == ":1\r\n*2\r\n$1\r\n1\r\n$-1\r\n:1\r\n");
   CHECK(pipeline.finished());
+}
+
+TEST_CASE_FIXTURE(
+  directory_fixture, "command_runner: a followed database takes no writes") {
+  publish("database 1 followed=yes\n");
+  CHECK(talk("SELECT 1,GET a,SET a 1") == "+OK\r\n$-1\r\n" + error_reply(followed_error));
+  CHECK(talk("MULTI,SET a 1,EXEC").ends_with("previous errors.\r\n"));
+  CHECK(talk("SELECT 2,SET a 1") == "+OK\r\n+OK\r\n");
 }

@@ -25,7 +25,7 @@ struct pipeline_fixture : cluster_fixture {
 
   router::feature_table features;
   router::database_directory* databases = nullptr;
-  const router::key_check* keys = nullptr;
+  const router::key_check* login = nullptr;
   std::function<wall_point()> wall_time
     = [] { return wall_point{std::chrono::microseconds{1'700'000'000'000'042}}; };
 
@@ -38,7 +38,7 @@ struct pipeline_fixture : cluster_fixture {
       .cluster = view,
       .facts = facts,
       .rows = rows,
-      .keys = keys,
+      .keys = login,
       .features = &features,
       .databases = databases,
       .database_version = databases != nullptr ? databases->version() : 0,

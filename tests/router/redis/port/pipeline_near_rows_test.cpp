@@ -39,6 +39,8 @@ TEST_CASE_FIXTURE(near_fixture, "near_rows: a read needs no request") {
 }
 
 TEST_CASE_FIXTURE(near_fixture, "near_rows: a read does not overtake writes") {
+  config.overlap = overlap_mode::all;
+  restart();
   CHECK(ask("SET b 1").empty());
   CHECK(ask("GET c").empty());
   CHECK(request_count() == 2);

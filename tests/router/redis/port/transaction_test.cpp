@@ -171,7 +171,7 @@ TEST_CASE_FIXTURE(
       actors::key_role::app, "shop",
       actors::rights_list::parse("shop read=a* write=a*")->of("shop")};
   }};
-  keys = &check;
+  login = &check;
   CHECK(talk("AUTH x,WATCH b,UNWATCH").starts_with("+OK\r\n-NOPERM"));
   for (const std::string wrong : {"GET b", "PUBLISH b x"})
     CHECK(
