@@ -28,6 +28,7 @@ troupe_library(NAME router_redis_commands
     sorted_set_commands.cpp
     sorted_set_pop_commands.cpp
     sorted_set_range_commands.cpp
+    sorted_set_scan_commands.cpp
     sorted_set_text.cpp
     sorted_set_union_commands.cpp
     stored_items.cpp

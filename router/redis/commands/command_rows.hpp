@@ -82,6 +82,7 @@ inline void replace_by_error(std::string& out, std::size_t begin, std::string_vi
 [[nodiscard]] std::span<const command_spec> sorted_set_commands();
 [[nodiscard]] std::span<const command_spec> sorted_set_pop_commands();
 [[nodiscard]] std::span<const command_spec> sorted_set_range_commands();
+[[nodiscard]] std::span<const command_spec> sorted_set_scan_commands();
 [[nodiscard]] std::span<const command_spec> sorted_set_union_commands();
 [[nodiscard]] std::span<const command_spec> stream_commands();
 [[nodiscard]] std::span<const command_spec> stream_group_commands();

@@ -36,6 +36,7 @@ public:
           sorted_set_commands(),
           sorted_set_pop_commands(),
           sorted_set_range_commands(),
+          sorted_set_scan_commands(),
           sorted_set_union_commands(),
           stream_commands(),
           stream_group_commands(),

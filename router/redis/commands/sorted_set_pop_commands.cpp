@@ -5,15 +5,15 @@
 #include "router/redis/commands/blocking.hpp"
 #include "router/redis/commands/command_rows.hpp"
 #include "router/redis/commands/element_limits.hpp"
+#include "router/redis/commands/element_replies.hpp"
 #include "router/redis/commands/sorted_set_changes.hpp"
 #include "router/redis/commands/sorted_set_text.hpp"
 #include "router/redis/protocol/integer.hpp"
 
 #include <algorithm>
 #include <array>
-#include <numeric>
 #include <optional>
-#include <vector>
+#include <utility>
 
 namespace troupe::router {
 
@@ -90,12 +90,7 @@ std::string read_zpop(request_arguments words, zpop_request& out) {
     return "ERR syntax error";
   const auto count = words.size() == 2 ? parse_integer(words[1]).value_or(-1) : 1;
   out.count = static_cast<std::uint64_t>(count);
-  return count < 0 ? "ERR value is out of range, must be positive" : "";
-}
-
-std::string check_zpop(request_arguments request, data_command&) {
-  auto asked = zpop_request{};
-  return read_zpop(request.subspan(1), asked);
+  return count < 0 ? count_is_negative : "";
 }
 
 template <bool TakesMax>
@@ -130,7 +125,7 @@ std::string bzpop(const data_command& x, live_rows& rows, const limits& most) {
 std::string read_zmpop(request_arguments words, zpop_request& out) {
   const auto key_count = parse_integer(words[0]).value_or(0);
   if (key_count < 1)
-    return "ERR numkeys should be greater than 0";
+    return key_count_is_wrong;
   if (static_cast<std::uint64_t>(key_count) + 1 >= words.size())
     return "ERR syntax error";
   out.keys = words.subspan(1, static_cast<std::size_t>(key_count));
@@ -159,15 +154,6 @@ std::string check_zmpop(request_arguments request, data_command& out) {
 }
 
 template <std::size_t Skipped>
-std::vector<std::size_t> zmpop_keys(request_arguments words) {
-  auto asked = zpop_request{};
-  static_cast<void>(read_zmpop(words.subspan(Skipped), asked)); // The keys come first.
-  auto result = std::vector<std::size_t>(asked.keys.size());
-  std::iota(result.begin(), result.end(), Skipped + 1);
-  return result;
-}
-
-template <std::size_t Skipped>
 std::string zmpop(const data_command& x, live_rows& rows, const limits& most) {
   auto asked
     = zpop_request{.reply = zpop_reply::key_and_members, .form = member_form::pair};
@@ -181,10 +167,12 @@ std::string zmpop(const data_command& x, live_rows& rows, const limits& most) {
 constexpr auto sorted_set_pop_rows = std::to_array<command_spec>({
   data_spec(
     "zpopmin", 577, -2, "write fast", one_key, "sorted-set", "5.0.0",
-    "Remove and get the members with the lowest scores", zpop<false>, check_zpop),
+    "Remove and get the members with the lowest scores", zpop<false>,
+    only_check<zpop_request, read_zpop>),
   data_spec(
     "zpopmax", 578, -2, "write fast", one_key, "sorted-set", "5.0.0",
-    "Remove and get the members with the highest scores", zpop<true>, check_zpop),
+    "Remove and get the members with the highest scores", zpop<true>,
+    only_check<zpop_request, read_zpop>),
   data_spec(
     "bzpopmin", 579, -3, "write noscript blocking fast", {1, -2, 1}, "sorted-set",
     "5.0.0", "Remove and get the member with the lowest score, or wait for one",
@@ -194,12 +182,13 @@ constexpr auto sorted_set_pop_rows = std::to_array<command_spec>({
     "5.0.0", "Remove and get the member with the highest score, or wait for one",
     bzpop<true>, check_bzpop),
   with_keys(
-    zmpop_keys<0>, data_spec(
-                     "zmpop", 581, -4, "write movablekeys", {}, "sorted-set", "7.0.0",
-                     "Remove and get members of the first sorted set that has any",
-                     zmpop<0>, check_zmpop<0>)),
+    keys_behind_count<0>,
+    data_spec(
+      "zmpop", 581, -4, "write movablekeys", {}, "sorted-set", "7.0.0",
+      "Remove and get members of the first sorted set that has any", zmpop<0>,
+      check_zmpop<0>)),
   with_keys(
-    zmpop_keys<1>,
+    keys_behind_count<1>,
     data_spec(
       "bzmpop", 582, -5, "write blocking movablekeys", {}, "sorted-set", "7.0.0",
       "Remove and get members of the first sorted set that has any, or wait for some",

@@ -70,6 +70,7 @@ class zcombiner {
 public:
   explicit zcombiner(zcombine_request& asked) : asked_{&asked} {}
 
+  [[nodiscard]] std::uint64_t steps() const { return steps_; }
   [[nodiscard]] bool has_given_up() const { return steps_ > zcombine_steps_max; }
 
   /// In any order.
@@ -267,6 +268,8 @@ zcombine(const data_command& x, live_rows& rows, zcombination how, zcombined_to 
     return {std::move(trouble)};
   auto combiner = zcombiner{asked};
   auto members = combiner.combine(how);
+  constexpr auto work_per_step = 256; // A step takes up to a microsecond.
+  rows.add_work(std::min(combiner.steps(), zcombine_steps_max) * work_per_step);
   if (combiner.has_given_up())
     return {one_command_refusal("members of its inputs", zcombine_steps_max)};
   if (to == zcombined_to::key && members.size() > one_command_elements_max)

@@ -4,6 +4,7 @@
 #include "actors/base/letter_case.hpp"
 #include "router/redis/commands/command_rows.hpp"
 #include "router/redis/commands/element_limits.hpp"
+#include "router/redis/commands/element_replies.hpp"
 #include "router/redis/commands/expiry.hpp"
 #include "router/redis/commands/stream_text.hpp"
 #include "router/redis/protocol/integer.hpp"
@@ -366,29 +367,28 @@ std::string xsetid(const data_command& x, live_rows& rows, const limits&) {
 constexpr auto stream_rows = std::to_array<command_spec>({
   data_spec(
     "xadd", 600, -5, "write denyoom fast", one_key, "stream", "5.0.0",
-    "Append an entry to a stream", xadd, check_stream_request<xadd_request, read_xadd>),
+    "Append an entry to a stream", xadd, only_check<xadd_request, read_xadd>),
   data_spec(
     "xtrim", 601, -4, "write", one_key, "stream", "5.0.0",
     "Remove the oldest entries of a stream", xtrim,
-    check_stream_request<xtrim_request, read_xtrim>),
+    only_check<xtrim_request, read_xtrim>),
   data_spec(
     "xdel", 602, -3, "write fast", one_key, "stream", "5.0.0",
     "Remove entries from a stream", xdel),
   data_spec(
     "xsetid", 603, -3, "write denyoom fast", one_key, "stream", "5.0.0",
-    "Set the last id of a stream", xsetid,
-    check_stream_request<xsetid_request, read_xsetid>),
+    "Set the last id of a stream", xsetid, only_check<xsetid_request, read_xsetid>),
   data_spec(
     "xlen", 330, 2, "readonly fast", one_key, "stream", "5.0.0",
     "Count the entries of a stream", xlen),
   data_spec(
     "xrange", 331, -4, "readonly", one_key, "stream", "5.0.0",
     "Get the entries between two ids", xrange<false>,
-    check_stream_request<xrange_request, read_xrange<false>>),
+    only_check<xrange_request, read_xrange<false>>),
   data_spec(
     "xrevrange", 332, -4, "readonly", one_key, "stream", "5.0.0",
     "Get the entries between two ids, the newest first", xrange<true>,
-    check_stream_request<xrange_request, read_xrange<true>>),
+    only_check<xrange_request, read_xrange<true>>),
 });
 
 } // namespace

@@ -4,6 +4,7 @@
 #include "actors/base/letter_case.hpp"
 #include "router/redis/commands/command_rows.hpp"
 #include "router/redis/commands/element_limits.hpp"
+#include "router/redis/commands/element_replies.hpp"
 #include "router/redis/commands/expiry.hpp"
 #include "router/redis/commands/stream_progress.hpp"
 #include "router/redis/commands/stream_text.hpp"
@@ -430,14 +431,14 @@ constexpr auto stream_pending_rows = std::to_array<command_spec>({
   data_spec(
     "xpending", 335, -3, "readonly", one_key, "stream", "5.0.0",
     "Get the entries that a group has not acknowledged", xpending,
-    check_stream_request<xpending_request, read_xpending>),
+    only_check<xpending_request, read_xpending>),
   data_spec(
     "xclaim", 611, -6, "write fast", one_key, "stream", "5.0.0",
     "Hand pending entries to a consumer", xclaim),
   data_spec(
     "xautoclaim", 612, -6, "write fast", one_key, "stream", "6.2.0",
     "Find idle pending entries, and hand them to a consumer", xautoclaim,
-    check_stream_request<xautoclaim_request, read_xautoclaim>),
+    only_check<xautoclaim_request, read_xautoclaim>),
 });
 
 } // namespace

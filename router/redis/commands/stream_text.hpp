@@ -34,13 +34,6 @@ read_stream_ids(request_arguments words, std::vector<stream_id>& out);
 [[nodiscard]] std::string read_first_id(std::string_view text, stream_id& out);
 [[nodiscard]] std::string read_last_id(std::string_view text, stream_id& out);
 
-/// Lets the port check a request with the function by which the master reads the arguments.
-template <class Request, std::string (*Read)(request_arguments, Request&)>
-std::string check_stream_request(request_arguments request, data_command&) {
-  auto asked = Request{};
-  return Read(request.subspan(1), asked);
-}
-
 void put_stream_id(std::string& out, stream_id x);
 void put_stream_entry(std::string& out, stream_id id, stream_fields fields);
 

@@ -7,6 +7,10 @@ troupe_test(RING unit
     hyperloglog_commands_test.cpp
     object_commands_test.cpp
     small_hash_test.cpp
+    sorted_set_commands_test.cpp
+    sorted_set_replies_test.cpp
+    stream_commands_test.cpp
+    stream_replies_test.cpp
     string_commands_test.cpp
     string_evaluator_test.cpp
     transaction_commands_test.cpp
