@@ -26,6 +26,9 @@ using limits = string_evaluator_config;
 
 constexpr auto xread_stream_count_max = std::uint64_t{16'384};
 
+/// The names of group and consumer are looked up in each stream.
+constexpr auto xread_name_bytes_max = std::uint64_t{64} << 20;
+
 /// The record of a delivery also has the pending entry, twice.
 constexpr auto xread_pending_bytes = std::size_t{200};
 
@@ -94,6 +97,9 @@ std::string read_xread(
   }
   if (out.keys.empty())
     return "ERR syntax error";
+  const auto name_bytes = out.group.value_or("").size() + out.consumer.size();
+  if (name_bytes * out.keys.size() > xread_name_bytes_max)
+    return one_command_refusal("bytes of names", xread_name_bytes_max);
   return is_group && !out.group ? "ERR Missing GROUP option for XREADGROUP" : "";
 }
 
