@@ -83,6 +83,9 @@ private:
   std::map<std::uint32_t, database_place> changed_; // By id.
 };
 
+/// Fails with ec::invalid_argument, saying what a name may be.
+[[nodiscard]] error check_set_name(std::string_view name);
+
 /// Reads a size as Redis' configuration does: "100mb" has 1024 * 1024 * 100 bytes, "100m" has
 /// 100,000,000. It also takes "100MiB".
 [[nodiscard]] std::optional<std::uint64_t> parse_memory(std::string_view text);

@@ -41,7 +41,6 @@ struct size_count {
 struct keyspace_command {
   port_task task;
   task_done done;
-  bool even_if_followed = false;
 };
 
 /// What the directory leaves to its actor.
@@ -80,12 +79,9 @@ public:
 
   void change(list_change x) { pass_on(std::move(x)); }
 
-  /// FLUSHDB, even if the database is followed.
-  void flush(std::string set, std::uint32_t number, task_done done);
-
   /// SCAN, KEYS, DBSIZE, RANDOMKEY, FLUSHDB, FLUSHALL, CLUSTER COUNTKEYSINSLOT and
   /// CLUSTER GETKEYSINSLOT. The first six are also reads and writes, which transactions and
-  /// scripts execute or refuse. Outside of these, `run` serves them.
+  /// scripts execute or refuse. Only FLUSHALL asks whether a database is followed. Outside of these, `run` serves them.
   [[nodiscard]] bool serves(const command_spec& spec) const override;
   void run(port_task task, task_done done) override;
 

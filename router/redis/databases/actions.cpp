@@ -1,0 +1,112 @@
+#include "router/redis/databases/actions.hpp"
+
+#include "router/redis/databases/admin.pb.h"
+#include "router/redis/protocol/integer.hpp"
+#include "router/redis/values/database.hpp"
+
+#include <cstddef>
+#include <string>
+#include <utility>
+
+#include <fmt/format.h>
+
+namespace troupe::router {
+
+namespace {
+
+constexpr auto create_usage = "create SET";
+constexpr auto bind_usage = "bind KEY SET";
+constexpr auto unbind_usage = "unbind KEY";
+constexpr auto limit_usage = "limit --database N [--set SET] [NAME=VALUE...]";
+
+error wrong_usage(std::string_view usage) {
+  return fail(ec::invalid_argument, fmt::format("usage: redis {}", usage));
+}
+
+parts::shown view_sets(const v1::RedisSetsQuery::Reply& x, const parts::invocation&) {
+  auto text = parts::text_table{{{"SET"}, {"KEYS"}}, {}, "there is only the common set"};
+  for (const auto& set : x.sets())
+    text.rows.push_back({{set.name()}, {fmt::to_string(fmt::join(set.keys(), " "))}});
+  return {parts::to_json_array(x.sets()), std::move(text)};
+}
+
+/// Returns the question unless the command has another number of arguments, or an empty one.
+expected<v1::BindRedisKey> binding_of(
+  const parts::invocation& x, std::string_view usage, bool has_key, bool has_set) {
+  if (
+    x.arguments.size() != 1U + (has_key ? 1U : 0U) + (has_set ? 1U : 0U)
+    || x.arguments[1].empty() || x.arguments.back().empty())
+    return wrong_usage(usage);
+  auto result = v1::BindRedisKey{};
+  result.set_key(has_key ? x.arguments[1] : "");
+  result.set_set(has_set ? x.arguments.back() : "");
+  return result;
+}
+
+expected<v1::BindRedisKey> ask_create(const parts::invocation& x) {
+  return binding_of(x, create_usage, false, true);
+}
+expected<v1::BindRedisKey> ask_bind(const parts::invocation& x) {
+  return binding_of(x, bind_usage, true, true);
+}
+expected<v1::BindRedisKey> ask_unbind(const parts::invocation& x) {
+  return binding_of(x, unbind_usage, true, false);
+}
+
+parts::shown view_binding(const v1::BindRedisKey::Reply&, const parts::invocation& x) {
+  const auto& words = x.arguments;
+  const auto sentence
+    = words[0] == "create" ? fmt::format("the set {} exists", words[1])
+      : words.size() == 2
+        ? fmt::format("new logins of {} use the common set", words[1])
+        : fmt::format("new logins of {} use the set {}", words[1], words[2]);
+  return {parts::json_text(words[1]), {{{}}, {{{sentence}}}, {}}};
+}
+
+expected<v1::ConfigureRedisDatabase> ask_limit(const parts::invocation& x) {
+  const auto number = parse_integer(x.value_of("--database"));
+  if (!number)
+    return wrong_usage(limit_usage);
+  if (*number < 0 || *number >= std::int64_t{databases_per_set})
+    return fail(
+      ec::invalid_argument,
+      fmt::format("--database takes a number from 0 to {}", databases_per_set - 1));
+  auto result = v1::ConfigureRedisDatabase{};
+  result.set_set(x.value_of("--set"));
+  result.set_number(static_cast<std::uint32_t>(*number));
+  for (auto i = std::size_t{1}; i < x.arguments.size(); ++i)
+    result.add_settings(x.arguments[i]);
+  return result;
+}
+
+parts::shown
+view_limit(const v1::ConfigureRedisDatabase::Reply& x, const parts::invocation&) {
+  auto text
+    = parts::text_table{{{"SLOT"}, {"MAX_BYTES", true}, {"POLICY"}, {"ACK"}}, {}, {}};
+  text.rows.push_back(
+    {{x.has_slot() ? std::to_string(x.slot()) : "all"},
+     {x.max_bytes() == 0 ? "none" : std::to_string(x.max_bytes())},
+     {x.policy()},
+     {x.ack()}});
+  return {parts::to_json(x), std::move(text)};
+}
+
+} // namespace
+
+std::vector<redis_action> database_actions() {
+  return {
+    {"sets", "sets", "list the sets of databases, and the keys that are bound to them",
+     parts::showing<v1::RedisSetsQuery>(view_sets)},
+    {"create", create_usage, "create a set of databases",
+     parts::showing(ask_create, view_binding)},
+    {"bind", bind_usage,
+     "give the clients with this key a set of databases, and create the set",
+     parts::showing(ask_bind, view_binding)},
+    {"unbind", unbind_usage, "let the clients with this key use the common set again",
+     parts::showing(ask_unbind, view_binding)},
+    {"limit", limit_usage, "show or change max_bytes, policy and ack of a database",
+     parts::showing(ask_limit, view_limit)},
+  };
+}
+
+} // namespace troupe::router

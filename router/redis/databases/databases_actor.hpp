@@ -1,0 +1,63 @@
+/// Does the work of a `database_directory`: follows and changes the list in the catalog, and runs
+/// the commands on whole databases.
+///
+/// The node stores the list, too. After a start it must know the set of a key before it has
+/// reached the catalog.
+#pragma once
+
+#include "actors/base/disk.hpp"
+#include "actors/base/random.hpp"
+#include "actors/engine/behavior.hpp"
+#include "actors/parts/document.hpp"
+#include "router/data/board.hpp"
+#include "router/data/data_client_actor.hpp"
+#include "router/redis/databases/directory.hpp"
+
+#include <cstddef>
+#include <functional>
+
+#include <caf/allowed_unsafe_message_type.hpp>
+#include <caf/typed_event_based_actor.hpp>
+
+namespace troupe::router {
+
+struct passed_work {
+  database_work what;
+};
+
+/// A `list_change` whose outcome is the reply.
+struct list_edit {
+  std::function<error(database_list&)> apply;
+};
+
+using databases_actor = caf::typed_actor<
+  // From the directory.
+  caf::reacts_to<passed_work>,
+  // Replies when the catalog and this node have the changed list.
+  caf::replies_to<list_edit>::with<caf::ok_atom>,
+  // A new version of the list.
+  caf::reacts_to<parts::document_text>,
+  // Private: the actor's own timer.
+  caf::reacts_to<caf::tick_atom>>;
+
+/// All that it points to must outlive the actor.
+struct databases_environment {
+  const actors::actor_context* context = nullptr;
+  database_directory* directory = nullptr;
+  const data_board* board = nullptr;
+  disk* files = nullptr; ///< Of the node's data directory. Null: the list is not stored.
+  data_client_actor client;
+  std::size_t reply_bytes_max = 0;
+};
+
+/// Reads the list of an earlier start, if there is one.
+[[nodiscard]] error load_database_list(disk& files, database_directory& to);
+
+/// Spawn function. The actor blocks on the disk.
+databases_actor::behavior_type make_databases(
+  databases_actor::pointer self, databases_environment in, random_source random);
+
+} // namespace troupe::router
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::passed_work)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::list_edit)

@@ -1,0 +1,53 @@
+/// Visits the keys of a database of either kind, in batches, and counts them.
+///
+/// A walk sees each key that exists all the time, once. It is not a snapshot.
+#pragma once
+
+#include "router/redis/databases/database_list.hpp"
+#include "router/redis/databases/shard_asker.hpp"
+#include "router/redis/databases/spread_scan.hpp"
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace troupe::router {
+
+/// A database, and how to reach it.
+struct keyspace {
+  shard_asker ask;
+  database_place place{};
+  std::vector<storage::slot_range>
+    slots{}; ///< Those to visit in the spread database, ascending.
+};
+
+/// Gets some keys; those of a database in one slot have only their names. It calls `go_on` once,
+/// now or later, unless the walk shall end. Then `walk_done` is not called.
+using batch_visitor
+  = std::function<void(std::vector<spread_key>, std::function<void()> go_on)>;
+using walk_done = std::function<void(const error&)>;
+
+/// Visits at least the keys that match the pattern.
+void walk_keys(
+  const keyspace& in, std::string pattern, batch_visitor visit, walk_done done);
+
+/// Counts the keys that `rights` permit to read. With `rights`, or in the spread database, that is
+/// a walk, and `bytes` is 0.
+void count_keys(
+  const keyspace& in, const actors::rights_ptr& rights,
+  std::function<void(expected<database_size>)> done);
+
+/// Returns the text before the first special character of a pattern.
+[[nodiscard]] std::string literal_prefix_of(std::string_view pattern);
+
+struct scanned_keys {
+  std::uint64_t cursor = 0;
+  std::vector<std::string> keys{};
+};
+
+/// Reads a master's reply to SCAN. Fails with ec::malformed.
+[[nodiscard]] expected<scanned_keys> read_scan_reply(std::string_view reply);
+
+} // namespace troupe::router

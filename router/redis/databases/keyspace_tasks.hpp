@@ -1,0 +1,31 @@
+/// Executes the commands that `database_directory::serves`, by requests to the shards.
+///
+/// A client sees and counts only the keys that it may read. To flush, it must have the right to
+/// write all keys. No I/O; not thread-safe.
+#pragma once
+
+#include "router/redis/commands/port_feature.hpp"
+#include "router/redis/databases/database_list.hpp"
+#include "router/redis/databases/shard_asker.hpp"
+#include "router/redis/databases/spread_cursors.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <vector>
+
+namespace troupe::router {
+
+struct task_environment {
+  shard_asker ask;
+  std::shared_ptr<const database_list> databases;
+  std::vector<storage::slot_range>
+    slots; ///< All, or those of the node's own shards; ascending.
+  spread_cursors* cursors = nullptr; ///< Must outlive the task.
+  std::size_t reply_bytes_max = 0;
+  std::uint64_t seed = 0; ///< For RANDOMKEY.
+};
+
+void run_keyspace_task(port_task task, task_environment in, task_done done);
+
+} // namespace troupe::router

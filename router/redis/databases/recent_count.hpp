@@ -1,0 +1,42 @@
+/// The last count of some databases, and those who wait for the next one.
+///
+/// Counting takes at most a twentieth of the time, however often INFO asks. So the count of a small
+/// database is nearly always new, and that of a large one is repeated seldom.
+#pragma once
+
+#include "actors/base/time.hpp"
+#include "router/redis/databases/directory.hpp"
+
+#include <chrono>
+#include <functional>
+#include <optional>
+#include <vector>
+
+namespace troupe::router {
+
+class recent_count {
+public:
+  using receiver = std::function<void(const database_sizes&)>;
+
+  static constexpr auto patience = duration{std::chrono::milliseconds{250}};
+
+  /// Returns whether the caller must begin to count. It then calls `counted` at the end, and
+  /// `tick` after `patience`.
+  [[nodiscard]] bool ask(time_point now, receiver to);
+
+  /// After a failure, the former sizes stay.
+  void counted(time_point now, const expected<database_sizes>& result);
+
+  /// Answers with the former sizes if counting takes too long.
+  void tick(time_point now);
+
+private:
+  void answer_all();
+
+  database_sizes sizes_;
+  std::optional<time_point> counting_since_;
+  time_point next_count_at_ = time_point::min();
+  std::vector<receiver> waiting_;
+};
+
+} // namespace troupe::router

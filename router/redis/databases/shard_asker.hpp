@@ -1,0 +1,41 @@
+/// How the commands on whole databases reach the shards, and how they fail.
+#pragma once
+
+#include "actors/access/rights.hpp"
+#include "actors/base/error.hpp"
+#include "storage/model/evaluator.hpp"
+
+#include <functional>
+#include <string>
+#include <vector>
+
+namespace troupe::router {
+
+struct shard_request {
+  slot in;
+  storage::command what;
+  bool writes = false;
+};
+
+/// Gets the replies in the order of the requests, or the error of one of them. A reply that is an
+/// error of Redis becomes ec::app_failed.
+using shard_replies = std::function<void(expected<std::vector<std::string>>)>;
+
+/// Sends requests to the masters, all at the same time. It calls back later, in the same thread.
+using shard_asker = std::function<void(std::vector<shard_request>, shard_replies)>;
+
+/// Returns the error in the reply of a master, if it is one.
+[[nodiscard]] error error_in_reply(const std::string& reply);
+
+/// Returns the text of an error for a Redis client, which begins with its code.
+[[nodiscard]] std::string redis_error_of(const error& why);
+
+[[nodiscard]] inline bool
+covers_all_keys(const actors::rights_ptr& rights, actors::right x) {
+  return actors::permits(rights, x, "*"); // Only a pattern of stars matches a star.
+}
+
+/// The reply to a client that lacks these rights.
+[[nodiscard]] std::string no_right_to_all_keys();
+
+} // namespace troupe::router

@@ -1,0 +1,65 @@
+/// Lists the keys of the spread database, by scans of the masters (`storage/model/row_scan.hpp`).
+///
+/// It divides the slots into parts that one request can cover, and asks for several at a time.
+/// It leaves out the rows of other databases, and jumps over them. Pure; not thread-safe.
+#pragma once
+
+#include "router/redis/databases/shard_asker.hpp"
+#include "storage/model/row_scan.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+namespace troupe::router {
+
+struct spread_key {
+  storage::scan_place at;
+  std::uint8_t type = 0;
+  bool expires = false;
+};
+
+class spread_scan {
+public:
+  /// Lists the keys that begin with `prefix`, in the order of `slots`.
+  spread_scan(std::span<const storage::slot_range> slots, std::string prefix);
+
+  /// Begins at this place.
+  /// @pre the slots ascend, and nothing was asked yet.
+  void skip_to(const storage::scan_place& from);
+
+  /// Returns requests for up to `part_count` parts, so that each has `key_count` keys at hand.
+  [[nodiscard]] std::vector<shard_request>
+  requests(std::size_t part_count, std::size_t key_count);
+
+  /// Takes the replies to the last requests.
+  [[nodiscard]] error take(const std::vector<std::string>& replies);
+
+  /// Appends keys in their order, until `out` has `count` or a request is needed.
+  void move_in_order(std::vector<spread_key>& out, std::size_t count);
+
+  /// Returns all keys at hand.
+  [[nodiscard]] std::vector<spread_key> take_all();
+
+  /// Where the keys begin that were not returned in order. None: there are no more.
+  [[nodiscard]] std::optional<storage::scan_place> next() const;
+
+private:
+  struct part {
+    std::optional<storage::scan_place> from; // None: it has ended.
+    slot last;
+    std::deque<spread_key> keys{};
+    bool is_asked = false;
+  };
+
+  void drop_ended();
+
+  std::string prefix_;
+  std::deque<part> parts_;
+};
+
+} // namespace troupe::router
