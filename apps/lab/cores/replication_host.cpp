@@ -204,10 +204,10 @@ void replication_host::start() {
   ++life_;
   self_.incarnation = self_.incarnation.next();
   // Three versions, so that the level rises twice. Nodes that join have the latest one.
+  const auto starts = self_.incarnation.value();
   if (options_.updates)
-    self_.format_max = founding_ ? static_cast<std::uint32_t>(
-                         std::min(self_.incarnation.value(), std::uint64_t{3}))
-                                 : 3;
+    self_.format_max
+      = founding_ && starts < 3 ? static_cast<std::uint32_t>(starts) : newest_format;
   self_.seed = (*in_.random)();
   note("start", to_string(self_.incarnation));
   auto found = recover();

@@ -250,7 +250,7 @@ TEST_CASE_FIXTURE(cold_fixture, "row_loads: a cold row delays only its own lane"
 
 TEST_CASE("row_loads: a row that another lane has written meanwhile is loaded again") {
   auto config = replica_fixture::self();
-  config.row_table_bytes = 0;
+  config.row_bytes_max = 0;
   auto x = replica_fixture{0, config};
   x.rule();
   x.rows.cold = true;
