@@ -186,6 +186,9 @@ void step_down(turn& t) {
   if (!t.s.master)
     return;
   fail_waiting_clients(t);
+  t.s.dropped_notes.clear();
+  for (auto& x : t.s.master->notes)
+    t.s.dropped_notes.push_back(std::move(x.bytes));
   t.s.master.reset();
   t.s.known_master.reset();
   restart_election_timer(t);

@@ -24,6 +24,19 @@ std::optional<row> row_at_hand(const effect& x, slot in, const row_view& rows) {
   return rows.try_get({in, x.space}, x.key).value;
 }
 
+/// Whether the rows are smaller together afterwards, as when two pages of a list become one.
+bool shrinks_in_sum(const std::vector<effect>& changes, slot in, const row_view& rows) {
+  auto before = std::size_t{0};
+  auto after = std::size_t{0};
+  for (const auto& x : changes) {
+    if (const auto old = row_at_hand(x, in, rows))
+      before += x.key.size() + old->bytes.size();
+    if (x.value)
+      after += x.key.size() + x.value->bytes.size();
+  }
+  return after < before;
+}
+
 bool is_empty_patch(const std::vector<effect>& changes) {
   return changes.size() == 1 && changes[0].patch && changes[0].value->bytes.empty();
 }
@@ -56,7 +69,10 @@ bool only_deletes(const std::vector<effect>& changes) {
 }
 
 bool adds_data(const std::vector<effect>& changes, slot in, const row_view& rows) {
-  if (only_deletes(changes))
+  const auto in_family = [](const effect& x) { return x.space == space::fields; };
+  if (
+    only_deletes(changes)
+    || (std::ranges::any_of(changes, in_family) && shrinks_in_sum(changes, in, rows)))
     return false;
   const auto deletes = deletes_a_row(changes);
   return std::ranges::any_of(changes, [&](const effect& x) {

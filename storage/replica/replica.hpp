@@ -17,6 +17,7 @@
 
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace troupe::storage {
@@ -111,6 +112,11 @@ public:
 
   [[nodiscard]] replica_output log_was_read(
     const log_read& asked, const std::vector<record_ptr>& records, time_point now);
+
+  /// Returns the notes of the records that were not committed when it told `became_slave`.
+  [[nodiscard]] std::vector<std::string> take_dropped_notes() {
+    return std::exchange(state_.dropped_notes, {});
+  }
 
   /// For status, tests and invariants.
   [[nodiscard]] const replica_state& state() const { return state_; }

@@ -1,6 +1,7 @@
 #include "storage/shards/replica_actor.hpp"
 
 #include "actors/base/assert.hpp"
+#include "storage/model/dropped_notes.hpp"
 #include "storage/catalog/placement.hpp"
 #include "storage/replica/format_level.hpp"
 #include "storage/replica/slave_reads.hpp"
@@ -236,6 +237,9 @@ void replica_shell::perform(replica_output& out) {
 }
 
 void replica_shell::tell(const news& x) {
+  if (const auto* reader = dynamic_cast<const dropped_notes_reader*>(environment_.commands))
+    for (const auto& notes : core_->take_dropped_notes())
+      reader->dropped(notes);
   if (const auto* won = std::get_if<became_master>(&x))
     log_.info("master", "shard", who_.shard, "epoch", won->at);
   else if (std::holds_alternative<became_slave>(x))
