@@ -29,6 +29,8 @@ def flip(path, offset):
         byte = file.read(1)[0]
         file.seek(offset)
         file.write(bytes([byte ^ 4]))
+        file.flush()
+        os.fsync(file.fileno())
 
 
 class DamagedReplicasTest(LocalClusterTest):
@@ -98,6 +100,8 @@ class DamagedReplicasTest(LocalClusterTest):
         self.recovers(asked, "a node without its data directory has all replicas again", fault_at)
 
         # The replica is replaced only if its database does not have the record yet.
+        self.write("second")
+        self.recovers(asked, "all logs have the new records")
         segment, offset = self.record_in_the_log(victim)
         flip(segment, offset)
         fault_at = time.monotonic()
@@ -115,9 +119,12 @@ class DamagedReplicasTest(LocalClusterTest):
         self.recovers(asked, "a flipped bit in a database is repaired", fault_at)
 
     def record_in_the_log(self, node):
-        """A segment with a record of a shard, and the place of its value."""
+        """A segment with a record of a shard, and the place of its value.
+
+        It is not in the last block, which the next append writes again from memory."""
         for path in Path(node["data_dir"], "shards", "log").glob("*.seg"):
-            found = path.read_bytes().rfind(VALUE.encode())
+            content = path.read_bytes()
+            found = content.rfind(VALUE.encode(), 0, max(content.rfind(b"second:") - 16_384, 0))
             if found >= 0:
                 return path, found
         return self.fail("no record is in the log")
