@@ -25,7 +25,10 @@
 #include "router/http/parts.hpp"
 #include "router/jobs/parts.hpp"
 #include "router/listing/parts.hpp"
+#include "router/redis/databases/parts.hpp"
 #include "router/redis/port/parts.hpp"
+#include "router/redis/pubsub/parts.hpp"
+#include "router/redis/scripts/parts.hpp"
 #include "router/sessions/parts.hpp"
 #include "router/sql/port/parts.hpp"
 #include "router/sql/supervisor/parts.hpp"
@@ -51,6 +54,9 @@ const std::vector<parts::part>& node_parts() {
     storage::placement_part(),
     router::client_tls_part(),
     router::data_part(),
+    router::pubsub_part(),
+    router::redis_databases_part(),
+    router::redis_scripts_part(),
     router::redis_part(),
     router::slots_part(),
     router::lost_records_part(),

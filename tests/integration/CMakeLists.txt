@@ -90,7 +90,11 @@ troupe_script_test(tutorial_test 4 85 FOLDERS apps/lab apps/local apps/shell app
 # Redis and sessions.
 troupe_script_test(resp_port_test 1 20 FOLDERS router/redis)
 troupe_script_test(redis_clients_test 3 25 FOLDERS router/redis)
-troupe_script_test(redis_comparison_test 2 8 FOLDERS router/redis)
+troupe_script_test(redis_comparison_test 2 30 FOLDERS router/redis)
+troupe_script_test(redis_connection_test 3 40 FOLDERS router/redis)
+troupe_script_test(redis_databases_test 3 30 FOLDERS router/redis router/backups)
+troupe_script_test(redis_cache_test 3 20 FOLDERS router/redis)
+troupe_script_test(redis_pubsub_test 3 30 FOLDERS router/redis)
 troupe_script_test(slave_reads_test 1 15 FOLDERS router/redis router/data storage)
 troupe_script_test(data_loops_test 3 10 FOLDERS router/redis router/data storage)
 troupe_script_test(system_calls_test 2 4 FOLDERS actors/engine actors/net router/redis/port)
