@@ -118,7 +118,7 @@ struct replica_state {
   std::uint64_t own_requests = 0; ///< Number of the last write that no client asked for.
   std::uint64_t load_count = 0;   ///< Loads of rows that were asked for.
   std::vector<std::string> dropped_notes; ///< See `replica::take_dropped_notes`.
-  std::size_t scan_count = 0;     ///< Pages that the host is reading.
+  std::size_t scan_count = 0;             ///< Pages that the host is reading.
   std::map<replica_id, incarnation> incarnations;
 
   [[nodiscard]] replica_id id() const { return self.who.replica; }

@@ -1,8 +1,8 @@
 #include "storage/shards/replica_actor.hpp"
 
 #include "actors/base/assert.hpp"
-#include "storage/model/dropped_notes.hpp"
 #include "storage/catalog/placement.hpp"
+#include "storage/model/dropped_notes.hpp"
 #include "storage/replica/format_level.hpp"
 #include "storage/replica/slave_reads.hpp"
 #include "storage/shards/outbox_pages.hpp"
@@ -237,7 +237,8 @@ void replica_shell::perform(replica_output& out) {
 }
 
 void replica_shell::tell(const news& x) {
-  if (const auto* reader = dynamic_cast<const dropped_notes_reader*>(environment_.commands))
+  if (
+    const auto* reader = dynamic_cast<const dropped_notes_reader*>(environment_.commands))
     for (const auto& notes : core_->take_dropped_notes())
       reader->dropped(notes);
   if (const auto* won = std::get_if<became_master>(&x))

@@ -8,6 +8,7 @@ troupe_library(NAME apps_lab_check LEVEL 1
     lists.cpp
     lost_records.cpp
     masterships.cpp
+    queues.cpp
     register_sessions.cpp
     registers.cpp
     replication_checker.cpp

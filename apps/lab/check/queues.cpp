@@ -22,8 +22,9 @@ constexpr auto job_paddings = std::to_array<std::size_t>({0, 0, 60, 200, 200, 1'
 
 constexpr auto push_script
   = "return {redis.call('rpush', KEYS[1], ARGV[1]), redis.call('incr', KEYS[3])}";
-constexpr auto pop_script = "local job = redis.call('lpop', KEYS[1]) "
-                            "if job then redis.call('rpush', KEYS[2], job) end return job";
+constexpr auto pop_script
+  = "local job = redis.call('lpop', KEYS[1]) "
+    "if job then redis.call('rpush', KEYS[2], job) end return job";
 constexpr auto audit_script
   = "local all = {tonumber(redis.call('get', KEYS[3]) or 0), redis.call('llen', KEYS[2])} "
     "for _, key in ipairs({KEYS[2], KEYS[1]}) do "
@@ -31,7 +32,9 @@ constexpr auto audit_script
     "all[#all + 1] = string.match(job, '^%w+') end end return all";
 
 std::string padded_job(const std::string& job) {
-  return job + std::string(job_paddings[std::stoul(job.substr(1)) % job_paddings.size()], '_');
+  return job
+         + std::string(
+           job_paddings[std::stoul(job.substr(1)) % job_paddings.size()], '_');
 }
 
 bool take_popped(const router::resp_scalar& reply, queue_operation& x) {
@@ -94,7 +97,8 @@ private:
   /// Behind all others if no audit has seen it.
   [[nodiscard]] std::size_t place_of(const std::string& job) const {
     const auto found = places_.find(job);
-    return found == places_.end() ? std::numeric_limits<std::size_t>::max() : found->second;
+    return found == places_.end() ? std::numeric_limits<std::size_t>::max()
+                                  : found->second;
   }
 
   void check_push(const queue_operation& x) {
@@ -108,7 +112,8 @@ private:
 
   void check_pop(const queue_operation& x) {
     if (!x.job.empty() && !pushes_.contains(x.job))
-      report(property::nothing_invented, "has given out " + x.job + ", which nobody pushed");
+      report(
+        property::nothing_invented, "has given out " + x.job + ", which nobody pushed");
     if (!x.job.empty() && !popped_.insert(x.job).second)
       report(property::nothing_twice, "has given out " + x.job + " twice");
     for (const auto& other : all_) {
@@ -198,11 +203,11 @@ bool take_reply(std::string_view reply, queue_operation& x) {
   const auto is_number = [&](std::size_t i) {
     return i < array.size() && std::holds_alternative<std::int64_t>(array[i]);
   };
-  if (x.call == queue_call::pop || !is_number(0) || !is_number(1))
-    return false;
   if (x.call == queue_call::audit)
-    return take_audit(array, x);
-  x.count = std::get<std::int64_t>(array[1]);
+    return is_number(0) && is_number(1) && take_audit(array, x);
+  if (x.call == queue_call::pop || !is_number(0) || !is_number(array.size() - 1))
+    return false;
+  x.count = std::get<std::int64_t>(array.back());
   return x.count > 0;
 }
 

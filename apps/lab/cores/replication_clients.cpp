@@ -1,6 +1,8 @@
 #include "apps/lab/cores/replication_clients.hpp"
 
+#include "apps/lab/cores/append_evaluator.hpp"
 #include "apps/lab/cores/wall_time.hpp"
+#include "storage/model/key_slot.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -14,6 +16,13 @@ namespace {
 
 constexpr auto operation_timeout = 4s;
 const auto the_slot = slot{42};
+constexpr auto queue_ratio = 0.25;
+
+std::string tag_of_the_slot() {
+  for (auto i = 0;; ++i)
+    if (auto tag = "{" + std::to_string(i) + "}"; router::key_slot(tag) == the_slot)
+      return tag;
+}
 
 } // namespace
 
@@ -26,7 +35,8 @@ std::uint64_t replication_clients::client::answered_below() const {
 
 replication_clients::replication_clients(
   environment in, const replication_options& options)
-    : in_{std::move(in)}, options_{options} {
+    : in_{std::move(in)}, options_{options}, histories_{
+                                               {}, queue_histories{tag_of_the_slot()}} {
   for (std::size_t i = 0; i < options.client_count; ++i) {
     auto& c = clients_.emplace_back();
     c.index = i;
@@ -54,7 +64,7 @@ std::string replication_clients::pick_key(bool weak) {
     return (weak ? "w" : "k") + std::to_string(index) + "."
            + std::to_string(generations_[index]);
   };
-  if (histories_.is_full(name()))
+  if (histories_.keys.is_full(name()))
     ++generations_[index];
   return name();
 }
@@ -81,7 +91,10 @@ void replication_clients::begin(client& c) {
   x.seen.invoked = in_.events->now().time_since_epoch().count();
   x.level
     = random.chance(options_.lease_read_ratio) ? read_level::lease : read_level::master;
-  if (!x.reads()) {
+  if (!x.reads() && !x.weak && random.chance(queue_ratio)) {
+    x.on_queue = histories_.queues.begin(x.seen.invoked, random);
+    x.write = make_write(c, x);
+  } else if (!x.reads()) {
     x.seen.argument
       = "c" + std::to_string(c.index) + "." + std::to_string(++c.value_number);
     if (x.seen.call == register_call::append)
@@ -107,6 +120,10 @@ write_request replication_clients::make_write(client& c, const operation& x) {
     result.mode = in_.random->chance(0.5) ? ack_mode::async : ack_mode::semi;
   else if (in_.keeps_three() && in_.random->chance(0.2))
     result.mode = ack_mode::semi; // With 3 voters, it promises the same as quorum.
+  if (x.on_queue) {
+    result.what = queue_command(*x.on_queue, c.index + 1);
+    return result;
+  }
   if (x.seen.call == register_call::append) {
     result.what = command{x.key + " " + x.seen.argument};
     return result;
@@ -130,10 +147,12 @@ std::uint64_t replication_clients::wall_ms() {
 }
 
 // A row may expire from its time on, if it still has its value then.
-void replication_clients::record(const operation& x, key_histories& in) {
+void replication_clients::record(const operation& x, histories& in) {
   if (x.weak)
     return;
-  in.add(x.key, x.seen);
+  if (x.on_queue)
+    return in.queues.add(*x.on_queue);
+  in.keys.add(x.key, x.seen);
   if (x.expire_at_ms == 0)
     return;
   auto expiry = register_operation{};
@@ -141,7 +160,7 @@ void replication_clients::record(const operation& x, key_histories& in) {
   expiry.expected = x.seen.argument;
   expiry.invoked = earliest_time_of(x.expire_at_ms).time_since_epoch().count();
   expiry.client = x.seen.client;
-  in.add(x.key, std::move(expiry));
+  in.keys.add(x.key, std::move(expiry));
 }
 
 void replication_clients::attempt(client& c, std::uint64_t number) {
@@ -268,17 +287,28 @@ void replication_clients::done(client& c, std::uint64_t number, const answer& x)
   } else {
     in_.count("weak writes");
   }
-  auto& last = c.last_seen[op.key];
-  if (op.seen.read)
-    last = *op.seen.read;
-  else if (op.seen.succeeded)
-    last = op.seen.argument;
   if (!op.reads() && in_.random->chance(0.1))
     repeat_late(op, x.reply);
-  record(op, histories_);
+  if (op.on_queue) {
+    queue_answered(op, x.reply);
+  } else {
+    if (op.seen.read || op.seen.succeeded)
+      c.last_seen[op.key] = op.seen.read.value_or(op.seen.argument);
+    record(op, histories_);
+  }
   if (c.under_way.empty() && in_.random->chance(options_.session_end_ratio))
     end_session(c);
   think(c);
+}
+
+void replication_clients::queue_answered(operation& op, const std::string& reply) {
+  if (reply.starts_with("-TRYAGAIN")) // The format level has no lists yet.
+    return;
+  if (!take_reply(reply, *op.on_queue))
+    throw property_violated{"queues: a command got the answer '" + reply + "'"};
+  op.on_queue->returned = op.seen.returned;
+  in_.count("queue operations");
+  record(op, histories_);
 }
 
 void replication_clients::check_answer(const operation& op, const answer& x) const {
@@ -287,7 +317,7 @@ void replication_clients::check_answer(const operation& op, const answer& x) con
       in_.checker->acknowledged(x.at);
     return;
   }
-  if (op.seen.call == register_call::write && x.reply != "done")
+  if (op.seen.call == register_call::write && !op.on_queue && x.reply != "done")
     throw property_violated{"answers: a write got the answer '" + x.reply + "'"};
   if (x.at.seq == lsn{0})
     in_.count("replies found again");
@@ -326,10 +356,10 @@ void replication_clients::give_up(client& c, std::uint64_t number) {
   if (op.may_have_happened()) {
     record(op, histories_);
     end_session(c);
-  } else if (!op.reads() && !op.weak) {
+  } else if (!op.reads() && !op.weak && !op.on_queue) {
     in_.count("refused");
     op.seen.succeeded = false;
-    histories_.add_refused(op.key, std::move(op.seen));
+    histories_.keys.add_refused(op.key, std::move(op.seen));
   }
   think(c);
 }
@@ -367,13 +397,15 @@ std::optional<time_point> replication_clients::first_done_since(time_point since
 }
 
 void replication_clients::check_histories() const {
-  auto histories = histories_;
+  auto all = histories_;
   for (const auto& c : clients_) { // Operations without an answer may have happened.
     for (const auto& [number, op] : c.under_way)
       if (op.may_have_happened())
-        record(op, histories);
+        record(op, all);
   }
-  histories.check(in_.count);
+  all.keys.check(in_.count);
+  if (const auto found = all.queues.check(); !found.empty())
+    throw property_violated{"queues: " + found.front().what};
 }
 
 } // namespace troupe::lab

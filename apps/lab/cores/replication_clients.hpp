@@ -7,6 +7,7 @@
 #pragma once
 
 #include "actors/base/random.hpp"
+#include "apps/lab/check/queues.hpp"
 #include "apps/lab/check/replication_checker.hpp"
 #include "apps/lab/cores/key_histories.hpp"
 #include "apps/lab/cores/replication_options.hpp"
@@ -72,6 +73,8 @@ private:
     std::set<storage::ticket> open; ///< Attempts without an answer.
     storage::ticket newest;         ///< Only its answer leads to another attempt.
     time_point deadline;
+    std::optional<queue_operation>
+      on_queue; ///< Then `seen` only says that it is a write.
 
     [[nodiscard]] bool reads() const { return seen.call == register_call::read; }
     [[nodiscard]] bool may_have_happened() const {
@@ -99,13 +102,18 @@ private:
     bool weak = false; ///< May be lost and executed again.
   };
 
+  struct histories {
+    key_histories keys;
+    queue_histories queues;
+  };
+
   void think(client& c);
   void begin(client& c);
   [[nodiscard]] register_call pick_call(const client& c);
   [[nodiscard]] std::string pick_key(bool weak);
   [[nodiscard]] storage::write_request make_write(client& c, const operation& x);
   /// Adds an operation to the history of its key.
-  static void record(const operation& x, key_histories& in);
+  static void record(const operation& x, histories& in);
   [[nodiscard]] std::uint64_t wall_ms();
   void attempt(client& c, std::uint64_t number);
   /// Returns the ticket of the attempt.
@@ -113,6 +121,7 @@ private:
   /// Tries again soon, if no attempt was made after the one that was refused.
   void retry(client& c, std::uint64_t number, storage::ticket refused);
   void done(client& c, std::uint64_t number, const storage::answer& x);
+  void queue_answered(operation& op, const std::string& reply);
   void check_answer(const operation& op, const storage::answer& x) const;
   void repeat_late(const operation& op, const std::string& reply);
   static void check_repeated(const repeated_write& first, const storage::answer& x);
@@ -128,7 +137,7 @@ private:
   std::map<storage::ticket, repeated_write> repeated_;
   std::uint64_t next_ticket_ = 1;
   std::map<std::size_t, std::size_t> generations_; ///< Of each key's name.
-  key_histories histories_;
+  histories histories_;
   std::vector<std::pair<time_point, time_point>> acknowledged_; ///< Begun, done.
   std::uint64_t done_count_ = 0;
   bool stopped_ = false;

@@ -63,6 +63,14 @@ replica_config config_of(const identity& who, const replication_options& options
   return result;
 }
 
+/// Whether a committed write behind `after` has this reply.
+bool is_reply_behind(lsn after, const replica_state& s, std::string_view reply) {
+  for (auto i = after.next(); i <= s.commit; i = i.next())
+    if (const auto write = write_in(**s.log.find(i)); write && write->reply == reply)
+      return true;
+  return false;
+}
+
 } // namespace
 
 replication_host::replication_host(
@@ -345,7 +353,11 @@ void replication_host::handle(const cause& why, event what) {
     at(paused_until_, [this, why, what = std::move(what)] { handle(why, what); });
     return;
   }
+  const auto commit = core_->state().commit;
   auto out = what(*core_, local_now());
+  for (const auto& notes : out.notes)
+    if (!is_reply_behind(commit, core_->state(), notes))
+      throw property_violated{"notes: they are passed on without their commit"};
   reader_.publish(core_->state(), actors::wall_trust{}, nullptr);
   in_.checker->handled(*core_, out);
   in_.slots->handled(self_.who.shard, out);

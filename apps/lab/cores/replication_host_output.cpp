@@ -303,11 +303,14 @@ void replication_host::expire_rows() {
   later(in_.random->between(duration{50ms}, duration{150ms}), [this] {
     const auto wall_ms = draw_wall_ms(in_.events->now(), *in_.random);
     if (store().next_expiry_ms() <= wall_ms)
-      later(apply_latency(), [this, found = *store().find_expired(wall_ms, 3)] {
-        handle({"rows_expired"}, [found](replica& core, time_point now) {
-          return core.rows_expired(found, now);
+      later(
+        apply_latency(),
+        [this, wall_ms, found = *store().find_expired(wall_ms, 3)]() mutable {
+          found.wall_ms = wall_ms;
+          handle({"rows_expired"}, [found](replica& core, time_point now) {
+            return core.rows_expired(found, now);
+          });
         });
-      });
     expire_rows();
   });
 }

@@ -290,7 +290,9 @@ void replication_world::arrived(std::size_t to, const read_request& request) {
   // During a pause it waits in the socket. The host may then read it before it notices how
   // late it is. If only the replica's loop is paused, another loop reads it now.
   if (host.paused_until() > events_.now()) {
-    if (request.level != read_level::master && random_.chance(0.5) && host.read_now(request))
+    if (
+      request.level != read_level::master && random_.chance(0.5)
+      && host.read_now(request))
       return;
     events_.at(host.paused_until(), [this, to, request] { arrived(to, request); });
     return;

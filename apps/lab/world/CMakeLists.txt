@@ -13,6 +13,7 @@ troupe_library(NAME apps_lab_world LEVEL 1
     node_cluster.cpp
     node_world.cpp
     ordered_maps.cpp
+    queue_probe.cpp
     rebuilt_view.cpp
     reference_probe.cpp
     replica_watch.cpp

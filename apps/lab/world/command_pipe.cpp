@@ -2,8 +2,8 @@
 
 #include "actors/base/assert.hpp"
 #include "apps/lab/world/ask.hpp"
-#include "router/redis/protocol/read_reply.hpp"
 #include "router/redis/protocol/reply.hpp"
+#include "router/redis/protocol/reply_parts.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -16,13 +16,6 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr auto read_after_max = duration{5ms};
-
-/// The length of the first reply, which is complete and no array.
-std::size_t first_reply_bytes(std::string_view replies) {
-  const auto line = replies.find("\r\n") + 2;
-  const auto is_bulk = replies.starts_with('$') && !replies.starts_with("$-1");
-  return is_bulk ? line + std::stoul(std::string{replies.substr(1)}) + 2 : line;
-}
 
 /// The inverse of `error_of`.
 router::data_outcome outcome_of(const error& why) {
@@ -46,6 +39,24 @@ error error_in(std::string_view reply) {
 
 } // namespace
 
+command_pipe::command_pipe(
+  environment in, const router::resp_pipeline_config& config, random_source random)
+    : in_{std::move(in)}, pipeline_{config, in_.connection, "client", terms()},
+      random_{random} {
+  features_.add(in_.scripts);
+}
+
+router::connection_terms command_pipe::terms() {
+  return {.hub = in_.hub, .wake = [this] {
+            in_.engine->after(duration{}, [weak = weak_from_this()] {
+              if (const auto self = weak.lock()) {
+                self->pipeline_.woken();
+                self->send_input();
+              }
+            });
+          }};
+}
+
 void command_pipe::send(const std::vector<std::string>& words, callback done) {
   router::put_array(input_, words.size());
   for (const auto& word : words)
@@ -58,8 +69,10 @@ void command_pipe::send_input() {
   // Only redirections need them, and the client does not ask for any.
   const auto cluster = router::cluster_view{std::make_shared<router::data_map>(), {}};
   const auto facts = router::port_facts{};
+  const auto port = router::port_environment{
+    .cluster = cluster, .facts = facts, .features = &features_};
   auto out = router::resp_pipeline::output{};
-  pipeline_.resume({cluster, facts}, out);
+  pipeline_.resume(port, out);
   while (!input_.empty() && pipeline_.wants_input()) {
     const auto part = random_.between(1, input_.size());
     std::ranges::copy_n(
@@ -67,9 +80,11 @@ void command_pipe::send_input() {
     input_.erase(0, part);
     auto batch = router::command_batch{};
     pipeline_.look_ahead(part, batch);
-    pipeline_.take_ahead({cluster, facts}, out);
+    pipeline_.take_ahead(port, out);
   }
   perform(std::move(out));
+  if (pipeline_.has_replies())
+    read_later();
 }
 
 void command_pipe::perform(router::resp_pipeline::output out) {
@@ -88,6 +103,14 @@ void command_pipe::perform(router::resp_pipeline::output out) {
                                                            : storage::read_level::master;
       ask_shard(x.ticket, std::move(request));
     }
+  for (const auto& x : out.errands)
+    x.start([weak = weak_from_this(), engine = in_.engine,
+             ticket = x.ticket](std::string reply) {
+      engine->after(duration{}, [weak, ticket, reply = std::move(reply)] {
+        if (const auto self = weak.lock())
+          self->ended(ticket, {router::data_status::done, {}, reply, {}, {}});
+      });
+    });
 }
 
 template <class Request>
@@ -97,7 +120,8 @@ void command_pipe::ask_shard(std::uint64_t ticket, Request request) {
   ask<router::data_reply>(
     in_.engine->system(), in_.client, 2 * in_.deadline, std::move(request),
     [self = shared_from_this(), ticket](router::data_reply& x) {
-      self->waiting_.at(ticket - self->first_ticket_).answer = {x.shard, {}, x.at};
+      if (self->in_.scripts == nullptr) // Each command has one ticket then.
+        self->waiting_.at(ticket - self->first_ticket_).answer = {x.shard, {}, x.at};
       self->ended(
         ticket, {router::data_status::done, x.shard, std::move(x.reply), x.at, {}});
     },
@@ -111,6 +135,9 @@ void command_pipe::ended(std::uint64_t ticket, router::data_outcome outcome) {
   pipeline_.ended(ticket, std::move(outcome), out);
   perform(std::move(out));
   send_input();
+}
+
+void command_pipe::read_later() {
   in_.engine->after(
     random_.between(duration{}, read_after_max),
     [self = shared_from_this()] { self->read_replies(); });
@@ -119,7 +146,7 @@ void command_pipe::ended(std::uint64_t ticket, router::data_outcome outcome) {
 void command_pipe::read_replies() {
   const auto replies = pipeline_.take_replies();
   for (auto rest = std::string_view{replies}; !rest.empty();) {
-    const auto reply = rest.substr(0, first_reply_bytes(rest));
+    const auto reply = rest.substr(0, router::size_of_first_reply(rest));
     rest.remove_prefix(reply.size());
     TROUPE_ASSERT(!waiting_.empty());
     auto x = std::move(waiting_.front());

@@ -27,14 +27,16 @@ public:
     router::data_client_actor client; ///< Gets the requests.
     duration deadline{};              ///< Of each request.
     double lease_read_ratio = 0.5;    ///< The part of the reads that use leases.
+    std::uint64_t connection = 1;
+    router::port_feature* scripts = nullptr; ///< Null: it sends only plain commands.
+    router::pubsub_hub* hub = nullptr;       ///< Null: no command blocks.
   };
 
   /// Use it through a `shared_ptr`.
   command_pipe(
-    environment in, const router::resp_pipeline_config& config, random_source random)
-      : in_{std::move(in)}, pipeline_{config, 1, "client"}, random_{random} {}
+    environment in, const router::resp_pipeline_config& config, random_source random);
 
-  /// Sends a command on data. Every command is answered, in order.
+  /// Every command is answered, in order. The reply has a position only without `scripts`.
   void send(const std::vector<std::string>& words, callback done);
 
 private:
@@ -43,14 +45,17 @@ private:
     router::data_reply answer{}; // Without the reply.
   };
 
+  [[nodiscard]] router::connection_terms terms();
   void send_input();
   void perform(router::resp_pipeline::output out);
   template <class Request>
   void ask_shard(std::uint64_t ticket, Request request);
   void ended(std::uint64_t ticket, router::data_outcome outcome);
+  void read_later();
   void read_replies();
 
   environment in_;
+  router::feature_table features_;
   router::resp_pipeline pipeline_;
   random_source random_;
   std::string input_;              // That the port has not read yet.

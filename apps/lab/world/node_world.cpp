@@ -91,7 +91,10 @@ node_world::node_world(const sim_request& request, simulated_app app)
       expiries_{
         {&engine_, &machines_, [this](const std::string& what) { violated(what); },
          [this] { return nemesis_.were_clocks_unchecked(); }},
-        random_source{request.seed}} {
+        random_source{request.seed}},
+      queues_{
+        {&engine_, &machines_, [this](const std::string& what) { violated(what); }},
+        random_source{~request.seed}} {
   apps::register_all_codecs(codecs_);
   network_.set_trace([this](
                        time_point, const std::string& from, const std::string& to,
@@ -110,6 +113,7 @@ node_world::~node_world() {
   clients_.stop();
   user_.stop();
   expiries_.stop();
+  queues_.stop();
   calls_.stop();
   views_.stop();
   sights_.stop();
@@ -219,6 +223,7 @@ sim_result node_world::run() {
   user_.start();
   if (std::ranges::count(options_.plan, fault_kind::wall_jump, &planned_fault::kind) > 0)
     expiries_.start();
+  queues_.start();
   views_.start();
   sights_.start();
   references_.start();
@@ -264,6 +269,7 @@ sim_result node_world::run() {
   for (const auto& [level, count] : user_.read_counts())
     counters_[level + " reads"] = count;
   counters_["expiries judged"] = expiries_.judged_count();
+  counters_["queue operations"] = queues_.answered_count();
   counters_["steps"] = engine_.step_count();
   result.counters = counters_;
   result.options = {
@@ -329,6 +335,7 @@ bool node_world::must_rest() {
   catalog_.stop();
   user_.stop();
   expiries_.stop();
+  queues_.stop();
   if (workload_)
     workload_->stop();
   const auto app_idle = [this] { return !workload_ || workload_->idle(); };
@@ -421,6 +428,7 @@ void node_world::judge_histories() {
     violated("I10: too many histories are too long to be checked");
   for (const auto& x : found.violations)
     violated(x);
+  queues_.judge();
 }
 
 void node_world::note_charter_of(machine& x) {

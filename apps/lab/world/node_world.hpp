@@ -12,6 +12,7 @@
 #include "apps/lab/world/catalog_probe.hpp"
 #include "apps/lab/world/expiry_probe.hpp"
 #include "apps/lab/world/machine.hpp"
+#include "apps/lab/world/queue_probe.hpp"
 #include "apps/lab/world/reference_probe.hpp"
 #include "apps/lab/world/replica_watch.hpp"
 #include "apps/lab/world/session_probe.hpp"
@@ -102,6 +103,7 @@ private:
   world_stage stage_;
   session_probe user_;
   expiry_probe expiries_;
+  queue_probe queues_;
   std::unique_ptr<workload> workload_; // Null when the app has none.
   std::size_t service_count_ = 0;      // Of each node.
   std::set<cluster_id> founded_;       // Of all charters so far.

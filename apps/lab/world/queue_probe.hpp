@@ -1,0 +1,74 @@
+/// Redis clients that use a queue of jobs through the pipeline of the port: transactions,
+/// scripts, lists and blocking pops (`apps/lab/check/queues.hpp`). One queue is in the spread
+/// database, and one in a numbered database.
+#pragma once
+
+#include "actors/base/random.hpp"
+#include "apps/lab/check/queues.hpp"
+#include "apps/lab/world/command_pipe.hpp"
+#include "apps/lab/world/machine.hpp"
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace troupe::lab {
+
+class queue_probe {
+public:
+  /// Everything in it outlives the probe.
+  struct environment {
+    virtual_engine* engine = nullptr;
+    const std::vector<std::unique_ptr<machine>>* machines = nullptr;
+    std::function<void(const std::string& what)> violated;
+  };
+
+  queue_probe(environment in, random_source random);
+
+  void start();
+
+  /// Begins no further operation.
+  void stop() { stopped_ = true; }
+
+  /// Reports violations to `violated`.
+  void judge() const;
+
+  [[nodiscard]] std::uint64_t answered_count() const { return answered_count_; }
+
+private:
+  struct client {
+    std::size_t queue = 0; // An index of `histories_`.
+    machine* to = nullptr;
+    std::uint64_t life = 0;
+    std::shared_ptr<command_pipe> pipe{};
+    std::optional<queue_operation> under_way{};
+  };
+
+  void act_later(client& c);
+  void act(client& c);
+  [[nodiscard]] bool connect(client& c);
+  /// Pushes as libraries do it without scripts: reads the count, and writes the next one.
+  void push_if_unchanged(client& c);
+  void send(client& c, const std::vector<command_words>& commands);
+  void answered(client& c, const expected<router::data_reply>& reply);
+  void give_up(client& c);
+  /// Returns a callback that does nothing once the operation is over.
+  [[nodiscard]] command_pipe::callback
+  while_under_way(client& c, command_pipe::callback f);
+
+  environment in_;
+  random_source random_;
+  std::array<queue_histories, 2> histories_;
+  std::vector<client> clients_;
+  std::int64_t stamp_ = 0;
+  std::uint64_t connection_count_ = 0;
+  std::uint64_t answered_count_ = 0;
+  bool stopped_ = false;
+};
+
+} // namespace troupe::lab
