@@ -26,17 +26,19 @@ void put_note(std::string& notes, const note& x) {
   notes.append(x.name).append(x.text);
 }
 
+note next_note(std::string_view& notes) {
+  auto head = note_head{};
+  std::memcpy(&head, notes.data(), sizeof(head));
+  const auto name = notes.substr(sizeof(head), head.name_bytes);
+  const auto text = notes.substr(sizeof(head) + head.name_bytes, head.text_bytes);
+  notes.remove_prefix(sizeof(head) + name.size() + text.size());
+  return {head.kind, head.database, name, text, head.of};
+}
+
 std::vector<note> read_notes(std::string_view notes) {
   auto result = std::vector<note>{};
-  while (!notes.empty()) {
-    auto head = note_head{};
-    std::memcpy(&head, notes.data(), sizeof(head));
-    notes.remove_prefix(sizeof(head));
-    result.push_back(
-      {head.kind, head.database, notes.substr(0, head.name_bytes),
-       notes.substr(head.name_bytes, head.text_bytes), head.of});
-    notes.remove_prefix(head.name_bytes + head.text_bytes);
-  }
+  while (!notes.empty())
+    result.push_back(next_note(notes));
   return result;
 }
 

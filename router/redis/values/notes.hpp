@@ -42,6 +42,10 @@ struct note {
 
 void put_note(std::string& notes, const note& x);
 
+/// Removes the first note from `notes`. The result points into them.
+/// @pre `put_note` has written them, and they are not empty.
+[[nodiscard]] note next_note(std::string_view& notes);
+
 /// The result points into `notes`.
 /// @pre `put_note` has written them.
 [[nodiscard]] std::vector<note> read_notes(std::string_view notes);
@@ -62,8 +66,8 @@ public:
 
   virtual void take(std::string_view notes) = 0;
 
-  /// A master has stepped down with notes whose records the next master may still commit.
-  virtual void dropped() {}
+  /// A master has stepped down with these notes. The next one may still commit their record.
+  virtual void dropped(std::string_view /*notes*/) {}
 
   [[nodiscard]] lease_hints& leases() { return leases_; }
 

@@ -1,0 +1,20 @@
+troupe_library(NAME router_redis_pubsub
+  SOURCES
+    blocked_command.cpp
+    client.cpp
+    core.cpp
+    core_peers.cpp
+    event_flags.cpp
+    feature.cpp
+    hub.cpp
+    hub_actor.cpp
+    inboxes.cpp
+    interest_table.cpp
+    peer.cpp
+    pubsub.proto
+    pubsub_wire.cpp
+  COLD
+    admin.proto
+    config.cpp
+    pubsub_part.cpp
+  DEPS troupe::router_data troupe::router_redis_commands)

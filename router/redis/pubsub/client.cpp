@@ -1,0 +1,375 @@
+#include "router/redis/pubsub/client.hpp"
+
+#include "router/redis/commands/command_rights.hpp"
+#include "router/redis/pubsub/blocked_command.hpp"
+#include "router/redis/pubsub/event_flags.hpp"
+#include "router/redis/pubsub/hub.hpp"
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <limits>
+#include <set>
+#include <utility>
+
+#include <fmt/format.h>
+
+namespace troupe::router {
+
+namespace {
+
+constexpr auto all_mail = std::numeric_limits<std::size_t>::max();
+
+/// By the first letter of SSUBSCRIBE, PUNSUBSCRIBE and the others.
+topic_kind kind_of_subscription(std::string_view command) {
+  if (command == "subscribe" || command == "unsubscribe")
+    return topic_kind::channel;
+  return command.starts_with('p') ? topic_kind::pattern : topic_kind::shard_channel;
+}
+
+/// A notification shows a key, so it needs the right to that.
+bool may_receive(const pubsub_letter& x, const actors::rights_ptr& rights) {
+  return !rights
+         || rights->cover(
+           actors::right::read, notified_key(x.to.name, x.text).value_or(x.to.name));
+}
+
+void put_message(std::string& out, const pubsub_core::delivery& x, resp_version in) {
+  put_push(out, in, x.pattern ? 4 : 3);
+  if (x.pattern) {
+    put_bulk(out, "pmessage");
+    put_bulk(out, *x.pattern);
+  } else {
+    put_bulk(out, x.what->to.kind == topic_kind::channel ? "message" : "smessage");
+  }
+  put_bulk(out, x.what->to.name);
+  put_bulk(out, x.what->text);
+}
+
+/// Patterns and notifications need no right: each of their messages is checked.
+std::string refusal_to_subscribe(
+  topic_kind kind, request_arguments names, const actors::rights_ptr& rights) {
+  for (const auto name : names) {
+    if (name.size() > topic_name_bytes_max)
+      return error_reply(fmt::format(
+        "ERR a channel or pattern may have at most {} bytes", topic_name_bytes_max));
+    if (kind == topic_kind::pattern || notified_key(name, {}))
+      continue;
+    if (auto refusal = channel_refusal(name, actors::right::read, rights); !refusal.empty())
+      return refusal;
+  }
+  return {};
+}
+
+} // namespace
+
+class pubsub_client::state {
+public:
+  state(pubsub_hub& hub, std::function<void()> wake)
+      : hub_{hub}, id_{hub.open(std::move(wake))} {}
+  state(const state&) = delete;
+  state& operator=(const state&) = delete;
+  ~state() { hub_.close(id_); }
+
+  void subscribe(std::string_view command, request_arguments names, output& out);
+  void unsubscribe(std::string_view command, request_arguments names, output& out);
+  void publish(topic_kind kind, request_arguments words, output& out);
+  void block(const data_command& x, slot in, output& out);
+
+  /// Takes in signals, ends the command if it can, and adds messages.
+  void poll(std::size_t room_bytes, output& out);
+
+  /// Calls `event(blocked_command&)` if there is one, and goes on with it.
+  template <class Event>
+  void tell_blocked(Event event, output& out) {
+    if (!blocked_)
+      return;
+    event(*blocked_);
+    poll(0, out);
+  }
+
+private:
+  friend class pubsub_client;
+
+  /// The command that waits for other nodes.
+  enum class pending : std::uint8_t { none, subscribe, unsubscribe, publish };
+
+  [[nodiscard]] pubsub_topic topic_of(topic_kind kind, std::string_view name) const {
+    return {kind, caller_.database / databases_per_set, std::string{name}};
+  }
+  [[nodiscard]] std::set<pubsub_topic>& topics_of(topic_kind kind) {
+    return topics_.at(static_cast<std::size_t>(kind) - 1);
+  }
+  void add_confirmation(std::string_view command, const pubsub_topic* x);
+  void end_command(output& out);
+  void add_messages(std::size_t room_bytes, output& out);
+  void advance_blocked(output& out);
+
+  pubsub_hub& hub_;
+  listener_id id_;
+  pubsub_caller caller_;
+  std::array<std::set<pubsub_topic>, 3> topics_; // By kind.
+  unsigned signals_ = 0;                         // Taken from the inbox, but not yet handled.
+  bool has_messages_ = false;
+
+  pending pending_ = pending::none;
+  std::string held_reply_;
+  letter_ptr held_letter_;
+
+  std::optional<blocked_command> blocked_;
+  std::uint64_t blocked_since_us_ = 0;
+};
+
+void pubsub_client::state::add_confirmation(
+  std::string_view command, const pubsub_topic* x) {
+  const auto count
+    = kind_of_subscription(command) == topic_kind::shard_channel
+        ? topics_of(topic_kind::shard_channel).size()
+        : topics_of(topic_kind::channel).size() + topics_of(topic_kind::pattern).size();
+  put_push(held_reply_, caller_.protocol, 3);
+  put_bulk(held_reply_, command);
+  if (x != nullptr)
+    put_bulk(held_reply_, x->name);
+  else
+    put_null(held_reply_, caller_.protocol);
+  put_integer(held_reply_, static_cast<std::int64_t>(count));
+}
+
+void pubsub_client::state::subscribe(
+  std::string_view command, request_arguments names, output& out) {
+  const auto kind = kind_of_subscription(command);
+  if (const auto refusal = refusal_to_subscribe(kind, names, caller_.rights);
+      !refusal.empty()) {
+    out.replies += refusal;
+    return;
+  }
+  auto topics = std::vector<pubsub_topic>{};
+  for (const auto name : names)
+    topics.push_back(topic_of(kind, name));
+  auto limit = std::string_view{};
+  hub_.use([&](pubsub_hub::access in) {
+    limit = in.core.subscribe(id_, topics);
+    if (limit.empty())
+      in.core.confirm(id_, in.now, in.out);
+  });
+  if (!limit.empty())
+    return put_error(
+      out.replies, fmt::format("ERR too many subscriptions on this node ({})", limit));
+  for (const auto& x : topics) {
+    topics_of(kind).insert(x);
+    add_confirmation(command, &x);
+  }
+  pending_ = pending::subscribe;
+  poll(0, out);
+}
+
+void pubsub_client::state::unsubscribe(
+  std::string_view command, request_arguments names, output& out) {
+  const auto kind = kind_of_subscription(command);
+  auto topics = std::vector<pubsub_topic>{};
+  for (const auto name : names)
+    topics.push_back(topic_of(kind, name));
+  if (names.empty())
+    topics.assign(topics_of(kind).begin(), topics_of(kind).end());
+  for (const auto& x : topics) {
+    topics_of(kind).erase(x);
+    add_confirmation(command, &x);
+  }
+  if (topics.empty())
+    add_confirmation(command, nullptr);
+  hub_.use([&](pubsub_hub::access in) {
+    in.core.unsubscribe(id_, topics);
+    in.core.confirm(id_, in.now, in.out);
+  });
+  pending_ = pending::unsubscribe;
+  poll(0, out);
+}
+
+void pubsub_client::state::publish(topic_kind kind, request_arguments words, output& out) {
+  if (const auto refusal = channel_refusal(words[0], actors::right::write, caller_.rights);
+      !refusal.empty()) {
+    out.replies += refusal;
+    return;
+  }
+  auto letter = std::make_shared<const pubsub_letter>(
+    pubsub_letter{topic_of(kind, words[0]), std::string{words[1]}});
+  if (letter->bytes() > hub_.config().letter_bytes_max)
+    return put_error(
+      out.replies, "ERR a message may have at most half of link.frame_bytes_max");
+  auto count = std::optional<std::int64_t>{};
+  hub_.use([&](pubsub_hub::access in) {
+    if (in.core.await_room(id_, in.now))
+      count = in.core.publish(letter, in.now, in.out);
+  });
+  if (!count) {
+    held_letter_ = std::move(letter);
+    pending_ = pending::publish;
+    return;
+  }
+  if (*count > 0 && caller_.protocol == resp_version::three)
+    add_messages(1, out); // Redis sends a client its own message before the reply.
+  put_integer(out.replies, *count);
+}
+
+void pubsub_client::state::end_command(output& out) {
+  const auto command = std::exchange(pending_, pending::none);
+  if (command == pending::publish)
+    hub_.use([&](pubsub_hub::access in) {
+      const auto letter = std::exchange(held_letter_, {});
+      put_integer(held_reply_, in.core.publish(letter, in.now, in.out));
+    });
+  // No message of a channel may follow the end of its subscription.
+  if (command != pending::subscribe)
+    add_messages(command == pending::unsubscribe ? all_mail : 1, out);
+  out.replies += std::exchange(held_reply_, {});
+}
+
+void pubsub_client::state::add_messages(std::size_t room_bytes, output& out) {
+  const auto mail = hub_.take_mail(id_, room_bytes);
+  signals_ |= mail.signals;
+  has_messages_ = mail.has_more;
+  out.closes = out.closes || mail.has(pubsub_signal::lost);
+  for (const auto& x : mail.messages)
+    if (may_receive(*x.what, caller_.rights))
+      put_message(out.replies, x, caller_.protocol);
+}
+
+void pubsub_client::state::poll(std::size_t room_bytes, output& out) {
+  // No message of a channel may precede the confirmation of its subscription.
+  if (pending_ == pending::subscribe) {
+    add_messages(0, out);
+    if (!pubsub_mail{signals_}.has(pubsub_signal::confirmed))
+      return;
+    signals_ = 0;
+    end_command(out);
+  }
+  add_messages(room_bytes - std::min(room_bytes, out.replies.size()), out);
+  const auto mail = pubsub_mail{std::exchange(signals_, 0U)};
+  if (pending_ != pending::none && mail.has(pubsub_signal::confirmed))
+    end_command(out);
+  if (!blocked_)
+    return;
+  if (mail.has(pubsub_signal::confirmed))
+    blocked_->confirmed();
+  if (mail.has(pubsub_signal::look))
+    blocked_->look();
+  if (mail.has(pubsub_signal::woken))
+    blocked_->woken();
+  advance_blocked(out);
+}
+
+void pubsub_client::state::block(const data_command& x, slot in, output& out) {
+  const auto& clock = hub_.clock();
+  blocked_.emplace(x, in, hub_.config().poll_interval, clock.now());
+  blocked_since_us_ = static_cast<std::uint64_t>(
+    std::chrono::duration_cast<std::chrono::microseconds>(
+      clock.wall_time().time_since_epoch())
+      .count());
+  // Most commands are served at once, and never need the hub.
+  out.attempt = blocked_->next(clock.now()).attempt;
+}
+
+void pubsub_client::state::advance_blocked(output& out) {
+  auto step = blocked_->next(hub_.clock().now());
+  hub_.use([&](pubsub_hub::access in) {
+    if (step.reply)
+      return in.core.end_wait(id_, step.has_used_wakeups, in.out);
+    if (step.leaves_lines)
+      in.core.leave_lines(id_);
+    if (step.joins_lines) {
+      in.core.wait(id_, blocked_->lines(), blocked_since_us_);
+      in.core.confirm(id_, in.now, in.out);
+    }
+    in.core.remind(id_, blocked_->wake_at());
+  });
+  if (step.attempt)
+    out.attempt = std::move(step.attempt);
+  if (!step.reply)
+    return;
+  out.replies += *step.reply;
+  blocked_.reset();
+  add_messages(0, out);
+  signals_ = 0; // They are for the command that has ended.
+}
+
+pubsub_client::pubsub_client(pubsub_hub& hub, std::function<void()> wake)
+    : state_{std::make_unique<state>(hub, std::move(wake))} {}
+
+pubsub_client::~pubsub_client() = default;
+
+void pubsub_client::execute(
+  const command_spec& spec, request_arguments request, const pubsub_caller& by,
+  output& out) {
+  state_->caller_ = by;
+  const auto words = request.subspan(1);
+  if (spec.name == "publish")
+    state_->publish(topic_kind::channel, words, out);
+  else if (spec.name == "spublish")
+    state_->publish(topic_kind::shard_channel, words, out);
+  else if (spec.name.ends_with("unsubscribe"))
+    state_->unsubscribe(spec.name, words, out);
+  else
+    state_->subscribe(spec.name, words, out);
+}
+
+void pubsub_client::block(const data_command& x, slot in, output& out) {
+  state_->block(x, in, out);
+}
+
+void pubsub_client::attempt_ended(data_status status, std::string reply, output& out) {
+  state_->tell_blocked(
+    [&](blocked_command& x) {
+      x.attempt_ended(status, std::move(reply), state_->hub_.clock().now());
+    },
+    out);
+}
+
+void pubsub_client::poll(const pubsub_caller& by, std::size_t room_bytes, output& out) {
+  state_->caller_ = by;
+  state_->poll(room_bytes, out);
+}
+
+void pubsub_client::unblock(std::string_view error, output& out) {
+  state_->tell_blocked([&](blocked_command& x) { x.unblock(error); }, out);
+}
+
+bool pubsub_client::is_busy() const {
+  return state_->pending_ != state::pending::none || is_blocked();
+}
+
+bool pubsub_client::is_blocked() const { return state_->blocked_.has_value(); }
+
+bool pubsub_client::has_messages() const {
+  return state_->has_messages_ && state_->pending_ != state::pending::subscribe;
+}
+
+bool pubsub_client::is_subscribed() const {
+  const auto x = counts();
+  return x.channels + x.patterns + x.shard_channels > 0;
+}
+
+pubsub_client::subscription_counts pubsub_client::counts() const {
+  return {
+    state_->topics_of(topic_kind::channel).size(),
+    state_->topics_of(topic_kind::pattern).size(),
+    state_->topics_of(topic_kind::shard_channel).size()};
+}
+
+std::string answer_subscriber(const command_spec& spec, request_arguments request) {
+  if (spec.name.ends_with("subscribe") || spec.name == "quit" || spec.name == "reset")
+    return {};
+  if (spec.name != "ping")
+    return error_reply(fmt::format(
+      "ERR Can't execute '{}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET "
+      "are allowed in this context",
+      spec.name));
+  if (request.size() > 2)
+    return error_reply("ERR wrong number of arguments for 'ping' command");
+  auto result = std::string{};
+  put_array(result, 2);
+  put_bulk(result, "pong");
+  put_bulk(result, request.size() == 2 ? request[1] : std::string_view{});
+  return result;
+}
+
+} // namespace troupe::router

@@ -1,0 +1,37 @@
+/// Settings of channels and blocked commands. `keys()` describes them.
+#pragma once
+
+#include "actors/base/config.hpp"
+#include "actors/base/config_key.hpp"
+#include "actors/base/error.hpp"
+
+#include <chrono>
+#include <cstddef>
+#include <vector>
+
+namespace troupe::router {
+
+/// Of a channel or pattern that a client subscribes to. A client that waits for a longer key polls.
+inline constexpr auto topic_name_bytes_max = std::size_t{16} << 10U;
+
+struct pubsub_config {
+  std::chrono::milliseconds confirm_deadline{2'000};
+  std::chrono::milliseconds poll_interval{1'000};
+  std::size_t subscriptions_max = 250'000;
+  std::size_t patterns_max = 10'000;
+  byte_size names_max = mib(64);
+  byte_size subscriber_buffer_max = mib(32);
+  byte_size buffers_max = mib(256);
+  byte_size queue_max = mib(32);
+  bool close_on_loss = true;
+
+  /// Of a message with its channel. Not a setting: half of `link.frame_bytes_max`.
+  std::size_t letter_bytes_max = std::size_t{8} << 20U;
+
+  [[nodiscard]] static const std::vector<config_key>& keys();
+
+  /// Returns none, or ec::invalid_config naming the key, the value and the allowed range.
+  [[nodiscard]] error validate() const;
+};
+
+} // namespace troupe::router

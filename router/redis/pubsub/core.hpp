@@ -1,0 +1,207 @@
+/// Passes messages and wake-ups between the clients of all nodes.
+///
+/// Each node knows the interests of all others, and sends a letter only where it is wanted.
+/// A node begins its sessions when it first needs them, so an unused core sends nothing.
+///
+/// Pure. Not thread-safe; see `pubsub_hub`. `core.cpp` has the side of the clients, and
+/// `core_peers.cpp` that of the other nodes.
+#pragma once
+
+#include "actors/base/strong.hpp"
+#include "router/redis/pubsub/peer.hpp"
+#include "router/redis/values/notes.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <optional>
+#include <set>
+#include <span>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace troupe::router {
+
+using listener_id = strong<struct listener_id_tag, std::uint64_t>;
+
+/// What a client is told, as bits.
+enum class pubsub_signal : std::uint8_t {
+  confirmed = 1, ///< Its `confirm` or `await_room` has ended.
+  woken = 2,     ///< A key has an element. The client has left its lines.
+  look = 4,      ///< A key may have something. The client is still in its lines.
+  alarm = 8,     ///< See `remind`.
+  lost = 16,     ///< It may have missed a message.
+};
+
+class pubsub_core {
+public:
+  struct delivery {
+    listener_id to;
+    letter_ptr what;
+    std::optional<std::string> pattern{};
+  };
+
+  /// What the caller must do, in this order. Events add to it.
+  struct output {
+    std::vector<delivery> deliveries;
+    std::vector<std::pair<listener_id, pubsub_signal>> signals;
+    // For statistics:
+    std::size_t published_count = 0;
+    std::size_t dropped_count = 0; ///< Messages that another node wanted and will not get.
+  };
+
+  struct addressed_packet {
+    node_id to;
+    pubsub_packet what;
+  };
+
+  pubsub_core(const pubsub_config& config, node_id self, incarnation life);
+
+  // -- clients
+
+  /// Subscribes to all topics or to none. Returns the name of the setting that forbids it, or "".
+  [[nodiscard]] std::string_view
+  subscribe(listener_id who, std::span<const pubsub_topic> topics);
+  void unsubscribe(listener_id who, std::span<const pubsub_topic> topics);
+
+  /// Signals `confirmed` when all nodes that answer know the changes so far, and this node knows
+  /// their interests; after `confirm_deadline` at the latest.
+  void confirm(listener_id who, time_point now, output& out);
+
+  /// Returns whether a message can be counted and queued now. If not, signals `confirmed` later.
+  [[nodiscard]] bool await_room(listener_id who, time_point now);
+
+  /// Returns the number of receivers.
+  std::int64_t publish(const letter_ptr& x, time_point now, output& out);
+
+  /// Joins lines, as far as the limits allow. A lower `since_us` is woken earlier.
+  void wait(listener_id who, std::span<const pubsub_topic> lines, std::uint64_t since_us);
+  void leave_lines(listener_id who);
+
+  /// Also passes on the wake-ups that the client has got, unless it `has_used` them.
+  void end_wait(listener_id who, bool has_used, output& out);
+
+  /// Signals `alarm` at that time, instead of the earlier one. `time_point::max()`: never.
+  void remind(listener_id who, time_point at);
+
+  void close(listener_id who, output& out);
+
+  // -- this node
+
+  void take(const note& x, time_point now, output& out);
+
+  /// Reports a note whose record may be committed without it.
+  void drop(const note& x, time_point now, output& out);
+
+  /// Ignores a version that is not newer.
+  void set_events(const event_setting& x);
+
+  /// Signals `look` to all blocked clients.
+  void look_again(output& out);
+
+  // -- other nodes
+
+  void received(const node_id& from, const pubsub_packet& x, time_point now, output& out);
+  void member_is_present(const node_id& node, incarnation life, time_point now, output& out);
+  void member_is_gone(const node_id& node, incarnation life, time_point now, output& out);
+  void link_is_up(const node_id& node, time_point now);
+  void link_is_down(const node_id& node, incarnation life, time_point now, output& out);
+
+  /// The node has announced that it will leave. Its end then loses no messages.
+  void leaves(const node_id& node);
+
+  /// Advances time, and returns what to send.
+  [[nodiscard]] std::vector<addressed_packet> tick(time_point now, output& out);
+
+  /// When to call `tick`; may be `time_point::min()` or `max()`.
+  [[nodiscard]] time_point wake_at() const;
+
+  [[nodiscard]] const interest_table& interests() const { return facts_.interests; }
+  [[nodiscard]] std::int64_t receiver_count(const pubsub_topic& channel) const;
+  [[nodiscard]] std::uint16_t event_flags(std::uint32_t set) const;
+  [[nodiscard]] std::uint16_t wanted_events() const { return wanted_events_; }
+  [[nodiscard]] std::size_t subscription_count() const { return subscription_count_; }
+
+private:
+  struct listener {
+    std::set<pubsub_topic> subscriptions;
+    bool is_confirmed = false;    // It relies on getting all messages.
+    bool has_unconfirmed = false; // It has subscribed since the last `confirmed`.
+    std::set<pubsub_topic> lines;
+    std::uint64_t since_us = 0;
+    std::set<pubsub_topic> wakeups; // Lines whose wake-ups it has got.
+    std::uint64_t barrier = 0;      // The number of the one that it waits at.
+    time_point alarm = time_point::max();
+  };
+
+  struct barrier {
+    listener_id who;
+    std::uint64_t number = 0;
+    std::uint64_t change = 0;
+    time_point deadline;
+  };
+
+  struct peer_record {
+    pubsub_peer exchange;
+    bool is_member = false;
+    bool leaves = false;
+    std::set<listener_id> passed_over{}; // Confirmed before this peer knew of them.
+  };
+
+  struct readiness {
+    bool knows_all = true;
+    bool has_room = true;
+    std::uint64_t confirmed_change = 0;
+  };
+
+  using place = std::pair<std::uint64_t, listener_id>; // In a line: `since_us` first.
+
+  [[nodiscard]] bool fits(std::size_t count, std::size_t bytes) const;
+  void enter(const pubsub_topic& x, place at);
+  void leave(const pubsub_topic& x, place at);
+  void tell_interest(const pubsub_topic& x, const std::set<place>& by);
+  [[nodiscard]] std::vector<letter_ptr> letters_of(const note& x) const;
+  void deliver(const letter_ptr& x, const interest_table::match& to, output& out);
+  void wake(const pubsub_letter& x, output& out);
+  void wake_here(const pubsub_letter& x, output& out);
+  void lose(const node_id& node, const pubsub_topic& x, output& out);
+  void lose(listener_id who, output& out);
+  void lose_all(output& out);
+
+  peer_record& peer_of(const node_id& node);
+  void greet_all(time_point now);
+  void forward(
+    const letter_ptr& x, std::span<const interest_table::match> matches, output& out);
+  void apply(const node_id& from, const pubsub_batch& x, output& out);
+  void session_ended(const node_id& node, peer_record& x, bool was_orderly, output& out);
+  void give_up(const node_id& node, peer_record& x, time_point now, output& out);
+  [[nodiscard]] readiness readiness_of_peers() const;
+  void pass(const barrier& x, output& out);
+  void open_barriers(time_point now, output& out);
+
+  pubsub_config config_;
+  pubsub_facts facts_;
+  std::uint16_t wanted_events_ = 0;
+
+  std::map<listener_id, listener> listeners_;
+  std::map<pubsub_topic, std::set<place>> local_;
+  std::size_t subscription_count_ = 0;
+  std::size_t pattern_count_ = 0;
+  std::size_t name_bytes_ = 0;
+  std::set<std::pair<time_point, listener_id>> alarms_;
+
+  std::deque<barrier> confirmations_; // Ascending by change and by deadline.
+  std::deque<barrier> publishers_;
+  std::uint64_t last_barrier_ = 0;
+
+  std::map<node_id, peer_record> peers_;
+  session_mark last_mark_;
+  bool has_published_ = false;
+};
+
+/// Returns the channel of a note of PUBLISH or SPUBLISH.
+[[nodiscard]] pubsub_topic channel_of(const note& message);
+
+} // namespace troupe::router

@@ -1,0 +1,32 @@
+/// The value of `notify-keyspace-events`, as bits. The low ones are those of `event_class`.
+///
+/// Source: Redis 7.0, notify.c.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace troupe::router {
+
+inline constexpr auto keyspace_flag = std::uint16_t{1U << 12U}; ///< K
+inline constexpr auto keyevent_flag = std::uint16_t{1U << 13U}; ///< E
+
+/// Returns none if a letter is unknown.
+[[nodiscard]] std::optional<std::uint16_t> parse_event_flags(std::string_view text);
+
+/// As CONFIG GET shows them. Like Redis, it omits `n` beside `A`.
+[[nodiscard]] std::string shown_event_flags(std::uint16_t flags);
+
+/// One letter for each flag.
+[[nodiscard]] std::string event_letters(std::uint16_t flags);
+
+/// Returns the bits of `event_class` that cause messages.
+[[nodiscard]] std::uint16_t published_events(std::uint16_t flags);
+
+/// Returns the key that a message shows, if its channel is one of keyspace notifications.
+[[nodiscard]] std::optional<std::string_view>
+notified_key(std::string_view channel, std::string_view text);
+
+} // namespace troupe::router

@@ -1,0 +1,131 @@
+/// Shares the `pubsub_core` of a node between its ports, its masters and `pubsub_actor`.
+///
+/// All of them call the core directly, under one lock, so a local message takes no detour. Only
+/// the actor sends packets and has timers; the hub calls for it when it is needed.
+/// Thread-safe.
+#pragma once
+
+#include "actors/base/metrics.hpp"
+#include "actors/engine/node_clock.hpp"
+#include "router/redis/pubsub/core.hpp"
+#include "router/redis/pubsub/inboxes.hpp"
+#include "router/redis/values/notes.hpp"
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <mutex>
+#include <utility>
+#include <vector>
+
+namespace troupe::router {
+
+struct pubsub_metrics {
+  explicit pubsub_metrics(metrics_registry& registry);
+
+  gauge& subscriptions;
+  gauge& buffered_bytes;
+  counter& published;
+  counter& delivered;
+  counter& dropped;
+  counter& wakeups;
+  counter& closed_slow;
+  counter& closed_lost;
+};
+
+/// Asks to store `notify-keyspace-events` in the catalog.
+struct event_order {
+  std::uint32_t set = 0;
+  std::uint16_t flags = 0;
+  std::function<void(const error&)> done;
+};
+
+class pubsub_hub final : public note_reader {
+public:
+  /// What an event of the core needs.
+  struct access {
+    pubsub_core& core;
+    time_point now;
+    pubsub_core::output& out;
+  };
+
+  /// What the actor must do.
+  struct turn_output {
+    std::vector<pubsub_core::addressed_packet> packets;
+    std::vector<event_order> orders;
+    time_point wake_at = time_point::max();
+  };
+
+  /// @pre `clock` and `metrics` outlive the hub.
+  pubsub_hub(
+    const pubsub_config& config, node_id self, incarnation life,
+    const actors::node_clock& clock, metrics_registry& metrics);
+
+  [[nodiscard]] std::uint16_t wanted_events() const override { return wanted_events_; }
+  [[nodiscard]] std::int64_t receiver_count(const note& message) const override;
+  void take(std::string_view notes) override;
+  void dropped(std::string_view notes) override;
+
+  /// Calls `event(access)`, and performs its output. It must not call the hub.
+  template <class Event>
+  void use(Event event) {
+    auto lock = std::unique_lock{mutex_};
+    auto out = pubsub_core::output{};
+    event(access{core_, clock_->now(), out});
+    perform(out, lock);
+  }
+
+  /// Returns `question(core)`.
+  template <class Question>
+  [[nodiscard]] auto ask(Question question) const {
+    const auto lock = std::lock_guard{mutex_};
+    return question(core_);
+  }
+
+  /// @param wake is called for new mail, with the lock held
+  [[nodiscard]] listener_id open(std::function<void()> wake);
+  void close(listener_id who);
+  [[nodiscard]] pubsub_mail take_mail(listener_id who, std::size_t room_bytes);
+
+  /// Calls `done` after `pubsub_core::confirm`, on any thread and without the lock.
+  void when_confirmed(std::function<void()> done);
+
+  void order(event_order x);
+
+  /// @param call must cause a `turn` soon. It is called with the lock held.
+  void attach(std::function<void()> call);
+
+  /// Drops the function of `attach`, and all that refer to connections.
+  void release();
+
+  /// For the actor: like `use`, and then advances time. `event` may be empty.
+  [[nodiscard]] turn_output turn(const std::function<void(access)>& event);
+
+  [[nodiscard]] const pubsub_config& config() const { return config_; }
+  [[nodiscard]] const actors::node_clock& clock() const { return *clock_; }
+
+private:
+  /// Unlocks.
+  void perform(pubsub_core::output& out, std::unique_lock<std::mutex>& lock);
+  void call_actor();
+
+  const pubsub_config config_;
+  const actors::node_clock* clock_;
+  pubsub_metrics metrics_;
+
+  // Copies of the core's, so that masters need no lock while nobody listens.
+  std::atomic<std::uint16_t> wanted_events_ = 0;
+  std::atomic<bool> has_waiters_ = false;
+
+  mutable std::mutex mutex_; // Guards all members below.
+  pubsub_core core_;
+  pubsub_inboxes inboxes_;
+  listener_id last_listener_;
+  std::map<listener_id, std::function<void()>> tasks_; // Of `when_confirmed`.
+  std::vector<event_order> orders_;                    // At most one for each connection.
+  std::function<void()> call_actor_;
+  time_point next_turn_ = time_point::max();
+};
+
+} // namespace troupe::router

@@ -1,0 +1,78 @@
+/// The messages and signals that wait for the connections of a node, within limits.
+///
+/// Subscribers share the bytes of a message. Not thread-safe.
+#pragma once
+
+#include "router/redis/pubsub/core.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <list>
+#include <map>
+#include <memory>
+#include <span>
+#include <vector>
+
+namespace troupe::router {
+
+struct pubsub_mail {
+  unsigned signals = 0;
+  std::vector<pubsub_core::delivery> messages{};
+  bool has_more = false;
+
+  [[nodiscard]] bool has(pubsub_signal x) const {
+    return (signals & static_cast<unsigned>(x)) != 0;
+  }
+};
+
+class pubsub_inboxes {
+public:
+  explicit pubsub_inboxes(const pubsub_config& config) : config_{config} {}
+  pubsub_inboxes(const pubsub_inboxes&) = delete;
+  pubsub_inboxes& operator=(const pubsub_inboxes&) = delete;
+  ~pubsub_inboxes() = default;
+
+  /// @param wake is called for the first mail since the last `take`
+  void open(listener_id who, std::function<void()> wake);
+  void close(listener_id who) { inboxes_.erase(who); }
+
+  /// An inbox that overflows loses all its messages, and gets `pubsub_signal::lost`. Returns how
+  /// many have.
+  [[nodiscard]] std::size_t add(std::span<pubsub_core::delivery> all);
+
+  /// Returns false if there is no such inbox, or if it has lost messages before.
+  bool signal(listener_id who, pubsub_signal x);
+
+  /// Takes all signals, and messages until they have `room_bytes`.
+  [[nodiscard]] pubsub_mail take(listener_id who, std::size_t room_bytes);
+
+  [[nodiscard]] std::size_t bytes() const { return bytes_; }
+
+private:
+  /// Counts a message in `bytes_` until its last receiver has taken it.
+  class charge;
+
+  struct entry {
+    pubsub_core::delivery what;
+    std::shared_ptr<charge> paid;
+  };
+
+  struct inbox {
+    std::function<void()> wake;
+    std::list<entry> entries{};
+    std::size_t bytes = 0;
+    unsigned signals = 0;
+    bool is_woken = false;
+    bool has_lost = false;
+  };
+
+  static void ring(inbox& x);
+  static void signal(inbox& to, pubsub_signal x);
+
+  pubsub_config config_;
+  std::size_t bytes_ = 0; // Before the inboxes, whose charges change it when they end.
+  std::map<listener_id, inbox> inboxes_;
+};
+
+} // namespace troupe::router

@@ -1,0 +1,65 @@
+/// Which nodes have clients for which topics, as far as this node knows. It includes this node.
+///
+/// Cost: O(log topics), and for a message also O(patterns of its set).
+#pragma once
+
+#include "actors/base/ids.hpp"
+#include "router/redis/pubsub/protocol.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <vector>
+
+namespace troupe::router {
+
+class interest_table {
+public:
+  struct holder {
+    node_id node;
+    topic_interest interest;
+  };
+  using holders = std::vector<holder>;
+
+  /// Valid until the next change.
+  struct match {
+    const pubsub_topic* of = nullptr;
+    const holders* by = nullptr;
+    bool is_sure = true; ///< False: the comparison with the pattern took too long.
+  };
+
+  struct total {
+    pubsub_topic of;
+    std::int64_t client_count = 0;
+    std::size_t node_count = 0;
+  };
+
+  /// A count of 0 removes the interest.
+  void set(const node_id& node, const pubsub_topic& of, topic_interest to);
+
+  /// Removes all interests of a node. Cost: O(topics).
+  void drop(const node_id& node);
+
+  /// Returns null if no node has the topic.
+  [[nodiscard]] const holders* find(const pubsub_topic& x) const;
+  [[nodiscard]] topic_interest of(const node_id& node, const pubsub_topic& x) const;
+  [[nodiscard]] std::int64_t client_count(const pubsub_topic& x) const;
+
+  /// For a channel: itself and the patterns that match it. For a key: all its lines.
+  [[nodiscard]] std::vector<match> matches(const pubsub_topic& x) const;
+
+  /// Ascending.
+  /// @param scope none: all
+  [[nodiscard]] std::vector<total>
+  list(topic_kind kind, std::optional<std::uint32_t> scope) const;
+
+  [[nodiscard]] bool has_keys() const {
+    return !entries_.empty() && entries_.rbegin()->first.kind == topic_kind::key;
+  }
+
+private:
+  std::map<pubsub_topic, holders> entries_;
+};
+
+} // namespace troupe::router

@@ -1,0 +1,35 @@
+/// The actor that connects the hub to other nodes, as others see it.
+#pragma once
+
+#include "actors/remote/codec.hpp"
+#include "cluster/membership/messages.hpp"
+#include "registry/registry_actor.hpp"
+#include "router/redis/pubsub/protocol.hpp"
+
+#include <cstdint>
+
+#include <caf/allowed_unsafe_message_type.hpp>
+#include <caf/typed_actor.hpp>
+
+namespace troupe::router {
+
+/// The name under which other nodes address the actor.
+inline constexpr auto pubsub_name = "pubsub";
+
+using pubsub_actor = caf::typed_actor<
+  // From the same actor on another node.
+  caf::reacts_to<cluster::peer_identity, pubsub_packet>,
+  // From membership and the links.
+  caf::reacts_to<cluster::member_news>, caf::reacts_to<cluster::link_news>,
+  // From its subscription to the catalog; returns the number of the push.
+  caf::replies_to<registry::push>::with<std::uint64_t>,
+  // From the hub, which has work for it.
+  caf::reacts_to<caf::flush_atom>,
+  // Private: the actor's own timer.
+  caf::reacts_to<caf::tick_atom, std::uint64_t>>;
+
+void register_pubsub_codecs(actors::message_codecs& codecs);
+
+} // namespace troupe::router
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::pubsub_packet)

@@ -1,0 +1,126 @@
+/// The exchange with one other node: sessions, batches and their repetition.
+///
+/// One batch is under way at a time, and all that happens meanwhile goes into the next one. So
+/// a link that breaks for a moment loses nothing. Nothing is sent before the first `greet` or
+/// packet, and no timer runs while all is acknowledged.
+///
+/// Pure. docs/internals/formats/pubsub.md has the rules.
+#pragma once
+
+#include "actors/base/time.hpp"
+#include "router/redis/pubsub/config.hpp"
+#include "router/redis/pubsub/interest_table.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+
+namespace troupe::router {
+
+/// What a node tells all others.
+struct pubsub_facts {
+  node_id self;
+  interest_table interests{};
+  std::map<std::uint32_t, event_setting> settings{}; ///< By set.
+  std::uint64_t change = 1; ///< Grows with each change of its own interests or the settings.
+};
+
+class pubsub_peer {
+public:
+  struct arrival {
+    /// A session has begun. Forget the peer's interests, and call `changed` for all own ones.
+    bool has_begun = false;
+    bool has_restarted = false;          ///< It replaces one with an earlier process.
+    bool has_confirmed = false;          ///< `confirmed_change` has grown.
+    const pubsub_batch* batch = nullptr; ///< Apply it. Null: there is none, or it is a repeat.
+  };
+
+  pubsub_peer(const pubsub_config& config, session_mark own) : config_{config}, own_{own} {}
+
+  /// Begins a session, unless there is one or an attempt has failed a short time ago.
+  void greet(time_point now);
+
+  [[nodiscard]] arrival received(const pubsub_packet& x);
+
+  /// Ends the session or the attempt to begin one.
+  /// @param next greater than all earlier marks
+  void give_up(session_mark next, time_point now);
+
+  /// The peer may answer again.
+  void reachable(time_point now);
+
+  void changed(const pubsub_topic& x);
+  void settings_changed() { has_new_settings_ = true; }
+
+  /// Returns false if there is no room, or no hope that the peer will get it.
+  [[nodiscard]] bool add(letter_ptr x);
+
+  /// Tells the peer that the subscribers of a topic may have missed a message.
+  void lose(const pubsub_topic& x) { lost_.insert(x); }
+  void lose_any() { has_lost_any_ = true; }
+
+  /// Advances time, and returns what to send.
+  [[nodiscard]] std::optional<pubsub_packet>
+  next_packet(const pubsub_facts& facts, time_point now);
+
+  /// When to call `next_packet`; may be `time_point::min()` or `max()`.
+  [[nodiscard]] time_point wake_at() const;
+
+  [[nodiscard]] bool is_open() const { return phase_ == phase::open; }
+  [[nodiscard]] std::uint64_t incarnation() const { return theirs_.incarnation; }
+
+  /// Whether commands wait for this peer: it is expected to answer.
+  [[nodiscard]] bool is_awaited() const {
+    return !is_silent_ && (phase_ == phase::greeting || phase_ == phase::open);
+  }
+  [[nodiscard]] bool has_told_all() const { return has_told_all_; }
+  [[nodiscard]] bool had_more() const { return had_more_; }
+  [[nodiscard]] bool has_room() const { return queue_bytes_ < config_.queue_max.bytes / 2; }
+
+  /// The last `pubsub_facts::change` that the peer has applied.
+  [[nodiscard]] std::uint64_t confirmed_change() const { return confirmed_change_; }
+
+private:
+  enum class phase : std::uint8_t { idle, greeting, open, absent };
+
+  void begin(session_mark theirs);
+  void clear_session();
+  void ask(time_point now);
+  [[nodiscard]] bool is_asking() const { return phase_ == phase::greeting || under_way_; }
+  [[nodiscard]] bool has_news() const;
+  void make_batch(const pubsub_facts& facts);
+
+  pubsub_config config_;
+  phase phase_ = phase::idle;
+  session_mark own_;
+  session_mark theirs_;
+  time_point greet_again_at_; // While it is absent.
+
+  // For the next batch:
+  bool has_new_settings_ = false;
+  std::set<pubsub_topic> changed_;
+  std::deque<letter_ptr> queue_;
+  std::size_t queue_bytes_ = 0;
+  std::set<pubsub_topic> lost_; // At most the peer's interests.
+  bool has_lost_any_ = false;
+
+  std::shared_ptr<const pubsub_batch> under_way_;
+  std::uint64_t change_under_way_ = 0;
+  std::uint64_t confirmed_change_ = 0;
+  std::uint64_t sent_count_ = 0;
+  time_point silent_at_;
+  time_point repeat_at_;
+  duration pause_{};
+  bool is_silent_ = false;
+
+  std::uint64_t received_count_ = 0;
+  bool owes_answer_ = false;
+  bool has_told_all_ = false;
+  bool had_more_ = false;
+};
+
+} // namespace troupe::router

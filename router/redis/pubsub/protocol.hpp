@@ -1,0 +1,95 @@
+/// What nodes tell each other about subscribers and blocked clients.
+///
+/// docs/internals/formats/pubsub.md describes the exchange.
+#pragma once
+
+#include <compare>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace troupe::router {
+
+/// The numbers are sent between nodes.
+enum class topic_kind : std::uint8_t { channel = 1, pattern, shard_channel, key };
+
+/// What clients subscribe to or wait for.
+struct pubsub_topic {
+  topic_kind kind = topic_kind::channel;
+  std::uint32_t scope = 0; ///< The index of a set of databases. Of a key: its database.
+  std::string name{};
+  /// Of a key: the clients of one line compete for the same elements.
+  std::string line{};
+
+  [[nodiscard]] std::size_t bytes() const { return 64 + name.size() + line.size(); }
+  friend auto operator<=>(const pubsub_topic&, const pubsub_topic&) = default;
+};
+
+/// The line of clients that take nothing away. Each change of the key wakes all of them.
+inline constexpr auto line_of_readers = std::string_view{"*"};
+
+/// The clients of one node that have a topic.
+struct topic_interest {
+  std::uint32_t count = 0;
+  std::uint64_t since_us = 0; ///< Of a key: the wall time at which the first began to wait.
+
+  friend bool operator==(const topic_interest&, const topic_interest&) = default;
+};
+
+struct interest_change {
+  pubsub_topic of;
+  topic_interest now;
+};
+
+/// A message for a channel, or a wake-up for a line.
+struct pubsub_letter {
+  pubsub_topic to;
+  std::string text{};
+
+  // Of a wake-up:
+  bool is_sure = false;        ///< The key had an element, so a check would only take time.
+  std::uint32_t hop_count = 0; ///< Nodes that have passed it on.
+
+  [[nodiscard]] std::size_t bytes() const { return to.bytes() + text.size(); }
+};
+
+using letter_ptr = std::shared_ptr<const pubsub_letter>;
+
+/// `notify-keyspace-events` of a set of databases.
+struct event_setting {
+  std::uint32_t set = 0;
+  std::uint16_t flags = 0;   ///< See `event_flags.hpp`.
+  std::uint64_t version = 0; ///< Of its entry in the catalog.
+};
+
+/// The receiver applies the members in this order.
+struct pubsub_batch {
+  std::uint64_t number = 0; ///< From 1 in each session.
+  std::vector<event_setting> settings{};
+  std::vector<interest_change> interests{};
+  bool is_complete = false; ///< The receiver now knows all interests of the sender.
+  std::vector<letter_ptr> letters{};
+  std::vector<pubsub_topic> lost{}; ///< Their subscribers may have missed a message.
+  bool has_lost_any = false;        ///< All subscribers may have.
+  bool has_more = false;            ///< Further letters are queued.
+};
+
+/// Identifies the state that a node has about one other. Later states have greater marks.
+struct session_mark {
+  std::uint64_t incarnation = 0; ///< 0: no mark.
+  std::uint64_t number = 0;
+
+  friend auto operator<=>(const session_mark&, const session_mark&) = default;
+};
+
+struct pubsub_packet {
+  session_mark from;
+  session_mark to;
+  std::uint64_t acked = 0;                     ///< The last batch that the sender has applied.
+  std::shared_ptr<const pubsub_batch> batch{}; ///< May be null.
+};
+
+} // namespace troupe::router

@@ -1,0 +1,168 @@
+#include "actors/parts/rights_of.hpp"
+#include "cluster/founding/identity_store.hpp"
+#include "cluster/link/link_config.hpp"
+#include "router/data/board.hpp"
+#include "router/redis/pubsub/admin.pb.h"
+#include "router/redis/pubsub/event_flags.hpp"
+#include "router/redis/pubsub/feature.hpp"
+#include "router/redis/pubsub/hub_actor.hpp"
+#include "router/redis/pubsub/parts.hpp"
+#include "router/redis/values/pattern.hpp"
+
+#include <array>
+#include <memory>
+#include <utility>
+
+#include <caf/actor_cast.hpp>
+#include <fmt/format.h>
+
+namespace troupe::router {
+
+namespace {
+
+/// A new master may have elements whose wake-ups were lost with the old one.
+class new_map_waker final : public data_watcher {
+public:
+  explicit new_map_waker(pubsub_hub& hub) : hub_{&hub} {}
+
+  void changed(const data_snapshot_ptr& /*now*/) override {
+    hub_->use([](pubsub_hub::access in) { in.core.look_again(in.out); });
+  }
+
+private:
+  pubsub_hub* hub_;
+};
+
+void prepare_pubsub(parts::environment& in) {
+  auto config = in.config_of<pubsub_config>();
+  config.letter_bytes_max = in.config_of<cluster::link_config>().frame_bytes_max / 2;
+  const auto self = in.board->get<cluster::stored_identity>();
+  auto* hub = in.make<pubsub_hub>(
+    config, self.id, self.incarnation, *in.context.clock, *in.context.metrics);
+  in.board->put(hub);
+  in.board->put(static_cast<note_reader*>(hub));
+  in.board->put(in.make<pubsub_feature>(*hub));
+  const auto waker = std::make_shared<new_map_waker>(*hub);
+  in.keep(waker, [] {});
+  in.board->get<data_board*>()->watch(waker);
+}
+
+std::vector<actors::child_spec> pubsub_children(parts::environment& in) {
+  const auto start = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
+    const auto actor = engine.spawn(
+      make_pubsub, pubsub_environment{
+                     .context = &in.context,
+                     .hub = in.board->get<pubsub_hub*>(),
+                     .links = in.board->get<cluster::links_actor>(),
+                     .membership = in.board->get<cluster::membership_actor>(),
+                     .registry = in.board->get<registry::registry_actor>(),
+                     .data = in.board->get<data_client_actor>()});
+    in.names->put(pubsub_name, caf::actor_cast<caf::strong_actor_ptr>(actor));
+    return actors::child_handle{actor};
+  };
+  return {{"pubsub", start}};
+}
+
+// -- the shell
+
+constexpr auto listed_channels_max = 1'000;
+constexpr auto shown_name_bytes_max = std::size_t{256};
+constexpr auto shell_pattern_steps_max = std::size_t{50'000'000};
+
+std::string printable_channel(std::string_view name) {
+  auto result = std::string{};
+  for (const auto x : name.substr(0, shown_name_bytes_max))
+    if (x >= ' ' && x <= '~' && x != '\\')
+      result += x;
+    else
+      result += fmt::format("\\x{:02x}", static_cast<unsigned char>(x));
+  return name.size() > shown_name_bytes_max ? result + "..." : result;
+}
+
+void answer_channels(
+  const parts::asked& in, const pubsub::v1::ChannelsQuery& x,
+  const parts::answer<pubsub::v1::ChannelsQuery>& to) {
+  const auto* hub = in.node->board->get<pubsub_hub*>();
+  if (hub == nullptr)
+    return to.fail(fail(ec::wrong_state, "this node has not joined its cluster yet"));
+  const auto rights = parts::rights_of(in.who, in.node->board);
+  constexpr auto kinds = std::to_array<std::pair<topic_kind, const char*>>(
+    {{topic_kind::channel, "channel"},
+     {topic_kind::pattern, "pattern"},
+     {topic_kind::shard_channel, "shard channel"}});
+  auto reply = pubsub::v1::ChannelsQuery::Reply{};
+  auto steps_left = shell_pattern_steps_max;
+  for (const auto& kind : kinds)
+    for (const auto& each : hub->ask([&](const pubsub_core& core) {
+           return core.interests().list(kind.first, std::nullopt);
+         })) {
+      const auto& name = each.of.name;
+      if (
+        (!x.pattern().empty() && !matches_pattern(x.pattern(), name, steps_left))
+        || !actors::permits(
+          rights, actors::right::read, notified_key(name, name).value_or(name)))
+        continue;
+      if (reply.channels_size() == listed_channels_max) {
+        reply.set_has_more(true);
+        break;
+      }
+      auto& row = *reply.add_channels();
+      row.set_name(printable_channel(name));
+      row.set_kind(kind.second);
+      row.set_set(each.of.scope);
+      row.set_subscribers(static_cast<std::uint64_t>(each.client_count));
+      row.set_nodes(static_cast<std::uint32_t>(each.node_count));
+    }
+  if (steps_left == 0)
+    return to.fail(fail(ec::invalid_argument, "the pattern takes too long; use a simpler one"));
+  to(std::move(reply));
+}
+
+expected<pubsub::v1::ChannelsQuery> ask_channels(const parts::invocation& call) {
+  auto result = pubsub::v1::ChannelsQuery{};
+  result.set_pattern(call.first_argument());
+  return result;
+}
+
+parts::shown
+view_channels(const pubsub::v1::ChannelsQuery::Reply& x, const parts::invocation&) {
+  auto text = parts::text_table{
+    {{"NAME"}, {"KIND"}, {"SET", true}, {"SUBSCRIBERS", true}, {"NODES", true}},
+    {},
+    "no subscribers"};
+  for (const auto& each : x.channels())
+    text.rows.push_back(
+      {{each.name()},
+       {each.kind()},
+       {std::to_string(each.set())},
+       {std::to_string(each.subscribers())},
+       {std::to_string(each.nodes())}});
+  if (x.has_more())
+    text.rows.push_back({{"(and more)", parts::tone::faint}, {}, {}, {}, {}});
+  return {parts::to_json(x), std::move(text)};
+}
+
+} // namespace
+
+parts::part pubsub_part() {
+  return {
+    .name = "pubsub",
+    .stage = parts::part_stage::member,
+    .needs = {"data"},
+    .config = {schema_of<pubsub_config>()},
+    .register_codecs = register_pubsub_codecs,
+    .prepare = prepare_pubsub,
+    .children = pubsub_children,
+    .questions = {parts::answering(answer_channels)},
+    .commands = {{
+      .name = "channels",
+      .parameters = {{"PATTERN"}},
+      .about = "list the channels and patterns that Redis clients subscribe to",
+      .details = "Covers all nodes and all sets of databases, and shows at most 1000 rows. "
+                 "PATTERN is one of Redis, such as 'chat:*'.",
+      .run = parts::showing(ask_channels, view_channels),
+    }},
+  };
+}
+
+} // namespace troupe::router
