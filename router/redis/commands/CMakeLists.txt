@@ -2,6 +2,7 @@ troupe_library(NAME router_redis_commands
   SOURCES
     bitfield_commands.cpp
     bitmap_commands.cpp
+    blocking.cpp
     command_rights.cpp
     command_table.cpp
     copy_commands.cpp
@@ -17,10 +18,12 @@ troupe_library(NAME router_redis_commands
     import_commands.cpp
     key_commands.cpp
     lcs_commands.cpp
+    lease_commands.cpp
     list_commands.cpp
     list_pop_commands.cpp
     object_commands.cpp
     port_command_rows.cpp
+    pubsub_commands.cpp
     set_algebra_commands.cpp
     set_commands.cpp
     sort_commands.cpp

@@ -49,7 +49,8 @@ void answer_probe(
   if (
     !write || !is_write(write->spec->id) || !write->has(data_flag::blocks)
     || write->origin != x.origin)
-    return put_error(out, "ERR malformed command, or one that this node's version does not know");
+    return put_error(
+      out, "ERR malformed command, or one that this node's version does not know");
   auto scratch = rows.scratch();
   const auto reply = write->spec->evaluate(*write, scratch, limits);
   if (scratch.changed() && !read_nothing_yet(reply))

@@ -64,6 +64,7 @@ inline void replace_by_error(std::string& out, std::size_t begin, std::string_vi
 // The rows of each file.
 [[nodiscard]] std::span<const command_spec> bitfield_commands();
 [[nodiscard]] std::span<const command_spec> bitmap_commands();
+[[nodiscard]] std::span<const command_spec> blocking_commands();
 [[nodiscard]] std::span<const command_spec> copy_commands();
 [[nodiscard]] std::span<const command_spec> database_commands();
 [[nodiscard]] std::span<const command_spec> hash_commands();
@@ -72,10 +73,12 @@ inline void replace_by_error(std::string& out, std::size_t begin, std::string_vi
 [[nodiscard]] std::span<const command_spec> import_commands();
 [[nodiscard]] std::span<const command_spec> key_commands();
 [[nodiscard]] std::span<const command_spec> lcs_commands();
+[[nodiscard]] std::span<const command_spec> lease_commands();
 [[nodiscard]] std::span<const command_spec> list_commands();
 [[nodiscard]] std::span<const command_spec> list_pop_commands();
 [[nodiscard]] std::span<const command_spec> object_commands();
 [[nodiscard]] std::span<const command_spec> port_commands();
+[[nodiscard]] std::span<const command_spec> pubsub_commands();
 [[nodiscard]] std::span<const command_spec> set_algebra_commands();
 [[nodiscard]] std::span<const command_spec> set_commands();
 [[nodiscard]] std::span<const command_spec> sort_commands();

@@ -62,7 +62,8 @@ std::string parse_getlease(request_arguments request, data_command& out) {
 }
 
 std::string lease_reply(
-  const data_command& x, const std::optional<storage::row_ref>& value, std::uint64_t token) {
+  const data_command& x, const std::optional<storage::row_ref>& value,
+  std::uint64_t token) {
   auto result = std::string{};
   put_array(result, 2);
   if (value)
@@ -80,7 +81,8 @@ std::string leased_version(const std::optional<storage::row_ref>& value) {
 
 /// Returns when the lease of the key ends, which is also its token. 0 if there is none.
 std::uint64_t end_of_lease(
-  const live_rows& rows, std::string_view key, const std::optional<storage::row_ref>& value) {
+  const live_rows& rows, std::string_view key,
+  const std::optional<storage::row_ref>& value) {
   const auto lease = rows.find_side(lease_row_key(rows.database().id, key));
   const auto is_valid = lease && lease->expire_at_ms > rows.wall_ms()
                         && (!value || lease->bytes == leased_version(value));
@@ -98,7 +100,8 @@ getlease(const data_command& x, live_rows& rows, const string_evaluator_config& 
   const auto value = rows.find(key);
   if (value && !is_string(*value))
     return error_reply(wrong_type);
-  if (value && (value->expire_at_ms == 0 || value->expire_at_ms - now_ms > wanted.early_ms))
+  if (
+    value && (value->expire_at_ms == 0 || value->expire_at_ms - now_ms > wanted.early_ms))
     return lease_reply(x, value, 0);
   const auto taken_until_ms = end_of_lease(rows, key, value);
   const auto until_ms = taken_until_ms != 0 ? taken_until_ms : now_ms + wanted.lease_ms;
@@ -112,7 +115,8 @@ getlease(const data_command& x, live_rows& rows, const string_evaluator_config& 
   if (value)
     return lease_reply(x, value, 0);
   const auto left_ms = std::min(until_ms - now_ms, std::uint64_t{lease_ms_max});
-  return nothing_yet(x, rows, lease_reply(x, value, 0), static_cast<std::uint32_t>(left_ms));
+  return nothing_yet(
+    x, rows, lease_reply(x, value, 0), static_cast<std::uint32_t>(left_ms));
 }
 
 std::string parse_dellease(request_arguments request, data_command& out) {
@@ -122,7 +126,8 @@ std::string parse_dellease(request_arguments request, data_command& out) {
 }
 
 /// DELLEASE key token
-std::string dellease(const data_command& x, live_rows& rows, const string_evaluator_config&) {
+std::string
+dellease(const data_command& x, live_rows& rows, const string_evaluator_config&) {
   const auto key = x.arguments[0];
   const auto until_ms = end_of_lease(rows, key, rows.find(key));
   if (until_ms == 0 || until_ms != static_cast<std::uint64_t>(x.number))

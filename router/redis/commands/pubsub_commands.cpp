@@ -23,18 +23,21 @@ std::string publish_after_commit(
 constexpr command_spec subscription_spec(
   std::string_view name, std::uint16_t number, int arity, key_positions keys,
   std::string_view since, std::string_view summary) {
-  return {
-    name, command_id{number},       arity,    "pubsub noscript loading stale",
-    keys, command_kind::connection, "pubsub", since,
-    summary, {}};
+  return {name,     command_id{number},
+          arity,    "pubsub noscript loading stale",
+          keys,     command_kind::connection,
+          "pubsub", since,
+          summary,  {}};
 }
 
 constexpr command_spec channel_query_spec(
   std::string_view name, std::uint16_t number, int arity, std::string_view since,
   std::string_view summary, std::string_view flags = "pubsub loading stale") {
-  return {
-    name, command_id{number}, arity, flags, {}, command_kind::server, "pubsub", since,
-    summary, {}};
+  return {name,     command_id{number},
+          arity,    flags,
+          {},       command_kind::server,
+          "pubsub", since,
+          summary,  {}};
 }
 
 constexpr auto pubsub_subcommands = std::array{
@@ -55,7 +58,8 @@ constexpr auto pubsub_subcommands = std::array{
 
 constexpr auto pubsub_rows = std::array{
   subscription_spec(
-    "psubscribe", 1100, -2, {}, "2.0.0", "Receive the messages of all channels that match patterns"),
+    "psubscribe", 1100, -2, {}, "2.0.0",
+    "Receive the messages of all channels that match patterns"),
   data_spec(
     "publish", 720, 3, "pubsub loading stale fast", {}, "pubsub", "2.0.0",
     "Send a message to the subscribers of a channel",
@@ -63,17 +67,20 @@ constexpr auto pubsub_rows = std::array{
   container_spec(
     "pubsub", 1101, "pubsub", "2.8.0", "Inspect channels and their subscribers",
     pubsub_subcommands),
-  subscription_spec("punsubscribe", 1102, -1, {}, "2.0.0", "End subscriptions to patterns"),
+  subscription_spec(
+    "punsubscribe", 1102, -1, {}, "2.0.0", "End subscriptions to patterns"),
   data_spec(
     "spublish", 721, 3, "pubsub loading stale fast", one_key, "pubsub", "7.0.0",
     "Send a message to the subscribers of a shard channel",
     &publish_after_commit<note_kind::shard_message>),
   subscription_spec(
     "ssubscribe", 1103, -2, all_keys, "7.0.0", "Receive the messages of shard channels"),
-  subscription_spec("subscribe", 1104, -2, {}, "2.0.0", "Receive the messages of channels"),
+  subscription_spec(
+    "subscribe", 1104, -2, {}, "2.0.0", "Receive the messages of channels"),
   subscription_spec(
     "sunsubscribe", 1105, -1, all_keys, "7.0.0", "End subscriptions to shard channels"),
-  subscription_spec("unsubscribe", 1106, -1, {}, "2.0.0", "End subscriptions to channels"),
+  subscription_spec(
+    "unsubscribe", 1106, -1, {}, "2.0.0", "End subscriptions to channels"),
 };
 
 } // namespace

@@ -17,8 +17,8 @@ constexpr auto pause_after_failure = duration{std::chrono::milliseconds{100}};
 
 blocked_command::blocked_command(
   const data_command& x, slot in, duration poll_interval, time_point now)
-    : in_{in}, terms_{waiting_terms_of(x)}, poll_interval_{poll_interval},
-      poll_at_{now + poll_interval} {
+    : in_{in}, terms_{waiting_terms_of(x)},
+      poll_interval_{poll_interval}, poll_at_{now + poll_interval} {
   const auto line = terms_.line.empty() ? std::string{line_of_readers} : terms_.line;
   for (auto& key : terms_.keys)
     lines_.push_back({topic_kind::key, x.origin.database.id, std::move(key), line});
@@ -41,7 +41,8 @@ void blocked_command::found_nothing(const retry_advice& advice, time_point now) 
     poll_at_ = std::min(poll_at_, now + std::chrono::milliseconds{advice.within_ms});
 }
 
-void blocked_command::attempt_ended(data_status status, std::string reply, time_point now) {
+void blocked_command::attempt_ended(
+  data_status status, std::string reply, time_point now) {
   const auto was_write = std::exchange(under_way_, request::none) == request::write;
   const auto may_repeat = status == data_status::no_quorum || status == data_status::busy
                           || (status == data_status::unknown && !was_write);
@@ -52,7 +53,8 @@ void blocked_command::attempt_ended(data_status status, std::string reply, time_
     found_nothing(*advice, now);
   } else if (reply == probe_says_try) {
     wants_write_ = true;
-  } else if (!is_first_ && terms_.ignores_other_types && reply.starts_with("-WRONGTYPE")) {
+  } else if (
+    !is_first_ && terms_.ignores_other_types && reply.starts_with("-WRONGTYPE")) {
     found_nothing({}, now);
   } else {
     // A pop that leaves elements wakes the next client by its own change of the key.

@@ -73,7 +73,8 @@ private:
   bool wants_look_ = false;
   bool has_failed_ = false; // The last request was not executed.
   bool is_in_lines_ = false;
-  std::optional<std::string> ending_; // The reply, unless the request under way has a better one.
+  std::optional<std::string>
+    ending_; // The reply, unless the request under way has a better one.
   bool is_served_ = false;
 };
 

@@ -20,6 +20,9 @@ namespace {
 
 constexpr auto all_mail = std::numeric_limits<std::size_t>::max();
 
+/// Redis sends a client its own message before the reply to PUBLISH. So do we, within this room.
+constexpr auto own_message_bytes = std::size_t{64} << 10U;
+
 /// By the first letter of SSUBSCRIBE, PUNSUBSCRIBE and the others.
 topic_kind kind_of_subscription(std::string_view command) {
   if (command == "subscribe" || command == "unsubscribe")
@@ -55,7 +58,8 @@ std::string refusal_to_subscribe(
         "ERR a channel or pattern may have at most {} bytes", topic_name_bytes_max));
     if (kind == topic_kind::pattern || notified_key(name, {}))
       continue;
-    if (auto refusal = channel_refusal(name, actors::right::read, rights); !refusal.empty())
+    if (auto refusal = channel_refusal(name, actors::right::read, rights);
+        !refusal.empty())
       return refusal;
   }
   return {};
@@ -109,7 +113,7 @@ private:
   listener_id id_;
   pubsub_caller caller_;
   std::array<std::set<pubsub_topic>, 3> topics_; // By kind.
-  unsigned signals_ = 0;                         // Taken from the inbox, but not yet handled.
+  unsigned signals_ = 0; // Taken from the inbox, but not yet handled.
   bool has_messages_ = false;
 
   pending pending_ = pending::none;
@@ -185,8 +189,10 @@ void pubsub_client::state::unsubscribe(
   poll(0, out);
 }
 
-void pubsub_client::state::publish(topic_kind kind, request_arguments words, output& out) {
-  if (const auto refusal = channel_refusal(words[0], actors::right::write, caller_.rights);
+void pubsub_client::state::publish(
+  topic_kind kind, request_arguments words, output& out) {
+  if (const auto refusal
+      = channel_refusal(words[0], actors::right::write, caller_.rights);
       !refusal.empty()) {
     out.replies += refusal;
     return;
@@ -207,7 +213,7 @@ void pubsub_client::state::publish(topic_kind kind, request_arguments words, out
     return;
   }
   if (*count > 0 && caller_.protocol == resp_version::three)
-    add_messages(1, out); // Redis sends a client its own message before the reply.
+    add_messages(own_message_bytes, out);
   put_integer(out.replies, *count);
 }
 
@@ -220,7 +226,7 @@ void pubsub_client::state::end_command(output& out) {
     });
   // No message of a channel may follow the end of its subscription.
   if (command != pending::subscribe)
-    add_messages(command == pending::unsubscribe ? all_mail : 1, out);
+    add_messages(command == pending::unsubscribe ? all_mail : own_message_bytes, out);
   out.replies += std::exchange(held_reply_, {});
 }
 
@@ -261,10 +267,10 @@ void pubsub_client::state::poll(std::size_t room_bytes, output& out) {
 void pubsub_client::state::block(const data_command& x, slot in, output& out) {
   const auto& clock = hub_.clock();
   blocked_.emplace(x, in, hub_.config().poll_interval, clock.now());
-  blocked_since_us_ = static_cast<std::uint64_t>(
-    std::chrono::duration_cast<std::chrono::microseconds>(
-      clock.wall_time().time_since_epoch())
-      .count());
+  blocked_since_us_
+    = static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::microseconds>(
+                                   clock.wall_time().time_since_epoch())
+                                   .count());
   // Most commands are served at once, and never need the hub.
   out.attempt = blocked_->next(clock.now()).attempt;
 }

@@ -283,7 +283,8 @@ void pubsub_core::end_wait(listener_id who, bool has_used, output& out) {
 }
 
 void pubsub_core::look_again(output& out) {
-  for (const auto& [at, who] : alarms_) // Each blocked client has one, also beyond the limits.
+  for (const auto& [at, who] :
+       alarms_) // Each blocked client has one, also beyond the limits.
     out.signals.emplace_back(who, pubsub_signal::look);
 }
 
@@ -293,8 +294,8 @@ void pubsub_core::wake(const pubsub_letter& x, output& out) {
     return;
   const auto chosen = x.to.line == line_of_readers
                         ? *found
-                        : interest_table::holders{
-                          *std::min_element(found->begin(), found->end(), has_waited_longer)};
+                        : interest_table::holders{*std::min_element(
+                          found->begin(), found->end(), has_waited_longer)};
   for (const auto& by : chosen)
     if (const auto peer = peers_.find(by.node); peer == peers_.end())
       wake_here(x, out);

@@ -49,7 +49,8 @@ public:
     std::vector<std::pair<listener_id, pubsub_signal>> signals;
     // For statistics:
     std::size_t published_count = 0;
-    std::size_t dropped_count = 0; ///< Messages that another node wanted and will not get.
+    std::size_t dropped_count
+      = 0; ///< Messages that another node wanted and will not get.
   };
 
   struct addressed_packet {
@@ -104,7 +105,8 @@ public:
   // -- other nodes
 
   void received(const node_id& from, const pubsub_packet& x, time_point now, output& out);
-  void member_is_present(const node_id& node, incarnation life, time_point now, output& out);
+  void
+  member_is_present(const node_id& node, incarnation life, time_point now, output& out);
   void member_is_gone(const node_id& node, incarnation life, time_point now, output& out);
   void link_is_up(const node_id& node, time_point now);
   void link_is_down(const node_id& node, incarnation life, time_point now, output& out);

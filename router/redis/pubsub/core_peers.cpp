@@ -224,7 +224,8 @@ void pubsub_core::open_barriers(time_point now, output& out) {
 
 // -- time
 
-std::vector<pubsub_core::addressed_packet> pubsub_core::tick(time_point now, output& out) {
+std::vector<pubsub_core::addressed_packet>
+pubsub_core::tick(time_point now, output& out) {
   auto result = std::vector<addressed_packet>{};
   for (auto& [node, peer] : peers_)
     if (auto packet = peer.exchange.next_packet(facts_, now))

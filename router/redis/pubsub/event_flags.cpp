@@ -44,7 +44,8 @@ constexpr auto known_event_letters = std::to_array<event_letter>(
 std::optional<std::uint16_t> parse_event_flags(std::string_view text) {
   auto result = 0U;
   for (const auto letter : text) {
-    const auto* found = std::ranges::find(known_event_letters, letter, &event_letter::letter);
+    const auto* found
+      = std::ranges::find(known_event_letters, letter, &event_letter::letter);
     if (letter != 'A' && found == known_event_letters.end())
       return std::nullopt;
     result |= letter == 'A' ? flags_of_a : found->bits;
@@ -63,7 +64,8 @@ std::string event_letters(std::uint16_t flags) {
 std::string shown_event_flags(std::uint16_t flags) {
   if ((flags & flags_of_a) != flags_of_a)
     return event_letters(flags);
-  constexpr auto shown = unsigned{keyspace_flag} | unsigned{keyevent_flag} | key_miss_flag;
+  constexpr auto shown
+    = unsigned{keyspace_flag} | unsigned{keyevent_flag} | key_miss_flag;
   return "A" + event_letters(static_cast<std::uint16_t>(flags & shown));
 }
 

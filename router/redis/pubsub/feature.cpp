@@ -130,7 +130,8 @@ void pubsub_feature::set_config(
   task_done done) {
   const auto flags = parse_event_flags(value);
   if (!flags)
-    return done(event_setting_refusal("Invalid event class character. Use 'Ag$lshzxeKEtmdn'."));
+    return done(
+      event_setting_refusal("Invalid event class character. Use 'Ag$lshzxeKEtmdn'."));
   // It concerns all keys, and only the pattern `*` covers the text "*" and the empty one.
   const auto& rights = client.who.rights;
   if (
@@ -139,7 +140,8 @@ void pubsub_feature::set_config(
     return done(
       error_reply("NOPERM this user has no permissions to run the 'config|set' command"));
   hub_->order(
-    {set_index_of(client), *flags, [hub = hub_, done = std::move(done)](const error& why) {
+    {set_index_of(client), *flags,
+     [hub = hub_, done = std::move(done)](const error& why) {
        if (why)
          done(event_setting_refusal(troupe::sentence_of(why)));
        else

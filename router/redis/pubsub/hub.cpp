@@ -25,19 +25,21 @@ pubsub_metrics::pubsub_metrics(metrics_registry& registry)
       "troupe_pubsub_subscriptions",
       "Channels, patterns and keys that the clients of this node wait for.")},
       buffered_bytes{registry.make_gauge(
-        "troupe_pubsub_buffered_bytes", "Messages that wait for subscribers of this node.")},
+        "troupe_pubsub_buffered_bytes",
+        "Messages that wait for subscribers of this node.")},
       published{registry.make_counter(
         "troupe_pubsub_published_total",
         "Messages that began on this node, including keyspace notifications.")},
       delivered{registry.make_counter(
         "troupe_pubsub_delivered_total", "Messages for subscribers of this node.")},
       dropped{registry.make_counter(
-        "troupe_pubsub_dropped_total", "Messages that did not fit into the queue to a node.")},
+        "troupe_pubsub_dropped_total",
+        "Messages that did not fit into the queue to a node.")},
       wakeups{registry.make_counter(
         "troupe_pubsub_wakeups_total",
         "Blocked clients of this node that were told to try again.")},
-      closed_slow{closed_subscribers(registry, "slow")},
-      closed_lost{closed_subscribers(registry, "lost")} {}
+      closed_slow{closed_subscribers(registry, "slow")}, closed_lost{closed_subscribers(
+                                                           registry, "lost")} {}
 
 pubsub_hub::pubsub_hub(
   const pubsub_config& config, node_id self, incarnation life,

@@ -59,7 +59,9 @@ void pubsub_state::start(pubsub_environment environment) {
 }
 
 void pubsub_state::on(const cluster::peer_identity& from, const pubsub_packet& x) {
-  if (from.role == cluster::link_role::node && x.from.incarnation == from.incarnation.value())
+  if (
+    from.role == cluster::link_role::node
+    && x.from.incarnation == from.incarnation.value())
     turn([&](pubsub_hub::access in) { in.core.received(from.id, x, in.now, in.out); });
 }
 

@@ -47,7 +47,8 @@ private:
 
   pointer self_;
   pubsub_environment in_;
-  std::set<node_id> pinned_; // The end of a pinned link means that its node is unreachable.
+  std::set<node_id>
+    pinned_; // The end of a pinned link means that its node is unreachable.
   actors::wake_timer alarm_;
 };
 

@@ -76,8 +76,8 @@ std::vector<interest_table::match> interest_table::matches(const pubsub_topic& x
   return result;
 }
 
-std::vector<interest_table::total> interest_table::list(
-  topic_kind kind, std::optional<std::uint32_t> scope) const {
+std::vector<interest_table::total>
+interest_table::list(topic_kind kind, std::optional<std::uint32_t> scope) const {
   auto result = std::vector<total>{};
   for (auto i = entries_.lower_bound({kind, scope.value_or(0)});
        i != entries_.end() && i->first.kind == kind; ++i) {

@@ -35,9 +35,9 @@ void pubsub_peer::ask(time_point now) {
 }
 
 void pubsub_peer::clear_session() {
-  const auto was_telling = under_way_
-                           && (!under_way_->letters.empty() || !under_way_->lost.empty()
-                               || under_way_->has_lost_any);
+  const auto was_telling
+    = under_way_
+      && (!under_way_->letters.empty() || !under_way_->lost.empty() || under_way_->has_lost_any);
   has_lost_any_ = has_lost_any_ || was_telling || !queue_.empty() || !lost_.empty();
   changed_.clear();
   queue_.clear();

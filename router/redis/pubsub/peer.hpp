@@ -26,7 +26,8 @@ struct pubsub_facts {
   node_id self;
   interest_table interests{};
   std::map<std::uint32_t, event_setting> settings{}; ///< By set.
-  std::uint64_t change = 1; ///< Grows with each change of its own interests or the settings.
+  std::uint64_t change
+    = 1; ///< Grows with each change of its own interests or the settings.
 };
 
 class pubsub_peer {
@@ -34,12 +35,14 @@ public:
   struct arrival {
     /// A session has begun. Forget the peer's interests, and call `changed` for all own ones.
     bool has_begun = false;
-    bool has_restarted = false;          ///< It replaces one with an earlier process.
-    bool has_confirmed = false;          ///< `confirmed_change` has grown.
-    const pubsub_batch* batch = nullptr; ///< Apply it. Null: there is none, or it is a repeat.
+    bool has_restarted = false; ///< It replaces one with an earlier process.
+    bool has_confirmed = false; ///< `confirmed_change` has grown.
+    const pubsub_batch* batch
+      = nullptr; ///< Apply it. Null: there is none, or it is a repeat.
   };
 
-  pubsub_peer(const pubsub_config& config, session_mark own) : config_{config}, own_{own} {}
+  pubsub_peer(const pubsub_config& config, session_mark own)
+      : config_{config}, own_{own} {}
 
   /// Begins a session, unless there is one or an attempt has failed a short time ago.
   void greet(time_point now);
@@ -79,7 +82,9 @@ public:
   }
   [[nodiscard]] bool has_told_all() const { return has_told_all_; }
   [[nodiscard]] bool had_more() const { return had_more_; }
-  [[nodiscard]] bool has_room() const { return queue_bytes_ < config_.queue_max.bytes / 2; }
+  [[nodiscard]] bool has_room() const {
+    return queue_bytes_ < config_.queue_max.bytes / 2;
+  }
 
   /// The last `pubsub_facts::change` that the peer has applied.
   [[nodiscard]] std::uint64_t confirmed_change() const { return confirmed_change_; }

@@ -34,7 +34,8 @@ inline constexpr auto line_of_readers = std::string_view{"*"};
 /// The clients of one node that have a topic.
 struct topic_interest {
   std::uint32_t count = 0;
-  std::uint64_t since_us = 0; ///< Of a key: the wall time at which the first began to wait.
+  std::uint64_t since_us
+    = 0; ///< Of a key: the wall time at which the first began to wait.
 
   friend bool operator==(const topic_interest&, const topic_interest&) = default;
 };
@@ -50,7 +51,7 @@ struct pubsub_letter {
   std::string text{};
 
   // Of a wake-up:
-  bool is_sure = false;        ///< The key had an element, so a check would only take time.
+  bool is_sure = false; ///< The key had an element, so a check would only take time.
   std::uint32_t hop_count = 0; ///< Nodes that have passed it on.
 
   [[nodiscard]] std::size_t bytes() const { return to.bytes() + text.size(); }
@@ -88,7 +89,7 @@ struct session_mark {
 struct pubsub_packet {
   session_mark from;
   session_mark to;
-  std::uint64_t acked = 0;                     ///< The last batch that the sender has applied.
+  std::uint64_t acked = 0; ///< The last batch that the sender has applied.
   std::shared_ptr<const pubsub_batch> batch{}; ///< May be null.
 };
 

@@ -114,7 +114,8 @@ void answer_channels(
       row.set_nodes(static_cast<std::uint32_t>(each.node_count));
     }
   if (steps_left == 0)
-    return to.fail(fail(ec::invalid_argument, "the pattern takes too long; use a simpler one"));
+    return to.fail(
+      fail(ec::invalid_argument, "the pattern takes too long; use a simpler one"));
   to(std::move(reply));
 }
 
@@ -158,8 +159,9 @@ parts::part pubsub_part() {
       .name = "channels",
       .parameters = {{"PATTERN"}},
       .about = "list the channels and patterns that Redis clients subscribe to",
-      .details = "Covers all nodes and all sets of databases, and shows at most 1000 rows. "
-                 "PATTERN is one of Redis, such as 'chat:*'.",
+      .details
+      = "Covers all nodes and all sets of databases, and shows at most 1000 rows. "
+        "PATTERN is one of Redis, such as 'chat:*'.",
       .run = parts::showing(ask_channels, view_channels),
     }},
   };

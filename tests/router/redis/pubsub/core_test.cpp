@@ -1,0 +1,408 @@
+#include "actors/base/random.hpp"
+#include "router/redis/pubsub/core.hpp"
+#include "router/redis/pubsub/event_flags.hpp"
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+
+#include <doctest/doctest.h>
+
+namespace troupe::router {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+pubsub_topic channel_named(std::string name) {
+  return {topic_kind::channel, 0, std::move(name)};
+}
+
+/// Three cores, and the packets between them. Clients have numbers that are unique among all.
+struct core_network {
+  static constexpr std::size_t node_count = 3;
+
+  pubsub_config config;
+  time_point now{};
+  std::array<std::optional<pubsub_core>, node_count> cores;
+  std::array<std::uint64_t, node_count> lives{1, 1, 1};
+  std::function<bool(std::size_t from, std::size_t to)> drops
+    = [](auto, auto) { return false; };
+  std::size_t packet_count = 0;
+  pubsub_core::output out;
+
+  explicit core_network(const pubsub_config& settings = {}) : config{settings} {
+    for (std::size_t i = 0; i < node_count; ++i)
+      start(i);
+  }
+
+  static node_id id_of(std::size_t node) { return node_id{uuid{0, node + 1}}; }
+  pubsub_core& at(std::size_t node) { return *cores.at(node); }
+
+  void start(std::size_t node) {
+    cores.at(node).emplace(config, id_of(node), incarnation{lives.at(node)});
+    for (std::size_t i = 0; i < node_count; ++i)
+      at(node).member_is_present(id_of(i), incarnation{lives.at(i)}, now, out);
+  }
+
+  /// The others are not told.
+  void restart(std::size_t node) {
+    ++lives.at(node);
+    start(node);
+  }
+
+  void cut_off(std::size_t node) {
+    drops = [node](auto from, auto to) { return from == node || to == node; };
+  }
+  void heal() {
+    drops = [](auto, auto) { return false; };
+  }
+
+  void settle() {
+    while (std::ranges::any_of(cores, [this](auto& x) { return x->wake_at() <= now; }))
+      for (std::size_t from = 0; from < node_count; ++from)
+        for (const auto& x : at(from).tick(now, out)) {
+          const auto to = std::size_t{x.to.value().value().back()} - 1;
+          ++packet_count;
+          if (!drops(from, to))
+            at(to).received(id_of(from), x.what, now, out);
+        }
+  }
+
+  void advance(duration by) {
+    settle();
+    for (const auto end = now + by; now < end;) {
+      now += 50ms;
+      settle();
+    }
+  }
+
+  void subscribe(std::size_t node, std::uint64_t who, const pubsub_topic& to) {
+    REQUIRE(at(node).subscribe(listener_id{who}, {&to, 1}).empty());
+    at(node).confirm(listener_id{who}, now, out);
+  }
+
+  void subscribed(std::size_t node, std::uint64_t who, const pubsub_topic& to) {
+    subscribe(node, who, to);
+    settle();
+    REQUIRE(take(who, pubsub_signal::confirmed));
+  }
+
+  std::int64_t publish(std::size_t node, const std::string& channel, std::string text) {
+    return at(node).publish(
+      std::make_shared<const pubsub_letter>(
+        pubsub_letter{channel_named(channel), std::move(text)}),
+      now, out);
+  }
+
+  void wait(std::size_t node, std::uint64_t who, const std::string& line = "list") {
+    const auto topic = pubsub_topic{topic_kind::key, 0, "k", line};
+    at(node).wait(listener_id{who}, {&topic, 1}, who);
+    at(node).confirm(listener_id{who}, now, out);
+    settle();
+    REQUIRE(take(who, pubsub_signal::confirmed));
+  }
+
+  void change_key(std::size_t master) {
+    at(master).take({note_kind::ready, 0, "k"}, now, out);
+  }
+
+  bool take(std::uint64_t who, pubsub_signal x) {
+    return std::erase(out.signals, std::pair{listener_id{who}, x}) > 0;
+  }
+
+  /// "channel=text channel=text"
+  [[nodiscard]] std::string heard_by(std::uint64_t who) const {
+    auto result = std::string{};
+    for (const auto& x : out.deliveries)
+      if (x.to == listener_id{who})
+        result += (result.empty() ? "" : " ") + x.what->to.name + "=" + x.what->text;
+    return result;
+  }
+
+  [[nodiscard]] bool is_idle() const {
+    return std::ranges::all_of(
+      cores, [](const auto& x) { return x->wake_at() == time_point::max(); });
+  }
+};
+
+TEST_CASE_FIXTURE(core_network, "pubsub_core: sends nothing while nobody uses it") {
+  change_key(0);
+  advance(1min);
+  CHECK(packet_count == 0);
+  CHECK(is_idle());
+}
+
+TEST_CASE_FIXTURE(core_network, "pubsub_core: has no timer once all is acknowledged") {
+  subscribed(0, 1, channel_named("a"));
+  publish(1, "a", "x");
+  settle();
+  CHECK(is_idle());
+}
+
+TEST_CASE_FIXTURE(core_network, "pubsub_core: confirms only when all nodes know") {
+  cut_off(2);
+  subscribe(0, 1, channel_named("a"));
+  advance(1s);
+  CHECK_FALSE(take(1, pubsub_signal::confirmed));
+  heal();
+  advance(900ms);
+  CHECK(take(1, pubsub_signal::confirmed));
+  CHECK(publish(2, "a", "x") == 1);
+  settle();
+  CHECK(heard_by(1) == "a=x");
+}
+
+TEST_CASE_FIXTURE(
+  core_network, "pubsub_core: counts channels and patterns of all nodes") {
+  subscribed(0, 1, channel_named("ab"));
+  subscribed(1, 2, channel_named("ab"));
+  subscribed(1, 3, {topic_kind::pattern, 0, "a*"});
+  subscribed(2, 4, {topic_kind::pattern, 1, "*"});
+  subscribed(2, 5, {topic_kind::shard_channel, 0, "ab"});
+  CHECK(publish(2, "ab", "1") == 3);
+  CHECK(publish(2, "ac", "2") == 1);
+  settle();
+  CHECK(heard_by(1) == "ab=1");
+  CHECK(heard_by(3) == "ab=1 ac=2");
+  CHECK(heard_by(4) + heard_by(5) == "");
+  at(1).close(listener_id{2}, out);
+  settle();
+  CHECK(at(2).interests().client_count(channel_named("ab")) == 1);
+}
+
+TEST_CASE_FIXTURE(
+  core_network, "pubsub_core: waits only once for a node that never answers") {
+  cut_off(2);
+  subscribe(0, 1, channel_named("a"));
+  advance(config.confirm_deadline);
+  CHECK(take(1, pubsub_signal::confirmed));
+  CHECK(is_idle());
+  advance(1min);
+  subscribed(0, 2, channel_named("b"));
+  CHECK(at(0).await_room(listener_id{3}, now));
+}
+
+TEST_CASE(
+  "pubsub_core: keeps the order and loses nothing when a third of the packets is lost") {
+  auto net = core_network{{.confirm_deadline = 1min}};
+  net.subscribed(0, 1, channel_named("a"));
+  auto random = random_source{7};
+  net.drops = [&](auto, auto) { return random() % 3 == 0; };
+  auto wanted = std::string{};
+  for (auto i = 0; i < 300; ++i) {
+    net.publish(1, "a", std::to_string(i));
+    wanted += (i == 0 ? "a=" : " a=") + std::to_string(i);
+    net.advance(50ms);
+  }
+  net.heal();
+  net.advance(3s);
+  CHECK(net.heard_by(1) == wanted);
+  CHECK_FALSE(net.take(1, pubsub_signal::lost));
+}
+
+TEST_CASE_FIXTURE(core_network, "pubsub_core: closes subscribers when a link ends") {
+  subscribed(0, 1, channel_named("a"));
+  wait(0, 2);
+  at(0).link_is_down(id_of(1), incarnation{1}, now, out);
+  CHECK(take(1, pubsub_signal::lost));
+  CHECK_FALSE(take(2, pubsub_signal::lost));
+}
+
+TEST_CASE_FIXTURE(
+  core_network, "pubsub_core: keeps subscribers when a node leaves in order") {
+  subscribed(0, 1, channel_named("a"));
+  subscribed(1, 2, channel_named("a"));
+  at(0).leaves(id_of(1));
+  at(0).member_is_gone(id_of(1), incarnation{1}, now, out);
+  CHECK_FALSE(take(1, pubsub_signal::lost));
+  CHECK(publish(0, "a", "x") == 1);
+}
+
+TEST_CASE("pubsub_core: keeps subscribers after a loss if the setting says so") {
+  auto net = core_network{{.close_on_loss = false}};
+  net.subscribed(0, 1, channel_named("a"));
+  net.at(0).link_is_down(core_network::id_of(1), incarnation{1}, net.now, net.out);
+  CHECK_FALSE(net.take(1, pubsub_signal::lost));
+}
+
+TEST_CASE_FIXTURE(
+  core_network, "pubsub_core: reports what a node has published while cut off") {
+  subscribed(0, 1, channel_named("a"));
+  cut_off(1);
+  at(0).link_is_down(id_of(1), incarnation{1}, now, out);
+  subscribed(0, 2, channel_named("b"));
+  CHECK(publish(1, "b", "missed") == 0);
+  heal();
+  at(0).link_is_up(id_of(1), now);
+  advance(3s);
+  CHECK(take(2, pubsub_signal::lost));
+  CHECK(publish(1, "b", "x") == 1);
+}
+
+TEST_CASE_FIXTURE(
+  core_network, "pubsub_core: closes who was confirmed without a slow node") {
+  subscribed(0, 1, channel_named("a"));
+  cut_off(1);
+  subscribe(0, 2, channel_named("b"));
+  advance(config.confirm_deadline);
+  CHECK(take(2, pubsub_signal::confirmed));
+  heal();
+  advance(3s);
+  CHECK(take(2, pubsub_signal::lost));
+  CHECK_FALSE(take(1, pubsub_signal::lost));
+}
+
+TEST_CASE_FIXTURE(
+  core_network, "pubsub_core: a restarted node reaches earlier subscriptions") {
+  subscribed(0, 1, channel_named("a"));
+  subscribed(1, 2, channel_named("a"));
+  restart(1);
+  publish(1, "a", "early"); // As from a transaction, which cannot wait.
+  CHECK_FALSE(at(1).await_room(listener_id{3}, now));
+  settle();
+  CHECK(take(3, pubsub_signal::confirmed));
+  CHECK(heard_by(1) == "a=early");
+  CHECK(take(1, pubsub_signal::lost)); // The earlier process may have had messages.
+  CHECK(publish(0, "a", "x") == 1);
+}
+
+TEST_CASE_FIXTURE(
+  core_network, "pubsub_core: the first subscriber of a restarted node stays") {
+  publish(0, "a", "before");
+  settle();
+  restart(1);
+  subscribed(1, 1, channel_named("a"));
+  publish(0, "a", "x");
+  advance(3s);
+  CHECK(heard_by(1) == "a=x");
+  CHECK_FALSE(take(1, pubsub_signal::lost));
+}
+
+TEST_CASE(
+  "pubsub_core: a full queue delays publishers, and then closes those who miss a message") {
+  auto net = core_network{{.queue_max = kib(64)}};
+  net.subscribed(0, 1, channel_named("a"));
+  net.subscribed(0, 2, channel_named("b"));
+  net.subscribed(1, 3, channel_named("c"));
+  net.publish(1, "a", std::string(40'000, 'x'));
+  CHECK_FALSE(net.at(1).await_room(listener_id{9}, net.now));
+  net.publish(1, "a", std::string(40'000, 'x'));
+  net.publish(1, "a", "dropped");
+  net.settle();
+  CHECK(net.take(9, pubsub_signal::confirmed));
+  CHECK(net.out.dropped_count == 1);
+  CHECK(net.take(1, pubsub_signal::lost));
+  CHECK_FALSE(net.take(2, pubsub_signal::lost));
+}
+
+TEST_CASE_FIXTURE(
+  core_network, "pubsub_core: a large table arrives before the confirmation") {
+  auto topics = std::vector<pubsub_topic>{};
+  for (auto i = 0; i < 200; ++i)
+    topics.push_back(channel_named(std::to_string(i) + std::string(10'000, 'x')));
+  REQUIRE(at(0).subscribe(listener_id{1}, topics).empty());
+  subscribed(0, 2, channel_named("z"));
+  CHECK(at(1).interests().list(topic_kind::channel, 0).size() == 201);
+}
+
+TEST_CASE("pubsub_core: refuses all of a subscription that exceeds a limit") {
+  auto net
+    = core_network{{.subscriptions_max = 3, .patterns_max = 1, .names_max = kib(1)}};
+  const auto refusal = [&](const std::vector<pubsub_topic>& x) {
+    return std::string{net.at(0).subscribe(listener_id{1}, x)};
+  };
+  const auto a = channel_named("a");
+  CHECK(
+    refusal({{topic_kind::pattern, 0, "a"}, {topic_kind::pattern, 0, "b"}})
+    == "pubsub.patterns_max");
+  CHECK(refusal({channel_named(std::string(2'000, 'x'))}) == "pubsub.names_max");
+  CHECK(
+    refusal({a, channel_named("b"), channel_named("c"), channel_named("d")})
+    == "pubsub.subscriptions_max");
+  CHECK(refusal({a, a, a, a}) == "");
+  CHECK(net.at(0).subscription_count() == 1);
+}
+
+TEST_CASE_FIXTURE(
+  core_network, "pubsub_core: a dropped note closes only its subscribers") {
+  subscribed(0, 1, channel_named("a"));
+  subscribed(0, 2, channel_named("b"));
+  at(1).drop({note_kind::message, 0, "a", "x"}, now, out);
+  settle();
+  CHECK(take(1, pubsub_signal::lost));
+  CHECK_FALSE(take(2, pubsub_signal::lost));
+}
+
+TEST_CASE_FIXTURE(
+  core_network, "pubsub_core: notifies with the flags and numbers of a set") {
+  subscribed(0, 1, {topic_kind::pattern, 1, "*"});
+  at(0).set_events({1, *parse_event_flags("KEx"), 5});
+  at(0).set_events({1, 0, 4});
+  settle();
+  CHECK(at(2).wanted_events() == static_cast<std::uint16_t>(event_class::expired));
+  at(2).take({note_kind::event, 19, "k", "expired", event_class::expired}, now, out);
+  at(2).take({note_kind::event, 19, "k", "set", event_class::string}, now, out);
+  at(2).take({note_kind::event, 3, "k", "expired", event_class::expired}, now, out);
+  settle();
+  CHECK(heard_by(1) == "__keyspace@3__:k=expired __keyevent@3__:expired=k");
+}
+
+TEST_CASE_FIXTURE(core_network, "pubsub_core: wakes the client that has waited longest") {
+  wait(1, 2);
+  wait(0, 3);
+  wait(2, 1);
+  for (std::uint64_t who = 1; who <= 3; ++who) {
+    change_key(0);
+    settle();
+    CHECK(take(who, pubsub_signal::woken));
+    CHECK(out.signals.empty());
+  }
+}
+
+TEST_CASE_FIXTURE(core_network, "pubsub_core: passes on a wake-up that finds no client") {
+  wait(1, 1);
+  wait(2, 2);
+  change_key(0);
+  change_key(0); // It does not know yet that the first client is awake.
+  settle();
+  CHECK(take(1, pubsub_signal::woken));
+  CHECK(take(2, pubsub_signal::woken));
+}
+
+TEST_CASE_FIXTURE(
+  core_network, "pubsub_core: passes on the wake-up of a client that closes") {
+  wait(1, 1);
+  wait(2, 2);
+  change_key(0);
+  settle();
+  CHECK_FALSE(take(2, pubsub_signal::look));
+  at(1).close(listener_id{1}, out);
+  settle();
+  CHECK(take(2, pubsub_signal::look));
+}
+
+TEST_CASE_FIXTURE(
+  core_network, "pubsub_core: wakes all readers, and one of each other line") {
+  wait(0, 1, "*");
+  wait(1, 2, "*");
+  wait(1, 3, "*");
+  wait(1, 4, "group a");
+  wait(2, 5, "group a");
+  wait(2, 6, "group b");
+  change_key(0);
+  settle();
+  for (const auto who : {1U, 2U, 3U})
+    CHECK(take(who, pubsub_signal::look));
+  CHECK(take(4, pubsub_signal::woken));
+  CHECK(take(6, pubsub_signal::woken));
+  CHECK(out.signals.empty());
+}
+
+} // namespace
+
+} // namespace troupe::router
