@@ -8,6 +8,7 @@
 #include "router/redis/commands/string_evaluator.hpp"
 #include "router/redis/protocol/integer.hpp"
 #include "router/redis/protocol/reply.hpp"
+#include "router/redis/values/recent_uses.hpp"
 
 #include <algorithm>
 #include <array>
@@ -48,14 +49,14 @@ std::string_view object_encoding_of(const storage::row_ref& x) {
 
 void object_encoding(
   const data_command& x, live_rows& rows, const limits&, std::string& out) {
-  const auto found = rows.find(x.arguments[1]);
+  const auto found = rows.peek(x.arguments[1]);
   return found ? put_bulk(out, object_encoding_of(*found)) : put_null(out, x.protocol());
 }
 
 /// Keys never share a value.
 void object_refcount(
   const data_command& x, live_rows& rows, const limits&, std::string& out) {
-  return rows.find(x.arguments[1]) ? put_integer(out, 1) : put_null(out, x.protocol());
+  return rows.peek(x.arguments[1]) ? put_integer(out, 1) : put_null(out, x.protocol());
 }
 
 bool evicts_by_frequency(const live_rows& rows) {
@@ -70,7 +71,7 @@ constexpr auto object_policy_hint
 
 void object_idletime(
   const data_command& x, live_rows& rows, const limits&, std::string& out) {
-  if (!rows.find(x.arguments[1]))
+  if (!rows.peek(x.arguments[1]))
     return put_null(out, x.protocol());
   if (evicts_by_frequency(rows))
     return put_error(
@@ -81,7 +82,7 @@ void object_idletime(
 
 void object_freq(
   const data_command& x, live_rows& rows, const limits&, std::string& out) {
-  if (!rows.find(x.arguments[1]))
+  if (!rows.peek(x.arguments[1]))
     return put_null(out, x.protocol());
   if (!evicts_by_frequency(rows))
     return put_error(
@@ -192,7 +193,7 @@ void memory_usage(
   constexpr auto row_head_bytes = std::size_t{48};
   constexpr auto samples_max = std::int64_t{1'000};
   const auto key = x.arguments[1];
-  const auto found = rows.find(key);
+  const auto found = rows.peek(key);
   if (!found)
     return put_null(out, x.protocol());
   auto bytes

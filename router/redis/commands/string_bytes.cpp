@@ -3,6 +3,7 @@
 #include "router/redis/values/row_types.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace troupe::router {
 
@@ -11,12 +12,13 @@ std::string& revise_string(
   std::size_t size_min) {
   const auto old = found.value_or(storage::row_ref{string_row, 0, 0, {}});
   const auto size = std::max(old.bytes.size(), size_min);
-  // A copy that grows afterwards would be copied again, into twice as much memory.
-  auto& result = rows.revise(key, {string_row, 0, old.expire_at_ms, {}}).bytes;
-  if (result.empty()) {
-    result.reserve(size);
-    result.append(old.bytes);
+  // `put` counts the new size against the limits of the evaluation, and `revise` only the old one.
+  if (size > 2 * old.bytes.size()) {
+    auto grown = storage::row{string_row, 0, old.expire_at_ms, std::string(size, '\0')};
+    old.bytes.copy(grown.bytes.data(), old.bytes.size());
+    rows.put(key, std::move(grown));
   }
+  auto& result = rows.revise(key, old).bytes;
   result.resize(size);
   return result;
 }

@@ -14,7 +14,7 @@ inline constexpr auto string_too_long
   = "ERR string exceeds maximum allowed size (resp.bulk_max)";
 
 /// Returns the bytes of a string, to be changed in place, filled up with zeros to `size_min`.
-/// Only the first change in an evaluation copies them. `found` is invalid afterwards.
+/// Further changes in the same evaluation rarely copy them again. `found` is invalid afterwards.
 /// @param found what `rows.find(key)` has returned: a string, or none
 [[nodiscard]] std::string& revise_string(
   live_rows& rows, std::string_view key, const std::optional<storage::row_ref>& found,
