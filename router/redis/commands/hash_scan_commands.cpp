@@ -154,10 +154,10 @@ struct scanned_names {
 };
 
 /// Returns none if the pattern takes too long.
-std::optional<scanned_names>
-scan_names(const stored_hash& hash, std::uint32_t from, const scan_options& options) {
+std::optional<scanned_names> scan_names(
+  const stored_hash& hash, std::uint32_t from, const scan_options& options,
+  std::size_t& steps_left) {
   auto result = scanned_names{};
-  auto steps_left = match_steps_max;
   const auto add_if_it_matches = [&](std::string_view name) {
     if (matches_pattern(options.pattern, name, steps_left))
       result.names.push_back(name);
@@ -204,7 +204,9 @@ void hscan(const data_command& x, live_rows& rows, const limits& most, std::stri
     if (const auto trouble = read_scan_options(x.from(2), options); !trouble.empty())
       return put_error(out, trouble);
   const auto from = static_cast<std::uint32_t>(parse_cursor(x.arguments[1]).value_or(0));
-  auto part = scan_names(hash, from, options);
+  auto steps_left = match_steps_max;
+  auto part = scan_names(hash, from, options, steps_left);
+  rows.add_work(match_steps_max - steps_left);
   if (!part)
     return put_error(out, "ERR MATCH takes too long; use a shorter pattern");
   const auto bytes_max
@@ -327,6 +329,7 @@ void hrandfield(
     return put_array(out, 0);
   if ((count < 0 ? wanted : std::min(wanted, hash.size())) > most.hash_fields_max)
     return put_error(out, too_large("the reply", most));
+  rows.add_work(16 * std::min(wanted, most.hash_fields_max));
   const auto names = count < 0 ? draw_any(hash, wanted, random, most)
                                : draw_different(hash, wanted, random);
   put_fields_or_error(out, hash, names, parts, most);

@@ -46,6 +46,12 @@ void put_hll(live_rows& rows, std::string_view key, storage::row value) {
   rows.notify(event_class::string, "pfadd", key);
 }
 
+/// A sparse value is searched from its beginning.
+hll_change raise_hll_of(live_rows& rows, storage::row& value, hll_mark x) {
+  rows.add_work(is_dense_hll(value.bytes) ? 1 : value.bytes.size() / 2);
+  return raise_hll(value.bytes, x);
+}
+
 /// PFADD key [element ...]
 std::string pfadd(const data_command& x, live_rows& rows, const limits&) {
   const auto found = rows.find(x.arguments[0]);
@@ -59,7 +65,7 @@ std::string pfadd(const data_command& x, live_rows& rows, const limits&) {
     if (tried[mark.index] >= mark.rank)
       continue;
     tried[mark.index] = mark.rank;
-    const auto change = raise_hll(value.bytes, mark);
+    const auto change = raise_hll_of(rows, value, mark);
     if (change == hll_change::corrupt)
       return error_reply(corrupt_hll);
     has_changed = has_changed || change == hll_change::raised;
@@ -81,6 +87,7 @@ std::string read_hll_union(const data_command& x, live_rows& rows, hll_union& ou
   if (x.arguments.size() > hll_keys_max)
     return "ERR more than " + std::to_string(hll_keys_max)
            + " keys; merge fewer at a time with PFMERGE";
+  rows.add_work(hll_register_count / 2);
   for (const auto key : x.arguments) {
     const auto found = rows.find(key);
     if (const auto trouble = hll_trouble(found); !trouble.empty())
@@ -118,7 +125,7 @@ std::string pfmerge(const data_command& x, live_rows& rows, const limits&) {
   for (auto i = std::size_t{0}; i < hll_register_count; ++i)
     if (
       all.registers[i] > own[i]
-      && raise_hll(value.bytes, {i, all.registers[i]}) == hll_change::corrupt)
+      && raise_hll_of(rows, value, {i, all.registers[i]}) == hll_change::corrupt)
       return error_reply(corrupt_hll);
   put_hll(rows, x.arguments[0], std::move(value));
   return simple_reply("OK");

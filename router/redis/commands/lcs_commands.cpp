@@ -84,6 +84,7 @@ void lcs(
       out, "ERR the strings are too long for LCS: the product of their lengths exceeds "
              + std::to_string(lcs_pairs_max));
 
+  rows.add_work(first.bytes.size() * second.bytes.size() / 64);
   auto runs = longest_common_subsequence(first.bytes, second.bytes);
   auto common = std::string{};
   for (auto run = runs.rbegin(); run != runs.rend(); ++run)

@@ -69,6 +69,7 @@ constexpr auto object_policy_hint
   = " Please note that when switching between policies at runtime LRU and LFU data will "
     "take some time to adjust.";
 
+/// No time of use is kept. With 0, a job that deletes idle keys deletes none by mistake.
 void object_idletime(
   const data_command& x, live_rows& rows, const limits&, std::string& out) {
   if (!rows.peek(x.arguments[1]))
@@ -90,7 +91,9 @@ void object_freq(
       std::string{
         "ERR An LFU maxmemory policy is not selected, access frequency not tracked."}
         + object_policy_hint);
-  put_integer(out, 0);
+  auto* uses = rows.database().goes_by_uses() ? rows.forms().uses : nullptr;
+  put_integer(
+    out, uses != nullptr ? uses->of(rows.database().id, x.arguments[1]).count : 0);
 }
 
 /// HELP of any container: its subcommands with their summaries.
@@ -196,6 +199,7 @@ void memory_usage(
   const auto found = rows.peek(key);
   if (!found)
     return put_null(out, x.protocol());
+  rows.set_reading(false); // The samples are no hits.
   auto bytes
     = static_cast<std::int64_t>(row_head_bytes + key.size() + found->bytes.size());
   if (storage::owns_family(found->type))
@@ -213,13 +217,13 @@ constexpr auto object_subcommands = std::to_array<command_spec>({
     object_encoding),
   data_spec(
     "object|freq", 369, 3, "readonly", object_key, "generic", "4.0.0",
-    "Get how often a key is used, as a logarithmic counter", object_freq),
+    "Get how often a key was used lately, up to 255", object_freq),
   data_spec(
     "object|help", 370, 2, "loading stale", {}, "generic", "6.2.0",
     "List the subcommands", container_help),
   data_spec(
     "object|idletime", 371, 3, "readonly", object_key, "generic", "2.2.3",
-    "Get the seconds since a key was last used", object_idletime),
+    "Get 0 for a key that exists: idle times are not recorded", object_idletime),
   data_spec(
     "object|refcount", 372, 3, "readonly", object_key, "generic", "2.2.3",
     "Get the number of references to a value, which is always 1", object_refcount),

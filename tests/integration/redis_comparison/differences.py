@@ -23,17 +23,39 @@ def early_getex_error(words, ours, theirs):
             and (theirs[1] is None or theirs[1].startswith(b"WRONGTYPE")))
 
 
+def without_minus_zero(reply):
+    kind, value = reply
+    if isinstance(value, list):
+        return kind, list(map(without_minus_zero, value))
+    return kind, b"0" if value == b"-0" else value
+
+
+def minus_zero_score(words, ours, theirs):
+    return (name_of(words).startswith(("z", "bz"))
+            and without_minus_zero(ours) == without_minus_zero(theirs))
+
+
 DIFFERENCES = [
-    Difference("The error for an unknown subcommand lists the known ones.",
+    Difference("The error for an unknown subcommand lists the known ones, if there is no `HELP`.",
                errors(b"ERR unknown subcommand", b"ERR unknown subcommand")),
     Difference("The error for a string that would be too long names `resp.bulk_max`.",
                errors(b"ERR string exceeds maximum", b"ERR string exceeds maximum")),
     Difference("`GETEX` with an invalid time fails even if the key is absent or not a string.",
                early_getex_error),
+    Difference("A score of -0 is always 0. In Redis that depends on the encoding.",
+               minus_zero_score),
+    Difference("`ZSCAN` may write a score in another notation, such as 1e+17."),
+    Difference("`MOVE`, `SWAPDB` and `COPY` with `DB` fail for two different databases."),
+    Difference("`EXEC` may also fail after a command that has only rewritten a watched key, such "
+               "as `XACK` or a `BITFIELD` without effect."),
+    Difference("In database 0, `WATCH` does not notice that an absent key was created and "
+               "deleted again."),
     Difference("`HELP` subcommands have texts of their own."),
     Difference("`DUMP` may choose another encoding than Redis."),
     Difference("`OBJECT ENCODING` names the closest encoding of Redis, with other thresholds."),
     Difference("`OBJECT REFCOUNT` is always 1."),
+    Difference("`OBJECT IDLETIME` is always 0."),
+    Difference("`OBJECT FREQ` counts recent uses up to 255, and only in a database with a budget."),
     Difference("`MEMORY USAGE` estimates the stored bytes, from at most 1000 elements."),
     Difference("`PFCOUNT` does not store its result in the header of the value."),
     Difference("A command that finds a HyperLogLog corrupt changes nothing."),

@@ -203,6 +203,8 @@ DATABASES = [
     Form("KEYS $pattern", all_keys=True),
     Form("RANDOMKEY; KEYS *", check=is_sample, all_keys=True),
     Form(f"SCAN (0|0|0|x) {SCAN_OPTIONS}; KEYS *", check=is_part_of_scan, all_keys=True),
+    Form("(MOVE $key|COPY $key $target DB) (3|16|-1|x)", 0.3, exact=True, numbered=True),
+    Form("SWAPDB (1|16|x) (1|-1|x)", 0.1, exact=True),
     Form("FLUSHDB [SYNC|ASYNC|x]", 0.02, all_keys=True),
 ]
 
@@ -210,6 +212,8 @@ CONNECTIONS = [
     Form("PING [$value]"),
     Form("ECHO $value"),
     Form("TIME"),
+    Form("PUBSUB HELP", 0.1, plain=True),
+    Form("CLIENT (NO-EVICT (ON|OFF|x)|TRACKING OFF)", 0.3, plain=True, exact=True),
     Form("(PUBLISH|SPUBLISH) {t}channel $value", exact=True),
     Form("(UNWATCH|DISCARD|EXEC|WAIT 0 1|SELECT (x|-1|16))", plain=True, exact=True),
     Form("CLIENT (GETNAME|SETNAME (ann|bob|$value))", plain=True),

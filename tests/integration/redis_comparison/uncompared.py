@@ -1,7 +1,7 @@
 """The commands of troupe that are not compared with Redis, each with the reason."""
 
 REASONS = {
-    "Redis has no such command": "call hextend client|setinfo",
+    "Redis has no such command": "call dellease getlease hextend client|setinfo",
     "troupe answers that it does not support the command": """
         geoadd geodist geohash geopos georadius georadius_ro georadiusbymember
         georadiusbymember_ro geosearch geosearchstore function fcall fcall_ro module""",

@@ -101,7 +101,7 @@ VIEWS = {name: view for view, names in [
     (unordered_pairs, "hgetall"),
     (shape, "hrandfield srandmember zrandmember spop randomkey dump object|refcount "
             "object|idletime memory|usage"),
-    (kind_only, "object|help memory|help xinfo|help xgroup|help"),
+    (kind_only, "object|help memory|help xinfo|help xgroup|help pubsub|help script|help"),
     (scanned, "scan hscan sscan zscan"),
     (near, "pttl"),
     (lambda reply: near(reply, 1), "ttl"),

@@ -288,6 +288,7 @@ struct redis_fixture : string_evaluator_fixture {
   /// In a database other than 0, keys may have any name.
   void select(std::uint32_t id) {
     origin.database.id = id;
+    in = id == 0 ? key_slot("{k}") : slot_of_database(id);
     origin.lane = id == 0 ? 0 : 1;
   }
 };

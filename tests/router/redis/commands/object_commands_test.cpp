@@ -73,7 +73,11 @@ TEST_CASE_FIXTURE(
   CHECK(number_for("OBJECT IDLETIME a") == 0);
   CHECK(reply_to("OBJECT FREQ a").starts_with("-ERR An LFU maxmemory policy is not"));
   origin.database.policy = eviction_policy::allkeys_lfu;
-  CHECK(number_for("OBJECT FREQ a") >= 0);
+  origin.database.bytes_max = 1'000'000;
+  reply_to("GET a");
+  reply_to("TOUCH a");
+  CHECK(number_for("OBJECT FREQ a") == 2);
+  CHECK(number_for("OBJECT FREQ a") == 2);
   CHECK(reply_to("OBJECT IDLETIME a").starts_with("-ERR An LFU maxmemory policy is sel"));
 }
 
