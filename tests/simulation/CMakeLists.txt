@@ -70,6 +70,7 @@ troupe_test(NAME node_simulation RING simulation
     leave_sim.cpp
     node_sim.cpp
     outside_client.cpp
+    pubsub_sim.cpp
     push_sim.cpp
     series_sim.cpp
   DEPS troupe::entry troupe::actors_sim)

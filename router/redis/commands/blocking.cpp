@@ -11,7 +11,7 @@
 #include <cerrno>
 #include <cmath>
 #include <cstdlib>
-#include <limits>
+#include <tuple>
 #include <utility>
 
 namespace troupe::router {
@@ -53,7 +53,11 @@ void answer_probe(
       out, "ERR malformed command, or one that this node's version does not know");
   auto scratch = rows.scratch();
   const auto reply = write->spec->evaluate(*write, scratch, limits);
-  if (scratch.changed() && !read_nothing_yet(reply))
+  const auto is_served = !read_nothing_yet(reply);
+  if (is_served && write->spec->name == "getlease")
+    std::ignore
+      = rows.find(write->arguments[0]); // Counts as a hit or miss, and against eviction.
+  if (is_served && scratch.changed())
     out += probe_says_try;
   else
     out += reply;

@@ -1,0 +1,161 @@
+/// Channels between whole nodes: a subscriber gets each message once and in order, or is closed.
+#include "tests/router/redis/pubsub/hub_fixture.hpp"
+#include "tests/simulation/node_cluster.hpp"
+
+#include <array>
+#include <chrono>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <doctest/doctest.h>
+
+namespace troupe::test {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+/// Each node has a publisher with a channel of its own, and a subscriber of all channels. Faults
+/// come and go. A connection ends with its node.
+class channel_world {
+public:
+  explicit channel_world(std::uint64_t seed)
+      : nodes_{
+        {.seed = seed,
+         .node_count = node_count,
+         .services = [](std::size_t) { return std::vector<router::service_definition>{}; },
+         .configure = [](config_set&) {}}},
+        random_{seed} {
+    nodes_.start();
+  }
+
+  /// A fault of 0.1 to 6 s, with messages before, during and after it.
+  void strike() {
+    const auto victim = random_() % node_count;
+    const auto kind = random_() % 3;
+    const auto length = duration{100ms} * static_cast<int>(1 + random_() % 60);
+    auto& machine = nodes_.at(victim);
+    const auto other = nodes_.at((victim + 1) % node_count).name();
+    talk(1s);
+    if (kind == 0) {
+      nodes_.network().strike(sim::cut{machine.name(), other});
+      talk(length);
+      nodes_.network().strike(sim::heal{machine.name(), other});
+    } else if (kind == 1) {
+      machine.pause();
+      talk(length);
+      machine.resume();
+    } else {
+      clients_.at(victim).subscriber.reset();
+      clients_.at(victim).publisher.reset();
+      machine.crash(lab::crash_kind::process);
+      talk(length);
+      nodes_.start_again(victim);
+    }
+    talk(5s);
+  }
+
+  /// Without faults, everybody must be subscribed and have all messages.
+  void check_end() {
+    talk(15s);
+    talk(1s, false);
+    for (const auto& x : clients_)
+      for (std::size_t from = 0; from < node_count; ++from)
+        CHECK(x.next.at(from) == clients_.at(from).published_count);
+  }
+
+private:
+  static constexpr std::size_t node_count = 3;
+
+  struct node_clients {
+    std::optional<router::test_connection> publisher;
+    std::optional<router::test_connection> subscriber;
+    std::uint64_t published_count = 0;
+    bool is_confirmed = false;
+    std::array<std::uint64_t, node_count>
+      first_owed{}; // Published after the confirmation.
+    std::array<std::optional<std::uint64_t>, node_count> next{};
+    // A gap must be followed by the end of the connection.
+    std::optional<duration> gap_at;
+  };
+
+  void talk(duration length, bool publishes = true) {
+    for (const auto end = nodes_.engine().now() + length; nodes_.engine().now() < end;) {
+      for (std::size_t i = 0; i < node_count; ++i)
+        if (nodes_.at(i).up() && !nodes_.at(i).paused()) {
+          publish(i, publishes);
+          listen(i);
+        }
+      nodes_.run_for(20ms);
+    }
+    for (const auto& x : clients_)
+      REQUIRE((!x.subscriber || !x.gap_at || nodes_.engine().now() - *x.gap_at < 15s));
+  }
+
+  void publish(std::size_t node, bool publishes) {
+    auto& x = clients_.at(node);
+    if (!x.publisher)
+      x.publisher.emplace(*nodes_.at(node).find<router::pubsub_hub*>());
+    x.publisher->received();
+    if (publishes && !x.publisher->client.is_busy())
+      x.publisher->send(
+        "publish " + std::to_string(node) + " " + std::to_string(x.published_count++));
+  }
+
+  void listen(std::size_t node) {
+    auto& x = clients_.at(node);
+    auto text = std::string{};
+    if (x.subscriber) {
+      text = x.subscriber->received();
+    } else {
+      x.subscriber.emplace(*nodes_.at(node).find<router::pubsub_hub*>());
+      x.is_confirmed = false;
+      x.next = {};
+      x.gap_at.reset();
+      text = x.subscriber->send("subscribe 0 1 2");
+    }
+    if (x.subscriber->out.closes)
+      return x.subscriber.reset();
+    if (!text.empty() && !std::exchange(x.is_confirmed, true))
+      for (std::size_t from = 0; from < node_count; ++from)
+        x.first_owed.at(from) = clients_.at(from).published_count;
+    // "message $1 CHANNEL $LENGTH NUMBER"
+    constexpr auto head = std::string_view{"message $1 "};
+    for (auto at = text.find(head); at != std::string::npos;
+         at = text.find(head, at + 1)) {
+      const auto channel = at + head.size();
+      heard(
+        x, static_cast<std::size_t>(text[channel] - '0'),
+        std::stoull(text.substr(text.find(' ', channel + 2), 20)));
+    }
+  }
+
+  void heard(node_clients& x, std::size_t from, std::uint64_t number) {
+    auto& next = x.next.at(from);
+    REQUIRE(number >= next.value_or(0));
+    const auto owed = std::max(next.value_or(0), x.first_owed.at(from));
+    if (number > owed && !x.gap_at)
+      x.gap_at = nodes_.engine().now();
+    next = number + 1;
+  }
+
+  node_cluster nodes_;
+  random_source random_;
+  std::array<node_clients, node_count> clients_; // They end before their nodes.
+};
+
+} // namespace
+
+TEST_CASE("nodes: a subscriber gets all messages in order, or is closed") {
+  const auto seed_count = number_from_environment("TROUPE_PUBSUB_SEEDS", 3);
+  for (auto seed = std::uint64_t{1}; seed <= seed_count; ++seed) {
+    CAPTURE(seed);
+    auto world = channel_world{seed};
+    for (auto i = 0; i < 4; ++i)
+      world.strike();
+    world.check_end();
+  }
+}
+
+} // namespace troupe::test
