@@ -1,8 +1,8 @@
 # What troupe is built from, all of it packaged by Debian 12 (tools/setup.sh installs it).
 # Targets: CAF::core protobuf::libprotobuf RocksDB::rocksdb spdlog::spdlog Boost::headers
 # Boost::context mimalloc LibEdit::libedit CLI11::CLI11 tomlplusplus::tomlplusplus OpenSSL::SSL
-# fmt::fmt absl::time absl::hash ISAL::isal Lua::lua RE2::re2 tsl::robin_map Uring::uring
-# nlohmann_json::nlohmann_json doctest::doctest Threads::Threads
+# fmt::fmt absl::time absl::hash ISAL::isal Lua::lua Lua::lua51 RE2::re2 tsl::robin_map
+# Uring::uring nlohmann_json::nlohmann_json doctest::doctest Threads::Threads
 
 # The compiler is faster when malloc asks the system for huge pages.
 set(TROUPE_COMPILER_ENVIRONMENT env GLIBC_TUNABLES=glibc.malloc.hugetlb=1)
@@ -57,11 +57,33 @@ troupe_pkg_config(Uring::uring liburing)
 # The variant for C++ reports errors by exceptions, so that destructors run.
 troupe_pkg_config(Lua::lua lua5.4-c++)
 
+# Scripts of Redis need Lua 5.1, whose functions have the same names as those of Lua 5.4. A program
+# with both would link, and call the wrong ones. So Lua::lua51 is a copy of Debian's archive with
+# other names. Sources that call it need the definitions TROUPE_LUA51_NAMES.
+function(troupe_renamed_lua51)
+  find_library(TROUPE_LUA51_LIBRARY NAMES liblua5.1-c++.a REQUIRED)
+  find_path(TROUPE_LUA51_HEADERS lua5.1/lua.h REQUIRED)
+  execute_process(COMMAND "${CMAKE_NM}" -g --defined-only "${TROUPE_LUA51_LIBRARY}"
+    OUTPUT_VARIABLE symbols COMMAND_ERROR_IS_FATAL ANY)
+  string(REGEX MATCHALL " [A-Z] lua[A-Za-z0-9_]+" names "${symbols}")
+  list(TRANSFORM names REPLACE " [A-Z] (.+)" "\\1=troupe51_\\1")
+  set(TROUPE_LUA51_NAMES ${names} PARENT_SCOPE)
+  list(TRANSFORM names PREPEND "--redefine-sym=")
+  set(archive "${CMAKE_CURRENT_BINARY_DIR}/libtroupe_lua51.a")
+  execute_process(COMMAND "${CMAKE_OBJCOPY}" -D ${names} "${TROUPE_LUA51_LIBRARY}" "${archive}.new"
+    COMMAND_ERROR_IS_FATAL ANY)
+  file(COPY_FILE "${archive}.new" "${archive}" ONLY_IF_DIFFERENT)
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS "${TROUPE_LUA51_LIBRARY}")
+  add_library(Lua::lua51 STATIC IMPORTED GLOBAL)
+  set_target_properties(Lua::lua51 PROPERTIES IMPORTED_LOCATION "${archive}")
+endfunction()
+troupe_renamed_lua51()
+
 # What an app links to beside libtroupe.a.
 set(TROUPE_APP_DEPENDENCIES mimalloc CAF::core doctest::doctest protobuf::libprotobuf
   RocksDB::rocksdb spdlog::spdlog fmt::fmt absl::time Boost::context LibEdit::libedit
-  tomlplusplus::tomlplusplus OpenSSL::SSL OpenSSL::Crypto ISAL::isal Lua::lua RE2::re2
-  Uring::uring absl::hash Threads::Threads)
+  tomlplusplus::tomlplusplus OpenSSL::SSL OpenSSL::Crypto ISAL::isal Lua::lua Lua::lua51
+  RE2::re2 Uring::uring absl::hash Threads::Threads)
 if(CMAKE_CXX_FLAGS MATCHES "-fsanitize") # Sanitizers replace malloc themselves.
   list(REMOVE_ITEM TROUPE_APP_DEPENDENCIES mimalloc)
 endif()

@@ -45,6 +45,9 @@ class granted_rights {
 public:
   void grant(right x, std::vector<std::string> patterns);
   [[nodiscard]] bool cover(right x, std::string_view what) const;
+  [[nodiscard]] const std::vector<std::string>& patterns(right x) const {
+    return patterns_.at(static_cast<std::size_t>(x));
+  }
 
 private:
   std::array<std::vector<std::string>, 4> patterns_;

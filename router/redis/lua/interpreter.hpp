@@ -1,0 +1,77 @@
+/// Runs scripts as Redis 7.0 does, with Lua 5.1.
+///
+/// Each thread has an interpreter of its own, which keeps the compiled scripts. No script leaves
+/// anything there that a later one could read.
+#pragma once
+
+#include "router/redis/protocol/reply.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <string>
+#include <string_view>
+
+namespace troupe::router {
+
+using script_words = std::span<const std::string_view>;
+
+/// A unit of work is one instruction of Lua, or what takes as long: about 5 ns.
+inline constexpr auto script_work_max = std::uint64_t{50'000'000};
+
+/// Includes garbage that is not collected yet.
+inline constexpr auto script_memory_bytes_max = std::size_t{128} << 20;
+
+enum class script_permit : std::uint8_t { unknown_command, refused, granted };
+
+/// What a script can do outside of Lua. An exception stops the script, and leaves `run_script`.
+class script_host {
+public:
+  script_host() = default;
+  script_host(const script_host&) = delete;
+  script_host& operator=(const script_host&) = delete;
+  virtual ~script_host() = default;
+
+  struct call_result {
+    std::uint64_t work = 0;
+    bool stops = false; ///< The script must not go on.
+  };
+
+  /// Executes a command, and appends its reply to `out`.
+  /// @pre `request` is not empty.
+  virtual call_result call(script_words request, resp_version in, std::string& out) = 0;
+
+  [[nodiscard]] virtual script_permit permit_of(script_words request) const = 0;
+
+  /// @param level from 0, `redis.LOG_DEBUG`, to 3, `redis.LOG_WARNING`
+  virtual void log(int level, std::string_view text) = 0;
+};
+
+struct script_order {
+  std::string_view digest; ///< `script_digest(text)`
+  std::string_view text;
+  script_words keys{};
+  script_words arguments{};
+  resp_version protocol = resp_version::two; ///< Of the client.
+  std::uint64_t seed = 0;                    ///< For `math.random`.
+  std::size_t reply_bytes_max = 0;
+};
+
+/// Why a script has not run to its end. It cannot catch any of these.
+enum class script_stop : std::uint8_t { none, by_host, work, memory, reply_size };
+
+struct script_result {
+  script_stop stop = script_stop::none;
+  std::string reply{};    ///< Also if the script fails by itself. Empty after a stop.
+  std::uint64_t work = 0; ///< Without that of the host.
+};
+
+[[nodiscard]] script_result run_script(const script_order& what, script_host& host);
+
+/// Returns Redis's error if the text cannot be compiled, or "".
+[[nodiscard]] std::string compile_error(std::string_view digest, std::string_view text);
+
+/// How many scripts this thread has compiled.
+[[nodiscard]] std::uint64_t compiled_script_count();
+
+} // namespace troupe::router

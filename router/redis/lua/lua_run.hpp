@@ -1,0 +1,109 @@
+/// What the libraries of a script share: the state of the present run, its limits, and errors.
+///
+/// Lua is compiled as C++, so its errors are exceptions, and destructors run.
+#pragma once
+
+#include "actors/base/random.hpp"
+#include "router/redis/lua/interpreter.hpp"
+#include "router/redis/lua/posix_time_guard.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <exception>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include <lua5.1/lua.hpp>
+
+namespace troupe::router::lua {
+
+/// Of JSON, MessagePack and replies. Each level needs a frame on the stack of the thread.
+inline constexpr auto nesting_max = 1'000;
+
+/// Of one instance of `cjson`.
+struct json_settings {
+  int converts_sparse = 0;
+  int sparse_ratio = 2;
+  int sparse_safe = 10;
+  int encode_depth_max = nesting_max;
+  int decode_depth_max = nesting_max;
+  int precision = 14;
+  int keeps_buffer = 1;
+  int encodes_invalid_numbers = 0; ///< 2: as null.
+  int decodes_invalid_numbers = 1;
+};
+
+/// All that a script can change, besides its own values. Each run begins with a new one.
+struct run_state {
+  script_host* host = nullptr;
+  script_stop stop = script_stop::none;
+  std::exception_ptr failure{}; ///< Of the host.
+  std::uint64_t work = 0;
+  std::uint64_t host_work = 0;     ///< Included in `work`.
+  std::uint64_t next_look_at = 0;  ///< The work at which `guard` is asked again.
+  std::int64_t memory_bytes = 0;   ///< Allocated less freed.
+  bool has_large_values = false;
+  time_guard guard{};
+  resp_version protocol = resp_version::two; ///< Of `redis.call`.
+  random_source random{0};
+  json_settings json{};
+};
+
+/// The argument of `allocate`.
+struct heap {
+  lua_State* main = nullptr;
+  std::size_t bytes = 0;
+  run_state run{};
+};
+
+/// A `lua_Alloc` that counts, and refuses memory to a script that is stopped.
+void* allocate(void* to_heap, void* block, std::size_t old_size, std::size_t new_size);
+
+[[nodiscard]] inline run_state& run_of(lua_State* in) {
+  void* found = nullptr;
+  lua_getallocf(in, &found);
+  return static_cast<heap*>(found)->run;
+}
+
+/// Counts the instructions of this thread of Lua, and of the coroutines that it creates.
+void count_instructions(lua_State* in);
+
+/// Stops the script if its work exceeds the limit.
+void charge(lua_State* in, std::uint64_t work);
+
+/// Stops the script if a library is about to hold that many bytes outside of Lua.
+void check_room(lua_State* in, std::uint64_t bytes);
+
+[[noreturn]] void stop_script(lua_State* in, script_stop why);
+
+/// Raises an error that begins with the line of the script.
+[[noreturn]] void fail_with(lua_State* in, std::string_view text);
+
+inline void push_text(lua_State* in, std::string_view x) {
+  lua_pushlstring(in, x.empty() ? "" : x.data(), x.size());
+}
+
+/// Converts a number in place. Empty for other types.
+[[nodiscard]] inline std::string_view text_at(lua_State* in, int index) {
+  auto size = std::size_t{0};
+  const auto* bytes = lua_tolstring(in, index, &size);
+  return bytes != nullptr ? std::string_view{bytes, size} : std::string_view{};
+}
+
+[[nodiscard]] inline std::string_view text_argument(lua_State* in, int index) {
+  auto size = std::size_t{0};
+  const auto* bytes = luaL_checklstring(in, index, &size);
+  return {bytes, size};
+}
+
+/// Truncates. A number that does not fit becomes the lowest integer, as in Redis on x86-64.
+[[nodiscard]] std::int64_t to_integer(double x);
+
+/// Adds functions to the table on top of the stack.
+void add_functions(lua_State* in, std::span<const luaL_Reg> functions);
+
+/// Like `luaL_loadbuffer`, but refuses bytecode, and counts as work.
+[[nodiscard]] int compile(lua_State* in, std::string_view text, const char* name);
+
+} // namespace troupe::router::lua

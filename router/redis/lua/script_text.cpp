@@ -1,0 +1,79 @@
+#include "router/redis/lua/script_text.hpp"
+
+#include "router/redis/protocol/inline_request.hpp"
+
+#include <algorithm>
+#include <array>
+#include <vector>
+
+#include <fmt/format.h>
+#include <openssl/sha.h>
+
+namespace troupe::router {
+
+namespace {
+
+std::string read_script_flags(std::string_view list, script_header& out) {
+  for (auto begin = std::size_t{0}; !list.empty() && begin <= list.size();) {
+    const auto end = std::min(list.find(',', begin), list.size());
+    const auto flag = list.substr(begin, end - begin);
+    if (flag == "no-writes")
+      out.is_read_only = true;
+    else if (flag == "allow-oom")
+      out.allows_oom = true;
+    else if (
+      flag != "allow-stale" && flag != "no-cluster" && flag != "allow-cross-slot-keys")
+      return fmt::format("ERR Unexpected flag in script shebang: {}", flag);
+    begin = end + 1;
+  }
+  return {};
+}
+
+std::string read_shebang(std::string line, script_header& out) {
+  constexpr auto flags_option = std::string_view{"flags="};
+  auto words = std::vector<std::string_view>{};
+  if (!split_inline(line, words) || words.empty())
+    return "ERR Invalid engine in script shebang";
+  if (words[0] != "#!lua")
+    return fmt::format("ERR Unexpected engine in script shebang: {}", words[0]);
+  for (std::size_t i = 1; i < words.size(); ++i) {
+    if (!words[i].starts_with(flags_option))
+      return fmt::format("ERR Unknown lua shebang option: {}", words[i]);
+    if (auto wrong = read_script_flags(words[i].substr(flags_option.size()), out);
+        !wrong.empty())
+      return wrong;
+  }
+  return {};
+}
+
+} // namespace
+
+std::string script_digest(std::string_view text) {
+  auto digest = std::array<unsigned char, SHA_DIGEST_LENGTH>{};
+  SHA1(reinterpret_cast<const unsigned char*>(text.data()), text.size(), digest.data());
+  constexpr auto digits = std::string_view{"0123456789abcdef"};
+  auto result = std::string{};
+  result.reserve(script_digest_size);
+  for (const auto x : digest) {
+    result += digits[x >> 4U];
+    result += digits[x & 15U];
+  }
+  return result;
+}
+
+script_header read_script_header(std::string_view text) {
+  if (text.size() > script_bytes_max)
+    return {fmt::format(
+      "ERR the script has {} bytes, and at most {} are allowed", text.size(),
+      script_bytes_max)};
+  if (!text.starts_with("#!"))
+    return {.body = text};
+  const auto end = text.find('\n');
+  if (end == std::string_view::npos)
+    return {"ERR Invalid script shebang"};
+  auto result = script_header{.body = text.substr(end), .has_shebang = true};
+  result.trouble = read_shebang(std::string{text.substr(0, end)}, result);
+  return result;
+}
+
+} // namespace troupe::router

@@ -1,0 +1,28 @@
+/// What can be said about the text of a script without Lua: its name, and its first line.
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+
+namespace troupe::router {
+
+inline constexpr auto script_bytes_max = std::size_t{1} << 20;
+inline constexpr auto script_digest_size = std::size_t{40};
+
+/// SHA-1, in lower-case hexadecimal digits.
+[[nodiscard]] std::string script_digest(std::string_view text);
+
+/// What a first line such as `#!lua flags=no-writes` says.
+struct script_header {
+  std::string trouble{};   ///< Redis's error, or "".
+  std::string_view body{}; ///< Begins with the end of that line, so lines keep their numbers.
+  bool has_shebang = false;
+  bool is_read_only = false; ///< `no-writes`
+  bool allows_oom = false;   ///< `allow-oom`
+};
+
+/// Also refuses a text of more than `script_bytes_max`.
+[[nodiscard]] script_header read_script_header(std::string_view text);
+
+} // namespace troupe::router
