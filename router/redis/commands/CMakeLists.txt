@@ -24,6 +24,8 @@ troupe_library(NAME router_redis_commands
     object_commands.cpp
     port_command_rows.cpp
     pubsub_commands.cpp
+    script_calls.cpp
+    script_commands.cpp
     set_algebra_commands.cpp
     set_commands.cpp
     sort_commands.cpp
@@ -47,4 +49,4 @@ troupe_library(NAME router_redis_commands
     string_evaluator.cpp
     transaction_commands.cpp
     unsupported_commands.cpp
-  DEPS troupe::router_redis_rdb)
+  DEPS troupe::router_redis_rdb troupe::router_redis_lua)

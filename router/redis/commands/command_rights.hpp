@@ -11,7 +11,8 @@ namespace troupe::router {
 
 /// Returns the error for a client whose rights do not cover all keys; else nothing. Reads need
 /// the right to read, writes that to write. Writes that could show what a key contained need
-/// both.
+/// both. Commands on a whole database need their right for `*`. A script is checked again at
+/// each of its commands.
 [[nodiscard]] std::string
 refusal_of(const data_command& x, const actors::rights_ptr& rights);
 

@@ -79,6 +79,7 @@ inline void replace_by_error(std::string& out, std::size_t begin, std::string_vi
 [[nodiscard]] std::span<const command_spec> object_commands();
 [[nodiscard]] std::span<const command_spec> port_commands();
 [[nodiscard]] std::span<const command_spec> pubsub_commands();
+[[nodiscard]] std::span<const command_spec> script_commands();
 [[nodiscard]] std::span<const command_spec> set_algebra_commands();
 [[nodiscard]] std::span<const command_spec> set_commands();
 [[nodiscard]] std::span<const command_spec> sort_commands();

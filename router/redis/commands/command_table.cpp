@@ -33,6 +33,7 @@ public:
           object_commands(),
           port_commands(),
           pubsub_commands(),
+          script_commands(),
           set_algebra_commands(),
           set_commands(),
           sort_commands(),

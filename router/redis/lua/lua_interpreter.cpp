@@ -24,7 +24,8 @@ int describe_failure(lua_State* in) {
   auto place = lua_Debug{};
   auto has_place = false;
   for (const auto level : {1, 2}) {
-    has_place = lua_getstack(in, level, &place) != 0 && lua_getinfo(in, "Sl", &place) != 0;
+    has_place
+      = lua_getstack(in, level, &place) != 0 && lua_getinfo(in, "Sl", &place) != 0;
     if (!has_place || std::string_view{place.what} != "C")
       break;
   }
@@ -128,7 +129,9 @@ private:
         lua_gc(in, LUA_GCCOLLECT, 0);
         return 0;
       };
-      if (lua_cpcall(heap_.main, collect, nullptr) != 0 || heap_.bytes > kept_heap_bytes_max / 2)
+      if (
+        lua_cpcall(heap_.main, collect, nullptr) != 0
+        || heap_.bytes > kept_heap_bytes_max / 2)
         close();
     }
     if (!is_usable || compiled_.size() > compiled_count_max)
@@ -146,7 +149,8 @@ private:
       return std::move(header.trouble);
     ++compiled_count_;
     if (compile(in, header.body, "@user_script") != 0)
-      return fmt::format("ERR Error compiling script (new function): {}", text_at(in, -1));
+      return fmt::format(
+        "ERR Error compiling script (new function): {}", text_at(in, -1));
     lua_pushvalue(in, -1);
     compiled_.emplace(digest_, luaL_ref(in, LUA_REGISTRYINDEX));
     // The limits must not depend on whether this thread has seen the script before.

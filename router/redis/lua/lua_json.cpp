@@ -17,7 +17,8 @@ namespace {
 
 class json_writer {
 public:
-  json_writer(lua_State* in, const json_settings& settings) : in_{in}, settings_{settings} {}
+  json_writer(lua_State* in, const json_settings& settings)
+      : in_{in}, settings_{settings} {}
 
   [[nodiscard]] std::string_view text() const { return out_; }
 
@@ -33,7 +34,8 @@ public:
       out_ += lua_toboolean(in_, -1) != 0 ? "true" : "false";
     else if (type == LUA_TTABLE)
       write_table(depth + 1);
-    else if (type == LUA_TNIL || type == LUA_TLIGHTUSERDATA) // Scripts have only `cjson.null`.
+    else if (
+      type == LUA_TNIL || type == LUA_TLIGHTUSERDATA) // Scripts have only `cjson.null`.
       out_ += "null";
     else
       refuse(type, "type not supported");
@@ -99,7 +101,9 @@ private:
   }
 
   void write_table(int depth) {
-    if (depth > std::min(settings_.encode_depth_max, nesting_max) || lua_checkstack(in_, 3) == 0)
+    if (
+      depth > std::min(settings_.encode_depth_max, nesting_max)
+      || lua_checkstack(in_, 3) == 0)
       fail_with(in_, fmt::format("Cannot serialise, excessive nesting ({})", depth));
     if (const auto size = array_size()) {
       for (auto i = 0; i < *size; ++i) {

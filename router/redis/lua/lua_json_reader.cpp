@@ -30,8 +30,8 @@ enum class json_token : std::uint8_t {
 
 constexpr auto json_signs = std::string_view{"{}[]:,"}; // In the order of their tokens.
 constexpr auto json_token_names = std::to_array<std::string_view>(
-  {"T_OBJ_BEGIN", "T_OBJ_END", "T_ARR_BEGIN", "T_ARR_END", "T_COLON", "T_COMMA", "T_STRING",
-   "T_NUMBER", "T_BOOLEAN", "T_NULL", "T_END"});
+  {"T_OBJ_BEGIN", "T_OBJ_END", "T_ARR_BEGIN", "T_ARR_END", "T_COLON", "T_COMMA",
+   "T_STRING", "T_NUMBER", "T_BOOLEAN", "T_NULL", "T_END"});
 
 void append_utf8(std::string& out, std::uint32_t code) {
   const auto more = code < 0x80 ? 0U : code < 0x800 ? 1U : code < 0x10000 ? 2U : 3U;
@@ -108,8 +108,9 @@ private:
       return json_token::boolean;
     const auto is_invalid = is_invalid_number();
     if (first == '-' || (first >= '0' && first <= '9'))
-      return is_invalid && settings_.decodes_invalid_numbers == 0 ? wrong("invalid number")
-                                                                  : read_number();
+      return is_invalid && settings_.decodes_invalid_numbers == 0
+               ? wrong("invalid number")
+               : read_number();
     return is_invalid && settings_.decodes_invalid_numbers != 0 ? read_number()
                                                                 : wrong("invalid token");
   }
@@ -145,7 +146,8 @@ private:
       } else if (peek(1) == 'u') {
         if (!read_unicode())
           return wrong("invalid unicode escape code");
-      } else if (const auto found = letters.find(peek(1)); found != std::string_view::npos) {
+      } else if (const auto found = letters.find(peek(1));
+                 found != std::string_view::npos) {
         string_ += escaped[found];
         at_ += 2;
       } else {
@@ -169,9 +171,8 @@ private:
   }
 
   [[nodiscard]] bool read_unicode() {
-    const auto is_surrogate = [](std::uint32_t x, std::uint32_t first) {
-      return (x & 0xfc00U) == first;
-    };
+    const auto is_surrogate
+      = [](std::uint32_t x, std::uint32_t first) { return (x & 0xfc00U) == first; };
     auto code = code_unit_at(at_);
     if (!code || is_surrogate(*code, 0xdc00))
       return false;
@@ -211,7 +212,9 @@ private:
   }
 
   void push_table(bool is_object, int depth) {
-    if (depth > std::min(settings_.decode_depth_max, nesting_max) || lua_checkstack(in_, 3) == 0)
+    if (
+      depth > std::min(settings_.decode_depth_max, nesting_max)
+      || lua_checkstack(in_, 3) == 0)
       fail_with(
         in_, fmt::format(
                "Found too many nested data structures ({}) at character {}", depth, at_));

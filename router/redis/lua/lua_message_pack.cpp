@@ -96,8 +96,9 @@ private:
     auto highest = 0.0; // Of the keys; infinite if one is no index.
     for (lua_pushnil(in_); lua_next(in_, table) != 0; lua_pop(in_, 1), ++count) {
       const auto key = lua_type(in_, -2) == LUA_TNUMBER ? lua_tonumber(in_, -2) : 0;
-      highest = key >= 1 && key == std::floor(key) ? std::max(highest, key)
-                                                   : std::numeric_limits<double>::infinity();
+      highest = key >= 1 && key == std::floor(key)
+                  ? std::max(highest, key)
+                  : std::numeric_limits<double>::infinity();
     }
     const auto is_array = highest == static_cast<double>(count);
     if (count < 16)
@@ -229,7 +230,8 @@ int unpack_messages(lua_State* in, lua_Integer limit, lua_Integer offset) {
             bytes.size()));
   if (static_cast<std::size_t>(offset) > bytes.size())
     fail_with(
-      in, fmt::format("Start offset {} greater than input length {}.", offset, bytes.size()));
+      in,
+      fmt::format("Start offset {} greater than input length {}.", offset, bytes.size()));
   const auto reads_all = limit == 0 && offset == 0;
   lua_settop(in, 1);
   auto unpacker = message_unpacker{in, bytes.substr(static_cast<std::size_t>(offset))};

@@ -79,7 +79,8 @@ bool push_result_of_call(lua_State* in) {
   auto& run = run_of(in);
   auto reply = std::string{};
   auto result = script_host::call_result{};
-  use_host(in, [&](script_host& host) { result = host.call(request, run.protocol, reply); });
+  use_host(
+    in, [&](script_host& host) { result = host.call(request, run.protocol, reply); });
   if (result.stops)
     stop_script(in, script_stop::by_host);
   const auto work = std::min(result.work, script_work_max);
@@ -89,7 +90,8 @@ bool push_result_of_call(lua_State* in) {
   if (reply.front() != '-')
     return false;
   lua_pushboolean(in, 1);
-  lua_setfield(in, -2, "ignore_error_stats_update"); // Redis has it, so scripts may see it.
+  lua_setfield(
+    in, -2, "ignore_error_stats_update"); // Redis has it, so scripts may see it.
   return true;
 }
 
@@ -184,7 +186,8 @@ int redis_set_repl(lua_State* in) {
   const auto flags = to_integer(lua_tonumber(in, 1));
   if (flags < 0 || flags > 3)
     raise_reply(
-      in, "ERR Invalid replication flags. Use REPL_AOF, REPL_REPLICA, REPL_ALL or REPL_NONE.");
+      in,
+      "ERR Invalid replication flags. Use REPL_AOF, REPL_REPLICA, REPL_ALL or REPL_NONE.");
   return 0;
 }
 

@@ -53,7 +53,8 @@ public:
         lua_pushboolean(in_, line == "t" ? 1 : 0);
         break;
       case ',':
-        lua_pushnumber(in_, std::strtod(line.data(), nullptr)); // It ends at the line's end.
+        lua_pushnumber(
+          in_, std::strtod(line.data(), nullptr)); // It ends at the line's end.
         wrap_in_table(in_, "double");
         break;
       case '(':
@@ -194,7 +195,8 @@ private:
   }
 
   void write_big_number(std::string digits) {
-    std::ranges::replace_if(digits, [](char x) { return x == '\r' || x == '\n'; }, ' ');
+    std::ranges::replace_if(
+      digits, [](char x) { return x == '\r' || x == '\n'; }, ' ');
     if (is_resp3())
       out_.append("(").append(digits).append("\r\n");
     else

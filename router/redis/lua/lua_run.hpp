@@ -40,9 +40,9 @@ struct run_state {
   script_stop stop = script_stop::none;
   std::exception_ptr failure{}; ///< Of the host.
   std::uint64_t work = 0;
-  std::uint64_t host_work = 0;     ///< Included in `work`.
-  std::uint64_t next_look_at = 0;  ///< The work at which `guard` is asked again.
-  std::int64_t memory_bytes = 0;   ///< Allocated less freed.
+  std::uint64_t host_work = 0;    ///< Included in `work`.
+  std::uint64_t next_look_at = 0; ///< The work at which `guard` is asked again.
+  std::int64_t memory_bytes = 0;  ///< Allocated less freed.
   bool has_large_values = false;
   time_guard guard{};
   resp_version protocol = resp_version::two; ///< Of `redis.call`.

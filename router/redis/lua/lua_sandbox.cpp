@@ -36,9 +36,9 @@ int refuse_global(lua_State* in) {
   if (lua_isstring(in, 2) == 0)
     fail_with(in, "Second argument to luaProtectedTableError must be a string or number");
   fail_with(
-    in,
-    fmt::format(
-      "Script attempted to access nonexistent global variable '{}'", lua_tostring(in, 2)));
+    in, fmt::format(
+          "Script attempted to access nonexistent global variable '{}'",
+          lua_tostring(in, 2)));
 }
 
 /// Replaces the table on top of the stack by its view.
@@ -205,7 +205,8 @@ int pretend_collection(lua_State* in) {
     lua_pushboolean(in, 1);
   else if (option == 0)
     lua_pushnumber(
-      in, 1 + static_cast<double>(std::max(run_of(in).memory_bytes, std::int64_t{0})) / 1024);
+      in,
+      1 + static_cast<double>(std::max(run_of(in).memory_bytes, std::int64_t{0})) / 1024);
   else
     lua_pushnumber(in, 0);
   return 1;
@@ -245,7 +246,8 @@ void open_standard(lua_State* in, lua_CFunction open) {
 }
 
 void limit_base_library(lua_State* in) {
-  for (const auto* name : {"dofile", "getfenv", "loadfile", "newproxy", "print", "setfenv"}) {
+  for (const auto* name :
+       {"dofile", "getfenv", "loadfile", "newproxy", "print", "setfenv"}) {
     lua_pushnil(in);
     lua_setfield(in, -2, name);
   }

@@ -23,8 +23,8 @@ public:
   }
 
   [[nodiscard]] bool matches_at(std::size_t at) {
-    const auto found
-      = matcher_.match_at(at, script_work_max - std::min(script_work_max, run_of(in_).work));
+    const auto found = matcher_.match_at(
+      at, script_work_max - std::min(script_work_max, run_of(in_).work));
     charge(in_, matcher_.steps() + 1);
     if (matcher_.trouble() != nullptr)
       fail_with(in_, matcher_.trouble());
@@ -42,7 +42,9 @@ public:
 
   [[nodiscard]] std::size_t begin() const { return begin_; }
   [[nodiscard]] std::size_t end() const { return end_; }
-  [[nodiscard]] std::string_view whole() const { return text_.substr(begin_, end_ - begin_); }
+  [[nodiscard]] std::string_view whole() const {
+    return text_.substr(begin_, end_ - begin_);
+  }
   [[nodiscard]] bool has_captures() const { return !matcher_.captures().empty(); }
 
   /// Without captures, the whole match counts as the first one.
@@ -139,9 +141,11 @@ int string_match(lua_State* in) { return search_pattern(in, false); }
 int next_match(lua_State* in) {
   const auto text = text_at(in, lua_upvalueindex(1));
   auto search = pattern_search{in, text, text_at(in, lua_upvalueindex(2))};
-  if (!search.matches_from(static_cast<std::size_t>(lua_tointeger(in, lua_upvalueindex(3)))))
+  if (!search.matches_from(
+        static_cast<std::size_t>(lua_tointeger(in, lua_upvalueindex(3)))))
     return 0;
-  lua_pushinteger(in, static_cast<lua_Integer>(std::max(search.end(), search.begin() + 1)));
+  lua_pushinteger(
+    in, static_cast<lua_Integer>(std::max(search.end(), search.begin() + 1)));
   lua_replace(in, lua_upvalueindex(3));
   return search.push_captures();
 }

@@ -83,8 +83,8 @@ private:
     const auto size = take_number(4);
     if (size > integer_bytes_max)
       fail_with(
-        in_,
-        fmt::format("integral size {} is larger than limit of {}", size, integer_bytes_max));
+        in_, fmt::format(
+               "integral size {} is larger than limit of {}", size, integer_bytes_max));
     return size;
   }
 
@@ -116,8 +116,9 @@ void pack_struct_number(const struct_field& field, double x, std::string& out) {
 double unpack_struct_number(const struct_field& field, std::string_view bytes) {
   auto bits = std::uint64_t{0};
   for (std::size_t i = 0; i < field.size; ++i)
-    bits = bits << 8U
-           | static_cast<unsigned char>(bytes[field.is_big_endian ? i : field.size - 1 - i]);
+    bits
+      = bits << 8U
+        | static_cast<unsigned char>(bytes[field.is_big_endian ? i : field.size - 1 - i]);
   if (field.code == 'f')
     return std::bit_cast<float>(static_cast<std::uint32_t>(bits));
   if (field.code == 'd')
@@ -198,7 +199,8 @@ int struct_size(lua_State* in) {
   auto size = std::size_t{0};
   for (auto field = struct_field{}; format.next(size, field);) {
     luaL_argcheck(in, field.code != 's', 1, "option 's' has no fixed size");
-    luaL_argcheck(in, field.code != 'c' || field.size > 0, 1, "option 'c0' has no fixed size");
+    luaL_argcheck(
+      in, field.code != 'c' || field.size > 0, 1, "option 'c0' has no fixed size");
     size += field.padding + field.size;
   }
   lua_pushinteger(in, static_cast<lua_Integer>(size));

@@ -15,8 +15,9 @@ inline constexpr auto script_digest_size = std::size_t{40};
 
 /// What a first line such as `#!lua flags=no-writes` says.
 struct script_header {
-  std::string trouble{};   ///< Redis's error, or "".
-  std::string_view body{}; ///< Begins with the end of that line, so lines keep their numbers.
+  std::string trouble{}; ///< Redis's error, or "".
+  std::string_view
+    body{}; ///< Begins with the end of that line, so lines keep their numbers.
   bool has_shebang = false;
   bool is_read_only = false; ///< `no-writes`
   bool allows_oom = false;   ///< `allow-oom`

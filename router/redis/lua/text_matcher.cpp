@@ -40,7 +40,8 @@ bool is_in_named_class(char x, char name) {
 
 } // namespace
 
-std::optional<std::size_t> text_matcher::match_at(std::size_t begin, std::uint64_t steps_max) {
+std::optional<std::size_t>
+text_matcher::match_at(std::size_t begin, std::uint64_t steps_max) {
   capture_count_ = 0;
   steps_ = 0;
   steps_max_ = steps_max;
@@ -177,7 +178,9 @@ std::size_t text_matcher::frontier(std::size_t at, std::size_t& item) {
 
 std::size_t text_matcher::repeated(std::size_t at, std::size_t& item) {
   const auto number = static_cast<std::size_t>(symbol(item + 1) - '0');
-  if (number == 0 || number > capture_count_ || captures_.at(number - 1).kind == capture_kind::open)
+  if (
+    number == 0 || number > capture_count_
+    || captures_.at(number - 1).kind == capture_kind::open)
     return refuse("invalid capture index");
   item += 2;
   const auto& x = captures_.at(number - 1);
@@ -190,7 +193,8 @@ std::size_t text_matcher::repeated(std::size_t at, std::size_t& item) {
 
 std::size_t text_matcher::end_of_class(std::size_t item) {
   if (symbol(item) == '%')
-    return symbol(item + 1) != '\0' ? item + 2 : refuse("malformed pattern (ends with '%')");
+    return symbol(item + 1) != '\0' ? item + 2
+                                    : refuse("malformed pattern (ends with '%')");
   if (symbol(item) != '[')
     return item + 1;
   auto at = item + (symbol(item + 1) == '^' ? 2 : 1);

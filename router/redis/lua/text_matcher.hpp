@@ -30,7 +30,8 @@ public:
 
   /// Returns the end of the match that begins at `begin`. None if there is no match, if the pattern
   /// is wrong, or if `steps()` exceeds `steps_max`.
-  [[nodiscard]] std::optional<std::size_t> match_at(std::size_t begin, std::uint64_t steps_max);
+  [[nodiscard]] std::optional<std::size_t>
+  match_at(std::size_t begin, std::uint64_t steps_max);
 
   // Of the last `match_at`:
   [[nodiscard]] std::span<const capture> captures() const {
@@ -64,7 +65,9 @@ private:
   [[nodiscard]] char symbol(std::size_t item) const {
     return item < pattern_.size() ? pattern_[item] : '\0';
   }
-  [[nodiscard]] bool has_failed() const { return trouble_ != nullptr || steps_ > steps_max_; }
+  [[nodiscard]] bool has_failed() const {
+    return trouble_ != nullptr || steps_ > steps_max_;
+  }
   [[nodiscard]] std::size_t refuse(const char* why) {
     trouble_ = why;
     return no_match;

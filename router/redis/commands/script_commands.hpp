@@ -1,0 +1,42 @@
+/// EVAL, EVALSHA and their forms that only read, on their way from a port to a master.
+///
+/// A master knows no scripts by name. Each command carries the digest and the text of its script,
+/// so it means the same on every node, also when it is repeated after a failover.
+#pragma once
+
+#include "actors/access/rights.hpp"
+#include "router/redis/commands/data_command.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace troupe::router {
+
+/// What a script must know about its client.
+struct script_caller {
+  actors::rights_ptr rights{};
+  std::uint32_t database_number = 0; ///< As SELECT names it.
+};
+
+[[nodiscard]] std::string encode(const script_caller& x);
+[[nodiscard]] std::optional<script_caller> decode_script_caller(std::string_view bytes);
+
+/// Whether it is EVALSHA or EVALSHA_RO.
+[[nodiscard]] bool names_a_digest(const command_spec& spec);
+
+/// Returns Redis's error if the number of keys of a parsed command is wrong; else "".
+[[nodiscard]] std::string_view key_count_trouble(const data_command& x);
+
+/// Gives a parsed command the form that a master executes. `x` then points to the arguments.
+/// @param digest `script_digest(text)`
+/// @param caller an encoded `script_caller`; empty for a client with all rights in database 0
+/// @pre `x` has no script yet.
+void attach_script(
+  data_command& x, std::string_view digest, std::string_view text,
+  std::string_view caller = {});
+
+[[nodiscard]] bool has_script(const data_command& x);
+
+} // namespace troupe::router

@@ -1,0 +1,88 @@
+#include "actors/base/line_limit.hpp"
+#include "router/redis/commands/script_log.hpp"
+#include "router/redis/scripts/keeper_actor.hpp"
+#include "router/redis/scripts/parts.hpp"
+#include "router/redis/scripts/script_feature.hpp"
+
+#include <array>
+#include <chrono>
+#include <mutex>
+#include <utility>
+
+#include <caf/send.hpp>
+
+namespace troupe::router {
+
+namespace {
+
+class script_log_of_node final : public script_log {
+public:
+  explicit script_log_of_node(const actors::actor_context* context) : context_{context} {}
+
+  void write(int level, std::string_view digest, std::string_view text) override {
+    constexpr auto levels
+      = std::array{log_level::trace, log_level::debug, log_level::info, log_level::warn};
+    const auto is_usual = level >= 2;
+    const auto lock = std::lock_guard{mutex_};
+    if (
+      const auto suppressed
+      = (is_usual ? limit_ : debug_limit_).take(context_->clock->now()))
+      context_->log.log(
+        levels.at(static_cast<std::size_t>(level)), "a Redis script logs", "script",
+        digest, "text", text, "suppressed", *suppressed);
+  }
+
+private:
+  const actors::actor_context* context_;
+  std::mutex mutex_; // Guards the limits.
+  line_limit limit_{20, std::chrono::seconds{1}};
+  line_limit debug_limit_{200, std::chrono::seconds{1}};
+};
+
+void prepare_scripts(parts::environment& in) {
+  auto* book = in.make<script_book>();
+  script_log* lines = in.make<script_log_of_node>(&in.context);
+  const auto to_keeper = [board = in.board](port_task task, task_done done) {
+    if (const auto keeper = board->get<script_keeper_actor>())
+      caf::anon_send(keeper, script_task{std::move(task), std::move(done)});
+    else
+      done(error_reply("TRYAGAIN this node is not ready"));
+  };
+  in.board->put(book);
+  in.board->put(lines);
+  in.board->put(in.make<script_feature>(book, to_keeper));
+}
+
+std::vector<actors::child_spec> scripts_children(parts::environment& in) {
+  const auto start = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
+    const auto keeper = engine.spawn(
+      make_script_keeper, &in.context, in.board->get<data_client_actor>(),
+      in.board->get<script_book*>());
+    in.board->put(keeper);
+    return actors::child_handle{keeper};
+  };
+  return {{"redis-scripts", start}};
+}
+
+parts::document_apply follow_script_flushes(const parts::board& board) {
+  return [book = board.get<script_book*>()](const parts::document_text& x) {
+    book->flushed_at(x.version);
+    x.done({});
+  };
+}
+
+} // namespace
+
+parts::part redis_scripts_part() {
+  return {
+    .name = "redis-scripts",
+    .stage = parts::part_stage::member,
+    .needs = {"data"},
+    .prepare = prepare_scripts,
+    .children = scripts_children,
+    .documents
+    = {{.name = script_flush_entry, .journal_kind = "config", .apply = follow_script_flushes}},
+  };
+}
+
+} // namespace troupe::router
