@@ -6,7 +6,7 @@
 #include "router/redis/commands/script_log.hpp"
 #include "router/redis/commands/string_evaluator.hpp"
 #include "router/redis/protocol/integer.hpp"
-#include "router/redis/protocol/read_reply.hpp"
+#include "router/redis/protocol/reply_parts.hpp"
 #include "storage/model/key_slot.hpp"
 
 #include <algorithm>

@@ -17,7 +17,7 @@ script_keeper_actor::behavior_type make_script_keeper(
                      const storage::catalog_command& x, duration time_left,
                      const script_keeper_environment::answered& then) {
     const auto answered = [then](const expected<data_reply>& reply) {
-      then(catalog_reply_of(reply), reply ? reply->at.lsn.value() : 0);
+      then(catalog_reply_of(reply), reply ? reply->at.seq.value() : 0);
     };
     if (
       std::holds_alternative<storage::catalog_put>(x)
