@@ -2,4 +2,4 @@ troupe_library(NAME entry
   COLD
     command_line.cpp
     entry.cpp
-  DEPS troupe::apps_backup troupe::apps_lab_run CLI11::CLI11)
+  DEPS troupe::apps_redis troupe::apps_lab_run CLI11::CLI11)

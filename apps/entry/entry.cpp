@@ -8,6 +8,7 @@
 #include "apps/lab/run/sim_command.hpp"
 #include "apps/local/local_commands.hpp"
 #include "apps/node/node_command.hpp"
+#include "apps/redis/commands.hpp"
 #include "apps/shell/key_rotation.hpp"
 #include "apps/shell/rules_command.hpp"
 #include "apps/shell/shell_command.hpp"
@@ -28,6 +29,7 @@ int run(int argc, char** argv, const app& app) {
     rules_command(),
     backup_command(),
     restore_command(),
+    redis_command(),
     key_command({key_list_command(), key_rotate_command()}),
     lab::sim_command(typed, app.services, app.workload),
     lab::chaos_command(typed, app.workload)};

@@ -1,0 +1,63 @@
+/// Collects the steps of a run, and sends them in rounds: one batch for each slot.
+///
+/// A round begins when the one before it is done. So after each round, all steps up to some
+/// position are done, and no slot sees a gap.
+#pragma once
+
+#include "apps/redis/steps.hpp"
+#include "apps/redis/target.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <utility>
+#include <vector>
+
+namespace troupe::apps::redis {
+
+class batch_writer {
+public:
+  /// @param before_round its error keeps the round from being sent
+  batch_writer(call_sender send, std::uint64_t run, std::function<error()> before_round)
+      : send_{std::move(send)}, run_{run}, before_round_{std::move(before_round)} {}
+
+  /// Sends a round first if the step would make it far too large.
+  /// @param continues see `router::import_step`
+  /// @pre positions ascend.
+  [[nodiscard]] error add(
+    const target_database& into, slot_command x, std::uint64_t position,
+    bool continues = false);
+
+  /// Whether a round has its best size.
+  [[nodiscard]] bool is_full() const;
+
+  /// Sends what it has. Fails as the sender does, or with ec::unexpected_answer if a master
+  /// refuses a step, or with ec::cancelled if a later run has begun. Do not use it afterwards.
+  [[nodiscard]] error flush();
+
+  /// All steps up to this one are done.
+  [[nodiscard]] std::uint64_t done_position() const { return done_position_; }
+
+private:
+  struct batch {
+    router::database_terms database{};
+    std::vector<router::import_step> steps{};
+    std::size_t done_count = 0;
+    std::size_t sent_count_max = ~std::size_t{0};
+
+    [[nodiscard]] std::span<const router::import_step> next() const;
+    [[nodiscard]] error take(std::string_view reply);
+  };
+
+  call_sender send_;
+  std::uint64_t run_;
+  std::function<error()> before_round_;
+  std::map<std::pair<std::uint32_t, slot>, batch> batches_;
+  std::size_t weight_ = 0;
+  std::size_t bytes_ = 0;
+  std::uint64_t last_position_ = 0;
+  std::uint64_t done_position_ = 0;
+};
+
+} // namespace troupe::apps::redis

@@ -1,0 +1,169 @@
+#include "apps/redis/commands.hpp"
+
+#include "actors/os/read_text.hpp"
+#include "apps/base/key_command.hpp"
+#include "apps/redis/orders.hpp"
+
+#include <cstdlib>
+#include <filesystem>
+#include <memory>
+#include <utility>
+
+namespace troupe::apps {
+
+namespace {
+
+constexpr auto redis_password_variable = "TROUPE_REDIS_PASSWORD";
+
+/// An order, and the flags that must be read before they are part of it.
+struct typed_order : redis::order {
+  std::string source;
+  std::string into;
+  std::vector<std::string> pairs;
+  std::string password_file;
+};
+using typed_order_ptr = std::shared_ptr<typed_order>;
+
+error read_server(typed_order& x) {
+  if (
+    x.source.find_first_of("@/")
+    != std::string::npos) // Not repeated: it may have a password.
+    return fail(
+      ec::invalid_argument,
+      "name the Redis as HOST:PORT, not as a URL; --password-file takes its password");
+  const auto address = actors::parse_address(x.source);
+  if (!address)
+    return fail(ec::invalid_argument, "name the Redis as HOST:PORT");
+  x.server = *address;
+  if (x.password_file.empty()) {
+    if (const auto* text = std::getenv(redis_password_variable))
+      x.password = secret{text};
+    return {};
+  }
+  auto text = read_text("the password", x.password_file);
+  if (!text)
+    return text.error();
+  x.password = secret{text->substr(0, text->find_first_of("\r\n"))};
+  return {};
+}
+
+error run_import(typed_order& x) {
+  if (x.file.empty())
+    return fail(ec::invalid_argument, "name the RDB file");
+  if (x.replace && x.merge)
+    return fail(ec::invalid_argument, "use either --replace or --merge");
+  return redis::import_file(x);
+}
+
+error run_follow(typed_order& x) {
+  if (auto why = read_server(x))
+    return why;
+  return redis::follow_server(x);
+}
+
+error run_finish(typed_order& x) { return redis::finish_following(x); }
+
+error run_compare(typed_order& x) {
+  if (x.source.empty())
+    return fail(ec::invalid_argument, "name an RDB file, or a Redis as HOST:PORT");
+  auto ignored = std::error_code{}; // Then it is no file.
+  if (
+    std::filesystem::exists(x.source, ignored)
+    || x.source.find(':') == std::string::npos) {
+    x.file = x.source;
+    return redis::compare_file(x);
+  }
+  if (auto why = read_server(x))
+    return why;
+  return redis::compare_server(x);
+}
+
+/// Adds the flags that all commands have, and those for a server if it has one.
+app_command with_target(
+  const typed_order_ptr& x, bool has_server, error (*run)(typed_order&),
+  app_command result) {
+  result.flags.insert(
+    result.flags.end(),
+    {{"--connect", "HOST:PORT", "link address of a node [127.0.0.1:7400]", &x->node},
+     {"--into", "DATABASE", "where database 0 goes: NUMBER or SET/NUMBER [0]", &x->into},
+     {"--map", "N=DATABASE", "where database N goes, or N=skip; repeatable", &x->pairs},
+     {"--timeout", "TIME", "how long either side may be unavailable", &x->deadline},
+     key_file_flag()});
+  if (has_server)
+    result.flags.insert(
+      result.flags.end(),
+      {{"--user", "NAME", "user of the Redis", &x->user},
+       {"--password-file", "FILE", "its password; or set TROUPE_REDIS_PASSWORD",
+        &x->password_file}});
+  result.run = [x, run]() -> expected<int> {
+    auto databases = redis::database_map::parse(x->into, x->pairs);
+    if (!databases)
+      return databases.error();
+    x->databases = std::move(*databases);
+    if (auto why = run(*x))
+      return why;
+    return EXIT_SUCCESS;
+  };
+  return result;
+}
+
+app_command import_command() {
+  const auto x = std::make_shared<typed_order>();
+  return with_target(
+    x, false, run_import,
+    {.name = "import",
+     .about = "write the keys of an RDB file to a cluster",
+     .flags = {{"file", "FILE.rdb", "a file of Redis 2 to 7.4", &x->file}, {"--replace", "", "flush the target databases first", &x->replace}, {"--merge", "", "keep their keys, unless the file has the same", &x->merge}, {"--restart", "", "do not continue an earlier import", &x->restart}, {"--skip-unsupported", "", "leave out what troupe cannot store", &x->skip_unsupported}, {"--no-compare", "", "do not compare both sides at the end", &x->no_compare}},
+     .details
+     = "It checks the whole file before it writes. If it is interrupted, run it\n"
+       "again: it continues, and writes nothing twice."});
+}
+
+app_command follow_command() {
+  const auto x = std::make_shared<typed_order>();
+  return with_target(
+    x, true, run_follow,
+    {.name = "follow",
+     .about = "copy a running Redis, and then each of its writes",
+     .flags
+     = {{"server", "HOST:PORT", "the Redis", &x->source}, {"--replace", "", "flush the target databases if a whole copy is needed", &x->replace}, {"--restart", "", "begin with a whole copy in any case", &x->restart}, {"--spool", "DIR", "for the copy and the writes that wait [$TMPDIR]", &x->spool_directory}},
+     .details
+     = "It is a replica of that Redis. Other clients cannot write to the target\n"
+       "until 'troupe redis finish'. If it is interrupted, run it again."});
+}
+
+app_command finish_command() {
+  const auto x = std::make_shared<typed_order>();
+  return with_target(
+    x, false, run_finish,
+    {.name = "finish",
+     .about = "end 'follow', and let clients write",
+     .flags
+     = {{"--no-compare", "", "do not compare both sides first", &x->no_compare}, {"--force", "", "take what has arrived; needs neither follower nor Redis", &x->force}},
+     .details
+     = "Stop the writers of the Redis first. Use the --into and --map of 'follow'."});
+}
+
+app_command compare_command() {
+  const auto x = std::make_shared<typed_order>();
+  return with_target(
+    x, true, run_compare,
+    {.name = "compare",
+     .about = "compare a cluster with an RDB file or a Redis",
+     .flags
+     = {{"source", "FILE.rdb|HOST:PORT", "the file or the Redis", &x->source}, {"--merge", "", "accept keys that only the cluster has", &x->merge}, {"--skip-unsupported", "", "ignore what troupe cannot store", &x->skip_unsupported}},
+     .details = "It changes nothing. The exit code is 1 if they differ."});
+}
+
+} // namespace
+
+app_command redis_command() {
+  return {
+    .name = "redis",
+    .about = "move the data of a Redis into a cluster",
+    .details = "docs/redis-import.md describes it.",
+    .commands
+    = {import_command(), follow_command(), finish_command(), compare_command()}};
+}
+
+} // namespace troupe::apps

@@ -1,0 +1,10 @@
+/// `troupe redis`: moves the data of a Redis into a cluster.
+#pragma once
+
+#include "apps/base/app_command.hpp"
+
+namespace troupe::apps {
+
+[[nodiscard]] app_command redis_command();
+
+} // namespace troupe::apps

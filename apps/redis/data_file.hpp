@@ -1,0 +1,46 @@
+/// A file that is read several times: the user's RDB file, or a spool for what a Redis sends.
+#pragma once
+
+#include "actors/base/error.hpp"
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+namespace troupe::apps::redis {
+
+class data_file {
+public:
+  data_file() = default;
+  data_file(const data_file&) = delete;
+  data_file& operator=(const data_file&) = delete;
+  ~data_file() { close(); }
+
+  /// Accepts only a regular file.
+  [[nodiscard]] error open(const std::string& path);
+
+  /// Begins an empty file without a name, which ends with the process. Only its user can read it.
+  /// @param directory empty: that for temporary files
+  [[nodiscard]] error create_spool(const std::string& directory);
+  void close();
+
+  [[nodiscard]] std::uint64_t size() const { return size_; }
+
+  /// Returns at least one byte unless `offset` is the end. Valid until the next call.
+  [[nodiscard]] expected<std::string_view> read(std::uint64_t offset);
+
+  [[nodiscard]] error append(std::string_view bytes);
+  void drop_last(std::uint64_t count) { size_ -= count; }
+
+  /// Gives the room of these bytes back, if the file system can do that.
+  void forget_before(std::uint64_t offset);
+
+private:
+  int descriptor_ = -1;
+  std::string name_; // For messages.
+  std::uint64_t size_ = 0;
+  std::uint64_t forgotten_ = 0;
+  std::string buffer_;
+};
+
+} // namespace troupe::apps::redis

@@ -1,0 +1,51 @@
+/// Says into which database of the cluster each database of a Redis goes.
+#pragma once
+
+#include "actors/base/error.hpp"
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace troupe::apps::redis {
+
+struct database_name {
+  std::string set; ///< Empty: the common one.
+  std::uint32_t number = 0;
+
+  friend bool operator==(const database_name&, const database_name&) = default;
+};
+
+/// "3" or "shop/3".
+[[nodiscard]] std::string to_string(const database_name& x);
+
+/// A database that no flag names keeps its number, in the set that database 0 goes to.
+class database_map {
+public:
+  /// Fails with ec::invalid_argument.
+  /// @param into the target of database 0, or empty
+  /// @param pairs "1=4", "2=shop/0" or "3=skip"
+  [[nodiscard]] static expected<database_map>
+  parse(std::string_view into, const std::vector<std::string>& pairs);
+
+  /// Returns none if the database is skipped. Fails with ec::invalid_argument if it has no place.
+  [[nodiscard]] expected<std::optional<database_name>>
+  target_of(std::uint32_t source) const;
+
+  /// Database 0 and those that flags name, unless they are skipped. Never empty.
+  [[nodiscard]] std::vector<std::uint32_t> named_sources() const;
+
+  /// The target of the first of these. The cluster keeps the record of an import under it.
+  [[nodiscard]] database_name anchor() const;
+
+  /// Equal for equal maps.
+  [[nodiscard]] std::string text() const;
+
+private:
+  std::map<std::uint32_t, std::optional<database_name>> named_{{0, database_name{}}};
+};
+
+} // namespace troupe::apps::redis

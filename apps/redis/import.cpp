@@ -1,0 +1,140 @@
+// Imports an RDB file, or compares a cluster with one.
+#include "apps/backup/progress.hpp"
+#include "apps/base/connection.hpp"
+#include "apps/redis/orders.hpp"
+#include "apps/redis/snapshot.hpp"
+
+#include <fmt/format.h>
+
+namespace troupe::apps::redis {
+
+namespace {
+
+using backup::say;
+
+class file_import {
+public:
+  explicit file_import(const order& what) : order_{what} {}
+
+  /// Writes nothing.
+  error open() {
+    auto why = file_.open(order_.file);
+    if (!why)
+      why = snapshot_.check_beginning();
+    if (!why)
+      why = cluster_.connect(order_.address());
+    if (!why)
+      why = snapshot_.check(cluster_.value_bytes_max());
+    if (!why)
+      say(fmt::format(
+        "{} is intact: {} keys in {} bytes", order_.file, snapshot_.key_count(),
+        file_.size()));
+    return why;
+  }
+
+  error write() {
+    if (auto why = run_.load(true))
+      return why;
+    if (run_.is_following())
+      return fail(
+        ec::already_exists,
+        fmt::format(
+          "database {} follows a Redis; end that with 'troupe redis finish'",
+          to_string(order_.databases.anchor())));
+    const auto is_same
+      = !order_.restart && run_.record().identity() == snapshot_.identity();
+    const auto stage = is_same ? run_.record().stage() : ImportRecord::NONE;
+    const auto is_there
+      = stage == ImportRecord::DONE && !order_.replace ? has_left_keys() : false;
+    if (!is_there)
+      return is_there.error();
+    if (*is_there) {
+      say("this file was imported already; --replace imports it again");
+      return {};
+    }
+    if (auto why = stage == ImportRecord::LOADING ? resume() : begin())
+      return why;
+    auto why = load();
+    if (why && why != ec::cancelled)
+      return fail(
+        code_of(why),
+        sentence_of(why) + ". The import has not ended; run it again to continue");
+    return why;
+  }
+
+  error compare() {
+    auto found = differences{};
+    if (
+      auto why = snapshot_.compare(existing_databases(cluster_, order_), cluster_, found))
+      return why;
+    if (found.count() == 0)
+      say(fmt::format("compared {} keys: no difference", found.compared_count()));
+    return found.verdict();
+  }
+
+private:
+  expected<bool> has_left_keys() {
+    for (const auto& each : run_.record().databases())
+      if (auto found = run_.has_keys(name_of(each)); !found || *found)
+        return found;
+    return false;
+  }
+
+  error begin() {
+    for (const auto& each : snapshot_.key_counts())
+      if (auto why = run_.check_free(each.first))
+        return fail(code_of(why), sentence_of(why) + "; nothing was written");
+    if (auto why = run_.take_over())
+      return why;
+    return run_.begin(false, snapshot_.identity());
+  }
+
+  error resume() {
+    say(fmt::format(
+      "continuing an earlier import behind step {}", run_.record().position()));
+    return run_.take_over();
+  }
+
+  error load() {
+    const auto done = run_.record().position();
+    auto writer = std::optional<batch_writer>{};
+    writer.emplace(cluster_.sender(), run_.record().run(), [&] {
+      return run_.save([&](ImportRecord& x) {
+        x.set_position(std::max(done, writer->done_position()));
+      });
+    });
+    const auto claim = [this](std::uint32_t source) { return run_.claim(source); };
+    if (auto why = snapshot_.load(claim, *writer, done, false))
+      return why;
+    if (auto why = run_.save([](ImportRecord& x) { x.set_stage(ImportRecord::DONE); }))
+      return why;
+    say(fmt::format("imported {} keys", snapshot_.key_count()));
+    return {};
+  }
+
+  const order& order_;
+  data_file file_;
+  snapshot snapshot_{file_, order_.file, order_, {}};
+  connection client_;
+  target cluster_{client_, order_.deadline};
+  import_run run_{cluster_, order_};
+};
+
+} // namespace
+
+error import_file(const order& x) {
+  auto work = file_import{x};
+  auto why = work.open();
+  if (!why)
+    why = work.write();
+  return why || x.no_compare ? why : work.compare();
+}
+
+error compare_file(const order& x) {
+  auto work = file_import{x};
+  if (auto why = work.open())
+    return why;
+  return work.compare();
+}
+
+} // namespace troupe::apps::redis

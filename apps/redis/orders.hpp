@@ -1,0 +1,46 @@
+/// What the commands of this folder are asked to do, and the functions that do it.
+#pragma once
+
+#include "actors/base/address.hpp"
+#include "actors/base/error.hpp"
+#include "actors/base/secret.hpp"
+#include "apps/redis/database_map.hpp"
+
+#include <chrono>
+#include <optional>
+#include <string>
+
+namespace troupe::apps::redis {
+
+struct order {
+  std::optional<actors::address> node;
+  std::chrono::milliseconds deadline{60'000};
+  database_map databases;
+
+  std::string file;
+  std::optional<actors::address> server;
+  std::string user;
+  secret password;
+  std::string spool_directory;
+
+  bool replace = false;
+  bool merge = false;
+  bool restart = false;
+  bool skip_unsupported = false;
+  bool no_compare = false;
+  bool force = false;
+
+  [[nodiscard]] std::string address() const {
+    return to_string(node.value_or(actors::address{"127.0.0.1", 7400}));
+  }
+};
+
+[[nodiscard]] error import_file(const order& x);
+[[nodiscard]] error compare_file(const order& x);
+
+/// Returns when it was told to finish, or cannot go on.
+[[nodiscard]] error follow_server(const order& x);
+[[nodiscard]] error finish_following(const order& x);
+[[nodiscard]] error compare_server(const order& x);
+
+} // namespace troupe::apps::redis

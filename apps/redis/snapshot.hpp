@@ -1,0 +1,78 @@
+/// An RDB file that is checked as a whole, and then written to a cluster or compared with it.
+#pragma once
+
+#include "apps/redis/batch_writer.hpp"
+#include "apps/redis/comparison.hpp"
+#include "apps/redis/data_file.hpp"
+#include "apps/redis/import_run.hpp"
+#include "router/redis/rdb/file_reader.hpp"
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace troupe::apps::redis {
+
+class snapshot {
+public:
+  /// `file` and `what` must outlive this object.
+  /// @param name for messages
+  /// @param meanwhile is called for each part of the file; its error ends the reading
+  snapshot(
+    data_file& file, std::string name, const order& what,
+    std::function<error()> meanwhile)
+      : file_{&file}, name_{std::move(name)}, order_{&what}, meanwhile_{
+                                                               std::move(meanwhile)} {}
+
+  /// Tells a wrong kind of file at once, and needs no cluster.
+  [[nodiscard]] error check_beginning();
+
+  /// Reads all of it. Fails if it is damaged, if a database has no target, or if troupe cannot
+  /// store a key and the order does not skip that. The rest needs this first.
+  [[nodiscard]] error check(std::size_t value_bytes_max);
+
+  /// How many keys each database has that is not skipped.
+  [[nodiscard]] const std::map<std::uint32_t, std::uint64_t>& key_counts() const {
+    return key_counts_;
+  }
+  [[nodiscard]] std::uint64_t key_count() const;
+  [[nodiscard]] std::uint32_t stream_database() const { return stream_database_; }
+
+  /// Equal for two files that give the same steps.
+  [[nodiscard]] std::string identity() const;
+
+  /// Sends all steps behind the position `done`, and flushes the writer.
+  [[nodiscard]] error load(
+    const database_finder& find, batch_writer& to, std::uint64_t done, bool holds_expiry);
+
+  [[nodiscard]] error
+  compare(const database_finder& find, target& cluster, differences& out);
+
+private:
+  using key_visitor
+    = std::function<error(const router::rdb_key&, router::rdb_file_reader&)>;
+  using wanted_key_visitor = std::function<error(
+    const target_database&, const router::rdb_key&, router::rdb_file_reader&)>;
+
+  [[nodiscard]] error read(const std::string& doing, const key_visitor& each);
+  [[nodiscard]] error read_wanted(
+    const std::string& doing, const database_finder& find,
+    const wanted_key_visitor& each);
+  [[nodiscard]] error report_refusals(const std::vector<std::string>& first_ones) const;
+
+  data_file* file_;
+  std::string name_;
+  const order* order_;
+  std::function<error()> meanwhile_;
+  router::rdb_limits limits_{};
+
+  std::optional<std::uint64_t> checksum_;
+  std::uint32_t stream_database_ = 0;
+  std::map<std::uint32_t, std::uint64_t> key_counts_;
+  std::vector<std::uint64_t> refused_offsets_; // Ascending.
+};
+
+} // namespace troupe::apps::redis

@@ -1,0 +1,70 @@
+/// A connection to the Redis from which the data comes.
+///
+/// Each wait ends with the patience of the order. A connection that cannot be made, breaks or is
+/// silent fails with ec::link_lost, and so does a Redis that is not ready. Other errors last.
+#pragma once
+
+#include "actors/base/time.hpp"
+#include "apps/redis/orders.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace troupe::apps::redis {
+
+class source_link {
+public:
+  /// @pre `what` has a server, and outlives this object.
+  explicit source_link(const order& what) : order_{&what} {}
+  source_link(const source_link&) = delete;
+  source_link& operator=(const source_link&) = delete;
+  ~source_link() { close(); }
+
+  /// Connects and logs in.
+  [[nodiscard]] error open();
+  void close();
+
+  [[nodiscard]] error send(const std::vector<std::string_view>& words);
+
+  /// Returns up to `count_max` bytes, which are valid until the next call. Empty if none arrive
+  /// within `wait`.
+  [[nodiscard]] expected<std::string_view> poll(std::uint64_t count_max, duration wait);
+
+  /// The same, but there is at least one byte.
+  [[nodiscard]] expected<std::string_view> receive(std::uint64_t count_max);
+
+  /// Returns a line without its end. A master sends empty ones while it prepares a copy. An error
+  /// reply is an error.
+  [[nodiscard]] expected<std::string> read_line();
+
+  /// Reads a line that begins with `mark`, such as ":5" or "$-1".
+  [[nodiscard]] expected<std::int64_t> read_number(char mark);
+
+  /// Reads a bulk string of moderate size.
+  [[nodiscard]] expected<std::string> read_text();
+
+  /// Sends a command whose reply is one line.
+  [[nodiscard]] expected<std::string> ask(const std::vector<std::string_view>& words);
+
+  /// Returns the text of a section of INFO.
+  [[nodiscard]] expected<std::string> info(std::string_view section);
+
+  /// For a reply that no Redis would send.
+  [[nodiscard]] error unexpected(std::string_view reply) const;
+  [[nodiscard]] error lost(std::string_view why) const;
+
+private:
+  [[nodiscard]] error connect();
+  [[nodiscard]] bool wait_for(short event, duration wait) const;
+  [[nodiscard]] error error_of(std::string_view reply) const;
+
+  const order* order_;
+  int descriptor_ = -1;
+  std::string buffer_;
+  std::string_view unread_; // Of `buffer_`.
+};
+
+} // namespace troupe::apps::redis

@@ -1,0 +1,70 @@
+/// Cuts values into the commands that an import sends.
+///
+/// The same value always gives the same steps, so that a later process numbers them alike.
+#pragma once
+
+#include "actors/base/error.hpp"
+#include "apps/redis/database_map.hpp"
+#include "router/redis/commands/import_commands.hpp"
+#include "storage/model/key_slot.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+namespace troupe::apps::redis {
+
+struct target_database {
+  database_name name;
+  router::database_terms terms{};
+  std::optional<slot> home{}; ///< None if it is spread over all slots.
+  bool is_followed = false;
+
+  [[nodiscard]] slot slot_of(std::string_view key) const {
+    return home ? *home : router::key_slot(key);
+  }
+};
+
+/// A step before it has a position.
+struct slot_command {
+  slot in;
+  storage::command what;
+  std::size_t weight = 1; ///< About how many elements it writes.
+};
+
+using command_sink = std::function<error(slot_command)>;
+
+/// Returns the expiry that a followed database stores for a time of the source.
+[[nodiscard]] std::uint64_t held(std::int64_t expire_at_ms);
+
+class value_cutter {
+public:
+  /// `key` and `to` must outlive this object.
+  value_cutter(
+    slot in, std::string_view key, std::uint64_t expire_at_ms, const command_sink& to)
+      : in_{in}, piece_{.key = key, .expire_at_ms = expire_at_ms}, to_{&to} {}
+
+  /// Returns false after an error of the sink.
+  bool add(const router::value_item& x);
+
+  /// Passes the last piece on, if the value had items. Returns the error of the sink.
+  [[nodiscard]] error finish();
+
+  [[nodiscard]] const error& trouble() const { return trouble_; }
+
+private:
+  void cut(bool is_last);
+
+  slot in_;
+  router::value_piece piece_;
+  const command_sink* to_;
+  std::string items_;
+  std::size_t count_ = 0;
+  error trouble_;
+};
+
+} // namespace troupe::apps::redis

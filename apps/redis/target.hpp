@@ -1,0 +1,72 @@
+/// The cluster that gets the data. All functions block, and repeat their questions after passing
+/// errors, such as a failover, until the patience is over.
+#pragma once
+
+#include "apps/base/admin_client.hpp"
+#include "apps/redis/steps.hpp"
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <span>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace troupe::apps::redis {
+
+struct slot_call {
+  slot in;
+  storage::command what;
+  bool is_read = false;
+};
+
+/// Returns the replies in RESP2, in the order of the calls. Each call may be executed twice.
+using call_sender
+  = std::function<expected<std::vector<std::string>>(std::span<const slot_call>)>;
+
+class target {
+public:
+  /// `client` must outlive this object.
+  target(admin_client& client, duration patience)
+      : client_{&client}, patience_{patience} {}
+
+  /// Connects, and asks for the limits.
+  [[nodiscard]] error connect(const std::string& address);
+  [[nodiscard]] std::size_t value_bytes_max() const { return value_bytes_max_; }
+
+  /// Is called before each question. It must not ask one itself.
+  void call_meanwhile(std::function<void()> x) { meanwhile_ = std::move(x); }
+
+  [[nodiscard]] expected<target_database> open(const database_name& x, bool creates_set);
+  [[nodiscard]] error set_followed(const database_name& x, bool is_followed);
+  [[nodiscard]] error flush(const database_name& x);
+
+  /// Passes the keys to `each` in pages, which may be empty, until it returns an error.
+  [[nodiscard]] error scan(
+    const database_name& x,
+    const std::function<error(const std::vector<std::string>&)>& each);
+
+  /// See `call_sender`.
+  [[nodiscard]] expected<std::vector<std::string>> send(std::span<const slot_call> calls);
+  [[nodiscard]] call_sender sender() {
+    return [this](std::span<const slot_call> calls) { return send(calls); };
+  }
+
+  /// Stores `next` if the record of the database is `present`. Returns the record as it is then.
+  [[nodiscard]] expected<std::string> exchange_record(
+    std::uint32_t database, const std::string& present,
+    const std::optional<std::string>& next);
+
+private:
+  /// `accept` may find an error in the reply.
+  template <class Query, class Accept>
+  [[nodiscard]] error ask(const Query& query, Accept accept);
+
+  admin_client* client_;
+  duration patience_;
+  std::size_t value_bytes_max_ = 0;
+  std::function<void()> meanwhile_;
+};
+
+} // namespace troupe::apps::redis
