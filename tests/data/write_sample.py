@@ -68,6 +68,40 @@ class Writer:
             client.command("PEXPIREAT", key, YEAR_2100_MS + len(phase))
             self.replies["PEXPIRETIME", key] = YEAR_2100_MS + len(phase)
 
+    def write_collections(self, address: str) -> None:
+        """Each type in its small and its large form, in a numbered database and in database 0."""
+        with Connection(address) as client:
+            for database in ("3", "0"):
+                self.replies["SELECT", database] = client.command("SELECT", database)
+                for size in (3, 700):
+                    self.write_each_type(client, f"{database}:{size}", size)
+                if database != "0":
+                    client.command("SET", "session", "cart=3", "PXAT", YEAR_2100_MS)
+                    self.replies["PEXPIRETIME", "session"] = YEAR_2100_MS
+                    self.replies["DBSIZE", ] = 9
+                    self.replies["KEYS", "sess*"] = ["session"]
+
+    def write_each_type(self, client: Connection, name: str, size: int) -> None:
+        members = [f"member {i}" for i in range(size)]
+        members[1] += "x" * size * 3  # It gets a row of its own.
+        client.command("RPUSH", f"list:{name}", *members)
+        client.command("SADD", f"set:{name}", *members)
+        client.command("ZADD", f"zset:{name}", *(x for pair in enumerate(members) for x in pair))
+        for i, member in enumerate(members):
+            client.command("XADD", f"stream:{name}", f"{i + 1}-0", "field", member)
+        client.command("XGROUP", "CREATE", f"stream:{name}", "group", "0")
+        client.command("XREADGROUP", "GROUP", "group", "ann", "STREAMS", f"stream:{name}", ">")
+        last = members[-1]
+        self.replies["LRANGE", f"list:{name}", "-2", "-1"] = members[-2:]
+        self.replies["LINDEX", f"list:{name}", "1"] = members[1]
+        self.replies["SMISMEMBER", f"set:{name}", last, "other"] = [1, 0]
+        self.replies["SCARD", f"set:{name}"] = size
+        self.replies["ZRANK", f"zset:{name}", last] = size - 1
+        self.replies["ZSCORE", f"zset:{name}", members[1]] = "1"
+        self.replies["XRANGE", f"stream:{name}", str(size), "+"] = [[f"{size}-0", ["field", last]]]
+        self.replies["XPENDING", f"stream:{name}", "group"] = [
+            size, "1-0", f"{size}-0", [["ann", str(size)]]]
+
     def patch_back_and_forth(self, address: str) -> None:
         """Leaves patches that only the log has. The backup before them gets the same replies."""
         with Connection(address) as client:
@@ -124,6 +158,8 @@ def one_node(nodes: BareNodes, writer: Writer, options: argparse.Namespace) -> N
     writer.write(nodes.resp(1), "first")
     writer.overwrite(nodes.resp(1), "{b}large", options.megabytes)
     writer.write(nodes.resp(1), "second")
+    if options.collections:
+        writer.write_collections(nodes.resp(1))
     for command in options.shell:
         succeed(options.program, "shell", "--connect", nodes.link(1), "-c", command)
     if options.program.name == "mall":
@@ -217,6 +253,7 @@ def parse_options() -> argparse.Namespace:
     parser.add_argument("--messages", action="store_true", help="till_app: messages and timers")
     parser.add_argument("--hashes", action="store_true", help="the release has hashes")
     parser.add_argument("--patches", action="store_true", help="of format level 3; kills the node")
+    parser.add_argument("--collections", action="store_true", help="of format level 4")
     parser.add_argument("--backup", action="store_true", help="the release has backups")
     parser.add_argument("--refused-by", type=Path, help="a program that then refuses to start")
     parser.add_argument("--flag", action="append", default=[], help="for the nodes")

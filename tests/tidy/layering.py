@@ -53,7 +53,7 @@ LIBRARIES = [
          ("cluster/keys/keys.cpp", "cluster/keys/own_keys.cpp", "cluster/keys/token.cpp",
           "router/sql/port/server_tls_io.cpp",
           "router/sql/protocol/password.cpp", "apps/backup/files.cpp",
-          "apps/lab/plan/run_trace.cpp")),
+          "router/redis/lua/script_text.cpp", "apps/lab/plan/run_trace.cpp")),
     Rule("spdlog", r"spdlog/", (), ("actors/base/log.cpp", "actors/base/log_queue.?pp")),
     Rule("mimalloc", r"mimalloc", (), ("apps/node/run_node.cpp",)),
     Rule("liburing", r"liburing", (), ("actors/os/posix_write_ring.cpp",)),

@@ -3,6 +3,7 @@
 #include "actors/base/assert.hpp"
 #include "router/redis/commands/script_commands.hpp"
 #include "router/redis/commands/transaction_commands.hpp"
+#include "router/redis/lua/script_text.hpp"
 
 #include <forward_list>
 #include <utility>
@@ -83,7 +84,8 @@ command queue_command(const queue_operation& x, std::uint64_t lane) {
     made.origin = origin;
     made.drop(router::data_flag::blocks);
     if (x.form == queue_form::script)
-      router::attach_script(made, texts);
+      router::attach_script(
+        made, texts.emplace_front(router::script_digest(words[1])), words[1]);
   }
   return x.form == queue_form::transaction ? encode_transaction({}, parsed, origin)
                                            : encode(parsed.front());
