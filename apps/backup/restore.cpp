@@ -32,6 +32,7 @@
 #include <filesystem>
 #include <limits>
 #include <map>
+#include <set>
 #include <thread>
 #include <utility>
 
@@ -212,6 +213,8 @@ public:
     }
     if (auto why = check_at_rest())
       return why;
+    if (auto why = check_formats())
+      return why;
     if (auto why = order_->force || is_repeated ? error{} : check_unused())
       return why;
     auto why = write_backup();
@@ -236,6 +239,30 @@ private:
       ec::wrong_state,
       "slots are moving; nothing was written. Wait until 'slots moves' shows none, or use "
       "'slots cancel'");
+  }
+
+  /// Refuses what `restore_slot` would refuse, before the shards are closed.
+  error check_formats() {
+    const auto cluster
+      = ask_patiently(*client_, storage::v1::ShardsQuery{}, order_->deadline);
+    if (!cluster)
+      return cluster.error();
+    auto lowest = storage::newest_format;
+    for (const auto& x : cluster->shards())
+      if (x.has_format() && shard_id{x.shard()} != storage::catalog_shard)
+        lowest = std::min(lowest, x.format());
+    if (lowest == storage::newest_format)
+      return {};
+    for (const auto& source : std::set(from_->sources.begin(), from_->sources.end()))
+      if (source)
+        if (
+          auto why = storage::read_copy(
+            shard_path(order_->directory, *source),
+            [&](storage::slot_space in, std::string_view, const storage::row& value) {
+              return router::check_restorable(in.space, value, lowest);
+            }))
+          return fail(code_of(why), sentence_of(why) + "; nothing was written");
+    return {};
   }
 
   /// Fetches the present rows of a shard, unless they take more than `bytes_max`. Returns whether

@@ -3,6 +3,7 @@
 #include "router/entities/outbox_keys.hpp"
 #include "router/entities/outgoing_message.hpp"
 #include "router/redis/commands/string_evaluator.hpp"
+#include "router/redis/values/database.hpp"
 #include "router/redis/values/stored_hash.hpp"
 #include "storage/model/families.hpp"
 #include "storage/shards/restore_gate.hpp"
@@ -66,9 +67,14 @@ public:
       : what_{&what}, write_{&write} {}
 
   expected<std::size_t> run() {
+    if (auto why = check_format())
+      return why;
+    has_database_ = backup_has_database();
     number_families();
     end_families();
     number_messages();
+    if (has_database_)
+      delete_leftovers(space::keys);
     for (const auto in : {space::app, space::outbox})
       delete_leftovers(in);
     for (const auto in : {space::keys, space::app, space::outbox, space::fields})
@@ -92,6 +98,28 @@ private:
 
   [[nodiscard]] std::optional<row> last_family_of(const storage::row_view& rows) const {
     return rows.get({what_->in, space::fields}, storage::last_family_key);
+  }
+
+  [[nodiscard]] error check_format() {
+    auto result = error{};
+    if (what_->format < collections_format)
+      scan(*what_->backup, space::keys, [&](std::string_view, const row& value) {
+        if (!result)
+          result = check_restorable(space::keys, value, what_->format);
+      });
+    return result;
+  }
+
+  [[nodiscard]] bool backup_has_database() const {
+    auto result = false;
+    if (database_in(what_->in) != 0)
+      what_->backup->scan(
+        {what_->in, space::keys}, database_row_prefix,
+        [&](std::string_view key, const row&) {
+          result = key.starts_with(database_row_prefix);
+          return false;
+        });
+    return result;
   }
 
   [[nodiscard]] bool becomes_family(space in, const row& x) const {
@@ -135,7 +163,7 @@ private:
       if (id.empty())
         return;
       last_family_ = std::max(last_family_, read_big_endian(id));
-      if (!is_in_backup(space::keys, key))
+      if (!is_replaced(space::keys, key) && !is_in_backup(space::keys, key))
         kept.push_back(read_big_endian(id));
     });
     std::ranges::sort(kept);
@@ -170,8 +198,10 @@ private:
     return {1, static_cast<std::uint32_t>(found - message_orders_.begin()) + 1};
   }
 
-  /// Whether the row belongs to an entity or job that the backup has.
+  /// Whether the row belongs to a database, entity or job that the backup has.
   [[nodiscard]] bool is_replaced(space in, std::string_view key) const {
+    if (in == space::keys)
+      return has_database_ && key.starts_with(database_row_prefix);
     if (in == space::outbox && key.starts_with(failed_mark))
       key.remove_prefix(1);
     if (const auto entity = entity_of_row(key); !entity.empty())
@@ -255,13 +285,28 @@ private:
   std::uint64_t converted_ = 0;               // and those that have.
   std::vector<message_order> message_orders_; // Of the backup, ascending.
   std::vector<storage::effect> next_;
-  std::size_t bytes_ = 0; // Of `next_`.
-  bool has_last_ = false; // `next_` has the row `last`.
+  std::size_t bytes_ = 0;     // Of `next_`.
+  bool has_last_ = false;     // `next_` has the row `last`.
+  bool has_database_ = false; // The backup has one in this slot.
   std::size_t row_count_ = 0;
   error why_;
 };
 
 } // namespace
+
+error check_restorable(space in, const row& x, std::uint32_t format) {
+  if (
+    in != space::keys || format >= collections_format
+    || !needs_collections_format(x.type))
+    return {};
+  return fail(
+    ec::version_mismatch,
+    "the backup has lists, sets, sorted sets, streams or numbered databases, which need format "
+    "level 4, and a shard of the cluster has level "
+      + std::to_string(format)
+      + " ('shards --json'); upgrade all nodes, and wait for "
+        "storage.format_after");
+}
 
 expected<std::size_t>
 restore_slot(const slot_restore& what, const restore_writer& write) {

@@ -1,10 +1,13 @@
 /// Decides what a restore changes in one slot.
 ///
 /// A value of the backup replaces the cluster's value of the same name as a whole, and all other
-/// values stay. Three kinds of values have several rows:
+/// values stay. These values have several rows:
 ///
 /// - A hash gets a family that the slot has never had. The family that it replaces ends. A small
 ///   hash stays one row, if the format level of the shard allows that.
+///   The same goes for the other values that own a family.
+/// - A database that lives in this slot loses the keys that the backup does not have, because its
+///   index and its counts are those of the backup.
 /// - An entity loses the rows, replies and unsent messages that the backup does not have.
 /// - A job loses the unsent messages that the backup does not have.
 ///
@@ -41,6 +44,10 @@ struct slot_restore {
   std::uint32_t format = storage::newest_format; ///< The shard has at least this level.
   std::uint64_t hash_seed = 0; ///< For small hashes that become families.
 };
+
+/// Fails with ec::version_mismatch if a shard of this format level must not have the row.
+[[nodiscard]] error
+check_restorable(storage::space in, const storage::row& x, std::uint32_t format);
 
 /// Returns how many rows of the backup it has passed to `write`.
 [[nodiscard]] expected<std::size_t>

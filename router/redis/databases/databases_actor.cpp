@@ -239,7 +239,7 @@ private:
   void begin(database_work work, time_point deadline) {
     if (const auto* count = std::get_if<size_count>(&work))
       return count_sizes(
-        *count, std::nullopt, deadline,
+        *count, count->without_spread ? std::optional{false} : std::nullopt, deadline,
         [this, done = count->done](expected<database_sizes> x) {
           done(std::move(x));
           task_ended();

@@ -20,8 +20,6 @@ namespace troupe::router {
 
 namespace {
 
-constexpr auto databases_journal_kind = "config";
-
 void prepare_databases(parts::environment& in) {
   auto* directory = in.make<database_directory>();
   if (auto* files = in.board->get<disk*>())
@@ -66,9 +64,8 @@ void edit_list(
       to.failed());
 }
 
-void note_databases(const parts::asked& in, std::string text) {
-  parts::note(
-    in, {.kind = databases_journal_kind, .text = std::move(text), .author = in.who});
+void note_databases(const parts::asked& in, std::string kind, std::string text) {
+  parts::note(in, {.kind = std::move(kind), .text = std::move(text), .author = in.who});
 }
 
 void list_sets(
@@ -101,9 +98,10 @@ void bind_key(
     [in, x, to](const database_list&) {
       if (!x.key().empty())
         note_databases(
-          in, fmt::format(
-                "The key {} uses the Redis databases of {}.", x.key(),
-                x.set().empty() ? "the common set" : "the set " + x.set()));
+          in, "keys",
+          fmt::format(
+            "The key {} uses the Redis databases of {}.", x.key(),
+            x.set().empty() ? "the common set" : "the set " + x.set()));
       to({});
     });
 }
@@ -132,9 +130,10 @@ void configure_database(
         return to.fail(fail(ec::not_found, "there is no such database"));
       if (!x.settings().empty())
         note_databases(
-          in, fmt::format(
-                "The Redis database {}{}{} has new settings: {}.", x.set(),
-                x.set().empty() ? "" : "/", x.number(), fmt::join(x.settings(), " ")));
+          in, "capacity",
+          fmt::format(
+            "The Redis database {}{}{} has new settings: {}.", x.set(),
+            x.set().empty() ? "" : "/", x.number(), fmt::join(x.settings(), " ")));
       auto reply = v1::ConfigureRedisDatabase::Reply{};
       reply.set_id(place->terms.id);
       if (place->home)
@@ -160,7 +159,7 @@ parts::part redis_databases_part() {
     .questions
     = {parts::seeing(parts::answering(list_sets)), parts::answering(bind_key), parts::answering(configure_database)},
     .documents
-    = {{.name = database_list::document, .journal_kind = databases_journal_kind, .apply = &parts::sent_to<databases_actor>}},
+    = {{.name = database_list::document, .journal_kind = "keys", .apply = &parts::sent_to<databases_actor>}},
   };
 }
 

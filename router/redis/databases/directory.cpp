@@ -70,6 +70,10 @@ void database_directory::count_sizes(std::string set, sizes_done done) {
   pass_on(size_count{std::move(set), false, false, std::move(done)});
 }
 
+void database_directory::one_slot_sizes(std::string set, sizes_done done) {
+  pass_on(size_count{std::move(set), false, false, std::move(done), true});
+}
+
 void database_directory::recent_sizes(
   std::string set, bool own_shards_only, std::function<void(database_sizes)> done) {
   pass_on(size_count{

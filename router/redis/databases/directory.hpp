@@ -36,6 +36,7 @@ struct size_count {
   bool own_shards_only = false;
   bool may_be_old = false; ///< See `database_directory::recent_sizes`.
   sizes_done done;
+  bool without_spread = false;
 };
 
 struct keyspace_command {
@@ -72,7 +73,10 @@ public:
   /// Counts the keys of a set. That reads all keys of the spread database.
   void count_sizes(std::string set, sizes_done done);
 
-  /// The same for INFO: answers within a fraction of a second, and never fails. The counts may be
+  /// Leaves the spread database out, and so reads only one row of each other one.
+  void one_slot_sizes(std::string set, sizes_done done);
+
+  /// Like `count_sizes`, for INFO: answers within a fraction of a second, and never fails. The counts may be
   /// old, and lack the databases that could not be counted yet.
   void recent_sizes(
     std::string set, bool own_shards_only, std::function<void(database_sizes)> done);

@@ -1,6 +1,7 @@
 #include "router/backups/slot_restore.hpp"
 #include "router/entities/entity_rows.hpp"
 #include "router/entities/outgoing_message.hpp"
+#include "router/redis/values/database.hpp"
 #include "router/redis/values/row_types.hpp"
 #include "router/redis/values/stored_hash.hpp"
 #include "storage/model/families.hpp"
@@ -107,6 +108,42 @@ struct restored_slot {
 };
 
 } // namespace
+
+TEST_CASE_FIXTURE(restored_slot, "slot_restore: a database is replaced as a whole") {
+  REQUIRE(database_in(slot{1}) != 0);
+  const auto prefix = std::string{database_row_prefix};
+  present.put_hash(prefix + "later", 1, "mail");
+  present.put(space::keys, "spread", "stays");
+
+  SUBCASE("if the backup has it") {
+    backup.put(space::keys, prefix + "earlier", "1");
+    restore();
+    CHECK(present.names(space::keys, prefix) == "earlier;");
+    CHECK(present.names(space::fields, family(1)).empty());
+  }
+  SUBCASE("and stays otherwise") {
+    backup.put(space::keys, "other", "1");
+    restore();
+    CHECK(present.names(space::keys, prefix) == "later;");
+    CHECK(present.names(space::fields, family(1)) == "mail;");
+  }
+  CHECK(present.names(space::keys, "spread") == ";");
+}
+
+TEST_CASE_FIXTURE(restored_slot, "slot_restore: refuses a list below format level 4") {
+  backup.put(space::keys, "a", "1");
+  backup.all[{space::keys, "jobs"}] = {small_list_row, 0, 0, "x"};
+  auto write_count = 0;
+  const auto count = restore_slot(
+    {.in = slot{1}, .backup = &backup, .present = &present, .format = 3},
+    [&](const std::vector<effect>&) {
+      ++write_count;
+      return error{};
+    });
+  REQUIRE_FALSE(count);
+  CHECK(count.error() == ec::version_mismatch);
+  CHECK(write_count == 0);
+}
 
 TEST_CASE_FIXTURE(
   restored_slot, "slot_restore: a hash gets a family that is new to the slot") {

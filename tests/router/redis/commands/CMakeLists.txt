@@ -3,6 +3,7 @@ troupe_test(RING unit
     command_rights_test.cpp
     command_table_test.cpp
     data_command_test.cpp
+    database_commands_test.cpp
     hash_commands_test.cpp
     hyperloglog_commands_test.cpp
     object_commands_test.cpp
