@@ -47,6 +47,7 @@ troupe_library(NAME router_redis_commands
     string_bytes.cpp
     string_commands.cpp
     string_evaluator.cpp
+    summary_commands.cpp
     transaction_commands.cpp
     unsupported_commands.cpp
   DEPS troupe::router_redis_rdb troupe::router_redis_lua)

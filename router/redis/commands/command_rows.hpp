@@ -94,6 +94,7 @@ inline void replace_by_error(std::string& out, std::size_t begin, std::string_vi
 [[nodiscard]] std::span<const command_spec> stream_pending_commands();
 [[nodiscard]] std::span<const command_spec> stream_read_commands();
 [[nodiscard]] std::span<const command_spec> string_commands();
+[[nodiscard]] std::span<const command_spec> summary_commands();
 [[nodiscard]] std::span<const command_spec> transaction_commands();
 [[nodiscard]] std::span<const command_spec> unsupported_commands();
 

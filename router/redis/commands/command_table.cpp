@@ -48,6 +48,7 @@ public:
           stream_pending_commands(),
           stream_read_commands(),
           string_commands(),
+          summary_commands(),
           transaction_commands(),
           unsupported_commands()})
       add(part);

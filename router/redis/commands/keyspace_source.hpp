@@ -34,8 +34,8 @@ public:
   report(const port_client& client, std::function<void(keyspace_report)> done)
     = 0;
 
-  /// Lets the counts of later reports to such clients begin at 0.
-  virtual void reset_counts(const port_client& client) = 0;
+  /// Lets the counts of later reports to such clients begin at 0. Then calls `done`, as above.
+  virtual void reset_counts(const port_client& client, std::function<void()> done) = 0;
 };
 
 } // namespace troupe::router

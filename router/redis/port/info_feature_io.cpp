@@ -77,18 +77,22 @@ void info_feature::collect(port_facts& facts, info_statistics& statistics) {
   statistics.refused_total = all.refused - at_reset_.refused;
   statistics.received_bytes = all.received_bytes - at_reset_.received_bytes;
   statistics.sent_bytes = all.sent_bytes - at_reset_.sent_bytes;
-  if (
-    now
-    >= memory_due_) { // Reading /proc is slow, and many clients send INFO when they connect.
-    memory_due_ = now + std::chrono::seconds{1};
+  // Reading /proc is slow, and many clients send INFO when they connect.
+  if (!sampled_ || now - *sampled_ >= std::chrono::seconds{1}) {
+    const auto span
+      = std::chrono::duration<double>{now - sampled_.value_or(shared_.started)};
+    commands_per_second_ = static_cast<std::uint64_t>(
+      static_cast<double>(all.commands - sampled_commands_)
+      / std::max(span.count(), 1.0));
+    sampled_ = now;
+    sampled_commands_ = all.commands;
     memory_bytes_ = resident_memory_bytes();
   }
+  statistics.commands_per_second = commands_per_second_;
   facts.memory_bytes = memory_bytes_;
 }
 
-void info_feature::reset(const port_client& client) {
-  if (databases_ != nullptr)
-    databases_->reset_counts(client);
+void info_feature::reset() {
   shared_.metrics.by_command->reset();
   const auto lock = std::scoped_lock{mutex_};
   at_reset_ = totals();
@@ -96,8 +100,10 @@ void info_feature::reset(const port_client& client) {
 
 void info_feature::run(port_task task, task_done done) {
   if (task.spec->id != command_id::info) {
-    reset(task.client);
-    return done(simple_reply("OK"));
+    reset();
+    const auto confirm = [done] { done(simple_reply("OK")); };
+    return databases_ != nullptr ? databases_->reset_counts(task.client, confirm)
+                                 : confirm();
   }
   auto facts = port_facts{};
   auto statistics = info_statistics{};

@@ -32,7 +32,7 @@ private:
 
   [[nodiscard]] port_totals totals() const;
   void collect(port_facts& facts, info_statistics& statistics);
-  void reset(const port_client& client);
+  void reset();
 
   const resp_shared& shared_;
   keyspace_source* databases_;

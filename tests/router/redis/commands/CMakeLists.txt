@@ -2,11 +2,14 @@ troupe_test(RING unit
   SOURCES
     command_rights_test.cpp
     command_table_test.cpp
+    counted_tree_test.cpp
     data_command_test.cpp
     database_commands_test.cpp
     hash_commands_test.cpp
     hyperloglog_commands_test.cpp
+    list_commands_test.cpp
     object_commands_test.cpp
+    set_commands_test.cpp
     small_hash_test.cpp
     sorted_set_commands_test.cpp
     sorted_set_replies_test.cpp

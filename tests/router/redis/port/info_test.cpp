@@ -1,88 +1,120 @@
 #include "router/redis/port/info.hpp"
 #include "router/redis/values/pattern.hpp"
-#include "tests/router/data/cluster_fixture.hpp"
 
 #include <chrono>
 #include <string>
+#include <thread>
 #include <vector>
 
 #include <doctest/doctest.h>
 
 using namespace troupe;
 using namespace troupe::router;
-using namespace troupe::test;
 using namespace std::chrono_literals;
 
 namespace {
 
-using words = std::vector<std::string_view>;
-
-struct port_info_fixture : cluster_fixture {
+struct port_info_fixture {
   port_facts facts{
     .version = "0.1.0",
     .process_id = 42,
     .port = 7'501,
     .uptime = 25h,
     .connection_count = 3,
-    .connection_count_max = 100,
-    .connections_total = 7,
-    .commands_total = 99,
-    .memory_bytes = 1'000,
-    .config = {{"proto-max-bulk-len", "6291456"}},
-  };
+    .memory_bytes = 1'536};
+  port_client client;
+  info_statistics statistics;
 
-  [[nodiscard]] std::string info(const words& sections, std::uint64_t node = 1) const {
-    return info_reply(sections, seen_by(node), facts);
+  [[nodiscard]] std::string info(const std::vector<std::string_view>& sections) const {
+    return info_reply(sections, facts, client, statistics);
   }
-  [[nodiscard]] std::string config(const words& patterns) const {
-    return config_get_reply(patterns, facts);
+
+  [[nodiscard]] bool
+  says(std::string_view part, std::string_view section = "default") const {
+    return info({section}).find(part) != std::string::npos;
   }
 };
-
-bool holds(const std::string& text, std::string_view part) {
-  return text.find(part) != std::string::npos;
-}
 
 } // namespace
 
 TEST_CASE_FIXTURE(port_info_fixture, "port_info: INFO says what clients look for") {
-  auto text = info({});
-  CHECK(holds(text, "# Server\r\nredis_version:7.0.15\r\n"));
-  CHECK(holds(text, "\r\nrole:master\r\n"));
-  CHECK(holds(text, "\r\nloading:0\r\n"));
-  CHECK(holds(text, "\r\ncluster_enabled:1\r\n"));
-  CHECK(holds(text, "\r\nuptime_in_days:1\r\n"));
-  CHECK(holds(text, "\r\nconnected_slaves:1\r\n"));
-  CHECK(holds(text, "\r\n\r\n# Clients\r\nconnected_clients:3\r\n"));
-  CHECK(text == info({"everything"}));
-  CHECK(text == info({"stats", "DEFAULT"}));
+  CHECK(says("# Server\r\nredis_version:7.0.15\r\n"));
+  CHECK(says("\r\nrole:master\r\n"));
+  CHECK(says("\r\nloading:0\r\n"));
+  CHECK(says("\r\nuptime_in_days:1\r\n"));
+  CHECK(says("\r\nused_memory:1536\r\nused_memory_human:1.50K\r\n"));
+  CHECK(says("\r\nmaxmemory_policy:noeviction\r\n"));
+  CHECK(says("\r\n\r\n# Clients\r\nconnected_clients:3\r\n"));
+  CHECK(info({}) == info({"stats", "DEFAULT"}));
 }
 
 TEST_CASE_FIXTURE(port_info_fixture, "port_info: INFO has the sections that are named") {
   CHECK(
-    info({"STATS", "cluster", "nosuch"})
-    == "$100\r\n# Stats\r\ntotal_connections_received:7\r\n"
-       "total_commands_processed:99\r\n\r\n# Cluster\r\ncluster_enabled:1\r\n\r\n");
+    info({"KEYSPACE", "cluster", "nosuch"})
+    == bulk_reply("# Cluster\r\ncluster_enabled:1\r\n\r\n# Keyspace\r\n"));
   CHECK(info({"nosuch"}) == "$0\r\n\r\n");
+  CHECK_FALSE(says("# Commandstats"));
+  CHECK(says("# Commandstats", "all"));
+  CHECK(info_needs_databases({}));
+  CHECK_FALSE(info_needs_databases(std::vector<std::string_view>{"server"}));
+  client.origin.protocol = resp_version::three;
+  CHECK(info({"nosuch"}) == "=4\r\ntxt:\r\n");
 }
 
 TEST_CASE_FIXTURE(
-  port_info_fixture, "port_info: a node that masters nothing is a slave") {
-  auto text = info({"replication"}, 3);
-  CHECK(holds(text, "\r\nrole:slave\r\nmaster_host:127.0.0.1\r\nmaster_port:7501\r\n"));
-  CHECK(holds(text, "\r\nmaster_link_status:up\r\n"));
+  port_info_fixture, "port_info: a database of one slot is a plain Redis") {
+  CHECK(says("redis_mode:cluster"));
+  client.home = slot{5};
+  CHECK(says("redis_mode:standalone"));
+  CHECK(says("cluster_enabled:0"));
 }
 
 TEST_CASE_FIXTURE(
-  port_info_fixture, "port_info: CONFIG GET finds by name and by pattern") {
-  CHECK(config({"save"}) == "*2\r\n$4\r\nsave\r\n$0\r\n\r\n");
-  CHECK(config({"nosuch"}) == "*0\r\n");
+  port_info_fixture, "port_info: counts are sums, and the budget is that of the client") {
+  const auto cache = database_terms{3, eviction_policy::allkeys_lru, 1'000};
+  statistics.databases = {
+    {0, {}, {.keys = 2, .expiring = 1}, {.hits = 5, .misses = 1}},
+    {1, {.id = 1}, {}, {.misses = 2}},
+    {3, cache, {.keys = 7, .bytes = 900}, {.hits = 1, .expired = 4, .evicted = 6}}};
+  client.database_number = 3;
+  client.origin.database = cache;
   CHECK(
-    config({"MAX*"})
-    == "*4\r\n$10\r\nmaxclients\r\n$3\r\n100\r\n$9\r\nmaxmemory\r\n$1\r\n0\r\n");
-  CHECK(
-    config({"proto-max-bulk-len", "proto*"})
-    == "*2\r\n$18\r\nproto-max-bulk-len\r\n$7\r\n6291456\r\n");
+    says("expired_keys:4\r\nevicted_keys:6\r\nkeyspace_hits:6\r\nkeyspace_misses:3\r\n"));
+  CHECK(says("db0:keys=2,expires=1,avg_ttl=0\r\ndb3:keys=7,expires=0,avg_ttl=0\r\n"));
+  CHECK(says("\nused_memory:900\r\n"));
+  CHECK(says("\nmaxmemory:1000\r\n"));
+  CHECK(says("\nmaxmemory_policy:allkeys-lru\r\n"));
+}
+
+TEST_CASE_FIXTURE(
+  port_info_fixture, "port_info: commands and errors of all loops add up") {
+  auto stats = command_stats{};
+  const auto& get = *find_command("get");
+  const auto count = [&get](command_tally& x) {
+    x.called(get);
+    x.took(get, 3us);
+    x.answered(get, "$-1\r\n");
+    x.answered(get, "-WRONGTYPE no\r\n");
+  };
+  auto& tally = stats.add_tally();
+  count(tally);
+  std::thread{[&] { count(stats.add_tally()); }}.join();
+  tally.rejected(&get, "-NOPERM no\r\n");
+  tally.rejected(nullptr, "-a:b,c made up by a script\r\n");
+  statistics.commands = stats.totals();
+  CHECK(says(
+    "cmdstat_get:calls=2,usec=6,usec_per_call=3.00,rejected_calls=1,failed_calls=2\r\n",
+    "commandstats"));
+  CHECK(says(
+    "errorstat_ERR:count=1\r\nerrorstat_NOPERM:count=1\r\nerrorstat_WRONGTYPE:count=2"));
+  CHECK(says("total_error_replies:4"));
+
+  stats.reset();
+  CHECK(stats.totals().commands.empty());
+  for (auto i = 0; i < 1'000; ++i)
+    tally.rejected(&get, "-E" + std::to_string(i) + " x\r\n");
+  CHECK(stats.totals().commands.at("get") == command_counts{.rejected = 1'000});
+  CHECK(stats.totals().errors.size() <= 129);
 }
 
 TEST_CASE("port_info: patterns match as those of Redis") {

@@ -1,0 +1,11 @@
+troupe_library(NAME router_redis_statistics
+  LEVEL 1
+  SOURCES
+    count_book.cpp
+    database_metrics.cpp
+  COLD
+    key_questions.cpp
+    keyspace_actor.cpp
+    statistics.proto
+    statistics_part.cpp
+  DEPS troupe::router_redis_databases)

@@ -1,0 +1,79 @@
+/// Collects the numbers about databases for INFO, the shell and the metrics. Each node has one.
+#pragma once
+
+#include "actors/parts/part.hpp"
+#include "router/redis/commands/keyspace_source.hpp"
+#include "router/redis/statistics/count_book.hpp"
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+
+#include <caf/allowed_unsafe_message_type.hpp>
+#include <caf/typed_actor.hpp>
+
+namespace troupe::router {
+
+class database_directory;
+
+/// INFO does not wait longer for the counts of a node.
+inline constexpr auto node_counts_deadline = duration{std::chrono::milliseconds{300}};
+
+/// Asks for the current counts of all nodes in the `count_book`. Wishes that arrive during a round
+/// share the next one.
+struct counts_wish {
+  /// Is dropped after the round, or if the actor ends. Its deleter continues the work.
+  std::shared_ptr<void> waiter;
+};
+
+/// Lets an actor wait for a function whose callback may run on any thread.
+struct outside_work {
+  std::function<void(std::function<void()> finished)> start;
+};
+
+struct outside_work_finished {
+  std::uint64_t number = 0;
+};
+
+using keyspace_actor = caf::typed_actor<
+  caf::reacts_to<counts_wish>,
+  // Answers when `finished` was called.
+  caf::replies_to<outside_work>::with<caf::ok_atom>,
+  // Private.
+  caf::reacts_to<outside_work_finished>, caf::reacts_to<caf::tick_atom>>;
+
+/// What the port, the actor and the questions of one node share. Thread-safe.
+class cluster_keyspace final : public keyspace_source {
+public:
+  cluster_keyspace(const parts::board& board, std::uint64_t run)
+      : board_{board}, run_{run} {}
+
+  void
+  report(const port_client& client, std::function<void(keyspace_report)> done) override;
+  void reset_counts(const port_client& client, std::function<void()> done) override;
+
+  [[nodiscard]] count_book& book() const { return *book_; }
+  [[nodiscard]] std::uint64_t run() const { return run_; }
+  [[nodiscard]] database_directory& directory() const;
+  [[nodiscard]] counts_by_database own_counts() const;
+
+private:
+  /// Calls `next` on any thread.
+  void after_next_round(std::function<void()> next) const;
+
+  const parts::board& board_;
+  std::uint64_t run_;
+  std::shared_ptr<count_book> book_ = std::make_shared<count_book>();
+};
+
+/// @pre `in` outlives the actor, and its board has a `cluster_keyspace*`.
+[[nodiscard]] keyspace_actor
+spawn_keyspace(caf::actor_system& engine, const parts::environment& in);
+
+} // namespace troupe::router
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::counts_wish)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::outside_work)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::outside_work_finished)

@@ -1,0 +1,271 @@
+#include "actors/base/text.hpp"
+#include "actors/parts/readable.hpp"
+#include "cluster/membership/ask_peer_actor.hpp"
+#include "router/redis/databases/actions.hpp"
+#include "router/redis/databases/directory.hpp"
+#include "router/redis/statistics/database_metrics.hpp"
+#include "router/redis/statistics/key_questions.hpp"
+#include "router/redis/statistics/keyspace_actor.hpp"
+#include "router/redis/statistics/parts.hpp"
+#include "router/redis/statistics/statistics.pb.h"
+
+#include <algorithm>
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <fmt/format.h>
+
+namespace troupe::router {
+
+namespace {
+
+constexpr auto databases_usage = "databases [--set SET]";
+
+void prepare_statistics(parts::environment& in) {
+  auto* keyspace = in.make<cluster_keyspace>(*in.board, in.random());
+  in.board->put(keyspace);
+  in.board->put(static_cast<keyspace_source*>(keyspace));
+  in.board->put(std::make_shared<database_metrics>(*in.context.metrics));
+}
+
+std::vector<actors::child_spec> statistics_children(parts::environment& in) {
+  const auto start = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
+    const auto actor = spawn_keyspace(engine, in);
+    in.board->put(actor);
+    return actors::child_handle{actor};
+  };
+  return {{"keyspace", start}};
+}
+
+// -- counts
+
+void tell_own_counts(
+  const parts::asked& in, const v1::OwnRedisCountsQuery&,
+  const parts::answer<v1::OwnRedisCountsQuery>& to) {
+  const auto* keyspace = in.node->board->get<cluster_keyspace*>();
+  auto reply = v1::OwnRedisCountsQuery::Reply{};
+  reply.set_run(keyspace->run());
+  for (const auto& [id, x] : keyspace->own_counts()) {
+    auto& row = *reply.add_databases();
+    row.set_id(id);
+    row.set_hits(x.hits);
+    row.set_misses(x.misses);
+    row.set_expired(x.expired);
+    row.set_evicted(x.evicted);
+  }
+  to(std::move(reply));
+}
+
+void collect_counts(
+  const parts::asked& in, const v1::RedisCountsQuery&,
+  const parts::answer<v1::RedisCountsQuery>& to) {
+  const auto reply = std::make_shared<v1::RedisCountsQuery::Reply>();
+  const auto take
+    = [reply, keyspace = in.node->board->get<cluster_keyspace*>()](
+        const std::string& node, const expected<v1::OwnRedisCountsQuery::Reply>& x) {
+        if (!x)
+          return reply->add_silent_nodes(node);
+        auto counts = counts_by_database{};
+        for (const auto& row : x->databases())
+          if (row.id() < database_id_end)
+            counts[row.id()] = {row.hits(), row.misses(), row.expired(), row.evicted()};
+        keyspace->book().take(node, x->run(), counts);
+      };
+  cluster::ask_all<v1::OwnRedisCountsQuery>(
+    in, {}, std::min(in.deadline * 2 / 3, 4 * node_counts_deadline), take,
+    [reply, to](const error& why) { why ? to.fail(why) : to(std::move(*reply)); });
+}
+
+// -- databases
+
+struct databases_found {
+  std::map<std::string, std::shared_ptr<database_sizes>> sizes; ///< By set.
+  v1::RedisDatabasesQuery::Reply reply;
+  error failed;
+};
+
+/// Leaves out a database that nobody has used, unless its number is 0.
+void add_database_row(
+  v1::RedisDatabasesQuery::Reply& out, const std::string& set, std::uint32_t number,
+  const database_place& place, const database_size& size, const key_counts& counts) {
+  const auto is_used = size.keys > 0 || counts != key_counts{} || place.ack
+                       || place.terms != database_terms{.id = place.terms.id};
+  if (number != 0 && !is_used)
+    return;
+  auto& row = *out.add_databases();
+  row.set_set(set);
+  row.set_number(number);
+  row.set_keys(size.keys);
+  row.set_expiring(size.expiring);
+  if (place.home) {
+    row.set_slot(place.home->value());
+    row.set_bytes(size.bytes);
+  }
+  if (place.terms.bytes_max > 0)
+    row.set_max_bytes(place.terms.bytes_max);
+  row.set_policy(std::string{to_string(place.terms.policy)});
+  if (place.ack)
+    row.set_ack(to_string(*place.ack));
+  row.set_hits(counts.hits);
+  row.set_misses(counts.misses);
+  if (const auto reads = counts.hits + counts.misses; reads > 0)
+    row.set_hit_ratio(static_cast<double>(counts.hits) / static_cast<double>(reads));
+  row.set_expired(counts.expired);
+  row.set_evicted(counts.evicted);
+}
+
+void list_databases(
+  const parts::asked& in, const v1::RedisDatabasesQuery& x,
+  const parts::answer<v1::RedisDatabasesQuery>& to) {
+  const auto actor = in.node->board->get<keyspace_actor>();
+  if (!actor)
+    return to.fail(fail(
+      ec::wrong_state,
+      "this node has not joined its cluster yet; try again when its status is ready"));
+  const auto* keyspace = in.node->board->get<cluster_keyspace*>();
+  const auto list = keyspace->directory().list();
+  if (x.has_set() && !list->find(x.set(), 0))
+    return to.fail(fail(ec::not_found, "no such set; 'redis databases' lists them"));
+  const auto sets = x.has_set() ? std::vector{x.set()} : list->sets();
+  const auto all = parts::gathering<databases_found>::make(
+    sets.size() + 1, [keyspace, list, to](databases_found& found) {
+      if (found.failed)
+        return to.fail(found.failed);
+      for (const auto& [set, sizes] : found.sizes)
+        for (auto number = std::uint32_t{0}; number < databases_per_set; ++number)
+          if (const auto place = list->find(set, number))
+            add_database_row(
+              found.reply, set, number, *place, (*sizes)[number],
+              keyspace->book().total_of(place->terms.id));
+      to(std::move(found.reply));
+    });
+  const auto failed = [all](const error& why) {
+    all->state.failed = why;
+    all->one_less();
+  };
+  for (const auto& set : sets) {
+    const auto sizes = all->state.sizes[set] = std::make_shared<database_sizes>();
+    const auto count = [keyspace, set, sizes](const std::function<void()>& finished) {
+      keyspace->directory().recent_sizes(set, false, [sizes, finished](database_sizes y) {
+        *sizes = std::move(y);
+        finished();
+      });
+    };
+    in.self->request(actor, in.deadline, outside_work{count})
+      .then([all](caf::ok_atom) { all->one_less(); }, failed);
+  }
+  in.ask(
+    v1::RedisCountsQuery{},
+    [all, failed](const expected<v1::RedisCountsQuery::Reply>& y) {
+      if (!y)
+        return failed(y.error());
+      *all->state.reply.mutable_silent_nodes() = y->silent_nodes();
+      all->one_less();
+    });
+}
+
+// -- the command
+
+expected<v1::RedisDatabasesQuery> ask_databases(const parts::invocation& x) {
+  if (x.arguments.size() > 1 || x.flags.size() > (x.has_flag("--set") ? 1U : 0U))
+    return fail(ec::invalid_argument, fmt::format("usage: redis {}", databases_usage));
+  auto result = v1::RedisDatabasesQuery{};
+  if (x.has_flag("--set"))
+    result.set_set(x.value_of("--set"));
+  return result;
+}
+
+parts::shown
+view_databases(const v1::RedisDatabasesQuery::Reply& x, const parts::invocation&) {
+  const auto number
+    = [](std::uint64_t n) { return parts::readable_number(static_cast<double>(n)); };
+  const auto bytes
+    = [](std::uint64_t n) { return parts::readable_bytes(static_cast<double>(n)); };
+  auto text = parts::text_table{
+    {{"SET"},
+     {"DATABASE", true},
+     {"KEYS", true},
+     {"SIZE", true},
+     {"BUDGET"},
+     {"HIT RATE", true},
+     {"EXPIRED", true},
+     {"EVICTED", true}},
+    {},
+    "no databases"};
+  for (const auto& row : x.databases())
+    text.rows.push_back(
+      {row.set().empty() ? parts::table_cell{"(common)", parts::tone::faint}
+                         : parts::table_cell{row.set()},
+       {std::to_string(row.number())},
+       {number(row.keys())},
+       {row.has_bytes() ? bytes(row.bytes()) : ""},
+       {row.has_max_bytes() ? bytes(row.max_bytes()) + ", " + row.policy() : ""},
+       {row.has_hit_ratio() ? fixed(100 * row.hit_ratio(), 1) + " %" : ""},
+       {number(row.expired())},
+       {number(row.evicted())}});
+  for (const auto& node : x.silent_nodes()) {
+    text.rows.push_back({{node + " does not answer", parts::tone::warning}});
+    text.rows.back().resize(text.columns.size());
+  }
+  return {parts::to_json(x), std::move(text)};
+}
+
+const std::vector<redis_action>& all_redis_actions() {
+  static const auto result = [] {
+    auto all = std::vector<redis_action>{
+      {"databases", databases_usage, "list the databases with size, budget and hit rate",
+       parts::showing(ask_databases, view_databases)},
+      keys_action()};
+    for (auto& x : database_actions())
+      all.push_back(std::move(x));
+    return all;
+  }();
+  return result;
+}
+
+std::string_view redis_details() {
+  static const auto result = [] {
+    auto text = std::string{};
+    for (const auto& x : all_redis_actions())
+      text
+        += fmt::format("{}redis {}\n    {}", text.empty() ? "" : "\n", x.usage, x.about);
+    return text;
+  }();
+  return result;
+}
+
+error run_redis_action(
+  const parts::asked& in, const parts::invocation& call,
+  parts::receiver<parts::shown> done) {
+  const auto name = call.arguments.empty() ? "databases" : call.first_argument();
+  auto names = std::vector<std::string_view>{};
+  for (const auto& x : all_redis_actions()) {
+    if (x.name == name)
+      return x.run(in, call, std::move(done));
+    names.push_back(x.name);
+  }
+  return fail(
+    ec::invalid_argument,
+    fmt::format("unknown action '{}'; there are: {}", name, fmt::join(names, ", ")));
+}
+
+} // namespace
+
+parts::part redis_statistics_part() {
+  return {
+    .name = "redis_statistics",
+    .stage = parts::part_stage::member,
+    .needs = {"redis_databases"},
+    .prepare = prepare_statistics,
+    .children = statistics_children,
+    .questions
+    = {parts::among_nodes(parts::answering(tell_own_counts)), parts::seeing(parts::answering(collect_counts)), parts::seeing(parts::answering(list_databases)), keys_question()},
+    .commands
+    = {{.name = "redis", .parameters = {{"ACTION"}, {"ARGUMENT", "", false, true}}, .flags = {{"--set", "SET"}, {"--database", "N"}, {"--type", "TYPE"}, {"--count", "N"}, {"--cursor", "CURSOR"}}, .about = "show and configure the databases of the Redis port", .details = redis_details(), .effect = parts::command_effect::cluster, .run = run_redis_action}},
+  };
+}
+
+} // namespace troupe::router
