@@ -48,3 +48,43 @@ TEST_CASE("command rights: writes that show what was there need the right to rea
   CHECK_FALSE(may({"rename", "b1", "w1"})); // Then w1 could be read.
   CHECK(may({"rename", "w1", "w2"}));
 }
+
+TEST_CASE("command rights: a source needs only the right to read, a target that to write") {
+  CHECK(may({"zunionstore", "b1", "2", "r1", "r2"}));
+  CHECK_FALSE(may({"zunionstore", "w1", "2", "r1", "b1"}));
+  CHECK_FALSE(may({"sunionstore", "r1", "w1"}));
+  CHECK(may({"bitop", "and", "b1", "r1"}));
+  CHECK(may({"copy", "r1", "b1"}));
+  CHECK_FALSE(may({"copy", "b1", "w1"}));
+  CHECK(may({"sort", "r1", "store", "b1"}));
+  CHECK_FALSE(may({"sort", "r1", "store", "r2"}));
+  CHECK(may({"pfmerge", "w1", "r1"}));
+  CHECK_FALSE(may({"pfmerge", "b1", "r1"}));
+}
+
+TEST_CASE("command rights: a producer can add to a collection, but take nothing out") {
+  CHECK(may({"lpush", "b1", "v"}));
+  CHECK(may({"zadd", "b1", "1", "m"}));
+  CHECK(may({"xadd", "b1", "*", "f", "v"}));
+  CHECK_FALSE(may({"zadd", "b1", "incr", "0", "m"}));
+  CHECK_FALSE(may({"lmpop", "2", "w1", "b1", "left"}));
+  CHECK_FALSE(may({"xread", "streams", "b1", "0"}));
+  CHECK(may({"xread", "streams", "r1", "0"}));
+}
+
+TEST_CASE("command rights: keys that a command does not name need the right to all keys") {
+  CHECK_FALSE(may({"sort", "w1", "get", "r*"}));
+  CHECK_FALSE(may({"sort_ro", "r1", "by", "r*"}));
+  CHECK_FALSE(may({"keys", "r*"}));
+  CHECK_FALSE(may({"flushdb"}));
+  CHECK(may({"xinfo", "help"}));
+  CHECK(may({"eval", "return 1", "0"}));
+  CHECK_FALSE(may({"eval", "return 1", "1", "r1"}));
+  CHECK(may({"eval_ro", "return 1", "1", "r1"}));
+}
+
+TEST_CASE("command rights: publishing needs the right to write the name of the channel") {
+  CHECK(may({"publish", "b1", "m"}));
+  CHECK_FALSE(may({"publish", "r1", "m"}));
+  CHECK_FALSE(may({"spublish", "r1", "m"}));
+}

@@ -1,0 +1,4 @@
+troupe_test(RING unit
+  SOURCES
+    interpreter_test.cpp
+  DEPS troupe::router_redis_lua)
