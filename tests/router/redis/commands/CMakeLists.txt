@@ -9,6 +9,7 @@ troupe_test(RING unit
     hyperloglog_commands_test.cpp
     list_commands_test.cpp
     object_commands_test.cpp
+    script_commands_test.cpp
     set_commands_test.cpp
     small_hash_test.cpp
     sorted_set_commands_test.cpp

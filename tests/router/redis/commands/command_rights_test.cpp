@@ -49,7 +49,8 @@ TEST_CASE("command rights: writes that show what was there need the right to rea
   CHECK(may({"rename", "w1", "w2"}));
 }
 
-TEST_CASE("command rights: a source needs only the right to read, a target that to write") {
+TEST_CASE(
+  "command rights: a source needs only the right to read, a target that to write") {
   CHECK(may({"zunionstore", "b1", "2", "r1", "r2"}));
   CHECK_FALSE(may({"zunionstore", "w1", "2", "r1", "b1"}));
   CHECK_FALSE(may({"sunionstore", "r1", "w1"}));
@@ -72,7 +73,8 @@ TEST_CASE("command rights: a producer can add to a collection, but take nothing 
   CHECK(may({"xread", "streams", "r1", "0"}));
 }
 
-TEST_CASE("command rights: keys that a command does not name need the right to all keys") {
+TEST_CASE(
+  "command rights: keys that a command does not name need the right to all keys") {
   CHECK_FALSE(may({"sort", "w1", "get", "r*"}));
   CHECK_FALSE(may({"sort_ro", "r1", "by", "r*"}));
   CHECK_FALSE(may({"keys", "r*"}));

@@ -1,5 +1,4 @@
 #include "router/redis/commands/script_commands.hpp"
-
 #include "router/redis/commands/script_log.hpp"
 #include "router/redis/commands/transaction_commands.hpp"
 #include "router/redis/lua/interpreter.hpp"
@@ -21,7 +20,8 @@ using namespace troupe::router;
 namespace {
 
 struct script_fixture : redis_fixture {
-  explicit script_fixture(const string_evaluator_config& limits = {}) : redis_fixture{limits} {
+  explicit script_fixture(const string_evaluator_config& limits = {})
+      : redis_fixture{limits} {
     select(3);
   }
 
@@ -94,15 +94,16 @@ TEST_CASE("scripts: they reply what Redis 7 was recorded to reply") {
 }
 
 TEST_CASE_FIXTURE(script_fixture, "scripts: one that runs too long has no effect") {
-  for (const std::string endless : {
-         "while true do end",
-         "while true do pcall(function() while true do end end) end",
-         "local function f() while true do end end while true do xpcall(f, f) end",
-         "while true do coroutine.resume(coroutine.create(function() while 1 do end end)) end",
-         "while true do redis.pcall('incr', 'n') end",
-         "return ('a'):rep(5000):find('(.-)(.-)(.-)(.-)b')",
-         "table.insert({}, -2000000000, 1)",
-       }) {
+  for (
+    const std::string endless : {
+      "while true do end",
+      "while true do pcall(function() while true do end end) end",
+      "local function f() while true do end end while true do xpcall(f, f) end",
+      "while true do coroutine.resume(coroutine.create(function() while 1 do end end)) end",
+      "while true do redis.pcall('incr', 'n') end",
+      "return ('a'):rep(5000):find('(.-)(.-)(.-)(.-)b')",
+      "table.insert({}, -2000000000, 1)",
+    }) {
     CAPTURE(endless);
     CHECK(
       eval("redis.call('set', 'a', 1) redis.call('publish', 'c', 'm') " + endless)
@@ -119,10 +120,12 @@ TEST_CASE_FIXTURE(script_fixture, "scripts: slow single instructions are stopped
     == script_stopped("it ran too long"));
 }
 
-TEST_CASE_FIXTURE(script_fixture, "scripts: memory is limited, and pcall does not hide that") {
-  for (const std::string greedy :
-       {"('a'):rep(2^30)", "local s = 'a' while true do s = s .. s end",
-        "local t = {('a'):rep(1e6)} for i = 1, 12 do t = {t, t, t} end cmsgpack.pack(t)"}) {
+TEST_CASE_FIXTURE(
+  script_fixture, "scripts: memory is limited, and pcall does not hide that") {
+  for (
+    const std::string greedy :
+    {"('a'):rep(2^30)", "local s = 'a' while true do s = s .. s end",
+     "local t = {('a'):rep(1e6)} for i = 1, 12 do t = {t, t, t} end cmsgpack.pack(t)"}) {
     CAPTURE(greedy);
     const auto body = greedy.starts_with('(') ? "return " + greedy : greedy;
     CHECK(
@@ -145,28 +148,34 @@ TEST_CASE_FIXTURE(script_fixture, "scripts: deep recursion in a library is an er
           .starts_with("-ERR user_script:1: pattern too complex"));
   CHECK(eval("return cmsgpack.unpack(('\\145'):rep(100000))")
           .starts_with("-ERR user_script:1: Input is nested too deeply."));
-  CHECK(eval("local t = {} t[1] = t return t").ends_with("-ERR reached lua stack limit\r\n"));
+  CHECK(
+    eval("local t = {} t[1] = t return t").ends_with("-ERR reached lua stack limit\r\n"));
   CHECK(eval("error({})").starts_with("-ERR unknown error"));
 }
 
-TEST_CASE_FIXTURE(script_fixture, "scripts: a stop in a transaction takes back only the script") {
+TEST_CASE_FIXTURE(
+  script_fixture, "scripts: a stop in a transaction takes back only the script") {
   const auto words = std::vector<std::vector<std::string_view>>{
     {"eval", "return redis.call('incr', 'a')", "0"},
-    {"eval", "redis.call('incr', 'a') redis.call('incr', 'b') return ('a'):rep(2^30)", "0"},
+    {"eval", "redis.call('incr', 'a') redis.call('incr', 'b') return ('a'):rep(2^30)",
+     "0"},
     {"eval", "return redis.call('mget', 'a', 'b')", "0"}};
   auto queued = std::vector<data_command>{};
   for (const auto& x : words)
     queued.push_back(prepared(x));
-  CHECK(write(encode_transaction({}, queued, origin)).ends_with("*2\r\n$1\r\n1\r\n$-1\r\n"));
+  CHECK(
+    write(encode_transaction({}, queued, origin)).ends_with("*2\r\n$1\r\n1\r\n$-1\r\n"));
 }
 
 TEST_CASE_FIXTURE(script_fixture, "scripts: none leaves anything for a later one") {
-  const auto* look = "return {cjson.encode(math.pi), ('a'):upper(), #KEYS, rawget(_G, 'x'),"
-                     " type(redis.call('get', 'none'))}";
+  const auto* look
+    = "return {cjson.encode(math.pi), ('a'):upper(), #KEYS, rawget(_G, 'x'),"
+      " type(redis.call('get', 'none'))}";
   const auto* before = "*3\r\n$15\r\n3.1415926535898\r\n$1\r\nA\r\n:0\r\n";
   for (const auto* attempt :
-       {"cjson.encode_number_precision(2)", "KEYS[1] = 'k'", "rawset(string, 'upper', type)",
-        "getmetatable('').__index.upper = type", "select(2, pairs(_G)).x = 1",
+       {"cjson.encode_number_precision(2)", "KEYS[1] = 'k'",
+        "rawset(string, 'upper', type)", "getmetatable('').__index.upper = type",
+        "select(2, pairs(_G)).x = 1",
         "for _, t in next, _G do pcall(function() t.upper = type end) end",
         "table.foreach(_G, function(_, t) pcall(rawset, t, 'upper', type) end)",
         "loadstring('x = 1')()", "coroutine.wrap(function() x = 1 end)()",
@@ -186,7 +195,8 @@ TEST_CASE_FIXTURE(script_fixture, "scripts: a text is compiled once") {
   CHECK(compiled_script_count() == count);
 }
 
-TEST_CASE_FIXTURE(script_fixture, "scripts: random numbers and the time come from the command") {
+TEST_CASE_FIXTURE(
+  script_fixture, "scripts: random numbers and the time come from the command") {
   const auto* draw = "return math.random(1000000000)";
   const auto first = eval(draw);
   CHECK(eval(draw) == first);
@@ -196,29 +206,34 @@ TEST_CASE_FIXTURE(script_fixture, "scripts: random numbers and the time come fro
     eval("return redis.call('time')") == "*2\r\n$10\r\n1795785762\r\n$6\r\n104000\r\n");
 }
 
-TEST_CASE_FIXTURE(script_fixture, "scripts: cold rows cost few repetitions and change no result") {
+TEST_CASE_FIXTURE(
+  script_fixture, "scripts: cold rows cost few repetitions and change no result") {
   eval("for i = 1, 1000 do redis.call('set', 'k' .. i, i) end");
   rows.make_cold();
   CHECK(
-    eval("local sum = 0 for i = 1, 1000 do sum = sum + (redis.call('get', 'k' .. i) or 1e6) end"
-         " return redis.call('incrby', 'sum', sum)")
+    eval(
+      "local sum = 0 for i = 1, 1000 do sum = sum + (redis.call('get', 'k' .. i) or 1e6) end"
+      " return redis.call('incrby', 'sum', sum)")
     == ":500500\r\n");
   CHECK(rows.take_load_count() < 20);
   rows.make_cold();
   CHECK(eval("while not redis.pcall('get', 'k1') do end return 1") == ":1\r\n");
 }
 
-TEST_CASE_FIXTURE(script_fixture, "scripts: in database 0, all keys must be in one slot") {
+TEST_CASE_FIXTURE(
+  script_fixture, "scripts: in database 0, all keys must be in one slot") {
   select(0);
   const auto* text = "return redis.call('incr', ARGV[1])";
   CHECK(send({"eval", text, "1", "{k}a", "{k}b"}) == ":1\r\n");
   CHECK(send({"eval", text, "1", "{k}a", "other"})
           .starts_with("-ERR Script attempted to access a non local key"));
   CHECK(effects.empty());
-  CHECK(eval("return redis.pcall('select', 1)").starts_with("-ERR a script cannot select"));
+  CHECK(
+    eval("return redis.pcall('select', 1)").starts_with("-ERR a script cannot select"));
 }
 
-TEST_CASE_FIXTURE(script_fixture, "scripts: the rights of the client hold for each command") {
+TEST_CASE_FIXTURE(
+  script_fixture, "scripts: the rights of the client hold for each command") {
   caller.rights = actors::rights_list::parse("shop read=r*,w* write=w*")->of("shop");
   CHECK(eval("return redis.call('incr', 'w1')") == ":1\r\n");
   CHECK(eval("return redis.call('publish', 'w1', 'm')") == ":0\r\n");
@@ -233,8 +248,10 @@ TEST_CASE_FIXTURE(script_fixture, "scripts: the rights of the client hold for ea
   CHECK(eval("return redis.acl_check_cmd('get', 'r1')") == ":1\r\n");
 }
 
-TEST_CASE_FIXTURE(script_fixture, "scripts: a master runs none whose caller it does not know") {
-  CHECK(reply_to("EVAL 'return 1' 0") == "-ERR only the Redis port can send a script\r\n");
+TEST_CASE_FIXTURE(
+  script_fixture, "scripts: a master runs none whose caller it does not know") {
+  CHECK(
+    reply_to("EVAL 'return 1' 0") == "-ERR only the Redis port can send a script\r\n");
   for (const auto* damaged : {"x", "0 1 ", "0 1 9 a", "0 0 ", "0 0 0 x"})
     CHECK_FALSE(decode_script_caller(damaged));
 }

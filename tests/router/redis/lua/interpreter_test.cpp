@@ -1,6 +1,5 @@
 // tests/router/redis/commands/script_commands_test.cpp compares the libraries with those of Redis.
 #include "router/redis/lua/interpreter.hpp"
-
 #include "router/redis/lua/script_text.hpp"
 
 #include <stdexcept>
@@ -36,15 +35,18 @@ struct counting_host final : script_host {
 
 } // namespace
 
-TEST_CASE_FIXTURE(counting_host, "interpreter: a script cannot catch an exception of its host") {
+TEST_CASE_FIXTURE(
+  counting_host, "interpreter: a script cannot catch an exception of its host") {
   CHECK_THROWS_AS(run("pcall(redis.call, 'throw') redis.pcall('a')"), std::runtime_error);
   CHECK(call_count == 1);
   CHECK(run("return redis.call('a')").reply == ":1\r\n");
 }
 
-TEST_CASE_FIXTURE(counting_host, "interpreter: a script that is stopped calls nothing more") {
-  const auto stopped = run("coroutine.resume(coroutine.create(function() redis.call('stop') end))"
-                           " return redis.pcall('a')");
+TEST_CASE_FIXTURE(
+  counting_host, "interpreter: a script that is stopped calls nothing more") {
+  const auto stopped
+    = run("coroutine.resume(coroutine.create(function() redis.call('stop') end))"
+          " return redis.pcall('a')");
   CHECK(stopped.stop == script_stop::by_host);
   CHECK(call_count == 1);
 }
@@ -66,5 +68,6 @@ TEST_CASE_FIXTURE(counting_host, "interpreter: more scripts than it keeps all ru
 TEST_CASE("interpreter: a text beyond the limit is not compiled") {
   const auto text = std::string(script_bytes_max, ' ');
   CHECK(compile_error(script_digest(text), text).empty());
-  CHECK(compile_error(script_digest(text + ' '), text + ' ').starts_with("ERR the script has"));
+  CHECK(compile_error(script_digest(text + ' '), text + ' ')
+          .starts_with("ERR the script has"));
 }

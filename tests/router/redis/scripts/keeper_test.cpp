@@ -1,8 +1,7 @@
-#include "router/redis/scripts/keeper.hpp"
-
 #include "actors/base/random.hpp"
 #include "router/redis/commands/script_commands.hpp"
 #include "router/redis/lua/script_text.hpp"
+#include "router/redis/scripts/keeper.hpp"
 #include "router/redis/scripts/script_feature.hpp"
 
 #include <deque>
@@ -96,18 +95,21 @@ struct node_with_scripts {
     return has_script(x) ? std::string{x.arguments[2]} : prepared.refusal;
   }
 
-  bool finds(const std::string& text) { return text_for("evalsha", script_digest(text)) == text; }
+  bool finds(const std::string& text) {
+    return text_for("evalsha", script_digest(text)) == text;
+  }
 
   catalog_in_memory& catalog;
   port_client client;
   script_book book;
   script_keeper keeper{
-    {[this](const storage::catalog_command& x, duration, script_keeper_environment::answered then) {
-       catalog.ask(x, std::move(then));
-     },
+    {[this](
+       const storage::catalog_command& x, duration,
+       script_keeper_environment::answered then) { catalog.ask(x, std::move(then)); },
      [] { return time_point{}; }, &book}};
-  script_feature feature{
-    &book, [this](port_task task, task_done done) { keeper.run(std::move(task), std::move(done)); }};
+  script_feature feature{&book, [this](port_task task, task_done done) {
+                           keeper.run(std::move(task), std::move(done));
+                         }};
 };
 
 struct two_nodes_with_scripts {
@@ -127,7 +129,8 @@ std::string script_of_size(std::size_t bytes, std::uint64_t seed) {
 
 } // namespace
 
-TEST_CASE_FIXTURE(two_nodes_with_scripts, "script_keeper: another node finds each script") {
+TEST_CASE_FIXTURE(
+  two_nodes_with_scripts, "script_keeper: another node finds each script") {
   CHECK(b.text_for("evalsha", script_digest("return 1")).starts_with("-NOSCRIPT"));
   CHECK(a.run({"script", "load", "return 1"}) == bulk_reply(script_digest("return 1")));
   CHECK(a.text_for("eval", "return 2") == "return 2");
@@ -137,7 +140,8 @@ TEST_CASE_FIXTURE(two_nodes_with_scripts, "script_keeper: another node finds eac
     == "*3\r\n:1\r\n:0\r\n:0\r\n");
 }
 
-TEST_CASE_FIXTURE(two_nodes_with_scripts, "script_keeper: a known script is not written again") {
+TEST_CASE_FIXTURE(
+  two_nodes_with_scripts, "script_keeper: a known script is not written again") {
   a.run({"script", "load", "return 1"});
   const auto version = catalog.version;
   b.text_for("eval", "return 1");
@@ -152,7 +156,8 @@ TEST_CASE_FIXTURE(two_nodes_with_scripts, "script_keeper: a wrong script is not 
   CHECK(catalog.entries.empty());
 }
 
-TEST_CASE_FIXTURE(two_nodes_with_scripts, "script_keeper: a flush ends only earlier scripts") {
+TEST_CASE_FIXTURE(
+  two_nodes_with_scripts, "script_keeper: a flush ends only earlier scripts") {
   b.run({"script", "load", "return 1"});
   b.run({"script", "load", "return 2"});
   CHECK(a.run({"script", "flush"}) == "+OK\r\n");
@@ -172,7 +177,8 @@ TEST_CASE_FIXTURE(two_nodes_with_scripts, "script_keeper: a tenant cannot flush"
   CHECK(b.run({"script", "flush"}).starts_with("-NOPERM"));
 }
 
-TEST_CASE_FIXTURE(two_nodes_with_scripts, "script_keeper: many loads at once keep the limit") {
+TEST_CASE_FIXTURE(
+  two_nodes_with_scripts, "script_keeper: many loads at once keep the limit") {
   auto loaded = 0;
   for (std::uint64_t i = 0; i < 30; ++i)
     a.begin({"script", "load", script_of_size(40'000, i)}, [&](const std::string& reply) {
@@ -185,7 +191,8 @@ TEST_CASE_FIXTURE(two_nodes_with_scripts, "script_keeper: many loads at once kee
   CHECK(b.finds(script_of_size(40'000, 29)));
 }
 
-TEST_CASE_FIXTURE(two_nodes_with_scripts, "script_keeper: EVAL displaces no loaded script") {
+TEST_CASE_FIXTURE(
+  two_nodes_with_scripts, "script_keeper: EVAL displaces no loaded script") {
   a.run({"script", "load", "return 1"});
   for (std::uint64_t i = 0; i < 30; ++i)
     a.text_for("eval", script_of_size(40'000, i));
@@ -193,17 +200,20 @@ TEST_CASE_FIXTURE(two_nodes_with_scripts, "script_keeper: EVAL displaces no load
   CHECK(b.finds(script_of_size(40'000, 29)));
 }
 
-TEST_CASE_FIXTURE(two_nodes_with_scripts, "script_keeper: a flood of EVAL stays on its node") {
+TEST_CASE_FIXTURE(
+  two_nodes_with_scripts, "script_keeper: a flood of EVAL stays on its node") {
   for (auto i = 0; i < 300; ++i)
     a.text_for("eval", "return " + std::to_string(i));
   CHECK(catalog.version == 200);
   CHECK(a.finds("return 299"));
 }
 
-TEST_CASE_FIXTURE(two_nodes_with_scripts, "script_keeper: EVAL works where SCRIPT LOAD cannot") {
+TEST_CASE_FIXTURE(
+  two_nodes_with_scripts, "script_keeper: EVAL works where SCRIPT LOAD cannot") {
   auto text = script_of_size(100'000, 1);
   SUBCASE("too large") {
-    CHECK(a.run({"script", "load", text}).starts_with("-ERR scripts are kept in the catalog"));
+    CHECK(a.run({"script", "load", text})
+            .starts_with("-ERR scripts are kept in the catalog"));
   }
   SUBCASE("without the catalog") {
     text = "return 1";
