@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""INFO, Prometheus' exporter for Redis, the metrics and the shell report on databases."""
+"""INFO, Prometheus' exporter for Redis, the metrics, the shell and the console report on databases."""
 
 import json
 import re
@@ -7,6 +7,7 @@ import shutil
 import subprocess
 import urllib.request
 
+from console_test import PICTURES, By, ConsolePage, browser
 from local_cluster import LocalClusterTest, main, troupe, wait_until
 from resp_client import Connection, RespError
 
@@ -21,7 +22,7 @@ def fetch(url):
         return ""
 
 
-class RedisStatistics(LocalClusterTest):
+class RedisStatistics(ConsolePage, LocalClusterTest):
     def setUp(self):
         super().setUp()
         self.first_up(3)
@@ -131,6 +132,22 @@ class RedisStatistics(LocalClusterTest):
         self.assertIn("75.0 %", self.succeeds(self.shell("redis databases")).stdout)
         self.assertNotEqual(self.shell("redis keys --database 16").returncode, 0)
         self.assertNotEqual(self.shell("redis databases --set none").returncode, 0)
+
+    def test_the_console_shows_databases_and_keys(self):
+        self.use_databases()
+        self.page = browser(self.base)
+        self.addCleanup(self.page.quit)
+        PICTURES.mkdir(exist_ok=True)
+        self.go("redis")
+        self.sees("75.0 %")
+        self.picture("redis")
+        self.page.find_element(By.LINK_TEXT, "Database 3").click()
+        self.sees(r"first · \xff\x1b[2J<b>")
+        self.picture("redis-keys")
+        self.page.find_element(By.CSS_SELECTOR, ".form input").send_keys("user:*")
+        self.click("Find")
+        wait_until(lambda: "ann" in self.text("tbody") and "jobs" not in self.text("tbody"),
+                   "only the matching key")
 
 
 if __name__ == "__main__":

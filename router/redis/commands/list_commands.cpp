@@ -135,7 +135,9 @@ std::string list_trim(const data_command& x, live_rows& rows, const list_limits&
     return error_reply(wrong_type);
   if (list.size() > 0) {
     const auto range = list_stretch_of(x, list.size());
-    list.trim(range.from, range.to);
+    if (!list.trim(range.from, range.to))
+      return error_reply(
+        "ERR too much to remove in one command; nothing was changed, so trim in smaller steps");
     rows.notify(event_class::list, "ltrim", list.key());
     if (list.size() == 0)
       rows.notify(event_class::generic, "del", list.key());
@@ -145,6 +147,13 @@ std::string list_trim(const data_command& x, live_rows& rows, const list_limits&
 
 // -- searches
 
+// A search may read so much, and each element counts as some bytes more.
+constexpr auto list_searched_bytes_max = std::size_t{192} << 20;
+constexpr auto list_search_element_bytes = std::size_t{8};
+constexpr auto list_search_is_too_long
+  = "ERR the search would read more than 192 MiB of the list; search from the other end, or "
+    "use a sorted set";
+
 struct list_search {
   std::string_view element{};
   bool is_from_right = false;
@@ -153,23 +162,28 @@ struct list_search {
   std::uint64_t length_max = 0; ///< 0: the whole list.
 };
 
-/// Returns the indexes of the matches, in the order of the search.
-std::vector<std::uint64_t> search_list(const stored_list& list, list_search x) {
+/// Returns the indexes of the matches, in the order of the search; none if it takes too long.
+std::optional<std::vector<std::uint64_t>>
+search_list(const stored_list& list, list_search x, live_rows& rows) {
   auto result = std::vector<std::uint64_t>{};
   const auto length
     = x.length_max == 0 ? list.size() : std::min(x.length_max, list.size());
   const auto from = x.is_from_right ? list.size() - length : 0;
   const auto direction
     = x.is_from_right ? tree_direction::backward : tree_direction::forward;
+  const auto work_max = rows.work() + list_searched_bytes_max;
   list.visit(from, from + length, direction, [&](const tree_entry& e) {
-    if (!list_entry_is(e, x.element))
-      return true;
-    if (x.skipped > 0)
-      --x.skipped;
-    else
-      result.push_back(e.rank());
-    return x.wanted == 0 || result.size() < x.wanted;
+    rows.add_work(list_search_element_bytes);
+    if (list_entry_is(e, x.element)) {
+      if (x.skipped > 0)
+        --x.skipped;
+      else
+        result.push_back(e.rank());
+    }
+    return rows.work() <= work_max && (x.wanted == 0 || result.size() < x.wanted);
   });
+  if (rows.work() > work_max)
+    return std::nullopt;
   return result;
 }
 
@@ -183,18 +197,22 @@ std::string list_remove(const data_command& x, live_rows& rows, const list_limit
     return error_reply(wrong_type);
   const auto count = parse_integer(x.arguments[1]).value_or(0);
   auto found = search_list(
-    list, {.element = x.arguments[2],
-           .is_from_right = count < 0,
-           .wanted = list_distance_of(count)});
-  if (found.empty() || rows.lacks_rows())
+    list,
+    {.element = x.arguments[2],
+     .is_from_right = count < 0,
+     .wanted = list_distance_of(count)},
+    rows);
+  if (!found)
+    return error_reply(list_search_is_too_long);
+  if (found->empty() || rows.lacks_rows())
     return integer_reply(0);
   if (count < 0)
-    std::ranges::reverse(found);
-  list.erase(found);
+    std::ranges::reverse(*found);
+  list.erase(*found);
   rows.notify(event_class::list, "lrem", list.key());
   if (list.size() == 0)
     rows.notify(event_class::generic, "del", list.key());
-  return integer_reply(static_cast<std::int64_t>(found.size()));
+  return integer_reply(static_cast<std::int64_t>(found->size()));
 }
 
 std::string read_list_insert(request_arguments request, data_command&) {
@@ -210,11 +228,13 @@ std::string list_insert(const data_command& x, live_rows& rows, const list_limit
     return error_reply(wrong_type);
   if (list.size() == 0)
     return integer_reply(0);
-  const auto found = search_list(list, {.element = x.arguments[2], .wanted = 1});
-  if (found.empty() || rows.lacks_rows())
+  const auto found = search_list(list, {.element = x.arguments[2], .wanted = 1}, rows);
+  if (!found)
+    return error_reply(list_search_is_too_long);
+  if (found->empty() || rows.lacks_rows())
     return integer_reply(-1);
   const auto is_after = equals_ignoring_case(x.arguments[1], "after");
-  list.insert(found.front() + (is_after ? 1 : 0), x.arguments[3]);
+  list.insert(found->front() + (is_after ? 1 : 0), x.arguments[3]);
   rows.notify(event_class::list, "linsert", list.key());
   return list_size_reply(list);
 }
@@ -270,16 +290,18 @@ void list_position(
   const auto count_max = limits.reply_max.bytes / index_bytes;
   if (options.search.wanted == 0 || options.search.wanted > count_max)
     options.search.wanted = count_max + 1;
-  const auto found = search_list(list, options.search);
-  if (found.size() > count_max)
+  const auto found = search_list(list, options.search, rows);
+  if (!found)
+    return put_error(out, list_search_is_too_long);
+  if (found->size() > count_max)
     return put_error(
       out, "ERR the reply exceeds " + to_text(limits.reply_max)
              + " (resp.request_max); use a smaller COUNT");
   if (options.has_count)
-    put_array(out, found.size());
-  else if (found.empty())
+    put_array(out, found->size());
+  else if (found->empty())
     put_null(out, x.protocol());
-  for (const auto index : found)
+  for (const auto index : *found)
     put_integer(out, static_cast<std::int64_t>(index));
 }
 

@@ -18,10 +18,15 @@ namespace {
 
 enum class set_operation : std::uint8_t { common, any, only_first };
 
+constexpr auto set_member_work = std::uint64_t{16}; // See `live_rows::work`.
+
+/// To hash or compare so many bytes of a long member takes as long as to visit a short one.
+constexpr auto set_bytes_per_visit = std::uint64_t{64};
+
 /// The sets that a command names. Results point into them.
 class set_operands {
 public:
-  set_operands(live_rows& rows, request_arguments keys) {
+  set_operands(live_rows& rows, request_arguments keys) : rows_{rows} {
     auto seen = std::set<std::string_view>{};
     for (const auto key : keys) {
       if (!seen.insert(key).second) {
@@ -50,8 +55,11 @@ public:
     for (const auto* other : std::span{order_}.subspan(1)) {
       if (result.empty() || other->size() == 0)
         continue;
-      if (!spend(std::min<std::uint64_t>(
-            other->size() + result.size(), result.size() * set_lookup_cost)))
+      auto cost = std::min<std::uint64_t>(
+        other->size() + result.size(), result.size() * set_lookup_cost);
+      for (const auto& member : result)
+        cost += member.name.size() / set_bytes_per_visit;
+      if (!spend(cost))
         return std::nullopt;
       other->filter(result, x == set_operation::common);
     }
@@ -62,17 +70,17 @@ public:
   [[nodiscard]] std::optional<std::uint64_t> count_common(std::uint64_t limit) {
     smallest_first();
     auto count = std::uint64_t{0};
-    auto lookups_left = visited_members_max / set_lookup_cost;
     auto gave_up = false;
     order_.front()->for_each([&](std::string_view member) {
-      gave_up = lookups_left < order_.size();
+      gave_up
+        = !spend(order_.size() * (set_lookup_cost + member.size() / set_bytes_per_visit));
       if (gave_up)
         return false;
-      lookups_left -= order_.size();
       const auto has_it = [member](const stored_set* x) { return x->contains(member); };
       count += std::all_of(order_.begin() + 1, order_.end(), has_it) ? 1U : 0U;
       return count < limit;
     });
+    visited_ = 0; // A merge may still be within the limit.
     return gave_up ? std::nullopt : std::optional{count};
   }
 
@@ -81,6 +89,7 @@ private:
 
   bool spend(std::uint64_t count) {
     visited_ += count;
+    rows_.add_work(std::min(count, visited_members_max) * set_member_work);
     return visited_ <= visited_members_max;
   }
 
@@ -100,6 +109,7 @@ private:
     return result;
   }
 
+  live_rows& rows_;
   std::deque<stored_set> sets_;
   std::vector<const stored_set*> order_;
   bool has_other_ = false;

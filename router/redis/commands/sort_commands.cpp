@@ -111,6 +111,9 @@ public:
   sort_run(sort_options options, live_rows& rows)
       : options_{std::move(options)}, rows_{rows} {}
 
+  /// For `live_rows::add_work`.
+  [[nodiscard]] std::uint64_t work() const { return 2 * std::min(spent_, sort_budget); }
+
   std::string read(std::string_view key) {
     const auto found = rows_.find(key);
     const auto type = found ? value_type_of(found->type) : value_type::list;
@@ -358,6 +361,7 @@ void sort_answer(
     store_sort_values(x.arguments[*store_at], values, rows, limits, out);
   else
     put_sort_values(values, x.protocol(), limits, out);
+  rows.add_work(run.work());
   rows.end_command(); // The keys that patterns have made end with `run`.
 }
 

@@ -55,14 +55,17 @@ public:
   void drop(list_end at, std::uint64_t count);
 
   /// Keeps the elements from `from` to before `to`. Takes time for those that go, or for those
-  /// that stay if these are far fewer.
+  /// that stay if these are far fewer. Returns false, and changes nothing, if both take too long.
   /// @pre `from <= to <= size()`
-  void trim(std::uint64_t from, std::uint64_t to);
+  [[nodiscard]] bool trim(std::uint64_t from, std::uint64_t to);
 
   /// @pre `indexes` ascend strictly, and are less than `size()`.
   void erase(std::span<const std::uint64_t> indexes);
 
 private:
+  /// Copies these elements to a new family. Returns false if they are too large for that.
+  bool keep_only(std::uint64_t from, std::uint64_t to);
+
   tree_value value_;
 };
 

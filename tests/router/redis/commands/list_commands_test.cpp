@@ -121,6 +121,20 @@ TEST_CASE_FIXTURE(
   CHECK(reply_to("lrange {k}l 0 -1") == list_reply_of({"last"}));
 }
 
+TEST_CASE_FIXTURE(
+  list_fixture, "lists: searches and trims that take too long are refused") {
+  const auto large = std::string(mib(5).bytes, 'x');
+  for (auto i = 0; i < 40; ++i)
+    push_many(1, large);
+  const auto other = std::string(large.size(), 'y');
+  CHECK(reply_to_words({"lrem", "{k}l", "0", other}).starts_with("-ERR the search"));
+  CHECK(reply_to_words({"lpos", "{k}l", large}) == ":0\r\n");
+  for (auto i = 0; i < 6; ++i)
+    push_many(20'000, std::string(401, 'x'));
+  CHECK(reply_to("ltrim {k}l 0 9").starts_with("-ERR too much to remove"));
+  CHECK(reply_to("llen {k}l") == ":120040\r\n");
+}
+
 TEST_CASE("lists: a pop whose reply is too large removes nothing") {
   auto shard = list_fixture{{.reply_max = kib(1)}};
   shard.push_many(20, std::string(100, 'x'));
