@@ -26,7 +26,7 @@ class Connection:
     def reply(self):
         line = self.stream.readline()
         kind, count = line[:1], line[1:].strip()
-        if kind == b"$" and int(count) >= 0:
+        if kind in b"$=" and int(count) >= 0:
             line += self.stream.read(int(count) + 2)
         if kind in b"*~%":
             line += b"".join(self.reply() for _ in range(int(count) * (2 if kind == b"%" else 1)))
@@ -36,9 +36,11 @@ class Connection:
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--port", type=int, required=True)
-    redis = Connection(parser.parse_args().port)
+    parser.add_argument("--file", type=pathlib.Path, default=REPLIES)
+    arguments = parser.parse_args()
+    redis = Connection(arguments.port)
     lines = []
-    for line in REPLIES.read_text().splitlines():
+    for line in arguments.file.read_text().splitlines():
         if line.startswith("< "):
             continue
         lines.append(line)
@@ -48,7 +50,7 @@ def main():
         elif line.startswith("> "):
             reply = redis.ask(line[2:]).decode()
             lines.append("< " + reply.replace("\r", "\\r").replace("\n", "\\n"))
-    REPLIES.write_text("\n".join(lines) + "\n")
+    arguments.file.write_text("\n".join(lines) + "\n")
 
 
 if __name__ == "__main__":
