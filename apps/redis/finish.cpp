@@ -44,7 +44,7 @@ error wait_for_follower(import_run& run, const order& x) {
   while (run.is_following()) {
     const auto pulse = run.record().pulse();
     std::this_thread::sleep_for(std::chrono::milliseconds{50});
-    if (auto why = run.load(false))
+    if (auto why = run.load())
       return why;
     if (run.is_following() && run.record().finish() == ImportRecord::NOT_WANTED)
       return fail(
@@ -73,7 +73,7 @@ error finish_following(const order& x) {
   auto run = import_run{cluster, x};
   auto why = cluster.connect(x.address());
   if (!why)
-    why = run.load(false);
+    why = run.load();
   if (why)
     return why;
   if (!run.record().follows())

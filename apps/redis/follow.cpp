@@ -69,7 +69,7 @@ private:
   error open() {
     auto why = cluster_.connect(order_.address());
     if (!why)
-      why = run_.load(true);
+      why = run_.load();
     if (why)
       return why;
     cluster_.call_meanwhile([this] { feed_.pump(); });

@@ -33,7 +33,7 @@ public:
   }
 
   error write() {
-    if (auto why = run_.load(true))
+    if (auto why = run_.load())
       return why;
     if (run_.is_following())
       return fail(

@@ -35,7 +35,7 @@ database_finder existing_databases(target& cluster, const order& x) {
         return name.error();
       if (!*name)
         return static_cast<const target_database*>(nullptr);
-      const auto found = cluster.open(**name, false);
+      const auto found = cluster.open(**name);
       if (!found)
         return found.error();
       known->emplace(source, *found);
@@ -53,8 +53,8 @@ error import_run::adopt(const expected<std::string>& bytes) {
            : fail(ec::malformed, "the cluster's record of the last import is malformed");
 }
 
-error import_run::load(bool creates_set) {
-  const auto anchor = cluster_->open(order_->databases.anchor(), creates_set);
+error import_run::load() {
+  const auto anchor = cluster_->open(order_->databases.anchor());
   if (!anchor)
     return anchor.error();
   anchor_ = anchor->terms.id;
@@ -158,7 +158,7 @@ error import_run::check_free(std::uint32_t source) {
     return name ? error{} : name.error();
   if (is_following() && entry_of(**name) != nullptr)
     return {};
-  const auto found = cluster_->open(**name, true);
+  const auto found = cluster_->open(**name);
   if (!found)
     return found.error();
   if (found->is_followed)
@@ -213,7 +213,7 @@ expected<const target_database*> import_run::claim(std::uint32_t source) {
     why = save(add);
   if (!why && !entry_of(**name)->is_ready())
     why = make_ready(**name);
-  const auto found = why ? expected<target_database>{why} : cluster_->open(**name, false);
+  const auto found = why ? expected<target_database>{why} : cluster_->open(**name);
   if (!found)
     return found.error();
   claimed_[source] = *found;
@@ -231,7 +231,7 @@ error import_run::release() {
     = batch_writer{cluster_->sender(), record_.run(), [this] { return pulse(); }};
   auto position = std::uint64_t{0};
   for (const auto& each : databases) {
-    const auto into = cluster_->open(name_of(each), false);
+    const auto into = cluster_->open(name_of(each));
     if (!into)
       return into.error();
     const auto release_all = [&](const std::vector<std::string>& keys) {

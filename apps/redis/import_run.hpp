@@ -30,7 +30,7 @@ public:
   import_run(target& cluster, const order& what) : cluster_{&cluster}, order_{&what} {}
 
   /// Reads the record. Call it first.
-  [[nodiscard]] error load(bool creates_set);
+  [[nodiscard]] error load();
   [[nodiscard]] const ImportRecord& record() const { return record_; }
 
   /// Whether a follower has claimed the databases, and has not released them.

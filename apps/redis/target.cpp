@@ -92,9 +92,8 @@ error target::connect(const std::string& address) {
   return why;
 }
 
-expected<target_database> target::open(const database_name& x, bool creates_set) {
+expected<target_database> target::open(const database_name& x) {
   auto query = query_about<rpc::ConfigureRedisDatabase>(x);
-  query.set_creates_set(creates_set && !x.set.empty());
   auto result = target_database{x};
   const auto why = ask(query, [&result](const auto& reply) {
     result.terms = {
@@ -107,6 +106,13 @@ expected<target_database> target::open(const database_name& x, bool creates_set)
     result.is_followed = reply.followed();
     return error{};
   });
+  if (why == ec::not_found)
+    return fail(
+      ec::invalid_argument,
+      fmt::format(
+        "the cluster has no set '{}'; 'redis sets' in the shell lists them, and 'redis bind' "
+        "creates one",
+        x.set));
   if (why)
     return why;
   return result;

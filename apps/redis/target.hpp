@@ -38,7 +38,7 @@ public:
   /// Is called before each question. It must not ask one itself.
   void call_meanwhile(std::function<void()> x) { meanwhile_ = std::move(x); }
 
-  [[nodiscard]] expected<target_database> open(const database_name& x, bool creates_set);
+  [[nodiscard]] expected<target_database> open(const database_name& x);
   [[nodiscard]] error set_followed(const database_name& x, bool is_followed);
   [[nodiscard]] error flush(const database_name& x);
 

@@ -91,6 +91,9 @@ private:
         word = key_of(next_number(port));
       else if (word == "VALUE")
         word = std::string_view{noise_}.substr(random_() % noise_bytes, options_.bytes);
+      else if (word == "NUMBER")
+        word = {
+          key_.data(), fmt::format_to(key_.data(), FMT_COMPILE("{}"), random_() >> 34)};
       fmt::format_to(std::back_inserter(batch_), FMT_COMPILE("${}\r\n"), word.size());
       batch_.append(word).append("\r\n");
     }
@@ -233,7 +236,7 @@ load_options read_options(int argc, char** argv) {
   auto x = load_options{};
   auto app
     = CLI::App{"Reads lines 'CALLS CONNECTIONS', and answers each with its result."};
-  app.add_option("command", x.command, "its words; KEY and VALUE are replaced")
+  app.add_option("command", x.command, "its words; KEY, VALUE and NUMBER are replaced")
     ->required();
   app.add_option("--port", x.ports, "of a server on this machine")->required();
   app.add_option("--slots", x.slots, "for each slot, the index of its port");

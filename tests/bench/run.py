@@ -22,6 +22,7 @@ from loops_table import bench_loops
 from measure import BUSY, Comparison, tell
 from messages_table import bench_messages
 from processes import run
+from redis_tables import bench_collections, bench_redis
 from sql_table import bench_sql
 from stopped_node import bench_stopped_node
 from tables import (bench_calls, bench_entities, bench_get, bench_hashes, bench_keys,
@@ -56,6 +57,10 @@ def compare(name, build, rounds, works):
         return with_conditions(*bench_engine(build, rounds, works), rounds)
     if name == "loops":
         return with_conditions(*bench_loops(build, rounds), rounds)
+    if name == "redis":
+        return with_conditions(*bench_redis(build, rounds), rounds)
+    if name == "collections":
+        return with_conditions(*bench_collections(build, rounds), rounds)
     if name == "large":
         return f"Taken on {machine()}.\n\n{bench_large(build, rounds)}"
     if name == "http":
@@ -85,7 +90,8 @@ def write_page(path, part, text):
 
 
 def main():
-    names = ["engine", "large", "loops", *COMPARISONS, "choices", "http", "jobs", "membership"]
+    names = ["engine", "large", "loops", *COMPARISONS, "redis", "collections", "choices", "http",
+             "jobs", "membership"]
     parser = argparse.ArgumentParser(description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("build", type=Path)

@@ -2,6 +2,7 @@ troupe_test(RING unit
   SOURCES
     command_rights_test.cpp
     command_table_test.cpp
+    copy_commands_test.cpp
     counted_tree_test.cpp
     data_command_test.cpp
     database_commands_test.cpp
