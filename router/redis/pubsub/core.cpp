@@ -130,7 +130,7 @@ std::int64_t pubsub_core::publish(const letter_ptr& x, time_point now, output& o
   has_published_ = true;
   ++out.published_count;
   auto result = std::int64_t{0};
-  const auto matches = facts_.interests.matches(x->to);
+  const auto matches = facts_.interests.matches(x->to, out.steps_left);
   for (const auto& match : matches)
     for (const auto& by : *match.by) {
       if (match.is_sure)
@@ -160,7 +160,8 @@ void pubsub_core::deliver(
 
 std::int64_t pubsub_core::receiver_count(const pubsub_topic& channel) const {
   auto result = std::int64_t{0};
-  for (const auto& match : facts_.interests.matches(channel))
+  auto steps_left = pattern_steps_max / 100; // A script may ask many times.
+  for (const auto& match : facts_.interests.matches(channel, steps_left))
     for (const auto& by : *match.by)
       result += match.is_sure ? by.interest.count : 0;
   return result;
@@ -233,8 +234,8 @@ void pubsub_core::take(const note& x, time_point now, output& out) {
     return;
   }
   auto lines = std::vector<pubsub_topic>{}; // Copies, because waking changes the table.
-  for (const auto& match :
-       facts_.interests.matches({topic_kind::key, x.database, std::string{x.name}}))
+  for (const auto& match : facts_.interests.matches(
+         {topic_kind::key, x.database, std::string{x.name}}, out.steps_left))
     lines.push_back(*match.of);
   for (auto& line : lines)
     wake({.to = std::move(line), .is_sure = true}, out);
@@ -243,7 +244,7 @@ void pubsub_core::take(const note& x, time_point now, output& out) {
 void pubsub_core::drop(const note& x, time_point now, output& out) {
   for (const auto& letter : letters_of(x)) {
     greet_all(now);
-    for (const auto& match : facts_.interests.matches(letter->to))
+    for (const auto& match : facts_.interests.matches(letter->to, out.steps_left))
       for (const auto& by : *match.by)
         lose(by.node, *match.of, out);
     for (auto& [node, peer] : peers_)

@@ -47,6 +47,7 @@ public:
   struct output {
     std::vector<delivery> deliveries;
     std::vector<std::pair<listener_id, pubsub_signal>> signals;
+    std::size_t steps_left = pattern_steps_max; ///< For patterns, until it is performed.
     // For statistics:
     std::size_t published_count = 0;
     std::size_t dropped_count

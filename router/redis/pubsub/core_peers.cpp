@@ -153,7 +153,7 @@ void pubsub_core::apply(const node_id& from, const pubsub_batch& x, output& out)
     if (letter->to.kind == topic_kind::key)
       wake_here(*letter, out);
     else
-      for (const auto& match : facts_.interests.matches(letter->to))
+      for (const auto& match : facts_.interests.matches(letter->to, out.steps_left))
         deliver(letter, match, out);
   for (const auto& topic : x.lost)
     lose(facts_.self, topic, out);

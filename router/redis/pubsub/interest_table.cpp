@@ -9,8 +9,23 @@ namespace troupe::router {
 
 namespace {
 
-/// For all patterns together; some 50 ms. The thread also sends heartbeats.
-constexpr auto pattern_steps_max = std::size_t{20'000'000};
+/// So that one slow pattern does not use up the steps of the others.
+std::size_t steps_for(std::string_view pattern, std::string_view channel) {
+  return 100'000 + 32 * (pattern.size() + channel.size());
+}
+
+/// If the plain beginning of a pattern rules the channel out, returns the next greater text that
+/// begins otherwise. Else returns "".
+std::string next_beginning(std::string_view pattern, std::string_view channel) {
+  const auto plain = pattern.substr(0, pattern.find_first_of("*?[\\"));
+  const auto differs
+    = std::mismatch(plain.begin(), plain.end(), channel.begin(), channel.end());
+  if (differs.first == plain.end() || *differs.first == '\xff')
+    return {};
+  auto result = std::string{plain.begin(), differs.first + 1};
+  result.back() = static_cast<char>(static_cast<unsigned char>(result.back()) + 1);
+  return result;
+}
 
 std::int64_t clients_of(const interest_table::holders& x) {
   auto result = std::int64_t{0};
@@ -56,7 +71,8 @@ std::int64_t interest_table::client_count(const pubsub_topic& x) const {
   return by == nullptr ? 0 : clients_of(*by);
 }
 
-std::vector<interest_table::match> interest_table::matches(const pubsub_topic& x) const {
+std::vector<interest_table::match>
+interest_table::matches(const pubsub_topic& x, std::size_t& steps_left) const {
   auto result = std::vector<match>{};
   const auto is_in = [&](auto i, topic_kind kind) {
     return i != entries_.end() && i->first.kind == kind && i->first.scope == x.scope;
@@ -65,13 +81,20 @@ std::vector<interest_table::match> interest_table::matches(const pubsub_topic& x
     result.push_back({&i->first, &i->second});
   if (x.kind != topic_kind::channel)
     return result;
-  auto steps_left = pattern_steps_max;
-  for (auto i = entries_.lower_bound({topic_kind::pattern, x.scope});
-       is_in(i, topic_kind::pattern); ++i) {
-    const auto does_match
-      = steps_left > 0 && matches_pattern(i->first.name, x.name, steps_left);
-    if (does_match || steps_left == 0)
+  auto i = entries_.lower_bound({topic_kind::pattern, x.scope});
+  while (is_in(i, topic_kind::pattern)) {
+    const auto& pattern = i->first.name;
+    if (auto next = next_beginning(pattern, x.name); !next.empty()) {
+      i = entries_.lower_bound({topic_kind::pattern, x.scope, std::move(next)});
+      continue;
+    }
+    const auto granted = std::min(steps_left, steps_for(pattern, x.name));
+    auto unused = granted;
+    const auto does_match = unused > 0 && matches_pattern(pattern, x.name, unused);
+    steps_left -= granted - unused;
+    if (does_match || unused == 0)
       result.push_back({&i->first, &i->second, does_match});
+    ++i;
   }
   return result;
 }

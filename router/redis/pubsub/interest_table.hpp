@@ -1,6 +1,6 @@
 /// Which nodes have clients for which topics, as far as this node knows. It includes this node.
 ///
-/// Cost: O(log topics), and for a message also O(patterns of its set).
+/// Cost: O(log topics), and for a message also the patterns whose plain beginning fits it.
 #pragma once
 
 #include "actors/base/ids.hpp"
@@ -13,6 +13,9 @@
 #include <vector>
 
 namespace troupe::router {
+
+/// For all messages of one event; some 100 ms. The thread also sends heartbeats.
+inline constexpr auto pattern_steps_max = std::size_t{50'000'000};
 
 class interest_table {
 public:
@@ -47,7 +50,9 @@ public:
   [[nodiscard]] std::int64_t client_count(const pubsub_topic& x) const;
 
   /// For a channel: itself and the patterns that match it. For a key: all its lines.
-  [[nodiscard]] std::vector<match> matches(const pubsub_topic& x) const;
+  /// Subtracts the steps of the comparisons from `steps_left`.
+  [[nodiscard]] std::vector<match>
+  matches(const pubsub_topic& x, std::size_t& steps_left) const;
 
   /// Ascending.
   /// @param scope none: all
