@@ -44,7 +44,8 @@ def write(address, name):
 
 class Cache(BackedUpTest):
     def cache_bytes(self, node):
-        return next(x["bytes"] for x in self.ask(node, "redis databases") if x["number"] == CACHE)
+        listed = self.ask(node, "redis databases")["databases"]
+        return next(x["bytes"] for x in listed if x["number"] == CACHE)
 
     def test_a_cache_stays_within_its_budget(self):
         self.first_up(3, "--shards", 1)

@@ -31,7 +31,7 @@ constexpr auto database_loaded_bytes_max = std::size_t{16} << 20;
 /// KEYS reads all of them in one evaluation.
 constexpr auto database_keys_at_once_max = std::uint64_t{100'000};
 
-constexpr auto expired_rows_at_once_max = std::size_t{4'096};
+constexpr auto expired_rows_at_once_max = std::size_t{1'024};
 constexpr auto expired_names_bytes_max = std::size_t{1} << 20;
 
 std::string not_for_spread_database(const data_command& x) {

@@ -80,6 +80,11 @@ std::string format_too_low() {
     "this shard gets when all nodes are upgraded; nothing was changed");
 }
 
+/// These limit their own changes, and would fail for ever if they were refused.
+bool is_upkeep(const data_command& x) {
+  return x.spec->id == expire_rows_id || x.spec->id == make_room_id;
+}
+
 /// Others must not fail, or wait for the disk, because the database is full.
 bool evicts_first(const data_command& x) {
   return !x.origin.database.is_spread() && is_write(x.spec->id)
@@ -125,7 +130,7 @@ storage::evaluation string_evaluator::evaluate_at_level(
     format < collections_format
     && (database.is_spread() ? writes_collections(result) : !result.effects.empty()))
     result = {{}, format_too_low()};
-  else if (bytes_of(result) > most_changed(config_).bytes)
+  else if (bytes_of(result) > most_changed(config_).bytes && !is_upkeep(*found))
     result = {{}, too_many_changes(config_)};
   else if (live.counts() != key_counts{} && !rows.lacks_rows())
     statistics_->add(database.id, live.counts());
@@ -155,6 +160,11 @@ std::uint64_t string_evaluator::lane_of(const storage::command& what) const {
 void string_evaluator::committed(std::string_view notes) const {
   if (config_.listener != nullptr)
     config_.listener->take(notes);
+}
+
+void string_evaluator::dropped(std::string_view notes) const {
+  if (config_.listener != nullptr)
+    config_.listener->dropped(notes);
 }
 
 std::optional<std::string> string_evaluator::query(

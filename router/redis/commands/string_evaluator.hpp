@@ -11,6 +11,7 @@
 #include "router/redis/values/notes.hpp"
 #include "router/redis/values/recent_uses.hpp"
 #include "router/redis/values/row_types.hpp"
+#include "storage/model/dropped_notes.hpp"
 #include "storage/model/evaluator.hpp"
 
 #include <cstdint>
@@ -23,6 +24,7 @@
 namespace troupe::router {
 
 struct data_command;
+class script_log;
 
 /// The first format level that has small hashes, and in which each change of a family writes
 /// its owner.
@@ -51,11 +53,15 @@ struct string_evaluator_config {
   /// Gets the notes of committed evaluations. May be null; must outlive the evaluator.
   note_reader* listener = nullptr;
 
+  /// Gets the lines of redis.log. May be null; must outlive the evaluator.
+  script_log* script_lines = nullptr;
+
   /// None, or ec::invalid_config naming key, value and range.
   [[nodiscard]] error validate() const;
 };
 
-class string_evaluator final : public storage::evaluator {
+class string_evaluator final : public storage::evaluator,
+                               public storage::dropped_notes_reader {
 public:
   explicit string_evaluator(string_evaluator_config config = {}) : config_{config} {}
 
@@ -76,6 +82,7 @@ public:
   [[nodiscard]] std::optional<storage::command>
   command_to_expire(slot in, std::span<const std::string_view> keys) const override;
   void committed(std::string_view notes) const override;
+  void dropped(std::string_view notes) const override;
 
   [[nodiscard]] std::optional<std::string> query(
     const storage::command& what, slot in, const storage::row_view& rows,

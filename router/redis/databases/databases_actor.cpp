@@ -46,6 +46,16 @@ struct gathered_sizes {
   error why;
 };
 
+bool is_one_request(const database_work& x) {
+  const auto* command = std::get_if<keyspace_command>(&x);
+  if (command == nullptr || !command->task.client.home)
+    return false;
+  const auto id = command->task.spec->id;
+  return id == scan_id || id == flushdb_id
+         || ((id == dbsize_id || id == randomkey_id)
+             && covers_all_keys(command->task.client.who.rights, actors::right::read));
+}
+
 /// Its callbacks run in the actor, which owns it.
 class databases_worker {
 public:
@@ -58,6 +68,10 @@ public:
       return change_list(std::move(*change), list_attempts_max);
     if (auto* count = std::get_if<size_count>(&x); count != nullptr && count->may_be_old)
       return recent_sizes(*count);
+    if (is_one_request(x)) { // It must not wait for long tasks of other databases.
+      ++running_count_;
+      return begin(std::move(x), now() + keyspace_task_deadline);
+    }
     if (waiting_.size() >= waiting_tasks_max)
       return refuse(
         x, fail(ec::busy, "too many commands on whole databases are under way"));

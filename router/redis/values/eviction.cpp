@@ -21,6 +21,9 @@ constexpr auto sampled_bytes_max = std::size_t{8}
                                    << 20; // The rows may have to be loaded.
 constexpr auto eviction_rounds_max = 4;
 
+/// Limits the size of a record: each victim counts 64 bytes, its key, and a page of the index.
+constexpr auto evicting_bytes_max = std::size_t{1} << 20;
+
 class evictor {
 public:
   evictor(live_rows& rows, const database_terms& terms)
@@ -29,7 +32,8 @@ public:
 
   void run(std::size_t added_bytes) {
     const auto before = bytes_;
-    for (auto round = 0; round < eviction_rounds_max && must_evict(); ++round)
+    for (auto round = 0; round < eviction_rounds_max && must_evict() && has_room();
+         ++round)
       evict_among(next_sample());
     database_->evict_later(must_evict() ? std::optional{terms_} : std::nullopt);
     // While evictions catch up, a write is refused only if it would let the excess grow too far.
@@ -69,6 +73,9 @@ private:
   }
   [[nodiscard]] bool is_over_budget() const {
     return terms_.bytes_max != 0 && bytes_ > terms_.bytes_max;
+  }
+  [[nodiscard]] bool has_room() const {
+    return rows_->changed_bytes() - changed_before_ < evicting_bytes_max;
   }
   [[nodiscard]] bool must_evict() const {
     return is_over_budget() && can_evict() && !rows_->lacks_rows();
@@ -137,7 +144,7 @@ private:
                     : (all.size() + samples_per_victim - 1) / samples_per_victim;
     const auto enough = terms_.bytes_max - terms_.bytes_max / 100;
     auto i = std::size_t{0};
-    for (; i < victims_max && bytes_ > enough; ++i) {
+    for (; i < victims_max && bytes_ > enough && has_room(); ++i) {
       if (!rows_->find_even_expired(all[i].key)) // The sample may have a key twice.
         continue;
       count_as_freed(all[i].key, all[i].row);
@@ -153,6 +160,7 @@ private:
   recent_uses* uses_;
   database_terms terms_;
   std::uint64_t bytes_;
+  std::size_t changed_before_ = rows_->changed_bytes();
 };
 
 } // namespace

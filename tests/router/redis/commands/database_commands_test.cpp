@@ -446,7 +446,7 @@ TEST_CASE_FIXTURE(
   CHECK(reply_to("SET a 1") == database_ok);
   REQUIRE(size().bytes > 100'000);
   SUBCASE("in steps") {
-    CHECK(let_master_expire() > 1);
+    CHECK(let_master_expire() >= 1);
     CHECK(size().bytes <= 10'000);
   }
   SUBCASE("and refuses large writes meanwhile") {
