@@ -4,6 +4,7 @@
 #
 #   setup.sh [test] [bench]    also what tests need, or what benchmarks are compared with
 #   setup.sh test mediawiki    also MediaWiki, which one test of the SQL port can use
+#   setup.sh test redis-clients    also the job queues that `make test` does not run
 set -euo pipefail
 
 packages=(
@@ -20,19 +21,22 @@ for_tests=(
   tomcat10-user tomcat10-examples nginx openjdk-17-jdk-headless php-redis php-cli
   chromium chromium-driver python3-selenium
   mariadb-server-core mariadb-client-core mariadb-backup python3-pymysql sysbench libmariadb-java
-  python3-django python3-mysqldb
+  python3-django python3-mysqldb python3-django-redis prometheus-redis-exporter
 )
 # Many machines have a Node.js from elsewhere, which conflicts with Debian's.
 command -v node > /dev/null || for_tests+=(nodejs)
 command -v npm > /dev/null || for_tests+=(npm)
 for_benchmarks=(haproxy libgrpc++-dev protobuf-compiler-grpc nginx wrk)
+for_redis_clients=(python3-celery python3-rq ruby-sidekiq)
 for_mediawiki=(mediawiki php-mysql)
 for purpose in "$@"; do
   case $purpose in
     test) packages+=("${for_tests[@]}") ;;
     mediawiki) packages+=("${for_mediawiki[@]}") ;;
+    redis-clients) packages+=("${for_redis_clients[@]}") ;;
     bench) packages+=("${for_benchmarks[@]}") ;;
-    *) echo "setup: unknown purpose '$purpose': test, bench or mediawiki" >&2; exit 2 ;;
+    *) echo "setup: unknown purpose '$purpose': test, bench, mediawiki or redis-clients" >&2
+       exit 2 ;;
   esac
 done
 

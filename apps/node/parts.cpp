@@ -26,9 +26,11 @@
 #include "router/jobs/parts.hpp"
 #include "router/listing/parts.hpp"
 #include "router/redis/databases/parts.hpp"
+#include "router/redis/import/parts.hpp"
 #include "router/redis/port/parts.hpp"
 #include "router/redis/pubsub/parts.hpp"
 #include "router/redis/scripts/parts.hpp"
+#include "router/redis/statistics/parts.hpp"
 #include "router/sessions/parts.hpp"
 #include "router/sql/port/parts.hpp"
 #include "router/sql/supervisor/parts.hpp"
@@ -58,6 +60,8 @@ const std::vector<parts::part>& node_parts() {
     router::redis_databases_part(),
     router::redis_scripts_part(),
     router::redis_part(),
+    router::redis_import_part(),
+    router::redis_statistics_part(),
     router::slots_part(),
     router::lost_records_part(),
     router::backups_part(),

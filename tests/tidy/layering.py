@@ -57,7 +57,7 @@ LIBRARIES = [
     Rule("spdlog", r"spdlog/", (), ("actors/base/log.cpp", "actors/base/log_queue.?pp")),
     Rule("mimalloc", r"mimalloc", (), ("apps/node/run_node.cpp",)),
     Rule("liburing", r"liburing", (), ("actors/os/posix_write_ring.cpp",)),
-    Rule("isa-l", r"isa-l", (), ("actors/base/bytes.cpp",)),
+    Rule("isa-l", r"isa-l", (), ("actors/base/bytes.cpp", "router/redis/rdb/checksum.cpp")),
     Rule("robin-map", r"tsl/", (),
          ("router/entities/entity_set.hpp", "storage/replica/pending_requests.hpp")),
     Rule("toml++", r"toml\+\+/", (), ("actors/toml/reader.cpp",)),
