@@ -14,6 +14,8 @@ namespace troupe::router {
 
 namespace {
 
+constexpr auto retried_bytes_max = std::size_t{16} << 10;
+
 /// The first words of HTTP requests. A web page could make a browser connect to the port;
 /// the rest of its request must not be executed as commands.
 bool is_http(std::string_view name) {
@@ -406,6 +408,8 @@ void command_runner::hold(const context& c) {
   held_.assign(c.request.begin(), c.request.end());
   held_bytes_ = bytes_of_words(c.request);
   is_stalled_ = true;
+  // Each try copies the command, so a large one is tried only once more.
+  awaits_all_ = awaits_all_ || (held_bytes_ > retried_bytes_max && !queue_.is_idle());
 }
 
 void command_runner::execute_held(const port_environment& in, pipeline_output& out) {

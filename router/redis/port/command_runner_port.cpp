@@ -23,9 +23,9 @@ constexpr auto pushed_bytes_max = std::size_t{256} << 10;
 // Each database has a lane of its own, in which a later command could overtake.
 bool command_runner::needs_idle_queue(const context& c) const {
   using id = command_id;
-  return c.spec.id == id::call || c.spec.id == id::reset || c.spec.id == id::select
-         || c.spec.id == id::wait || c.in.feature_of(c.spec) != nullptr
-         || is_pubsub_command(c.spec);
+  return c.spec.id == id::auth || c.spec.id == id::hello || c.spec.id == id::call
+         || c.spec.id == id::reset || c.spec.id == id::select || c.spec.id == id::wait
+         || c.in.feature_of(c.spec) != nullptr || is_pubsub_command(c.spec);
 }
 
 void command_runner::execute_at_port(const context& c) {

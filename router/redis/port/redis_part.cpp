@@ -12,6 +12,7 @@
 #include "router/http/client_tls_config.hpp"
 #include "router/redis/commands/command_rights.hpp"
 #include "router/redis/commands/data_command.hpp"
+#include "router/redis/commands/script_log.hpp"
 #include "router/redis/commands/string_evaluator.hpp"
 #include "router/redis/databases/directory.hpp"
 #include "router/redis/port/admin.pb.h"
@@ -47,7 +48,8 @@ void prepare_redis(parts::environment& in) {
     .reply_max = limits.request_max,
     .hash_fields_max = limits.hash_fields_max,
     .hash_seed = in.random(),
-    .listener = in.board->get<note_reader*>()});
+    .listener = in.board->get<note_reader*>(),
+    .script_lines = in.board->get<script_log*>()});
   in.board->put(evaluator);
   in.board->put(static_cast<const storage::evaluator*>(evaluator));
 }
@@ -370,7 +372,7 @@ parts::part redis_part() {
   return {
     .name = "redis",
     .stage = parts::part_stage::member,
-    .needs = {"data", "pubsub"},
+    .needs = {"data", "pubsub", "redis-scripts"},
     .config
     = {schema_of<resp_port_config>(), schema_of<resp_pipeline_config>(), schema_of<resp_limits>()},
     .prepare = prepare_redis,
