@@ -1,6 +1,7 @@
 #include "actors/base/random.hpp"
 #include "router/redis/pubsub/core.hpp"
 #include "router/redis/pubsub/event_flags.hpp"
+#include "router/redis/values/pattern.hpp"
 
 #include <algorithm>
 #include <array>
@@ -308,6 +309,38 @@ TEST_CASE_FIXTURE(
   REQUIRE(at(0).subscribe(listener_id{1}, topics).empty());
   subscribed(0, 2, channel_named("z"));
   CHECK(at(1).interests().list(topic_kind::channel, 0).size() == 201);
+}
+
+TEST_CASE_FIXTURE(
+  core_network, "pubsub_core: a slow pattern closes only its own subscribers") {
+  subscribed(0, 1, {topic_kind::pattern, 0, "*" + std::string(2'000, 'a') + "b*"});
+  subscribed(0, 2, {topic_kind::pattern, 0, "a*"});
+  CHECK(publish(1, std::string(10'000, 'a'), "x") == 1);
+  settle();
+  CHECK(take(1, pubsub_signal::lost));
+  CHECK_FALSE(take(2, pubsub_signal::lost));
+}
+
+TEST_CASE("interest_table: skips no pattern that matches") {
+  auto random = random_source{3};
+  const auto draw = [&] {
+    constexpr auto letters = std::string_view{"ab)+*?[]\\\xff"};
+    auto result = std::string(random() % 5, ' ');
+    std::ranges::generate(result, [&] { return letters[random() % letters.size()]; });
+    return result;
+  };
+  auto table = interest_table{};
+  for (auto i = 0; i < 2'000; ++i)
+    table.set({}, {topic_kind::pattern, 0, draw()}, {1, 0});
+  const auto patterns = table.list(topic_kind::pattern, 0);
+  for (auto i = 0; i < 300; ++i) {
+    const auto channel = draw();
+    auto steps_left = pattern_steps_max;
+    CHECK(
+      std::ssize(table.matches(channel_named(channel), steps_left))
+      == std::ranges::count_if(
+        patterns, [&](const auto& x) { return matches_pattern(x.of.name, channel); }));
+  }
 }
 
 TEST_CASE("pubsub_core: refuses all of a subscription that exceeds a limit") {
