@@ -170,6 +170,9 @@ expected<std::vector<std::string>> target::send(std::span<const slot_call> calls
       for (const auto index : std::exchange(indexes, {})) {
         auto& outcome = *reply.mutable_outcomes(i);
         auto& call = *query.mutable_calls(i++);
+        if (outcome.code() == 0 && outcome.text().starts_with("-TRYAGAIN"))
+          outcome.set_code(
+            static_cast<std::uint32_t>(ec::busy)); // The format level rises.
         if (const auto code = static_cast<ec>(outcome.code()); outcome.code() == 0) {
           result[index] = std::move(*outcome.mutable_text());
         } else if (code == ec::too_large) {
