@@ -20,6 +20,7 @@ import { JobPage, Jobs } from "./pages/jobs";
 import { NodePage } from "./pages/node";
 import { Nodes } from "./pages/nodes";
 import { Overview } from "./pages/overview";
+import { Redis } from "./pages/redis";
 import { Rules } from "./pages/rules";
 import { ServicePage } from "./pages/service";
 import { Services } from "./pages/services";
@@ -42,6 +43,8 @@ function page(): JSX.Element {
   if (first === "jobs") return second ? <JobPage name={second} key={second} /> : <Jobs />;
   if (first === "stored")
     return <Stored words={words.value.slice(1)} key={JSON.stringify(words.value)} />;
+  if (first === "redis")
+    return <Redis words={words.value.slice(1)} key={JSON.stringify(words.value)} />;
   const others: Record<string, () => JSX.Element> = {
     "": Overview,
     rules: Rules,
@@ -142,6 +145,7 @@ function Rail() {
         {entry("rules", "Rules")}
         {entry("data", "Data", [mastered, shards.length])}
         {entry("stored", "Stored")}
+        {entry("redis", "Redis")}
         {entry("front", "Front", [up, servers.length])}
         {entry("sessions", "Sessions")}
         {databases.length > 0 &&

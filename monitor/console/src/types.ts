@@ -275,3 +275,33 @@ export interface StoredPage {
   items: StoredValue[];
   next: string;
 }
+
+export interface RedisDatabase {
+  set: string;
+  number: number;
+  keys: number;
+  bytes: number | null;
+  max_bytes: number | null;
+  policy: string;
+  hit_ratio: number | null;
+  expired: number;
+  evicted: number;
+}
+
+export interface RedisDatabases {
+  databases: RedisDatabase[];
+  silent_nodes: string[];
+}
+
+export interface RedisKey {
+  key: string;
+  type: string;
+  ttl_ms: number | null;
+  size: number;
+  start: string[];
+}
+
+export interface RedisKeys {
+  keys: RedisKey[];
+  next: string;
+}

@@ -11,7 +11,7 @@ import type { StoredName, StoredPage, StoredValue } from "../types";
 const previewMax = 120;
 
 /** Asks once for each `id`. Users' data can be large, so it is not kept up to date. */
-function useAnswer<T>(ask: () => Promise<T>, id: string) {
+export function useAnswer<T>(ask: () => Promise<T>, id: string) {
   const [got, setGot] = useState<{ id: string; value?: T; failure?: string }>();
   useEffect(() => {
     let wanted = true;
@@ -99,7 +99,13 @@ function Names() {
   );
 }
 
-function Ask({ name, verb, done }: { name: string; verb: string; done(x: string): void }) {
+interface AskProps {
+  name: string;
+  verb: string;
+  done(x: string): void;
+}
+
+export function Ask({ name, verb, done }: AskProps) {
   const [typed, setTyped] = useState("");
   return (
     <form
@@ -164,6 +170,31 @@ function Preview({ of }: { of: StoredValue }) {
   );
 }
 
+interface TurnsProps {
+  cursors: string[];
+  next?: string;
+  turn(cursors: string[]): void;
+}
+
+/** The buttons of a list that comes in pages. */
+export const Turns = ({ cursors, next, turn }: TurnsProps) => (
+  <>
+    <button type="button" onClick={() => turn(cursors)}>
+      Read again
+    </button>
+    <button
+      type="button"
+      disabled={cursors.length === 1}
+      onClick={() => turn(cursors.slice(0, -1))}
+    >
+      Previous
+    </button>
+    <button type="button" disabled={!next} onClick={() => turn([...cursors, next!])}>
+      Next
+    </button>
+  </>
+);
+
 interface PagesProps {
   title: string;
   of: Command;
@@ -184,27 +215,7 @@ function Pages({ title, of, byPrefix, linkOf }: PagesProps) {
     <Section
       title={title}
       note={`page ${count(cursors.length)}`}
-      aside={
-        <>
-          <button type="button" onClick={() => turn(cursors)}>
-            Read again
-          </button>
-          <button
-            type="button"
-            disabled={cursors.length === 1}
-            onClick={() => turn(cursors.slice(0, -1))}
-          >
-            Previous
-          </button>
-          <button
-            type="button"
-            disabled={!value?.next}
-            onClick={() => turn([...cursors, value!.next])}
-          >
-            Next
-          </button>
-        </>
-      }
+      aside={<Turns cursors={cursors} next={value?.next} turn={turn} />}
     >
       {byPrefix && (
         <Ask
