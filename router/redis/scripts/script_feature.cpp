@@ -7,13 +7,17 @@
 #include "router/redis/scripts/script_book.hpp"
 
 #include <array>
+#include <iterator>
 #include <optional>
+
+#include <fmt/format.h>
 
 namespace troupe::router {
 
 namespace {
 
 constexpr auto no_such_script = "NOSCRIPT No matching script. Please use EVAL.";
+constexpr auto transaction_scripts_max = 1'000;
 
 std::string script_help() {
   constexpr auto lines = std::to_array<std::string_view>(
@@ -94,23 +98,30 @@ preparation script_feature::prepare(
   if (has_script(x))
     return {};
   const auto is_digest = names_a_digest(*x.spec);
-  auto text = x.arguments.front();
+  const auto text = x.arguments.front();
   if (is_digest && text.size() != script_digest_size)
     return {error_reply(no_such_script)};
   if (const auto wrong = key_count_trouble(x); !wrong.empty())
     return {error_reply(wrong)};
-  const auto& digest
-    = texts.emplace_front(is_digest ? lower_case(text) : script_digest(text));
+  auto digest = is_digest ? lower_case(text) : script_digest(text);
+  // `texts` has digest, text and caller of each script. Those of a transaction share them.
+  auto at = texts.begin();
+  for (auto count = 1; at != texts.end() && *at != digest; std::advance(at, 3))
+    if (++count > transaction_scripts_max)
+      return {error_reply(fmt::format(
+        "ERR a transaction may have at most {} different scripts",
+        transaction_scripts_max))};
   const auto known = book_->find(digest);
-  if (is_digest && !known)
-    return {error_reply(no_such_script), true};
-  if (is_digest)
-    text = texts.emplace_front(*known);
-  attach_script(
-    x, digest, text,
-    texts.emplace_front(
-      encode(script_caller{client.who.rights, client.database_number})));
-  return {.needs_task = !known};
+  if (at == texts.end()) {
+    if (is_digest && !known)
+      return {error_reply(no_such_script), true};
+    texts.push_front(encode(script_caller{client.who.rights, client.database_number}));
+    texts.emplace_front(is_digest ? std::string_view{*known} : text);
+    texts.push_front(std::move(digest));
+    at = texts.begin();
+  }
+  attach_script(x, *at, *std::next(at), *std::next(at, 2));
+  return {.needs_task = !known && !is_digest};
 }
 
 } // namespace troupe::router

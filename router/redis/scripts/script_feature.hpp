@@ -25,6 +25,7 @@ public:
 
   /// A new script of EVAL needs a task, which stores it, but has no refusal: it runs in any case.
   /// A command may be prepared more than once.
+  /// @pre only this function has added to `texts`, and for the same client.
   [[nodiscard]] preparation prepare(
     data_command& x, const port_client& client,
     std::forward_list<std::string>& texts) override;

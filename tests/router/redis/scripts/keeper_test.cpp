@@ -225,6 +225,22 @@ TEST_CASE_FIXTURE(
   CHECK_FALSE(b.finds(text));
 }
 
+TEST_CASE_FIXTURE(
+  two_nodes_with_scripts, "script_feature: a transaction has each text once") {
+  const auto digest = script_digest("return 1");
+  auto texts = std::forward_list<std::string>{};
+  auto sent = std::vector<std::string_view>{};
+  for (const auto& words :
+       {std::vector<std::string_view>{"eval", "return 1", "0"},
+        {"evalsha", digest, "0"}}) {
+    auto x = data_command{};
+    REQUIRE(parse_data_command(*look_up_command(words).spec, words, x).empty());
+    REQUIRE(a.feature.prepare(x, a.client, texts).refusal.empty());
+    sent.push_back(x.arguments[2]);
+  }
+  CHECK((sent[0].data() == sent[1].data()));
+}
+
 TEST_CASE("script_book: it forgets the script that was not used for the longest time") {
   auto book = script_book{2, 10};
   book.add("a", "123", 1);
