@@ -26,6 +26,9 @@ using limits = string_evaluator_config;
 /// A claim changes three places of the tree, so fewer fit into one command.
 constexpr auto xclaim_entries_max = one_command_elements_max / 5;
 
+/// With IDLE, XPENDING may have to pass many entries for each that it returns.
+constexpr auto xpending_visits_max = 16 * one_command_elements_max;
+
 /// The clock of an earlier master may have been ahead.
 std::int64_t pending_idle_ms(const pending_entry& x, const live_rows& rows) {
   return static_cast<std::int64_t>(
@@ -124,12 +127,16 @@ void put_xpending_summary(
   owners.put_into(out);
 }
 
-void put_xpending_entries(
+/// Returns false if it has given up.
+bool put_xpending_entries(
   std::string& out, const stream_groups& groups, const stream_group& group,
   const xpending_request& asked, const live_rows& rows, const limits& most) {
   auto entries = counted_replies{};
+  auto visits = std::uint64_t{0};
   const auto add = [&](const pending_entry& x) {
-    if (x.id > asked.last || std::cmp_greater_equal(entries.count, asked.count))
+    if (
+      ++visits > xpending_visits_max || x.id > asked.last
+      || std::cmp_greater_equal(entries.count, asked.count))
       return false;
     if (const auto idle = pending_idle_ms(x, rows); idle >= asked.idle_ms_min) {
       put_array(entries.add(), 4);
@@ -146,6 +153,7 @@ void put_xpending_entries(
   else if (const auto owner = groups.find_consumer(group, *asked.consumer))
     groups.visit_pending(group, *owner, asked.first, add);
   entries.put_into(out);
+  return visits <= xpending_visits_max;
 }
 
 void xpending(
@@ -157,11 +165,15 @@ void xpending(
   const auto group = stream.groups().find(x.arguments[1]);
   if (!group)
     return put_error(out, no_pending_group(x, stream));
+  if (
+    asked.is_summary && stream.groups().consumer_count(*group) > one_command_elements_max)
+    return put_error(out, one_command_refusal("consumers"));
   const auto begin = out.size();
   if (asked.is_summary)
     put_xpending_summary(out, stream.groups(), *group, x.protocol(), most);
-  else
-    put_xpending_entries(out, stream.groups(), *group, asked, rows, most);
+  else if (!put_xpending_entries(out, stream.groups(), *group, asked, rows, most))
+    return replace_by_error(
+      out, begin, one_command_refusal("pending entries", xpending_visits_max));
   if (out.size() - begin > most.reply_max.bytes)
     replace_by_error(out, begin, reply_size_refusal(most));
 }

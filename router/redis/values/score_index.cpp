@@ -58,8 +58,12 @@ struct score_index::record {
 };
 
 score_index::record score_index::read_record(packed_reader& in) {
+  static constexpr auto zeros = std::array<char, record_head_bytes>{};
   const auto all = in.rest();
-  in.bytes(record_head_bytes);
+  if (
+    in.bytes(record_head_bytes).size()
+    < record_head_bytes) // Damaged: it matches nothing.
+    return {{zeros.data(), zeros.size()}, ~std::uint64_t{0}};
   auto result = record{.member_size = in.number()};
   if (result.member_size <= member_bytes_in_bucket)
     result.short_member = in.bytes(result.member_size);
