@@ -136,7 +136,7 @@ slot_database::index_of(const head_row& of, counts_row& sizes, bool expiring) co
 void slot_database::begin_generation(std::uint32_t number) {
   head_ = {rows_->add_family(), number, sip_hash({seed_, number}, "index")};
   prefix_ = prefix_of(number);
-  counts_.emplace();
+  counts_ = counts_row{};
   rows_->put(database_row(head_letter), row_of_head(head_, 0));
 }
 
