@@ -1,6 +1,7 @@
 #include "apps/redis/batch_writer.hpp"
 
 #include "apps/redis/translation.hpp"
+#include "router/redis/commands/database_commands.hpp"
 #include "router/redis/protocol/integer.hpp"
 
 #include <algorithm>
@@ -60,6 +61,9 @@ std::span<const router::import_step> batch_writer::batch::next() const {
 }
 
 error batch_writer::batch::take(std::string_view reply) {
+  constexpr auto eviction_count_max = 100;
+  if (std::exchange(needs_room, false))
+    return {};
   const auto sent = next();
   auto text = reply.substr(0, reply.find('\r'));
   const auto index_in = [&sent](std::string_view digits, std::size_t end) {
@@ -68,6 +72,7 @@ error batch_writer::batch::take(std::string_view reply) {
   };
   if (text.starts_with(':') && index_in(text.substr(1), 1) > 0) {
     done_count += static_cast<std::size_t>(index_in(text.substr(1), 1));
+    eviction_count = 0;
     return {};
   }
   if (text.starts_with("-FENCED"))
@@ -75,6 +80,12 @@ error batch_writer::batch::take(std::string_view reply) {
   if (text.starts_with("-STEP ")) {
     text.remove_prefix(6);
     const auto space = text.find(' ');
+    // One evaluation evicts only so many keys, and a failed batch takes that back.
+    needs_room = text.substr(space + 1).starts_with("OOM")
+                 && database.policy != router::eviction_policy::noeviction
+                 && ++eviction_count <= eviction_count_max;
+    if (needs_room)
+      return {};
     const auto index = std::max<std::int64_t>(index_in(text.substr(0, space), 0), 0);
     return refusal_of_step(sent[static_cast<std::size_t>(index)], text.substr(space + 1));
   }
@@ -94,7 +105,9 @@ error batch_writer::flush() {
     auto calls = std::vector<slot_call>{};
     for (const auto& [place, x] : batches_)
       calls.push_back(
-        {place.second, router::batch_command(x.database, place.second, run_, x.next())});
+        {place.second,
+         x.needs_room ? router::database_command(router::make_room_id, x.database)
+                      : router::batch_command(x.database, place.second, run_, x.next())});
     const auto replies = send_(calls);
     if (!replies)
       return replies.error();

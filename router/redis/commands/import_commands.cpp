@@ -192,6 +192,7 @@ void import_digest(
   auto result = digest_in(x.arguments[1]);
   if (!result)
     return put_error(out, "ERR the cursor of a digest is malformed");
+  rows.set_reading(false); // A comparison makes neither hits nor misses.
   const auto found = rows.find(x.arguments[0]);
   result->type = found ? value_type_of(found->type) : value_type::unknown;
   result->expire_at_ms = found ? found->expire_at_ms : 0;

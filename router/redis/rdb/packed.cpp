@@ -24,7 +24,7 @@ unsigned back_length_bytes(std::size_t size) {
 
 } // namespace
 
-packed_reader::packed_reader(packing form, std::string_view bytes)
+container_reader::container_reader(packing form, std::string_view bytes)
     : form_{form}, rest_{bytes} {
   if (form != packing::intset) {
     is_good_ = rest_.ends_with(packed_end_mark);
@@ -33,7 +33,7 @@ packed_reader::packed_reader(packing form, std::string_view bytes)
   read_header(bytes.size());
 }
 
-void packed_reader::read_header(std::size_t size) {
+void container_reader::read_header(std::size_t size) {
   if (form_ == packing::intset) {
     const auto width = unsigned_of(4);
     count_ = unsigned_of(4);
@@ -52,14 +52,14 @@ void packed_reader::read_header(std::size_t size) {
   }
 }
 
-std::string_view packed_reader::take(std::uint64_t size) {
+std::string_view container_reader::take(std::uint64_t size) {
   is_good_ = is_good_ && size <= rest_.size();
   const auto result = rest_.substr(0, is_good_ ? size : 0);
   rest_.remove_prefix(result.size());
   return result;
 }
 
-std::uint64_t packed_reader::unsigned_of(unsigned size) {
+std::uint64_t container_reader::unsigned_of(unsigned size) {
   auto result = std::uint64_t{0};
   auto shift = 0U;
   for (const auto c : take(size)) {
@@ -69,12 +69,12 @@ std::uint64_t packed_reader::unsigned_of(unsigned size) {
   return result;
 }
 
-std::int64_t packed_reader::signed_of(unsigned size) {
+std::int64_t container_reader::signed_of(unsigned size) {
   const auto unused = 64 - 8 * size;
   return static_cast<std::int64_t>(unsigned_of(size) << unused) >> unused;
 }
 
-packed_reader::element packed_reader::read_ziplist() {
+container_reader::element container_reader::read_ziplist() {
   if (unsigned_of(1) == long_length_mark) // The size of the element before.
     take(4);
   const auto first = unsigned_of(1);
@@ -97,7 +97,7 @@ packed_reader::element packed_reader::read_ziplist() {
   return {{}, signed_of(sizes.at(first >> 4 & 3))};
 }
 
-packed_reader::element packed_reader::read_listpack() {
+container_reader::element container_reader::read_listpack() {
   const auto before = rest_.size();
   const auto first = unsigned_of(1);
   auto result = element{};
@@ -122,7 +122,7 @@ packed_reader::element packed_reader::read_listpack() {
   return result;
 }
 
-packed_reader::element packed_reader::read_zipmap() {
+container_reader::element container_reader::read_zipmap() {
   auto size = unsigned_of(1);
   is_good_ = is_good_ && size <= long_length_mark;
   if (size == long_length_mark)
@@ -134,7 +134,7 @@ packed_reader::element packed_reader::read_zipmap() {
   return {result};
 }
 
-packed_reader::element packed_reader::read() {
+container_reader::element container_reader::read() {
   auto result = element{};
   if (form_ == packing::listpack)
     result = read_listpack();
@@ -148,7 +148,7 @@ packed_reader::element packed_reader::read() {
   return result;
 }
 
-std::string_view packed_reader::next(integer_digits& digits) {
+std::string_view container_reader::next(integer_digits& digits) {
   const auto x = read();
   if (!x.number)
     return x.text;
@@ -157,7 +157,7 @@ std::string_view packed_reader::next(integer_digits& digits) {
     std::to_chars(digits.data(), digits.data() + digits.size(), *x.number).ptr};
 }
 
-std::int64_t packed_reader::next_integer() {
+std::int64_t container_reader::next_integer() {
   const auto x = read();
   const auto result = x.number ? x.number : parse_integer(x.text);
   is_good_ = is_good_ && result.has_value();

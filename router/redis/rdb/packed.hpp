@@ -18,10 +18,10 @@ enum class packing : std::uint8_t { ziplist, listpack, intset, zipmap };
 using integer_digits = std::array<char, 20>;
 
 /// Reads the elements of an untrusted container from its beginning. Allocates nothing.
-class packed_reader {
+class container_reader {
 public:
   /// `bytes` must outlive this object.
-  packed_reader(packing form, std::string_view bytes);
+  container_reader(packing form, std::string_view bytes);
 
   /// Whether the container was intact so far. At the end, this includes its count.
   [[nodiscard]] bool is_good() const {

@@ -59,7 +59,7 @@ private:
   void read_node() {
     auto key = rdb_input{in_.text(buffer_, 16), {}};
     const auto base = stream_id{key.big_endian(8), key.big_endian(8)};
-    auto node = packed_reader{
+    auto node = container_reader{
       packing::listpack, in_.text(buffer_, in_.limits().packed_bytes_max)};
     if (!key.is_good())
       return in_.damaged("a node of a stream has no id");
@@ -77,7 +77,7 @@ private:
 
   /// Reads `each_count` texts for each field.
   void read_texts(
-    packed_reader& node, std::int64_t field_count, std::size_t each_count,
+    container_reader& node, std::int64_t field_count, std::size_t each_count,
     std::vector<std::string_view>& out, std::vector<integer_digits>& digits) {
     out.clear();
     if (field_count > entry_fields_max)
@@ -92,7 +92,7 @@ private:
   }
 
   /// Returns false if it is malformed.
-  bool read_entry(packed_reader& node, stream_id base, std::int64_t& left) {
+  bool read_entry(container_reader& node, stream_id base, std::int64_t& left) {
     const auto flags = node.next_integer();
     auto id = base;
     id.ms += static_cast<std::uint64_t>(node.next_integer());

@@ -60,7 +60,7 @@ public:
     const auto bytes = in_.text(name_, in_.limits().packed_bytes_max);
     if (!in_.refusal().empty())
       return;
-    auto elements = packed_reader{form, bytes};
+    auto elements = container_reader{form, bytes};
     auto digits = std::array<integer_digits, 2>{};
     while (!elements.at_end() && in_.is_good()) {
       auto x = value_item{.kind = kind, .name = elements.next(digits[0])};

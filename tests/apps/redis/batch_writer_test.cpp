@@ -12,6 +12,7 @@ namespace {
 struct writer_fixture {
   std::deque<std::string> replies;
   std::vector<std::size_t> step_counts; ///< Of each batch that was sent.
+  target_database into{};
   error objection;
   std::uint64_t position = 0;
   batch_writer writer{
@@ -33,7 +34,7 @@ struct writer_fixture {
   void add(std::initializer_list<std::string_view> keys) {
     for (const auto key : keys)
       REQUIRE(!writer.add(
-        {},
+        into,
         {router::key_slot(key),
          router::encode_request(std::array{std::string_view{"incr"}, key})},
         ++position));
@@ -76,4 +77,13 @@ TEST_CASE_FIXTURE(
   objection = fail(ec::cancelled, "taken over");
   CHECK(writer.flush() == ec::cancelled);
   CHECK(step_counts.empty());
+}
+
+TEST_CASE_FIXTURE(
+  writer_fixture, "batch_writer: a full cache evicts, and gets the batch again") {
+  into.terms.policy = router::eviction_policy::allkeys_lru;
+  add({"a"});
+  replies = {"-STEP 0 OOM full", "+OK", ":1"};
+  CHECK(!writer.flush());
+  CHECK(replies.empty());
 }
