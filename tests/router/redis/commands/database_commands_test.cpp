@@ -210,7 +210,8 @@ TEST_CASE_FIXTURE(
   CHECK(size().keys == present.size());
   CHECK(size().expiring == expiring);
   CHECK(
-    static_cast<double>(size().bytes) == doctest::Approx(stored_bytes()).epsilon(0.1));
+    static_cast<double>(size().bytes)
+    == doctest::Approx(static_cast<double>(stored_bytes())).epsilon(0.1));
 
   reply_to("SET last 1");
   for (const auto& key : present)
