@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""INFO, Prometheus' exporter for Redis, the metrics, the shell and the console report on databases."""
+"""INFO, the exporter for Prometheus, metrics, shell and console report on databases."""
 
 import json
 import re
