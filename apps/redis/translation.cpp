@@ -78,6 +78,8 @@ public:
       return why;
     if (!hold_expiry())
       return refusal("its time is malformed");
+    if (name_ == "xadd" || name_ == "xtrim")
+      drop_trim_limit();
     if (name_ == "msetnx") // Redis sends it only if it has set the keys.
       words_[0] = name_ = "mset";
     for (const auto& x : divisible_commands)
@@ -149,6 +151,22 @@ private:
           return replace_time(i + 1, form, "pxat");
     }
     return true;
+  }
+
+  /// Redis turns "~" into "=" for its replicas, and leaves the LIMIT that only "~" allows.
+  void drop_trim_limit() {
+    for (std::size_t i = 2; i + 1 < words_.size();) {
+      const auto word = router::lower_case(words_[i]);
+      const auto at = words_.begin() + static_cast<std::ptrdiff_t>(i);
+      if (word == "limit")
+        words_.erase(at, at + 2);
+      else if (word == "maxlen" || word == "minid")
+        i += words_[i + 1] == "=" || words_[i + 1] == "~" ? 3U : 2U;
+      else if (word == "nomkstream")
+        ++i;
+      else
+        return;
+    }
   }
 
   /// The value goes in pieces, so the payload may have any size.

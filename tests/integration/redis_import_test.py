@@ -228,7 +228,8 @@ class RedisImportTest(LocalClusterTest):
             spread("MSET", f"a{i % 7}", i, f"b{i % 11}", i)
             spread("SET", f"session{i % 5}", i, "EX", 3_600)
             for words in (("MULTI",), ("RPUSH", "jobs", i, -i), ("RPOPLPUSH", "jobs", "taken"),
-                          ("XADD", "events", "MAXLEN", "~", 200, "*", "n", i), ("EXEC",),
+                          ("XADD", "events", "MAXLEN", "~", 200, "LIMIT", 500, "*", "n", i),
+                          ("EXEC",),
                           ("EVAL", "redis.call('incrbyfloat', 'x', math.random())", 0)):
                 plain(*words)
 

@@ -104,3 +104,8 @@ TEST_CASE_FIXTURE(translation_fixture, "translation: what troupe cannot apply is
   CHECK(translate_words({"EXPIRE", "a"}).ends_with("malformed"));
   CHECK(steps.empty());
 }
+
+TEST_CASE_FIXTURE(translation_fixture, "translation: an exact trim loses its limit") {
+  CHECK(becomes("XTRIM s MINID = 5 LIMIT 9", {"xtrim s MINID = 5"}));
+  CHECK(becomes("XADD s MAXLEN = 5 LIMIT 9 1-1 limit 2", {"xadd s MAXLEN = 5 1-1 limit 2"}));
+}
