@@ -65,7 +65,7 @@ std::string
 too_large_to_copy(std::string_view command, byte_size most, std::string_view setting) {
   return fmt::format(
     "ERR the value is too large for {}: the limits are {} ({}) and {} elements, {} in a list",
-    command, print_value(most), setting, whole_value_budget::count_max(value_type::set),
+    command, to_text(most), setting, whole_value_budget::count_max(value_type::set),
     whole_value_budget::count_max(value_type::list));
 }
 

@@ -2,6 +2,8 @@
 #include "apps/redis/translation.hpp"
 #include "router/redis/rdb/dump_payload.hpp"
 
+#include <algorithm>
+
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
@@ -107,5 +109,6 @@ TEST_CASE_FIXTURE(translation_fixture, "translation: what troupe cannot apply is
 
 TEST_CASE_FIXTURE(translation_fixture, "translation: an exact trim loses its limit") {
   CHECK(becomes("XTRIM s MINID = 5 LIMIT 9", {"xtrim s MINID = 5"}));
-  CHECK(becomes("XADD s MAXLEN = 5 LIMIT 9 1-1 limit 2", {"xadd s MAXLEN = 5 1-1 limit 2"}));
+  CHECK(
+    becomes("XADD s MAXLEN = 5 LIMIT 9 1-1 limit 2", {"xadd s MAXLEN = 5 1-1 limit 2"}));
 }
