@@ -13,10 +13,15 @@ import sys
 import tempfile
 from pathlib import Path
 
-import redis
-
 from local_cluster import TIMEOUT, LocalClusterTest, main, wait_until
 from node_packages import node_environment
+
+try:
+    import redis
+except ImportError:
+    if sys.executable == "/usr/bin/python3":
+        sys.exit("python3-redis is not there; run tools/setup.sh")
+    os.execv("/usr/bin/python3", ["/usr/bin/python3", *sys.argv])
 
 HERE = Path(__file__).parent / "redis_libraries"
 AGAINST_REDIS = os.environ.get("AGAINST") == "redis"

@@ -23,7 +23,7 @@ constexpr auto kept_heap_bytes_max = std::size_t{32} << 20;
 int describe_failure(lua_State* in) {
   auto place = lua_Debug{};
   auto has_place = false;
-  for (const auto level : {1, 2}) {
+  for (const auto level : {1, 2, 3}) { // Functions in C have no lines.
     has_place
       = lua_getstack(in, level, &place) != 0 && lua_getinfo(in, "Sl", &place) != 0;
     if (!has_place || std::string_view{place.what} != "C")

@@ -4,7 +4,6 @@
 #include "router/redis/scripts/parts.hpp"
 #include "router/redis/scripts/script_feature.hpp"
 
-#include <array>
 #include <chrono>
 #include <mutex>
 #include <utility>
@@ -20,16 +19,22 @@ public:
   explicit script_log_of_node(const actors::actor_context* context) : context_{context} {}
 
   void write(int level, std::string_view digest, std::string_view text) override {
-    constexpr auto levels
-      = std::array{log_level::trace, log_level::debug, log_level::info, log_level::warn};
-    const auto is_usual = level >= 2;
+    constexpr auto notice = 2;
     const auto lock = std::lock_guard{mutex_};
-    if (
-      const auto suppressed
-      = (is_usual ? limit_ : debug_limit_).take(context_->clock->now()))
-      context_->log.log(
-        levels.at(static_cast<std::size_t>(level)), "a Redis script logs", "script",
-        digest, "text", text, "suppressed", *suppressed);
+    const auto suppressed
+      = (level >= notice ? limit_ : debug_limit_).take(context_->clock->now());
+    if (!suppressed)
+      return;
+    const auto& log = context_->log;
+    if (level > notice)
+      log.warn(
+        "a Redis script logs", "script", digest, "text", text, "suppressed", *suppressed);
+    else if (level == notice)
+      log.info(
+        "a Redis script logs", "script", digest, "text", text, "suppressed", *suppressed);
+    else
+      log.debug(
+        "a Redis script logs", "script", digest, "text", text, "suppressed", *suppressed);
   }
 
 private:

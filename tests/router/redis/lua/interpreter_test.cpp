@@ -13,7 +13,7 @@ using namespace troupe::router;
 namespace {
 
 /// Answers each command with 1. The names `throw` and `stop` do that.
-struct counting_host final : script_host {
+struct counting_host : script_host {
   call_result call(script_words request, resp_version, std::string& out) override {
     ++call_count;
     if (request[0] == "throw")
