@@ -78,7 +78,8 @@ class Databases(BackedUpTest):
         in_database(first, 1, [("MSET", *(x for i in range(100) for x in (f"k{j}:{i}", 1)))
                                for j in range(200)])
         slot = self.ask(first, "redis limit --database 1")["slot"]
-        shard = next(x["shard"] for x in self.ask(first, "slots") if x["first"] <= slot <= x["last"])
+        shard = next(x["shard"] for x in self.ask(first, "slots")
+                     if x["first"] <= slot <= x["last"])
         name = next(x["master"] for x in self.ask(first, "shards") if x["shard"] == shard)
         master = next(x for x in self.nodes() if x["name"] == name)
         other = next(x for x in self.nodes() if x["name"] != name)
