@@ -16,7 +16,7 @@ from local_cluster import (TIMEOUT, TROUPE, LocalClusterTest, environment, free_
                            troupe, wait_until)
 from resp_client import Connection, RespError
 
-SAMPLES = Path(__file__).resolve().parents[1] / "router/redis/rdb/samples"
+SAMPLES = Path(__file__).resolve().parents[1] / "data/rdb"
 FILL = """for i = 1, ARGV[1] do
   redis.call('rpush', 'list', i) redis.call('sadd', 'set', 'm' .. i)
   redis.call('hset', 'hash', 'f' .. i, i) redis.call('zadd', 'zset', i / 7, 'm' .. i)

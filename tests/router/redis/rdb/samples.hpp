@@ -20,8 +20,8 @@ namespace troupe::router {
 inline constexpr auto sample_versions = std::array{"6.2.6", "7.0.15", "7.2.11", "7.4.7"};
 
 inline std::string sample(const std::string& name) {
-  auto file = std::ifstream{
-    test::source_path("tests/router/redis/rdb/samples/" + name), std::ios::binary};
+  auto file
+    = std::ifstream{test::source_path("tests/data/rdb/" + name), std::ios::binary};
   REQUIRE(file.is_open());
   return {std::istreambuf_iterator<char>{file}, {}};
 }

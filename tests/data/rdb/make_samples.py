@@ -48,7 +48,7 @@ def fill(db: Any, major: int) -> None:
 
 
 def shown(text: bytes) -> str:
-    """As in file_reader_test.cpp."""
+    """As in tests/router/redis/rdb/samples.hpp."""
     if len(text) <= 20 and all(32 < x < 127 for x in text):
         return text.decode()
     return f"#{len(text)}:{sum(i * x for i, x in enumerate(text, 1))}"
