@@ -2,6 +2,7 @@
 ///
 /// Source: Redis 7.0, hyperloglog.c.
 #include "router/redis/commands/command_rows.hpp"
+#include "router/redis/commands/data_command.hpp"
 #include "router/redis/commands/string_evaluator.hpp"
 #include "router/redis/protocol/reply.hpp"
 #include "router/redis/values/hyperloglog.hpp"

@@ -4,6 +4,7 @@
 #include "router/redis/protocol/reply.hpp"
 
 #include <algorithm>
+#include <array>
 #include <chrono>
 
 #include <fmt/format.h>
@@ -22,7 +23,7 @@ set_of_key(const actors::client_identity& who, const port_environment& in) {
 /// A viewer sees the cluster, but no data, and changes nothing.
 bool is_for_viewers(const command_spec& x) {
   using id = command_id;
-  constexpr auto others = {
+  constexpr auto others = std::array{
     id::call,
     id::client_kill,
     id::cluster_countkeysinslot,
