@@ -44,7 +44,7 @@ public:
 };
 
 struct served_fixture : pipeline_fixture {
-  router::redis_fixture shard;
+  router::redis_fixture shard{router::string_evaluator_config{}};
   std::size_t served_count = 0; ///< Of `out.requests`.
 
   /// Answers all requests and errands, also those that follow from them.
@@ -72,7 +72,7 @@ struct served_fixture : pipeline_fixture {
   /// Executes a command of another client of the same database.
   void interfere(const std::string& line) {
     shard.origin = pipeline.client().origin();
-    shard.in = pipeline.client().database.home.value_or(key_slot("{k}"));
+    shard.in = pipeline.client().database.home.value_or(router::key_slot("{k}"));
     REQUIRE_FALSE(shard.reply_to(line).starts_with('-'));
   }
 };
