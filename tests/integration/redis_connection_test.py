@@ -117,7 +117,8 @@ class RedisConnection(LocalClusterTest):
         client.set("stock", 0)
         before = client.get_node_from_key("stock").name
         self.give("stock", "n2")
-        wait_until(lambda: client.incr("stock") and client.get_node_from_key("stock").name != before,
+        wait_until(lambda: client.incr("stock")
+                   and client.get_node_from_key("stock").name != before,
                    "a client that knows the new master")
 
         def listed_once():

@@ -25,7 +25,8 @@ bool command_runner::needs_idle_queue(const context& c) const {
   using id = command_id;
   return c.spec.id == id::auth || c.spec.id == id::hello || c.spec.id == id::call
          || c.spec.id == id::reset || c.spec.id == id::select || c.spec.id == id::wait
-         || c.in.feature_of(c.spec) != nullptr || is_pubsub_command(c.spec);
+         || c.in.feature_of(c.spec) != nullptr || is_pubsub_command(c.spec)
+         || (c.spec.id == id::quit && pubsub_);
 }
 
 void command_runner::execute_at_port(const context& c) {
