@@ -67,12 +67,11 @@ public:
 
   /// Removes the members one by one, so that the family lives until the last.
   void drain() {
-    while (scores_.size() > 2)
-      erase(scores_.begin()->first);
-    // The last family of the slot, a bucket, and at most two rows for each long member.
-    CHECK(shard_.rows.count_parts() <= 6);
+    CHECK(shard_.ask("zadd {k} 0 last") == ":1");
     while (!scores_.empty())
       erase(scores_.begin()->first);
+    CHECK(shard_.rows.count_parts() <= 2); // A bucket, and the last family of the slot.
+    CHECK(shard_.ask("zrem {k} last") == ":1");
     CHECK(shard_.rows.count_parts() <= 1);
     CHECK(shard_.ask("exists {k}") == ":0");
   }
