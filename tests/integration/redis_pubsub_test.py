@@ -72,12 +72,13 @@ class PubsubTest(LocalClusterTest):
         return self.metric(node, "troupe_pubsub_subscriptions")
 
     def master_of(self, key):
-        ports = [int(node["resp"].rsplit(":", 1)[1]) for node in self.nodes()]
-        asked = self.client(0)
-        slot = asked.execute_command("CLUSTER", "KEYSLOT", key)
-        asked.response_callbacks.clear()
-        return next(ports.index(master[1]) for first, last, master, *_
-                    in asked.execute_command("CLUSTER", "SLOTS") if first <= slot <= last)
+        def ask(node, *words):
+            return self.connection(node, "CLUSTER", *words).read_response()
+
+        ids = [ask(node, "MYID") for node in range(3)]
+        slot = ask(0, "KEYSLOT", key)
+        return next(ids.index(master[2]) for first, last, master, *_ in ask(0, "SLOTS")
+                    if first <= slot <= last)
 
     def test_without_faults(self):
         self.start(**PATIENT)
