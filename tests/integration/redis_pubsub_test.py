@@ -3,13 +3,16 @@
 import json
 import os
 import signal
+import socket
+import subprocess
 import sys
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 from urllib.request import urlopen
 
-from local_cluster import TIMEOUT, LocalClusterTest, environment, main, troupe, wait_until
+from local_cluster import (PORTS_OF_A_BASE, TIMEOUT, LocalClusterTest, environment, main, troupe,
+                           wait_until)
 
 try:
     import redis
@@ -21,8 +24,41 @@ except ImportError:
 # No poll hides a lost wake-up, and a busy machine makes no node look silent.
 PATIENT = {"TROUPE_PUBSUB_POLL_INTERVAL": "1h", "TROUPE_PUBSUB_CONFIRM_DEADLINE": "1min"}
 
+# One connection sends these to troupe and to Redis. Where Redis has no order, there is one name.
+COMPARED = [
+    "unsubscribe", "punsubscribe", "sunsubscribe", "unsubscribe a b", "subscribe", "publish a",
+    "pubsub", "pubsub nothing", "pubsub numpat x", "pubsub channels a b", "pubsub numsub",
+    "subscribe a a", "psubscribe [a-c]*", "ssubscribe s", "ping", "ping x", "ping x y", "get a",
+    "client getname", "publish a x", "publish b y", "spublish s z", "publish s z",
+    "pubsub channels", "pubsub channels b*", "pubsub numsub a b", "pubsub numpat",
+    "pubsub shardchannels", "pubsub shardnumsub s a", "unsubscribe", "punsubscribe x",
+    "punsubscribe", "sunsubscribe", "get a", "multi", "publish a x", "pubsub numpat",
+    "blpop none 0", "blmove none to left left 0", "bzpopmin none 0", "exec",
+    "blpop none 0.01", "blmove none to left left 0.01", "brpoplpush none to 0.01",
+    "bzpopmax none 0.01", "blmpop 0.01 1 none left", "bzmpop 0.01 1 none min",
+    "xread block 1 streams none $", "blpop none -1", "blpop none x", "blpop none inf",
+    "config set notify-keyspace-events q", "config set notify-keyspace-events AKEmn",
+    "config get notify-keyspace-events", 'config set notify-keyspace-events ""',
+    "subscribe a", "reset", "get a"]
+
+
+def is_listening(port):
+    with socket.socket() as probe:
+        return probe.connect_ex(("127.0.0.1", port)) == 0
+
+
+def transcript(port, protocol):
+    """The bytes that follow the reply to HELLO."""
+    with socket.create_connection(("127.0.0.1", port), TIMEOUT) as connection:
+        lines = [f"hello {protocol}", "select 1", "echo begin", *COMPARED, "quit", ""]
+        connection.sendall("\r\n".join(lines).encode())
+        with connection.makefile("rb") as replies:
+            return replies.read().split(b"begin\r\n")[1].split(b"\r\n")
+
 
 class PubsubTest(LocalClusterTest):
+    maxDiff = None
+
     def start(self, **settings):
         self.first_up(3, env=environment(**settings))
         self.pool = ThreadPoolExecutor(200)
@@ -85,6 +121,19 @@ class PubsubTest(LocalClusterTest):
         for name in sorted(x for x in dir(self) if x.startswith("check_")):
             with self.subTest(name):
                 getattr(self, name)()
+
+    def check_replies_are_those_of_redis(self):
+        port = self.base + PORTS_OF_A_BASE - 1
+        with subprocess.Popen(["redis-server", "--bind", "127.0.0.1", "--port", str(port),
+                               "--save", ""], cwd=self.folder, stdout=subprocess.DEVNULL) as peer:
+            try:
+                wait_until(lambda: is_listening(port), "redis-server")
+                ours = int(self.nodes()[1]["resp"].rsplit(":", 1)[1])
+                for protocol in (2, 3):
+                    wait_until(lambda: not self.shell(1, "channels")["channels"], "no channels")
+                    self.assertEqual(transcript(ours, protocol), transcript(port, protocol))
+            finally:
+                peer.terminate()
 
     def check_a_confirmed_subscription_gets_the_next_message(self):
         publishers = [self.client(node) for node in range(3)]
@@ -233,6 +282,18 @@ class PubsubTest(LocalClusterTest):
                 self.client(1, db).set(key, "x", px=50)
             self.assertEqual(sorted(listener.read_response()[2] for _ in keys), keys)
 
+    def test_sets_of_databases_do_not_hear_each_other(self):
+        port = self.base + PORTS_OF_A_BASE - 1
+        self.first_up(1, env=environment(TROUPE_RESP_DATABASE_PORTS=f"shop=127.0.0.1:{port}"))
+        with redis.Redis("127.0.0.1", port, decode_responses=True) as shop:
+            listener = self.subscriber(0, "psubscribe", "*")
+            self.assertTrue(shop.config_set("notify-keyspace-events", "KEA"))
+            self.assertEqual(self.client(0).config_get("notify-*"), {"notify-keyspace-events": ""})
+            shop.pipeline().set("secret", 1).publish("news", "secret").execute()
+            self.assertEqual((shop.publish("news", "secret"), shop.pubsub_numpat()), (0, 0))
+            self.client(0).publish("news", "common")
+            self.assertEqual(listener.read_response()[2:], ["news", "common"])
+
     def test_a_killed_master(self):
         self.start()
         victim = self.master_of("{q}")
@@ -256,6 +317,10 @@ class PubsubTest(LocalClusterTest):
         self.succeeds(self.up())
         self.assertEqual(self.client(victim).publish("news", "back"), 1)
         self.assertEqual(listener.read_response(), ["message", "news", "back"])
+
+        self.end(self.pids()[victim], signal.SIGTERM)  # An orderly end loses nothing.
+        self.assertEqual(self.client(two).publish("news", "left"), 1)
+        self.assertEqual(listener.read_response(), ["message", "news", "left"])
 
     def is_served(self, node, key):
         try:
