@@ -97,12 +97,14 @@ class ScriptsInFailovers(LocalClusterTest):
     def master_of(self, slot):
         """Returns the index of the node."""
         def find():
-            with Connection(self.addresses[0]) as connection:
-                for first, last, master, *_ in connection.command("CLUSTER", "SLOTS"):
-                    if first <= slot <= last:
-                        return f"{master[0]}:{master[1]}"
+            for node, address in enumerate(self.addresses):
+                with Connection(address, TIMEOUT) as connection:
+                    own = connection.command("CLUSTER", "MYID")
+                    if any(first <= slot <= last and master[2] == own
+                           for first, last, master, *_ in connection.command("CLUSTER", "SLOTS")):
+                        return [node]
             return None
-        return self.addresses.index(wait_until(find, "a master"))
+        return wait_until(find, "a master")[0]
 
     def restart(self):
         self.succeeds(self.up())
