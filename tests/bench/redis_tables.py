@@ -16,6 +16,8 @@ from tables import DURABLE
 HOT_KEYS = 1_000
 STOCK_SCRIPT = ("if tonumber(redis.call('get', KEYS[1])) < 1 then return 0 end "
                 "redis.call('decr', KEYS[1]) return 1")
+LOADS = {"LPUSH": ("LPUSH", "KEY", "VALUE"), "ZADD": ("ZADD", "KEY", "NUMBER", "VALUE"),
+         "stock script": ("EVALSHA", "DIGEST", "1", "KEY")}
 
 SMALL, LARGE = 1_000, 1_000_000
 TIMES_MAX = 3
@@ -25,7 +27,7 @@ ROUND_SECONDS = 1
 
 
 class ShortComparison(Comparison):
-    """Rounds of a second, so that ten rows take less than three minutes."""
+    """Rounds of a second, so that twelve rows take less than three minutes."""
 
     def count_for(self, side: Side) -> int:
         return int(super().count_for(side)) // 2
@@ -43,11 +45,12 @@ def wait_for_collections(cluster: Cluster) -> None:
         time.sleep(0.2)
 
 
-def compare_load(comparison: Comparison, build: Path, what: str, command: Sequence[str], keys: int,
-                 ours: Cluster, theirs: Server, name: str) -> None:
-    for depth in 1, 16:
-        with (resp_side("troupe", build, [ours], command, depth, "--keys", keys) as a,
-              resp_side(name, build, [theirs], command, depth, "--keys", keys) as b):
+def compare_load(comparison: Comparison, build: Path, what: str, command: Sequence[str],
+                 ours: Cluster, theirs: Server, name: str, *flags: object,
+                 depths: Sequence[int] = (1, 16)) -> None:
+    for depth in depths:
+        with (resp_side("troupe", build, [ours], command, depth, *flags) as a,
+              resp_side(name, build, [theirs], command, depth, *flags) as b):
             comparison.add(f"{what}, depth {depth}", a, b)
 
 
@@ -55,23 +58,26 @@ def bench_redis(build: Path, rounds: int) -> tuple[str, float]:
     comparison = ShortComparison(rounds)
     program = build / "bin" / "troupe"
     with Redis(*DURABLE) as redis, Cluster(program, 1) as cluster:
+        name = "redis-server, appendfsync always"
         wait_for_collections(cluster)
         digest = [ask(x, "script", "load", STOCK_SCRIPT) for x in (redis, cluster)][0]
-        for what, command in (("LPUSH", ("LPUSH", "KEY", "VALUE")),
-                              ("ZADD", ("ZADD", "KEY", "NUMBER", "VALUE")),
-                              ("stock script", ("EVALSHA", digest, "1", "KEY"))):
-            start = ("SET", "KEY", str(10**12)) if digest in command else ("DEL", "KEY")
-            for server in redis, cluster:
-                fill(build, server, start, HOT_KEYS)
-            compare_load(comparison, build, what, command, HOT_KEYS, cluster, redis,
-                         "redis-server, appendfsync always")
+        for database, (what, command) in enumerate(LOADS.items(), 1):
+            words = [digest if x == "DIGEST" else x for x in command]
+            for server in (redis, cluster) if digest in words else ():
+                fill(build, server, ("SET", "KEY", str(10**12)), HOT_KEYS, "--database", database)
+            compare_load(comparison, build, what, words, cluster, redis, name,
+                         "--keys", HOT_KEYS, "--database", database)
+        # In database 0, a write waits for the earlier ones of its connection to other shards.
+        for keys, what in (1, "one key"), (HOT_KEYS, "keys of all shards"):
+            compare_load(comparison, build, f"LPUSH in database 0, {what}", LOADS["LPUSH"],
+                         cluster, redis, name, "--keys", keys, depths=[16])
     if earlier := os.environ.get("EARLIER_TROUPE"):
         with Cluster(program, 1) as ours, Cluster(earlier, 1) as theirs:
             for server in ours, theirs:
                 fill(build, server, SET, KEYS)
             for load in GET, SET:
-                compare_load(comparison, build, load[0], load, KEYS, ours, theirs,
-                             run(earlier, "version").strip())
+                compare_load(comparison, build, f"{load[0]} in database 0", load, ours, theirs,
+                             "the earlier troupe")
     else:
         tell("GET and SET are left out: EARLIER_TROUPE names no program to compare with")
     return comparison.table(), comparison.busy

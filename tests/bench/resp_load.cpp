@@ -14,6 +14,7 @@
 #include <iostream>
 #include <iterator>
 #include <random>
+#include <stdexcept>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -22,6 +23,7 @@
 #include <CLI/CLI.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
+#include <boost/asio/read.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/write.hpp>
 #include <fmt/compile.h>
@@ -42,6 +44,7 @@ struct load_options {
   std::uint32_t keys = 100'000;
   std::uint32_t bytes = 64;
   std::uint32_t rate = 0;
+  std::uint32_t database = 0;
   bool in_order = false;
 };
 
@@ -173,6 +176,8 @@ public:
         replies_{run.options.depth + (run.options.then.empty() ? 0 : 1)} {
     socket_.connect({asio::ip::address_v4::loopback(), run.options.ports[port]});
     socket_.set_option(tcp::no_delay{true});
+    if (run.options.database != 0)
+      select(run.options.database);
     read();
   }
 
@@ -191,6 +196,14 @@ public:
   }
 
 private:
+  void select(std::uint32_t database) {
+    asio::write(socket_, asio::buffer(fmt::format("SELECT {}\r\n", database)));
+    auto reply = std::string(5, '\0');
+    asio::read(socket_, asio::buffer(reply));
+    if (reply != "+OK\r\n")
+      throw std::runtime_error{"SELECT has failed"};
+  }
+
   void read() {
     socket_.async_read_some(
       asio::buffer(input_), [this](boost::system::error_code error, std::size_t size) {
@@ -245,6 +258,7 @@ load_options read_options(int argc, char** argv) {
   app.add_option("--keys", x.keys, "different keys")->check(CLI::PositiveNumber);
   app.add_option("--bytes", x.bytes, "of a value");
   app.add_option("--rate", x.rate, "calls per second, whether or not replies arrive");
+  app.add_option("--database", x.database, "which each connection selects");
   app.add_flag("--in-order", x.in_order, "takes the keys one after the other");
   app.parse(argc, argv);
   return x;
