@@ -161,9 +161,9 @@ void put_bitfield_reads(
     put_integer(out, found ? x.read(found->bytes) : 0);
 }
 
-/// Appends the reply. Returns whether a bit has changed.
+/// Appends the reply. Returns whether Redis counts that as a change.
 bool run_bitfield_plan(
-  const bitfield_plan& plan, std::string& bytes, resp_version protocol,
+  const bitfield_plan& plan, std::string& bytes, bool has_grown, resp_version protocol,
   std::string& out) {
   auto has_changed = false;
   put_array(out, plan.steps.size());
@@ -174,7 +174,7 @@ bool run_bitfield_plan(
     } else if (const auto value = x.result_of(old)) {
       write_bits(bytes, x.offset, x.type.width, static_cast<std::uint64_t>(*value));
       put_integer(out, x.action == bitfield_action::replace ? old : *value);
-      has_changed = has_changed || *value != old;
+      has_changed = has_changed || has_grown || *value != old;
     } else {
       put_null(out, protocol);
     }
@@ -211,7 +211,7 @@ std::string bitfield(const data_command& x, live_rows& rows, const limits& most)
     return error_reply(string_too_long);
   const auto grows = !found || found->bytes.size() < plan.size_min;
   auto& bytes = revise_string(rows, key, found, plan.size_min);
-  if (run_bitfield_plan(plan, bytes, x.protocol(), reply) || grows)
+  if (run_bitfield_plan(plan, bytes, grows, x.protocol(), reply))
     rows.notify(event_class::string, "setbit", key);
   return reply;
 }

@@ -37,6 +37,9 @@ void set_string(live_rows& rows, std::string_view key, row value) {
 }
 
 void set_string_until(live_rows& rows, std::string_view key, row value, std::int64_t at) {
+  // Redis stores such a key and lets it expire. Here it is never stored.
+  if (is_past(rows, at) && !rows.peek(key))
+    rows.notify(event_class::new_key, "new", key);
   put_until(rows, key, std::move(value), at);
   rows.notify(event_class::string, "set", key);
   rows.notify(event_class::generic, "expire", key);

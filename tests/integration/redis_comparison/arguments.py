@@ -5,8 +5,9 @@ import random
 
 INT64_MAX = 2**63 - 1
 FAR = 4_000_000_000  # A time in seconds that no test reaches.
+# None makes the C library set ERANGE: the next SORT of Redis would take that for its own error.
 JUNK = ["", "x", "-1", "0", "1.5", "nan", " 1", "01", str(INT64_MAX), str(-INT64_MAX - 1),
-        str(2**64)]
+        str(2**63)]
 KINDS = ["string", "hash", "list", "set", "zset", "stream"]
 SMALL_KEYS = 3  # Of each kind. The elements of the first are numbers.
 LARGE_SIZE = 4000  # Elements of about 40 bytes, which make a tree of three levels.
@@ -253,7 +254,7 @@ class Arguments:
         return FAR * 1000
 
     def timeout(self):
-        return "0.002" if self.chance(0.95) else self.one_of("x", "-1", "", "1e400")
+        return "0.002" if self.chance(0.95) else self.one_of("x", "-1", "")
 
     # -- sorted sets
 

@@ -35,6 +35,14 @@ def minus_zero_score(words, ours, theirs):
             and without_minus_zero(ours) == without_minus_zero(theirs))
 
 
+def block_in_script(_, ours, theirs):
+    return ours[0] == theirs[0] == "-" and theirs[1].endswith(b"BLOCK option from scripts")
+
+
+def keys_of_invalid_sort(words, ours, theirs):
+    return words[:3] == [b"COMMAND", b"GETKEYS", b"SORT"] and ours == ("*", theirs[1][:1])
+
+
 DIFFERENCES = [
     Difference("The error for an unknown subcommand lists the known ones, if there is no `HELP`.",
                errors(b"ERR unknown subcommand", b"ERR unknown subcommand")),
@@ -50,6 +58,12 @@ DIFFERENCES = [
                "as `XACK` or a `BITFIELD` without effect."),
     Difference("In database 0, `WATCH` does not notice that an absent key was created and "
                "deleted again."),
+    Difference("`XREAD` and `XREADGROUP` with `BLOCK` fail in a script with another text.",
+               block_in_script),
+    Difference("`COMMAND GETKEYS` omits the destination of a `SORT` with invalid options.",
+               keys_of_invalid_sort),
+    Difference("If a command replaces a key, the `STORE` commands send the event `new`, and "
+               "`RENAME` and `COPY` may not. In Redis it is the other way round."),
     Difference("`HELP` subcommands have texts of their own."),
     Difference("`DUMP` may choose another encoding than Redis."),
     Difference("`OBJECT ENCODING` names the closest encoding of Redis, with other thresholds."),

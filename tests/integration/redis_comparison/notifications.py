@@ -16,6 +16,16 @@ def key_and_event(channel, message):
     return (name, message) if channel.startswith(b"__keyspace") else (message, name)
 
 
+def without_new_of_replaced(found):
+    """See `differences`. Each event is there twice, for the key and for its name."""
+    def replaces(event):
+        return event.endswith(b"store") and event != b"restore" or event in (b"rename_from",
+                                                                             b"copy_to")
+
+    following = [x[1] for x in found[2:]] + [b"", b""]
+    return [x for x, event in zip(found, following) if x[1] != b"new" or not replaces(event)]
+
+
 class Notifications:
     def __init__(self, servers):
         self.servers = servers
@@ -41,7 +51,7 @@ class Notifications:
                 found.append((channel[:10], event, key))
         if self.servers.database == 0:
             found.sort(key=lambda x: re.sub(rb"\{(.)\}.*", rb"\1", x[2], flags=re.DOTALL))
-        return found
+        return without_new_of_replaced(found)
 
     def compare(self):
         """Those since the last call."""

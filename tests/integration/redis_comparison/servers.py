@@ -132,6 +132,7 @@ class Servers:
                     + "".join(f"\n  with: {shortened(command_text(x), 200)}" for x in inside)
                     + "\n  after:" + self.record.before(words))
             self.record.accepted[difference.text] += 1
-        self.record.past.append(words)
+        if not inside:
+            self.record.past.append(words)
         if not is_error(theirs):
             self.record.succeeded[name_of(words)] += 1
