@@ -36,13 +36,14 @@ std::string store_sorted_set(
   live_rows& rows, std::string_view key, std::span<const scored_member> members,
   std::string_view event) {
   const auto existed = rows.find(key).has_value();
-  if (existed)
-    rows.remove(key);
   if (!members.empty()) {
+    // An empty set takes the place of the old value. After a removal, the key would count as new.
+    rows.put(key, {small_sorted_set_row, 0, 0, {}});
     auto set = stored_sorted_set{rows, key};
     set.assign(members);
     save_sorted_set(set, rows, key, event);
   } else if (existed) {
+    rows.remove(key);
     rows.notify(event_class::generic, "del", key);
   }
   return integer_reply(static_cast<std::int64_t>(members.size()));

@@ -284,4 +284,17 @@ TEST_CASE_FIXTURE(sorted_set_fixture, "sorted sets: only changes are notified") 
     == "zadd z, zincr z, zrem z, zunionstore y, del y, zpopmax z, zremrangebylex z, del z");
 }
 
+TEST_CASE_FIXTURE(
+  sorted_set_fixture, "sorted sets: a result that replaces a key is not new") {
+  select(0);
+  fill("{k}", 0, 500);
+  fill("{k}y", 0, 1);
+  notes.wanted = static_cast<std::uint16_t>(event_class::new_key);
+  static_cast<void>(take_events());
+  CHECK(ask("zunionstore {k} 1 {k}y") == ":1");
+  CHECK(ask("zunionstore {k}z 1 {k}y") == ":1");
+  CHECK(take_events() == "new {k}z");
+  CHECK(rows.count_parts() == 1); // The last family of the slot.
+}
+
 } // namespace troupe::router
