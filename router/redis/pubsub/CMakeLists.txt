@@ -17,4 +17,4 @@ troupe_library(NAME router_redis_pubsub
     admin.proto
     config.cpp
     pubsub_part.cpp
-  DEPS troupe::router_data troupe::router_redis_commands)
+  DEPS troupe::router_redis_databases)

@@ -2,6 +2,7 @@
 #include "cluster/founding/identity_store.hpp"
 #include "cluster/link/link_config.hpp"
 #include "router/data/board.hpp"
+#include "router/redis/databases/databases_actor.hpp"
 #include "router/redis/pubsub/admin.pb.h"
 #include "router/redis/pubsub/event_flags.hpp"
 #include "router/redis/pubsub/feature.hpp"
@@ -79,12 +80,27 @@ std::string printable_channel(std::string_view name) {
   return name.size() > shown_name_bytes_max ? result + "..." : result;
 }
 
-void answer_channels(
+/// Returns the index of the set that the asker's key is bound to; none if it may use all.
+expected<std::optional<std::uint32_t>> set_of_asker(const parts::asked& in) {
+  const auto* directory = in.node->board->get<database_directory*>();
+  const auto set = directory != nullptr ? directory->set_of(in.who) : std::string{};
+  if (set && set->empty())
+    return std::optional<std::uint32_t>{};
+  const auto place = set ? directory->find(*set, 0) : std::nullopt;
+  if (!place)
+    return fail(ec::wrong_state, "this node does not know the sets of databases yet");
+  return std::optional{place->terms.id / databases_per_set};
+}
+
+void list_channels_for(
   const parts::asked& in, const pubsub::v1::ChannelsQuery& x,
   const parts::answer<pubsub::v1::ChannelsQuery>& to) {
   const auto* hub = in.node->board->get<pubsub_hub*>();
   if (hub == nullptr)
     return to.fail(fail(ec::wrong_state, "this node has not joined its cluster yet"));
+  const auto set = set_of_asker(in);
+  if (!set)
+    return to.fail(set.error());
   const auto rights = parts::rights_of(in.who, in.node->board);
   constexpr auto kinds = std::to_array<std::pair<topic_kind, const char*>>(
     {{topic_kind::channel, "channel"},
@@ -94,7 +110,7 @@ void answer_channels(
   auto steps_left = shell_pattern_steps_max;
   for (const auto& kind : kinds)
     for (const auto& each : hub->ask([&](const pubsub_core& core) {
-           return core.interests().list(kind.first, std::nullopt);
+           return core.interests().list(kind.first, *set);
          })) {
       const auto& name = each.of.name;
       if (
@@ -117,6 +133,18 @@ void answer_channels(
     return to.fail(
       fail(ec::invalid_argument, "the pattern takes too long; use a simpler one"));
   to(std::move(reply));
+}
+
+void answer_channels(
+  const parts::asked& in, const pubsub::v1::ChannelsQuery& x,
+  const parts::answer<pubsub::v1::ChannelsQuery>& to) {
+  const auto databases = in.node->board->get<databases_actor>();
+  if (!databases || set_of_asker(in))
+    return list_channels_for(in, x, to);
+  // An edit without a change makes the node read the list of databases.
+  in.self
+    ->request(databases, in.deadline, list_edit{[](database_list&) { return error{}; }})
+    .then([in, x, to](caf::ok_atom) { list_channels_for(in, x, to); }, to.failed());
 }
 
 expected<pubsub::v1::ChannelsQuery> ask_channels(const parts::invocation& call) {
@@ -154,13 +182,14 @@ parts::part pubsub_part() {
     .register_codecs = register_pubsub_codecs,
     .prepare = prepare_pubsub,
     .children = pubsub_children,
-    .questions = {parts::answering(answer_channels)},
+    .questions = {parts::using_services(parts::answering(answer_channels))},
     .commands = {{
       .name = "channels",
       .parameters = {{"PATTERN"}},
       .about = "list the channels and patterns that Redis clients subscribe to",
       .details
-      = "Covers all nodes and all sets of databases, and shows at most 1000 rows. "
+      = "Covers all nodes, and shows at most 1000 rows. A key that is bound to a set of "
+        "databases sees only that set. "
         "PATTERN is one of Redis, such as 'chat:*'.",
       .run = parts::showing(ask_channels, view_channels),
     }},
