@@ -1,6 +1,7 @@
 """Real clients at the RESP port: transactions, order, RESP3, databases, and the cluster's map."""
 
 import json
+import logging
 import os
 import signal
 import subprocess
@@ -12,6 +13,7 @@ from node_packages import node_environment
 from resp_client import Connection, slot_of
 
 HERE = Path(__file__).parent
+logging.getLogger("redis.cluster").disabled = True  # It prints each redirection.
 
 
 def port_of(address):
@@ -41,7 +43,7 @@ class RedisConnection(LocalClusterTest):
         def is_done():
             shard = self.shard_of(key)
             if shard["master"] != name:
-                self.shell(f"shard transfer {shard['shard']} {name}")
+                print(self.shell(f"shard transfer {shard['shard']} {name}").stderr, end="")
             return shard["master"] == name
         wait_until(is_done, f"{name} as the master of {key}")
 
