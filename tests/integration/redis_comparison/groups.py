@@ -223,7 +223,7 @@ SCRIPTS = [
     Form("(EVAL|EVAL_RO) $script 1 $string $value", 4, plain=True, exact=True),
     Form("SCRIPT LOAD $script; SCRIPT EXISTS $digest $unknown_digest; "
          "(EVALSHA|EVALSHA_RO) $digest 1 $string $value", plain=True),
-    Form("SCRIPT (FLUSH [SYNC|x]; SCRIPT EXISTS $digest|KILL|HELP|DEBUG NO)", 0.3, plain=True),
+    Form("SCRIPT (FLUSH [SYNC|x]; SCRIPT EXISTS $digest|KILL|HELP)", 0.3, plain=True),
     Form("(EVALSHA|EVALSHA_RO) $unknown_digest (0|-1|x|2)", 0.3, plain=True, exact=True),
 ]
 

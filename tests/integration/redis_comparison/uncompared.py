@@ -12,6 +12,7 @@ REASONS = {
         client|id client|info client|list command command|count command|docs command|list
         config|get config|resetstat info latency|histogram latency|history latency|latest
         latency|reset role slowlog|get slowlog|len slowlog|reset pubsub|numpat""",
+    "troupe has no debugger for scripts": "script|debug",
     "troupe has keys in the place of users and passwords": "auth",
     "the command ends a connection or its replies": "quit client|kill client|reply",
 }
