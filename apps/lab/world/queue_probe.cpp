@@ -127,7 +127,9 @@ void queue_probe::answered(client& c, const expected<router::data_reply>& reply)
     return give_up(c); // The process was killed, and could not answer.
   if (!reply)
     return reply.error() == ec::deadline_exceeded ? give_up(c) : act_later(c);
-  if (x.form == queue_form::transaction && reply->reply == "*-1\r\n")
+  const auto is_too_early = reply->reply.starts_with("-EXECABORT")
+                            && reply->reply.find("format level") != std::string::npos;
+  if (x.form == queue_form::transaction && (reply->reply == "*-1\r\n" || is_too_early))
     return act_later(c);
   if (!take_reply(reply->reply, x))
     in_.violated("queues: a command on " + x.queue + " got '" + reply->reply + "'");
