@@ -82,7 +82,9 @@ TEST_CASE_FIXTURE(
       REQUIRE((reply_to("lrange {k}l 0 -1") == list_reply_of(model)));
   }
   CHECK((reply_to("lpop {k}l 1000000") == list_reply_of(model)));
-  CHECK(rows.count_parts() == 1); // The id of the last family.
+  CHECK(
+    rows.count_parts()
+    == 2); // The id of the last family, and the counts of the database.
 }
 
 TEST_CASE_FIXTURE(list_fixture, "lists: events are those of Redis") {

@@ -88,7 +88,9 @@ TEST_CASE_FIXTURE(set_fixture, "sets: algebra is right for similar and unequal s
     CHECK(apply_to("srem", "b", any) == integer_reply(std::int64_t(any.size())));
   }
   CHECK(reply_to("sinterstore a a none") == ":0\r\n");
-  CHECK(rows.count_parts() == 1); // The id of the last family.
+  CHECK(
+    rows.count_parts()
+    == 2); // The id of the last family, and the counts of the database.
 }
 
 TEST_CASE_FIXTURE(
