@@ -15,8 +15,9 @@ namespace troupe::router {
 /// The digest of a script follows.
 inline constexpr auto script_entry_prefix = std::string_view{"redis-scripts/"};
 
-/// Each SCRIPT FLUSH writes this entry. Scripts with a lower version do not count.
-inline constexpr auto script_flush_entry = std::string_view{"redis-scripts/flushed"};
+/// Each SCRIPT FLUSH writes this entry. Scripts with a lower version do not count. Its name sorts
+/// before theirs, because a restore of a backup writes entries in that order.
+inline constexpr auto script_flush_entry = std::string_view{"redis-scripts/-flushed"};
 
 // The catalog is small, and its other entries must always have room.
 inline constexpr auto script_entry_bytes_max = std::size_t{48} << 10;
