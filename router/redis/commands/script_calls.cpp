@@ -75,7 +75,7 @@ void script_calls::answer(script_words request, resp_version in, std::string& ou
   command_.origin.protocol = in;
   if (const auto wrong = parse_data_command(*spec, request, command_); !wrong.empty())
     return put_error(out, wrong);
-  out = refusal_of_call(command_);
+  out = refusal_of_call(command_, request[0]);
   if (!out.empty())
     return;
   command_.drop(data_flag::blocks);
@@ -85,7 +85,8 @@ void script_calls::answer(script_words request, resp_version in, std::string& ou
   execute_on(rows_, command_, limits_, out);
 }
 
-std::string script_calls::refusal_of_call(const data_command& x) const {
+std::string
+script_calls::refusal_of_call(const data_command& x, std::string_view name) const {
   if (const auto refusal = refusal_of(x, caller_.rights); !refusal.empty()) {
     if (!refusal.starts_with("-NOPERM"))
       return refusal;
@@ -97,8 +98,8 @@ std::string script_calls::refusal_of_call(const data_command& x) const {
           "in the command arguments");
   }
   if (script_would_wait(x))
-    return error_reply(fmt::format(
-      "ERR {} command is not allowed with BLOCK option from scripts", x.spec->name));
+    return error_reply(
+      fmt::format("ERR {} command is not allowed with BLOCK option from scripts", name));
   // The limit of the port: two such values fit into a record.
   const auto is_too_long
     = [this](std::string_view y) { return y.size() > limits_.value_max.bytes; };

@@ -39,7 +39,9 @@ private:
   void
   answer_without_rows(const command_spec& spec, script_words request, std::string& out);
   /// Returns the reply if the script must not execute `x`; else nothing.
-  [[nodiscard]] std::string refusal_of_call(const data_command& x) const;
+  /// @param name as the script has written it
+  [[nodiscard]] std::string
+  refusal_of_call(const data_command& x, std::string_view name) const;
   [[nodiscard]] bool must_stop(std::string_view reply);
 
   const data_command& script_;

@@ -4,6 +4,7 @@
 #include "router/redis/commands/command_rows.hpp"
 #include "router/redis/commands/expiry.hpp"
 #include "router/redis/commands/script_calls.hpp"
+#include "router/redis/commands/script_log.hpp"
 #include "router/redis/commands/string_evaluator.hpp"
 #include "router/redis/lua/script_text.hpp"
 #include "router/redis/protocol/integer.hpp"
@@ -23,6 +24,8 @@ namespace {
 // The arguments are then: digest, number of keys, keys, other arguments, text, caller.
 constexpr auto script_is_attached = data_flag::replaces;
 constexpr auto script_attached_count = std::size_t{2};
+
+constexpr auto suspect_script_work_max = script_work_max / 500;
 
 constexpr auto evalsha_number = std::uint16_t{691};
 constexpr auto evalsha_ro_number = std::uint16_t{401};
@@ -79,12 +82,16 @@ std::string script_evaluate(
   const auto keys = words.first(static_cast<std::size_t>(*parse_integer(x.arguments[1])));
   if (header.allows_oom)
     rows.set_full(false);
+  auto* log = limits.script_lines;
+  const auto is_suspect
+    = log != nullptr && log->was_just_stopped(x.arguments[0], rows.wall_ms());
   rows.mark();
   auto host
     = script_calls{x, *caller, header.is_read_only || is_read(x.spec->id), rows, limits};
   auto result = run_script(
     {x.arguments[0], text, keys, words.subspan(keys.size()), x.protocol(),
-     static_cast<std::uint64_t>(x.number), limits.reply_max.bytes},
+     static_cast<std::uint64_t>(x.number), limits.reply_max.bytes,
+     is_suspect ? suspect_script_work_max : script_work_max},
     host);
   rows.add_work(result.work);
   if (rows.lacks_rows()) {
@@ -96,6 +103,8 @@ std::string script_evaluate(
   if (result.stop == script_stop::none)
     return std::move(result.reply);
   rows.undo();
+  if (log != nullptr && !is_suspect)
+    log->stopped(x.arguments[0], rows.wall_ms());
   return script_stop_reply(result.stop, limits);
 }
 

@@ -55,6 +55,7 @@ struct script_order {
   resp_version protocol = resp_version::two; ///< Of the client.
   std::uint64_t seed = 0;                    ///< For `math.random`.
   std::size_t reply_bytes_max = 0;
+  std::uint64_t work_max = script_work_max; ///< At most the default.
 };
 
 /// Why a script has not run to its end. It cannot catch any of these.

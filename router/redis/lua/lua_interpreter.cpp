@@ -2,6 +2,7 @@
 #include "router/redis/lua/lua_libraries.hpp"
 #include "router/redis/lua/script_text.hpp"
 
+#include <algorithm>
 #include <functional>
 #include <map>
 #include <new>
@@ -71,7 +72,7 @@ public:
     const auto status = lua_pcall(heap_.main, 0, 0, 0);
     const auto ended = std::exchange(heap_.run, {});
     result.stop = ended.stop;
-    result.work = ended.work - ended.host_work;
+    result.work = ended.work - std::min(ended.work, ended.host_work + unused_work());
     if (status != 0 && result.stop == script_stop::none) // An exception of a library.
       result.stop = script_stop::memory;
     if (result.stop != script_stop::none)
@@ -86,6 +87,11 @@ public:
   [[nodiscard]] std::uint64_t compiled_count() const { return compiled_count_; }
 
 private:
+  /// A run with a lower limit begins as if it had done this work.
+  [[nodiscard]] std::uint64_t unused_work() const {
+    return script_work_max - order_->work_max;
+  }
+
   void open() {
     heap_ = {};
     heap_.main = lua_newstate(allocate, &heap_);
@@ -123,7 +129,7 @@ private:
   }
 
   void tidy_after(script_stop stop) {
-    const auto is_usable = stop == script_stop::none || stop == script_stop::by_host;
+    const auto is_usable = stop != script_stop::memory;
     if (is_usable && heap_.bytes > kept_heap_bytes_max) {
       const auto collect = [](lua_State* in) {
         lua_gc(in, LUA_GCCOLLECT, 0);
@@ -153,9 +159,6 @@ private:
         "ERR Error compiling script (new function): {}", text_at(in, -1));
     lua_pushvalue(in, -1);
     compiled_.emplace(digest_, luaL_ref(in, LUA_REGISTRYINDEX));
-    // The limits must not depend on whether this thread has seen the script before.
-    heap_.run.work = 0;
-    heap_.run.memory_bytes = 0;
     return {};
   }
 
@@ -182,6 +185,9 @@ private:
       put_error(*reply_, trouble);
       return;
     }
+    // The limits must not depend on whether this thread has compiled the script before.
+    heap_.run.work = unused_work();
+    heap_.run.memory_bytes = 0;
     set_global(in, "KEYS", order_->keys);
     set_global(in, "ARGV", order_->arguments);
     const auto status = lua_pcall(in, 0, 1, 1);

@@ -1,5 +1,6 @@
 troupe_library(NAME router_redis_scripts
   SOURCES
+    recent_stops.cpp
     script_book.cpp
     script_feature.cpp
   COLD

@@ -63,7 +63,12 @@ struct script_lines_in_memory final : script_log {
   void write(int level, std::string_view, std::string_view text) override {
     all.push_back(std::to_string(level) + ' ' + std::string{text});
   }
+  void stopped(std::string_view digest, std::uint64_t) override { last_stopped = digest; }
+  bool was_just_stopped(std::string_view digest, std::uint64_t) override {
+    return digest == last_stopped;
+  }
   std::vector<std::string> all;
+  std::string last_stopped;
 };
 
 } // namespace
@@ -264,4 +269,18 @@ TEST_CASE("scripts: a repeated evaluation logs once, and only its first lines") 
   CHECK(lines.all == std::vector<std::string>{"3 a 1"});
   shard.eval("for i = 1, 1000 do redis.log(0, i) end");
   CHECK(lines.all.size() == 21);
+}
+
+TEST_CASE("scripts: one that was just stopped gets only a little work") {
+  auto lines = script_lines_in_memory{};
+  auto shard = script_fixture{{.script_lines = &lines}};
+  const auto count_to = [&](std::string_view limit) {
+    return shard.send(
+      {"eval", "for i = 1, tonumber(ARGV[1]) do end return 1", "0", limit});
+  };
+  CHECK(count_to("1e6") == ":1\r\n");
+  CHECK(count_to("1e12") == script_stopped("it ran too long"));
+  CHECK(count_to("1e6") == script_stopped("it ran too long"));
+  CHECK(count_to("1e4") == ":1\r\n");
+  CHECK(shard.eval("for i = 1, 1e6 do end return 1") == ":1\r\n");
 }

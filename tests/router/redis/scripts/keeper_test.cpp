@@ -2,6 +2,7 @@
 #include "router/redis/commands/script_commands.hpp"
 #include "router/redis/lua/script_text.hpp"
 #include "router/redis/scripts/keeper.hpp"
+#include "router/redis/scripts/recent_stops.hpp"
 #include "router/redis/scripts/script_feature.hpp"
 
 #include <deque>
@@ -251,4 +252,26 @@ TEST_CASE("script_book: it forgets the script that was not used for the longest 
   book.add("d", "12345678", 4);
   CHECK_FALSE(book.find("c"));
   CHECK(book.find("d"));
+}
+
+TEST_CASE_FIXTURE(
+  two_nodes_with_scripts, "script_feature: a script carries the rights of its client") {
+  a.client.who.rights = actors::rights_list::parse("shop read=r*")->of("shop");
+  const auto words = std::vector<std::string_view>{"eval", "return 1", "0"};
+  auto x = data_command{};
+  auto texts = std::forward_list<std::string>{};
+  REQUIRE(parse_data_command(*look_up_command(words).spec, words, x).empty());
+  REQUIRE(a.feature.prepare(x, a.client, texts).refusal.empty());
+  const auto rights = decode_script_caller(x.arguments.back()).value().rights;
+  CHECK(actors::permits(rights, actors::right::read, "r1"));
+  CHECK_FALSE(actors::permits(rights, actors::right::write, "r1"));
+}
+
+TEST_CASE("recent_stops: a stop counts for its script, and for two seconds") {
+  auto stops = recent_stops{};
+  stops.add("a", 10'000);
+  CHECK(stops.has("a", 11'999));
+  CHECK_FALSE(stops.has("b", 10'000));
+  CHECK_FALSE(stops.has("a", 12'000));
+  CHECK_FALSE(stops.has("a", 5'000));
 }
