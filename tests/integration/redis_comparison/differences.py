@@ -2,6 +2,7 @@
 
 from typing import Callable, NamedTuple, Optional
 
+from .arguments import JUNK
 from .forms import name_of
 
 
@@ -39,8 +40,12 @@ def block_in_script(_, ours, theirs):
     return ours[0] == theirs[0] == "-" and theirs[1].endswith(b"BLOCK option from scripts")
 
 
-def keys_of_invalid_sort(words, ours, theirs):
-    return words[:3] == [b"COMMAND", b"GETKEYS", b"SORT"] and ours == ("*", theirs[1][:1])
+def keys_of_invalid_command(words, ours, theirs):
+    """All wrong arguments of these commands are among the junk."""
+    if name_of(words) != "command|getkeys" or not any(x.decode("latin-1") in JUNK for x in words):
+        return False
+    return ((words[2] == b"SORT" and ours == ("*", theirs[1][:1]))
+            or (words[2].startswith(b"XREAD") and ours[0] == "-"))
 
 
 DIFFERENCES = [
@@ -60,8 +65,10 @@ DIFFERENCES = [
                "deleted again."),
     Difference("`XREAD` and `XREADGROUP` with `BLOCK` fail in a script with another text.",
                block_in_script),
-    Difference("`COMMAND GETKEYS` omits the destination of a `SORT` with invalid options.",
-               keys_of_invalid_sort),
+    Difference("`COMMAND GETKEYS` finds fewer keys in a `SORT`, `XREAD` or `XREADGROUP` with "
+               "invalid options.", keys_of_invalid_command),
+    Difference("`MSET` or `MSETNX` without a last value aborts a transaction, as other wrong "
+               "numbers of arguments do. Redis fails only that command."),
     Difference("If a command replaces a key, the `STORE` commands send the event `new`, and "
                "`RENAME` and `COPY` may not. In Redis it is the other way round."),
     Difference("`HELP` subcommands have texts of their own."),

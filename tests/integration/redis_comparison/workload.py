@@ -34,6 +34,8 @@ class Workload:
         step = form.draw(self.arguments)
         # In database 0, a word that moves to the place of a key is in another slot.
         may_spoil = database != 0 and not form.exact and not (form.blocks and is_plain)
+        if step.commands[0][0].startswith(b"MSET") and not is_plain:  # See `differences`.
+            return step
         if may_spoil and self.arguments.chance(0.1):
             self.spoil(step.commands[0])
         return step
