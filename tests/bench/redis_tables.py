@@ -106,6 +106,14 @@ def words_of(text: str, work: Work, size: int) -> list[str]:
     return text.replace("NAME", name).replace("SIZE", str(size)).split()
 
 
+def fill_collection(build: Path, cluster: Cluster, work: Work, size: int) -> None:
+    command, name, *element = words_of(work.filling, work, size)
+    count, depth = (1, 250) if command == "XADD" else (250, 1)
+    with resp_load(build, cluster, [command, name, *element * count], depth,
+                   "--keys", size, "--in-order") as load:
+        load.order(size // (count * depth), CONNECTIONS)
+
+
 def collection_round(build: Path, cluster: Cluster, work: Work, size: int) -> tuple[float, float]:
     """Returns the time and the CPU time of a command, in us."""
     keeps_size = not work.before and not work.after
@@ -140,7 +148,7 @@ def bench_collections(build: Path, rounds: int) -> tuple[str, float]:
             tell(f"{name} with {LARGE:,} and {SMALL:,} elements")
             for size in SMALL, LARGE:
                 if work.filling not in filled:
-                    fill(build, cluster, words_of(work.filling, work, size), size)
+                    fill_collection(build, cluster, work, size)
                 collection_round(build, cluster, work, size)  # Warms up.
             filled.add(work.filling)
             others = Others(Side(name, print, [cluster]))
