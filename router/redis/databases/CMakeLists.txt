@@ -9,7 +9,7 @@ troupe_library(NAME router_redis_databases LEVEL 1
     spread_cursors.cpp
     spread_scan.cpp
   COLD
-    actions.cpp
+    actions_wire.cpp
     admin.proto
     database_ports.cpp
     databases_actor.cpp

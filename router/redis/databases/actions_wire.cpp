@@ -1,5 +1,4 @@
 #include "router/redis/databases/actions.hpp"
-
 #include "router/redis/databases/admin.pb.h"
 #include "router/redis/protocol/integer.hpp"
 #include "router/redis/values/database.hpp"
