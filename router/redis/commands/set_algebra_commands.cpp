@@ -154,12 +154,13 @@ set_store(const data_command& x, live_rows& rows, const string_evaluator_config&
       + " (resp.request_max); nothing was changed");
   if (rows.lacks_rows() || (names.empty() && !existed))
     return integer_reply(0);
-  if (existed)
-    rows.remove(key);
   if (names.empty()) {
+    rows.remove(key);
     rows.notify(event_class::generic, "del", key);
     return integer_reply(0);
   }
+  rows.put(
+    key, {small_set_row, 0, 0, {}}); // After a removal, the key would count as new.
   const auto count = stored_set{rows, key}.add(names);
   rows.notify(event_class::set, x.spec->name, key);
   return integer_reply(static_cast<std::int64_t>(count));

@@ -310,13 +310,14 @@ void store_sort_values(
   for (const auto& x : values)
     copies.emplace_back(x.value_or(""));
   const auto existed = rows.find(key).has_value();
-  if (existed)
-    rows.remove(key);
   if (!values.empty()) {
+    rows.put(
+      key, {small_list_row, 0, 0, {}}); // After a removal, the key would count as new.
     stored_list{rows, key}.push(
       list_end::right, std::vector<std::string_view>{copies.begin(), copies.end()});
     rows.notify(event_class::list, "sortstore", key);
   } else if (existed) {
+    rows.remove(key);
     rows.notify(event_class::generic, "del", key);
   }
   put_integer(out, static_cast<std::int64_t>(values.size()));

@@ -163,6 +163,15 @@ TEST_CASE_FIXTURE(set_fixture, "sets: a member that is there already changes not
   CHECK(take_events().empty());
 }
 
+TEST_CASE_FIXTURE(set_fixture, "sets: a result that replaces a key makes no new key") {
+  notes.wanted = static_cast<std::uint16_t>(event_class::new_key);
+  reply_to("sadd {k}s 1");
+  for (const auto* line :
+       {"sunionstore {k}t {k}s", "sort {k}s store {k}t", "sdiffstore {k}t {k}s"})
+    CHECK(reply_to(line) == ":1\r\n");
+  CHECK(take_events() == "new {k}s, new {k}t");
+}
+
 TEST_CASE("sets: replies that are too large are refused, and remove nothing") {
   auto shard = set_fixture{{.reply_max = kib(4)}};
   shard.fill("{k}s", 1'000);
