@@ -68,10 +68,10 @@ class RespDoor(LocalClusterTest):
                 (b"GET\r\n", "-ERR wrong number of arguments for 'get' command"),
                 (b"SET k\r\n", "-ERR wrong number of arguments for 'set' command"),
                 (b"MSET {x}a 1 {x}b\r\n", "-ERR wrong number of arguments for 'mset' command"),
-                (b"MSET a 1 b 2\r\n",
+                (b"MSETNX a 1 b 2\r\n",
                  "-CROSSSLOT Keys in request don't hash to the same slot"),
-                (b"SELECT 1\r\n", "-ERR SELECT is not allowed in cluster mode"),
-                (b"HELLO 3\r\n", "-NOPROTO unsupported protocol version")]:
+                (b"SELECT 16\r\n", "-ERR DB index is out of range"),
+                (b"HELLO 4\r\n", "-NOPROTO unsupported protocol version")]:
             with self.subTest(data=data):
                 self.assertEqual(self.answer(data + b"PING\r\n", 2), [error, "+PONG"])
         self.assertTrue(self.answer(b"NOSUCH a b\r\n")[0].startswith(

@@ -327,7 +327,7 @@ class ShellTest(LocalClusterTest):
             replies = client.makefile("rb")
             for command, reply in (
                     (b"MSET {a}1 x {a}2 y", b"+OK"),
-                    (b"MSET a x b y", b"-CROSSSLOT"),
+                    (b"MSETNX a x b y", b"-CROSSSLOT"),
                     (b"INCR {a}1", b"-ERR value is not an integer or out of range"),
                     (b"GET {a}1 {a}2", b"-ERR wrong number of arguments")):
                 client.sendall(command + b"\r\n")

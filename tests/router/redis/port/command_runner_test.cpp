@@ -17,7 +17,6 @@ struct directory_fixture : served_fixture {
     REQUIRE(directory.replace(*database_list::parse(text), ++entry_version));
   }
 
-  database_directory directory;
   std::uint64_t entry_version = 0;
   key_check any_name = [](std::string_view key, std::string_view) {
     return actors::client_identity{
@@ -111,8 +110,7 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(served_fixture, "command_runner: a task runs between its neighbours") {
-  auto feature = noting_feature{{"flushall"}};
-  features.add(&feature);
+  serve_keyspace();
   restart({.is_cluster_port = true});
   receive("SET a 1\r\nFLUSHALL SYNC\r\nSET a 2\r\n");
   CHECK(out.errands.empty());
@@ -122,8 +120,8 @@ TEST_CASE_FIXTURE(served_fixture, "command_runner: a task runs between its neigh
   served_count = 1;
   serve();
   CHECK(pipeline.take_replies() == "+OK\r\n+DONE\r\n+OK\r\n");
-  CHECK(feature.tasks.at(0).words == std::vector<std::string>{"FLUSHALL", "SYNC"});
-  CHECK(feature.tasks.at(0).own_shards == std::vector{shard_id{1}, shard_id{3}});
+  CHECK(keyspace_tasks.at(0).words == std::vector<std::string>{"FLUSHALL", "SYNC"});
+  CHECK(keyspace_tasks.at(0).own_shards == std::vector{shard_id{1}, shard_id{3}});
 }
 
 TEST_CASE_FIXTURE(

@@ -47,6 +47,20 @@ struct served_fixture : pipeline_fixture {
   router::redis_fixture shard{router::string_evaluator_config{}};
   std::size_t served_count = 0; ///< Of `out.requests`.
 
+  router::database_directory directory;
+  std::vector<router::port_task> keyspace_tasks;
+
+  /// Lets the directory serve commands such as FLUSHALL. They answer DONE.
+  void serve_keyspace() {
+    directory.work_goes_to([this](router::database_work x) {
+      const auto& command = std::get<router::keyspace_command>(x);
+      keyspace_tasks.push_back(command.task);
+      command.done("+DONE\r\n");
+    });
+    databases = &directory;
+    features.add(databases);
+  }
+
   /// Answers all requests and errands, also those that follow from them.
   void serve() {
     while (served_count < out.requests.size() || !out.errands.empty()) {

@@ -143,11 +143,10 @@ TEST_CASE_FIXTURE(
 
 TEST_CASE_FIXTURE(
   served_fixture, "transaction: FLUSHALL never follows the writes behind it") {
-  auto feature = noting_feature{{"flushall"}};
-  features.add(&feature);
+  serve_keyspace();
   CHECK(
     talk("MULTI,INCR a,FLUSHALL,INCR a,EXEC").find("-EXECABORT") != std::string::npos);
-  CHECK(feature.tasks.empty());
+  CHECK(keyspace_tasks.empty());
   receive("MULTI\r\nFLUSHALL\r\nINCR a\r\nEXEC\r\n");
   CHECK(out.errands.size() == 1);
   CHECK(request_count() == 0);
