@@ -38,12 +38,14 @@ LIBRARIES = [
           "router/calls/service_client.?pp")),  # A part of each actor that calls services.
     Rule("Protobuf", r"google/protobuf/|.*\.pb\.h$",
          ("*_wire.?pp", "*_part.cpp", "*_commands.cpp", "*_questions.cpp", "apps/*"),
-         ("router/data/order_nodes.hpp", "router/documents/document_journal.cpp")),
+         ("router/data/order_nodes.hpp", "router/documents/document_journal.cpp",
+          "router/redis/statistics/keyspace_actor.cpp")),
     Rule("Boost.Context", r"boost/context/", (), ("apps/lab/world/virtual_engine.?pp",)),
     Rule("Boost.Container", r"boost/container/", (),  # Small vectors, on the path of each write.
          ("router/redis/commands/data_command.hpp", "router/redis/port/pipeline.hpp",
           "router/redis/port/command_batch.hpp", "router/redis/port/direct_reader_io.cpp",
           "router/entities/recent_replies.hpp",
+          "router/redis/values/counted_tree.cpp", "router/redis/values/tree_path.hpp",
           "storage/model/dedup.hpp", "storage/replica/majority.hpp")),
     Rule("Boost", r"boost/(?!context/|container/)|asio", SOCKETS),
     Rule("RocksDB", r"rocksdb/", ("*/rocksdb_*",)),
