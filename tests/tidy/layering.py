@@ -42,7 +42,7 @@ LIBRARIES = [
           "router/redis/statistics/keyspace_actor.cpp")),
     Rule("Boost.Context", r"boost/context/", (), ("apps/lab/world/virtual_engine.?pp",)),
     Rule("Boost.Container", r"boost/container/", (),  # Small vectors, on the path of each write.
-         ("router/redis/commands/data_command.hpp", "router/redis/port/pipeline.hpp",
+         ("router/redis/commands/data_command.hpp", "router/redis/port/pipeline_output.hpp",
           "router/redis/port/command_batch.hpp", "router/redis/port/direct_reader_io.cpp",
           "router/entities/recent_replies.hpp",
           "router/redis/values/counted_tree.cpp", "router/redis/values/tree_path.hpp",

@@ -93,11 +93,11 @@ TEST_CASE("resp_port: commands wait for a master, and are served by the next one
   auto t = resp_port_fixture{};
   t.publish(std::nullopt, t.other);
   auto client = t.connect();
-  client.send("SET b 1\r\nGET b\r\nGET a\r\n");
+  client.send("SET b 1\r\nSET a 2\r\nGET b\r\n");
   CHECK(t.comes_true([&] { return !t.forwards().empty(); }));
   CHECK(t.here->writes().empty());
   t.publish(t.self, t.other);
-  const auto expected = std::string_view{"+OK\r\n$1\r\n1\r\n$-1\r\n"};
+  const auto expected = std::string_view{"+OK\r\n+OK\r\n$1\r\n1\r\n"};
   CHECK(client.receive(expected.size()) == expected);
 }
 
