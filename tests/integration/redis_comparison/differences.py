@@ -71,6 +71,7 @@ DIFFERENCES = [
                "numbers of arguments do. Redis fails only that command."),
     Difference("If a command replaces a key, the `STORE` commands send the event `new`, and "
                "`RENAME` and `COPY` may not. In Redis it is the other way round."),
+    Difference("The name of a client has at most 512 bytes."),
     Difference("`HELP` subcommands have texts of their own."),
     Difference("`DUMP` may choose another encoding than Redis."),
     Difference("`OBJECT ENCODING` names the closest encoding of Redis, with other thresholds."),

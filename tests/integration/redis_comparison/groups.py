@@ -216,7 +216,7 @@ CONNECTIONS = [
     Form("CLIENT (NO-EVICT (ON|OFF|x)|TRACKING OFF)", 0.3, plain=True, exact=True),
     Form("(PUBLISH|SPUBLISH) {t}channel $value", exact=True),
     Form("(UNWATCH|DISCARD|EXEC|WAIT 0 1|SELECT (x|-1|16))", plain=True, exact=True),
-    Form("CLIENT (GETNAME|SETNAME (ann|bob|$value))", plain=True),
+    Form("CLIENT (GETNAME|SETNAME (ann|bob|$letters|$score|$hello_dump))", plain=True),
 ]
 
 SCRIPTS = [
