@@ -119,7 +119,7 @@ class Arguments:
     def counted(self, *kinds):
         self.key_count = self.random.randint(1, 3)
         keys = [self.key(self.random.choice(kinds)) for _ in range(self.key_count)]
-        return [self.one_of("0", "-1", "x", "9") if self.chance(0.02) else self.key_count, *keys]
+        return [self.one_of("0", "-1", "x", "99") if self.chance(0.02) else self.key_count, *keys]
 
     def lists(self):
         return self.counted("list")
