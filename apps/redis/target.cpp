@@ -110,8 +110,8 @@ expected<target_database> target::open(const database_name& x) {
     return fail(
       ec::invalid_argument,
       fmt::format(
-        "the cluster has no set '{}'; 'redis sets' in the shell lists them, and 'redis bind' "
-        "creates one",
+        "the cluster has no set '{}'; 'redis sets' in the shell lists them, and 'redis create' "
+        "makes one",
         x.set));
   if (why)
     return why;
