@@ -152,9 +152,10 @@ class ScriptsInFailovers(LocalClusterTest):
         if with_packages is None:
             self.skipTest("BullMQ is not there")
         slot = self.shell("redis limit --database 1")["slot"]
+        urls = [f"redis://{address}/1" for address in self.addresses]
+        killed = set()
         process = subprocess.Popen(
-            ["node", HERE / "many_jobs.js", str(JOBS), str(KILLS + 1),
-             *(f"redis://{address}/1" for address in self.addresses)],
+            ["node", HERE / "many_jobs.js", str(JOBS), str(KILLS + 1), *urls],
             stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, env=with_packages)
         self.enterContext(process)
         self.addCleanup(process.kill)
@@ -162,7 +163,9 @@ class ScriptsInFailovers(LocalClusterTest):
         threading.Thread(target=lambda: [*map(lines.put, process.stdout), lines.put("ended")],
                          daemon=True).start()
         for kill in range(KILLS):
-            pid = self.pids()[self.master_of(slot)]
+            node = self.master_of(slot)
+            pid = self.pids()[node]
+            killed.add(urls[node])
             while int(lines.get(timeout=TIMEOUT)) < (kill + 0.25) * JOBS / (KILLS + 1):
                 pass
             self.end(pid)
@@ -173,6 +176,7 @@ class ScriptsInFailovers(LocalClusterTest):
         summary = json.loads(line)
         print(f"{JOBS} jobs through {KILLS} kills: {summary}")
         self.assertEqual((summary["lost"], summary["completed"], summary["failed"]), (0, JOBS, 0))
+        self.assertLessEqual(set(summary["errors"]), killed)
 
     def test_each_node_knows_a_script_also_after_a_restart_of_all(self):
         with Connection(self.addresses[0], TIMEOUT) as connection:

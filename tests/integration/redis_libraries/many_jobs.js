@@ -11,10 +11,10 @@ const count = Number(process.argv[2]);
 const parts = Number(process.argv[3]);
 const urls = process.argv.slice(4);
 const runs = new Uint32Array(count);
-const errors = new Set();
+const errors = {}; // The first one, by URL.
 let worked = 0;
 
-const note = (why) => errors.add(String(why.message));
+const noteFor = (url) => (why) => { errors[url] ??= String(why.message); };
 const at = (url) => ({
   connection: new Redis(url, { maxRetriesPerRequest: null }).on('error', () => {}),
 });
@@ -28,7 +28,7 @@ async function add(queue, begin, end) {
 }
 
 async function main() {
-  const queues = urls.map((url) => new Queue('many', at(url)).on('error', note));
+  const queues = urls.map((url) => new Queue('many', at(url)).on('error', noteFor(url)));
   // A job whose worker has lost the reply that handed it over comes back as stalled.
   const options = { concurrency: 32, lockDuration: 10000, stalledInterval: 2000, maxStalledCount: 10 };
   for (const url of urls) {
@@ -36,7 +36,7 @@ async function main() {
       if (runs[job.data.n]++ === 0 && ++worked % Math.ceil(count / 200) === 0) {
         console.log(worked);
       }
-    }, { ...at(url), ...options }).on('error', note);
+    }, { ...at(url), ...options }).on('error', noteFor(url));
   }
   const lines = readline.createInterface({ input: process.stdin })[Symbol.asyncIterator]();
   for (let part = 0, next = 0; part < parts; part++) {
@@ -58,7 +58,7 @@ async function main() {
     ...counts,
     lost: runs.filter((x) => x === 0).length,
     repeated: runs.filter((x) => x > 1).length,
-    errors: [...errors].slice(0, 10),
+    errors,
   }));
 }
 
