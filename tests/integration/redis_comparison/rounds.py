@@ -36,6 +36,8 @@ class Rounds:
                 except Mismatch as x:
                     self.report(x, servers)
             self.number += 1
+            if self.number % 50 == 0:
+                print(f"{self.count} commands so far", file=sys.stderr)
 
     def run_round(self, servers, until):
         if self.number % ROUNDS_BETWEEN_FLUSHES == ROUNDS_BETWEEN_FLUSHES - 1:
