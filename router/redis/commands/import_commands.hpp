@@ -40,8 +40,8 @@ struct import_step {
   std::span<const import_step> steps);
 
 struct value_piece {
-  std::string_view key;
-  std::string_view items; ///< See `put_item`.
+  std::string_view key{};
+  std::string_view items{}; ///< See `put_item`.
   bool is_first = true;
   bool is_last = true; ///< The value then replaces that of the key.
   std::uint64_t expire_at_ms = 0;

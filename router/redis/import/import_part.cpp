@@ -216,7 +216,7 @@ void change_import_record(
   if (!x.has_next())
     return read_import_record(in, x, to);
   const auto key = import_record_key(x);
-  auto write = storage::conditional_write{.reply = "stored", .refusal = "changed"};
+  auto write = storage::conditional_write{{}, {}, "stored", "changed"};
   write.when.push_back({key, storage::is_absent{}, storage::space::app});
   if (!x.present().empty())
     write.when.back().what = storage::has_bytes{x.present()};
