@@ -44,7 +44,7 @@ LIBRARIES = [
     Rule("Boost.Container", r"boost/container/", (),  # Small vectors, on the path of each write.
          ("router/redis/commands/data_command.hpp", "router/redis/port/pipeline_output.hpp",
           "router/redis/port/command_batch.hpp", "router/redis/port/direct_reader_io.cpp",
-          "router/entities/recent_replies.hpp",
+          "router/entities/recent_replies.hpp", "router/redis/commands/sorted_set_commands.cpp",
           "router/redis/values/counted_tree.cpp", "router/redis/values/tree_path.hpp",
           "storage/model/dedup.hpp", "storage/replica/majority.hpp")),
     Rule("Boost", r"boost/(?!context/|container/)|asio", SOCKETS),
