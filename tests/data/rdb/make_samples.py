@@ -10,11 +10,12 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-import redis
+import redis  # type: ignore[import]
 
 HERE = Path(__file__).resolve().parent
-NUMBERS = [0, 12, 13, -1, 127, 128, -4096, 4096, -32769, 8388608, -2147483649, 2**63 - 1, -2**63]
-TEXTS = ["", "007", "a" * 63, "b" * 64, "c" * 300, "d" * 5000, "ef" * 9000]
+NUMBERS: list[object] = [
+    0, 12, 13, -1, 127, 128, -4096, 4096, -32769, 8388608, -2147483649, 2**63 - 1, -2**63]
+TEXTS: list[object] = ["", "007", "a" * 63, "b" * 64, "c" * 300, "d" * 5000, "ef" * 9000]
 
 
 def fill(db: Any, major: int) -> None:
@@ -29,8 +30,9 @@ def fill(db: Any, major: int) -> None:
     if major >= 7:
         run("DEBUG", "QUICKLIST-PACKED-THRESHOLD", 10_000)
     run("RPUSH", "list", *NUMBERS, *TEXTS, *TEXTS[:4])
-    for name, members in (("16", [1, -2]), ("32", [1, 70_000]), ("64", NUMBERS),
-                          ("small", ["a", 5]), ("large", TEXTS)):
+    sets: dict[str, list[object]] = {
+        "16": [1, -2], "32": [1, 70_000], "64": NUMBERS, "small": ["a", 5], "large": TEXTS}
+    for name, members in sets.items():
         run("SADD", f"set:{name}", *members)
     scores = [1, -1.5, "inf", "-inf", 1e100, 0.1, 3e-300]
     for name, members in (("small", NUMBERS), ("large", TEXTS)):

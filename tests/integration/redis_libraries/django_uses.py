@@ -6,7 +6,7 @@ import django
 from django.conf import settings
 
 
-def use_cache():
+def use_cache() -> None:
     from django.core.cache import caches
     one, other = caches["default"], caches["other"]
     one.set_many({"a": 1, "b": [2], "c": "three"}, timeout=600)
@@ -25,7 +25,7 @@ def use_cache():
     assert other.get("c") is None
 
 
-def use_sessions():
+def use_sessions() -> None:
     from django.contrib.sessions.backends.cache import SessionStore
     session = SessionStore()
     session["user"] = "ann"
@@ -40,7 +40,7 @@ def use_sessions():
     assert "user" not in SessionStore(last)
 
 
-def main():
+def main() -> None:
     use, *urls = sys.argv[1:]
     settings.configure(SECRET_KEY="of the test", CACHES={
         name: {"BACKEND": "django_redis.cache.RedisCache", "LOCATION": url}
