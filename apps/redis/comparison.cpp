@@ -118,9 +118,10 @@ error differences::verdict() const {
   if (count_ == 0)
     return {};
   return fail(
-    ec::corrupt, fmt::format(
-                   "{} {}:\n  {}", count_, count_ == 1 ? "key differs" : "keys differ",
-                   fmt::join(first_ones_, "\n  ")));
+    ec::wrong_state,
+    fmt::format(
+      "{} {}:\n  {}", count_, count_ == 1 ? "key differs" : "keys differ",
+      fmt::join(first_ones_, "\n  ")));
 }
 
 } // namespace troupe::apps::redis

@@ -82,8 +82,15 @@ error finish_following(const order& x) {
       fmt::format(
         "database {} follows no Redis; use the --into and --map of 'troupe redis follow'",
         to_string(x.databases.anchor())));
-  if (run.is_following())
-    why = x.force ? finish_by_force(run) : wait_for_follower(run, x);
+  // Success would be taken for that of a new follower which still waits for its copy.
+  if (!run.is_following())
+    return fail(
+      ec::wrong_state,
+      fmt::format(
+        "the last follower of database {} has finished already; if you have started a new "
+        "one, wait until it says 'following'",
+        to_string(x.databases.anchor())));
+  why = x.force ? finish_by_force(run) : wait_for_follower(run, x);
   if (!why)
     backup::say("finished: clients can write now");
   return why;

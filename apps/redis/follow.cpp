@@ -43,7 +43,7 @@ public:
     if (auto why = open())
       return why;
     auto lost_at = std::optional<steady_clock::time_point>{};
-    while (run_.record().stage() != ImportRecord::DONE) {
+    while (!has_finished()) {
       const auto was_connected = std::exchange(is_connected_, false) || lost_at;
       source_is_lost_ = false;
       const auto why = follow_connection();
@@ -66,6 +66,11 @@ public:
   }
 
 private:
+  /// Until this process owns the record, that may be the one of an earlier import.
+  [[nodiscard]] bool has_finished() const {
+    return is_owner_ && run_.record().stage() == ImportRecord::DONE;
+  }
+
   error open() {
     auto why = cluster_.connect(order_.address());
     if (!why)
@@ -93,6 +98,8 @@ private:
     if (auto taken = take_over())
       return taken;
     can_continue_ = record.stage() == ImportRecord::FOLLOWING && !order_.restart;
+    if (can_continue_)
+      run_.stop_replacing();
     done_ = read_ = {record.offset(), record.selected()};
     sent_offset_ = record.sent_offset();
     return {};
@@ -151,7 +158,7 @@ private:
       return why;
     is_connected_ = true;
     has_news_ = true;
-    while (run_.record().stage() != ImportRecord::DONE) {
+    while (!has_finished()) {
       if (auto why = advance())
         return why;
       if (run_.record().finish() != ImportRecord::NOT_WANTED)
@@ -234,6 +241,7 @@ private:
     for (const auto source : sources)
       if (const auto into = run_.claim(source); !into)
         return into.error();
+    run_.stop_replacing();
     return {};
   }
 
@@ -267,7 +275,8 @@ private:
 
   /// What came before a command that troupe cannot apply is still written.
   error stop_at(const error& why) {
-    if (why != ec::unexpected_answer || is_in_transaction_ || has_begun_command_)
+    const auto is_refusal = why == ec::unexpected_answer || why == ec::already_exists;
+    if (!is_refusal || is_in_transaction_ || has_begun_command_)
       return why;
     auto earlier = commit();
     if (!earlier)
@@ -339,9 +348,8 @@ private:
 
   error write(const std::string& name) {
     const auto into = run_.claim(read_.selected);
-    // These may write to a database that is not skipped.
-    const auto may_cross = name == "move" || name == "swapdb";
-    if (!into || (*into == nullptr && !may_cross))
+    // A command in a skipped database may write to one that is not skipped.
+    if (!into || (*into == nullptr && !uses_two_databases(words_)))
       return into ? error{} : into.error();
     has_news_ = true;
     // The Redis sends these by itself when keys expire or are read.

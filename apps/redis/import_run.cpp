@@ -167,9 +167,19 @@ error import_run::check_free(std::uint32_t source) {
       fmt::format(
         "database {} follows another Redis; end that with 'troupe redis finish'",
         to_string(**name)));
-  const auto is_used = order_->replace || order_->merge ? false : has_keys(**name);
+  const auto may_have_keys = (order_->replace && may_replace_) || order_->merge;
+  const auto is_used = may_have_keys ? false : has_keys(**name);
   if (!is_used || !*is_used)
     return is_used ? error{} : is_used.error();
+  if (!may_replace_)
+    return fail(
+      ec::already_exists,
+      fmt::format(
+        "the Redis has begun to use its database {0}, but database {1} of the cluster has "
+        "keys, which were left alone. Empty it and continue, or run 'troupe redis finish "
+        "--force' and follow anew with --map {0}=DATABASE or --map {0}=skip. --restart "
+        "with --replace would flush it",
+        source, to_string(**name)));
   return fail(
     ec::already_exists,
     fmt::format(
@@ -181,6 +191,8 @@ error import_run::check_free(std::uint32_t source) {
 error import_run::make_ready(const database_name& x) {
   if (auto why = record_.follows() ? cluster_->set_followed(x, true) : error{})
     return why;
+  if (entry_of(x)->needs_flush())
+    backup::say("flushing database " + to_string(x));
   if (auto why = entry_of(x)->needs_flush() ? cluster_->flush(x) : error{})
     return why;
   return save([&x](ImportRecord& record) {
@@ -206,7 +218,7 @@ expected<const target_database*> import_run::claim(std::uint32_t source) {
     auto& entry = *x.add_databases();
     entry.set_set((*name)->set);
     entry.set_number((*name)->number);
-    entry.set_needs_flush(order_->replace);
+    entry.set_needs_flush(order_->replace && may_replace_);
   };
   auto why = entry_of(**name) == nullptr ? check_free(source) : error{};
   if (!why)

@@ -54,6 +54,9 @@ public:
   /// Fails with ec::already_exists unless the order may write to the target of this database.
   [[nodiscard]] error check_free(std::uint32_t source);
 
+  /// From now on, a database that the run has not claimed must be empty, even with --replace.
+  void stop_replacing() { may_replace_ = false; }
+
   /// A `database_finder`. At the first use in a run, it checks, closes and flushes the target, as
   /// the order says.
   [[nodiscard]] expected<const target_database*> claim(std::uint32_t source);
@@ -72,6 +75,7 @@ private:
   const order* order_;
   std::uint32_t anchor_ = 0;
   std::uint64_t owner_ = 0;
+  bool may_replace_ = true;
   ImportRecord record_;
   std::string bytes_; // Of `record_`, as the cluster has them.
   std::chrono::steady_clock::time_point saved_at_{};

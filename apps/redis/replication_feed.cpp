@@ -26,6 +26,16 @@ constexpr auto feed_limits = router::resp_limits{
   .bulk_max = mib(512),
   .request_max = mib(1'024)};
 
+error with_replica_advice(const error& why) {
+  if (why != ec::unexpected_answer)
+    return why;
+  return fail(
+    ec::unexpected_answer,
+    sentence_of(why)
+      + ". This server takes no replicas: name the Redis to copy from, not a port of "
+        "troupe. If a hosted Redis forbids replicas, import its export");
+}
+
 } // namespace
 
 expected<std::string> replication_feed::next_line(const std::function<error()>& waiting) {
@@ -47,12 +57,12 @@ expected<sync_answer> replication_feed::start(
   if (why)
     return why;
   if (const auto reply = link_.ask({"REPLCONF", "capa", "eof", "capa", "psync2"}); !reply)
-    return reply.error();
+    return with_replica_advice(reply.error());
   const auto next = id.empty() ? std::string{"-1"} : std::to_string(offset + 1);
   why = link_.send({"PSYNC", id.empty() ? std::string_view{"?"} : id, next});
   const auto line = why ? expected<std::string>{why} : next_line(waiting);
   if (!line)
-    return line.error();
+    return with_replica_advice(line.error());
   const auto words = split(*line, ' ');
   auto result
     = sync_answer{words[0] == "+FULLRESYNC", words.size() > 1 ? words[1] : id, offset};

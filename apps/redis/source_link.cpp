@@ -51,8 +51,9 @@ error source_link::error_of(std::string_view reply) const {
     advice = "; give its password with --password-file or TROUPE_REDIS_PASSWORD";
   else if (reply.starts_with("-NOPERM"))
     advice = "; docs/redis-import.md lists the commands that the user needs";
+  const auto is_about_rights = !advice.empty() || reply.starts_with("-DENIED");
   return fail(
-    ec::unauthorized,
+    is_about_rights ? ec::unauthorized : ec::unexpected_answer,
     fmt::format(
       "the Redis at {} refuses: {}{}", to_string(*order_->server), says, advice));
 }
@@ -117,7 +118,7 @@ error source_link::open() {
   if (!order_->password.reveal().empty() || !order_->user.empty()) {
     const auto reply = ask(login);
     // Not with its words: "unknown command" would repeat the password.
-    if (!reply && reply.error() == ec::unauthorized)
+    if (!reply && reply.error() != ec::link_lost)
       return fail(
         ec::unauthorized, fmt::format(
                             "the Redis at {} does not accept this user and password",

@@ -106,7 +106,7 @@ private:
     if (name_ == "eval" || name_ == "evalsha")
       return refusal(
         "the Redis sends scripts, not their effects; set lua-replicate-commands");
-    if (name_ == "move" || name_ == "swapdb" || (name_ == "copy" && has_word(3, "db")))
+    if (uses_two_databases(words_))
       return refusal("it uses two databases");
     for (const auto x : words_)
       if (x.size() > terms_.value_bytes_max)
@@ -259,6 +259,14 @@ std::string command_description(router::request_arguments words) {
   auto result = router::quoted_name(router::upper_case(words.front().substr(0, 100)));
   result = result.substr(1, result.size() - 2);
   return words.size() > 1 ? result + ' ' + router::quoted_name(words[1]) : result;
+}
+
+bool uses_two_databases(router::request_arguments words) {
+  const auto name = router::lower_case(words.front());
+  for (auto i = std::size_t{3}; name == "copy" && i < words.size(); ++i)
+    if (router::lower_case(words[i]) == "db")
+      return true;
+  return name == "move" || name == "swapdb";
 }
 
 } // namespace troupe::apps::redis

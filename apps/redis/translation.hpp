@@ -26,6 +26,9 @@ struct translation_terms {
   router::request_arguments words, const translation_terms& terms,
   const command_sink& to);
 
+/// Whether the command may change another database than the selected one. `translate` refuses it.
+[[nodiscard]] bool uses_two_databases(router::request_arguments words);
+
 /// For messages: the name of the command and its first argument.
 [[nodiscard]] std::string command_description(router::request_arguments words);
 

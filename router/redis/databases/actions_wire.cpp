@@ -55,7 +55,7 @@ expected<v1::BindRedisKey> ask_unbind(const parts::invocation& x) {
 parts::shown view_binding(const v1::BindRedisKey::Reply&, const parts::invocation& x) {
   const auto& words = x.arguments;
   const auto sentence
-    = words[0] == "create" ? fmt::format("the set {} exists", words[1])
+    = words[0] == "create" ? fmt::format("the set {} is ready", words[1])
       : words.size() == 2
         ? fmt::format("new logins of {} use the common set", words[1])
         : fmt::format("new logins of {} use the set {}", words[1], words[2]);

@@ -92,6 +92,12 @@ void bind_key(
   edit_list(
     in, to,
     [x](database_list& list) {
+      if (x.set().empty() && !x.key().empty() && list.set_of(x.key()).empty())
+        return fail(
+          ec::not_found,
+          fmt::format(
+            "the key '{}' is bound to no set; 'redis sets' lists those that are",
+            x.key()));
       auto why = list.add_set(x.set());
       return why || x.key().empty() ? why : list.bind(x.key(), x.set());
     },
@@ -127,7 +133,10 @@ void configure_database(
     [in, x, to](const database_list& list) {
       const auto place = list.find(x.set(), x.number());
       if (!place)
-        return to.fail(fail(ec::not_found, "there is no such database"));
+        return to.fail(fail(
+          ec::not_found, list.find(x.set(), 0)
+                           ? std::string{"there is no such database"}
+                           : fmt::format("there is no set of databases '{}'", x.set())));
       if (!x.settings().empty())
         note_databases(
           in, "capacity",

@@ -1,5 +1,6 @@
 #include "router/redis/statistics/key_questions.hpp"
 
+#include "actors/base/letter_case.hpp"
 #include "actors/base/text.hpp"
 #include "actors/parts/readable.hpp"
 #include "actors/parts/rights_of.hpp"
@@ -14,6 +15,7 @@
 #include "storage/model/key_slot.hpp"
 
 #include <algorithm>
+#include <array>
 #include <map>
 #include <memory>
 #include <utility>
@@ -161,6 +163,8 @@ void list_keys(
       "this node has not joined its cluster yet; try again when its status is ready"));
   auto* directory = board.get<database_directory*>();
   const auto place = directory->find(x.set(), x.number());
+  if (!directory->find(x.set(), 0))
+    return to.fail(fail(ec::not_found, "no such set; 'redis sets' lists them"));
   if (!place)
     return to.fail(fail(ec::not_found, "no such database; 'redis databases' lists them"));
   const auto count
@@ -218,6 +222,13 @@ expected<v1::RedisKeysQuery> ask_keys(const parts::invocation& x) {
   const auto count = number_of_flag(x, "--count", 1, keys_per_page_max);
   if (!number || !count)
     return number ? count.error() : number.error();
+  constexpr auto types = std::to_array<std::string_view>(
+    {"string", "list", "set", "zset", "hash", "stream"});
+  const auto type = lower_case(x.value_of("--type"));
+  if (x.has_flag("--type") && std::ranges::count(types, std::string_view{type}) == 0)
+    return fail(
+      ec::invalid_argument,
+      fmt::format("--type takes one of: {}", fmt::join(types, ", ")));
   auto result = v1::RedisKeysQuery{};
   result.set_set(x.value_of("--set"));
   result.set_number(*number);

@@ -92,6 +92,7 @@ void add_database_row(
   v1::RedisDatabasesQuery::Reply& out, const std::string& set, std::uint32_t number,
   const database_place& place, const database_size& size, const key_counts& counts) {
   const auto is_used = size.keys > 0 || counts != key_counts{} || place.ack
+                       || place.is_followed
                        || place.terms != database_terms{.id = place.terms.id};
   if (number != 0 && !is_used)
     return;
@@ -115,6 +116,7 @@ void add_database_row(
     row.set_hit_ratio(static_cast<double>(counts.hits) / static_cast<double>(reads));
   row.set_expired(counts.expired);
   row.set_evicted(counts.evicted);
+  row.set_followed(place.is_followed);
 }
 
 void list_databases(
@@ -206,6 +208,13 @@ view_databases(const v1::RedisDatabasesQuery::Reply& x, const parts::invocation&
        {row.has_hit_ratio() ? fixed(100 * row.hit_ratio(), 1) + " %" : ""},
        {number(row.expired())},
        {number(row.evicted())}});
+  if (std::ranges::any_of(x.databases(), [](const auto& y) { return y.followed(); })) {
+    text.columns.push_back({"STATE"});
+    auto line = text.rows.begin();
+    for (const auto& row : x.databases())
+      (line++)->push_back(
+        {row.followed() ? "follows a Redis, read-only" : "", parts::tone::warning});
+  }
   for (const auto& node : x.silent_nodes()) {
     text.rows.push_back({{node + " does not answer", parts::tone::warning}});
     text.rows.back().resize(text.columns.size());
