@@ -323,6 +323,87 @@ class RedisImportTest(LocalClusterTest):
         self.succeeds(self.run_redis("finish", "--force"))
         wait_until(lambda: self.accepts(ours, "INCR", "b"), "the open gate")
 
+    def test_a_rehearsal_does_not_spoil_the_move(self):
+        self.start_cluster()
+        self.start_source()
+        source, ours = self.theirs(), self.ours(1)
+        source("SET", "n", 0)
+        self.succeeds(self.run_redis("import", SAMPLES / "7.0.15.rdb", "--into", 1))
+        for flags, ending in ((["--replace"], []), (["--replace", "--restart"], ["--force"]),
+                              (["--replace"], []), ([], [])):
+            if not flags:
+                self.fails(self.run_redis("follow", self.source, "--into", 1), 1, "has keys")
+                wait_until(lambda: self.accepts(ours, "FLUSHDB"), "the open gate")
+            source("INCR", "n")
+            follower = self.follow("--into", 1, *flags)
+            self.assertEqual(ours.content(), source.content())
+            self.succeeds(self.run_redis("finish", "--into", 1, *ending))
+            self.ends(follower, 1 if ending else 0, "finished")
+        self.fails(self.run_redis("finish", "--into", 1), 1, "has finished already")
+
+    def test_replace_flushes_only_the_databases_of_the_start(self):
+        self.start_cluster()
+        self.start_source("--repl-backlog-size", "16kb")
+        source, flags = self.theirs(), ("--into", 4, "--replace")
+        for database in 4, 5:
+            self.ours(database)("SET", "mine", 1)
+        follower = self.follow(*flags)
+        self.assertIn("flushing database 4", follower.said())
+        self.theirs(6)("SET", "free", 1)
+        self.theirs(5)("SET", "late", 1)
+        self.ends(follower, 1, "database 5 of the cluster has keys")
+        self.assertEqual(self.ours(6)("GET", "free"), b"1")
+        self.fails(self.run_redis("follow", self.source, *flags), 1, "left alone")
+        for _ in range(40):
+            source("APPEND", "long", "x" * 20_000)
+        self.fails(self.run_redis("follow", self.source, *flags), 1, "new copy", "left alone")
+        self.assertEqual(self.ours(5).content(), {b"mine": (b"1", False)})
+        self.ours(5)("FLUSHDB")
+        follower = self.follow(*flags)
+        self.assertEqual(self.ours(5).content(), {b"late": (b"1", False)})
+        self.ours(7)("SET", "mine", 1)
+        self.theirs(7)("FLUSHDB")
+        self.ends(follower, 1, "database 7 of the cluster has keys")
+        self.assertEqual(self.ours(7)("GET", "mine"), b"1")
+
+    def test_a_follower_stops_at_a_write_out_of_a_skipped_database(self):
+        self.start_cluster()
+        self.start_source()
+        skipped = self.theirs(5)
+        for words in (("COPY", "a", "b", "REPLACE", "db", 0), ("MOVE", "a", 0), ("SWAPDB", 5, 0)):
+            follower = self.follow("--into", 1, "--map", "5=skip", "--restart")
+            skipped("SET", "a", 1)
+            skipped("COPY", "a", "db", "REPLACE")
+            self.in_step(follower, skipped)
+            skipped(*words)
+            self.ends(follower, 1, f"cannot apply {words[0]}")
+
+    def test_messages_name_the_cause(self):
+        self.start_cluster()
+        self.start_source()
+
+        def shell(line):
+            return troupe("shell", "--connect", self.node["link"], "-c", line)
+
+        run = self.fails(self.run_redis("follow", self.node["resp"]), 1, "not a port of troupe")
+        self.assertNotIn("unauthorized", run.stderr)
+        self.theirs()("SET", "a", 1)
+        run = self.fails(self.run_redis("compare", self.source), 1, "1 key differs")
+        self.assertNotIn("corrupt", run.stderr)
+        self.theirs()("DEL", "a")
+        self.assertNotIn("read-only", self.succeeds(shell("redis databases")).stdout)
+        self.follow("--into", 1)
+        wait_until(lambda: "read-only" in shell("redis databases").stdout, "the mark")
+        for line, text in (("limit --set nope --database 1", "no set of databases 'nope'"),
+                           ("keys --set nope", "no such set"), ("keys --type strng", "string"),
+                           ("unbind nobody", "bound to no set")):
+            run = shell("redis " + line)
+            self.assertNotEqual(run.returncode, 0, line)
+            self.assertIn(text, run.stderr)
+        self.assertIn("is ready", self.succeeds(shell("redis create shop")).stdout)
+        for line in "bind app shop", "unbind app", "keys --type HASH":
+            self.succeeds(shell("redis " + line))
+
 
 if __name__ == "__main__":
     main()
