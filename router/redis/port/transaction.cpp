@@ -33,12 +33,12 @@ std::string transaction_aborted(const std::string& why) {
 
 bool is_allowed_in_transaction(
   const command_spec& spec, request_arguments request, const client_state& client) {
-  using id = command_id;
-  if (spec.id == id::select) // A wrong number fails at EXEC.
+  if (spec.id == command_id::select) // A wrong number fails at EXEC.
     return parse_integer(request[1]).value_or(client.database_number)
            == client.database_number;
-  return spec.id != id::auth && spec.id != id::call && spec.id != id::config_set
-         && spec.id != id::hello && (spec.is_data() || !is_pubsub_command(spec));
+  return spec.id != command_id::auth && spec.id != command_id::call
+         && spec.id != command_id::config_set && spec.id != command_id::hello
+         && (spec.is_data() || !is_pubsub_command(spec));
 }
 
 std::string

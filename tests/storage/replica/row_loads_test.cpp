@@ -255,7 +255,7 @@ TEST_CASE("row_loads: a row that another lane has written meanwhile is loaded ag
   x.rule();
   x.rows.cold = true;
   auto write = [&](std::uint64_t number, const std::string& words) {
-    auto request = some_write(number);
+    auto request = x.some_write(number);
     request.what = command{words};
     x.out = x.core.write(request, x.now);
     return x.out.loads.at(0);
