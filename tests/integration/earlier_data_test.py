@@ -17,8 +17,8 @@ class EarlierDataTest(SampleTest):
         self.assertEqual(
             sorted(str(x.relative_to(SAMPLES)) for x in SAMPLES.glob("*/*.tar.xz")),
             ["0c2b9207/one-node.tar.xz", "2ac48d97/one-node.tar.xz", "2d855e48/one-node.tar.xz",
-             "4cff9560/messages.tar.xz", "7d9aa6a/one-node.tar.xz", "7d9aa6a/three-killed.tar.xz",
-             "a14a56d/one-node.tar.xz"])
+             "4cff9560/messages.tar.xz", "652a81e5/one-node.tar.xz", "7d9aa6a/one-node.tar.xz",
+             "7d9aa6a/three-killed.tar.xz", "a14a56d/one-node.tar.xz"])
 
     def test_a_node_of_7d9aa6a_is_migrated_after_a_refused_start(self):
         nodes = self.unpack(SAMPLES / "7d9aa6a" / "one-node")
@@ -36,6 +36,9 @@ class EarlierDataTest(SampleTest):
 
     def test_format_level_3_opens(self):
         self.start_and_check(self.unpack(SAMPLES / "2d855e48" / "one-node"), MALL)
+
+    def test_format_level_4_opens(self):
+        self.start_and_check(self.unpack(SAMPLES / "652a81e5" / "one-node"), MALL)
 
     def test_a_log_that_states_its_length_opens(self):
         self.start_and_check(self.unpack(SAMPLES / "2ac48d97" / "one-node"), MALL)
@@ -82,6 +85,9 @@ class EarlierDataTest(SampleTest):
         self.assertEqual({x["format"] for x in self.ask(node["link"], "shards")}, {1})
         with Connection(node["resp"]) as client:  # A small hash would be scanned at once.
             self.assertNotEqual(client.command("HSCAN", "small", 0, "COUNT", 1)[0], "0")
+
+    def test_a_backup_of_level_4_is_restored(self):
+        self.restore("652a81e5")
 
     def restore(self, commit, **variables):
         self.unpack(SAMPLES / commit / "one-node")
