@@ -5,12 +5,19 @@ import logging
 import os
 import signal
 import subprocess
+import sys
 from pathlib import Path
 
-import redis
 from local_cluster import TIMEOUT, LocalClusterTest, environment, main, troupe, wait_until
 from node_packages import node_environment
 from resp_client import Connection, slot_of
+
+try:
+    import redis
+except ImportError:
+    if sys.executable == "/usr/bin/python3":
+        sys.exit("python3-redis is not there; run tools/setup.sh")
+    os.execv("/usr/bin/python3", ["/usr/bin/python3", *sys.argv])
 
 HERE = Path(__file__).parent
 logging.getLogger("redis.cluster").disabled = True  # It prints each redirection.
@@ -183,4 +190,4 @@ class RedisConnection(LocalClusterTest):
 
 
 if __name__ == "__main__":
-    main()
+    sys.exit(main())
