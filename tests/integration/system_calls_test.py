@@ -14,18 +14,23 @@ KEYS = [f"key{i}" for i in range(20)]  # Of all shards.
 
 # A line of strace: the thread, and the name of a call that begins or is resumed.
 CALL = re.compile(r"(\d+) +(?:(\w+)\(|<\.\.\. (\w+) resumed)")
+WRITE_OF_SYNCED = re.compile(r"pwrite64\(\d+, .*, 16, 0\b")
 
 
 def fewest_calls(trace, command):
     """For each key, the calls of the client's thread from a read of the command to the next.
     Timers of the node add calls to some requests, so the request with the fewest counts."""
     thread, rounds = None, []
+    # Every 2 ms a thread is woken to write SYNCED. With a slower disk, no request is without that.
+    is_disk_slow = len(WRITE_OF_SYNCED.findall(trace)) > REQUESTS * 3 // 4
     for line in trace.splitlines():
         if "recvfrom" in line and (key := re.search(rf"{command}.*(key\d+)", line)):
             thread = line.split()[0]
             rounds.append((key[1], ["recvfrom"]))
         elif (call := CALL.match(line)) and call[1] == thread and "<unfinished" not in line:
-            rounds[-1][1].append((call[2] or call[3]).replace("pwait", "wait"))
+            name = (call[2] or call[3]).replace("pwait", "wait")
+            if name != "futex" or not is_disk_slow:
+                rounds[-1][1].append(name)
     return {key: min((calls for x, calls in rounds[:-1] if x == key), key=len) for key in KEYS}
 
 
