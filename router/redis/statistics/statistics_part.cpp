@@ -241,7 +241,8 @@ std::string_view redis_details() {
     for (const auto& x : all_redis_actions())
       text
         += fmt::format("{}redis {}\n    {}", text.empty() ? "" : "\n", x.usage, x.about);
-    return text;
+    return text
+           + "\n\nWithout --set, an action applies to the common set or to all sets.";
   }();
   return result;
 }

@@ -90,9 +90,11 @@ TEST_CASE("codecs: every field of every message arrives at the other node") {
   auto codecs = actors::message_codecs{};
   register_all_codecs(codecs);
   auto checked = 0;
+  // Its fields depend on each other. tests/router/redis/pubsub/wire_test.cpp sends them all.
+  constexpr auto filled_by_hand = "troupe.pubsub.v1.Packet";
   for (const auto& name : codecs.names())
-    if (
-      const auto* type = DescriptorPool::generated_pool()->FindMessageTypeByName(name)) {
+    if (const auto* type = DescriptorPool::generated_pool()->FindMessageTypeByName(name);
+        type != nullptr && name != filled_by_hand) {
       check_message(codecs, *MessageFactory::generated_factory()->GetPrototype(type));
       ++checked;
     }

@@ -3,6 +3,7 @@
 #include "storage/model/key_slot.hpp"
 
 #include <algorithm>
+#include <cstdlib>
 #include <string>
 #include <vector>
 
@@ -206,10 +207,10 @@ TEST_CASE("data_command: nodes of earlier versions read the same bytes") {
 TEST_CASE("data_command: a number above one byte follows a mark that none has") {
   auto x = understood({"get", "k"});
   auto later = *x.spec;
-  later.id = command_id{300};
+  later.id = command_id{511};
   x.spec = &later;
   const auto bytes = encode(x).bytes;
-  CHECK(bytes == std::string{"\xff\xac\x02\0\0\x01\x01k", 8});
+  CHECK(bytes == std::string{"\xff\xff\x03\0\0\x01\x01k", 8});
   CHECK(first_argument_of(bytes) == "k");
   CHECK(!decode_data_command(bytes)); // No row has this number.
   CHECK(is_read(later.id));
@@ -219,10 +220,27 @@ TEST_CASE("data_command: a number above one byte follows a mark that none has") 
   CHECK(!decode_data_command({"\xff\x81\x01\0\0\x02\x01k\x01v", 10}));
 }
 
-TEST_CASE("data_command: every data command has a sample here") {
+TEST_CASE("data_command: each command with a wide number is decoded as it was") {
+  auto parsed_count = 0;
+  for (const auto& spec : all_commands()) {
+    if (!spec.is_data() || spec.id < command_id::auth)
+      continue;
+    auto request = std::vector<std::string_view>(std::abs(spec.arity), "1");
+    request[0] = spec.name;
+    auto x = data_command{};
+    if (!parse_data_command(spec, request, x).empty())
+      continue; // It needs a word. The comparison with Redis sends it.
+    ++parsed_count;
+    const auto sent = encode(x);
+    CHECK_MESSAGE(decode_data_command(sent.bytes) == x, spec.name);
+  }
+  CHECK(parsed_count > 80);
+}
+
+TEST_CASE("data_command: every command with a number of one byte has a sample here") {
   for (const auto& spec : all_commands()) {
     auto named = [&](const words& x) { return x[0] == spec.name; };
-    if (spec.is_data())
+    if (spec.is_data() && spec.id < command_id::auth)
       CHECK_MESSAGE(std::ranges::any_of(samples, named), spec.name);
   }
 }
