@@ -242,7 +242,7 @@ std::string_view redis_details() {
       text
         += fmt::format("{}redis {}\n    {}", text.empty() ? "" : "\n", x.usage, x.about);
     return text
-           + "\n\nWithout --set, an action applies to the common set or to all sets.";
+           + "\n\nWithout an action, it lists the databases.";
   }();
   return result;
 }
