@@ -90,6 +90,7 @@ public:
   /// CONFIG SET of one of these names. The reply is `+OK` or an error.
   virtual void set_config(
     const port_client& /*client*/, const std::string& /*name*/,
+    // NOLINTNEXTLINE(performance-unnecessary-value-param): overrides keep `done`.
     const std::string& /*value*/, task_done done) {
     done(error_reply("ERR CONFIG SET failed - can't set immutable config"));
   }

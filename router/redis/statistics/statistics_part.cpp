@@ -241,8 +241,7 @@ std::string_view redis_details() {
     for (const auto& x : all_redis_actions())
       text
         += fmt::format("{}redis {}\n    {}", text.empty() ? "" : "\n", x.usage, x.about);
-    return text
-           + "\n\nWithout an action, it lists the databases.";
+    return text + "\n\nWithout an action, it lists the databases.";
   }();
   return result;
 }
