@@ -123,7 +123,15 @@ void data_calls::route(pending& x, time_point now, output& out) {
     route_read(x, now, out);
     return;
   }
-  if (x.shard && !shards_[*x.shard].opens_at)
+  // An attempt whose answer cannot come in time would turn "not executed" into "unknown".
+  const auto is_late
+    = x.deadline - now <= (x.attempt == 0 ? duration{0} : duration{config_.retry_min})
+      && x.is_write() && !x.may_be_done && !x.unresolved;
+  if (is_late && x.stage == stage::backing_off) {
+    set_due(x, x.deadline);
+    return;
+  }
+  if (!is_late && x.shard && !shards_[*x.shard].opens_at)
     if (auto target = target_of(x)) {
       send(x, *target, now, out);
       return;

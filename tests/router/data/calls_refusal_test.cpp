@@ -223,6 +223,22 @@ TEST_CASE(
     == "shard 1 did not answer in time; the write may be executed, now or later");
 }
 
+TEST_CASE("data_calls: a refused write is not sent again when no answer could come") {
+  for (const auto refusal : {answer_status::no_quorum, answer_status::busy})
+    for (const auto late : {duration{5s - 5ms}, duration{5s}}) {
+      auto a = asker{};
+      CHECK(a.call(write_call(1)).value() > 0);
+      a.answer(a.only(n1), refusal, 1ms);
+      a.tick(late);
+      CHECK(a.out.dispatches.empty());
+      if (late < 5s)
+        a.tick(5s);
+      CHECK(
+        a.ending().why
+        == (refusal == answer_status::busy ? "shard 1 is overloaded" : "the master of shard 1 does not reach a majority of its replicas"));
+    }
+}
+
 TEST_CASE("data_calls: a closed session's write was not done, if it never left before") {
   for (auto left_before : {false, true}) {
     CAPTURE(left_before);
