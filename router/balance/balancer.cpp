@@ -19,6 +19,20 @@ namespace troupe::router {
 
 namespace {
 
+/// Which targets `pick_target` considers, until it finds one.
+struct pick_round {
+  bool tried = false;
+  bool ejected = false;
+  bool with_backups = true;
+};
+
+// A backup that was tried comes after ejected targets: a provider is one while its node
+// leaves, and then refuses each further attempt, too.
+constexpr auto pick_rounds = std::array{
+  pick_round{}, pick_round{.tried = true, .with_backups = false},
+  pick_round{.ejected = true, .with_backups = false}, pick_round{.tried = true},
+  pick_round{.tried = true, .ejected = true}};
+
 using namespace std::chrono_literals;
 
 struct named_balancer {
@@ -120,12 +134,11 @@ std::optional<picked_target> pick_target(
   const auto sets
     = std::array{&from.ordinary, &from.backups, &otherwise.ordinary, &otherwise.backups};
   const auto count = &from == &otherwise ? sets.size() / 2 : sets.size();
-  for (const auto& [tried, ejected] :
-       {std::pair{false, false}, {true, false}, {true, true}}) {
+  for (const auto& [tried, ejected, with_backups] : pick_rounds) {
     x.allow_tried = tried;
     x.allow_ejected = ejected || x.pinned;
-    for (auto i = std::size_t{0}; i < count; ++i) {
-      if (trials && !tried)
+    for (auto i = std::size_t{0}; i < count; i += with_backups ? 1 : 2) {
+      if (trials && !tried && !ejected)
         if (const auto* due = begin_trial(*sets[i], x))
           return picked_target{due, true};
       if (const auto* found = pick_from(how, *sets[i], x))

@@ -181,6 +181,22 @@ TEST_CASE("balancer: an ejected backup is tried again when no other target can b
   CHECK(again->trial);
 }
 
+TEST_CASE("balancer: an ejected target is better than a backup that has refused") {
+  auto x = balance_fixture{{100, 100}};
+  x.targets[1].backup = true;
+  const auto list = target_list{x.targets, {}};
+  report(x, 0, request_result::failed, 1ms, 5);
+  const auto pick = [&](const std::vector<std::shared_ptr<target_load>>& tried) {
+    return pick_target(
+             *find_balancer("random"), list,
+             {.now = start, .random = x.random, .memory = x.memory, .tried = tried})
+      ->which->name;
+  };
+  CHECK(pick({}) == "b");
+  CHECK(pick({x.loads[1]}) == "a");
+  CHECK(pick({x.loads[1], x.loads[0]}) == "b");
+}
+
 TEST_CASE("load_pool: what was measured stays when the list of targets changes") {
   const auto group = std::make_shared<target_group>(balance_config{}, health_config{});
   auto pool = load_pool<std::string>{group};
