@@ -22,6 +22,7 @@ troupe_library(NAME storage_replica
     replica.proto
     replica_invariants.cpp
     replica_wire.cpp
+    rests.cpp
     resync.cpp
     row_block.cpp
     row_index.cpp

@@ -175,6 +175,8 @@ struct mastership {
   std::deque<write_waiter> waiters; ///< In the order of their records.
   /// Requests that came before `start` was applied, or while their slot moves.
   std::deque<client_request> early;
+  time_point rests_until = time_point::max(); ///< The largest time: it does not rest.
+  std::deque<client_request> deferred;        ///< Until then.
   std::map<lane_id, waiting_lane> loads;
   std::map<std::uint64_t, lane_id> lane_of_load; ///< Of those under way.
   std::map<row_place, watched_row> watched;

@@ -10,6 +10,7 @@
 #include "storage/replica/inbox.hpp"
 #include "storage/replica/membership.hpp"
 #include "storage/replica/reads.hpp"
+#include "storage/replica/rests.hpp"
 #include "storage/replica/resync.hpp"
 #include "storage/replica/row_loads.hpp"
 #include "storage/replica/scans.hpp"
@@ -66,7 +67,7 @@ time_point next_wake(const turn& t) {
   if (t.s.master)
     return std::min(
       {next_master_tick(t), t.s.master->deadline, t.s.master->group.release_at,
-       t.s.apply_at});
+       t.s.master->rests_until, t.s.apply_at});
   return std::min({t.s.election_at, t.s.apply_at, t.s.late.wake_at});
 }
 
@@ -140,6 +141,8 @@ replica_output replica::tick(time_point now) {
     }
     expire_clients(t);
     master_tick(t);
+    if (t.s.master)
+      end_rest(t);
   });
 }
 

@@ -28,6 +28,9 @@ public:
   /// will come. Both must outlive the replica.
   replica(replica_config self, const row_view& stored, const evaluator* commands);
 
+  /// Lets a master notice that an event takes long (`replica/rests.hpp`).
+  void watch_time(stopwatch x) { state_.time_since = std::move(x); }
+
   /// Starts this incarnation.
   /// @pre nothing else was called before.
   [[nodiscard]] replica_output start(recovered found, time_point now);

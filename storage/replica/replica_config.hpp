@@ -85,6 +85,9 @@ struct replica_config {
   /// reads that wait for confirmation.
   std::size_t waiting_count_max = 4'096;
 
+  /// A master begins no further request in an event that has taken this long (`rests.hpp`).
+  duration turn_max = std::chrono::milliseconds{20};
+
   /// Maximum bytes of replies whose reads are not confirmed yet. Above it, reads are
   /// answered with Busy. A single reply may be larger.
   std::size_t reading_bytes_max = std::size_t{64} << 20;

@@ -1,6 +1,7 @@
 #include "storage/replica/row_loads.hpp"
 
 #include "actors/base/assert.hpp"
+#include "storage/replica/rests.hpp"
 #include "storage/replica/row_index.hpp"
 #include "storage/replica/writes.hpp"
 
@@ -202,7 +203,7 @@ void on_rows_loaded(turn& t, const finished_load& x) {
   auto& waiting = m.loads.at(lane.mapped());
   remember_rows(waiting, x);
   fill_table(m, waiting);
-  while (!waiting.requests.empty()) {
+  while (!waiting.requests.empty() && !is_resting(m)) {
     const auto& request = waiting.requests.front();
     if (auto rows = rows_at_hand{m.rows}; !attempt(t, request, rows)) {
       if (waiting.row_bytes < loaded_bytes_max) {
@@ -214,6 +215,7 @@ void on_rows_loaded(turn& t, const finished_load& x) {
     waiting.requests.pop_front();
     drop_asked_rows(m, waiting);
   }
+  defer_older(m, waiting.requests);
   drop_asked_rows(m, waiting); // All requests may have expired.
   m.loads.erase(lane.mapped());
 }

@@ -14,6 +14,7 @@
 #include "storage/replica/replica_config.hpp"
 
 #include <deque>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -63,11 +64,15 @@ struct late_reads {
   time_point wake_at = time_point::max(); ///< When one of them has waited for too long.
 };
 
+/// Returns the time that has passed since the given one.
+using stopwatch = std::function<duration(time_point)>;
+
 struct replica_state {
   replica_config self;
   random_source random{0};
   const row_view* stored = nullptr;
   const evaluator* commands = nullptr;
+  stopwatch time_since; ///< May be empty.
 
   // What is on disk, or is being written.
   epoch at;

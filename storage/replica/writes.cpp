@@ -7,6 +7,7 @@
 #include "storage/replica/full_disk.hpp"
 #include "storage/replica/group_commit.hpp"
 #include "storage/replica/reads.hpp"
+#include "storage/replica/rests.hpp"
 #include "storage/replica/row_loads.hpp"
 #include "storage/replica/slave_reads.hpp"
 #include "storage/replica/slot_moves.hpp"
@@ -241,6 +242,7 @@ void expire_writes(turn& t) {
     return true;
   });
   expire(t, m.early);
+  expire(t, m.deferred);
   for (auto& [lane, x] : m.loads)
     expire(t, x.requests);
 }
@@ -249,8 +251,10 @@ time_point earliest_deadline(const mastership& m) {
   auto result = time_point::max();
   for (const auto& x : m.waiters)
     result = std::min(result, x.deadline);
-  for (const auto& x : m.early)
-    result = std::min(result, deadline_of(x));
+  for (const auto* waiting : {&m.early, &m.deferred}) {
+    for (const auto& x : *waiting)
+      result = std::min(result, deadline_of(x));
+  }
   for (const auto& [lane, waiting] : m.loads) {
     for (const auto& x : waiting.requests)
       result = std::min(result, deadline_of(x));
@@ -275,6 +279,7 @@ bool attempt(turn& t, const client_request& request, const rows_at_hand& rows) {
     execute_own(t, *write, rows);
   else
     execute_once(t, *write, rows);
+  rest_if_late(t);
   return !rows.lacks_rows();
 }
 
@@ -290,6 +295,8 @@ void on_request(turn& t, client_request&& request) {
   // Until then the store lacks committed records and the replies of the previous master.
   if (t.s.applied < t.s.master->start)
     postpone(t, std::move(request));
+  else if (is_resting(*t.s.master))
+    defer(*t.s.master, std::move(request));
   else
     handle(t, std::move(request));
 }
@@ -354,8 +361,10 @@ void early_requests_may_go(turn& t) {
   auto& m = *t.s.master;
   if (t.s.applied < m.start)
     return;
-  for (auto& x : std::exchange(m.early, {}))
-    handle(t, std::move(x));
+  auto waiting = std::exchange(m.early, {});
+  for (; !waiting.empty() && !is_resting(m); waiting.pop_front())
+    handle(t, std::move(waiting.front()));
+  defer_older(m, waiting);
 }
 
 void answer_with_record(turn& t, ticket to, lsn seq) {
@@ -388,6 +397,7 @@ void fail_waiting_clients(turn& t) {
         t.out.answers.push_back({ticket_of(x), answer_status::not_master, {}, {}, hint});
   };
   turn_away(m.early);
+  turn_away(m.deferred);
   for (const auto& [lane, waiting] : m.loads)
     turn_away(waiting.requests);
   for (const auto& x : m.reads)

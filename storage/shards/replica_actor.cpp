@@ -29,6 +29,7 @@ void replica_shell::start(
   rows_ = std::move(opened.rows);
   rows_in_memory_.emplace(*rows_);
   core_.emplace(config, *rows_in_memory_, environment_.commands);
+  core_->watch_time([this](time_point since) { return now() - since; });
   if (environment_.observer != nullptr)
     environment_.observer->started(*core_, opened);
   auto self = caf::actor_cast<replica_actor>(self_);

@@ -55,7 +55,10 @@ error replica_shell::obstacle_to_cut() const {
   if (cut_)
     return fail(ec::busy, fmt::format("another backup copies shard {}", shard));
   // A restore relies on the copy: nothing that came before its mark may be executed later.
-  if (gate_.is_closed(s.applied) && !(s.master->loads.empty() && s.master->early.empty()))
+  const auto& m = *s.master;
+  if (
+    gate_.is_closed(s.applied)
+    && !(m.loads.empty() && m.early.empty() && m.deferred.empty()))
     return fail(ec::busy, fmt::format("shard {} finishes earlier requests", shard));
   return {};
 }

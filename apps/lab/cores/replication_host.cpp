@@ -222,6 +222,13 @@ void replication_host::start() {
   if (found.damage && !damaged_)
     throw property_violated{"a crash was taken for damage: " + *found.damage};
   core_ = std::make_unique<replica>(self_, rows_, &commands);
+  if (
+    self_.seed % 4
+    == 0) // In these lives, some requests take so long that a master rests.
+    core_->watch_time(
+      [random = random_source{self_.seed}, limit = self_.turn_max](time_point) mutable {
+        return random.chance(0.05) ? limit : duration{0};
+      });
   handle({"recovered"}, [found = std::move(found)](replica& core, time_point now) {
     return core.start(found, now);
   });

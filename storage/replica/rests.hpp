@@ -1,0 +1,36 @@
+/// A master rests after an event whose requests have taken long.
+///
+/// Its thread also sends the heartbeats, so a batch of slow scripts would end the mastership.
+/// While it rests, requests wait in their order, and the host attends to everything else.
+///
+/// This file owns `rests_until` and `deferred` of `mastership`. The host limits the number of
+/// requests under way, and so the length of `deferred`.
+#pragma once
+
+#include "storage/model/requests.hpp"
+#include "storage/replica/state.hpp"
+
+#include <deque>
+
+namespace troupe::storage {
+
+[[nodiscard]] inline bool is_resting(const mastership& m) {
+  return m.rests_until != time_point::max();
+}
+
+/// Begins a rest if the event has taken `replica_config::turn_max`.
+/// @pre this replica is the master.
+void rest_if_late(turn& t);
+
+/// Lets a request wait for the end of the rest.
+void defer(mastership& m, client_request&& request);
+
+/// The same for requests that have waited elsewhere. They are older than the deferred ones of
+/// their lanes, so they go first. Leaves `requests` empty.
+void defer_older(mastership& m, std::deque<client_request>& requests);
+
+/// Handles the deferred requests if the rest is over, until the next one begins.
+/// @pre this replica is the master.
+void end_rest(turn& t);
+
+} // namespace troupe::storage
