@@ -1,6 +1,7 @@
 // Checks every registered codec without naming any. A codec that is named after its Protobuf
 // message is checked field by field; others need tests of their own.
 #include "apps/node/node.hpp"
+#include "router/redis/pubsub/pubsub.pb.h"
 
 #include <memory>
 #include <string>
@@ -68,11 +69,22 @@ void fill(Message& x, int depth) {
     fill_field(x, x.GetDescriptor()->field(i), depth);
 }
 
+/// Only the topic of a key has a line, and no key is ever lost.
+void make_valid(pubsub::v1::Packet& x) {
+  constexpr auto key_kind = 4U;
+  auto& batch = *x.mutable_batch();
+  batch.mutable_interests(0)->mutable_of()->set_kind(key_kind);
+  batch.mutable_letters(0)->mutable_to()->set_kind(key_kind);
+  batch.mutable_lost(0)->clear_line();
+}
+
 void check_message(const actors::message_codecs& codecs, const Message& prototype) {
   const auto name = prototype.GetDescriptor()->full_name();
   CAPTURE(name);
   const auto sent = std::unique_ptr<Message>{prototype.New()};
   fill(*sent);
+  if (auto* packet = dynamic_cast<pubsub::v1::Packet*>(sent.get()))
+    make_valid(*packet);
   const auto decoded = codecs.decode(name, sent->SerializeAsString());
   REQUIRE(decoded);
   const auto encoded = codecs.encode(*decoded);
@@ -90,11 +102,9 @@ TEST_CASE("codecs: every field of every message arrives at the other node") {
   auto codecs = actors::message_codecs{};
   register_all_codecs(codecs);
   auto checked = 0;
-  // Its fields depend on each other. tests/router/redis/pubsub/wire_test.cpp sends them all.
-  constexpr auto filled_by_hand = "troupe.pubsub.v1.Packet";
   for (const auto& name : codecs.names())
-    if (const auto* type = DescriptorPool::generated_pool()->FindMessageTypeByName(name);
-        type != nullptr && name != filled_by_hand) {
+    if (
+      const auto* type = DescriptorPool::generated_pool()->FindMessageTypeByName(name)) {
       check_message(codecs, *MessageFactory::generated_factory()->GetPrototype(type));
       ++checked;
     }
