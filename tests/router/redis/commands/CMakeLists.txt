@@ -1,5 +1,6 @@
 troupe_test(RING unit
   SOURCES
+    command_encodings_test.cpp
     command_rights_test.cpp
     command_table_test.cpp
     copy_commands_test.cpp

@@ -3,7 +3,6 @@
 #include "storage/model/key_slot.hpp"
 
 #include <algorithm>
-#include <cstdlib>
 #include <string>
 #include <vector>
 
@@ -218,23 +217,6 @@ TEST_CASE("data_command: a number above one byte follows a mark that none has") 
   // AUTH and CALL, which are no data commands.
   CHECK(!decode_data_command({"\x80\0\0\x01\x01k", 6}));
   CHECK(!decode_data_command({"\xff\x81\x01\0\0\x02\x01k\x01v", 10}));
-}
-
-TEST_CASE("data_command: each command with a wide number is decoded as it was") {
-  auto parsed_count = 0;
-  for (const auto& spec : all_commands()) {
-    if (!spec.is_data() || spec.id < command_id::auth)
-      continue;
-    auto request = std::vector<std::string_view>(std::abs(spec.arity), "1");
-    request[0] = spec.name;
-    auto x = data_command{};
-    if (!parse_data_command(spec, request, x).empty())
-      continue; // It needs a word. The comparison with Redis sends it.
-    ++parsed_count;
-    const auto sent = encode(x);
-    CHECK_MESSAGE(decode_data_command(sent.bytes) == x, spec.name);
-  }
-  CHECK(parsed_count > 80);
 }
 
 TEST_CASE("data_command: every command with a number of one byte has a sample here") {
