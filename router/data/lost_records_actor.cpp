@@ -169,6 +169,8 @@ void lost_records_state::finish_record(bool written, std::uint64_t version) {
       auto why
       = remove_lost_record(*files_, shards_directory_, now_->left.back().of, record->at))
       return end(std::move(why));
+  } else if (record->is_write()) {
+    now_->core.left_out(std::get<write_record>(record->payload()));
   }
   go_on();
 }

@@ -10,6 +10,17 @@ namespace troupe::router {
 
 using namespace storage;
 
+namespace {
+
+bool changes_a_family(const write_record& x) {
+  return std::ranges::any_of(x.effects, [](const effect& e) {
+    return e.space == space::fields
+           || (e.space == space::keys && e.value && owns_family(e.value->type));
+  });
+}
+
+} // namespace
+
 std::vector<row_place> lost_replay::rows_of(const write_record& x) {
   auto result = std::vector<row_place>{};
   for (const auto& e : x.effects)
@@ -25,6 +36,9 @@ bool lost_replay::needs_bytes(const write_record& x) {
 
 std::optional<conditional_write> lost_replay::again(
   const write_record& x, lsn at, const std::vector<std::optional<row>>& found) const {
+  const auto was_left_out = [this](const row_place& y) { return left_out_.contains(y); };
+  if (changes_a_family(x) && std::ranges::any_of(rows_of(x), was_left_out))
+    return std::nullopt;
   auto result = conditional_write{};
   // The versions in the record show the version base of its slot. A record that only deletes
   // has none; then rows of a slot that has moved count as changed.
@@ -63,6 +77,11 @@ void lost_replay::written(const write_record& x, std::uint64_t version) {
   for (const auto& e : x.effects)
     if (e.value)
       own_.insert_or_assign({{x.in, e.space}, e.key}, own_row{e.value->version, version});
+}
+
+void lost_replay::left_out(const write_record& x) {
+  for (auto& place : rows_of(x))
+    left_out_.insert(std::move(place));
 }
 
 } // namespace troupe::router

@@ -5,7 +5,8 @@
 /// that record. If one row of a record has changed, the whole record is left out, because its
 /// rows may depend on each other. A row that does not exist counts as unchanged, although it
 /// may have been deleted since. A patch is written as a whole row, and only if the row that it was
-/// made for is there.
+/// made for is there. The rows of a family fit only together, so a record that changes one is also
+/// left out if it shares a row with an earlier record that was left out.
 ///
 /// Does no I/O and is not thread-safe.
 #pragma once
@@ -16,6 +17,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <vector>
 
 namespace troupe::router {
@@ -42,6 +44,9 @@ public:
   /// The record was written again, with this version. Later ones may change the same rows.
   void written(const storage::write_record& x, std::uint64_t version);
 
+  /// The record was not written again.
+  void left_out(const storage::write_record& x);
+
 private:
   /// The versions of a row that was written again.
   struct own_row {
@@ -51,6 +56,7 @@ private:
 
   lsn common_;
   std::map<storage::row_place, own_row> own_;
+  std::set<storage::row_place> left_out_;
 };
 
 } // namespace troupe::router

@@ -4,8 +4,15 @@ import json
 import subprocess
 import sys
 
+from backed_up import send_all
 from local_cluster import TROUPE, LocalClusterTest, environment, main, troupe, wait_until
 from resp_client import Connection
+
+ELEMENTS = [f"element{i}" for i in range(1000)]  # More than one row has.
+
+
+def in_database(node, number, *commands):
+    return send_all(node["resp"], [("SELECT", number), *commands])[1:]
 
 
 class LostRecordsTest(LocalClusterTest):
@@ -39,11 +46,20 @@ class LostRecordsTest(LocalClusterTest):
         others = [x for x in nodes if x["name"] != name]
         with Connection(master["resp"]) as client:
             client.command("SET", "both", "old")
+            for number in 1, 2:
+                in_database(master, number, ("SET", "old", 1), ("RPUSH", "list", *ELEMENTS[:500]))
             for x in others:
                 self.end(x["pid"])
             for i in range(5):
                 self.assertEqual(client.command("SET", f"lost{i}", str(i)), "OK")
             self.assertEqual(client.command("SET", "both", "lost"), "OK")
+        for number in 1, 2, 3:
+            in_database(master, number, ("SET", "lost", 1), ("RPUSH", "list", *ELEMENTS[500:]),
+                        ("RENAME", "lost", "old"))
+        # The second record needs rows of the first, which will be left out.
+        in_database(master, 0, ("MULTI",), ("SET", "both", "lost"),
+                    ("RPUSH", "{both}list", *ELEMENTS), ("EXEC",),
+                    ("RENAME", "{both}list", "{both}renamed"))
         self.end(master["pid"])
 
         for x in others:
@@ -52,17 +68,30 @@ class LostRecordsTest(LocalClusterTest):
         with Connection(others[0]["resp"]) as client:
             self.assertIsNone(client.command("GET", "lost1"))
             self.assertEqual(client.command("SET", "both", "newer"), "OK")
+        in_database(others[0], 2, ("SET", "newer", 1))
         self.start(master)
         wait_until(lambda: (self.ask(others[0], "shard lost list") or {}).get("ranges"),
                    "the lost records are listed")
         listed = self.ask(others[0], "shard lost list 1")["ranges"]
         self.assertEqual([(x["node"], x["rows"]) for x in listed], [(name, [])])
         shown = self.ask(others[0], "shard lost show 1")["ranges"]
-        self.assertEqual([(x["node"], len(x["rows"])) for x in shown], [(name, 6)], shown)
+        self.assertEqual([x["node"] for x in shown], [name])
+        rows = shown[0]["rows"]
+        self.assertEqual([(x["key"], x["value"]) for x in rows[:6]],
+                         [*((f"lost{i}", str(i)) for i in range(5)), ("both", "lost")])
+        self.assertEqual(len({x["lsn"] for x in rows}), 6 + 3 * 3 + 2)
 
         # What was written since then stays.
         result = self.ask(others[0], "shard lost replay 1")
-        self.assertEqual((result["written"], result["changed"]), (5, 1))
+        self.assertEqual(in_database(others[0], 0, ("EXISTS", "{both}list", "{both}renamed")), [0])
+        self.assertEqual((result["written"], result["changed"]), (5 + 2 * 3, 1 + 3 + 2))
+        # Any write to a numbered database keeps its lost records back.
+        for number, keys, elements in ((1, ["list", "old"], ELEMENTS),
+                                       (2, ["list", "newer", "old"], ELEMENTS[:500]),
+                                       (3, ["list", "old"], ELEMENTS[500:])):
+            found = in_database(others[0], number, ("KEYS", "*"), ("DBSIZE",),
+                                ("LRANGE", "list", 0, -1))
+            self.assertEqual([sorted(found[0]), *found[1:]], [keys, len(keys), elements])
         with Connection(others[0]["resp"]) as client:
             for i in range(5):
                 self.assertEqual(client.command("GET", f"lost{i}"), str(i))

@@ -69,6 +69,17 @@ TEST_CASE("lost_replay: one changed row keeps the whole record back") {
   CHECK(!core.again(set({"a", "b"}), lost_at, versions({3, last_common + 1})));
 }
 
+TEST_CASE("lost_replay: a family does not go on behind a record that was left out") {
+  auto core = lost_replay{lsn{last_common}};
+  auto later = set({"list", "page"});
+  later.effects[1].space = storage::space::fields;
+  core.left_out(set({"changed", "other"}));
+  CHECK(core.again(later, lost_at, versions({3, 3})));
+  core.left_out(set({"changed", "list"}));
+  CHECK(!core.again(later, lost_at, versions({3, 3})));
+  CHECK(core.again(set({"list"}), lost_at, versions({3}))); // A whole value.
+}
+
 TEST_CASE("lost_replay: versions count from the base of a slot that has moved") {
   const auto core = lost_replay{lsn{last_common}};
   auto record = set({"a"});
