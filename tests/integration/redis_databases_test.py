@@ -153,16 +153,28 @@ class Databases(BackedUpTest):
                    "the move")
         check(node)
 
+        client = self.connect(node["resp"])
+        flushed = client.command("SCRIPT", "LOAD", "return 1")
+        client.command("SCRIPT", "FLUSH")
+        digest = client.command("SCRIPT", "LOAD", "return redis.call('get', KEYS[1])")
+
+        def check_scripts(where):
+            self.assertEqual(in_database(where, 1, [
+                ("EVALSHA", digest, 1, "b"), ("SCRIPT", "EXISTS", flushed)]), ["2", [0]])
+
         backup = self.back_up(node)
         other = self.another_cluster("restored", 1, "--shards", 3)[0]
         self.succeeds(self.restore(other, backup))
         check(other)
+        check_scripts(other)
         self.assertEqual(in_database(other, 1, [("DEL", *KEYS), ("DBSIZE",)]), [len(KEYS), 0])
 
         in_database(node, 1, [("FLUSHDB",), ("RPUSH", "later", *MANY)])
         in_database(node, 2, [("SET", "stays", 1)])
+        client.command("SCRIPT", "FLUSH")
         self.succeeds(self.restore(node, backup, "--force"))
         check(node)
+        check_scripts(node)
         self.assertEqual(in_database(node, 2, [("KEYS", "*")]), [["stays"]])
 
     def test_a_cluster_below_level_4_refuses_them(self):
