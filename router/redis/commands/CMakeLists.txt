@@ -1,5 +1,6 @@
 troupe_library(NAME router_redis_commands
   SOURCES
+    absent_watches.cpp
     bitfield_commands.cpp
     bitmap_commands.cpp
     blocking.cpp

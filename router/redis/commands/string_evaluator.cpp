@@ -3,6 +3,7 @@
 #include "router/redis/commands/data_command.hpp"
 #include "router/redis/commands/database_commands.hpp"
 #include "router/redis/commands/execute.hpp"
+#include "router/redis/commands/transaction_commands.hpp"
 #include "router/redis/protocol/reply.hpp"
 #include "router/redis/values/eviction.hpp"
 #include "router/redis/values/live_rows.hpp"
@@ -134,6 +135,8 @@ storage::evaluation string_evaluator::evaluate_at_level(
     result = {{}, too_many_changes(config_)};
   else if (live.counts() != key_counts{} && !rows.lacks_rows())
     statistics_->add(database.id, live.counts());
+  if (watches_->is_used() && !rows.lacks_rows())
+    end_absent_watches(*found, result, *watches_);
   return result;
 }
 
@@ -145,6 +148,8 @@ std::optional<storage::command> string_evaluator::command_to_expire(
   const auto events = config_.listener != nullptr ? config_.listener->wanted_events() : 0;
   if ((events & static_cast<int>(event_class::expired)) != 0)
     return command_to_expire_rows(0, keys);
+  for (const auto key : keys)
+    watches_->deleted(key);
   statistics_->add(0, {.expired = keys.size()});
   return std::nullopt;
 }

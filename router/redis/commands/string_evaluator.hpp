@@ -1,12 +1,13 @@
 /// Evaluates data commands on the rows of a shard, as Redis 7 does.
 ///
 /// Bytes that are not a valid command get an error reply.
-/// One instance serves all shards of a node, from any thread. Its only state are statistics, and
-/// the uses of keys by which evictions choose.
+/// One instance serves all shards of a node, from any thread. Its only state are statistics,
+/// the uses of keys by which evictions choose, and the absent keys that are watched.
 /// Source: Redis 7.0, t_string.c, expire.c, db.c.
 #pragma once
 
 #include "actors/base/config.hpp"
+#include "router/redis/commands/absent_watches.hpp"
 #include "router/redis/values/database_statistics.hpp"
 #include "router/redis/values/notes.hpp"
 #include "router/redis/values/recent_uses.hpp"
@@ -56,6 +57,9 @@ struct string_evaluator_config {
   /// Gets the lines of redis.log. May be null; must outlive the evaluator.
   script_log* script_lines = nullptr;
 
+  /// The evaluator sets this.
+  absent_watches* watches = nullptr;
+
   /// None, or ec::invalid_config naming key, value and range.
   [[nodiscard]] error validate() const;
 };
@@ -63,7 +67,9 @@ struct string_evaluator_config {
 class string_evaluator final : public storage::evaluator,
                                public storage::dropped_notes_reader {
 public:
-  explicit string_evaluator(string_evaluator_config config = {}) : config_{config} {}
+  explicit string_evaluator(string_evaluator_config config = {}) : config_{config} {
+    config_.watches = watches_.get();
+  }
 
   /// Writes only what format level 1 allows.
   [[nodiscard]] storage::evaluation evaluate(
@@ -106,6 +112,8 @@ private:
   std::unique_ptr<database_statistics> statistics_
     = std::make_unique<database_statistics>();
   std::unique_ptr<recent_uses> uses_ = std::make_unique<recent_uses>();
+  std::unique_ptr<absent_watches> watches_
+    = std::make_unique<absent_watches>(config_.hash_seed);
 };
 
 } // namespace troupe::router

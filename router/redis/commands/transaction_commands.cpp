@@ -77,22 +77,40 @@ std::optional<std::vector<data_command>> transaction_decode(
   return result;
 }
 
-std::string transaction_version(live_rows& rows, std::string_view key) {
-  return integer_reply(static_cast<std::int64_t>(rows.watch_version(key)));
+std::int64_t
+transaction_version(live_rows& rows, std::string_view key, absent_watches& watches) {
+  if (!rows.database().is_spread())
+    return static_cast<std::int64_t>(rows.watch_version(key));
+  const auto had_row = rows.find_even_expired(key).has_value();
+  if (const auto version = rows.watch_version(key); version != 0)
+    return static_cast<std::int64_t>(version);
+  if (had_row) // It has expired. That ends earlier watches, but not this one.
+    watches.deleted(key);
+  return watches.begin(key);
+}
+
+/// @param watched the key's element of the reply to WATCH
+bool transaction_key_has_changed(
+  live_rows& rows, std::string_view key, std::string_view watched,
+  const absent_watches& watches) {
+  if (!watched.starts_with(":-") || !watched.ends_with("\r\n"))
+    return watched != integer_reply(static_cast<std::int64_t>(rows.watch_version(key)));
+  const auto since = parse_integer(watched.substr(1, watched.size() - 3));
+  return !since || rows.find_even_expired(key) || watches.was_deleted(key, *since);
 }
 
 void transaction_watch(
-  const data_command& x, live_rows& rows, const string_evaluator_config&,
+  const data_command& x, live_rows& rows, const string_evaluator_config& limits,
   std::string& out) {
   put_array(out, x.arguments.size());
   for (const auto key : x.arguments)
-    out += transaction_version(rows, key);
+    put_integer(out, transaction_version(rows, key, *limits.watches));
 }
 
 /// Returns the reply if the transaction must not begin; else nothing.
 std::string transaction_refusal(
   request_arguments watched, std::span<const data_command> commands,
-  resp_version protocol, live_rows& rows) {
+  resp_version protocol, live_rows& rows, const absent_watches& watches) {
   if (!watched.empty() && !rows.forms().writes_owners)
     return error_reply(
       "EXECABORT Transaction discarded because of: WATCH needs format level 3; finish the "
@@ -102,7 +120,7 @@ std::string transaction_refusal(
   for (std::size_t i = 0; i < watched.size(); i += 2)
     if (
       !transaction_has_key(rows, watched[i])
-      || transaction_version(rows, watched[i]) != watched[i + 1])
+      || transaction_key_has_changed(rows, watched[i], watched[i + 1], watches))
       has_changed = true;
   if (has_changed)
     return null_array_reply(protocol);
@@ -124,8 +142,8 @@ std::string transaction_evaluate(
     return error_reply(
       "EXECABORT Transaction discarded because of: a malformed command, or one that this "
       "node's version does not know");
-  auto result
-    = transaction_refusal(pairs.first(2 * watched_count), *commands, x.protocol(), rows);
+  auto result = transaction_refusal(
+    pairs.first(2 * watched_count), *commands, x.protocol(), rows, *limits.watches);
   if (!result.empty())
     return result;
   put_array(result, commands->size());
@@ -158,6 +176,16 @@ constexpr auto transaction_rows = std::array{
 } // namespace
 
 const command_spec& watch_versions_spec() { return transaction_rows[0]; }
+
+void end_absent_watches(
+  const data_command& x, const storage::evaluation& done, absent_watches& watches) {
+  // WATCH reports the expired keys that it deletes itself, before it begins to watch them.
+  if (x.spec->id == watch_versions_spec().id)
+    return;
+  for (const auto& e : done.effects)
+    if (!e.value && e.space == storage::space::keys)
+      watches.deleted(e.key);
+}
 
 storage::command encode_transaction(
   const watched_keys& watched, std::span<const data_command> commands,

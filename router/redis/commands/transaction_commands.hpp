@@ -13,11 +13,17 @@
 
 namespace troupe::router {
 
+class absent_watches;
+
 /// What the master has reported for each key, as the reply of an integer.
 using watched_keys = std::map<std::string, std::string, std::less<>>;
 
 /// Its arguments are keys, and its reply is an array with the version of each.
 [[nodiscard]] const command_spec& watch_versions_spec();
+
+/// Tells `watches` of the keys that the evaluation of `x` deletes.
+void end_absent_watches(
+  const data_command& x, const storage::evaluation& done, absent_watches& watches);
 
 /// Returns a write whose reply is that of EXEC.
 /// @pre all keys belong to the slot that it is sent to, and no command has `data_flag::blocks`.

@@ -62,7 +62,7 @@ DIFFERENCES = [
     Difference("`EXEC` may also fail after a command that has only rewritten a watched key, such "
                "as `XACK` or a `BITFIELD` without effect."),
     Difference("In database 0, `WATCH` does not notice that an absent key was created and "
-               "deleted again."),
+               "deleted again, if the master has changed in between."),
     Difference("`XREAD` and `XREADGROUP` with `BLOCK` fail in a script with another text.",
                block_in_script),
     Difference("`COMMAND GETKEYS` finds fewer keys in a `SORT`, `XREAD` or `XREADGROUP` with "

@@ -55,7 +55,9 @@ def watch(servers, workload):
     with servers.another() as second:
         draw.choice([servers, second]).ask(*draw.choice([
             change, change, look, look, ["SET", other, 1], ["DEL", key], ["PERSIST", key],
-            ["EXPIRE", key, 100_000], ["RENAME", key, other]]))
+            ["EXPIRE", key, 100_000], ["RENAME", key, other],
+            ["EVAL", "redis.call('set', KEYS[1], 1)", 1, key_of("absent")]]))
+        second.ask("DEL", key_of("absent"))
     if draw.random() < 0.2:
         servers.ask("UNWATCH")
     servers.run([Transaction([fixed_step(["SET", other, 2])])])
