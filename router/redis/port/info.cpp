@@ -113,8 +113,15 @@ void put_stats_info(std::string& out, const info_source& in) {
 }
 
 /// Each node takes writes, and clients refuse to write to a slave.
-void put_replication_info(std::string& out, const info_source&) {
+void put_replication_info(std::string& out, const info_source& in) {
   put_info(out, "role", "master");
+  // Clients go by the role. These are for scripts that were written for earlier versions.
+  if (const auto& master = in.statistics.master; master && !in.client.home) {
+    put_info(out, "master_host", master->host);
+    put_info(out, "master_port", master->port);
+    put_info(out, "master_link_status", "up");
+    put_info(out, "master_sync_in_progress", 0);
+  }
   put_info(out, "connected_slaves", 0);
 }
 

@@ -9,6 +9,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -49,6 +50,8 @@ struct info_statistics {
   duration system_time{};
   command_totals commands{};
   keyspace_report databases{};
+  /// If the map of the cluster shows this node as a replica: the address of its master.
+  std::optional<shown_endpoint> master{};
 };
 
 /// Whether the reply for these sections uses `info_statistics::databases`.

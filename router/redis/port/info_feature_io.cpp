@@ -31,6 +31,16 @@ duration processor_time(const ::timeval& x) {
   return std::chrono::seconds{x.tv_sec} + std::chrono::microseconds{x.tv_usec};
 }
 
+std::optional<shown_endpoint> shown_master_of(const resp_shared& port) {
+  const auto node = port.environment.board->read();
+  const auto cluster
+    = cluster_view{node->map, node->self, port.settings.port.slave_port_offset};
+  const auto* self = cluster.find(node->self);
+  const auto* master
+    = self != nullptr && self->master ? cluster.find(*self->master) : nullptr;
+  return master != nullptr ? std::optional{master->resp} : std::nullopt;
+}
+
 } // namespace
 
 info_feature::info_feature(const resp_shared& shared, keyspace_source* databases)
@@ -58,6 +68,7 @@ void info_feature::collect(port_facts& facts, info_statistics& statistics) {
   facts.connection_count = shared_.client_count;
   facts.connection_count_max = shared_.settings.port.clients_max;
   statistics.run_id = run_id_;
+  statistics.master = shown_master_of(shared_);
   statistics.wall_ms
     = static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::milliseconds>(
                                    clock.wall_time().time_since_epoch())

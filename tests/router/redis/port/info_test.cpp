@@ -48,6 +48,15 @@ TEST_CASE_FIXTURE(port_info_fixture, "port_info: INFO says what clients look for
   CHECK(info({}) == info({"stats", "DEFAULT"}));
 }
 
+TEST_CASE_FIXTURE(port_info_fixture, "port_info: a shown replica names its master") {
+  CHECK_FALSE(says("master_"));
+  statistics.master = shown_endpoint{"h", 7'502};
+  CHECK(says("\r\nrole:master\r\nmaster_host:h\r\nmaster_port:7502\r\n"
+             "master_link_status:up\r\nmaster_sync_in_progress:0\r\n"));
+  client.home = slot{1};
+  CHECK_FALSE(says("master_"));
+}
+
 TEST_CASE_FIXTURE(port_info_fixture, "port_info: INFO has the sections that are named") {
   CHECK(
     info({"KEYSPACE", "cluster", "nosuch"})
