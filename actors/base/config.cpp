@@ -63,8 +63,14 @@ parse_units(std::string_view text, std::span<const unit> units, std::uint64_t ma
   auto name = std::string_view{rest, static_cast<std::size_t>(end - rest)};
   name.remove_prefix(std::min(name.find_first_not_of(' '), name.size()));
   const auto found = std::ranges::find(units, name, &unit::name);
-  if (found == units.end())
+  if (name.starts_with('.'))
+    return bad_value(text, "has a fraction; write a whole number of a smaller unit");
+  if (name.empty())
     return bad_value(text, "needs a unit: one of " + names_of(units));
+  if (found == units.end())
+    return bad_value(
+      text, "has the unknown unit '" + std::string{name} + "'; write one of "
+              + names_of(units));
   if (status != std::errc{} || number > max / found->factor)
     return bad_value(text, "is too large");
   return number * found->factor;
@@ -102,6 +108,9 @@ expected<duration> parse_duration(std::string_view text) {
 }
 
 expected<byte_size> parse_size(std::string_view text) {
+  if (
+    text == "0") // It is the same in all units, and selects the default of some settings.
+    return byte_size{};
   auto result = parse_units(text, size_units, std::numeric_limits<std::uint64_t>::max());
   if (!result)
     return result.error();

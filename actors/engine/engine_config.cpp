@@ -49,7 +49,8 @@ const std::vector<config_key>& engine_config::keys() {
       "How many of engine.loops run replicas and the connections of Redis clients. The "
       "first one also runs the rest of the node. Larger uses more cores for data, but more "
       "writes pass from one thread to another, and fewer loops remain for the app. The "
-      "app keeps at least one. 0 means half of the loops: at most 8, or at most 4 if "
+      "app keeps at least one, unless there is only one: the node lowers a number that is too "
+      "large, and logs a warning. 0 means half of the loops: at most 8, or at most 4 if "
       "engine.loops is set."),
     key(
       "turn_max", &c::turn_max, {10ms, 1min},

@@ -8,6 +8,7 @@ troupe_library(NAME apps_node
     config_keys.cpp
     config_settings.cpp
     data_directory.cpp
+    effective_sizes.cpp
     lifecycle_actor.cpp
     lifecycle_copies_actor.cpp
     line_file.cpp

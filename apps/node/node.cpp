@@ -6,6 +6,7 @@
 #include "actors/parts/own_name.hpp"
 #include "apps/base/build_words.hpp"
 #include "apps/node/config_keys.hpp"
+#include "apps/node/effective_sizes.hpp"
 #include "apps/node/leave_event.hpp"
 #include "apps/node/lifecycle_actor.hpp"
 #include "apps/node/node_config.hpp"
@@ -120,6 +121,8 @@ node::node(
        }});
     if (part.prepare != nullptr)
       part.prepare(environments_.back());
+    if (part.name == "limits" && in_.loops != nullptr)
+      show_effective_sizes(environments_.back(), in_.shards.memory);
   }
 }
 

@@ -1,5 +1,6 @@
 """Nodes with several data loops: clients get right answers, and the loops share the work."""
 
+import urllib.request
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -83,8 +84,8 @@ class DataLoopsTest(LocalClusterTest):
             list(pool.map(self.run_pipelines, range(PAIRS), [address] * PAIRS))
         self.succeeds(self.down())
 
-    def check_one_data_loop(self, loops):
-        self.first_up(1, env=environment(TROUPE_ENGINE_LOOPS=loops))
+    def check_one_data_loop(self, loops, **settings):
+        self.first_up(1, env=environment(TROUPE_ENGINE_LOOPS=loops, **settings))
         self.check_clients(rounds=20)
         self.assertNotIn("troupe-data", processor_ticks(self.pids()[0]))
 
@@ -92,7 +93,20 @@ class DataLoopsTest(LocalClusterTest):
         self.check_one_data_loop("1")
 
     def test_one_of_two_loops_works_on_data(self):
-        self.check_one_data_loop("2")
+        self.check_one_data_loop("2", TROUPE_ENGINE_DATA_LOOPS="5", TROUPE_LIMITS_MEMORY="4 GiB",
+                                 TROUPE_STORAGE_BLOCK_CACHE_BYTES="20 MiB")
+        node = self.nodes()[0]
+        log = (self.directory / node["name"] / "log").read_text(encoding="utf-8")
+        self.assertEqual(log.count("loops=2 data_loops=1 memory_mib=4096 row_table_mib=928 "
+                                   "block_cache_mib=20 write_buffer_mib=128"), 1, log)
+        self.assertRegex(log, "too few loops for engine.data_loops.* wanted=5 data_loops=1")
+        with urllib.request.urlopen(f"http://{node['http']}/metrics", timeout=TIMEOUT) as page:
+            shown = dict(line.rsplit(" ", 1) for line in page.read().decode().splitlines())
+        for name, value in (("loops", 2), ("data_loops", 1), ("memory_max_bytes", 4 << 30),
+                            ('cache_max_bytes{cache="row_table"}', 928 << 20),
+                            ('cache_max_bytes{cache="block_cache"}', 20 << 20),
+                            ('cache_max_bytes{cache="write_buffer"}', 128 << 20)):
+            self.assertEqual(float(shown[f"troupe_limits_{name}"]), value, name)
 
 
 if __name__ == "__main__":

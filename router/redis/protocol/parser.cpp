@@ -63,7 +63,8 @@ const std::vector<config_key>& resp_limits::keys() {
       .with_alias("door.bulk_max"),
     key(
       "hash_fields_max", &c::hash_fields_max, {1, 1'000'000},
-      "Largest hash, in fields, that HGETALL, HKEYS, HVALS, DUMP and RESTORE accept. A "
+      "Largest hash, in fields, that HGETALL, HKEYS and HVALS accept, and most fields "
+      "that HRANDFIELD returns. A "
       "shard's master executes a command in one piece, so larger hashes delay all other "
       "clients. HSCAN reads hashes of any size.")
       .with_alias("door.hash_fields_max"),

@@ -37,6 +37,8 @@ TEST_CASE("config: the blank before a unit may be missing") {
   CHECK(*parse_size("4KiB") == kib(4));
 }
 
+TEST_CASE("config: a size of 0 needs no unit") { CHECK(*parse_size("0") == byte_size{}); }
+
 TEST_CASE("config: the error for an invalid value quotes the value") {
   CHECK(
     sentence_of(parse_duration("ms").error())
@@ -46,7 +48,12 @@ TEST_CASE("config: the error for an invalid value quotes the value") {
     == "'5' needs a unit: one of ns us ms s min h d");
   CHECK(
     sentence_of(parse_size("4 MB").error())
-    == "'4 MB' needs a unit: one of B KiB MiB GiB TiB");
+    == "'4 MB' has the unknown unit 'MB'; write one of B KiB MiB GiB TiB");
+  CHECK(
+    sentence_of(parse_size("4").error()) == "'4' needs a unit: one of B KiB MiB GiB TiB");
+  CHECK(
+    sentence_of(parse_size("1.5 GiB").error())
+    == "'1.5 GiB' has a fraction; write a whole number of a smaller unit");
   CHECK(sentence_of(parse_size("16777216 TiB").error()) == "'16777216 TiB' is too large");
   CHECK(
     sentence_of(parse_size("99999999999999999999 B").error())

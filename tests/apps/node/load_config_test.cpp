@@ -201,7 +201,7 @@ TEST_CASE("config_settings: a bad value is refused with origin, key, value and f
      "t.toml:2: link.listen: '7400' is not an address; write host:port or [ipv6]:port, "
      "with a port from 0 to 65535"},
     {"[link]\nqueue_bytes_max = \"5 MB\"\n",
-     "t.toml:2: link.queue_bytes_max: '5 MB' needs a unit: one of B KiB MiB GiB TiB"},
+     "t.toml:2: link.queue_bytes_max: '5 MB' has the unknown unit 'MB'; write one of B KiB MiB GiB TiB"},
     {"[engine]\nloops = -1\n",
      "t.toml:2: engine.loops: '-1' is not a whole number from 0 to 4294967295"},
     {"[log]\nlevel = \"loud\"\n",

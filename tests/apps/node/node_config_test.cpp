@@ -1,4 +1,5 @@
 #include "actors/engine/engine_config.hpp"
+#include "actors/limits/limits_config.hpp"
 #include "apps/node/config_keys.hpp"
 #include "apps/node/node_config.hpp"
 #include "cluster/link/link_config.hpp"
@@ -87,6 +88,8 @@ TEST_CASE("node_config: each contradiction is refused by a sentence that names t
      [](config_set& x) { x.of<node_config>().name = node_name{std::string(65, 'a')}; }},
     {"node.data_dir is empty",
      [](config_set& x) { x.of<node_config>().data_dir.clear(); }},
+    {"limits.memory is 100 MiB; allowed is 0, or 256 MiB to 4 TiB",
+     [](config_set& x) { x.of<actors::limits_config>().memory = mib(100); }},
     {"engine.loops is 1025; allowed is 0 to 1024",
      [](config_set& x) { x.of<actors::engine_config>().loop_count = 1025; }},
     {"cluster.name is ''",
