@@ -179,6 +179,14 @@ class RedisConnection(LocalClusterTest):
         self.addCleanup(client.close)
         self.assertTrue(client.set("lock", 1))
 
+    def test_info_names_the_master_of_a_replica(self):
+        self.first_up(2, "--shards", 1)
+        self.give("key", "n1")
+        info = wait_until(lambda: "master_host" in (x := self.client(1).info()) and x, "a replica")
+        self.assertEqual((info["role"], info["master_port"], info["master_link_status"]),
+                         ("master", port_of(self.nodes()[0]["resp"]), "up"))
+        wait_until(lambda: "master_host" not in self.client(0).info(), "the master")
+
     def test_a_drain_ends_a_blocked_command(self):
         self.first_up(1)
         worker = self.connection()

@@ -38,7 +38,9 @@ std::optional<shown_endpoint> shown_master_of(const resp_shared& port) {
   const auto* self = cluster.find(node->self);
   const auto* master
     = self != nullptr && self->master ? cluster.find(*self->master) : nullptr;
-  return master != nullptr ? std::optional{master->resp} : std::nullopt;
+  if (master == nullptr)
+    return std::nullopt;
+  return shown_endpoint{master->resp.host, master->plain_port};
 }
 
 } // namespace
