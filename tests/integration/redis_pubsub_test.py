@@ -179,6 +179,25 @@ class PubsubTest(LocalClusterTest):
                              list(range(2000)))
         listener.disconnect()
 
+    def check_scripts_and_transactions_keep_their_order_with_publish(self):
+        master = self.master_of("{order}")
+        listener = self.subscriber((master + 1) % 3, "subscribe", "mixed")
+        batch = self.client((master + 2) % 3).pipeline(transaction=False)
+        script = "return redis.call('publish', 'mixed', ARGV[1]:rep(ARGV[2]))"
+        # A long message takes longer, so the next one could overtake it.
+        long, expected = 1 << 20, []
+        for i in range(0, 30, 3):
+            first, second, third = (chr(ord("A") + i + k) for k in range(3))
+            batch.eval(script, 1, "{order}", first, long)
+            batch.publish("mixed", second * (long if i % 2 else 1))
+            for words in ["MULTI"], ["GET", "{order}"], ["PUBLISH", "mixed", third], ["EXEC"]:
+                batch.execute_command(*words)
+            expected += [first, second, third]
+        sent = self.pool.submit(batch.execute)
+        self.assertEqual([listener.read_response()[2][0] for _ in expected], expected)
+        sent.result()
+        listener.disconnect()
+
     def check_a_message_follows_the_writes_before_it(self):
         listener = self.subscriber(0, "subscribe", "done")
         reader, writer = self.client(0, db=2), self.client(1, db=2)

@@ -136,6 +136,8 @@ void command_runner::execute(
     return answer(reply, c);
   if (!client_.has_database && !reach_database(c))
     return;
+  if (awaits_earlier_messages(c))
+    return;
   if (transaction_.is_open() && !runs_inside_multi(spec))
     queue_in_transaction(c);
   else if (spec.is_data() && !is_keyspace_task(spec, in) && !is_pubsub_command(spec))
@@ -151,8 +153,8 @@ bool command_runner::try_parsed(
   const auto c = context{*x.what.spec, {}, in, out};
   if (
     is_pubsub_command(c.spec)
-    || (in.feature_of(c.spec) != nullptr && is_keyspace_task(c.spec, in)))
-    return false;
+    || (in.feature_of(c.spec) != nullptr && (is_keyspace_task(c.spec, in) || last_source_ != message_source::master)))
+    return false; // A script may need `awaits_earlier_messages`.
   if (!admit(c))
     return true;
   const auto result = execute_data(x, c);

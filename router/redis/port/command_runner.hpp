@@ -92,6 +92,9 @@ private:
   class steps;
   enum class progress : std::uint8_t { taken, must_wait, needs_task };
 
+  /// Where the messages of a command begin: PUBLISH, or a script or transaction.
+  enum class message_source : std::uint8_t { none, this_node, master };
+
   /// A command, and the event in which it is executed.
   struct context {
     const command_spec& spec;
@@ -144,6 +147,9 @@ private:
   }
   [[nodiscard]] pubsub_client& pubsub();
   [[nodiscard]] pubsub_caller caller() const;
+  [[nodiscard]] message_source source_of_messages(const command_spec& x) const;
+  /// Returns whether it holds the command, because its messages could overtake earlier ones.
+  [[nodiscard]] bool awaits_earlier_messages(const context& c);
   void execute_pubsub(const context& c);
   void serve_pubsub(const port_environment& in, pipeline_output& out);
   void perform(pubsub_client::output&& x, pipeline_output& out);
@@ -169,6 +175,7 @@ private:
   bool job_has_begun_ = false;
 
   std::unique_ptr<pubsub_client> pubsub_; // Null until a command needs it.
+  message_source last_source_ = message_source::none;
   bool is_woken_ = false;
   bool may_block_ = true;
 };

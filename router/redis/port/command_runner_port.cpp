@@ -5,6 +5,7 @@
 #include "router/redis/port/port_commands.hpp"
 #include "router/redis/port/transaction_jobs.hpp"
 #include "router/redis/protocol/integer.hpp"
+#include "router/redis/pubsub/hub.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -17,6 +18,11 @@ namespace {
 
 /// Further messages stay with their `pubsub_client`, which shares and bounds them.
 constexpr auto pushed_bytes_max = std::size_t{256} << 10;
+
+/// Which scripts publish is known only when they have run.
+bool may_publish(const command_spec& x) {
+  return (x.group == "pubsub" || x.group == "scripting") && x.is_data();
+}
 
 } // namespace
 
@@ -210,6 +216,42 @@ pubsub_client& command_runner::pubsub() {
 
 pubsub_caller command_runner::caller() const {
   return {client_.protocol, client_.database.terms.id, client_.who.rights};
+}
+
+command_runner::message_source
+command_runner::source_of_messages(const command_spec& x) const {
+  if (transaction_.is_open()) {
+    const auto publishes
+      = x.id == command_id::exec
+        && std::ranges::any_of(transaction_.commands(), [](const auto& queued) {
+             return may_publish(*queued.spec);
+           });
+    return publishes ? message_source::master : message_source::none;
+  }
+  if (!may_publish(x))
+    return message_source::none;
+  return is_pubsub_command(x) ? message_source::this_node : message_source::master;
+}
+
+bool command_runner::awaits_earlier_messages(const context& c) {
+  const auto source = source_of_messages(c.spec);
+  if (source == message_source::none)
+    return false;
+  auto* hub = client_.terms.hub;
+  if (hub == nullptr || last_source_ == message_source::none || last_source_ == source) {
+    last_source_ = source;
+    return false;
+  }
+  hold(c);
+  if (!queue_.is_idle()) // A master has queued its messages when it replies.
+    return true;
+  const auto of_all_nodes
+    = std::exchange(last_source_, message_source::none) == message_source::master;
+  const auto await = [hub, of_all_nodes](task_done done) {
+    hub->when_delivered(of_all_nodes, [done = std::move(done)] { done({}); });
+  };
+  start(await, reply_route::inner, c.out);
+  return true;
 }
 
 void command_runner::execute_pubsub(const context& c) {

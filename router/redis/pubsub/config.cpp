@@ -9,7 +9,8 @@ const std::vector<config_key>& pubsub_config::keys() {
   static const auto result = std::vector{
     key(
       "confirm_deadline", &c::confirm_deadline, {10ms, 1min},
-      "How long SUBSCRIBE and PUBLISH wait for a node that does not answer. Later commands do "
+      "How long SUBSCRIBE, PUBLISH, and a script or transaction behind a PUBLISH wait for "
+      "a node that does not answer. Later commands do "
       "not wait for it until it answers again. Shorter delays clients less when a node fails; "
       "longer closes fewer subscribers when a node is slow."),
     key(

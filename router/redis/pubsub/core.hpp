@@ -20,6 +20,7 @@
 #include <span>
 #include <string>
 #include <utility>
+#include <variant>
 #include <vector>
 
 namespace troupe::router {
@@ -71,6 +72,10 @@ public:
   /// Signals `confirmed` when all nodes that answer know the changes so far, and this node knows
   /// their interests; after `confirm_deadline` at the latest.
   void confirm(listener_id who, time_point now, output& out);
+
+  /// Signals `confirmed` when the messages that have begun on this node so far, or on any node,
+  /// have reached all nodes that answer; after `confirm_deadline` at the latest.
+  void await_delivery(listener_id who, bool of_all_nodes, time_point now, output& out);
 
   /// Returns whether a message can be counted and queued now. If not, signals `confirmed` later.
   [[nodiscard]] bool await_room(listener_id who, time_point now);
@@ -146,6 +151,14 @@ private:
     time_point deadline;
   };
 
+  using peer_question = std::pair<node_id, std::uint64_t>;
+
+  struct delivery_wait {
+    std::variant<listener_id, peer_question> who{};
+    std::vector<std::pair<node_id, pubsub_peer::progress>> due{};
+    time_point deadline;
+  };
+
   struct peer_record {
     pubsub_peer exchange;
     bool is_member = false;
@@ -184,6 +197,13 @@ private:
   void pass(const barrier& x, output& out);
   void open_barriers(time_point now, output& out);
 
+  [[nodiscard]] delivery_wait
+  begin_delivery_wait(bool needs_answers, time_point now) const;
+  void answer_after_delivery(const node_id& node, std::uint64_t question, time_point now);
+  [[nodiscard]] bool try_to_end(const delivery_wait& x, time_point now, output& out);
+  void end_delivery_waits(time_point now, output& out);
+  void forget_questions_of(const node_id& node);
+
   pubsub_config config_;
   pubsub_facts facts_;
   std::uint16_t wanted_events_ = 0;
@@ -198,6 +218,7 @@ private:
   std::deque<barrier> confirmations_; // Ascending by change and by deadline.
   std::deque<barrier> publishers_;
   std::uint64_t last_barrier_ = 0;
+  std::vector<delivery_wait> delivery_waits_; // Ascending by deadline.
 
   std::map<node_id, peer_record> peers_;
   session_mark last_mark_;

@@ -26,6 +26,7 @@ void pubsub_core::greet_all(time_point now) {
 void pubsub_core::session_ended(
   const node_id& node, peer_record& x, bool was_orderly, output& out) {
   facts_.interests.drop(node);
+  forget_questions_of(node);
   x.passed_over.clear();
   x.leaves = false;
   if (has_published_) // Its interests may have been outdated for some time.
@@ -141,6 +142,8 @@ void pubsub_core::received(
         lose(who, out);
   if (arrival.batch != nullptr)
     apply(from, *arrival.batch, out);
+  if (arrival.batch != nullptr && arrival.batch->question > 0)
+    answer_after_delivery(from, arrival.batch->question, now);
   open_barriers(now, out);
 }
 
@@ -207,6 +210,7 @@ void pubsub_core::pass(const barrier& x, output& out) {
 }
 
 void pubsub_core::open_barriers(time_point now, output& out) {
+  end_delivery_waits(now, out);
   if (confirmations_.empty() && publishers_.empty())
     return;
   const auto peers = readiness_of_peers();
@@ -244,6 +248,8 @@ time_point pubsub_core::wake_at() const {
   for (const auto* barriers : {&confirmations_, &publishers_})
     if (!barriers->empty())
       result = std::min(result, barriers->front().deadline);
+  if (!delivery_waits_.empty())
+    result = std::min(result, delivery_waits_.front().deadline);
   for (const auto& [node, peer] : peers_)
     result = std::min(result, peer.exchange.wake_at());
   return result;

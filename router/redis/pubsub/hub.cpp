@@ -101,6 +101,14 @@ void pubsub_hub::when_confirmed(std::function<void()> done) {
   });
 }
 
+void pubsub_hub::when_delivered(bool of_all_nodes, std::function<void()> done) {
+  use([&](access in) {
+    last_listener_ = last_listener_.next();
+    tasks_.emplace(last_listener_, std::move(done));
+    in.core.await_delivery(last_listener_, of_all_nodes, in.now, in.out);
+  });
+}
+
 void pubsub_hub::order(event_order x) {
   auto lock = std::unique_lock{mutex_};
   if (!call_actor_) {

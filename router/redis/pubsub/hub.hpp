@@ -91,6 +91,9 @@ public:
   /// Calls `done` after `pubsub_core::confirm`, on any thread and without the lock.
   void when_confirmed(std::function<void()> done);
 
+  /// The same after `pubsub_core::await_delivery`.
+  void when_delivered(bool of_all_nodes, std::function<void()> done);
+
   void order(event_order x);
 
   /// @param call must cause a `turn` soon. It is called with the lock held.
@@ -122,7 +125,7 @@ private:
   pubsub_core core_;
   pubsub_inboxes inboxes_;
   listener_id last_listener_;
-  std::map<listener_id, std::function<void()>> tasks_; // Of `when_confirmed`.
+  std::map<listener_id, std::function<void()>> tasks_; // Of `when_...`.
   std::vector<event_order> orders_;                    // At most one for each connection.
   std::function<void()> call_actor_;
   time_point next_turn_ = time_point::max();

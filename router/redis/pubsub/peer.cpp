@@ -44,6 +44,8 @@ void pubsub_peer::clear_session() {
   lost_.clear();
   under_way_.reset();
   queue_bytes_ = 0;
+  question_ = answer_ = 0;
+  settled_ = sent_;
   confirmed_change_ = sent_count_ = received_count_ = 0;
   owes_answer_ = has_told_all_ = had_more_ = false;
 }
@@ -84,6 +86,7 @@ pubsub_peer::arrival pubsub_peer::received(const pubsub_packet& x) {
   if (x.to != own_)
     return result;
   if (under_way_ && x.acked == under_way_->number) {
+    settled_.letters += under_way_->letters.size();
     under_way_.reset();
     is_silent_ = false;
     result.has_confirmed = change_under_way_ > confirmed_change_;
@@ -93,6 +96,7 @@ pubsub_peer::arrival pubsub_peer::received(const pubsub_packet& x) {
     ++received_count_;
     has_told_all_ = has_told_all_ || x.batch->is_complete;
     had_more_ = x.batch->has_more;
+    settled_.questions = std::clamp(x.batch->answer, settled_.questions, sent_.questions);
     result.batch = x.batch.get();
   }
   return result;
@@ -110,13 +114,19 @@ bool pubsub_peer::add(letter_ptr x) {
     return false;
   queue_bytes_ += x->bytes();
   queue_.push_back(std::move(x));
+  ++sent_.letters;
   return true;
+}
+
+void pubsub_peer::ask_for_delivery() {
+  if (is_awaited())
+    question_ = ++sent_.questions;
 }
 
 bool pubsub_peer::has_news() const {
   return is_open() && !under_way_
          && (has_new_settings_ || has_lost_any_ || !changed_.empty() || !queue_.empty()
-             || !lost_.empty());
+             || !lost_.empty() || question_ > 0 || answer_ > 0);
 }
 
 void pubsub_peer::make_batch(const pubsub_facts& facts) {
@@ -145,6 +155,8 @@ void pubsub_peer::make_batch(const pubsub_facts& facts) {
   made.is_complete = changed_.empty();
   made.has_lost_any = std::exchange(has_lost_any_, false);
   made.has_more = !queue_.empty();
+  made.question = std::exchange(question_, 0);
+  made.answer = std::exchange(answer_, 0);
   change_under_way_ = made.is_complete ? facts.change : 0;
   under_way_ = std::make_shared<const pubsub_batch>(std::move(made));
 }

@@ -11,6 +11,7 @@
 #include "router/redis/pubsub/config.hpp"
 #include "router/redis/pubsub/interest_table.hpp"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -41,6 +42,12 @@ public:
       = nullptr; ///< Apply it. Null: there is none, or it is a repeat.
   };
 
+  /// Counts from the first session on.
+  struct progress {
+    std::uint64_t letters = 0;
+    std::uint64_t questions = 0;
+  };
+
   pubsub_peer(const pubsub_config& config, session_mark own)
       : config_{config}, own_{own} {}
 
@@ -65,6 +72,18 @@ public:
   /// Tells the peer that the subscribers of a topic may have missed a message.
   void lose(const pubsub_topic& x) { lost_.insert(x); }
   void lose_any() { has_lost_any_ = true; }
+
+  /// Asks the peer to report when the letters that it has queued for any node have arrived.
+  void ask_for_delivery();
+  void answer_delivered(std::uint64_t question) { answer_ = std::max(answer_, question); }
+
+  /// What `add` and `ask_for_delivery` have accepted so far.
+  [[nodiscard]] progress sent() const { return sent_; }
+
+  /// Whether these letters are acknowledged and these questions answered, or their session has ended.
+  [[nodiscard]] bool has_settled(progress x) const {
+    return settled_.letters >= x.letters && settled_.questions >= x.questions;
+  }
 
   /// Advances time, and returns what to send.
   [[nodiscard]] std::optional<pubsub_packet>
@@ -112,6 +131,11 @@ private:
   std::size_t queue_bytes_ = 0;
   std::set<pubsub_topic> lost_; // At most the peer's interests.
   bool has_lost_any_ = false;
+  std::uint64_t question_ = 0;
+  std::uint64_t answer_ = 0;
+
+  progress sent_;
+  progress settled_;
 
   std::shared_ptr<const pubsub_batch> under_way_;
   std::uint64_t change_under_way_ = 0;

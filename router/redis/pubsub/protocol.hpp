@@ -76,6 +76,9 @@ struct pubsub_batch {
   std::vector<pubsub_topic> lost{}; ///< Their subscribers may have missed a message.
   bool has_lost_any = false;        ///< All subscribers may have.
   bool has_more = false;            ///< Further letters are queued.
+  /// Not 0: report with this number when the letters that are queued now have arrived.
+  std::uint64_t question = 0;
+  std::uint64_t answer = 0; ///< The last `question` whose letters have arrived, or 0.
 };
 
 /// Identifies the state that a node has about one other. Later states have greater marks.

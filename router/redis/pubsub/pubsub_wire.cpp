@@ -54,6 +54,8 @@ void batch_to_wire(const pubsub_batch& x, pubsub::v1::Batch& out) {
   out.set_is_complete(x.is_complete);
   out.set_has_lost_any(x.has_lost_any);
   out.set_has_more(x.has_more);
+  out.set_question(x.question);
+  out.set_answer(x.answer);
 }
 
 bool batch_from_wire(const pubsub::v1::Batch& in, pubsub_batch& out) {
@@ -83,6 +85,8 @@ bool batch_from_wire(const pubsub::v1::Batch& in, pubsub_batch& out) {
   out.is_complete = in.is_complete();
   out.has_lost_any = in.has_lost_any();
   out.has_more = in.has_more();
+  out.question = in.question();
+  out.answer = in.answer();
   return out.number > 0;
 }
 

@@ -145,6 +145,55 @@ TEST_CASE_FIXTURE(core_network, "pubsub_core: has no timer once all is acknowled
   CHECK(is_idle());
 }
 
+TEST_CASE_FIXTURE(
+  core_network, "pubsub_core: waits until earlier messages have arrived") {
+  subscribed(2, 1, channel_named("a"));
+  auto source = std::size_t{0};
+  SUBCASE("of this node") {}
+  SUBCASE("of another node") { source = 1; }
+  drops = [source](auto from, auto to) { return from == source && to == 2; };
+  publish(source, "a", "x");
+  at(0).await_delivery(listener_id{9}, source != 0, now, out);
+  advance(1s);
+  CHECK_FALSE(take(9, pubsub_signal::confirmed));
+  heal();
+  advance(900ms);
+  CHECK(heard_by(1) == "a=x");
+  CHECK(take(9, pubsub_signal::confirmed));
+  CHECK(is_idle());
+}
+
+TEST_CASE_FIXTURE(
+  core_network, "pubsub_core: nodes that wait for each other's messages go on") {
+  for (std::size_t node = 0; node < node_count; ++node)
+    at(node).await_delivery(listener_id{node + 1}, true, now, out);
+  settle();
+  for (std::size_t node = 0; node < node_count; ++node)
+    CHECK(take(node + 1, pubsub_signal::confirmed));
+  CHECK(is_idle());
+}
+
+TEST_CASE_FIXTURE(
+  core_network, "pubsub_core: waits only once for the messages of a silent node") {
+  subscribed(0, 1, channel_named("a"));
+  cut_off(2);
+  at(0).await_delivery(listener_id{8}, true, now, out);
+  advance(config.confirm_deadline);
+  CHECK(take(8, pubsub_signal::confirmed));
+  at(0).await_delivery(listener_id{9}, true, now, out);
+  settle();
+  CHECK(take(9, pubsub_signal::confirmed));
+}
+
+TEST_CASE_FIXTURE(
+  core_network, "pubsub_core: a restart ends the wait for a node's messages") {
+  subscribed(0, 1, channel_named("a"));
+  restart(1);
+  at(0).await_delivery(listener_id{9}, true, now, out);
+  settle();
+  CHECK(take(9, pubsub_signal::confirmed));
+}
+
 TEST_CASE_FIXTURE(core_network, "pubsub_core: confirms only when all nodes know") {
   cut_off(2);
   subscribe(0, 1, channel_named("a"));
