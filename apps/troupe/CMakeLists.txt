@@ -1,1 +1,5 @@
-troupe_program(NAME troupe SOURCES main.cpp DEPS troupe::entry)
+set(sources main.cpp)
+if(NOT CMAKE_CXX_FLAGS MATCHES "-fsanitize") # Sanitizers must see each block that is freed.
+  list(APPEND sources allocation.cpp)
+endif()
+troupe_program(NAME troupe SOURCES ${sources} DEPS troupe::entry)
