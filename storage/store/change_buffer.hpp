@@ -116,8 +116,8 @@ public:
     return published_.load(std::memory_order_acquire);
   }
 
-  [[nodiscard]] buffered_value find(std::string_view key, change_number as_of) const {
-    return value_of(key, entry_of(key), as_of);
+  [[nodiscard]] buffered_value find(const hashed_key& key, change_number as_of) const {
+    return value_of(key.text, entry_of(key), as_of);
   }
 
   /// The same for a caller who has the key's entry, or knows that it has none.

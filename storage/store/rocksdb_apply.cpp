@@ -2,6 +2,7 @@
 #include "actors/base/assert.hpp"
 #include "storage/model/patch.hpp"
 #include "storage/model/record_view.hpp"
+#include "storage/model/store_rows.hpp"
 #include "storage/store/rocksdb_store.hpp"
 #include "storage/store/store_wire.hpp"
 
@@ -22,6 +23,7 @@ error rocksdb_store::apply(const apply_batch& batch) {
     for (const auto& x : batch.records)
       take(*x);
     take_group();
+    std::string{}.swap(patched_.bytes); // The row may have been large.
     take(batch.dedup);
     put_own(own_key(own_row::applied), encode_applied({applied_, epochs_.size()}));
     publish();
@@ -72,23 +74,29 @@ void rocksdb_store::take(const hashed_key& key, const effect_view& x) {
   const auto header = row_header(x.type, x.version, x.expire_at_ms);
   const auto start = std::string_view{header.data(), header.size()};
   if (x.patch)
-    open_->put(key, start, patched(key.text, x).bytes, x.expire_at_ms);
+    open_->put(key, start, patched(key, x), x.expire_at_ms);
   else
     open_->put(key, start, x.bytes, x.expire_at_ms);
   if (x.expire_at_ms != 0)
     expiries_.buffered(x.expire_at_ms);
 }
 
-row rocksdb_store::patched(std::string_view key, const effect_view& x) const {
-  auto rows = published_rows();
-  rows.buffers[0].as_of = all_changes;
-  auto old = rows.get_row(key);
-  if (!old || !apply_patch(x, *old))
-    rows.give_up(fail(
+// Most patches are for rows of the open buffer. These need no allocation.
+std::string_view rocksdb_store::patched(const hashed_key& key, const effect_view& x) {
+  const auto buffered = open_->find(key, all_changes);
+  auto exists = buffered.bytes && read_row(*buffered.bytes, patched_);
+  if (!buffered.is_known) {
+    if (auto old = published_rows().get_row(key.text)) {
+      patched_ = *std::move(old);
+      exists = true;
+    }
+  }
+  if (!exists || !apply_patch(x, patched_))
+    published_rows().give_up(fail(
       ec::corrupt, fmt::format(
                      "a patch of version {} of a row does not fit the stored row",
                      x.patch->base_version)));
-  return std::move(*old);
+  return patched_.bytes;
 }
 
 void rocksdb_store::take(const dedup_changes& x) {
