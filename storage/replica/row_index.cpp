@@ -172,14 +172,18 @@ void row_index::prefetch_block(std::uint32_t hash) const {
 void row_index::prefetch(
   slot_space in, std::string_view prefix,
   std::span<const std::string_view> suffixes) const {
-  auto hashes = std::array<std::uint32_t, announced_rows_max>{};
-  const auto count = std::min(suffixes.size(), hashes.size());
+  auto hashes = std::array<std::uint32_t, announced_rows_max + 1>{};
+  auto count = std::min(suffixes.size(), announced_rows_max);
   auto key = std::string{prefix};
   for (auto i = std::size_t{0}; i < count; ++i) {
     key.resize(prefix.size());
     key += suffixes[i];
     hashes[i] = hash_of(in, key);
     prefetch_cell(hashes[i]);
+  }
+  if (const auto family = family_with(in, key); !family.empty()) {
+    hashes[count] = hash_of({in.slot, family_marks}, family); // Each read needs the mark.
+    prefetch_cell(hashes[count++]);
   }
   for (const auto hash : std::span{hashes}.first(count))
     prefetch_block(hash);

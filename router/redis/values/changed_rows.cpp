@@ -2,6 +2,7 @@
 
 #include "storage/model/families.hpp"
 #include "storage/model/patch.hpp"
+#include "storage/model/row_prefetcher.hpp"
 
 #include <utility>
 
@@ -165,11 +166,20 @@ void changed_rows::put_part(std::string key, std::string bytes) {
   parts_[std::move(key)].bytes = std::move(bytes);
 }
 
+void changed_rows::add_part(std::string key, std::string bytes) {
+  before_part_changes(key, bytes.size());
+  // This evaluation may have removed a stored row with that key.
+  const auto [place, is_new] = parts_.try_emplace(std::move(key));
+  place->second.bytes = std::move(bytes);
+  place->second.is_added |= is_new;
+}
+
 void changed_rows::revise_part(std::string key, std::string bytes) {
   before_part_changes(key, bytes.size());
   // A part that this evaluation has put before may never have been read.
   const auto [place, is_new] = parts_.try_emplace(std::move(key));
-  place->second = {std::move(bytes), is_new || place->second.may_be_patch};
+  place->second.bytes = std::move(bytes);
+  place->second.may_be_patch |= is_new;
 }
 
 void changed_rows::remove_part(std::string key) {
@@ -187,7 +197,7 @@ changed_rows::growth_of(std::string_view family, std::size_t row_bytes) const {
     const auto& [key, change] = *i;
     if (change.bytes)
       added += row_bytes + key.size() + change.bytes->size();
-    if (is_new)
+    if (is_new || change.is_added)
       continue;
     if (!change.bytes || change.may_be_patch) {
       if (const auto old = original_part(key))
@@ -198,6 +208,12 @@ changed_rows::growth_of(std::string_view family, std::size_t row_bytes) const {
     }
   }
   return static_cast<std::int64_t>(added) - static_cast<std::int64_t>(removed);
+}
+
+void changed_rows::prefetch_parts(
+  std::string_view prefix, std::span<const std::string_view> suffixes) const {
+  if (const auto* view = dynamic_cast<const storage::row_prefetcher*>(stored_))
+    view->prefetch({in_, storage::space::fields}, prefix, suffixes);
 }
 
 // -- the space of services
@@ -289,6 +305,8 @@ storage::evaluation changed_rows::take_changes() {
     result.effects.push_back(std::move(x));
   };
   result.effects.reserve((first_ ? 1 : 0) + later_.size() + ended.size() + parts_.size());
+  if (!parts_.empty())
+    result.revised.reserve(result.effects.capacity());
   for_each_change([&](auto& key, key_change& x) {
     add({std::move(key), std::move(x.value)}, x.may_be_patch);
   });

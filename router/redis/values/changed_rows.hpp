@@ -14,6 +14,7 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -63,6 +64,7 @@ public:
   [[nodiscard]] std::optional<std::string_view> find_part(std::string_view key) const;
   [[nodiscard]] std::optional<std::string_view> original_part(std::string_view key) const;
   void put_part(std::string key, std::string bytes);
+  void add_part(std::string key, std::string bytes);
   void revise_part(std::string key, std::string bytes);
   void remove_part(std::string key);
 
@@ -70,6 +72,10 @@ public:
   /// row. It waits for the disk only for deleted rows: others that are there count as new.
   [[nodiscard]] std::int64_t
   growth_of(std::string_view family, std::size_t row_bytes) const;
+
+  /// See `storage::row_prefetcher`. Does nothing for a view that cannot prefetch.
+  void prefetch_parts(
+    std::string_view prefix, std::span<const std::string_view> suffixes) const;
 
   // The rows of `space::app`.
 
@@ -114,6 +120,7 @@ private:
   struct part_change {
     std::optional<std::string> bytes{};
     bool may_be_patch = false;
+    bool is_added = false; ///< The row is known not to be stored.
   };
   using side_change = std::optional<storage::row>;
 

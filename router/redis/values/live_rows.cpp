@@ -3,8 +3,9 @@
 #include "router/redis/values/leases.hpp"
 #include "router/redis/values/recent_uses.hpp"
 #include "router/redis/values/row_types.hpp"
-#include "storage/model/row_prefetcher.hpp"
+#include "storage/model/families.hpp"
 
+#include <array>
 #include <utility>
 
 namespace troupe::router {
@@ -73,10 +74,12 @@ storage::row& live_rows::revise(std::string_view key, const storage::row_ref& fo
   return rows_.revise(row_to_change(key), found);
 }
 
-void live_rows::prefetch_parts(
-  std::string_view prefix, std::span<const std::string_view> suffixes) const {
-  if (const auto* view = dynamic_cast<const storage::row_prefetcher*>(&rows_.stored()))
-    view->prefetch({in(), storage::space::fields}, prefix, suffixes);
+void live_rows::prefetch_for_revision(std::string_view key) const {
+  const auto suffixes
+    = std::array{key.substr(storage::family_id_bytes), family_bytes_suffix};
+  rows_.prefetch_parts(
+    key.substr(0, storage::family_id_bytes),
+    std::span{suffixes}.first(database_.is_spread() ? 1 : 2));
 }
 
 std::uint64_t live_rows::watch_version(std::string_view key) {

@@ -93,6 +93,11 @@ public:
   }
   void remove_part(std::string key) { rows_.remove_part(std::move(key)); }
 
+  /// Like `put_part`, for a row that does not exist. Nobody then looks for it in the store.
+  void add_part(std::string key, std::string bytes) {
+    rows_.add_part(std::move(key), std::move(bytes));
+  }
+
   /// Like `put_part`, for a row that `find_part` has returned. The log gets only the difference.
   void revise_part(std::string key, std::string bytes) {
     rows_.revise_part(std::move(key), std::move(bytes));
@@ -100,7 +105,12 @@ public:
 
   /// See `storage::row_prefetcher`. Does nothing for a view that cannot prefetch.
   void prefetch_parts(
-    std::string_view prefix, std::span<const std::string_view> suffixes) const;
+    std::string_view prefix, std::span<const std::string_view> suffixes) const {
+    rows_.prefetch_parts(prefix, suffixes);
+  }
+
+  /// Announces a row that is about to be revised, with the rows that this changes as well.
+  void prefetch_for_revision(std::string_view key) const;
 
   // The rows of `space::app`, including those that have expired. No budget counts them.
   [[nodiscard]] std::optional<storage::row_ref> find_side(std::string_view key) const {
@@ -168,6 +178,7 @@ public:
 
   /// Says whether the next calls of `find` are those of a read.
   void set_reading(bool x) { is_reading_ = x; }
+  [[nodiscard]] bool is_reading() const { return is_reading_; }
   [[nodiscard]] const key_counts& counts() const { return counts_; }
 
   /// Call it after each command of a transaction or script.

@@ -21,6 +21,7 @@ struct note_head {
 void put_note(std::string& notes, const note& x) {
   const auto head = note_head{x.name.size(), x.text.size(), x.database, x.of, x.kind};
   const auto begin = notes.size();
+  notes.reserve(begin + sizeof(head) + x.name.size() + x.text.size());
   notes.resize(begin + sizeof(head));
   std::memcpy(notes.data() + begin, &head, sizeof(head));
   notes.append(x.name).append(x.text);

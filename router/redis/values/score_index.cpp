@@ -85,7 +85,7 @@ void score_index::put_record(
     return;
   }
   put_packed(bucket, ++last_long_member_);
-  family_->rows().put_part(
+  family_->rows().add_part(
     key_of(long_member_mark, last_long_member_), std::string{member});
 }
 
@@ -112,7 +112,7 @@ void score_index::create(std::span<const scored_member> members) {
   }
   // Empty buckets have rows too: an absent row would be searched on disk.
   for (auto i = std::uint32_t{0}; i < bucket_count_; ++i)
-    family_->rows().put_part(key_of(score_bucket_mark, i), std::move(buckets[i]));
+    family_->rows().add_part(key_of(score_bucket_mark, i), std::move(buckets[i]));
 }
 
 std::optional<double> score_index::find(std::string_view member) const {
@@ -232,14 +232,17 @@ std::string_view score_index::read_row(std::string_view key) const {
 void score_index::split() {
   const auto added = bucket_count_++;
   auto key = key_of(score_bucket_mark, score_bucket_origin(added));
+  const auto old = read_row(key);
   auto stay = std::string{};
   auto go = std::string{};
-  for (auto in = packed_reader{read_row(key)}; !in.at_end();) {
+  stay.reserve(old.size());
+  go.reserve(old.size());
+  for (auto in = packed_reader{old}; !in.at_end();) {
     const auto x = read_record(in);
     (bucket_of(x.hash()) == added ? go : stay) += x.bytes;
   }
   family_->rows().revise_part(std::move(key), std::move(stay));
-  family_->rows().put_part(key_of(score_bucket_mark, added), std::move(go));
+  family_->rows().add_part(key_of(score_bucket_mark, added), std::move(go));
 }
 
 void score_index::merge() {

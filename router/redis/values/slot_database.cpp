@@ -19,9 +19,6 @@ constexpr auto old_head_letter = 'o';
 constexpr auto eviction_letter = 'e';
 constexpr auto creation_letter = 'w';
 
-/// Follows the id of a key's family in the row that has the bytes of its other rows.
-constexpr auto family_bytes_suffix = std::string_view{"\xff\xff"};
-
 /// What a row counts besides its key and its bytes.
 constexpr auto counted_row_bytes = std::size_t{32};
 
@@ -355,15 +352,19 @@ void slot_database::count_bytes() {
       if (!key)
         return;
       has_changed_ = true;
-      if (const auto before = rows_->original(row))
-        growth -= static_cast<std::int64_t>(bytes_of(*key, *before));
+      const auto before = rows_->original(row);
+      const auto old_family = before ? storage::family_of(*before) : std::string_view{};
+      const auto old_bytes = stored_bytes_of(old_family);
+      if (before)
+        growth
+          -= static_cast<std::int64_t>(counted_bytes(*key, before->bytes) + old_bytes);
       if (!now)
         return;
       growth += static_cast<std::int64_t>(counted_bytes(*key, now->bytes));
       const auto family = storage::family_of(*now);
       if (family.empty())
         return;
-      const auto stored = stored_bytes_of(family);
+      const auto stored = family == old_family ? old_bytes : stored_bytes_of(family);
       const auto bytes = grown_by(stored, rows_->growth_of(family, counted_row_bytes));
       growth += static_cast<std::int64_t>(bytes);
       if (bytes != stored)

@@ -25,6 +25,9 @@
 
 namespace troupe::router {
 
+/// Follows the id of a key's family in the row that has the bytes of its other rows.
+inline constexpr auto family_bytes_suffix = std::string_view{"\xff\xff"};
+
 struct listed_key {
   std::string name;
   bool expires = false;

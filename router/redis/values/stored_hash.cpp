@@ -252,12 +252,13 @@ bool stored_hash::put_in_family(std::string_view field, std::string_view value) 
   // A database that counts its bytes must know the size of the value that is replaced.
   if (!is_new && looks_into_pages_ && !rows_->database().is_spread())
     static_cast<void>(rows_->find_part(key));
-  rows_->put_part(std::move(key), std::string{value});
   if (!is_new) {
+    rows_->put_part(std::move(key), std::string{value});
     if (rows_->forms().writes_owners)
       save();
     return false;
   }
+  rows_->add_part(std::move(key), std::string{value});
   if (++size_ > page_count_ * fields_per_page)
     split_page();
   save();
@@ -295,7 +296,7 @@ void stored_hash::split_page() {
     put_name(page_of(hash_of(name), page_count_) == from ? kept : moved, name);
   });
   rows_->put_part(key_of_page(from), std::move(kept));
-  rows_->put_part(key_of_page(added), std::move(moved));
+  rows_->add_part(key_of_page(added), std::move(moved));
 }
 
 /// The inverse of `split_page`.

@@ -39,7 +39,10 @@ std::string with_stretch_replaced(
 /// Returns where the pieces of a page that is too large begin, and then its end.
 std::vector<tree_cut>
 cuts_of_page(std::string_view page, bool is_leaf, tree_growth growth) {
-  auto all = std::vector<tree_cut>{{}};
+  constexpr auto usual_count = std::size_t{32};
+  auto all = std::vector<tree_cut>{};
+  all.reserve(usual_count);
+  all.emplace_back();
   for (auto in = tree_page_reader{page}; !in.at_end();) {
     const auto count = all.back().count + in.skip(is_leaf);
     all.push_back({in.at(), all.back().at, count});
@@ -112,7 +115,7 @@ private:
 
   std::uint64_t add_row(std::string bytes) {
     tree_.family_->ensure();
-    rows_.put_part(tree_.key_of_row(++tree_.last_row_), std::move(bytes));
+    rows_.add_part(tree_.key_of_row(++tree_.last_row_), std::move(bytes));
     return tree_.last_row_;
   }
 

@@ -66,14 +66,9 @@ public:
   [[nodiscard]] std::size_t at() const { return at_; }
 
   std::uint64_t number() {
-    auto result = std::uint64_t{0};
-    for (auto shift = 0U; shift < 64 && !at_end(); shift += 7) {
-      const auto byte = static_cast<std::uint8_t>(page_[at_++]);
-      result |= std::uint64_t{byte & 0x7fU} << shift;
-      if (byte < 0x80)
-        break;
-    }
-    return result;
+    if (!at_end() && static_cast<std::uint8_t>(page_[at_]) < 0x80)
+      return static_cast<std::uint8_t>(page_[at_++]);
+    return long_number();
   }
 
   tree_text text() {
@@ -105,6 +100,18 @@ public:
   }
 
 private:
+  /// Not inlined, so that `number` is.
+  [[gnu::noinline]] std::uint64_t long_number() {
+    auto result = std::uint64_t{0};
+    for (auto shift = 0U; shift < 64 && !at_end(); shift += 7) {
+      const auto byte = static_cast<std::uint8_t>(page_[at_++]);
+      result |= std::uint64_t{byte & 0x7fU} << shift;
+      if (byte < 0x80)
+        break;
+    }
+    return result;
+  }
+
   std::string_view page_;
   std::size_t at_;
 };

@@ -24,6 +24,8 @@ tree_path tree_path::descend(const counted_tree& tree, IsBehind is_behind) {
     }
     result.end_rank = result.first_rank + step.child.count;
     result.steps.push_back(step);
+    if (level == 1 && !tree.family_->rows().is_reading())
+      tree.family_->rows().prefetch_for_revision(tree.key_of_row(step.child.row));
     const auto below = tree.read_row(step.child.row);
     if (!below) {
       result.is_complete = false;

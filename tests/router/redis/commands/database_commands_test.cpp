@@ -220,6 +220,23 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(
+  numbered_database, "database: an added row counts without a look into the store") {
+  const auto family = std::string(storage::family_id_bytes, 'f');
+  rows.apply(in, {{family + "old", row{0, 1, 0, "12345"}, storage::space::fields}});
+  auto changes = changed_rows{rows, in};
+  changes.add_part(family + "new", "1");
+  changes.revise_part(family + "new", "12");
+  (void)rows.take_unannounced();
+  CHECK(changes.growth_of(family, 0) == 8 + 3 + 2);
+  CHECK(rows.take_unannounced() == 0);
+
+  changes.discard();
+  changes.remove_part(family + "old");
+  changes.add_part(family + "old", "1");
+  CHECK(changes.growth_of(family, 0) == 1 - 5);
+}
+
+TEST_CASE_FIXTURE(
   numbered_database, "database: a write to an existing key leaves the index") {
   fill("k", 100);
   reply_to("SET k7 other");
