@@ -1,6 +1,5 @@
 troupe_test(RING unit
   SOURCES
-    block_cache_test.cpp
     codecs_test.cpp
     config_alias_test.cpp
     load_config_test.cpp
