@@ -96,12 +96,12 @@ void restore_gate::appended(const record& x, lsn applied) {
   const auto write = write_in(x);
   if (!write || write->effects.size() != 1)
     return;
-  const auto change = *write->effects.begin();
-  if (!is_mark(change))
+  const auto mark = *write->effects.begin();
+  if (!is_mark(mark))
     return;
   while (changes_.size() > 1 && changes_[1].at <= applied)
     changes_.erase(changes_.begin());
-  changes_.push_back({x.at.seq, restore_number(write->reply), change.has_value});
+  changes_.push_back({x.at.seq, restore_number(write->reply), mark.has_value});
 }
 
 void restore_gate::truncated(lsn last) {
