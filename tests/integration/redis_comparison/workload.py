@@ -15,6 +15,12 @@ def fixed_step(*commands):
     return Step(FIXED, [list(map(as_bytes, words)) for words in commands])
 
 
+def skips_sorting(words):
+    """Such a SORT returns a set in a random order. A form of its own covers the other types."""
+    return words[0].startswith(b"SORT") and any(
+        option == b"BY" and b"*" not in pattern for option, pattern in zip(words, words[1:]))
+
+
 class Workload:
     def __init__(self, seed, groups, only_plain=False):
         self.arguments = Arguments(seed)
@@ -37,7 +43,10 @@ class Workload:
         if step.commands[0][0].startswith(b"MSET") and not is_plain:  # See `differences`.
             return step
         if may_spoil and self.arguments.chance(0.1):
-            self.spoil(step.commands[0])
+            spoiled = list(step.commands[0])
+            self.spoil(spoiled)
+            if not skips_sorting(spoiled):
+                step.commands[0] = spoiled
         return step
 
     def spoil(self, words):
