@@ -43,7 +43,7 @@ std::optional<long double> parse_block_seconds(std::string_view text) {
 
 /// The arguments are the keys of the write, and then its encoding.
 void answer_probe(
-  const data_command& x, live_rows& rows, const string_evaluator_config& limits,
+  const data_command& x, live_rows& rows, const string_evaluator_config& most,
   std::string& out) {
   const auto write = decode_data_command(x.arguments.back());
   if (
@@ -52,7 +52,7 @@ void answer_probe(
     return put_error(
       out, "ERR malformed command, or one that this node's version does not know");
   auto scratch = rows.scratch();
-  const auto reply = write->spec->evaluate(*write, scratch, limits);
+  const auto reply = write->spec->evaluate(*write, scratch, most);
   const auto is_served = !read_nothing_yet(reply);
   if (is_served && write->spec->name == "getlease")
     std::ignore

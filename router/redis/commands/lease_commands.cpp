@@ -91,7 +91,7 @@ std::uint64_t end_of_lease(
 
 /// GETLEASE key milliseconds [EARLY milliseconds] [TIMEOUT milliseconds | NOWAIT]
 std::string
-getlease(const data_command& x, live_rows& rows, const string_evaluator_config& limits) {
+getlease(const data_command& x, live_rows& rows, const string_evaluator_config& most) {
   auto wanted = lease_request{};
   if (const auto wrong = read_lease_request(x.from(1), wanted); !wrong.empty())
     return error_reply(wrong);
@@ -105,8 +105,8 @@ getlease(const data_command& x, live_rows& rows, const string_evaluator_config& 
     return lease_reply(x, value, 0);
   const auto taken_until_ms = end_of_lease(rows, key, value);
   const auto until_ms = taken_until_ms != 0 ? taken_until_ms : now_ms + wanted.lease_ms;
-  if (limits.listener != nullptr)
-    limits.listener->leases().saw(rows.database().id, key, until_ms);
+  if (most.listener != nullptr)
+    most.listener->leases().saw(rows.database().id, key, until_ms);
   if (taken_until_ms == 0) {
     rows.put_side(
       lease_row_key(rows.database().id, key), {0, 0, until_ms, leased_version(value)});

@@ -115,12 +115,12 @@ list_stretch list_stretch_of(const data_command& x, std::uint64_t size) {
 }
 
 void list_range(
-  const data_command& x, live_rows& rows, const list_limits& limits, std::string& out) {
+  const data_command& x, live_rows& rows, const list_limits& most, std::string& out) {
   const auto list = stored_list{rows, x.arguments[0]};
   if (list.is_other())
     return put_error(out, wrong_type);
   const auto range = list_stretch_of(x, list.size());
-  auto writer = element_writer{out, limits};
+  auto writer = element_writer{out, most};
   put_array(out, range.to - range.from);
   if (writer.has_room_for(range.to - range.from))
     list.visit(range.from, range.to, tree_direction::forward, [&](const tree_entry& e) {
@@ -279,7 +279,7 @@ std::string read_list_position(request_arguments words, list_position_options& o
 }
 
 void list_position(
-  const data_command& x, live_rows& rows, const list_limits& limits, std::string& out) {
+  const data_command& x, live_rows& rows, const list_limits& most, std::string& out) {
   auto options = list_position_options{};
   if (const auto trouble = read_list_position(x.from(0), options); !trouble.empty())
     return put_error(out, trouble);
@@ -287,7 +287,7 @@ void list_position(
   if (list.is_other())
     return put_error(out, wrong_type);
   constexpr auto index_bytes = std::uint64_t{12}; // Enough below 10^9.
-  const auto count_max = limits.reply_max.bytes / index_bytes;
+  const auto count_max = most.reply_max.bytes / index_bytes;
   if (options.search.wanted == 0 || options.search.wanted > count_max)
     options.search.wanted = count_max + 1;
   const auto found = search_list(list, options.search, rows);
@@ -295,7 +295,7 @@ void list_position(
     return put_error(out, list_search_is_too_long);
   if (found->size() > count_max)
     return put_error(
-      out, "ERR the reply exceeds " + to_text(limits.reply_max)
+      out, "ERR the reply exceeds " + to_text(most.reply_max)
              + " (resp.request_max); use a smaller COUNT");
   if (options.has_count)
     put_array(out, found->size());

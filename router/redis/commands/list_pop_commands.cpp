@@ -43,9 +43,9 @@ void drop_popped(stored_list& list, list_end at, std::uint64_t count, live_rows&
 /// @param with_key whether the reply is a pair of the key and that array
 std::string pop_list_elements(
   stored_list& list, list_end at, std::uint64_t count, bool with_key, live_rows& rows,
-  const pop_limits& limits) {
+  const pop_limits& most) {
   auto result = std::string{};
-  auto writer = element_writer{result, limits};
+  auto writer = element_writer{result, most};
   if (with_key) {
     put_array(result, 2);
     put_bulk(result, list.key());
@@ -71,7 +71,7 @@ std::string read_list_pop(request_arguments request, data_command& out) {
 }
 
 template <list_end At>
-std::string list_pop(const data_command& x, live_rows& rows, const pop_limits& limits) {
+std::string list_pop(const data_command& x, live_rows& rows, const pop_limits& most) {
   auto list = stored_list{rows, x.arguments[0]};
   if (list.is_other())
     return error_reply(wrong_type);
@@ -80,7 +80,7 @@ std::string list_pop(const data_command& x, live_rows& rows, const pop_limits& l
     return has_count ? null_array_reply(x.protocol()) : null_reply(x.protocol());
   if (has_count)
     return pop_list_elements(
-      list, At, parse_at_least(x.arguments[1], 0).value_or(0), false, rows, limits);
+      list, At, parse_at_least(x.arguments[1], 0).value_or(0), false, rows, most);
   auto result = bulk_reply(list_element_at(list, At));
   drop_popped(list, At, 1, rows);
   return result;
@@ -149,7 +149,7 @@ std::string read_list_blocking_multi_pop(request_arguments request, data_command
 
 template <bool Blocks>
 std::string
-list_multi_pop(const data_command& x, live_rows& rows, const pop_limits& limits) {
+list_multi_pop(const data_command& x, live_rows& rows, const pop_limits& most) {
   auto options = list_multi_pop_options{};
   if (const auto trouble = read_list_multi_pop(x.from(Blocks ? 1 : 0), options);
       !trouble.empty())
@@ -159,7 +159,7 @@ list_multi_pop(const data_command& x, live_rows& rows, const pop_limits& limits)
     if (list.is_other())
       return error_reply(wrong_type);
     if (list.size() > 0)
-      return pop_list_elements(list, options.at, options.count, true, rows, limits);
+      return pop_list_elements(list, options.at, options.count, true, rows, most);
   }
   auto none = null_array_reply(x.protocol());
   return Blocks ? nothing_yet(x, rows, std::move(none)) : none;

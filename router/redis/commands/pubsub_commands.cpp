@@ -13,11 +13,11 @@ namespace {
 
 template <note_kind Kind>
 std::string publish_after_commit(
-  const data_command& x, live_rows& rows, const string_evaluator_config& limits) {
+  const data_command& x, live_rows& rows, const string_evaluator_config& most) {
   const auto message = note{Kind, rows.database().id, x.arguments[0], x.arguments[1]};
   rows.add_note(message);
   return integer_reply(
-    limits.listener != nullptr ? limits.listener->receiver_count(message) : 0);
+    most.listener != nullptr ? most.listener->receiver_count(message) : 0);
 }
 
 constexpr command_spec subscription_spec(

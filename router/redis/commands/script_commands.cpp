@@ -39,12 +39,12 @@ std::vector<std::size_t> script_key_indexes(request_arguments arguments) {
   return result;
 }
 
-std::string script_stop_reply(script_stop why, const string_evaluator_config& limits) {
+std::string script_stop_reply(script_stop why, const string_evaluator_config& most) {
   auto text = std::string{"it ran too long"};
   if (why == script_stop::memory)
     text = "it needs more than " + to_text(byte_size{script_memory_bytes_max});
   else if (why == script_stop::reply_size)
-    text = "its reply exceeds " + to_text(limits.reply_max) + " (resp.request_max)";
+    text = "its reply exceeds " + to_text(most.reply_max) + " (resp.request_max)";
   else if (why == script_stop::by_host)
     text = "it writes too much";
   return error_reply(
@@ -66,7 +66,7 @@ std::string_view script_refusal(
 }
 
 std::string script_evaluate(
-  const data_command& x, live_rows& rows, const string_evaluator_config& limits) {
+  const data_command& x, live_rows& rows, const string_evaluator_config& most) {
   const auto caller
     = has_script(x) ? decode_script_caller(x.arguments.back()) : std::nullopt;
   if (!caller)
@@ -82,15 +82,15 @@ std::string script_evaluate(
   const auto keys = words.first(static_cast<std::size_t>(*parse_integer(x.arguments[1])));
   if (header.allows_oom)
     rows.set_full(false);
-  auto* log = limits.script_lines;
+  auto* log = most.script_lines;
   const auto is_suspect
     = log != nullptr && log->was_just_stopped(x.arguments[0], rows.wall_ms());
   rows.mark();
   auto host
-    = script_calls{x, *caller, header.is_read_only || is_read(x.spec->id), rows, limits};
+    = script_calls{x, *caller, header.is_read_only || is_read(x.spec->id), rows, most};
   auto result = run_script(
     {x.arguments[0], text, keys, words.subspan(keys.size()), x.protocol(),
-     static_cast<std::uint64_t>(x.number), limits.reply_max.bytes,
+     static_cast<std::uint64_t>(x.number), most.reply_max.bytes,
      is_suspect ? suspect_script_work_max : script_work_max},
     host);
   rows.add_work(result.work);
@@ -105,13 +105,13 @@ std::string script_evaluate(
   rows.undo();
   if (log != nullptr && !is_suspect)
     log->stopped(x.arguments[0], rows.wall_ms());
-  return script_stop_reply(result.stop, limits);
+  return script_stop_reply(result.stop, most);
 }
 
 void script_answer(
-  const data_command& x, live_rows& rows, const string_evaluator_config& limits,
+  const data_command& x, live_rows& rows, const string_evaluator_config& most,
   std::string& out) {
-  out += script_evaluate(x, rows, limits);
+  out += script_evaluate(x, rows, most);
 }
 
 constexpr command_spec script_spec(command_spec x) {

@@ -119,7 +119,7 @@ private:
 
 template <set_operation Operation>
 void set_combine(
-  const data_command& x, live_rows& rows, const string_evaluator_config& limits,
+  const data_command& x, live_rows& rows, const string_evaluator_config& most,
   std::string& out) {
   auto operands = set_operands{rows, x.from(0)};
   if (operands.has_other())
@@ -127,12 +127,12 @@ void set_combine(
   auto result = operands.result_of(Operation);
   if (!result)
     return put_error(out, too_many_members());
-  put_members(out, x.protocol(), *std::move(result), limits);
+  put_members(out, x.protocol(), *std::move(result), most);
 }
 
 template <set_operation Operation>
 std::string
-set_store(const data_command& x, live_rows& rows, const string_evaluator_config& limits) {
+set_store(const data_command& x, live_rows& rows, const string_evaluator_config& most) {
   const auto key = x.arguments[0];
   const auto existed = rows.find(key).has_value();
   auto operands = set_operands{rows, x.from(1)};
@@ -148,9 +148,9 @@ set_store(const data_command& x, live_rows& rows, const string_evaluator_config&
     names.push_back(member.name);
     bytes += member.name.size() + entry_bytes;
   }
-  if (bytes > limits.reply_max.bytes)
+  if (bytes > most.reply_max.bytes)
     return error_reply(
-      "ERR the result exceeds " + to_text(limits.reply_max)
+      "ERR the result exceeds " + to_text(most.reply_max)
       + " (resp.request_max); nothing was changed");
   if (rows.lacks_rows() || (names.empty() && !existed))
     return integer_reply(0);

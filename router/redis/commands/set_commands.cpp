@@ -90,11 +90,10 @@ void set_contains(
 
 /// Returns false, with an error in `out`, if the reply is too large.
 bool put_whole_set(
-  std::string& out, resp_version in, const stored_set& members,
-  const set_limits& limits) {
+  std::string& out, resp_version in, const stored_set& members, const set_limits& most) {
   if (members.size() <= ordered_integers_max)
-    return put_members(out, in, members.members(), limits);
-  auto writer = element_writer{out, limits};
+    return put_members(out, in, members.members(), most);
+  auto writer = element_writer{out, most};
   put_set(out, in, members.size());
   if (writer.has_room_for(members.size()))
     members.for_each([&](std::string_view x) { return writer.put(x); });
@@ -102,11 +101,11 @@ bool put_whole_set(
 }
 
 void set_members(
-  const data_command& x, live_rows& rows, const set_limits& limits, std::string& out) {
+  const data_command& x, live_rows& rows, const set_limits& most, std::string& out) {
   const auto members = stored_set{rows, x.arguments[0]};
   if (members.is_other())
     return put_error(out, wrong_type);
-  put_whole_set(out, x.protocol(), members, limits);
+  put_whole_set(out, x.protocol(), members, most);
 }
 
 // -- random members
@@ -160,7 +159,7 @@ std::string read_set_pop(request_arguments request, data_command&) {
   return request.size() == 3 && !parse_at_least(request[2], 0) ? count_is_negative : "";
 }
 
-std::string set_pop(const data_command& x, live_rows& rows, const set_limits& limits) {
+std::string set_pop(const data_command& x, live_rows& rows, const set_limits& most) {
   auto members = stored_set{rows, x.arguments[0]};
   if (members.is_other())
     return error_reply(wrong_type);
@@ -178,9 +177,9 @@ std::string set_pop(const data_command& x, live_rows& rows, const set_limits& li
     if (takes_too_long_in_set(count, size))
       return error_reply(too_many_members());
     ranks = draw_set_ranks(count, size, random);
-    auto writer = element_writer{result, limits};
+    auto writer = element_writer{result, most};
     if (count == size) {
-      if (!put_whole_set(result, x.protocol(), members, limits))
+      if (!put_whole_set(result, x.protocol(), members, most))
         return result;
     } else {
       put_set(result, x.protocol(), count);
@@ -210,7 +209,7 @@ std::string read_set_random(request_arguments request, data_command&) {
 }
 
 void set_random(
-  const data_command& x, live_rows& rows, const set_limits& limits, std::string& out) {
+  const data_command& x, live_rows& rows, const set_limits& most, std::string& out) {
   const auto members = stored_set{rows, x.arguments[0]};
   if (members.is_other())
     return put_error(out, wrong_type);
@@ -224,13 +223,13 @@ void set_random(
   if (size == 0)
     return put_array(out, 0);
   if (given > 0 && bits >= size) { // An array in both protocols.
-    put_whole_set(out, resp_version::two, members, limits);
+    put_whole_set(out, resp_version::two, members, most);
     return;
   }
   const auto count = given < 0 ? 0 - bits : bits;
   if (takes_too_long_in_set(count, size))
     return put_error(out, too_many_members());
-  auto writer = element_writer{out, limits};
+  auto writer = element_writer{out, most};
   put_array(out, count);
   if (writer.has_room_for(count)) {
     auto ranks
@@ -265,8 +264,7 @@ std::string read_set_cursor(request_arguments request, data_command&) {
 /// One call of SSCAN.
 class set_scan_part {
 public:
-  explicit set_scan_part(const set_limits& limits)
-      : bytes_max_{limits.reply_max.bytes / 2} {}
+  explicit set_scan_part(const set_limits& most) : bytes_max_{most.reply_max.bytes / 2} {}
 
   /// Returns Redis's error, or "" if there is none.
   std::string read_options(request_arguments words) {
@@ -340,11 +338,11 @@ private:
 /// SSCAN key cursor [MATCH pattern] [COUNT count]. Like Redis, it reads the options only if there
 /// is such a set.
 void set_scan(
-  const data_command& x, live_rows& rows, const set_limits& limits, std::string& out) {
+  const data_command& x, live_rows& rows, const set_limits& most, std::string& out) {
   const auto members = stored_set{rows, x.arguments[0]};
   if (members.is_other())
     return put_error(out, wrong_type);
-  auto part = set_scan_part{limits};
+  auto part = set_scan_part{most};
   if (members.size() > 0)
     if (const auto trouble = part.read_options(x.from(2)); !trouble.empty())
       return put_error(out, trouble);

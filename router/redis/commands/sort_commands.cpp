@@ -297,13 +297,13 @@ using sort_values = std::vector<std::optional<std::string_view>>;
 
 void store_sort_values(
   std::string_view key, const sort_values& values, live_rows& rows,
-  const string_evaluator_config& limits, std::string& out) {
+  const string_evaluator_config& most, std::string& out) {
   auto bytes = std::uint64_t{0};
   for (const auto& x : values)
     bytes += x.value_or("").size() + 2;
-  if (bytes > limits.reply_max.bytes)
+  if (bytes > most.reply_max.bytes)
     return put_error(
-      out, "ERR the result exceeds " + to_text(limits.reply_max)
+      out, "ERR the result exceeds " + to_text(most.reply_max)
              + " (resp.request_max); nothing was changed");
   auto copies = std::vector<std::string>{}; // A value may be part of the replaced key.
   copies.reserve(values.size());
@@ -324,9 +324,9 @@ void store_sort_values(
 }
 
 void put_sort_values(
-  const sort_values& values, resp_version in, const string_evaluator_config& limits,
+  const sort_values& values, resp_version in, const string_evaluator_config& most,
   std::string& out) {
-  auto writer = element_writer{out, limits};
+  auto writer = element_writer{out, most};
   put_array(out, values.size());
   for (const auto& x : values) {
     if (!x)
@@ -339,7 +339,7 @@ void put_sort_values(
 
 template <bool MayStore>
 void sort_answer(
-  const data_command& x, live_rows& rows, const string_evaluator_config& limits,
+  const data_command& x, live_rows& rows, const string_evaluator_config& most,
   std::string& out) {
   auto options = sort_options{};
   if (const auto trouble = read_sort<MayStore>(x.from(0), options); !trouble.empty())
@@ -359,17 +359,17 @@ void sort_answer(
   if (!trouble.empty())
     put_error(out, trouble);
   else if (store_at && !rows.lacks_rows())
-    store_sort_values(x.arguments[*store_at], values, rows, limits, out);
+    store_sort_values(x.arguments[*store_at], values, rows, most, out);
   else
-    put_sort_values(values, x.protocol(), limits, out);
+    put_sort_values(values, x.protocol(), most, out);
   rows.add_work(run.work());
   rows.end_command(); // The keys that patterns have made end with `run`.
 }
 
 std::string sort_evaluate(
-  const data_command& x, live_rows& rows, const string_evaluator_config& limits) {
+  const data_command& x, live_rows& rows, const string_evaluator_config& most) {
   auto result = std::string{};
-  sort_answer<true>(x, rows, limits, result);
+  sort_answer<true>(x, rows, most, result);
   return result;
 }
 
