@@ -115,7 +115,7 @@ class RedisComparison(LocalClusterTest):
         self.assertEqual(sorted(rounds.mismatches), [])
         if COMMANDS >= 500_000 and set(SELECTED) == set(GROUPS):
             only_errors = drawn_commands() - set(rounds.record.succeeded)
-            self.assertEqual(only_errors, {"object|freq"})  # It needs another eviction policy.
+            self.assertEqual(only_errors, {"script|kill"})  # No script runs at that moment.
 
     def test_strings_and_hashes_are_the_same_at_format_level_1_and_after_it(self):
         self.start_both(TROUPE_STORAGE_FORMAT_AT_FOUNDING="false")
