@@ -85,6 +85,17 @@ TEST_CASE_FIXTURE(slow_master_fixture, "rests: requests that waited for rows go 
   CHECK(appended() == request_numbers{2, 3, 4});
 }
 
+TEST_CASE_FIXTURE(slow_master_fixture, "rests: rows may arrive during a rest") {
+  rows.cold = true;
+  out = core.ask({append(1), append(2), append(3)}, now);
+  const auto load = out.loads.at(0);
+  out = core.rows_loaded({{load, {row{1, 0, 0, "a"}}}}, now);
+  CHECK(out.append.empty());
+  taken = 0ms;
+  tick_after(21ms);
+  CHECK(appended() == request_numbers{1, 2, 3});
+}
+
 TEST_CASE_FIXTURE(slow_master_fixture, "rests: a deferred request has its deadline") {
   auto hasty = append(2);
   hasty.deadline = now + 5ms;
