@@ -7,6 +7,10 @@ set(TROUPE_BATCH_SIZE 32)
 # No fused multiply-add, so that a seed gives the same simulation with each compiler.
 add_compile_options(-ffp-contract=off -pthread)
 
+include(hardening)
+add_compile_options(${TROUPE_HARDENING_COMPILE})
+add_link_options(${TROUPE_HARDENING_LINK})
+
 # Paths in the code, as in __FILE__, count from the root. So all checkouts have equal objects.
 # ccache hands the compiler paths that begin in the build directory.
 add_compile_options("-ffile-prefix-map=${PROJECT_SOURCE_DIR}/=" -ffile-prefix-map=../=)
@@ -38,7 +42,7 @@ if(PROJECT_IS_TOP_LEVEL AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang"
   foreach(level IN ITEMS 0 2)
     set(output "${TROUPE_PRECOMPILED}-${level}.pch")
     set(compile "${CMAKE_CXX_COMPILER}" ${flags} -O${level} -std=c++20
-      -ffp-contract=off -pthread -I "${PROJECT_SOURCE_DIR}"
+      -ffp-contract=off -pthread ${TROUPE_HARDENING_COMPILE} -I "${PROJECT_SOURCE_DIR}"
       -isystem "${TROUPE_GENERATED_DIR}" -x c++-header "${header}")
     # The file has absolute paths. ccache looks at the checksum beside it instead, which is that
     # of the preprocessed text without the checkout's path.
