@@ -17,12 +17,12 @@ ctest := ctest --output-on-failure --no-tests=error --no-label-summary -j $(test
 find_feature = folder=$$(python3 tools/feature.py cmake/folders.txt '$(FEATURE)')
 in_feature = -L "^folder:$$folder(/|\$$)"
 
-.PHONY: help setup setup-tests run test unit samples sim sim-coverage timers chaos soak mutants model \
+.PHONY: help setup setup-tests run test test-packages deb image unit samples sim sim-coverage timers chaos soak mutants model \
   bench check build everything console install docs form format tidy gcc asan tsan clean
 
 help: ## List the targets
 	@sed -nE 's/^([a-z-]+):.*## (.*)/\1|\2/p' $(MAKEFILE_LIST) \
-	  | while IFS='|' read -r target text; do printf '%-12s %s\n' "$$target" "$$text"; done
+	  | while IFS='|' read -r target text; do printf '%-14s %s\n' "$$target" "$$text"; done
 
 setup: ## Install what the build needs (apt-get)
 	@tools/setup.sh
@@ -45,12 +45,21 @@ else
 	  count=$$(ctest --test-dir build -N -L "^$$ring$$" | sed -n 's/^Total Tests: //p'); \
 	  if [ "$$count" -gt 0 ]; then echo "ring $$ring: $$count cases"; fi; \
 	done
-	$(ctest) --test-dir build --output-junit "$(CURDIR)/build/tests.xml"
+	$(ctest) --test-dir build --output-junit "$(CURDIR)/build/tests.xml" \
+	  || python3 tools/failures.py build/tests.xml
 	@python3 tools/skipped.py build/tests.xml
 ifneq ($(CHECKS),no)
 	@$(MAKE) --no-print-directory samples
 endif
 endif
+
+test-packages: build ## Test packages, image, Kubernetes manifests and backups to S3; needs root and micromamba
+	@tools/setup.sh test packages
+	@failed=""; \
+	for script in tests/packages/*_test.py; do \
+	  (cd build && /usr/bin/python3 -B "../$$script") || failed="$$failed $$script"; \
+	done; \
+	[ -z "$$failed" ] || { echo "failed:$$failed"; exit 1; }
 
 unit: build-dev/build.ninja ## Build and run only the unit and actor tests of the folder FEATURE=NAME
 	@$(find_feature); \
