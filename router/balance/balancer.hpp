@@ -78,8 +78,8 @@ struct picked_target {
 
 /// Picks a target in any case, if there is one. It prefers targets that were not tried to those
 /// that were, and uses ejected ones last. Among equally good ones, it prefers `from` to
-/// `otherwise`, and ordinary targets to backups. It changes the fields of `x` from
-/// `allow_tried` on.
+/// `otherwise`, and ordinary targets to backups. But a backup that was tried comes after an
+/// ejected target. It changes the fields of `x` from `allow_tried` on.
 [[nodiscard]] std::optional<picked_target> pick_target(
   balancer how, const target_list& from, pick_request& x, const target_list& otherwise);
 

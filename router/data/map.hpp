@@ -26,6 +26,8 @@ struct data_node {
   troupe::incarnation incarnation;
   cluster::node_endpoints endpoints;
   bool present = false; ///< Alive or suspect.
+  /// As in `member_meta`: none for a node of an earlier version, 0 for one without that port.
+  std::optional<std::uint16_t> resp_cluster_port{};
 
   friend bool operator==(const data_node&, const data_node&) = default;
 };

@@ -20,14 +20,6 @@ bool is_placement(const std::string& key) {
   return key.starts_with(storage::placement_prefix);
 }
 
-/// Appends `member_meta::resp_cluster_port` to `resp`, if there is one: "host:port,port".
-cluster::node_endpoints endpoints_in_map(const cluster::member& x) {
-  auto result = x.endpoints;
-  if (const auto port = cluster::decode_member_meta(x.meta).resp_cluster_port)
-    result.resp += ',' + std::to_string(*port);
-  return result;
-}
-
 } // namespace
 
 // -- the registry
@@ -137,8 +129,8 @@ void data_map_builder::member(const cluster::member_news& x) {
     case died:
     case left:
       nodes_[about.node.id] = {
-        about.node.name, about.node.incarnation, endpoints_in_map(about),
-        present(about.state)};
+        about.node.name, about.node.incarnation, about.endpoints, present(about.state),
+        cluster::decode_member_meta(about.meta).resp_cluster_port};
       break;
     case reclaimed:
       nodes_.erase(about.node.id);

@@ -166,6 +166,10 @@ public:
   /// Receives the notes of each evaluation when the master has committed it, in the order of
   /// the log. Called in the thread of the replica; must not block.
   virtual void committed(std::string_view /*notes*/) const {}
+
+  /// The master has stepped down before it could commit the evaluation with these notes. The
+  /// next master may still commit it. Called in the thread of the replica; must not block.
+  virtual void dropped(std::string_view /*notes*/) const {}
 };
 
 /// The key must not exist.

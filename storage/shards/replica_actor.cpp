@@ -2,7 +2,6 @@
 
 #include "actors/base/assert.hpp"
 #include "storage/catalog/placement.hpp"
-#include "storage/model/dropped_notes.hpp"
 #include "storage/replica/format_level.hpp"
 #include "storage/replica/slave_reads.hpp"
 #include "storage/shards/outbox_pages.hpp"
@@ -238,10 +237,8 @@ void replica_shell::perform(replica_output& out) {
 }
 
 void replica_shell::tell(const news& x) {
-  if (
-    const auto* reader = dynamic_cast<const dropped_notes_reader*>(environment_.commands))
-    for (const auto& notes : core_->take_dropped_notes())
-      reader->dropped(notes);
+  for (const auto& notes : core_->take_dropped_notes())
+    environment_.commands->dropped(notes);
   if (const auto* won = std::get_if<became_master>(&x))
     log_.info("master", "shard", who_.shard, "epoch", won->at);
   else if (std::holds_alternative<became_slave>(x))

@@ -12,7 +12,6 @@
 #include "router/redis/values/notes.hpp"
 #include "router/redis/values/recent_uses.hpp"
 #include "router/redis/values/row_types.hpp"
-#include "storage/model/dropped_notes.hpp"
 #include "storage/model/evaluator.hpp"
 
 #include <cstdint>
@@ -64,8 +63,7 @@ struct string_evaluator_config {
   [[nodiscard]] error validate() const;
 };
 
-class string_evaluator final : public storage::evaluator,
-                               public storage::dropped_notes_reader {
+class string_evaluator final : public storage::evaluator {
 public:
   explicit string_evaluator(string_evaluator_config config = {}) : config_{config} {
     config_.watches = watches_.get();

@@ -93,15 +93,10 @@ void cluster_view::show_nodes() {
   for (const auto& [id, x] : map_->nodes()) {
     auto& shown = nodes_[id];
     shown.id = id;
-    // "host:port,port for cluster clients", or of an earlier version "host:port".
-    const auto resp = std::string_view{x.endpoints.resp};
-    const auto comma = std::min(resp.find(','), resp.size());
-    shown.resp = split_endpoint(resp.substr(0, comma));
+    shown.resp = split_endpoint(x.endpoints.resp);
     shown.plain_port = shown.resp.port;
-    shown.speaks_resp3 = comma < resp.size();
-    auto port = std::uint16_t{0};
-    if (shown.speaks_resp3)
-      std::from_chars(resp.data() + comma + 1, resp.data() + resp.size(), port);
+    shown.speaks_resp3 = x.resp_cluster_port.has_value();
+    const auto port = x.resp_cluster_port.value_or(0);
     if (port != 0 && !shown.resp.empty())
       shown.resp.port = port;
     shown.link_port = split_endpoint(x.endpoints.link).port;

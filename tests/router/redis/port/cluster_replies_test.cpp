@@ -139,8 +139,8 @@ TEST_CASE_FIXTURE(
 
 TEST_CASE_FIXTURE(
   cluster_fixture, "cluster_replies: the map names the port for cluster clients") {
-  nodes.at(node_of(1)).endpoints.resp += ",64501";
-  nodes.at(node_of(2)).endpoints.resp += ",0";
+  nodes.at(node_of(1)).resp_cluster_port = 64501;
+  nodes.at(node_of(2)).resp_cluster_port = 0;
   const auto view = seen_by(2, 1'000);
   CHECK(view.elsewhere(slot{0}) == shown_endpoint{"127.0.0.1", 64'501});
   const auto lines = cluster_nodes_reply(view);

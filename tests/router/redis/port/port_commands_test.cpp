@@ -136,11 +136,12 @@ TEST_CASE_FIXTURE(
 
 TEST_CASE_FIXTURE(
   pipeline_fixture, "port_commands: RESP3 waits until all nodes speak it") {
-  nodes.at(node_of(1)).endpoints.resp += ",0";
+  nodes.at(node_of(1)).resp_cluster_port = 0;
   view = seen_by(1);
   CHECK(ask("HELLO 3") == "-NOPROTO unsupported protocol version\r\n");
-  nodes.at(node_of(2)).endpoints.resp += ",0";
-  nodes.at(node_of(3)).endpoints.resp = ",0";
+  nodes.at(node_of(2)).resp_cluster_port = 0;
+  nodes.at(node_of(3)).endpoints.resp.clear();
+  nodes.at(node_of(3)).resp_cluster_port = 0;
   nodes.at(node_of(4)).present = false;
   view = seen_by(1);
   CHECK(ask("HELLO 3").starts_with("%7"));
