@@ -276,6 +276,13 @@ class ToolsTest(InRepository):
                 self.write({"t.xml": f'<testsuite><testcase status="{status}"/></testsuite>'})
                 self.assertEqual(self.run_tool("skipped.py", "t.xml", CI=ci).returncode, code)
 
+    def test_the_end_of_each_failed_test_is_repeated(self):
+        self.write({"t.xml": '<testsuite><testcase name="a" status="run"><system-out>fine'
+                             '</system-out></testcase><testcase name="b" status="fail">'
+                             '<system-out>1 != 2\n-----\n</system-out></testcase></testsuite>'})
+        run = self.run_tool("failures.py", "t.xml")
+        self.assertEqual((run.returncode, run.stdout), (1, "b ends with:\n  1 != 2\n"))
+
     def test_a_feature_is_named_by_the_end_of_its_path(self):
         self.write({"folders": "router/front/routes\nrouter/http\nmonitor/http\n"})
         for name, folder in [("front", "router/front"), ("router/front/", "router/front"),
