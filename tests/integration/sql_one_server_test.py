@@ -401,6 +401,10 @@ class SqlOneServer(LocalClusterTest):
 
     def check_share_of_slaves(self):
         self.succeeds(sysbench(self.sql_ports[1], "oltp_read_write", "prepare"))
+        # On a busy disk, the slaves need longer for these tables than the reads last.
+        end = self.group.sql(0, "select @@gtid_binlog_pos")
+        for slave in 1, 2:
+            self.assertEqual(self.group.sql(slave, f"select master_gtid_wait('{end}', 50)"), "0")
         before = self.status(1)
         reader = InBackground(sysbench, self.sql_ports[1], "oltp_read_only", "run", "--threads=4",
                               "--time=3", "--skip-trx=on")
