@@ -12,13 +12,11 @@ import subprocess
 import urllib.request
 from pathlib import Path
 
+from app_builds import FAST_LINK
 from local_cluster import LocalClusterTest, environment, main
 
 ROOT = Path(__file__).resolve().parents[2]
 FULL = os.environ.get("BUILDING") == "full"
-
-# The default linker takes ten times as long. examples_test.py uses that one.
-FAST_LINK = ["-DCMAKE_EXE_LINKER_FLAGS=-fuse-ld=mold -Wl,-S"] if shutil.which("mold") else []
 
 FETCH = """
 include(FetchContent)

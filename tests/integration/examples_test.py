@@ -7,6 +7,7 @@ import sys
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+from app_builds import FAST_LINK, cached_below
 from local_cluster import LocalClusterTest, environment, main, wait_until
 
 EXAMPLES = Path(__file__).resolve().parents[2] / "examples"
@@ -59,7 +60,8 @@ class Examples(LocalClusterTest):
             file.write(more_targets)
         # Apps are compiled with g++, whatever has compiled the package.
         self.run_tool("cmake", "-S", source, "-B", built, f"-DCMAKE_PREFIX_PATH={package}",
-                      "-DCMAKE_CXX_COMPILER=g++")
+                      "-DCMAKE_CXX_COMPILER=g++", *cached_below(self.folder),
+                      *([] if (origin, name) == (EXAMPLES, "hello") else FAST_LINK))
         self.run_tool("cmake", "--build", built)
         self.run_tool("ctest", "--test-dir", built, "--no-tests=error", "--output-on-failure")
         return built
