@@ -1,0 +1,61 @@
+/// What a backup in a repository consists of. docs/internals/formats/repository.md describes it.
+#pragma once
+
+#include "actors/base/error.hpp"
+#include "storage/model/record.hpp"
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace troupe::storage {
+
+/// A backup that has begun. All who upload for it need these three texts.
+struct backup_run {
+  std::string cluster_id{};
+  std::string name{};   ///< "000007-20270131T060000Z-5f3a9c1e"
+  std::string parent{}; ///< The backup whose objects it uses. Empty: none.
+};
+
+/// A shard whose rows are in the repository.
+struct stored_shard {
+  shard_id shard{};
+  position at{};
+  std::vector<slot_range> slots{}; ///< Those that it owns.
+  std::uint64_t row_count = 0;
+  std::string rows_sha256{};
+  std::string index_sha256{};       ///< Of the object that lists its other objects.
+  std::uint64_t bytes = 0;          ///< Of all objects that it needs.
+  std::uint64_t uploaded_bytes = 0; ///< Of those that this backup has added.
+
+  friend bool operator==(const stored_shard&, const stored_shard&) = default;
+};
+
+struct backup_list {
+  std::string name{};       ///< `commit_backup` sets it.
+  std::string cluster_id{}; ///< `commit_backup` sets it.
+  std::string cluster_name{};
+  std::uint64_t time_ms = 0; ///< Of the cut, since 1970.
+  std::string version{};     ///< Of the program that has written it.
+  bool one_cut = true;
+  bool partial = false; ///< It may lack the catalog, and slots.
+  std::vector<stored_shard> shards{};
+
+  [[nodiscard]] std::uint64_t bytes() const;
+  [[nodiscard]] std::uint64_t uploaded_bytes() const;
+  [[nodiscard]] std::vector<slot_range> missing_slots() const;
+
+  friend bool operator==(const backup_list&, const backup_list&) = default;
+};
+
+/// JSON of some 300 bytes, for the node that commits the backup.
+[[nodiscard]] std::string to_text(const stored_shard& x);
+[[nodiscard]] expected<stored_shard> parse_stored_shard(std::string_view text);
+
+[[nodiscard]] std::string to_text(const backup_list& x);
+
+/// Fails with ec::corrupt, or with ec::version_mismatch for a later format.
+[[nodiscard]] expected<backup_list> parse_backup_list(std::string_view text);
+
+} // namespace troupe::storage

@@ -1,0 +1,101 @@
+/// Encrypted, incremental backups in an object store.
+///
+/// A backup stores rows, not the files of RocksDB. So it uploads only the rows that have changed,
+/// whichever replica has made the copy, and whatever RocksDB has compacted.
+///
+/// One process calls `begin_backup`. Any processes call `upload_copy`, once for each shard or more
+/// often. Then one calls `commit_backup` and `prune_backups`, or else `abandon_backup`. Backups and
+/// prunings may overlap, and may end at any step.
+///
+/// All functions block. Each thread needs its own `repository`.
+#pragma once
+
+#include "actors/base/time.hpp"
+#include "storage/objects/store_settings.hpp"
+#include "storage/repository/backup_key.hpp"
+#include "storage/repository/backup_list.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace troupe::storage {
+
+struct repository {
+  std::shared_ptr<object_store> store;
+  backup_key key;
+  actors::cancellation is_cancelled{}; ///< If so, functions fail with ec::cancelled.
+
+  /// Rows are uploaded in pieces of this size. An upload holds at most 20 of them in memory.
+  std::size_t piece_bytes = std::size_t{2} << 20;
+};
+
+/// Reads the key and the credentials, but does not use the store yet.
+[[nodiscard]] expected<repository> open_repository(
+  const object_store_settings& where, const std::string& key_file,
+  actors::cancellation is_cancelled = {});
+
+/// Marks a backup as running, so that no pruning removes what it needs. `unique` is a random
+/// number. A backup that `is_full` uses no object of earlier ones.
+[[nodiscard]] expected<backup_run> begin_backup(
+  const repository& in, const std::string& cluster_id, wall_point now,
+  std::uint32_t unique, bool is_full = false);
+
+/// Uploads the rows of the RocksDB copy in the local directory `path` that differ from the parent
+/// backup. It uploads all rows if objects of the parent are missing or unreadable.
+[[nodiscard]] expected<stored_shard> upload_copy(
+  const repository& to, const backup_run& run, shard_id shard, const std::string& path);
+
+/// Checks that `list` has the catalog and all slots, and that the store has all objects. Then writes
+/// the list, which makes the backup exist. It may be repeated.
+[[nodiscard]] error
+commit_backup(const repository& in, const backup_run& run, backup_list list);
+
+/// Ends a backup that has failed, so that the next pruning removes its objects. Otherwise that
+/// happens a day after its beginning. It may be called at any later time, and harms no backup that
+/// was committed. It needs no `run.parent`.
+[[nodiscard]] error abandon_backup(const repository& in, const backup_run& run);
+
+struct pruning {
+  std::vector<std::string> removed_backups{};
+  std::size_t kept_count = 0;
+  std::uint64_t freed_bytes = 0;
+};
+
+/// Removes all but the `keep` newest backups of the cluster and key of `done`, and the objects that
+/// no listed or running backup needs. Removes nothing unless `done` was committed.
+/// @pre `keep` is at least 1.
+[[nodiscard]] expected<pruning>
+prune_backups(const repository& in, const backup_run& done, std::size_t keep);
+
+struct found_backup {
+  std::string name;
+  std::string cluster_id;
+  std::string key_id;
+  std::optional<backup_list> list{};
+  error trouble{}; ///< Why there is no `list`: ec::unauthorized if it has another key.
+};
+
+/// Returns the backups of a cluster, or of all if `cluster_id` is empty. Those of one cluster and
+/// key follow each other, the oldest first.
+[[nodiscard]] expected<std::vector<found_backup>>
+find_backups(const repository& in, const std::string& cluster_id = {});
+
+/// Is told the size of each object that was read.
+using download_progress = std::function<void(std::uint64_t)>;
+
+/// Downloads and checks all rows of a shard, without a disk. An error names the object.
+[[nodiscard]] error verify_shard(
+  const repository& in, const backup_list& of, const stored_shard& shard,
+  const download_progress& progress = {});
+
+/// The same, and writes the rows to a new RocksDB database in `path`.
+[[nodiscard]] error download_copy(
+  const repository& from, const backup_list& of, const stored_shard& shard,
+  const std::string& path, const download_progress& progress = {});
+
+} // namespace troupe::storage
