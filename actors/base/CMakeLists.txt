@@ -18,6 +18,7 @@ troupe_library(NAME actors_base
     metrics.cpp
     nearest.cpp
     posix_folder.cpp
+    posix_log_file.cpp
     posix_thread.cpp
     random.cpp
     sip_hash.cpp

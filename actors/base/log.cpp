@@ -2,6 +2,7 @@
 
 #include "actors/base/assertion_handler.hpp"
 #include "actors/base/log_queue.hpp"
+#include "actors/base/posix_log_file.hpp"
 #include "actors/base/text.hpp"
 
 #include <algorithm>
@@ -9,7 +10,8 @@
 #include <cstdio>
 
 #include <spdlog/common.h>
-#include <spdlog/sinks/basic_file_sink.h>
+#include <spdlog/details/null_mutex.h>
+#include <spdlog/sinks/base_sink.h>
 #include <spdlog/sinks/stdout_sinks.h>
 
 namespace troupe {
@@ -119,10 +121,35 @@ wall_point machine_time() {
   return wall_point{std::chrono::system_clock::now().time_since_epoch()};
 }
 
-std::shared_ptr<spdlog::sinks::sink> make_spdlog_sink(const std::string& file) {
-  if (file.empty())
-    return std::make_shared<spdlog::sinks::stderr_sink_mt>();
-  return std::make_shared<spdlog::sinks::basic_file_sink_mt>(file);
+/// Only the thread of the queue uses it. An empty message writes nothing, and only makes it look
+/// for a new file.
+class log_file_sink final : public spdlog::sinks::base_sink<spdlog::details::null_mutex> {
+public:
+  explicit log_file_sink(std::unique_ptr<log_file> file) : file_{std::move(file)} {}
+
+private:
+  void sink_it_(const spdlog::details::log_msg& x) override {
+    file_->follow_name();
+    if (x.payload.size() == 0)
+      return;
+    auto line = std::string{x.payload.data(), x.payload.size()};
+    line += '\n';
+    if (const auto why = file_->append(line))
+      spdlog::throw_spdlog_ex(
+        sentence_of(why)); // spdlog prints it, once a second at most.
+  }
+  void flush_() override {}
+
+  std::unique_ptr<log_file> file_;
+};
+
+expected<spdlog::sink_ptr> make_spdlog_sink(const std::string& path) {
+  if (path.empty())
+    return spdlog::sink_ptr{std::make_shared<spdlog::sinks::stderr_sink_mt>()};
+  auto file = log_file::open(path);
+  if (!file)
+    return file.error();
+  return spdlog::sink_ptr{std::make_shared<log_file_sink>(std::move(*file))};
 }
 
 const log_sink* flushed_sink = nullptr; // When an assertion fails.
@@ -138,16 +165,15 @@ std::string_view to_string(log_format x) {
 }
 
 expected<std::unique_ptr<log_sink>> log_sink::open(const log_config& config) {
-  try {
-    auto queue = std::make_shared<log_queue>(
-      make_spdlog_sink(config.file), config.queue_lines_max);
-    auto result = std::make_unique<log_sink>(
-      config, machine_time, [queue](std::string_view line) { queue->push(line); });
-    result->queue_ = std::move(queue);
-    return result;
-  } catch (const spdlog::spdlog_ex& e) {
-    return fail(ec::system, "cannot open the log file: " + std::string{e.what()});
-  }
+  auto out = make_spdlog_sink(config.file);
+  if (!out)
+    return out.error();
+  auto queue = std::make_shared<log_queue>(std::move(*out), config.queue_lines_max);
+  auto result = std::make_unique<log_sink>(
+    config, machine_time, [queue](std::string_view line) { queue->push(line); });
+  result->queue_ = std::move(queue);
+  result->has_file_ = !config.file.empty();
+  return result;
 }
 
 log_sink::log_sink(const log_config& config, now_function now, write_function write)
@@ -202,6 +228,11 @@ void log_sink::flush() const {
     report_dropped({});
   if (queue_)
     queue_->flush(std::chrono::seconds{1});
+}
+
+void log_sink::reopen() const {
+  if (has_file_ && !queue_->is_full()) // Lines that wait have the same effect.
+    queue_->push("");
 }
 
 flush_on_failed_assertion::flush_on_failed_assertion(const log_sink& sink) {

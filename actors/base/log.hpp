@@ -78,7 +78,8 @@ public:
   using now_function = std::function<wall_point()>;
 
   /// Opens the configured file, or stderr, and starts the thread that writes. Fails with
-  /// ec::system if the file cannot be opened.
+  /// ec::system if the file cannot be opened. The file may be renamed or removed at any time:
+  /// the next line creates a new one.
   [[nodiscard]] static expected<std::unique_ptr<log_sink>> open(const log_config& config);
 
   /// Passes each line to `write`, without a newline. For tests and simulation, which run
@@ -109,6 +110,10 @@ public:
   /// process ends without destructors.
   void flush() const;
 
+  /// Lets go of a file that was renamed or removed, without waiting for the next line. Never
+  /// blocks.
+  void reopen() const;
+
 private:
   [[nodiscard]] std::string make_line(
     log_level level, std::string_view node, std::string_view part, std::string_view text,
@@ -121,6 +126,7 @@ private:
   write_function write_;
   std::shared_ptr<log_queue> queue_;               // Null if `write_` writes directly.
   mutable std::atomic<std::uint64_t> dropped_ = 0; // Not reported yet.
+  bool has_file_ = false;
 };
 
 /// Flushes a sink when an assertion fails, as long as this object exists. There can be only

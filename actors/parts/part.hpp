@@ -140,6 +140,11 @@ struct part {
   /// Returns the key of the setting that has switched the part's port on, or an empty text.
   /// A node with such a port needs the role access.
   std::string_view (*port_setting)(const config_set&) = nullptr;
+
+  /// Reads and checks the files that the part's settings name, and changes nothing. Called in
+  /// real processes only: by `node --check`, and before a node opens its data directory. An error
+  /// counts as a mistake of the configuration.
+  error (*check_files)(const config_set&) = nullptr;
 };
 
 /// Sorts parts so that each follows the parts that it needs, and one that serves documents

@@ -1,5 +1,6 @@
 #include "actors/base/assert.hpp"
 #include "actors/base/log.hpp"
+#include "actors/base/posix_log_file.hpp"
 
 #include <array>
 #include <csignal>
@@ -103,6 +104,64 @@ TEST_CASE_FIXTURE(fixture, "log: a file has each flushed line and is appended to
   CHECK(content_of(file).find("msg=one\n") != std::string::npos);
   CHECK(content_of(file).ends_with("msg=two\n"));
   CHECK(content_of(file).starts_with("time=20"));
+}
+
+TEST_CASE_FIXTURE(fixture, "log: the next line replaces a file that was rotated") {
+  const auto file = directory / "new" / "log";
+  const auto old = directory / "log.1";
+  const auto sink = log_sink::open({.file = file.string()});
+  const auto write = [&](std::string_view text) {
+    logger{sink->get(), "n1", "test"}.write_line(log_level::info, text, {});
+    const auto is_written
+      = [&] { return content_of(file).ends_with(std::string{text} + "\n"); };
+    for (auto i = 0; i < 60 && !is_written(); ++i)
+      (*sink)->flush(); // Waits for a second at most.
+    REQUIRE(is_written());
+  };
+  write("one");
+  SUBCASE("renamed") { std::filesystem::rename(file, old); }
+  SUBCASE("renamed and created") {
+    std::filesystem::rename(file, old);
+    std::ofstream{file}.close();
+  }
+  SUBCASE("copied and truncated") {
+    std::filesystem::copy_file(file, old);
+    std::filesystem::resize_file(file, 0);
+  }
+  write("two");
+  CHECK(content_of(old).ends_with("msg=one\n"));
+  CHECK(content_of(file).starts_with("time="));
+  CHECK(count_of(content_of(file), "\n") == 1);
+}
+
+TEST_CASE_FIXTURE(
+  fixture, "log: lines stay in the old file while no new one can be made") {
+  std::filesystem::create_directory(directory / "logs");
+  auto sink = log_sink::open({.file = (directory / "logs" / "log").string()});
+  std::filesystem::rename(directory / "logs", directory / "moved");
+  logger{sink->get(), "n1", "test"}.info("kept");
+  sink->reset();
+  CHECK(content_of(directory / "moved" / "log").ends_with("msg=kept\n"));
+}
+
+TEST_CASE_FIXTURE(fixture, "log: reopening makes an empty file") {
+  const auto file = directory / "log";
+  auto sink = log_sink::open({.file = file.string()});
+  std::filesystem::remove(file);
+  (*sink)->reopen();
+  sink->reset();
+  CHECK(std::filesystem::file_size(file) == 0);
+}
+
+TEST_CASE_FIXTURE(fixture, "log: checking a path creates nothing") {
+  std::ofstream{directory / "file"}.close();
+  CHECK(!check_log_path((directory / "file").string(), missing_folders::refuse));
+  CHECK(!check_log_path((directory / "log").string(), missing_folders::refuse));
+  CHECK(!check_log_path((directory / "a" / "log").string(), missing_folders::accept));
+  CHECK(check_log_path((directory / "a" / "log").string(), missing_folders::refuse));
+  CHECK(check_log_path((directory / "file" / "log").string(), missing_folders::accept));
+  CHECK(check_log_path(directory.string(), missing_folders::accept));
+  CHECK(std::distance(std::filesystem::directory_iterator{directory}, {}) == 1);
 }
 
 TEST_CASE_FIXTURE(fixture, "log: a slow file loses lines below warn, and says how many") {
