@@ -13,6 +13,7 @@ enum class key_role : std::uint8_t {
   op,     ///< An operator: see and change the cluster.
   viewer, ///< See it.
   app,    ///< Call services and use data.
+  join,   ///< A token: fetch the cluster key for a new machine, once.
 };
 
 struct peer_proof {

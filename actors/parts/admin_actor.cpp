@@ -22,6 +22,8 @@ constexpr auto deadline_max = duration{10min};
 constexpr auto logged_bytes_max = std::size_t{200};
 
 bool permits(actors::key_role role, const question& what) {
+  if (role == actors::key_role::join || what.for_tokens)
+    return role == actors::key_role::join && what.for_tokens;
   switch (role) {
     case actors::key_role::viewer:
       return what.for_viewers;
@@ -90,7 +92,7 @@ error admin_state::refusal(const question& what, const admin_request& x) {
   const auto& log = node_->context.log;
   const auto changes = !what.for_viewers && !what.for_apps;
   const auto is_covered
-    = !changes
+    = !changes || what.for_tokens // Rights for `*` mean people and programs.
       || actors::permits(
         rights_of(who.name, node_->board), actors::right::operate, x.method);
   if (!permits(who.role, what) || !is_covered) {

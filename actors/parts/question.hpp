@@ -104,6 +104,7 @@ struct question {
   bool for_viewers = false;
   bool for_apps = false;
   bool for_nodes_only = false;
+  bool for_tokens = false; ///< Only keys with the role `join` may ask it, and no other.
 };
 
 /// Keeps a question from operators, and its content from the log.

@@ -123,7 +123,7 @@ void connection_state::arrive(
 
 void connection_state::learn_members() {
   auto* at = current();
-  if (at == nullptr)
+  if (at == nullptr || !moves_)
     return;
   learned_at_ = context_->clock->now();
   using query = cluster::v1::MembersQuery;

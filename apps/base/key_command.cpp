@@ -49,7 +49,7 @@ expected<int> make(const make_request& x) {
       ec::invalid_argument,
       "name the file of the cluster key with --key-file, or set TROUPE_KEY");
   const auto role = cluster::parse_role(x.role);
-  if (!role || *role == cluster::key_role::node)
+  if (!role || *role == cluster::key_role::node || *role == cluster::key_role::join)
     return fail(
       ec::invalid_argument, "'" + x.role + "' is no role; use operator, viewer or app");
   const auto issued = (*keys)->now_seconds();

@@ -1,6 +1,7 @@
 troupe_library(NAME cluster_keys
   SOURCES
     client_keys.cpp
+    kept_keys.cpp
     keys.cpp
     own_keys.cpp
     revocations.cpp

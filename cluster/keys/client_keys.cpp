@@ -104,6 +104,9 @@ expected<key_owner> client_gate::judge(std::string_view text, bool is_private) c
     return std::move(known.error());
   if (!known->psk.matches(theirs->own().psk.reveal()))
     return fail(ec::unauthorized, "the key is wrong");
+  if (known->owner.role == key_role::join)
+    return fail(
+      ec::unauthorized, "this is a token for 'troupe join', and permits nothing else");
   if (auto why = keys_.refusal_of(known->owner))
     return why;
   keys_.remember(known->owner);

@@ -134,15 +134,23 @@ std::string_view to_string(key_role x) {
       return "viewer";
     case key_role::app:
       return "app";
+    case key_role::join:
+      return "join";
   }
   return "invalid";
 }
 
 std::optional<key_role> parse_role(std::string_view text) {
-  for (const auto x : {key_role::node, key_role::op, key_role::viewer, key_role::app})
+  for (const auto x :
+       {key_role::node, key_role::op, key_role::viewer, key_role::app, key_role::join})
     if (to_string(x) == text)
       return x;
   return std::nullopt;
+}
+
+std::optional<key_role> role_in(std::string_view identity) {
+  const auto owner = read_owner(split(identity, '/'));
+  return owner ? std::optional{owner->role} : std::nullopt;
 }
 
 node_id client_id_for(const std::string& owner, const node_id& claimed) {
@@ -150,6 +158,10 @@ node_id client_id_for(const std::string& owner, const node_id& claimed) {
   const auto digest = hmac(secret{owner}, to_string(claimed));
   TROUPE_ASSERT(uuid_from_wire(digest.substr(0, result.value().size()), result));
   return node_id{result};
+}
+
+std::string fingerprint_of(std::string_view text) {
+  return to_hex(hmac(secret{"troupe fingerprint"}, text));
 }
 
 std::string cluster_key_line(std::string_view random) {

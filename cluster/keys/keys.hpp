@@ -27,9 +27,12 @@ namespace troupe::cluster {
 
 using actors::key_role;
 
-/// "node", "operator", "viewer" or "app"; "none" without a key.
+/// "node", "operator", "viewer", "app" or "join"; "none" without a key.
 [[nodiscard]] std::string_view to_string(key_role x);
 [[nodiscard]] std::optional<key_role> parse_role(std::string_view text);
+
+/// The role that the identity of a key states. It is not proven.
+[[nodiscard]] std::optional<key_role> role_in(std::string_view identity);
 
 /// Whether a key can have this name: up to 64 letters, digits, '.', '_' and '-'.
 [[nodiscard]] bool is_key_name(std::string_view text);
@@ -111,6 +114,9 @@ private:
 /// Returns an id that only the owner of this key can have, and only by claiming `claimed`. So
 /// nobody can take the place of a node, or of somebody else.
 [[nodiscard]] node_id client_id_for(const std::string& owner, const node_id& claimed);
+
+/// Returns 64 hexadecimal digits by which a secret can be recognised, but not found out.
+[[nodiscard]] std::string fingerprint_of(std::string_view text);
 
 /// Returns the line of a new cluster key. `random` are 32 bytes.
 [[nodiscard]] std::string cluster_key_line(std::string_view random);

@@ -32,15 +32,56 @@ std::int64_t now_seconds() {
 }
 
 expected<std::string> read_key_file(const std::string& path) {
-  auto trouble = std::error_code{};
-  const auto rights = std::filesystem::status(path, trouble).permissions();
-  constexpr auto others
-    = std::filesystem::perms::group_all | std::filesystem::perms::others_all;
-  if (!trouble && (rights & others) != std::filesystem::perms::none)
-    return fail(
-      ec::invalid_config,
-      "other users can read the key file " + path + "; run 'chmod 600 " + path + "'");
+  struct stat file = {};
+  if (::stat(path.c_str(), &file) == 0) {
+    // Root has chosen the group, and the reader may be unable to change the file.
+    const auto forbidden = mode_t{file.st_uid == 0 ? 0037U : 0077U};
+    if ((file.st_mode & forbidden) != 0)
+      return fail(
+        ec::invalid_config,
+        "other users can read or change the key file " + path + "; run 'chmod 600 " + path
+          + "', or give it to root with the mode 440 and the group of this user");
+  }
   return read_text("the key file", path);
+}
+
+/// @param like The file whose owner and mode it gets; null: those of a new key file.
+error create_like(
+  const std::string& path, const std::string& text, const struct stat* like) {
+  const auto file = ::open(path.c_str(), O_CREAT | O_EXCL | O_WRONLY | O_CLOEXEC, 0600);
+  if (file < 0)
+    return errno == EEXIST ? fail(ec::already_exists, path + " exists; name another file")
+                           : system_error("cannot create " + path, errno);
+  auto result = error{};
+  // Whoever replaces it, the node must be able to read it.
+  if (
+    like != nullptr
+    && (::fchown(file, like->st_uid, like->st_gid) != 0 || ::fchmod(file, like->st_mode & 0640U) != 0))
+    result = system_error("cannot give " + path + " its former owner", errno);
+  else if (
+    std::cmp_not_equal(::write(file, text.data(), text.size()), text.size())
+    || ::fsync(file) != 0)
+    result = system_error("cannot write " + path, errno);
+  if (result)
+    ::unlink(path.c_str());
+  ::close(file);
+  return result;
+}
+
+error put_key_file(
+  const std::string& path, const std::string& text, const struct stat* like) {
+  const auto next = path + ".new";
+  ::unlink(next.c_str()); // Of an attempt that was interrupted.
+  if (auto why = create_like(next, text, like))
+    return why;
+  if (::rename(next.c_str(), path.c_str()) != 0) {
+    auto result = system_error("cannot replace " + path, errno);
+    ::unlink(next.c_str());
+    return result;
+  }
+  const auto folder = std::filesystem::path{path}.parent_path();
+  const auto why = sync_folder(folder.empty() ? "." : folder.string());
+  return why == 0 ? error{} : system_error("cannot sync the folder of " + path, why);
 }
 
 } // namespace
@@ -72,32 +113,19 @@ expected<std::string> random_key() {
 }
 
 error create_key_file(const std::string& path, const std::string& text) {
-  const auto file = ::open(path.c_str(), O_CREAT | O_EXCL | O_WRONLY | O_CLOEXEC, 0600);
-  if (file < 0)
-    return errno == EEXIST ? fail(ec::already_exists, path + " exists; name another file")
-                           : system_error("cannot create " + path, errno);
-  auto result = error{};
-  if (
-    std::cmp_not_equal(::write(file, text.data(), text.size()), text.size())
-    || ::fsync(file) != 0) {
-    result = system_error("cannot write " + path, errno);
-    ::unlink(path.c_str());
-  }
-  ::close(file);
-  return result;
+  return create_like(path, text, nullptr);
 }
 
 error check_key_file_replaceable(const std::string& path) {
-  if (path.empty())
-    return fail(
-      ec::wrong_state, std::string{"it has its key from the variable "} + key_variable
-                         + ", which it cannot change; start it with --key-file");
   auto trouble = std::error_code{};
-  const auto folder = std::filesystem::canonical(path, trouble).parent_path().string();
-  if (trouble)
+  const auto whole = std::filesystem::canonical(path, trouble);
+  struct stat file = {};
+  if (trouble || ::stat(whole.c_str(), &file) != 0)
     return fail(ec::not_found, "the key file " + path + " is gone");
-  if (::access(folder.c_str(), W_OK) != 0)
+  if (::access(whole.parent_path().c_str(), W_OK) != 0)
     return system_error("cannot write to the folder of " + path, errno);
+  if (::geteuid() != 0 && file.st_uid != ::geteuid())
+    return fail(ec::system, path + " belongs to another user");
   return {};
 }
 
@@ -107,18 +135,11 @@ error replace_key_file(const std::string& link, const std::string& text) {
   struct stat before = {};
   if (trouble || ::stat(path.c_str(), &before) != 0)
     return fail(ec::not_found, "the key file " + link + " is gone");
-  const auto next = path + ".new";
-  ::unlink(next.c_str()); // Of an attempt that was interrupted.
-  if (auto why = create_key_file(next, text))
-    return why;
-  // Whoever replaces it, the node must be able to read it.
-  if (::chown(next.c_str(), before.st_uid, before.st_gid) != 0)
-    return system_error("cannot give " + next + " to the owner of " + path, errno);
-  const auto folder = std::filesystem::path{path}.parent_path();
-  if (::rename(next.c_str(), path.c_str()) != 0)
-    return system_error("cannot replace " + path, errno);
-  const auto why = sync_folder(folder.empty() ? "." : folder.string());
-  return why == 0 ? error{} : system_error("cannot sync the folder of " + path, why);
+  return put_key_file(path, text, &before);
+}
+
+error write_key_file(const std::string& path, const std::string& text) {
+  return put_key_file(path, text, nullptr);
 }
 
 } // namespace troupe::apps

@@ -22,11 +22,13 @@ inline constexpr auto key_variable = "TROUPE_KEY";
 /// The file with the keys of a node. Published on the board.
 struct key_file_path {
   std::string path; ///< Empty: the key is in the environment, or there is none.
+  std::string
+    data_dir{}; ///< Where it keeps the keys that have replaced these (kept_keys.hpp).
 };
 
 /// Reads the keys from `file`, or else from the variable TROUPE_KEY. Returns null if there are
 /// none. Fails with ec::invalid_config if the file is missing or malformed, or if others may
-/// read it.
+/// read it. A file of root may be readable by its group, as secrets in containers are.
 [[nodiscard]] expected<std::shared_ptr<cluster::tls_keys>>
 load_keys(const std::string& file);
 
@@ -39,11 +41,14 @@ load_keys(const std::string& file);
 /// Creates a file that only its owner can read. Fails with ec::already_exists if there is one.
 [[nodiscard]] error create_key_file(const std::string& path, const std::string& text);
 
-/// Says why this process could not replace its key file; none if nothing is in the way.
-/// @param path as in `key_file_path`.
+/// Says why this process could not replace a key file; none if nothing is in the way.
 [[nodiscard]] error check_key_file_replaceable(const std::string& path);
 
 /// Replaces a key file, so that it has either the old or the new content after a crash.
+/// Its owner, group and mode stay.
 [[nodiscard]] error replace_key_file(const std::string& path, const std::string& text);
+
+/// The same for a file that need not exist. Afterwards only this user can read it.
+[[nodiscard]] error write_key_file(const std::string& path, const std::string& text);
 
 } // namespace troupe::apps

@@ -115,7 +115,9 @@ void tls_keys::replace(key_ring keys) {
 void tls_keys::remember(const key_owner& x) const {
   const auto place = std::pair{x.name, x.cluster_key};
   const auto guard = std::lock_guard{mutex_};
-  if (x.name.empty() || (uses_.size() >= uses_max && !uses_.contains(place)))
+  if (
+    x.name.empty() || x.role == key_role::join
+    || (uses_.size() >= uses_max && !uses_.contains(place)))
     return;
   auto& use = uses_[place];
   // The login of a browser was issued with the key, but ends sooner. The key is still in use.
@@ -144,19 +146,21 @@ error tls_keys::refusal_of(const key_owner& x) const {
         : "the key of " + name
             + " ended when the cluster key was replaced; make a new one with "
               "'troupe key make'");
+  const auto is_token = x.role == key_role::join;
+  const auto key = (is_token ? "the token " : "the key of ") + name;
   if (x.expires > 0 && x.expires <= now_seconds())
     return fail(
-      ec::unauthorized,
-      "the key of " + x.name + " has expired; make a new one with 'troupe key make'");
+      ec::unauthorized, key + " has expired; make a new one with "
+                          + (is_token ? "'token' in the shell" : "'troupe key make'"));
   // A revocation made now would not cover it.
   if (x.issued > now_seconds() + clock_difference_max)
     return fail(
       ec::unauthorized,
-      "the key of " + name
+      key
         + " comes from the future; compare the clock of the machine that "
           "made it with that of this node");
   if (revoked_->covers(x))
-    return fail(ec::unauthorized, "the key of " + x.name + " was revoked");
+    return fail(ec::unauthorized, key + " was revoked");
   return {};
 }
 
@@ -233,6 +237,11 @@ error tls_channel::reason() const {
     return fail(
       ec::unauthorized, "the peer uses no key; start it with --key-file or TROUPE_KEY");
   }
+  if (dialled_ && role_in(own_.identity) == key_role::join)
+    return fail(
+      ec::unauthorized,
+      "the token is wrong: it was changed, or belongs to another cluster or to a cluster key "
+      "that was replaced; make a new one with 'token' in the shell");
   if (dialled_)
     return fail(
       ec::unauthorized, "the node refuses this key: it is wrong, or the cluster key was "

@@ -2,6 +2,7 @@
 
 #include "actors/base/bytes.hpp"
 #include "cluster/keys/issuer_file.hpp"
+#include "cluster/keys/kept_keys.hpp"
 #include "cluster/keys/own_keys.hpp"
 #include "router/access/access_commands.hpp"
 #include "router/data/ask_data.hpp"
@@ -41,21 +42,24 @@ error use_text(
 }
 
 error replace_cluster_key(
-  const std::string& path, const std::string& text, cluster::tls_keys& keys) {
+  const key_file_path& files, const std::string& text, cluster::tls_keys& keys,
+  const logger& log) {
   auto ring = cluster::key_ring::parse(text);
   if (!ring)
     return std::move(ring.error());
   if (!ring->is_of_node())
     return fail(ec::invalid_argument, "this is no cluster key");
-  if (auto why = check_key_file_replaceable(path))
-    return why;
   // Nobody who uses the present key may be locked out.
   if (!ring->accepts({.cluster_key = keys.keys()->cluster_keys().front()}))
     return fail(
       ec::wrong_state,
       "this key file is out of date; use the one that 'troupe key rotate' wrote last");
-  if (auto why = replace_key_file(path, text))
+  if (auto why = keep_keys(files.data_dir, *keys.keys(), *ring))
     return why;
+  // With a current file, the node can return after it has lost its data directory.
+  if (auto why = files.path.empty() ? error{} : replace_key_file(files.path, text))
+    log.info(
+      "the key file stays as it is; the data directory has the new keys", "why", why);
   keys.replace(std::move(*ring));
   return {};
 }
@@ -129,7 +133,7 @@ keys_actor::behavior_type make_keys(
     checks.rights->replace({});
   return {
     [=](caf::put_atom, const std::string& text) -> caf::result<caf::ok_atom> {
-      if (auto why = replace_cluster_key(files.key_file, text, *keys))
+      if (auto why = replace_cluster_key(files.keys, text, *keys, context->log))
         return why;
       context->log.info(
         "cluster key replaced", "in_use", keys->keys()->cluster_keys()[0]);

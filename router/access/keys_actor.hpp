@@ -1,4 +1,4 @@
-/// Keeps the keys of this node: the cluster key in the file that the user has named, and what the
+/// Keeps the keys of this node: the cluster key in its data directory and its key file, and what the
 /// catalog says about clients: revoked keys, rights, and issuers of tokens. The node stores the
 /// latter, too: it must apply them from its next start on, before it has reached the others.
 #pragma once
@@ -8,6 +8,7 @@
 #include "actors/engine/behavior.hpp"
 #include "actors/parts/document.hpp"
 #include "cluster/keys/client_keys.hpp"
+#include "cluster/keys/own_keys.hpp"
 #include "cluster/keys/tls_channel.hpp"
 #include "router/data/data_client_actor.hpp"
 
@@ -36,15 +37,15 @@ struct client_checks {
 [[nodiscard]] error load_checks(disk& files, const client_checks& to);
 
 using keys_actor = caf::typed_actor<
-  // Replaces the content of the key file. Fails if it is no cluster key, or if the node has
-  // its key from the environment.
+  // Replaces the cluster keys, given the content of a key file. Fails if it has none, or lacks
+  // the one in use.
   caf::replies_to<caf::put_atom, std::string>::with<caf::ok_atom>,
   // Revoked keys, rights or issuers.
   caf::reacts_to<parts::document_text>>;
 
 struct keys_files {
   disk* data = nullptr; ///< Of the node's data directory.
-  std::string key_file; ///< Empty: the key is in the environment.
+  key_file_path keys;
 };
 
 /// Spawn function. The actor blocks on the disk.

@@ -53,7 +53,7 @@ std::vector<actors::child_spec> keys_children(parts::environment& in) {
       = std::ranges::count(founders, in.board->get<cluster::stored_identity>().id) > 0;
     const auto actor = in.spawn_blocking(
       make_keys, &in.context,
-      keys_files{in.board->get<disk*>(), in.board->get<key_file_path>().path}, keys,
+      keys_files{in.board->get<disk*>(), in.board->get<key_file_path>()}, keys,
       client_checks{
         in.board->get<std::shared_ptr<actors::rights_book>>(),
         in.board->get<std::shared_ptr<cluster::client_gate>>()},
@@ -117,8 +117,6 @@ void list_users(
   if (keys == nullptr)
     return to.fail(no_key);
   auto reply = v1::KeyUsersQuery::Reply{};
-  if (auto why = check_key_file_replaceable(in.node->board->get<key_file_path>().path))
-    reply.set_cannot_replace(sentence_of(why));
   for (const auto& [x, used_at] : keys->uses()) {
     if (keys->refusal_of(x))
       continue;

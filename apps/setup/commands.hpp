@@ -1,0 +1,27 @@
+/// `init` and `join`, which make a node of a machine with one command.
+#pragma once
+
+#include "apps/base/app_command.hpp"
+
+#include <string>
+#include <vector>
+
+namespace troupe::apps {
+
+struct program_names {
+  std::string name;  ///< Of its folders, unit and user.
+  std::string typed; ///< As on the command line, for commands that it prints.
+};
+
+/// Creates a cluster, and prints the line for each further machine.
+[[nodiscard]] app_command init_command(program_names program);
+
+/// Fetches the cluster key with a token, and joins.
+[[nodiscard]] app_command join_command(program_names program);
+
+/// Lets those commands that ask a node use the node and the key that `init` or `join` has made on
+/// this machine, unless the user names another node or key.
+void use_own_node_by_default(
+  std::vector<app_command>& commands, const std::string& program);
+
+} // namespace troupe::apps
