@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 namespace troupe::actors {
 
@@ -20,6 +21,7 @@ struct peer_proof {
   key_role role = key_role::none;
   std::string name{};    ///< Of the person or program that the key was made for.
   std::string address{}; ///< From where it has connected.
+  std::vector<std::string> groups{}; ///< That its token names: "staff@login".
 
   friend bool operator==(const peer_proof&, const peer_proof&) = default;
 };

@@ -40,6 +40,18 @@ bool is_one_word(std::string_view text) {
   return std::ranges::all_of(text, [](char x) { return x > ' ' && x <= '~'; });
 }
 
+constexpr auto group_prefix = std::string_view{"group:"};
+
+rights_ptr both_rights(const granted_rights& a, const granted_rights& b) {
+  auto result = std::make_shared<granted_rights>();
+  for (const auto x : all_rights) {
+    auto patterns = a.patterns(x);
+    patterns.insert(patterns.end(), b.patterns(x).begin(), b.patterns(x).end());
+    result->grant(x, std::move(patterns));
+  }
+  return result;
+}
+
 } // namespace
 
 std::string_view to_string(right x) {
@@ -111,6 +123,9 @@ error rights_list::set(const std::string& name, std::string_view assignment) {
   if (name.empty() || name.starts_with('#') || !is_one_word(name))
     return fail(
       ec::invalid_argument, "'" + name + "' cannot be the name of a key or user");
+  if (name.starts_with(group_prefix) && name.find('@') == std::string::npos)
+    return fail(
+      ec::invalid_argument, "a group belongs to an issuer; write " + name + "@ISSUER");
   if (sign == assignment.size() || !right_named(right))
     return fail(
       ec::invalid_argument,
@@ -136,18 +151,32 @@ error rights_list::unset(const std::string& name) {
                                 : fail(ec::not_found, "there are no rights for " + name);
 }
 
-rights_ptr rights_list::of(std::string_view name) const {
-  if (const auto exact = lines_.find(name); exact != lines_.end())
+rights_ptr
+rights_list::of(std::string_view name, const std::vector<std::string>& groups) const {
+  // Users can often choose their name, so the line of a group never means a name.
+  const auto exact = lines_.find(name);
+  if (exact != lines_.end() && !name.starts_with(group_prefix))
     return exact->second.rights;
   static const auto nothing = std::make_shared<const granted_rights>();
   const auto is_key = name.find('@') == std::string_view::npos;
   auto result = is_key ? nullptr : nothing;
   auto longest = std::size_t{0};
   for (const auto& [pattern, line] : lines_)
-    if (pattern.size() > longest && means_caller(pattern, name)) {
+    if (
+      pattern.size() > longest && !pattern.starts_with(group_prefix)
+      && means_caller(pattern, name)) {
       longest = pattern.size();
       result = line.rights;
     }
+  if (is_key || groups.empty())
+    return result;
+  for (auto at = lines_.lower_bound(group_prefix);
+       at != lines_.end() && at->first.starts_with(group_prefix); ++at) {
+    const auto pattern = std::string_view{at->first}.substr(group_prefix.size());
+    if (std::ranges::any_of(
+          groups, [pattern](const std::string& x) { return means_caller(pattern, x); }))
+      result = both_rights(*result, *at->second.rights);
+  }
   return result;
 }
 
@@ -157,11 +186,12 @@ void rights_book::replace(rights_list x) {
   ++version_;
 }
 
-rights_ptr rights_book::of(std::string_view name) const {
+rights_ptr
+rights_book::of(std::string_view name, const std::vector<std::string>& groups) const {
   if (name.empty())
     return nullptr;
   const auto guard = std::lock_guard{mutex_};
-  return list_.of(name);
+  return list_.of(name, groups);
 }
 
 } // namespace troupe::actors

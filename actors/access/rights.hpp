@@ -6,10 +6,12 @@
 ///     ann operate=* read=*
 ///     shop call=mall.* read=cart:*,order:* write=cart:*
 ///     *@login call=mall.Cart
+///     group:staff@login read=order:*
 ///
 /// `*` stands for any text. Of all lines that match a name, only the one without `*` applies, or
 /// else the longest. It lists all rights of the name. A key without a line has the rights of its
-/// role. The user of an issuer of tokens without a line has none.
+/// role. The user of an issuer of tokens without a line has none. The lines of its groups add
+/// to its rights, unless a line has its exact name.
 #pragma once
 
 #include "actors/access/peer_proof.hpp"
@@ -87,8 +89,10 @@ public:
   /// Removes the line of a name. Fails with ec::not_found.
   [[nodiscard]] error unset(const std::string& name);
 
+  /// @param groups of the user of an issuer: "staff@login"
   /// @pre `name` is not empty.
-  [[nodiscard]] rights_ptr of(std::string_view name) const;
+  [[nodiscard]] rights_ptr
+  of(std::string_view name, const std::vector<std::string>& groups = {}) const;
 
 private:
   struct granted_line {
@@ -105,7 +109,8 @@ public:
   void replace(rights_list x);
 
   /// Null for an empty name: the cluster key permits everything.
-  [[nodiscard]] rights_ptr of(std::string_view name) const;
+  [[nodiscard]] rights_ptr
+  of(std::string_view name, const std::vector<std::string>& groups = {}) const;
 
   /// Grows with each change.
   [[nodiscard]] std::uint64_t version() const { return version_; }

@@ -18,4 +18,12 @@ rights_of(std::string_view name, const board* on) {
   return book ? book->of(name) : nullptr;
 }
 
+/// The same with the groups that the client's token has.
+[[nodiscard]] inline actors::rights_ptr
+rights_of(const actors::peer_proof& who, const board* on) {
+  const auto book
+    = on != nullptr ? on->get<std::shared_ptr<actors::rights_book>>() : nullptr;
+  return book ? book->of(who.name, who.groups) : nullptr;
+}
+
 } // namespace troupe::parts

@@ -33,6 +33,7 @@ struct key_request {
   std::chrono::milliseconds deadline{5'000};
   bool force = false;
   bool undo = false;
+  bool new_authority = false;
   std::vector<std::string> without; ///< Nodes that may be down.
 };
 
@@ -195,8 +196,10 @@ expected<int> rotate_in(const std::string& path, const key_request& x) {
     const auto random = random_key();
     if (!random)
       return random.error();
-    const auto next = goes_back ? ring->undo_file() : ring->next_file(*random);
+    auto next = goes_back ? ring->undo_file() : ring->next_file(*random);
     const auto is_last = cluster::key_ring::parse(next)->cluster_keys().size() == 1;
+    if (is_last && x.new_authority)
+      next = cluster::key_ring::parse(next)->with_new_authority().file();
     if (is_last && !x.force)
       if (auto why = check_unused(x, known[0], known[1]))
         return why;
@@ -210,6 +213,12 @@ expected<int> rotate_in(const std::string& path, const key_request& x) {
   std::cout
     << "all nodes use the cluster key in " << path << ", and accept no other"
     << "\nCopy this file to nodes that do not run now, and over all other copies.\n";
+  if (x.new_authority)
+    std::cout << "Clients need the new root certificate, which 'troupe key ca' prints.\n";
+  else if (!x.undo)
+    std::cout
+      << "With tls.automatic, the old key can still sign certificates. If somebody else "
+         "has it, run this again with --new-ca.\n";
   return EXIT_SUCCESS;
 }
 
@@ -217,6 +226,8 @@ expected<int> rotate(const key_request& x) {
   const auto* path = std::getenv(key_file_variable);
   if (path == nullptr)
     return fail(ec::invalid_argument, "name the file of the cluster key with --key-file");
+  if (x.undo && x.new_authority)
+    return fail(ec::invalid_argument, "--new-ca needs a new key; leave out --undo");
   auto result = rotate_in(path, x);
   const auto keys = load_keys(path);
   if (result || !keys || !*keys || (*keys)->keys()->cluster_keys().size() < 2)
@@ -264,6 +275,9 @@ app_command key_rotate_command() {
   flags.push_back(
     {"--undo", "", "go back to the former key, if a replacement was interrupted",
      &request->undo});
+  flags.push_back(
+    {"--new-ca", "", "also replace the root of the cluster's own certificates",
+     &request->new_authority});
   return {
     .name = "rotate",
     .about = "replace the cluster key on all nodes while they run",

@@ -12,7 +12,7 @@ constexpr auto client_key_bytes_max = std::size_t{512};
 
 constexpr auto seconds_between_checks = 5;
 
-actors::peer_proof proof_of(const key_owner& x) { return {x.role, x.name, {}}; }
+actors::peer_proof proof_of(const key_owner& x) { return {x.role, x.name, {}, x.groups}; }
 
 } // namespace
 
@@ -60,34 +60,30 @@ client_gate::owner_of(std::string_view text, bool is_private, std::string_view p
 }
 
 expected<std::string> client_gate::user_of(std::string_view text, std::string_view peer) {
-  if (!claims_issuer(text, *issuers()))
+  if (!claims_issuer(text, *issuers_.issuers()))
     return std::string{};
   auto owner = owner_of(text, false, peer);
   return owner ? expected<std::string>{std::move(owner->name)} : std::move(owner.error());
 }
 
 void client_gate::issuers_are(std::vector<token_issuer> x) {
-  const auto guard = std::lock_guard{mutex_};
-  issuers_ = std::make_shared<const std::vector<token_issuer>>(std::move(x));
-  ++issuers_changed_;
-}
-
-std::shared_ptr<const std::vector<token_issuer>> client_gate::issuers() const {
-  const auto guard = std::lock_guard{mutex_};
-  return issuers_;
+  issuers_.replace(std::move(x));
 }
 
 std::uint64_t client_gate::version() const {
-  return keys_.version() + issuers_changed_
+  return keys_.version() + issuers_.version()
          + static_cast<std::uint64_t>(keys_.now_seconds() / seconds_between_checks);
 }
 
 expected<key_owner> client_gate::judge_token(std::string_view text) const {
-  auto user = check_token(text, *issuers(), keys_.now_seconds(), tokens_.clock_skew);
+  auto user = issuers_.check(text, keys_.now_seconds(), tokens_.clock_skew);
   if (!user)
     return std::move(user.error());
   return key_owner{
-    .role = key_role::app, .name = std::move(user->name), .expires = user->expires};
+    .role = key_role::app,
+    .name = std::move(user->name),
+    .expires = user->expires,
+    .groups = std::move(user->groups)};
 }
 
 expected<key_owner> client_gate::judge(std::string_view text, bool is_private) const {

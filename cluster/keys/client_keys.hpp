@@ -5,10 +5,10 @@
 #include "actors/base/error.hpp"
 #include "actors/base/line_limit.hpp"
 #include "actors/engine/behavior.hpp"
+#include "cluster/keys/issuer_book.hpp"
 #include "cluster/keys/tls_channel.hpp"
 #include "cluster/keys/token.hpp"
 
-#include <atomic>
 #include <chrono>
 #include <cstdint>
 #include <memory>
@@ -45,6 +45,9 @@ public:
   /// Accepts the tokens of these issuers, and no others.
   void issuers_are(std::vector<token_issuer> x);
 
+  /// For the part that fetches the keys of issuers.
+  [[nodiscard]] issuer_book& issuers() { return issuers_; }
+
   struct login {
     actors::peer_proof who;
     std::string key;
@@ -67,15 +70,12 @@ private:
   [[nodiscard]] expected<key_owner> judge(std::string_view text, bool is_private) const;
 
   [[nodiscard]] expected<key_owner> judge_token(std::string_view text) const;
-  [[nodiscard]] std::shared_ptr<const std::vector<token_issuer>> issuers() const;
 
   const tls_keys& keys_;
   const actors::actor_context& context_;
   const token_config tokens_;
-  std::atomic<std::uint64_t> issuers_changed_ = 0;
-  mutable std::mutex mutex_; // Guards the next two.
-  std::shared_ptr<const std::vector<token_issuer>> issuers_
-    = std::make_shared<const std::vector<token_issuer>>();
+  issuer_book issuers_;
+  std::mutex mutex_; // Guards the next one.
   line_limit refusals_{10, std::chrono::minutes{1}};
 };
 

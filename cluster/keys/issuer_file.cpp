@@ -3,6 +3,7 @@
 #include "actors/base/config_key.hpp"
 #include "actors/toml/reader.hpp"
 #include "cluster/keys/keys.hpp"
+#include "cluster/keys/published_keys.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -21,19 +22,41 @@ std::string issuer_value(const toml_entry& from, const std::string& key) {
   return std::move(*result);
 }
 
+void read_issuer_keys(const toml_entry& from, token_issuer& to) {
+  if (from.has("public_key") && from.has("jwks_uri"))
+    from.need("jwks_uri")
+      .reject("write jwks_uri or public_key; for both, use two tables");
+  if (from.has("public_key")) {
+    auto keys = cluster::read_public_keys(issuer_value(from, "public_key"));
+    if (!keys)
+      from.need("public_key").reject(sentence_of(keys.error()));
+    to.keys = std::move(*keys);
+  } else if (from.has("jwks_uri")) {
+    to.jwks_uri = issuer_value(from, "jwks_uri");
+    to.jwks_uri.erase(to.jwks_uri.find_last_not_of(" \t\r\n") + 1);
+    to.jwks_uri.erase(0, to.jwks_uri.find_first_not_of(" \t\r\n"));
+    if (const auto why = cluster::check_key_url(to.jwks_uri))
+      from.need("jwks_uri").reject(sentence_of(why));
+  } else {
+    to.jwks_uri = cluster::discovery_url(to.issuer);
+    if (const auto why = cluster::check_key_url(to.jwks_uri))
+      from.need("issuer").reject(
+        "without jwks_uri or public_key, the keys are fetched from the issuer, and "
+        + sentence_of(why));
+  }
+}
+
 token_issuer read_issuer(const toml_entry& from) {
-  from.allow_only({"name", "issuer", "audience", "public_key"});
+  from.allow_only(
+    {"name", "issuer", "audience", "public_key", "jwks_uri", "groups_claim"});
   auto result = token_issuer{
-    issuer_value(from, "name"),
-    issuer_value(from, "issuer"),
-    issuer_value(from, "audience"),
-    {}};
+    issuer_value(from, "name"), issuer_value(from, "issuer"),
+    issuer_value(from, "audience")};
   if (!cluster::is_key_name(result.name))
     from.need("name").reject("a name consists of letters, digits, '.', '_' and '-'");
-  auto key = cluster::public_key::read(issuer_value(from, "public_key"));
-  if (!key)
-    from.need("public_key").reject(sentence_of(key.error()));
-  result.key = std::move(*key);
+  read_issuer_keys(from, result);
+  if (from.has("groups_claim"))
+    result.groups_claim = issuer_value(from, "groups_claim");
   return result;
 }
 

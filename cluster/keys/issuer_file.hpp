@@ -4,11 +4,10 @@
 ///     name = "login"                          # its users are called ann@login
 ///     issuer = "https://login.example.com"    # as `iss` in its tokens
 ///     audience = "shop"                       # must be in `aud`
-///     public_key = """
-///     -----BEGIN PUBLIC KEY-----
-///     ..."""
+///     jwks_uri = "https://login.example.com/keys"
+///     groups_claim = "groups"                 # optional
 ///
-/// While an issuer replaces its key, it has two tables.
+/// Instead of `jwks_uri` it can have a `public_key`. Without both, the keys are discovered.
 #pragma once
 
 #include "actors/base/error.hpp"

@@ -22,6 +22,7 @@ constexpr auto cluster_prefix = std::string_view{"troupe-cluster-key:"};
 constexpr auto next_prefix = std::string_view{"troupe-next-cluster-key:"};
 constexpr auto former_prefix = std::string_view{"troupe-former-cluster-key:"};
 constexpr auto personal_prefix = std::string_view{"troupe-key:"};
+constexpr auto authority_prefix = std::string_view{"#troupe-authority:"};
 constexpr auto digits = std::string_view{"0123456789abcdef"};
 
 std::string to_hex(std::string_view bytes) {
@@ -56,6 +57,11 @@ std::string hmac(const secret& key, std::string_view text) {
     reinterpret_cast<const unsigned char*>(text.data()), text.size(), result.data(),
     nullptr);
   return {result.begin(), result.end()};
+}
+
+/// No identity has this text, so no key of a client has this secret.
+secret authority_of(const secret& cluster_key) {
+  return secret{hmac(cluster_key, "certificate authority")};
 }
 
 std::string identity_of(std::string_view key_id, const key_owner& x) {
@@ -175,7 +181,7 @@ expected<key_ring> key_ring::parse(std::string_view text) {
     ++number;
     while (!line.empty() && (line.back() == '\r' || line.back() == ' '))
       line.remove_suffix(1);
-    if (line.empty() || line.starts_with('#'))
+    if (line.empty() || (line.starts_with('#') && !line.starts_with(authority_prefix)))
       continue;
     const auto wrong = [&](const std::string& why) {
       return fail(
@@ -191,6 +197,8 @@ expected<key_ring> key_ring::parse(std::string_view text) {
       const auto place = prefix == cluster_prefix ? result.cluster_keys_.begin()
                                                   : result.cluster_keys_.end();
       result.cluster_keys_.insert(place, std::move(key));
+    } else if (line.starts_with(authority_prefix)) {
+      result.authority_ = secret{*value};
     } else if (line.starts_with(personal_prefix)) {
       const auto begin = personal_prefix.size();
       result.own_ = {std::string{line.substr(begin, end - begin)}, secret{*value}};
@@ -209,6 +217,8 @@ expected<key_ring> key_ring::parse(std::string_view text) {
     const auto& first = result.cluster_keys_.front();
     const auto identity = identity_of(first.id, {});
     result.own_ = {identity, secret{hmac(first.value, identity)}};
+    if (result.authority_.reveal().empty())
+      result.authority_ = authority_of(first.value);
   }
   return result;
 }
@@ -226,31 +236,47 @@ std::vector<std::string> key_ring::cluster_keys() const {
   return result;
 }
 
+key_ring key_ring::with_new_authority() const {
+  TROUPE_ASSERT(is_of_node());
+  auto result = *this;
+  result.authority_ = authority_of(cluster_keys_[0].value);
+  return result;
+}
+
+std::string key_ring::authority_line(const secret& key) const {
+  return authority_.matches(authority_of(key).reveal())
+           ? ""
+           : line_of(authority_prefix, authority_.reveal());
+}
+
 std::string key_ring::file() const {
   auto result = std::string{};
   for (const auto& x : cluster_keys_)
     result += line_of(x.prefix, x.value.reveal());
-  return result;
+  return is_of_node() ? result + authority_line(cluster_keys_[0].value) : result;
 }
 
 std::string key_ring::next_file(std::string_view random) const {
   TROUPE_ASSERT(is_of_node());
-  const auto& used = cluster_keys_[0].value.reveal();
+  const auto& used = cluster_keys_[0].value;
   if (cluster_keys_.size() == 1)
-    return line_of(cluster_prefix, used) + line_of(next_prefix, random);
-  if (cluster_keys_[1].prefix == former_prefix)
-    return line_of(cluster_prefix, used);
-  return line_of(cluster_prefix, cluster_keys_[1].value.reveal())
-         + line_of(former_prefix, used);
+    return line_of(cluster_prefix, used.reveal()) + line_of(next_prefix, random)
+           + authority_line(used);
+  const auto& other = cluster_keys_[1];
+  if (other.prefix == former_prefix)
+    return line_of(cluster_prefix, used.reveal()) + authority_line(used);
+  return line_of(cluster_prefix, other.value.reveal())
+         + line_of(former_prefix, used.reveal()) + authority_line(other.value);
 }
 
 std::string key_ring::undo_file() const {
   TROUPE_ASSERT(cluster_keys_.size() == 2);
-  const auto& used = cluster_keys_[0].value.reveal();
+  const auto& used = cluster_keys_[0].value;
   const auto& other = cluster_keys_[1];
   if (other.prefix == next_prefix) // Nobody uses it yet.
-    return line_of(cluster_prefix, used);
-  return line_of(cluster_prefix, other.value.reveal()) + line_of(former_prefix, used);
+    return line_of(cluster_prefix, used.reveal()) + authority_line(used);
+  return line_of(cluster_prefix, other.value.reveal())
+         + line_of(former_prefix, used.reveal()) + authority_line(other.value);
 }
 
 expected<key_ring::known_peer> key_ring::find(std::string_view identity) const {

@@ -8,6 +8,7 @@
 ///     troupe-next-cluster-key:SECRET     accepted, while it replaces the other
 ///     troupe-former-cluster-key:SECRET   still accepted
 ///     troupe-key:CLUSTER_KEY_ID/operator/alice/ISSUED/EXPIRES:SECRET
+///     #troupe-authority:SECRET           see `authority`; a comment for former releases
 ///
 /// Secrets are 32 bytes, written as 64 hexadecimal digits. Times are in seconds since 1970.
 #pragma once
@@ -42,8 +43,9 @@ struct key_owner {
   key_role role = key_role::node;
   std::string name{}; ///< Empty for nodes.
   std::int64_t issued = 0;
-  std::int64_t expires = 0;  ///< 0: never.
-  std::string cluster_key{}; ///< The id of the cluster key that it belongs to.
+  std::int64_t expires = 0;          ///< 0: never.
+  std::string cluster_key{};         ///< The id of the cluster key that it belongs to.
+  std::vector<std::string> groups{}; ///< Of the user of a token.
 
   friend bool operator==(const key_owner&, const key_owner&) = default;
 };
@@ -69,6 +71,15 @@ public:
 
   /// The ids of the cluster keys. The first one is in use.
   [[nodiscard]] std::vector<std::string> cluster_keys() const;
+
+  /// The secret of the cluster's certificate authority: 32 bytes. It follows from the first
+  /// cluster key. Later key files have a line with it, so that clients keep their root.
+  /// @pre `is_of_node()`.
+  [[nodiscard]] const secret& authority() const { return authority_; }
+
+  /// Returns these keys with the authority that follows from the cluster key in use.
+  /// @pre `is_of_node()`.
+  [[nodiscard]] key_ring with_new_authority() const;
 
   /// Returns the content of a key file with the cluster keys.
   [[nodiscard]] std::string file() const;
@@ -107,8 +118,12 @@ private:
     secret value;
   };
 
+  /// The line of the authority for a file that uses `key`. Empty if it follows from the key.
+  [[nodiscard]] std::string authority_line(const secret& key) const;
+
   std::vector<cluster_key> cluster_keys_; // One or two. The first one is in use.
   shared_key own_;
+  secret authority_;
 };
 
 /// Returns an id that only the owner of this key can have, and only by claiming `claimed`. So

@@ -1,16 +1,13 @@
 #include "cluster/keys/token.hpp"
 
+#include "cluster/keys/base64.hpp"
+
 #include <algorithm>
-#include <array>
 #include <chrono>
 #include <optional>
 #include <utility>
 
 #include <nlohmann/json.hpp>
-#include <openssl/bn.h>
-#include <openssl/ec.h>
-#include <openssl/evp.h>
-#include <openssl/pem.h>
 
 namespace troupe::cluster {
 
@@ -20,50 +17,17 @@ using nlohmann::json;
 
 constexpr auto token_bytes_max = std::size_t{8} << 10;
 constexpr auto user_bytes_max = std::size_t{255};
-constexpr auto rsa_bits_min = 2048; // RFC 7518, 3.3.
-constexpr auto base64url_digit_count = std::size_t{64};
 // The digits of base64url, and the dot between the parts.
 constexpr auto token_characters
   = std::string_view{"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_."};
-
-template <class T, void (*Free)(T*)>
-struct freeing {
-  void operator()(T* x) const { Free(x); }
-};
-
-using digest_ptr = std::unique_ptr<EVP_MD_CTX, freeing<EVP_MD_CTX, EVP_MD_CTX_free>>;
-using ecdsa_ptr = std::unique_ptr<ECDSA_SIG, freeing<ECDSA_SIG, ECDSA_SIG_free>>;
-
-const unsigned char* octets(std::string_view x) {
-  return reinterpret_cast<const unsigned char*>(x.data());
-}
-
-/// Decodes base64url without padding. Returns none for other characters, and if unused bits are
-/// set, because there would be several texts for one token.
-std::optional<std::string> from_base64url(std::string_view text) {
-  auto result = std::string{};
-  auto bits = 0U;
-  auto count = 0U;
-  for (const auto x : text) {
-    const auto digit = token_characters.find(x);
-    if (digit >= base64url_digit_count)
-      return std::nullopt;
-    bits = bits << 6U | static_cast<unsigned>(digit);
-    count += 6;
-    if (count >= 8) {
-      count -= 8;
-      result += static_cast<char>(bits >> count & 255U);
-      bits &= (1U << count) - 1;
-    }
-  }
-  return count < 6 && bits == 0 ? std::optional{result} : std::nullopt;
-}
 
 /// A JSON object, or null.
 json object_in(std::string_view part) {
   const auto text = from_base64url(part);
   auto result = text ? json::parse(*text, nullptr, false) : json{};
-  return result.is_object() ? result : json{};
+  if (!result.is_object())
+    result = nullptr;
+  return result;
 }
 
 std::string text_in(const json& object, const char* name) {
@@ -105,37 +69,6 @@ std::optional<token_parts> parts_of(std::string_view token) {
     token.substr(second + 1), token.substr(0, second)};
 }
 
-/// Tokens have both numbers of a signature one after the other, OpenSSL wants them in DER.
-std::string ecdsa_in_der(std::string_view x) {
-  constexpr auto number_bytes = 32;
-  if (x.size() != std::size_t{2} * number_bytes)
-    return {};
-  const auto both = ecdsa_ptr{ECDSA_SIG_new()};
-  ECDSA_SIG_set0( // Takes over the numbers.
-    both.get(), BN_bin2bn(octets(x), number_bytes, nullptr),
-    BN_bin2bn(octets(x.substr(number_bytes)), number_bytes, nullptr));
-  auto result
-    = std::string(static_cast<std::size_t>(i2d_ECDSA_SIG(both.get(), nullptr)), '\0');
-  auto* to = reinterpret_cast<unsigned char*>(result.data());
-  i2d_ECDSA_SIG(both.get(), &to);
-  return result;
-}
-
-/// Empty if tokens with such a key are not accepted.
-std::string algorithm_of(const EVP_PKEY* key) {
-  if (EVP_PKEY_is_a(key, "RSA") == 1 && EVP_PKEY_get_bits(key) >= rsa_bits_min)
-    return "RS256";
-  if (EVP_PKEY_is_a(key, "ED25519") == 1)
-    return "EdDSA";
-  auto group = std::array<char, 32>{};
-  auto size = std::size_t{0};
-  const auto is_p256
-    = EVP_PKEY_is_a(key, "EC") == 1
-      && EVP_PKEY_get_group_name(key, group.data(), group.size(), &size) == 1
-      && std::string_view{group.data(), size} == "prime256v1";
-  return is_p256 ? "ES256" : "";
-}
-
 error token_refused(const std::string& why) {
   return fail(ec::unauthorized, "the token " + why);
 }
@@ -161,49 +94,112 @@ bool is_user_name(std::string_view x) {
   });
 }
 
+/// Finds "realm_access.roles". Names can have dots themselves, for example if they are URLs.
+const json* claim_at(const json& object, const std::string& path) {
+  if (const auto whole = object.find(path); whole != object.end())
+    return &*whole;
+  for (auto dot = path.find('.'); dot != path.npos; dot = path.find('.', dot + 1))
+    if (const auto inner = object.find(path.substr(0, dot)); inner != object.end())
+      if (const auto* found = claim_at(*inner, path.substr(dot + 1)))
+        return found;
+  return nullptr;
+}
+
+/// The claim is a list of names, or one name.
+std::vector<std::string> groups_in(const json& claims, const token_issuer& issuer) {
+  auto result = std::vector<std::string>{};
+  const auto* found
+    = issuer.groups_claim.empty() ? nullptr : claim_at(claims, issuer.groups_claim);
+  if (found != nullptr && !found->is_object())
+    for (const auto& x : *found)
+      if (x.is_string())
+        result.push_back(x.get<std::string>() + '@' + issuer.name);
+  return result;
+}
+
+struct token_signature {
+  std::string issuer;
+  std::string algorithm;
+  std::string key_id; // May be empty.
+  std::string_view content;
+  std::string bytes;
+};
+
+bool may_have_signed(const public_key& key, const token_signature& x) {
+  return x.key_id.empty() || key.id().empty() || x.key_id == key.id();
+}
+
+bool has_signed(const token_issuer& issuer, const token_signature& x) {
+  return issuer.issuer == x.issuer
+         && std::ranges::any_of(issuer.keys, [&](const public_key& key) {
+              return may_have_signed(key, x)
+                     && key.has_signed(x.algorithm, x.content, x.bytes);
+            });
+}
+
+/// Says why no issuer has signed a token. Repeats nothing of it, because anybody can send one.
+error signature_refused(
+  const token_signature& x, const std::vector<token_issuer>& known) {
+  const auto named = std::ranges::find(known, x.issuer, &token_issuer::issuer);
+  if (named == known.end())
+    return token_refused(
+      "was not signed by an issuer that 'issuers show' lists; its 'iss' must be equal");
+  if (!is_token_algorithm(x.algorithm))
+    return token_refused(
+      "was not signed with a supported algorithm: RS256, PS256, ES256, their forms with 384 "
+      "and 512, or EdDSA");
+  auto fetches = false;
+  auto has_key = false;
+  auto has_algorithm = false;
+  for (const auto& issuer : known) {
+    if (issuer.issuer != x.issuer)
+      continue;
+    fetches = fetches || !issuer.jwks_uri.empty();
+    for (const auto& key : issuer.keys) {
+      has_key = has_key || may_have_signed(key, x);
+      has_algorithm
+        = has_algorithm || (may_have_signed(key, x) && key.signs_with(x.algorithm));
+    }
+  }
+  auto why = "the token was not signed with a key of " + named->name;
+  if (!has_key)
+    why += " that this node knows";
+  else if (!has_algorithm)
+    why += ", which is not for " + x.algorithm;
+  if (fetches)
+    why += "; if the key is new, try again in a moment";
+  return fail(ec::unauthorized, std::move(why), named->name);
+}
+
 } // namespace
 
 const std::vector<config_key>& token_config::keys() {
   using namespace std::chrono_literals;
   using c = token_config;
   constexpr auto key = config_section<c>{"tokens"};
-  static const auto result = std::vector{key(
-    "clock_skew", &c::clock_skew, {0ms, 10min},
-    "How far the clocks of this node and of the issuers of tokens may differ. Larger accepts "
-    "tokens for longer after their end.")};
+  static const auto result = std::vector{
+    key(
+      "clock_skew", &c::clock_skew, {0ms, 10min},
+      "How far the clocks of this node and of the issuers of tokens may differ. Larger accepts "
+      "tokens for longer after their end."),
+    key(
+      "keys_interval", &c::keys_interval, {100ms, 24h},
+      "How often the keys of an issuer with a jwks_uri are fetched. Longer accepts a key for "
+      "longer after the issuer has removed it."),
+    key(
+      "keys_pause", &c::keys_pause, {10ms, 1h},
+      "Shortest time between two fetches from one issuer, if tokens have unknown keys or a "
+      "fetch has failed. Shorter accepts new keys sooner, and lets strangers cause more "
+      "requests to the issuer."),
+    key(
+      "keys_deadline", &c::keys_deadline, {100ms, 5min},
+      "Time limit for fetching the keys of an issuer. Longer lets a silent issuer delay the "
+      "others for longer."),
+    key(
+      "ca_file", &c::ca_file,
+      "A PEM file with the authorities of the issuers' HTTPS certificates. Empty means those "
+      "of the system.")};
   return result;
-}
-
-expected<public_key> public_key::read(const std::string& pem) {
-  if (pem.find("PRIVATE KEY") != pem.npos)
-    return fail(
-      ec::invalid_argument,
-      "this is a private key, which nobody but the issuer may have; use its public key");
-  auto* file = BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size()));
-  auto result = public_key{};
-  result.key_ = {PEM_read_bio_PUBKEY(file, nullptr, nullptr, nullptr), EVP_PKEY_free};
-  BIO_free(file);
-  if (!result.key_)
-    return fail(
-      ec::invalid_argument,
-      "this is no public key in PEM, which begins with -----BEGIN PUBLIC KEY-----");
-  result.algorithm_ = algorithm_of(result.key_.get());
-  if (result.algorithm_.empty())
-    return fail(
-      ec::invalid_argument,
-      "tokens need an RSA key with 2048 bits or more, a P-256 key, or an Ed25519 key");
-  return result;
-}
-
-bool public_key::has_signed(std::string_view content, std::string_view signature) const {
-  const auto der
-    = algorithm_ == "ES256" ? ecdsa_in_der(signature) : std::string{signature};
-  const auto* digest = algorithm_ == "EdDSA" ? nullptr : EVP_sha256();
-  const auto context = digest_ptr{EVP_MD_CTX_new()};
-  return EVP_DigestVerifyInit(context.get(), nullptr, digest, nullptr, key_.get()) == 1
-         && EVP_DigestVerify(
-              context.get(), octets(der), der.size(), octets(content), content.size())
-              == 1;
 }
 
 bool is_token(std::string_view text) { return parts_of(text).has_value(); }
@@ -227,22 +223,18 @@ expected<token_user> check_token(
   const auto signature = from_base64url(parts->signature);
   if (header.is_null() || claims.is_null() || !signature || header.contains("crit"))
     return token_refused("is malformed, or demands extensions that are not supported");
-  const auto algorithm = text_in(header, "alg");
-  const auto has_signed = [&](const token_issuer& x) {
-    return x.issuer == text_in(claims, "iss") && x.key.algorithm() == algorithm
-           && x.key.has_signed(parts->content, *signature);
-  };
+  const auto sent = token_signature{
+    text_in(claims, "iss"), text_in(header, "alg"), text_in(header, "kid"),
+    parts->content, *signature};
   const token_issuer* issuer = nullptr;
   for (const auto& x : known)
-    if (has_signed(x)) {
+    if (has_signed(x, sent)) {
       issuer = &x;
       if (is_for(claims, x.audience))
         break;
     }
   if (issuer == nullptr)
-    return token_refused(
-      "was not signed by an issuer that 'issuers show' lists, with the "
-      "algorithm of its key");
+    return signature_refused(sent, known);
   if (!is_for(claims, issuer->audience))
     return token_refused(
       "is meant for somebody else; its 'aud' must contain " + issuer->audience);
@@ -255,7 +247,9 @@ expected<token_user> check_token(
       "names no user; 'sub' must have 1 to 255 visible ASCII characters, and "
       "neither , nor *");
   const auto expires = std::min(*number_in(claims, "exp"), 1e15);
-  return token_user{user + '@' + issuer->name, static_cast<std::int64_t>(expires)};
+  return token_user{
+    user + '@' + issuer->name, static_cast<std::int64_t>(expires),
+    groups_in(claims, *issuer)};
 }
 
 } // namespace troupe::cluster

@@ -86,6 +86,7 @@ public:
           fail(ec::unauthorized, "the key of " + proof->name + " does not permit this"));
       who.role = proof->role;
       who.name = proof->name;
+      who.groups = proof->groups;
     }
     return found->answer({head, client, std::move(who)});
   }

@@ -81,7 +81,7 @@ void call_service(
   const http_responder& respond) {
   router::call_by_path(
     in.board->get<router::external_calls_actor>(), std::move(x),
-    {who.role, who.name, parts::rights_of(who.name, in.board)},
+    {who.role, who.name, parts::rights_of(who, in.board)},
     to_text(in.config_of<http_port_config>().body_max) + " (http.body_max)", respond);
 }
 
@@ -90,7 +90,7 @@ void serve_session(
   const http_responder& respond) {
   router::answer_session(
     in.board->get<router::web_session_actor>(), std::move(x),
-    parts::rights_of(who.name, in.board), respond);
+    parts::rights_of(who, in.board), respond);
 }
 
 } // namespace

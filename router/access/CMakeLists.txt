@@ -4,4 +4,4 @@ troupe_library(NAME router_access
     admin.proto
     keys_actor.cpp
     keys_part.cpp
-  DEPS troupe::router_documents)
+  DEPS troupe::router_documents troupe::router_issuers)

@@ -94,7 +94,8 @@ parts::command rights_command() {
       "The rights are read and write with keys of data, call with services, and operate with "
       "the methods that the log shows for changes of the cluster. * stands for any text, also "
       "in NAME. A name with a line has no other rights than those in it. They apply at once, "
-      "also to open connections.",
+      "also to open connections. The NAME group:GROUP@ISSUER adds rights to the users of an "
+      "issuer who are in this group.",
     .effect = parts::command_effect::cluster,
     .run = run_rights};
 }
@@ -107,7 +108,7 @@ parts::command issuers_command() {
     .about = "show or change whose tokens (JWT) the ports for Redis and HTTP accept",
     .details
     = "issuers set FILE       replaces the issuers\n"
-      "issuers check FILE     looks for mistakes, and changes nothing\n"
+      "issuers check FILE     looks for mistakes, tries to fetch the keys, and changes nothing\n"
       "issuers diff [FILE]    compares them with a file, or with the version before\n"
       "issuers rollback       goes back to the version before, or to --version N\n"
       "issuers show           shows the issuers, or those of --version N\n"

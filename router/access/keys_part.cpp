@@ -10,6 +10,7 @@
 #include "router/access/parts.hpp"
 #include "router/data/catalog_request.hpp"
 #include "router/data/data_client_actor.hpp"
+#include "router/issuers/parts.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -78,7 +79,8 @@ std::vector<parts::document> access_documents() {
     {.name = issuers_document.name,
      .journal_kind = "keys",
      .check = parts::parsed_by(parse_issuers),
-     .apply = to_keys}};
+     .apply = to_keys,
+     .warnings = router::issuer_warnings}};
 }
 
 void record_keys(const parts::asked& in, const std::string& node, std::string text) {

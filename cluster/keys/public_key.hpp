@@ -1,0 +1,61 @@
+/// A key with which an issuer of tokens signs.
+///
+/// The key, and never the token, decides which algorithms are valid (RFC 8725, 3.1): RS256 to
+/// RS512 and PS256 to PS512 for RSA, the one of its curve for ECDSA, and EdDSA for Ed25519.
+#pragma once
+
+#include "actors/base/error.hpp"
+
+#include <memory>
+#include <string>
+#include <string_view>
+
+// NOLINTNEXTLINE(readability-identifier-naming): OpenSSL names it so.
+using EVP_PKEY = struct evp_pkey_st;
+
+namespace troupe::cluster {
+
+/// Thread-safe. The functions that make one fail with ec::invalid_argument.
+class public_key {
+public:
+  /// From a SubjectPublicKeyInfo, an X.509 certificate or an RSAPublicKey. The dates of a
+  /// certificate do not count.
+  [[nodiscard]] static expected<public_key> from_der(std::string_view bytes);
+
+  /// From the members of a JSON Web Key (RFC 7518, 6). Numbers are big-endian bytes.
+  [[nodiscard]] static expected<public_key>
+  from_rsa(std::string_view modulus, std::string_view exponent);
+  [[nodiscard]] static expected<public_key>
+  from_curve(std::string_view curve, std::string_view x, std::string_view y);
+
+  /// Returns the key with the `kid` and the `alg` of a JSON Web Key. Both may be empty.
+  [[nodiscard]] expected<public_key> named(std::string id, std::string algorithm) const;
+
+  /// As `kid` in tokens, or empty.
+  [[nodiscard]] const std::string& id() const { return id_; }
+
+  /// @param algorithm as `alg` in tokens
+  [[nodiscard]] bool signs_with(std::string_view algorithm) const;
+
+  /// Whether `signature`, in the form that tokens have, belongs to `content`.
+  [[nodiscard]] bool has_signed(
+    std::string_view algorithm, std::string_view content,
+    std::string_view signature) const;
+
+private:
+  /// Takes over `key`, which may be null.
+  [[nodiscard]] static expected<public_key> adopt(EVP_PKEY* key);
+
+  std::shared_ptr<EVP_PKEY> key_;
+  std::string_view kind_; // "RSA", or the name of its curve.
+  std::string id_;
+  std::string only_algorithm_; // Empty: all of its kind.
+};
+
+/// Whether any key can sign with this algorithm.
+[[nodiscard]] bool is_token_algorithm(std::string_view name);
+
+/// The error for a private key in the place of a public one.
+[[nodiscard]] error private_key_refused();
+
+} // namespace troupe::cluster

@@ -1,0 +1,43 @@
+/// Reads public keys in the forms in which identity providers publish them.
+///
+/// Source: RFC 7517 (JSON Web Keys), RFC 7468 (PEM), OpenID Connect Discovery 1.0.
+#pragma once
+
+#include "actors/base/error.hpp"
+#include "cluster/keys/public_key.hpp"
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace troupe::cluster {
+
+/// A token without `kid` is tried with each key of its issuer, so their number has a limit.
+inline constexpr auto issuer_keys_max = std::size_t{100};
+
+/// Reads a JSON Web Key or a set of them; public keys or a certificate in PEM; or the same
+/// without the lines of PEM. Returns one key at least, or fails with ec::invalid_argument.
+[[nodiscard]] expected<std::vector<public_key>> read_public_keys(std::string_view text);
+
+/// The answer of a provider.
+struct key_document {
+  std::vector<public_key> keys{}; ///< Those that can sign tokens.
+  std::string why_none{};         ///< If a set has no such key.
+
+  /// Of the provider's configuration. Empty in a set of keys.
+  std::string jwks_uri{};
+  std::string issuer{};
+};
+
+/// Reads a set of keys, or the configuration of a provider. Fails with ec::invalid_argument.
+[[nodiscard]] expected<key_document> read_key_document(std::string_view text);
+
+/// Fails with ec::invalid_argument unless nobody can change what this URL gives on its way: it
+/// has https, or http and a loopback address.
+[[nodiscard]] error check_key_url(std::string_view url);
+
+/// Where an issuer publishes its configuration.
+[[nodiscard]] std::string discovery_url(std::string_view issuer);
+
+} // namespace troupe::cluster
