@@ -10,6 +10,19 @@
 
 namespace troupe {
 
+void metrics_alarm::set(std::function<void()> tell) {
+  const auto lock = std::lock_guard{mutex_};
+  tell_ = std::move(tell);
+  is_set_.store(tell_ != nullptr);
+}
+
+void metrics_alarm::ring() noexcept {
+  const auto lock = std::lock_guard{mutex_};
+  is_set_.store(false);
+  if (const auto tell = std::exchange(tell_, nullptr))
+    tell();
+}
+
 std::size_t histogram_layout::bucket_of(std::uint64_t value) noexcept {
   const auto x = std::min(value, value_max);
   if (x < (1U << precision_bits))
@@ -90,6 +103,8 @@ void histogram::add(std::uint64_t value, std::uint64_t count) noexcept {
   while (seen < value
          && !max_.compare_exchange_weak(seen, value, std::memory_order_relaxed)) {
   }
+  if (auto* alarm = alarm_.load(std::memory_order_relaxed))
+    alarm->changed();
 }
 
 void histogram::record(std::uint64_t value) noexcept { add(value, 1); }
@@ -160,8 +175,49 @@ std::shared_ptr<Metric> metrics_registry::find_or_make(
     result = std::shared_ptr<Metric>{std::make_unique<Metric>()};
     entry = {result, nullptr, ++last_instance_};
   }
-  if (keeps)
+  if (keeps && !entry.kept) {
     entry.kept = result;
+    if (watched_.contains(name))
+      connect_alarm(entry, kind);
+  }
+  return result;
+}
+
+void metrics_registry::connect_alarm(const metric& x, metric_kind kind) {
+  if (x.kept && kind == metric_kind::counter)
+    static_cast<counter*>(x.kept.get())->alarm_.store(&alarm_);
+  else if (x.kept && kind == metric_kind::histogram)
+    static_cast<histogram*>(x.kept.get())->alarm_.store(&alarm_);
+}
+
+void metrics_registry::watch(const std::string& name) {
+  const auto lock = std::lock_guard{mutex_};
+  watched_.insert(name);
+  if (const auto found = families_.find(name); found != families_.end())
+    for (const auto& [labels, entry] : found->second.metrics)
+      connect_alarm(entry, found->second.kind);
+}
+
+std::uint64_t
+metrics_registry::counted(const std::string& name, const metric_labels& labels) const {
+  const auto lock = std::lock_guard{mutex_};
+  const auto found = families_.find(name);
+  auto result = std::uint64_t{0};
+  if (found != families_.end() && found->second.kind == metric_kind::counter)
+    for (const auto& [own, entry] : found->second.metrics)
+      if (entry.kept && std::includes(own.begin(), own.end(), labels.begin(), labels.end()))
+        result += static_cast<const counter*>(entry.kept.get())->value();
+  return result;
+}
+
+histogram_snapshot metrics_registry::recorded(const std::string& name) const {
+  const auto lock = std::lock_guard{mutex_};
+  const auto found = families_.find(name);
+  auto result = histogram_snapshot{};
+  if (found != families_.end() && found->second.kind == metric_kind::histogram)
+    for (const auto& [labels, entry] : found->second.metrics)
+      if (entry.kept)
+        result.merge(static_cast<const histogram*>(entry.kept.get())->snapshot());
   return result;
 }
 

@@ -24,9 +24,11 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <mutex>
+#include <set>
 #include <string>
 #include <utility>
 #include <variant>
@@ -34,18 +36,44 @@
 
 namespace troupe {
 
+/// Reports the next change of some metrics, so that nobody needs a timer to notice it.
+/// See `metrics_registry::watch`. Thread-safe.
+class metrics_alarm {
+public:
+  /// `tell` is called at most once, by the thread that changes a metric. It must be quick, must
+  /// not throw, and must not use this alarm. After `set(nullptr)` has returned, no call runs.
+  void set(std::function<void()> tell);
+
+  void changed() noexcept {
+    if (is_set_.load(std::memory_order_relaxed))
+      ring();
+  }
+
+private:
+  void ring() noexcept;
+
+  std::atomic<bool> is_set_{false};
+  std::mutex mutex_;
+  std::function<void()> tell_;
+};
+
 /// Counts events. Never decreases.
 class counter {
 public:
   void add(std::uint64_t n = 1) noexcept {
     value_.fetch_add(n, std::memory_order_relaxed);
+    if (auto* alarm = alarm_.load(std::memory_order_relaxed); alarm != nullptr && n > 0)
+      alarm->changed();
   }
   [[nodiscard]] std::uint64_t value() const noexcept {
     return value_.load(std::memory_order_relaxed);
   }
 
 private:
+  friend class metrics_registry;
+
   std::atomic<std::uint64_t> value_{0};
+  std::atomic<metrics_alarm*> alarm_{nullptr};
 };
 
 /// A value that goes up and down.
@@ -102,6 +130,9 @@ public:
   /// Prometheus. All values in the bucket of `bound` are included.
   [[nodiscard]] std::uint64_t count_up_to(std::uint64_t bound) const noexcept;
 
+  /// The counts by the number of the bucket, up to the highest one that is not empty.
+  [[nodiscard]] const std::vector<std::uint64_t>& buckets() const { return buckets_; }
+
   bool operator==(const histogram_snapshot&) const = default;
 
 private:
@@ -124,11 +155,14 @@ public:
   [[nodiscard]] histogram_snapshot snapshot() const;
 
 private:
+  friend class metrics_registry;
+
   void add(std::uint64_t value, std::uint64_t count) noexcept;
 
   std::array<std::atomic<std::uint64_t>, histogram_layout::bucket_count> buckets_{};
   std::atomic<std::uint64_t> sum_{0};
   std::atomic<std::uint64_t> max_{0};
+  std::atomic<metrics_alarm*> alarm_{nullptr};
 };
 
 /// Label names and values, for example {{"method", "Order"}}.
@@ -178,6 +212,17 @@ public:
 
   [[nodiscard]] metrics_snapshot snapshot() const;
 
+  /// Return the sum of the counters or histograms of `make_...` with this name, which never
+  /// decreases. Much cheaper than a snapshot. Only counters that have all of `labels` count.
+  [[nodiscard]] std::uint64_t
+  counted(const std::string& name, const metric_labels& labels = {}) const;
+  [[nodiscard]] histogram_snapshot recorded(const std::string& name) const;
+
+  /// From now on, the counters and histograms of `make_...` with this name report their changes
+  /// to `alarm`. So do those that are created later.
+  void watch(const std::string& name);
+  [[nodiscard]] metrics_alarm& alarm() { return alarm_; }
+
 private:
   // A counter, gauge or histogram, as the kind of its family says.
   struct metric {
@@ -197,6 +242,10 @@ private:
     const std::string& name, const std::string& help, metric_kind kind,
     metric_labels labels, bool keeps);
 
+  void connect_alarm(const metric& x, metric_kind kind);
+
+  metrics_alarm alarm_;
+  std::set<std::string> watched_;
   mutable std::mutex mutex_;
   mutable std::map<std::string, family> families_; // A snapshot removes what has ended.
   std::uint64_t last_instance_ = 0;

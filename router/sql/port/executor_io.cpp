@@ -360,6 +360,7 @@ void sql_executor::refuse(const sql_error& why) {
   if (opening_)
     return client_->opened(&why);
   sent_ = false;
+  servers_.refusals().add();
   session_.refused(request_);
   if (request_.answer != sql_answer_kind::none)
     client_->reply(sql_error_packet(1, why));

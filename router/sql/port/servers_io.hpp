@@ -164,6 +164,7 @@ public:
   [[nodiscard]] sql_server_metrics& metrics_of(std::size_t server) {
     return metrics_[server];
   }
+  [[nodiscard]] counter& refusals() { return refusals_; }
 
   // For `sql_checker`:
   [[nodiscard]] const sql_credentials& own_credentials() const { return own_; }
@@ -202,6 +203,7 @@ private:
   boost::asio::io_context& context_;
   const actors::node_clock& clock_;
   metrics_registry& registry_;
+  counter& refusals_ = make_sql_refusals(registry_);
   const sql_config& config_;
   logger log_;
   socket_poller poller_;

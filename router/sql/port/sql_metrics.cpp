@@ -37,6 +37,12 @@ sql_server_metrics::sql_server_metrics(
         "1 for the master and for slaves that answer reads, otherwise 0.",
         labels_of(server))} {}
 
+counter& make_sql_refusals(metrics_registry& registry) {
+  return registry.make_counter(
+    "troupe_router_sql_refusals_total",
+    "Statements that the port has answered with an error of its own, as without a master.");
+}
+
 sql_client_metrics::sql_client_metrics(metrics_registry& registry)
     : clients{registry.make_gauge(
       "troupe_router_sql_clients", "Clients that are connected.")},

@@ -19,6 +19,9 @@ struct sql_server_metrics {
   gauge& serves;
 };
 
+/// Counts the statements that the port itself has answered with an error.
+[[nodiscard]] counter& make_sql_refusals(metrics_registry& registry);
+
 struct sql_client_metrics {
   explicit sql_client_metrics(metrics_registry& registry);
 

@@ -204,4 +204,41 @@ TEST_CASE("metrics_registry: nothing recorded on several threads is lost") {
   CHECK(sizes.max() == 10'000);
 }
 
+TEST_CASE("metrics: sums cover all labels, or those that are asked for") {
+  auto registry = metrics_registry{};
+  registry.make_counter("troupe_x_total", "X.", {{"a", "1"}, {"b", "1"}}).add(1);
+  registry.make_counter("troupe_x_total", "X.", {{"a", "2"}, {"b", "1"}}).add(20);
+  const auto passing = registry.own_counter("troupe_x_total", "X.", {{"a", "3"}});
+  passing->add(300);
+  CHECK(registry.counted("troupe_x_total") == 21);
+  CHECK(registry.counted("troupe_x_total", {{"a", "2"}}) == 20);
+  CHECK(registry.counted("troupe_y_total") == 0);
+  for (const auto* each : {"1", "2"})
+    registry.make_histogram("troupe_x_bytes", "X.", {{"a", each}}).record(std::uint64_t{7});
+  CHECK(registry.recorded("troupe_x_bytes").sum() == 14);
+}
+
+TEST_CASE("metrics: the alarm reports the first change of a watched metric") {
+  auto registry = metrics_registry{};
+  auto& earlier = registry.make_counter("troupe_x_total", "X.");
+  registry.watch("troupe_x_total");
+  registry.watch("troupe_x_bytes");
+  auto& later = registry.make_histogram("troupe_x_bytes", "X.");
+  auto told = 0;
+  registry.alarm().set([&told] { ++told; });
+  registry.make_counter("troupe_y_total", "Y.").add();
+  earlier.add(0);
+  CHECK(told == 0);
+  earlier.add();
+  earlier.add();
+  CHECK(told == 1);
+  registry.alarm().set([&told] { ++told; });
+  later.record(std::uint64_t{1});
+  CHECK(told == 2);
+  registry.alarm().set([&told] { ++told; });
+  registry.alarm().set(nullptr);
+  earlier.add();
+  CHECK(told == 2);
+}
+
 } // namespace troupe
