@@ -205,7 +205,8 @@ metrics_registry::counted(const std::string& name, const metric_labels& labels) 
   auto result = std::uint64_t{0};
   if (found != families_.end() && found->second.kind == metric_kind::counter)
     for (const auto& [own, entry] : found->second.metrics)
-      if (entry.kept && std::includes(own.begin(), own.end(), labels.begin(), labels.end()))
+      if (
+        entry.kept && std::includes(own.begin(), own.end(), labels.begin(), labels.end()))
         result += static_cast<const counter*>(entry.kept.get())->value();
   return result;
 }

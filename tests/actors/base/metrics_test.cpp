@@ -214,7 +214,8 @@ TEST_CASE("metrics: sums cover all labels, or those that are asked for") {
   CHECK(registry.counted("troupe_x_total", {{"a", "2"}}) == 20);
   CHECK(registry.counted("troupe_y_total") == 0);
   for (const auto* each : {"1", "2"})
-    registry.make_histogram("troupe_x_bytes", "X.", {{"a", each}}).record(std::uint64_t{7});
+    registry.make_histogram("troupe_x_bytes", "X.", {{"a", each}})
+      .record(std::uint64_t{7});
   CHECK(registry.recorded("troupe_x_bytes").sum() == 14);
 }
 

@@ -1,0 +1,69 @@
+#include "monitor/live/request_meter.hpp"
+
+#include <cstddef>
+#include <string>
+#include <utility>
+
+namespace troupe::monitor {
+
+namespace {
+
+/// The names of the metrics of one kind of requests. Empty: there is none.
+struct request_metrics {
+  std::string times;
+  std::string answered{}; ///< Without it, `times` has one value for each.
+  std::string failures{}; ///< Of those that were answered.
+  metric_labels failure_labels{};
+  std::string refusals{}; ///< Further requests, which have all failed.
+};
+
+const std::array<request_metrics, 4>& metrics_of_kinds() {
+  static const auto result = std::array{
+    request_metrics{
+      .times = "troupe_router_caller_call_seconds",
+      .failures = "troupe_router_caller_failures_total",
+      .refusals = "troupe_router_caller_refusals_total"},
+    request_metrics{
+      .times = "troupe_router_resp_command_seconds",
+      .answered = "troupe_router_resp_commands_total",
+      .failures = "troupe_router_resp_failures_total"},
+    request_metrics{
+      .times = "troupe_router_front_request_seconds",
+      .answered = "troupe_router_front_responses_total",
+      .failures = "troupe_router_front_responses_total",
+      .failure_labels = {{"status", "5xx"}}},
+    request_metrics{
+      .times = "troupe_router_sql_statement_seconds",
+      .refusals = "troupe_router_sql_refusals_total"}};
+  return result;
+}
+
+} // namespace
+
+request_meter::request_meter(metrics_registry& metrics) : metrics_{&metrics} {
+  for (const auto& x : metrics_of_kinds())
+    for (const auto& name : {x.times, x.answered, x.failures, x.refusals})
+      if (!name.empty())
+        metrics.watch(name);
+  static_cast<void>(take()); // Earlier requests belong to no known second.
+}
+
+second_figures request_meter::take() {
+  auto result = second_figures{};
+  for (std::size_t i = 0; i < before_.size(); ++i) {
+    const auto& names = metrics_of_kinds()[i];
+    const auto refused = metrics_->counted(names.refusals);
+    auto now = totals{
+      refused, refused + metrics_->counted(names.failures, names.failure_labels),
+      metrics_->recorded(names.times)};
+    now.requests
+      += names.answered.empty() ? now.times.count() : metrics_->counted(names.answered);
+    result.kinds[i] = {
+      now.requests - before_[i].requests, now.errors - before_[i].errors,
+      spread_of(now.times.since(before_[i].times))};
+    before_[i] = std::move(now);
+  }
+  return result;
+}
+
+} // namespace troupe::monitor

@@ -1,0 +1,70 @@
+#include "monitor/live/seconds.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <cmath>
+#include <limits>
+#include <utility>
+
+namespace troupe::monitor {
+
+namespace {
+
+/// @pre `number` is not below that of the last bucket.
+void append_bucket(time_spread& to, std::uint32_t number, std::uint64_t count) {
+  if (to.buckets.empty() || to.buckets.back().number != number)
+    to.buckets.push_back({number, 0});
+  auto& last = to.buckets.back().count;
+  last = static_cast<std::uint32_t>(
+    std::min<std::uint64_t>(last + count, std::numeric_limits<std::uint32_t>::max()));
+}
+
+} // namespace
+
+unix_second second_at(wall_point x) {
+  return std::chrono::floor<std::chrono::seconds>(x.time_since_epoch()).count();
+}
+
+void time_spread::add(const time_spread& x) {
+  auto result = time_spread{};
+  auto own = buckets.begin();
+  auto other = x.buckets.begin();
+  while (own != buckets.end() || other != x.buckets.end()) {
+    const auto is_own
+      = other == x.buckets.end() || (own != buckets.end() && own->number < other->number);
+    const auto next = is_own ? *own++ : *other++;
+    append_bucket(result, next.number, next.count);
+  }
+  *this = std::move(result);
+}
+
+std::optional<duration> time_spread::quantile(double q) const {
+  auto total = 0.0;
+  for (const auto& x : buckets)
+    total += x.count;
+  auto missing = std::max(1.0, std::ceil(q * total));
+  for (const auto& x : buckets) {
+    missing -= x.count;
+    if (missing <= 0)
+      return duration{histogram_layout::highest_of(std::size_t{x.number} * 2 + 1)};
+  }
+  return std::nullopt;
+}
+
+time_spread spread_of(const histogram_snapshot& x) {
+  auto result = time_spread{};
+  for (std::uint32_t i = 0; i < x.buckets().size(); ++i)
+    if (x.buckets()[i] > 0)
+      append_bucket(result, i / 2, x.buckets()[i]);
+  return result;
+}
+
+void second_figures::add(const second_figures& x) {
+  for (std::size_t i = 0; i < kinds.size(); ++i) {
+    kinds[i].requests += x.kinds[i].requests;
+    kinds[i].errors += x.kinds[i].errors;
+    kinds[i].times.add(x.kinds[i].times);
+  }
+}
+
+} // namespace troupe::monitor

@@ -1,0 +1,78 @@
+/// What a node has counted in single seconds.
+///
+/// All figures are sums, so those of several nodes can be added, and a percentile of the
+/// result is that of all their requests.
+#pragma once
+
+#include "actors/base/metrics.hpp"
+#include "actors/base/time.hpp"
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace troupe::monitor {
+
+/// Seconds since 1970.
+using unix_second = std::int64_t;
+
+[[nodiscard]] unix_second second_at(wall_point x);
+
+/// How many seconds the charts cover.
+inline constexpr auto live_seconds_max = std::uint32_t{300};
+
+/// The distribution of response times. A bucket is two of `histogram_layout`, and only those
+/// that are used take memory: 2.5 KiB at most, and a tenth of that for a usual second.
+struct time_spread {
+  static constexpr auto bucket_count = histogram_layout::bucket_count / 2;
+
+  struct bucket {
+    std::uint32_t number = 0;
+    std::uint32_t count = 0;
+    friend bool operator==(const bucket&, const bucket&) = default;
+  };
+
+  std::vector<bucket> buckets{}; ///< Ordered by number, which is below `bucket_count`.
+
+  void add(const time_spread& x);
+
+  /// At most 1/8 too high. None if nothing was counted.
+  [[nodiscard]] std::optional<duration> quantile(double q) const;
+
+  friend bool operator==(const time_spread&, const time_spread&) = default;
+};
+
+[[nodiscard]] time_spread spread_of(const histogram_snapshot& x);
+
+struct request_figures {
+  std::uint64_t requests = 0;
+  std::uint64_t errors = 0;
+  time_spread times{};
+
+  friend bool operator==(const request_figures&, const request_figures&) = default;
+};
+
+struct second_figures {
+  /// Calls, Redis, HTTP and SQL. Nodes exchange them in this order.
+  std::array<request_figures, 4> kinds{};
+
+  void add(const second_figures& x);
+  [[nodiscard]] bool empty() const { return *this == second_figures{}; }
+
+  friend bool operator==(const second_figures&, const second_figures&) = default;
+};
+
+/// Seconds of one run of one node.
+struct node_seconds {
+  std::string source; ///< Names the run.
+  unix_second since = 0;
+  std::map<unix_second, second_figures> seconds{}; ///< Only those that are not empty.
+
+  friend bool operator==(const node_seconds&, const node_seconds&) = default;
+};
+
+} // namespace troupe::monitor
