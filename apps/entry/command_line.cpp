@@ -3,6 +3,7 @@
 #include "actors/base/assert.hpp"
 #include "actors/base/nearest.hpp"
 #include "apps/base/build_words.hpp"
+#include "apps/entry/flag_texts.hpp"
 
 #include <cstdlib>
 #include <deque>
@@ -67,9 +68,7 @@ private:
   }
 
   static CLI::Option* add(CLI::App& command, const app_flag& flag) {
-    const auto& shown = flag.into.default_text();
-    const auto about
-      = flag.about + (shown.empty() || flag.into.is_switch() ? "" : " [" + shown + "]");
+    const auto about = flag_help(flag);
     auto* option = flag.into.is_switch() ? command.add_flag(flag.name, about)
                                          : command.add_option(flag.name, about);
     if (!flag.into.is_switch())

@@ -4,6 +4,8 @@
 #include "apps/base/build_words.hpp"
 #include "apps/base/key_command.hpp"
 #include "apps/entry/command_line.hpp"
+#include "apps/entry/completion.hpp"
+#include "apps/entry/manual.hpp"
 #include "apps/lab/run/chaos_command.hpp"
 #include "apps/lab/run/sim_command.hpp"
 #include "apps/local/local_commands.hpp"
@@ -15,8 +17,44 @@
 
 #include <cstdlib>
 #include <iostream>
+#include <vector>
 
 namespace troupe::apps {
+
+namespace {
+
+/// Fails on a full disk, so that no package gets half a file.
+expected<int> print_whole(const std::string& text) {
+  if (std::cout << text << std::flush)
+    return EXIT_SUCCESS;
+  return fail(ec::system, "cannot write to the standard output");
+}
+
+/// `all` must have all commands of the program when this one runs.
+app_command manual_command(const std::string& name, const std::vector<app_command>& all) {
+  return {
+    .name = "manual",
+    .about = "print the manual page",
+    .run = [&name, &all] { return print_whole(manual_page(name, program_version(), all)); },
+    .details = "To read it: " + name + " manual | man -l -"};
+}
+
+app_command
+completion_command(const std::string& name, const std::vector<app_command>& all) {
+  return {
+    .name = "completion",
+    .about = "print a script that completes commands and flags",
+    .details = "To use it in this shell: source <(" + name + " completion bash)",
+    .commands = {
+      {.name = "bash",
+       .about = "print the script for bash",
+       .run = [&name, &all] { return print_whole(bash_completion(name, all)); }},
+      {.name = "zsh",
+       .about = "print the script for zsh",
+       .run = [&name, &all] { return print_whole(zsh_completion(name, all)); }}}};
+}
+
+} // namespace
 
 int run(int argc, char** argv, const app& app) {
   // With its path, so that a command that repeats a failed run can be pasted.
@@ -38,6 +76,11 @@ int run(int argc, char** argv, const app& app) {
        std::cout << app.name << ' ' << program_version() << '\n';
        return EXIT_SUCCESS;
      }});
+  commands.push_back(manual_command(app.name, commands));
+  commands.push_back(completion_command(app.name, commands));
+  // An app keeps its command when a later version of troupe has one of that name.
+  for (const auto& own : app.commands)
+    std::erase_if(commands, [&own](const app_command& x) { return x.name == own.name; });
   commands.insert(commands.end(), app.commands.begin(), app.commands.end());
   return run_command_line(app.name, commands, argc, argv);
 }

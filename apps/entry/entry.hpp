@@ -17,7 +17,7 @@ struct app {
   /// Creates the services that each node of this program provides. Empty: none.
   service_maker services{};
 
-  /// Additional sub-commands.
+  /// Additional sub-commands. One with the name of a command of troupe replaces it.
   std::vector<app_command> commands{};
 
   /// The load and the checked properties for `sim` and `chaos`. Empty: troupe's own load.

@@ -119,4 +119,51 @@ TEST_CASE_FIXTURE(entry_fixture, "entry: a mistyped command of an app is guessed
   CHECK(errors.has("did you mean sale?"));
 }
 
+TEST_CASE_FIXTURE(entry_fixture, "entry: an app's command replaces one of troupe") {
+  for (const auto* name : {"manual", "completion", "init", "join", "report"}) {
+    program.commands.front().name = name;
+    CHECK(run({name, "--buyers", "3"}) == 0);
+  }
+  CHECK(runs == 5);
+}
+
+TEST_CASE_FIXTURE(entry_fixture, "entry: the manual has an app's name and commands") {
+  CHECK(run({"manual"}) == 0);
+  CHECK(out.has(".TH \"MALL\" 1 "));
+  CHECK(out.has(".SS \"mall sale\"\n\\&sell everything\n"));
+  CHECK(out.has("\\fB\\-\\-patience\\fR \\fITIME\\fR\n\\&how long [20 s]\n"));
+  CHECK(out.has(".SS \"mall key make\""));
+  CHECK(out.has("/etc/mall/mall.toml"));
+}
+
+TEST_CASE_FIXTURE(entry_fixture, "entry: an app's texts are no code in the manual") {
+  program.commands.front().details = ".so /etc/passwd\n'br \\fB {name}";
+  CHECK(run({"manual"}) == 0);
+  CHECK(out.has("\n\\&.so /etc/passwd\n\\(aqbr \\efB {name}\n"));
+}
+
+TEST_CASE_FIXTURE(entry_fixture, "entry: an app's texts are no code in completions") {
+  program.commands.front().flags.front().name = "--it's$(x)";
+  program.commands.front().flags.front().about = "a [b]: c\nd";
+  CHECK(run({"completion", "bash"}) == 0);
+  CHECK(out.has("flags=(--help '--it'\\''s$(x)' '--buyers' "));
+  CHECK(run({"completion", "zsh"}) == 0);
+  CHECK(out.has("'--it'\\''s$(x)[a \\[b\\]\\: c d]'"));
+}
+
+TEST_CASE_FIXTURE(entry_fixture, "entry: hidden flags are in no manual or completion") {
+  program.commands.front().flags.front().hidden = true;
+  CHECK(run({"manual"}) == 0);
+  CHECK(run({"completion", "bash"}) == 0);
+  CHECK(run({"completion", "zsh"}) == 0);
+  CHECK(out.has("--buyers"));
+  CHECK_FALSE(out.has("quick"));
+}
+
+TEST_CASE_FIXTURE(entry_fixture, "entry: completion needs a shell that it knows") {
+  CHECK(run({"completion"}) == 2);
+  CHECK(run({"completion", "fish"}) == 2);
+  CHECK(errors.has("unknown argument 'fish'"));
+}
+
 } // namespace troupe::apps
