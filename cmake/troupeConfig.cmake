@@ -1,6 +1,12 @@
 # The package of `make install`: find_package(troupe) gives troupe_app().
 cmake_minimum_required(VERSION 3.25)
 
+# With /bin first in the PATH, CMake finds the Debian package in /lib, which is a link to /usr/lib.
+if(CMAKE_CURRENT_LIST_DIR STREQUAL "/lib/cmake/troupe" AND IS_SYMLINK /lib)
+  include(/usr/lib/cmake/troupe/troupeConfig.cmake)
+  return()
+endif()
+
 list(PREPEND CMAKE_MODULE_PATH "${CMAKE_CURRENT_LIST_DIR}")
 include("${CMAKE_CURRENT_LIST_DIR}/dependencies.cmake")
 list(POP_FRONT CMAKE_MODULE_PATH)

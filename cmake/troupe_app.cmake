@@ -20,16 +20,51 @@ endif()
 set_property(GLOBAL PROPERTY TROUPE_PROTO_DIR "${TROUPE_PROTO_DIR}")
 set_property(GLOBAL PROPERTY TROUPE_TEST_MAIN "${TROUPE_TEST_MAIN}")
 
+include("${CMAKE_CURRENT_LIST_DIR}/hardening.cmake")
+include("${CMAKE_CURRENT_LIST_DIR}/troupe_package.cmake")
+set_property(GLOBAL PROPERTY TROUPE_HARDENING_COMPILE ${TROUPE_HARDENING_COMPILE})
+set_property(GLOBAL PROPERTY TROUPE_HARDENING_LINK ${TROUPE_HARDENING_LINK})
+
+# Waits for the end of the current directory, when the target has the app's own flags.
+function(troupe_harden TARGET)
+  cmake_language(EVAL CODE "cmake_language(DEFER CALL troupe_harden_now ${TARGET})")
+endfunction()
+
+function(troupe_harden_now TARGET)
+  get_property(compile GLOBAL PROPERTY TROUPE_HARDENING_COMPILE)
+  get_property(link GLOBAL PROPERTY TROUPE_HARDENING_LINK)
+  string(TOUPPER "${CMAKE_BUILD_TYPE}" type)
+  set(own "${CMAKE_CXX_FLAGS} ${CMAKE_CXX_FLAGS_${type}}")
+  foreach(property IN ITEMS COMPILE_OPTIONS COMPILE_DEFINITIONS)
+    get_property(of_target TARGET ${TARGET} PROPERTY ${property})
+    get_property(of_directory DIRECTORY PROPERTY ${property})
+    string(APPEND own " ${of_target} ${of_directory}")
+  endforeach()
+  if(own MATCHES "_FORTIFY_SOURCE|-fsanitize") # A second definition would be a warning.
+    list(FILTER compile EXCLUDE REGEX _FORTIFY_SOURCE)
+  endif()
+  if(own MATCHES "stack-protector")
+    list(FILTER compile EXCLUDE REGEX stack-protector)
+  endif()
+  target_compile_options(${TARGET} BEFORE PRIVATE ${compile})
+  target_link_options(${TARGET} BEFORE PRIVATE ${link})
+endfunction()
+
 # troupe_app(NAME SOURCES main.cpp ... [PROTOS hello.proto ...] [PROTO_DIRS proto ...]
-#            [LIBRARIES crypt ...] [TESTS hello_test.cpp ...])
+#            [LIBRARIES crypt ...] [TESTS hello_test.cpp ...]
+#            [PACKAGE name] [VERSION 1.0] [DESCRIPTION text] [MAINTAINER "name <mail>"]
+#            [LICENSE file] [DEPENDS package ...])
 #
 # Adds the program NAME, whose services run on troupe. For each .proto file, the header
 # "hello.troupe.h" has a base class and a client for each service in it.
 #
 # TESTS become the program NAME_test, which ctest runs. It contains the sources of the app, so
 # that a troupe::test_cluster (troupe/test.hpp) can run its services.
+#
+# The targets NAME-deb and NAME-image pack the program. The arguments from PACKAGE on are theirs.
 function(troupe_app NAME)
-  cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "SOURCES;PROTOS;PROTO_DIRS;LIBRARIES;TESTS")
+  cmake_parse_arguments(PARSE_ARGV 1 arg "" "PACKAGE;VERSION;DESCRIPTION;MAINTAINER;LICENSE"
+    "SOURCES;PROTOS;PROTO_DIRS;LIBRARIES;TESTS;DEPENDS")
   if(arg_UNPARSED_ARGUMENTS OR NOT arg_SOURCES)
     message(FATAL_ERROR
       "troupe_app(${NAME}): SOURCES missing, or unknown: ${arg_UNPARSED_ARGUMENTS}")
@@ -43,12 +78,15 @@ function(troupe_app NAME)
   add_executable(${NAME} ${arg_SOURCES})
   target_compile_features(${NAME} PRIVATE cxx_std_20)
   target_link_libraries(${NAME} PRIVATE ${libraries})
+  troupe_harden(${NAME})
+  troupe_package(${NAME} arg)
   if(arg_TESTS)
     # Its own main function is that of the tests.
     add_library(${NAME}_tested OBJECT ${arg_SOURCES})
     target_compile_features(${NAME}_tested PRIVATE cxx_std_20)
     target_compile_definitions(${NAME}_tested PRIVATE main=troupe_app_main)
     target_link_libraries(${NAME}_tested PRIVATE ${libraries})
+    troupe_harden(${NAME}_tested)
     get_property(test_main GLOBAL PROPERTY TROUPE_TEST_MAIN)
     add_executable(${NAME}_test ${arg_TESTS} "${test_main}")
     target_compile_features(${NAME}_test PRIVATE cxx_std_20)
@@ -88,6 +126,7 @@ function(troupe_proto_objects TARGET PROTOS PROTO_DIRS LIBRARIES)
   add_library(${TARGET} OBJECT)
   target_compile_features(${TARGET} PUBLIC cxx_std_20)
   target_link_libraries(${TARGET} PUBLIC ${LIBRARIES} troupe::kit)
+  troupe_harden(${TARGET})
   troupe_generate(${TARGET} ${PROTOS} PROTO_DIRS ${PROTO_DIRS} LIBRARIES ${LIBRARIES})
 endfunction()
 

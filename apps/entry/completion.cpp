@@ -83,8 +83,8 @@ void add_bash_cases(bash_cases& into, const std::string& path, const app_command
     add_bash_cases(into, below, child);
   }
   into.offers += fmt::format(
-    "    {}) commands=({}) flags=({}) argument={} ;;\n", shell_word(path), commands, flags,
-    argument);
+    "    {}) commands=({}) flags=({}) argument={} ;;\n", shell_word(path), commands,
+    flags, argument);
 }
 
 // bash splits --flag=value into three words.
@@ -207,8 +207,8 @@ zsh_completion(const std::string& program, const std::vector<app_command>& comma
     "else\n"
     "  compdef {2} {3}\n"
     "fi\n",
-    program.substr(0, program.find('\n')), zsh_functions(function, whole_program(commands)),
-    function, shell_word(program));
+    program.substr(0, program.find('\n')),
+    zsh_functions(function, whole_program(commands)), function, shell_word(program));
 }
 
 } // namespace troupe::apps

@@ -35,7 +35,8 @@ app_command manual_command(const std::string& name, const std::vector<app_comman
   return {
     .name = "manual",
     .about = "print the manual page",
-    .run = [&name, &all] { return print_whole(manual_page(name, program_version(), all)); },
+    .run
+    = [&name, &all] { return print_whole(manual_page(name, program_version(), all)); },
     .details = "To read it: " + name + " manual | man -l -"};
 }
 
@@ -49,9 +50,9 @@ completion_command(const std::string& name, const std::vector<app_command>& all)
       {.name = "bash",
        .about = "print the script for bash",
        .run = [&name, &all] { return print_whole(bash_completion(name, all)); }},
-      {.name = "zsh",
-       .about = "print the script for zsh",
-       .run = [&name, &all] { return print_whole(zsh_completion(name, all)); }}}};
+      {.name = "zsh", .about = "print the script for zsh", .run = [&name, &all] {
+         return print_whole(zsh_completion(name, all));
+       }}}};
 }
 
 } // namespace

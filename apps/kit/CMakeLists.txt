@@ -110,7 +110,14 @@ install(
   FILES
     "${PROJECT_SOURCE_DIR}/cmake/troupeConfig.cmake"
     "${PROJECT_SOURCE_DIR}/cmake/troupe_app.cmake"
+    "${PROJECT_SOURCE_DIR}/cmake/troupe_package.cmake"
     "${PROJECT_SOURCE_DIR}/cmake/dependencies.cmake"
+    "${PROJECT_SOURCE_DIR}/cmake/hardening.cmake"
     "${PROJECT_SOURCE_DIR}/cmake/FindCAF.cmake"
     test_main.cpp
   DESTINATION lib/cmake/troupe)
+install(DIRECTORY "${PROJECT_SOURCE_DIR}/packaging" DESTINATION share/troupe
+  USE_SOURCE_PERMISSIONS PATTERN __pycache__ EXCLUDE PATTERN README.md EXCLUDE)
+install(FILES "${PROJECT_SOURCE_DIR}/LICENSE" DESTINATION share/troupe/packaging)
+install(DIRECTORY "${PROJECT_SOURCE_DIR}/deploy/monitoring" DESTINATION share/troupe
+  PATTERN "*_test.yml" EXCLUDE PATTERN README.md EXCLUDE)

@@ -7,6 +7,7 @@ a second app with the shared protos.
 
 import json
 import os
+import re
 import shutil
 import subprocess
 import urllib.request
@@ -43,6 +44,7 @@ find_package(troupe REQUIRED)
 add_subdirectory(api)
 troupe_app(server SOURCES server.cpp LIBRARIES api crypt TESTS server_test.cpp)
 troupe_app(caller SOURCES caller.cpp PROTOS own.proto LIBRARIES api)
+target_compile_options(caller PRIVATE -D_FORTIFY_SOURCE=3)
 """,
     "api/CMakeLists.txt": """
 troupe_proto_library(api PROTOS proto/a/types.proto proto/a/services.proto PROTO_DIRS proto)
@@ -115,6 +117,16 @@ class Building(LocalClusterTest):
         return json.loads(self.tool(program, "shell", "--connect", self.nodes()[0]["link"],
                                     "--json", "-c", f"call {what}"))["reply"]
 
+    def check_hardening(self, commands, name):
+        compiled = [line for line in commands
+                    if " -c " in line and re.search(rf"/{name}(_protos)?\.dir/", line)]
+        self.assertTrue(compiled)
+        for line in compiled:
+            self.assertIn(" -fstack-protector-strong ", line)
+            self.assertIn(" -D_FORTIFY_SOURCE=2 ", line)
+        [link] = [line for line in commands if re.search(rf" -o (\S+/)?{name} ", line)]
+        self.assertIn("-z,now ", link)
+
     def check_subproject(self, built):
         commands = self.tool("ninja", "-C", built, "-t", "commands", "all").splitlines()
         sources = [line for line in commands if " -c " in line]
@@ -131,6 +143,10 @@ class Building(LocalClusterTest):
         [link] = [line for line in commands if "hello" in line and "libtroupe.a" in line
                   and " -o " in line and "hello_test" not in line]
         self.assertIn("mimalloc", link)
+        self.check_hardening(commands, "hello")
+        for kind in "deb", "image":
+            self.assertIn(f"/packaging/{kind}.py ",
+                          self.tool("ninja", "-C", built, "-t", "commands", f"hello-{kind}"))
         self.assertIn("Total Tests: 1\n", self.tool("ctest", "--test-dir", built, "-N"))
         self.tool("cmake", "--install", built, "--prefix", self.folder / "installed")
         self.assertFalse((self.folder / "installed").exists())
@@ -169,6 +185,10 @@ class Building(LocalClusterTest):
         built = self.configure(source, f"-DCMAKE_PREFIX_PATH={package}", *FAST_LINK)
         self.assertIn("-lcrypt ", self.tool("ninja", "-C", built, "-t", "commands", "-s",
                                             "server_test"))
+        commands = self.tool("ninja", "-C", built, "-t", "commands", "all").splitlines()
+        self.check_hardening(commands, "server")
+        [own_level] = [line for line in commands if line.endswith("/caller.cpp")]
+        self.assertEqual(re.findall(r"-D_FORTIFY_SOURCE=(\d)", own_level), ["3"])
         self.tool("ninja", "-C", built, "-j1", "server", "caller_protos_generated/own.pb.h")
         self.start(built / "server")
         hashed = self.call(built / "server", 'eu/a.Hash:2 Of {"text": "x"}')

@@ -1,0 +1,113 @@
+#!/usr/bin/env python3
+"""Makes the Debian packages of a program that is built already.
+
+    deb.py PROGRAM FACTS.json
+
+If PACKAGE_BUILD_DIR is set, what `cmake --install` takes from there becomes libtroupe-dev.
+"""
+
+import email.utils
+import os
+import re
+import shutil
+import sys
+import tempfile
+from pathlib import Path
+
+from program import (BUILT_IN, HERE, Program, Refusal, copyright_of, libraries_of, main, output_of,
+                     owners_of, require)
+
+DEV = "libtroupe-dev"
+
+
+def check_names(program: Program) -> None:
+    for kind in "passwd", "group":
+        lines = Path(f"/usr/share/base-passwd/{kind}.master").read_text("utf-8").splitlines()
+        if program.name in (line.partition(":")[0] for line in lines):
+            raise Refusal(f"each Debian system has a user or group '{program.name}', whose rights "
+                          "the node would get. Give troupe::app another name")
+    if re.search(r"\| .* Packages$", output_of("apt-cache", "madison", program.package), re.M):
+        print(f"warning: apt knows a package '{program.package}', which 'apt upgrade' may install "
+              "in place of this one. If it is not yours, set PACKAGE in troupe_app().",
+              file=sys.stderr)
+
+
+def check_libraries(program: Program) -> None:
+    files = list(libraries_of(program.file).values())
+    if alone := sorted(set(files) - set(owners_of(files))):
+        raise Refusal(f"no Debian package has {', '.join(map(str, alone))}, so other machines "
+                      "would lack it. Link it statically, or install it from a package")
+
+
+def filled(template: Path, program: Program) -> str:
+    values = {
+        "NAME": program.name, "PACKAGE": program.package, "VERSION": program.version,
+        "MAINTAINER": program.maintainer, "DEPENDS": program.depends,
+        # dpkg takes ${x} for a variable, and ${} for a dollar sign.
+        "DESCRIPTION": program.description.replace("${", "${}{"),
+        "DATE": email.utils.formatdate(program.time, usegmt=True).replace("GMT", "+0000")}
+    return re.sub(r"@([A-Z]+)@", lambda found: values[found[1]], template.read_text("utf-8"))
+
+
+def write(file: Path, text: str) -> None:
+    file.parent.mkdir(parents=True, exist_ok=True)
+    file.write_text(text, "utf-8")
+
+
+def stage_program(program: Program, root: Path) -> None:
+    name = program.name
+    (root / "usr/bin").mkdir(parents=True)
+    shutil.copy(program.file, root / "usr/bin" / name)
+    for path, command in {f"man/man1/{name}.1": ["manual"],
+                          f"bash-completion/completions/{name}": ["completion", "bash"],
+                          f"zsh/vendor-completions/_{name}": ["completion", "zsh"],
+                          f"doc/{program.package}/examples/{name}.toml":
+                          ["node", "--example-config"]}.items():
+        write(root / "usr/share" / path, output_of(program.file, *command))
+    for path, template in {f"etc/{name}/{name}.toml": "node.toml",
+                           f"etc/logrotate.d/{name}": "logrotate",
+                           f"lib/systemd/system/{name}.service": "node.service",
+                           f"usr/lib/sysusers.d/{name}.conf": "sysusers.conf"}.items():
+        write(root / path, filled(HERE / "files" / template, program))
+    for file in map(copyright_of, BUILT_IN):
+        if file.exists():  # Small systems keep no documentation.
+            write(root / "usr/share/doc" / program.package / f"copyright.{file.parent.name}",
+                  file.read_text("utf-8"))
+
+
+def stage_troupe(program: Program, build: str, source: Path) -> None:
+    """What only troupe has: the files that apps are built with, and those for monitoring."""
+    dev = source / "root" / DEV
+    output_of("cmake", "--install", build, "--prefix", dev / "usr", variables={"DESTDIR": ""})
+    (dev / "usr/bin" / program.name).unlink()
+    shutil.move(dev / "usr/share/troupe/monitoring",
+                source / "root" / program.package / "usr/share/troupe/monitoring")
+    with open(source / "debian/control", "a", encoding="utf-8") as control:
+        control.write("\n" + filled(HERE / f"{DEV}.control", program))
+    write(dev / "usr/share/man/man1/protoc-gen-troupe.1",
+          filled(HERE / "files/protoc-gen-troupe.1", program))
+
+
+def make_packages(program: Program) -> list[Path]:
+    require(dh="debhelper", make="make")
+    check_names(program)
+    check_libraries(program)
+    with tempfile.TemporaryDirectory(dir=program.output, prefix=".deb-") as folder:
+        source = Path(folder, "source")
+        for template in (HERE / "debian").iterdir():
+            write(source / "debian" / template.name.replace("package.", f"{program.package}."),
+                  filled(template, program))
+        (source / "debian/rules").chmod(0o755)
+        write(source / "debian/source/format", "3.0 (native)\n")
+        write(source / "debian/copyright", program.license)
+        stage_program(program, source / "root" / program.package)
+        if build := os.environ.get("PACKAGE_BUILD_DIR"):
+            stage_troupe(program, build, source)
+        # The flags and the job server of an outer make are not meant for debian/rules.
+        output_of("dpkg-buildpackage", "--build=binary", "--no-sign", "--no-pre-clean",
+                  "--no-check-builddeps", folder=source, variables={"MAKEFLAGS": ""})
+        return [x.replace(program.output / x.name) for x in sorted(Path(folder).glob("*.*deb"))]
+
+
+if __name__ == "__main__":
+    main(make_packages)
