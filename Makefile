@@ -31,6 +31,7 @@ setup-tests: ## Install what the tests need, too
 	@tools/setup.sh test
 
 run: build ## Build, start three nodes, sell through a kill, open a shell
+	@tools/setup.sh run
 	@tools/run.sh
 
 test: form build/build.ninja ## Check form, build, run all tests; FEATURE=NAME: those of one folder
@@ -53,7 +54,7 @@ ifneq ($(CHECKS),no)
 endif
 endif
 
-test-packages: build ## Test packages, image, Kubernetes manifests and backups to S3; needs root and micromamba
+test-packages: build deb image ## Test packages, image, Kubernetes manifests and backups to S3; needs root and micromamba
 	@tools/setup.sh test packages
 	@failed=""; \
 	for script in tests/packages/*_test.py; do \
@@ -120,6 +121,13 @@ console: ## Bundle the console's page anew, with npm
 install: build/build.ninja ## Install what apps are built with into PREFIX
 	cmake --build build -j $(JOBS) --target package
 	cmake --install build --prefix "$(PREFIX)"
+
+deb: build/build.ninja ## Make the Debian packages in build/packages
+	@tools/setup.sh deb
+	cmake --build build -j $(JOBS) --target troupe-deb
+
+image: build/build.ninja ## Make the OCI image in build/packages
+	cmake --build build -j $(JOBS) --target troupe-image
 
 docs: build ## Generate the pages that follow from the sources
 	python3 tools/reference.py build/bin/troupe

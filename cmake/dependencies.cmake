@@ -2,7 +2,8 @@
 # Targets: CAF::core protobuf::libprotobuf RocksDB::rocksdb spdlog::spdlog Boost::headers
 # Boost::context mimalloc LibEdit::libedit CLI11::CLI11 tomlplusplus::tomlplusplus OpenSSL::SSL
 # fmt::fmt absl::time absl::hash ISAL::isal Lua::lua Lua::lua51 RE2::re2 tsl::robin_map
-# Uring::uring CURL::libcurl nlohmann_json::nlohmann_json doctest::doctest Threads::Threads
+# Uring::uring CURL::libcurl EXPAT::EXPAT Zstd::zstd nlohmann_json::nlohmann_json
+# doctest::doctest Threads::Threads
 
 # The compiler is faster when malloc asks the system for huge pages.
 set(TROUPE_COMPILER_ENVIRONMENT env GLIBC_TUNABLES=glibc.malloc.hugetlb=1)
@@ -27,6 +28,7 @@ find_package(tomlplusplus 3.3 REQUIRED)
 find_package(OpenSSL 3.0 REQUIRED COMPONENTS Crypto SSL)
 find_package(ZLIB 1.2 REQUIRED)
 find_package(CURL 7.88 REQUIRED)
+find_package(EXPAT 2.5 REQUIRED)
 find_package(nlohmann_json 3.11 REQUIRED)
 find_package(doctest 2.4 REQUIRED)
 find_package(mimalloc 2.0 REQUIRED)
@@ -55,6 +57,7 @@ troupe_pkg_config(LibEdit::libedit libedit)
 troupe_pkg_config(ISAL::isal libisal)
 troupe_pkg_config(RE2::re2 re2)
 troupe_pkg_config(Uring::uring liburing)
+troupe_pkg_config(Zstd::zstd libzstd)
 # The variant for C++ reports errors by exceptions, so that destructors run.
 troupe_pkg_config(Lua::lua lua5.4-c++)
 
@@ -84,7 +87,7 @@ troupe_renamed_lua51()
 set(TROUPE_APP_DEPENDENCIES mimalloc CAF::core doctest::doctest protobuf::libprotobuf
   RocksDB::rocksdb spdlog::spdlog fmt::fmt absl::time Boost::context LibEdit::libedit
   tomlplusplus::tomlplusplus OpenSSL::SSL OpenSSL::Crypto ISAL::isal Lua::lua Lua::lua51
-  RE2::re2 Uring::uring CURL::libcurl absl::hash Threads::Threads)
+  RE2::re2 Uring::uring CURL::libcurl EXPAT::EXPAT Zstd::zstd absl::hash Threads::Threads)
 if(CMAKE_CXX_FLAGS MATCHES "-fsanitize") # Sanitizers replace malloc themselves.
   list(REMOVE_ITEM TROUPE_APP_DEPENDENCIES mimalloc)
 endif()

@@ -3,6 +3,7 @@
 # everything is there. Runs apt-get through sudo unless it is root already.
 #
 #   setup.sh [test] [bench]    also what tests need, or what benchmarks are compared with
+#   setup.sh run | deb | packages    also what `make run`, `make deb` or `make test-packages` needs
 #   setup.sh test mediawiki    also MediaWiki, which one test of the SQL port can use
 #   setup.sh test redis-clients    also the job queues that `make test` does not run
 set -euo pipefail
@@ -12,16 +13,19 @@ packages=(
   libcaf-dev protobuf-compiler libprotobuf-dev libprotoc-dev librocksdb-dev libspdlog-dev
   libboost-dev libboost-context-dev libedit-dev libcli11-dev libtomlplusplus-dev nlohmann-json3-dev
   liblua5.4-dev liblua5.1-0-dev libssl-dev zlib1g-dev libisal-dev libmimalloc-dev libre2-dev robin-map-dev
-  liburing-dev libcurl4-openssl-dev
+  liburing-dev libcurl4-openssl-dev libexpat1-dev libzstd-dev ca-certificates
   libfmt-dev libabsl-dev doctest-dev tzdata
 )
+for_run=(mariadb-server-core mariadb-client-core python3-pymysql python3-redis)
 for_tests=(
-  clang-format-14 clang-tidy-14 patch curl redis-tools python3-redis strace spin openssl python3-croniter
+  "${for_run[@]}"
+  clang-format-14 clang-tidy-14 patch curl redis-tools strace spin openssl python3-croniter
   libclang-rt-19-dev libfaketime flake8 mypy shellcheck iproute2 iputils-arping
   tomcat10-user tomcat10-examples nginx openjdk-17-jdk-headless php-redis php-cli
   chromium chromium-driver python3-selenium
-  mariadb-server-core mariadb-client-core mariadb-backup python3-pymysql sysbench libmariadb-java
+  mariadb-backup sysbench libmariadb-java
   python3-django python3-mysqldb python3-django-redis prometheus-redis-exporter
+  python3-botocore zsh man-db groff-base umoci logrotate prometheus prometheus-alertmanager
 )
 # Many machines have a Node.js from elsewhere, which conflicts with Debian's.
 command -v node > /dev/null || for_tests+=(nodejs)
@@ -32,10 +36,14 @@ for_mediawiki=(mediawiki php-mysql)
 for purpose in "$@"; do
   case $purpose in
     test) packages+=("${for_tests[@]}") ;;
+    run) packages+=("${for_run[@]}") ;;
+    deb) packages+=(debhelper) ;;
+    packages) packages+=(debhelper lintian mmdebstrap umoci skopeo) ;;
     mediawiki) packages+=("${for_mediawiki[@]}") ;;
     redis-clients) packages+=("${for_redis_clients[@]}") ;;
     bench) packages+=("${for_benchmarks[@]}") ;;
-    *) echo "setup: unknown purpose '$purpose': test, bench, mediawiki or redis-clients" >&2
+    *) echo "setup: unknown purpose '$purpose':" \
+            "run, test, deb, packages, bench, mediawiki or redis-clients" >&2
        exit 2 ;;
   esac
 done

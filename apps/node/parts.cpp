@@ -10,6 +10,7 @@
 #include "monitor/health/parts.hpp"
 #include "monitor/http/parts.hpp"
 #include "monitor/journal/parts.hpp"
+#include "monitor/live/parts.hpp"
 #include "monitor/series/parts.hpp"
 #include "monitor/stats/parts.hpp"
 #include "registry/parts.hpp"
@@ -24,6 +25,7 @@
 #include "router/front/proxy/parts.hpp"
 #include "router/http/parts.hpp"
 #include "router/jobs/parts.hpp"
+#include "router/join/parts.hpp"
 #include "router/listing/parts.hpp"
 #include "router/redis/databases/parts.hpp"
 #include "router/redis/import/parts.hpp"
@@ -76,6 +78,7 @@ const std::vector<parts::part>& node_parts() {
     monitor::traffic_part(),
     monitor::series_part(),
     monitor::usage_part(),
+    monitor::live_part(),
     monitor::journal_part(),
     monitor::alerts_part(),
     monitor::health_part(),
@@ -87,6 +90,7 @@ const std::vector<parts::part>& node_parts() {
     call_policy_part(),
     operations_part(),
     keys_part(),
+    join_part(),
     documents_part(),
     services_part(),
   });

@@ -54,8 +54,12 @@ LIBRARIES = [
     Rule("OpenSSL", r"openssl/", ("*/tls_*",),
          ("cluster/keys/keys.cpp", "cluster/keys/own_keys.cpp", "cluster/keys/token.cpp",
           "router/sql/port/server_tls_io.cpp",
-          "router/sql/protocol/password.cpp", "apps/backup/files.cpp",
+          "router/sql/protocol/password.cpp", "storage/objects/sha256.cpp",
+          "storage/repository/cipher.cpp",
           "router/redis/lua/script_text.cpp", "apps/lab/plan/run_trace.cpp")),
+    Rule("libcurl", r"curl/", (), ("actors/fetch/curl_client.cpp",)),
+    Rule("Expat", r"expat\.h", (), ("storage/objects/s3_xml.cpp",)),
+    Rule("Zstandard", r"zstd\.h", (), ("storage/repository/envelope.cpp",)),
     Rule("spdlog", r"spdlog/", (), ("actors/base/log.cpp", "actors/base/log_queue.?pp")),
     Rule("mimalloc", r"mimalloc", (), ("apps/node/run_node.cpp",)),
     Rule("liburing", r"liburing", (), ("actors/os/posix_write_ring.cpp",)),
@@ -68,7 +72,8 @@ LIBRARIES = [
     Rule("CLI11", r"CLI/", (), ("apps/entry/command_line.cpp",)),
     Rule("libedit", r"histedit\.h|editline/", (), ("apps/shell/line_editor.cpp",)),
     Rule("a JSON library", r"nlohmann/", ("apps/*",),
-         ("actors/parts/json_wire.cpp", "cluster/keys/token.cpp")),
+         ("actors/parts/json_wire.cpp", "cluster/keys/token.cpp",
+          "storage/repository/list_json.cpp")),
     Rule("the operating system",
          r"(sys|netinet|arpa|net|linux)/|csignal$"
          r"|(unistd|fcntl|poll|pthread|netdb|signal|spawn|pwd|grp)\.h$",
@@ -121,7 +126,7 @@ PRIVATE = [
 
 # The folders of tests/ that mirror no folder of the sources.
 TEST_FOLDERS = ("bench", "chaos", "coverage", "data", "integration", "model", "mutants",
-                "simulation", "support", "tidy")
+                "packages", "simulation", "support", "tidy")
 
 SOURCES = (".hpp", ".cpp", ".proto")
 
