@@ -63,6 +63,13 @@ caf::result<copy_answer> copy_source_state::on(const copy_question& x) {
   return promise;
 }
 
+caf::result<located_copy> copy_source_state::on(const locate_copy& x) {
+  if (const auto* copy = find({{x.shard, {}, x.copy}, x.copy, {}}))
+    return located_copy{copy->system_path};
+  return fail(
+    ec::not_found, fmt::format("the copy of shard {} is gone", x.shard.value()));
+}
+
 void copy_source_state::take(const asked_copy& in, const copy_question& x) {
   std::visit([&](const auto& what) { on(in, what); }, x.what);
   plan_removal();
@@ -109,6 +116,7 @@ error copy_source_state::make(made_copy& copy, const serve_copies& from) {
   auto files = list_files(*in_.files, copy.path);
   if (!files)
     return std::move(files.error());
+  copy.system_path = std::move(made->path);
   copy.list = {std::move(made->database), made->at, {}, std::move(*files)};
   return {};
 }
@@ -219,6 +227,7 @@ copy_source_actor::behavior_type make_copy_source(
       state->on(from, x);
     },
     [state](const copy_question& x) { return state->on(x); },
+    [state](const locate_copy& x) { return state->on(x); },
     [](const digest_job& x) { return rows_digest{x.digest()}; },
     [state](caf::tick_atom, std::uint64_t number) { state->tick(number); },
   };

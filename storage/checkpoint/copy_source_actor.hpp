@@ -47,6 +47,16 @@ struct digest_job {
   std::function<std::uint64_t()> digest;
 };
 
+/// Asks where the copy of a backup is. Like each question, it keeps the copy for a while.
+struct locate_copy {
+  shard_id shard;
+  std::uint64_t copy = 0;
+};
+
+struct located_copy {
+  std::string path; ///< For the operating system.
+};
+
 using copy_source_actor = caf::typed_actor<
   // From the replicas of this node.
   caf::reacts_to<serve_copies>,
@@ -56,6 +66,8 @@ using copy_source_actor = caf::typed_actor<
   caf::reacts_to<cluster::peer_identity, copy_question>,
   // For backups.
   caf::replies_to<copy_question>::with<copy_answer>,
+  // For a backup that this node uploads. Fails with ec::not_found if the copy is gone.
+  caf::replies_to<locate_copy>::with<located_copy>,
   // From a replica.
   caf::replies_to<digest_job>::with<rows_digest>,
   // Private: the actor's timer.
@@ -85,12 +97,14 @@ public:
   void on(const forget_replica& x);
   void on(const cluster::peer_identity& from, const copy_question& x);
   caf::result<copy_answer> on(const copy_question& x);
+  caf::result<located_copy> on(const locate_copy& x);
   void tick(std::uint64_t number);
 
 private:
   struct made_copy {
     std::uint64_t number = 0;
     std::string path;
+    std::string system_path;
     copy_list list;
     time_point asked_at;
   };
@@ -147,3 +161,5 @@ copy_source_actor::behavior_type make_copy_source(
 
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::serve_copies)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::digest_job)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::locate_copy)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::located_copy)

@@ -63,6 +63,7 @@ struct applied_state {
 struct store_copy {
   position at;          ///< It has everything that was applied up to here.
   std::string database; ///< Identifies the database. Another store has another one.
+  std::string path{}; ///< Its directory, for the operating system. Empty in simulations.
 };
 
 /// Rows that have expired.

@@ -114,6 +114,7 @@ expected<store_copy> rocksdb_store::copy_to(const std::string& name) {
   if (!at)
     return at.error();
   result.at = *at;
+  result.path = path;
   return result;
 }
 
