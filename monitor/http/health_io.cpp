@@ -1,8 +1,12 @@
 #include "monitor/http/health_io.hpp"
 
+#include "monitor/health/catch_up_actor.hpp"
 #include "monitor/health/data_check_actor.hpp"
 
+#include <cstdint>
+#include <functional>
 #include <string>
+#include <vector>
 
 #include <caf/send.hpp>
 #include <fmt/format.h>
@@ -11,18 +15,40 @@ namespace troupe::monitor {
 
 namespace {
 
-router::http_response
-data_health_of(const parts::health& health, const unreached_shards& x) {
+using failing_shards = expected<std::vector<std::uint32_t>>;
+
+/// `check` and `list` are the names of fields.
+router::http_response checked_health_of(
+  const parts::health& health, std::string_view check, std::string_view list,
+  const failing_shards& x) {
   const auto is_well = health.ready && x && x->empty();
-  const auto detail = x ? fmt::format(R"("unreached_shards": [{}])", fmt::join(*x, ", "))
+  const auto detail = x ? fmt::format(R"("{}": [{}])", list, fmt::join(*x, ", "))
                         : R"("why": )" + parts::json_text(sentence_of(x.error()));
   return {
     is_well ? 200U : 503U,
     "application/json",
     fmt::format(
-      "{{\"phase\": {}, \"data\": {}, {}}}\n", parts::json_text(health.phase), is_well,
-      detail),
+      "{{\"phase\": {}, \"{}\": {}, {}}}\n", parts::json_text(health.phase), check,
+      is_well, detail),
     {}};
+}
+
+template <class Actor, class Request>
+void ask_checker(
+  const parts::environment& in, const std::function<void(const failing_shards&)>& done) {
+  const auto checker = in.board->get<Actor>();
+  if (in.board->get<parts::health>().ready && checker)
+    caf::anon_send(checker, Request{done});
+  else
+    done(fail(ec::wrong_state, "this node is not ready"));
+}
+
+void show_data_health(
+  const parts::environment& in, const router::http_responder& respond) {
+  ask_checker<data_check_actor, check_data>(in, [&in, respond](const failing_shards& x) {
+    respond(
+      checked_health_of(in.board->get<parts::health>(), "data", "unreached_shards", x));
+  });
 }
 
 } // namespace
@@ -36,25 +62,29 @@ router::http_response show_health(const parts::environment& in) {
     {}};
 }
 
-bool asks_for_data(std::string_view target) {
+health_checks health_checks_of(std::string_view target) {
+  auto result = health_checks{};
   for (auto at = target.find('?'); at != std::string_view::npos; at = target.find('&')) {
     target.remove_prefix(at + 1);
-    if (target.substr(0, target.find_first_of("&=")) == "data")
-      return true;
+    const auto name = target.substr(0, target.find_first_of("&="));
+    result.data = result.data || name == "data";
+    result.caught_up = result.caught_up || name == "caught_up";
   }
-  return false;
+  return result;
 }
 
-void show_data_health(
-  const parts::environment& in, const router::http_responder& respond) {
-  const auto health = in.board->get<parts::health>();
-  const auto checker = in.board->get<data_check_actor>();
-  if (!health.ready || !checker)
-    return respond(
-      data_health_of(health, fail(ec::wrong_state, "this node is not ready")));
-  caf::anon_send(checker, check_data{[health, respond](const unreached_shards& x) {
-                   respond(data_health_of(health, x));
-                 }});
+void show_checked_health(
+  const parts::environment& in, health_checks checks,
+  const router::http_responder& respond) {
+  if (!checks.caught_up)
+    return show_data_health(in, respond);
+  ask_checker<catch_up_actor, check_catch_up>(
+    in, [&in, checks, respond](const failing_shards& x) {
+      if (checks.data && x && x->empty())
+        return show_data_health(in, respond);
+      respond(
+        checked_health_of(in.board->get<parts::health>(), "caught_up", "shards_behind", x));
+    });
 }
 
 } // namespace troupe::monitor

@@ -1,4 +1,4 @@
-/// Answers `/health` and `/health?data`.
+/// Answers `/health`, `/health?data` and `/health?caught_up`.
 #pragma once
 
 #include "actors/parts/part.hpp"
@@ -11,11 +11,19 @@ namespace troupe::monitor {
 /// Whether the node is ready.
 [[nodiscard]] router::http_response show_health(const parts::environment& in);
 
-/// Whether the query of `target` has the parameter `data`.
-[[nodiscard]] bool asks_for_data(std::string_view target);
+/// What a request wants to know in addition.
+struct health_checks {
+  bool data = false;      ///< Whether the node reaches a master of each shard.
+  bool caught_up = false; ///< Whether its replicas have caught up since its start.
+};
 
-/// Whether the node is ready, and reaches a master of each shard. Answers within seconds.
-void show_data_health(
-  const parts::environment& in, const router::http_responder& respond);
+/// Reads the parameters in the query of `target`.
+[[nodiscard]] health_checks health_checks_of(std::string_view target);
+
+/// Whether the node is ready, and passes all of `checks`. Answers within seconds.
+/// @pre One of `checks` is set.
+void show_checked_health(
+  const parts::environment& in, health_checks checks,
+  const router::http_responder& respond);
 
 } // namespace troupe::monitor

@@ -59,12 +59,13 @@ auto serving(
 std::unique_ptr<router::http_exchange>
 answer_health(const parts::environment& in, const port_request& x) {
   const auto is_get = x.head.method == "GET" || x.head.method == "HEAD";
-  if (!is_get || !asks_for_data(x.head.target))
+  const auto checks = health_checks_of(x.head.target);
+  if (!is_get || (!checks.data && !checks.caught_up))
     return showing(in, show_health)(x);
   return router::collect_request(
     x.head, x.client, in.loops->of_node(), 0,
-    [&in](const http_request&, const http_responder& respond) {
-      show_data_health(in, respond);
+    [&in, checks](const http_request&, const http_responder& respond) {
+      show_checked_health(in, checks, respond);
     });
 }
 

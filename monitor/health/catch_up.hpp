@@ -1,0 +1,58 @@
+/// Decides when the replicas of a node have caught up after its start, so that the next node may
+/// be restarted.
+///
+/// A shard that was done once stays done, so load never takes the answer back. Pure.
+#pragma once
+
+#include "actors/base/time.hpp"
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <vector>
+
+namespace troupe::monitor {
+
+/// A shard, as one look at all its replicas shows it.
+struct seen_shard {
+  std::uint32_t shard = 0;
+  std::optional<std::uint64_t> master_commit{}; ///< None: no master has answered.
+  bool has_silent_replica = false; ///< On a live node that has not answered. It may be the master.
+  bool is_here = false;            ///< This node has a replica, or is getting one.
+  /// That replica has the committed log on its disk up to here. None: it cannot vote, or has not
+  /// answered.
+  std::optional<std::uint64_t> own_commit{};
+  /// A replica was on this node before it lost its disk, and is not replaced yet.
+  bool has_lost_replica = false;
+};
+
+class catch_up {
+public:
+  /// A shard needs no catching up when it had no master for `election_max`. Without this wait,
+  /// the election after a crash of this node would count.
+  explicit catch_up(duration election_max) : election_max_{election_max} {}
+
+  /// Takes in a look at all shards, and returns those that the node still waits for.
+  [[nodiscard]] std::vector<std::uint32_t>
+  saw(const std::vector<seen_shard>& shards, time_point now);
+
+  /// Whether `saw` has ever returned no shard.
+  [[nodiscard]] bool is_done() const { return is_done_; }
+
+private:
+  struct progress {
+    bool is_done = false;
+    std::optional<time_point> masterless_since;
+    std::optional<std::uint64_t> goal; // What the master had committed at `goal_at`.
+    time_point goal_at{};
+  };
+
+  [[nodiscard]] bool is_excused(const seen_shard& x, time_point now);
+  [[nodiscard]] bool has_reached_master(const seen_shard& x, time_point now);
+
+  duration election_max_;
+  std::map<std::uint32_t, progress> shards_;
+  bool is_done_ = false;
+};
+
+} // namespace troupe::monitor
