@@ -158,6 +158,13 @@ error port_server::listen(const address& where, std::string_view setting) {
   auto listener = std::make_unique<port_listener>(
     loop_.sockets(), port_accept_backoff, std::move(tell));
   trouble = listener->open({host, where.port});
+  if (trouble == boost::asio::error::access_denied)
+    return fail(
+      ec::invalid_config,
+      fmt::format(
+        "cannot listen on {}: {}; choose a port above 1023 ({}), or run with the right to use "
+        "this one",
+        to_string(where), trouble.message(), setting));
   if (trouble)
     return fail(
       trouble == boost::asio::error::address_in_use ? ec::in_use : ec::system,

@@ -13,7 +13,8 @@ namespace troupe::apps {
 ///
 /// Fails with ec::invalid_config for a variable that was probably meant to be a setting:
 /// its name begins with TROUPE_ and a section, or is similar to a setting's. Other
-/// variables that begin with TROUPE_ are ignored, because other programs may use them.
+/// variables that begin with TROUPE_ are ignored, because other programs may use them. So
+/// are those that Kubernetes and Docker set for a Service or a linked container.
 [[nodiscard]] expected<config_settings>
 read_environment(const std::vector<std::string>& environment);
 

@@ -2,19 +2,24 @@
 
 #include "actors/base/bytes.hpp"
 #include "actors/base/disk.hpp"
+#include "actors/base/posix_log_file.hpp"
 #include "actors/os/posix_disk.hpp"
 #include "apps/migration/marker.hpp"
+#include "apps/node/exit_codes.hpp"
 #include "storage/shards/messages.hpp"
 
 #include <algorithm>
 #include <array>
+#include <cerrno>
 #include <chrono>
 #include <filesystem>
 #include <string_view>
 #include <system_error>
+#include <utility>
 #include <vector>
 
 #include <fmt/format.h>
+#include <unistd.h>
 
 namespace troupe::apps {
 
@@ -123,7 +128,38 @@ error explain(const error& trouble, const std::string& path) {
                         + "; name one that this user may write to");
 }
 
+error check_rights(const std::string& path) {
+  auto number = obstacle_in_folder(path);
+  auto where = path;
+  // The files may be those of another user, who has run the node once.
+  for (const auto& [name, mode] :
+       {std::pair{path, R_OK}, std::pair{lock_file_of(path), W_OK}})
+    if (number == 0 && ::access(name.c_str(), mode) != 0 && errno != ENOENT) {
+      number = errno;
+      where = name;
+    }
+  if (number == 0)
+    return {};
+  const auto why = fail(
+    ec::system,
+    fmt::format(
+      "cannot use the data directory: {}: {}; name one that this user may write "
+      "to (node.data_dir, --data-dir)",
+      where, std::generic_category().message(number)));
+  return number == EIO ? why : as_mistake(why);
+}
+
 } // namespace
+
+error data_directory::check(const std::string& path) {
+  if (auto why = check_rights(path))
+    return why;
+  if (auto ignored = std::error_code{}; !std::filesystem::exists(path, ignored))
+    return {};
+  auto files = storage::posix_disk{path};
+  const auto why = check_ours(files, path);
+  return why == ec::already_exists || why == ec::version_mismatch ? as_mistake(why) : why;
+}
 
 expected<data_directory> data_directory::open(const std::string& path) {
   if (auto trouble = make(path))

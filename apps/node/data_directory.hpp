@@ -29,6 +29,10 @@ public:
   /// - ec::system: the operating system refused access, usually for lack of permissions.
   [[nodiscard]] static expected<data_directory> open(const std::string& path);
 
+  /// Says why `open` would fail, apart from the lock. Changes nothing. Errors that are not those
+  /// of a failing disk are marked with `as_mistake`.
+  [[nodiscard]] static error check(const std::string& path);
+
   [[nodiscard]] const std::string& path() const { return path_; }
 
 private:

@@ -1,6 +1,7 @@
 #include "apps/node/lifecycle_actor.hpp"
 
 #include "actors/engine/ask_each.hpp"
+#include "apps/node/exit_codes.hpp"
 #include "cluster/founding/founding_actor.hpp"
 #include "cluster/link/messages.hpp"
 #include "cluster/membership/messages.hpp"
@@ -92,6 +93,7 @@ void lifecycle_state::listen() {
     .then(
       [this](const std::string& where) {
         context_->log.info("listening", "link", where);
+        config_.listening();
         seek_original();
       },
       [this](const error& why) { give_up(why); });
@@ -223,7 +225,7 @@ void lifecycle_state::met(const cluster::peer_identity& peer) {
       + to_string(peer.id) + " at " + found->second.address + ", and to node "
       + to_string(config_.self) + "; start one of them with another node.name (--name)");
   if (found->second.stays && phase_ != node_phase::leaving)
-    give_up(why);
+    give_up(as_mistake(why));
   else
     context_->log.error("two members have one name", "why", render(why));
 }

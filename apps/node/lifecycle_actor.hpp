@@ -62,6 +62,8 @@ struct lifecycle_config {
   /// Returns the children to start once the cluster is known, in this order:
   /// membership, the registry, and the parts that need them.
   std::function<std::vector<actors::child_spec>(const cluster::charter&)> late_children;
+  /// Called when the link port is open, in the lifecycle actor.
+  std::function<void()> listening;
   /// Called at each change of the phase, in the lifecycle actor.
   std::function<void(node_phase)> entered;
   /// Called once: with none when the node has left, with the reason when it cannot

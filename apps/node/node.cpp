@@ -137,7 +137,8 @@ void node::publish_facts(service_maker services) {
   board_.put(in_.budget);
   board_.put(in_.ballast);
   board_.put(parts::own_name{identity_.name.value()});
-  board_.put(key_file_path{config_.of<node_config>().key_file});
+  board_.put(key_file_path{
+    config_.of<node_config>().key_file, config_.of<node_config>().data_dir});
   board_.put(identity_);
   board_.put(identity_.agreed.value_or(cluster::charter{}));
   board_.put(member_of(config_, identity_));
@@ -259,6 +260,7 @@ void node::enter(node_phase phase) {
   board_.put(parts::health{std::string{to_string(phase)}, phase == node_phase::ready});
   if (phase == node_phase::leaving)
     monitor::record(board_, leave_event(identity_, {}));
+  in_.changed();
 }
 
 // -- children
@@ -309,6 +311,11 @@ expected<actors::child_handle> node::start_lifecycle() {
       [this](const cluster::charter& x) {
         board_.put(x);
         return children_of(parts::part_stage::member);
+      },
+    .listening =
+      [this] {
+        is_listening_ = true;
+        in_.changed();
       },
     .entered = [this](node_phase phase) { enter(phase); },
     .ended = [this](const error& why) { end(why); }};

@@ -67,6 +67,8 @@ struct node_environment {
   storage::ballast* ballast = nullptr;   ///< Null in simulations.
   /// Some or all of `node_parts()`, in start order.
   const std::vector<parts::part>* part_list = &node_parts();
+  /// Called on any thread when `node::phase` or `node::is_listening` has changed.
+  std::function<void()> changed = [] {};
 };
 
 /// Registers the codecs of all parts, so that their messages can be sent to other nodes.
@@ -105,6 +107,9 @@ public:
   /// The current phase. Safe from any thread.
   [[nodiscard]] node_phase phase() const { return phase_; }
 
+  /// Whether the link port is open, which is the last one. Safe from any thread.
+  [[nodiscard]] bool is_listening() const { return is_listening_; }
+
   [[nodiscard]] metrics_registry& metrics() { return metrics_; }
 
   /// Contains the handles of the node's actors, by type.
@@ -137,6 +142,7 @@ private:
   error refusal_; // Why this program cannot run in this cluster.
   metrics_registry metrics_;
   std::atomic<node_phase> phase_ = node_phase::founding;
+  std::atomic<bool> is_listening_ = false;
   std::atomic<bool> leaving_ = false;
   actors::directory directory_;
   parts::board board_;

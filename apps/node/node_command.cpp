@@ -3,9 +3,11 @@
 #include "apps/node/config_environment.hpp"
 #include "apps/node/config_file.hpp"
 #include "apps/node/config_keys.hpp"
+#include "apps/node/exit_codes.hpp"
 #include "apps/node/load_config.hpp"
 #include "apps/node/retired_keys.hpp"
 #include "apps/node/run_node.hpp"
+#include "apps/node/start_check.hpp"
 
 #include <algorithm>
 #include <cstdlib>
@@ -50,6 +52,7 @@ std::string description_of(const config_key& key) {
 /// The values of the command's flags.
 struct node_flags {
   std::string config_file;
+  bool wants_check = false;
   bool wants_keys = false;
   bool wants_example = false;
   bool wants_reference = false;
@@ -70,7 +73,7 @@ expected<int> run(const node_flags& x, const service_maker& services) {
     = load_config({x.config_file, process_environment(), x.settings, host_name()});
   if (!config)
     return config.error();
-  return run_node(*config, services);
+  return x.wants_check ? run_check(*config) : run_node(*config, services);
 }
 
 /// Repeated flags of a list are joined with commas.
@@ -96,12 +99,14 @@ app_command node_command(service_maker services) {
   auto x = std::make_shared<node_flags>();
   auto flags = std::vector<app_flag>{
     {"-c,--config", "FILE", "settings as in troupe.toml.example", &x->config_file},
+    {"--check", "", "check the settings and the files that they name, and end",
+     &x->wants_check},
     {"--help-keys", "", "list all settings with their defaults", &x->wants_keys},
     {"--example-config", "", "print a config file with all settings", &x->wants_example},
     {"--reference", "", "print docs/reference/settings.md", &x->wants_reference, true}};
   for (const auto& key : keys_and_aliases())
     flags.push_back(flag_of(key, x));
-  return {
+  auto result = app_command{
     .name = "node",
     .about = "run a node until it leaves",
     .flags = std::move(flags),
@@ -109,7 +114,14 @@ app_command node_command(service_maker services) {
     .details
     = "Every setting of troupe.toml is also a flag (--link.idle_after '1 min') and an\n"
       "environment variable (TROUPE_LINK_IDLE_AFTER). Flags override variables, and\n"
-      "variables override the file."};
+      "variables override the file.\n"
+      "\n"
+      "Exit codes: 0 after a leave, 2 for a mistake of the configuration, 1 otherwise.\n"
+      "SIGTERM makes the node leave. SIGUSR1 reopens the log, as does SIGHUP without a\n"
+      "terminal."};
+  result.failure_code
+    = exit_mistake; // `run` fails only if the settings cannot be loaded.
+  return result;
 }
 
 void print_keys(std::ostream& out) {

@@ -311,11 +311,19 @@ void complete(config_set& config, std::string_view host_name) {
   auto& name = config.of<node_config>().name;
   if (name.value().empty())
     name = node_name{std::string{host_name.substr(0, host_name.find('.'))}};
-  const auto fill = [](auto& port) {
-    if (port.advertise.host.empty())
-      port.advertise = port.listen;
+  auto& link = config.of<link_config>();
+  if (link.advertise.host.empty())
+    link.advertise = link.listen;
+  const auto fill = [&host = link.advertise.host](auto& port) {
+    if (!port.advertise.host.empty())
+      return;
+    port.advertise = port.listen;
+    // A port on 0.0.0.0 cannot be reached at an address of IPv6.
+    const auto misses_host
+      = port.listen.host == "0.0.0.0" && host.find(':') != std::string::npos;
+    if (is_wildcard(port.listen.host) && !misses_host)
+      port.advertise.host = host;
   };
-  fill(config.of<link_config>());
   fill(config.of<resp_port_config>());
   fill(config.of<http_port_config>());
 }

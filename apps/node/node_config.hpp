@@ -60,7 +60,8 @@ struct node_config {
 };
 
 /// Sets derived settings that were not given: the node's name from `host_name`, and each
-/// `advertise` from its `listen`.
+/// `advertise` from its `listen`. Ports for clients that listen on all addresses advertise the
+/// host of `link.advertise`.
 void complete(config_set& config, std::string_view host_name);
 
 /// Checks settings of different parts against each other. Returns the first error, or

@@ -17,14 +17,15 @@
 #include "apps/inject/pause_process.hpp"
 #include "apps/migration/at_start.hpp"
 #include "apps/node/data_directory.hpp"
+#include "apps/node/exit_codes.hpp"
 #include "apps/node/masterships.hpp"
 #include "apps/node/node.hpp"
 #include "apps/node/node_config.hpp"
 #include "apps/node/process_signals.hpp"
+#include "apps/node/service_manager.hpp"
+#include "apps/node/start_check.hpp"
 #include "cluster/founding/identity_store.hpp"
-#include "cluster/keys/client_keys.hpp"
-#include "cluster/keys/own_keys.hpp"
-#include "cluster/link/link_config.hpp"
+#include "cluster/keys/kept_keys.hpp"
 #include "cluster/tcp/asio_transport.hpp"
 #include "router/access/keys_actor.hpp"
 #include "storage/shards/storage_config.hpp"
@@ -34,9 +35,10 @@
 #include "storage/store/rocksdb_engine.hpp"
 #include "storage/store/store_config.hpp"
 
+#include <algorithm>
 #include <atomic>
+#include <chrono>
 #include <condition_variable>
-#include <cstdio>
 #include <cstdlib>
 #include <memory>
 #include <mutex>
@@ -61,14 +63,15 @@ using namespace std::chrono_literals;
 // Actors normally end much sooner. After this time, one of them is stuck.
 constexpr auto stop_deadline = 10s;
 
-int complain(const error& why) {
-  static_cast<void>(std::fprintf(stderr, "troupe: %s\n", render(why).c_str()));
-  return EXIT_FAILURE;
-}
+/// How this process hears from the system, and talks to it.
+struct own_process {
+  process_signals signals{process_signals::process_kind::server};
+  service_manager manager = service_manager::of_environment();
+};
 
 /// Ends the process without destructors, because a thread is stuck.
 [[noreturn]] void exit_hard(const log_sink& log, const char* why) {
-  static_cast<void>(complain(fail(ec::internal, std::string{why} + "; exiting hard")));
+  static_cast<void>(conclude(fail(ec::internal, std::string{why} + "; exiting hard")));
   log.flush();
   _exit(EXIT_FAILURE);
 }
@@ -99,21 +102,41 @@ private:
   std::optional<error> why_;
 };
 
+// The start is over when the ports are open. If it lasted until the cluster exists, a script that
+// starts the founders one after the other would hang.
+void report_phase(
+  service_manager& manager, const node& node, duration leave_max, const logger& log) {
+  const auto phase = node.phase();
+  auto why = error{};
+  if (phase == node_phase::leaving)
+    why = manager.stopping(to_string(phase), leave_max + stop_deadline);
+  else if (node.is_listening())
+    why = manager.ready(to_string(phase));
+  if (why)
+    log.warn("the service manager cannot be told the phase", "why", render(why));
+}
+
 // Waits until the node has ended, by itself or because a signal made it leave.
 error wait_for_end(
-  process_signals& signals, verdict& verdict, node& node, duration leave_max) {
-  auto leaving = false;
+  own_process& own, verdict& verdict, node& node, duration leave_max, const logger& log) {
+  using clock = std::chrono::steady_clock;
+  auto leave_by = std::optional<clock::time_point>{};
   for (;;) {
-    auto event = signals.wait(leaving ? leave_max : duration{-1});
+    const auto event = own.signals.wait(
+      leave_by ? std::max(duration{*leave_by - clock::now()}, duration{0})
+               : duration{-1});
+    if (event == process_signals::event::wake)
+      report_phase(own.manager, node, leave_max, log);
     if (auto why = verdict.get())
       return *why;
     if (event == process_signals::event::deadline)
       return fail(ec::deadline_exceeded, "the node did not leave within node.leave_max");
-    if (event == process_signals::event::signal && std::exchange(leaving, true))
+    if (event == process_signals::event::signal && leave_by)
       return fail(ec::stopping, "ended before it had left");
-    leaving = leaving || event == process_signals::event::hangup;
-    if (leaving)
+    if (event != process_signals::event::wake && !leave_by) {
+      leave_by = clock::now() + leave_max;
       node.leave();
+    }
   }
 }
 
@@ -257,9 +280,15 @@ actors::event_loops loops_of(const actors::engine_config& threads) {
 
 error migrate(
   storage::posix_disk& disk, const config_set& config, const logger& log,
-  process_signals& signals) {
+  own_process& own) {
+  auto next_report = std::chrono::steady_clock::now();
   return migration::migrate_at_start(disk, config, log, [&] {
-    return signals.wait(duration{0}) != process_signals::event::deadline;
+    if (const auto now = std::chrono::steady_clock::now(); now >= next_report) {
+      next_report = now + 10s;
+      // If the manager cannot be reached, the report of the first phase says so.
+      static_cast<void>(own.manager.show_progress("migrating the data directory", 5min));
+    }
+    return own.signals.wait(duration{0}) != process_signals::event::deadline;
   });
 }
 
@@ -277,31 +306,25 @@ expected<cluster::stored_identity> begin_despite_full_disk(
   return result;
 }
 
-int run(
+error run_on_disk(
   const config_set& config, service_maker services,
   const std::shared_ptr<cluster::tls_keys>& keys, storage::posix_disk& disk,
-  process_signals& signals) {
-  auto log = log_sink::open(config.of<log_config>());
-  if (!log)
-    return complain(log.error());
-  const auto rescue = flush_on_failed_assertion{**log};
+  own_process& own, log_sink& log) {
   const auto& settings = config.of<node_config>();
-  const auto log_of = [&](const char* x) {
-    return logger{log->get(), settings.name.value(), x};
-  };
-  if (auto why = migrate(disk, config, log_of("migration"), signals))
-    return complain(why);
-  auto limits = budgets{config, disk, log_of("limits")};
+  const auto node_log = logger{&log, settings.name.value(), "node"};
+  if (auto why = migrate(disk, config, node_log.of("migration"), own))
+    return why;
+  auto limits = budgets{config, disk, node_log.of("limits")};
   auto random = random_source{entropy_seed()};
-  auto identity = begin_despite_full_disk(disk, settings, limits, signals, random);
+  auto identity = begin_despite_full_disk(disk, settings, limits, own.signals, random);
   if (!identity)
-    return complain(identity.error());
+    return identity.error();
   auto codecs = actors::message_codecs{};
   register_all_codecs(codecs);
   const auto& threads = config.of<actors::engine_config>();
   auto loops = loops_of(threads); // They end last: actors, sockets and ports use them.
   if (auto why = keys ? load_revocations(disk, keys->revoked()) : error{})
-    return complain(why);
+    return why;
   auto transport = cluster::asio_transport{
     loops.of_node(),
     {.keys = keys, .account = &limits.ports.open(actors::port_kind::link)}};
@@ -309,10 +332,10 @@ int run(
   auto masterships = mastership_recorder{disk.path_of("")};
   auto engine_config = actors::system_config{loops};
   auto engine = std::make_unique<caf::actor_system>(engine_config);
-  const auto watchdog = watch_turns(loops, threads.turn_max, *log->get(), settings.name);
+  const auto watchdog = watch_turns(loops, threads.turn_max, log, settings.name);
   auto clock = actors::boottime_clock{*engine};
   const auto stores = storage::rocksdb_engine{limits.stores, limits.store_files.get()};
-  auto verdict = apps::verdict{signals};
+  auto verdict = apps::verdict{own.signals};
   auto result = error{};
   {
     auto environment = node_environment{
@@ -322,69 +345,66 @@ int run(
       .codecs = &codecs,
       .disk = &disk,
       .shards = tools_for_shards(stores, disk, masterships, limits.memory),
-      .log = log->get(),
+      .log = &log,
       .seed = random(),
       .pid = static_cast<std::uint64_t>(getpid()),
       .loops = &loops,
       .keys = keys.get(),
       .budget = &limits.ports,
-      .ballast = &limits.ballast};
+      .ballast = &limits.ballast,
+      .changed = [&own] { own.signals.wake(); }};
     if (config.of<inject_config>().allow)
       faults.enter(environment);
     auto node = apps::node{
       environment, config, *identity, std::move(services),
       [&](const error& why) { verdict.ended(why); }};
     if (auto trouble = node.open_ports())
-      return complain(trouble);
+      return trouble;
     node.start();
-    result = wait_for_end(signals, verdict, node, settings.leave_max);
+    result = wait_for_end(own, verdict, node, settings.leave_max, node_log);
     limits.ballast.stop();
-    stop_or_exit(signals, node, **log);
+    stop_or_exit(own.signals, node, log);
     // Actors use the node until they end; the engine's destructor waits for all of them.
     node.forget();
     // Actors that have their own threads may still be waiting for the disk.
-    const auto limit = exit_if_stuck{"a thread waits for the disk", **log};
+    const auto limit = exit_if_stuck{"a thread waits for the disk", log};
     engine.reset();
   }
-  return result ? complain(result) : EXIT_SUCCESS;
+  return result;
 }
 
-/// Without a key, everybody who reaches a port could control the node.
-error check_keys(const cluster::tls_keys* keys, const config_set& config) {
-  if (keys != nullptr)
-    return keys->keys()->is_of_node()
-             ? error{}
-             : fail(
-               ec::invalid_config, "this is the key of a person or program; a node needs "
-                                   "the cluster key");
-  const auto& listen = config.of<cluster::link_config>().listen;
-  return cluster::is_loopback(listen.host)
-           ? error{}
-           : fail(
-             ec::invalid_config,
-             "link.listen is " + to_string(listen)
-               + ", which other machines can reach, and there is no key. Make one with "
-                 "'troupe key init --out FILE', copy it to all nodes, and start each with "
-                 "--key-file FILE");
+error run_in(own_process& own, const config_set& config, service_maker services) {
+  if (own.signals.trouble())
+    return own.signals.trouble();
+  const auto keys = check_start(config);
+  if (!keys)
+    return keys.error();
+  const auto directory = data_directory::open(config.of<node_config>().data_dir);
+  if (!directory)
+    return directory.error();
+  if (auto why = *keys ? use_kept_keys(**keys, directory->path()) : error{})
+    return why;
+  const auto log = log_sink::open(config.of<log_config>());
+  if (!log)
+    return log.error();
+  const auto rescue = flush_on_failed_assertion{**log};
+  own.signals.on_reopen([&log] { (*log)->reopen(); });
+  auto disk = storage::posix_disk{directory->path()};
+  auto why = run_on_disk(config, std::move(services), *keys, disk, own, **log);
+  own.signals.on_reopen({});
+  return why;
 }
 
 } // namespace
 
 int run_node(const config_set& config, service_maker services) {
   keep_free_memory_longer();
-  auto signals = process_signals{};
-  if (signals.trouble())
-    return complain(signals.trouble());
-  auto keys = load_keys(config.of<node_config>().key_file);
-  if (!keys)
-    return complain(keys.error());
-  if (auto why = check_keys(keys->get(), config))
-    return complain(why);
-  auto directory = data_directory::open(config.of<node_config>().data_dir);
-  if (!directory)
-    return complain(directory.error());
-  auto disk = storage::posix_disk{directory->path()};
-  return run(config, std::move(services), *keys, disk, signals);
+  auto own = own_process{};
+  const auto why = run_in(own, config, std::move(services));
+  const auto code = conclude(why);
+  if (why) // stderr has the reason already, so a failure loses nothing.
+    static_cast<void>(own.manager.show(render(why)));
+  return code;
 }
 
 } // namespace troupe::apps

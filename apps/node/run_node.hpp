@@ -11,7 +11,7 @@ namespace troupe::apps {
 ///
 /// On SIGINT or SIGTERM the node leaves its cluster; a second signal ends the process at
 /// once. Errors that a person must solve are printed to stderr. Returns the exit code of
-/// the process: 0 after a regular leave, 1 otherwise.
+/// the process (`exit_codes.hpp`).
 /// @pre `validate(config)` returns none. Called once per process, from the main thread,
 /// before other threads are started.
 [[nodiscard]] int run_node(const config_set& config, service_maker services);

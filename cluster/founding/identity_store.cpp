@@ -81,6 +81,14 @@ expected<std::string> read_cluster_name(disk& disk) {
   return node ? expected<std::string>{node->cluster_name} : damaged(node_path);
 }
 
+error check_owner(disk& disk, const node_name& name, const std::string& cluster_name) {
+  const auto body = read_checked(disk, node_path);
+  if (!body)
+    return {};
+  const auto found = decode_node_file(*body);
+  return found ? judge_owner(*found, name, cluster_name) : error{};
+}
+
 expected<stored_identity> begin_incarnation(
   disk& disk, const node_name& name, const std::string& cluster_name,
   random_source& random) {

@@ -32,6 +32,11 @@ struct stored_identity {
   disk& disk, const node_name& name, const std::string& cluster_name,
   random_source& random);
 
+/// Fails as `begin_incarnation` if the disk belongs to a cluster or node with another name.
+/// Changes nothing. A disk without a readable identity passes.
+[[nodiscard]] error
+check_owner(disk& disk, const node_name& name, const std::string& cluster_name);
+
 /// Returns the stored charter, or none if the node has not joined a cluster yet. Fails
 /// with ec::corrupt if the file is damaged, and with ec::system.
 [[nodiscard]] expected<std::optional<charter>> read_charter(disk& disk);

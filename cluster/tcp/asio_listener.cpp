@@ -30,8 +30,9 @@ error listen_error(const actors::address& where, const boost::system::error_code
   if (code == boost::asio::error::address_in_use)
     return actors::listen_in_use(where);
   return fail(
-    ec::system, "cannot listen on " + to_string(where) + ": " + reason_of(code) + "; "
-                  + std::string{remedy_for(code)});
+    code == boost::asio::error::access_denied ? ec::invalid_config : ec::system,
+    "cannot listen on " + to_string(where) + ": " + reason_of(code) + "; "
+      + std::string{remedy_for(code)});
 }
 
 /// Waits for the name: a node listens once, at its start.

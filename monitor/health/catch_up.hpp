@@ -17,8 +17,9 @@ namespace troupe::monitor {
 struct seen_shard {
   std::uint32_t shard = 0;
   std::optional<std::uint64_t> master_commit{}; ///< None: no master has answered.
-  bool has_silent_replica = false; ///< On a live node that has not answered. It may be the master.
-  bool is_here = false;            ///< This node has a replica, or is getting one.
+  bool has_silent_replica
+    = false;            ///< On a live node that has not answered. It may be the master.
+  bool is_here = false; ///< This node has a replica, or is getting one.
   /// That replica has the committed log on its disk up to here. None: it cannot vote, or has not
   /// answered.
   std::optional<std::uint64_t> own_commit{};

@@ -51,7 +51,8 @@ public:
       self_, *in_->names, ShardsQuery{}, catch_up_look_deadline,
       [this, is_last](const expected<ShardsQuery::Reply>& x) {
         if (x)
-          last_ = core_.saw(seen_shards(*x, in_->board->get<parts::own_name>().text), now());
+          last_
+            = core_.saw(seen_shards(*x, in_->board->get<parts::own_name>().text), now());
         else
           last_ = x.error();
         if (is_last || !x || core_.is_done())

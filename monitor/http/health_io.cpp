@@ -82,8 +82,8 @@ void show_checked_health(
     in, [&in, checks, respond](const failing_shards& x) {
       if (checks.data && x && x->empty())
         return show_data_health(in, respond);
-      respond(
-        checked_health_of(in.board->get<parts::health>(), "caught_up", "shards_behind", x));
+      respond(checked_health_of(
+        in.board->get<parts::health>(), "caught_up", "shards_behind", x));
     });
 }
 

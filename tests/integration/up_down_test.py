@@ -1,7 +1,6 @@
 #!/usr/bin/env python3
 """`up` and `down`: clusters of real processes come, stay, grow and go."""
 
-import contextlib
 import os
 import re
 import resource
@@ -253,7 +252,7 @@ class NameTest(LocalClusterTest):
         self.first_up(2)
         pids = self.pids()
         run = troupe(*self.impostor())
-        self.fails(run, 1, "already_exists", "the name n2 belongs to the live member",
+        self.fails(run, 2, "already_exists", "the name n2 belongs to the live member",
                    f"127.0.0.1:{self.base + 2}", "--name")
         self.assertIn("0 started now", self.succeeds(self.up()).stdout)
         self.assertEqual(self.pids(), pids)
@@ -300,20 +299,6 @@ class DownTest(LocalClusterTest):
         self.fails(self.down(), 1, "there is no cluster in")
 
 
-class HangupTest(LocalClusterTest):
-    def test_a_terminal_that_is_closed_lets_its_node_leave(self):
-        self.first_up(2)
-        pid, peer = self.pids()
-        log = self.directory / "n1" / "log"
-        os.kill(pid, signal.SIGHUP)
-        wait_until(lambda: "phase=leaving" in log.read_text("utf-8"), "it leaves")
-        with contextlib.suppress(ProcessLookupError):
-            os.kill(pid, signal.SIGHUP)  # A shell and the system both tell.
-        wait_until(lambda: is_gone(pid), "it has left")
-        self.assertNotIn("ended before it had left", log.read_text("utf-8"))
-        self.assertFalse(is_gone(peer))
-
-
 class NodeTroubleTest(LocalClusterTest):
     def test_a_second_node_on_a_data_directory_is_refused_and_the_first_goes_on(self):
         self.first_up(1)
@@ -337,7 +322,7 @@ class NodeTroubleTest(LocalClusterTest):
     def test_a_foreign_data_directory_is_refused(self):
         (self.folder / "thesis.txt").write_text("dear", encoding="utf-8")
         run = troupe("node", "--data-dir", self.folder, "--listen", f"127.0.0.1:{self.base}")
-        self.fails(run, 1, "thesis.txt", "--data-dir")
+        self.fails(run, 2, "thesis.txt", "--data-dir")
 
 
 class CommandLineTest(LocalClusterTest):

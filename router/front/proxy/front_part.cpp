@@ -1,5 +1,7 @@
+#include "actors/base/posix_log_file.hpp"
 #include "actors/engine/asio_loop.hpp"
 #include "actors/net/port_budget.hpp"
+#include "actors/net/tls_io.hpp"
 #include "cluster/founding/identity_store.hpp"
 #include "cluster/keys/client_keys.hpp"
 #include "router/calls/service_http.hpp"
@@ -10,6 +12,7 @@
 #include "router/front/proxy/front_commands.hpp"
 #include "router/front/proxy/front_config.hpp"
 #include "router/front/proxy/parts.hpp"
+#include "router/front/proxy/plan_io.hpp"
 #include "router/front/proxy/port_io.hpp"
 #include "router/front/proxy/route_call_io.hpp"
 #include "router/front/routes/front_file.hpp"
@@ -126,8 +129,9 @@ expected<std::unique_ptr<parts::port>> open_port(parts::environment& in) {
     return rules.error();
   in.board->get<open_front*>()->file_rules = *rules;
   auto checked = router::check_rules(std::move(*rules));
+  // The routes are checked already. A name may resolve later, so the node should be started again.
   if (!checked)
-    return checked.error();
+    return fail(ec::unreachable, sentence_of(checked.error()));
   auto port = router::front_port::open(
     config, std::move(*checked),
     {&in.loops->of_node(), in.context.clock, in.context.log,
@@ -229,6 +233,24 @@ std::vector<parts::document> front_documents() {
      .check = check_added_servers}};
 }
 
+error check_front_files(const config_set& all) {
+  const auto& config = all.of<router::front_config>();
+  if (!config.is_on())
+    return {};
+  if (!config.routes.empty()) {
+    const auto rules = read_front_file(config.routes);
+    if (auto why = rules ? router::check_routes(*rules) : rules.error())
+      return why;
+  }
+  if (!config.access_log.empty())
+    if (const auto why = check_log_path(config.access_log, missing_folders::refuse))
+      return fail(code_of(why), "front.access_log: " + sentence_of(why));
+  if (config.tls_listen.host.empty())
+    return {};
+  const auto certificates = router::tls_certificates::load(config.certificates);
+  return certificates ? error{} : certificates.error();
+}
+
 std::string_view front_port_setting(const config_set& config) {
   return config.of<router::front_config>().is_on() ? "front.listen" : "";
 }
@@ -248,6 +270,7 @@ parts::part front_part() {
     .commands = {front_command()},
     .documents = front_documents(),
     .port_setting = front_port_setting,
+    .check_files = check_front_files,
   };
 }
 

@@ -74,6 +74,13 @@ private:
 
 } // namespace
 
+error check_routes(const front_rules& rules) {
+  if (auto wrong = check(rules))
+    return wrong;
+  const auto finder = route_finder::make(rules.routes);
+  return finder ? error{} : finder.error();
+}
+
 void check_rules(
   boost::asio::io_context& context, front_rules rules, name_search::callback done) {
   if (auto wrong = check(rules))

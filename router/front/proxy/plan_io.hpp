@@ -36,6 +36,9 @@ struct checked_rules {
 
 using checked_rules_ptr = std::shared_ptr<const checked_rules>;
 
+/// Checks the rules, but not the names of their servers.
+[[nodiscard]] error check_routes(const front_rules& rules);
+
 /// Checks the rules, and looks up the names of the servers. Then calls `done` on the thread
 /// of `context`, with ec::invalid_config if there is a mistake. Servers that may be unknown
 /// are left out if they are.

@@ -19,7 +19,7 @@ const std::vector<config_key>& resp_port_config::keys() {
     key(
       "advertise", &c::advertise,
       "The address that clients on other machines dial, when it differs from resp.listen. "
-      "Empty means the same."),
+      "Empty means the same, but with the host of link.advertise in place of 0.0.0.0."),
     key(
       "cluster_port", &c::cluster_port, {0, 65'535},
       "A second port on the host of resp.listen and resp.advertise, for clients of Redis Cluster. "

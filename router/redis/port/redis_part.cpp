@@ -109,14 +109,14 @@ key_check check_for(const parts::environment& in) {
     return {};
   const auto is_private
     = cluster::is_loopback(in.config_of<resp_port_config>().listen.host)
-      || !in.config_of<client_tls_config>().certificates.empty();
+      || in.config_of<client_tls_config>().is_on();
   return
     [gate = std::move(gate), is_private, board = in.board](
       std::string_view text, std::string_view peer) -> expected<actors::client_identity> {
       auto proof = gate->admit(text, is_private, peer);
       if (!proof)
         return std::move(proof.error());
-      auto rights = parts::rights_of(proof->name, board);
+      auto rights = parts::rights_of(*proof, board);
       return actors::client_identity{
         proof->role, std::move(proof->name), std::move(rights)};
     };

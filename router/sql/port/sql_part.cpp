@@ -6,6 +6,7 @@
 #include "router/sql/port/follower_actor.hpp"
 #include "router/sql/port/parts.hpp"
 #include "router/sql/port/port_io.hpp"
+#include "router/sql/port/server_tls_io.hpp"
 #include "router/sql/protocol/admin.pb.h"
 #include "router/sql/protocol/words.hpp"
 
@@ -229,6 +230,16 @@ void status(
   to(std::move(reply));
 }
 
+error check_sql_files(const config_set& all) {
+  const auto& config = all.of<sql_config>();
+  if (!config.is_on())
+    return {};
+  if (const auto password = read_sql_password(config.password_file); !password)
+    return password.error();
+  const auto tls = sql_server_tls::load(config.server_ca);
+  return tls ? error{} : tls.error();
+}
+
 } // namespace
 
 expected<std::string> read_sql_password(const std::string& path) {
@@ -258,6 +269,7 @@ parts::part sql_part() {
     .port_setting = [](const config_set& x) -> std::string_view {
       return x.of<sql_config>().is_on() ? "sql.listen" : "";
     },
+    .check_files = check_sql_files,
   };
 }
 

@@ -15,4 +15,5 @@ troupe_test(RING integration
   SOURCES
     data_directory_test.cpp
     masterships_test.cpp
+    service_manager_test.cpp
   DEPS troupe::apps_node)

@@ -286,6 +286,51 @@ TEST_CASE("config_environment: a variable that was meant to be a setting is refu
   }
 }
 
+TEST_CASE("config_environment: no Service or linked container is taken for a setting") {
+  for (const auto* name :
+       {"", "_HTTP", "_RESP", "_RESP_CLUSTER", "_NODE", "_CLUSTER", "_SERVICE",
+        "_LINK_0"})
+    for (const auto* rest :
+         {"_SERVICE_HOST=10.96.0.7", "_SERVICE_HOST=fd00::7", "_SERVICE_PORT=6400",
+          "_SERVICE_PORT_RESP_CLUSTER=6401", "_PORT=tcp://10.96.0.7:6400",
+          "_PORT=sctp://[fd00::7]:1", "_PORT_6400_TCP=tcp://10.96.0.7:6400",
+          "_PORT_53_UDP_PROTO=udp", "_PORT_6400_TCP_PORT=6400",
+          "_PORT_6400_TCP_ADDR=10.96.0.7", "_PORT_6400_TCP_PORT_END=6402",
+          "_NAME=/web/troupe-node", "_ENV_TROUPE_LOG_LEVEL=debug"}) {
+      const auto variable = std::string{"TROUPE"} + name + rest;
+      CAPTURE(variable);
+      const auto settings = read_environment({variable});
+      REQUIRE(settings);
+      CHECK(settings->all().empty());
+    }
+}
+
+TEST_CASE("config_environment: settings and typos that resemble a link still count") {
+  const auto settings = read_environment(
+    {"TROUPE_RESP_CLUSTER_PORT=6401", "TROUPE_NODE_NAME=n1", "TROUPE_TOKEN=x"});
+  REQUIRE(settings);
+  CHECK(settings->all().size() == 2);
+  for (const auto* typo :
+       {"TROUPE_HTTP_PORT=8400", "TROUPE_RESP_CLUSTR_PORT=6401", "TROUPE_LINK_NAME=n1",
+        "TROUPE_SERVICE_SLOW_AFTR=1 s", "TROUPE_RESP_PORT_6400=1"})
+    CHECK_FALSE(read_environment({typo}));
+}
+
+TEST_CASE("load_config: ports on all addresses advertise the host of the link") {
+  const auto advertised = [](const std::string& link, const std::string& listen) {
+    const auto loaded = load(
+      "", {"TROUPE_LINK_ADVERTISE=" + link + ":7400",
+           "TROUPE_RESP_LISTEN=" + listen + ":1", "TROUPE_HTTP_LISTEN=" + listen + ":2"});
+    return loaded ? find_key("resp.advertise")->print(*loaded) + " "
+                      + find_key("http.advertise")->print(*loaded)
+                  : "refused";
+  };
+  CHECK(advertised("pod.svc", "0.0.0.0") == "pod.svc:1 pod.svc:2");
+  CHECK(advertised("[fd00::7]", "[::]") == "[fd00::7]:1 [fd00::7]:2");
+  CHECK(advertised("pod.svc", "10.0.0.1") == "10.0.0.1:1 10.0.0.1:2");
+  CHECK(advertised("[fd00::7]", "0.0.0.0") == "refused");
+}
+
 TEST_CASE("config_environment: variables of others are left alone") {
   const auto settings
     = read_environment({"HOME=/", "TROUPE_PORT=tcp://1.2.3.4:7400", "TROUPE_SEEDS=5"});

@@ -33,6 +33,15 @@ struct fixture {
 
 } // namespace
 
+TEST_CASE_FIXTURE(fixture, "identity_store: checking the owner begins no incarnation") {
+  CHECK_FALSE(check_owner(disk, own_name, "mall"));
+  REQUIRE(begin());
+  CHECK_FALSE(check_owner(disk, own_name, "mall"));
+  CHECK(check_owner(disk, node_name{"n2"}, "mall") == ec::already_exists);
+  CHECK(check_owner(disk, own_name, "shop") == ec::foreign_cluster);
+  CHECK(begin()->incarnation == incarnation{2});
+}
+
 TEST_CASE_FIXTURE(fixture, "identity_store: an empty disk gets an id and incarnation 1") {
   auto first = begin();
   REQUIRE(first);

@@ -18,7 +18,8 @@ using shard_numbers = std::vector<std::uint32_t>;
 
 const auto shard_one = shard_numbers{1};
 
-seen_shard replica_at(std::optional<std::uint64_t> own, std::optional<std::uint64_t> master) {
+seen_shard
+replica_at(std::optional<std::uint64_t> own, std::optional<std::uint64_t> master) {
   return {.shard = 1, .master_commit = master, .is_here = true, .own_commit = own};
 }
 
@@ -32,7 +33,8 @@ struct catch_up_fixture {
 };
 
 storage::v1::ReplicaRow& add_replica_row(
-  storage::v1::ShardRow& row, const std::string& node, std::optional<std::uint64_t> commit) {
+  storage::v1::ShardRow& row, const std::string& node,
+  std::optional<std::uint64_t> commit) {
   auto& result = *row.add_replicas();
   result.set_node(node);
   result.set_state("alive");
@@ -94,7 +96,8 @@ TEST_CASE_FIXTURE(catch_up_fixture, "catch_up: shards of other nodes do not coun
   CHECK(saw({.shard = 1}, 0s).empty());
 }
 
-TEST_CASE_FIXTURE(catch_up_fixture, "catch_up: a node without replicas awaits the catalog") {
+TEST_CASE_FIXTURE(
+  catch_up_fixture, "catch_up: a node without replicas awaits the catalog") {
   CHECK(core.saw({}, time_point{}) == shard_numbers{0});
   catalog.master_commit.reset();
   CHECK(saw({.shard = 1}, 0s) == shard_numbers{0});

@@ -1,0 +1,88 @@
+#include "apps/node/start_check.hpp"
+
+#include "actors/base/log.hpp"
+#include "actors/base/posix_log_file.hpp"
+#include "actors/os/posix_disk.hpp"
+#include "apps/node/data_directory.hpp"
+#include "apps/node/exit_codes.hpp"
+#include "apps/node/node_config.hpp"
+#include "apps/node/parts.hpp"
+#include "cluster/founding/identity_store.hpp"
+#include "cluster/keys/client_keys.hpp"
+#include "cluster/keys/kept_keys.hpp"
+#include "cluster/keys/own_keys.hpp"
+#include "cluster/link/link_config.hpp"
+
+#include <cstdlib>
+#include <iostream>
+
+#include <fmt/format.h>
+
+namespace troupe::apps {
+
+namespace {
+
+/// Without a key, everybody who reaches a port could control the node.
+error check_keys(const cluster::tls_keys* keys, const config_set& config) {
+  if (keys != nullptr)
+    return keys->keys()->is_of_node()
+             ? error{}
+             : fail(
+               ec::invalid_config, "this is the key of a person or program; a node needs "
+                                   "the cluster key");
+  const auto& listen = config.of<cluster::link_config>().listen;
+  return cluster::is_loopback(listen.host)
+           ? error{}
+           : fail(
+             ec::invalid_config,
+             "link.listen is " + to_string(listen)
+               + ", which other machines can reach, and there is no key. Make one with "
+                 "'troupe key init --out FILE', copy it to all nodes, and start each with "
+                 "--key-file FILE");
+}
+
+error check_named_files(const config_set& config) {
+  if (const auto& path = config.of<log_config>().file; !path.empty())
+    if (const auto why = check_log_path(path, missing_folders::accept))
+      return fail(code_of(why), "log.file: " + sentence_of(why));
+  for (const auto& part : node_parts())
+    if (part.check_files != nullptr)
+      if (auto why = part.check_files(config))
+        return why;
+  return {};
+}
+
+} // namespace
+
+expected<std::shared_ptr<cluster::tls_keys>> check_start(const config_set& config) {
+  const auto& own = config.of<node_config>();
+  auto keys = load_keys(own.key_file);
+  if (!keys)
+    return as_mistake(keys.error());
+  if (auto why = check_keys(keys->get(), config))
+    return why;
+  if (auto why = check_named_files(config))
+    return as_mistake(why);
+  if (auto why = data_directory::check(own.data_dir))
+    return why;
+  auto files = storage::posix_disk{own.data_dir};
+  if (auto why = cluster::check_owner(files, own.name, own.cluster_name))
+    return as_mistake(why);
+  return keys;
+}
+
+int run_check(const config_set& config) {
+  const auto keys = check_start(config);
+  if (!keys)
+    return conclude(keys.error());
+  const auto& own = config.of<node_config>();
+  if (const auto why = *keys ? use_kept_keys(**keys, own.data_dir) : error{})
+    return conclude(why);
+  std::cout << fmt::format(
+    "the configuration is valid: node {} of cluster {} at {}, with its data in {}\n",
+    own.name.value(), own.cluster_name,
+    to_string(config.of<cluster::link_config>().advertise), own.data_dir);
+  return EXIT_SUCCESS;
+}
+
+} // namespace troupe::apps

@@ -1,0 +1,22 @@
+/// Checks what the settings of a node name: its key, its data directory and other files.
+#pragma once
+
+#include "actors/base/config_set.hpp"
+#include "actors/base/error.hpp"
+#include "cluster/keys/tls_channel.hpp"
+
+#include <memory>
+
+namespace troupe::apps {
+
+/// Returns the keys of `cluster.key_file` or the environment; null if there are none. Changes no
+/// file, takes no lock and opens no socket, so the node may be running. `exit_code_of` tells a
+/// mistake from a disk that fails.
+/// @pre `validate(config)` returns none.
+[[nodiscard]] expected<std::shared_ptr<cluster::tls_keys>>
+check_start(const config_set& config);
+
+/// `troupe node --check`. Prints the result, and returns the exit code.
+[[nodiscard]] int run_check(const config_set& config);
+
+} // namespace troupe::apps
