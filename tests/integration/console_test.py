@@ -3,13 +3,14 @@
 
 import json
 import os
+import re
 import sys
 import time
 import urllib.error
 import urllib.request
 from pathlib import Path
 
-from local_cluster import PROGRAMS, LocalClusterTest, environment, main, wait_until
+from local_cluster import PROGRAMS, LocalClusterTest, environment, main, troupe, wait_until
 
 try:
     from selenium import webdriver
@@ -72,6 +73,10 @@ class ConsolePage:
         # `clear` tells the page nothing, so its next update would bring the text back.
         area.send_keys(Keys.CONTROL, "a", Keys.NULL, text)
 
+    def shown_command(self):
+        return self.page.find_element(By.CSS_SELECTOR, "dialog details pre").get_attribute(
+            "textContent")
+
     def picture(self, name):
         self.page.save_screenshot(str(PICTURES / f"{name}.png"))
 
@@ -118,6 +123,7 @@ class ConsoleTest(ConsolePage, LocalClusterTest):
         self.go("nodes")
         for node in ("n1", "n2", "n3"):
             self.sees(node, "tbody")
+        self.read_the_facts()
         self.drain_a_provider()
         self.change_the_rules()
         self.read_the_routes()
@@ -126,6 +132,25 @@ class ConsoleTest(ConsolePage, LocalClusterTest):
         self.cut_the_node_off()
         self.let_another_node_leave()
         self.lose_a_node()
+
+    def read_the_facts(self):
+        version = wait_until(lambda: self.ask("api/members")[0]["version"], "the version")
+        self.sees(version, "tbody")
+        self.sees("Settings that differ")
+        self.picture("nodes")
+        self.go("nodes/n2")
+        self.sees(" free of ", ".facts")
+        self.sees("node.allow_inject", "tbody")
+        # Each button says whether it is about services or replicas.
+        self.sees("Drain all services")
+        for label in self.page.find_elements(
+                By.CSS_SELECTOR, "header button:not([aria-pressed])"):
+            self.assertRegex(label.text, "services|replicas|Leave")
+        self.picture("node")
+        self.go("data")
+        wait_until(lambda: re.search(r"\d (B|KiB|MiB)", self.text("tbody")), "sizes of shards")
+        self.go("backups")
+        self.sees("Set backup.to")
 
     def drain_a_provider(self):
         self.go("services/" + SERVICE)
@@ -151,6 +176,7 @@ class ConsoleTest(ConsolePage, LocalClusterTest):
         self.sees("No mistakes.")
         self.click("Set…")
         self.picture("rules")
+        self.assertEqual(self.shown_command(), "rules set FILE")
         self.confirm("Set")
         self.sees("=> node=n1", "tbody")
         self.explains("near: keeps n1")
@@ -191,6 +217,18 @@ class ConsoleTest(ConsolePage, LocalClusterTest):
         self.sees("1 session ended", ".result")
         self.assertEqual(self.session("ann-browser"), 404)
         self.assertEqual(self.session("paul-browser"), 200)
+        self.session("odd-browser?idle=600", "PUT")
+        self.session("odd-browser/user", "PUT", b"odd\nname")
+
+        def found_odd():
+            self.click("Find")
+            time.sleep(0.5)
+            return "odd" in self.text("tbody")
+        wait_until(found_odd, "the third session")
+        self.click("End…", "//tr[starts-with(td[1], 'odd')]")
+        self.sees("End", "dialog")
+        self.assertIn("end-sessions 'odd\nname'", self.shown_command())
+        self.confirm("Cancel")
 
     def schedule_a_job(self):
         self.go("jobs")
@@ -208,6 +246,12 @@ class ConsoleTest(ConsolePage, LocalClusterTest):
         self.confirm("Run")
         self.sees("done", "tbody")
         self.picture("job")
+        self.click("Remove…")
+        self.confirm("Remove")
+        self.sees("None yet.")
+        self.go("jobs/beat")
+        self.sees("There is no job with this name")
+        self.assertNotIn("These data are old", self.text())
 
     def cut_the_node_off(self):
         """It cannot read the rules now. An empty editor would invite to replace them all."""
@@ -235,7 +279,7 @@ class ConsoleTest(ConsolePage, LocalClusterTest):
         self.sees("n3 has left the cluster", ".result")
         self.sees("n3 begins to leave the cluster console@127.0.0.1", ".events")
         self.go("")
-        self.sees("2 nodes are alive", ".verdict-line")
+        self.sees("2 nodes are alive, n3 has left", ".verdict-line")
         self.assertNotIn("All is well", self.text("h1"))
         self.sees("replicas are missing", "h1")
         self.succeeds(self.up())
@@ -261,6 +305,59 @@ class ConsoleTest(ConsolePage, LocalClusterTest):
         self.go("")
         self.sees("n3 is dead.")
         self.picture("dead")
+
+
+class KeysAndPhones(ConsolePage, LocalClusterTest):
+    def setUp(self):
+        super().setUp()
+        self.key_file = self.folder / "key"
+        self.succeeds(troupe("key", "init", "--out", self.key_file))
+        backup_key = self.folder / "backup.key"
+        self.succeeds(troupe("backup", "key", backup_key))
+        (self.folder / "backups").mkdir()
+        self.settings = {
+            "TROUPE_BACKUP_TO": str(self.folder / "backups"),
+            "TROUPE_BACKUP_KEY_FILE": str(backup_key), "TROUPE_BACKUP_SCHEDULE": "0 0 1 1 *",
+            # An alert that stands although all nodes and replicas are there.
+            "TROUPE_ALERTS_DISK_MAX": "0", "TROUPE_ALERTS_DISK_AFTER": "1 s"}
+        self.first_up(1, "--key-file", self.key_file, env=environment(**self.settings))
+        self.page = browser(self.base)
+        self.addCleanup(self.page.quit)
+        PICTURES.mkdir(exist_ok=True)
+
+    def log_in(self, role):
+        made = troupe("key", "make", "--key-file", self.key_file, "--name", role, "--role", role)
+        self.sees("Log in", "h1")
+        self.page.find_element(By.NAME, "key").send_keys(self.succeeds(made).stdout.strip())
+        self.click("Log in")
+
+    def test_the_first_line_on_a_phone_and_what_differs(self):
+        self.page.execute_cdp_cmd("Emulation.setDeviceMetricsOverride", {
+            "width": 390, "height": 800, "deviceScaleFactor": 1, "mobile": False})
+        self.go("")
+        self.log_in("app")  # It may see neither shards nor alerts.
+        self.sees("Shards or alerts are not known", "h1")
+        self.assertNotIn("0 shards", self.text())
+        self.click("Log out app", "//nav")
+        self.log_in("operator")
+        wait_until(lambda: re.search("alerts? stands?", self.text("h1")), "the alert")
+        self.sees("Redis", ".live")
+        self.picture("phone")
+        self.assertLessEqual(
+            self.page.execute_script("return document.documentElement.scrollWidth"), 390)
+
+        self.go("backups")
+        self.click("Back up now…")
+        self.confirm("Back up")
+        wait_until(lambda: re.search(r"\d (B|KiB)", self.text("tbody")), "the backup")
+        self.sees("s ago", ".facts")
+        self.picture("backups")
+
+        self.succeeds(self.up("--nodes", 2, env=environment(
+            **self.settings, TROUPE_METRICS_FINISH_MAX="3 s")))
+        self.go("nodes")
+        self.sees("metrics.finish_max", "tbody")
+        self.sees("3 s on n2", "tbody")
 
 
 if __name__ == "__main__":

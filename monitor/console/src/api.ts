@@ -19,6 +19,8 @@ export interface Command {
   name: string;
   args?: string[];
   flags?: Flags;
+  /** The last argument is a text that the shell reads from a file. */
+  file?: boolean;
 }
 
 // Commands that change something can take long: `leave` finishes the calls in progress.
@@ -114,16 +116,24 @@ export async function refusalOf(response: Response): Promise<Refusal> {
   );
 }
 
+/** The shell takes objects and lists without quotes. */
+function isJson(word: string): boolean {
+  try {
+    return /^[{[].*[}\]]$/s.test(word) && !!JSON.parse(word);
+  } catch {
+    return false;
+  }
+}
+
 /** The command as one would type it in the shell. */
-export function typed({ name, args = [], flags = {} }: Command): string {
+export function typed({ name, args = [], flags = {}, file }: Command): string {
   const quoted = (word: string) =>
-    word.includes("\n")
-      ? "FILE"
-      : /^[\w.,:/=*+-]+$/.test(word) || word.startsWith("{")
-        ? word
-        : "'" + word.replaceAll("'", "'\\''") + "'";
+    /^[\w.,:/=*+-]+$/.test(word) || isJson(word)
+      ? word
+      : "'" + word.replaceAll("'", "'\\''") + "'";
+  const words = args.map((x, i) => (file && i === args.length - 1 ? "FILE" : quoted(x)));
   const options = given(flags).map(([flag, value]) =>
     value === true ? `--${flag}` : `--${flag} ${quoted(value)}`,
   );
-  return [name, ...args.map(quoted), ...options].join(" ");
+  return [name, ...words, ...options].join(" ");
 }

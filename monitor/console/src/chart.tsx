@@ -22,16 +22,33 @@ export const ranges = [
 export const range = signal<(typeof ranges)[number]>(ranges[0]);
 
 /** The end of the time axis, in seconds. It moves once in 10 s. */
-export const end = computed(() => Math.ceil(now.value / 10_000) * 10);
+const end = computed(() => Math.ceil(now.value / 10_000) * 10);
 
-export const Ranges = () => (
+/** The first and the last second of a time axis. */
+export type Axis = [number, number];
+
+/** That of the charts of minutes and hours. */
+export const rangeAxis = (): Axis => [end.value - range.value.seconds, end.value];
+
+/** Whether the overview shows seconds, and not `range`. */
+export const isLive = signal(true);
+
+export const Ranges = ({ withLive }: { withLive?: boolean }) => (
   <div class="choice" role="group" aria-label="Time range">
+    {withLive && (
+      <button type="button" aria-pressed={isLive.value} onClick={() => (isLive.value = true)}>
+        Live
+      </button>
+    )}
     {ranges.map(x => (
       <button
         type="button"
         key={x.name}
-        aria-pressed={range.value === x}
-        onClick={() => (range.value = x)}
+        aria-pressed={range.value === x && !(withLive && isLive.value)}
+        onClick={() => {
+          range.value = x;
+          if (withLive) isLive.value = false;
+        }}
       >
         {x.name}
       </button>
@@ -92,7 +109,7 @@ export const useSeries = (names: string[], flags: Flags = {}) =>
 export interface Line {
   name: string;
   values: (number | null)[];
-  look?: "plain" | "faint" | "bad";
+  look?: "plain" | "filled" | "faint" | "bad";
 }
 
 interface Props {
@@ -108,6 +125,8 @@ interface Props {
   binary?: boolean;
   /** The axis reaches at least this value, so that small numbers look small. */
   least?: number;
+  /** Of a chart of seconds. */
+  axis?: Axis;
 }
 
 // Steps of the numbers at an axis, so that one decimal is enough.
@@ -134,16 +153,18 @@ export function Chart({
   height = 92,
   binary,
   least = 0,
+  axis,
 }: Props) {
   const place = useRef<HTMLDivElement>(null);
   const plot = useRef<uPlot | null>(null);
   const [at, setAt] = useState<number | null>(null);
   const floor = useRef(least);
   floor.current = least;
-  const marks = useRef({ events, incomplete });
-  marks.current = { events, incomplete };
-  // A value belongs to a whole minute or hour, so it is drawn in the middle of it.
-  const middles = times.map(x => x + ((times[1] ?? 60) - (times[0] ?? 0)) / 2);
+  const marks = useRef({ events, incomplete, axis });
+  marks.current = { events, incomplete, axis };
+  // A value belongs to a whole second, minute or hour, so it is drawn in the middle of it.
+  const step = axis ? 1 : (times[1] ?? 60) - (times[0] ?? 0);
+  const middles = times.map(x => x + step / 2);
   const data: uPlot.AlignedData = [middles, ...lines.map(x => x.values)];
   const empty = lines.every(line => line.values.every(x => x == null));
   const shape = lines.map(x => x.name + x.look).join() + theme.value + title + empty;
@@ -153,7 +174,7 @@ export function Chart({
       width: place.current!.clientWidth,
       height,
       legend: { show: false },
-      padding: [6, 0, 7, 0],
+      padding: [axis ? 13 : 6, 0, 7, 0],
       cursor: {
         y: false,
         sync: { key: cursor.key },
@@ -161,7 +182,7 @@ export function Chart({
         drag: { x: false, y: false },
       },
       scales: {
-        x: { range: () => [end.value - range.value.seconds, end.value] },
+        x: { range: () => marks.current.axis ?? rangeAxis() },
         y: {
           range: (_, __, most) => [0, Math.max(most || 0, floor.current, 1e-4) * 1.1],
         },
@@ -181,7 +202,7 @@ export function Chart({
             all.map(x => (empty ? "" : print(x).replace(/\.0(?=\D|$)/, ""))),
         },
       ],
-      series: [{}, ...lines.map(x => seriesOf(x))],
+      series: [{}, ...lines.map(x => seriesOf(x, !!axis))],
       hooks: {
         drawClear: [x => drawMarks(x, marks.current)],
         setCursor: [x => setAt(x.cursor.idx ?? null)],
@@ -220,7 +241,9 @@ export function Chart({
         ref={place}
         role="img"
         aria-label={
-          `${title}: ` + lines.map(x => `${x.name} ${print(x.values[index])}`).join(", ")
+          `${title}: ` +
+          lines.map(x => `${x.name} ${print(x.values[index])}`).join(", ") +
+          `; highest ${print(Math.max(0, ...lines[0]!.values.map(x => x ?? 0)))}`
         }
       />
     </figure>
@@ -236,43 +259,73 @@ const largest = (lines: Line[], index: number, print: Props["print"]) =>
       .map(x => `${x.name} ${print(x.values[index])}`),
   );
 
-function seriesOf({ look = "plain" }: Line): uPlot.Series {
-  const stroke = colour({ plain: "ink", faint: "faint", bad: "bad" }[look]);
+function seriesOf({ look = "plain" }: Line, isDense: boolean): uPlot.Series {
+  const stroke = colour(look === "faint" || look === "bad" ? look : "ink");
   return {
     stroke,
     width: look === "faint" ? 1 : 1.5,
     spanGaps: false,
-    points: { size: 4, fill: stroke, stroke },
-    fill: look === "bad" ? stroke + "22" : undefined,
+    points: {
+      size: 4,
+      fill: stroke,
+      stroke,
+      // Among hundreds, only those that no line would show.
+      ...(isDense && { show: false, filter: lonePoints }),
+    },
+    fill: look === "bad" || look === "filled" ? stroke + "22" : undefined,
   };
 }
 
-/** Grey: minutes that lack a part. Red and dashed: a node died. */
+const lonePoints = ({ data }: uPlot, series: number) => {
+  const all = data[series] as Line["values"];
+  return all.flatMap((x, i) => (x != null && (all[i - 1] ?? all[i + 1]) == null ? [i] : []));
+};
+
+const changes: Record<string, string> = { dead: "died", left: "left", started: "started" };
+
+/**
+ * Grey: minutes that lack a part. Red and dashed: a node died. Charts of seconds also show when
+ * nodes left and started, and name them.
+ */
 function drawMarks(
   plot: uPlot,
-  { events, incomplete }: { events?: JournalEvent[]; incomplete?: number[] },
+  { events = [], incomplete, axis }: Pick<Props, "events" | "incomplete" | "axis">,
 ) {
   const {
     ctx,
     bbox: { left, top, width, height },
   } = plot;
   const x = (time: number) => Math.round(plot.valToPos(time, "x", true));
+  const pixel = devicePixelRatio;
   ctx.save();
   ctx.beginPath();
-  ctx.rect(left, top, width, height);
+  ctx.rect(left, 0, width, top + height);
   ctx.clip();
   ctx.fillStyle = colour("missing");
   for (const time of incomplete ?? [])
     ctx.fillRect(x(time), top, Math.max(2, x(time + 60) - x(time)), height);
-  ctx.strokeStyle = colour("bad");
-  ctx.setLineDash([3 * devicePixelRatio, 3 * devicePixelRatio]);
-  for (const event of events ?? [])
-    if (event.kind === "dead") {
-      const at = x(Date.parse(event.time) / 1000) + 0.5;
-      ctx.beginPath();
-      ctx.moveTo(at, top);
-      ctx.lineTo(at, top + height);
-      ctx.stroke();
-    }
+  ctx.setLineDash([3 * pixel, 3 * pixel]);
+  ctx.font = `600 ${11 * pixel}px ${getComputedStyle(document.body).fontFamily}`;
+  ctx.textAlign = "left";
+  ctx.textBaseline = "top";
+  let free = left; // Names do not overlap.
+  events.forEach(({ kind, node, time }, i) => {
+    const died = kind === "dead";
+    if (!died && !(axis && changes[kind])) return;
+    // A node counts as dead some seconds after it has stopped to answer.
+    const silent = events.findLast(
+      (y, k) => died && k < i && y.node === node && /suspect|alive|started/.test(y.kind),
+    );
+    const at = x(Date.parse(silent?.kind === "suspect" ? silent.time : time) / 1000) + 0.5;
+    ctx.strokeStyle = ctx.fillStyle = colour(died ? "bad" : "soft");
+    ctx.beginPath();
+    ctx.moveTo(at, axis ? 0 : top);
+    ctx.lineTo(at, top + height);
+    ctx.stroke();
+    if (!axis || at < free) return;
+    const text = `${node || "nodes"} ${changes[kind]}`;
+    ctx.fillText(text, at + 4 * pixel, 0);
+    free = at + ctx.measureText(text).width + 8 * pixel;
+  });
   ctx.restore();
 }

@@ -99,7 +99,7 @@ export function Document({ kind }: { kind: DocumentKind }) {
       edited && origin !== text
         ? "Somebody has changed these rules since you began. Check shows what you would undo."
         : undefined,
-    commands: [{ name, args: ["set", draft ?? text] }],
+    commands: [{ name, args: ["set", draft ?? text], file: true }],
     verb: "Set",
     done: `${title} were set`,
     after: () => setDraft(undefined),

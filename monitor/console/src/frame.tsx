@@ -11,6 +11,7 @@ import { Help, Jump, keyPressed, opened } from "./keys";
 import { alerts, api, current, link, members, now, self, status, useFeed } from "./live";
 import { Login } from "./login";
 import { changeTheme, theme } from "./look";
+import { Backups } from "./pages/backups";
 import { Data } from "./pages/data";
 import { Databases, isUsed } from "./pages/databases";
 import { Events } from "./pages/events";
@@ -49,6 +50,7 @@ function page(): JSX.Element {
     "": Overview,
     rules: Rules,
     data: Data,
+    backups: Backups,
     front: Front,
     sessions: Sessions,
     databases: Databases,
@@ -144,6 +146,7 @@ function Rail() {
         {entry("services", "Services", [served, services.length], "warn")}
         {entry("rules", "Rules")}
         {entry("data", "Data", [mastered, shards.length])}
+        {entry("backups", "Backups")}
         {entry("stored", "Stored")}
         {entry("redis", "Redis")}
         {entry("front", "Front", [up, servers.length])}
@@ -161,7 +164,7 @@ function Rail() {
         <button type="button" onClick={() => (opened.value = "jump")}>
           Jump to… <kbd>/</kbd>
         </button>
-        <button type="button" onClick={() => (opened.value = "help")}>
+        <button type="button" class="minor" onClick={() => (opened.value = "help")}>
           Keys <kbd>?</kbd>
         </button>
         <button type="button" onClick={changeTheme}>
@@ -173,14 +176,14 @@ function Rail() {
             title={`${role.name} is ${role.role}`}
             onClick={() => void logOut().finally(() => location.reload())}
           >
-            Log out {role.name}
+            Log out <span class="minor">{role.name}</span>
           </button>
         )}
         <p class="pulse" role="status">
           <Mark tone={link.value === "live" ? "good" : "warn"} />
           {link.value === "live" ? (
             <>
-              {self.value} <time aria-hidden="true">{clock(now.value)}</time>
+              {self.value} <time class="minor" aria-hidden="true">{clock(now.value)}</time>
             </>
           ) : (
             disconnected[link.value]

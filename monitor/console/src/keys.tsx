@@ -107,7 +107,7 @@ export function Jump() {
   const [typed, setTyped] = useState("");
   const [chosen, setChosen] = useState(0);
   const places: Place[] = [
-    ...[...pages, "stored", "redis", "faults"].map(x => ({
+    ...[...pages, "backups", "stored", "redis", "faults"].map(x => ({
       name: nameOf(x),
       kind: "page",
       where: to(x),

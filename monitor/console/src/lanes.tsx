@@ -1,6 +1,6 @@
 // The life of each node over time, below the charts and on their time axis: a line while it
 // was alive, a gap while it was dead. So a dip in a chart has its cause right below it.
-import { end, gutter, range } from "./chart";
+import { gutter, rangeAxis, type Axis as TimeAxis } from "./chart";
 import { byName, clock, day, many } from "./format";
 import { to } from "./parts";
 import type { JournalEvent, Member } from "./types";
@@ -56,12 +56,12 @@ const lanesMax = 12;
 export function Lanes({
   members,
   events,
+  axis: [from, until] = rangeAxis(),
 }: {
   members: Member[];
   events: JournalEvent[];
+  axis?: TimeAxis;
 }) {
-  const until = end.value;
-  const from = until - range.value.seconds;
   const lanes = members
     .filter(x => x.state !== "left" || events.some(e => e.node === x.name))
     .map(node => ({ node, parts: partsOf(node, events, from, until) }));
@@ -108,7 +108,9 @@ export function Lanes({
   );
 }
 
-const steps = [60, 180, 300, 600, 900, 1800, 3600, 7200, 14_400, 21_600, 86_400, 432_000];
+const steps = [
+  10, 30, 60, 180, 300, 600, 900, 1800, 3600, 7200, 14_400, 21_600, 86_400, 432_000,
+];
 
 function Axis({
   from,
@@ -119,9 +121,10 @@ function Axis({
   until: number;
   place(x: number): string;
 }) {
-  const step = steps.find(x => (until - from) / x <= 7) ?? 864_000;
+  const step = steps.find(x => (until - from) / x <= (x < 60 ? 4 : 7)) ?? 864_000;
   const offset = new Date(from * 1000).getTimezoneOffset() * 60;
-  const isWhole = (x: number) => (x - from) / (until - from) > 0.03; // Not cut off.
+  const isWhole = (x: number) =>
+    Math.min(x - from, until - x) / (until - from) > (step < 60 ? 0.08 : 0.03); // Not cut off.
   const ticks = [];
   for (let at = Math.ceil((from - offset) / step) * step + offset; at < until; at += step)
     ticks.push(at);
@@ -129,7 +132,7 @@ function Axis({
     <div class="axis" aria-hidden="true">
       {ticks.filter(isWhole).map(x => (
         <span key={x} style={{ left: place(x) }}>
-          {step < 86_400 ? clock(x * 1000).slice(0, 5) : day(x * 1000)}
+          {step < 86_400 ? clock(x * 1000).slice(0, step < 60 ? 8 : 5) : day(x * 1000)}
         </span>
       ))}
     </div>

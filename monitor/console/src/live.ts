@@ -183,7 +183,8 @@ function take(event: string, data: unknown): void {
   const feed = feedOf<unknown>(change.watch);
   if (event === "failure")
     feed.value = {
-      ...feed.value,
+      // What does not exist any more is not shown as old data.
+      value: change.error?.code === "not_found" ? undefined : feed.value.value,
       failure: change.error?.message ?? "no answer",
       code: change.error?.code,
     };

@@ -68,7 +68,16 @@ export function modeAction(mode: Mode, chosen: Provider[], all: Provider[]): Act
   return action;
 }
 
-export function ModeButtons({ of, all }: { of: Provider[]; all: Provider[] }) {
+/** `what` follows each label, where no row of a table says what is meant. */
+export function ModeButtons({
+  of,
+  all,
+  what,
+}: {
+  of: Provider[];
+  all: Provider[];
+  what?: string;
+}) {
   const can = (mode: Mode) =>
     of.some(x => x.state !== mode && !(x.state === "unconfirmed" && mode === "ready"));
   return (
@@ -76,6 +85,7 @@ export function ModeButtons({ of, all }: { of: Provider[]; all: Provider[] }) {
       {(["ready", "drain", "maint"] as const).filter(can).map(mode => (
         <ActionButton key={mode} quiet of={() => modeAction(mode, of, all)}>
           {labels[mode]}
+          {what}
         </ActionButton>
       ))}
     </span>

@@ -20,6 +20,11 @@ export interface Member {
   self: boolean;
   zone: string;
   roles: string[];
+  /** These are not known of a node that does not answer. */
+  version: string | null;
+  commit: string | null;
+  disk_bytes: number | null;
+  disk_free_bytes: number | null;
 }
 
 export interface Status {
@@ -93,6 +98,7 @@ export interface Replica {
   lag: number | null;
   /** joining, leaving, "resync 43%", damaged or waits; or empty. */
   progress: string;
+  bytes: number | null;
 }
 
 export interface Shard {
@@ -101,6 +107,7 @@ export interface Shard {
   master: string | null;
   slots: { first: number; last: number }[];
   replicas: Replica[];
+  bytes: number | null;
 }
 
 export interface FrontServer {
@@ -304,4 +311,55 @@ export interface RedisKey {
 export interface RedisKeys {
   keys: RedisKey[];
   next: string;
+}
+
+interface Requests {
+  requests: number;
+  errors: number;
+  p50_seconds: number | null;
+  p99_seconds: number | null;
+}
+
+export interface Second extends Record<"calls" | "redis" | "http" | "sql", Requests> {
+  time: number;
+}
+
+export interface Live {
+  seconds: Second[];
+  problems: string[];
+}
+
+export interface Setting {
+  name: string;
+  value: string;
+  default: string;
+  differs: boolean;
+  values: { value: string; nodes: string[] }[];
+}
+
+export interface NodeSettings {
+  settings: Setting[];
+  unknown_nodes: string[];
+}
+
+export interface Backup {
+  id: string;
+  time_ms: number;
+  bytes: number;
+  uploaded_bytes: number;
+  duration_ms: number;
+}
+
+export interface Backups {
+  configured: boolean;
+  schedule: string;
+  to: string;
+  keep: number;
+  next_ms: number;
+  running: { node: string } | null;
+  failure: { time_ms: number; why: string; count: number } | null;
+  prune_failure: string;
+  last_ms: number;
+  is_old: boolean;
+  backups: Backup[];
 }

@@ -1,6 +1,7 @@
 // What the page reads in rules, and how it changes them.
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { typed } from "../src/api";
 import { withState } from "../src/front_rules";
 import { callersOf, readRules } from "../src/rules";
 
@@ -62,4 +63,13 @@ test("front rules: other groups with the same server stay", () => {
       withState(both, shop("10.0.0.1:80"), "drain").text,
       both.replace(front, withState(front, shop("10.0.0.1:80"), "drain").text),
     );
+});
+
+test("a command is shown as the shell reads it, and only a file as FILE", () => {
+  const shown = (word: string, file = false) => typed({ name: "x", args: ["y", word], file });
+  assert.equal(shown("ann\nlee"), "x y 'ann\nlee'");
+  assert.equal(shown("{ann lee"), "x y '{ann lee'");
+  assert.equal(shown("o'hara"), "x y 'o'\\''hara'");
+  assert.equal(shown('{"a":\n1}'), 'x y {"a":\n1}');
+  assert.equal(shown("# one line", true), "x y FILE");
 });

@@ -2,7 +2,7 @@
 import { useState } from "preact/hooks";
 import { ActionButton } from "../action";
 import { get } from "../api";
-import { byName, count, list } from "../format";
+import { byName, bytes, count, list } from "../format";
 import { members, useFeed } from "../live";
 import { Mark, Missing, Section, Stale, State, to } from "../parts";
 import { Table, type TableColumn } from "../table";
@@ -111,6 +111,7 @@ export function Data() {
                   },
                 ]),
             ...copies,
+            { name: "Size", cell: x => bytes(x.bytes), value: x => x.bytes, numeric: true },
             {
               name: "Epoch",
               cell: x => count(x.epoch),

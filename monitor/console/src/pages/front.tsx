@@ -190,7 +190,7 @@ function stateAction(
     ),
     warning:
       emptied.length > 0 ? `${list(emptied)} then has no ready server.` : undefined,
-    commands: changes ? [{ name: "front", args: ["set", next] }] : [],
+    commands: changes ? [{ name: "front", args: ["set", next], file: true }] : [],
     verb,
     done: changes ? `${names}: ${state}` : "nothing was changed",
     undo: changes && version ? rollBack(kind, version) : undefined,

@@ -6,6 +6,7 @@ import { Choice, Field } from "../fields";
 import { millis, span } from "../format";
 import { now, useFeed } from "../live";
 import { Facts, Missing, Section, Stale, State, Time, to, type Tone } from "../parts";
+import { go } from "../route";
 import { Table } from "../table";
 import type { Job, JobDetails, JobRun } from "../types";
 
@@ -35,6 +36,7 @@ function Change({ of, verb }: { of: Job; verb: keyof typeof effects }) {
         commands: [{ name: "jobs", args: [verb, of.name] }],
         verb: label,
         done: `${verb}: ${of.name}`,
+        after: () => verb === "remove" && go(to("jobs")),
       })}
     >
       {label}…
@@ -101,7 +103,16 @@ export function Jobs() {
 }
 
 export function JobPage({ name }: { name: string }) {
-  const { value, failure } = useFeed<JobDetails>("jobs", ["show", name]);
+  const { value, failure, code } = useFeed<JobDetails>("jobs", ["show", name]);
+  if (code === "not_found")
+    return (
+      <>
+        <h1>{name}</h1>
+        <p>
+          There is no job with this name. <a href={to("jobs")}>All jobs</a>
+        </p>
+      </>
+    );
   if (!value) return <Missing failure={failure} />;
   const { job, order, runs, next_starts } = value;
   return (

@@ -6,6 +6,8 @@ import { EventList, useJournal } from "../journal";
 import { members, useFeed } from "../live";
 import { Facts, Missing, Section, State, to } from "../parts";
 import { ModeButtons } from "../providers";
+import { Settings } from "../settings";
+import { diskOf } from "./nodes";
 import { Table } from "../table";
 import type { Member, Provider, Replica, Shard, TreeNode } from "../types";
 
@@ -42,13 +44,15 @@ export function NodePage({ name }: { name: string }) {
         <h1>{name}</h1>
         <State of={node.state} />
         <div class="aside">
-          {own.length > 0 && <ModeButtons of={own} all={all} />}
-          {!gone && <Maintenance node={node} replicas={replicas} />}
           <Leave node={node} replicas={replicas} providers={own} />
         </div>
       </header>
       <Facts
         of={[
+          ["Version", (node.version ?? "–") + (node.commit ? ` (${node.commit})` : "")],
+          ["Zone", node.zone || "–"],
+          ["Roles", node.roles.join(", ") || "–"],
+          ["Disk", diskOf(node)],
           ["Starts", node.incarnation],
           ["Nodes and shells", node.link],
           ["Redis", node.resp || "off"],
@@ -69,7 +73,11 @@ export function NodePage({ name }: { name: string }) {
       />
       <Load name={name} />
       <div class="columns even">
-        <Section title="Services" note={many(own.length, "provider")}>
+        <Section
+          title="Services"
+          note={many(own.length, "provider")}
+          aside={own.length > 0 && <ModeButtons of={own} all={all} what=" all services" />}
+        >
           <Table<Provider>
             rows={own}
             what="services"
@@ -86,7 +94,10 @@ export function NodePage({ name }: { name: string }) {
               { name: "", cell: x => <ModeButtons of={[x]} all={all} /> },
             ]}
           />
-          <h3>Replicas</h3>
+          <header class="title second">
+            <h2>Replicas</h2>
+            <div class="aside">{!gone && <Maintenance node={node} replicas={replicas} />}</div>
+          </header>
           <Table<Replica & { shard: number; epoch: number }>
             rows={replicas}
             what="replicas"
@@ -110,6 +121,7 @@ export function NodePage({ name }: { name: string }) {
                 numeric: true,
                 minor: true,
               },
+              { name: "Size", cell: x => bytes(x.bytes), value: x => x.bytes, numeric: true },
               { name: "Lag", cell: x => x.lag ?? "–", value: x => x.lag, numeric: true },
             ]}
           />
@@ -122,6 +134,7 @@ export function NodePage({ name }: { name: string }) {
           )}
         </Section>
       </div>
+      {!gone && <Settings node={name} />}
       <Section title="Events of this node">
         <EventList events={events} most={30} />
       </Section>
@@ -220,8 +233,9 @@ function Maintenance({ node, replicas }: { node: Member; replicas: Replica[] }) 
   return (
     <>
       <ActionButton
+        quiet
         of={() => ({
-          title: `Drain ${node.name}`,
+          title: `Move the replicas off ${node.name}`,
           effect: (
             <p>
               Its {many(replicas.length, "replica")} move to other nodes. It keeps running,
@@ -229,14 +243,15 @@ function Maintenance({ node, replicas }: { node: Member; replicas: Replica[] }) 
             </p>
           ),
           commands: [{ name: "drain", args: [node.name] }],
-          verb: "Drain",
+          verb: "Move them",
           done: `the replicas of ${node.name} are moving`,
           undo: again("drain", "undo"),
         })}
       >
-        Drain…
+        Move replicas away…
       </ActionButton>{" "}
       <ActionButton
+        quiet
         of={() => ({
           title: `Repair ${node.name}`,
           effect: (
@@ -251,7 +266,7 @@ function Maintenance({ node, replicas }: { node: Member; replicas: Replica[] }) 
           undo: again("maint", "end"),
         })}
       >
-        Maintenance…
+        Keep replicas during a repair…
       </ActionButton>
     </>
   );

@@ -4,6 +4,7 @@ import { bytes, count, many, millis, rate } from "../format";
 import { members, useFeed } from "../live";
 import { Missing, Stale, State, to } from "../parts";
 import { ModeButtons } from "../providers";
+import { Settings } from "../settings";
 import { Table } from "../table";
 import type { Member, Provider, Series, Shard } from "../types";
 
@@ -14,6 +15,9 @@ export function lastOf(
 ): number | null | undefined {
   return series?.columns.find(x => x.name === name)?.values.findLast(x => x != null);
 }
+
+export const diskOf = (x: Member) =>
+  x.disk_bytes ? `${bytes(x.disk_free_bytes)} free of ${bytes(x.disk_bytes)}` : "–";
 
 const urgency = (x: Member) => ({ dead: 3, suspect: 2, alive: 1, left: 0 })[x.state];
 
@@ -49,7 +53,7 @@ export function Nodes() {
             <span>
               {many(chosen.size, "node")} chosen, with {many(ticked.length, "provider")}
             </span>
-            <ModeButtons of={ticked} all={providers} />
+            <ModeButtons of={ticked} all={providers} what=" their services" />
           </>
         ) : (
           <span class="soft">Tick nodes to drain their services.</span>
@@ -61,7 +65,7 @@ export function Nodes() {
         empty="No nodes."
         id={x => x.name}
         urgency={urgency}
-        text={x => `${x.name} ${x.state} ${x.link}`}
+        text={x => `${x.name} ${x.state} ${x.link} ${x.version} ${x.zone}`}
         dim={x => x.state === "left"}
         chosen={chosen}
         choose={choose}
@@ -77,6 +81,12 @@ export function Nodes() {
             value: x => x.name,
           },
           { name: "State", cell: x => <State of={x.state} />, value: urgency },
+          {
+            name: "Version",
+            cell: x => <span title={x.commit ?? ""}>{x.version ?? "–"}</span>,
+            value: x => x.version,
+          },
+          { name: "Zone", cell: x => x.zone || "–", value: x => x.zone, minor: true },
           {
             name: "Starts",
             cell: x => x.incarnation,
@@ -122,7 +132,13 @@ export function Nodes() {
             numeric: true,
           },
           {
-            name: "Disk sync p99 ms",
+            name: "Disk free",
+            cell: x => <span title={diskOf(x)}>{bytes(x.disk_free_bytes)}</span>,
+            value: x => x.disk_free_bytes,
+            numeric: true,
+          },
+          {
+            name: "Sync p99 ms",
             cell: x => millis(lastOf(load, x.name + " disk_sync_p99")),
             value: x => lastOf(load, x.name + " disk_sync_p99"),
             numeric: true,
@@ -131,6 +147,7 @@ export function Nodes() {
           { name: "Address", cell: x => x.link, value: x => x.link, minor: true },
         ]}
       />
+      <Settings />
     </>
   );
 }

@@ -1,12 +1,13 @@
 // The first look: is all well, and if not, what is wrong since when?
 import { ActionButton } from "../action";
-import { Ranges, range, useEachMinute } from "../chart";
-import { count, list, many, span } from "../format";
+import { isLive, Ranges, range, useEachMinute } from "../chart";
+import { list, many, span } from "../format";
 import { EventList, useJournal, useServerStates } from "../journal";
 import { Lanes } from "../lanes";
 import { alerts, members, now, useFeed } from "../live";
 import { isUsed } from "./databases";
 import { Mark, Missing, Section, to, type Tone } from "../parts";
+import { LiveCharts } from "../seconds";
 import { Table } from "../table";
 import { Traffic, usageColumns } from "../traffic";
 import type {
@@ -97,7 +98,7 @@ export function findings(
 
 export function Overview() {
   const nodes = members.value.value;
-  const shards = useFeed<Shard[]>("shards").value ?? [];
+  const { value: shards = [], failure } = useFeed<Shard[]>("shards");
   const services = useFeed<Service[]>("services").value ?? [];
   const servers = useServerStates();
   const databases = useFeed<Database[]>("sql", ["status"]).value ?? [];
@@ -105,10 +106,11 @@ export function Overview() {
   const raised = alerts.value.value;
   if (!nodes) return <Missing failure={members.value.failure} />;
   const wrong = findings(nodes, shards, services, servers, databases, raised ?? []);
-  // Apps may see neither, and the answers may not have arrived yet.
-  const isKnown = raised && shards.length > 0;
+  // Apps may see neither, and the answers may be old, or may not have arrived yet.
+  const isKnown = raised && shards.length > 0 && !failure && !alerts.value.failure;
   const present = nodes.filter(x => x.state !== "left");
   const alive = present.filter(x => x.state === "alive").length;
+  const left = nodes.filter(x => !present.some(y => y.name === x.name)).map(x => x.name);
   const mastered = shards.filter(x => x.master).length;
 
   return (
@@ -122,19 +124,26 @@ export function Overview() {
               : "Shards or alerts are not known."}
         </h1>
         <p>
-          {alive === present.length
-            ? `${alive === 1 ? "1 node is" : `All ${count(alive)} nodes are`} alive`
-            : `${alive} of ${many(present.length, "node")} are alive`}
+          {alive < present.length
+            ? `${alive} of ${many(present.length, "node")} ${alive === 1 ? "is" : "are"} alive`
+            : `${alive > 1 && !left[0] ? "All " : ""}${many(alive, "node is", "nodes are")} alive`}
+          {left[0] && `, ${list(left)} ${left[1] ? "have" : "has"} left`}
           .{" "}
           {shards.length > 0 &&
             `${mastered === shards.length ? "All" : mastered + " of"} ${many(shards.length, "shard")} have a master.`}
         </p>
       </div>
       <Alerts />
-      <div class="columns">
-        <Section title="Traffic" aside={<Ranges />}>
-          <Traffic />
-          <Lanes members={nodes} events={events} />
+      <div class="columns wide">
+        <Section title="Traffic" aside={<Ranges withLive />}>
+          {isLive.value ? (
+            <LiveCharts members={nodes} events={events} />
+          ) : (
+            <>
+              <Traffic />
+              <Lanes members={nodes} events={events} />
+            </>
+          )}
           <Busiest />
         </Section>
         <Section title="Last events" aside={<a href={to("events")}>All</a>}>
