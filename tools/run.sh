@@ -2,26 +2,83 @@
 # Starts three nodes with the mall on them, holds a sale, kills a node in the middle of it,
 # prints what happened, and opens a shell on what is left. Without a terminal, or with
 # ONCE=1: ends the nodes, and exits 0 if nothing was lost or oversold, else 1.
+#
+# DIR is the cluster's directory, BASE_PORT as for `mall up` if DIR is new, LENGTH the seconds
+# of the sale, and MALL the program.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
 directory=${DIR:-build/run}
 length=${LENGTH:-20}
-mall=build/bin/mall
+mall=${MALL:-build/bin/mall}
 
 interactive=
 [[ -t 0 && -t 1 && -z ${ONCE:-} ]] && interactive=yes
-stop() { $mall down --dir "$directory"; }
-[[ -n $interactive ]] || trap stop EXIT
 
-$mall up --dir "$directory" --nodes 3
-
-# A field of node $1, counted from 0, as its own file says it: another base port may have
-# been chosen.
-node() {
-  python3 -c 'import json, sys; print(json.load(open(sys.argv[1]))[int(sys.argv[2])][sys.argv[3]])' \
-    "$directory/nodes.json" "$1" "$2"
+# Prints the value that the keys from $2 on lead to, in the cluster's file $1.
+field() {
+  /usr/bin/python3 -c 'import json, sys
+x = json.load(open(sys.argv[1], encoding="utf-8"))
+for key in sys.argv[2:]:
+    x = x[int(key) if key.isdigit() else key]
+print(x)' "$directory/$1" "${@:2}"
 }
+node() { field nodes.json "$1" "$2"; }
+
+base=${BASE_PORT:-7400}
+if [[ -e $directory/cluster.json ]]; then
+  base=$(field cluster.json base_port)
+  # Nodes of an earlier run know another database. Their data stays.
+  "$mall" down --dir "$directory" > /dev/null
+fi
+front_base=$((base + 50))
+sql_base=$((base + 150))
+database_port=$((base + 250))
+
+scratch=$(mktemp -d)
+database='' visitors='' killer=''
+clean_up() {
+  exec 2> /dev/null # Bash would report each process that is killed here.
+  for process in $killer $visitors $database; do
+    kill -9 "$process" || continue
+    wait "$process" || true
+  done
+  rm -rf "$scratch"
+  [[ -n $interactive ]] || "$mall" down --dir "$directory" 2>&1
+}
+trap clean_up EXIT
+
+mkdir -p "$directory"
+password_file=$(realpath "$directory")/sql-password
+(umask 077 && od -An -N16 -tx1 /dev/urandom | tr -d ' ' > "$password_file")
+apps/mall/database.sh "$scratch" "$database_port" "$password_file" > "$scratch/log" 2>&1 &
+database=$!
+
+# `up` gives all nodes the same settings, except for three ports. This script adds two more, also
+# when `up` starts a node again.
+{
+  echo '#!/usr/bin/env bash'
+  printf 'export TROUPE_FRONT_ROUTES=%q\n' "$PWD/apps/mall/routes.toml"
+  printf 'export TROUPE_SQL_PASSWORD_FILE=%q\n' "$password_file"
+  cat << END
+export TROUPE_SQL_SERVERS=127.0.0.1:$database_port
+export TROUPE_FRONT_LISTEN=127.0.0.1:\$(($front_base + \${PWD##*/n}))
+export TROUPE_SQL_LISTEN=127.0.0.1:\$(($sql_base + \${PWD##*/n}))
+END
+  printf 'exec %q "$@"\n' "$(realpath "$mall")"
+} > "$directory/node.sh"
+chmod +x "$directory/node.sh"
+
+until grep -qs 'ready for connections' "$scratch/log"; do
+  if ! kill -0 "$database" 2> /dev/null || ((SECONDS > 120)); then
+    cat "$scratch/log"
+    echo "MariaDB did not start at port $database_port. Is another 'make run' still open?"
+    exit 1
+  fi
+  sleep 0.1
+done
+
+"$mall" up --dir "$directory" --nodes 3 --base-port "$base" --program "$directory/node.sh"
 
 console="http://$(node 0 http)/"
 echo "The console shows the cluster in a browser: $console"
@@ -32,11 +89,23 @@ kill_one_in_the_middle() {
   kill -9 "$(node 1 pid)"
 }
 
+seed=$((RANDOM * 32768 + RANDOM + 1))
+places=()
+for i in 1 2 3; do
+  places+=(--node $((front_base + i)) $((base + 100 + i)) $((sql_base + i)))
+done
+/usr/bin/python3 apps/mall/visitors.py --seed "$seed" --seconds "$length" \
+  --password-file "$password_file" "${places[@]}" > "$scratch/visits" 2>&1 &
+visitors=$!
 kill_one_in_the_middle &
 killer=$!
 verdict=0
-$mall sale --connect "$(node 0 link)" --seconds "$length" || verdict=$?
+"$mall" sale --connect "$(node 0 link)" --seconds "$length" --seed "$seed" || verdict=$?
+wait "$visitors" || verdict=1
+visitors=''
+cat "$scratch/visits"
 wait "$killer" || { echo "no node was killed: this run shows nothing"; exit 1; }
+killer=''
 
 [[ -n $interactive ]] || exit "$verdict"
 echo
@@ -44,4 +113,5 @@ echo "The console shows the sale, and when $(node 1 name) died: $console"
 echo "The two other nodes are up, and $(node 1 name) comes back with"
 echo "  $mall up --dir $directory"
 echo "End them with '$mall down --dir $directory'. Type help for the shell's commands, quit to leave."
-exec $mall shell --connect "$(node 0 link)"
+echo "The MariaDB behind their SQL ports ends with this shell."
+"$mall" shell --connect "$(node 0 link)"
