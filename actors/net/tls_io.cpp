@@ -3,13 +3,16 @@
 #include "actors/base/letter_case.hpp"
 
 #include <algorithm>
+#include <array>
 #include <filesystem>
 #include <string_view>
 #include <utility>
 
 #include <openssl/err.h>
+#include <openssl/pem.h>
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
+#include <sys/socket.h>
 
 namespace troupe::router {
 
@@ -76,7 +79,54 @@ std::vector<std::string> names_of(X509* x) {
   return result;
 }
 
+bool use_pem(SSL_CTX* to, std::string_view text) {
+  using source = std::unique_ptr<BIO, void (*)(BIO*)>;
+  const auto open = [text] {
+    return source{BIO_new_mem_buf(text.data(), static_cast<int>(text.size())), BIO_vfree};
+  };
+  const auto chain = open();
+  for (auto is_first = true;; is_first = false) {
+    const auto x = std::unique_ptr<X509, void (*)(X509*)>{
+      PEM_read_bio_X509(chain.get(), nullptr, nullptr, nullptr), X509_free};
+    if (!x)
+      break;
+    if (
+      is_first ? SSL_CTX_use_certificate(to, x.get()) != 1
+               : SSL_CTX_add1_chain_cert(to, x.get()) != 1)
+      return false;
+  }
+  const auto key = std::unique_ptr<EVP_PKEY, void (*)(EVP_PKEY*)>{
+    PEM_read_bio_PrivateKey(open().get(), nullptr, nullptr, nullptr), EVP_PKEY_free};
+  return key && SSL_CTX_use_PrivateKey(to, key.get()) == 1
+         && SSL_CTX_check_private_key(to) == 1;
+}
+
+/// A browser uses http:// if its user types only a host and a port. Without an answer, it would
+/// show that the connection was reset.
+void explain_to_plain_client(int descriptor) {
+  constexpr auto answer = std::string_view{
+    "HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain\r\nContent-Length: 52\r\n"
+    "Connection: close\r\n\r\nThis port uses TLS. Begin the address with https://\n"};
+  // Closing a socket with unread input resets the connection. The connection ends in any case.
+  auto request = std::array<char, 16'384>{};
+  ::recv(descriptor, request.data(), request.size(), MSG_DONTWAIT);
+  ::send(descriptor, answer.data(), answer.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
+}
+
 } // namespace
+
+expected<std::shared_ptr<const tls_certificates>>
+tls_certificates::from_pem(std::string_view text) {
+  auto result = std::make_shared<tls_certificates>();
+  auto& made = result->all_.emplace_back(SSL_CTX_new(TLS_server_method()), SSL_CTX_free);
+  prepare(made.get());
+  if (!use_pem(made.get(), text))
+    return fail(ec::system, "cannot use a certificate: " + last_error());
+  ERR_clear_error(); // The end of the chain is an error for OpenSSL.
+  for (auto& name : names_of(SSL_CTX_get0_certificate(made.get())))
+    result->by_host_.emplace(std::move(name), made.get());
+  return {std::move(result)};
+}
 
 expected<std::shared_ptr<const tls_certificates>>
 tls_certificates::load(const std::vector<std::string>& paths) {
@@ -153,6 +203,8 @@ tls_session::result tls_session::read(char* to, std::size_t size) {
     done.ended = why == SSL_ERROR_ZERO_RETURN;
     done.broken
       = !done.ended && why != SSL_ERROR_WANT_READ && why != SSL_ERROR_WANT_WRITE;
+    if (why == SSL_ERROR_SSL && ERR_GET_REASON(ERR_peek_error()) == SSL_R_HTTP_REQUEST)
+      explain_to_plain_client(SSL_get_fd(ssl_.get()));
     break;
   }
   return done;

@@ -28,6 +28,10 @@ public:
   [[nodiscard]] static expected<std::shared_ptr<const tls_certificates>>
   load(const std::vector<std::string>& paths);
 
+  /// From a text with a certificate, its chain, and then its key. Fails with ec::system.
+  [[nodiscard]] static expected<std::shared_ptr<const tls_certificates>>
+  from_pem(std::string_view text);
+
   /// The certificate for a host: its own, then one for `*.` of its domain, then the first.
   [[nodiscard]] SSL_CTX* find(std::string_view host) const;
 

@@ -16,7 +16,8 @@ const std::vector<config_key>& http_port_config::keys() {
     key(
       "advertise", &c::advertise,
       "The address that clients on other machines dial, when it differs from "
-      "http.listen. Empty means the same."),
+      "http.listen. Empty means the same, but with the host of link.advertise in place of "
+      "0.0.0.0."),
     key(
       "connections_max", &c::connections_max, {1, 1'000'000},
       "Largest number of connections. A further one takes the place of the one that "

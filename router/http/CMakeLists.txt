@@ -16,5 +16,5 @@ troupe_library(NAME router_http
     trace_parent.cpp
     webhook_io.cpp
     webhook_url.cpp
-  COLD client_tls_part.cpp
-  DEPS troupe::actors_net troupe::actors_parts)
+  COLD client_tls.proto client_tls_part.cpp
+  DEPS troupe::actors_net troupe::actors_parts troupe::cluster_authority)

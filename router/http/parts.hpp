@@ -5,7 +5,7 @@
 
 namespace troupe::router {
 
-/// The settings of TLS, which all ports for clients share.
+/// The settings of TLS, which all ports for clients share, and the question for the root.
 [[nodiscard]] parts::part client_tls_part();
 
 } // namespace troupe::router

@@ -1,0 +1,62 @@
+/// The certificate authority of a cluster.
+///
+/// Its key and its root certificate follow from a secret, byte for byte. So all nodes have the
+/// same authority without storing or exchanging it. Clients have installed that root, so it must
+/// never change: docs/internals/formats/authority.md.
+#pragma once
+
+#include "actors/base/error.hpp"
+#include "actors/base/secret.hpp"
+
+#include <chrono>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace troupe::cluster {
+
+/// A certificate is valid for this long before it is made, for clients whose clock is behind.
+inline constexpr auto certificate_lead = std::chrono::seconds{std::chrono::days{1}};
+
+/// What the certificate of a node says.
+struct certificate_order {
+  std::string node;
+  std::vector<std::string> hosts; ///< As `certificate_host` returns them. One at least.
+  std::int64_t now = 0;           ///< In seconds since 1970.
+  std::chrono::seconds life{};
+
+  /// Whether the certificate must be replaced at the time `at`: after a third of its life, so
+  /// that clients whose clock is ahead accept it, and if our clock was set back.
+  [[nodiscard]] bool is_due(std::int64_t at) const;
+};
+
+/// Immutable.
+class certificate_authority {
+public:
+  /// Takes about a millisecond. Stops the process if OpenSSL has no P-256, or no memory.
+  /// @param seed `key_ring::authority()`
+  explicit certificate_authority(const secret& seed);
+
+  /// What clients must trust.
+  [[nodiscard]] std::string root_pem() const;
+
+  /// Of the root, as browsers and OpenSSL show it: SHA-256, "3F:9C:...".
+  [[nodiscard]] std::string fingerprint() const;
+
+  /// Returns a new certificate, the root and a new private key, in PEM. Takes less than a
+  /// millisecond. Fails with ec::system.
+  [[nodiscard]] expected<secret> issue(const certificate_order& x) const;
+
+private:
+  struct root;
+  std::shared_ptr<const root> root_;
+};
+
+/// Returns a DNS name or an IP address as certificates have it. None if `text` is neither, or
+/// means all addresses, as 0.0.0.0 does. A name may begin with "*.".
+[[nodiscard]] std::optional<std::string> certificate_host(std::string_view text);
+
+} // namespace troupe::cluster

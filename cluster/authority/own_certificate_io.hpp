@@ -1,0 +1,76 @@
+/// The certificate that a node makes for its ports.
+///
+/// It exists only in memory. It is renewed when a client connects, so an idle node has no timer,
+/// and a machine that has slept never shows an expired one.
+#pragma once
+
+#include "actors/base/error.hpp"
+#include "actors/base/log.hpp"
+#include "actors/base/secret.hpp"
+#include "actors/net/tls_io.hpp"
+#include "cluster/authority/authority.hpp"
+#include "cluster/keys/tls_channel.hpp"
+
+#include <chrono>
+#include <condition_variable>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <thread>
+#include <vector>
+
+namespace troupe::cluster {
+
+struct own_certificate_settings {
+  std::string node;
+  std::vector<std::string> hosts; ///< From the configuration. Invalid ones are left out.
+  std::chrono::seconds life{};
+
+  /// Returns further hosts, which can change. Runs at the start, and then on another thread.
+  std::function<std::vector<std::string>()> find_hosts;
+  std::chrono::seconds
+    find_interval{}; ///< At most so often, and only while clients connect.
+};
+
+/// Thread-safe.
+class own_certificate {
+public:
+  /// Makes the first certificate. Fails with ec::system.
+  /// @pre `keys` has a cluster key, and is valid in each call of `current`.
+  [[nodiscard]] static expected<std::shared_ptr<own_certificate>>
+  open(const tls_keys& keys, own_certificate_settings settings, logger log);
+
+  own_certificate(const tls_keys& keys, own_certificate_settings settings, logger log);
+  own_certificate(const own_certificate&) = delete;
+  own_certificate& operator=(const own_certificate&) = delete;
+  ~own_certificate();
+
+  /// For a new connection. A renewal takes about as long as two handshakes.
+  [[nodiscard]] std::shared_ptr<const router::tls_certificates> current();
+
+private:
+  [[nodiscard]] std::vector<std::string> all_hosts() const;
+  [[nodiscard]] error renew(std::int64_t now);
+  void watch_hosts();
+
+  const tls_keys& keys_;
+  const own_certificate_settings settings_;
+  logger log_;
+
+  std::mutex mutex_; // Guards all that follows.
+  std::condition_variable wake_;
+  std::vector<std::string> hosts_;
+  std::int64_t hosts_asked_at_ = 0;
+  bool hosts_wanted_ = false;
+  bool ended_ = false;
+  secret seed_; // Of `authority_`.
+  certificate_authority authority_;
+  certificate_order order_; // The last one.
+  std::shared_ptr<const router::tls_certificates> current_;
+  std::int64_t failed_at_ = 0;
+  std::thread thread_;
+};
+
+} // namespace troupe::cluster

@@ -1,0 +1,21 @@
+/// The part of a node that this folder has.
+#pragma once
+
+#include "actors/parts/part.hpp"
+
+#include <functional>
+#include <string>
+#include <vector>
+
+namespace troupe::router {
+
+/// Fetches the keys of the issuers that have a `jwks_uri`.
+[[nodiscard]] parts::part issuers_part();
+
+/// For `document::warnings`: says which keys cannot be fetched at the moment. That is no error,
+/// or a provider that is down would prevent all changes of the issuers.
+void issuer_warnings(
+  const parts::asked& in, const std::string& text,
+  const std::function<void(std::vector<std::string>)>& done);
+
+} // namespace troupe::router
