@@ -17,6 +17,7 @@ troupe_library(NAME actors_base
     log_queue.cpp
     metrics.cpp
     nearest.cpp
+    posix_cgroups.cpp
     posix_folder.cpp
     posix_log_file.cpp
     posix_thread.cpp

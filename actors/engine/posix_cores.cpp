@@ -1,9 +1,10 @@
 #include "actors/engine/posix_cores.hpp"
 
+#include "actors/base/posix_cgroups.hpp"
+
 #include <algorithm>
 #include <cstdint>
 #include <fstream>
-#include <string>
 #include <thread>
 
 #include <sched.h>
@@ -29,26 +30,11 @@ std::optional<std::size_t> limit_of_group(const std::filesystem::path& folder) {
 
 } // namespace
 
-// Each line is "number:controllers:path". Version 2 names no controllers. In a container, the
-// mounted folder may be the group itself, which the walk upwards then finds last.
 std::optional<std::size_t> core_limit(const std::filesystem::path& root) {
   auto result = std::optional<std::size_t>{};
-  auto groups = std::ifstream{root / "proc/self/cgroup"};
-  for (auto number = std::string{}, controllers = std::string{}, path = std::string{};
-       std::getline(groups, number, ':') && std::getline(groups, controllers, ':')
-       && std::getline(groups, path);) {
-    const auto is_cpu = ("," + controllers + ",").find(",cpu,") != std::string::npos;
-    if (!is_cpu && !controllers.empty())
-      continue;
-    const auto mount = root / (is_cpu ? "sys/fs/cgroup/cpu" : "sys/fs/cgroup");
-    for (auto group = std::filesystem::path{path}.relative_path();;
-         group = group.parent_path()) {
-      if (const auto limit = limit_of_group(mount / group))
-        result = std::min(*limit, result.value_or(*limit));
-      if (group.empty())
-        break;
-    }
-  }
+  for (const auto& folder : cgroup_folders("cpu", root))
+    if (const auto limit = limit_of_group(folder))
+      result = std::min(*limit, result.value_or(*limit));
   return result;
 }
 

@@ -1,5 +1,7 @@
 #include "actors/limits/posix_memory.hpp"
 
+#include "actors/base/posix_cgroups.hpp"
+
 #include <algorithm>
 #include <filesystem>
 #include <fstream>
@@ -11,18 +13,19 @@ namespace troupe::actors {
 
 namespace {
 
-/// Returns the lowest number in the files `name` of `group` and its parents. A container may see
-/// its own group as the root, and lack the directories below.
-std::uint64_t
-lowest_limit(const std::string& mount, std::filesystem::path group, const char* name) {
+std::uint64_t memory_limit_of_group(const std::filesystem::path& folder) {
   auto result = std::numeric_limits<std::uint64_t>::max();
-  for (;; group = group.parent_path()) {
-    auto file = std::ifstream{mount / group / name};
-    if (auto bytes = std::uint64_t{0}; file >> bytes) // "max" is no limit.
+  // Above memory.high the kernel does not kill a process, but almost stops it.
+  for (const auto* name : {"memory.max", "memory.high", "memory.limit_in_bytes"})
+    if (auto bytes = std::uint64_t{0}; std::ifstream{folder / name} >> bytes) // Not "max".
       result = std::min(result, bytes);
-    if (group.empty())
-      return result;
-  }
+  // Version 1 also tells the limit of groups above, which a container cannot see.
+  auto figures = std::ifstream{folder / "memory.stat"};
+  auto key = std::string{};
+  for (auto bytes = std::uint64_t{0}; figures >> key >> bytes;)
+    if (key == "hierarchical_memory_limit")
+      result = std::min(result, bytes);
+  return result;
 }
 
 } // namespace
@@ -30,23 +33,8 @@ lowest_limit(const std::string& mount, std::filesystem::path group, const char* 
 std::optional<std::uint64_t> cgroup_memory_bytes(const std::string& root) {
   constexpr auto unlimited = std::uint64_t{1} << 60U; // Version 1 shows nearly 2^63.
   auto result = unlimited;
-  auto groups = std::ifstream{root + "/proc/self/cgroup"};
-  // A line is number:controllers:path. Version 2 names no controllers.
-  for (auto line = std::string{}; std::getline(groups, line);) {
-    const auto first = line.find(':');
-    const auto second = line.find(':', first + 1);
-    if (first == std::string::npos || second == std::string::npos)
-      continue;
-    const auto controllers = "," + line.substr(first + 1, second - first - 1) + ",";
-    const auto group = std::filesystem::path{line.substr(second + 1)}.relative_path();
-    if (controllers == ",,")
-      result
-        = std::min(result, lowest_limit(root + "/sys/fs/cgroup", group, "memory.max"));
-    else if (controllers.find(",memory,") != std::string::npos)
-      result = std::min(
-        result,
-        lowest_limit(root + "/sys/fs/cgroup/memory", group, "memory.limit_in_bytes"));
-  }
+  for (const auto& folder : cgroup_folders("memory", root + "/"))
+    result = std::min(result, memory_limit_of_group(folder));
   return result < unlimited ? std::optional{result} : std::nullopt;
 }
 

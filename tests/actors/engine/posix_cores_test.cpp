@@ -3,6 +3,7 @@
 
 #include <filesystem>
 #include <fstream>
+#include <string>
 #include <string_view>
 
 #include <doctest/doctest.h>
@@ -44,6 +45,28 @@ TEST_CASE_FIXTURE(
   CHECK(limit() == 0);
   write("sys/fs/cgroup/cpu/cpu.cfs_quota_us", "50000\n");
   CHECK(limit() == 1);
+}
+
+TEST_CASE_FIXTURE(groups_fixture, "core_limit: it finds a group inside a container") {
+  write("proc/self/cgroup", "4:cpu,cpuacct:/lxc\\x2da/system.slice/a:b\n0::/\n");
+  write(
+    "proc/self/mountinfo",
+    "30 2 0:7 /other /g/other rw - cgroup cgroup rw,cpu,cpuacct\n"
+    "31 2 0:8 / /g/set rw - cgroup cgroup rw,cpuset\n"
+    "32 2 0:7 /lxc\\134x2da /g/cpu,cpuacct rw shared:9 - cgroup cgroup rw,cpu,cpuacct\n");
+  for (const auto* group : {"g/other/", "g/set/", "g/cpu,cpuacct/system.slice/a:b/"})
+    write(std::string{group} + "cpu.cfs_period_us", "100000\n");
+  write("g/other/cpu.cfs_quota_us", "100000\n");
+  write("g/set/cpu.cfs_quota_us", "100000\n");
+  write("g/cpu,cpuacct/system.slice/a:b/cpu.cfs_quota_us", "400000\n");
+  CHECK(limit() == 4);
+}
+
+TEST_CASE_FIXTURE(groups_fixture, "core_limit: a pod of version 2 is the root of its groups") {
+  write("proc/self/cgroup", "0::/\n");
+  write("proc/self/mountinfo", "30 2 0:7 / /sys/fs/cgroup ro - cgroup2 cgroup rw\n");
+  write("sys/fs/cgroup/cpu.max", "150000 100000\n");
+  CHECK(limit() == 2);
 }
 
 } // namespace troupe::actors

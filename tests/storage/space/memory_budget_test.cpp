@@ -35,6 +35,14 @@ TEST_CASE_FIXTURE(cgroup_files, "memory budget: the lowest limit above a cgroup 
   CHECK(limit() == 4'000);
 }
 
+TEST_CASE_FIXTURE(cgroup_files, "memory budget: soft and hidden limits count") {
+  write("/proc/self/cgroup", "4:memory:/task/a\n0::/a\n");
+  write("/sys/fs/cgroup/memory/memory.stat", "cache 5\nhierarchical_memory_limit 7000\n");
+  CHECK(cgroup_memory_bytes(root.path()).value_or(0) == 7'000);
+  write("/sys/fs/cgroup/a/memory.high", "6000\n");
+  CHECK(cgroup_memory_bytes(root.path()).value_or(0) == 6'000);
+}
+
 TEST_CASE_FIXTURE(
   cgroup_files, "memory budget: a container of version 1 sees its limit") {
   write("/proc/self/cgroup", "5:cpu,cpuacct:/docker/a\nnonsense\n4:memory:/docker/a\n");
