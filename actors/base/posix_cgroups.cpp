@@ -45,7 +45,8 @@ cgroup_mounts(std::string_view controller, const std::filesystem::path& root) {
     if (
       controller.empty() ? dash[1] == "cgroup2"
                          : dash[1] == "cgroup" && lists_controller(dash[3], controller))
-      result.push_back({without_octal_escapes(fields[3]), without_octal_escapes(fields[4])});
+      result.push_back(
+        {without_octal_escapes(fields[3]), without_octal_escapes(fields[4])});
   }
   if (result.empty()) // The usual place.
     result.push_back({"/", std::filesystem::path{"/sys/fs/cgroup"} / controller});
@@ -61,9 +62,12 @@ cgroup_folders(std::string_view controller, const std::filesystem::path& root) {
   // A line is number:controllers:path. Version 2 names no controllers.
   for (auto line = std::string{}; std::getline(file, line);) {
     const auto fields = split(line, ':');
-    if (fields.size() < 3 || !(fields[1].empty() || lists_controller(fields[1], controller)))
+    if (
+      fields.size() < 3
+      || !(fields[1].empty() || lists_controller(fields[1], controller)))
       continue;
-    const auto own = std::filesystem::path{line.substr(fields[0].size() + fields[1].size() + 2)};
+    const auto own
+      = std::filesystem::path{line.substr(fields[0].size() + fields[1].size() + 2)};
     for (const auto& mount : cgroup_mounts(fields[1].empty() ? "" : controller, root)) {
       auto group = own.lexically_relative(mount.group);
       if (!group.empty() && *group.begin() == "..") // The mount shows other groups.

@@ -17,7 +17,8 @@ std::uint64_t memory_limit_of_group(const std::filesystem::path& folder) {
   auto result = std::numeric_limits<std::uint64_t>::max();
   // Above memory.high the kernel does not kill a process, but almost stops it.
   for (const auto* name : {"memory.max", "memory.high", "memory.limit_in_bytes"})
-    if (auto bytes = std::uint64_t{0}; std::ifstream{folder / name} >> bytes) // Not "max".
+    if (auto bytes = std::uint64_t{0};
+        std::ifstream{folder / name} >> bytes) // Not "max".
       result = std::min(result, bytes);
   // Version 1 also tells the limit of groups above, which a container cannot see.
   auto figures = std::ifstream{folder / "memory.stat"};

@@ -12,6 +12,7 @@
 #include "cluster/keys/kept_keys.hpp"
 #include "cluster/keys/own_keys.hpp"
 #include "cluster/link/link_config.hpp"
+#include "router/http/client_tls_config.hpp"
 
 #include <cstdlib>
 #include <iostream>
@@ -30,6 +31,12 @@ error check_keys(const cluster::tls_keys* keys, const config_set& config) {
              : fail(
                ec::invalid_config, "this is the key of a person or program; a node needs "
                                    "the cluster key");
+  if (const auto& tls = config.of<router::client_tls_config>();
+      tls.automatic && tls.certificates.empty())
+    return fail(
+      ec::invalid_config,
+      "tls.automatic needs a cluster key; make one with 'troupe key init', and name it with "
+      "--key-file");
   const auto& listen = config.of<cluster::link_config>().listen;
   return cluster::is_loopback(listen.host)
            ? error{}

@@ -62,7 +62,8 @@ TEST_CASE_FIXTURE(groups_fixture, "core_limit: it finds a group inside a contain
   CHECK(limit() == 4);
 }
 
-TEST_CASE_FIXTURE(groups_fixture, "core_limit: a pod of version 2 is the root of its groups") {
+TEST_CASE_FIXTURE(
+  groups_fixture, "core_limit: a pod of version 2 is the root of its groups") {
   write("proc/self/cgroup", "0::/\n");
   write("proc/self/mountinfo", "30 2 0:7 / /sys/fs/cgroup ro - cgroup2 cgroup rw\n");
   write("sys/fs/cgroup/cpu.max", "150000 100000\n");

@@ -1,0 +1,156 @@
+"""A node does what service managers, logrotate and scripts expect of a server."""
+
+import os
+import shutil
+import signal
+import socket
+import subprocess
+import sys
+from pathlib import Path
+
+from local_cluster import (TIMEOUT, TROUPE, LocalClusterTest, environment, main, troupe,
+                           wait_until)
+from skipping import leave_out
+
+
+class Conventions(LocalClusterTest):
+    def setUp(self):
+        super().setUp()
+        self.log, self.data = self.folder / "n1.log", self.folder / "data"
+        self.settings = {
+            "TROUPE_NODE_NAME": "n1", "TROUPE_NODE_DATA_DIR": str(self.data),
+            "TROUPE_LOG_FILE": str(self.log), "TROUPE_STORAGE_SHARDS": "1",
+            "TROUPE_STORAGE_SEGMENT_BYTES": "4 MiB", "TROUPE_LIMITS_DISK_RESERVE": "8 MiB",
+            **{f"TROUPE_{port}_LISTEN": f"127.0.0.1:{self.base + i}"
+               for i, port in enumerate(("LINK", "RESP", "HTTP"))}}
+
+    def start(self, *flags, before=(), stdin=subprocess.DEVNULL, **variables):
+        node = subprocess.Popen([*before, TROUPE, "node", *flags], stdin=stdin,
+                                start_new_session=not before,
+                                env=environment(**self.settings | variables))
+        self.addCleanup(node.wait, TIMEOUT)
+        self.addCleanup(node.kill)
+        return node
+
+    def run_node(self, *flags, **variables):
+        return troupe("node", *flags, env=environment(**self.settings | variables))
+
+    def says(self, text):
+        wait_until(lambda: self.log.exists() and text in self.log.read_text("utf-8"), text)
+
+    def manager(self, name):
+        """Returns what receives the next notification."""
+        end = self.enterContext(socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM))
+        end.bind("\0" + name[1:] if name.startswith("@") else name)
+        end.settimeout(TIMEOUT)
+        return lambda: dict(x.split("=", 1) for x in end.recv(4096).decode().splitlines())
+
+    def test_a_founder_is_ready_for_its_manager_before_the_cluster_exists(self):
+        name = f"@troupe-test-notify-{os.getpid()}"
+        receive = self.manager(name)
+        node = self.start("--founders", f"n1=127.0.0.1:{self.base},n2=127.0.0.1:{self.base + 9}",
+                          NOTIFY_SOCKET=name)
+        self.assertEqual(receive(), {"READY": "1", "STATUS": "founding"})
+        for port in range(self.base, self.base + 3):
+            socket.create_connection(("127.0.0.1", port), TIMEOUT).close()
+        node.terminate()
+        self.assertEqual(receive(), {"STOPPING": "1", "STATUS": "leaving",
+                                     "EXTEND_TIMEOUT_USEC": "40000000"})
+        self.assertEqual(node.wait(TIMEOUT), 0)
+
+    def test_a_node_without_its_link_port_is_never_ready(self):
+        name = str(self.folder / "notify")
+        receive = self.manager(name)
+        with socket.create_server(("127.0.0.1", self.base)):
+            self.fails(self.run_node(NOTIFY_SOCKET=name), 1, "in_use")
+        message = receive()
+        self.assertEqual(list(message), ["STATUS"])
+        self.assertIn(f"127.0.0.1:{self.base}", message["STATUS"])
+
+    def test_signals_reopen_the_log_of_a_node_without_a_terminal(self):
+        name = str(self.folder / "notify")
+        receive = self.manager(name)
+        # No line is written, so only the signal can make the new file.
+        node = self.start("--log-level", "off", NOTIFY_SOCKET=name)
+        while receive()["STATUS"] != "ready":
+            pass
+        for number in signal.SIGHUP, signal.SIGUSR1, signal.SIGUSR2:
+            self.log.unlink()
+            node.send_signal(number)
+            wait_until(self.log.exists, f"a new log after {number.name}")
+        self.succeeds(troupe("shell", "--connect", f"127.0.0.1:{self.base}", "-c", "members"))
+        node.terminate()
+        self.assertEqual(node.wait(TIMEOUT), 0)
+
+    def test_a_terminal_that_is_closed_lets_its_node_leave(self):
+        window, terminal = os.openpty()
+        node = self.start(before=("setsid", "--ctty"), stdin=terminal)
+        os.close(terminal)
+        self.says("phase=ready")
+        os.close(window)
+        self.says("phase=leaving")
+        node.send_signal(signal.SIGHUP)  # A shell and the system both tell.
+        self.assertEqual(node.wait(TIMEOUT), 0)
+
+    def test_logrotate_needs_no_signal(self):
+        logrotate = shutil.which("logrotate", path=os.environ["PATH"] + ":/usr/sbin")
+        if logrotate is None:
+            leave_out("logrotate is not installed")
+            return
+        node = self.start()
+        self.says("phase=ready")
+        rules, old = self.folder / "rules", Path(f"{self.log}.1")
+        for i, way in enumerate(("nocreate", "copytruncate")):
+            rules.write_text(f'"{self.log}" {{\nrotate 3\n{way}\n}}\n', encoding="utf-8")
+            rules.chmod(0o644)
+            subprocess.run([logrotate, "--force", "--state", self.folder / "state", rules],
+                           check=True, timeout=TIMEOUT)
+            troupe("shell", "--connect", f"127.0.0.1:{self.base}", "-c", f"revoke person{i}")
+            self.says(f"person{i}")
+            self.assertNotIn(f"person{i}", old.read_text("utf-8"))
+            self.assertNotIn(b"\0", self.log.read_bytes())
+        self.assertIsNone(node.poll())
+
+    def test_each_mistake_has_code_2_at_a_start_and_in_a_check(self):
+        junk, missing = self.folder / "junk", self.folder / "missing"
+        junk.write_text("junk\n", encoding="utf-8")
+        junk.chmod(0o600)
+        public = f"127.0.0.1:{self.base + 5}"
+        front = "--front.listen", public
+        sql = "--sql.listen", public, "--sql.servers", f"127.0.0.1:{self.base + 6}"
+        for *flags, named in (
+                ("--config", missing, "missing"), ("--config", junk, "junk"),
+                ("--key-file", missing, "missing"), ("--key-file", junk, "junk"),
+                ("--listen", f"0.0.0.0:{self.base}", "--advertise", "a:1", "there is no key"),
+                ("--tls.automatic", "cluster key"), ("--log-file", junk / "log", "log.file"),
+                ("--data-dir", junk / "data", "--data-dir"), ("--data-dir", self.folder, "junk"),
+                ("--tls.certificates", junk, "junk"), (*front, "--front.routes", junk, "junk"),
+                (*front, "--front.access_log", missing / "log", "front.access_log"),
+                (*sql, "--sql.password_file", missing, "sql.password_file")):
+            for check in [], ["--check"]:
+                with self.subTest(flags=flags, check=check):
+                    self.fails(self.run_node(*flags, *check), 2, named)
+        self.assertEqual(list(self.folder.iterdir()), [junk])
+
+    def test_a_check_touches_nothing_also_beside_a_running_node(self):
+        def files():
+            return {x: x.stat().st_mtime_ns for x in self.folder.rglob("*")}
+
+        self.assertIn("is valid", self.succeeds(self.run_node("--check")).stdout)
+        self.assertEqual(files(), {})
+        node = self.start()
+        self.says("phase=ready")
+        node.send_signal(signal.SIGSTOP)
+        os.waitid(os.P_PID, node.pid, os.WSTOPPED)
+        before = files()
+        self.succeeds(self.run_node("--check"))
+        for check in [], ["--check"]:
+            self.fails(self.run_node("--name", "n2", *check), 2, "belongs to node 'n1'")
+            self.fails(self.run_node("--cluster", "other", *check), 2, "belongs to cluster")
+        self.assertEqual(files().keys(), before.keys())
+        for name in "NODE", "LOCK":  # A write of the log may still have been under way.
+            self.assertEqual(files()[self.data / name], before[self.data / name])
+
+
+if __name__ == "__main__":
+    sys.exit(main())
