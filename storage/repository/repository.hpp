@@ -46,7 +46,8 @@ struct repository {
   std::uint32_t unique, bool is_full = false);
 
 /// Uploads the rows of the RocksDB copy in the local directory `path` that differ from the parent
-/// backup. It uploads all rows if objects of the parent are missing or unreadable.
+/// backup. It uploads all rows if objects of the parent are missing or unreadable. Fails with
+/// ec::not_found, before it writes, if the store does not have the mark of the running backup.
 [[nodiscard]] expected<stored_shard> upload_copy(
   const repository& to, const backup_run& run, shard_id shard, const std::string& path);
 
@@ -55,9 +56,10 @@ struct repository {
 [[nodiscard]] error
 commit_backup(const repository& in, const backup_run& run, backup_list list);
 
-/// Ends a backup that has failed, so that the next pruning removes its objects. Otherwise that
-/// happens a day after its beginning. It may be called at any later time, and harms no backup that
-/// was committed. It needs no `run.parent`.
+/// Ends a backup that has failed, and removes its objects. Otherwise a pruning does that, a day
+/// after its beginning. A list that arrives later does not count.
+/// It may be called at any later time, and harms no backup that was committed.
+/// It needs no `run.parent`.
 [[nodiscard]] error abandon_backup(const repository& in, const backup_run& run);
 
 struct pruning {

@@ -1,0 +1,22 @@
+/// An object store in a folder: each object is a file.
+#pragma once
+
+#include "storage/objects/object_store.hpp"
+
+#include <memory>
+#include <string>
+
+namespace troupe::storage {
+
+/// Files get the mode 0600, and new folders 0700. A crash during a `put` can leave a file whose name
+/// ends with ".partial-" and six characters. It is listed and removed like an object.
+[[nodiscard]] std::unique_ptr<object_store> make_folder_store(std::string root);
+
+/// Writes all bytes to an open file, syncs it and closes it. Returns 0 or an errno.
+[[nodiscard]] int write_and_close(int descriptor, std::string_view bytes);
+
+/// Fails with ec::too_large if the file has more than `bytes_max`. Also reads pipes.
+[[nodiscard]] expected<std::string>
+read_at_most(const std::string& path, std::size_t bytes_max);
+
+} // namespace troupe::storage

@@ -1,0 +1,42 @@
+/// The URLs of the objects in a bucket.
+///
+/// libcurl 7.88 signs path and query as they are written, but S3 signs their canonical form. So these
+/// URLs are canonical: each byte but A-Z a-z 0-9 - . _ ~ is escaped with capital hex digits, and
+/// parameters are sorted and have an equals sign.
+#pragma once
+
+#include "storage/objects/store_settings.hpp"
+
+#include <functional>
+#include <map>
+#include <string>
+
+namespace troupe::storage {
+
+/// Returns a variable of the environment, or an empty text.
+using variable_reader = std::function<std::string(const char* name)>;
+
+struct s3_place {
+  std::string
+    origin{}; ///< "https://host:port", with the bucket if it is part of the host.
+  std::string bucket{};
+  std::string prefix{}; ///< Empty, or it ends with '/'.
+  std::string region{};
+  bool has_bucket_in_path = true;
+
+  [[nodiscard]] std::string object_url(const std::string& name) const;
+  [[nodiscard]] std::string
+  bucket_url(const std::map<std::string, std::string>& query) const;
+
+  /// "s3://bucket/prefix"
+  [[nodiscard]] std::string location() const;
+};
+
+/// Fails with ec::invalid_config.
+[[nodiscard]] expected<s3_place>
+s3_place_of(const object_store_settings& x, const variable_reader& variable);
+
+/// Returns `text` without blanks and line ends around it, and without quotes around the rest.
+[[nodiscard]] std::string bare_value(std::string_view text);
+
+} // namespace troupe::storage

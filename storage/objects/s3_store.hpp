@@ -1,0 +1,33 @@
+/// An object store in a bucket of S3. It needs PutObject, GetObject, DeleteObject and ListObjectsV2.
+#pragma once
+
+#include "actors/fetch/web_client.hpp"
+#include "storage/objects/s3_credentials.hpp"
+#include "storage/objects/s3_place.hpp"
+
+#include <chrono>
+#include <functional>
+#include <memory>
+#include <string>
+
+namespace troupe::storage {
+
+struct s3_access {
+  s3_place place{};
+
+  /// Is called for each attempt, because temporary credentials are replaced while a backup runs.
+  std::function<s3_credentials()> credentials{};
+
+  std::string ca_file{};
+  std::chrono::milliseconds timeout{};
+  int attempts_max = 1;
+  actors::cancellation is_cancelled{};
+
+  /// Waits between two attempts. It may return early if the store is cancelled.
+  std::function<void(std::chrono::milliseconds)> pause{};
+};
+
+[[nodiscard]] std::unique_ptr<object_store>
+make_s3_store(s3_access access, std::unique_ptr<actors::web_client> client);
+
+} // namespace troupe::storage

@@ -1,0 +1,31 @@
+/// Reads the XML with which S3 answers.
+#pragma once
+
+#include "storage/objects/object_store.hpp"
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace troupe::storage {
+
+/// A page of ListObjectsV2.
+struct s3_page {
+  std::vector<listed_object> objects{};
+  std::vector<std::string> common_prefixes{};
+  std::string next_token{}; ///< Empty on the last page.
+};
+
+/// Returns nothing unless `xml` is a whole page. An incomplete listing could hide a backup.
+[[nodiscard]] std::optional<s3_page> parse_s3_page(std::string_view xml);
+
+struct s3_refusal {
+  std::string code{};
+  std::string message{};
+};
+
+/// Both are empty if `xml` is something else.
+[[nodiscard]] s3_refusal parse_s3_refusal(std::string_view xml);
+
+} // namespace troupe::storage

@@ -1,0 +1,32 @@
+/// SHA-256, in lower-case hex digits.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <string_view>
+
+struct evp_md_ctx_st;
+
+namespace troupe::storage {
+
+class sha256_hash {
+public:
+  sha256_hash();
+
+  void add(std::string_view bytes);
+
+  /// @pre It is called once.
+  [[nodiscard]] std::string finish();
+
+private:
+  std::unique_ptr<evp_md_ctx_st, void (*)(evp_md_ctx_st*)> state_;
+};
+
+[[nodiscard]] std::string sha256_of(std::string_view bytes);
+
+[[nodiscard]] std::string hex_digits_of(std::string_view bytes);
+
+/// Whether `text` has only lower-case hex digits, and that many.
+[[nodiscard]] bool is_hex_digits(std::string_view text, std::size_t count);
+
+} // namespace troupe::storage

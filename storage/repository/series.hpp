@@ -1,0 +1,121 @@
+/// The backups of one cluster with one key: a folder of the store, which no other series touches.
+#pragma once
+
+#include "storage/repository/repository.hpp"
+#include "storage/repository/shard_index.hpp"
+
+#include <compare>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace troupe::storage {
+
+/// Backups are ordered by their numbers, so a wrong clock does not make an old one the newest.
+struct backup_name {
+  std::uint64_t number = 0; ///< One more than that of the newest backup at its beginning.
+  wall_point begun_at{};
+  std::string text{};
+
+  friend bool operator<(const backup_name& a, const backup_name& b) {
+    return a.number != b.number ? a.number < b.number : a.text < b.text;
+  }
+};
+
+[[nodiscard]] backup_name
+make_backup_name(std::uint64_t number, wall_point now, std::uint32_t unique);
+[[nodiscard]] std::optional<backup_name> parse_backup_name(std::string_view text);
+
+[[nodiscard]] bool
+has_name(const std::vector<backup_name>& names, const std::string& text);
+
+/// Both are ascending.
+struct series_lists {
+  std::vector<backup_name> complete{};
+  std::vector<backup_name> abandoned{}; ///< A list with such a name does not count.
+
+  [[nodiscard]] std::uint64_t newest_number() const {
+    return complete.empty() ? 0 : complete.back().number;
+  }
+};
+
+/// Sizes by name.
+using object_sizes = std::map<std::string, std::uint64_t>;
+
+class series {
+public:
+  /// @pre `in` outlives the object.
+  series(const repository& in, const std::string& cluster_id, const std::string& key_id)
+      : in_{&in}, folder_{cluster_id + "-" + key_id} {}
+
+  series(const repository& in, const std::string& cluster_id)
+      : series{in, cluster_id, in.key.id()} {}
+
+  [[nodiscard]] const repository& in() const { return *in_; }
+
+  // -- Names of objects --
+
+  [[nodiscard]] std::string list_of(const std::string& backup) const;
+  [[nodiscard]] std::string running_mark_of(const std::string& backup) const;
+  [[nodiscard]] std::string abandoned_mark_of(const std::string& backup) const;
+  [[nodiscard]] std::string pieces_folder() const { return folder_ + "/objects"; }
+  [[nodiscard]] std::string pieces_folder(const std::string& backup) const;
+  [[nodiscard]] std::string
+  pieces_folder(const std::string& backup, shard_id shard) const;
+  [[nodiscard]] std::string
+  piece_of(const std::string& backup, shard_id shard, const std::string& sha256) const;
+
+  /// The pieces of all layers.
+  [[nodiscard]] object_sizes pieces_of(const shard_index& x, shard_id shard) const;
+
+  // -- Objects --
+
+  /// Returns the size of the object.
+  [[nodiscard]] expected<std::uint64_t>
+  write(const std::string& name, std::string_view content) const;
+
+  /// An object that is missing or damaged is ec::corrupt.
+  [[nodiscard]] expected<std::string> read(const std::string& name) const;
+  [[nodiscard]] expected<std::string>
+  read_piece(const std::string& backup, shard_id shard, const std::string& sha256) const;
+  [[nodiscard]] expected<backup_list> read_list(const std::string& backup) const;
+  [[nodiscard]] expected<shard_index>
+  read_index(const std::string& backup, const stored_shard& x) const;
+
+  [[nodiscard]] expected<object_sizes> sizes_in(const std::string& folder) const;
+
+  /// Fails with ec::corrupt unless `present` has each of `needed` with its size.
+  [[nodiscard]] error
+  check_present(const object_sizes& needed, const object_sizes& present) const;
+
+  /// Fails with ec::cancelled if the repository is cancelled.
+  [[nodiscard]] error check_wanted() const;
+
+  // -- Backups --
+
+  [[nodiscard]] expected<series_lists> lists() const;
+  [[nodiscard]] expected<std::vector<backup_name>> running() const;
+
+  /// Fails with ec::not_found unless the backup has the mark of a running one.
+  [[nodiscard]] error check_running(const std::string& backup) const;
+
+  /// Ends a running backup. Unless it has its list already, it will never be listed. Returns the
+  /// lists as of a moment after its end.
+  [[nodiscard]] expected<series_lists> withdraw(const std::string& backup) const;
+
+private:
+  [[nodiscard]] error about(const std::string& name, const error& why) const;
+
+  const repository* in_;
+  std::string folder_;
+};
+
+/// Whether the error is about what an object has, and not about the way to the store.
+[[nodiscard]] inline bool is_damage(const error& why) {
+  return why == ec::corrupt || why == ec::version_mismatch;
+}
+
+} // namespace troupe::storage

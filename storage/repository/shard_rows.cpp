@@ -1,0 +1,300 @@
+#include "storage/repository/shard_rows.hpp"
+
+#include "actors/base/bytes.hpp"
+#include "actors/base/sip_hash.hpp"
+#include "storage/objects/sha256.hpp"
+#include "storage/repository/cipher.hpp"
+#include "storage/repository/row_stream.hpp"
+#include "storage/repository/series.hpp"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include <fmt/format.h>
+
+namespace troupe::storage {
+
+namespace {
+
+/// Of all rows of a shard, as if they were one layer.
+struct rows_summary {
+  sha256_hash checksum{};
+  std::uint64_t count = 0;
+  std::uint64_t bytes = 0;
+
+  void add(std::string_view key, std::string_view value) {
+    const auto head = entry_head(key, value);
+    for (const auto part : {std::string_view{head}, key, value}) {
+      checksum.add(part);
+      bytes += part.size();
+    }
+    ++count;
+  }
+};
+
+/// @pre `from` and `index` outlive the readers.
+std::vector<entry_reader> readers_of(
+  const series& from, shard_id shard, const shard_index& index,
+  std::vector<stored_piece> row_layer::*which, const download_progress& progress) {
+  auto result = std::vector<entry_reader>{};
+  for (const auto& layer : index.layers)
+    result.emplace_back(
+      (layer.*which).size(), [&from, &layer, shard, which, progress](std::size_t number) {
+        const auto& piece = (layer.*which)[number];
+        if (progress)
+          progress(piece.bytes);
+        return from.read_piece(layer.backup, shard, piece.sha256);
+      });
+  return result;
+}
+
+/// Returns the layers to build on. Fails with ec::corrupt if the store lacks one of their objects.
+expected<shard_index> base_of(const series& in, const backup_run& run, shard_id shard) {
+  if (run.parent.empty())
+    return shard_index{};
+  const auto list = in.read_list(run.parent);
+  if (!list)
+    return list.error();
+  const auto before = std::ranges::find(list->shards, shard, &stored_shard::shard);
+  if (before == list->shards.end())
+    return shard_index{};
+  auto result = in.read_index(run.parent, *before);
+  if (!result)
+    return result;
+  result->layers.resize(layers_to_keep(*result));
+  auto present = object_sizes{};
+  for (const auto& layer : result->layers) {
+    auto more = in.sizes_in(in.pieces_folder(layer.backup, shard));
+    if (!more)
+      return more.error();
+    present.merge(*more);
+  }
+  if (auto why = in.check_present(in.pieces_of(*result, shard), present))
+    return why;
+  return result;
+}
+
+class layer_upload {
+public:
+  layer_upload(const series& to, const backup_run& run, shard_id shard, shard_index base)
+      : to_{&to}, shard_{shard}, base_{std::move(base)}, layer_{run.name},
+        old_{readers_of(to, shard, base_, &row_layer::digests, {})},
+        rows_{to.in().piece_bytes, sink_for(layer_.rows)}, digests_{
+                                                             to.in().piece_bytes,
+                                                             sink_for(layer_.digests)} {
+    // With a secret key, no client can choose a new value that has the digest of the old one.
+    const auto bytes = keyed_hash(to.in().key, "digest");
+    digest_key_
+      = {load_u64(as_bytes(bytes).data()), load_u64(as_bytes(bytes).data() + 8)};
+  }
+
+  expected<stored_shard> run(const raw_row_source& source) {
+    auto present = to_->sizes_in(to_->pieces_folder(layer_.backup, shard_));
+    if (!present)
+      return present.error();
+    present_ = std::move(*present);
+    if (auto why = next_old())
+      return why;
+    if (auto why = source([this](auto key, auto value) { return compare(key, value); }))
+      return why;
+    if (auto why = delete_before(std::nullopt))
+      return why;
+    for (auto* writer : {&rows_, &digests_})
+      if (auto why = writer->flush())
+        return why;
+    return write_index();
+  }
+
+  [[nodiscard]] bool has_damaged_base() const { return has_damaged_base_; }
+
+private:
+  entry_writer::piece_sink sink_for(std::vector<stored_piece>& list) {
+    return [this, &list](std::string_view content) -> error {
+      auto piece = store(content);
+      if (!piece)
+        return piece.error();
+      list.push_back(std::move(*piece));
+      return {};
+    };
+  }
+
+  /// An earlier attempt for the same backup may have uploaded the piece.
+  expected<stored_piece> store(std::string_view content) {
+    const auto checksum = sha256_of(content);
+    const auto name = to_->piece_of(layer_.backup, shard_, checksum);
+    if (!present_.contains(name)) {
+      const auto bytes = to_->write(name, content);
+      if (!bytes)
+        return bytes.error();
+      present_[name] = *bytes;
+    }
+    uploaded_bytes_ += present_[name];
+    return stored_piece{checksum, present_[name]};
+  }
+
+  error next_old() {
+    auto why = old_.next();
+    has_damaged_base_ = why && is_damage(why);
+    return why;
+  }
+
+  error add(std::string_view key, entry_value value, entry_value digest) {
+    if (auto why = rows_.add(key, value))
+      return why;
+    return digests_.add(key, digest);
+  }
+
+  /// Without a key: all old rows that are left.
+  error delete_before(std::optional<std::string_view> key) {
+    while (old_.row() != nullptr && (!key || old_.row()->key() < *key)) {
+      if (auto why = add(old_.row()->key(), std::nullopt, std::nullopt))
+        return why;
+      if (auto why = next_old())
+        return why;
+    }
+    return {};
+  }
+
+  error compare(std::string_view key, std::string_view value) {
+    summary_.add(key, value);
+    if (summary_.bytes >= next_question_at_) { // Unchanged rows cause few requests.
+      next_question_at_ = summary_.bytes + to_->in().piece_bytes;
+      if (auto why = to_->check_wanted())
+        return why;
+    }
+    if (auto why = delete_before(key))
+      return why;
+    auto digest = std::array<std::byte, 8>{};
+    store_u64(digest.data(), router::sip_hash(digest_key_, value));
+    const auto is_known = old_.row() != nullptr && old_.row()->key() == key;
+    if (!is_known || old_.row()->value() != as_text(digest))
+      if (auto why = add(key, value, as_text(digest)))
+        return why;
+    return is_known ? next_old() : error{};
+  }
+
+  expected<stored_shard> write_index() {
+    auto index = shard_index{summary_.bytes, base_.layers};
+    auto result = stored_shard{
+      .shard = shard_,
+      .row_count = summary_.count,
+      .rows_sha256 = summary_.checksum.finish()};
+    layer_.plain_bytes = rows_.bytes();
+    if (!layer_.rows.empty())
+      index.layers.push_back(layer_);
+    const auto stored = store(to_text(index));
+    if (!stored)
+      return stored.error();
+    result.index_sha256 = stored->sha256;
+    result.bytes = result.uploaded_bytes = uploaded_bytes_;
+    for (const auto& piece : to_->pieces_of(base_, shard_))
+      result.bytes += piece.second;
+    return result;
+  }
+
+  const series* to_;
+  shard_id shard_;
+  shard_index base_;
+  row_layer layer_;
+  merged_layers old_;
+  entry_writer rows_;
+  entry_writer digests_;
+  router::sip_key digest_key_{};
+  object_sizes present_;
+  rows_summary summary_;
+  std::uint64_t uploaded_bytes_ = 0;
+  std::uint64_t next_question_at_ = 0;
+  bool has_damaged_base_ = false;
+};
+
+} // namespace
+
+std::size_t layers_to_keep(const shard_index& parent) {
+  const auto& layers = parent.layers;
+  auto above = std::uint64_t{0};
+  for (const auto& x : layers)
+    above += x.plain_bytes;
+  if (
+    above > 2 * parent.live_bytes) // More than half of a restore would be outdated rows.
+    return 0;
+  if (layers.size() < row_layers_max)
+    return layers.size();
+  // A layer is replaced when those above it are as large, so a row is rarely uploaded again.
+  above -= layers.front().plain_bytes;
+  for (auto i = std::size_t{1}; i + 2 < row_layers_max; ++i) {
+    above -= layers[i].plain_bytes;
+    if (layers[i].plain_bytes <= above)
+      return i;
+  }
+  return row_layers_max - 2;
+}
+
+expected<stored_shard> upload_rows(
+  const repository& to, const backup_run& run, shard_id shard,
+  const raw_row_source& rows) {
+  const auto own = series{to, run.cluster_id};
+  if (auto why = own.check_running(run.name))
+    return why;
+  auto base = base_of(own, run, shard);
+  if (!base && !is_damage(base.error()))
+    return base.error();
+  if (base) {
+    auto upload = layer_upload{own, run, shard, std::move(*base)};
+    if (auto result = upload.run(rows); !upload.has_damaged_base())
+      return result;
+  }
+  return layer_upload{own, run, shard, {}}.run(rows);
+}
+
+error download_rows(
+  const repository& from, const backup_list& of, const stored_shard& shard,
+  const raw_row_visitor& visit, const download_progress& progress) {
+  const auto own = series{from, of.cluster_id};
+  const auto index = own.read_index(of.name, shard);
+  if (!index)
+    return index.error();
+  auto rows
+    = merged_layers{readers_of(own, shard.shard, *index, &row_layer::rows, progress)};
+  auto summary = rows_summary{};
+  for (;;) {
+    if (auto why = rows.next())
+      return why;
+    if (rows.row() == nullptr)
+      break;
+    summary.add(rows.row()->key(), rows.row()->value());
+    if (auto why = visit(rows.row()->key(), rows.row()->value()))
+      return why;
+  }
+  if (summary.count == shard.row_count && summary.checksum.finish() == shard.rows_sha256)
+    return {};
+  return fail(
+    ec::corrupt, fmt::format(
+                   "the rows of shard {} in the backup {} have a wrong checksum",
+                   shard.shard.value(), of.name));
+}
+
+error verify_shard(
+  const repository& in, const backup_list& of, const stored_shard& shard,
+  const download_progress& progress) {
+  if (
+    auto why = download_rows(
+      in, of, shard, [](auto, auto) { return error{}; }, progress))
+    return why;
+  // A restore does without the digests, but their damage says that the store loses data.
+  const auto own = series{in, of.cluster_id};
+  const auto index = own.read_index(of.name, shard);
+  if (!index)
+    return index.error();
+  for (const auto& layer : index->layers)
+    for (const auto& piece : layer.digests) {
+      if (const auto content = own.read_piece(layer.backup, shard.shard, piece.sha256);
+          !content)
+        return content.error();
+      if (progress)
+        progress(piece.bytes);
+    }
+  return {};
+}
+
+} // namespace troupe::storage
