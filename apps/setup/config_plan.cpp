@@ -1,0 +1,108 @@
+#include "apps/setup/config_plan.hpp"
+
+#include "actors/base/assert.hpp"
+#include "apps/node/load_config.hpp"
+#include "apps/node/node_config.hpp"
+#include "cluster/keys/client_keys.hpp"
+#include "cluster/link/link_config.hpp"
+
+#include <filesystem>
+#include <optional>
+#include <system_error>
+#include <utility>
+
+namespace troupe::apps {
+
+namespace {
+
+bool means_all_interfaces(const std::string& host) {
+  return host == "0.0.0.0" || host == "::" || host == "*";
+}
+
+std::optional<actors::address> address_in(const config_settings& x, const std::string& key) {
+  const auto* found = x.find(key);
+  if (found == nullptr)
+    return std::nullopt;
+  const auto result = actors::parse_address(found->value);
+  return result ? std::optional{*result} : std::nullopt; // `config_of` names the mistake.
+}
+
+void plan_port(
+  config_settings& to, const config_settings& given, const std::string& section,
+  const std::string& host) {
+  const auto listen_key = section + ".listen";
+  auto listen = *actors::parse_address(find_key(listen_key)->print(config_set{}));
+  if (cluster::is_loopback(host))
+    listen.host = host;
+  else
+    listen.host = host.find(':') == host.npos ? "0.0.0.0" : "::";
+  listen = address_in(given, listen_key).value_or(listen);
+  put_setting(to, listen_key, to_string(listen));
+  // Others must reach the link port, also if a router passes `host` on to it.
+  if (means_all_interfaces(listen.host) || (section == "link" && listen.host != host))
+    put_setting(to, section + ".advertise", to_string(actors::address{host, listen.port}));
+}
+
+} // namespace
+
+void put_setting(
+  config_settings& to, std::string_view key, std::string value, std::string origin) {
+  const auto* found = find_key(key);
+  TROUPE_ASSERT(found != nullptr);
+  to.put(*found, std::move(value), std::move(origin));
+}
+
+std::string name_for_host(std::string_view host_name) {
+  const auto name = host_name.substr(0, host_name.find('.'));
+  return check_name("node.name", name) ? "node" : std::string{name};
+}
+
+error check_given(const config_settings& given) {
+  for (const auto* key : {"cluster.founders", "cluster.join", "cluster.key_file", "join.seeds_dir"})
+    if (const auto* found = given.find(key))
+      return fail(
+        ec::invalid_config,
+        found->origin + " sets " + key
+          + ", so this node is set up by hand; start it with 'node', or remove the setting");
+  return {};
+}
+
+std::string host_in(const config_settings& given) {
+  for (const auto* key : {"link.advertise", "link.listen"})
+    if (const auto x = address_in(given, key); x && !means_all_interfaces(x->host))
+      return x->host;
+  return {};
+}
+
+config_settings plan_settings(
+  const config_settings& given, const node_places& places, const std::string& host,
+  std::string_view host_name) {
+  auto result = config_settings{};
+  put_setting(result, "node.name", name_for_host(host_name));
+  put_setting(result, "node.data_dir", places.data_dir);
+  put_setting(result, "cluster.key_file", places.cluster_key());
+  put_setting(result, "join.seeds_dir", places.cluster_dir());
+  put_setting(result, "tls.automatic", "true");
+  for (const auto* section : {"link", "resp", "http"})
+    plan_port(result, given, section, host);
+  result.override_with(given);
+  // The node has another working directory than this command.
+  auto trouble = std::error_code{};
+  const auto data_dir = std::filesystem::absolute(result.find("node.data_dir")->value, trouble);
+  if (!trouble)
+    put_setting(result, "node.data_dir", data_dir.string());
+  return result;
+}
+
+expected<config_set> config_of(const config_settings& x) {
+  return load_config({{}, {}, x, host_name()});
+}
+
+actors::address local_link_of(const config_set& x) {
+  auto result = x.of<cluster::link_config>().listen;
+  if (means_all_interfaces(result.host))
+    result.host = result.host == "::" ? "::1" : "127.0.0.1";
+  return result;
+}
+
+} // namespace troupe::apps

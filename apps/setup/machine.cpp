@@ -1,0 +1,213 @@
+#include "apps/setup/machine.hpp"
+
+#include "actors/os/read_text.hpp"
+#include "apps/local/ports.hpp"
+#include "apps/node/config_file.hpp"
+#include "apps/node/load_config.hpp"
+#include "apps/node/node_config.hpp"
+#include "apps/setup/config_plan.hpp"
+#include "apps/setup/setup_files.hpp"
+#include "cluster/authority/authority.hpp"
+#include "cluster/keys/kept_keys.hpp"
+#include "cluster/keys/own_keys.hpp"
+#include "cluster/link/link_config.hpp"
+#include "monitor/http/port_config.hpp"
+#include "router/http/client_tls_config.hpp"
+#include "router/join/token_line.hpp"
+#include "router/redis/port/port_config.hpp"
+
+#include <array>
+#include <cstdlib>
+#include <filesystem>
+#include <iostream>
+#include <system_error>
+#include <utility>
+
+#include <arpa/inet.h>
+#include <fmt/format.h>
+
+namespace troupe::apps {
+
+namespace {
+
+constexpr auto operator_name = "admin";
+
+error check_no_data(const std::string& folder) {
+  auto trouble = std::error_code{};
+  for (const auto& x : std::filesystem::directory_iterator{folder, trouble})
+    if (x.path().filename() != "lost+found")
+      return fail(
+        ec::already_exists,
+        folder + " has data, which a new node must not take over; move them away, or name "
+                 "another folder with --set node.data_dir=DIR");
+  return {};
+}
+
+error check_listeners(const config_set& config) {
+  const auto ports = std::array{
+    std::pair{"link", config.of<cluster::link_config>().listen},
+    std::pair{"resp", config.of<router::resp_port_config>().listen},
+    std::pair{"http", config.of<monitor::http_port_config>().listen}};
+  for (auto [section, place] : ports) {
+    if (place.host == "::") // It has the port of IPv4, too.
+      place.host = "0.0.0.0";
+    // The node reports a failure with other kinds of hosts.
+    if (auto number = in_addr{}; ::inet_pton(AF_INET, place.host.c_str(), &number) != 1)
+      continue;
+    if (const auto why = check_port_free(place))
+      return fail(
+        code_of(why),
+        fmt::format(
+          "{}; end what uses the port, or choose another with --set {}.listen={}:PORT",
+          sentence_of(why), section, place.host));
+  }
+  return {};
+}
+
+error use_settings(machine& x) {
+  auto config = config_of(x.settings);
+  if (!config)
+    return config.error();
+  x.config = std::move(*config);
+  return {};
+}
+
+error plan_new_node(machine& x, const std::function<expected<std::string>()>& find_host) {
+  x.settings.override_with(x.options.settings);
+  if (auto why = check_given(x.settings))
+    return why;
+  x.has_chosen_name = x.settings.find("node.name") != nullptr;
+  const auto named = x.options.address.empty() ? host_in(x.settings) : x.options.address;
+  const auto host = named.empty() ? find_host() : expected<std::string>{named};
+  if (!host)
+    return host.error();
+  x.settings = plan_settings(x.settings, x.places, *host, host_name());
+  if (auto why = use_settings(x))
+    return why;
+  if (auto why = check_no_data(x.config.of<node_config>().data_dir))
+    return why;
+  return check_listeners(x.config);
+}
+
+/// The new file has the settings of the one that was there, but not its comments.
+error keep_former_config(const std::string& path) {
+  if (!path_exists(path))
+    return {};
+  const auto text = read_text("the config file", path);
+  if (!text)
+    return text.error();
+  const auto why = put_file(path + ".before", *text, {});
+  return why == ec::already_exists ? error{} : why;
+}
+
+std::string shell_line(const machine& x) {
+  const auto program = as_shell_word(x.program.typed);
+  if (!x.options.dir.empty())
+    return fmt::format(
+      "{} shell --connect {} --key-file {}", program,
+      as_shell_word(to_string(local_link_of(x.config))), as_shell_word(x.places.operator_key()));
+  return (std::getenv("SUDO_USER") != nullptr ? "sudo " : "") + program + " shell";
+}
+
+} // namespace
+
+expected<machine> open_machine(
+  const program_names& program, const setup_options& options,
+  const std::function<expected<std::string>()>& find_host) {
+  auto places = find_places(program.name, options.dir);
+  if (!places)
+    return places.error();
+  auto result = machine{program, options, std::move(*places)};
+  const auto& folder = result.places.config_dir;
+  if (result.places.unit_user) { // The node must be able to enter it.
+    auto trouble = std::error_code{};
+    if (std::filesystem::create_directories(folder, trouble))
+      std::filesystem::permissions(folder, std::filesystem::perms{0755}, trouble);
+  }
+  if (auto why = first_error({make_private_folder(folder), lock_folder(folder)}))
+    return why;
+  if (const auto path = result.places.config_file(); path_exists(path)) {
+    auto found = read_config_file(path);
+    if (!found)
+      return found.error();
+    result.settings = std::move(*found);
+  }
+  result.is_set_up = result.settings.find("join.seeds_dir") != nullptr;
+  result.has_chosen_name = result.is_set_up;
+  if (auto why = result.is_set_up ? use_settings(result) : plan_new_node(result, find_host))
+    return why;
+  if (auto why = make_private_folder(result.places.cluster_dir(), result.places.unit_user))
+    return why;
+  if (result.is_set_up)
+    std::cout << "This machine is set up already. Its data and keys stay as they are, and so does "
+              << result.places.config_file() << ", whatever flags say." << std::endl;
+  return result;
+}
+
+expected<std::shared_ptr<cluster::tls_keys>> keys_of(const machine& x) {
+  const auto& node = x.config.of<node_config>();
+  auto keys = load_keys(node.key_file);
+  if (!keys)
+    return keys.error();
+  if (!*keys || !(*keys)->keys()->is_of_node())
+    return fail(ec::invalid_config, "cluster.key_file names no file with a cluster key");
+  if (auto why = use_kept_keys(**keys, node.data_dir))
+    return why;
+  return keys;
+}
+
+error write_cluster_key(const machine& x, const std::string& keys) {
+  return put_file(
+    x.config.of<node_config>().key_file, "# Whoever has this key controls the cluster.\n" + keys,
+    {.owner = x.places.unit_user});
+}
+
+error write_config(machine& x) {
+  if (auto why = use_settings(x))
+    return why;
+  if (auto why = make_private_folder(x.config.of<node_config>().data_dir, x.places.unit_user))
+    return why;
+  const auto path = x.places.config_file();
+  if (auto why = keep_former_config(path))
+    return why;
+  const auto head = fmt::format(
+    "# The settings of this node. It reads them when it starts.\n"
+    "# '{} node --example-config' describes all settings.\n\n",
+    x.program.name);
+  return put_file(path, head + print_config(x.settings), {.is_secret = false, .replaces = true});
+}
+
+error write_client_files(const machine& x, const cluster::tls_keys& keys) {
+  const auto ring = keys.keys();
+  if (!path_exists(x.places.operator_key())) {
+    const auto key = ring->make({cluster::key_role::op, operator_name, keys.now_seconds()});
+    if (!key)
+      return key.error();
+    if (auto why = put_file(x.places.operator_key(), *key + "\n", {}))
+      return why;
+  }
+  return put_file(
+    x.places.root_certificate(), cluster::certificate_authority{ring->authority()}.root_pem(),
+    {.is_secret = false, .replaces = true});
+}
+
+void print_usage(const machine& x, const cluster::tls_keys& keys) {
+  const auto& tls = x.config.of<router::client_tls_config>();
+  const auto has_tls = tls.automatic || !tls.certificates.empty();
+  const auto has_own_root = has_tls && tls.certificates.empty();
+  const auto& redis = x.config.of<router::resp_port_config>().advertise;
+  const auto root = as_shell_word(x.places.root_certificate());
+  const auto key = as_shell_word(x.places.operator_key());
+  std::cout << "\nShell:    " << shell_line(x) << "\nConsole:  " << (has_tls ? "https" : "http")
+            << "://" << x.config.of<monitor::http_port_config>().advertise
+            << "/\n          Log in with the text in " << key << ".\n";
+  if (has_own_root)
+    std::cout << "          Let your browser trust " << root << ", whose fingerprint is\n          "
+              << cluster::certificate_authority{keys.keys()->authority()}.fingerprint() << "\n";
+  if (x.config.of<node_config>().has(cluster::node_role::access))
+    std::cout << fmt::format(
+      "Redis:    REDISCLI_AUTH=$(cat {}) redis-cli{}{} -h {} -p {}\n", key, has_tls ? " --tls" : "",
+      has_own_root ? " --cacert " + root : "", as_shell_word(redis.host), redis.port);
+}
+
+} // namespace troupe::apps

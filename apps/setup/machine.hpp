@@ -1,0 +1,51 @@
+/// The files of this machine's node, and the steps that `init` and `join` share.
+///
+/// The config file is written last. Until then the machine is not set up, and the next run
+/// continues with the keys that it finds. No step replaces a key or touches data.
+#pragma once
+
+#include "actors/base/config_set.hpp"
+#include "apps/node/config_settings.hpp"
+#include "apps/setup/commands.hpp"
+#include "apps/setup/places.hpp"
+#include "apps/setup/setup_options.hpp"
+#include "cluster/keys/tls_channel.hpp"
+
+#include <functional>
+#include <memory>
+#include <string>
+
+namespace troupe::apps {
+
+struct machine {
+  program_names program;
+  setup_options options;
+  node_places places;
+  bool is_set_up = false;
+  bool has_chosen_name = false; ///< A person has named the node.
+  config_settings settings{};   ///< Of the config file, as it is or will be.
+  config_set config{};          ///< The same, with defaults.
+};
+
+/// Locks the folder of the configuration, and reads or plans the settings. Fails if a new node
+/// could not start, or would take over data.
+/// @param find_host Is called if nobody has named this machine's address.
+[[nodiscard]] expected<machine> open_machine(
+  const program_names& program, const setup_options& options,
+  const std::function<expected<std::string>()>& find_host);
+
+/// The cluster keys that the node uses, or will use.
+[[nodiscard]] expected<std::shared_ptr<cluster::tls_keys>> keys_of(const machine& x);
+
+[[nodiscard]] error write_cluster_key(const machine& x, const std::string& keys);
+
+/// Checks `x.settings`, and writes them.
+[[nodiscard]] error write_config(machine& x);
+
+/// Writes the operator's key unless there is one, and the root of the certificates.
+[[nodiscard]] error write_client_files(const machine& x, const cluster::tls_keys& keys);
+
+/// Says how to use the shell, the console and Redis.
+void print_usage(const machine& x, const cluster::tls_keys& keys);
+
+} // namespace troupe::apps

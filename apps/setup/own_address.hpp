@@ -1,0 +1,32 @@
+/// Finds the address at which other machines reach this one. Sends nothing.
+#pragma once
+
+#include "actors/base/address.hpp"
+#include "actors/base/error.hpp"
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace troupe::apps {
+
+struct interface_address {
+  std::string device;
+  std::string host;
+};
+
+/// Returns the device of the best default route in the text of /proc/net/route; or nothing.
+[[nodiscard]] std::string default_device_in(std::string_view routes);
+
+/// Chooses the address of `default_device`, or else the only one; IPv4 before IPv6. Fails with
+/// ec::not_found if there is none, and with ec::invalid_argument if a person must choose.
+[[nodiscard]] expected<std::string>
+choose_address(const std::vector<interface_address>& all, const std::string& default_device);
+
+/// The same for the interfaces of this machine, without loopback and link-local addresses.
+[[nodiscard]] expected<std::string> own_address();
+
+/// Returns the address from which this machine would dial `other`. Fails with ec::unreachable.
+[[nodiscard]] expected<std::string> own_address_towards(const actors::address& other);
+
+} // namespace troupe::apps

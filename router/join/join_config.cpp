@@ -1,0 +1,19 @@
+#include "router/join/join_config.hpp"
+
+#include "actors/base/config.hpp"
+
+namespace troupe::apps {
+
+const std::vector<config_key>& join_config::keys() {
+  constexpr auto key = config_section<join_config>{"join"};
+  static const auto result = std::vector{key(
+    "seeds_dir", &join_config::seeds_dir,
+    "A folder outside the data directory, in which the node keeps the addresses of other "
+    "members. If it has lost its data, it joins through them, and does not create a second "
+    "cluster. 'troupe init' and 'troupe join' set it. Empty means none.")};
+  return result;
+}
+
+error join_config::validate() const { return check_ranges(keys(), *this); }
+
+} // namespace troupe::apps

@@ -1,0 +1,19 @@
+/// The settings of the section `join`.
+#pragma once
+
+#include "actors/base/config_key.hpp"
+#include "actors/base/error.hpp"
+
+#include <string>
+#include <vector>
+
+namespace troupe::apps {
+
+struct join_config {
+  std::string seeds_dir;
+
+  [[nodiscard]] static const std::vector<config_key>& keys();
+  [[nodiscard]] error validate() const;
+};
+
+} // namespace troupe::apps

@@ -1,0 +1,12 @@
+/// The part of a node that this folder describes.
+#pragma once
+
+#include "actors/parts/part.hpp"
+
+namespace troupe::apps {
+
+/// Tokens for new machines, and the seeds in `join.seeds_dir`. Adds these seeds to the
+/// `founding_config` and the `seed_list` on the board.
+[[nodiscard]] parts::part join_part();
+
+} // namespace troupe::apps

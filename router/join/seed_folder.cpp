@@ -1,0 +1,48 @@
+#include "router/join/seed_folder.hpp"
+
+#include "actors/base/address.hpp"
+#include "actors/base/config_value.hpp"
+#include "actors/os/read_text.hpp"
+
+#include <filesystem>
+#include <sstream>
+#include <string_view>
+#include <system_error>
+
+namespace troupe::apps {
+
+expected<std::vector<std::string>> read_seed_folder(const std::string& folder) {
+  auto trouble = std::error_code{};
+  if (!std::filesystem::is_directory(folder, trouble))
+    return fail(
+      ec::invalid_config, "join.seeds_dir is " + folder + ", which is no folder; create it");
+  const auto path = folder + "/" + seed_file_name;
+  auto result = std::vector<std::string>{};
+  const auto text = read_text("the seeds in", path);
+  if (!text && text.error() == ec::not_found)
+    return result;
+  if (!text)
+    return fail(ec::invalid_config, sentence_of(text.error()));
+  constexpr auto order_mark = std::string_view{"\xEF\xBB\xBF"};
+  auto lines
+    = std::istringstream{text->substr(text->starts_with(order_mark) ? order_mark.size() : 0)};
+  for (auto line = std::string{}; std::getline(lines, line);) {
+    const auto word = trimmed(std::string_view{line}.substr(0, line.find_first_of("#\r")));
+    if (word.empty())
+      continue;
+    const auto address = actors::parse_address(word);
+    if (!address)
+      return fail(ec::invalid_config, path + ": " + sentence_of(address.error()));
+    result.push_back(to_string(*address));
+  }
+  return result;
+}
+
+std::string seed_file_text(const std::vector<std::string>& addresses) {
+  auto result = std::string{};
+  for (const auto& x : addresses)
+    result += x + "\n";
+  return result;
+}
+
+} // namespace troupe::apps
