@@ -236,7 +236,7 @@ class Keys(LocalClusterTest):
     def test_a_node_that_others_can_reach_needs_a_key(self):
         self.fails(troupe("node", "--data-dir", self.folder / "data",
                           "--listen", f"0.0.0.0:{self.base}", "--link.advertise", "10.0.0.1:7400",
-                          env=environment()), 1, "there is no key", "troupe key init")
+                          env=environment()), 2, "there is no key", "troupe key init")
 
 
 if __name__ == "__main__":

@@ -1,6 +1,7 @@
 troupe_test(RING unit
   SOURCES
     issuer_file_test.cpp
+    kept_keys_test.cpp
     keys_test.cpp
     tls_channel_test.cpp
     token_test.cpp

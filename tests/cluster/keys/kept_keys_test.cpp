@@ -1,0 +1,83 @@
+#include "cluster/keys/kept_keys.hpp"
+
+#include "cluster/keys/own_keys.hpp"
+#include "tests/support/source_path.hpp"
+#include "tests/support/temporary_directory.hpp"
+
+#include <cstdint>
+#include <filesystem>
+#include <string>
+
+#include <doctest/doctest.h>
+
+namespace troupe::apps {
+namespace {
+
+cluster::key_ring ring_of_letter(char x) {
+  return *cluster::key_ring::parse(cluster::cluster_key_line(std::string(32, x)));
+}
+
+/// The keys with which a node starts.
+std::string started_with(const cluster::key_ring& configured, const std::string& data_dir) {
+  auto keys = cluster::tls_keys{configured, [] { return std::int64_t{0}; }};
+  const auto why = use_kept_keys(keys, data_dir);
+  return why ? render(why) : keys.keys()->file();
+}
+
+cluster::key_ring rotated(cluster::key_ring keys, char to, const std::string& data_dir) {
+  for (auto step = 0; step < 3; ++step) {
+    const auto next = *cluster::key_ring::parse(keys.next_file(std::string(32, to)));
+    REQUIRE_FALSE(keep_keys(data_dir, keys, next));
+    keys = next;
+  }
+  return keys;
+}
+
+} // namespace
+
+TEST_CASE("kept_keys: they replace each key that the node has had, and no other") {
+  const auto folder = test::temporary_directory{};
+  const auto first = ring_of_letter('a');
+  CHECK(started_with(first, folder.path()) == first.file());
+  const auto second = rotated(first, 'b', folder.path());
+  const auto third = rotated(second, 'c', folder.path());
+  CHECK(started_with(first, folder.path()) == third.file());
+  CHECK(started_with(second, folder.path()) == third.file());
+  CHECK(started_with(ring_of_letter('x'), folder.path()) == ring_of_letter('x').file());
+  CHECK(started_with(first, folder.path()) == third.file()); // That mistake has cost nothing.
+  const auto file = load_keys(kept_keys_file(folder.path())); // It checks the mode.
+  REQUIRE(file);
+  CHECK((*file)->keys()->file() == third.file());
+}
+
+TEST_CASE("kept_keys: a damaged file is named") {
+  const auto folder = test::temporary_directory{};
+  REQUIRE_FALSE(write_key_file(kept_keys_file(folder.path()), "troupe-cluster-key:61"));
+  CHECK(started_with(ring_of_letter('a'), folder.path()).find("KEYS is damaged") != std::string::npos);
+}
+
+TEST_CASE("kept_keys: the stored sample is read, whatever its mode") {
+  const auto keys = started_with(ring_of_letter('a'), test::source_path("tests/data/join"));
+  CHECK(keys.starts_with(ring_of_letter('b').file()));
+}
+
+TEST_CASE("own_keys: a key file is read as editors save it") {
+  const auto line = cluster::cluster_key_line(std::string(32, 'a'));
+  for (const auto& text : {"\xEF\xBB\xBF" + line, "\xEF\xBB\xBF# x\r\n  " + line + "\t\r\n \r\n"}) {
+    const auto keys = cluster::key_ring::parse(text);
+    REQUIRE(keys);
+    CHECK(keys->file() == line + "\n");
+  }
+}
+
+TEST_CASE("own_keys: a replaced file keeps its mode") {
+  const auto folder = test::temporary_directory{};
+  const auto path = folder.path() + "/key";
+  REQUIRE_FALSE(create_key_file(path, "old"));
+  std::filesystem::permissions(path, std::filesystem::perms{0440});
+  REQUIRE_FALSE(replace_key_file(path, "newer"));
+  CHECK(std::filesystem::file_size(path) == 5);
+  CHECK(std::filesystem::status(path).permissions() == std::filesystem::perms{0440});
+}
+
+} // namespace troupe::apps
