@@ -11,6 +11,7 @@
 #include "apps/local/local_commands.hpp"
 #include "apps/node/node_command.hpp"
 #include "apps/redis/commands.hpp"
+#include "apps/setup/commands.hpp"
 #include "apps/shell/key_rotation.hpp"
 #include "apps/shell/rules_command.hpp"
 #include "apps/shell/shell_command.hpp"
@@ -62,6 +63,8 @@ int run(int argc, char** argv, const app& app) {
   const auto typed = argc > 0 ? std::string{argv[0]} : app.name;
   auto commands = std::vector{
     node_command(app.services),
+    init_command({app.name, typed}),
+    join_command({app.name, typed}),
     up_command(),
     down_command(),
     shell_command(),
@@ -77,6 +80,7 @@ int run(int argc, char** argv, const app& app) {
        std::cout << app.name << ' ' << program_version() << '\n';
        return EXIT_SUCCESS;
      }});
+  use_own_node_by_default(commands, app.name);
   commands.push_back(manual_command(app.name, commands));
   commands.push_back(completion_command(app.name, commands));
   // An app keeps its command when a later version of troupe has one of that name.

@@ -19,7 +19,8 @@ bool means_all_interfaces(const std::string& host) {
   return host == "0.0.0.0" || host == "::" || host == "*";
 }
 
-std::optional<actors::address> address_in(const config_settings& x, const std::string& key) {
+std::optional<actors::address>
+address_in(const config_settings& x, const std::string& key) {
   const auto* found = x.find(key);
   if (found == nullptr)
     return std::nullopt;
@@ -40,7 +41,8 @@ void plan_port(
   put_setting(to, listen_key, to_string(listen));
   // Others must reach the link port, also if a router passes `host` on to it.
   if (means_all_interfaces(listen.host) || (section == "link" && listen.host != host))
-    put_setting(to, section + ".advertise", to_string(actors::address{host, listen.port}));
+    put_setting(
+      to, section + ".advertise", to_string(actors::address{host, listen.port}));
 }
 
 } // namespace
@@ -58,7 +60,8 @@ std::string name_for_host(std::string_view host_name) {
 }
 
 error check_given(const config_settings& given) {
-  for (const auto* key : {"cluster.founders", "cluster.join", "cluster.key_file", "join.seeds_dir"})
+  for (const auto* key :
+       {"cluster.founders", "cluster.join", "cluster.key_file", "join.seeds_dir"})
     if (const auto* found = given.find(key))
       return fail(
         ec::invalid_config,
@@ -88,7 +91,8 @@ config_settings plan_settings(
   result.override_with(given);
   // The node has another working directory than this command.
   auto trouble = std::error_code{};
-  const auto data_dir = std::filesystem::absolute(result.find("node.data_dir")->value, trouble);
+  const auto data_dir
+    = std::filesystem::absolute(result.find("node.data_dir")->value, trouble);
   if (!trouble)
     put_setting(result, "node.data_dir", data_dir.string());
   return result;

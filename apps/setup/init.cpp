@@ -42,8 +42,8 @@ expected<std::string> first_address(std::uint32_t node_count) {
   if (node_count == 1)
     return std::string{"127.0.0.1"};
   return fail(
-    ec::invalid_argument,
-    sentence_of(result.error()) + "; connect it to one, or name its address with --address");
+    ec::invalid_argument, sentence_of(result.error())
+                            + "; connect it to one, or name its address with --address");
 }
 
 /// The node creates the cluster alone, so the catalog exists at once and can record tokens. The
@@ -51,7 +51,8 @@ expected<std::string> first_address(std::uint32_t node_count) {
 error set_up_first(machine& x, std::uint32_t node_count) {
   if (x.config.of<storage::storage_config>().replica_count == 0)
     put_setting(
-      x.settings, "storage.replicas", std::to_string(std::min(node_count, usual_replica_count)));
+      x.settings, "storage.replicas",
+      std::to_string(std::min(node_count, usual_replica_count)));
   if (!path_exists(x.places.cluster_key())) {
     const auto random = random_key();
     if (!random)
@@ -86,21 +87,24 @@ tokens_for_missing(const machine& x, connection& client, std::uint32_t node_coun
     return error{};
   });
   if (why)
-    return fail(code_of(why), "the node runs, but has made no tokens: " + sentence_of(why));
+    return fail(
+      code_of(why), "the node runs, but has made no tokens: " + sentence_of(why));
   return result;
 }
 
 void print_lines(const machine& x, const v1::MakeJoinTokens::Reply& made) {
   if (x.config.of<storage::storage_config>().replica_count == 1)
-    std::cout << "\nThis cluster keeps one copy of its data, also if machines are added. One that "
-                 "was\ncreated with --nodes 3 survives the loss of a machine.\n";
+    std::cout
+      << "\nThis cluster keeps one copy of its data, also if machines are added. One that "
+         "was\ncreated with --nodes 3 survives the loss of a machine.\n";
   if (made.tokens().empty())
     return;
   const auto program = (std::getenv("SUDO_USER") != nullptr ? "sudo " : "")
                        + as_shell_word(x.program.typed);
   const auto link = to_string(x.config.of<cluster::link_config>().advertise);
-  std::cout << "\nRun one of these lines on each further machine. Each is valid once, for an hour."
-               "\n\n";
+  std::cout
+    << "\nRun one of these lines on each further machine. Each is valid once, for an hour."
+       "\n\n";
   for (const auto& token : made.tokens())
     std::cout << token_line(program, token.token(), link) << '\n';
 }
@@ -138,12 +142,15 @@ app_command init_command(program_names program) {
   const auto request = std::make_shared<init_request>();
   auto flags = setup_flags(request->options);
   flags.insert(
-    flags.begin(), app_flag{"--nodes", "N", "machines that the cluster begins with", &request->node_count});
+    flags.begin(),
+    app_flag{
+      "--nodes", "N", "machines that the cluster begins with", &request->node_count});
   return {
     .name = "init",
     .about = "create a cluster with keys, and start its first node on this machine",
     .flags = std::move(flags),
-    .run = [program = std::move(program), request] { return run_init(program, *request); },
+    .run
+    = [program = std::move(program), request] { return run_init(program, *request); },
     .details
     = "It prints the command for each further machine. As root with the package and\n"
       "systemd, it starts the unit. Otherwise it uses ~/.config and ~/.local/state, and\n"

@@ -41,7 +41,8 @@ struct join_request {
 
 expected<actors::address> member_named(const std::string& text) {
   if (text.empty())
-    return fail(ec::invalid_argument, "name a node of the cluster, such as 10.0.0.1:7400");
+    return fail(
+      ec::invalid_argument, "name a node of the cluster, such as 10.0.0.1:7400");
   if (text.find("troupe-key") != text.npos)
     return fail(
       ec::invalid_argument,
@@ -64,8 +65,8 @@ expected<std::string> claim_of(const machine& x) {
   return read_text("the file", path);
 }
 
-expected<welcome>
-redeem_token(const machine& x, const cluster::key_ring& token, const actors::address& member) {
+expected<welcome> redeem_token(
+  const machine& x, const cluster::key_ring& token, const actors::address& member) {
   const auto claim = claim_of(x);
   if (!claim)
     return claim.error();
@@ -74,11 +75,15 @@ redeem_token(const machine& x, const cluster::key_ring& token, const actors::add
   question.set_name(x.config.of<node_config>().name.value());
   question.set_name_is_chosen(x.has_chosen_name);
   question.set_link(to_string(x.config.of<cluster::link_config>().advertise));
-  auto client = connection{
-    reach::one_node, std::make_shared<cluster::tls_keys>(
-                       token, [] { return std::int64_t{std::time(nullptr)}; })};
-  const auto dial = [&] { return client.connect(to_string(member), setup_answer_deadline); };
-  if (auto why = keep_trying(std::min<duration>(x.options.deadline, contact_patience), dial))
+  auto client
+    = connection{reach::one_node, std::make_shared<cluster::tls_keys>(token, [] {
+                   return std::int64_t{std::time(nullptr)};
+                 })};
+  const auto dial
+    = [&] { return client.connect(to_string(member), setup_answer_deadline); };
+  if (
+    auto why
+    = keep_trying(std::min<duration>(x.options.deadline, contact_patience), dial))
     return why;
   auto result = welcome{};
   const auto why = keep_trying(x.options.deadline, [&] {
@@ -93,8 +98,9 @@ redeem_token(const machine& x, const cluster::key_ring& token, const actors::add
   if (!why)
     return result;
   return may_pass(why) ? fail(
-           code_of(why), "the cluster cannot record the use of the token: " + sentence_of(why)
-                           + ". Repeat this command when its nodes run.")
+           code_of(why),
+           "the cluster cannot record the use of the token: " + sentence_of(why)
+             + ". Repeat this command when its nodes run.")
                        : why;
 }
 
@@ -118,7 +124,8 @@ error store_welcome(machine& x, const welcome& got) {
   std::erase(seeds, to_string(x.config.of<cluster::link_config>().advertise));
   if (seeds.empty())
     return fail(
-      ec::invalid_argument, "this machine has the address of the node that it asks; see --address");
+      ec::invalid_argument,
+      "this machine has the address of the node that it asks; see --address");
   if (
     auto why = put_file(
       x.places.cluster_dir() + "/" + seed_file_name, seed_file_text(seeds),
@@ -183,12 +190,15 @@ app_command join_command(program_names program) {
   const auto request = std::make_shared<join_request>();
   auto flags = setup_flags(request->options);
   flags.insert(
-    flags.begin(), app_flag{"NODE", "HOST:PORT", "link address of a node of the cluster", &request->member});
+    flags.begin(),
+    app_flag{
+      "NODE", "HOST:PORT", "link address of a node of the cluster", &request->member});
   return {
     .name = "join",
     .about = "join a cluster with a token, and start a node on this machine",
     .flags = std::move(flags),
-    .run = [program = std::move(program), request] { return run_join(program, *request); },
+    .run
+    = [program = std::move(program), request] { return run_join(program, *request); },
     .details
     = "It reads the token from the variable TROUPE_TOKEN, or from the standard input.\n"
       "'init' and the shell command 'token' print the whole command. If it fails, repeat it\n"

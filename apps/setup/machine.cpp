@@ -38,8 +38,9 @@ error check_no_data(const std::string& folder) {
     if (x.path().filename() != "lost+found")
       return fail(
         ec::already_exists,
-        folder + " has data, which a new node must not take over; move them away, or name "
-                 "another folder with --set node.data_dir=DIR");
+        folder
+          + " has data, which a new node must not take over; move them away, or name "
+            "another folder with --set node.data_dir=DIR");
   return {};
 }
 
@@ -105,7 +106,8 @@ std::string shell_line(const machine& x) {
   if (!x.options.dir.empty())
     return fmt::format(
       "{} shell --connect {} --key-file {}", program,
-      as_shell_word(to_string(local_link_of(x.config))), as_shell_word(x.places.operator_key()));
+      as_shell_word(to_string(local_link_of(x.config))),
+      as_shell_word(x.places.operator_key()));
   return (std::getenv("SUDO_USER") != nullptr ? "sudo " : "") + program + " shell";
 }
 
@@ -134,13 +136,16 @@ expected<machine> open_machine(
   }
   result.is_set_up = result.settings.find("join.seeds_dir") != nullptr;
   result.has_chosen_name = result.is_set_up;
-  if (auto why = result.is_set_up ? use_settings(result) : plan_new_node(result, find_host))
+  if (
+    auto why = result.is_set_up ? use_settings(result) : plan_new_node(result, find_host))
     return why;
-  if (auto why = make_private_folder(result.places.cluster_dir(), result.places.unit_user))
+  if (
+    auto why = make_private_folder(result.places.cluster_dir(), result.places.unit_user))
     return why;
   if (result.is_set_up)
-    std::cout << "This machine is set up already. Its data and keys stay as they are, and so does "
-              << result.places.config_file() << ", whatever flags say." << std::endl;
+    std::cout
+      << "This machine is set up already. Its data and keys stay as they are, and so does "
+      << result.places.config_file() << ", whatever flags say." << std::endl;
   return result;
 }
 
@@ -158,14 +163,17 @@ expected<std::shared_ptr<cluster::tls_keys>> keys_of(const machine& x) {
 
 error write_cluster_key(const machine& x, const std::string& keys) {
   return put_file(
-    x.config.of<node_config>().key_file, "# Whoever has this key controls the cluster.\n" + keys,
+    x.config.of<node_config>().key_file,
+    "# Whoever has this key controls the cluster.\n" + keys,
     {.owner = x.places.unit_user});
 }
 
 error write_config(machine& x) {
   if (auto why = use_settings(x))
     return why;
-  if (auto why = make_private_folder(x.config.of<node_config>().data_dir, x.places.unit_user))
+  if (
+    auto why
+    = make_private_folder(x.config.of<node_config>().data_dir, x.places.unit_user))
     return why;
   const auto path = x.places.config_file();
   if (auto why = keep_former_config(path))
@@ -174,20 +182,30 @@ error write_config(machine& x) {
     "# The settings of this node. It reads them when it starts.\n"
     "# '{} node --example-config' describes all settings.\n\n",
     x.program.name);
-  return put_file(path, head + print_config(x.settings), {.is_secret = false, .replaces = true});
+  // A file that was closed to others may have passwords.
+  auto trouble = std::error_code{};
+  const auto mode = std::filesystem::status(path, trouble).permissions();
+  const auto is_secret
+    = !trouble
+      && (mode & std::filesystem::perms::others_read) == std::filesystem::perms::none;
+  return put_file(
+    path, head + print_config(x.settings),
+    {is_secret, true, is_secret ? x.places.unit_user : std::nullopt});
 }
 
 error write_client_files(const machine& x, const cluster::tls_keys& keys) {
   const auto ring = keys.keys();
   if (!path_exists(x.places.operator_key())) {
-    const auto key = ring->make({cluster::key_role::op, operator_name, keys.now_seconds()});
+    const auto key
+      = ring->make({cluster::key_role::op, operator_name, keys.now_seconds()});
     if (!key)
       return key.error();
     if (auto why = put_file(x.places.operator_key(), *key + "\n", {}))
       return why;
   }
   return put_file(
-    x.places.root_certificate(), cluster::certificate_authority{ring->authority()}.root_pem(),
+    x.places.root_certificate(),
+    cluster::certificate_authority{ring->authority()}.root_pem(),
     {.is_secret = false, .replaces = true});
 }
 
@@ -198,16 +216,20 @@ void print_usage(const machine& x, const cluster::tls_keys& keys) {
   const auto& redis = x.config.of<router::resp_port_config>().advertise;
   const auto root = as_shell_word(x.places.root_certificate());
   const auto key = as_shell_word(x.places.operator_key());
-  std::cout << "\nShell:    " << shell_line(x) << "\nConsole:  " << (has_tls ? "https" : "http")
-            << "://" << x.config.of<monitor::http_port_config>().advertise
+  std::cout << "\nShell:    " << shell_line(x)
+            << "\nConsole:  " << (has_tls ? "https" : "http") << "://"
+            << x.config.of<monitor::http_port_config>().advertise
             << "/\n          Log in with the text in " << key << ".\n";
   if (has_own_root)
-    std::cout << "          Let your browser trust " << root << ", whose fingerprint is\n          "
-              << cluster::certificate_authority{keys.keys()->authority()}.fingerprint() << "\n";
+    std::cout << "          Let your browser trust " << root
+              << ", whose fingerprint is\n          "
+              << cluster::certificate_authority{keys.keys()->authority()}.fingerprint()
+              << "\n";
   if (x.config.of<node_config>().has(cluster::node_role::access))
     std::cout << fmt::format(
-      "Redis:    REDISCLI_AUTH=$(cat {}) redis-cli{}{} -h {} -p {}\n", key, has_tls ? " --tls" : "",
-      has_own_root ? " --cacert " + root : "", as_shell_word(redis.host), redis.port);
+      "Redis:    REDISCLI_AUTH=$(cat {}) redis-cli{}{} -h {} -p {}\n", key,
+      has_tls ? " --tls" : "", has_own_root ? " --cacert " + root : "",
+      as_shell_word(redis.host), redis.port);
 }
 
 } // namespace troupe::apps

@@ -25,9 +25,13 @@ namespace {
 /// Empty unless it is an IP address.
 std::string numeric_host(const sockaddr& x) {
   auto text = std::array<char, NI_MAXHOST>{};
-  const auto size = socklen_t{x.sa_family == AF_INET ? sizeof(sockaddr_in) : sizeof(sockaddr_in6)};
+  const auto size
+    = socklen_t{x.sa_family == AF_INET ? sizeof(sockaddr_in) : sizeof(sockaddr_in6)};
   const auto is_ip = x.sa_family == AF_INET || x.sa_family == AF_INET6;
-  return is_ip && ::getnameinfo(&x, size, text.data(), text.size(), nullptr, 0, NI_NUMERICHOST) == 0
+  return is_ip
+             && ::getnameinfo(
+                  &x, size, text.data(), text.size(), nullptr, 0, NI_NUMERICHOST)
+                  == 0
            ? text.data()
            : "";
 }
@@ -66,7 +70,8 @@ std::string default_device_in(std::string_view routes) {
     auto unused = std::string{}; // Gateway, Flags, RefCnt and Use.
     auto metric = std::int64_t{0};
     auto mask = std::string{};
-    words >> device >> destination >> unused >> unused >> unused >> unused >> metric >> mask;
+    words >> device >> destination >> unused >> unused >> unused >> unused >> metric
+      >> mask;
     if (destination == "00000000" && mask == "00000000" && metric < best) {
       best = metric;
       result = device;
@@ -75,9 +80,10 @@ std::string default_device_in(std::string_view routes) {
   return result;
 }
 
-expected<std::string>
-choose_address(const std::vector<interface_address>& all, const std::string& default_device) {
-  const auto is_v6 = [](const interface_address& x) { return x.host.find(':') != x.host.npos; };
+expected<std::string> choose_address(
+  const std::vector<interface_address>& all, const std::string& default_device) {
+  const auto is_v6
+    = [](const interface_address& x) { return x.host.find(':') != x.host.npos; };
   auto left = all;
   if (!std::ranges::all_of(left, is_v6))
     std::erase_if(left, is_v6);
@@ -103,9 +109,12 @@ expected<std::string> own_address() {
     return system_error("cannot list the addresses of this machine", errno);
   auto all = std::vector<interface_address>{};
   for (const auto* x = first; x != nullptr; x = x->ifa_next) {
-    if (x->ifa_addr == nullptr || (x->ifa_flags & IFF_UP) == 0 || (x->ifa_flags & IFF_LOOPBACK) != 0)
+    if (
+      x->ifa_addr == nullptr || (x->ifa_flags & IFF_UP) == 0
+      || (x->ifa_flags & IFF_LOOPBACK) != 0)
       continue;
-    if (const auto host = numeric_host(*x->ifa_addr); !host.empty() && !is_link_local(host))
+    if (const auto host = numeric_host(*x->ifa_addr);
+        !host.empty() && !is_link_local(host))
       all.push_back({x->ifa_name, host});
   }
   ::freeifaddrs(first);
@@ -119,7 +128,8 @@ expected<std::string> own_address_towards(const actors::address& other) {
   addrinfo* first = nullptr;
   const auto port = std::to_string(other.port);
   if (const auto why = ::getaddrinfo(other.host.c_str(), port.c_str(), &wanted, &first))
-    return fail(ec::unreachable, "cannot look up " + other.host + ": " + ::gai_strerror(why));
+    return fail(
+      ec::unreachable, "cannot look up " + other.host + ": " + ::gai_strerror(why));
   auto result = source_for(*first);
   for (const auto* x = first->ai_next; !result && x != nullptr; x = x->ai_next)
     result = source_for(*x);

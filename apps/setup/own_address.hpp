@@ -20,8 +20,8 @@ struct interface_address {
 
 /// Chooses the address of `default_device`, or else the only one; IPv4 before IPv6. Fails with
 /// ec::not_found if there is none, and with ec::invalid_argument if a person must choose.
-[[nodiscard]] expected<std::string>
-choose_address(const std::vector<interface_address>& all, const std::string& default_device);
+[[nodiscard]] expected<std::string> choose_address(
+  const std::vector<interface_address>& all, const std::string& default_device);
 
 /// The same for the interfaces of this machine, without loopback and link-local addresses.
 [[nodiscard]] expected<std::string> own_address();

@@ -36,7 +36,8 @@ error use_own_node(const own_node_flags& flags, const std::string& program) {
       return why;
   if (!flags.wants_cluster_key)
     return flags.key_file.read(places->operator_key());
-  return flags.key_file.read(config ? config->of<node_config>().key_file : places->cluster_key());
+  return flags.key_file.read(
+    config ? config->of<node_config>().key_file : places->cluster_key());
 }
 
 void give_defaults(app_command& x, const std::string& program, bool wants_cluster_key) {
@@ -54,10 +55,11 @@ void give_defaults(app_command& x, const std::string& program, bool wants_cluste
     flags.connect = connect->into;
     if (const auto& usual = connect->into.default_text(); !usual.empty())
       connect->about += " [" + usual + "]";
-    connect->into = flag_target{[names_node, into = connect->into](const std::string& text) {
-      *names_node = true;
-      return into.read(text);
-    }};
+    connect->into
+      = flag_target{[names_node, into = connect->into](const std::string& text) {
+          *names_node = true;
+          return into.read(text);
+        }};
   }
   x.run = [flags, names_node, program, run = std::move(x.run)]() -> expected<int> {
     if (auto why = *names_node ? error{} : use_own_node(flags, program))
@@ -68,7 +70,8 @@ void give_defaults(app_command& x, const std::string& program, bool wants_cluste
 
 } // namespace
 
-void use_own_node_by_default(std::vector<app_command>& commands, const std::string& program) {
+void use_own_node_by_default(
+  std::vector<app_command>& commands, const std::string& program) {
   for (auto& x : commands)
     give_defaults(x, program, false);
 }

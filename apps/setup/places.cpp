@@ -19,14 +19,16 @@ std::optional<file_owner> user_of_unit(const std::string& program) {
   constexpr auto folders = std::array{
     "/etc/systemd/system/", "/usr/local/lib/systemd/system/", "/usr/lib/systemd/system/",
     "/lib/systemd/system/"};
-  const auto has_unit = [&program](const char* x) { return is_present(x + program + ".service"); };
+  const auto has_unit
+    = [&program](const char* x) { return is_present(x + program + ".service"); };
   // sd_booted(3) looks for this folder.
   if (
     ::geteuid() != 0 || !is_present("/run/systemd/system/")
     || std::ranges::none_of(folders, has_unit))
     return std::nullopt;
   const auto* user = ::getpwnam(program.c_str());
-  return user == nullptr ? std::nullopt : std::optional{file_owner{user->pw_uid, user->pw_gid}};
+  return user == nullptr ? std::nullopt
+                         : std::optional{file_owner{user->pw_uid, user->pw_gid}};
 }
 
 /// Empty unless it is an absolute path, as the XDG Base Directory Specification demands.
@@ -41,7 +43,8 @@ std::string users_folder(const char* variable, const char* in_home) {
   if (const auto home = folder_in("HOME"); !home.empty())
     return home + in_home;
   const auto* user = ::getpwuid(::geteuid());
-  return user != nullptr && user->pw_dir[0] == '/' ? std::string{user->pw_dir} + in_home : "";
+  return user != nullptr && user->pw_dir[0] == '/' ? std::string{user->pw_dir} + in_home
+                                                   : "";
 }
 
 } // namespace
@@ -59,7 +62,9 @@ expected<node_places> find_places(const std::string& program, const std::string&
   const auto config = users_folder("XDG_CONFIG_HOME", "/.config");
   const auto state = users_folder("XDG_STATE_HOME", "/.local/state");
   if (config.empty() || state.empty())
-    return fail(ec::invalid_argument, "this user has no home; set HOME, or name a folder with --dir");
+    return fail(
+      ec::invalid_argument,
+      "this user has no home; set HOME, or name a folder with --dir");
   const auto own = state + "/" + program;
   return node_places{program, config + "/" + program, own + "/data", own + "/node.log"};
 }

@@ -25,7 +25,9 @@ struct node_places {
   std::optional<file_owner> unit_user{};
 
   [[nodiscard]] std::string unit() const { return program + ".service"; }
-  [[nodiscard]] std::string config_file() const { return config_dir + "/" + program + ".toml"; }
+  [[nodiscard]] std::string config_file() const {
+    return config_dir + "/" + program + ".toml";
+  }
   [[nodiscard]] std::string operator_key() const { return config_dir + "/operator.key"; }
   [[nodiscard]] std::string root_certificate() const { return config_dir + "/ca.pem"; }
 

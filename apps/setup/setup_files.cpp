@@ -27,10 +27,11 @@ error sync_parent(const std::string& path) {
 /// Returns 0 or an errno.
 int fill_file(int file, const std::string& text, const file_form& form) {
   errno = ENOSPC; // A short write sets none.
-  const auto is_done = std::cmp_equal(::write(file, text.data(), text.size()), text.size())
-                       && ::fchmod(file, form.is_secret ? 0600 : 0644) == 0
-                       && (!form.owner || ::fchown(file, form.owner->user, form.owner->group) == 0)
-                       && ::fsync(file) == 0;
+  const auto is_done
+    = std::cmp_equal(::write(file, text.data(), text.size()), text.size())
+      && ::fchmod(file, form.is_secret ? 0600 : 0644) == 0
+      && (!form.owner || ::fchown(file, form.owner->user, form.owner->group) == 0)
+      && ::fsync(file) == 0;
   return is_done ? 0 : errno;
 }
 
@@ -41,7 +42,8 @@ bool path_exists(const std::string& path) {
   return ::lstat(path.c_str(), &found) == 0;
 }
 
-error make_private_folder(const std::string& path, const std::optional<file_owner>& owner) {
+error make_private_folder(
+  const std::string& path, const std::optional<file_owner>& owner) {
   auto trouble = std::error_code{};
   if (std::filesystem::is_directory(path, trouble))
     return {};
@@ -79,7 +81,8 @@ error lock_folder(const std::string& path) {
   if (::flock(folder, LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK)
     return {};
   ::close(folder);
-  return fail(ec::in_use, "another 'init' or 'join' works on " + path + "; wait for its end");
+  return fail(
+    ec::in_use, "another 'init' or 'join' works on " + path + "; wait for its end");
 }
 
 } // namespace troupe::apps

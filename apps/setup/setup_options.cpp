@@ -15,10 +15,12 @@ error read_host(std::string_view text, std::string& result) {
   if (text.starts_with('[') && text.ends_with(']'))
     text = text.substr(1, text.size() - 2);
   const auto is_usable = [](char x) {
-    return std::isalnum(static_cast<unsigned char>(x)) != 0 || x == '.' || x == '-' || x == '_'
-           || x == ':';
+    return std::isalnum(static_cast<unsigned char>(x)) != 0 || x == '.' || x == '-'
+           || x == '_' || x == ':';
   };
-  if (text.empty() || !std::ranges::all_of(text, is_usable) || std::ranges::count(text, ':') == 1)
+  if (
+    text.empty() || !std::ranges::all_of(text, is_usable)
+    || std::ranges::count(text, ':') == 1)
     return fail(
       ec::invalid_argument,
       "'" + std::string{text}
@@ -30,7 +32,8 @@ error read_host(std::string_view text, std::string& result) {
 error read_assignment(std::string_view text, config_settings& result) {
   const auto sign = text.find('=');
   if (sign == text.npos)
-    return fail(ec::invalid_argument, "write SECTION.NAME=VALUE, such as node.zone=rack-7");
+    return fail(
+      ec::invalid_argument, "write SECTION.NAME=VALUE, such as node.zone=rack-7");
   const auto name = std::string{trimmed(text.substr(0, sign))};
   const auto* key = find_key(name);
   if (key == nullptr)
@@ -46,8 +49,10 @@ std::vector<app_flag> setup_flags(setup_options& x) {
     put_setting(x.settings, "node.name", text, "flag --name");
     return error{};
   };
-  const auto address = [&x](const std::string& text) { return read_host(text, x.address); };
-  const auto set = [&x](const std::string& text) { return read_assignment(text, x.settings); };
+  const auto address
+    = [&x](const std::string& text) { return read_host(text, x.address); };
+  const auto set
+    = [&x](const std::string& text) { return read_assignment(text, x.settings); };
   const auto deadline = [&x](const std::string& text) {
     using namespace std::chrono_literals;
     const auto why = read_value(text, x.deadline);

@@ -53,7 +53,8 @@ std::vector<std::string> environment_of_node(const machine& x) {
     const auto name = std::string_view{entry}.substr(0, entry.find('='));
     return name == token_variable || name == key_variable
            || std::ranges::any_of(keys_and_aliases(), [&](const config_key& key) {
-                return x.settings.find(key.main_name()) != nullptr && key.variable() == name;
+                return x.settings.find(key.main_name()) != nullptr
+                       && key.variable() == name;
               });
   });
   return result;
@@ -66,11 +67,13 @@ std::string where_the_log_is(const machine& x) {
 
 expected<background_node> start_unit(const machine& x) {
   const auto done = router::run_program(
-    {.command = {"systemctl", "enable", "--now", x.places.unit()}}, {}, x.options.deadline);
+    {.command = {"systemctl", "enable", "--now", x.places.unit()}}, {},
+    x.options.deadline);
   if (!done)
     return fail(
-      ec::system, "systemctl could not start " + x.places.unit() + ": " + sentence_of(done.error())
-                    + "\nSee " + where_the_log_is(x) + ", and repeat this command.");
+      ec::system, "systemctl could not start " + x.places.unit() + ": "
+                    + sentence_of(done.error()) + "\nSee " + where_the_log_is(x)
+                    + ", and repeat this command.");
   return background_node{};
 }
 
@@ -86,7 +89,11 @@ expected<background_node> start_in_background(const machine& x) {
     return why;
   const auto size = std::filesystem::file_size(log, trouble);
   const auto started = start_detached(
-    {program, {"node", "--config", x.places.config_file()}, environment_of_node(x), "/", log});
+    {program,
+     {"node", "--config", x.places.config_file()},
+     environment_of_node(x),
+     "/",
+     log});
   if (!started)
     return started.error();
   return background_node{*started, trouble ? 0 : size};
@@ -97,10 +104,11 @@ error check_still_runs(const machine& x, const background_node& node) {
   if (!end)
     return {};
   return fail(
-    ec::system, fmt::format(
-                  "the node {}. The end of {}:\n{}\nMend the cause, and repeat this command.", *end,
-                  x.places.log_file,
-                  fmt::join(excerpt_of(x.places.log_file, node.log_offset).last, "\n")));
+    ec::system,
+    fmt::format(
+      "the node {}. The end of {}:\n{}\nMend the cause, and repeat this command.", *end,
+      x.places.log_file,
+      fmt::join(excerpt_of(x.places.log_file, node.log_offset).last, "\n")));
 }
 
 /// Returns the process id.
@@ -111,7 +119,9 @@ await_node(const machine& x, const background_node& node, connection& client) {
   const auto why = keep_trying(x.options.deadline, [&] {
     if (auto ended = check_still_runs(x, node))
       return ended;
-    if (auto trouble = client.connect(to_string(local_link_of(x.config)), setup_answer_deadline))
+    if (
+      auto trouble
+      = client.connect(to_string(local_link_of(x.config)), setup_answer_deadline))
       return trouble;
     const auto status = client.ask(v1::StatusQuery{}, setup_answer_deadline);
     if (!status)
@@ -136,37 +146,40 @@ await_node(const machine& x, const background_node& node, connection& client) {
 std::string await_shards(const machine& x, connection& client) {
   const auto& storage = x.config.of<storage::storage_config>();
   auto result = std::string{"The cluster stores data."};
-  const auto why = keep_trying(std::min<duration>(x.options.deadline, shards_patience), [&] {
-    const auto members = client.ask(cluster::v1::MembersQuery{}, setup_answer_deadline);
-    if (!members)
-      return members.error();
-    const auto count = std::ranges::count_if(members->members(), [](const auto& row) {
-      return row.state() != "left" && std::ranges::count(row.roles(), "data") > 0;
-    });
-    if (std::cmp_less(count, storage.replica_count)) {
-      result = fmt::format(
-        "The cluster has {} of the {} nodes that it needs to store data.", count,
-        storage.replica_count);
-      return error{};
-    }
-    const auto shards = client.ask(storage::v1::ShardsQuery{}, setup_answer_deadline);
-    return shards ? missing_in_shards(*shards, storage.shard_count) : shards.error();
-  });
+  const auto why
+    = keep_trying(std::min<duration>(x.options.deadline, shards_patience), [&] {
+        const auto members
+          = client.ask(cluster::v1::MembersQuery{}, setup_answer_deadline);
+        if (!members)
+          return members.error();
+        const auto count = std::ranges::count_if(members->members(), [](const auto& row) {
+          return row.state() != "left" && std::ranges::count(row.roles(), "data") > 0;
+        });
+        if (std::cmp_less(count, storage.replica_count)) {
+          result = fmt::format(
+            "The cluster has {} of the {} nodes that it needs to store data.", count,
+            storage.replica_count);
+          return error{};
+        }
+        const auto shards = client.ask(storage::v1::ShardsQuery{}, setup_answer_deadline);
+        return shards ? missing_in_shards(*shards, storage.shard_count) : shards.error();
+      });
   return why ? "The cluster is not whole yet: " + sentence_of(why) + "." : result;
 }
 
 void print_node(const machine& x, std::uint64_t process, const std::string& shards) {
   const auto& node = x.config.of<node_config>();
   std::cout << fmt::format(
-    "The node {} runs at {}. {}\n\nSettings: {}\nData:     {}\nLog:      {}\n", node.name.value(),
-    to_string(x.config.of<cluster::link_config>().advertise), shards, x.places.config_file(),
-    node.data_dir, where_the_log_is(x));
+    "The node {} runs at {}. {}\n\nSettings: {}\nData:     {}\nLog:      {}\n",
+    node.name.value(), to_string(x.config.of<cluster::link_config>().advertise), shards,
+    x.places.config_file(), node.data_dir, where_the_log_is(x));
   if (x.places.unit_user)
     std::cout << "Stop:     systemctl stop " << as_shell_word(x.places.unit()) << '\n';
   else
-    std::cout << "Stop:     kill " << process
-              << "\n          It runs in the background, and does not start with the machine."
-                 "\n          Repeat this command to start it again; it needs no token then.\n";
+    std::cout
+      << "Stop:     kill " << process
+      << "\n          It runs in the background, and does not start with the machine."
+         "\n          Repeat this command to start it again; it needs no token then.\n";
 }
 
 } // namespace

@@ -30,20 +30,18 @@ expected<std::string> read_token_text(bool is_needed, duration deadline) {
     return line;
   }
   auto text = router::read_from_program(
-    STDIN_FILENO, token_input_bytes_max, is_needed ? deadline : duration{std::chrono::seconds{1}});
+    STDIN_FILENO, token_input_bytes_max,
+    is_needed ? deadline : duration{std::chrono::seconds{1}});
   if (text)
     return text;
   if (!is_needed)
     return std::string{};
   return fail(
-    ec::invalid_argument,
-    std::string{"no token has arrived on the standard input, and "} + token_variable + " has none");
+    ec::invalid_argument, std::string{"no token has arrived on the standard input, and "}
+                            + token_variable + " has none");
 }
 
 expected<cluster::key_ring> parse_join_token(std::string_view text) {
-  constexpr auto order_mark = std::string_view{"\xEF\xBB\xBF"};
-  if (text.starts_with(order_mark))
-    text.remove_prefix(order_mark.size());
   // A terminal may have broken the long line.
   auto plain = std::string{text};
   std::erase_if(plain, [](char x) {
@@ -55,7 +53,8 @@ expected<cluster::key_ring> parse_join_token(std::string_view text) {
       std::string{"give the token on the standard input or in "} + token_variable
         + "; 'token' in the shell of the cluster prints the whole command");
   if (plain.find('\0') != plain.npos)
-    return fail(ec::invalid_argument, "the token is not plain text; is it saved as UTF-16?");
+    return fail(
+      ec::invalid_argument, "the token is not plain text; is it saved as UTF-16?");
   auto result = cluster::key_ring::parse(plain);
   if (!result)
     return fail(

@@ -33,6 +33,7 @@ struct key_request {
   std::chrono::milliseconds deadline{5'000};
   bool force = false;
   bool undo = false;
+  std::string out; ///< The file to work on, if the present one is read-only.
   bool new_authority = false;
   std::vector<std::string> without; ///< Nodes that may be down.
 };
@@ -175,6 +176,26 @@ error check_unused(
         "--force ends the old keys now");
 }
 
+/// The file may be that of a node, which has written it already, with comments that it needs.
+error store_step(const std::string& path, const std::string& text) {
+  const auto keys = load_keys(path);
+  return keys && (*keys)->keys()->file() == text ? error{} : replace_key_file(path, text);
+}
+
+/// Copies the present key to `out`, unless an interrupted run has done so, and connects with that
+/// file from now on.
+error continue_in(const std::string& out) {
+  const auto keys = keys_of_environment();
+  if (!keys)
+    return keys.error();
+  if (!*keys || !(*keys)->keys()->is_of_node())
+    return fail(
+      ec::invalid_argument,
+      "name the file of the cluster key with --key-file, or set TROUPE_KEY");
+  const auto why = create_key_file(out, (*keys)->keys()->file());
+  return why && why != ec::already_exists ? why : key_file_flag().into.read(out);
+}
+
 /// Replaces the key file on all nodes, step by step. The file `path` says how far this has come.
 expected<int> rotate_in(const std::string& path, const key_request& x) {
   for (auto is_first = true;; is_first = false) {
@@ -205,7 +226,7 @@ expected<int> rotate_in(const std::string& path, const key_request& x) {
         return why;
     if (auto why = give_to_all(x, next))
       return why;
-    if (auto why = replace_key_file(path, next))
+    if (auto why = store_step(path, next))
       return why;
     if (is_last)
       break;
@@ -223,9 +244,17 @@ expected<int> rotate_in(const std::string& path, const key_request& x) {
 }
 
 expected<int> rotate(const key_request& x) {
+  if (auto why = x.out.empty() ? error{} : continue_in(x.out))
+    return why;
   const auto* path = std::getenv(key_file_variable);
   if (path == nullptr)
-    return fail(ec::invalid_argument, "name the file of the cluster key with --key-file");
+    return fail(
+      ec::invalid_argument,
+      "name the file of the cluster key with --key-file, or one for the new key with --out");
+  if (auto why = check_key_file_replaceable(path); why == ec::system)
+    return fail(
+      ec::invalid_argument,
+      sentence_of(why) + "; name a file for the new key with --out");
   if (x.undo && x.new_authority)
     return fail(ec::invalid_argument, "--new-ca needs a new key; leave out --undo");
   auto result = rotate_in(path, x);
@@ -236,7 +265,7 @@ expected<int> rotate(const key_request& x) {
     code_of(result.error()),
     sentence_of(result.error())
       + "\nThe nodes accept two cluster keys now. To finish, run 'troupe key rotate' again with "
-        "the same key file. To go back to the former key, add --undo.");
+        "the same files. To go back to the former key, add --undo.");
 }
 
 std::vector<app_flag> flags_of(key_request& x) {
@@ -272,6 +301,9 @@ app_command key_rotate_command() {
         return error{};
       },
       false, true}});
+  flags.push_back(
+    {"--out", "FILE", "write the new key there, and leave the key file as it is",
+     &request->out});
   flags.push_back(
     {"--undo", "", "go back to the former key, if a replacement was interrupted",
      &request->undo});

@@ -95,6 +95,16 @@ std::vector<std::string_view> split(std::string_view text, char at) {
   }
 }
 
+/// Also without the byte order mark that some editors write.
+std::string_view without_blanks(std::string_view line) {
+  constexpr auto order_mark = std::string_view{"\xEF\xBB\xBF"};
+  constexpr auto blanks = std::string_view{" \t\r"};
+  if (line.starts_with(order_mark))
+    line.remove_prefix(order_mark.size());
+  line.remove_prefix(std::min(line.find_first_not_of(blanks), line.size()));
+  return line.substr(0, line.find_last_not_of(blanks) + 1);
+}
+
 bool read_time(std::string_view text, std::int64_t& out) {
   const auto* end = text.data() + text.size();
   const auto [rest, trouble] = std::from_chars(text.data(), end, out);
@@ -179,8 +189,7 @@ expected<key_ring> key_ring::parse(std::string_view text) {
   auto number = 0;
   for (auto line : split(text, '\n')) {
     ++number;
-    while (!line.empty() && (line.back() == '\r' || line.back() == ' '))
-      line.remove_suffix(1);
+    line = without_blanks(line);
     if (line.empty() || (line.starts_with('#') && !line.starts_with(authority_prefix)))
       continue;
     const auto wrong = [&](const std::string& why) {

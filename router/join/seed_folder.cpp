@@ -15,7 +15,8 @@ expected<std::vector<std::string>> read_seed_folder(const std::string& folder) {
   auto trouble = std::error_code{};
   if (!std::filesystem::is_directory(folder, trouble))
     return fail(
-      ec::invalid_config, "join.seeds_dir is " + folder + ", which is no folder; create it");
+      ec::invalid_config,
+      "join.seeds_dir is " + folder + ", which is no folder; create it");
   const auto path = folder + "/" + seed_file_name;
   auto result = std::vector<std::string>{};
   const auto text = read_text("the seeds in", path);
@@ -24,10 +25,11 @@ expected<std::vector<std::string>> read_seed_folder(const std::string& folder) {
   if (!text)
     return fail(ec::invalid_config, sentence_of(text.error()));
   constexpr auto order_mark = std::string_view{"\xEF\xBB\xBF"};
-  auto lines
-    = std::istringstream{text->substr(text->starts_with(order_mark) ? order_mark.size() : 0)};
+  auto lines = std::istringstream{
+    text->substr(text->starts_with(order_mark) ? order_mark.size() : 0)};
   for (auto line = std::string{}; std::getline(lines, line);) {
-    const auto word = trimmed(std::string_view{line}.substr(0, line.find_first_of("#\r")));
+    const auto word
+      = trimmed(std::string_view{line}.substr(0, line.find_first_of("#\r")));
     if (word.empty())
       continue;
     const auto address = actors::parse_address(word);

@@ -17,7 +17,8 @@ inline constexpr auto kept_seeds_max = std::size_t{8};
 /// Returns no address if the folder has no such file. Blocks. Fails with ec::invalid_config if
 /// the folder is missing, or if the file cannot be used: a first node that went on without it
 /// might create a second cluster.
-[[nodiscard]] expected<std::vector<std::string>> read_seed_folder(const std::string& folder);
+[[nodiscard]] expected<std::vector<std::string>>
+read_seed_folder(const std::string& folder);
 
 /// Returns the content of the file.
 [[nodiscard]] std::string seed_file_text(const std::vector<std::string>& addresses);

@@ -34,7 +34,8 @@ cluster::member_listener::behavior_type make_seed_writer(
   const cluster::membership_actor& membership) {
   actors::install_defaults(self, context);
   self->send(
-    membership, cluster::subscribe_members{caf::actor_cast<cluster::member_listener>(self)});
+    membership,
+    cluster::subscribe_members{caf::actor_cast<cluster::member_listener>(self)});
   const auto known = std::make_shared<known_seeds>();
   return {[=](const cluster::member_news& x) {
     if (x.about.node.id == own)
@@ -50,7 +51,8 @@ cluster::member_listener::behavior_type make_seed_writer(
       return;
     if (auto why = replace_file(*folder, seed_file_name, as_bytes(text)))
       context->log.warn(
-        "the addresses of members cannot be stored in join.seeds_dir", "why", render(why));
+        "the addresses of members cannot be stored in join.seeds_dir", "why",
+        render(why));
     else
       known->written = text;
   }};

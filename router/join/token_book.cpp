@@ -22,9 +22,11 @@ constexpr auto stem_bytes_max = std::size_t{56};
 error check_applicant(const join_applicant& x) {
   if (!cluster::is_key_name(x.claim) || !cluster::is_key_name(x.name))
     return fail(ec::invalid_argument, "the name of the node is malformed");
-  const auto is_word = std::ranges::all_of(x.link, [](char c) { return c > ' ' && c <= '~'; });
+  const auto is_word
+    = std::ranges::all_of(x.link, [](char c) { return c > ' ' && c <= '~'; });
   if (!is_word || x.link.size() > link_bytes_max || !actors::parse_address(x.link))
-    return fail(ec::invalid_argument, "the address of the node is malformed, or too long");
+    return fail(
+      ec::invalid_argument, "the address of the node is malformed, or too long");
   return {};
 }
 
@@ -49,9 +51,10 @@ token_book token_book::parse(std::string_view text) {
 std::string token_book::text() const {
   auto result = std::string{};
   for (const auto& [token, x] : records_)
-    result += x.claim.empty()
-                ? fmt::format("{} {}\n", token, x.expires)
-                : fmt::format("{} {} {} {} {}\n", token, x.expires, x.claim, x.node, x.link);
+    result
+      += x.claim.empty()
+           ? fmt::format("{} {}\n", token, x.expires)
+           : fmt::format("{} {} {} {} {}\n", token, x.expires, x.claim, x.node, x.link);
   return result;
 }
 
@@ -59,17 +62,18 @@ error token_book::add(const std::string& token, std::int64_t expires, std::int64
   std::erase_if(records_, [now](const auto& x) { return x.second.expires <= now; });
   if (records_.size() >= token_count_max)
     return fail(
-      ec::too_large, fmt::format(
-                       "at most {} tokens can exist, used or not; wait until some have expired",
-                       token_count_max));
+      ec::too_large,
+      fmt::format(
+        "at most {} tokens can exist, used or not; wait until some have expired",
+        token_count_max));
   if (!records_.try_emplace(token, record{expires}).second)
     return fail(ec::already_exists, "a token has the name " + token + "; try again");
   return {};
 }
 
 expected<std::string> token_book::use(
-  const std::string& token, const join_applicant& x, const std::vector<named_member>& members,
-  std::int64_t now) {
+  const std::string& token, const join_applicant& x,
+  const std::vector<named_member>& members, std::int64_t now) {
   if (auto why = check_applicant(x))
     return why;
   const auto refused = [&token](const std::string& why) {
@@ -86,11 +90,15 @@ expected<std::string> token_book::use(
   if (!known.claim.empty() && known.claim != x.claim)
     return refused("was used by " + known.node + " at " + known.link);
   for (const auto& other : members)
-    if (x.name_is_chosen && other.is_running && other.name == x.name && other.link != x.link)
+    if (
+      x.name_is_chosen && other.is_running && other.name == x.name
+      && other.link != x.link)
       return fail(
         ec::already_exists, "the member at " + other.link + " has the name " + x.name
                               + "; choose another with --name");
-  known = {known.expires, x.claim, x.name_is_chosen ? x.name : free_name(token, x, members), x.link};
+  known = {
+    known.expires, x.claim, x.name_is_chosen ? x.name : free_name(token, x, members),
+    x.link};
   return known.node;
 }
 

@@ -48,7 +48,8 @@ public:
 
   /// Adds an open token, and drops those that have expired. Fails with ec::too_large if the book
   /// is full, and with ec::already_exists.
-  [[nodiscard]] error add(const std::string& token, std::int64_t expires, std::int64_t now);
+  [[nodiscard]] error
+  add(const std::string& token, std::int64_t expires, std::int64_t now);
 
   /// Gives the token to `x`, and returns the name for its node. The same machine may ask again.
   /// Fails, and changes nothing, with

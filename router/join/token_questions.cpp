@@ -40,7 +40,8 @@ error check_can_answer(const parts::asked& in) {
 }
 
 /// Fails with ec::busy if somebody else changes the book meanwhile.
-void change_book(const parts::asked& in, const book_change& change, const book_changed& done) {
+void change_book(
+  const parts::asked& in, const book_change& change, const book_changed& done) {
   const auto client = in.node->board->get<router::data_client_actor>();
   const auto entry = std::string{token_book::entry};
   const auto deadline = in.deadline / 3; // The asker shall hear why a step has failed.
@@ -74,9 +75,11 @@ expected<v1::JoinToken> new_token(const parts::board& board, std::int64_t life_s
   const auto random = random_key();
   if (!random)
     return random.error();
-  const auto name = "join-" + cluster::fingerprint_of(*random).substr(0, token_name_digits);
+  const auto name
+    = "join-" + cluster::fingerprint_of(*random).substr(0, token_name_digits);
   const auto now = keys->now_seconds();
-  const auto token = keys->keys()->make({cluster::key_role::join, name, now, now + life_seconds});
+  const auto token
+    = keys->keys()->make({cluster::key_role::join, name, now, now + life_seconds});
   if (!token)
     return token.error();
   auto result = v1::JoinToken{};
@@ -154,7 +157,8 @@ welcome_of(const parts::board& board, const std::vector<cluster::member>& member
 
 void redeem_among(
   const parts::asked& in, const join_applicant& applicant,
-  const std::vector<cluster::member>& members, const parts::answer<v1::RedeemJoinToken>& to) {
+  const std::vector<cluster::member>& members,
+  const parts::answer<v1::RedeemJoinToken>& to) {
   const auto& own = in.node->board->get<cluster::member>();
   auto named = std::vector{named_member{own.node.name.value(), own.endpoints.link, true}};
   for (const auto& x : members)
@@ -178,12 +182,13 @@ void redeem_among(
       return to.fail(reply.error());
     reply->set_name(*name);
     parts::note(
-      in, {.kind = "keys",
-           .text = fmt::format(
-             "{} at {} got the cluster key with the token {}", *name, applicant.link, in.who),
-           .author = in.who,
-           .node = *name,
-           .subject = *name});
+      in,
+      {.kind = "keys",
+       .text = fmt::format(
+         "{} at {} got the cluster key with the token {}", *name, applicant.link, in.who),
+       .author = in.who,
+       .node = *name,
+       .subject = *name});
     to(std::move(*reply));
   });
 }
@@ -199,7 +204,8 @@ void redeem(
     cluster::fingerprint_of(x.claim()), x.name(), x.name_is_chosen(), x.link()};
   in.self
     ->request(
-      in.node->board->get<cluster::membership_actor>(), in.deadline, cluster::atom::members_v)
+      in.node->board->get<cluster::membership_actor>(), in.deadline,
+      cluster::atom::members_v)
     .then(
       [in, applicant, to](const std::vector<cluster::member>& members) {
         redeem_among(in, applicant, members, to);
@@ -238,7 +244,8 @@ parts::shown view_tokens(const v1::MakeJoinTokens::Reply& x, const parts::invoca
 std::vector<parts::question> token_questions() {
   auto redeeming = parts::answering(redeem);
   redeeming.for_tokens = true;
-  redeeming.print = [](const std::string&) { return std::string{}; }; // The claim is secret.
+  redeeming.print
+    = [](const std::string&) { return std::string{}; }; // The claim is secret.
   return {parts::answering(make_tokens), std::move(redeeming)};
 }
 
@@ -247,9 +254,10 @@ parts::command token_command() {
     .name = "token",
     .flags = {{"--count", "N"}, {"--expires", "TIME"}},
     .about = "print the command with which a further machine joins",
-    .details = "Its token is valid once, for an hour or for the shorter time of --expires. "
-               "Whoever uses it gets the cluster key.\n"
-               "The token contains its name, such as join-3fa9c1d2, for 'revoke' and the journal.",
+    .details
+    = "Its token is valid once, for an hour or for the shorter time of --expires. "
+      "Whoever uses it gets the cluster key.\n"
+      "The token contains its name, such as join-3fa9c1d2, for 'revoke' and the journal.",
     .effect = parts::command_effect::cluster,
     .run = parts::showing(ask_tokens, view_tokens)};
 }

@@ -1,6 +1,5 @@
-#include "apps/setup/config_plan.hpp"
-
 #include "apps/node/config_file.hpp"
+#include "apps/setup/config_plan.hpp"
 
 #include <doctest/doctest.h>
 
@@ -10,7 +9,8 @@ namespace {
 config_settings planned_from(const std::string& file, const std::string& host) {
   const auto given = parse_config(file, "given.toml");
   REQUIRE(given);
-  const auto plan = plan_settings(*given, {"shop", "/a \"b\"", "/data"}, host, "db.example");
+  const auto plan
+    = plan_settings(*given, {"shop", "/a \"b\"", "/data"}, host, "db.example");
   const auto stored = parse_config(print_config(plan), "shop.toml");
   REQUIRE(stored);
   REQUIRE(config_of(*stored));
@@ -30,7 +30,8 @@ TEST_CASE("config_plan: all ports listen everywhere, and advertise the address")
   CHECK(planned_value(plan, "resp.listen") == "0.0.0.0:6400");
   CHECK(planned_value(plan, "http.advertise") == "10.0.0.1:8400");
   CHECK(to_string(local_link_of(*config_of(plan))) == "127.0.0.1:7400");
-  CHECK(to_string(local_link_of(*config_of(planned_from("", "fd00::1")))) == "[::1]:7400");
+  CHECK(
+    to_string(local_link_of(*config_of(planned_from("", "fd00::1")))) == "[::1]:7400");
   CHECK(planned_value(planned_from("", "127.0.0.2"), "http.listen") == "127.0.0.2:8400");
 }
 

@@ -21,7 +21,9 @@ TEST_CASE("token_input: a token is read as people paste it, and no message has i
     const auto read = parse_join_token(text);
     REQUIRE_FALSE(read);
     CHECK(read.error() == ec::invalid_argument);
-    CHECK(sentence_of(read.error()).find(token.substr(token.size() - 20, 10)) == std::string::npos);
+    CHECK(
+      sentence_of(read.error()).find(token.substr(token.size() - 20, 10))
+      == std::string::npos);
   }
 }
 

@@ -1,5 +1,4 @@
 #include "cluster/keys/kept_keys.hpp"
-
 #include "cluster/keys/own_keys.hpp"
 #include "tests/support/source_path.hpp"
 #include "tests/support/temporary_directory.hpp"
@@ -18,7 +17,8 @@ cluster::key_ring ring_of_letter(char x) {
 }
 
 /// The keys with which a node starts.
-std::string started_with(const cluster::key_ring& configured, const std::string& data_dir) {
+std::string
+started_with(const cluster::key_ring& configured, const std::string& data_dir) {
   auto keys = cluster::tls_keys{configured, [] { return std::int64_t{0}; }};
   const auto why = use_kept_keys(keys, data_dir);
   return why ? render(why) : keys.keys()->file();
@@ -44,7 +44,8 @@ TEST_CASE("kept_keys: they replace each key that the node has had, and no other"
   CHECK(started_with(first, folder.path()) == third.file());
   CHECK(started_with(second, folder.path()) == third.file());
   CHECK(started_with(ring_of_letter('x'), folder.path()) == ring_of_letter('x').file());
-  CHECK(started_with(first, folder.path()) == third.file()); // That mistake has cost nothing.
+  CHECK(
+    started_with(first, folder.path()) == third.file()); // That mistake has cost nothing.
   const auto file = load_keys(kept_keys_file(folder.path())); // It checks the mode.
   REQUIRE(file);
   CHECK((*file)->keys()->file() == third.file());
@@ -53,17 +54,21 @@ TEST_CASE("kept_keys: they replace each key that the node has had, and no other"
 TEST_CASE("kept_keys: a damaged file is named") {
   const auto folder = test::temporary_directory{};
   REQUIRE_FALSE(write_key_file(kept_keys_file(folder.path()), "troupe-cluster-key:61"));
-  CHECK(started_with(ring_of_letter('a'), folder.path()).find("KEYS is damaged") != std::string::npos);
+  CHECK(
+    started_with(ring_of_letter('a'), folder.path()).find("KEYS is damaged")
+    != std::string::npos);
 }
 
 TEST_CASE("kept_keys: the stored sample is read, whatever its mode") {
-  const auto keys = started_with(ring_of_letter('a'), test::source_path("tests/data/join"));
+  const auto keys
+    = started_with(ring_of_letter('a'), test::source_path("tests/data/join"));
   CHECK(keys.starts_with(ring_of_letter('b').file()));
 }
 
 TEST_CASE("own_keys: a key file is read as editors save it") {
   const auto line = cluster::cluster_key_line(std::string(32, 'a'));
-  for (const auto& text : {"\xEF\xBB\xBF" + line, "\xEF\xBB\xBF# x\r\n  " + line + "\t\r\n \r\n"}) {
+  for (const auto& text :
+       {"\xEF\xBB\xBF" + line, "\xEF\xBB\xBF# x\r\n  " + line + "\t\r\n \r\n"}) {
     const auto keys = cluster::key_ring::parse(text);
     REQUIRE(keys);
     CHECK(keys->file() == line + "\n");

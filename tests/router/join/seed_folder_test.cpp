@@ -1,5 +1,4 @@
 #include "router/join/seed_folder.hpp"
-
 #include "tests/support/temporary_directory.hpp"
 
 #include <fstream>

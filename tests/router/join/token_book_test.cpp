@@ -1,6 +1,5 @@
-#include "router/join/token_book.hpp"
-
 #include "actors/os/read_text.hpp"
+#include "router/join/token_book.hpp"
 #include "router/join/token_line.hpp"
 #include "storage/catalog/evaluator.hpp"
 #include "tests/support/source_path.hpp"
@@ -30,12 +29,16 @@ TEST_CASE("token_book: only the first machine can use a token, and can repeat th
   auto impostor = machine_b;
   impostor.claim = "other";
   for (const auto& x : {machine_c, impostor})
-    CHECK(outcome_of(book.use("one", x, {}, 1)) == "the token one was used by db at 10.0.0.2:7400");
-  CHECK(outcome_of(book.use("one", machine_b, {{"db", machine_b.link, true}}, 99)) == "db");
+    CHECK(
+      outcome_of(book.use("one", x, {}, 1))
+      == "the token one was used by db at 10.0.0.2:7400");
+  CHECK(
+    outcome_of(book.use("one", machine_b, {{"db", machine_b.link, true}}, 99)) == "db");
   CHECK(outcome_of(book.use("one", machine_b, {}, 100)) == "the token one has expired");
 }
 
-TEST_CASE("token_book: a dropped token is refused, also by a node whose clock is behind") {
+TEST_CASE(
+  "token_book: a dropped token is refused, also by a node whose clock is behind") {
   auto book = two_tokens();
   REQUIRE_FALSE(book.add("three", 200, 100));
   CHECK(book.text() == "three 200\n");
@@ -46,11 +49,14 @@ TEST_CASE("token_book: machines with one host name get different names") {
   auto book = two_tokens();
   const auto dead = std::vector<named_member>{{"db", "10.0.0.1:7400", false}};
   CHECK(outcome_of(book.use("one", machine_b, dead, 0)) == "db-2");
-  CHECK(outcome_of(book.use("two", machine_c, dead, 0)) == "db-3"); // db-2 has not started yet.
+  CHECK(
+    outcome_of(book.use("two", machine_c, dead, 0))
+    == "db-3"); // db-2 has not started yet.
   CHECK(outcome_of(book.use("one", machine_b, dead, 0)) == "db-2");
 }
 
-TEST_CASE("token_book: a chosen name may be that of a dead member, but not of a running one") {
+TEST_CASE(
+  "token_book: a chosen name may be that of a dead member, but not of a running one") {
   auto book = two_tokens();
   auto chosen = machine_b;
   chosen.name_is_chosen = true;
@@ -63,8 +69,8 @@ TEST_CASE("token_book: a machine cannot write lines of its own") {
   auto book = two_tokens();
   for (const auto& x :
        {join_applicant{"bb", "db\nthree 100", false, "a:1"},
-        join_applicant{"bb", "db", false, "a\nthree 100 a:1"}, join_applicant{"", "db", false, "a:1"},
-        join_applicant{"bb", "db", false, ""}})
+        join_applicant{"bb", "db", false, "a\nthree 100 a:1"},
+        join_applicant{"", "db", false, "a:1"}, join_applicant{"bb", "db", false, ""}})
     CHECK(book.use("one", x, {}, 0).error() == ec::invalid_argument);
   CHECK(book.text() == two_tokens().text());
 }
@@ -83,7 +89,8 @@ TEST_CASE("token_book: a full one fits into the catalog") {
 }
 
 TEST_CASE("token_book: the stored sample is read") {
-  const auto text = read_text("the sample", test::source_path("tests/data/join/join-tokens"));
+  const auto text
+    = read_text("the sample", test::source_path("tests/data/join/join-tokens"));
   REQUIRE(text);
   auto book = token_book::parse(*text);
   CHECK(book.text() == *text);
@@ -92,7 +99,9 @@ TEST_CASE("token_book: the stored sample is read") {
 }
 
 TEST_CASE("token_line: texts stay single words of the shell") {
-  CHECK(token_line("sudo x", "a:b/c", "[::1]:7400") == "echo a:b/c | sudo x join '[::1]:7400'");
+  CHECK(
+    token_line("sudo x", "a:b/c", "[::1]:7400")
+    == "echo a:b/c | sudo x join '[::1]:7400'");
   CHECK(as_shell_word("it's $HOME") == "'it'\\''s $HOME'");
   CHECK(as_shell_word("") == "''");
 }
