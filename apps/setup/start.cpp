@@ -142,9 +142,22 @@ await_node(const machine& x, const background_node& node, connection& client) {
       where_the_log_is(x)));
 }
 
+/// The catalog begins on the first node alone. Until it has grown, that node must not fail.
+error missing_in_catalog(
+  const storage::v1::ShardsQuery::Reply& x, std::uint32_t replica_count) {
+  const auto has_vote
+    = [](const auto& row) { return row.voter() && row.progress().empty(); };
+  for (const auto& shard : x.shards())
+    if (
+      shard.shard() == 0
+      && std::cmp_less(std::ranges::count_if(shard.replicas(), has_vote), replica_count))
+      return fail(ec::wrong_state, "the catalog does not have all its replicas");
+  return {};
+}
+
 /// Returns a sentence. With too few nodes it does not wait.
 std::string await_shards(const machine& x, connection& client) {
-  const auto& storage = x.config.of<storage::storage_config>();
+  const auto& wanted = x.config.of<storage::storage_config>();
   auto result = std::string{"The cluster stores data."};
   const auto why
     = keep_trying(std::min<duration>(x.options.deadline, shards_patience), [&] {
@@ -155,14 +168,18 @@ std::string await_shards(const machine& x, connection& client) {
         const auto count = std::ranges::count_if(members->members(), [](const auto& row) {
           return row.state() != "left" && std::ranges::count(row.roles(), "data") > 0;
         });
-        if (std::cmp_less(count, storage.replica_count)) {
+        if (std::cmp_less(count, wanted.replica_count)) {
           result = fmt::format(
             "The cluster has {} of the {} nodes that it needs to store data.", count,
-            storage.replica_count);
+            wanted.replica_count);
           return error{};
         }
         const auto shards = client.ask(storage::v1::ShardsQuery{}, setup_answer_deadline);
-        return shards ? missing_in_shards(*shards, storage.shard_count) : shards.error();
+        if (!shards)
+          return shards.error();
+        return first_error(
+          {missing_in_shards(*shards, wanted.shard_count),
+           missing_in_catalog(*shards, wanted.replica_count)});
       });
   return why ? "The cluster is not whole yet: " + sentence_of(why) + "." : result;
 }
