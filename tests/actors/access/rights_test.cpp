@@ -83,3 +83,28 @@ TEST_CASE("rights: a right that this program does not know permits nothing") {
   CHECK_FALSE(list.of("shop")->cover(right::read, "a")); // A malformed list neither.
   CHECK(list.text() == "shop fly=* read=a,,b\n");
 }
+
+TEST_CASE("rights: the lines of a user's groups add to its rights") {
+  const auto list = list_of("*@login read=all\n"
+                            "group:staff@login read=staff\n"
+                            "group:Domain*Admins@login write=*\n");
+  const auto ann = list.of("ann@login", {"staff@login", "Domain Admins@login"});
+  CHECK(ann->cover(right::read, "all"));
+  CHECK(ann->cover(right::read, "staff"));
+  CHECK(ann->cover(right::write, "a"));
+  CHECK_FALSE(list.of("bob@login", {"staff@login"})->cover(right::write, "a"));
+  CHECK_FALSE(list.of("bob@other", {"staff@login@other"})->cover(right::read, "staff"));
+}
+
+TEST_CASE("rights: a line with a user's exact name overrides its groups") {
+  const auto list = list_of("ann@login call=\ngroup:staff@login read=*\n");
+  CHECK_FALSE(list.of("ann@login", {"staff@login"})->cover(right::read, "a"));
+}
+
+TEST_CASE("rights: nobody gets the rights of a group by choosing a name") {
+  auto list = list_of("group:staff@login read=*\ngroup:*@login write=*\n");
+  const auto sly = list.of("group:staff@login");
+  CHECK_FALSE(sly->cover(right::read, "a"));
+  CHECK_FALSE(sly->cover(right::write, "a"));
+  CHECK(list.set("group:staff", "read=*") == ec::invalid_argument);
+}

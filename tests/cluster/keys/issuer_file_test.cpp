@@ -32,7 +32,25 @@ TEST_CASE("issuer_file: an issuer may have two tables") {
   CHECK(issuers->back().name == "login");
   CHECK(issuers->back().issuer == "https://a");
   CHECK(issuers->back().audience == "shop");
-  CHECK(issuers->back().key.algorithm() == "ES256");
+  CHECK(issuers->back().keys.at(0).signs_with("ES256"));
+}
+
+TEST_CASE("issuer_file: keys come from the table, from jwks_uri, or by discovery") {
+  const auto head
+    = std::string{"[[issuer]]\nname = 'a'\nissuer = 'https://a/b/'\naudience = 'c'\n"};
+  const auto url_of = [&](const std::string& rest) {
+    const auto issuers = parse_issuer_file(head + rest, "f");
+    REQUIRE(issuers);
+    return issuers->at(0).jwks_uri;
+  };
+  CHECK(url_of("jwks_uri = ' https://a/keys '") == "https://a/keys");
+  CHECK(url_of("") == "https://a/b/.well-known/openid-configuration");
+  CHECK(issuer_complaint(head + "jwks_uri = 'http://a/keys'")
+          .starts_with("f:5:12: the URL must begin with https://"));
+  CHECK(issuer_complaint(head + "jwks_uri = 'https://a'\npublic_key = 'x'")
+          .starts_with("f:5:12: write jwks_uri or public_key"));
+  CHECK(issuer_complaint("[[issuer]]\nname = 'a'\nissuer = 'b'\naudience = 'c'")
+          .starts_with("f:3:10: without jwks_uri or public_key"));
 }
 
 TEST_CASE("issuer_file: a mistake is reported with its place") {

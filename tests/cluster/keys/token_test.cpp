@@ -1,4 +1,5 @@
 #include "cluster/keys/keys.hpp"
+#include "cluster/keys/published_keys.hpp"
 #include "cluster/keys/token.hpp"
 
 #include <chrono>
@@ -55,7 +56,7 @@ const auto confused_token
                 "wMDAsICJuYmYiOiAxMDAwfQ._mEV2PUdmBCWCV6ADGc-N4zfT5MF-WRK8ABZsxxPKhs"};
 
 token_issuer issuer_with(const std::string& pem) {
-  auto key = public_key::read(pem);
+  auto key = read_public_keys(pem);
   REQUIRE(key);
   return {"login", "https://login.example.com", "shop", *key};
 }
@@ -198,9 +199,29 @@ TEST_CASE("token: malformed texts are refused") {
   CHECK_FALSE(is_token(*ring->make({key_role::app, "a.b.c", 1, 0})));
 }
 
+TEST_CASE("token: groups come from the claim that the issuer's table names") {
+  using names = std::vector<std::string>;
+  const auto groups = [](const std::string& claim, const std::string& claims) {
+    auto issuer = issuer_with(ours.pem());
+    issuer.groups_claim = claim;
+    const auto whole = R"({"iss":"https://login.example.com",)" + valid + "," + claims + "}";
+    const auto user = check_token(ours.sign(whole, R"({"alg":"EdDSA"})"), {issuer}, 1'500, 0s);
+    REQUIRE(user);
+    return user->groups;
+  };
+  CHECK(groups("groups", R"("groups":["a",7,"b c"])") == names{"a@login", "b c@login"});
+  CHECK(groups("role", R"("role":"a")") == names{"a@login"});
+  CHECK(groups("realm.roles", R"("realm":{"roles":["a"]})") == names{"a@login"});
+  CHECK(groups("https://a.b/roles", R"("https://a.b/roles":["a"])") == names{"a@login"});
+  CHECK(groups("of.a.b.roles", R"("of":{"a.b":{"roles":["a"]}})") == names{"a@login"});
+  CHECK(groups("realm", R"("realm":{"roles":"a"})").empty());
+  CHECK(groups("realm.roles", R"("realm":"a")").empty());
+  CHECK(groups("", R"("groups":["a"],"":["a"])").empty());
+}
+
 TEST_CASE("token: unsuitable keys are refused") {
-  CHECK_FALSE(public_key::read("x"));
-  const auto mistake = public_key::read("-----BEGIN PRIVATE KEY-----");
+  CHECK_FALSE(read_public_keys("x"));
+  const auto mistake = read_public_keys("-----BEGIN PRIVATE KEY-----");
   REQUIRE_FALSE(mistake);
   CHECK(sentence_of(mistake.error()).find("private") != std::string::npos);
 }

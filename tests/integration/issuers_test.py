@@ -1,0 +1,203 @@
+#!/usr/bin/env python3
+"""A node follows the keys of an identity provider. PyJWT makes the keys and the tokens."""
+
+import http.server
+import json
+import os
+import ssl
+import subprocess
+import sys
+import threading
+import time
+
+from local_cluster import TIMEOUT, LocalClusterTest, environment, main, troupe, wait_until
+from resp_client import Connection, RespError
+
+try:
+    import jwt
+    from cryptography.hazmat.primitives.asymmetric import ed25519, rsa
+except ImportError:  # Debian's interpreter has Debian's python3-jwt.
+    if sys.executable == "/usr/bin/python3":
+        sys.exit("python3-jwt is not there; run tools/setup.sh")
+    os.execv("/usr/bin/python3", ["/usr/bin/python3", *sys.argv])
+
+
+class Provider(http.server.ThreadingHTTPServer):
+    """Publishes `keys` at /keys, and its configuration. With a certificate it uses TLS."""
+
+    def __init__(self, port, certificate=None):
+        super().__init__(("127.0.0.1", port), Page)
+        self.url = f"{'https' if certificate else 'http'}://127.0.0.1:{port}"
+        self.keys = {}
+        self.is_down = False
+        self.fetches = 0
+        self.ended = threading.Event()
+        if certificate:
+            context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+            context.load_cert_chain(certificate)
+            self.socket = context.wrap_socket(self.socket, server_side=True)
+        threading.Thread(target=self.serve_forever, args=(0.05,), daemon=True).start()
+
+    def __exit__(self, *_):
+        self.ended.set()
+        self.shutdown()
+        self.server_close()
+
+    def published(self):
+        def web_key(name, key):
+            kind = "RS256" if isinstance(key, rsa.RSAPrivateKey) else "EdDSA"
+            text = jwt.algorithms.get_default_algorithms()[kind].to_jwk(key.public_key())
+            return {**json.loads(text), "kid": name}
+        return {"keys": [web_key(*x) for x in self.keys.copy().items()]}
+
+    def token(self, name, algorithm="EdDSA", key=None, **claims):
+        claims = {"iss": self.url, "aud": "shop", "sub": "ann", "exp": time.time() + 3600, **claims}
+        return jwt.encode(claims, key or self.keys[name], algorithm, headers={"kid": name})
+
+
+class Page(http.server.BaseHTTPRequestHandler):
+    def do_GET(self):
+        provider = self.server
+        if self.path == "/silent":
+            provider.ended.wait(TIMEOUT)
+            return
+        provider.fetches += self.path == "/keys"
+        pages = {"/keys": provider.published(), "/large": {"keys": [], "x": "x" * 2_000_000},
+                 "/.well-known/openid-configuration":
+                     {"issuer": provider.url, "jwks_uri": provider.url + "/keys"}}
+        body = json.dumps(pages.get(self.path), indent=1).encode()
+        try:
+            self.send_response(503 if provider.is_down else 200 if self.path in pages else 404)
+            self.send_header("Content-Length", str(len(body)))
+            self.end_headers()
+            self.wfile.write(body)
+        except OSError:  # The node has refused the rest.
+            pass
+
+    def log_message(self, *_):
+        pass
+
+
+class Issuers(LocalClusterTest):
+    def start(self, certificate=None, **settings):
+        self.key = self.folder / "key"
+        self.succeeds(troupe("key", "init", "--out", self.key))
+        self.provider = self.enterContext(Provider(self.base + 50, certificate))
+        self.provider.keys["one"] = ed25519.Ed25519PrivateKey.generate()
+        self.settings = environment(**{f"TROUPE_TOKENS_{x.upper()}": value
+                                       for x, value in settings.items()})
+        self.first_up(1, "--key-file", self.key, env=self.settings)
+
+    def shell(self, command, *flags, key=None):
+        return self.succeeds(troupe("shell", "--connect", f"127.0.0.1:{self.base + 1}",
+                                    "--key-file", key or self.key, *flags, "-c", command)).stdout
+
+    def issuers(self, action, lines="", url=None, key=None):
+        file = self.folder / "issuers.toml"
+        file.write_text(f'[[issuer]]\nname = "login"\nissuer = "{url or self.provider.url}"\n'
+                        f'audience = "shop"\n{lines}\n', encoding="utf-8")
+        return self.shell(f'issuers {action} "{file}"', key=key)
+
+    def redis(self, token, *command):
+        """The reply, or the text of an error."""
+        with Connection(f"127.0.0.1:{self.base + 101}", TIMEOUT) as client:
+            try:
+                reply = client.command("AUTH", token)
+                return client.command(*command) if command else reply
+            except RespError as why:
+                return str(why)
+
+    def accepts(self, token):
+        return self.redis(token) == "OK"
+
+    def alerts(self):
+        return self.shell("alerts", "--json")
+
+    def test_a_new_key_is_fetched_when_a_token_needs_it(self):
+        self.start(keys_interval="1 h", keys_pause="1 s")
+        provider = self.provider
+        self.assertNotIn("no keys", self.issuers("set"))  # By discovery.
+        wait_until(lambda: self.accepts(provider.token("one")), "the first key")
+        provider.keys["two"] = rsa.generate_private_key(65537, 2048)
+        wait_until(lambda: self.accepts(provider.token("two", "RS256")), "the new key")
+        for algorithm in "RS384", "RS512", "PS256", "PS384", "PS512":
+            self.assertTrue(self.accepts(provider.token("two", algorithm)), algorithm)
+
+        stranger = ed25519.Ed25519PrivateKey.generate()
+        begin, before = time.monotonic(), provider.fetches
+        for number in range(100):
+            self.assertIn("try again", self.redis(provider.token(f"k{number}", key=stranger)))
+        self.assertFalse(self.accepts(provider.token("one", key=stranger)))
+        self.assertLessEqual(provider.fetches - before, time.monotonic() - begin + 2)
+
+    def test_removed_keys_end_and_others_outlast_the_provider(self):
+        self.start(keys_interval="200 ms", keys_pause="50 ms")
+        provider = self.provider
+        provider.keys["two"] = ed25519.Ed25519PrivateKey.generate()
+        one, two = provider.token("one"), provider.token("two")
+        self.issuers("set", f'jwks_uri = "{provider.url}/keys"')
+        wait_until(lambda: self.accepts(one), "the keys")
+        del provider.keys["one"]
+        wait_until(lambda: not self.accepts(one), "the end of the removed key")
+
+        provider.is_down = True
+        wait_until(lambda: "uses the former ones" in self.alerts(), "the alert")
+        self.assertIn("status 503", self.alerts())
+        self.assertTrue(self.accepts(two))
+        self.end(self.pids()[0])
+        self.succeeds(self.up("--key-file", self.key, env=self.settings))
+        self.assertTrue(self.accepts(two))
+        self.assertFalse(self.accepts(one))
+        wait_until(lambda: "issuer_keys" in self.alerts(), "the alert after the start")
+        provider.is_down = False
+        wait_until(lambda: "issuer_keys" not in self.alerts(), "the end of the alert")
+
+    def test_groups_give_rights(self):
+        self.start()
+        published = json.dumps(self.provider.published())
+        self.issuers("set", f"public_key = '{published}'\ngroups_claim = 'realm_access.roles'")
+        self.shell("rights set group:staff@login read=* write=* call=*")
+        staff = self.provider.token("one", realm_access={"roles": ["guest", "staff"]})
+        guest = self.provider.token("one", realm_access={"roles": ["guest"]})
+        wait_until(lambda: self.redis(staff, "SET", "a", "b") == "OK", "the group's rights")
+        self.assertRegex(self.redis(guest, "GET", "a"), "^NOPERM")
+        statuses = [subprocess.run(
+            ["curl", "-s", "-o", os.devnull, "-w", "%{http_code}", "-H", "@-",
+             f"http://127.0.0.1:{self.base + 201}/sessions/shop/abc"], text=True, check=True,
+            input=f"Authorization: Bearer {x}", capture_output=True, timeout=TIMEOUT).stdout
+            for x in (staff, guest)]
+        self.assertEqual(statuses, ["404", "403"])
+        self.shell("rights set ann@login call=")
+        wait_until(lambda: self.redis(staff, "GET", "a") != "b", "the user's own line")
+        self.assertEqual(self.provider.fetches, 0)
+
+    def test_check_says_what_is_wrong(self):
+        certificates = [self.folder / name for name in ("trusted.pem", "unknown.pem")]
+        for file in certificates:
+            file.write_bytes(subprocess.run(
+                ["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256",
+                 "-nodes", "-subj", f"/CN={file.stem}", "-addext", "subjectAltName=IP:127.0.0.1",
+                 "-keyout", "-"], capture_output=True, check=True, timeout=TIMEOUT).stdout)
+        self.start(certificates[0], ca_file=str(certificates[0]))
+        url = self.provider.url
+        unknown = self.enterContext(Provider(self.base + 51, certificates[1]))
+
+        def says(text, where, issuer=None):  # On a slow machine, the deadline may come first.
+            lines = f'jwks_uri = "{where}"' if where else ""
+            wait_until(lambda: text in self.issuers("check", lines, issuer), text)
+        wait_until(lambda: "no keys" not in self.issuers("check"), "a check without warnings")
+        says("status 404", url + "/none")
+        says("gives no keys", url + "/large")
+        says("gives no keys", url + "/silent")
+        says("gives no keys", f"https://127.0.0.1:{self.base + 52}/keys")
+        says("tokens.ca_file", unknown.url + "/keys")
+        says(f"the issuer is '{url}' there", None, url + "/")
+
+        viewer = self.folder / "viewer"
+        self.succeeds(troupe("key", "make", "--key-file", self.key, "--name", "vera",
+                             "--out", viewer))
+        self.assertIn("were not fetched", self.issuers("check", key=viewer))
+
+
+if __name__ == "__main__":
+    main()
