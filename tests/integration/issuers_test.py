@@ -163,7 +163,7 @@ class Issuers(LocalClusterTest):
         self.assertRegex(self.redis(guest, "GET", "a"), "^NOPERM")
         statuses = [subprocess.run(
             ["curl", "-s", "-o", os.devnull, "-w", "%{http_code}", "-H", "@-",
-             f"http://127.0.0.1:{self.base + 201}/sessions/shop/abc"], text=True, check=True,
+             f"http://127.0.0.1:{self.base + 201}/sessions/abc"], text=True, check=True,
             input=f"Authorization: Bearer {x}", capture_output=True, timeout=TIMEOUT).stdout
             for x in (staff, guest)]
         self.assertEqual(statuses, ["404", "403"])

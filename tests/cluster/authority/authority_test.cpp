@@ -1,5 +1,4 @@
 #include "cluster/authority/authority.hpp"
-
 #include "cluster/keys/keys.hpp"
 #include "tests/support/source_path.hpp"
 
@@ -51,8 +50,7 @@ TEST_CASE("authority: it stays through each step of two rotations, and their und
 
 TEST_CASE("authority: a new one follows from the new cluster key alone") {
   const auto rotated = next_ring(next_ring(next_ring(first_ring())));
-  CHECK(
-    rotated.with_new_authority().file() == cluster_key_line(std::string(32, 'b')));
+  CHECK(rotated.with_new_authority().file() == cluster_key_line(std::string(32, 'b')));
 }
 
 TEST_CASE("authority: its line is a comment for releases, and must be whole") {
@@ -78,7 +76,8 @@ TEST_CASE("authority: a certificate is due after a third of its life") {
 TEST_CASE("authority: hosts are DNS names or addresses of one machine") {
   CHECK(certificate_host("Shop.Example.com.") == "shop.example.com");
   CHECK(certificate_host("[FD00::1]") == "fd00::1");
-  for (const auto* x : {"*.example.com", "10.0.0.1", "10.0.0.1.example.com", "db_1", "::1"})
+  for (const auto* x :
+       {"*.example.com", "10.0.0.1", "10.0.0.1.example.com", "db_1", "::1"})
     CHECK(certificate_host(x) == x);
   for (const auto* x :
        {"", "*", "0.0.0.0", "::", "[::]", "10.0.0", "10.0.0.256", "a:80", "10.0.0.1:80",

@@ -33,7 +33,8 @@ struct certificate_fixture {
     X509_STORE_CTX_init(check, store, SSL_CTX_get0_certificate(shown->find({})), nullptr);
     X509_STORE_CTX_set_purpose(check, X509_PURPOSE_SSL_SERVER);
     auto* rules = X509_STORE_CTX_get0_param(check);
-    X509_VERIFY_PARAM_set_flags(rules, X509_V_FLAG_X509_STRICT | X509_V_FLAG_CHECK_SS_SIGNATURE);
+    X509_VERIFY_PARAM_set_flags(
+      rules, X509_V_FLAG_X509_STRICT | X509_V_FLAG_CHECK_SS_SIGNATURE);
     X509_VERIFY_PARAM_set_time(rules, at);
     if (X509_VERIFY_PARAM_set1_ip_asc(rules, host.c_str()) != 1)
       X509_VERIFY_PARAM_set1_host(rules, host.c_str(), 0);
@@ -53,12 +54,15 @@ struct certificate_fixture {
     {std::string(100, 'n'),
      {"shop.test", "0.0.0.0", "fd00::1"},
      std::chrono::days{90},
-     [this] { return std::vector<std::string>{has_moved ? "10.0.0.2" : "10.0.0.1", "no name"}; },
+     [this] {
+       return std::vector<std::string>{has_moved ? "10.0.0.2" : "10.0.0.1", "no name"};
+     },
      std::chrono::seconds{10}},
     logger{});
 };
 
-TEST_CASE_FIXTURE(certificate_fixture, "own_certificate: it is for the node's hosts only") {
+TEST_CASE_FIXTURE(
+  certificate_fixture, "own_certificate: it is for the node's hosts only") {
   for (const auto* host : {"shop.test", "fd00::1", "10.0.0.1"})
     CHECK(is_valid(host, now));
   for (const auto* host : {"other.test", "0.0.0.0", "10.0.0.2"})

@@ -1,5 +1,4 @@
 #include "cluster/keys/issuer_book.hpp"
-
 #include "tests/cluster/keys/issuer_samples.hpp"
 
 #include <chrono>

@@ -1,5 +1,4 @@
 #include "cluster/keys/published_keys.hpp"
-
 #include "tests/cluster/keys/issuer_samples.hpp"
 
 #include <chrono>
@@ -12,7 +11,8 @@ namespace {
 
 using test::issuer_sample;
 
-std::string replaced_all(std::string text, const std::string& old, const std::string& by) {
+std::string
+replaced_all(std::string text, const std::string& old, const std::string& by) {
   for (auto at = text.find(old); at != text.npos; at = text.find(old, at + by.size()))
     text.replace(at, old.size(), by);
   return text;
@@ -38,7 +38,8 @@ std::string verdict_with(const std::string& keys, const std::string& algorithm) 
 void check_key_refused(const std::string& keys, const std::string& why) {
   const auto read = read_public_keys(keys);
   REQUIRE_MESSAGE(!read, keys);
-  CHECK_MESSAGE(sentence_of(read.error()).find(why) != why.npos, sentence_of(read.error()));
+  CHECK_MESSAGE(
+    sentence_of(read.error()).find(why) != why.npos, sentence_of(read.error()));
 }
 
 TEST_CASE("published_keys: a set of JSON Web Keys checks the tokens of all algorithms") {
@@ -63,14 +64,18 @@ TEST_CASE("published_keys: a key is the same in each form that people paste") {
           "Key of login\n" + pem, bare, replaced_all(bare, "\n", "")})
       CHECK_MESSAGE(verdict_with(text, "PS256") == "ann@login", text);
   }
-  const auto chain = replaced_all(without_pem_lines(issuer_sample("certificate.txt")), "\n", "");
-  CHECK(verdict_with(R"({"kty":"RSA","x5c":[")" + chain + "\"]}", "RS256") == "ann@login");
+  const auto chain
+    = replaced_all(without_pem_lines(issuer_sample("certificate.txt")), "\n", "");
+  CHECK(
+    verdict_with(R"({"kty":"RSA","x5c":[")" + chain + "\"]}", "RS256") == "ann@login");
 }
 
 TEST_CASE("published_keys: only the first certificate of a chain signs tokens") {
   const auto certificate = issuer_sample("certificate.txt");
   CHECK(read_public_keys(certificate + certificate)->size() == 1);
-  CHECK(read_public_keys(issuer_sample("spki.txt") + issuer_sample("pkcs1.txt"))->size() == 2);
+  CHECK(
+    read_public_keys(issuer_sample("spki.txt") + issuer_sample("pkcs1.txt"))->size()
+    == 2);
 }
 
 TEST_CASE("published_keys: alg and kid of a key restrict its tokens") {
@@ -95,7 +100,8 @@ TEST_CASE("published_keys: the message says why a text is no key") {
   check_key_refused(R"({"kty":"RSA","n":"AQAB","e":"AQAB","d":"AQAB"})", "private key");
   check_key_refused(R"({"kty":"RSA","n":"AQAB","e":"AQAB"})", "2048 bits");
   check_key_refused(R"({"kty":"oct","k":"AQAB"})", "shared secret");
-  check_key_refused(R"({"kty":"EC","crv":"P-256","x":"AQ","y":"AQ"})", "no valid public key");
+  check_key_refused(
+    R"({"kty":"EC","crv":"P-256","x":"AQ","y":"AQ"})", "no valid public key");
   check_key_refused(R"({"kty":"OKP","crv":"X25519","x":"AQ"})", "Ed25519");
   check_key_refused(R"({"kty":"RSA","key_ops":["encrypt"]})", "not for signatures");
   check_key_refused(R"({"keys":[]})", "is empty");

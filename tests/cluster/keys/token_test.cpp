@@ -204,8 +204,10 @@ TEST_CASE("token: groups come from the claim that the issuer's table names") {
   const auto groups = [](const std::string& claim, const std::string& claims) {
     auto issuer = issuer_with(ours.pem());
     issuer.groups_claim = claim;
-    const auto whole = R"({"iss":"https://login.example.com",)" + valid + "," + claims + "}";
-    const auto user = check_token(ours.sign(whole, R"({"alg":"EdDSA"})"), {issuer}, 1'500, 0s);
+    const auto whole
+      = R"({"iss":"https://login.example.com",)" + valid + "," + claims + "}";
+    const auto user
+      = check_token(ours.sign(whole, R"({"alg":"EdDSA"})"), {issuer}, 1'500, 0s);
     REQUIRE(user);
     return user->groups;
   };

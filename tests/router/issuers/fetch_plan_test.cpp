@@ -28,7 +28,8 @@ struct plan_fixture {
   time_point now{};
 };
 
-TEST_CASE_FIXTURE(plan_fixture, "fetch_plan: a source is due at once, then at each interval") {
+TEST_CASE_FIXTURE(
+  plan_fixture, "fetch_plan: a source is due at once, then at each interval") {
   CHECK(fetch() == 0s);
   CHECK(fetch() == 5min);
   plan.sources_are({login});
@@ -37,7 +38,8 @@ TEST_CASE_FIXTURE(plan_fixture, "fetch_plan: a source is due at once, then at ea
   CHECK_FALSE(plan.next_due(now));
 }
 
-TEST_CASE_FIXTURE(plan_fixture, "fetch_plan: many unknown keys cause one fetch per pause") {
+TEST_CASE_FIXTURE(
+  plan_fixture, "fetch_plan: many unknown keys cause one fetch per pause") {
   fetch();
   CHECK(plan.key_missed(login.url));
   CHECK_FALSE(plan.key_missed(login.url));
@@ -49,14 +51,16 @@ TEST_CASE_FIXTURE(plan_fixture, "fetch_plan: many unknown keys cause one fetch p
   CHECK(fetch() == 5min);
 }
 
-TEST_CASE_FIXTURE(plan_fixture, "fetch_plan: a key missed during a fetch causes another") {
+TEST_CASE_FIXTURE(
+  plan_fixture, "fetch_plan: a key missed during a fetch causes another") {
   REQUIRE(plan.take(now));
   plan.key_missed(login.url);
   plan.ended(login.url, "", now);
   CHECK(fetch() == 5s);
 }
 
-TEST_CASE_FIXTURE(plan_fixture, "fetch_plan: failures back off, and the third one alerts") {
+TEST_CASE_FIXTURE(
+  plan_fixture, "fetch_plan: failures back off, and the third one alerts") {
   fetch("down");
   CHECK(fetch("down") == 5s);
   CHECK(plan.failures().empty());

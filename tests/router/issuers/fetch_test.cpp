@@ -1,5 +1,4 @@
 #include "router/issuers/fetch.hpp"
-
 #include "tests/cluster/keys/issuer_samples.hpp"
 
 #include <map>
@@ -43,7 +42,8 @@ TEST_CASE_FIXTURE(provider_double, "fetch: a configuration leads to the keys") {
 
 TEST_CASE_FIXTURE(provider_double, "fetch: a wrong configuration is not followed") {
   configure("https://a/", "https://b/keys");
-  CHECK(problem() == "https://a/first: the issuer is 'https://a/' there, not 'https://a'");
+  CHECK(
+    problem() == "https://a/first: the issuer is 'https://a/' there, not 'https://a'");
   for (const auto* url : {"http://b/keys", "http://localhost/keys", "file:///keys"}) {
     configure("https://a", url);
     CHECK(problem().find("must begin with https://") != std::string::npos);

@@ -1,5 +1,4 @@
 #include "router/issuers/stored_keys.hpp"
-
 #include "tests/cluster/keys/issuer_samples.hpp"
 
 #include <doctest/doctest.h>
@@ -16,7 +15,8 @@ TEST_CASE("stored_keys: the sample of the first format has its keys") {
 }
 
 TEST_CASE("stored_keys: a set with several lines stays one set") {
-  const auto sets = key_sets_in(to_file({{"a", test::issuer_sample("keys.json")}, {"b", "{}"}}));
+  const auto sets
+    = key_sets_in(to_file({{"a", test::issuer_sample("keys.json")}, {"b", "{}"}}));
   REQUIRE(sets.size() == 2);
   CHECK(cluster::read_key_document(sets.at("a"))->keys.size() == 5);
 }
