@@ -26,6 +26,7 @@ for_tests=(
   mariadb-backup sysbench libmariadb-java
   python3-django python3-mysqldb python3-django-redis prometheus-redis-exporter
   python3-botocore zsh man-db groff-base umoci logrotate prometheus prometheus-alertmanager
+  python3-jwt python3-cryptography libnss3-tools
 )
 # Many machines have a Node.js from elsewhere, which conflicts with Debian's.
 command -v node > /dev/null || for_tests+=(nodejs)

@@ -9,6 +9,7 @@ troupe_library(NAME apps_node
     config_settings.cpp
     data_directory.cpp
     effective_sizes.cpp
+    exit_codes.cpp
     lifecycle_actor.cpp
     lifecycle_copies_actor.cpp
     line_file.cpp
@@ -21,11 +22,13 @@ troupe_library(NAME apps_node
     process_signals.cpp
     retired_keys.cpp
     run_node.cpp
+    service_manager.cpp
     services_part.cpp
+    start_check.cpp
     tree_view.cpp
   DEPS troupe::router_access troupe::router_front_proxy troupe::router_sql_supervisor
     troupe::router_jobs troupe::router_backups troupe::monitor_series troupe::monitor_alerts troupe::monitor_health
     troupe::monitor_capacity troupe::monitor_http troupe::storage_clocks
     troupe::router_listing troupe::apps_inject troupe::storage_space troupe::apps_migration troupe::router_types
     troupe::router_redis_import troupe::router_redis_statistics troupe::router_join
-    troupe::monitor_live)
+    troupe::monitor_live troupe::router_issuers)

@@ -24,6 +24,7 @@
 #include "router/entities/parts.hpp"
 #include "router/front/proxy/parts.hpp"
 #include "router/http/parts.hpp"
+#include "router/issuers/parts.hpp"
 #include "router/jobs/parts.hpp"
 #include "router/join/parts.hpp"
 #include "router/listing/parts.hpp"
@@ -90,6 +91,7 @@ const std::vector<parts::part>& node_parts() {
     call_policy_part(),
     operations_part(),
     keys_part(),
+    router::issuers_part(),
     join_part(),
     documents_part(),
     services_part(),

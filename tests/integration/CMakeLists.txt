@@ -53,6 +53,8 @@ troupe_script_test(helpers_test 1 2 FOLDERS apps/local)
 troupe_script_test(up_down_test 2 75 FOLDERS apps/local apps/node cluster)
 troupe_script_test(budgets_test 3 90 FOLDERS actors/net actors/limits storage/space cluster/tcp)
 troupe_script_test(node_start_test 1 45 FOLDERS apps/node)
+troupe_script_test(caught_up_test 2 60 FOLDERS apps/node monitor/health monitor/http)
+troupe_script_test(node_conventions_test 1 40 FOLDERS apps/node actors/base)
 troupe_script_test(manual_test 1 5 FOLDERS apps/entry NEEDS counter_app)
 troupe_script_test(idle_nodes_test ALONE 30 FOLDERS apps/node actors/engine cluster storage)
 troupe_script_test(shell_test 1 85 FOLDERS apps/shell apps/base cluster registry
@@ -60,6 +62,8 @@ troupe_script_test(shell_test 1 85 FOLDERS apps/shell apps/base cluster registry
 troupe_script_test(keys_test 2 20 FOLDERS router/access cluster/keys)
 troupe_script_test(first_cluster_test 2 20 FOLDERS apps/setup router/join)
 troupe_script_test(read_only_keys_test 1 6 FOLDERS cluster/keys router/access)
+troupe_script_test(certificates_test 1 20 FOLDERS cluster/authority router/http)
+troupe_script_test(issuers_test 1 15 FOLDERS router/issuers cluster/keys actors/access)
 troupe_script_test(log_io_test 1 5 FOLDERS storage/log storage/shards actors/os)
 troupe_script_test(joining_test 1 8 FOLDERS cluster/link cluster/founding)
 troupe_script_test(access_test 1 12 FOLDERS router/access actors/access cluster/keys

@@ -52,7 +52,8 @@ LIBRARIES = [
     Rule("Lua", r"(lua|lauxlib).*\.hp*$", ("*/lua_*",)),
     Rule("RE2", r"re2/", ("*/re2_*",)),
     Rule("OpenSSL", r"openssl/", ("*/tls_*",),
-         ("cluster/keys/keys.cpp", "cluster/keys/own_keys.cpp", "cluster/keys/token.cpp",
+         ("cluster/keys/keys.cpp", "cluster/keys/own_keys.cpp", "cluster/keys/public_key.cpp",
+          "cluster/authority/authority.cpp",
           "router/sql/port/server_tls_io.cpp",
           "router/sql/protocol/password.cpp", "storage/objects/sha256.cpp",
           "storage/repository/cipher.cpp",
@@ -73,7 +74,7 @@ LIBRARIES = [
     Rule("libedit", r"histedit\.h|editline/", (), ("apps/shell/line_editor.cpp",)),
     Rule("a JSON library", r"nlohmann/", ("apps/*",),
          ("actors/parts/json_wire.cpp", "cluster/keys/token.cpp",
-          "storage/repository/list_json.cpp")),
+          "cluster/keys/published_keys.cpp", "storage/repository/list_json.cpp")),
     Rule("the operating system",
          r"(sys|netinet|arpa|net|linux)/|csignal$"
          r"|(unistd|fcntl|poll|pthread|netdb|signal|spawn|pwd|grp)\.h$",
