@@ -46,6 +46,20 @@ v1::Command describe(const command& x) {
   return result;
 }
 
+text_table table_from_wire(const v1::Table& in) {
+  auto result = text_table{{}, {}, in.when_empty()};
+  for (const auto& each : in.columns())
+    result.columns.push_back({each.heading(), each.right_aligned()});
+  for (const auto& each : in.rows()) {
+    auto& cells = each.is_note() ? result.notes : result.rows.emplace_back();
+    for (const auto& cell : each.cells())
+      cells.push_back({cell.text(), static_cast<tone>(cell.tone())});
+    if (!each.is_note())
+      cells.resize(result.columns.size());
+  }
+  return result;
+}
+
 namespace {
 
 v1::RunCommand::Reply reply_of(shown x) {
@@ -64,6 +78,13 @@ v1::RunCommand::Reply reply_of(shown x) {
       out.set_text(std::move(cell.text));
       out.set_tone(static_cast<std::uint32_t>(cell.meaning));
     }
+  }
+  for (auto& each : x.text.notes) {
+    auto& row = *table.add_rows();
+    row.set_is_note(true);
+    auto& out = *row.add_cells();
+    out.set_text(std::move(each.text));
+    out.set_tone(static_cast<std::uint32_t>(each.meaning));
   }
   table.set_when_empty(std::move(x.text.when_empty));
   return result;

@@ -10,4 +10,6 @@ namespace troupe::parts {
 /// to ask the person before it runs.
 [[nodiscard]] v1::Command describe(const command& x);
 
+[[nodiscard]] text_table table_from_wire(const v1::Table& in);
+
 } // namespace troupe::parts

@@ -29,6 +29,8 @@ struct text_table {
   std::vector<std::vector<table_cell>> rows;
   /// Printed instead of the table when it has no rows.
   std::string when_empty;
+  /// Lines below the table, which do not widen its columns.
+  std::vector<table_cell> notes{};
 
   bool operator==(const text_table&) const = default;
 };

@@ -2,6 +2,7 @@
 
 #include "actors/os/read_text.hpp"
 #include "actors/parts/readable.hpp"
+#include "actors/parts/shell_wire.hpp"
 #include "actors/toml/reader.hpp"
 #include "apps/inject/inject_commands.hpp"
 #include "apps/shell/text_table.hpp"
@@ -51,20 +52,6 @@ bool is_lost(const error& why) {
 /// The node that a command ends, if it names one. Without a name, it is the connected one.
 std::string named_node(const typed_command& x) {
   return x.what.ends_node() ? x.given.first_argument() : std::string{};
-}
-
-parts::shown shown_of(const parts::v1::RunCommand::Reply& x) {
-  auto result = parts::shown{x.json(), {}};
-  result.text.when_empty = x.table().when_empty();
-  for (const auto& each : x.table().columns())
-    result.text.columns.push_back({each.heading(), each.right_aligned()});
-  for (const auto& each : x.table().rows()) {
-    auto& row = result.text.rows.emplace_back();
-    for (const auto& cell : each.cells())
-      row.push_back({cell.text(), static_cast<parts::tone>(cell.tone())});
-    row.resize(result.text.columns.size());
-  }
-  return result;
 }
 
 } // namespace
@@ -138,7 +125,7 @@ exit_status interpreter::run_on_node(const typed_command& x) {
     return report(fail(ec::invalid_argument, reply->misuse()), exit_status::misuse);
   if (x.what.ends_node() && subject == connected)
     where_->node_ended();
-  auto result = shown_of(*reply);
+  auto result = parts::shown{reply->json(), parts::table_from_wire(reply->table())};
   for (auto& row : result.text.rows)
     if (row.size() == 1 && row[0].text.find(": warning: ") != std::string::npos)
       row[0].text = with_file_name(std::move(row[0].text), x);

@@ -101,9 +101,17 @@ private:
 } // namespace
 
 std::string render_table(const text_table& table, bool coloured) {
-  if (table.rows.empty())
-    return table.when_empty.empty() ? "" : printable(table.when_empty) + "\n";
-  return table_printer{table, coloured}.print();
+  auto result = std::string{};
+  if (!table.rows.empty())
+    result = table_printer{table, coloured}.print();
+  else if (!table.when_empty.empty())
+    result = printable(table.when_empty) + "\n";
+  for (const auto& note : table.notes) {
+    const auto escape = coloured ? escape_of(note.meaning) : std::string_view{};
+    result.append(escape).append(printable(note.text));
+    result.append(escape.empty() ? "" : reset).append("\n");
+  }
+  return result;
 }
 
 std::string in_columns(const std::vector<std::string>& words, std::size_t width) {

@@ -49,10 +49,8 @@ std::vector<std::string> sorted_names(const series_table& x) {
 }
 
 void add_problems(const std::vector<std::string>& problems, parts::text_table& to) {
-  for (const auto& x : problems) {
-    to.rows.push_back({{x, parts::tone::warning}});
-    to.rows.back().resize(to.columns.size());
-  }
+  for (const auto& x : problems)
+    to.notes.push_back({x, parts::tone::warning});
 }
 
 } // namespace troupe::monitor

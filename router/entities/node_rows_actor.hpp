@@ -46,12 +46,10 @@ void collect_node_rows(
 template <class Names>
 void add_node_notes(std::size_t count, const Names& silent, parts::text_table& out) {
   if (count > out.rows.size())
-    out.rows.push_back(
-      {{"and " + std::to_string(count - out.rows.size()) + " more", parts::tone::faint}});
+    out.notes.push_back(
+      {"and " + std::to_string(count - out.rows.size()) + " more", parts::tone::faint});
   for (const auto& node : silent)
-    out.rows.push_back({{node + " does not answer", parts::tone::warning}});
-  for (auto& row : out.rows)
-    row.resize(out.columns.size());
+    out.notes.push_back({node + " does not answer", parts::tone::warning});
 }
 
 } // namespace troupe::router

@@ -55,12 +55,10 @@ parts::shown view_jobs(const v1::JobsQuery::Reply& x, wall_point now) {
        {row.has_last_outcome() ? parts::readable_seconds(row.last_late_seconds()) : "-"},
        {row.node()}});
   if (x.count() > rows.size())
-    text.rows.push_back(
-      {{"and " + std::to_string(x.count() - rows.size()) + " more", tone::faint}});
+    text.notes.push_back(
+      {"and " + std::to_string(x.count() - rows.size()) + " more", tone::faint});
   for (const auto& node : x.silent_nodes())
-    text.rows.push_back({{node + " does not answer", tone::warning}});
-  for (auto& row : text.rows)
-    row.resize(text.columns.size());
+    text.notes.push_back({node + " does not answer", tone::warning});
   return {parts::to_json_array(rows), std::move(text)};
 }
 

@@ -68,8 +68,7 @@ parts::shown view_page(const v1::StoredQuery::Reply& x, std::string when_empty) 
   }
   // In the last column, so that the cursor does not widen the others.
   if (!x.next().empty())
-    text.rows.push_back(
-      {{"..."}, {}, {}, {"for more, add --cursor " + x.next(), tone::faint}});
+    text.notes.push_back({"for more, add --cursor " + x.next(), tone::faint});
   return {
     fmt::format(R"({{"items":[{}],"next":{}}})", items, json_text(x.next())),
     std::move(text)};

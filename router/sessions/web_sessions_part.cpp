@@ -291,10 +291,8 @@ expected<v1::EndSessions> ask_end(const parts::invocation& typed) {
 
 void add_silent(
   const google::protobuf::RepeatedPtrField<std::string>& nodes, parts::text_table& out) {
-  for (const auto& node : nodes) {
-    out.rows.push_back({{node + " does not answer", tone::warning}});
-    out.rows.back().resize(out.columns.size());
-  }
+  for (const auto& node : nodes)
+    out.notes.push_back({node + " does not answer", tone::warning});
 }
 
 parts::shown view_sessions(const v1::SessionsQuery::Reply& x, const parts::invocation&) {
@@ -314,11 +312,9 @@ parts::shown view_sessions(const v1::SessionsQuery::Reply& x, const parts::invoc
        {row.form()},
        {row.has_age_seconds() ? parts::readable_seconds(row.age_seconds()) : "?"},
        {row.has_left_seconds() ? parts::readable_seconds(row.left_seconds()) : "never"}});
-  if (x.count() > rows.size()) {
-    text.rows.push_back(
-      {{"and " + std::to_string(x.count() - rows.size()) + " more", tone::faint}});
-    text.rows.back().resize(text.columns.size());
-  }
+  if (x.count() > rows.size())
+    text.notes.push_back(
+      {"and " + std::to_string(x.count() - rows.size()) + " more", tone::faint});
   add_silent(x.silent_nodes(), text);
   auto sorted = x;
   *sorted.mutable_sessions() = {rows.begin(), rows.end()};

@@ -14,10 +14,8 @@ using parts::tone;
 
 template <class Names>
 void add_silent_nodes(const Names& nodes, parts::text_table& out) {
-  for (const auto& node : nodes) {
-    out.rows.push_back({{node + " does not answer", tone::warning}});
-    out.rows.back().resize(out.columns.size());
-  }
+  for (const auto& node : nodes)
+    out.notes.push_back({node + " does not answer", tone::warning});
 }
 
 /// "2026-12-23 06:00:01", in UTC.

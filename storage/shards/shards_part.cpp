@@ -254,9 +254,7 @@ view_shards(const v1::ShardsQuery::Reply& x, const parts::invocation& call) {
   if (!number.empty() && rows.empty())
     return fail(ec::not_found, "no shard " + number);
   const auto add_note = [&](const std::string& what) {
-    auto note = std::vector<parts::table_cell>(text.columns.size());
-    note[3] = {what, tone::warning};
-    text.rows.push_back(std::move(note));
+    text.notes.push_back({what, tone::warning});
   };
   if (!x.waiting().empty() && !text.rows.empty())
     add_note(x.waiting());

@@ -167,7 +167,7 @@ view_channels(const pubsub::v1::ChannelsQuery::Reply& x, const parts::invocation
        {std::to_string(each.subscribers())},
        {std::to_string(each.nodes())}});
   if (x.has_more())
-    text.rows.push_back({{"(and more)", parts::tone::faint}, {}, {}, {}, {}});
+    text.notes.push_back({"(and more)", parts::tone::faint});
   return {parts::to_json(x), std::move(text)};
 }
 

@@ -262,8 +262,7 @@ parts::shown view_keys(const v1::RedisKeysQuery::Reply& x, const parts::invocati
        {all.substr(0, end) + (end < all.size() ? "..." : "")}});
   }
   if (!x.next().empty())
-    text.rows.push_back(
-      {{"more with --cursor " + x.next(), parts::tone::faint}, {}, {}, {}, {}});
+    text.notes.push_back({"more with --cursor " + x.next(), parts::tone::faint});
   return {parts::to_json(x), std::move(text)};
 }
 

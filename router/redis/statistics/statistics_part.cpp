@@ -215,10 +215,8 @@ view_databases(const v1::RedisDatabasesQuery::Reply& x, const parts::invocation&
       (line++)->push_back(
         {row.followed() ? "follows a Redis, read-only" : "", parts::tone::warning});
   }
-  for (const auto& node : x.silent_nodes()) {
-    text.rows.push_back({{node + " does not answer", parts::tone::warning}});
-    text.rows.back().resize(text.columns.size());
-  }
+  for (const auto& node : x.silent_nodes())
+    text.notes.push_back({node + " does not answer", parts::tone::warning});
   return {parts::to_json(x), std::move(text)};
 }
 

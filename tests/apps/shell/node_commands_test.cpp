@@ -45,15 +45,7 @@ struct node_commands_fixture {
     const auto reply = run(words);
     if (!reply)
       return render(reply.error());
-    auto table = parts::text_table{{}, {}, reply->table().when_empty()};
-    for (const auto& x : reply->table().columns())
-      table.columns.push_back({x.heading(), x.right_aligned()});
-    for (const auto& row : reply->table().rows()) {
-      auto& cells = table.rows.emplace_back();
-      for (const auto& x : row.cells())
-        cells.push_back({x.text()});
-    }
-    return shell::render_table(table, false);
+    return shell::render_table(parts::table_from_wire(reply->table()), false);
   }
 
   std::shared_ptr<fake_cluster> nodes = std::make_shared<fake_cluster>();
@@ -168,9 +160,9 @@ TEST_CASE_FIXTURE(node_commands_fixture, "node commands: charts show gaps") {
        R"("problems":["n2 is silent"]})");
   CHECK(
     text({"series", "p99"})
-    == "UTC              p99\n"
-       "01-02 00:00   250 ms\n"
-       "01-02 00:01        -\n"
+    == "UTC             p99\n"
+       "01-02 00:00  250 ms\n"
+       "01-02 00:01       -\n"
        "n2 is silent\n");
   CHECK(run({"series", "p98"})->misuse().starts_with("there is no series 'p98'"));
   CHECK(run({"series", "p99", "--minutes", "x"})->misuse().starts_with("'x' is no"));

@@ -21,6 +21,14 @@ TEST_CASE(
        "größer  12345678\n");
 }
 
+TEST_CASE("text_table: notes follow the table, and widen no column") {
+  auto table = text_table{{{"A"}, {"B"}}, {{{"1"}, {"2"}}}, "nothing"};
+  table.notes = {{"n2 does\x1b not answer", tone::warning}};
+  CHECK(render_table(table, false) == "A  B\n1  2\nn2 does? not answer\n");
+  table.rows.clear();
+  CHECK(render_table(table, true) == "nothing\n\x1b[33mn2 does? not answer\x1b[0m\n");
+}
+
 TEST_CASE("text_table: a column without text is left out") {
   const auto table = text_table{
     {{"A"}, {"B"}, {"C", true}, {"D"}},
