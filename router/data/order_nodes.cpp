@@ -12,6 +12,7 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <string_view>
 #include <utility>
 
 namespace troupe::apps {
@@ -31,6 +32,14 @@ error no_catalog_yet() {
   return fail(
     ec::wrong_state,
     "this node has not joined its cluster yet; try again when its status is ready");
+}
+
+/// The plan describes the cluster as if the order were in force, but it is not stored.
+error refusal_of_order(std::string hindrance) {
+  constexpr auto as_planned = std::string_view{" is drained, but "};
+  if (const auto at = hindrance.find(as_planned); at != std::string::npos)
+    hindrance.replace(at, as_planned.size(), " cannot be drained, because ");
+  return fail(ec::wrong_state, "nothing was changed: " + hindrance);
 }
 
 template <class Request>
@@ -139,7 +148,7 @@ private:
         result_.hindrances.push_back(x);
     result_.plan = std::move(plan);
     if (change_.needs_room && !result_.hindrances.empty())
-      return done_(fail(ec::wrong_state, result_.hindrances.front()));
+      return done_(refusal_of_order(result_.hindrances.front()));
     ask_for_orders(
       in_, router::write_catalog(put, orders_deadline),
       [self = shared_from_this()](const expected<storage::catalog_reply>& x) {

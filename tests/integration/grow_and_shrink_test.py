@@ -68,7 +68,8 @@ class GrowAndShrink(LocalClusterTest):
         self.assertEqual([writer.refusals for writer in load.writers if writer.refusals], [])
         self.assertEqual(load.lost(self.nodes()[4]["resp"]), [])
         # The last node with room cannot be drained, and the answer says why.
-        self.fails(self.shell("drain", "n5"), 1, "n5 is drained, but no other node can take")
+        self.fails(self.shell("drain", "n5"), 1, "nothing was changed",
+                   "n5 cannot be drained, because no other node can take")
         self.join("n6", 6, self.nodes()[3]["link"])
         self.await_holders({"n3", "n4", "n5", "n6"})
         with Connection(f"127.0.0.1:{self.base + 106}") as client:
