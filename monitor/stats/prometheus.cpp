@@ -1,7 +1,11 @@
 #include "monitor/stats/prometheus.hpp"
 
+#include "actors/base/text.hpp"
+
+#include <algorithm>
 #include <array>
 #include <charconv>
+#include <cmath>
 #include <cstdint>
 #include <string_view>
 #include <variant>
@@ -16,20 +20,31 @@ constexpr std::uint64_t bucket_first = 1U << 10;
 constexpr int bucket_count = 27;
 
 std::string number(double x) {
+  if (std::isnan(x))
+    return "NaN";
+  if (std::isinf(x))
+    return x > 0 ? "+Inf" : "-Inf";
   auto text = std::array<char, 32>{};
   auto [end, code] = std::to_chars(text.data(), text.data() + text.size(), x);
   return {text.data(), end};
 }
 
-std::string escaped(std::string_view text) {
+// Prometheus drops the whole scrape for a byte that is not UTF-8, or for an unknown escape.
+// `special` are the characters that get a backslash.
+std::string escaped(std::string_view text, std::string_view special) {
   auto result = std::string{};
-  for (auto c : text)
-    if (c == '\n')
+  while (!text.empty()) {
+    const auto size = utf8_size(text);
+    if (size == 0)
+      result += "\xEF\xBF\xBD"; // U+FFFD
+    else if (text.front() == '\n')
       result += "\\n";
-    else if (c == '\\' || c == '"')
-      (result += '\\') += c;
+    else if (special.find(text.front()) != std::string_view::npos)
+      (result += '\\') += text.front();
     else
-      result += c;
+      result += text.substr(0, size);
+    text.remove_prefix(std::max(size, std::size_t{1}));
+  }
   return result;
 }
 
@@ -37,7 +52,7 @@ std::string escaped(std::string_view text) {
 std::string labels_text(const metric_labels& labels, const std::string& extra = {}) {
   auto result = std::string{};
   for (const auto& [name, value] : labels)
-    result += (result.empty() ? "" : ",") + name + "=\"" + escaped(value) + '"';
+    result += (result.empty() ? "" : ",") + name + "=\"" + escaped(value, "\\\"") + '"';
   if (!extra.empty())
     result += (result.empty() ? "" : ",") + extra;
   return result.empty() ? result : "{" + result + "}";
@@ -90,7 +105,7 @@ void write_sample(
 std::string prometheus_text(const metrics_snapshot& snapshot) {
   auto out = std::string{};
   for (const auto& family : snapshot) {
-    out += "# HELP " + family.name + " " + escaped(family.help) + "\n# TYPE "
+    out += "# HELP " + family.name + " " + escaped(family.help, "\\") + "\n# TYPE "
            + family.name + " " + std::string{type_name(family.kind)} + "\n";
     for (const auto& sample : family.samples)
       write_sample(out, family.name, sample);

@@ -1,6 +1,7 @@
 #include "monitor/stats/prometheus.hpp"
 
 #include <chrono>
+#include <limits>
 #include <string>
 
 #include <doctest/doctest.h>
@@ -35,4 +36,19 @@ TEST_CASE("prometheus: a histogram of durations is in seconds, its buckets cumul
   CHECK(has("troupe_test_call_seconds_bucket{le=\"+Inf\"} 2\n"));
   CHECK(has("troupe_test_call_seconds_sum 2.001\n"));
   CHECK(has("troupe_test_call_seconds_count 2\n"));
+}
+
+TEST_CASE("prometheus: no text or value makes the whole page invalid") {
+  auto registry = metrics_registry{};
+  const auto* help = R"(A "b" \.)";
+  registry.make_gauge("troupe_test_level", help, {{"file", "\xFC\n\xC3\xBC"}})
+    .set(-std::numeric_limits<double>::quiet_NaN());
+  registry.make_gauge("troupe_test_level", help, {{"file", "a"}})
+    .set(std::numeric_limits<double>::infinity());
+  CHECK(
+    monitor::prometheus_text(registry.snapshot())
+    == "# HELP troupe_test_level A \"b\" \\\\.\n"
+       "# TYPE troupe_test_level gauge\n"
+       "troupe_test_level{file=\"a\"} +Inf\n"
+       "troupe_test_level{file=\"\xEF\xBF\xBD\\n\xC3\xBC\"} NaN\n");
 }
