@@ -54,7 +54,8 @@ std::vector<config_key> condition_keys() {
       "The share of the disk under node.data_dir that may be in use."),
     key(
       "certificate_left", &c::certificate_left, {0ms, std::chrono::days{3'650}},
-      "Raises an alert when a file of tls.certificates expires within this time.")};
+      "Raises an alert when a file of tls.certificates or front.certificates expires within "
+      "this time.")};
 }
 
 std::vector<config_key> sending_keys() {

@@ -3,6 +3,7 @@
 #include "monitor/health/cluster_gauges.hpp"
 #include "monitor/health/posix_figures.hpp"
 #include "monitor/health/tls_expiry.hpp"
+#include "storage/shards/shard_sizes.hpp"
 
 #include <chrono>
 #include <map>
@@ -25,8 +26,8 @@ constexpr auto idle_measure_interval = duration{std::chrono::minutes{1}};
 /// Asking the replicas wakes several threads. So it looks at their metrics first.
 class replica_meter {
 public:
-  explicit replica_meter(std::string data_folder)
-      : data_folder_{std::move(data_folder)} {}
+  replica_meter(std::string data_folder, parts::board& board)
+      : data_folder_{std::move(data_folder)}, board_{&board} {}
 
   [[nodiscard]] bool is_due(const metrics_snapshot& metrics, time_point now) {
     auto signs = std::vector<double>{};
@@ -50,10 +51,12 @@ public:
     due_at_ = lags ? now : now + idle_measure_interval;
     out.replicas(x.replicas);
     out.shard_bytes(sizes);
+    board_->put(storage::shard_sizes{std::move(sizes)});
   }
 
 private:
   std::string data_folder_;
+  parts::board* board_;
   std::vector<double> signs_;
   time_point due_at_{};
 };
@@ -74,7 +77,7 @@ make_gauges(gauges_actor::pointer self, const gauges_environment& environment) {
   const auto gauges = std::make_shared<cluster_gauges>(*environment.context->metrics);
   auto* clock = environment.context->clock;
   clock->after(self, measure_interval / 5, caf::tick_atom_v);
-  const auto meter = std::make_shared<replica_meter>(environment.data_folder);
+  const auto meter = std::make_shared<replica_meter>(environment.data_folder, *environment.board);
   const auto measure = [=](caf::tick_atom) {
     clock->after(self, measure_interval, caf::tick_atom_v);
     measure_certificates(environment.certificates, *gauges);

@@ -10,6 +10,7 @@
 #include "router/backups/entries.hpp"
 #include "router/data/board.hpp"
 #include "router/data/data_router_actor.hpp"
+#include "router/front/proxy/front_config.hpp"
 #include "router/http/client_tls_config.hpp"
 #include "storage/shards/admin.pb.h"
 
@@ -28,11 +29,14 @@ constexpr auto master_deadline = duration{std::chrono::seconds{1}};
 
 expected<actors::child_handle> start_gauges(parts::environment& in) {
   const auto& board = *in.board;
+  auto certificates = in.config_of<router::client_tls_config>().certificates;
+  for (const auto& x : in.config_of<router::front_config>().certificates)
+    certificates.push_back(x);
   const auto actor = in.spawn_blocking(
     make_gauges,
     gauges_environment{
       &in.context, board.get<storage::shards_actor>(), board.get<data_path>().folder,
-      in.config_of<router::client_tls_config>().certificates});
+      std::move(certificates), in.board});
   caf::anon_send(
     board.get<cluster::membership_actor>(),
     cluster::subscribe_members{caf::actor_cast<cluster::member_listener>(actor)});

@@ -6,12 +6,15 @@
 #include "storage/shards/codecs_wire.hpp"
 #include "storage/shards/parts.hpp"
 #include "storage/shards/shard_rows_wire.hpp"
+#include "storage/shards/shard_sizes.hpp"
 #include "storage/shards/shards_actor.hpp"
 #include "storage/shards/storage_config.hpp"
 #include "storage/store/store_config.hpp"
 
 #include <algorithm>
 #include <chrono>
+#include <map>
+#include <utility>
 
 namespace troupe::storage {
 
@@ -85,10 +88,14 @@ void own_shards(
   }
   in.self->request(shards, in.deadline, atom::list_shards_v)
     .then(
-      [to](const node_replicas& x) {
+      [to, sizes = in.node->board->get<shard_sizes>().bytes](const node_replicas& x) {
         auto reply = v1::OwnShardsQuery::Reply{};
-        for (const auto& each : x.replicas)
-          to_wire(each, *reply.add_replicas());
+        for (const auto& each : x.replicas) {
+          auto& row = *reply.add_replicas();
+          to_wire(each, row);
+          if (const auto found = sizes.find(each.shard); found != sizes.end())
+            row.set_bytes(found->second);
+        }
         to(std::move(reply));
       },
       to.failed());
@@ -98,6 +105,7 @@ void own_shards(
 struct answers {
   shards_facts facts;
   v1::PlanQuery::Reply plan;
+  std::map<std::pair<std::uint32_t, std::uint64_t>, std::uint64_t> bytes; // By shard and replica.
 
   /// Ignores invalid entries. The actors that use the entries log them.
   void take(const std::vector<registry::view_entry>& configs) {
@@ -119,9 +127,26 @@ struct answers {
 
   void take(const node_id& from, const v1::OwnShardsQuery::Reply& x) {
     auto& reported = facts.reported.emplace_back(node_shards{from, {}});
-    for (const auto& each : x.replicas())
+    for (const auto& each : x.replicas()) {
       if (!from_wire(each, reported.replicas.emplace_back()))
         reported.replicas.pop_back();
+      if (each.has_bytes())
+        bytes[{each.shard(), each.replica()}] = each.bytes();
+    }
+  }
+
+  void add_sizes(v1::ShardRow& shard) const {
+    auto is_of_master = false;
+    for (auto& replica : *shard.mutable_replicas()) {
+      const auto found = bytes.find({shard.shard(), replica.replica()});
+      if (found == bytes.end())
+        continue;
+      replica.set_bytes(found->second);
+      if (is_of_master)
+        continue;
+      is_of_master = shard.has_master() && replica.node() == shard.master();
+      shard.set_bytes(is_of_master ? found->second : std::max(shard.bytes(), found->second));
+    }
   }
 };
 
@@ -135,8 +160,10 @@ void shards(
   }
   auto all = parts::gathering<answers>::make(3, [to](const answers& x) {
     auto reply = v1::ShardsQuery::Reply{};
-    for (auto& row : compose_shards(x.facts))
+    for (auto& row : compose_shards(x.facts)) {
+      x.add_sizes(row);
       *reply.add_shards() = std::move(row);
+    }
     reply.set_waiting(x.plan.waiting());
     *reply.mutable_moving() = x.plan.moving();
     *reply.mutable_obstacles() = x.plan.obstacles();
@@ -224,6 +251,8 @@ void add_rows(const v1::ShardRow& x, parts::text_table& out) {
     row.push_back(position_cell(replica.has_lag(), replica.lag()));
     row.back().meaning
       = replica.has_lag() && replica.lag() == 0 ? tone::plain : tone::warning;
+    row.push_back(
+      {replica.has_bytes() ? parts::readable_bytes(static_cast<double>(replica.bytes())) : "?"});
     out.rows.push_back(std::move(row));
   }
 }
@@ -242,7 +271,8 @@ view_shards(const v1::ShardsQuery::Reply& x, const parts::invocation& call) {
      {"DURABLE", true},
      {"COMMIT", true},
      {"APPLIED", true},
-     {"LAG", true}},
+     {"LAG", true},
+     {"SIZE", true}},
     {},
     x.waiting().empty() ? "no shards" : x.waiting()};
   auto rows = std::vector<v1::ShardRow>{};
@@ -300,7 +330,8 @@ parts::part shards_part() {
         .details
         = "Shard 0 is the catalog. DURABLE, COMMIT and APPLIED are log sequence numbers. "
           "LAG is the number of records in the master's log that are not yet on the "
-          "replica's disk.\n"
+          "replica's disk. SIZE is that of the replica's database, without the newest writes, "
+          "which are only in the log. ? means that its node has not told it.\n"
           "STATE is that of the node, or what happens to the replica: joining, leaving, "
           "resync, damaged, or waits (for 'shard rejoin').",
         .run = parts::showing<v1::ShardsQuery>(view_shards)}},

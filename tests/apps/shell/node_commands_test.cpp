@@ -183,12 +183,18 @@ TEST_CASE_FIXTURE(node_commands_fixture, "node commands: shards with their repli
   }
   shard.mutable_replicas(0)->set_durable(10);
   shard.mutable_replicas(0)->set_lag(2);
+  shard.mutable_replicas(0)->set_bytes(4'096);
+  shards.add_obstacles("n2 is drained, but no other node can take its replica");
   node.answer<storage::v1::ShardsQuery>(shards);
   CHECK(
     text({"shards"})
-    == "SHARD  EPOCH  MASTER  SLOTS  NODE  STATE  ROLE   DURABLE  COMMIT  APPLIED  LAG\n"
-       "    1      3  none    0-99   n1    alive  slave       10       ?        ?    2\n"
-       "                             n2    alive  slave        ?       ?        ?    ?\n");
+    == "SHARD  EPOCH  MASTER  SLOTS  NODE  STATE  ROLE   DURABLE  COMMIT  APPLIED  LAG"
+       "      SIZE\n"
+       "    1      3  none    0-99   n1    alive  slave       10       ?        ?    2"
+       "  4.00 KiB\n"
+       "                             n2    alive  slave        ?       ?        ?    ?"
+       "         ?\n"
+       "n2 is drained, but no other node can take its replica\n");
   CHECK(text({"shards", "7"}) == "not_found: no shard 7");
   CHECK(json({"slots", "{user1000}.following"}) == "[]"); // Slot 3443 belongs to nobody.
   shard.mutable_slots(0)->set_last(16'383);
