@@ -110,37 +110,30 @@ std::string joined(const Texts& xs) {
   return result;
 }
 
-expected<parts::shown>
-view(const v1::MembersQuery::Reply& x, const parts::invocation& call) {
-  const auto name = call.first_argument();
-  const auto rows = parts::sorted_rows(
-    x.members(), [&](const auto& row) { return name.empty() || row.name() == name; },
-    [](const auto& row) {
-      return parts::natural_key{
-        {row.name(), std::to_string(row.incarnation()), row.id()}};
-    });
-  auto names = std::set<std::string>{};
-  for (const auto& row : x.members())
-    names.insert(row.name());
-  if (!name.empty() && rows.empty())
-    return fail(ec::not_found, parts::none_of("member", "called", name, names));
-  const auto shows_inject = std::ranges::any_of(rows, &v1::MemberRow::inject);
-  const auto shows_zone
-    = std::ranges::any_of(rows, [](const auto& row) { return !row.zone().empty(); });
-  const auto shows_roles = std::ranges::any_of(rows, [](const auto& row) {
-    return row.roles_size() != static_cast<int>(all_node_roles().size());
-  });
+parts::table_cell version_cell(const v1::MemberRow& x, bool with_commit) {
+  constexpr auto commit_digits = std::size_t{8};
+  if (!x.has_version())
+    return {"unknown", tone::faint};
+  return {x.version() + (with_commit ? " " + x.commit().substr(0, commit_digits) : "")};
+}
+
+parts::table_cell free_disk_cell(const v1::MemberRow& x) {
+  if (!x.has_disk_free_bytes())
+    return {"unknown", tone::faint};
+  return {parts::readable_bytes(static_cast<double>(x.disk_free_bytes()))};
+}
+
+parts::shown view(const std::vector<v1::MemberRow>& rows) {
+  auto commits = std::set<std::string>{};
+  for (const auto& row : rows)
+    if (row.has_commit())
+      commits.insert(row.commit());
   auto text = parts::text_table{
-    {{"NAME"}, {"STATE"}, {"INCARNATION", true}, {"LINK"}, {"RESP"}, {"HTTP"}, {"OPEN"}},
+    {{"NAME"}, {"STATE"}, {"INCARNATION", true}, {"LINK"}, {"RESP"}, {"HTTP"}, {"OPEN"},
+     {"ZONE"}, {"ROLES"}, {"INJECT"}, {"VERSION"}, {"DISK FREE", true}},
     {},
     "no members"};
-  if (shows_zone)
-    text.columns.push_back({"ZONE"});
-  if (shows_roles)
-    text.columns.push_back({"ROLES"});
-  if (shows_inject)
-    text.columns.push_back({"INJECT"});
-  for (const auto& row : rows) {
+  for (const auto& row : rows)
     text.rows.push_back(
       {{row.name()},
        {row.state(), tone_of(row.state())},
@@ -150,15 +143,66 @@ view(const v1::MembersQuery::Reply& x, const parts::invocation& call) {
        {row.http()},
        {row.self()     ? "self"
         : row.linked() ? "yes"
-                       : "no"}});
-    if (shows_zone)
-      text.rows.back().push_back({row.zone()});
-    if (shows_roles)
-      text.rows.back().push_back({joined(row.roles())});
-    if (shows_inject)
-      text.rows.back().push_back({row.inject() ? "allowed" : ""});
+                       : "no"},
+       {row.zone().empty() ? "-" : row.zone()},
+       {row.roles_size() == static_cast<int>(all_node_roles().size()) ? "all" : joined(row.roles())},
+       {row.inject() ? "allowed" : ""},
+       version_cell(row, commits.size() > 1),
+       free_disk_cell(row)});
+  return {parts::to_json_array(rows), std::move(text)};
+}
+
+void add_facts(const v1::OwnFactsQuery::Reply& x, std::vector<v1::MemberRow>& rows) {
+  const auto row = std::ranges::find(rows, x.id(), &v1::MemberRow::id);
+  if (row == rows.end())
+    return;
+  row->set_version(x.version());
+  row->set_commit(x.commit());
+  if (x.has_disk_bytes()) {
+    row->set_disk_bytes(x.disk_bytes());
+    row->set_disk_free_bytes(x.disk_free_bytes());
   }
-  return parts::shown{parts::to_json_array(rows), std::move(text)};
+}
+
+void show_members(
+  const parts::asked& in, const v1::MembersQuery::Reply& x, const std::string& name,
+  const parts::receiver<parts::shown>& to) {
+  auto rows = parts::sorted_rows(
+    x.members(), [&](const auto& row) { return name.empty() || row.name() == name; },
+    [](const auto& row) {
+      return parts::natural_key{
+        {row.name(), std::to_string(row.incarnation()), row.id()}};
+    });
+  auto names = std::set<std::string>{};
+  for (const auto& row : x.members())
+    names.insert(row.name());
+  if (!name.empty() && rows.empty())
+    return to(fail(ec::not_found, parts::none_of("member", "called", name, names)));
+  auto query = v1::MemberFactsQuery{};
+  for (const auto& row : rows)
+    if (row.state() == "alive")
+      query.add_ids(row.id());
+  // The key of an app may list the members, but not ask this.
+  in.ask(query, [rows, to](const expected<v1::MemberFactsQuery::Reply>& found) mutable {
+    if (found)
+      for (const auto& each : found->nodes())
+        add_facts(each, rows);
+    to(view(rows));
+  });
+}
+
+error run_members(
+  const parts::asked& in, const parts::invocation& call,
+  const parts::receiver<parts::shown>& to) {
+  in.ask(
+    v1::MembersQuery{},
+    [in, to, name = call.first_argument()](const expected<v1::MembersQuery::Reply>& x) {
+      if (x)
+        show_members(in, *x, name, to);
+      else
+        to(x.error());
+    });
+  return {};
 }
 
 std::vector<std::string>
@@ -188,8 +232,11 @@ parts::part membership_part() {
         = "STATE is alive, suspect (it did not answer, and may still prove that it is "
           "alive), dead or left.\n"
           "INCARNATION counts the starts of the node. OPEN: this node has an open link to "
-          "it.",
-        .run = parts::showing<v1::MembersQuery>(view)}},
+          "it.\n"
+          "VERSION has the commit if the nodes differ in it. VERSION and DISK FREE are unknown "
+          "for a node that does not answer within 300 ms, or runs a version that does not tell "
+          "them.",
+        .run = run_members}},
     .names = {parts::names_from<v1::MembersQuery>("member", member_names)},
   };
 }

@@ -79,17 +79,31 @@ TEST_CASE_FIXTURE(node_commands_fixture, "node commands: members, one or all") {
   auto& dead = nodes->add("h:7410", "n10", 2);
   CHECK(dead.self.name.value() == "n10");
   nodes->members.mutable_members(1)->set_state("dead");
+  nodes->members.mutable_members(0)->set_zone("a");
+  nodes->members.mutable_members(0)->add_roles("data");
+  node.answer_by<cluster::v1::MemberFactsQuery>([](const cluster::v1::MemberFactsQuery& x) {
+    auto reply = cluster::v1::MemberFactsQuery::Reply{};
+    for (const auto& id : x.ids()) {
+      auto& facts = *reply.add_nodes();
+      facts.set_id(id);
+      facts.set_version("0.1.0");
+      facts.set_disk_bytes(8'192);
+      facts.set_disk_free_bytes(4'096);
+    }
+    return reply;
+  });
   CHECK(
     text({"members"})
-    == "NAME  STATE  INCARNATION  LINK    OPEN\n"
-       "n2    alive            1  a:1     self\n"
-       "n10   dead             1  h:7410  no\n");
+    == "NAME  STATE  INCARNATION  LINK    OPEN  ZONE  ROLES  VERSION  DISK FREE\n"
+       "n2    alive            1  a:1     self  a     data   0.1.0     4.00 KiB\n"
+       "n10   dead             1  h:7410  no    -            unknown    unknown\n");
   CHECK(text({"members", "m10"}) == "not_found: no member called m10; did you mean n10?");
   CHECK(
     json({"members", "n10"})
     == R"([{"name":"n10","state":"dead","incarnation":1,"link":"h:7410","resp":"",)"
        R"("http":"","id":"00000000000000000000000000000002","linked":false,)"
-       R"("inject":false,"self":false,"zone":"","roles":[]}])");
+       R"("inject":false,"self":false,"zone":"","roles":[],"version":null,)"
+       R"("commit":null,"disk_bytes":null,"disk_free_bytes":null}])");
 }
 
 TEST_CASE_FIXTURE(node_commands_fixture, "node commands: services and who has them") {

@@ -1,0 +1,3 @@
+troupe_test(RING unit
+  SOURCES setting_rules_test.cpp
+  DEPS troupe::monitor_inventory)
