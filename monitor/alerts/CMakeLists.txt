@@ -2,7 +2,9 @@ troupe_library(NAME monitor_alerts
   COLD
     alert.cpp
     alert_book.cpp
+    alert_formats.cpp
     alert_gauges.cpp
+    alert_repeater.cpp
     alert_rules.cpp
     alerts.proto
     alerts_actor.cpp
@@ -10,7 +12,10 @@ troupe_library(NAME monitor_alerts
     alerts_part.cpp
     alerts_wire.cpp
     cluster_news.cpp
+    command_part.cpp
     own_alerts.cpp
+    posts_actor.cpp
     shard_facts.cpp
+    webhook_file.cpp
   DEPS troupe::router_redis_port troupe::router_front_routes troupe::router_sql_protocol
-    troupe::monitor_stats troupe::monitor_journal)
+    troupe::monitor_stats troupe::monitor_journal troupe::actors_os troupe::actors_toml)

@@ -5,9 +5,6 @@
 #include <algorithm>
 #include <chrono>
 
-#include <caf/actor_cast.hpp>
-#include <caf/send.hpp>
-
 namespace troupe::monitor {
 
 namespace {
@@ -23,9 +20,6 @@ constexpr auto acknowledge_deadline = duration{2s};
 // A cluster without problems is checked less often, so that idle nodes hardly wake up. What
 // happens to nodes and shards causes a check at the next tick.
 constexpr auto quiet_intervals = 5;
-
-constexpr auto pause_min = duration{1s};
-constexpr auto pause_max = duration{1min};
 
 constexpr auto acknowledge_attempts = 5;
 
@@ -80,6 +74,7 @@ void alerts_actor_state::start(alerts_environment environment) {
   environment_ = std::move(environment);
   book_.emplace(environment_.config);
   own_.emplace(environment_.config, environment_.node);
+  repeater_.emplace(environment_.config.resend_interval);
   learn_epoch_at_ = now() + duration{environment_.config.master_after};
   gauges_.emplace(*environment_.context->metrics);
   environment_.context->clock->after(
@@ -199,7 +194,7 @@ void alerts_actor_state::tell_own(const notice& x) {
   auto event = event_of(x);
   event.id += suffix;
   self_->send(environment_.journal, std::move(event));
-  if (environment_.config.webhook.empty() || environment_.sockets == nullptr)
+  if (!can_post())
     return;
   if (own_posts_.size() == own_posts_max)
     own_posts_.pop_front();
@@ -333,7 +328,7 @@ void alerts_actor_state::drop_notices(alert_state& x) {
     const auto id = notice_id{each.about.id, each.has_ended};
     if (!in_journal_.contains(id))
       return false;
-    if (config.webhook.empty() || environment_.sockets == nullptr || posted_.contains(id))
+    if (!can_post() || posted_.contains(id))
       return true;
     if (wall - each.at < duration{config.webhook_repeat})
       return false;
@@ -359,65 +354,6 @@ void alerts_actor_state::report(std::vector<notice> all) {
     if (in_journal_.emplace(x.about.id, x.has_ended).second)
       self_->send(environment_.journal, event_of(x));
   post_next();
-}
-
-std::string alerts_actor_state::key_of(const notice& x) const {
-  return environment_.cluster + "-" + std::to_string(x.about.id)
-         + (x.has_ended ? "-ended" : "-raised");
-}
-
-void alerts_actor_state::post_next() {
-  const auto& config = environment_.config;
-  if (
-    config.webhook.empty() || environment_.sockets == nullptr || posting_
-    || now() < post_again_at_)
-    return;
-  if (!own_posts_.empty())
-    return post(own_posts_.front().what, own_posts_.front().key, true);
-  const auto next = std::ranges::find_if(notices_, [&](const notice& x) {
-    return !posted_.contains({x.about.id, x.has_ended});
-  });
-  if (next != notices_.end())
-    post(*next, key_of(*next), false);
-}
-
-void alerts_actor_state::post(const notice& x, const std::string& key, bool is_own) {
-  const auto& config = environment_.config;
-  const auto to = webhook_url::parse(config.webhook);
-  if (!to) // The node checks its settings when it starts.
-    return;
-  const auto text = webhook_request{.json = json_of(x, environment_.cluster), .id = key};
-  // The callback does not run within the actor, so it sends a message.
-  posting_ = std::make_unique<webhook_post>(
-    *environment_.sockets, *to, text, config.webhook_deadline,
-    [this, x, is_own](const error& why) {
-      caf::anon_send(
-        caf::actor_cast<alerts_actor>(self_), webhook_answer{x, why, is_own});
-    });
-}
-
-void alerts_actor_state::on(const webhook_answer& x) {
-  posting_.reset();
-  const auto age = environment_.context->clock->wall_time() - x.to.at;
-  const auto gives_up
-    = x.is_own && x.trouble && age >= duration{environment_.config.webhook_repeat};
-  if (gives_up)
-    environment_.context->log.error(
-      "an alert could not be posted; check alerts.webhook", "alert", x.to.about.id,
-      "text", x.to.about.what.text);
-  if (!x.trouble || gives_up) {
-    pause_ = {};
-    if (!x.is_own)
-      posted_.emplace(x.to.about.id, x.to.has_ended);
-    else if (!own_posts_.empty() && own_posts_.front().what == x.to)
-      own_posts_.pop_front();
-    return post_next();
-  }
-  pause_ = std::clamp(2 * pause_, pause_min, pause_max);
-  post_again_at_ = now() + pause_;
-  environment_.context->log.warn(
-    "the webhook has not accepted an alert; it is posted again", "alert", x.to.about.id,
-    "why", x.trouble);
 }
 
 // -- people
@@ -496,6 +432,7 @@ alerts_actor::behavior_type make_alerts(
     [state](list_troubles x) { return state->on(x); },
     [state](check_soon x) { state->on(x); },
     [state](const acknowledge_alert& x) { return state->on(x); },
+    [state](const test_webhook& x) { return state->on(x); },
     [state](const webhook_answer& x) { state->on(x); },
     [state](caf::tick_atom) { state->tick(); },
   };

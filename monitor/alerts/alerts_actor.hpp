@@ -12,9 +12,11 @@
 #include "cluster/membership/messages.hpp"
 #include "monitor/alerts/alert_book.hpp"
 #include "monitor/alerts/alert_gauges.hpp"
+#include "monitor/alerts/alert_repeater.hpp"
 #include "monitor/alerts/alerts_wire.hpp"
 #include "monitor/alerts/cluster_news.hpp"
 #include "monitor/alerts/own_alerts.hpp"
+#include "monitor/alerts/webhook_file.hpp"
 #include "monitor/journal/journal_actor.hpp"
 #include "registry/messages.hpp"
 #include "router/data/messages.hpp"
@@ -57,10 +59,23 @@ struct acknowledge_alert {
   std::string author;
 };
 
+/// Posts an alert that only says that it is a test.
+struct test_webhook {
+  std::string author;
+  duration patience{};
+};
+
+enum class post_kind : std::uint8_t {
+  stored, ///< A notice of the cluster.
+  own,    ///< A notice that this node has made by itself.
+  repeat, ///< See `alert_repeater`.
+  test,
+};
+
 struct webhook_answer {
-  notice to;
-  error trouble;       ///< None: it has accepted the notice.
-  bool is_own = false; ///< This node has made the notice by itself.
+  post_kind kind{};
+  notice to;     ///< The first one of the post.
+  error trouble; ///< None: it has accepted the post.
 };
 
 using alerts_actor = caf::typed_actor<
@@ -72,6 +87,8 @@ using alerts_actor = caf::typed_actor<
   caf::replies_to<list_troubles>::with<trouble_list>, caf::reacts_to<check_soon>,
   // Fails with ec::not_found, and as writes to the catalog do.
   caf::replies_to<acknowledge_alert>::with<alert>,
+  // Fails with the reason why the webhook has not accepted it.
+  caf::replies_to<test_webhook>::with<caf::ok_atom>,
   // Private: what the webhook has answered, and the actor's own timer.
   caf::reacts_to<webhook_answer>, caf::reacts_to<caf::tick_atom>>;
 
@@ -100,6 +117,7 @@ struct alerts_environment {
   journal_actor journal;
   alerts_config config;
   boost::asio::io_context* sockets = nullptr; ///< Null in simulations: nothing is posted.
+  webhook_target webhook{};
 };
 
 class alerts_actor_state {
@@ -117,6 +135,7 @@ public:
   caf::result<alert> on(const acknowledge_alert& x);
   trouble_list on(list_troubles);
   void on(check_soon) { check_again_at_ = {}; }
+  caf::result<caf::ok_atom> on(const test_webhook& x);
   void on(const webhook_answer& x);
   void tick();
 
@@ -148,8 +167,17 @@ private:
     const acknowledge_alert& x, int attempts, caf::typed_response_promise<alert> to);
 
   void report(std::vector<notice> all);
+
+  // In posts_actor.cpp.
+  [[nodiscard]] bool can_post() const {
+    return environment_.webhook.url && environment_.sockets != nullptr;
+  }
   void post_next();
-  void post(const notice& x, const std::string& key, bool is_own);
+  void repeat_standing();
+  [[nodiscard]] std::unique_ptr<webhook_post> post(
+    post_kind kind, const std::vector<notice>& all, const std::string& key, duration deadline);
+  [[nodiscard]] std::string body_of(const std::vector<notice>& all) const;
+  void end_test(const error& trouble);
   [[nodiscard]] std::string key_of(const notice& x) const;
 
   [[nodiscard]] time_point now() const { return environment_.context->clock->now(); }
@@ -177,6 +205,9 @@ private:
   std::unique_ptr<webhook_post> posting_;
   duration pause_{}; // After a post that has failed.
   time_point post_again_at_{};
+  std::optional<alert_repeater> repeater_;
+  std::unique_ptr<webhook_post> testing_;
+  caf::typed_response_promise<caf::ok_atom> tester_;
 
   // Only while this node is the master:
   std::optional<known_cluster> reported_; // Events about it are in the journal.
@@ -200,4 +231,5 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::monitor::trouble_list)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::monitor::check_soon)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::monitor::acknowledge_alert)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::monitor::alert)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::monitor::test_webhook)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::monitor::webhook_answer)

@@ -63,8 +63,26 @@ std::vector<config_key> sending_keys() {
   return {
     key(
       "webhook", &c::webhook,
-      "URL to which alerts are posted as JSON: http:// or https://. Set it on all nodes, "
-      "because any of them may have to post. Empty: none."),
+      "URL to which alerts are posted as JSON: http:// or https://. It may have "
+      "user:password@ before the host. Set it on all nodes, because any of them may have to "
+      "post. Empty: none."),
+    key.choice(
+      "format", &c::format, {alert_format::troupe, alert_format::alertmanager, alert_format::slack},
+      "What the webhook expects. troupe is an object for programs of your own, alertmanager "
+      "the API v2 of Alertmanager, and slack a message for an incoming webhook of a chat."),
+    key(
+      "headers_file", &c::headers_file,
+      "File with further headers for the webhook, one 'Name: value' on each line. It is read "
+      "when the node starts. Empty: none."),
+    key(
+      "ca_file", &c::ca_file,
+      "PEM file with the authorities that may have signed the certificate of the webhook. It is "
+      "read when the node starts. Empty: those that the machine trusts."),
+    key(
+      "resend_interval", &c::resend_interval, {1s, 1h},
+      "How often standing alerts are posted again in the format alertmanager. Alertmanager "
+      "ends an alert that it has not heard of for four of these intervals, so longer bridges "
+      "longer outages. Shorter tells an Alertmanager sooner what it has lost in a restart."),
     key(
       "webhook_deadline", &c::webhook_deadline, {10ms, 10min},
       "Time limit for the webhook to accept an alert. After that it is posted again."),
@@ -74,6 +92,18 @@ std::vector<config_key> sending_keys() {
 }
 
 } // namespace
+
+std::string_view to_string(alert_format x) {
+  switch (x) {
+    case alert_format::troupe:
+      return "troupe";
+    case alert_format::alertmanager:
+      return "alertmanager";
+    case alert_format::slack:
+      return "slack";
+  }
+  return "unknown";
+}
 
 duration alerts_config::raise_after(alert_condition x) const {
   switch (x) {
@@ -129,7 +159,7 @@ error alerts_config::validate() const {
     return wrong;
   if (webhook.empty())
     return {};
-  const auto url = webhook_url::parse(webhook);
+  const auto url = webhook_url::parse_secret(webhook);
   return url ? error{} : invalid_setting("alerts.webhook", sentence_of(url.error()));
 }
 

@@ -8,9 +8,15 @@
 #include <chrono>
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace troupe::monitor {
+
+/// What the webhook gets.
+enum class alert_format : std::uint8_t { troupe, alertmanager, slack };
+
+[[nodiscard]] std::string_view to_string(alert_format x);
 
 struct alerts_config {
   bool enabled = true;
@@ -30,6 +36,10 @@ struct alerts_config {
   std::string webhook;
   std::chrono::milliseconds webhook_deadline{5'000};
   std::chrono::milliseconds webhook_repeat{3'600'000};
+  alert_format format = alert_format::troupe;
+  std::chrono::milliseconds resend_interval{60'000};
+  std::string headers_file;
+  std::string ca_file;
 
   /// For how long a condition must be met before it raises an alert.
   [[nodiscard]] duration raise_after(alert_condition x) const;

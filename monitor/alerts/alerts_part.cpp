@@ -1,8 +1,6 @@
-#include "actors/base/config_value.hpp"
 #include "actors/engine/asio_loop.hpp"
 #include "actors/parts/ask_admin_actor.hpp"
 #include "actors/parts/parts.pb.h"
-#include "actors/parts/view.hpp"
 #include "cluster/link/handshake.hpp"
 #include "cluster/membership/admin.pb.h"
 #include "cluster/membership/ask_peer_actor.hpp"
@@ -21,7 +19,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <limits>
 #include <map>
 #include <set>
 #include <string>
@@ -37,7 +34,6 @@ namespace {
 
 using namespace std::chrono_literals;
 using namespace alerts::v1;
-using parts::tone;
 
 // A node that takes longer is left out.
 constexpr auto peer_deadline = duration{1s};
@@ -105,7 +101,8 @@ expected<actors::child_handle> start_alerts(parts::environment& in) {
       parts::troubles_of(*in.board), identity.self.id, identity.self.name.value(),
       identity.cluster_name, board.get<router::data_client_actor>(),
       board.get<journal_actor>(), in.config_of<alerts_config>(),
-      in.loops != nullptr ? &in.loops->of_node().sockets() : nullptr});
+      in.loops != nullptr ? &in.loops->of_node().sockets() : nullptr,
+      board.get<webhook_target>()});
   in.board->put(std::make_shared<replica_progress>()); // Only the admin actor uses it.
   in.board->put(actor);
   caf::anon_send(
@@ -120,6 +117,22 @@ expected<actors::child_handle> start_alerts(parts::environment& in) {
       {registry::entry_kind::config, std::string{router::down_servers_name}},
       caf::actor_cast<registry::registry_listener>(actor)});
   return actors::child_handle{actor};
+}
+
+/// Before the loops run, because it waits for the disk.
+void prepare_webhook(parts::environment& in) {
+  if (in.loops == nullptr)
+    return;
+  auto target = load_webhook_target(in.config_of<alerts_config>());
+  if (target)
+    in.board->put(std::move(*target));
+  else // The file has changed since `check_webhook_files`.
+    in.context.log.error("no alert is posted until the node starts again", "why", target.error());
+}
+
+error check_webhook_files(const config_set& config) {
+  const auto target = load_webhook_target(config.of<alerts_config>());
+  return target ? error{} : target.error();
 }
 
 std::vector<actors::child_spec> alerts_children(parts::environment& in) {
@@ -368,12 +381,6 @@ void check_cluster(
     });
 }
 
-// -- the alerts
-
-const auto not_joined = fail(
-  ec::wrong_state,
-  "this node has not joined its cluster yet; try again when its status is ready");
-
 void prompt(
   const parts::asked& in, const PromptCheck& x, const parts::answer<PromptCheck>& to) {
   if (auto master = node_id{};
@@ -386,127 +393,23 @@ void prompt(
   to({});
 }
 
-void list(
-  const parts::asked& in, const AlertsQuery& query,
-  const parts::answer<AlertsQuery>& to) {
-  const auto actor = in.node->board->get<alerts_actor>();
-  if (!actor)
-    return to.fail(not_joined);
-  auto patience = duration{in.deadline * 3 / 4};
-  if (query.has_patience_ms())
-    patience
-      = std::min<duration>(patience, std::chrono::milliseconds{query.patience_ms()});
-  in.self->request(actor, in.deadline, list_alerts{patience})
-    .then(
-      [to](const alert_list& x) {
-        auto reply = AlertsQuery::Reply{};
-        for (const auto& each : x.alerts)
-          *reply.add_alerts() = row_of(each);
-        to(std::move(reply));
-      },
-      to.failed());
-}
-
-void acknowledge(
-  const parts::asked& in, const AcknowledgeAlert& x,
-  const parts::answer<AcknowledgeAlert>& to) {
-  const auto actor = in.node->board->get<alerts_actor>();
-  if (!actor)
-    return to.fail(not_joined);
-  const auto id = read_number(x.id(), std::numeric_limits<std::uint64_t>::max());
-  if (!id)
-    return to.fail(
-      fail(ec::invalid_argument, "'" + x.id() + "' is not the number of an alert"));
-  // A name that is proven counts more.
-  const auto author = !in.who.empty() ? in.who : x.author();
-  in.self
-    ->request(
-      actor, in.deadline, acknowledge_alert{*id, author.empty() ? "somebody" : author})
-    .then(
-      [to](const alert& changed) {
-        auto reply = AcknowledgeAlert::Reply{};
-        *reply.mutable_alert() = row_of(changed);
-        to(std::move(reply));
-      },
-      to.failed());
-}
-
-// -- the command
-
-parts::text_table table_of(const std::vector<AlertRow>& rows) {
-  auto result = parts::text_table{
-    {{"ID"}, {"SEVERITY"}, {"SINCE (UTC)"}, {"ALERT"}, {"ACKNOWLEDGED BY"}},
-    {},
-    "no alerts"};
-  for (const auto& row : rows) {
-    auto since = row.since().substr(0, row.since().find('.'));
-    std::ranges::replace(since, 'T', ' ');
-    result.rows.push_back(
-      {{row.id()},
-       {row.severity(), row.severity() == "critical" ? tone::bad : tone::warning},
-       {std::move(since)},
-       {row.text()},
-       {row.acknowledged_by()}});
-  }
-  return result;
-}
-
-error run_alerts(
-  const parts::asked& in, const parts::invocation& x,
-  const parts::receiver<parts::shown>& to) {
-  if (x.arguments.empty()) {
-    in.ask(AlertsQuery{}, [to](const expected<AlertsQuery::Reply>& y) {
-      if (y)
-        to(parts::shown{
-          parts::to_json_array(y->alerts()),
-          table_of({y->alerts().begin(), y->alerts().end()})});
-      else
-        to(y.error());
-    });
-    return {};
-  }
-  if (x.arguments.front() != "ack" || x.arguments.size() != 2)
-    return fail(ec::invalid_argument, "use 'alerts', or 'alerts ack ID'");
-  auto question = AcknowledgeAlert{};
-  question.set_id(x.arguments[1]);
-  question.set_author(x.user);
-  in.ask(question, [to](const expected<AcknowledgeAlert::Reply>& y) {
-    if (y)
-      to(parts::shown{parts::to_json(y->alert()), table_of({y->alert()})});
-    else
-      to(y.error());
-  });
-  return {};
-}
-
 } // namespace
 
 parts::part alerts_part() {
-  return {
+  auto result = parts::part{
     .name = "alerts",
     .stage = parts::part_stage::member,
     .needs = {"data", "journal"},
     .config = {schema_of<alerts_config>()},
+    .prepare = prepare_webhook,
     .children = alerts_children,
     .questions
-    = {parts::seeing(parts::answering(list)), parts::answering(acknowledge),
-       parts::seeing(parts::answering(check_cluster)),
-       parts::seeing(parts::answering(check_node)),
- parts::seeing(parts::answering(list_failing_jobs)),
- parts::seeing(parts::answering(prompt))},
-    .commands
-    = {{.name = "alerts",
-        .parameters = {{"ACTION"}, {"ID"}},
-        .about = "show what is wrong in the cluster, and what to do about it",
-        .details
-        = "alerts          lists the alerts, the critical ones first\n"
-          "alerts ack ID   notes that you take care of one\n"
-          "An alert ends by itself when its condition is no longer met. 'journal --kind "
-          "alert_ended' shows those that have ended. The settings 'alerts' have the "
-          "thresholds, and a webhook.",
-        .effect = parts::command_effect::cluster,
-        .run = run_alerts}},
+    = {parts::seeing(parts::answering(check_cluster)), parts::seeing(parts::answering(check_node)),
+       parts::seeing(parts::answering(list_failing_jobs)), parts::seeing(parts::answering(prompt))},
+    .check_files = check_webhook_files,
   };
+  add_alerts_command(result);
+  return result;
 }
 
 } // namespace troupe::monitor

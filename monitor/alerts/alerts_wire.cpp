@@ -3,14 +3,13 @@
 #include "actors/base/iso_time.hpp"
 #include "actors/parts/command.hpp"
 #include "cluster/model/uuid_wire.hpp"
+#include "monitor/alerts/alert_formats.hpp"
 #include "monitor/alerts/alerts.pb.h"
 #include "storage/shards/shard_rows_wire.hpp"
 
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
-
-#include <fmt/format.h>
 
 namespace troupe::monitor {
 
@@ -161,8 +160,7 @@ alerts::v1::AlertRow row_of(const alert& x) {
 std::string json_of(const notice& x, const std::string& cluster) {
   auto row = row_of(x.about);
   if (x.has_ended) // Chats show nothing but the text.
-    row.set_text(
-      fmt::format("alert {} is over: {}, {}", row.id(), row.condition(), row.subject()));
+    row.set_text(text_of_end(x.about));
   return R"({"event":)" + parts::json_text(x.has_ended ? "ended" : "raised")
          + R"(,"cluster":)" + parts::json_text(cluster) + ","
          + parts::to_json(row).substr(1); // Without its opening brace.

@@ -15,4 +15,7 @@ struct data_path {
 /// Publishes `alerts_actor`.
 [[nodiscard]] parts::part alerts_part();
 
+/// Adds the command `alerts` and its questions to that part.
+void add_alerts_command(parts::part& to);
+
 } // namespace troupe::monitor

@@ -2,7 +2,9 @@
 
 #include "actors/net/asio_name_lookup.hpp"
 
+#include <algorithm>
 #include <array>
+#include <cctype>
 #include <chrono>
 #include <string_view>
 #include <utility>
@@ -17,6 +19,10 @@
 
 namespace troupe::monitor {
 
+struct webhook_trust {
+  boost::asio::ssl::context context{boost::asio::ssl::context::tls_client};
+};
+
 namespace {
 
 namespace asio = boost::asio;
@@ -25,17 +31,63 @@ using boost::system::error_code;
 
 constexpr auto status_bytes_max = std::size_t{4'096};
 
+/// Some servers choose a site by the exact text, and expect none of the usual ports in it.
+std::string host_header_of(const webhook_url& to) {
+  const auto text = to_string(to.server);
+  return to.server.port == (to.is_secure ? 443 : 80) ? text.substr(0, text.rfind(':')) : text;
+}
+
 std::string text_of(const webhook_request& x, const webhook_url& to) {
-  const auto body = x.json.empty() && x.method == "GET"
-                      ? std::string{}
-                      : "Content-Type: application/json\r\nContent-Length: "
-                          + std::to_string(x.json.size()) + "\r\n";
-  return x.method + " " + to.target + " HTTP/1.1\r\nHost: " + to_string(to.server)
-         + "\r\nUser-Agent: troupe\r\nIdempotency-Key: " + x.id + "\r\n" + body
-         + "Connection: close\r\n\r\n" + x.json;
+  auto result = x.method + " " + to.target + " HTTP/1.1\r\n";
+  const auto add_usual = [&](const std::string& name, const std::string& value) {
+    if (!value.empty() && !has_header(x.headers, name))
+      result += name + ": " + value + "\r\n";
+  };
+  add_usual("Host", host_header_of(to));
+  add_usual("User-Agent", "troupe");
+  add_usual("Authorization", to.authorization);
+  add_usual("Idempotency-Key", x.id);
+  if (!x.json.empty() || x.method != "GET") {
+    add_usual("Content-Type", "application/json");
+    add_usual("Content-Length", std::to_string(x.json.size()));
+  }
+  for (const auto& [name, value] : x.headers)
+    result.append(name).append(": ").append(value).append("\r\n");
+  return result + "Connection: close\r\n\r\n" + x.json;
+}
+
+/// Reading the machine's authorities takes some 50 ms, so it is done once, and only for HTTPS.
+std::shared_ptr<webhook_trust> trust_for(const webhook_request& x, const webhook_url& to) {
+  if (!to.is_secure) {
+    static const auto nobody = std::make_shared<webhook_trust>();
+    return nobody;
+  }
+  if (x.trust)
+    return x.trust;
+  static const auto of_machine = *load_webhook_trust({});
+  return of_machine;
 }
 
 } // namespace
+
+expected<std::shared_ptr<webhook_trust>> load_webhook_trust(const std::string& ca_file) {
+  auto result = std::make_shared<webhook_trust>();
+  auto trouble = error_code{};
+  if (ca_file.empty()) {
+    result->context.set_default_verify_paths(trouble); // With none, each handshake fails.
+    return result;
+  }
+  result->context.load_verify_file(ca_file, trouble);
+  if (trouble)
+    return fail(ec::invalid_config, ca_file + " has no certificate in the form PEM");
+  return result;
+}
+
+bool has_header(const webhook_headers& all, std::string_view name) {
+  const auto lower = [](char c) { return std::tolower(static_cast<unsigned char>(c)); };
+  return std::ranges::any_of(
+    all, [&](const auto& x) { return std::ranges::equal(x.first, name, {}, lower, lower); });
+}
 
 /// One request and its answer. Its handlers keep it alive.
 class webhook_exchange final : public std::enable_shared_from_this<webhook_exchange> {
@@ -55,9 +107,9 @@ class webhook_exchange final : public std::enable_shared_from_this<webhook_excha
 public:
   webhook_exchange(
     asio::io_context& sockets, webhook_url to, std::string request,
-    webhook_post::callback done)
+    std::shared_ptr<webhook_trust> trust, webhook_post::callback done)
       : to_{std::move(to)}, request_{std::move(request)}, done_{std::move(done)},
-        name_{sockets}, timer_{sockets}, stream_{sockets, context_} {}
+        name_{sockets}, timer_{sockets}, trust_{std::move(trust)}, stream_{sockets, trust_->context} {}
 
   void start(duration deadline) {
     timer_.expires_after(deadline);
@@ -95,11 +147,12 @@ private:
 
   void shake_hands() {
     auto trouble = error_code{};
-    context_.set_default_verify_paths(trouble);
     stream_.set_verify_mode(asio::ssl::verify_peer, trouble);
     stream_.set_verify_callback(
       asio::ssl::host_name_verification{to_.server.host}, trouble);
-    SSL_set_tlsext_host_name(stream_.native_handle(), to_.server.host.c_str());
+    asio::ip::make_address(to_.server.host, trouble);
+    if (trouble) // RFC 6066 allows only names here.
+      SSL_set_tlsext_host_name(stream_.native_handle(), to_.server.host.c_str());
     stream_.async_handshake(
       asio::ssl::stream_base::client, next([this] { send(stream_); }));
   }
@@ -151,7 +204,7 @@ private:
   webhook_post::callback done_; // Null after the end.
   actors::name_query name_;
   asio::steady_timer timer_;
-  asio::ssl::context context_{asio::ssl::context::tls_client};
+  std::shared_ptr<webhook_trust> trust_;
   asio::ssl::stream<tcp::socket> stream_;
   std::array<char, 1'024> buffer_{};
   std::string answer_;
@@ -161,7 +214,7 @@ webhook_post::webhook_post(
   asio::io_context& sockets, const webhook_url& to, const webhook_request& what,
   duration deadline, callback done)
     : exchange_{std::make_shared<webhook_exchange>(
-      sockets, to, text_of(what, to), std::move(done))} {
+      sockets, to, text_of(what, to), trust_for(what, to), std::move(done))} {
   exchange_->start(deadline);
 }
 

@@ -8,6 +8,9 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
 
 #include <boost/asio/io_context.hpp>
 
@@ -15,11 +18,25 @@ namespace troupe::monitor {
 
 class webhook_exchange;
 
+/// The authorities whose certificates a server may have. Any thread may use it.
+struct webhook_trust;
+
+/// Reads them from a PEM file, or those of the machine if `ca_file` is empty. Waits for the disk.
+/// Fails with ec::invalid_config.
+[[nodiscard]] expected<std::shared_ptr<webhook_trust>> load_webhook_trust(const std::string& ca_file);
+
+using webhook_headers = std::vector<std::pair<std::string, std::string>>;
+
+/// Whether one of them is called `name`, in any case.
+[[nodiscard]] bool has_header(const webhook_headers& all, std::string_view name);
+
 struct webhook_request {
   std::string method = "POST";
   std::string json{}; ///< The body. Empty: none.
   /// The same if the same request is sent again, for the header Idempotency-Key.
   std::string id{};
+  webhook_headers headers{}; ///< They replace the usual ones of their names.
+  std::shared_ptr<webhook_trust> trust{}; ///< Null: that of the machine.
 };
 
 /// A request under way. Use it on the loop of its sockets only.
@@ -28,8 +45,8 @@ public:
   using callback = std::function<void(const error&)>;
 
   /// Sends `what`. Calls `done` after `deadline` at the latest, without an error if the
-  /// server has accepted it (status 2xx). An HTTPS server needs a certificate that this
-  /// machine trusts. The error is ec::unreachable if nothing was sent, ec::wrong_state if
+  /// server has accepted it (status 2xx). An HTTPS server needs a certificate that is
+  /// trusted. The error is ec::unreachable if nothing was sent, ec::wrong_state if
   /// the server has answered, and else another one.
   webhook_post(
     boost::asio::io_context& sockets, const webhook_url& to, const webhook_request& what,

@@ -13,9 +13,14 @@ struct webhook_url {
   bool is_secure = false; ///< https
   actors::address server;
   std::string target = "/"; ///< Path and query.
+  /// The value of the header Authorization for the user and password of the URL, or empty.
+  std::string authorization{};
 
-  /// Fails with ec::invalid_argument.
+  /// For a URL that others may see, so it refuses a password. Fails with ec::invalid_argument.
   [[nodiscard]] static expected<webhook_url> parse(std::string_view text);
+
+  /// Also accepts `user:password@`, and blanks around the URL. Its errors quote nothing of it.
+  [[nodiscard]] static expected<webhook_url> parse_secret(std::string_view text);
 };
 
 } // namespace troupe::monitor

@@ -1,0 +1,175 @@
+// What people ask the alerts.
+#include "actors/base/config_value.hpp"
+#include "cluster/membership/ask_member_actor.hpp"
+#include "monitor/alerts/alerts.pb.h"
+#include "monitor/alerts/alerts_actor.hpp"
+#include "monitor/alerts/parts.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <limits>
+#include <string>
+#include <utility>
+
+namespace troupe::monitor {
+
+namespace {
+
+using namespace alerts::v1;
+using parts::tone;
+
+const auto not_joined = fail(
+  ec::wrong_state,
+  "this node has not joined its cluster yet; try again when its status is ready");
+
+void list(
+  const parts::asked& in, const AlertsQuery& query,
+  const parts::answer<AlertsQuery>& to) {
+  const auto actor = in.node->board->get<alerts_actor>();
+  if (!actor)
+    return to.fail(not_joined);
+  auto patience = duration{in.deadline * 3 / 4};
+  if (query.has_patience_ms())
+    patience
+      = std::min<duration>(patience, std::chrono::milliseconds{query.patience_ms()});
+  in.self->request(actor, in.deadline, list_alerts{patience})
+    .then(
+      [to](const alert_list& x) {
+        auto reply = AlertsQuery::Reply{};
+        for (const auto& each : x.alerts)
+          *reply.add_alerts() = row_of(each);
+        to(std::move(reply));
+      },
+      to.failed());
+}
+
+void acknowledge(
+  const parts::asked& in, const AcknowledgeAlert& x,
+  const parts::answer<AcknowledgeAlert>& to) {
+  const auto actor = in.node->board->get<alerts_actor>();
+  if (!actor)
+    return to.fail(not_joined);
+  const auto id = read_number(x.id(), std::numeric_limits<std::uint64_t>::max());
+  if (!id)
+    return to.fail(
+      fail(ec::invalid_argument, "'" + x.id() + "' is not the number of an alert"));
+  // A name that is proven counts more.
+  const auto author = !in.who.empty() ? in.who : x.author();
+  in.self
+    ->request(
+      actor, in.deadline, acknowledge_alert{*id, author.empty() ? "somebody" : author})
+    .then(
+      [to](const alert& changed) {
+        auto reply = AcknowledgeAlert::Reply{};
+        *reply.mutable_alert() = row_of(changed);
+        to(std::move(reply));
+      },
+      to.failed());
+}
+
+void post_test(const parts::asked& in, const TestWebhook& x, const parts::answer<TestWebhook>& to) {
+  const auto self = in.node->board->get<cluster::stored_identity>().name.value();
+  const auto author = !in.who.empty() ? in.who : x.author();
+  if (!x.node().empty() && x.node() != self) {
+    auto order = TestWebhook{};
+    order.set_author(author);
+    return cluster::ask_member(in, x.node(), order, to);
+  }
+  const auto actor = in.node->board->get<alerts_actor>();
+  if (!actor)
+    return to.fail(not_joined);
+  auto reply = TestWebhook::Reply{};
+  reply.set_node(self);
+  reply.set_format(std::string{to_string(in.node->config_of<alerts_config>().format)});
+  in.self
+    ->request(actor, in.deadline, test_webhook{author.empty() ? "somebody" : author, in.deadline * 3 / 4})
+    .then([to, reply](caf::ok_atom) { to(reply); }, to.failed());
+}
+
+// -- the command
+
+parts::text_table table_of(const std::vector<AlertRow>& rows) {
+  auto result = parts::text_table{
+    {{"ID"}, {"SEVERITY"}, {"SINCE (UTC)"}, {"ALERT"}, {"ACKNOWLEDGED BY"}},
+    {},
+    "no alerts"};
+  for (const auto& row : rows) {
+    auto since = row.since().substr(0, row.since().find('.'));
+    std::ranges::replace(since, 'T', ' ');
+    result.rows.push_back(
+      {{row.id()},
+       {row.severity(), row.severity() == "critical" ? tone::bad : tone::warning},
+       {std::move(since)},
+       {row.text()},
+       {row.acknowledged_by()}});
+  }
+  return result;
+}
+
+void run_webhook_test(
+  const parts::asked& in, const parts::invocation& x, const parts::receiver<parts::shown>& to) {
+  auto question = TestWebhook{};
+  question.set_node(x.arguments.size() > 1 ? x.arguments[1] : std::string{});
+  question.set_author(x.user);
+  in.ask(question, [to](const expected<TestWebhook::Reply>& y) {
+    if (!y)
+      return to(y.error());
+    const auto text = "the webhook has accepted a test alert from " + y->node() + ", in the format " + y->format();
+    to(parts::shown{parts::to_json(*y), {{{}}, {{{text}}}, {}}});
+  });
+}
+
+error run_alerts(
+  const parts::asked& in, const parts::invocation& x,
+  const parts::receiver<parts::shown>& to) {
+  if (x.arguments.empty()) {
+    in.ask(AlertsQuery{}, [to](const expected<AlertsQuery::Reply>& y) {
+      if (y)
+        to(parts::shown{
+          parts::to_json_array(y->alerts()),
+          table_of({y->alerts().begin(), y->alerts().end()})});
+      else
+        to(y.error());
+    });
+    return {};
+  }
+  if (x.arguments.front() == "test") {
+    run_webhook_test(in, x, to);
+    return {};
+  }
+  if (x.arguments.front() != "ack" || x.arguments.size() != 2)
+    return fail(ec::invalid_argument, "use 'alerts', 'alerts ack ID' or 'alerts test [NODE]'");
+  auto question = AcknowledgeAlert{};
+  question.set_id(x.arguments[1]);
+  question.set_author(x.user);
+  in.ask(question, [to](const expected<AcknowledgeAlert::Reply>& y) {
+    if (y)
+      to(parts::shown{parts::to_json(y->alert()), table_of({y->alert()})});
+    else
+      to(y.error());
+  });
+  return {};
+}
+
+} // namespace
+
+void add_alerts_command(parts::part& to) {
+  to.questions.push_back(parts::seeing(parts::answering(list)));
+  to.questions.push_back(parts::answering(acknowledge));
+  to.questions.push_back(parts::answering(post_test));
+  to.commands.push_back(
+    {.name = "alerts",
+     .parameters = {{"ACTION"}, {"ID"}},
+     .about = "show what is wrong in the cluster, and what to do about it",
+     .details
+     = "alerts               lists the alerts, the critical ones first\n"
+       "alerts ack ID        notes that you take care of one\n"
+       "alerts test [NODE]   posts a test alert to the webhook, from NODE or the connected one\n"
+       "An alert ends by itself when its condition is no longer met. 'journal --kind "
+       "alert_ended' shows those that have ended. The settings 'alerts' have the "
+       "thresholds, and a webhook.",
+     .effect = parts::command_effect::cluster,
+     .run = run_alerts});
+}
+
+} // namespace troupe::monitor

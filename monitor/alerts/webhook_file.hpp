@@ -1,0 +1,29 @@
+/// Reads the files that the settings of the webhook name.
+#pragma once
+
+#include "actors/base/error.hpp"
+#include "monitor/alerts/alerts_config.hpp"
+#include "router/http/webhook_io.hpp"
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace troupe::monitor {
+
+/// All that a post needs, except its body.
+struct webhook_target {
+  std::optional<webhook_url> url{}; ///< None: nothing is posted.
+  webhook_headers headers{};
+  std::shared_ptr<webhook_trust> trust{};
+};
+
+/// Reads lines of the form `Name: value`. Fails with ec::invalid_config, naming `path` and the
+/// line, but nothing of its content.
+[[nodiscard]] expected<webhook_headers> parse_webhook_headers(std::string_view text, const std::string& path);
+
+/// Waits for the disk. Fails with ec::invalid_config.
+[[nodiscard]] expected<webhook_target> load_webhook_target(const alerts_config& config);
+
+} // namespace troupe::monitor
