@@ -12,6 +12,7 @@
 #include "apps/node/node_command.hpp"
 #include "apps/redis/commands.hpp"
 #include "apps/setup/commands.hpp"
+#include "apps/report/report_command.hpp"
 #include "apps/shell/key_rotation.hpp"
 #include "apps/shell/rules_command.hpp"
 #include "apps/shell/shell_command.hpp"
@@ -72,6 +73,7 @@ int run(int argc, char** argv, const app& app) {
     backup_command(),
     restore_command(),
     redis_command(),
+    report_command(app.name),
     key_command({key_list_command(), key_rotate_command()}),
     lab::sim_command(typed, app.services, app.workload),
     lab::chaos_command(typed, app.workload)};

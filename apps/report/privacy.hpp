@@ -1,0 +1,24 @@
+/// Removes what could be a secret or the data of users from the parts of a report. Pure.
+///
+/// Free texts can quote anything, such as the error of an app with a customer's name. So these
+/// functions list what is known to be harmless, and hide all else, also what later versions add.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include <nlohmann/json.hpp>
+
+namespace troupe::apps::report {
+
+using document = nlohmann::ordered_json;
+
+/// `answer` is the JSON of the shell's command `command`.
+[[nodiscard]] document harmless_answer(std::string_view command, document answer);
+
+/// A line of a log in either format, as key=value. Of other lines, returns only those about a
+/// crash or a failed start.
+[[nodiscard]] std::optional<std::string> harmless_line(std::string_view line);
+
+} // namespace troupe::apps::report
