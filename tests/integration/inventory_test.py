@@ -1,0 +1,185 @@
+"""What operators see of nodes, and what they must not: `members`, `settings`, `alerts test`
+and `troupe report`."""
+
+import base64
+import json
+import os
+import signal
+import ssl
+import subprocess
+import sys
+import threading
+import time
+from http.server import BaseHTTPRequestHandler, HTTPServer
+from pathlib import Path
+
+from local_cluster import LocalClusterTest, environment, main, troupe, wait_until
+
+SECRETS = ("pass-of-url", "path-of-url", "value-of-header", "value-of-app", "value-of-user")
+
+
+class Chat(HTTPServer):
+    """Accepts posts over TLS."""
+
+    def __init__(self, certificate, key):
+        self.posts = []
+        self.status = 200
+        owner = self
+
+        class Handler(BaseHTTPRequestHandler):
+            def do_POST(self):
+                body = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+                owner.posts.append((self.path, self.headers, body))
+                self.send_response(owner.status)
+                self.end_headers()
+
+            def log_message(self, *_):
+                pass
+
+        super().__init__(("127.0.0.1", 0), Handler)
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        context.load_cert_chain(certificate, key)
+        self.socket = context.wrap_socket(self.socket, server_side=True)
+        threading.Thread(target=self.serve_forever, daemon=True).start()
+
+    def close(self):
+        self.shutdown()
+        self.server_close()
+
+
+class InventoryTest(LocalClusterTest):
+    def shell(self, command, *flags, key=None):
+        return troupe("shell", "--connect", self.nodes()[0]["link"], "--key-file", key or self.key,
+                      *flags, "-c", command)
+
+    def ask(self, command):
+        return json.loads(self.succeeds(self.shell(command, "--json", key=self.viewer)).stdout)
+
+    def has_no_secret(self, text):
+        keys = [x.read_text(encoding="utf-8").strip() for x in (self.key, self.viewer)]
+        for secret in (*SECRETS, *keys):
+            self.assertNotIn(secret, text)
+
+    def start(self):
+        """n3 has another log level, does not trust the chat, and has a setting of an app."""
+        self.key, self.viewer = self.folder / "key", self.folder / "viewer"
+        certificate, key = self.folder / "chat.pem", self.folder / "chat.key"
+        subprocess.run(
+            ["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256",
+             "-nodes", "-subj", "/CN=chat", "-addext", "subjectAltName=IP:127.0.0.1",
+             "-keyout", key, "-out", certificate], capture_output=True, check=True, timeout=60)
+        self.chat = Chat(certificate, key)
+        self.addCleanup(self.chat.close)
+        self.headers = self.folder / "headers"
+        self.headers.write_bytes(b"\xef\xbb\xbfX-Token: value-of-header \r\n\r\n")
+        url = f"https://ann:pass-of-url%2F@127.0.0.1:{self.chat.server_port}/path-of-url"
+        self.settings = {"TROUPE_ALERTS_WEBHOOK": url, "TROUPE_ALERTS_FORMAT": "slack",
+                         "TROUPE_ALERTS_HEADERS_FILE": str(self.headers)}
+        self.succeeds(troupe("key", "init", "--out", self.key))
+        self.succeeds(troupe("key", "make", "--key-file", self.key, "--name", "vera", "--role",
+                             "viewer", "--out", self.viewer))
+        self.first_up(3, "--key-file", self.key,
+                      env=environment(**self.settings, TROUPE_ALERTS_CA_FILE=str(certificate)))
+        self.end(self.pids()[2])
+        self.succeeds(self.up(env=environment(
+            **self.settings, TROUPE_LOG_LEVEL="debug", TROUPE_APP_SHOP_WORD="value-of-app")))
+
+    def check_members_and_shards(self):
+        version = self.succeeds(troupe("version")).stdout.split()[1]
+        wait_until(lambda: [x["version"] for x in self.ask("members")
+                            if x["disk_bytes"]] == [version] * 3, "versions and disks")
+        size = os.statvfs(self.folder)
+        first, = wait_until(lambda: [x for x in self.ask("members n1") if x["disk_bytes"]], "n1")
+        self.assertEqual(first["disk_bytes"], size.f_blocks * size.f_frsize)
+        self.assertTrue(0 < first["disk_free_bytes"] < first["disk_bytes"])
+        wait_until(lambda: all(x["bytes"] and all(y["bytes"] for y in x["replicas"])
+                               for x in self.ask("shards")), "the sizes of the shards")
+
+    def check_settings(self):
+        def complete(command):
+            return wait_until(lambda: not (x := self.ask(command))["unknown_nodes"] and x, command)
+        differing = {x["name"]: x["values"] for x in complete("settings --differing")["settings"]}
+        self.assertEqual(differing, {
+            "log.level": [{"value": "info", "nodes": ["n1", "n2"]},
+                          {"value": "debug", "nodes": ["n3"]}],
+            "app.shop.word": [{"value": "", "nodes": ["n1", "n2"]},
+                              {"value": "(hidden)", "nodes": ["n3"]}]})
+        wait_until(lambda: "n3: debug" in self.shell("settings").stdout, "the table")
+        of_n3 = wait_until(lambda: self.shell("settings n3 --all", "--json").stdout, "n3")
+        self.has_no_secret(of_n3)
+        rows = {x["name"]: x for x in json.loads(of_n3)["settings"]}
+        self.assertEqual(rows["link.listen"]["value"], self.nodes()[2]["link"])
+        self.assertEqual(rows["alerts.webhook"]["value"], "(hidden)")
+        self.assertEqual(rows["storage.beat"]["value"], rows["storage.beat"]["default"])
+        self.fails(self.shell("settings n9"), 1, "no member called n9")
+
+    def check_webhook(self):
+        self.assertIn("from n2", self.succeeds(self.shell("alerts test n2")).stdout)
+        path, headers, body = next(x for x in self.chat.posts if "is a test" in x[2]["text"])
+        self.assertEqual((path, headers["X-Token"], body["mrkdwn"]),
+                         ("/path-of-url", "value-of-header", False))
+        self.assertEqual(headers["Authorization"],
+                         "Basic " + base64.b64encode(b"ann:pass-of-url/").decode())
+        self.fails(self.shell("alerts test", key=self.viewer), 1, "unauthorized")
+        self.fails(self.shell("alerts test n3"), 1, "certificate verify failed")
+        self.chat.status = 403
+        self.has_no_secret(self.fails(self.shell("alerts test"), 1, "403").stderr)
+        self.headers.write_text("value-of-header\n", encoding="utf-8")
+        self.has_no_secret(self.fails(
+            troupe("node", "--check", "--data-dir", self.folder / "unused",
+                   env=environment(**self.settings)), 2, "alerts.headers_file", ":1: ").stderr)
+
+    def report(self, name, node, *flags):
+        path = self.folder / name
+        logs = [word for x in self.nodes() for word in ("--log", x["log"])]
+        run = troupe("report", "--connect", self.nodes()[node]["link"], "--key-file", self.viewer,
+                     "--out", path, *logs, *flags)
+        text = path.read_text(encoding="utf-8")
+        self.has_no_secret(text)
+        self.assertEqual(path.stat().st_mode & 0o777, 0o600)
+        return run, json.loads(text)
+
+    def check_report(self):
+        self.succeeds(self.shell("set a value-of-user"))
+        with open(self.nodes()[1]["log"], "a", encoding="utf-8") as log:
+            log.write("an app prints value-of-user\n")
+        run, report = self.report("whole", 0)
+        self.succeeds(run)
+        self.assertEqual(sorted(x["name"] for x in report["nodes"]), ["n1", "n2", "n3"])
+        self.assertIn("joined", {x["kind"] for x in report["nodes"][0]["journal"]})
+        self.assertTrue(all(x["lines"] for x in report["logs"]))
+        self.fails(self.report("whole", 0)[0], 1, "cannot create")
+
+    def check_half_dead_cluster(self):
+        """n2 is killed, and n3 hangs."""
+        self.end(self.pids()[1])
+        os.kill(self.pids()[2], signal.SIGSTOP)
+        try:
+            began = time.monotonic()
+            run, report = self.report("half", 0, "--timeout", "10s")
+            self.assertLess(time.monotonic() - began, 40)  # Slow machines take long to end.
+            self.assertIn("n3 was not reached", self.succeeds(run).stderr)
+            nodes = {x["name"]: x for x in report["nodes"]}
+            self.assertEqual([x for x in sorted(nodes) if "error" in nodes[x]], ["n2", "n3"])
+            self.assertEqual(nodes["n1"]["tree"]["name"], "node")
+            self.assertEqual([x["version"] for x in self.ask("members")][1:], [None, None])
+            self.assertEqual(self.ask("settings")["unknown_nodes"], ["n2", "n3"])
+        finally:
+            self.end(self.pids()[2])
+        run, report = self.report("dead", 1)
+        self.fails(run, 3, "--connect")
+        self.assertTrue(report["logs"][1]["lines"])
+
+    def test_nodes_tell_what_they_run_and_no_secret(self):
+        self.start()
+        self.check_members_and_shards()
+        self.check_settings()
+        self.check_webhook()
+        for node in self.nodes():
+            self.has_no_secret(Path(node["log"]).read_text(encoding="utf-8"))
+        self.check_report()
+        self.check_half_dead_cluster()
+
+
+if __name__ == "__main__":
+    sys.exit(main())
