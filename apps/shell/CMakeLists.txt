@@ -4,6 +4,7 @@ troupe_library(NAME apps_shell
     completion.cpp
     history_file.cpp
     interpreter.cpp
+    key_ca.cpp
     key_holders.cpp
     key_rotation.cpp
     line_editor.cpp

@@ -1,5 +1,8 @@
 troupe_library(NAME monitor_health
   COLD
+    catch_up.cpp
+    catch_up_actor.cpp
+    catch_up_wire.cpp
     cluster_gauges.cpp
     data_check_actor.cpp
     gauges_actor.cpp

@@ -2,6 +2,7 @@
 #include "actors/parts/ask_admin_actor.hpp"
 #include "cluster/membership/ask_peer_actor.hpp"
 #include "monitor/alerts/parts.hpp"
+#include "monitor/health/catch_up_actor.hpp"
 #include "monitor/health/data_check_actor.hpp"
 #include "monitor/health/gauges_actor.hpp"
 #include "monitor/health/health.pb.h"
@@ -76,7 +77,8 @@ std::vector<actors::child_spec> health_children(parts::environment& in) {
     .set(1);
   return {
     {"gauges", [&in](auto&) { return start_gauges(in); }},
-    {"data-check", [&in](auto&) { return start_data_check(in); }}};
+    {"data-check", [&in](auto&) { return start_data_check(in); }},
+    catch_up_child(in)};
 }
 
 void check_masters(

@@ -1,3 +1,3 @@
 troupe_test(RING unit
-  SOURCES cluster_gauges_test.cpp
+  SOURCES catch_up_test.cpp cluster_gauges_test.cpp
   DEPS troupe::monitor_health)
