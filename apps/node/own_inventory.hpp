@@ -10,7 +10,8 @@
 namespace troupe::apps {
 
 /// The settings of all parts and apps, with their secrets.
-[[nodiscard]] std::vector<monitor::node_setting> listed_settings(const config_set& config);
+[[nodiscard]] std::vector<monitor::node_setting>
+listed_settings(const config_set& config);
 
 /// "2a1df85c0b4e"
 [[nodiscard]] std::string commit_of_program();

@@ -24,7 +24,8 @@ constexpr auto workers_max = std::size_t{8};
 constexpr auto own_commands = std::array{"tree", "stats", "traffic", "services"};
 
 // For these a node asks all others, so only some nodes get them. Their views may differ.
-constexpr auto view_commands = std::array{"members", "shards", "settings", "status", "alerts"};
+constexpr auto view_commands
+  = std::array{"members", "shards", "settings", "status", "alerts"};
 constexpr auto views_max = 5;
 
 /// A request may take twice its deadline.
@@ -35,7 +36,8 @@ expected<duration> next_step(report_clock::time_point end) {
   return std::min(left, step_max);
 }
 
-expected<document> answer_to(admin_client& node, const char* command, report_clock::time_point end) {
+expected<document>
+answer_to(admin_client& node, const char* command, report_clock::time_point end) {
   const auto deadline = next_step(end);
   if (!deadline)
     return deadline.error();
@@ -64,7 +66,8 @@ struct node_report {
     }
     answers[command]["error"] = render(answer.error());
     if (gap.empty())
-      gap = fmt::format("{} has not answered '{}': {}", name, command, sentence_of(answer.error()));
+      gap = fmt::format(
+        "{} has not answered '{}': {}", name, command, sentence_of(answer.error()));
   }
 
   void lacks(const error& why) {
@@ -74,7 +77,8 @@ struct node_report {
 };
 
 /// Dead members may only be cut off from the first node, so they are tried, too, but last.
-void add_members(admin_client& first, report_clock::time_point end, std::vector<node_report>& out) {
+void add_members(
+  admin_client& first, report_clock::time_point end, std::vector<node_report>& out) {
   const auto deadline = next_step(end);
   if (!deadline)
     return;
@@ -83,11 +87,14 @@ void add_members(admin_client& first, report_clock::time_point end, std::vector<
     return; // The command `members` reports it.
   for (const auto* state : {"alive", "suspect", "dead"})
     for (const auto& x : all->members())
-      if (x.state() == state && !x.self() && std::ranges::count(out, x.link(), &node_report::address) == 0)
+      if (
+        x.state() == state && !x.self()
+        && std::ranges::count(out, x.link(), &node_report::address) == 0)
         out.push_back({x.name(), x.link()});
 }
 
-void ask_node(admin_client& node, bool with_view, report_clock::time_point end, node_report& out) {
+void ask_node(
+  admin_client& node, bool with_view, report_clock::time_point end, node_report& out) {
   for (const auto* command : own_commands)
     out.ask(node, command, end);
   if (with_view)
@@ -95,7 +102,8 @@ void ask_node(admin_client& node, bool with_view, report_clock::time_point end, 
       out.ask(node, command, end);
 }
 
-void ask_nodes(admin_client& first, report_clock::time_point end, std::vector<node_report>& all) {
+void ask_nodes(
+  admin_client& first, report_clock::time_point end, std::vector<node_report>& all) {
   auto next = std::atomic<std::size_t>{1};
   auto views = std::atomic<int>{1};
   const auto work = [&] {
@@ -125,7 +133,9 @@ cluster_facts ask_cluster(const std::string& address, report_clock::time_point e
   auto all = std::vector{node_report{address, address}};
   auto first = connection{reach::one_node};
   const auto deadline = next_step(end);
-  if (const auto trouble = deadline ? first.connect(address, *deadline) : deadline.error()) {
+  if (
+    const auto trouble
+    = deadline ? first.connect(address, *deadline) : deadline.error()) {
     all.front().lacks(trouble);
   } else {
     result.is_reached = true;

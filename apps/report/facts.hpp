@@ -13,19 +13,22 @@ using report_clock = std::chrono::steady_clock;
 
 struct cluster_facts {
   document nodes = document::array();
-  std::vector<std::string> gaps; ///< A sentence for each node that is missing or incomplete.
+  std::vector<std::string>
+    gaps; ///< A sentence for each node that is missing or incomplete.
   bool is_reached = false;
 };
 
 /// Asks the node at `address`, and all members that it knows. Blocks until `end`, or for the
 /// time that closing a connection takes longer.
-[[nodiscard]] cluster_facts ask_cluster(const std::string& address, report_clock::time_point end);
+[[nodiscard]] cluster_facts
+ask_cluster(const std::string& address, report_clock::time_point end);
 
 /// System, processor and memory.
 [[nodiscard]] document facts_of_machine();
 
 /// The last lines of a log.
 [[nodiscard]] document log_of_file(const std::string& path);
-[[nodiscard]] document log_of_unit(const std::string& unit, std::chrono::nanoseconds deadline);
+[[nodiscard]] document
+log_of_unit(const std::string& unit, std::chrono::nanoseconds deadline);
 
 } // namespace troupe::apps::report

@@ -28,7 +28,9 @@ std::string line_after(const char* path, std::string_view start) {
   for (const auto& line : split(text ? *text : std::string{}, '\n'))
     if (line.starts_with(start)) {
       const auto begin = line.find_first_not_of(" \t:\"", start.size());
-      return begin == std::string::npos ? std::string{} : line.substr(begin, line.find('"', begin) - begin);
+      return begin == std::string::npos
+               ? std::string{}
+               : line.substr(begin, line.find('"', begin) - begin);
     }
   return {};
 }
@@ -54,12 +56,14 @@ document log_of_text(const std::string& source, const expected<std::string>& tex
 
 expected<std::string> end_of_file(const std::string& path) {
   auto trouble = std::error_code{};
-  const auto size = std::filesystem::file_size(path, trouble); // Fails for pipes, which could block.
+  const auto size
+    = std::filesystem::file_size(path, trouble); // Fails for pipes, which could block.
   if (trouble)
     return fail(ec::system, fmt::format("cannot read {}: {}", path, trouble.message()));
   auto file = std::ifstream{path, std::ios::binary};
   if (!file)
-    return fail(ec::system, fmt::format("cannot open {}; check its owner and mode", path));
+    return fail(
+      ec::system, fmt::format("cannot open {}; check its owner and mode", path));
   auto result = std::string(std::min(size, log_bytes_max), '\0');
   const auto skipped = size - result.size();
   file.seekg(static_cast<std::streamoff>(skipped));
@@ -76,7 +80,8 @@ document facts_of_machine() {
   auto result = document::object();
   result["system"] = line_after("/etc/os-release", "PRETTY_NAME=");
   if (auto names = utsname{}; ::uname(&names) == 0)
-    result["kernel"] = fmt::format("{} {} {}", names.sysname, names.release, names.machine);
+    result["kernel"]
+      = fmt::format("{} {} {}", names.sysname, names.release, names.machine);
   result["processor"] = line_after("/proc/cpuinfo", "model name");
   result["cores"] = std::thread::hardware_concurrency();
   result["load"] = line_after("/proc/loadavg", "");
@@ -85,12 +90,16 @@ document facts_of_machine() {
   return result;
 }
 
-document log_of_file(const std::string& path) { return log_of_text(path, end_of_file(path)); }
+document log_of_file(const std::string& path) {
+  return log_of_text(path, end_of_file(path));
+}
 
 document log_of_unit(const std::string& unit, std::chrono::nanoseconds deadline) {
   auto start = router::program_start{
-    {"journalctl", "--unit=" + unit, "--output=cat", "--no-pager", fmt::format("--lines={}", log_lines_max)}};
-  return log_of_text("journalctl --unit=" + unit, router::run_program(std::move(start), {}, deadline));
+    {"journalctl", "--unit=" + unit, "--output=cat", "--no-pager",
+     fmt::format("--lines={}", log_lines_max)}};
+  return log_of_text(
+    "journalctl --unit=" + unit, router::run_program(std::move(start), {}, deadline));
 }
 
 } // namespace troupe::apps::report

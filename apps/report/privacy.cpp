@@ -33,7 +33,8 @@ constexpr auto parts_without_data = std::string_view{
   " clocks founding limits links log membership migration node placement registry shards space "};
 
 // Except in these fields.
-constexpr auto quoting_keys = std::string_view{" change entry item key text value values what who "};
+constexpr auto quoting_keys
+  = std::string_view{" change entry item key text value values what who "};
 
 bool is_listed(std::string_view word, std::string_view list) {
   return word.find(' ') == std::string_view::npos
@@ -42,17 +43,22 @@ bool is_listed(std::string_view word, std::string_view list) {
 
 std::string text_at(const document& object, const char* key) {
   const auto found = object.find(key);
-  return found != object.end() && found->is_string() ? found->get<std::string>() : std::string{};
+  return found != object.end() && found->is_string() ? found->get<std::string>()
+                                                     : std::string{};
 }
 
 /// Keeps the members `always` of each object. Keeps its subject and text if `key` is `harmless`.
-document filtered_rows(const document& rows, std::string_view always, const char* key, std::string_view harmless) {
+document filtered_rows(
+  const document& rows, std::string_view always, const char* key,
+  std::string_view harmless) {
   auto result = document::array();
   for (const auto& row : rows) {
     auto kept = document::object();
     const auto keeps_texts = is_listed(text_at(row, key), harmless);
     for (const auto& member : row.items())
-      if (is_listed(member.key(), always) || (keeps_texts && is_listed(member.key(), " subject text ")))
+      if (
+        is_listed(member.key(), always)
+        || (keeps_texts && is_listed(member.key(), " subject text ")))
         kept[member.key()] = member.value();
     result.push_back(std::move(kept));
   }
@@ -101,7 +107,8 @@ document fields_of_line(std::string_view line) {
     const auto key = std::string{line.substr(0, equals)};
     line.remove_prefix(equals + 1);
     const auto value = line.substr(0, end_of_value(line));
-    auto parsed = value.starts_with('"') ? document::parse(value, nullptr, false) : document(value);
+    auto parsed
+      = value.starts_with('"') ? document::parse(value, nullptr, false) : document(value);
     if (!parsed.is_string())
       return {};
     result.emplace(key, std::move(parsed));
@@ -110,8 +117,10 @@ document fields_of_line(std::string_view line) {
   return result;
 }
 
-std::string harmless_value(const std::string& key, const std::string& value, const std::string& part) {
-  const auto is_figure = key.ends_with("_ms") || key.ends_with("_bytes") || key.ends_with("_mib");
+std::string harmless_value(
+  const std::string& key, const std::string& value, const std::string& part) {
+  const auto is_figure
+    = key.ends_with("_ms") || key.ends_with("_bytes") || key.ends_with("_mib");
   if (
     is_figure || is_listed(key, harmless_keys)
     || (is_listed(part, parts_without_data) && !is_listed(key, quoting_keys)))
@@ -121,8 +130,11 @@ std::string harmless_value(const std::string& key, const std::string& value, con
 }
 
 std::string as_field(const std::string& key, const std::string& value) {
-  const auto is_plain = !value.empty() && std::ranges::all_of(value, [](char c) { return c > ' ' && c != '"'; });
-  return key + "=" + (is_plain ? value : document(value).dump(-1, ' ', false, document::error_handler_t::replace));
+  const auto is_plain = !value.empty() && std::ranges::all_of(value, [](char c) {
+    return c > ' ' && c != '"';
+  });
+  return key + "="
+         + (is_plain ? value : document(value).dump(-1, ' ', false, document::error_handler_t::replace));
 }
 
 bool tells_of_end(std::string_view line) {
@@ -139,7 +151,8 @@ document harmless_answer(std::string_view command, document answer) {
   if (command == "status" && answer.is_object())
     answer.erase("problems"); // They have the texts of all alerts.
   if (command == "alerts")
-    return filtered_rows(answer, " id severity condition since ", "condition", harmless_conditions);
+    return filtered_rows(
+      answer, " id severity condition since ", "condition", harmless_conditions);
   if (command == "journal")
     return filtered_rows(answer, " time kind node ", "kind", harmless_events);
   if (command == "stats")
@@ -152,7 +165,8 @@ std::optional<std::string> harmless_line(std::string_view line) {
     line.remove_suffix(1);
   const auto fields = fields_of_line(line);
   if (!fields.is_object())
-    return tells_of_end(line) ? std::optional{monitor::without_logins(line)} : std::nullopt;
+    return tells_of_end(line) ? std::optional{monitor::without_logins(line)}
+                              : std::nullopt;
   const auto part = text_at(fields, "part");
   // An app chooses the message and the keys of its lines.
   const auto is_of_app = part == "service" && fields.contains("service");
@@ -160,8 +174,10 @@ std::optional<std::string> harmless_line(std::string_view line) {
   for (const auto& field : fields.items()) {
     if (is_of_app && !is_listed(field.key(), " time level node part service "))
       continue;
-    const auto value = field.value().is_string() ? field.value().get<std::string>() : field.value().dump();
-    result += (result.empty() ? "" : " ") + as_field(field.key(), harmless_value(field.key(), value, part));
+    const auto value = field.value().is_string() ? field.value().get<std::string>()
+                                                 : field.value().dump();
+    result += (result.empty() ? "" : " ")
+              + as_field(field.key(), harmless_value(field.key(), value, part));
   }
   return result;
 }

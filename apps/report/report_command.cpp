@@ -58,7 +58,8 @@ error write_report(int file, const std::string& path, std::string_view text) {
   return system_error("cannot write " + path, number);
 }
 
-report::document logs_for_report(const report_options& x, std::vector<std::string>& gaps) {
+report::document
+logs_for_report(const report_options& x, std::vector<std::string>& gaps) {
   auto result = report::document::array();
   for (const auto& path : x.logs)
     result.push_back(report::log_of_file(path));
@@ -66,9 +67,12 @@ report::document logs_for_report(const report_options& x, std::vector<std::strin
     result.push_back(report::log_of_unit(x.program, x.timeout / 5));
   for (const auto& log : result)
     if (log.contains("error"))
-      gaps.push_back(fmt::format("a log is missing: {}; --log names a file", log["error"].get<std::string>()));
+      gaps.push_back(fmt::format(
+        "a log is missing: {}; --log names a file", log["error"].get<std::string>()));
     else if (log["lines"].empty())
-      gaps.push_back(fmt::format("{} has no line of a node; --log names a file", log["source"].get<std::string>()));
+      gaps.push_back(fmt::format(
+        "{} has no line of a node; --log names a file",
+        log["source"].get<std::string>()));
   return result;
 }
 
@@ -77,7 +81,8 @@ expected<int> run_report(const report_options& x) {
   if (const auto trouble = check_range("--timeout", x.timeout, 1s, 1h))
     return fail(ec::invalid_argument, sentence_of(trouble));
   const auto end = report::report_clock::now() + x.timeout;
-  const auto time = iso_time(wall_point{std::chrono::system_clock::now().time_since_epoch()});
+  const auto time
+    = iso_time(wall_point{std::chrono::system_clock::now().time_since_epoch()});
   const auto path = x.out.empty() ? name_of_report(x.program, time) : x.out;
   auto all = report::document::object();
   auto gaps = std::vector<std::string>{};
@@ -91,20 +96,24 @@ expected<int> run_report(const report_options& x) {
   all["gaps"] = gaps;
   all["nodes"] = std::move(facts.nodes);
   all["logs"] = std::move(logs);
-  const auto text = all.dump(1, ' ', false, report::document::error_handler_t::replace) + "\n";
-  const auto file = ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR);
+  const auto text
+    = all.dump(1, ' ', false, report::document::error_handler_t::replace) + "\n";
+  const auto file
+    = ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR);
   if (file < 0)
     return system_error("cannot create " + path, errno);
   if (auto trouble = write_report(file, path, text))
     return trouble;
   for (const auto& gap : gaps)
     std::cerr << "warning: " << parts::printable(gap) << '\n';
-  std::cout << "wrote " << path << " (" << parts::readable_bytes(static_cast<double>(text.size()))
-            << "). It has the names and addresses of your nodes and services; read it before you "
-               "publish it.\n";
+  std::cout
+    << "wrote " << path << " (" << parts::readable_bytes(static_cast<double>(text.size()))
+    << "). It has the names and addresses of your nodes and services; read it before you "
+       "publish it.\n";
   if (facts.is_reached)
     return 0;
-  std::cerr << "error: the report lacks the cluster; name a node that runs with --connect\n";
+  std::cerr
+    << "error: the report lacks the cluster; name a node that runs with --connect\n";
   return exit_unreached;
 }
 
@@ -116,11 +125,7 @@ app_command report_command(const std::string& program) {
     .name = "report",
     .about = "pack what a bug report needs into one file",
     .flags
-    = {{"--connect", "HOST:PORT", "link address of a node that runs", &x->address},
-       {"--out", "FILE", "the new file [" + program + "-report-TIME.json]", &x->out},
-       {"--log", "FILE", "log of a node, instead of systemd's journal; can be repeated", &x->logs},
-       {"--timeout", "TIME", "time for all questions", &x->timeout},
-       key_file_flag()},
+    = {{"--connect", "HOST:PORT", "link address of a node that runs", &x->address}, {"--out", "FILE", "the new file [" + program + "-report-TIME.json]", &x->out}, {"--log", "FILE", "log of a node, instead of systemd's journal; can be repeated", &x->logs}, {"--timeout", "TIME", "time for all questions", &x->timeout}, key_file_flag()},
     .run = [x] { return run_report(*x); },
     .details
     = "It asks all nodes that it reaches, and reads the logs of this machine. Keys, passwords\n"

@@ -129,8 +129,18 @@ parts::shown view(const std::vector<v1::MemberRow>& rows) {
     if (row.has_commit())
       commits.insert(row.commit());
   auto text = parts::text_table{
-    {{"NAME"}, {"STATE"}, {"INCARNATION", true}, {"LINK"}, {"RESP"}, {"HTTP"}, {"OPEN"},
-     {"ZONE"}, {"ROLES"}, {"INJECT"}, {"VERSION"}, {"DISK FREE", true}},
+    {{"NAME"},
+     {"STATE"},
+     {"INCARNATION", true},
+     {"LINK"},
+     {"RESP"},
+     {"HTTP"},
+     {"OPEN"},
+     {"ZONE"},
+     {"ROLES"},
+     {"INJECT"},
+     {"VERSION"},
+     {"DISK FREE", true}},
     {},
     "no members"};
   for (const auto& row : rows)
@@ -145,7 +155,9 @@ parts::shown view(const std::vector<v1::MemberRow>& rows) {
         : row.linked() ? "yes"
                        : "no"},
        {row.zone().empty() ? "-" : row.zone()},
-       {row.roles_size() == static_cast<int>(all_node_roles().size()) ? "all" : joined(row.roles())},
+       {row.roles_size() == static_cast<int>(all_node_roles().size())
+          ? "all"
+          : joined(row.roles())},
        {row.inject() ? "allowed" : ""},
        version_cell(row, commits.size() > 1),
        free_disk_cell(row)});

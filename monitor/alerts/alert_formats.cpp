@@ -11,7 +11,8 @@ namespace troupe::monitor {
 
 namespace {
 
-std::string alertmanager_entry(const notice& x, const std::string& cluster, wall_point valid_until) {
+std::string
+alertmanager_entry(const notice& x, const std::string& cluster, wall_point valid_until) {
   using parts::json_text;
   const auto& what = x.about.what;
   const auto end = x.has_ended ? x.at : valid_until;
@@ -20,9 +21,10 @@ std::string alertmanager_entry(const notice& x, const std::string& cluster, wall
   return fmt::format(
     R"({{"labels":{{"alertname":{},"cluster":{},"severity":{},"source":"troupe","subject":{}}},)"
     R"("annotations":{{"summary":{},"description":{},"id":"{}"}},"startsAt":"{}","endsAt":"{}"}})",
-    json_text(condition_of(what)), json_text(cluster), json_text(severity_of(what.condition)),
-    json_text(subject_of(what)), json_text(condition_of(what) + ", " + subject_of(what)),
-    json_text(what.text), x.about.id, iso_time(start), iso_time(end));
+    json_text(condition_of(what)), json_text(cluster),
+    json_text(severity_of(what.condition)), json_text(subject_of(what)),
+    json_text(condition_of(what) + ", " + subject_of(what)), json_text(what.text),
+    x.about.id, iso_time(start), iso_time(end));
 }
 
 /// Source: Slack, "Formatting text for app surfaces", on escaping.
@@ -43,23 +45,25 @@ std::string escaped_for_slack(std::string_view text) {
 } // namespace
 
 std::string text_of_end(const alert& x) {
-  return fmt::format("alert {} is over: {}, {}", x.id, condition_of(x.what), subject_of(x.what));
+  return fmt::format(
+    "alert {} is over: {}, {}", x.id, condition_of(x.what), subject_of(x.what));
 }
 
 std::string alertmanager_json(
   const std::vector<notice>& all, const std::string& cluster, wall_point valid_until) {
   auto result = std::string{"["};
   for (const auto& x : all)
-    result += (result.size() > 1 ? "," : "") + alertmanager_entry(x, cluster, valid_until);
+    result
+      += (result.size() > 1 ? "," : "") + alertmanager_entry(x, cluster, valid_until);
   return result + "]";
 }
 
 std::string slack_json(const notice& x, const std::string& cluster) {
   const auto text = x.has_ended
-    ? fmt::format("[resolved] {}: {}", cluster, text_of_end(x.about))
-    : fmt::format(
-        "[{}] {}: alert {}: {}", severity_of(x.about.what.condition), cluster, x.about.id,
-        x.about.what.text);
+                      ? fmt::format("[resolved] {}: {}", cluster, text_of_end(x.about))
+                      : fmt::format(
+                        "[{}] {}: alert {}: {}", severity_of(x.about.what.condition),
+                        cluster, x.about.id, x.about.what.text);
   return fmt::format(
     R"({{"text":{},"mrkdwn":false,"unfurl_links":false,"unfurl_media":false}})",
     parts::json_text(escaped_for_slack(text)));

@@ -4,14 +4,18 @@
 
 namespace troupe::monitor {
 
-std::vector<notice> alert_repeater::due(const input& in, time_point now, wall_point wall) {
+std::vector<notice>
+alert_repeater::due(const input& in, time_point now, wall_point wall) {
   // Alertmanager has ended these by itself.
-  std::erase_if(repeated_, [&](const auto& x) { return now - x.second.at >= lifetime(); });
+  std::erase_if(
+    repeated_, [&](const auto& x) { return now - x.second.at >= lifetime(); });
   auto result = std::vector<notice>{};
   for (auto& entry : repeated_) {
     auto& x = entry.second;
-    const auto is_it = [&x](const alert& other) { return is_same(other.what, x.what.what); };
-    x.has_ended = std::ranges::none_of(in.own, is_it) && std::ranges::none_of(in.stored, is_it);
+    const auto is_it
+      = [&x](const alert& other) { return is_same(other.what, x.what.what); };
+    x.has_ended
+      = std::ranges::none_of(in.own, is_it) && std::ranges::none_of(in.stored, is_it);
     if (x.has_ended)
       result.push_back({x.what, true, wall});
   }

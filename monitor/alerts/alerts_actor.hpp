@@ -175,7 +175,8 @@ private:
   void post_next();
   void repeat_standing();
   [[nodiscard]] std::unique_ptr<webhook_post> post(
-    post_kind kind, const std::vector<notice>& all, const std::string& key, duration deadline);
+    post_kind kind, const std::vector<notice>& all, const std::string& key,
+    duration deadline);
   [[nodiscard]] std::string body_of(const std::vector<notice>& all) const;
   void end_test(const error& trouble);
   [[nodiscard]] std::string key_of(const notice& x) const;

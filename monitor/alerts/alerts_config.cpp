@@ -67,7 +67,8 @@ std::vector<config_key> sending_keys() {
       "user:password@ before the host. Set it on all nodes, because any of them may have to "
       "post. Empty: none."),
     key.choice(
-      "format", &c::format, {alert_format::troupe, alert_format::alertmanager, alert_format::slack},
+      "format", &c::format,
+      {alert_format::troupe, alert_format::alertmanager, alert_format::slack},
       "What the webhook expects. troupe is an object for programs of your own, alertmanager "
       "the API v2 of Alertmanager, and slack a message for an incoming webhook of a chat."),
     key(

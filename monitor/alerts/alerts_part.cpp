@@ -127,7 +127,8 @@ void prepare_webhook(parts::environment& in) {
   if (target)
     in.board->put(std::move(*target));
   else // The file has changed since `check_webhook_files`.
-    in.context.log.error("no alert is posted until the node starts again", "why", target.error());
+    in.context.log.error(
+      "no alert is posted until the node starts again", "why", target.error());
 }
 
 error check_webhook_files(const config_set& config) {
@@ -404,8 +405,7 @@ parts::part alerts_part() {
     .prepare = prepare_webhook,
     .children = alerts_children,
     .questions
-    = {parts::seeing(parts::answering(check_cluster)), parts::seeing(parts::answering(check_node)),
-       parts::seeing(parts::answering(list_failing_jobs)), parts::seeing(parts::answering(prompt))},
+    = {parts::seeing(parts::answering(check_cluster)), parts::seeing(parts::answering(check_node)), parts::seeing(parts::answering(list_failing_jobs)), parts::seeing(parts::answering(prompt))},
     .check_files = check_webhook_files,
   };
   add_alerts_command(result);

@@ -67,7 +67,8 @@ void acknowledge(
       to.failed());
 }
 
-void post_test(const parts::asked& in, const TestWebhook& x, const parts::answer<TestWebhook>& to) {
+void post_test(
+  const parts::asked& in, const TestWebhook& x, const parts::answer<TestWebhook>& to) {
   const auto self = in.node->board->get<cluster::stored_identity>().name.value();
   const auto author = !in.who.empty() ? in.who : x.author();
   if (!x.node().empty() && x.node() != self) {
@@ -82,7 +83,9 @@ void post_test(const parts::asked& in, const TestWebhook& x, const parts::answer
   reply.set_node(self);
   reply.set_format(std::string{to_string(in.node->config_of<alerts_config>().format)});
   in.self
-    ->request(actor, in.deadline, test_webhook{author.empty() ? "somebody" : author, in.deadline * 3 / 4})
+    ->request(
+      actor, in.deadline,
+      test_webhook{author.empty() ? "somebody" : author, in.deadline * 3 / 4})
     .then([to, reply](caf::ok_atom) { to(reply); }, to.failed());
 }
 
@@ -107,14 +110,16 @@ parts::text_table table_of(const std::vector<AlertRow>& rows) {
 }
 
 void run_webhook_test(
-  const parts::asked& in, const parts::invocation& x, const parts::receiver<parts::shown>& to) {
+  const parts::asked& in, const parts::invocation& x,
+  const parts::receiver<parts::shown>& to) {
   auto question = TestWebhook{};
   question.set_node(x.arguments.size() > 1 ? x.arguments[1] : std::string{});
   question.set_author(x.user);
   in.ask(question, [to](const expected<TestWebhook::Reply>& y) {
     if (!y)
       return to(y.error());
-    const auto text = "the webhook has accepted a test alert from " + y->node() + ", in the format " + y->format();
+    const auto text = "the webhook has accepted a test alert from " + y->node()
+                      + ", in the format " + y->format();
     to(parts::shown{parts::to_json(*y), {{{}}, {{{text}}}, {}}});
   });
 }
@@ -138,7 +143,8 @@ error run_alerts(
     return {};
   }
   if (x.arguments.front() != "ack" || x.arguments.size() != 2)
-    return fail(ec::invalid_argument, "use 'alerts', 'alerts ack ID' or 'alerts test [NODE]'");
+    return fail(
+      ec::invalid_argument, "use 'alerts', 'alerts ack ID' or 'alerts test [NODE]'");
   auto question = AcknowledgeAlert{};
   question.set_id(x.arguments[1]);
   question.set_author(x.user);

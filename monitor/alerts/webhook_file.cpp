@@ -31,16 +31,20 @@ std::string_view bare_header_text(std::string_view text) {
 
 expected<std::string> read_small_file(const std::string& path, std::uintmax_t bytes_max) {
   auto trouble = std::error_code{};
-  const auto bytes = std::filesystem::file_size(path, trouble); // Fails for pipes and devices.
+  const auto bytes
+    = std::filesystem::file_size(path, trouble); // Fails for pipes and devices.
   if (trouble)
-    return fail(ec::invalid_config, fmt::format("cannot read {}: {}", path, trouble.message()));
+    return fail(
+      ec::invalid_config, fmt::format("cannot read {}: {}", path, trouble.message()));
   if (bytes > bytes_max)
-    return fail(ec::invalid_config, fmt::format("{} has more than {} bytes", path, bytes_max));
+    return fail(
+      ec::invalid_config, fmt::format("{} has more than {} bytes", path, bytes_max));
   return apps::read_text("the file", path);
 }
 
 error wrong_file(const char* setting, const error& why) {
-  return fail(ec::invalid_config, fmt::format("{}: {}", setting, sentence_of(why)), setting);
+  return fail(
+    ec::invalid_config, fmt::format("{}: {}", setting, sentence_of(why)), setting);
 }
 
 expected<webhook_headers> load_webhook_headers(const std::string& path) {
@@ -54,7 +58,8 @@ expected<webhook_headers> load_webhook_headers(const std::string& path) {
 
 } // namespace
 
-expected<webhook_headers> parse_webhook_headers(std::string_view text, const std::string& path) {
+expected<webhook_headers>
+parse_webhook_headers(std::string_view text, const std::string& path) {
   const auto checked = checked_text(text, {.path = path});
   if (!checked)
     return checked.error();
@@ -75,7 +80,8 @@ expected<webhook_headers> parse_webhook_headers(std::string_view text, const std
     if (value.empty() || !router::is_text(value))
       return wrong("the value of the header is empty, or has a control character");
     result.emplace_back(name, value);
-    for (const auto* own : {"Connection", "Content-Length", "Idempotency-Key", "Transfer-Encoding"})
+    for (const auto* own :
+         {"Connection", "Content-Length", "Idempotency-Key", "Transfer-Encoding"})
       if (has_header(result, own))
         return wrong(fmt::format("remove {}, which depends on the request", own));
   }
@@ -97,7 +103,9 @@ expected<webhook_target> load_webhook_target(const alerts_config& config) {
   if (!url->authorization.empty() && has_header(*headers, "Authorization"))
     return wrong_file(
       "alerts.headers_file",
-      fail(ec::invalid_config, "it has Authorization, and alerts.webhook has a user; keep one"));
+      fail(
+        ec::invalid_config,
+        "it has Authorization, and alerts.webhook has a user; keep one"));
   if (!config.ca_file.empty()) // For a better message than that of OpenSSL.
     if (const auto text = read_small_file(config.ca_file, authorities_bytes_max); !text)
       return wrong_file("alerts.ca_file", text.error());

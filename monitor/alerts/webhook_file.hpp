@@ -21,7 +21,8 @@ struct webhook_target {
 
 /// Reads lines of the form `Name: value`. Fails with ec::invalid_config, naming `path` and the
 /// line, but nothing of its content.
-[[nodiscard]] expected<webhook_headers> parse_webhook_headers(std::string_view text, const std::string& path);
+[[nodiscard]] expected<webhook_headers>
+parse_webhook_headers(std::string_view text, const std::string& path);
 
 /// Waits for the disk. Fails with ec::invalid_config.
 [[nodiscard]] expected<webhook_target> load_webhook_target(const alerts_config& config);

@@ -97,8 +97,9 @@ void cluster_gauges::certificates(const std::map<std::string, std::int64_t>& end
   for (const auto& [file, end] : ends)
     times[file] = static_cast<double>(end);
   show(
-    certificate_end_metric, "When a file of tls.certificates or front.certificates expires, since 1970.",
-    "file", times);
+    certificate_end_metric,
+    "When a file of tls.certificates or front.certificates expires, since 1970.", "file",
+    times);
 }
 
 } // namespace troupe::monitor

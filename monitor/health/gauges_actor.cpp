@@ -77,7 +77,8 @@ make_gauges(gauges_actor::pointer self, const gauges_environment& environment) {
   const auto gauges = std::make_shared<cluster_gauges>(*environment.context->metrics);
   auto* clock = environment.context->clock;
   clock->after(self, measure_interval / 5, caf::tick_atom_v);
-  const auto meter = std::make_shared<replica_meter>(environment.data_folder, *environment.board);
+  const auto meter
+    = std::make_shared<replica_meter>(environment.data_folder, *environment.board);
   const auto measure = [=](caf::tick_atom) {
     clock->after(self, measure_interval, caf::tick_atom_v);
     measure_certificates(environment.certificates, *gauges);

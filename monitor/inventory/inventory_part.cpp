@@ -51,7 +51,8 @@ std::optional<node_id> master_of_catalog(const parts::board& board) {
 }
 
 void ask_for_facts(
-  const parts::asked& in, const MemberFactsQuery& x, const parts::answer<MemberFactsQuery>& to) {
+  const parts::asked& in, const MemberFactsQuery& x,
+  const parts::answer<MemberFactsQuery>& to) {
   const auto all = parts::gathering<MemberFactsQuery::Reply>::make(
     1, [to](MemberFactsQuery::Reply& reply) { to(std::move(reply)); });
   for (const auto& text : std::set<std::string>{x.ids().begin(), x.ids().end()}) {
@@ -70,14 +71,16 @@ void ask_for_facts(
 }
 
 void gather_facts(
-  const parts::asked& in, const MemberFactsQuery& x, const parts::answer<MemberFactsQuery>& to) {
+  const parts::asked& in, const MemberFactsQuery& x,
+  const parts::answer<MemberFactsQuery>& to) {
   const auto master = master_of_catalog(*in.node->board);
   if (x.is_relayed() || x.ids_size() <= direct_nodes_max || !master)
     return ask_for_facts(in, x, to);
   auto relayed = x;
   relayed.set_is_relayed(true);
   cluster::ask_peer<MemberFactsQuery>(
-    in, *master, relayed, 2 * facts_deadline, [in, x, to](expected<MemberFactsQuery::Reply> y) {
+    in, *master, relayed, 2 * facts_deadline,
+    [in, x, to](expected<MemberFactsQuery::Reply> y) {
       if (y)
         to(std::move(*y));
       else if (y.error() == ec::not_found) // The master runs an earlier version.
@@ -104,15 +107,15 @@ void show_node_info(parts::environment& in) {
 } // namespace
 
 parts::part inventory_part(const std::string& commit) {
-  const auto tell_facts = [commit](
-                            const parts::asked& in, const OwnFactsQuery&,
-                            const parts::answer<OwnFactsQuery>& to) { to(own_facts(*in.node, commit)); };
+  const auto tell_facts
+    = [commit](
+        const parts::asked& in, const OwnFactsQuery&,
+        const parts::answer<OwnFactsQuery>& to) { to(own_facts(*in.node, commit)); };
   return {
     .name = "inventory",
     .prepare = show_node_info,
     .questions
-    = {parts::seeing(parts::answering(gather_facts)),
-       parts::seeing(parts::answering<OwnFactsQuery>(tell_facts))},
+    = {parts::seeing(parts::answering(gather_facts)), parts::seeing(parts::answering<OwnFactsQuery>(tell_facts))},
   };
 }
 

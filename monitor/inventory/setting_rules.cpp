@@ -23,11 +23,26 @@ constexpr auto per_node_endings
   = std::array{"listen"sv, "advertise"sv, "_file"sv, "_dir"sv, ".certificates"sv};
 
 constexpr auto per_node_names = std::array{
-  "node.name"sv, "node.zone"sv, "node.roles"sv, "node.tags"sv, "cluster.founders"sv,
-  "cluster.join"sv, "engine.loops"sv, "engine.data_loops"sv, "log.file"sv, "limits.memory"sv,
-  "limits.disk_reserve"sv, "tls.names"sv, "resp.cluster_port"sv, "resp.database_ports"sv,
-  "front.routes"sv, "front.access_log"sv, "front.public_interface"sv, "sql.server_ca"sv,
-  "sql.group"sv, "sql.script"sv};
+  "node.name"sv,
+  "node.zone"sv,
+  "node.roles"sv,
+  "node.tags"sv,
+  "cluster.founders"sv,
+  "cluster.join"sv,
+  "engine.loops"sv,
+  "engine.data_loops"sv,
+  "log.file"sv,
+  "limits.memory"sv,
+  "limits.disk_reserve"sv,
+  "tls.names"sv,
+  "resp.cluster_port"sv,
+  "resp.database_ports"sv,
+  "front.routes"sv,
+  "front.access_log"sv,
+  "front.public_interface"sv,
+  "sql.server_ca"sv,
+  "sql.group"sv,
+  "sql.script"sv};
 
 bool is_of_app(std::string_view name) { return name.starts_with("app."); }
 
@@ -83,11 +98,13 @@ std::vector<setting_value> values_of_setting(
 std::string without_logins(std::string_view text) {
   constexpr auto scheme_end = "://"sv;
   auto result = std::string{};
-  for (auto at = text.find(scheme_end); at != std::string_view::npos; at = text.find(scheme_end)) {
+  for (auto at = text.find(scheme_end); at != std::string_view::npos;
+       at = text.find(scheme_end)) {
     result += text.substr(0, at + scheme_end.size());
     text.remove_prefix(at + scheme_end.size());
     // Up to the last @, because people do not encode the / and @ of passwords.
-    const auto url = text.substr(0, std::min(text.find_first_of(" \t\n"), text.find(scheme_end)));
+    const auto url
+      = text.substr(0, std::min(text.find_first_of(" \t\n"), text.find(scheme_end)));
     if (const auto end = url.rfind('@'); end != std::string_view::npos) {
       result += hidden_text;
       text.remove_prefix(end);
@@ -108,7 +125,8 @@ node_setting without_secrets(node_setting x) {
 
 bool is_per_node(std::string_view name) {
   return std::ranges::count(per_node_names, name) > 0
-         || std::ranges::any_of(per_node_endings, [&](auto x) { return name.ends_with(x); });
+         || std::ranges::any_of(
+           per_node_endings, [&](auto x) { return name.ends_with(x); });
 }
 
 std::vector<compared_setting>

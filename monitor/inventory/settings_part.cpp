@@ -46,7 +46,8 @@ std::vector<node_setting> settings_from_wire(const OwnSettingsQuery::Reply& in) 
   auto result = std::vector<node_setting>{};
   for (const auto& x : in.settings())
     result.push_back(
-      {x.name(), x.value(), x.default_value(), x.has_mark() ? std::optional{x.mark()} : std::nullopt});
+      {x.name(), x.value(), x.default_value(),
+       x.has_mark() ? std::optional{x.mark()} : std::nullopt});
   return result;
 }
 
@@ -71,11 +72,13 @@ struct gathered_settings {
   std::map<std::string, std::string> silent; // Why each has not answered.
 };
 
-expected<SettingsQuery::Reply> comparison_of(const SettingsQuery& query, const gathered_settings& x) {
+expected<SettingsQuery::Reply>
+comparison_of(const SettingsQuery& query, const gathered_settings& x) {
   if (!x.answers.contains(query.node())) {
     if (const auto found = x.silent.find(query.node()); found != x.silent.end())
       return fail(
-        ec::unreachable, fmt::format("the settings of {} are unknown: {}", found->first, found->second));
+        ec::unreachable,
+        fmt::format("the settings of {} are unknown: {}", found->first, found->second));
     auto names = std::set<std::string>{};
     for (const auto& [name, settings] : x.answers)
       names.insert(name);
@@ -112,8 +115,9 @@ void gather_settings(
         if (y)
           all->state.answers.emplace(name, settings_from_wire(*y));
         else
-          all->state.silent[name]
-            = y.error() == ec::not_found ? "its version does not tell them" : "it does not answer";
+          all->state.silent[name] = y.error() == ec::not_found
+                                      ? "its version does not tell them"
+                                      : "it does not answer";
         all->one_less();
       });
   }
@@ -127,20 +131,23 @@ void compare_with_members(
   const auto self = in.node->board->get<cluster::stored_identity>().name.value();
   if (query.node().empty())
     query.set_node(self);
-  const auto all = parts::gathering<gathered_settings>::make(1, [query, to](const gathered_settings& x) {
-    auto reply = comparison_of(query, x);
-    if (reply)
-      to(std::move(*reply));
-    else
-      to.fail(reply.error());
-  });
+  const auto all = parts::gathering<gathered_settings>::make(
+    1, [query, to](const gathered_settings& x) {
+      auto reply = comparison_of(query, x);
+      if (reply)
+        to(std::move(*reply));
+      else
+        to.fail(reply.error());
+    });
   all->state.answers.emplace(self, settings_from_wire(own));
-  in.ask(cluster::v1::MembersQuery{}, [in, all, to](const expected<cluster::v1::MembersQuery::Reply>& x) {
-    if (x)
-      gather_settings(in, *x, all);
-    else
-      to.fail(x.error());
-  });
+  in.ask(
+    cluster::v1::MembersQuery{},
+    [in, all, to](const expected<cluster::v1::MembersQuery::Reply>& x) {
+      if (x)
+        gather_settings(in, *x, all);
+      else
+        to.fail(x.error());
+    });
 }
 
 // -- the command
@@ -155,7 +162,9 @@ expected<SettingsQuery> ask_settings(const parts::invocation& call) {
   return result;
 }
 
-std::string readable_setting(const std::string& value) { return value.empty() ? "\"\"" : value; }
+std::string readable_setting(const std::string& value) {
+  return value.empty() ? "\"\"" : value;
+}
 
 std::string other_values(const SettingRow& x, const std::string& node) {
   auto result = std::string{};
@@ -170,7 +179,9 @@ std::string other_values(const SettingRow& x, const std::string& node) {
 parts::shown view_settings(const SettingsQuery::Reply& x, const parts::invocation&) {
   using parts::tone;
   auto text = parts::text_table{
-    {{"SETTING"}, {"VALUE"}, {"DEFAULT"}, {"DIFFERS ON"}}, {}, "no setting differs between the nodes"};
+    {{"SETTING"}, {"VALUE"}, {"DEFAULT"}, {"DIFFERS ON"}},
+    {},
+    "no setting differs between the nodes"};
   for (const auto& row : x.settings())
     text.rows.push_back(
       {{row.name(), row.differs() ? tone::warning : tone::plain},
@@ -179,7 +190,8 @@ parts::shown view_settings(const SettingsQuery::Reply& x, const parts::invocatio
        {row.differs() ? other_values(row, x.node()) : "", tone::warning}});
   if (!x.unknown_nodes().empty())
     text.notes.push_back(
-      {fmt::format("unknown, and not compared: {}", fmt::join(x.unknown_nodes(), ", ")), tone::warning});
+      {fmt::format("unknown, and not compared: {}", fmt::join(x.unknown_nodes(), ", ")),
+       tone::warning});
   return {parts::to_json(x), std::move(text)};
 }
 

@@ -34,7 +34,8 @@ constexpr auto status_bytes_max = std::size_t{4'096};
 /// Some servers choose a site by the exact text, and expect none of the usual ports in it.
 std::string host_header_of(const webhook_url& to) {
   const auto text = to_string(to.server);
-  return to.server.port == (to.is_secure ? 443 : 80) ? text.substr(0, text.rfind(':')) : text;
+  return to.server.port == (to.is_secure ? 443 : 80) ? text.substr(0, text.rfind(':'))
+                                                     : text;
 }
 
 std::string text_of(const webhook_request& x, const webhook_url& to) {
@@ -57,7 +58,8 @@ std::string text_of(const webhook_request& x, const webhook_url& to) {
 }
 
 /// Reading the machine's authorities takes some 50 ms, so it is done once, and only for HTTPS.
-std::shared_ptr<webhook_trust> trust_for(const webhook_request& x, const webhook_url& to) {
+std::shared_ptr<webhook_trust>
+trust_for(const webhook_request& x, const webhook_url& to) {
   if (!to.is_secure) {
     static const auto nobody = std::make_shared<webhook_trust>();
     return nobody;
@@ -85,8 +87,9 @@ expected<std::shared_ptr<webhook_trust>> load_webhook_trust(const std::string& c
 
 bool has_header(const webhook_headers& all, std::string_view name) {
   const auto lower = [](char c) { return std::tolower(static_cast<unsigned char>(c)); };
-  return std::ranges::any_of(
-    all, [&](const auto& x) { return std::ranges::equal(x.first, name, {}, lower, lower); });
+  return std::ranges::any_of(all, [&](const auto& x) {
+    return std::ranges::equal(x.first, name, {}, lower, lower);
+  });
 }
 
 /// One request and its answer. Its handlers keep it alive.
@@ -109,7 +112,9 @@ public:
     asio::io_context& sockets, webhook_url to, std::string request,
     std::shared_ptr<webhook_trust> trust, webhook_post::callback done)
       : to_{std::move(to)}, request_{std::move(request)}, done_{std::move(done)},
-        name_{sockets}, timer_{sockets}, trust_{std::move(trust)}, stream_{sockets, trust_->context} {}
+        name_{sockets}, timer_{sockets}, trust_{std::move(trust)}, stream_{
+                                                                     sockets,
+                                                                     trust_->context} {}
 
   void start(duration deadline) {
     timer_.expires_after(deadline);

@@ -23,7 +23,8 @@ struct webhook_trust;
 
 /// Reads them from a PEM file, or those of the machine if `ca_file` is empty. Waits for the disk.
 /// Fails with ec::invalid_config.
-[[nodiscard]] expected<std::shared_ptr<webhook_trust>> load_webhook_trust(const std::string& ca_file);
+[[nodiscard]] expected<std::shared_ptr<webhook_trust>>
+load_webhook_trust(const std::string& ca_file);
 
 using webhook_headers = std::vector<std::pair<std::string, std::string>>;
 
@@ -35,7 +36,7 @@ struct webhook_request {
   std::string json{}; ///< The body. Empty: none.
   /// The same if the same request is sent again, for the header Idempotency-Key.
   std::string id{};
-  webhook_headers headers{}; ///< They replace the usual ones of their names.
+  webhook_headers headers{};              ///< They replace the usual ones of their names.
   std::shared_ptr<webhook_trust> trust{}; ///< Null: that of the machine.
 };
 

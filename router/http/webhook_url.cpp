@@ -19,7 +19,8 @@ std::string without_percent_codes(std::string_view text) {
     if (
       text[i] == '%' && i + 2 < text.size() && router::hex_digit(text[i + 1]) >= 0
       && router::hex_digit(text[i + 2]) >= 0) {
-      result += static_cast<char>(16 * router::hex_digit(text[i + 1]) + router::hex_digit(text[i + 2]));
+      result += static_cast<char>(
+        16 * router::hex_digit(text[i + 1]) + router::hex_digit(text[i + 2]));
       i += 2;
     } else {
       result += text[i];
@@ -29,10 +30,10 @@ std::string without_percent_codes(std::string_view text) {
 
 /// Source: RFC 7617, section 2; RFC 4648, section 4.
 std::string basic_authorization(std::string_view login) {
-  constexpr auto digits
-    = std::string_view{"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/"};
-  const auto text
-    = without_percent_codes(login) + (login.find(':') == std::string_view::npos ? ":" : "");
+  constexpr auto digits = std::string_view{
+    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/"};
+  const auto text = without_percent_codes(login)
+                    + (login.find(':') == std::string_view::npos ? ":" : "");
   auto result = std::string{"Basic "};
   for (auto i = std::size_t{0}; i < text.size(); i += 3) {
     const auto count = std::min(text.size() - i, std::size_t{3});
@@ -51,7 +52,8 @@ std::optional<webhook_url> read_webhook_url(std::string_view text) {
   if (!result.is_secure && !text.starts_with("http://"))
     return std::nullopt;
   text.remove_prefix(text.find("//") + 2);
-  if (const auto at = text.substr(0, text.find_first_of("/?")).rfind('@'); at != std::string_view::npos) {
+  if (const auto at = text.substr(0, text.find_first_of("/?")).rfind('@');
+      at != std::string_view::npos) {
     result.authorization = basic_authorization(text.substr(0, at));
     text.remove_prefix(at + 1);
   }
@@ -78,7 +80,8 @@ expected<webhook_url> webhook_url::parse(std::string_view text) {
     return fail(ec::invalid_argument, "'" + std::string{text} + "' is not " + url_form);
   if (!result->authorization.empty())
     return fail(
-      ec::invalid_argument, "this URL must not have a user or password, because others can see it");
+      ec::invalid_argument,
+      "this URL must not have a user or password, because others can see it");
   return std::move(*result);
 }
 

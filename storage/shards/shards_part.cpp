@@ -105,7 +105,8 @@ void own_shards(
 struct answers {
   shards_facts facts;
   v1::PlanQuery::Reply plan;
-  std::map<std::pair<std::uint32_t, std::uint64_t>, std::uint64_t> bytes; // By shard and replica.
+  std::map<std::pair<std::uint32_t, std::uint64_t>, std::uint64_t>
+    bytes; // By shard and replica.
 
   /// Ignores invalid entries. The actors that use the entries log them.
   void take(const std::vector<registry::view_entry>& configs) {
@@ -145,7 +146,8 @@ struct answers {
       if (is_of_master)
         continue;
       is_of_master = shard.has_master() && replica.node() == shard.master();
-      shard.set_bytes(is_of_master ? found->second : std::max(shard.bytes(), found->second));
+      shard.set_bytes(
+        is_of_master ? found->second : std::max(shard.bytes(), found->second));
     }
   }
 };
@@ -252,7 +254,8 @@ void add_rows(const v1::ShardRow& x, parts::text_table& out) {
     row.back().meaning
       = replica.has_lag() && replica.lag() == 0 ? tone::plain : tone::warning;
     row.push_back(
-      {replica.has_bytes() ? parts::readable_bytes(static_cast<double>(replica.bytes())) : "?"});
+      {replica.has_bytes() ? parts::readable_bytes(static_cast<double>(replica.bytes()))
+                           : "?"});
     out.rows.push_back(std::move(row));
   }
 }

@@ -11,9 +11,8 @@ import sys
 import threading
 import time
 from http.server import BaseHTTPRequestHandler, HTTPServer
-from pathlib import Path
 
-from local_cluster import LocalClusterTest, environment, main, troupe, wait_until
+from local_cluster import TROUPE, LocalClusterTest, environment, main, troupe, wait_until
 
 SECRETS = ("pass-of-url", "path-of-url", "value-of-header", "value-of-app", "value-of-user")
 
@@ -55,6 +54,9 @@ class InventoryTest(LocalClusterTest):
     def ask(self, command):
         return json.loads(self.succeeds(self.shell(command, "--json", key=self.viewer)).stdout)
 
+    def logs(self):
+        return [self.directory / x["name"] / "log" for x in self.nodes()]
+
     def has_no_secret(self, text):
         keys = [x.read_text(encoding="utf-8").strip() for x in (self.key, self.viewer)]
         for secret in (*SECRETS, *keys):
@@ -81,8 +83,14 @@ class InventoryTest(LocalClusterTest):
         self.first_up(3, "--key-file", self.key,
                       env=environment(**self.settings, TROUPE_ALERTS_CA_FILE=str(certificate)))
         self.end(self.pids()[2])
-        self.succeeds(self.up(env=environment(
-            **self.settings, TROUPE_LOG_LEVEL="debug", TROUPE_APP_SHOP_WORD="value-of-app")))
+        config = self.logs()[2].with_name("troupe.toml")
+        with open(config, "a", encoding="utf-8") as file:
+            file.write('\n[app.shop]\nword = "value-of-app"\n')
+        with open(self.logs()[2], "a", encoding="utf-8") as log:
+            self.n3 = subprocess.Popen([TROUPE, "node", "--config", config, "--log-level", "debug"],
+                                       env=environment(**self.settings), stdout=log, stderr=log)
+        self.addCleanup(self.n3.wait)
+        self.addCleanup(self.n3.kill)
 
     def check_members_and_shards(self):
         version = self.succeeds(troupe("version")).stdout.split()[1]
@@ -131,7 +139,7 @@ class InventoryTest(LocalClusterTest):
 
     def report(self, name, node, *flags):
         path = self.folder / name
-        logs = [word for x in self.nodes() for word in ("--log", x["log"])]
+        logs = [word for x in self.logs() for word in ("--log", x)]
         run = troupe("report", "--connect", self.nodes()[node]["link"], "--key-file", self.viewer,
                      "--out", path, *logs, *flags)
         text = path.read_text(encoding="utf-8")
@@ -141,7 +149,7 @@ class InventoryTest(LocalClusterTest):
 
     def check_report(self):
         self.succeeds(self.shell("set a value-of-user"))
-        with open(self.nodes()[1]["log"], "a", encoding="utf-8") as log:
+        with open(self.logs()[1], "a", encoding="utf-8") as log:
             log.write("an app prints value-of-user\n")
         run, report = self.report("whole", 0)
         self.succeeds(run)
@@ -153,19 +161,16 @@ class InventoryTest(LocalClusterTest):
     def check_half_dead_cluster(self):
         """n2 is killed, and n3 hangs."""
         self.end(self.pids()[1])
-        os.kill(self.pids()[2], signal.SIGSTOP)
-        try:
-            began = time.monotonic()
-            run, report = self.report("half", 0, "--timeout", "10s")
-            self.assertLess(time.monotonic() - began, 40)  # Slow machines take long to end.
-            self.assertIn("n3 was not reached", self.succeeds(run).stderr)
-            nodes = {x["name"]: x for x in report["nodes"]}
-            self.assertEqual([x for x in sorted(nodes) if "error" in nodes[x]], ["n2", "n3"])
-            self.assertEqual(nodes["n1"]["tree"]["name"], "node")
-            self.assertEqual([x["version"] for x in self.ask("members")][1:], [None, None])
-            self.assertEqual(self.ask("settings")["unknown_nodes"], ["n2", "n3"])
-        finally:
-            self.end(self.pids()[2])
+        self.n3.send_signal(signal.SIGSTOP)
+        began = time.monotonic()
+        run, report = self.report("half", 0, "--timeout", "10s")
+        self.assertLess(time.monotonic() - began, 40)  # Slow machines take long to end.
+        self.assertIn("n3 was not reached", self.succeeds(run).stderr)
+        nodes = {x["name"]: x for x in report["nodes"]}
+        self.assertEqual([x for x in sorted(nodes) if "error" in nodes[x]], ["n2", "n3"])
+        self.assertEqual(nodes["n1"]["tree"]["name"], "node")
+        self.assertEqual([x["version"] for x in self.ask("members")][1:], [None, None])
+        self.assertEqual(self.ask("settings")["unknown_nodes"], ["n2", "n3"])
         run, report = self.report("dead", 1)
         self.fails(run, 3, "--connect")
         self.assertTrue(report["logs"][1]["lines"])
@@ -175,8 +180,8 @@ class InventoryTest(LocalClusterTest):
         self.check_members_and_shards()
         self.check_settings()
         self.check_webhook()
-        for node in self.nodes():
-            self.has_no_secret(Path(node["log"]).read_text(encoding="utf-8"))
+        for log in self.logs():
+            self.has_no_secret(log.read_text(encoding="utf-8"))
         self.check_report()
         self.check_half_dead_cluster()
 

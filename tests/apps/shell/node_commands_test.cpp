@@ -81,17 +81,18 @@ TEST_CASE_FIXTURE(node_commands_fixture, "node commands: members, one or all") {
   nodes->members.mutable_members(1)->set_state("dead");
   nodes->members.mutable_members(0)->set_zone("a");
   nodes->members.mutable_members(0)->add_roles("data");
-  node.answer_by<cluster::v1::MemberFactsQuery>([](const cluster::v1::MemberFactsQuery& x) {
-    auto reply = cluster::v1::MemberFactsQuery::Reply{};
-    for (const auto& id : x.ids()) {
-      auto& facts = *reply.add_nodes();
-      facts.set_id(id);
-      facts.set_version("0.1.0");
-      facts.set_disk_bytes(8'192);
-      facts.set_disk_free_bytes(4'096);
-    }
-    return reply;
-  });
+  node.answer_by<cluster::v1::MemberFactsQuery>(
+    [](const cluster::v1::MemberFactsQuery& x) {
+      auto reply = cluster::v1::MemberFactsQuery::Reply{};
+      for (const auto& id : x.ids()) {
+        auto& facts = *reply.add_nodes();
+        facts.set_id(id);
+        facts.set_version("0.1.0");
+        facts.set_disk_bytes(8'192);
+        facts.set_disk_free_bytes(4'096);
+      }
+      return reply;
+    });
   CHECK(
     text({"members"})
     == "NAME  STATE  INCARNATION  LINK    OPEN  ZONE  ROLES  VERSION  DISK FREE\n"

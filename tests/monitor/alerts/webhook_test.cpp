@@ -15,14 +15,17 @@ namespace {
 
 using namespace std::chrono_literals;
 
-const auto lost_n3 = alert{7, {alert_condition::node_dead, "n3", "n3 is dead"}, wall_point{10s}};
-const auto lost_catalog = alert{9, {alert_condition::shard_without_master, "shard 0", "no master"}};
+const auto lost_n3
+  = alert{7, {alert_condition::node_dead, "n3", "n3 is dead"}, wall_point{10s}};
+const auto lost_catalog
+  = alert{9, {alert_condition::shard_without_master, "shard 0", "no master"}};
 
 /// "+7 -9" if 7 stands and 9 has ended.
 std::string posted_at(alert_repeater& x, const alert_repeater::input& in, duration time) {
   auto result = std::string{};
   for (const auto& each : x.due(in, time_point{} + time, wall_point{time}))
-    result += (result.empty() ? "" : " ") + ((each.has_ended ? "-" : "+") + std::to_string(each.about.id));
+    result += (result.empty() ? "" : " ")
+              + ((each.has_ended ? "-" : "+") + std::to_string(each.about.id));
   return result;
 }
 
@@ -36,15 +39,22 @@ TEST_CASE("alert_formats: Alertmanager gets the same labels at the start and the
   const auto body = [](bool has_ended, wall_point at) {
     return alertmanager_json({notice{lost_n3, has_ended, at}}, "mall", wall_point{4min});
   };
-  CHECK(body(false, wall_point{20s}) == begin + R"(10.000Z","endsAt":"1970-01-01T00:04:00.000Z"}])");
-  CHECK(body(true, wall_point{20s}) == begin + R"(10.000Z","endsAt":"1970-01-01T00:00:20.000Z"}])");
+  CHECK(
+    body(false, wall_point{20s})
+    == begin + R"(10.000Z","endsAt":"1970-01-01T00:04:00.000Z"}])");
+  CHECK(
+    body(true, wall_point{20s})
+    == begin + R"(10.000Z","endsAt":"1970-01-01T00:00:20.000Z"}])");
   // The clock of the node that ends it is behind.
-  CHECK(body(true, wall_point{5s}) == begin + R"(05.000Z","endsAt":"1970-01-01T00:00:05.000Z"}])");
+  CHECK(
+    body(true, wall_point{5s})
+    == begin + R"(05.000Z","endsAt":"1970-01-01T00:00:05.000Z"}])");
 }
 
 TEST_CASE("alert_formats: Slack gets plain text, and is told that an alert is over") {
   const auto job = alert{3, {alert_condition::job_failed, "a&b", "<!channel> \"x\""}};
-  const auto rest = std::string{R"(","mrkdwn":false,"unfurl_links":false,"unfurl_media":false})"};
+  const auto rest
+    = std::string{R"(","mrkdwn":false,"unfurl_links":false,"unfurl_media":false})"};
   CHECK(
     slack_json({job, false, {}}, "mall")
     == R"({"text":"[warning] mall: alert 3: &lt;!channel&gt; \"x\")" + rest);
@@ -76,10 +86,12 @@ TEST_CASE("alert_repeater: other nodes stand in during an outage, and end what i
 }
 
 TEST_CASE("webhook_file: headers are the same however the file was saved") {
-  const auto wanted = webhook_headers{{"Authorization", "Bearer a:b"}, {"X-Team", "shop"}};
+  const auto wanted
+    = webhook_headers{{"Authorization", "Bearer a:b"}, {"X-Team", "shop"}};
   for (const auto* text :
        {"Authorization: Bearer a:b\nX-Team: shop",
-        "\xEF\xBB\xBF" "Authorization:Bearer a:b \r\n\r\n# who\r\n\tX-Team : shop\t\r\n",
+        "\xEF\xBB\xBF"
+        "Authorization:Bearer a:b \r\n\r\n# who\r\n\tX-Team : shop\t\r\n",
         "'Authorization: Bearer a:b'\n\"X-Team\": \"shop\"\n"}) {
     CAPTURE(text);
     const auto found = parse_webhook_headers(text, "h");
@@ -90,7 +102,8 @@ TEST_CASE("webhook_file: headers are the same however the file was saved") {
 
 TEST_CASE("webhook_file: an error names the line, and nothing of it") {
   for (const std::string line :
-       {"hunter2", "Bearer hunter2: x", "hunter2:", "A: hunter2\rB: c", "content-length: hunter2"}) {
+       {"hunter2", "Bearer hunter2: x", "hunter2:", "A: hunter2\rB: c",
+        "content-length: hunter2"}) {
     CAPTURE(line);
     const auto found = parse_webhook_headers("A: b\n" + line, "h");
     REQUIRE(found == ec::invalid_config);
@@ -106,7 +119,8 @@ TEST_CASE("webhook_url: a user and password become a header") {
     CHECK(url->server == actors::address{"a", 80});
     return url->authorization;
   };
-  CHECK(header_of("http://Aladdin:open%20sesame@a/") == "Basic QWxhZGRpbjpvcGVuIHNlc2FtZQ==");
+  CHECK(
+    header_of("http://Aladdin:open%20sesame@a/") == "Basic QWxhZGRpbjpvcGVuIHNlc2FtZQ==");
   CHECK(header_of(" http://u:p@%2F#%@a/x@y\r\n") == "Basic dTpwQC8jJQ==");
   CHECK(header_of("http://ab@a") == "Basic YWI6");
   CHECK(header_of("http://a:bcd@a") == "Basic YTpiY2Q=");

@@ -49,7 +49,9 @@ TEST_CASE("setting_rules: a value that some nodes lack differs, unless it is per
 }
 
 TEST_CASE("setting_rules: hidden values are compared") {
-  const auto hook = [](const char* url) { return without_secrets({"alerts.webhook", url}); };
+  const auto hook = [](const char* url) {
+    return without_secrets({"alerts.webhook", url});
+  };
   const auto all = settings_by_node{
     {"n1", {hook("http://a/")}},
     {"n2", {hook("http://a/"), without_secrets({"app.shop.key", "k"})}},
