@@ -6,7 +6,10 @@ troupe_library(NAME apps_backup
     live_backup.cpp
     manifest.cpp
     progress.cpp
+    repository_choice.cpp
+    repository_reading.cpp
+    repository_upload.cpp
     restore.cpp
     shard_copies.cpp
     verify.cpp
-  DEPS troupe::apps_shell troupe::router_backups troupe::router_jobs OpenSSL::Crypto)
+  DEPS troupe::apps_shell troupe::router_backups troupe::router_jobs troupe::storage_repository)

@@ -3,6 +3,7 @@
 #include "actors/os/system_error.hpp"
 #include "apps/backup/orders.hpp"
 #include "apps/backup/progress.hpp"
+#include "apps/backup/repositories.hpp"
 #include "apps/backup/verify.hpp"
 #include "apps/base/key_command.hpp"
 
@@ -26,23 +27,39 @@ expected<int> exit_code_of(const error& why) {
   return why ? expected<int>{why} : EXIT_SUCCESS;
 }
 
+bool names_place(const order& x) {
+  return !x.directory.empty() || !x.repository.config_file.empty();
+}
+
+error check_repository_flags(const order& x) {
+  if (backup::names_repository(x) || x.repository == backup::repository_order{})
+    return {};
+  return fail(
+    ec::invalid_argument, "these flags are for a repository, which is s3://BUCKET/PREFIX, or a "
+                          "folder together with --backup-key-file");
+}
+
 error check_backup_flags(const order& x) {
   const auto misuse = [](const char* text) { return fail(ec::invalid_argument, text); };
-  if (x.directory.empty())
-    return misuse("name a new directory with --to");
+  if (!names_place(x))
+    return misuse("name a new directory with --to, or a repository");
+  if (x.repository.keep == 0U)
+    return misuse("--keep must be at least 1");
   if (x.node && !x.data_directories.empty())
     return misuse("use either --connect or --data-dir");
   if (x.partial && x.data_directories.empty())
     return misuse("--partial needs --data-dir");
   if (x.pause_max.count() <= 0 || x.pause_max > pause_flag_max)
     return misuse("--pause-max must be from 1 ms to 5 s");
-  return {};
+  return check_repository_flags(x);
 }
 
 error run_backup(const order& x) {
   if (auto why = check_backup_flags(x))
     return why;
   ::umask(S_IRWXG | S_IRWXO); // A backup has all sessions and secrets of the cluster.
+  if (backup::names_repository(x))
+    return backup::back_up_to_repository(x);
   if (::mkdir(x.directory.c_str(), S_IRWXU) != 0)
     return errno == EEXIST
              ? fail(ec::invalid_argument, x.directory + " exists; name a new one")
@@ -57,8 +74,12 @@ error run_backup(const order& x) {
 }
 
 error run_verify(const order& x) {
-  if (x.directory.empty())
-    return fail(ec::invalid_argument, "name the directory of the backup");
+  if (!names_place(x))
+    return fail(ec::invalid_argument, "name the directory of the backup, or a repository");
+  if (auto why = check_repository_flags(x))
+    return why;
+  if (backup::names_repository(x))
+    return backup::verify_repository(x);
   const auto found = backup::verify(x.directory);
   if (!found)
     return found.error();
@@ -68,38 +89,102 @@ error run_verify(const order& x) {
 }
 
 error run_restore(const order& x) {
-  if (x.abandon && (x.force || !x.directory.empty()))
+  if (x.abandon && (x.force || names_place(x)))
     return fail(ec::invalid_argument, "--abandon takes neither --from nor --force");
-  if (!x.abandon && x.directory.empty())
+  if (!x.abandon && !names_place(x))
     return fail(ec::invalid_argument, "name the directory of the backup with --from");
+  if (auto why = check_repository_flags(x))
+    return why;
   return x.abandon ? backup::abandon_restore(x) : backup::restore(x);
 }
 
-std::vector<app_flag> cluster_flags(order& x, const char* directory, const char* about) {
+error run_key(const std::string& path) {
+  if (path.empty())
+    return fail(ec::invalid_argument, "name the new file of the key");
+  const auto key = storage::new_backup_key();
+  if (auto why = storage::write_backup_key(path, key))
+    return why;
+  backup::say(
+    path + " has the new backup key " + key.id()
+    + ". Keep a copy outside the cluster: no backup can be read without it.");
+  return {};
+}
+
+std::vector<app_flag> cluster_flags(order& x, const char* place, const char* about) {
   return {
     {"--connect", "HOST:PORT", "link address of a node [127.0.0.1:7400]", &x.node},
-    {directory, "DIR", about, &x.directory},
+    {place, "PLACE", about, &x.directory},
     {"--timeout", "TIME", "time to wait for an answer, or for a shard's master",
      &x.deadline},
     key_file_flag()};
 }
 
+std::vector<app_flag> place_flags(order& x, const char* about) {
+  return {{"place", "PLACE", about, &x.directory}, {"--from", "PLACE", "the same", &x.directory}};
+}
+
+void add_repository_flags(std::vector<app_flag>& flags, backup::repository_order& x) {
+  flags.insert(
+    flags.end(),
+    {{"--backup-key-file", "FILE", "the key of the repository", &x.key_file},
+     {"-c,--config", "FILE", "take the repository from a node's settings", &x.config_file},
+     {"--s3-endpoint", "URL", "the server, unless it is AWS", &x.endpoint},
+     {"--s3-region", "NAME", "the region of the bucket", &x.region},
+     {"--s3-addressing", "HOW", "where the bucket is in URLs: path, host or auto",
+      &x.addressing},
+     {"--s3-credentials-file", "FILE", "the access key, instead of AWS_ variables",
+      &x.credentials_file},
+     {"--s3-ca-file", "FILE", "the authorities of the server's certificate", &x.ca_file}});
+}
+
+void add_choice_flags(std::vector<app_flag>& flags, backup::repository_order& x) {
+  flags.push_back({"--name", "NAME", "a backup of the repository [the newest]", &x.name});
+  flags.push_back(
+    {"--cluster", "NAME", "name or id of the cluster, if there are several", &x.cluster});
+}
+
 app_command verify_command() {
   const auto x = std::make_shared<order>();
+  auto flags = place_flags(*x, "the directory of the backup, or a repository");
+  add_repository_flags(flags, x->repository);
+  add_choice_flags(flags, x->repository);
+  flags.push_back({"--all", "", "check each backup of the repository", &x->repository.all});
   return {
     .name = "verify",
     .about = "check that a backup is complete and undamaged",
-    .flags
-    = {{"directory", "DIR", "the directory of the backup", &x->directory}, {"--from", "DIR", "the same", &x->directory}},
+    .flags = std::move(flags),
     .run = [x] { return exit_code_of(run_verify(*x)); },
     .details = "It reads all files, changes nothing, and needs no cluster."};
+}
+
+app_command list_command() {
+  const auto x = std::make_shared<order>();
+  auto flags = place_flags(*x, "the repository: s3://BUCKET/PREFIX, or a folder");
+  add_repository_flags(flags, x->repository);
+  flags.push_back({"--json", "", "print JSON instead of a table", &x->repository.json});
+  return {
+    .name = "list",
+    .about = "show the backups of a repository",
+    .flags = std::move(flags),
+    .run = [x] { return exit_code_of(backup::list_repository(*x)); },
+    .details = "It needs no cluster."};
+}
+
+app_command backup_key_command() {
+  const auto path = std::make_shared<std::string>();
+  return {
+    .name = "key",
+    .about = "make a key that encrypts backups",
+    .flags = {{"file", "FILE", "a new file", path.get()}},
+    .run = [path] { return exit_code_of(run_key(*path)); },
+    .details = "It is not the key of the cluster. No backup can be read without it."};
 }
 
 } // namespace
 
 app_command backup_command() {
   const auto x = std::make_shared<order>();
-  auto flags = cluster_flags(*x, "--to", "a new directory");
+  auto flags = cluster_flags(*x, "--to", "a new directory, or a repository");
   flags.push_back(
     {"--pause-max", "TIME", "longest time that requests wait for the cut",
      &x->pause_max});
@@ -108,24 +193,34 @@ app_command backup_command() {
      &x->data_directories});
   flags.push_back(
     {"--partial", "", "with --data-dir: accept that shards are missing", &x->partial});
+  add_repository_flags(flags, x->repository);
+  flags.push_back(
+    {"--keep", "N", "afterwards, remove all but N backups of the repository",
+     &x->repository.keep});
+  flags.push_back(
+    {"--full", "", "upload all rows, not only the changed ones", &x->repository.full});
   return {
     .name = "backup",
-    .about = "copy all data of a cluster to a directory",
+    .about = "copy all data of a cluster to a directory or to S3",
     .flags = std::move(flags),
     .run = [x] { return exit_code_of(run_backup(*x)); },
     .details
     = "Clients can continue. The backup is one cut through all shards, and has\n"
       "everything that was written before it began. --data-dir is the last resort\n"
-      "when a cluster has lost its majority. docs/backups.md describes backups.",
-    .commands = {verify_command()}};
+      "when a cluster has lost its majority. A repository has encrypted, incremental\n"
+      "backups: it is s3://BUCKET/PREFIX or a folder, and needs --backup-key-file.\n"
+      "docs/backups.md describes backups.",
+    .commands = {verify_command(), list_command(), backup_key_command()}};
 }
 
 app_command restore_command() {
   const auto x = std::make_shared<order>();
-  auto flags = cluster_flags(*x, "--from", "the directory of the backup");
+  auto flags = cluster_flags(*x, "--from", "the directory of the backup, or a repository");
   flags.push_back({"--force", "", "write to a cluster that has data", &x->force});
   flags.push_back(
     {"--abandon", "", "give up an interrupted restore, and let clients in", &x->abandon});
+  add_repository_flags(flags, x->repository);
+  add_choice_flags(flags, x->repository);
   return {
     .name = "restore",
     .about = "write the data of a backup to a cluster",

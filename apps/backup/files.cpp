@@ -1,53 +1,23 @@
 #include "apps/backup/files.hpp"
 
-#include "actors/base/assert.hpp"
 #include "actors/base/bytes.hpp"
 #include "actors/os/posix_disk.hpp"
 #include "actors/os/system_error.hpp"
 
-#include <array>
 #include <cerrno>
+#include <cstdlib>
 #include <filesystem>
 #include <fstream>
-#include <memory>
-#include <span>
 #include <utility>
 
 #include <fcntl.h>
 #include <fmt/format.h>
-#include <openssl/evp.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 namespace troupe::apps::backup {
 
 namespace {
-
-/// OpenSSL fails only without memory or without the algorithm.
-class sha256_hash {
-public:
-  sha256_hash() {
-    const auto has_begun
-      = state_ && EVP_DigestInit_ex(state_.get(), EVP_sha256(), nullptr) == 1;
-    TROUPE_ASSERT(has_begun);
-  }
-
-  void add(std::string_view bytes) {
-    const auto status = EVP_DigestUpdate(state_.get(), bytes.data(), bytes.size());
-    TROUPE_ASSERT(status == 1);
-  }
-
-  std::string finish() {
-    auto digest = std::array<unsigned char, 32>{};
-    const auto status = EVP_DigestFinal_ex(state_.get(), digest.data(), nullptr);
-    TROUPE_ASSERT(status == 1);
-    return fmt::format("{:02x}", fmt::join(digest, ""));
-  }
-
-private:
-  std::unique_ptr<EVP_MD_CTX, decltype(&EVP_MD_CTX_free)> state_{
-    EVP_MD_CTX_new(), &EVP_MD_CTX_free};
-};
 
 /// Also syncs a directory.
 error make_private_and_durable(const std::string& path, mode_t mode) {
@@ -76,17 +46,11 @@ error seal_shard(const std::string& path, listed_shard& x, progress& shown) {
 
 } // namespace
 
-std::string sha256_of(std::string_view bytes) {
-  auto hash = sha256_hash{};
-  hash.add(bytes);
-  return hash.finish();
-}
-
 expected<std::string> sha256_of_file(const std::string& path, progress& shown) {
   constexpr auto piece_bytes = std::size_t{256} << 10;
   auto in = std::ifstream{path, std::ios::binary};
   auto piece = std::string(piece_bytes, '\0');
-  auto hash = sha256_hash{};
+  auto hash = storage::sha256_hash{};
   while (in) {
     in.read(piece.data(), static_cast<std::streamsize>(piece.size()));
     const auto count = static_cast<std::size_t>(in.gcount());
@@ -122,6 +86,20 @@ error remove_tree(const std::string& path) {
   auto trouble = std::error_code{};
   std::filesystem::remove_all(path, trouble);
   return trouble ? system_error("cannot remove " + path, trouble.value()) : error{};
+}
+
+error with_scratch_directory(const std::function<error(const std::string&)>& use) {
+  auto trouble = std::error_code{};
+  const auto above = std::filesystem::temp_directory_path(trouble);
+  if (trouble)
+    return system_error("cannot use the directory of TMPDIR", trouble.value());
+  auto scratch = (above / "troupe-XXXXXX").string();
+  if (::mkdtemp(scratch.data()) == nullptr)
+    return system_error("cannot create " + scratch, errno);
+  auto why = use(scratch);
+  if (const auto left = remove_tree(scratch))
+    warn(sentence_of(left));
+  return why;
 }
 
 std::string full_path(const std::string& path) {

@@ -3,14 +3,15 @@
 
 #include "apps/backup/manifest.hpp"
 #include "apps/backup/progress.hpp"
+#include "storage/objects/sha256.hpp"
 
+#include <functional>
 #include <string>
-#include <string_view>
 #include <vector>
 
 namespace troupe::apps::backup {
 
-[[nodiscard]] std::string sha256_of(std::string_view bytes);
+using storage::sha256_of;
 
 /// Reads the file, and adds its size to `shown`.
 [[nodiscard]] expected<std::string>
@@ -24,6 +25,10 @@ sha256_of_file(const std::string& path, progress& shown);
 
 /// Succeeds if `path` does not exist.
 [[nodiscard]] error remove_tree(const std::string& path);
+
+/// Calls `use` with a new private directory in TMPDIR, and removes that afterwards.
+[[nodiscard]] error
+with_scratch_directory(const std::function<error(const std::string&)>& use);
 
 /// Returns the path from the root, for the journal and for alerts.
 [[nodiscard]] std::string full_path(const std::string& path);

@@ -7,6 +7,7 @@
 #include "actors/os/system_error.hpp"
 #include "apps/backup/files.hpp"
 #include "apps/backup/orders.hpp"
+#include "apps/backup/repositories.hpp"
 #include "apps/backup/verify.hpp"
 #include "apps/base/build_words.hpp"
 #include "apps/migration/migration.hpp"
@@ -404,12 +405,12 @@ private:
           "the data directories lack {}; no backup was made. Name the directories of more "
           "nodes, or add --partial to do without",
           fmt::join(lacks, " and ")));
-    made_.time = iso_time(time_of_day());
+    const auto now = time_of_day();
+    made_.time = iso_time(now);
     made_.cluster_id = cluster_ ? to_string(*cluster_) : std::string{};
     made_.version = build_words();
-    if (auto why = seal(order_->directory, made_))
-      return why;
-    say(fmt::format("{} is complete: {}", order_->directory, description_of(made_)));
+    if (const auto finished = finish_backup(*order_, made_, storage::to_wall_ms(now)); !finished)
+      return finished.error();
     warn(
       "acknowledged writes behind these records may be lost, and the last records may be "
       "writes that were never acknowledged");

@@ -3,8 +3,8 @@
 // The copies of a cut exist only at the masters. If one is lost, the backup makes another cut, and
 // keeps the files that it has already.
 #include "actors/base/iso_time.hpp"
-#include "apps/backup/files.hpp"
 #include "apps/backup/orders.hpp"
+#include "apps/backup/repositories.hpp"
 #include "apps/backup/shard_copies.hpp"
 #include "apps/backup/verify.hpp"
 #include "apps/base/build_words.hpp"
@@ -82,13 +82,13 @@ public:
         return why;
       say(fmt::format("{}; the backup makes new copies", sentence_of(why)));
     }
-    if (auto why = seal(order_->directory, made_))
-      return why;
-    say(fmt::format("{} is complete: {}", order_->directory, description_of(made_)));
+    const auto finished = finish_backup(*order_, made_, time_ms_);
+    if (!finished)
+      return finished.error();
     if (!made_.one_cut)
       warn(why_no_cut_);
     warn_of_limits(made_);
-    tell_cluster();
+    tell_cluster(*finished);
     return {};
   }
 
@@ -198,11 +198,15 @@ private:
   }
 
   /// The backup is complete, also if this fails.
-  void tell_cluster() {
+  void tell_cluster(const finished_backup& x) {
     auto note = router::v1::NoteBackup{};
     note.set_time_ms(time_ms_);
-    note.set_to(full_path(order_->directory));
-    note.set_bytes(made_.bytes());
+    note.set_to(x.place);
+    note.set_bytes(x.bytes);
+    if (x.uploaded_bytes)
+      note.set_uploaded_bytes(*x.uploaded_bytes);
+    note.set_duration_ms(static_cast<std::uint64_t>(
+      (std::chrono::steady_clock::now() - begun_at_) / std::chrono::milliseconds{1}));
     note.set_one_cut(made_.one_cut);
     note.set_author(shell::user_name());
     if (const auto reply = ask_patiently(*client_, note, order_->deadline); !reply)
@@ -216,6 +220,7 @@ private:
   std::string why_no_cut_;
   std::uint64_t time_ms_ = 0;
   manifest made_;
+  std::chrono::steady_clock::time_point begun_at_ = std::chrono::steady_clock::now();
 };
 
 } // namespace

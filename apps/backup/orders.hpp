@@ -5,15 +5,40 @@
 #include "actors/base/error.hpp"
 
 #include <chrono>
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <vector>
 
+namespace troupe::storage {
+struct repository;
+} // namespace troupe::storage
+
 namespace troupe::apps::backup {
+
+/// The flags that concern only repositories. An empty text was not given.
+struct repository_order {
+  std::string config_file;
+  std::string key_file;
+  std::string endpoint;
+  std::string region;
+  std::string addressing;
+  std::string credentials_file;
+  std::string ca_file;
+
+  std::string name;
+  std::string cluster;
+  std::optional<std::uint32_t> keep;
+  bool full = false;
+  bool all = false;
+  bool json = false;
+
+  friend bool operator==(const repository_order&, const repository_order&) = default;
+};
 
 struct order {
   std::optional<actors::address> node;
-  std::string directory; ///< Of the backup.
+  std::string directory; ///< Of the backup; or the place of a repository.
   std::chrono::milliseconds deadline{60'000};
 
   /// Half of the 100 ms that a write may take longer. The rest is for those that have waited.
@@ -24,12 +49,15 @@ struct order {
   bool force = false;
   bool abandon = false;
 
+  repository_order repository;
+  const storage::repository* upload_to = nullptr; ///< If set, `directory` is temporary.
+
   [[nodiscard]] std::string address() const {
     return to_string(node.value_or(actors::address{"127.0.0.1", 7400}));
   }
 };
 
-/// Fill `x.directory`, which exists and is empty, and write its manifest.
+/// Fill `x.directory`, which exists and is empty, and finish the backup.
 [[nodiscard]] error back_up_cluster(const order& x);
 [[nodiscard]] error back_up_directories(const order& x);
 

@@ -5,10 +5,10 @@
 // (router/backups/slot_restore.hpp). Then it writes the settings, waits until the calls from
 // before it have ended, and opens the shards.
 #include "actors/base/random.hpp"
-#include "actors/os/system_error.hpp"
 #include "actors/parts/readable.hpp"
 #include "apps/backup/files.hpp"
 #include "apps/backup/orders.hpp"
+#include "apps/backup/repositories.hpp"
 #include "apps/backup/shard_copies.hpp"
 #include "apps/backup/verify.hpp"
 #include "apps/base/connection.hpp"
@@ -26,10 +26,7 @@
 #include "storage/store/rocksdb_copy.hpp"
 
 #include <algorithm>
-#include <cerrno>
 #include <chrono>
-#include <cstdlib>
-#include <filesystem>
 #include <limits>
 #include <map>
 #include <set>
@@ -257,7 +254,7 @@ private:
       if (source)
         if (
           auto why = storage::read_copy(
-            shard_path(order_->directory, *source),
+            shard_path(from_->directory, *source),
             [&](storage::slot_space in, std::string_view, const storage::row& value) {
               return router::check_restorable(in.space, value, lowest);
             }))
@@ -322,7 +319,7 @@ private:
   error write_backup() {
     auto begin = router::v1::RestoreBeginning{};
     begin.set_backup(from_->id);
-    begin.set_from(full_path(order_->directory));
+    begin.set_from(from_->origin);
     begin.set_author(shell::user_name());
     const auto begun = ask_patiently(*client_, begin, order_->deadline);
     if (!begun)
@@ -402,7 +399,7 @@ private:
       for (const auto& source : by_source)
         if (
           auto why = storage::with_rows_of_copy(
-            shard_path(order_->directory, source.first),
+            shard_path(from_->directory, source.first),
             [&](const storage::row_view& rows) {
               return restore_slots(source.second, rows, present, to, shown);
             }))
@@ -444,7 +441,7 @@ private:
       return !why;
     };
     return storage::with_rows_of_copy(
-      shard_path(order_->directory, storage::catalog_shard),
+      shard_path(from_->directory, storage::catalog_shard),
       [&](const storage::row_view& rows) {
         rows.scan(storage::catalog_slot, {}, add);
         return why ? why : to.flush();
@@ -464,27 +461,35 @@ private:
   duration longest_call_{}; // Of the messages and jobs that were under way then.
 };
 
-} // namespace
+expected<verified_backup> verify_and_tell(const std::string& directory) {
+  auto result = verify(directory);
+  if (result) {
+    say(fmt::format("{} is intact: {}", directory, description_of(result->listed)));
+    warn_of_limits(result->listed);
+  }
+  return result;
+}
 
-error restore(const order& x) {
-  const auto from = verify(x.directory);
+error write_to_cluster(const order& x, const expected<verified_backup>& from) {
   if (!from)
     return fail(
       code_of(from.error()), sentence_of(from.error()) + "; nothing was written");
-  say(fmt::format("{} is intact: {}", x.directory, description_of(from->listed)));
-  warn_of_limits(from->listed);
   auto client = connection{};
   if (auto why = client.connect(x.address(), x.deadline))
     return why;
-  auto trouble = std::error_code{};
-  auto scratch
-    = (std::filesystem::temp_directory_path(trouble) / "troupe-XXXXXX").string();
-  if (::mkdtemp(scratch.data()) == nullptr)
-    return system_error("cannot create " + scratch, errno);
-  auto why = running_restore{x, *from, client, scratch}.run();
-  if (const auto left = remove_tree(scratch))
-    warn(sentence_of(left));
-  return why;
+  return with_scratch_directory([&](const std::string& scratch) {
+    return running_restore{x, *from, client, scratch}.run();
+  });
+}
+
+} // namespace
+
+error restore(const order& x) {
+  if (!names_repository(x))
+    return write_to_cluster(x, verify_and_tell(x.directory));
+  return with_scratch_directory([&](const std::string& directory) {
+    return write_to_cluster(x, download_backup(x, directory));
+  });
 }
 
 error abandon_restore(const order& x) {

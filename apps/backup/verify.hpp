@@ -33,8 +33,10 @@ check_shards(const std::string& directory, const std::vector<listed_shard>& list
 
 struct verified_backup {
   manifest listed;
-  std::string id; ///< The SHA-256 of the manifest.
+  std::string id; ///< The SHA-256 of the manifest, or of the list in a repository.
   slot_sources sources;
+  std::string directory; ///< Has its databases.
+  std::string origin; ///< For the journal and for alerts.
 };
 
 /// Reads all files, and changes none. An error names the file that is wrong.

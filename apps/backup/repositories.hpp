@@ -1,0 +1,48 @@
+/// What the commands do with a repository: encrypted backups in S3 or in a folder.
+#pragma once
+
+#include "apps/backup/orders.hpp"
+#include "apps/backup/verify.hpp"
+#include "storage/repository/repository.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace troupe::apps::backup {
+
+/// Whether the flags name a repository, and not the directory of one backup.
+[[nodiscard]] bool names_repository(const order& x);
+
+/// Takes what the flags do not say from the config file, if there is one.
+[[nodiscard]] expected<storage::repository> repository_of(const order& x);
+
+/// Returns the backups that `x.name` and `x.cluster` select: with `x.all` each of them, else the
+/// newest. Refuses to choose between clusters.
+[[nodiscard]] expected<std::vector<storage::found_backup>> choose_backups(
+  std::vector<storage::found_backup> found, const repository_order& x,
+  const std::string& location);
+
+/// Copies the data to a temporary directory, and uploads it.
+[[nodiscard]] error back_up_to_repository(const order& x);
+
+struct finished_backup {
+  std::string place;
+  std::uint64_t bytes = 0;
+  std::optional<std::uint64_t> uploaded_bytes{};
+};
+
+/// The last step of each backup, whose shards are in `x.directory`: writes the manifest, or uploads
+/// them to `x.upload_to`. Tells the user.
+[[nodiscard]] expected<finished_backup>
+finish_backup(const order& x, manifest& made, std::uint64_t time_ms);
+
+[[nodiscard]] error list_repository(const order& x);
+[[nodiscard]] error verify_repository(const order& x);
+
+/// Writes the databases of the chosen backup into the empty `directory`, and checks them.
+[[nodiscard]] expected<verified_backup>
+download_backup(const order& x, const std::string& directory);
+
+} // namespace troupe::apps::backup

@@ -1,0 +1,123 @@
+// Finds the repository and the backup that the user means.
+#include "actors/parts/readable.hpp"
+#include "apps/backup/progress.hpp"
+#include "apps/backup/repositories.hpp"
+#include "apps/node/config_environment.hpp"
+#include "apps/node/load_config.hpp"
+#include "router/backups/backup_config.hpp"
+
+#include <algorithm>
+#include <filesystem>
+#include <map>
+#include <utility>
+
+#include <fmt/format.h>
+
+namespace troupe::apps::backup {
+
+namespace {
+
+/// A repository has folders with "backups" in them.
+bool looks_like_repository(const std::string& directory) {
+  namespace fs = std::filesystem;
+  auto trouble = std::error_code{};
+  if (fs::exists(manifest_path(directory), trouble))
+    return false;
+  for (auto i = fs::directory_iterator{directory, trouble};
+       !trouble && i != fs::directory_iterator{}; i.increment(trouble))
+    if (auto ignored = std::error_code{}; fs::is_directory(i->path() / "backups", ignored)
+                                          && fs::is_directory(i->path() / "objects", ignored))
+      return true;
+  return false;
+}
+
+error check_one_cluster(
+  const std::vector<storage::found_backup>& found, const std::string& location) {
+  auto newest = std::map<std::string, const storage::found_backup*>{};
+  for (const auto& x : found)
+    newest[x.cluster_id] = &x;
+  if (newest.size() < 2)
+    return {};
+  auto clusters = std::vector<std::string>{};
+  for (const auto& [id, x] : newest)
+    clusters.push_back(fmt::format(
+      "{} ('{}', newest {})", id, x->list ? x->list->cluster_name : "", x->name));
+  return fail(
+    ec::invalid_argument,
+    parts::printable(fmt::format(
+      "{} has backups of several clusters: {}; choose with --cluster or --name", location,
+      fmt::join(clusters, ", "))));
+}
+
+} // namespace
+
+bool names_repository(const order& x) {
+  const auto& flags = x.repository;
+  return storage::is_url(x.directory) || x.directory.starts_with("s3:")
+         || !flags.key_file.empty() || !flags.config_file.empty()
+         || looks_like_repository(x.directory);
+}
+
+expected<storage::repository> repository_of(const order& x) {
+  const auto& flags = x.repository;
+  auto config = router::backup_config{};
+  if (!flags.config_file.empty()) {
+    const auto all = load_config({flags.config_file, process_environment(), {}, host_name()});
+    if (!all)
+      return all.error();
+    config = all->of<router::backup_config>();
+  }
+  const auto override_with = [](std::string& setting, const std::string& flag) {
+    if (!flag.empty())
+      setting = flag;
+  };
+  override_with(config.to, x.directory);
+  override_with(config.key_file, flags.key_file);
+  override_with(config.s3_endpoint, flags.endpoint);
+  override_with(config.s3_region, flags.region);
+  override_with(config.s3_addressing, flags.addressing);
+  override_with(config.s3_credentials_file, flags.credentials_file);
+  override_with(config.s3_ca_file, flags.ca_file);
+  if (auto why = storage::check_form(config.store()))
+    return why;
+  if (config.key_file.empty())
+    return fail(
+      ec::invalid_argument, "the backups of a repository are encrypted; name their key with "
+                            "--backup-key-file. 'troupe backup key FILE' makes a new one");
+  if (auto ignored = std::error_code{};
+      std::filesystem::exists(manifest_path(config.to), ignored))
+    return fail(
+      ec::invalid_argument,
+      config.to + " is the directory of one backup; use it without a backup key or --config");
+  return storage::open_repository(config.store(), config.key_file);
+}
+
+expected<std::vector<storage::found_backup>> choose_backups(
+  std::vector<storage::found_backup> found, const repository_order& x,
+  const std::string& location) {
+  if (found.empty())
+    return fail(ec::not_found, location + " has no backups");
+  std::erase_if(found, [&](const storage::found_backup& y) {
+    const auto is_of_cluster = x.cluster.empty() || y.cluster_id == x.cluster
+                               || (y.list && y.list->cluster_name == x.cluster);
+    return !is_of_cluster || (!x.name.empty() && y.name != x.name);
+  });
+  if (found.empty())
+    return fail(
+      ec::not_found,
+      fmt::format("{} has no such backup; 'troupe backup list' shows them", location));
+  const auto last = found.back();
+  const auto foreign_count = std::erase_if(
+    found, [](const storage::found_backup& y) { return y.trouble == ec::unauthorized; });
+  if (found.empty())
+    return last.trouble;
+  if (foreign_count > 0)
+    warn(fmt::format("backups with another key are left out: {}", foreign_count));
+  if (x.all)
+    return found;
+  if (auto why = check_one_cluster(found, location))
+    return why;
+  return std::vector{found.back()};
+}
+
+} // namespace troupe::apps::backup
