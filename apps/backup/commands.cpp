@@ -35,8 +35,9 @@ error check_repository_flags(const order& x) {
   if (backup::names_repository(x) || x.repository == backup::repository_order{})
     return {};
   return fail(
-    ec::invalid_argument, "these flags are for a repository, which is s3://BUCKET/PREFIX, or a "
-                          "folder together with --backup-key-file");
+    ec::invalid_argument,
+    "these flags are for a repository, which is s3://BUCKET/PREFIX, or a "
+    "folder together with --backup-key-file");
 }
 
 error check_backup_flags(const order& x) {
@@ -75,7 +76,8 @@ error run_backup(const order& x) {
 
 error run_verify(const order& x) {
   if (!names_place(x))
-    return fail(ec::invalid_argument, "name the directory of the backup, or a repository");
+    return fail(
+      ec::invalid_argument, "name the directory of the backup, or a repository");
   if (auto why = check_repository_flags(x))
     return why;
   if (backup::names_repository(x))
@@ -120,21 +122,24 @@ std::vector<app_flag> cluster_flags(order& x, const char* place, const char* abo
 }
 
 std::vector<app_flag> place_flags(order& x, const char* about) {
-  return {{"place", "PLACE", about, &x.directory}, {"--from", "PLACE", "the same", &x.directory}};
+  return {
+    {"place", "PLACE", about, &x.directory},
+    {"--from", "PLACE", "the same", &x.directory}};
 }
 
 void add_repository_flags(std::vector<app_flag>& flags, backup::repository_order& x) {
   flags.insert(
-    flags.end(),
-    {{"--backup-key-file", "FILE", "the key of the repository", &x.key_file},
-     {"-c,--config", "FILE", "take the repository from a node's settings", &x.config_file},
-     {"--s3-endpoint", "URL", "the server, unless it is AWS", &x.endpoint},
-     {"--s3-region", "NAME", "the region of the bucket", &x.region},
-     {"--s3-addressing", "HOW", "where the bucket is in URLs: path, host or auto",
-      &x.addressing},
-     {"--s3-credentials-file", "FILE", "the access key, instead of AWS_ variables",
-      &x.credentials_file},
-     {"--s3-ca-file", "FILE", "the authorities of the server's certificate", &x.ca_file}});
+    flags.end(), {{"--backup-key-file", "FILE", "the key of the repository", &x.key_file},
+                  {"-c,--config", "FILE", "take the repository from a node's settings",
+                   &x.config_file},
+                  {"--s3-endpoint", "URL", "the server, unless it is AWS", &x.endpoint},
+                  {"--s3-region", "NAME", "the region of the bucket", &x.region},
+                  {"--s3-addressing", "HOW",
+                   "where the bucket is in URLs: path, host or auto", &x.addressing},
+                  {"--s3-credentials-file", "FILE",
+                   "the access key, instead of AWS_ variables", &x.credentials_file},
+                  {"--s3-ca-file", "FILE", "the authorities of the server's certificate",
+                   &x.ca_file}});
 }
 
 void add_choice_flags(std::vector<app_flag>& flags, backup::repository_order& x) {
@@ -148,7 +153,8 @@ app_command verify_command() {
   auto flags = place_flags(*x, "the directory of the backup, or a repository");
   add_repository_flags(flags, x->repository);
   add_choice_flags(flags, x->repository);
-  flags.push_back({"--all", "", "check each backup of the repository", &x->repository.all});
+  flags.push_back(
+    {"--all", "", "check each backup of the repository", &x->repository.all});
   return {
     .name = "verify",
     .about = "check that a backup is complete and undamaged",
@@ -215,7 +221,8 @@ app_command backup_command() {
 
 app_command restore_command() {
   const auto x = std::make_shared<order>();
-  auto flags = cluster_flags(*x, "--from", "the directory of the backup, or a repository");
+  auto flags
+    = cluster_flags(*x, "--from", "the directory of the backup, or a repository");
   flags.push_back({"--force", "", "write to a cluster that has data", &x->force});
   flags.push_back(
     {"--abandon", "", "give up an interrupted restore, and let clients in", &x->abandon});

@@ -409,7 +409,8 @@ private:
     made_.time = iso_time(now);
     made_.cluster_id = cluster_ ? to_string(*cluster_) : std::string{};
     made_.version = build_words();
-    if (const auto finished = finish_backup(*order_, made_, storage::to_wall_ms(now)); !finished)
+    if (const auto finished = finish_backup(*order_, made_, storage::to_wall_ms(now));
+        !finished)
       return finished.error();
     warn(
       "acknowledged writes behind these records may be lost, and the last records may be "

@@ -25,8 +25,9 @@ bool looks_like_repository(const std::string& directory) {
     return false;
   for (auto i = fs::directory_iterator{directory, trouble};
        !trouble && i != fs::directory_iterator{}; i.increment(trouble))
-    if (auto ignored = std::error_code{}; fs::is_directory(i->path() / "backups", ignored)
-                                          && fs::is_directory(i->path() / "objects", ignored))
+    if (auto ignored = std::error_code{};
+        fs::is_directory(i->path() / "backups", ignored)
+        && fs::is_directory(i->path() / "objects", ignored))
       return true;
   return false;
 }
@@ -62,7 +63,8 @@ expected<storage::repository> repository_of(const order& x) {
   const auto& flags = x.repository;
   auto config = router::backup_config{};
   if (!flags.config_file.empty()) {
-    const auto all = load_config({flags.config_file, process_environment(), {}, host_name()});
+    const auto all
+      = load_config({flags.config_file, process_environment(), {}, host_name()});
     if (!all)
       return all.error();
     config = all->of<router::backup_config>();
@@ -82,13 +84,15 @@ expected<storage::repository> repository_of(const order& x) {
     return why;
   if (config.key_file.empty())
     return fail(
-      ec::invalid_argument, "the backups of a repository are encrypted; name their key with "
-                            "--backup-key-file. 'troupe backup key FILE' makes a new one");
+      ec::invalid_argument,
+      "the backups of a repository are encrypted; name their key with "
+      "--backup-key-file. 'troupe backup key FILE' makes a new one");
   if (auto ignored = std::error_code{};
       std::filesystem::exists(manifest_path(config.to), ignored))
     return fail(
       ec::invalid_argument,
-      config.to + " is the directory of one backup; use it without a backup key or --config");
+      config.to
+        + " is the directory of one backup; use it without a backup key or --config");
   return storage::open_repository(config.store(), config.key_file);
 }
 

@@ -36,8 +36,8 @@ void say_intact(const storage::backup_list& x) {
   const auto listed = manifest_of(x);
   say(parts::printable(fmt::format(
     "the backup {} is intact: {} shards with {}, of the cluster '{}' at {}", x.name,
-    x.shards.size(), parts::readable_bytes(static_cast<double>(x.bytes())), x.cluster_name,
-    listed.time)));
+    x.shards.size(), parts::readable_bytes(static_cast<double>(x.bytes())),
+    x.cluster_name, listed.time)));
   warn_of_limits(listed);
 }
 
@@ -60,7 +60,8 @@ std::string list_as_json(const found_backups& found) {
     }
     result.push_back(std::move(each));
   }
-  return result.dump(2, ' ', false, nlohmann::ordered_json::error_handler_t::replace) + '\n';
+  return result.dump(2, ' ', false, nlohmann::ordered_json::error_handler_t::replace)
+         + '\n';
 }
 
 std::string note_on(const storage::found_backup& x) {
@@ -103,9 +104,9 @@ error verify_one(const storage::repository& in, const storage::found_backup& x) 
     return x.trouble;
   auto shown = progress{"verifying", x.list->bytes()};
   for (const auto& shard : x.list->shards)
-    if (
-      auto why
-      = storage::verify_shard(in, *x.list, shard, [&](auto bytes) { shown.add(bytes); }))
+    if (auto why = storage::verify_shard(in, *x.list, shard, [&](auto bytes) {
+          shown.add(bytes);
+        }))
       return why;
   say_intact(*x.list);
   return {};
@@ -143,7 +144,8 @@ error verify_repository(const order& x) {
   }
   return damaged.empty()
            ? error{}
-           : fail(ec::corrupt, fmt::format("damaged backups: {}", fmt::join(damaged, ", ")));
+           : fail(
+             ec::corrupt, fmt::format("damaged backups: {}", fmt::join(damaged, ", ")));
 }
 
 expected<verified_backup> download_backup(const order& x, const std::string& directory) {

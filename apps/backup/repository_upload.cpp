@@ -57,7 +57,8 @@ error back_up_to_repository(const order& x) {
     auto local = x;
     local.directory = scratch;
     local.upload_to = &*to;
-    return x.data_directories.empty() ? back_up_cluster(local) : back_up_directories(local);
+    return x.data_directories.empty() ? back_up_cluster(local)
+                                      : back_up_directories(local);
   });
 }
 
@@ -89,7 +90,8 @@ finish_backup(const order& x, manifest& made, std::uint64_t time_ms) {
   const auto location = x.upload_to->store->location();
   say(fmt::format(
     "the backup {} in {} is complete: {} shards with {}, of which {} are new", run->name,
-    location, list.shards.size(), size_text(list.bytes()), size_text(list.uploaded_bytes())));
+    location, list.shards.size(), size_text(list.bytes()),
+    size_text(list.uploaded_bytes())));
   if (x.repository.keep)
     prune_after(x, *run);
   return finished_backup{

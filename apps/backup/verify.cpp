@@ -163,7 +163,9 @@ expected<verified_backup> verify(const std::string& directory) {
       path, fmt::format(
               "does not match its shards, which lack {}",
               missing.empty() ? "no slots" : "the slots " + slots_text(missing)));
-  return verified_backup{std::move(*listed), sha256_of(*text), std::move(sources), directory, full_path(directory)};
+  return verified_backup{
+    std::move(*listed), sha256_of(*text), std::move(sources), directory,
+    full_path(directory)};
 }
 
 void warn_of_limits(const manifest& x) {

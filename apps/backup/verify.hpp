@@ -36,7 +36,7 @@ struct verified_backup {
   std::string id; ///< The SHA-256 of the manifest, or of the list in a repository.
   slot_sources sources;
   std::string directory; ///< Has its databases.
-  std::string origin; ///< For the journal and for alerts.
+  std::string origin;    ///< For the journal and for alerts.
 };
 
 /// Reads all files, and changes none. An error names the file that is wrong.

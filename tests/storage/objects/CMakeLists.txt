@@ -1,0 +1,6 @@
+troupe_test(RING unit
+  SOURCES
+    folder_store_test.cpp
+    s3_settings_test.cpp
+    s3_store_test.cpp
+  DEPS troupe::storage_objects)

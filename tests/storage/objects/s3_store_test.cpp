@@ -1,0 +1,110 @@
+#include "storage/objects/s3_store.hpp"
+
+#include <deque>
+
+#include <doctest/doctest.h>
+
+using namespace troupe;
+using namespace troupe::storage;
+using namespace std::chrono_literals;
+
+namespace {
+
+struct scripted_s3 {
+  class client final : public actors::web_client {
+  public:
+    explicit client(scripted_s3& script) : script_{&script} {}
+
+    expected<actors::web_response> send(const actors::web_request& request) override {
+      script_->urls.push_back(request.url);
+      REQUIRE(!script_->replies.empty());
+      auto result = script_->replies.front();
+      script_->replies.pop_front();
+      return result;
+    }
+
+  private:
+    scripted_s3* script_;
+  };
+
+  void reply(int status, const std::string& body = {}) {
+    replies.emplace_back(actors::web_response{status, body});
+  }
+
+  void page(const std::string& content) {
+    reply(200, "<ListBucketResult xmlns=\"x\">" + content + "</ListBucketResult>");
+  }
+
+  std::deque<expected<actors::web_response>> replies;
+  std::vector<std::string> urls;
+  std::vector<long> pauses_ms;
+  std::unique_ptr<object_store> store = make_s3_store(
+    {.place = {"http://e", "b", "p/", "r"},
+     .credentials = [] { return s3_credentials{}; },
+     .attempts_max = 3,
+     .pause = [this](auto time) { pauses_ms.push_back(time.count()); }},
+    std::make_unique<client>(*this));
+};
+
+} // namespace
+
+TEST_CASE_FIXTURE(
+  scripted_s3, "s3_store: passing failures are tried again, but not for ever") {
+  reply(503);
+  replies.emplace_back(fail(ec::link_lost, "reset"));
+  reply(200);
+  CHECK(!store->put("a", "x"));
+  CHECK(pauses_ms == std::vector<long>{250, 500});
+  for (auto i = 0; i < 3; ++i)
+    reply(500);
+  CHECK(
+    sentence_of(store->put("a", "x"))
+    == "cannot write s3://b/p/a at http://e: the store answers 500 (attempt 3)");
+}
+
+TEST_CASE_FIXTURE(scripted_s3, "s3_store: a refusal is final, and shows no token") {
+  reply(
+    403, "<Error><Code>SignatureDoesNotMatch</Code><Message>no\n</Message>"
+         "<CanonicalRequest>token</CanonicalRequest></Error>");
+  CHECK(
+    sentence_of(store->remove("a"))
+    == "cannot remove s3://b/p/a at http://e: the store answers 403 SignatureDoesNotMatch "
+       "(no?); check the credentials and their rights");
+}
+
+TEST_CASE_FIXTURE(
+  scripted_s3, "s3_store: only NoSuchKey says that an object is missing") {
+  reply(404, "<Error><Code>NoSuchKey</Code></Error>");
+  CHECK(store->get("a").error() == ec::not_found);
+  reply(404, "<Error><Code>NoSuchBucket</Code></Error>");
+  CHECK(store->get("a").error() == ec::wrong_state);
+  reply(404, "<html>a proxy</html>");
+  CHECK(store->get("a").error() == ec::wrong_state);
+}
+
+TEST_CASE_FIXTURE(scripted_s3, "s3_store: a listing has all pages") {
+  page("<IsTruncated>true</IsTruncated><NextContinuationToken>t=</NextContinuationToken>"
+       "<Contents><Key>p/f/a&amp;b</Key><Size>7</Size></Contents>");
+  page(
+    "<IsTruncated>false</IsTruncated><Contents><Key>p/f/c/</Key><Size>0</Size></Contents>"
+    "<Contents><Size>5000000000</Size><Key>p/f/c/d</Key></Contents>");
+  CHECK(
+    *store->list("f")
+    == std::vector<listed_object>{{"f/a&b", 7}, {"f/c/d", 5'000'000'000}});
+  CHECK(urls.back() == "http://e/b?continuation-token=t%3D&list-type=2&prefix=p%2Ff%2F");
+}
+
+TEST_CASE_FIXTURE(scripted_s3, "s3_store: a listing that may be incomplete is an error") {
+  SUBCASE("cut off") { reply(200, "<ListBucketResult><Contents>"); }
+  SUBCASE("another document") { reply(200, "<html></html>"); }
+  SUBCASE("with entities") { reply(200, "<!DOCTYPE a []><ListBucketResult/>"); }
+  SUBCASE("no token") { page("<IsTruncated>true</IsTruncated>"); }
+  SUBCASE("the same token") {
+    for (auto i = 0; i < 2; ++i)
+      page(
+        "<IsTruncated>true</IsTruncated><NextContinuationToken>t</NextContinuationToken>");
+  }
+  const auto listed = store->list("f");
+  REQUIRE(!listed);
+  CHECK(listed.error() == ec::malformed);
+}
