@@ -1,10 +1,25 @@
 troupe_library(NAME router_backups LEVEL 1
   SOURCES slot_restore.cpp
   COLD
+    backup_config.cpp
+    backup_plan.cpp
     backups.proto
     backups_actor.cpp
     backups_part.cpp
+    coordinator.cpp
+    coordinator_actor.cpp
     cut_questions.cpp
     entries_wire.cpp
+    reasons.cpp
     restore_questions.cpp
-  DEPS troupe::router_entities troupe::router_redis_commands)
+    run_wire.cpp
+    same_settings.cpp
+    schedule_commands.cpp
+    schedule_questions.cpp
+    store_work.cpp
+    upload_queue.cpp
+    uploader_actor.cpp
+    worker_actor.cpp
+  DEPS
+    troupe::router_entities troupe::router_jobs troupe::router_redis_commands
+    troupe::storage_repository)

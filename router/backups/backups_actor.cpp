@@ -19,15 +19,20 @@ constexpr auto unfinished_subject = "cluster";
 
 } // namespace
 
+gauge& backup_failures_gauge(metrics_registry& metrics) {
+  return metrics.make_gauge(
+    "troupe_router_backup_failures",
+    "Scheduled backups that have failed since the last complete one.");
+}
+
 void backups_state::start(
   const actors::actor_context* context, const registry::registry_actor& entries,
   std::shared_ptr<parts::troubles> troubles) {
   context_ = context;
   troubles_ = std::move(troubles);
-  last_backup_ = &context->metrics->make_gauge(
-    "troupe_router_last_backup_timestamp_seconds",
-    "Time of the cluster's last complete backup, since 1970; 0 if there is none.");
-  for (const auto* key : {backup_entry_key, restore_entry_key}) {
+  show_last_backup();
+  static_cast<void>(backup_failures_gauge(*context->metrics)); // Creates it.
+  for (const auto* key : {backup_entry_key, restore_entry_key, schedule_entry_key}) {
     auto wanted = registry::subscribe_entries{
       {registry::entry_kind::config, key},
       caf::actor_cast<registry::registry_listener>(self_)};
@@ -41,12 +46,39 @@ std::uint64_t backups_state::on(const registry::push& x) {
     if (!change.entry.owner.is_catalog() || change.removed)
       continue;
     const auto entry = as_text(change.entry.value);
-    if (x.wanted.name == backup_entry_key)
-      last_backup_->set(static_cast<double>(time_of_backup(entry)) / 1'000);
-    else
+    if (x.wanted.name == restore_entry_key)
       restore_changed(entry);
+    else if (x.wanted.name == backup_entry_key)
+      last_by_hand_ = backup_of_entry(entry);
+    else if (const auto found = schedule_of_entry(entry);
+             found && !found->backups.empty())
+      last_scheduled_ = found->backups.front();
   }
+  show_last_backup();
   return x.number;
+}
+
+void backups_state::show_last_backup() const {
+  const auto& last
+    = last_by_hand_.time_ms > last_scheduled_.time_ms ? last_by_hand_ : last_scheduled_;
+  const auto show = [this](const char* metric, const char* help, double value) {
+    context_->metrics->make_gauge(metric, help).set(value);
+  };
+  show(
+    "troupe_router_last_backup_timestamp_seconds",
+    "Time of the cluster's last complete backup, since 1970; 0 if there is none.",
+    static_cast<double>(last.time_ms) / 1'000);
+  show(
+    "troupe_router_last_backup_bytes", "Size of the last complete backup.",
+    static_cast<double>(last.bytes));
+  show(
+    "troupe_router_last_backup_uploaded_bytes",
+    "What the last complete backup has added to its store.",
+    static_cast<double>(last.uploaded_bytes));
+  show(
+    "troupe_router_last_backup_duration_seconds",
+    "How long the last complete backup took; 0 if that is not known.",
+    static_cast<double>(last.duration_ms) / 1'000);
 }
 
 void backups_state::restore_changed(std::string_view entry) {

@@ -1,10 +1,11 @@
-/// Follows what the catalog says about backups: exports the time of the last one, and raises
+/// Follows what the catalog says about backups: exports the figures of the last one, and raises
 /// the trouble `restore_unfinished` when a restore has stopped before its end.
 #pragma once
 
 #include "actors/engine/behavior.hpp"
 #include "actors/parts/troubles.hpp"
 #include "registry/registry_actor.hpp"
+#include "router/backups/schedule_state.hpp"
 
 #include <chrono>
 #include <cstdint>
@@ -18,6 +19,9 @@ namespace troupe::router {
 
 /// A restore that runs writes its entry more often than this.
 inline constexpr auto restore_silence_max = duration{std::chrono::seconds{10}};
+
+/// Every node exports it. Those with a schedule set it.
+[[nodiscard]] gauge& backup_failures_gauge(metrics_registry& metrics);
 
 using backups_actor = caf::typed_actor<
   // From the registry.
@@ -40,11 +44,13 @@ public:
 
 private:
   void restore_changed(std::string_view entry);
+  void show_last_backup() const;
 
   pointer self_;
   const actors::actor_context* context_ = nullptr;
   std::shared_ptr<parts::troubles> troubles_;
-  gauge* last_backup_ = nullptr;
+  kept_backup last_by_hand_;
+  kept_backup last_scheduled_;
   std::uint64_t change_count_ = 0;
   std::string restored_from_;
 };

@@ -1,7 +1,11 @@
 #include "actors/parts/troubles.hpp"
 #include "router/backups/backups_actor.hpp"
+#include "router/backups/coordinator_actor.hpp"
 #include "router/backups/parts.hpp"
 #include "router/backups/questions.hpp"
+#include "router/backups/store_work.hpp"
+#include "router/backups/uploader_actor.hpp"
+#include "router/backups/worker_actor.hpp"
 
 #include <algorithm>
 #include <iterator>
@@ -10,6 +14,34 @@
 namespace troupe::router {
 
 namespace {
+
+/// The worker ends last, so the others have cancelled its work by then.
+std::vector<actors::child_spec> schedule_children(parts::environment& in) {
+  using started = expected<actors::child_handle>;
+  const auto start_worker = [&in](caf::actor_system&) -> started {
+    const auto worker = in.spawn_blocking(make_backup_worker, &in.context);
+    in.board->put(backup_worker{worker});
+    return actors::child_handle{worker};
+  };
+  const auto start_uploader = [&in](caf::actor_system& engine) -> started {
+    const auto uploader = engine.spawn(make_backup_uploader, &in);
+    in.board->put(uploader);
+    return actors::child_handle{uploader};
+  };
+  const auto start_coordinator = [&in](caf::actor_system& engine) -> started {
+    auto plan = plan_of(in.config_of<backup_config>());
+    if (!plan)
+      return plan.error();
+    in.board->put(*plan);
+    const auto coordinator = engine.spawn(make_backup_coordinator, &in, in.random.fork());
+    in.board->put(coordinator);
+    return actors::child_handle{coordinator};
+  };
+  return {
+    {"backup-worker", start_worker},
+    {"backup-uploader", start_uploader},
+    {"backup-coordinator", start_coordinator}};
+}
 
 std::vector<actors::child_spec> backups_children(parts::environment& in) {
   const auto start = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
@@ -25,13 +57,22 @@ std::vector<actors::child_spec> backups_children(parts::environment& in) {
     in.board->put(restore_client{client});
     return actors::child_handle{client};
   };
-  return {{"backups", start}, {"restore-client", start_client}};
+  auto result = std::vector<actors::child_spec>{
+    {"backups", start}, {"restore-client", start_client}};
+  if (in.config_of<backup_config>().is_on())
+    std::ranges::move(schedule_children(in), std::back_inserter(result));
+  return result;
 }
 
 std::vector<parts::question> backups_questions() {
   auto result = cut_questions();
   std::ranges::move(restore_questions(), std::back_inserter(result));
+  std::ranges::move(schedule_questions(), std::back_inserter(result));
   return result;
+}
+
+error check_files_of_backups(const config_set& all) {
+  return check_backup_files(all.of<backup_config>());
 }
 
 } // namespace
@@ -41,8 +82,11 @@ parts::part backups_part() {
     .name = "backups",
     .stage = parts::part_stage::member,
     .needs = {"registry", "shards", "data"},
+    .config = {schema_of<backup_config>()},
     .children = backups_children,
-    .questions = backups_questions()};
+    .questions = backups_questions(),
+    .commands = schedule_commands(),
+    .check_files = check_files_of_backups};
 }
 
 } // namespace troupe::router

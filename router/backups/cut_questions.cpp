@@ -186,6 +186,9 @@ void note_backup(
     return to.fail(not_ready_for_backups());
   auto entry = v1::BackupEntry{};
   entry.set_time_ms(x.time_ms());
+  entry.set_bytes(x.bytes());
+  entry.set_uploaded_bytes(x.has_uploaded_bytes() ? x.uploaded_bytes() : x.bytes());
+  entry.set_duration_ms(x.duration_ms());
   const auto put = storage::catalog_put{
     backup_entry_key, parts::serialize(entry), storage::is_anything{}};
   ask_data(

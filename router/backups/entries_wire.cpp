@@ -11,12 +11,62 @@ bool is_of_old_cluster(std::string_view key) {
   return key.starts_with(storage::placement_prefix) || key == storage::slot_map_key
          || key == storage::wanted_slots_key || key == storage::node_orders_key
          || key == storage::node_names_key || key == backup_entry_key
-         || key == restore_entry_key;
+         || key == restore_entry_key || key == schedule_entry_key;
 }
 
-std::uint64_t time_of_backup(std::string_view entry) {
-  auto found = v1::BackupEntry{};
-  return parts::parse(entry, found) ? found.time_ms() : 0;
+kept_backup backup_of_entry(std::string_view entry) {
+  auto x = v1::BackupEntry{};
+  if (!parts::parse(entry, x))
+    return {};
+  return {{}, x.time_ms(), x.bytes(), x.uploaded_bytes(), x.duration_ms()};
+}
+
+std::string entry_of(const schedule_state& x) {
+  auto out = v1::ScheduleEntry{};
+  out.set_since_ms(x.since_ms);
+  out.set_served_ms(x.served_ms);
+  if (x.running) {
+    auto& running = *out.mutable_running();
+    running.set_id(x.running->id);
+    running.set_node(x.running->node);
+    running.set_started_ms(x.running->started_ms);
+    running.set_author(x.running->author);
+    running.set_is_stored(x.running->is_stored);
+  }
+  if (x.failure) {
+    auto& failure = *out.mutable_failure();
+    failure.set_time_ms(x.failure->time_ms);
+    failure.set_why(x.failure->why);
+    failure.set_count(x.failure->count);
+    failure.set_id(x.failure->id);
+  }
+  out.set_prune_failure(x.prune_failure);
+  for (const auto& each : x.backups) {
+    auto& backup = *out.add_backups();
+    backup.set_id(each.id);
+    backup.set_time_ms(each.time_ms);
+    backup.set_bytes(each.bytes);
+    backup.set_uploaded_bytes(each.uploaded_bytes);
+    backup.set_duration_ms(each.duration_ms);
+  }
+  return parts::serialize(out);
+}
+
+expected<schedule_state> schedule_of_entry(std::string_view entry) {
+  auto in = v1::ScheduleEntry{};
+  if (!parts::parse(entry, in))
+    return fail(ec::malformed, "the catalog's entry 'backup-schedule' is malformed");
+  auto result = schedule_state{in.since_ms(), in.served_ms()};
+  if (const auto& x = in.running(); in.has_running())
+    result.running
+      = running_backup{x.id(), x.node(), x.started_ms(), x.author(), x.is_stored()};
+  if (const auto& x = in.failure(); in.has_failure())
+    result.failure = backup_failure{x.time_ms(), x.why(), x.count(), x.id()};
+  result.prune_failure = in.prune_failure();
+  for (const auto& x : in.backups())
+    result.backups.push_back(
+      {x.id(), x.time_ms(), x.bytes(), x.uploaded_bytes(), x.duration_ms()});
+  return result;
 }
 
 std::optional<std::string> restore_under_way(std::string_view entry) {

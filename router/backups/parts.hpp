@@ -5,7 +5,8 @@
 
 namespace troupe::router {
 
-/// Makes copies of shards for `troupe backup`, and takes the rows of `troupe restore`.
+/// Makes backups on a schedule and copies of shards for `troupe backup`, and takes the rows of
+/// `troupe restore`.
 [[nodiscard]] parts::part backups_part();
 
 } // namespace troupe::router

@@ -1,6 +1,7 @@
-/// The questions of the part `backups`.
+/// The questions and commands of the part `backups`.
 #pragma once
 
+#include "actors/parts/command.hpp"
 #include "actors/parts/question.hpp"
 #include "router/data/data_client_actor.hpp"
 
@@ -16,6 +17,8 @@ struct restore_client {
 
 [[nodiscard]] std::vector<parts::question> cut_questions();
 [[nodiscard]] std::vector<parts::question> restore_questions();
+[[nodiscard]] std::vector<parts::question> schedule_questions();
+[[nodiscard]] std::vector<parts::command> schedule_commands();
 
 [[nodiscard]] inline error not_ready_for_backups() {
   return fail(ec::wrong_state, "this node has not joined its cluster yet");

@@ -1,3 +1,9 @@
 troupe_test(RING unit
-  SOURCES slot_restore_test.cpp
+  SOURCES
+    backup_plan_test.cpp
+    backup_world.cpp
+    coordinator_test.cpp
+    settings_test.cpp
+    slot_restore_test.cpp
+    upload_queue_test.cpp
   DEPS troupe::router_backups)

@@ -1,0 +1,47 @@
+/// When a backup is due, and when people must be told that none is made.
+#pragma once
+
+#include "actors/base/error.hpp"
+#include "actors/parts/troubles.hpp"
+#include "router/backups/schedule_state.hpp"
+#include "router/jobs/schedule.hpp"
+
+#include <chrono>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace troupe::router {
+
+/// Reads a cron expression, or "@every 6 h", whose times are multiples since 1970. Returns none for
+/// an empty text. A `zone` of null is UTC.
+[[nodiscard]] expected<std::optional<jobs::schedule>>
+parse_backup_times(std::string_view text, jobs::time_zone_ptr zone);
+
+[[nodiscard]] inline wall_point wall_of_ms(std::uint64_t x) {
+  return wall_point{std::chrono::milliseconds{x}};
+}
+
+/// The members are as in `backup_config`.
+struct backup_plan {
+  std::optional<jobs::schedule> times{};
+  duration old_after{};
+  duration retry_after = std::chrono::seconds{10};
+  duration retry_after_max = std::chrono::minutes{10};
+  duration timeout = std::chrono::hours{12};
+
+  /// Returns when the next run is due, which may have passed. One run serves all times that were
+  /// missed.
+  [[nodiscard]] std::optional<wall_point>
+  next_run(const schedule_state& x, wall_point now) const;
+
+  /// Returns from when on the last backup is too old, or the first one is missing.
+  [[nodiscard]] std::optional<wall_point> old_from(const schedule_state& x) const;
+
+  /// `master` is the name of the node that should coordinate; empty if there is none.
+  [[nodiscard]] std::vector<parts::trouble>
+  troubles(const schedule_state& x, const std::string& master, wall_point now) const;
+};
+
+} // namespace troupe::router

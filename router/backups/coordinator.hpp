@@ -1,0 +1,196 @@
+/// Runs the scheduled backups of a cluster, on the node that has the master of the catalog.
+///
+/// A run has these steps: claim, check, begin, cut, upload, commit, prune. The claim writes the
+/// catalog's entry, and so does a step before the cut, before the commit and before the pruning. Each
+/// write names the version that it replaces. So a coordinator that was replaced stops at its next
+/// write, also if it has not heard of its successor. The successor counts the run as failed.
+///
+/// A coordinator that is replaced between a write and the following step still takes that step.
+/// storage/repository allows it: the list is whole, and the pruning spares a running backup.
+///
+/// Pure: the caller performs the output, and reports the result of each step with its `ticket`.
+/// Steps that use the catalog or other nodes must end by their own deadlines.
+#pragma once
+
+#include "actors/base/error.hpp"
+#include "actors/base/random.hpp"
+#include "router/backups/backup_plan.hpp"
+#include "router/backups/upload_queue.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <variant>
+#include <vector>
+
+namespace troupe::router {
+
+/// The entry of the catalog has room for so many backups. The store may keep more.
+inline constexpr auto listed_backups_max = std::size_t{200};
+
+struct backup_moment {
+  time_point now;
+  wall_point wall;
+};
+
+struct made_cut {
+  std::uint64_t number = 0;
+  std::uint64_t time_ms = 0;
+  std::map<shard_id, node_id> copies{};
+};
+
+struct pruned_store {
+  std::size_t removed_count = 0;
+  std::vector<kept_backup> kept{}; ///< The newest first.
+  std::string failure{};           ///< Why something was not removed.
+};
+
+class backup_coordinator {
+public:
+  // The steps, each with the event that ends it.
+  struct read_entry {};                       ///< `was_read`
+  struct write_entry : versioned_schedule {}; ///< `was_written`
+  struct check_cluster {                      ///< `was_checked`
+    std::uint64_t run = 0;
+  };
+  struct begin_run {       ///< `was_begun`
+    std::string abandoned; ///< An earlier run to be abandoned first, or empty.
+  };
+  struct cut_shards {}; ///< `was_cut`
+  struct commit_run {   ///< `was_committed`
+    storage::backup_run backup;
+    std::uint64_t time_ms = 0;
+    std::vector<std::string> stored;
+  };
+  struct prune_store { ///< `was_pruned`
+    storage::backup_run backup;
+  };
+  using step = std::variant<
+    read_entry, write_entry, check_cluster, begin_run, cut_shards, commit_run,
+    prune_store>;
+
+  struct node_order { ///< `reported`, unless it is withdrawn.
+    node_id node;
+    upload_order what;
+  };
+
+  struct news {
+    std::string text;
+    std::string author{};
+    bool is_failure = false;
+  };
+
+  /// What the caller must do, in this order.
+  struct output {
+    bool cancels = false;     ///< Stop the step that uses the store.
+    std::uint64_t ticket = 0; ///< Of `orders` and `next`.
+    std::vector<node_order> orders{};
+    std::optional<step> next{};
+    std::optional<error> started{}; ///< The answer to those who have called `wanted`.
+    std::vector<news> told{};       ///< For the journal.
+  };
+
+  /// `name` is that of this node.
+  backup_coordinator(backup_plan plan, std::string name, random_source random);
+
+  /// Whether this node has the master of the catalog, as far as it knows.
+  [[nodiscard]] output lead(bool is_leading, backup_moment at);
+
+  /// Somebody wants a backup now. Call `obstacle` first.
+  [[nodiscard]] output wanted(const std::string& author, backup_moment at);
+  [[nodiscard]] error obstacle() const;
+
+  /// The catalog's entry has reached this version.
+  [[nodiscard]] output entry_changed(std::uint64_t version, backup_moment at);
+
+  [[nodiscard]] output
+  was_read(std::uint64_t ticket, expected<versioned_schedule> x, backup_moment at);
+  /// `x` is the new version.
+  [[nodiscard]] output
+  was_written(std::uint64_t ticket, expected<std::uint64_t> x, backup_moment at);
+  [[nodiscard]] output
+  was_checked(std::uint64_t ticket, const error& why, backup_moment at);
+  [[nodiscard]] output
+  was_begun(std::uint64_t ticket, expected<storage::backup_run> x, backup_moment at);
+  [[nodiscard]] output
+  was_cut(std::uint64_t ticket, expected<made_cut> x, backup_moment at);
+  [[nodiscard]] output reported(
+    std::uint64_t ticket, const node_id& node, expected<upload_report> x,
+    backup_moment at);
+  [[nodiscard]] output
+  was_committed(std::uint64_t ticket, expected<kept_backup> x, backup_moment at);
+  [[nodiscard]] output
+  was_pruned(std::uint64_t ticket, expected<pruned_store> x, backup_moment at);
+
+  [[nodiscard]] output tick(backup_moment at);
+
+  /// When `tick` is due. The wall clock may jump, so call it at least once a minute.
+  [[nodiscard]] time_point wake_at(backup_moment at) const;
+
+private:
+  enum class stage : std::uint8_t {
+    off,
+    before_reading,
+    reading,
+    ending, ///< Writes that no backup runs.
+    idle,
+    // The stages of a run.
+    claiming,
+    checking,
+    beginning,
+    naming,
+    before_cutting,
+    cutting,
+    uploading,
+    confirming,
+    committing,
+    recording,
+    pruning,
+  };
+
+  struct uploader {
+    upload_order order;
+    time_point heard_at;
+    std::optional<time_point> asks_at; ///< None: a question is under way.
+  };
+
+  struct run {
+    order_number number{};
+    time_point began_at{};
+    storage::backup_run backup{};
+    std::optional<time_point> cuts_fail_since{};
+    std::uint64_t cut_time_ms = 0;
+    time_point cut_at{};
+    std::map<node_id, uploader> uploaders{}; ///< Those that have not ended.
+    std::vector<std::string> stored{};
+  };
+
+  [[nodiscard]] bool is_running() const { return stage_ >= stage::claiming; }
+  [[nodiscard]] bool is_writing() const;
+  void enter(stage next, std::optional<step> what);
+  void write(stage next);
+  void claim_if_due(backup_moment at);
+  void ask_uploaders(time_point now);
+  void cut_again(const std::string& why, backup_moment at);
+  void fail_run(const std::string& why, backup_moment at);
+  void end_run(const std::string& prune_failure);
+  void stop_work();
+  void forget(stage next, const error& why);
+  [[nodiscard]] output take_output();
+
+  backup_plan plan_;
+  std::string name_;
+  random_source random_;
+  stage stage_ = stage::off;
+  std::uint64_t ticket_ = 0;
+  time_point pause_until_;            // Of the stages `before_*`.
+  versioned_schedule entry_;          // With the changes that are being written.
+  std::vector<news> unwritten_;       // Told when these changes are written.
+  std::optional<std::string> wanted_; // The author.
+  run run_;
+  output out_;
+};
+
+} // namespace troupe::router

@@ -1,0 +1,366 @@
+#include "router/backups/coordinator_actor.hpp"
+
+#include "actors/base/bytes.hpp"
+#include "actors/parts/journal_note.hpp"
+#include "cluster/founding/identity_store.hpp"
+#include "cluster/link/handshake.hpp"
+#include "cluster/link/messages.hpp"
+#include "router/backups/backups_actor.hpp"
+#include "router/backups/entries.hpp"
+#include "router/backups/questions.hpp"
+#include "router/backups/reasons.hpp"
+#include "router/backups/run_wire.hpp"
+#include "router/data/ask_data.hpp"
+#include "router/data/catalog_request.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include <fmt/format.h>
+
+namespace troupe::router {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr auto entry_deadline = duration{10s};
+constexpr auto check_deadline = duration{40s};
+constexpr auto cut_deadline = duration{45s}; // A master has 30 s for its copy.
+constexpr auto order_deadline = duration{5s};
+
+/// The wall clock may jump, so it is read at least so often.
+constexpr auto look_interval = duration{1min};
+
+/// A master that is newer may be about to begin the run that is due.
+constexpr auto master_patience = duration{1min};
+
+constexpr auto starters_max = std::size_t{100};
+
+class master_watcher final : public data_watcher {
+public:
+  explicit master_watcher(backup_coordinator_actor to) : to_{std::move(to)} {}
+
+  void changed(const data_snapshot_ptr& /*now*/) override {
+    caf::anon_send(to_, caf::update_atom_v);
+  }
+
+private:
+  backup_coordinator_actor to_;
+};
+
+} // namespace
+
+void backup_coordinator_state::start(
+  const parts::environment* node, random_source random) {
+  node_ = node;
+  random_ = random;
+  const auto& board = *node->board;
+  const auto identity = board.get<cluster::stored_identity>();
+  own_id_ = identity.id;
+  plan_ = board.get<backup_plan>();
+  core_.emplace(plan_, identity.name.value(), random_.fork());
+  // Until there is an entry, which a master without the settings never writes.
+  shown_.since_ms = shown_.served_ms = storage::to_wall_ms(at().wall);
+  watcher_
+    = std::make_shared<master_watcher>(caf::actor_cast<backup_coordinator_actor>(self_));
+  board.get<data_board*>()->watch(watcher_);
+  auto wanted = registry::subscribe_entries{
+    {registry::entry_kind::config, schedule_entry_key},
+    caf::actor_cast<registry::registry_listener>(self_)};
+  self_->request(board.get<registry::registry_actor>(), entry_deadline, std::move(wanted))
+    .then([](caf::ok_atom) {}, [this](error& why) { self_->quit(std::move(why)); });
+  follow_master();
+}
+
+// -- events
+
+caf::result<caf::ok_atom> backup_coordinator_state::on(const start_backup& x) {
+  follow_master();
+  if (auto why = core_->obstacle())
+    return why;
+  if (starters_.size() >= starters_max)
+    return fail(ec::busy, "many wait for a backup to begin; try again");
+  auto result = self_->make_response_promise<caf::ok_atom>();
+  starters_.push_back(result);
+  perform(core_->wanted(x.author, at()));
+  return result;
+}
+
+std::uint64_t backup_coordinator_state::on(const registry::push& x) {
+  for (const auto& change : *x.changes) {
+    if (!change.entry.owner.is_catalog() || change.removed)
+      continue;
+    if (auto found = schedule_of_entry(as_text(change.entry.value)))
+      shown_ = std::move(*found);
+    changed_at_ = at().now;
+    perform(core_->entry_changed(change.entry.written.number, at()));
+  }
+  return x.number;
+}
+
+void backup_coordinator_state::follow_master() {
+  const auto master = snapshot()->map->master_of(storage::catalog_shard);
+  if (std::exchange(master_, master) != master)
+    changed_at_ = at().now;
+  auto& clock = *node_->context.clock;
+  const auto doubts_clock = clock.trust() == actors::wall_trust::comparing;
+  if (doubts_clock && master == own_id_)
+    alarm_.plan(self_, clock, at().now + 200ms);
+  perform(core_->lead(master == own_id_ && !doubts_clock, at()));
+}
+
+void backup_coordinator_state::tick(std::uint64_t number) {
+  if (!alarm_.rings(number))
+    return;
+  perform(core_->tick(at()));
+  follow_master();
+}
+
+// -- output
+
+void backup_coordinator_state::perform(const core::output& out) {
+  if (out.cancels)
+    work_.cancel();
+  for (const auto& x : out.orders)
+    order(out.ticket, x);
+  if (out.next)
+    std::visit([&](const auto& x) { take(out.ticket, x); }, *out.next);
+  if (out.started)
+    for (auto& promise : std::exchange(starters_, {})) {
+      if (*out.started)
+        promise.deliver(*out.started);
+      else
+        promise.deliver(caf::ok_atom_v);
+    }
+  for (const auto& x : out.told) {
+    if (x.is_failure)
+      node_->context.log.warn("a backup has failed", "what", x.text);
+    else
+      node_->context.log.info("backups have changed", "what", x.text);
+    parts::note(*node_->board, {"backup", x.text, x.author});
+  }
+  show_troubles();
+  const auto present = at();
+  auto wake_at = std::min(core_->wake_at(present), present.now + look_interval);
+  if (const auto old = plan_.old_from(shown_); old && *old > present.wall)
+    wake_at = std::min(wake_at, present.now + (*old - present.wall));
+  alarm_.plan(self_, *node_->context.clock, wake_at);
+}
+
+void backup_coordinator_state::show_troubles() {
+  const auto is_idle = master_ && at().now >= changed_at_ + master_patience;
+  auto found = plan_.troubles(
+    shown_, is_idle && master_ != own_id_ ? name_of(*master_) : std::string{}, at().wall);
+  backup_failures_gauge(*node_->context.metrics)
+    .set(shown_.failure ? shown_.failure->count : 0);
+  const auto troubles = parts::troubles_of(*node_->board);
+  for (const auto& x : found)
+    troubles->raise(x);
+  for (const auto& x : raised_)
+    if (std::ranges::none_of(found, [&](const parts::trouble& y) {
+          return y.condition == x.condition && y.subject == x.subject;
+        }))
+      troubles->end(x.condition, x.subject);
+  raised_ = std::move(found);
+}
+
+// -- steps that use the catalog
+
+void backup_coordinator_state::read(const parts::receiver<versioned_schedule>& done) {
+  ask_data(
+    self_, node_->board->get<restore_client>().actor,
+    read_catalog(storage::catalog_get{schedule_entry_key}, entry_deadline),
+    [done](const expected<data_reply>& x) {
+      const auto reply = catalog_reply_of(x);
+      if (!reply)
+        return done(reply.error());
+      if (reply->entries.empty())
+        return done(versioned_schedule{});
+      auto state = schedule_of_entry(reply->entries.front().value);
+      if (!state)
+        return done(state.error());
+      done(versioned_schedule{std::move(*state), reply->entries.front().version});
+    });
+}
+
+void backup_coordinator_state::take(std::uint64_t ticket, const core::read_entry&) {
+  read([this, ticket](expected<versioned_schedule> x) {
+    perform(core_->was_read(ticket, std::move(x), at()));
+  });
+}
+
+void backup_coordinator_state::take(std::uint64_t ticket, const core::write_entry& x) {
+  auto put
+    = storage::catalog_put{schedule_entry_key, entry_of(x.state), storage::is_absent{}};
+  if (x.version != 0)
+    put.expected = storage::has_version{x.version};
+  const auto done = [this, ticket](expected<std::uint64_t> version) {
+    perform(core_->was_written(ticket, std::move(version), at()));
+  };
+  const auto compare = [done, written = x.state](const expected<versioned_schedule>& y) {
+    if (y && y->state == written)
+      done(y->version);
+    else
+      done(y ? fail(ec::wrong_state, "another node coordinates backups") : y.error());
+  };
+  auto request = write_catalog(put, entry_deadline);
+  request.mode
+    = storage::ack_mode::quorum; // A successor must see it, whatever `storage.ack` is.
+  ask_data(
+    self_, node_->board->get<restore_client>().actor, std::move(request),
+    [this, done, compare](const expected<data_reply>& y) {
+      if (const auto reply = catalog_reply_of(y); !reply)
+        done(reply.error());
+      else if (y->at.seq != lsn{0})
+        done(y->at.seq.value());
+      else // The reply to a repeated write has no position.
+        read(compare);
+    });
+}
+
+// -- steps that use other nodes
+
+void backup_coordinator_state::later(std::function<void()> what) {
+  caf::anon_send(
+    caf::actor_cast<backup_coordinator_actor>(self_), backup_work_ended{std::move(what)});
+}
+
+void backup_coordinator_state::ask(
+  const node_id& peer, const parts::admin_request& x,
+  const parts::receiver<std::string>& done) {
+  const auto failed = [done](const error& why) { done(actors::ours(why)); };
+  const auto send = [this, x, done, failed](const caf::strong_actor_ptr& admin) {
+    self_->request(caf::actor_cast<parts::admin_actor>(admin), x.deadline, x)
+      .then([done](const parts::admin_reply& y) { done(y.body); }, failed);
+  };
+  if (peer != own_id_)
+    self_
+      ->request(
+        node_->board->get<cluster::links_actor>(), x.deadline,
+        cluster::refer{peer, parts::admin_name})
+      .then(send, failed);
+  else if (const auto admin = node_->names->find(parts::admin_name))
+    send(admin);
+  else
+    later([failed] { failed(not_ready_for_backups()); });
+}
+
+void backup_coordinator_state::take(std::uint64_t ticket, const core::check_cluster& x) {
+  ask(
+    own_id_, check_request(x.run, check_deadline),
+    [this, ticket](const expected<std::string>& y) {
+      perform(core_->was_checked(ticket, y ? error{} : y.error(), at()));
+    });
+}
+
+void backup_coordinator_state::take(std::uint64_t ticket, const core::cut_shards&) {
+  const auto done = [this, ticket](expected<made_cut> x) {
+    perform(core_->was_cut(ticket, std::move(x), at()));
+  };
+  const auto map = snapshot()->map;
+  auto shards = std::vector<shard_id>{};
+  for (const auto& x : map->shards())
+    shards.push_back(x.first);
+  if (map->ranges().empty())
+    return later([done] {
+      done(fail(ec::wrong_state, "the shards of the cluster are not placed yet"));
+    });
+  const auto cut = random_() | 1U;
+  const auto pause_max = node_->config_of<backup_config>().pause_max;
+  ask(
+    own_id_, cut_request_for(cut, shards, pause_max, cut_deadline),
+    [done, cut](const expected<std::string>& x) {
+      if (x)
+        done(cut_of_reply(cut, *x));
+      else
+        done(x.error());
+    });
+}
+
+void backup_coordinator_state::order(std::uint64_t ticket, const core::node_order& x) {
+  const auto done = [this, ticket, node = x.node](const expected<std::string>& y) {
+    auto report = y ? report_of_reply(*y) : expected<upload_report>{y.error()};
+    if (!report)
+      report = fail(
+        code_of(report.error()),
+        fmt::format("{} does not upload: {}", name_of(node), reason_of(report.error())));
+    perform(core_->reported(ticket, node, std::move(report), at()));
+  };
+  if (x.what.is_withdrawn)
+    ask(x.node, upload_request(x.what, order_deadline), [](const expected<std::string>&) {
+    });
+  else
+    ask(x.node, upload_request(x.what, order_deadline), done);
+}
+
+// -- steps that use the store
+
+void backup_coordinator_state::take(std::uint64_t ticket, const core::begin_run& x) {
+  const auto id = to_string(node_->board->get<cluster::charter>().cluster);
+  const auto unique = static_cast<std::uint32_t>(random_());
+  node_->board->get<backup_worker>().run<storage::backup_run>(
+    self_,
+    [store = work(), id, x, wall = at().wall, unique] {
+      return store.begin(id, x.abandoned, wall, unique);
+    },
+    [this, ticket](expected<storage::backup_run> y) {
+      perform(core_->was_begun(ticket, std::move(y), at()));
+    });
+}
+
+void backup_coordinator_state::take(std::uint64_t ticket, const core::commit_run& x) {
+  const auto list = storage::backup_list{
+    .cluster_name = node_->board->get<cluster::local_identity>().cluster_name,
+    .version = node_->board->get<parts::program>().version};
+  node_->board->get<backup_worker>().run<kept_backup>(
+    self_, [store = work(), x, list] { return store.commit(x, list); },
+    [this, ticket](expected<kept_backup> y) {
+      perform(core_->was_committed(ticket, std::move(y), at()));
+    });
+}
+
+void backup_coordinator_state::take(std::uint64_t ticket, const core::prune_store& x) {
+  node_->board->get<backup_worker>().run<pruned_store>(
+    self_, [store = work(), x] { return store.prune(x.backup); },
+    [this, ticket](expected<pruned_store> y) {
+      perform(core_->was_pruned(ticket, std::move(y), at()));
+    });
+}
+
+// -- the node
+
+store_work backup_coordinator_state::work() const {
+  return {node_->config_of<backup_config>(), work_.token()};
+}
+
+data_snapshot_ptr backup_coordinator_state::snapshot() const {
+  return node_->board->get<const data_board*>()->read();
+}
+
+std::string backup_coordinator_state::name_of(const node_id& node) const {
+  const auto map = snapshot()->map;
+  const auto found = map->nodes().find(node);
+  return found != map->nodes().end() ? found->second.name.value() : to_string(node);
+}
+
+backup_moment backup_coordinator_state::at() const {
+  return {node_->context.clock->now(), node_->context.clock->wall_time()};
+}
+
+backup_coordinator_actor::behavior_type make_backup_coordinator(
+  backup_coordinator_actor::stateful_pointer<backup_coordinator_state> self,
+  const parts::environment* node, random_source random) {
+  actors::install_defaults(self, &node->context);
+  auto* state = &self->state;
+  state->start(node, random);
+  return {
+    [state](const start_backup& x) { return state->on(x); },
+    [state](const registry::push& x) { return state->on(x); },
+    [state](caf::update_atom) { state->follow_master(); },
+    [](const backup_work_ended& x) { x.resume(); },
+    [state](caf::tick_atom, std::uint64_t number) { state->tick(number); }};
+}
+
+} // namespace troupe::router

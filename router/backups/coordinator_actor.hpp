@@ -1,0 +1,107 @@
+/// Runs a `backup_coordinator` on each node that has the setting `backup.to`, and raises the troubles
+/// of its `backup_plan`. The core is idle unless the node has the master of the catalog.
+#pragma once
+
+#include "actors/engine/wake_timer.hpp"
+#include "actors/parts/part.hpp"
+#include "registry/registry_actor.hpp"
+#include "router/backups/coordinator.hpp"
+#include "router/backups/store_work.hpp"
+#include "router/backups/worker_actor.hpp"
+#include "router/data/board.hpp"
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <caf/stateful_actor.hpp>
+#include <caf/typed_response_promise.hpp>
+
+namespace troupe::router {
+
+struct start_backup {
+  std::string author;
+};
+
+} // namespace troupe::router
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::start_backup)
+
+namespace troupe::router {
+
+using backup_coordinator_actor = caf::typed_actor<
+  // Answered when the run has begun. Fails with ec::in_use during another one.
+  caf::replies_to<start_backup>::with<caf::ok_atom>,
+  // From the registry: the entry of the catalog.
+  caf::replies_to<registry::push>::with<std::uint64_t>,
+  // From the data board: masters may have changed.
+  caf::reacts_to<caf::update_atom>,
+  // From the worker.
+  caf::reacts_to<backup_work_ended>,
+  // Private: the actor's timer.
+  caf::reacts_to<caf::tick_atom, std::uint64_t>>;
+
+class backup_coordinator_state {
+public:
+  static inline constexpr const char* name = "backup-coordinator";
+  using pointer = backup_coordinator_actor::stateful_pointer<backup_coordinator_state>;
+
+  explicit backup_coordinator_state(pointer self) : self_{self} {}
+
+  void start(const parts::environment* node, random_source random);
+  caf::result<caf::ok_atom> on(const start_backup& x);
+  std::uint64_t on(const registry::push& x);
+  void follow_master();
+  void tick(std::uint64_t number);
+
+private:
+  using core = backup_coordinator;
+
+  void perform(const core::output& out);
+  void take(std::uint64_t ticket, const core::read_entry& x);
+  void take(std::uint64_t ticket, const core::write_entry& x);
+  void take(std::uint64_t ticket, const core::check_cluster& x);
+  void take(std::uint64_t ticket, const core::begin_run& x);
+  void take(std::uint64_t ticket, const core::cut_shards& x);
+  void take(std::uint64_t ticket, const core::commit_run& x);
+  void take(std::uint64_t ticket, const core::prune_store& x);
+  void order(std::uint64_t ticket, const core::node_order& x);
+
+  void read(const parts::receiver<versioned_schedule>& done);
+  /// `done` gets the body of the reply, but never before this has returned.
+  void ask(
+    const node_id& peer, const parts::admin_request& x,
+    const parts::receiver<std::string>& done);
+  void later(std::function<void()> what);
+  void show_troubles();
+
+  [[nodiscard]] store_work work() const;
+  [[nodiscard]] data_snapshot_ptr snapshot() const;
+  [[nodiscard]] std::string name_of(const node_id& node) const;
+  [[nodiscard]] backup_moment at() const;
+
+  pointer self_;
+  const parts::environment* node_ = nullptr;
+  node_id own_id_;
+  random_source random_{0};
+  backup_plan plan_;
+  std::optional<backup_coordinator> core_;
+  schedule_state shown_; // As the registry has told it.
+  std::optional<node_id> master_;
+  time_point changed_at_; // Of `shown_` or `master_`.
+  std::vector<parts::trouble> raised_;
+  std::vector<caf::typed_response_promise<caf::ok_atom>> starters_;
+  std::shared_ptr<data_watcher> watcher_;
+  work_canceller work_;
+  actors::wake_timer alarm_;
+};
+
+/// Spawn function.
+/// @pre `node` outlives the actor, and its board has a `backup_worker` and a `backup_plan`.
+backup_coordinator_actor::behavior_type make_backup_coordinator(
+  backup_coordinator_actor::stateful_pointer<backup_coordinator_state> self,
+  const parts::environment* node, random_source random);
+
+} // namespace troupe::router

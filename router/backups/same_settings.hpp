@@ -1,0 +1,20 @@
+/// Finds out whether the nodes with replicas can take part in a scheduled backup.
+#pragma once
+
+#include "actors/base/error.hpp"
+
+#include <map>
+#include <string>
+
+namespace troupe::router {
+
+/// What a node has answered: its settings by name, which are empty without `backup.to`.
+/// ec::not_found: it runs an earlier version. ec::invalid_config: it cannot read its files.
+using told_settings = expected<std::map<std::string, std::string>>;
+
+/// Compares the settings of `nodes`, by name, with those of the node `own`. Other nodes that have not
+/// answered do not count: their shards get other masters.
+[[nodiscard]] error compare_settings(
+  const std::string& own, const std::map<std::string, told_settings>& nodes);
+
+} // namespace troupe::router

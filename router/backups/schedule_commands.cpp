@@ -1,0 +1,114 @@
+// The shell commands `backups` and `backup-now`.
+#include "actors/base/iso_time.hpp"
+#include "actors/parts/readable.hpp"
+#include "router/backups/backup_plan.hpp"
+#include "router/backups/backups.pb.h"
+#include "router/backups/questions.hpp"
+
+#include <string>
+#include <utility>
+
+#include <fmt/format.h>
+
+namespace troupe::router {
+
+namespace {
+
+using parts::tone;
+
+/// Without milliseconds.
+std::string backup_time_text(std::uint64_t time_ms) {
+  const auto text = iso_time(wall_of_ms(time_ms));
+  return text.substr(0, text.find('.')) + "Z";
+}
+
+std::vector<parts::table_cell> notes_on_schedule(const v1::ScheduleQuery::Reply& x) {
+  auto result = std::vector<parts::table_cell>{};
+  const auto add = [&](const std::string& text, tone meaning = tone::plain) {
+    result.push_back({parts::printable(text), meaning});
+  };
+  if (x.configured())
+    add(fmt::format(
+      "Backups go to {}, {}; {} are kept.", x.to(),
+      x.schedule().empty() ? "without a schedule" : "by '" + x.schedule() + "'",
+      x.keep()));
+  else
+    add("The cluster makes no backups by itself: backup.to is not set.");
+  if (x.last_ms() > (x.backups().empty() ? 0 : x.backups(0).time_ms()))
+    add(
+      fmt::format("'troupe backup' has made one at {}.", backup_time_text(x.last_ms())));
+  if (x.has_running())
+    add(fmt::format(
+      "One is running since {}, coordinated by {}.",
+      backup_time_text(x.running().started_ms()), x.running().node()));
+  else if (x.next_ms() != 0)
+    add(fmt::format("The next one is due at {}.", backup_time_text(x.next_ms())));
+  if (x.has_failure())
+    add(
+      fmt::format(
+        "Attempt {} has failed at {}: {}.", x.failure().count(),
+        backup_time_text(x.failure().time_ms()), x.failure().why()),
+      tone::bad);
+  if (!x.prune_failure().empty())
+    add(
+      fmt::format("Old backups were not removed: {}.", x.prune_failure()), tone::warning);
+  if (x.is_old())
+    add("A backup is overdue.", tone::warning);
+  return result;
+}
+
+parts::shown view_backups(const v1::ScheduleQuery::Reply& x, const parts::invocation&) {
+  auto text = parts::text_table{
+    {{"BACKUP"}, {"TIME"}, {"SIZE", true}, {"UPLOADED", true}, {"TOOK", true}},
+    {},
+    "no scheduled backups"};
+  for (const auto& row : x.backups())
+    text.rows.push_back(
+      {{parts::printable(row.id())},
+       {backup_time_text(row.time_ms())},
+       {parts::readable_bytes(static_cast<double>(row.bytes()))},
+       {parts::readable_bytes(static_cast<double>(row.uploaded_bytes()))},
+       {row.duration_ms() == 0
+          ? "-"
+          : parts::readable_seconds(static_cast<double>(row.duration_ms()) / 1'000)}});
+  text.notes = notes_on_schedule(x);
+  return {parts::to_json(x), std::move(text)};
+}
+
+expected<v1::StartBackup> ask_to_start_backup(const parts::invocation& call) {
+  auto result = v1::StartBackup{};
+  result.set_author(call.user);
+  return result;
+}
+
+parts::shown
+view_started_backup(const v1::StartBackup::Reply& x, const parts::invocation&) {
+  return {
+    parts::to_json(x),
+    {{{""}},
+     {},
+     fmt::format(
+       "{} has begun a backup; 'backups' shows how it ends",
+       parts::printable(x.node()))}};
+}
+
+} // namespace
+
+std::vector<parts::command> schedule_commands() {
+  return {
+    {.name = "backups",
+     .about = "list the scheduled backups, and show the state of the schedule",
+     .details
+     = "The list is that of the store at the end of the last backup. 'troupe backup "
+       "list' reads the store itself.",
+     .run = parts::showing(view_backups)},
+    {.name = "backup-now",
+     .about = "start a backup to the place of the scheduled ones",
+     .details
+     = "It returns when the backup has begun. The backup counts for backup.keep, "
+       "and is tried again if it fails.",
+     .effect = parts::command_effect::cluster,
+     .run = parts::showing(ask_to_start_backup, view_started_backup)}};
+}
+
+} // namespace troupe::router

@@ -1,0 +1,46 @@
+/// The steps of a scheduled backup that use files or the store. All of them block.
+///
+/// Each step reads the key and the credentials again, so they can be replaced while the node runs.
+#pragma once
+
+#include "actors/fetch/web_client.hpp"
+#include "router/backups/backup_config.hpp"
+#include "router/backups/coordinator.hpp"
+
+#include <map>
+#include <string>
+
+namespace troupe::router {
+
+/// Reads the time zone.
+[[nodiscard]] expected<backup_plan> plan_of(const backup_config& x);
+
+/// Reads the files that the settings name. Sends no request to S3, so that a node starts during its
+/// outage.
+[[nodiscard]] error check_backup_files(const backup_config& x);
+
+/// What must be equal on all nodes, by the names of the settings. It has no secret.
+using shared_settings = std::map<std::string, std::string>;
+
+struct store_work {
+  backup_config config;
+  actors::cancellation is_cancelled{};
+
+  [[nodiscard]] expected<shared_settings> settings() const;
+
+  [[nodiscard]] expected<storage::backup_run> begin(
+    const std::string& cluster, const std::string& abandoned, wall_point now,
+    std::uint32_t unique) const;
+
+  /// Uploads the first shard of `order`, whose copy is in `path`.
+  [[nodiscard]] upload_report
+  upload(const upload_order& order, const std::string& path) const;
+
+  /// `list` lacks the time and the shards.
+  [[nodiscard]] expected<kept_backup>
+  commit(const backup_coordinator::commit_run& x, storage::backup_list list) const;
+
+  [[nodiscard]] expected<pruned_store> prune(const storage::backup_run& done) const;
+};
+
+} // namespace troupe::router
