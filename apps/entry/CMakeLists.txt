@@ -5,4 +5,5 @@ troupe_library(NAME entry
     entry.cpp
     flag_texts.cpp
     manual.cpp
-  DEPS troupe::apps_redis troupe::apps_lab_run CLI11::CLI11 troupe::apps_setup)
+  DEPS troupe::apps_redis troupe::apps_lab_run CLI11::CLI11 troupe::apps_setup
+    troupe::apps_report)

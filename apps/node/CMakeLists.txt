@@ -18,6 +18,7 @@ troupe_library(NAME apps_node
     node_command.cpp
     node_config.cpp
     node_part.cpp
+    own_inventory.cpp
     parts.cpp
     process_signals.cpp
     retired_keys.cpp
@@ -31,4 +32,4 @@ troupe_library(NAME apps_node
     troupe::monitor_capacity troupe::monitor_http troupe::storage_clocks
     troupe::router_listing troupe::apps_inject troupe::storage_space troupe::apps_migration troupe::router_types
     troupe::router_redis_import troupe::router_redis_statistics troupe::router_join
-    troupe::monitor_live troupe::router_issuers)
+    troupe::monitor_live troupe::router_issuers troupe::monitor_inventory)

@@ -2,6 +2,7 @@
 
 #include "actors/limits/parts.hpp"
 #include "apps/inject/parts.hpp"
+#include "apps/node/own_inventory.hpp"
 #include "cluster/founding/parts.hpp"
 #include "cluster/link/parts.hpp"
 #include "cluster/membership/parts.hpp"
@@ -9,6 +10,7 @@
 #include "monitor/capacity/parts.hpp"
 #include "monitor/health/parts.hpp"
 #include "monitor/http/parts.hpp"
+#include "monitor/inventory/parts.hpp"
 #include "monitor/journal/parts.hpp"
 #include "monitor/live/parts.hpp"
 #include "monitor/series/parts.hpp"
@@ -84,6 +86,8 @@ const std::vector<parts::part>& node_parts() {
     monitor::alerts_part(),
     monitor::health_part(),
     monitor::capacity_part(),
+    monitor::inventory_part(commit_of_program()),
+    monitor::settings_part(listed_settings),
     jobs::jobs_part(),
     front_part(),
     router::sql_part(),

@@ -158,6 +158,10 @@ troupe_script_test(resync_test 2 18 FOLDERS storage)
 # Monitoring and faults.
 troupe_script_test(api_test 1 12 FOLDERS monitor/http monitor/console router/http)
 troupe_script_test(alerts_test 1 15 FOLDERS monitor/alerts monitor/journal)
+troupe_script_test(prometheus_test 1 45 FOLDERS monitor/alerts monitor/health monitor/stats
+  NEEDS counter_app)
+troupe_script_test(inventory_test 1 25
+  FOLDERS monitor/inventory monitor/alerts apps/report router/http)
 troupe_script_test(outage_test 1 90 FOLDERS monitor/alerts monitor/health monitor/http apps/node)
 troupe_script_test(listing_test 2 12 FOLDERS router/listing monitor/console NEEDS archive_app)
 troupe_script_test(console_test 4 35 FOLDERS monitor/console monitor/http NEEDS counter_app)

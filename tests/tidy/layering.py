@@ -113,6 +113,7 @@ OPTIONAL = [
           "monitor/alerts/alerts_part.cpp")),  # Asks for the status of the databases.
     Rule("the load balancer", r"router/front/", ("router/front/*", "apps/lab/*"),
          ("apps/node/parts.cpp",
+          "monitor/health/health_part.cpp",  # Measures when its certificates end.
           "monitor/alerts/alerts_part.cpp")),  # Counts the servers that are down.
 ]
 
