@@ -49,7 +49,8 @@ class Terminal:
         case.addCleanup(os.close, self.side)
         shell = subprocess.Popen(
             ["setsid", "--ctty", *command], stdin=other, stdout=other, stderr=other,
-            cwd=case.folder, env={"PATH": "/usr/bin:/bin", "HOME": str(case.folder), "TERM": "dumb"})
+            cwd=case.folder,
+            env={"PATH": "/usr/bin:/bin", "HOME": str(case.folder), "TERM": "dumb"})
         os.close(other)
         case.addCleanup(shell.wait, TIMEOUT)
         case.addCleanup(shell.kill)

@@ -66,7 +66,8 @@ class Apps(unittest.TestCase):
         (cls.source / "terms.txt").write_bytes(b"\xef\xbb\xbfCopyright 2025 Ada\r\nOurs.\r\n")
         output_of("cmake", "--install", BUILD, "--prefix", cls.folder / "prefix")
         cls.built = cls.configure("built", f"-DCMAKE_PREFIX_PATH={cls.folder / 'prefix'}")
-        cls.said = output_of("cmake", "--build", cls.built, "--target", "server-deb", "server-image")
+        cls.said = output_of("cmake", "--build", cls.built, "--target", "server-deb",
+                             "server-image")
         cls.architecture = output_of("dpkg", "--print-architecture").strip()
 
     @classmethod
