@@ -13,6 +13,7 @@
 #include "apps/redis/commands.hpp"
 #include "apps/report/report_command.hpp"
 #include "apps/setup/commands.hpp"
+#include "apps/shell/key_ca.hpp"
 #include "apps/shell/key_rotation.hpp"
 #include "apps/shell/rules_command.hpp"
 #include "apps/shell/shell_command.hpp"
@@ -74,7 +75,7 @@ int run(int argc, char** argv, const app& app) {
     restore_command(),
     redis_command(),
     report_command(app.name),
-    key_command({key_list_command(), key_rotate_command()}),
+    key_command({key_ca_command(), key_list_command(), key_rotate_command()}),
     lab::sim_command(typed, app.services, app.workload),
     lab::chaos_command(typed, app.workload)};
   commands.push_back(
