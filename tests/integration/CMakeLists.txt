@@ -143,6 +143,8 @@ troupe_script_test(slot_moves_test 3 30 FOLDERS storage router/data router/jobs)
 troupe_script_test(kill_all_test 3 12 FOLDERS storage)
 troupe_script_test(durable_write_test 2 6 FOLDERS storage)
 troupe_script_test(backup_test 2 75 FOLDERS storage router/backups apps/backup)
+troupe_script_test(scheduled_backup_test 2 30
+  FOLDERS router/backups storage/repository apps/backup)
 troupe_script_test(backup_repository_test 2 30
   FOLDERS apps/backup storage/objects storage/repository actors/fetch)
 troupe_script_test(backup_sale_test 4 38 FOLDERS router/backups apps/backup NEEDS till_app)
