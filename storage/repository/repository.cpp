@@ -124,7 +124,7 @@ error commit_backup(const repository& in, const backup_run& run, backup_list lis
   if (auto why = check_shards_of(list))
     return why;
   if (auto why = own.check_running(run.name)) {
-    const auto lists = why == ec::not_found ? own.lists() : why;
+    const auto lists = own.lists(); // An earlier call may have succeeded.
     return lists && has_name(lists->complete, run.name) ? error{} : why;
   }
   if (auto why = check_objects_of(own, list))

@@ -41,7 +41,8 @@ class RepositoryTest(BackedUpTest):
         return run
 
     def listed(self, place):
-        return json.loads(self.succeeds(self.run_with_key("backup", "list", place, "--json")).stdout)
+        run = self.succeeds(self.run_with_key("backup", "list", place, "--json"))
+        return json.loads(run.stdout)
 
     def test_backups_to_s3_are_incremental_and_survive_failures(self):
         store = self.mock(token="session/token+=")

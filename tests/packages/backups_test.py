@@ -1,0 +1,181 @@
+"""A cluster makes incremental backups to SeaweedFS, which survive the end of that store.
+
+BACKUP_MEGABYTES sets the size of the data; 1000 need 10 GB in TMPDIR. Needs root."""
+
+import hashlib
+import json
+import os
+import random
+import shutil
+import subprocess
+import sys
+import time
+from pathlib import Path
+
+from conda_forge import from_conda_forge
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "integration"))
+
+import seaweed  # noqa: E402
+from backed_up import BackedUpTest  # noqa: E402
+from local_cluster import TIMEOUT, TROUPE, environment, main, troupe, wait_until  # noqa: E402
+from resp_client import Connection, RespError  # noqa: E402
+
+VALUE_BYTES = 1_000
+KEYS = int(os.environ.get("BACKUP_MEGABYTES", "1000")) * 1_000_000 // VALUE_BYTES
+SECONDS_MAX = 1_800  # For one backup or restore.
+PLACE = "s3://backups/my shop"
+programs = {}
+
+
+def value_of(key, version):
+    """No compression makes it smaller."""
+    return hashlib.shake_128(b"%d %d" % (key, version)).digest(VALUE_BYTES)
+
+
+def batches(keys):
+    return (keys[i:i + 500] for i in range(0, len(keys), 500))
+
+
+def write(node, keys, version):
+    with Connection(node["resp"], TIMEOUT) as client:
+        def is_written(some):
+            client.socket.sendall(b"".join(
+                b"*3\r\n$3\r\nSET\r\n$12\r\nkey:%08d\r\n$%d\r\n%s\r\n"
+                % (x, VALUE_BYTES, value_of(x, version)) for x in some))
+            replies = []
+            for _ in some:
+                try:
+                    replies.append(client.read())
+                except RespError as refusal:  # The disk does not keep up.
+                    replies.append(refusal)
+            return replies == ["OK"] * len(some)
+
+        for batch in batches(keys):
+            wait_until(lambda some=batch: is_written(some), "writes")
+
+
+def digest_of(node):
+    result = hashlib.sha256()
+    with Connection(node["resp"], TIMEOUT) as client:
+        for some in batches(range(KEYS)):
+            client.socket.sendall(b"".join(b"GET key:%08d\r\n" % x for x in some))
+            for _ in some:
+                if (line := client.reader.readline()) != b"$%d\r\n" % VALUE_BYTES:
+                    raise AssertionError(f"GET answers {line}")
+                result.update(client.reader.read(VALUE_BYTES + 2))
+    return result.hexdigest()
+
+
+class BackupsTest(BackedUpTest):
+    def setUp(self):
+        super().setUp()
+        self.store = seaweed.Seaweed(programs["weed"], programs["rclone"], self.folder / "weed")
+        self.store.start()
+        self.addCleanup(self.store.kill)
+        self.relay = seaweed.Relay()
+        self.addCleanup(self.relay.close)
+        self.key = self.folder / "backup.key"
+        self.succeeds(troupe("backup", "key", self.key))
+        self.variables = {"AWS_ACCESS_KEY_ID": seaweed.KEY_ID, "AWS_SECRET_ACCESS_KEY": seaweed.KEY,
+                          "AWS_SESSION_TOKEN": "", "TMPDIR": str(self.folder)}
+        wait_until(self.store.is_writable, "SeaweedFS")
+        self.first_up(3, "--shards", 4, env=environment(
+            **self.variables, TROUPE_BACKUP_TO=PLACE, TROUPE_BACKUP_KEY_FILE=str(self.key),
+            TROUPE_BACKUP_KEEP="2", TROUPE_BACKUP_RETRY_AFTER="1h",
+            TROUPE_BACKUP_RETRY_AFTER_MAX="1h", TROUPE_BACKUP_PAUSE_MAX="2s",
+            TROUPE_BACKUP_S3_ENDPOINT=f"http://127.0.0.1:{seaweed.RELAY_PORT}"))
+        self.node = self.nodes()[0]
+
+    def command(self, *arguments, **variables):
+        begin = time.monotonic()
+        run = subprocess.run(
+            [TROUPE, *arguments, "--backup-key-file", self.key, "--s3-endpoint",
+             f"http://127.0.0.1:{seaweed.PORT}"], capture_output=True, text=True, check=False,
+            timeout=SECONDS_MAX, env=environment(**{**self.variables, **variables}))
+        print(f"{' '.join(arguments[:2])}: {time.monotonic() - begin:.1f} s", flush=True)
+        return run
+
+    def listed(self):
+        run = self.succeeds(self.command("backup", "list", PLACE, "--json"))
+        return [x["name"] for x in json.loads(run.stdout)]
+
+    def back_up_now(self):
+        """Returns the bytes that went to the store, and the failure if there is one."""
+        begin, bytes_before = time.monotonic(), self.relay.uploaded_bytes
+        before = self.ask(self.node, "backups")
+        self.ask(self.node, "backup-now")
+        while (state := self.ask(self.node, "backups"))["running"] or all(
+                state[x] == before[x] for x in ("backups", "failure")):
+            self.assertLess(time.monotonic() - begin, SECONDS_MAX)
+            time.sleep(0.5)
+        uploaded = self.relay.uploaded_bytes - bytes_before
+        print(f"backup: {uploaded:,} bytes in {time.monotonic() - begin:.1f} s", flush=True)
+        return uploaded, state["failure"]
+
+    def change_all_files(self):
+        """Lets RocksDB compact, and gives each shard a master whose files are other ones."""
+        self.ask(self.node, "shard compact")
+        for shard in self.ask(self.node, "shards"):
+            other = next(x["node"] for x in shard["replicas"] if x["node"] != shard["master"])
+            wait_until(lambda command=f"shard transfer {shard['shard']} {other}": troupe(
+                "shell", "--connect", self.node["link"], "-c", command).returncode == 0, "transfer")
+        self.wait_for_masters(self.node)
+
+    def test_backups_are_incremental_and_outlast_their_store(self):
+        write(self.node, range(KEYS), 1)
+        first, failure = self.back_up_now()
+        self.assertIsNone(failure)
+        self.assertGreater(first, KEYS * VALUE_BYTES)
+
+        changed = random.sample(range(KEYS), KEYS // 100)
+        write(self.node, changed, 2)
+        self.change_all_files()
+        second, failure = self.back_up_now()
+        self.assertIsNone(failure)
+        print(f"the second backup uploads {100 * second / first:.2f} % of the first", flush=True)
+        self.assertLessEqual(second, 0.15 * first)
+        digest = digest_of(self.node)
+        earlier = self.listed()
+        self.assertEqual(len(earlier), 2)
+
+        write(self.node, range(KEYS // 20), 3)
+        self.relay.alarm = self.relay.uploaded_bytes + KEYS // 40 * VALUE_BYTES, self.store.kill
+        self.assertIsNotNone(self.back_up_now()[1])
+        self.assertIsNone(self.relay.alarm)
+        wait_until(lambda: any(x["condition"] == "backup_failed"
+                               for x in self.ask(self.node, "alerts")), "the alert")
+        self.store.start()
+        wait_until(self.store.is_writable, "SeaweedFS")
+        self.assertEqual(self.listed(), earlier)
+        run = self.succeeds(self.command("backup", "verify", PLACE, "--all"))
+        self.assertEqual(run.stdout.count("is intact"), 2)
+
+        # The next success removes the first backup, but not the objects that the second needs.
+        self.assertIsNone(self.back_up_now()[1])
+        wait_until(lambda: self.listed()[:-1] == earlier[1:], "the pruning")
+        self.succeeds(self.down())
+        shutil.rmtree(self.directory)
+        self.fails(self.command("backup", "list", PLACE, AWS_SECRET_ACCESS_KEY="wrong"), 1, "403")
+
+        copy = self.folder / "copy"
+        self.succeeds(self.store.rclone("copy", "store:" + PLACE.removeprefix("s3://"), copy))
+        self.succeeds(self.command("backup", "verify", str(copy)))
+        shutil.rmtree(copy)
+
+        new = self.another_cluster("new", 1, "--shards", 3)[0]
+        self.succeeds(self.command("restore", "--connect", new["link"], "--from", PLACE,
+                                   "--name", earlier[1]))
+        self.assertEqual(digest_of(new), digest)
+        self.assertEqual(self.keys_of(new), KEYS)
+
+    def keys_of(self, node):
+        with Connection(node["resp"], TIMEOUT) as client:
+            return client.command("DBSIZE")
+
+
+if __name__ == "__main__":
+    programs["weed"] = from_conda_forge(Path.cwd(), "seaweedfs", "weed")
+    programs["rclone"] = from_conda_forge(Path.cwd(), "rclone", "rclone")
+    seaweed.enter_loopback_network()
+    main()
