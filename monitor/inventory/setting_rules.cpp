@@ -42,7 +42,8 @@ constexpr auto per_node_names = std::array{
   "front.public_interface"sv,
   "sql.server_ca"sv,
   "sql.group"sv,
-  "sql.script"sv};
+  "sql.script"sv,
+  "backup.s3_endpoint"sv};
 
 bool is_of_app(std::string_view name) { return name.starts_with("app."); }
 
