@@ -161,7 +161,7 @@ class Keys(LocalClusterTest):
             self.assertEqual(self.redis(*tls, "-a", cluster_key, "-x", "set", "a",
                                         input="x" * size), "OK")
             self.assertEqual(self.redis(*tls, "-a", cluster_key, "get", "a"), "x" * size)
-        self.assertEqual(self.http("/health"), "000")
+        self.assertEqual(self.http("/health"), "400")
         self.assertEqual(self.http("/health", "--cacert", f"{pem}.crt", scheme="https"), "200")
 
     def test_strangers_that_never_finish_their_handshake(self):
