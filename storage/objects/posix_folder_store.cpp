@@ -45,6 +45,7 @@ public:
       if (const auto number = errno; descriptor < 0 && attempt == 3)
         return folder_failure("cannot write " + path, number);
     }
+    give_to_owner(partial);
     auto number = write_and_close(descriptor, bytes);
     if (number == 0 && ::rename(partial.c_str(), path.c_str()) != 0)
       number = errno;
@@ -101,6 +102,15 @@ private:
     return root_ + "/" + name;
   }
 
+  /// Otherwise one backup with sudo would make the folder unusable for the nodes.
+  void give_to_owner(const std::string& path) const {
+    struct stat root = {};
+    if (::geteuid() != 0 || ::stat(root_.c_str(), &root) != 0 || root.st_uid == 0)
+      return;
+    // It fails where root has no rights, as on NFS.
+    [[maybe_unused]] const auto status = ::lchown(path.c_str(), root.st_uid, root.st_gid);
+  }
+
   /// Does not create the folders above the root: they may be a disk that is not mounted.
   [[nodiscard]] error make_folders_for(const std::string& name) const {
     const auto path = path_of(name);
@@ -108,8 +118,10 @@ private:
          end = path.find('/', end + 1)) {
       const auto folder = path.substr(0, end);
       auto number = ::mkdir(folder.c_str(), S_IRWXU) == 0 ? 0 : errno;
-      if (number == 0)
+      if (number == 0) {
+        give_to_owner(folder);
         number = sync_folder(folder + "/..");
+      }
       // The folder above the root may be one that this user can write to, but not read.
       if (auto ignored = std::error_code{};
           number != 0

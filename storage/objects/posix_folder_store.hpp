@@ -8,7 +8,8 @@
 
 namespace troupe::storage {
 
-/// Files get the mode 0600, and new folders 0700. A crash during a `put` can leave a file whose name
+/// Files get the mode 0600, and new folders 0700. What root writes belongs to the owner of `root`.
+/// A crash during a `put` can leave a file whose name
 /// ends with ".partial-" and six characters. It is listed and removed like an object.
 [[nodiscard]] std::unique_ptr<object_store> make_folder_store(std::string root);
 

@@ -4,6 +4,8 @@
 #include <filesystem>
 
 #include <doctest/doctest.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 using namespace troupe;
 using namespace troupe::storage;
@@ -60,4 +62,16 @@ TEST_CASE_FIXTURE(folder_fixture, "folder_store: a failed write leaves no file")
   REQUIRE(!store->put("a/b/c", "x"));
   CHECK(store->put("a/b", "a file cannot replace a folder") == ec::system);
   CHECK(*store->list("a") == std::vector<listed_object>{{"a/b/c", 1}});
+}
+
+TEST_CASE_FIXTURE(
+  folder_fixture, "folder_store: objects belong to the owner of the folder") {
+  fs::create_directory(root);
+  const auto owner = ::chown(root.c_str(), 1, 1) == 0 ? 1 : ::geteuid(); // Only root can.
+  REQUIRE(!store->put("a/b", "x"));
+  for (const auto& path : {root + "/a", root + "/a/b"}) {
+    struct stat found = {};
+    REQUIRE(::stat(path.c_str(), &found) == 0);
+    CHECK(found.st_uid == owner);
+  }
 }
