@@ -38,18 +38,20 @@ database_port=$((base + 250))
 scratch=$(mktemp -d)
 database='' visitors='' killer=''
 clean_up() {
+  [[ -n $interactive || ! -e $directory/cluster.json ]] || "$mall" down --dir "$directory" || true
   exec 2> /dev/null # Bash would report each process that is killed here.
   for process in $killer $visitors $database; do
     kill -9 "$process" || continue
     wait "$process" || true
   done
   rm -rf "$scratch"
-  [[ -n $interactive ]] || "$mall" down --dir "$directory" 2>&1
 }
 trap clean_up EXIT
 
-mkdir -p "$directory"
-password_file=$(realpath "$directory")/sql-password
+# What the nodes need after this script. `up` wants a new directory to be empty.
+shop=$(realpath -m "$directory")-shop
+mkdir -p "$shop"
+password_file=$shop/sql-password
 (umask 077 && od -An -N16 -tx1 /dev/urandom | tr -d ' ' > "$password_file")
 apps/mall/database.sh "$scratch" "$database_port" "$password_file" > "$scratch/log" 2>&1 &
 database=$!
@@ -66,8 +68,8 @@ export TROUPE_FRONT_LISTEN=127.0.0.1:\$(($front_base + \${PWD##*/n}))
 export TROUPE_SQL_LISTEN=127.0.0.1:\$(($sql_base + \${PWD##*/n}))
 END
   printf 'exec %q "$@"\n' "$(realpath "$mall")"
-} > "$directory/node.sh"
-chmod +x "$directory/node.sh"
+} > "$shop/node.sh"
+chmod +x "$shop/node.sh"
 
 until grep -qs 'ready for connections' "$scratch/log"; do
   if ! kill -0 "$database" 2> /dev/null || ((SECONDS > 120)); then
@@ -78,7 +80,7 @@ until grep -qs 'ready for connections' "$scratch/log"; do
   sleep 0.1
 done
 
-"$mall" up --dir "$directory" --nodes 3 --base-port "$base" --program "$directory/node.sh"
+"$mall" up --dir "$directory" --nodes 3 --base-port "$base" --program "$shop/node.sh"
 
 console="http://$(node 0 http)/"
 echo "The console shows the cluster in a browser: $console"

@@ -14,8 +14,8 @@ import time
 from contextlib import closing
 from pathlib import Path
 
-import pymysql  # type: ignore[import,unused-ignore]
-import redis  # type: ignore[import,unused-ignore]
+import pymysql
+import redis
 
 HOST = "127.0.0.1"
 VISITORS = 9
