@@ -2,7 +2,6 @@
 # Stands in for systemctl in a chroot, where no systemd can run. It starts the command of a unit
 # as the unit's user, and only the paths that the unit names are writable. strace counts its calls.
 set -eu
-echo "$*" >> /run/systemctl.log
 verb='' name=''
 for word; do
   [[ $word == -* ]] || if [ -z "$verb" ]; then verb=$word; else name=${word%.service}; fi
@@ -14,7 +13,7 @@ runs() { [ -n "$MAINPID" ] && [ -e "/proc/$MAINPID" ]; }
 case $verb in
   daemon-reload) ;;
   is-active) runs ;;
-  reload) MAINPID=$MAINPID sh -c "$(setting ExecReload | sed 's|^/bin/||')" ;;
+  reload) MAINPID=$MAINPID sh -c "$(setting ExecReload)" ;;
   start | restart)
     [ "$verb" = start ] || "$0" stop "$name"
     runs || setsid --fork unshare --mount "$0" confined "$name" &>> "/run/$name.log" < /dev/null
@@ -39,6 +38,10 @@ case $verb in
     read -ra command <<< "$(setting ExecStart)"
     exec setpriv --reuid "$(setting User)" --regid "$(setting Group)" --clear-groups \
       --no-new-privs strace -D -f -qq -c -U name -o "/tmp/$name.calls" "${command[@]}"
+    ;;
+  enable)
+    /bin/systemctl.real --root=/ enable "$name.service"
+    [[ " $* " != *" --now "* ]] || "$0" start "$name"
     ;;
   *) exec /bin/systemctl.real --root=/ "$@" ;;
 esac
