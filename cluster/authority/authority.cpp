@@ -343,7 +343,7 @@ std::optional<std::string> certificate_host(std::string_view text) {
     text = text.substr(1, text.size() - 2);
   else if (text.ends_with('.'))
     text.remove_suffix(1);
-  auto host = lower_case(text);
+  auto host = router::lower_case(text);
   if (!looks_like_address(host)) {
     const auto name = std::string_view{host}.substr(host.starts_with("*.") ? 2 : 0);
     return is_dns_name(name) ? std::optional{host} : std::nullopt;
