@@ -131,8 +131,12 @@ error commit_backup(const repository& in, const backup_run& run, backup_list lis
     return why;
   if (const auto written = own.write(own.list_of(run.name), to_text(list)); !written)
     return written.error();
-  if (auto why = own.check_running(run.name))
+  if (auto why = own.check_running(run.name)) {
+    // Who has removed the mark may have failed before it could declare the backup abandoned.
+    if (why == ec::not_found && check_objects_of(own, list) == ec::corrupt)
+      static_cast<void>(own.write(own.abandoned_mark_of(run.name), {}));
     return why;
+  }
   // The backup exists. A mark that stays is removed together with it.
   static_cast<void>(in.store->remove(own.running_mark_of(run.name)));
   return {};

@@ -1,4 +1,5 @@
 // Each case tries each step of the store, until the work ends before that step.
+#include "storage/repository/series.hpp"
 #include "tests/storage/repository/small_repository.hpp"
 
 #include <algorithm>
@@ -123,9 +124,19 @@ TEST_CASE_FIXTURE(
 TEST_CASE_FIXTURE(
   two_backups,
   "repository: a backup that is abandoned at any step is whole or not listed") {
+  auto is_interrupted = false;
+  SUBCASE("completely") {}
+  SUBCASE("only its mark, before a pruning") { is_interrupted = true; }
   const auto event = [&](int since, small_repository& one, small_repository& other) {
-    if (since == 0 && !one.last.name.empty())
+    if (since != 0 || one.last.name.empty())
+      return error{};
+    if (!is_interrupted) {
       CHECK(!abandon_backup(other.in, one.last));
+      return error{};
+    }
+    CHECK(!other.store->remove(
+      series{other.in, other.cluster}.running_mark_of(one.last.name)));
+    CHECK(prune_backups(other.in, {other.cluster, other.found().at(1).name}, 9));
     return error{};
   };
   at_each_step(event, [&](small_repository& one, small_repository& other) {
