@@ -101,7 +101,7 @@ std::vector<parts::command> schedule_commands() {
      .details
      = "The list is that of the store at the end of the last backup. 'troupe backup "
        "list' reads the store itself.",
-     .run = parts::showing(view_backups)},
+     .run = parts::showing<v1::ScheduleQuery>(view_backups)},
     {.name = "backup-now",
      .about = "start a backup to the place of the scheduled ones",
      .details
