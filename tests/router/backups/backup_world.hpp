@@ -60,12 +60,12 @@ private:
   using core = backup_coordinator;
 
   struct process {
-    std::optional<core> coordinator;
-    upload_queue uploads;
+    std::optional<core> coordinator{};
+    upload_queue uploads{};
     std::uint64_t incarnation = 0;
-    std::set<upload_queue::copy> copies; ///< On its disk.
+    std::set<upload_queue::copy> copies{}; ///< On its disk.
     std::set<upload_queue::copy>
-      ordered; ///< Those of `copies` that `uploads` has heard of.
+      ordered{}; ///< Those of `copies` that `uploads` has heard of.
   };
 
   [[nodiscard]] backup_moment at() const;
