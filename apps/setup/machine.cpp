@@ -202,6 +202,10 @@ error write_client_files(const machine& x, const cluster::tls_keys& keys) {
       return key.error();
     if (auto why = put_file(x.places.operator_key(), *key + "\n", {}))
       return why;
+  } else if (const auto own = load_keys(x.places.operator_key());
+             own && !ring->find((*own)->keys()->own().identity)) {
+    std::cerr << "note: " << x.places.operator_key()
+              << " has ended with its cluster key; remove it, and repeat this command\n";
   }
   return put_file(
     x.places.root_certificate(),

@@ -25,8 +25,8 @@ namespace {
 /// Empty unless it is an IP address.
 std::string numeric_host(const sockaddr& x) {
   auto text = std::array<char, NI_MAXHOST>{};
-  const auto size
-    = socklen_t{x.sa_family == AF_INET ? sizeof(sockaddr_in) : sizeof(sockaddr_in6)};
+  const auto size = static_cast<socklen_t>(
+    x.sa_family == AF_INET ? sizeof(sockaddr_in) : sizeof(sockaddr_in6));
   const auto is_ip = x.sa_family == AF_INET || x.sa_family == AF_INET6;
   return is_ip
              && ::getnameinfo(

@@ -218,6 +218,11 @@ class FirstCluster(Machines):
         self.end(process, signal.SIGTERM)
         self.succeeds(self.on("b", "troupe join"))
 
+        self.until_it_works("a", "troupe key rotate --force")
+        self.assertIn("has ended", self.succeeds(self.on("b", "troupe join")).stderr)
+        self.succeeds(self.on("b", f"rm {CONFIG}/operator.key && troupe join"))
+        self.assertEqual(len(self.shell("b", "members")), 2)
+
     def test_what_is_there_stays(self):
         self.add_machines("a")
         self.succeeds(self.on("a", f"mkdir -p {DATA} {CONFIG} && touch {DATA}/NODE"))
