@@ -173,6 +173,7 @@ class Kubernetes(unittest.TestCase):
             lost = [x for x in writer.acked if client.command("GET", f"key{x}") != str(x)]
         self.assertEqual(lost, [])
         print(f"all {len(writer.acked)} acknowledged writes are there", file=sys.stderr)
+        self.replace_key()
 
     def begin_cluster(self):
         stored = self.kubectl("-n", "troupe", "get", "statefulsets,services,secrets", "-o", "json")
@@ -248,6 +249,13 @@ class Kubernetes(unittest.TestCase):
         self.ask("drain troupe-3")
         wait_until(lambda: not has_replicas(), "the fourth pod is empty")
         self.assertEqual(self.nodes.delete(3), 0)
+
+    def replace_key(self):
+        output_of(troupe("key", "rotate", "--key-file", self.key, "--force", "--without",
+                         "troupe-3", "--connect", self.endpoint("link")))
+        self.nodes.kill_all()
+        self.nodes.start(0, 1, 2)  # Their Secret still has the old key.
+        self.assertEqual([x["state"] for x in self.ask("members")].count("alive"), 3)
 
 
 if __name__ == "__main__":

@@ -202,7 +202,9 @@ class Pod:
 
 class StatefulSet:
     def __init__(self, objects, folder):
-        """`objects` are those of one namespace, as the API server returns them."""
+        """`objects` are those of one namespace, as the API server returns them.
+
+        The process must have mounts of its own."""
         def named(kind):
             return {x["metadata"]["name"]: x for x in objects if x["kind"] == kind}
 
@@ -212,7 +214,10 @@ class StatefulSet:
         self.folder, self.dns, self.program = folder, folder / "dns", Path(TROUPE).resolve()
         self.dns.mkdir(parents=True)
         self.pods, self.ready = {}, {}  # By number.
+        self.own_hosts = folder / "hosts"  # For the programs that the test runs as clients.
         self.publish()
+        subprocess.run(["mount", "--bind", self.own_hosts, "/etc/hosts"], check=True,
+                       timeout=TIMEOUT)
 
     def claim(self, volume, pod):
         return self.folder / f"{volume}-{pod}"
@@ -224,7 +229,8 @@ class StatefulSet:
         headless = self.services[self.set["spec"]["serviceName"]]["spec"]
         pods = self.pods if headless.get("publishNotReadyAddresses") else self.ready
         lines = ["127.0.0.1 localhost", *(f"{x.address} {self.host_of(x)}" for x in pods.values())]
-        (self.dns / "next").write_text("\n".join(lines) + "\n", encoding="utf-8")
+        for file in self.dns / "next", self.own_hosts:
+            file.write_text("\n".join(lines) + "\n", encoding="utf-8")
         (self.dns / "next").replace(self.dns / "hosts")
 
     def start(self, *numbers, variables=None):
