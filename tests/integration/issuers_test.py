@@ -62,7 +62,8 @@ class Page(http.server.BaseHTTPRequestHandler):
             provider.ended.wait(TIMEOUT)
             return
         provider.fetches += self.path == "/keys"
-        pages = {"/keys": provider.published(), "/large": {"keys": [], "x": "x" * 2_000_000},
+        pages = {"/keys": provider.published(),
+                 "/large": {**provider.published(), "x": "x" * 2_000_000},
                  "/.well-known/openid-configuration":
                      {"issuer": provider.url, "jwks_uri": provider.url + "/keys"}}
         body = json.dumps(pages.get(self.path), indent=1).encode()
@@ -178,7 +179,7 @@ class Issuers(LocalClusterTest):
                 ["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256",
                  "-nodes", "-subj", f"/CN={file.stem}", "-addext", "subjectAltName=IP:127.0.0.1",
                  "-keyout", "-"], capture_output=True, check=True, timeout=TIMEOUT).stdout)
-        self.start(certificates[0], ca_file=str(certificates[0]))
+        self.start(certificates[0], ca_file=str(certificates[0]), keys_deadline="2 s")
         url = self.provider.url
         unknown = self.enterContext(Provider(self.base + 51, certificates[1]))
 
@@ -187,8 +188,8 @@ class Issuers(LocalClusterTest):
             wait_until(lambda: text in self.issuers("check", lines, issuer), text)
         wait_until(lambda: "no keys" not in self.issuers("check"), "a check without warnings")
         says("status 404", url + "/none")
-        says("gives no keys", url + "/large")
-        says("gives no keys", url + "/silent")
+        says("more than 1048576 bytes", url + "/large")
+        says("timed out", url + "/silent")
         says("gives no keys", f"https://127.0.0.1:{self.base + 52}/keys")
         says("tokens.ca_file", unknown.url + "/keys")
         says(f"the issuer is '{url}' there", None, url + "/")
