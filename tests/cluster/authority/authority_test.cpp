@@ -50,7 +50,8 @@ TEST_CASE("authority: it stays through each step of two rotations, and their und
 
 TEST_CASE("authority: a new one follows from the new cluster key alone") {
   const auto rotated = next_ring(next_ring(next_ring(first_ring())));
-  CHECK(rotated.with_new_authority().file() == cluster_key_line(std::string(32, 'b')));
+  CHECK(
+    rotated.with_new_authority().file() == cluster_key_line(std::string(32, 'b')) + "\n");
 }
 
 TEST_CASE("authority: its line is a comment for releases, and must be whole") {
