@@ -32,8 +32,15 @@ std::string completer_of(const std::string& program) {
   return result;
 }
 
-bool takes_file(const app_flag& x) { return x.value == "FILE" || x.value == "PATH"; }
-bool takes_folder(const app_flag& x) { return x.value == "DIR"; }
+// The flags of settings have no name for their value.
+bool takes_file(const app_flag& x) {
+  return x.value.starts_with("FILE") || x.value == "PATH"
+         || (x.value.empty() && x.name.ends_with("file"));
+}
+
+bool takes_folder(const app_flag& x) {
+  return x.value.starts_with("DIR") || (x.value.empty() && x.name.ends_with("dir"));
+}
 
 /// The program as a command.
 app_command whole_program(const std::vector<app_command>& commands) {
@@ -200,9 +207,10 @@ bash_completion(const std::string& program, const std::vector<app_command>& comm
 std::string
 zsh_completion(const std::string& program, const std::vector<app_command>& commands) {
   const auto function = completer_of(program);
+  // zsh runs a file of `fpath` at each completion, and only then has `compstate`.
   return fmt::format(
     "#compdef {0}\n{1}"
-    "if [[ $zsh_eval_context[-1] == loadautofunc ]]; then\n"
+    "if (( $+compstate )); then\n"
     "  {2} \"$@\"\n"
     "else\n"
     "  compdef {2} {3}\n"

@@ -1,7 +1,7 @@
 /// Scripts with which shells complete the commands and flags of a program.
 ///
-/// They offer no hidden flags. A value with the name FILE or PATH is completed as a file,
-/// and one with the name DIR as a folder.
+/// They offer no hidden flags. A value whose name begins with FILE is completed as a
+/// file, and with DIR as a folder.
 #pragma once
 
 #include "apps/base/app_command.hpp"

@@ -19,6 +19,9 @@ COUNTER = PROGRAMS / "counter_app"  # It calls itself counter, and has the comma
 COMPLETED = [
     ("troupe compl", ["completion"]),
     ("troupe --vers", ["--version"]),
+    ("troupe key --vers", ["key", "--vers"]),
+    ("troupe down --", ["down", "--"]),
+    ("troupe version --", ["version", "--help"]),
     ("troupe key ma", ["key", "make"]),
     ("troupe key make --ro", ["key", "make", "--role"]),
     ("troupe key make --name init --exp", ["key", "make", "--name", "init", "--expires"]),
@@ -27,6 +30,8 @@ COMPLETED = [
     ("troupe node -c my", ["node", "-c", "my node.toml"]),
     ("troupe node --config=my", ["node", "--config=my node.toml"]),
     ("troupe up --dir da", ["up", "--dir", "data"]),  # Not the file dates.
+    ("troupe node --data-dir da", ["node", "--data-dir", "data"]),
+    ("troupe node --key-file my", ["node", "--key-file", "my node.toml"]),
     ("troupe up --nodes my", ["up", "--nodes", "my"]),
     ("troupe rules check my", ["rules", "check", "my node.toml"]),
     ("troupe node --refer", ["node", "--refer"]),  # Hidden.
@@ -94,7 +99,8 @@ class Manual(unittest.TestCase):
             paths += [[*path, name] for name in re.findall(r"^  (\S+)", listed, re.MULTILINE)]
             if path:
                 about = " ".join(text.partition("\n")[0].split())
-                section = re.search(rf"troupe {' '.join(path)}( [A-Z|]+)* {re.escape(about)}", page)
+                title = rf"troupe {' '.join(path)}( [A-Z]\S*)*"
+                section = re.search(f"{title} {re.escape(about)}", page)
                 self.assertTrue(section, path)
                 for flag in re.findall(r"^  (?:-\w,)?(--[\w.-]+)", text, re.MULTILINE):
                     self.assertIn(flag, page[section.end():] + "--help", path)
