@@ -32,7 +32,7 @@ namespace {
 using welcome = v1::RedeemJoinToken::Reply;
 
 // A wrong address is more likely than a node that is about to start.
-constexpr auto contact_patience = duration{std::chrono::seconds{10}};
+constexpr auto contact_patience = duration{std::chrono::seconds{30}};
 
 struct join_request {
   std::string member;

@@ -110,7 +110,9 @@ class FirstCluster(Machines):
             printed[machine] = self.succeeds(self.on(machine, line)).stdout
         self.assertIn("1 of the 3 nodes", printed["a"])
         wait_until(lambda: self.on(*steps[3]).stdout.count(" alive ") == 3, "three members")
-        self.assertEqual(len({x["name"] for x in self.shell("c", "members")}), 3)
+        for machine in "bc":
+            wait_until(lambda: len({x["name"] for x in self.shell(machine, "members")}) == 3,
+                       "three names")
         for machine in "abc":
             process = self.process_of(FILES / machine / DATA)
             self.assertIn(f"kill {process}\n", printed[machine])
@@ -153,7 +155,7 @@ class FirstCluster(Machines):
         self.assertFalse((FILES / "d" / CONFIG / "cluster" / "cluster.key").exists())
 
         for command in "members", "get greeting", "token":
-            run = self.on("d", f"troupe shell --connect 10.0.0.2:7400 -c '{command}'",
+            run = self.on("d", f"troupe shell --connect 10.0.0.2:7400 --timeout 60s -c '{command}'",
                           TROUPE_KEY=token)
             self.assertNotEqual(run.returncode, 0)
             self.assertIn("does not permit", run.stderr)
@@ -163,8 +165,9 @@ class FirstCluster(Machines):
                                              "get greeting", REDISCLI_AUTH=token).stdout)
         self.fails(self.on("a", "troupe key make --name x --role join"), 2, "no role")
 
-        wait_until(lambda: f"got the cluster key with the token {name_in(used[1])}"
-                   in self.on("a", "troupe shell -c 'journal --kind keys'").stdout, "the journal")
+        for line in used:
+            wait_until(lambda: f"got the cluster key with the token {name_in(line)}"
+                       in json.dumps(self.shell("a", "journal --kind keys")), "the journal")
         texts = [json.dumps(self.shell("a", "journal")),
                  *(x.read_text(encoding="utf-8") for x in self.folder.rglob("node.log"))]
         for line in [*used, fresh]:

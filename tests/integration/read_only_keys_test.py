@@ -40,7 +40,8 @@ class ReadOnlyKeys(OrdinaryUserTest):
 
     def ask(self, key, *words, node=1):
         return subprocess.run(
-            [*AS_USER, BIN / "troupe", *words, "--connect", self.link(node), "--key-file", key],
+            [*AS_USER, BIN / "troupe", *words, "--connect", self.link(node), "--key-file", key,
+             "--timeout", "60s"],
             capture_output=True, text=True, timeout=TIMEOUT, check=False, env=environment(),
             cwd="/")
 
