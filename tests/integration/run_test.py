@@ -54,8 +54,8 @@ class Run(ConsolePage, LocalClusterTest):
             labels = self.page.execute_script(
                 "return [...document.querySelectorAll('.live [role=img]')].map(x => x.ariaLabel)")
             return {x.split(":")[0] for x in labels if re.search(r"highest .*[1-9]", x)}
-        wanted = {kind + chart for kind in ("Calls", "Redis", "HTTP", "SQL")
-                  for chart in ("", " time")}
+        wanted = {"Calls", "Redis", "HTTP", "SQL",
+                  "Call time", "Redis time", "HTTP time", "SQL time"}
         wait_until(lambda: highest() == wanted, "points in all charts")
 
     def test_the_console_shows_the_sale_and_the_kill(self):

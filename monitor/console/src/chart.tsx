@@ -165,7 +165,12 @@ export function Chart({
   // A value belongs to a whole second, minute or hour, so it is drawn in the middle of it.
   const step = axis ? 1 : (times[1] ?? 60) - (times[0] ?? 0);
   const middles = times.map(x => x + step / 2);
-  const data: uPlot.AlignedData = [middles, ...lines.map(x => x.values)];
+  // Beside other lines, a red one at zero would look like trouble.
+  const drawn = ({ values, look }: Line) =>
+    look === "bad" && lines.length > 1
+      ? values.map((x, i) => (x || values[i - 1] || values[i + 1] ? x : null))
+      : values;
+  const data: uPlot.AlignedData = [middles, ...lines.map(drawn)];
   const empty = lines.every(line => line.values.every(x => x == null));
   const shape = lines.map(x => x.name + x.look).join() + theme.value + title + empty;
 

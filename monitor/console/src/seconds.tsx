@@ -51,7 +51,7 @@ export function LiveCharts({ members, events }: { members: Member[]; events: Jou
   if (times.length === 0) return <Missing failure={failure} />;
   const until = times.at(-1)! + 1;
   const axis: Axis = [Math.min(times[0]!, until - secondsMin), until];
-  const common = { times, events, axis, height: 88 };
+  const common = { times, events, axis, height: 112 };
   const lanes = <Lanes members={members} events={events} axis={axis} />;
   return (
     <>
@@ -75,7 +75,7 @@ export function LiveCharts({ members, events }: { members: Member[]; events: Jou
               />
               <Chart
                 {...common}
-                title={title + " time"}
+                title={title.replace(/ls$/, "l") + " time"}
                 unit="ms"
                 print={millis}
                 least={0.001}
