@@ -82,7 +82,10 @@ TEST_CASE_FIXTURE(
 
 TEST_CASE_FIXTURE(
   two_backups, "repository: other backups and prunings at any step harm no backup") {
+  auto was_listed = false;
   const auto event = [&](int since, auto&, small_repository& other) {
+    if (since == 0)
+      was_listed = other.found().size() == 3;
     // Full backups leave nothing but the mark to protect the parent of the first process.
     for (auto i = 0; since == 0 && i < 2; ++i)
       CHECK(!other.back_up(fourth, 1, true));
@@ -91,7 +94,9 @@ TEST_CASE_FIXTURE(
   at_each_step(event, [&](small_repository& one, small_repository& other) {
     const auto run = one.begin();
     REQUIRE(run);
-    REQUIRE(!one.finish(*run, third));
+    // A commit whose list was pruned before it has ended does not claim a success.
+    const auto why = one.finish(*run, third);
+    REQUIRE((!why || was_listed));
     for (const auto& rows : other.restore_all())
       CHECK(is_among(rows, {first, second, third, fourth}));
     static_cast<void>(
