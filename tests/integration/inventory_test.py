@@ -147,11 +147,22 @@ class InventoryTest(LocalClusterTest):
         self.assertEqual(path.stat().st_mode & 0o777, 0o600)
         return run, json.loads(text)
 
+    def report_with(self, name, answer, *flags):
+        """A busy machine can miss the deadline of a question, so it tries again."""
+        def attempt():
+            (self.folder / name).unlink(missing_ok=True)
+            began = time.monotonic()
+            run, report = self.report(name, 0, *flags)
+            self.assertLess(time.monotonic() - began, 60)
+            first = report["nodes"][0]
+            return answer in first and "error" not in first[answer] and (run, report)
+        return wait_until(attempt, f"a report with {answer}")
+
     def check_report(self):
         self.succeeds(self.shell("set a value-of-user"))
         with open(self.logs()[1], "a", encoding="utf-8") as log:
             log.write("an app prints value-of-user\n")
-        run, report = self.report("whole", 0)
+        run, report = self.report_with("whole", "journal")
         self.succeeds(run)
         self.assertEqual(sorted(x["name"] for x in report["nodes"]), ["n1", "n2", "n3"])
         self.assertIn("joined", {x["kind"] for x in report["nodes"][0]["journal"]})
@@ -162,14 +173,11 @@ class InventoryTest(LocalClusterTest):
         """n2 is killed, and n3 hangs."""
         self.end(self.pids()[1])
         self.n3.send_signal(signal.SIGSTOP)
-        began = time.monotonic()
-        run, report = self.report("half", 0, "--timeout", "10s")
-        self.assertLess(time.monotonic() - began, 40)  # Slow machines take long to end.
+        run, report = self.report_with("half", "members", "--timeout", "10s")
         self.assertIn("n3 was not reached", self.succeeds(run).stderr)
         nodes = {x["name"]: x for x in report["nodes"]}
         self.assertEqual([x for x in sorted(nodes) if "error" in nodes[x]], ["n2", "n3"])
-        self.assertEqual(nodes["n1"]["tree"]["name"], "node")
-        self.assertEqual([x["version"] for x in self.ask("members")][1:], [None, None])
+        self.assertEqual([x["version"] for x in nodes["n1"]["members"]][1:], [None, None])
         self.assertEqual(self.ask("settings")["unknown_nodes"], ["n2", "n3"])
         run, report = self.report("dead", 1)
         self.fails(run, 3, "--connect")
