@@ -2,7 +2,7 @@
 move. Each restores to a cluster whose books add up.
 
 BACKUPS=full makes 20 backups instead of 4, and limits the pause of writes to 100 ms. That needs
-a machine with nothing else to do."""
+a machine with nothing else to do. BACKUPS=scheduled adds a sale with scheduled backups."""
 
 import json
 import os
@@ -80,9 +80,9 @@ class BackupSaleTest(BackedUpTest):
     def total(self, node, field):
         return sum(x.get(field, 0) for x in self.books(node))
 
-    def check_restored(self, backup, sold_before, job_count, base):
+    def check_restored(self, backup, sold_before, job_count, base, flags=()):
         node = self.another_cluster("restored", 1, "--shards", 3, "--program", TILL, base=base)[0]
-        self.assertNotIn("waiting", self.succeeds(self.restore(node, backup)).stdout)
+        self.assertNotIn("waiting", self.succeeds(self.restore(node, backup, *flags)).stdout)
         states = [None]
 
         def is_at_rest():
@@ -185,6 +185,52 @@ class BackupSaleTest(BackedUpTest):
         self.assertGreater(sold[-1], sold[0])
         if IS_FULL:
             self.assertLessEqual(max(pauses), 100)
+
+    def check_the_books_of_scheduled_backups(self):
+        store, key = self.folder / "store", self.folder / "backup.key"
+        self.succeeds(troupe("backup", "key", key))
+        settings = environment(TROUPE_BACKUP_TO=str(store), TROUPE_BACKUP_KEY_FILE=str(key),
+                               TROUPE_BACKUP_SCHEDULE="@every 1 s", TROUPE_BACKUP_KEEP="1000",
+                               TROUPE_BACKUP_PAUSE_MAX="1s")
+        self.first_up(3, "--shards", 4, "--program", TILL, env=settings)
+        node = self.nodes()[0]
+        send_all(node["resp"], [("SET", f"k{i}", os.urandom(2000).hex()) for i in range(1000)])
+        buyers = Buyers(node["link"])
+        buyers.start()
+        self.addCleanup(buyers.join)
+        self.addCleanup(buyers.stopping.set)
+        wait_until(lambda: self.total(node, "confirmed") > 20, "the sale")
+
+        def next_backup():
+            """The first one whose cut is still to come."""
+            now_ms = time.time() * 1000
+            return wait_until(lambda: [x["id"] for x in self.ask(node, "backups")["backups"]
+                                       if x["time_ms"] > now_ms], "a backup")[-1]
+
+        made = []
+        for victim in self.nodes()[1:]:
+            sold = self.total(node, "sold")
+            self.ask(node, f"slots move 0-2047 {2 if not made else 1}")
+            made.append((next_backup(), sold))
+            wait_until(lambda: not self.ask(node, "slots moves")["moves"], "the move")
+            sold = self.total(node, "sold")
+            wait_until(lambda: self.ask(node, "backups")["running"], "a run")
+            self.end(victim["pid"])
+            made.append((next_backup(), sold))
+            self.succeeds(self.up(env=settings))
+            self.wait_for_masters(node)
+        buyers.stopping.set()
+        buyers.join()
+        print(troupe("shell", "--connect", node["link"], "-c", "journal --kind backup").stdout)
+        self.succeeds(self.down())
+        self.succeeds(troupe("backup", "verify", store, "--backup-key-file", key, "--all"))
+        base = free_base_port()
+        sold = [self.check_restored(store, x, 0, base, ("--backup-key-file", key, "--name", name))
+                for name, x in made]
+        self.assertGreater(sold[-1], sold[0])
+
+    if os.environ.get("BACKUPS") == "scheduled":
+        test_the_books_of_scheduled_backups = check_the_books_of_scheduled_backups
 
 
 if __name__ == "__main__":

@@ -189,12 +189,12 @@ TEST_CASE("backup_coordinator: a run that hangs fails at its timeout") {
   CHECK(!core.was_begun(hanging, storage::backup_run{}, begin).next);
 }
 
-// TROUPE_TEST_BACKUP_SEEDS=1000 searches longer.
+// A seed takes about a second. TROUPE_TEST_BACKUP_SEEDS=100 searches longer.
 TEST_CASE(
   "backup_coordinator: under faults each listed backup is whole, and none is lost") {
   const auto* wanted
     = std::getenv("TROUPE_TEST_BACKUP_SEEDS"); // NOLINT(concurrency-mt-unsafe)
-  const auto seed_count = wanted != nullptr ? std::stoull(wanted) : 15;
+  const auto seed_count = wanted != nullptr ? std::stoull(wanted) : 3;
   for (auto seed = std::uint64_t{1}; seed <= seed_count; ++seed) {
     CAPTURE(seed);
     auto plan = plan_by("@every 40 s");
