@@ -110,7 +110,8 @@ class ScheduledBackupTest(BackedUpTest):
         self.assertEqual(metric_of(node, "last_backup_bytes"), last["bytes"])
         self.assertEqual(metric_of(node, "last_backup_uploaded_bytes"), last["uploaded_bytes"])
         self.assertIn(last["id"], self.succeeds(self.shell(node, "backups")).stdout)
-        wait_until(lambda: not list((self.directory / node["name"]).rglob("copy-*")), "no copies")
+        wait_until(lambda: not any("/copy-" in x[0]
+                                   for x in os.walk(self.directory / node["name"])), "no copies")
 
         new = self.another_cluster("other", 1, "--shards", 2)[0]
         self.succeeds(troupe("restore", "--connect", new["link"], *self.source))
