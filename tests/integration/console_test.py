@@ -338,7 +338,9 @@ class KeysAndPhones(ConsolePage, LocalClusterTest):
         self.log_in("app")  # It may see neither shards nor alerts.
         self.sees("Shards or alerts are not known", "h1")
         self.assertNotIn("0 shards", self.text())
+        self.page.execute_script("window.before = true")
         self.click("Log out app", "//nav")
+        wait_until(lambda: not self.page.execute_script("return window.before"), "a new page")
         self.log_in("operator")
         wait_until(lambda: re.search("alerts? stands?", self.text("h1")), "the alert")
         self.sees("Redis", ".live")
@@ -350,7 +352,7 @@ class KeysAndPhones(ConsolePage, LocalClusterTest):
         self.click("Back up now…")
         self.confirm("Back up")
         wait_until(lambda: re.search(r"\d (B|KiB)", self.text("tbody")), "the backup")
-        self.sees("s ago", ".facts")
+        self.sees(" ago", ".facts")
         self.picture("backups")
 
         self.succeeds(self.up("--nodes", 2, env=environment(

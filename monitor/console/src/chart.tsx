@@ -313,24 +313,27 @@ function drawMarks(
   ctx.font = `600 ${11 * pixel}px ${getComputedStyle(document.body).fontFamily}`;
   ctx.textAlign = "left";
   ctx.textBaseline = "top";
-  let free = left; // Names do not overlap.
-  events.forEach(({ kind, node, time }, i) => {
+  let free = left + width; // Names do not overlap, and the newest has room.
+  events.toReversed().forEach(({ kind, node, time }, i, all) => {
     const died = kind === "dead";
     if (!died && !(axis && changes[kind])) return;
     // A node counts as dead some seconds after it has stopped to answer.
-    const silent = events.findLast(
-      (y, k) => died && k < i && y.node === node && /suspect|alive|started/.test(y.kind),
+    const silent = all.find(
+      (y, k) => died && k > i && y.node === node && /suspect|alive|started/.test(y.kind),
     );
     const at = x(Date.parse(silent?.kind === "suspect" ? silent.time : time) / 1000) + 0.5;
     ctx.strokeStyle = ctx.fillStyle = colour(died ? "bad" : "soft");
     ctx.beginPath();
-    ctx.moveTo(at, axis ? 0 : top);
+    ctx.moveTo(at, top);
     ctx.lineTo(at, top + height);
     ctx.stroke();
-    if (!axis || at < free) return;
+    if (!axis || at < left || at > free) return;
     const text = `${node || "nodes"} ${changes[kind]}`;
-    ctx.fillText(text, at + 4 * pixel, 0);
-    free = at + ctx.measureText(text).width + 8 * pixel;
+    const room = ctx.measureText(text).width;
+    const begin = Math.max(left, Math.min(at - room / 2, free - room));
+    if (begin + room > free + 1) return;
+    ctx.fillText(text, begin, 0);
+    free = begin - 8 * pixel;
   });
   ctx.restore();
 }

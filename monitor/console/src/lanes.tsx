@@ -91,7 +91,7 @@ export function Lanes({
                 }}
               >
                 {/dead|suspect|left/.test(x.state) &&
-                  (x.until - x.from) / (until - from) > 0.05 && <i>{x.state}</i>}
+                  (x.until - x.from) / (until - from) > 0.18 && <i>{x.state}</i>}
               </span>
             ))}
           </div>
