@@ -84,6 +84,23 @@ error put_key_file(
   return why == 0 ? error{} : system_error("cannot sync the folder of " + path, why);
 }
 
+/// Returns the path of the file that `path` names or links to, and its status in `file`. The
+/// node's user owns the folder of its key, and must not choose which file root overwrites.
+expected<std::string> find_key_file(const std::string& path, struct stat& file) {
+  auto gone = fail(ec::not_found, "the key file " + path + " is gone");
+  if (::lstat(path.c_str(), &file) != 0)
+    return gone;
+  if (!S_ISLNK(file.st_mode))
+    return path;
+  if (::geteuid() == 0 && file.st_uid != 0)
+    return fail(ec::system, path + " is a link of another user, which root does not follow");
+  auto trouble = std::error_code{};
+  auto result = std::filesystem::canonical(path, trouble).string();
+  if (trouble || ::stat(result.c_str(), &file) != 0)
+    return gone;
+  return result;
+}
+
 } // namespace
 
 expected<std::shared_ptr<cluster::tls_keys>> load_keys(const std::string& file) {
@@ -117,12 +134,12 @@ error create_key_file(const std::string& path, const std::string& text) {
 }
 
 error check_key_file_replaceable(const std::string& path) {
-  auto trouble = std::error_code{};
-  const auto whole = std::filesystem::canonical(path, trouble);
   struct stat file = {};
-  if (trouble || ::stat(whole.c_str(), &file) != 0)
-    return fail(ec::not_found, "the key file " + path + " is gone");
-  if (::access(whole.parent_path().c_str(), W_OK) != 0)
+  const auto found = find_key_file(path, file);
+  if (!found)
+    return found.error();
+  const auto folder = std::filesystem::path{*found}.parent_path();
+  if (::access(folder.empty() ? "." : folder.c_str(), W_OK) != 0)
     return system_error("cannot write to the folder of " + path, errno);
   if (::geteuid() != 0 && file.st_uid != ::geteuid())
     return fail(ec::system, path + " belongs to another user");
@@ -130,12 +147,9 @@ error check_key_file_replaceable(const std::string& path) {
 }
 
 error replace_key_file(const std::string& link, const std::string& text) {
-  auto trouble = std::error_code{};
-  const auto path = std::filesystem::canonical(link, trouble).string();
   struct stat before = {};
-  if (trouble || ::stat(path.c_str(), &before) != 0)
-    return fail(ec::not_found, "the key file " + link + " is gone");
-  return put_key_file(path, text, &before);
+  const auto path = find_key_file(link, before);
+  return path ? put_key_file(*path, text, &before) : path.error();
 }
 
 error write_key_file(const std::string& path, const std::string& text) {

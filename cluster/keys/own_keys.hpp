@@ -45,7 +45,7 @@ load_keys(const std::string& file);
 [[nodiscard]] error check_key_file_replaceable(const std::string& path);
 
 /// Replaces a key file, so that it has either the old or the new content after a crash.
-/// Its owner, group and mode stay.
+/// Its owner, group and mode stay. `path` may be a link; for root, only one of its own.
 [[nodiscard]] error replace_key_file(const std::string& path, const std::string& text);
 
 /// The same for a file that need not exist. Afterwards only this user can read it.

@@ -8,6 +8,7 @@
 #include <string>
 
 #include <doctest/doctest.h>
+#include <unistd.h>
 
 namespace troupe::apps {
 namespace {
@@ -83,6 +84,22 @@ TEST_CASE("own_keys: a replaced file keeps its mode") {
   REQUIRE_FALSE(replace_key_file(path, "newer"));
   CHECK(std::filesystem::file_size(path) == 5);
   CHECK(std::filesystem::status(path).permissions() == std::filesystem::perms{0440});
+}
+
+TEST_CASE("own_keys: a file is replaced through a link, unless another user gives it to root") {
+  const auto folder = test::temporary_directory{};
+  const auto path = folder.path() + "/key";
+  const auto alias = folder.path() + "/alias";
+  REQUIRE_FALSE(create_key_file(path, "old"));
+  std::filesystem::create_symlink(path, alias);
+  CHECK_FALSE(check_key_file_replaceable(alias));
+  REQUIRE_FALSE(replace_key_file(alias, "newer"));
+  CHECK(std::filesystem::is_symlink(alias));
+  CHECK(std::filesystem::file_size(path) == 5);
+  const auto is_foreign = ::geteuid() == 0 && ::lchown(alias.c_str(), 1, 1) == 0;
+  CHECK((check_key_file_replaceable(alias) == ec::system) == is_foreign);
+  CHECK((replace_key_file(alias, "newest") == ec::system) == is_foreign);
+  CHECK(std::filesystem::file_size(path) == (is_foreign ? 5U : 6U));
 }
 
 } // namespace troupe::apps
