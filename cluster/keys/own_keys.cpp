@@ -93,7 +93,8 @@ expected<std::string> find_key_file(const std::string& path, struct stat& file) 
   if (!S_ISLNK(file.st_mode))
     return path;
   if (::geteuid() == 0 && file.st_uid != 0)
-    return fail(ec::system, path + " is a link of another user, which root does not follow");
+    return fail(
+      ec::system, path + " is a link of another user, which root does not follow");
   auto trouble = std::error_code{};
   auto result = std::filesystem::canonical(path, trouble).string();
   if (trouble || ::stat(result.c_str(), &file) != 0)

@@ -50,8 +50,13 @@ class Machines(OrdinaryUserTest):
         do("ip", "netns", "add", name)
         self.addCleanup(do, "ip", "netns", "del", name)
 
+    def find(self, *patterns):
+        """Unlike rglob, it bears folders that a node removes meanwhile."""
+        return [Path(folder, name) for folder, _, names in os.walk(self.folder) for name in names
+                if any(Path(name).match(x) for x in patterns)]
+
     def end_nodes(self):
-        for lock in list(self.folder.rglob("troupe-data")):
+        for lock in self.find("troupe-data"):
             if is_locked(lock.parent):
                 self.end(self.process_of(lock.parent))
 
@@ -169,15 +174,15 @@ class FirstCluster(Machines):
             wait_until(lambda: f"got the cluster key with the token {name_in(line)}"
                        in json.dumps(self.shell("a", "journal --kind keys")), "the journal")
         texts = [json.dumps(self.shell("a", "journal")),
-                 *(x.read_text(encoding="utf-8") for x in self.folder.rglob("node.log"))]
+                 *(x.read_text(encoding="utf-8") for x in self.find("node.log"))]
         for line in [*used, fresh]:
             self.assertFalse([x for x in texts if token_in(line)[-64:] in x])
 
     def check_second_runs(self, used):
         def files():
-            return {x: x.read_bytes() for pattern in ("*.key", "*.toml", "NODE")
-                    for x in self.folder.rglob(pattern)}
+            return {x: x.read_bytes() for x in self.find("*.key", "*.toml", "NODE")}
         before = files()
+        self.assertIn(self.folder / "b" / DATA / "NODE", before)
         again = self.succeeds(self.on("a", "troupe init --nodes 3 --name other")).stdout
         self.assertIn("set up already", again)
         self.assertEqual(lines_in(again), [])
@@ -221,6 +226,9 @@ class FirstCluster(Machines):
         self.end(process, signal.SIGTERM)
         self.succeeds(self.on("b", "troupe join"))
 
+        # --force leaves out a node whose return the asked one has not heard of yet.
+        wait_until(lambda: [x["state"] for x in self.shell("a", "members")] == ["alive"] * 2,
+                   "the return of b")
         self.until_it_works("a", "troupe key rotate --force")
         self.assertIn("has ended", self.succeeds(self.on("b", "troupe join")).stderr)
         self.succeeds(self.on("b", f"rm {CONFIG}/operator.key && troupe join"))

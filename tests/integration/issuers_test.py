@@ -92,7 +92,8 @@ class Issuers(LocalClusterTest):
 
     def shell(self, command, *flags, key=None):
         return self.succeeds(troupe("shell", "--connect", f"127.0.0.1:{self.base + 1}",
-                                    "--key-file", key or self.key, *flags, "-c", command)).stdout
+                                    "--key-file", key or self.key, "--timeout", "60s", *flags,
+                                    "-c", command)).stdout
 
     def issuers(self, action, lines="", url=None, key=None):
         file = self.folder / "issuers.toml"
@@ -144,7 +145,7 @@ class Issuers(LocalClusterTest):
 
         provider.is_down = True
         wait_until(lambda: "uses the former ones" in self.alerts(), "the alert")
-        self.assertIn("status 503", self.alerts())
+        wait_until(lambda: "status 503" in self.alerts(), "the cause in the alert")
         self.assertTrue(self.accepts(two))
         self.end(self.pids()[0])
         self.succeeds(self.up("--key-file", self.key, env=self.settings))
@@ -163,14 +164,17 @@ class Issuers(LocalClusterTest):
         guest = self.provider.token("one", realm_access={"roles": ["guest"]})
         wait_until(lambda: self.redis(staff, "SET", "a", "b") == "OK", "the group's rights")
         self.assertRegex(self.redis(guest, "GET", "a"), "^NOPERM")
-        statuses = [subprocess.run(
-            ["curl", "-s", "-o", os.devnull, "-w", "%{http_code}", "-H", "@-",
-             f"http://127.0.0.1:{self.base + 201}/sessions/abc"], text=True, check=True,
-            input=f"Authorization: Bearer {x}", capture_output=True, timeout=TIMEOUT).stdout
-            for x in (staff, guest)]
-        self.assertEqual(statuses, ["404", "403"])
+
+        def status(token):
+            return subprocess.run(
+                ["curl", "-s", "-o", os.devnull, "-w", "%{http_code}", "-H", "@-",
+                 f"http://127.0.0.1:{self.base + 201}/sessions/abc"], text=True, check=True,
+                input=f"Authorization: Bearer {token}", capture_output=True, timeout=TIMEOUT).stdout
+        wait_until(lambda: status(staff) == "404", "an answer of the session's shard")
+        self.assertEqual(status(guest), "403")
         self.shell("rights set ann@login call=")
-        wait_until(lambda: self.redis(staff, "GET", "a") != "b", "the user's own line")
+        wait_until(lambda: self.redis(staff, "GET", "a").startswith("NOPERM"),
+                   "the user's own line")
         self.assertEqual(self.provider.fetches, 0)
 
     def test_check_says_what_is_wrong(self):
@@ -187,7 +191,8 @@ class Issuers(LocalClusterTest):
         def says(text, where, issuer=None):  # On a slow machine, the deadline may come first.
             lines = f'jwks_uri = "{where}"' if where else ""
             wait_until(lambda: text in self.issuers("check", lines, issuer), text)
-        wait_until(lambda: "no keys" not in self.issuers("check"), "a check without warnings")
+        wait_until(lambda: self.issuers("check").strip() == "no mistakes",
+                   "a check without warnings")
         says("status 404", url + "/none")
         says("more than 1048576 bytes", url + "/large")
         says("timed out", url + "/silent")

@@ -105,7 +105,8 @@ class Conventions(LocalClusterTest):
             rules.chmod(0o644)
             subprocess.run([logrotate, "--force", "--state", self.folder / "state", rules],
                            check=True, timeout=TIMEOUT)
-            troupe("shell", "--connect", f"127.0.0.1:{self.base}", "-c", f"revoke person{i}")
+            troupe("shell", "--connect", f"127.0.0.1:{self.base}", "--timeout", "60s",
+                   "-c", f"revoke person{i}")
             self.says(f"person{i}")
             self.assertNotIn(f"person{i}", old.read_text("utf-8"))
             self.assertNotIn(b"\0", self.log.read_bytes())

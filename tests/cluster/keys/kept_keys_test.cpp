@@ -86,7 +86,8 @@ TEST_CASE("own_keys: a replaced file keeps its mode") {
   CHECK(std::filesystem::status(path).permissions() == std::filesystem::perms{0440});
 }
 
-TEST_CASE("own_keys: a file is replaced through a link, unless another user gives it to root") {
+TEST_CASE(
+  "own_keys: a file is replaced through a link, unless another user gives it to root") {
   const auto folder = test::temporary_directory{};
   const auto path = folder.path() + "/key";
   const auto alias = folder.path() + "/alias";
