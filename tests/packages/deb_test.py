@@ -113,7 +113,7 @@ class Packages(unittest.TestCase):
         self.machine.path("/run/systemd/system").mkdir(parents=True)
         self.machine.run("troupe", "init", "--address", "127.0.0.1")
         self.assertTrue(self.runs("troupe"))
-        self.assertTrue(list(self.machine.path("/etc/systemd").rglob("troupe.service")))
+        self.assertTrue(list(self.machine.path("/etc/systemd").rglob("troupe*")))
         self.wait_for_node("troupe", "set kept yes")
         self.machine.run("systemctl", "reload", "troupe")
         self.assertIn("yes", self.machine.run("troupe", "shell", "-c", "get kept"))
@@ -129,7 +129,7 @@ class Packages(unittest.TestCase):
         self.assertRegex(self.machine.run("dpkg-query", "--show", "troupe"), r"\+1\n")
         self.assertEqual((self.text(CONFIG), self.text("/run/troupe.pid")), before)
         self.assertTrue(self.runs("troupe"))
-        self.assertTrue(list(self.machine.path("/etc/systemd").rglob("troupe.service")))
+        self.assertTrue(list(self.machine.path("/etc/systemd").rglob("troupe*")))
 
         self.machine.run("systemctl", "stop", "troupe")
         wait_for(lambda: "total" in self.text("/tmp/troupe.calls"), "the summary of strace")

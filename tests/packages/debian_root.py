@@ -24,7 +24,8 @@ mount -t proc proc "$1/proc"
 [ -z "$2" ] || mount --bind "$2" "$1/var/cache/apt/archives"
 ip link set lo up
 echo ready
-read -r _ || true
+cat > /dev/null  # While the shell waits, it reaps the orphans.
+exit
 """
 
 Word = str | Path | int
