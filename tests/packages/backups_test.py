@@ -1,6 +1,6 @@
 """A cluster makes incremental backups to SeaweedFS, which survive the end of that store.
 
-BACKUP_MEGABYTES sets the size of the data; 1000 need 10 GB in TMPDIR. Needs root."""
+BACKUP_MEGABYTES sets the size of the data; allow ten times as much in TMPDIR. Needs root."""
 
 import hashlib
 import json
