@@ -7,6 +7,7 @@ import re
 import select
 import subprocess
 import tempfile
+import termios
 import time
 import unittest
 from pathlib import Path
@@ -51,6 +52,7 @@ class Terminal:
 
     def __init__(self, case, *command):
         self.side, other = pty.openpty()
+        termios.tcsetwinsize(other, (50, 200))  # zsh marks a line that is too long with "<".
         case.addCleanup(os.close, self.side)
         shell = subprocess.Popen(
             ["setsid", "--ctty", *command], stdin=other, stdout=other, stderr=other,
