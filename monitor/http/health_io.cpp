@@ -51,6 +51,15 @@ void show_data_health(
   });
 }
 
+/// A probe with a slip in its spelling must not pass for a plain one, which says 200 too early.
+std::string plain_check_name(std::string_view text) {
+  auto result = std::string{};
+  for (const auto x : text)
+    if (x != '-' && x != '_')
+      result += x >= 'A' && x <= 'Z' ? static_cast<char>(x - 'A' + 'a') : x;
+  return result;
+}
+
 } // namespace
 
 router::http_response show_health(const parts::environment& in) {
@@ -66,9 +75,9 @@ health_checks health_checks_of(std::string_view target) {
   auto result = health_checks{};
   for (auto at = target.find('?'); at != std::string_view::npos; at = target.find('&')) {
     target.remove_prefix(at + 1);
-    const auto name = target.substr(0, target.find_first_of("&="));
+    const auto name = plain_check_name(target.substr(0, target.find_first_of("&=")));
     result.data = result.data || name == "data";
-    result.caught_up = result.caught_up || name == "caught_up";
+    result.caught_up = result.caught_up || name == "caughtup";
   }
   return result;
 }

@@ -61,6 +61,10 @@ class CaughtUp(LocalClusterTest):
         self.begin(3)
         self.assertEqual(self.probe(3), (
             200, {"phase": "ready", "caught_up": True, "shards_behind": []}))
+        for query in "?caught-up", "?caughtup", "?x=1&Caught_Up":
+            self.assertIn("caught_up", self.probe(3, query)[1])
+        self.assertIn("data", self.probe(3, "?Data")[1])
+        self.assertEqual(self.probe(3, "?database"), (200, {"phase": "ready"}))
         self.end(self.all[2]["pid"])
         shutil.rmtree(Path(self.all[2]["data_dir"]))
         wait_until(lambda: self.writes("second"), "a write that n3 misses")
