@@ -213,6 +213,7 @@ zsh_completion(const std::string& program, const std::vector<app_command>& comma
     "if (( $+compstate )); then\n"
     "  {2} \"$@\"\n"
     "else\n"
+    "  (( $+functions[compdef] )) || {{ autoload -Uz compinit && compinit -i -D; }}\n"
     "  compdef {2} {3}\n"
     "fi\n",
     program.substr(0, program.find('\n')),

@@ -11,6 +11,7 @@
 
 #include <cstdlib>
 #include <iostream>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -77,10 +78,14 @@ private:
   }
 
   exit_status run_lines() {
+    constexpr auto order_mark = std::string_view{"\xEF\xBB\xBF"};
     auto status = exit_status::ok;
-    for (auto line = std::string{}; may_go_on(status) && std::getline(std::cin, line);)
+    for (auto line = std::string{}; may_go_on(status) && std::getline(std::cin, line);) {
+      if (line.starts_with(order_mark)) // Also in later lines, after `cat a b`.
+        line.erase(0, order_mark.size());
       if (!shell::is_blank_line(line))
         status = interpreter_.run(line);
+    }
     return status;
   }
 

@@ -141,6 +141,10 @@ class Manual(unittest.TestCase):
         """It finds one script as a package installs it, and is given the other."""
         self.save(TROUPE, "zsh", "data/_troupe")
         self.save(COUNTER, "zsh", "2.sh")
+        run = subprocess.run(
+            ["zsh", "-f", "-c", 'source <("$0" completion zsh); echo $_comps[troupe]', TROUPE],
+            capture_output=True, text=True, timeout=TIMEOUT, check=False)
+        self.assertEqual((run.stdout, run.stderr), ("_troupe_complete_troupe\n", ""))
         terminal = Terminal(self, "zsh", "-f", "-i")
         terminal.enter("fpath=($PWD/data $fpath); autoload compinit; compinit -u -D; source ./2.sh")
         self.check_completion(terminal)

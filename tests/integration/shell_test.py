@@ -173,7 +173,7 @@ class ShellTest(LocalClusterTest):
     def test_stdin_is_read_line_by_line_without_a_prompt(self):
         self.first_up(1)
         run = self.succeeds(self.shell(
-            1, "--json", input="# first\nstatus\n\nmembers n1\nquit\ntree\n"))
+            1, "--json", input="\ufeff# first\r\nstatus\n\nmembers n1\nquit\ntree\n"))
         status, members = map(json.loads, run.stdout.splitlines()[:2])
         self.assertEqual(status["name"], "n1")
         self.assertEqual(members[0]["name"], "n1")
