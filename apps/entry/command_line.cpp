@@ -5,9 +5,13 @@
 #include "apps/base/build_words.hpp"
 #include "apps/entry/flag_texts.hpp"
 
+#include <algorithm>
+#include <cctype>
 #include <cstdlib>
 #include <deque>
 #include <iostream>
+#include <sstream>
+#include <string_view>
 #include <utility>
 
 #include <CLI/CLI.hpp>
@@ -17,6 +21,26 @@ namespace troupe::apps {
 namespace {
 
 constexpr auto exit_misuse = 2;
+
+constexpr auto key_advice
+  = "others can read the arguments of a command, so a key or token is never one. Give a token on "
+    "the standard input or in TROUPE_TOKEN, and a key in a file";
+
+/// Hides the keys and tokens in `text`, also those that were copied incompletely.
+std::string without_keys(std::string text) {
+  constexpr auto secret_digits_min = 16;
+  constexpr auto start = std::string_view{"troupe-"};
+  const auto is_digit = [](char x, bool) { return std::isxdigit(static_cast<unsigned char>(x)) != 0; };
+  for (auto at = text.find(start); at != text.npos; at = text.find(start, at + 1)) {
+    const auto word = text.substr(at, text.find_first_of(" \t\r\n'\"", at) - at);
+    const auto is_key = word.find("-key:") != word.npos || word.starts_with("troupe-backup-key-");
+    if (is_key && std::search_n(word.begin(), word.end(), secret_digits_min, true, is_digit) != word.end())
+      text.replace(at, word.size(), "(a key)");
+  }
+  return text;
+}
+
+bool has_key(const std::string& text) { return without_keys(text) != text; }
 
 /// A command and the CLI11 object that parses it.
 struct parsed_command {
@@ -40,7 +64,10 @@ public:
     try {
       root_.parse(argc, argv);
     } catch (const CLI::ParseError& x) {
-      return root_.exit(x) == EXIT_SUCCESS ? EXIT_SUCCESS : exit_misuse;
+      auto complaint = std::ostringstream{};
+      const auto code = root_.exit(x, std::cout, complaint);
+      std::cerr << without_keys(complaint.str());
+      return code == EXIT_SUCCESS ? EXIT_SUCCESS : exit_misuse;
     }
     if (auto trouble = check_all_known())
       return complain(trouble);
@@ -80,13 +107,19 @@ private:
     return option;
   }
 
+  /// Commands quote the names of files and nodes in their messages.
+  static error read(const app_flag& flag, const std::string& text) {
+    const auto is_place = flag.value == "FILE" || flag.value == "HOST:PORT" || flag.name.ends_with("_file");
+    return is_place && has_key(text) ? fail(ec::invalid_argument, key_advice) : flag.into.read(text);
+  }
+
   int run(const parsed_command& x) {
     for (std::size_t i = 0; i < x.options.size(); ++i) {
       const auto& flag = x.what->flags[i];
       if (x.options[i]->count() == 0)
         continue;
       for (const auto& text : x.options[i]->results())
-        if (const auto why = flag.into.read(text))
+        if (const auto why = read(flag, text))
           return complain(fail(
             ec::invalid_argument,
             flag.name.substr(flag.name.find(',') + 1) + ": " + sentence_of(why)));
@@ -96,7 +129,7 @@ private:
   }
 
   int complain(const error& trouble, int failure_code = EXIT_FAILURE) {
-    std::cerr << root_.get_name() << ": " << render(trouble) << '\n';
+    std::cerr << root_.get_name() << ": " << without_keys(render(trouble)) << '\n';
     const auto misuse = trouble == ec::invalid_argument || trouble == ec::invalid_config;
     return misuse ? exit_misuse : failure_code;
   }
@@ -108,6 +141,8 @@ private:
     const auto unknown = root_.remaining(true);
     if (unknown.empty())
       return {};
+    if (std::ranges::any_of(unknown, has_key))
+      return fail(ec::invalid_argument, key_advice);
     auto words = std::vector<std::string>{};
     for (const auto* x : command.get_options())
       for (const auto& name : x->get_lnames())

@@ -43,10 +43,6 @@ expected<actors::address> member_named(const std::string& text) {
   if (text.empty())
     return fail(
       ec::invalid_argument, "name a node of the cluster, such as 10.0.0.1:7400");
-  if (text.find("troupe-key") != text.npos)
-    return fail(
-      ec::invalid_argument,
-      "others can read the arguments of a command; give the token on the standard input");
   const auto has_port = text.find(':') != text.npos && !text.ends_with(']');
   const auto usual_port = cluster::link_config{}.listen.port;
   return actors::parse_address(has_port ? text : text + ":" + std::to_string(usual_port));

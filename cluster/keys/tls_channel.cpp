@@ -15,6 +15,9 @@ namespace troupe::cluster {
 
 namespace {
 
+constexpr auto other_port_hint
+  = ". Or this is no link port (7400 by default), but that of HTTP, Redis or another program";
+
 constexpr auto cipher = "TLS_AES_128_GCM_SHA256";
 
 // As TLS numbers it.
@@ -217,7 +220,7 @@ error tls_channel::advance() {
     return SSL_get_error(ssl_.get(), code) == SSL_ERROR_WANT_READ ? error{} : reason();
   // A peer without the key could have sent a certificate.
   if (SSL_session_reused(ssl_.get()) != 1)
-    return fail(ec::unauthorized, "the peer does not have the cluster key");
+    return fail(ec::unauthorized, std::string{"the peer does not have the cluster key"} + (dialled_ ? other_port_hint : ""));
   open_ = true;
   // There are few links, and each is busy: it keeps its buffers, which speeds up small messages.
   SSL_clear_mode(ssl_.get(), SSL_MODE_RELEASE_BUFFERS);
@@ -235,7 +238,7 @@ error tls_channel::reason() const {
     // OpenSSL says nothing to a peer without TLS. Ours understand an alert.
     BIO_write(SSL_get_wbio(ssl_.get()), alert.data(), static_cast<int>(alert.size()));
     return fail(
-      ec::unauthorized, "the peer uses no key; start it with --key-file or TROUPE_KEY");
+      ec::unauthorized, std::string{"the peer uses no key; start it with --key-file or TROUPE_KEY"} + (dialled_ ? other_port_hint : ""));
   }
   if (dialled_ && role_in(own_.identity) == key_role::join)
     return fail(
