@@ -30,11 +30,16 @@ constexpr auto key_advice
 std::string without_keys(std::string text) {
   constexpr auto secret_digits_min = 16;
   constexpr auto start = std::string_view{"troupe-"};
-  const auto is_digit = [](char x, bool) { return std::isxdigit(static_cast<unsigned char>(x)) != 0; };
+  const auto is_digit
+    = [](char x, bool) { return std::isxdigit(static_cast<unsigned char>(x)) != 0; };
   for (auto at = text.find(start); at != text.npos; at = text.find(start, at + 1)) {
     const auto word = text.substr(at, text.find_first_of(" \t\r\n'\"", at) - at);
-    const auto is_key = word.find("-key:") != word.npos || word.starts_with("troupe-backup-key-");
-    if (is_key && std::search_n(word.begin(), word.end(), secret_digits_min, true, is_digit) != word.end())
+    const auto is_key
+      = word.find("-key:") != word.npos || word.starts_with("troupe-backup-key-");
+    if (
+      is_key
+      && std::search_n(word.begin(), word.end(), secret_digits_min, true, is_digit)
+           != word.end())
       text.replace(at, word.size(), "(a key)");
   }
   return text;
@@ -109,8 +114,10 @@ private:
 
   /// Commands quote the names of files and nodes in their messages.
   static error read(const app_flag& flag, const std::string& text) {
-    const auto is_place = flag.value == "FILE" || flag.value == "HOST:PORT" || flag.name.ends_with("_file");
-    return is_place && has_key(text) ? fail(ec::invalid_argument, key_advice) : flag.into.read(text);
+    const auto is_place
+      = flag.value == "FILE" || flag.value == "HOST:PORT" || flag.name.ends_with("_file");
+    return is_place && has_key(text) ? fail(ec::invalid_argument, key_advice)
+                                     : flag.into.read(text);
   }
 
   int run(const parsed_command& x) {

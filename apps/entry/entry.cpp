@@ -64,7 +64,7 @@ int run(int argc, char** argv, const app& app) {
   // With its path, so that a command that repeats a failed run can be pasted.
   const auto typed = argc > 0 ? std::string{argv[0]} : app.name;
   auto commands = std::vector{
-    node_command(app.services),
+    node_command(app.services, [&app] { return own_config_file(app.name); }),
     init_command({app.name, typed}),
     join_command({app.name, typed}),
     up_command(),
@@ -74,7 +74,7 @@ int run(int argc, char** argv, const app& app) {
     backup_command(),
     restore_command(),
     redis_command(),
-    report_command(app.name),
+    report_command(app.name, [&app] { return own_log_files(app.name); }),
     key_command({key_ca_command(), key_list_command(), key_rotate_command()}),
     lab::sim_command(typed, app.services, app.workload),
     lab::chaos_command(typed, app.workload)};

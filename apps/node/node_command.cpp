@@ -57,7 +57,16 @@ struct node_flags {
   bool wants_example = false;
   bool wants_reference = false;
   config_settings settings;
+  std::function<std::string()> own_config_file;
 };
+
+void say_that_no_file_is_read(const node_flags& x) {
+  std::cout
+    << "no config file is read without --config, only defaults, variables and flags";
+  if (const auto own = x.own_config_file ? x.own_config_file() : ""; !own.empty())
+    std::cout << "; to check that of this machine, add --config " << own;
+  std::cout << '\n' << std::flush;
+}
 
 expected<int> run(const node_flags& x, const service_maker& services) {
   using printer = void (*)(std::ostream&);
@@ -69,6 +78,8 @@ expected<int> run(const node_flags& x, const service_maker& services) {
       print(std::cout);
       return EXIT_SUCCESS;
     }
+  if (x.wants_check && x.config_file.empty())
+    say_that_no_file_is_read(x);
   const auto config
     = load_config({x.config_file, process_environment(), x.settings, host_name()});
   if (!config)
@@ -95,8 +106,10 @@ app_flag flag_of(const config_key& key, const std::shared_ptr<node_flags>& flags
 
 } // namespace
 
-app_command node_command(service_maker services) {
+app_command
+node_command(service_maker services, std::function<std::string()> own_config_file) {
   auto x = std::make_shared<node_flags>();
+  x->own_config_file = std::move(own_config_file);
   auto flags = std::vector<app_flag>{
     {"-c,--config", "FILE", "settings as in troupe.toml.example", &x->config_file},
     {"--check", "", "check the settings and the files that they name, and end",

@@ -4,12 +4,16 @@
 #include "apps/base/app_command.hpp"
 #include "apps/node/service_environment.hpp"
 
+#include <functional>
 #include <ostream>
+#include <string>
 
 namespace troupe::apps {
 
 /// A command that runs a node with the services that `services` creates.
-[[nodiscard]] app_command node_command(service_maker services);
+/// @param own_config_file Finds the file of this machine, which a check without a file names.
+[[nodiscard]] app_command
+node_command(service_maker services, std::function<std::string()> own_config_file = {});
 
 /// Prints all settings, each with a short description and its default.
 void print_keys(std::ostream& out);

@@ -40,15 +40,19 @@
 #include <chrono>
 #include <condition_variable>
 #include <cstdlib>
+#include <filesystem>
 #include <memory>
 #include <mutex>
 #include <optional>
 #include <string>
+#include <system_error>
 #include <thread>
 #include <utility>
 #include <vector>
 
+#include <fcntl.h>
 #include <mimalloc.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 // Builds with a sanitizer use its allocator.
@@ -63,10 +67,47 @@ using namespace std::chrono_literals;
 // Actors normally end much sooner. After this time, one of them is stuck.
 constexpr auto stop_deadline = 10s;
 
+/// The file that stderr was redirected to, as `init`, `join` and `up` do. It may be rotated, too.
+class stderr_file {
+public:
+  stderr_file() {
+    auto trouble = std::error_code{};
+    const auto path = std::filesystem::read_symlink("/proc/self/fd/2", trouble);
+    if (!trouble && std::filesystem::is_regular_file(path, trouble))
+      path_ = path.string();
+  }
+
+  /// If that fails, the old file stays in use.
+  void reopen() const {
+    struct stat held = {};
+    if (path_.empty() || ::fstat(STDERR_FILENO, &held) != 0)
+      return;
+    const auto is_held = [&held](const struct stat& x) {
+      return x.st_dev == held.st_dev && x.st_ino == held.st_ino;
+    };
+    struct stat other = {};
+    if (::stat(path_.c_str(), &other) == 0 && is_held(other))
+      return;
+    const auto next = ::open(
+      path_.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC | O_NOCTTY,
+      held.st_mode & 0666);
+    if (next < 0)
+      return;
+    if (::fstat(STDOUT_FILENO, &other) == 0 && is_held(other))
+      ::dup2(next, STDOUT_FILENO);
+    ::dup2(next, STDERR_FILENO);
+    ::close(next);
+  }
+
+private:
+  std::string path_; // Empty for a terminal, a pipe or a socket.
+};
+
 /// How this process hears from the system, and talks to it.
 struct own_process {
   process_signals signals{process_signals::process_kind::server};
   service_manager manager = service_manager::of_environment();
+  stderr_file output{};
 };
 
 /// Ends the process without destructors, because a thread is stuck.
@@ -388,7 +429,10 @@ error run_in(own_process& own, const config_set& config, service_maker services)
   if (!log)
     return log.error();
   const auto rescue = flush_on_failed_assertion{**log};
-  own.signals.on_reopen([&log] { (*log)->reopen(); });
+  own.signals.on_reopen([&log, &own] {
+    own.output.reopen();
+    (*log)->reopen();
+  });
   auto disk = storage::posix_disk{directory->path()};
   auto why = run_on_disk(config, std::move(services), *keys, disk, own, **log);
   own.signals.on_reopen({});

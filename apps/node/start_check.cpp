@@ -12,10 +12,12 @@
 #include "cluster/keys/kept_keys.hpp"
 #include "cluster/keys/own_keys.hpp"
 #include "cluster/link/link_config.hpp"
+#include "router/backups/backup_config.hpp"
 #include "router/http/client_tls_config.hpp"
 
 #include <cstdlib>
 #include <iostream>
+#include <system_error>
 
 #include <fmt/format.h>
 
@@ -59,7 +61,33 @@ error check_named_files(const config_set& config) {
   return {};
 }
 
+/// These depend on the moment or the place of the start, so they are no mistakes.
+void warn_of_doubtful_paths(const config_set& config) {
+  if (const auto& file = config.of<log_config>().file;
+      !file.empty() && !file.starts_with('/'))
+    std::cerr << fmt::format(
+      "warning: log.file is '{}', which was checked in this folder; the unit, 'init' and 'join' "
+      "start the node in another, so write the whole path\n",
+      file);
+  if (const auto& to = config.of<router::backup_config>().to; to.starts_with('/'))
+    if (const auto number = obstacle_in_folder(to); number != 0)
+      std::cerr << fmt::format(
+        "warning: backup.to is '{}', where this user cannot write: {}; backups fail until its "
+        "share is mounted or its rights are changed\n",
+        to, std::generic_category().message(number));
+}
+
 } // namespace
+
+error check_no_tilde(std::string_view key, std::string_view path) {
+  if (!path.starts_with('~'))
+    return {};
+  return fail(
+    ec::invalid_config,
+    fmt::format(
+      "{} is '{}', but only a shell takes ~ for the home folder; write the whole path",
+      key, path));
+}
 
 expected<std::shared_ptr<cluster::tls_keys>> check_start(const config_set& config) {
   const auto& own = config.of<node_config>();
@@ -79,12 +107,18 @@ expected<std::shared_ptr<cluster::tls_keys>> check_start(const config_set& confi
 }
 
 int run_check(const config_set& config) {
+  const auto& own = config.of<node_config>();
+  if (
+    const auto why = first_error(
+      {check_no_tilde("node.data_dir", own.data_dir),
+       check_no_tilde("log.file", config.of<log_config>().file)}))
+    return conclude(why);
   const auto keys = check_start(config);
   if (!keys)
     return conclude(keys.error());
-  const auto& own = config.of<node_config>();
   if (const auto why = *keys ? use_kept_keys(**keys, own.data_dir) : error{})
     return conclude(why);
+  warn_of_doubtful_paths(config);
   std::cout << fmt::format(
     "the configuration is valid: node {} of cluster {} at {}, with its data in {}\n",
     own.name.value(), own.cluster_name,

@@ -6,6 +6,7 @@
 #include "cluster/keys/tls_channel.hpp"
 
 #include <memory>
+#include <string_view>
 
 namespace troupe::apps {
 
@@ -15,6 +16,10 @@ namespace troupe::apps {
 /// @pre `validate(config)` returns none.
 [[nodiscard]] expected<std::shared_ptr<cluster::tls_keys>>
 check_start(const config_set& config);
+
+/// Fails with ec::invalid_config if `path`, the value of `key`, begins with a `~` that no shell has
+/// replaced. A start accepts it as the name of a folder, as releases do.
+[[nodiscard]] error check_no_tilde(std::string_view key, std::string_view path);
 
 /// `troupe node --check`. Prints the result, and returns the exit code.
 [[nodiscard]] int run_check(const config_set& config);

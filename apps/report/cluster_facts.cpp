@@ -137,8 +137,8 @@ cluster_facts ask_cluster(const std::string& address, report_clock::time_point e
     const auto trouble
     = deadline ? first.connect(address, *deadline) : deadline.error()) {
     all.front().lacks(trouble);
+    result.why_unreached = trouble;
   } else {
-    result.is_reached = true;
     all.front().name = first.node().name.value();
     add_members(first, end, all);
     ask_nodes(first, end, all);

@@ -1,6 +1,7 @@
 /// Gathers the parts of a report. What cannot be had becomes an object with the member `error`.
 #pragma once
 
+#include "actors/base/error.hpp"
 #include "apps/report/privacy.hpp"
 
 #include <chrono>
@@ -14,8 +15,8 @@ using report_clock = std::chrono::steady_clock;
 struct cluster_facts {
   document nodes = document::array();
   std::vector<std::string>
-    gaps; ///< A sentence for each node that is missing or incomplete.
-  bool is_reached = false;
+    gaps;              ///< A sentence for each node that is missing or incomplete.
+  error why_unreached; ///< None if the first node has answered.
 };
 
 /// Asks the node at `address`, and all members that it knows. Blocks until `end`, or for the

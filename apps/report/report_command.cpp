@@ -30,6 +30,7 @@ constexpr auto exit_unreached = 3;
 
 struct report_options {
   std::string program;
+  std::function<std::vector<std::string>()> own_logs;
   actors::address address{"127.0.0.1", 7400};
   std::string out{};
   std::vector<std::string> logs{};
@@ -58,13 +59,26 @@ error write_report(int file, const std::string& path, std::string_view text) {
   return system_error("cannot write " + path, number);
 }
 
+/// A node uses only some of these places, so the others are no gaps.
+report::document logs_of_machine(const report_options& x) {
+  const auto has_lines = [](const report::document& log) {
+    return log.contains("lines") && !log["lines"].empty();
+  };
+  auto result = report::document::array();
+  for (const auto& path : x.own_logs())
+    if (auto log = report::log_of_file(path); has_lines(log) || log.contains("error"))
+      result.push_back(std::move(log));
+  if (auto log = report::log_of_unit(x.program, x.timeout / 5);
+      has_lines(log) || result.empty())
+    result.push_back(std::move(log));
+  return result;
+}
+
 report::document
 logs_for_report(const report_options& x, std::vector<std::string>& gaps) {
-  auto result = report::document::array();
+  auto result = x.logs.empty() ? logs_of_machine(x) : report::document::array();
   for (const auto& path : x.logs)
     result.push_back(report::log_of_file(path));
-  if (x.logs.empty())
-    result.push_back(report::log_of_unit(x.program, x.timeout / 5));
   for (const auto& log : result)
     if (log.contains("error"))
       gaps.push_back(fmt::format(
@@ -110,22 +124,27 @@ expected<int> run_report(const report_options& x) {
     << "wrote " << path << " (" << parts::readable_bytes(static_cast<double>(text.size()))
     << "). It has the names and addresses of your nodes and services; read it before you "
        "publish it.\n";
-  if (facts.is_reached)
+  if (!facts.why_unreached)
     return 0;
-  std::cerr
-    << "error: the report lacks the cluster; name a node that runs with --connect\n";
+  std::cerr << "error: the report lacks the cluster; "
+            << (facts.why_unreached == ec::unauthorized
+                  ? "name a key that the node accepts with --key-file"
+                  : "no node has answered at " + to_string(x.address)
+                      + ", so name the link port of one that runs with --connect")
+            << '\n';
   return exit_unreached;
 }
 
 } // namespace
 
-app_command report_command(const std::string& program) {
-  auto x = std::make_shared<report_options>(report_options{program});
+app_command report_command(
+  const std::string& program, std::function<std::vector<std::string>()> own_logs) {
+  auto x = std::make_shared<report_options>(report_options{program, std::move(own_logs)});
   return {
     .name = "report",
     .about = "pack what a bug report needs into one file",
     .flags
-    = {{"--connect", "HOST:PORT", "link address of a node that runs", &x->address}, {"--out", "FILE", "the new file [" + program + "-report-TIME.json]", &x->out}, {"--log", "FILE", "log of a node, instead of systemd's journal; can be repeated", &x->logs}, {"--timeout", "TIME", "time for all questions", &x->timeout}, key_file_flag()},
+    = {{"--connect", "HOST:PORT", "link address of a node that runs", &x->address}, {"--out", "FILE", "the new file [" + program + "-report-TIME.json]", &x->out}, {"--log", "FILE", "log of a node, instead of this machine's; can be repeated", &x->logs}, {"--timeout", "TIME", "time for all questions", &x->timeout}, key_file_flag()},
     .run = [x] { return run_report(*x); },
     .details
     = "It asks all nodes that it reaches, and reads the logs of this machine. Keys, passwords\n"

@@ -3,11 +3,15 @@
 
 #include "apps/base/app_command.hpp"
 
+#include <functional>
 #include <string>
+#include <vector>
 
 namespace troupe::apps {
 
 /// `program` is also the name of its unit of systemd.
-[[nodiscard]] app_command report_command(const std::string& program);
+/// @param own_logs Finds the log files of this machine's node.
+[[nodiscard]] app_command report_command(
+  const std::string& program, std::function<std::vector<std::string>()> own_logs);
 
 } // namespace troupe::apps

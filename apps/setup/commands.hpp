@@ -24,4 +24,10 @@ struct program_names {
 void use_own_node_by_default(
   std::vector<app_command>& commands, const std::string& program);
 
+/// The config file of `init`, `join` or the package on this machine. Empty if there is none.
+[[nodiscard]] std::string own_config_file(const std::string& program);
+
+/// The files to which the node of that config file writes its log and its last words.
+[[nodiscard]] std::vector<std::string> own_log_files(const std::string& program);
+
 } // namespace troupe::apps

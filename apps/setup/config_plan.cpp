@@ -90,11 +90,12 @@ config_settings plan_settings(
     plan_port(result, given, section, host);
   result.override_with(given);
   // The node has another working directory than this command.
-  auto trouble = std::error_code{};
-  const auto data_dir
-    = std::filesystem::absolute(result.find("node.data_dir")->value, trouble);
-  if (!trouble)
-    put_setting(result, "node.data_dir", data_dir.string());
+  for (const auto* key : {"node.data_dir", "log.file"})
+    if (const auto* found = result.find(key); found != nullptr && !found->value.empty()) {
+      auto trouble = std::error_code{};
+      if (const auto whole = std::filesystem::absolute(found->value, trouble); !trouble)
+        put_setting(result, key, whole.string());
+    }
   return result;
 }
 

@@ -5,7 +5,9 @@
 #include "apps/node/config_file.hpp"
 #include "apps/node/load_config.hpp"
 #include "apps/node/node_config.hpp"
+#include "apps/node/start_check.hpp"
 #include "apps/setup/config_plan.hpp"
+#include "apps/setup/own_address.hpp"
 #include "apps/setup/setup_files.hpp"
 #include "cluster/authority/authority.hpp"
 #include "cluster/keys/kept_keys.hpp"
@@ -73,9 +75,23 @@ error use_settings(machine& x) {
   return {};
 }
 
+/// A later run changes no setting, so a slip must be found before the first one writes anything.
+error check_for_slips(const std::string& address, const config_settings& given) {
+  for (const auto* key : {"node.data_dir", "log.file"})
+    if (const auto* found = given.find(key))
+      if (auto why = check_no_tilde(key, found->value))
+        return why;
+  const auto host = address.empty() ? host_in(given) : address;
+  const auto may_be_of_router
+    = given.find("link.advertise") != nullptr && host == host_in(given);
+  return host.empty() || may_be_of_router ? error{} : check_own_host(host);
+}
+
 error plan_new_node(machine& x, const std::function<expected<std::string>()>& find_host) {
   x.settings.override_with(x.options.settings);
   if (auto why = check_given(x.settings))
+    return why;
+  if (auto why = check_for_slips(x.options.address, x.settings))
     return why;
   x.has_chosen_name = x.settings.find("node.name") != nullptr;
   const auto named = x.options.address.empty() ? host_in(x.settings) : x.options.address;
@@ -121,6 +137,9 @@ expected<machine> open_machine(
     return places.error();
   auto result = machine{program, options, std::move(*places)};
   const auto& folder = result.places.config_dir;
+  if (!path_exists(folder)) // A refusal leaves no empty folder behind.
+    if (auto why = check_for_slips(options.address, options.settings))
+      return why;
   if (result.places.unit_user) { // The node must be able to enter it.
     auto trouble = std::error_code{};
     if (std::filesystem::create_directories(folder, trouble))

@@ -2,6 +2,7 @@
 
 #include "actors/os/read_text.hpp"
 #include "actors/os/system_error.hpp"
+#include "cluster/link/link_config.hpp"
 
 #include <algorithm>
 #include <array>
@@ -57,6 +58,39 @@ expected<std::string> source_for(const addrinfo& to) {
   return numeric_host(*place);
 }
 
+/// Without loopback and link-local addresses.
+expected<std::vector<interface_address>> interface_addresses() {
+  ifaddrs* first = nullptr;
+  if (::getifaddrs(&first) != 0)
+    return system_error("cannot list the addresses of this machine", errno);
+  auto all = std::vector<interface_address>{};
+  for (const auto* x = first; x != nullptr; x = x->ifa_next) {
+    if (
+      x->ifa_addr == nullptr || (x->ifa_flags & IFF_UP) == 0
+      || (x->ifa_flags & IFF_LOOPBACK) != 0)
+      continue;
+    if (const auto host = numeric_host(*x->ifa_addr);
+        !host.empty() && !is_link_local(host))
+      all.push_back({x->ifa_name, host});
+  }
+  ::freeifaddrs(first);
+  return all;
+}
+
+/// Empty if the name is unknown.
+std::vector<std::string> numeric_hosts_of(const std::string& host) {
+  auto wanted = addrinfo{};
+  wanted.ai_socktype = SOCK_DGRAM;
+  addrinfo* first = nullptr;
+  if (::getaddrinfo(host.c_str(), nullptr, &wanted, &first) != 0)
+    return {};
+  auto result = std::vector<std::string>{};
+  for (const auto* x = first; x != nullptr; x = x->ai_next)
+    result.push_back(numeric_host(*x->ai_addr));
+  ::freeaddrinfo(first);
+  return result;
+}
+
 } // namespace
 
 std::string default_device_in(std::string_view routes) {
@@ -104,22 +138,36 @@ expected<std::string> choose_address(
 }
 
 expected<std::string> own_address() {
-  ifaddrs* first = nullptr;
-  if (::getifaddrs(&first) != 0)
-    return system_error("cannot list the addresses of this machine", errno);
-  auto all = std::vector<interface_address>{};
-  for (const auto* x = first; x != nullptr; x = x->ifa_next) {
-    if (
-      x->ifa_addr == nullptr || (x->ifa_flags & IFF_UP) == 0
-      || (x->ifa_flags & IFF_LOOPBACK) != 0)
-      continue;
-    if (const auto host = numeric_host(*x->ifa_addr);
-        !host.empty() && !is_link_local(host))
-      all.push_back({x->ifa_name, host});
-  }
-  ::freeifaddrs(first);
+  const auto all = interface_addresses();
+  if (!all)
+    return all.error();
   const auto routes = read_text("the routes in", "/proc/net/route");
-  return choose_address(all, routes ? default_device_in(*routes) : "");
+  return choose_address(*all, routes ? default_device_in(*routes) : "");
+}
+
+error check_own_host(const std::string& host) {
+  const auto all = interface_addresses();
+  if (!all)
+    return {}; // A sandbox may forbid the list, and then --address is the only way.
+  auto own = std::vector<std::string>{};
+  for (const auto& x : *all)
+    own.push_back(x.host);
+  const auto meant = numeric_hosts_of(host);
+  const auto is_own = [&own](const std::string& x) {
+    return x.starts_with("127.") || x == "::1" || is_link_local(x)
+           || std::ranges::count(own, x) > 0;
+  };
+  if (std::ranges::any_of(meant, is_own))
+    return {};
+  if (own.empty())
+    own.emplace_back("127.0.0.1");
+  return fail(
+    ec::invalid_argument,
+    fmt::format(
+      "{} is {} of this machine, which has {}; name one of these with --address. If a router "
+      "passes it on to this machine (NAT), use --set link.advertise={} instead",
+      host, meant.empty() ? "no known name" : "no address", fmt::join(own, ", "),
+      to_string(actors::address{host, cluster::link_config{}.listen.port})));
 }
 
 expected<std::string> own_address_towards(const actors::address& other) {

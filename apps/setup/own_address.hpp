@@ -1,4 +1,4 @@
-/// Finds the address at which other machines reach this one. Sends nothing.
+/// Finds the address at which other machines reach this one. Sends nothing but look-ups of names.
 #pragma once
 
 #include "actors/base/address.hpp"
@@ -25,6 +25,10 @@ struct interface_address {
 
 /// The same for the interfaces of this machine, without loopback and link-local addresses.
 [[nodiscard]] expected<std::string> own_address();
+
+/// Fails with ec::invalid_argument, and lists the addresses of this machine, unless `host` is one
+/// of them or a name for one.
+[[nodiscard]] error check_own_host(const std::string& host);
 
 /// Returns the address from which this machine would dial `other`. Fails with ec::unreachable.
 [[nodiscard]] expected<std::string> own_address_towards(const actors::address& other);

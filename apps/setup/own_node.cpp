@@ -1,12 +1,15 @@
+#include "apps/node/config_file.hpp"
 #include "apps/node/load_config.hpp"
 #include "apps/node/node_config.hpp"
 #include "apps/setup/commands.hpp"
 #include "apps/setup/config_plan.hpp"
 #include "apps/setup/places.hpp"
+#include "apps/setup/setup_files.hpp"
 #include "cluster/keys/own_keys.hpp"
 
 #include <algorithm>
 #include <cstdlib>
+#include <filesystem>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -74,6 +77,29 @@ void use_own_node_by_default(
   std::vector<app_command>& commands, const std::string& program) {
   for (auto& x : commands)
     give_defaults(x, program, false);
+}
+
+std::string own_config_file(const std::string& program) {
+  if (const auto places = find_places(program, {});
+      places && path_exists(places->config_file()))
+    return places->config_file();
+  const auto of_package = node_places{program, "/etc/" + program, {}}.config_file();
+  return path_exists(of_package) ? of_package : "";
+}
+
+std::vector<std::string> own_log_files(const std::string& program) {
+  auto result = std::vector<std::string>{};
+  // Not `load_config`: a wrong value may be what the user wants to report.
+  if (const auto settings = read_config_file(own_config_file(program)))
+    if (const auto* file = settings->find("log.file");
+        file != nullptr && !file->value.empty())
+      result.push_back((std::filesystem::path{"/"} / file->value).string());
+  const auto places = find_places(program, {});
+  if (
+    places && path_exists(places->log_file)
+    && std::ranges::count(result, places->log_file) == 0)
+    result.push_back(places->log_file);
+  return result;
 }
 
 } // namespace troupe::apps

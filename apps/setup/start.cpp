@@ -1,5 +1,6 @@
 #include "apps/setup/start.hpp"
 
+#include "actors/base/log.hpp"
 #include "actors/os/posix_program.hpp"
 #include "actors/os/process.hpp"
 #include "apps/local/log_excerpt.hpp"
@@ -60,9 +61,14 @@ std::vector<std::string> environment_of_node(const machine& x) {
   return result;
 }
 
+std::string journal_command(const machine& x) {
+  return "journalctl -u " + as_shell_word(x.places.unit());
+}
+
 std::string where_the_log_is(const machine& x) {
-  return x.places.unit_user ? "journalctl -u " + as_shell_word(x.places.unit())
-                            : x.places.log_file;
+  if (const auto& file = x.config.of<log_config>().file; !file.empty())
+    return file;
+  return x.places.unit_user ? journal_command(x) : x.places.log_file;
 }
 
 expected<background_node> start_unit(const machine& x) {
@@ -72,7 +78,7 @@ expected<background_node> start_unit(const machine& x) {
   if (!done)
     return fail(
       ec::system, "systemctl could not start " + x.places.unit() + ": "
-                    + sentence_of(done.error()) + "\nSee " + where_the_log_is(x)
+                    + sentence_of(done.error()) + "\nSee " + journal_command(x)
                     + ", and repeat this command.");
   return background_node{};
 }

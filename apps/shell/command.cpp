@@ -34,7 +34,8 @@ std::string suggestion(const std::string& wrong, const std::vector<std::string>&
 
 error unknown_command(const command_list& commands, const std::string& name) {
   if (name.starts_with("troupe-") && name.find("-key") != name.npos)
-    return misuse("a key is no command; name its file with --key-file when you start the shell");
+    return misuse(
+      "a key is no command; name its file with --key-file when you start the shell");
   auto names = std::vector<std::string>{};
   for (const auto& x : commands.all())
     names.push_back(x.name());

@@ -220,7 +220,9 @@ error tls_channel::advance() {
     return SSL_get_error(ssl_.get(), code) == SSL_ERROR_WANT_READ ? error{} : reason();
   // A peer without the key could have sent a certificate.
   if (SSL_session_reused(ssl_.get()) != 1)
-    return fail(ec::unauthorized, std::string{"the peer does not have the cluster key"} + (dialled_ ? other_port_hint : ""));
+    return fail(
+      ec::unauthorized, std::string{"the peer does not have the cluster key"}
+                          + (dialled_ ? other_port_hint : ""));
   open_ = true;
   // There are few links, and each is busy: it keeps its buffers, which speeds up small messages.
   SSL_clear_mode(ssl_.get(), SSL_MODE_RELEASE_BUFFERS);
@@ -238,7 +240,9 @@ error tls_channel::reason() const {
     // OpenSSL says nothing to a peer without TLS. Ours understand an alert.
     BIO_write(SSL_get_wbio(ssl_.get()), alert.data(), static_cast<int>(alert.size()));
     return fail(
-      ec::unauthorized, std::string{"the peer uses no key; start it with --key-file or TROUPE_KEY"} + (dialled_ ? other_port_hint : ""));
+      ec::unauthorized,
+      std::string{"the peer uses no key; start it with --key-file or TROUPE_KEY"}
+        + (dialled_ ? other_port_hint : ""));
   }
   if (dialled_ && role_in(own_.identity) == key_role::join)
     return fail(

@@ -207,9 +207,39 @@ class FirstCluster(Machines):
         self.assertNotEqual(status("a")["id"], before["id"])
         self.assertIn("hello", self.until_it_works("a", "troupe shell -c 'get greeting'"))
 
+    def logs_in_report(self, machine):
+        self.until_it_works(machine, "rm -f report && troupe report --out report")
+        report = json.loads((FILES / machine / "report").read_text(encoding="utf-8"))
+        return [x["source"] for x in report["logs"] if x.get("lines")]
+
+    def check_logs_and_slips(self, line):
+        log = (FILES / "a" / DATA).with_name("node.log")
+        self.assertIn(str(log), self.logs_in_report("a"))
+        log.rename(log.with_suffix(".1"))
+        os.kill(self.process_of(FILES / "a" / DATA), signal.SIGHUP)
+        wait_until(log.exists, "a new log")
+        self.shell("a", "revoke somebody")
+        wait_until(lambda: "somebody" in log.read_text(encoding="utf-8"), "a line in the new log")
+        self.assertIn(f"--config {FILES / 'a' / CONFIG}/troupe.toml",
+                      self.succeeds(self.on("a", "troupe node --check")).stdout)
+        self.fails(self.on("c", "troupe report --connect 10.0.0.1:7400"), 3,
+                   "name a key that the node accepts")
+        self.fails(self.on("c", line.replace(":7400", ":8400")), 1, "no link port")
+        token = token_in(line)
+        for words in (f"join 10.0.0.1 {token}", f"join {token}", f"join --token {token}",
+                      f"shell --key-file {token}", f"init --nodes {token}", f"shell -c {token}"):
+            run = self.fails(self.on("c", f"troupe {words}"), 2, "a key")
+            self.assertNotIn(token[-32:], run.stdout + run.stderr)
+
+    def test_an_address_behind_a_router(self):
+        self.add_machines("a")
+        run = self.on("a", "troupe init --nodes 2 --set link.advertise=10.0.0.9:7400")
+        self.assertIn("| troupe join 10.0.0.9:7400", self.succeeds(run).stdout)
+
     def test_a_join_that_fails_half_way(self):
         self.add_machines("abc")
         [line] = lines_in(self.succeeds(self.on("a", "troupe init --nodes 2")).stdout)
+        self.check_logs_and_slips(line)
         self.shell("a", "rights set 'j*' read=x")  # Rights do not apply to tokens.
         # The answer arrives, and cannot be stored.
         self.succeeds(self.on("b", f"mkdir -p {CONFIG}/cluster/SEEDS/obstacle"))
@@ -219,7 +249,10 @@ class FirstCluster(Machines):
         self.fails(self.on("c", line), 1, "was used by")
 
         shutil.rmtree(FILES / "b" / CONFIG / "cluster" / "SEEDS")
-        self.succeeds(self.on("b", "troupe join 10.0.0.1", TROUPE_TOKEN=token_in(line)))
+        run = self.on("b", "troupe join 10.0.0.1 --set log.file=own.log",
+                      TROUPE_TOKEN=token_in(line))
+        self.assertIn(f"Log:      {FILES / 'b' / 'own.log'}\n", self.succeeds(run).stdout)
+        self.assertIn(str(FILES / "b" / "own.log"), self.logs_in_report("b"))
         process = self.process_of(FILES / "b" / DATA)
         for part in "cmdline", "environ":
             self.assertNotIn(b"troupe-key", Path(f"/proc/{process}/{part}").read_bytes())
@@ -244,6 +277,11 @@ class FirstCluster(Machines):
         self.fails(self.on("a", "troupe init --dir x --nodes 0"), 2, "--nodes")
         do("ip", "-n", "a", "address", "add", "10.0.1.1/24", "dev", "eth0")
         self.fails(self.on("a", "troupe init --dir x"), 2, "10.0.1.1", "--address")
+        for command in "init --nodes 3", "join 10.0.0.2":
+            self.fails(self.on("a", f"troupe {command} --dir y --address 10.0.0.9"), 2,
+                       "10.0.0.9 is no address", "10.0.0.1, 10.0.1.1", "link.advertise")
+        self.fails(self.on("a", "troupe init --dir y --set 'log.file=~/log'"), 2, "whole path")
+        self.assertFalse((FILES / "a" / "y").exists())
         self.assertEqual(list(self.folder.rglob("*.key")), [])
 
 

@@ -137,7 +137,11 @@ class Conventions(LocalClusterTest):
         def files():
             return {x: x.stat().st_mtime_ns for x in self.folder.rglob("*")}
 
-        self.assertIn("is valid", self.succeeds(self.run_node("--check")).stdout)
+        self.assertRegex(self.succeeds(self.run_node("--check")).stdout,
+                         "no config file is read.*\n.*is valid")
+        for flag in "--log-file", "--data-dir":
+            self.fails(self.run_node("--check", flag, "~/x"), 2, "'~/x'", "whole path")
+        self.assertIn("warning: log.file", self.run_node("--check", "--log-file", "x").stderr)
         self.assertEqual(files(), {})
         node = self.start()
         self.says("phase=ready")

@@ -4,11 +4,12 @@ import hashlib
 import json
 import os
 import signal
+import subprocess
 import threading
 import urllib.request
 
 from backed_up import BackedUpTest, send_all
-from local_cluster import environment, main, troupe, wait_until
+from local_cluster import TIMEOUT, TROUPE, environment, main, troupe, wait_until
 from resp_client import Connection
 
 KEYS = [f"k{i}" for i in range(1500)]
@@ -166,6 +167,16 @@ class ScheduledBackupTest(BackedUpTest):
         self.fails(check(schedule="0 25 * * *"), 2, "backup.schedule")
         self.fails(check(time_zone="Europe/Nowhere"), 2, "backup.time_zone")
         self.fails(check(key_file=self.folder / "none"), 2, "backup.key_file")
+        self.assertNotIn("warning", self.succeeds(check()).stderr)
+        closed = self.folder / "closed"
+        closed.mkdir(0o555)
+        # Without this capability, modes also bind root.
+        bound = ["setpriv", "--bounding-set=-dac_override"] if os.geteuid() == 0 else []
+        run = subprocess.run(
+            [*bound, TROUPE, "node", "--check", "--data-dir", self.folder / "data"],
+            env=self.settings(to=closed), capture_output=True, text=True,
+            timeout=TIMEOUT, check=False)
+        self.assertIn("warning: backup.to", self.succeeds(run).stderr)
         self.fails(check(to=self.key), 2, "is no folder")
         self.fails(check(to=self.folder / "none" / "store"), 2, "there is no folder")
         self.fails(check(to="s3://bucket", s3_endpoint="http://127.0.0.1:1",
