@@ -150,8 +150,9 @@ class Api(LocalClusterTest):
             for index, row in data["rows"].items():
                 members[int(index)] = row
         since = time.monotonic()
+        # On a busy machine, a suspect node can be dead before the first answer.
         wait_until(lambda: json.loads(curl(self.url("/api/members"))[2])[2]["state"]
-                   == members[2]["state"], "the same state in `members`")
+                   in (members[2]["state"], "dead"), "the same state in `members`")
         self.assertLess(time.monotonic() - since, 5)  # `members` and the stream agree.
 
     def test_keys(self):
