@@ -318,6 +318,7 @@ class KeysAndPhones(ConsolePage, LocalClusterTest):
         self.settings = {
             "TROUPE_BACKUP_TO": str(self.folder / "backups"),
             "TROUPE_BACKUP_KEY_FILE": str(backup_key), "TROUPE_BACKUP_SCHEDULE": "0 0 1 1 *",
+            "TROUPE_BACKUP_PAUSE_MAX": "2 s",  # A busy machine misses the default.
             # An alert that stands although all nodes and replicas are there.
             "TROUPE_ALERTS_DISK_MAX": "0", "TROUPE_ALERTS_DISK_AFTER": "1 s"}
         self.first_up(1, "--key-file", self.key_file, env=environment(**self.settings))

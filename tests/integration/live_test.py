@@ -35,7 +35,8 @@ class Live(LocalClusterTest):
             self.write(node, count)
         for node in range(3):
             wait_until(lambda node=node: self.commands(node) == before + 321, "all commands")
-        seconds = self.live(0)["seconds"]
+        seconds = wait_until(lambda: not (x := self.live(0))["problems"] and x["seconds"],
+                             "an answer of all nodes")
         self.assertEqual([x["time"] - seconds[0]["time"] for x in seconds],
                          list(range(len(seconds))))
         self.assertTrue(any(x["redis"]["p99_seconds"] for x in seconds))
