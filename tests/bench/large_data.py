@@ -83,8 +83,9 @@ def seconds_to_return(cluster: Cluster, keys: int) -> float:
 
 
 def many_keys(build: Path, keys: int) -> Iterator[str]:
-    with Cluster(build / "bin" / "troupe", 1,
-                 env={"TROUPE_LIMITS_MEMORY": f"{BUDGET_MIB} MiB"}) as cluster:
+    # Without the overlap, each DEL of a connection would wait for the one before it.
+    settings = {"TROUPE_LIMITS_MEMORY": f"{BUDGET_MIB} MiB", "TROUPE_RESP_OVERLAP": "all"}
+    with Cluster(build / "bin" / "troupe", 1, env=settings) as cluster:
         seconds = fill(build, cluster, SET, keys, *VALUES)
         yield f"writing {keys:,} keys | {keys / seconds:,.0f} a second | "
         peak = peak_memory_mib(cluster)
