@@ -29,8 +29,7 @@ endforeach()
 # Only clang gains enough from a precompiled header. It needs one for optimised code and one for
 # the rest. CMake's own support has one for each target, with paths that defeat ccache.
 # It must be made with the flags of the sources, which the project of an app may add to.
-if(PROJECT_IS_TOP_LEVEL AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang"
-   AND NOT CMAKE_CXX_FLAGS MATCHES "-fsanitize")
+if(PROJECT_IS_TOP_LEVEL AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   set(TROUPE_PRECOMPILED "${PROJECT_BINARY_DIR}/precompiled")
   set(header "${PROJECT_SOURCE_DIR}/cmake/precompiled.hpp")
   if(NOT TROUPE_BATCHES)

@@ -21,8 +21,8 @@ void __tsan_release(const void* address);
 // RocksDB is not instrumented either. The queues of a mailbox are templates, which touch an
 // element before the actor takes it.
 const char* __tsan_default_suppressions() {
-  return "race:librocksdb.so\n"
-         "deadlock:librocksdb.so\n"
+  return "race:rocksdb::\n"
+         "deadlock:rocksdb::\n"
          "race_top:caf::intrusive::\n";
 }
 
