@@ -187,7 +187,7 @@ class Building(LocalClusterTest):
                                             "server_test"))
         commands = self.tool("ninja", "-C", built, "-t", "commands", "all").splitlines()
         self.check_hardening(commands, "server")
-        [own_level] = [line for line in commands if line.endswith("/caller.cpp")]
+        [own_level] = [line for line in commands if " -c " in line and "/caller.cpp" in line]
         self.assertEqual(re.findall(r"-D_FORTIFY_SOURCE=(\d)", own_level), ["3"])
         self.tool("ninja", "-C", built, "-j1", "server", "caller_protos_generated/own.pb.h")
         self.start(built / "server")
