@@ -179,8 +179,12 @@ private:
       .silence_max = access_.timeout,
       .response_bytes_max = object_bytes_max,
       .is_cancelled = access_.is_cancelled};
-    if (request.method == "PUT")
+    if (request.method == "PUT") {
       request.headers.emplace_back("content-type: application/octet-stream");
+      // A bucket with Object Lock refuses a write without it.
+      if (const auto md5 = content_md5_of(body); !md5.empty())
+        request.headers.push_back("content-md5: " + md5);
+    }
     if (const auto& token = credentials.session_token.reveal(); !token.empty())
       request.headers.push_back("x-amz-security-token: " + token);
     auto response = client_->send(request);

@@ -2,6 +2,8 @@
 
 #include "actors/base/assert.hpp"
 
+#include <array>
+
 #include <openssl/evp.h>
 
 namespace troupe::storage {
@@ -36,6 +38,18 @@ std::string sha256_of(std::string_view bytes) {
   auto hash = sha256_hash{};
   hash.add(bytes);
   return hash.finish();
+}
+
+std::string content_md5_of(std::string_view bytes) {
+  auto digest = std::array<unsigned char, 16>{};
+  if (
+    EVP_Digest(bytes.data(), bytes.size(), digest.data(), nullptr, EVP_md5(), nullptr)
+    != 1)
+    return {};
+  auto text = std::array<unsigned char, 25>{};
+  const auto size
+    = EVP_EncodeBlock(text.data(), digest.data(), static_cast<int>(digest.size()));
+  return {text.begin(), text.begin() + size};
 }
 
 std::string hex_digits_of(std::string_view bytes) {

@@ -1,4 +1,4 @@
-/// SHA-256, in lower-case hex digits.
+/// The checksums of objects. SHA-256 is written in lower-case hex digits.
 #pragma once
 
 #include <memory>
@@ -23,6 +23,9 @@ private:
 };
 
 [[nodiscard]] std::string sha256_of(std::string_view bytes);
+
+/// Returns the MD5 in base64, or an empty text if the system forbids MD5.
+[[nodiscard]] std::string content_md5_of(std::string_view bytes);
 
 [[nodiscard]] std::string hex_digits_of(std::string_view bytes);
 

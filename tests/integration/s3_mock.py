@@ -3,15 +3,22 @@ decoded request, so a path or query that is not canonical is refused."""
 
 import base64
 import hashlib
+import os
 import socket
+import sys
 import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from urllib.parse import quote, unquote
 from xml.sax.saxutils import escape
 
-from botocore.auth import S3SigV4Auth
-from botocore.awsrequest import AWSRequest
-from botocore.credentials import Credentials
+try:
+    from botocore.auth import S3SigV4Auth
+    from botocore.awsrequest import AWSRequest
+    from botocore.credentials import Credentials
+except ImportError:
+    if sys.executable == "/usr/bin/python3":
+        sys.exit("python3-botocore is not there; run tools/setup.sh")
+    os.execv("/usr/bin/python3", ["/usr/bin/python3", *sys.argv])
 
 
 class Refusal(Exception):
@@ -55,6 +62,9 @@ class Handler(BaseHTTPRequestHandler):
             raise Refusal(400, "AuthorizationHeaderMalformed")
         if self.headers.get("x-amz-content-sha256") != hashlib.sha256(body).hexdigest():
             raise Refusal(400, "InvalidRequest")
+        md5 = base64.b64encode(hashlib.md5(body).digest()).decode()
+        if self.command == "PUT" and self.headers.get("content-md5") != md5:
+            raise Refusal(400, "InvalidRequest")  # As a bucket with Object Lock does.
         signed = fields["SignedHeaders"].split(";")
         needed = {"host", *(x.lower() for x in self.headers if x.lower().startswith("x-amz-"))}
         if not needed <= set(signed):
@@ -128,7 +138,7 @@ class S3Mock:
     def environment(self):
         return {"AWS_ENDPOINT_URL_S3": self.endpoint, "AWS_REGION": self.region,
                 "AWS_ACCESS_KEY_ID": self.key_id, "AWS_SECRET_ACCESS_KEY": self.key,
-                "AWS_SESSION_TOKEN": self.token or "", "AWS_CA_BUNDLE": ""}
+                "AWS_SESSION_TOKEN": self.token or "", "AWS_CA_BUNDLE": "", "AWS_PROFILE": ""}
 
     def execute(self, method, path, parameters, body):
         bucket, _, key = path[1:].partition("/")
