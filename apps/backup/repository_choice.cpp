@@ -85,8 +85,9 @@ expected<storage::repository> repository_of(const order& x) {
   if (config.key_file.empty())
     return fail(
       ec::invalid_argument,
-      "the backups of a repository are encrypted; name their key with "
-      "--backup-key-file. 'troupe backup key FILE' makes a new one");
+      "the backups of a repository are encrypted; name their key with --backup-key-file, or "
+      "the config file of a node with --config. No other key can read them. For a new "
+      "repository, 'troupe backup key FILE' makes a key");
   if (auto ignored = std::error_code{};
       std::filesystem::exists(manifest_path(config.to), ignored))
     return fail(

@@ -40,8 +40,9 @@ expected<backup_key> parse_backup_key(std::string_view text) {
       lines.push_back(router::lower_case(line));
   if (lines.size() != 1 || !lines.front().starts_with(backup_key_mark))
     return fail(
-      ec::invalid_config, "it is no backup key, which is one line and differs from the "
-                          "cluster's key; 'troupe backup key FILE' makes one");
+      ec::invalid_config,
+      "it is no backup key, which is one line and differs from the "
+      "cluster's key; name the file that 'troupe backup key' has made");
   const auto parts = split(lines.front().substr(backup_key_mark.size()), '-');
   auto bytes = std::string{};
   if (parts.size() == 2 && is_hex_digits(parts[1], 2 * backup_key_bytes))

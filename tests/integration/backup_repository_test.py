@@ -173,7 +173,7 @@ class RepositoryTest(BackedUpTest):
             self.assertEqual(stat.S_IMODE(path.stat().st_mode), 0o700 if path.is_dir() else 0o600)
             self.assertFalse(path.is_file() and b"4111-1111" in path.read_bytes())
         self.succeeds(self.run_with_key("backup", "verify", place, "--all"))
-        self.fails(troupe("backup", "verify", place), 2, "--backup-key-file")
+        self.fails(troupe("backup", "verify", place), 2, "--backup-key-file", "No other key")
         self.key.unlink()
         self.succeeds(troupe("backup", "key", self.key))
         self.fails(self.run_with_key("backup", "verify", place), 1, "was encrypted with the key")
