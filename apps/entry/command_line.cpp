@@ -75,7 +75,9 @@ public:
       return code == EXIT_SUCCESS ? EXIT_SUCCESS : exit_misuse;
     }
     if (auto trouble = check_all_known())
-      return complain(trouble);
+      return complain(
+        std::any_of(argv, argv + argc, has_key) ? fail(ec::invalid_argument, key_advice)
+                                                : trouble);
     for (const auto& x : commands_)
       if (x.app == &used() && x.what->run)
         return run(x);
@@ -148,8 +150,6 @@ private:
     const auto unknown = root_.remaining(true);
     if (unknown.empty())
       return {};
-    if (std::ranges::any_of(unknown, has_key))
-      return fail(ec::invalid_argument, key_advice);
     auto words = std::vector<std::string>{};
     for (const auto* x : command.get_options())
       for (const auto& name : x->get_lnames())

@@ -2,6 +2,7 @@
 
 #include "actors/os/read_text.hpp"
 #include "actors/os/system_error.hpp"
+#include "cluster/keys/client_keys.hpp"
 #include "cluster/link/link_config.hpp"
 
 #include <algorithm>
@@ -58,8 +59,8 @@ expected<std::string> source_for(const addrinfo& to) {
   return numeric_host(*place);
 }
 
-/// Without loopback and link-local addresses.
-expected<std::vector<interface_address>> interface_addresses() {
+/// Without link-local addresses, and without devices that have one of `unwanted_flags`.
+expected<std::vector<interface_address>> interface_addresses(unsigned unwanted_flags) {
   ifaddrs* first = nullptr;
   if (::getifaddrs(&first) != 0)
     return system_error("cannot list the addresses of this machine", errno);
@@ -67,7 +68,7 @@ expected<std::vector<interface_address>> interface_addresses() {
   for (const auto* x = first; x != nullptr; x = x->ifa_next) {
     if (
       x->ifa_addr == nullptr || (x->ifa_flags & IFF_UP) == 0
-      || (x->ifa_flags & IFF_LOOPBACK) != 0)
+      || (x->ifa_flags & unwanted_flags) != 0)
       continue;
     if (const auto host = numeric_host(*x->ifa_addr);
         !host.empty() && !is_link_local(host))
@@ -138,7 +139,7 @@ expected<std::string> choose_address(
 }
 
 expected<std::string> own_address() {
-  const auto all = interface_addresses();
+  const auto all = interface_addresses(IFF_LOOPBACK);
   if (!all)
     return all.error();
   const auto routes = read_text("the routes in", "/proc/net/route");
@@ -146,12 +147,14 @@ expected<std::string> own_address() {
 }
 
 error check_own_host(const std::string& host) {
-  const auto all = interface_addresses();
+  const auto all
+    = interface_addresses(0); // A router may lead to one of the loopback device.
   if (!all)
     return {}; // A sandbox may forbid the list, and then --address is the only way.
   auto own = std::vector<std::string>{};
   for (const auto& x : *all)
-    own.push_back(x.host);
+    if (!cluster::is_loopback(x.host))
+      own.push_back(x.host);
   const auto meant = numeric_hosts_of(host);
   const auto is_own = [&own](const std::string& x) {
     return x.starts_with("127.") || x == "::1" || is_link_local(x)

@@ -233,6 +233,7 @@ class FirstCluster(Machines):
 
     def test_an_address_behind_a_router(self):
         self.add_machines("a")
+        do("ip", "-n", "a", "route", "add", "local", "10.0.0.9", "dev", "lo")
         run = self.on("a", "troupe init --nodes 2 --set link.advertise=10.0.0.9:7400")
         self.assertIn("| troupe join 10.0.0.9:7400", self.succeeds(run).stdout)
 
