@@ -23,7 +23,7 @@ from tree import ROOT, Tree
 
 EXEMPT = "tests/tidy/unlinted.txt"
 PYTHON = "/usr/bin/python3"  # The one that has Debian's packages.
-FIXTURE_FOLDERS = ("tests/integration/", "tests/support/")
+FIXTURE_FOLDERS = ("tests/integration/", "tests/packages/", "tests/support/")
 TOMCAT = Path("/usr/share/tomcat10")
 SECONDS_MAX = 600
 

@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-import redis  # type: ignore[import]
+import redis
 
 HERE = Path(__file__).resolve().parent
 NUMBERS: list[object] = [
