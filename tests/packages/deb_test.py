@@ -1,11 +1,7 @@
 #!/usr/bin/env python3
-"""The life of the Debian packages on a new Debian 12. The cases run in order, on one machine.
-
-LINTIAN=full also shows libtroupe.a to lintian, which needs over 10 minutes and 5 GB for it.
-"""
+"""The life of the Debian packages on a new Debian 12. The cases run in order, on one machine."""
 
 import json
-import os
 import re
 import shutil
 import tempfile
@@ -204,13 +200,12 @@ class Packages(unittest.TestCase):
         self.assertTrue(self.runs("visits"))
 
     def test_10_lintian_finds_no_error(self):
-        dev = self.dev
-        if os.environ.get("LINTIAN") != "full":
-            files, dev = self.folder / "dev", self.folder / dev.name
-            output_of("dpkg-deb", "--raw-extract", self.dev, files)
-            (files / "usr/lib/libtroupe.a").unlink()
-            output_of("sed", "-i", "/libtroupe\\.a$/d", files / "DEBIAN/md5sums")
-            output_of("dpkg-deb", "-Zgzip", "--build", files, dev)
+        """Without libtroupe.a, with which lintian had not ended after 15 minutes and 8 GB."""
+        files, dev = self.folder / "dev", self.folder / self.dev.name
+        output_of("dpkg-deb", "--raw-extract", self.dev, files)
+        (files / "usr/lib/libtroupe.a").unlink()
+        output_of("sed", "-i", "/libtroupe\\.a$/d", files / "DEBIAN/md5sums")
+        output_of("dpkg-deb", "-Zgzip", "--build", files, dev)
         check_lintian(self.deb, self.symbols, dev)
 
 
