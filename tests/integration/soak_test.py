@@ -31,7 +31,7 @@ SETTINGS = Path(__file__).resolve().parents[2] / "docs" / "reference" / "setting
 
 MINUTE, HOUR, DAY = 60, 3600, 86400
 # Each is several times the one before, so that a timer that starts another one expires, too.
-LEAPS = (4 * MINUTE, 15 * MINUTE, 2 * HOUR, 30 * HOUR, 40 * DAY)
+LEAPS = (4 * MINUTE, 15 * MINUTE, 2 * HOUR, 30 * HOUR, 100 * DAY)
 INJECTED = ("partition {node}", "one_way {node}", "delay {node} 30ms --jitter 20ms",
             "loss {node} 0.1", "reset {node} 0.01", "pause {node}", "slow_disk {node} 100ms",
             "stall_disk {node}", "disk_fills {node}", "wall_jump {node} 24h")
