@@ -145,8 +145,8 @@ class Building(LocalClusterTest):
         self.assertIn("mimalloc", link)
         self.check_hardening(commands, "hello")
         for kind in "deb", "image":
-            self.assertIn(f"/packaging/{kind}.py ",
-                          self.tool("ninja", "-C", built, "-t", "commands", f"hello-{kind}"))
+            self.assertRegex(self.tool("ninja", "-C", built, "-t", "commands", f"hello-{kind}"),
+                             rf'/packaging/{kind}\.py"? ')  # A path with a space is quoted.
         self.assertIn("Total Tests: 1\n", self.tool("ctest", "--test-dir", built, "-N"))
         self.tool("cmake", "--install", built, "--prefix", self.folder / "installed")
         self.assertFalse((self.folder / "installed").exists())
