@@ -200,7 +200,7 @@ class Packages(unittest.TestCase):
         self.assertTrue(self.runs("visits"))
 
     def test_10_lintian_finds_no_error(self):
-        """Without libtroupe.a, with which lintian had not ended after 15 minutes and 8 GB."""
+        """Without libtroupe.a, for which lintian needs more than 15 minutes and 8 GB."""
         files, dev = self.folder / "dev", self.folder / self.dev.name
         output_of("dpkg-deb", "--raw-extract", self.dev, files)
         (files / "usr/lib/libtroupe.a").unlink()
