@@ -15,6 +15,7 @@
 #include <mutex>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 namespace troupe::cluster {
@@ -27,9 +28,8 @@ class client_gate {
 public:
   /// @pre `keys` and `context` outlive this object.
   client_gate(
-    const tls_keys& keys, const actors::actor_context& context,
-    const token_config& tokens)
-      : keys_{keys}, context_{context}, tokens_{tokens} {}
+    const tls_keys& keys, const actors::actor_context& context, token_config tokens)
+      : keys_{keys}, context_{context}, tokens_{std::move(tokens)} {}
 
   /// Returns whose key or token `text` is. `is_private`: nobody else can read what the client
   /// sends; otherwise keys that can change the cluster are refused. Fails with
