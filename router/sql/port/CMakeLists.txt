@@ -14,4 +14,4 @@ troupe_library(NAME router_sql_port
     servers_io.cpp
     sql_metrics.cpp
   COLD clients_wire.cpp sql_part.cpp
-  DEPS troupe::registry troupe::router_http troupe::router_sql_protocol)
+  DEPS troupe::registry troupe::router_http troupe::router_sql_plan troupe::router_sql_relay)

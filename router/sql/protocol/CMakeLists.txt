@@ -17,6 +17,7 @@ troupe_library(NAME router_sql_protocol
     pool.cpp
     prepared.cpp
     process_list.cpp
+    result.cpp
     rewrite.cpp
     roles.cpp
     roles_wire.cpp

@@ -30,4 +30,4 @@ troupe_library(NAME router_sql_supervisor LEVEL 1
     server_questions.cpp
     sql_commands.cpp
     tls_certificate.cpp
-  DEPS troupe::router_data troupe::router_sql_port OpenSSL::Crypto)
+  DEPS troupe::router_data troupe::router_sql_moves OpenSSL::Crypto)

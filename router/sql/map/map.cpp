@@ -1,0 +1,89 @@
+#include "router/sql/map/map.hpp"
+
+#include "router/sql/protocol/words.hpp"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+#include <zlib.h>
+
+namespace troupe::router {
+
+const sql_table_column* sql_table_layout::column(std::string_view name) const {
+  const auto found = std::ranges::find_if(columns, [name](const sql_table_column& x) {
+    return x.name.size() == name.size() && sql_id(x.name) == sql_id(name);
+  });
+  return found == columns.end() ? nullptr : &*found;
+}
+
+const sql_table_column* sql_table_layout::id_column() const {
+  const auto found = std::ranges::find(columns, true, &sql_table_column::is_id);
+  return found == columns.end() ? nullptr : &*found;
+}
+
+const sql_sharded_database* sql_map::find(std::string_view database) const {
+  const auto found = sharded.find(database);
+  return found == sharded.end() ? nullptr : &found->second;
+}
+
+const sql_table_layout*
+sql_map::find(std::string_view database, std::string_view table) const {
+  const auto* all = find(database);
+  if (all == nullptr)
+    return nullptr;
+  const auto found = all->tables.find(table);
+  return found == all->tables.end() ? nullptr : &found->second;
+}
+
+std::string_view sql_map::group_of(std::string_view schema) const {
+  const auto found = groups.find(schema);
+  return found == groups.end() ? std::string_view{} : found->second;
+}
+
+std::string_view sql_map::database_of(std::string_view schema) const {
+  for (auto at = schema.find("__"); at != schema.npos; at = schema.find("__", at + 1))
+    if (const auto found = sharded.find(schema.substr(0, at)); found != sharded.end())
+      return found->first;
+  return {};
+}
+
+std::vector<std::string> sql_map::schemas_of(std::string_view database) const {
+  auto result = std::vector<std::string>{};
+  const auto* all = find(database);
+  if (all == nullptr)
+    return result;
+  for (std::uint32_t i = 0; i < all->slots; ++i)
+    result.push_back(sql_slot_schema(database, i, all->slots));
+  for (const auto& x : all->tables)
+    if (!x.second.schema.empty() && std::ranges::count(result, x.second.schema) == 0)
+      result.push_back(x.second.schema);
+  return result;
+}
+
+std::string
+sql_slot_schema(std::string_view database, std::uint32_t slot, std::uint32_t slots) {
+  auto result = std::string{database}.append("__");
+  if (slots > 100)
+    result += static_cast<char>('0' + slot / 100);
+  result += static_cast<char>('0' + slot / 10 % 10);
+  result += static_cast<char>('0' + slot % 10);
+  return result;
+}
+
+std::string sql_trial_schema(std::string_view database) {
+  return fmt::format("{}__try", database);
+}
+
+std::uint32_t sql_slot_of(std::string_view key, std::uint32_t slots) {
+  const auto* bytes = static_cast<const Bytef*>(static_cast<const void*>(key.data()));
+  return static_cast<std::uint32_t>(::crc32_z(0, bytes, key.size()) % slots);
+}
+
+std::string sql_quoted_name(std::string_view name) {
+  auto result = std::string{'`'};
+  for (const auto x : name)
+    result.append(x == '`' ? 2 : 1, x);
+  return result + '`';
+}
+
+} // namespace troupe::router

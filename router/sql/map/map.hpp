@@ -1,0 +1,116 @@
+/// Which group of servers has which schema, and how the tables of sharded databases are
+/// divided. The catalog has it under one key. Decision 28 explains the terms.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace troupe::router {
+
+inline constexpr std::uint32_t sql_slots_max = 256;
+
+/// A column, as far as routing depends on it.
+struct sql_table_column {
+  enum class kind : std::uint8_t {
+    other,
+    integer,
+    bytes, ///< VARBINARY.
+    text,  ///< In UTF-8 or ASCII, with a binary collation that does not pad.
+  };
+
+  std::string name{};
+  kind what = kind::other;
+  std::uint32_t size = 0; ///< Bits of an integer, bytes of bytes, characters of a text.
+  bool is_unsigned = false;
+  bool is_id = false;        ///< AUTO_INCREMENT.
+  bool is_invisible = false; ///< `*` and an INSERT without names leave it out.
+
+  /// Its default or ON UPDATE may give another value each time, as UUID() does. The present
+  /// time does not count.
+  bool has_varying_default = false;
+  bool operator==(const sql_table_column&) const = default;
+};
+
+/// A table that `sql table` has named. All others are ordinary tables of the home schema.
+struct sql_table_layout {
+  enum class kind : std::uint8_t {
+    split,  ///< Each slot has the rows of its keys.
+    global, ///< The home schema and each slot have all rows.
+    apart,  ///< `schema` has all rows.
+  };
+
+  kind what = kind::split;
+  std::string key{};    ///< The name of a column, which the table may lack so far.
+  std::string schema{}; ///< For `apart`.
+  std::vector<sql_table_column> columns{}; ///< Empty: the table does not exist.
+
+  /// Names of columns have no letter case. Null if there is none.
+  [[nodiscard]] const sql_table_column* column(std::string_view name) const;
+  [[nodiscard]] const sql_table_column* id_column() const;
+  bool operator==(const sql_table_layout&) const = default;
+};
+
+struct sql_sharded_database {
+  std::uint32_t slots = 0;
+  std::map<std::string, sql_table_layout, std::less<>> tables{};
+
+  /// The job that changes its tables. 0: none. Meanwhile none of its schemas may be held.
+  std::uint64_t job = 0;
+
+  /// Increases when a job begins. A move that has begun before has to begin again.
+  std::uint64_t jobs_begun = 0;
+  bool operator==(const sql_sharded_database&) const = default;
+};
+
+struct sql_map {
+  std::uint64_t version = 0; ///< Increases with each change.
+
+  /// The group of each schema of a sharded database, and of each database that was placed or
+  /// moved. Any other database belongs to the one group that has it.
+  std::map<std::string, std::string, std::less<>> groups{};
+
+  /// By their names, which are ASCII, as those of their tables and keys.
+  std::map<std::string, sql_sharded_database, std::less<>> sharded{};
+
+  /// Schemas whose move is about to be decided. New statements for them wait.
+  std::set<std::string, std::less<>> held{};
+
+  /// Null if it is not sharded.
+  [[nodiscard]] const sql_sharded_database* find(std::string_view database) const;
+
+  /// Null for an ordinary table.
+  [[nodiscard]] const sql_table_layout*
+  find(std::string_view database, std::string_view table) const;
+
+  /// Empty if the map does not say.
+  [[nodiscard]] std::string_view group_of(std::string_view schema) const;
+
+  /// The sharded database whose name and `__` a schema's name begins with. Otherwise empty.
+  [[nodiscard]] std::string_view database_of(std::string_view schema) const;
+
+  /// The slots of a sharded database in their order, and then the schemas of tables apart.
+  [[nodiscard]] std::vector<std::string> schemas_of(std::string_view database) const;
+
+  bool operator==(const sql_map&) const = default;
+};
+
+/// "shop__07". All slots of a database have as many digits: two, or three.
+[[nodiscard]] std::string
+sql_slot_schema(std::string_view database, std::uint32_t slot, std::uint32_t slots);
+
+/// The schema in which a job's statement is tried first: "shop__try".
+[[nodiscard]] std::string sql_trial_schema(std::string_view database);
+
+/// `CRC32(key) % slots`, as a server computes it. An integer is in its plain decimal form.
+[[nodiscard]] std::uint32_t sql_slot_of(std::string_view key, std::uint32_t slots);
+
+/// A name in backticks.
+[[nodiscard]] std::string sql_quoted_name(std::string_view name);
+
+} // namespace troupe::router

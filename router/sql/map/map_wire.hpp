@@ -1,0 +1,20 @@
+/// Reads and writes the entry of the catalog with the map.
+#pragma once
+
+#include "actors/base/error.hpp"
+#include "router/sql/map/map.hpp"
+
+#include <string>
+#include <string_view>
+
+namespace troupe::router {
+
+inline constexpr auto sql_map_key = std::string_view{"sql-map"};
+
+/// Fails with ec::malformed.
+[[nodiscard]] expected<sql_map> read_sql_map(std::string_view value);
+
+/// Equal maps give equal bytes.
+[[nodiscard]] std::string print_sql_map(const sql_map& x);
+
+} // namespace troupe::router

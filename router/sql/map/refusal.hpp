@@ -1,0 +1,20 @@
+/// The error for a statement that troupe cannot answer as a single server would.
+#pragma once
+
+#include "router/sql/protocol/packet.hpp"
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+namespace troupe::router {
+
+inline constexpr auto sql_not_supported = std::uint16_t{1235};
+
+/// Both parts are sentences without a full stop.
+[[nodiscard]] inline sql_error
+sql_refusal(std::string_view reason, std::string_view remedy) {
+  return {sql_not_supported, "42000", std::string{reason}.append(". ").append(remedy)};
+}
+
+} // namespace troupe::router

@@ -1,0 +1,85 @@
+/// Answers a SELECT on several slots whose rows have to be compared, counted or summed.
+///
+/// troupe compares no values. Each slot executes a partial query, and a server executes the
+/// final one over their rows. The caller executes the rounds that `next` returns, in the
+/// client's session, and passes their results to `take`.
+#pragma once
+
+#include "router/sql/map/map.hpp"
+#include "router/sql/map/slot_text.hpp"
+#include "router/sql/protocol/packet.hpp"
+#include "router/sql/protocol/result.hpp"
+#include "router/sql/protocol/settings.hpp"
+#include "router/sql/protocol/words.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+namespace troupe::router {
+
+/// A table in the outermost FROM, in its order.
+struct sql_merge_source {
+  std::string alias;                        ///< Or its name.
+  const sql_table_layout* layout = nullptr; ///< Null for a derived table.
+};
+
+/// One SELECT, without UNION or WITH. Its subqueries and joins stay within a slot.
+struct sql_merge_query {
+  std::string_view text;   ///< Names its tables in `schema`, as for `sql_slot_text`.
+  std::string_view schema; ///< One of the slots.
+  std::vector<sql_merge_source> sources;
+  sql_syntax syntax{};
+  sql_settings settings{};   ///< Of the session. May be empty.
+  std::size_t bytes_max = 0; ///< Of the partial results together.
+};
+
+struct sql_merge_round {
+  enum class where : std::uint8_t {
+    slots,    ///< Each slot of the statement. The results come in any order.
+    one_slot, ///< Any of them.
+  };
+  where at = where::slots;
+  sql_slot_text text;
+  std::size_t bytes_max
+    = 0; ///< Of the answers together. Beyond it: `sql_merge_too_large`.
+};
+
+class sql_merge {
+public:
+  sql_merge() = default;
+  sql_merge(const sql_merge&) = delete;
+  sql_merge& operator=(const sql_merge&) = delete;
+  virtual ~sql_merge() = default;
+
+  /// None: `answer` is ready.
+  /// @pre all results of the former round have been taken.
+  [[nodiscard]] virtual std::optional<sql_merge_round> next() = 0;
+
+  /// An error ends the merge, and is the client's answer.
+  /// @pre `x` is no error.
+  [[nodiscard]] virtual std::optional<sql_error> take(sql_result x) = 0;
+
+  /// The columns and rows that a single server would send. Call it once.
+  [[nodiscard]] virtual sql_result answer() = 0;
+
+  /// What FOUND_ROWS() gives afterwards.
+  [[nodiscard]] virtual std::uint64_t found_rows() const = 0;
+
+  /// The partial and the final query in outline, for people. It needs no round.
+  [[nodiscard]] virtual std::vector<std::string> outline() const = 0;
+};
+
+/// Returns a refusal, a merge, or null if the rows of the slots only have to be appended.
+/// The merge keeps nothing of `x` by reference.
+[[nodiscard]] std::variant<sql_error, std::unique_ptr<sql_merge>>
+plan_sql_merge(const sql_merge_query& x);
+
+[[nodiscard]] sql_error sql_merge_too_large(std::size_t bytes_max);
+
+} // namespace troupe::router

@@ -1,0 +1,124 @@
+/// Decides from the text of a statement and the map which schemas execute what.
+///
+/// A statement that is not understood is refused if it may name a table of the map, and passed
+/// on otherwise. Plans name schemas, not groups: the port looks those up.
+#pragma once
+
+#include "router/sql/map/map.hpp"
+#include "router/sql/map/slot_text.hpp"
+#include "router/sql/merge/merge.hpp"
+#include "router/sql/protocol/packet.hpp"
+#include "router/sql/protocol/settings.hpp"
+#include "router/sql/protocol/words.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace troupe::router {
+
+struct sql_plan_context {
+  const sql_map* map = nullptr;
+  std::string_view database{}; ///< The current one. May be empty.
+  sql_syntax syntax{};
+  sql_settings settings{}; ///< Of the session, such as `sql_mode`. May be empty.
+  std::size_t merge_bytes_max = std::size_t{8} << 20;
+
+  bool takes_many = false; ///< The client may send several statements in one text.
+  bool is_whole = true;    ///< Otherwise the text is only the beginning of a long one.
+
+  /// For a statement that is being prepared, or one from a log: `?` stands for some value.
+  bool has_parameters = false;
+
+  std::optional<std::uint64_t> first_id{};  ///< See `sql_plan::kind::needs_ids`.
+  std::optional<std::uint64_t> insert_id{}; ///< See `sql_plan::kind::needs_insert_id`.
+};
+
+/// What one schema executes. The text names its tables with their schema.
+struct sql_piece {
+  std::string schema;
+  std::string text;
+};
+
+struct sql_plan {
+  enum class kind : std::uint8_t {
+    plain,   ///< Goes unchanged to the group that has `databases`.
+    refused, ///< See `why`.
+
+    // These are unchanged, too. Other forms than the usual ones are refused, or plain.
+    use,             ///< `name` is the database.
+    create_database, ///< `name`
+    drop_database,   ///< `name`
+    show_databases,  ///< With LIKE or WHERE, too.
+    accounts, ///< Users, roles, rights. `name`: the one database whose rights change.
+    set_role, ///< Of the session.
+    begin,    ///< See `takes_snapshot` and `is_read_only`.
+    commit,   ///< See `chains`. Not with RELEASE.
+    rollback, ///< The same.
+    next_transaction, ///< SET TRANSACTION, without SESSION or GLOBAL.
+    savepoint,        ///< `name`, in lower case. So for the next two.
+    release_savepoint,
+    rollback_to_savepoint,
+    unlock_tables,
+    set_transactions, ///< SET @troupe_transactions. `name`: "one", "several", or empty.
+
+    // These use tables of the map, all of the database `name`.
+    one,    ///< The answer to the only piece is the client's.
+    append, ///< Reads. The rows of the pieces follow each other.
+    merge,  ///< `merge` reads the schemas of the pieces, which have no texts.
+    write,  ///< All pieces take effect or none, and their counts are added.
+    copies, ///< The same for a global table. The first piece, at home, gives the answer.
+    each, ///< Such as ANALYZE TABLE. Executed without a transaction; answered as `append`.
+    lock_tables, ///< Each text is a part of the list behind LOCK TABLES.
+    define, ///< A job changes `tables`. The text of the only piece names no database.
+
+    needs_ids, ///< Plan again, with `id_count` ids of `tables[0]` from `first_id` on.
+    needs_insert_id, ///< Plan again, with the value of LAST_INSERT_ID() as `insert_id`.
+  };
+
+  kind what = kind::plain;
+
+  /// The bytes of the text that belong to this statement, with its `;`. If only blanks and
+  /// comments follow, or it is a compound statement, this is all of the text.
+  std::size_t length = 0;
+
+  sql_error why{};
+  std::string name{};
+
+  /// Those whose tables or routines a plain statement uses, each once. A name without a
+  /// database, and DATABASE(), count for the current one. Those of the server, such as `mysql`
+  /// and `information_schema`, are left out.
+  std::vector<std::string> databases{};
+
+  /// Texts in a query of `information_schema` that may be names of databases.
+  std::vector<std::string> mentioned{};
+
+  std::vector<sql_piece> pieces{};
+  std::shared_ptr<sql_merge> merge{};
+  std::vector<std::string> tables{};
+
+  /// For a read of global tables only, which has no other reason to prefer a schema.
+  std::optional<sql_slot_text> in_any_slot{};
+
+  std::uint64_t id_count = 0;   ///< That troupe has filled in, or has to.
+  std::uint64_t highest_id = 0; ///< That the client has given to a row of `tables[0]`.
+
+  bool writes = false;         ///< It may change rows.
+  bool commits = false;        ///< A server commits the transaction before it.
+  bool uses_variables = false; ///< It names a user variable, other than those of troupe.
+  bool asks_last = false;      ///< FOUND_ROWS(), ROW_COUNT(), or warnings.
+  bool asks_insert_id = false; ///< A plain statement has LAST_INSERT_ID() or the like.
+  bool takes_snapshot = false;
+  bool is_read_only = false;
+  bool chains = false;
+};
+
+/// Plans the first statement of `text`. Takes time in proportion to its length, and to the
+/// number of slots that it uses.
+[[nodiscard]] sql_plan plan_sql(std::string_view text, const sql_plan_context& context);
+
+} // namespace troupe::router

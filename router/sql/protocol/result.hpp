@@ -1,0 +1,56 @@
+/// The whole answer to one statement, with the definitions of its columns. `table.hpp` is
+/// simpler, if the names of the columns suffice.
+#pragma once
+
+#include "router/sql/protocol/packet.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace troupe::router {
+
+struct sql_column_definition {
+  std::string schema{};
+  std::string table{}; ///< Its alias.
+  std::string own_table{};
+  std::string name{}; ///< Its alias.
+  std::string own_name{};
+  std::optional<std::string> extended{}; ///< For clients with `sql_extended_types`.
+  std::uint16_t collation = 0;           ///< Of the values as they are sent. 63: bytes.
+  std::uint32_t length = 0;
+  std::uint8_t type = 0;
+  std::uint16_t flags = 0;
+  std::uint8_t decimals = 0;
+  bool operator==(const sql_column_definition&) const = default;
+};
+
+/// None if the payload is malformed.
+[[nodiscard]] std::optional<sql_column_definition>
+read_sql_column(std::string_view payload);
+[[nodiscard]] std::string sql_column_payload(const sql_column_definition& x);
+
+/// None stands for NULL.
+using sql_values = std::vector<std::optional<std::string>>;
+
+/// An error, an OK, or rows in text.
+struct sql_result {
+  std::optional<sql_error> failure{};
+  std::vector<sql_column_definition> columns{}; ///< Empty: it is an OK.
+  std::vector<sql_values> rows{};
+  std::uint64_t affected = 0;
+  std::uint64_t insert_id = 0;
+  std::string info{}; ///< Such as "Rows matched: 1  Changed: 1  Warnings: 0".
+  std::uint16_t status = 0;
+  std::uint16_t warnings = 0;
+};
+
+/// Reads the packets of an answer with one result. None if they are malformed.
+[[nodiscard]] std::optional<sql_result> read_sql_result(std::string_view answer);
+
+/// The packets of an answer, numbered from 1.
+[[nodiscard]] std::string print_sql_result(const sql_result& x);
+
+} // namespace troupe::router

@@ -1,0 +1,2 @@
+troupe_library(NAME router_sql_relay
+  DEPS troupe::router_sql_map)

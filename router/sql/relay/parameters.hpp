@@ -1,0 +1,41 @@
+/// Turns the execution of a prepared statement into a text, so that its key can be found.
+#pragma once
+
+#include "router/sql/protocol/packet.hpp"
+#include "router/sql/protocol/words.hpp"
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+namespace troupe::router {
+
+/// What the port knows of a prepared statement besides its text.
+struct sql_parameter_state {
+  std::uint16_t count = 0;
+  std::string types{}; ///< Two bytes each. Clients send them only when they change.
+  std::map<std::uint16_t, std::string> long_data{}; ///< By the number of the parameter.
+};
+
+/// Returns the statement with a literal in place of each `?`: one text for COM_STMT_EXECUTE,
+/// and one for each row of COM_STMT_BULK_EXECUTE. Remembers the types, and uses up the long
+/// data. Texts beyond `bytes_max` together are refused.
+[[nodiscard]] std::variant<sql_error, std::vector<std::string>> sql_with_parameters(
+  std::string_view text, const sql_syntax& syntax, std::string_view payload,
+  sql_parameter_state& state, std::size_t bytes_max);
+
+/// What the answer to COM_STMT_PREPARE says of the result.
+struct sql_prepared_columns {
+  std::vector<std::string> names{};
+
+  /// No column loses digits as text, as a FLOAT does. So `sql_relay` can convert the rows.
+  bool is_exact_as_text = true;
+};
+
+/// @param answer all its packets.
+[[nodiscard]] sql_prepared_columns read_sql_prepared_columns(std::string_view answer);
+
+} // namespace troupe::router

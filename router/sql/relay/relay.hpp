@@ -1,0 +1,81 @@
+/// Makes one answer for the client of the answers of several statements, while they pass.
+///
+/// It numbers the packets, and hides the schemas of slots in definitions of columns and in
+/// errors. It keeps no more than one packet, and passes long rows on in parts unless it has to
+/// convert them.
+#pragma once
+
+#include "router/sql/protocol/packet.hpp"
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace troupe::router {
+
+/// What happens to the answer of one statement. All that is pointed to outlives that answer.
+struct sql_relay_part {
+  /// Schemas of this sharded database get its name. Empty: no name changes.
+  std::string_view database{};
+
+  /// The rows continue those of the part before, so the definitions are left out. If the
+  /// answer has no rows, it is left out as a whole, unless it is the last part or an error.
+  bool continues = false;
+
+  /// Otherwise the end is left out, and its warnings are added to that of the last part.
+  bool is_last = true;
+
+  bool has_more = false;  ///< The end says that the result of another statement follows.
+  bool to_binary = false; ///< Rows in text become those of a prepared statement.
+  const std::vector<std::string>* names = nullptr; ///< Replace those of as many columns.
+  std::uint64_t insert_id = 0; ///< Replaces that of an OK which has affected rows. 0: no.
+
+  /// Replace those bits of each status that `status_mask` has.
+  std::uint16_t status = 0;
+  std::uint16_t status_mask = 0;
+};
+
+class sql_relay {
+public:
+  sql_relay();
+  ~sql_relay();
+  sql_relay(const sql_relay&) = delete;
+  sql_relay& operator=(const sql_relay&) = delete;
+
+  /// The client has sent a command. The first packet of its answer gets the number 1.
+  void begin_command();
+
+  /// The answer to a statement follows. It may have several results, as that of CALL.
+  void begin_part(const sql_relay_part& x);
+
+  /// Takes a part of that answer, and appends to `out` what the client gets.
+  void read(std::string_view bytes, std::string& out);
+
+  /// Ends the answer with an error of troupe, between two parts.
+  void fail(const sql_error& why, std::string& out);
+
+  /// The error that has ended the present part. The client has got it.
+  [[nodiscard]] const std::optional<sql_error>& failure() const;
+
+  /// Of the present result, over all its parts.
+  [[nodiscard]] std::uint64_t rows() const;
+
+  /// Of the present part alone.
+  [[nodiscard]] std::uint16_t warnings() const;
+
+  /// Whether the client has got anything of the present part.
+  [[nodiscard]] bool has_sent() const;
+
+private:
+  class state;
+  std::unique_ptr<state> state_;
+};
+
+/// A text of a server, in which the schemas of a sharded database have that one's name.
+[[nodiscard]] std::string
+sql_without_slots(std::string_view text, std::string_view database);
+
+} // namespace troupe::router
