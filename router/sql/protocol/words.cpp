@@ -24,6 +24,36 @@ std::uint32_t take_digits(std::string_view& text, std::size_t count_max) {
   return result;
 }
 
+/// Where the characters of a kind end that begin at `from`.
+template <class Is>
+std::size_t end_of_run(std::string_view text, std::size_t from, Is is) {
+  while (from < text.size() && is(text[from]))
+    ++from;
+  return from;
+}
+
+/// The length of the number at the beginning. 0 if there is none, or a name begins so.
+std::size_t number_bytes(std::string_view text) {
+  const auto at = [text](std::size_t i) { return i < text.size() ? text[i] : ' '; };
+  if (text.starts_with("0x") || text.starts_with("0b")) {
+    const auto end = end_of_run(text, 2, [is_hex = text[1] == 'x'](char x) {
+      return is_hex ? is_digit(x) || ((x | 0x20) >= 'a' && (x | 0x20) <= 'f')
+                    : x == '0' || x == '1';
+    });
+    return end > 2 && !is_in_name(at(end)) ? end : 0;
+  }
+  auto end = end_of_run(text, 0, is_digit);
+  const auto has_point = at(end) == '.';
+  if (has_point)
+    end = end_of_run(text, end + 1, is_digit);
+  if (has_point && end == 1)
+    return 0;
+  const auto exponent = end + (at(end + 1) == '+' || at(end + 1) == '-' ? 2 : 1);
+  if ((at(end) == 'e' || at(end) == 'E') && is_digit(at(exponent)))
+    return end_of_run(text, exponent, is_digit);
+  return has_point || !is_in_name(at(end)) ? end : 0;
+}
+
 } // namespace
 
 // The ranges must be exactly the server's. Otherwise both disagree about where a text ends.
@@ -64,25 +94,53 @@ bool sql_words::skip_comment() {
     return cut(rest_.find('\n'), 1);
   if (
     rest_.starts_with("--")
-    && (rest_.size() == 2 || static_cast<unsigned char>(rest_[2]) <= ' '))
+    && (rest_.size() == 2 || static_cast<unsigned char>(rest_[2]) <= ' ' || rest_[2] == 0x7f))
     return cut(rest_.find('\n'), 1);
   if (is_in_code_ && rest_.starts_with("*/")) {
     is_in_code_ = false;
     return cut(0, 2);
   }
-  return rest_.starts_with("/*") && (skip_code_mark() || cut(rest_.find("*/", 2), 2));
+  if (!rest_.starts_with("/*"))
+    return false;
+  if (skip_code_mark())
+    return true;
+  const auto end = comment_end();
+  is_cut_ = end == rest_.npos;
+  return cut(end, 2);
+}
+
+/// Code that the server skips may contain comments. Other comments may not.
+std::size_t sql_words::comment_end() const {
+  if (!rest_.starts_with("/*!") && (syntax_.is_mysql || !rest_.starts_with("/*M!")))
+    return rest_.find("*/", 2);
+  auto is_nested = false;
+  for (auto i = std::size_t{2}; i + 1 < rest_.size(); ++i) {
+    const auto pair = rest_.substr(i, 2);
+    if (pair == "*/" && !is_nested)
+      return i;
+    if (pair == (is_nested ? "*/" : "/*")) {
+      is_nested = !is_nested;
+      ++i;
+    }
+  }
+  return rest_.npos;
 }
 
 /// Returns false if the server takes it for a comment. MariaDB does so with code for
-/// MySQL 5.7 and later.
+/// MySQL 5.7 and later, and MySQL with code for MariaDB.
 bool sql_words::skip_code_mark() {
   const auto is_for_all = rest_.starts_with("/*!");
-  if (!is_for_all && !rest_.starts_with("/*M!"))
+  if (!is_for_all && (syntax_.is_mysql || !rest_.starts_with("/*M!")))
     return false;
   auto code = rest_.substr(is_for_all ? 3 : 4);
   if (code.size() >= 5 && std::ranges::all_of(code.substr(0, 5), is_digit)) {
-    const auto least = take_digits(code, 6);
-    if (least > syntax_.version || (is_for_all && least >= 50'700 && least <= 99'999))
+    const auto takes_six
+      = !syntax_.is_mysql
+        || (syntax_.version >= 80'034 && code.size() > 6 && is_blank(code[6]));
+    const auto least = take_digits(code, takes_six ? 6 : 5);
+    const auto is_foreign
+      = !syntax_.is_mysql && is_for_all && least >= 50'700 && least <= 99'999;
+    if (least > syntax_.version || is_foreign)
       return false;
   }
   rest_ = code;
@@ -115,6 +173,7 @@ std::string_view sql_words::take_quoted(bool has_escapes) {
       break;
     i += rest_[i] == quote || (rest_[i] == '\\' && has_escapes) ? 2 : character_bytes(i);
   }
+  is_cut_ = i >= rest_.size();
   const auto result = rest_.substr(1, i - 1);
   rest_.remove_prefix(std::min(i + 1, rest_.size()));
   return result;
@@ -124,8 +183,12 @@ std::string_view sql_words::take_name(bool with_dots) {
   auto i = std::size_t{0};
   while (i < rest_.size() && (is_in_name(rest_[i]) || (with_dots && rest_[i] == '.')))
     i += character_bytes(i);
-  const auto result = rest_.substr(0, i);
-  rest_.remove_prefix(i);
+  return take(i);
+}
+
+std::string_view sql_words::take(std::size_t bytes) {
+  const auto result = rest_.substr(0, bytes);
+  rest_.remove_prefix(bytes);
   return result;
 }
 
@@ -150,21 +213,25 @@ sql_word sql_words::take_variable() {
 sql_word sql_words::take_word() {
   using enum sql_word::kind;
   const auto first = rest_.front();
+  const auto is_part = rest_.data() + (first == '.' ? 1 : 0) == next_part_;
+  if ((is_digit(first) || first == '.') && !is_part)
+    if (const auto bytes = number_bytes(rest_); bytes > 0)
+      return {.what = number, .inner = take(bytes)};
   if (is_in_name(first)) {
     const auto word = take_name();
-    // A name may begin with digits. 1e5 and 0x1f are taken for names, which does no harm.
-    if (std::ranges::all_of(word, is_digit))
-      return {.what = number, .inner = word};
+    if (rest_.starts_with('.'))
+      next_part_ = rest_.data() + 1;
     return {.what = name, .inner = word, .id = sql_id(word)};
   }
+  if (rest_.starts_with("\\N") && !syntax_.is_mysql)
+    return {.what = name, .inner = take(2), .id = sql_id("null")};
   if (first == '`' || (first == '"' && syntax_.has_ansi_quotes))
     return {.what = quoted, .inner = take_quoted(false)};
   if (first == '\'' || first == '"')
     return {.what = text, .inner = take_quoted(syntax_.has_escapes)};
   if (first == '@')
     return take_variable();
-  const auto character = rest_.substr(0, 1);
-  rest_.remove_prefix(1);
+  const auto character = take(1);
   return {.what = sign, .inner = character, .id = sql_id(character)};
 }
 

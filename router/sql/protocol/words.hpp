@@ -1,6 +1,7 @@
 /// Splits a statement into words as a server does, without a grammar.
 ///
 /// Comments are skipped, but code in `/*! ... */` is read if the server executes it.
+/// Optimizer hints are comments. A prefix, as in `X'1f'` or `_utf8'a'`, is a word of its own.
 #pragma once
 
 #include "router/sql/protocol/reads.hpp"
@@ -22,6 +23,7 @@ struct sql_syntax {
   bool has_ansi_quotes = false; ///< Double quotes enclose a name.
   pairs charset = pairs::none;
   std::uint32_t version = 101'100; ///< Of the server, as in comments.
+  bool is_mysql = false;           ///< Otherwise MariaDB. They execute other comments.
 };
 
 /// The length of the first character: 2 for a valid one of `charset`, otherwise 1.
@@ -44,7 +46,7 @@ struct sql_word {
     end,
     name,     ///< A keyword, or a name without quotes.
     quoted,   ///< A name in quotes.
-    number,   ///< Or a part of one.
+    number,   ///< Without its sign: 7, 1.5, .5, 1e-5, 0x1f or 0b1.
     text,     ///< In quotes.
     variable, ///< `@name`: a variable of the user.
     system,   ///< `@@name`, or `@@scope.name`.
@@ -73,20 +75,30 @@ public:
   /// The level that a comment has asked for so far: `/* troupe_reads=any */`.
   [[nodiscard]] std::optional<sql_reads> hint() const { return hint_; }
 
+  /// Whether the last word is within `/*! ... */`.
+  [[nodiscard]] bool is_in_code() const { return is_in_code_; }
+
+  /// Whether the text has ended within quotes or a comment.
+  [[nodiscard]] bool is_cut() const { return is_cut_ || (is_in_code_ && rest_.empty()); }
+
 private:
   void skip_blanks();
   bool skip_comment();
   bool skip_code_mark();
+  [[nodiscard]] std::size_t comment_end() const;
   void look_for_hint(std::string_view comment);
   [[nodiscard]] std::size_t character_bytes(std::size_t at) const;
   std::string_view take_quoted(bool has_escapes);
   std::string_view take_name(bool with_dots = false);
   sql_word take_variable();
   sql_word take_word();
+  std::string_view take(std::size_t bytes);
 
   std::string_view rest_;
   sql_syntax syntax_;
-  bool is_in_code_ = false; // Within `/*! ... */`.
+  bool is_in_code_ = false;
+  bool is_cut_ = false;
+  const char* next_part_ = nullptr; // Behind `name.`, where digits are a name, too.
   std::optional<sql_reads> hint_;
 };
 
