@@ -1,7 +1,6 @@
 #include "router/sql/port/connection_io.hpp"
 
 #include "router/sql/protocol/login.hpp"
-#include "router/sql/protocol/password.hpp"
 
 #include <utility>
 
@@ -12,7 +11,6 @@ namespace troupe::router {
 namespace {
 
 constexpr auto error_mark = '\xff';
-constexpr auto request_mark = '\xfe';
 
 sql_error unreachable(const std::string& why) { return {sql_unreachable, "08S01", why}; }
 
@@ -87,56 +85,46 @@ void sql_connection::take_login_packets(std::string_view bytes) {
 void sql_connection::take_greeting(std::string_view payload, std::uint8_t number) {
   auto greeting = read_sql_greeting(payload);
   if (!greeting)
-    return fail("it is not a MariaDB server");
+    return fail("it is neither a MariaDB nor a MySQL server");
   greeting_ = std::move(*greeting);
+  if (const auto why = sql_version_trouble(dialect(), greeting_.version); !why.empty())
+    return fail(why);
   if (requires_tls_ && !greeting_.offers_tls)
     return finish_connect(sql_error{
       2026, "HY000",
       "The server offers no TLS. Give it a certificate (ssl_cert), or change "
       "sql.server_tls"});
   login_number_ = number;
+  const auto uses_tls = tls_ && greeting_.offers_tls;
+  login_.emplace(credentials_, greeting_, uses_tls);
   // One send: a server that refuses the header closes the connection at once.
   const auto header
     = credentials_.address.empty() ? std::string{} : proxy_header(credentials_.address);
-  if (!tls_ || !greeting_.offers_tls)
+  if (!uses_tls)
     return send_login(header);
   phase_ = phase::handshake;
-  if (!send(header + sql_packet(++login_number_, sql_tls_request_payload(own_login()))))
+  if (!send(
+        header + sql_packet(++login_number_, sql_tls_request_payload(login_->login()))))
     return fail("the connection is broken");
   handshake_ = tls_->begin(host_);
   stream_.encrypt_as_client(handshake_);
   static_cast<void>(stream_.read()); // Begins the handshake. A failure is reported again.
 }
 
-sql_login sql_connection::own_login() const {
-  return {
-    .features = credentials_.features
-                | (phase_ == phase::handshake ? std::uint64_t{sql_with_tls} : 0),
-    .charset = credentials_.charset,
-    .user = credentials_.user,
-    .proof = sql_proof(credentials_.key, greeting_.challenge),
-    .database = {},
-    .method = {}};
-}
-
 void sql_connection::send_login(const std::string& header) {
-  const auto payload = sql_login_payload(own_login());
+  const auto payload = sql_login_payload(login_->login());
   phase_ = phase::login;
   if (!send(header + sql_packet(++login_number_, payload)))
     fail("the connection is broken");
 }
 
 void sql_connection::take_login_reply(std::string_view payload, std::uint8_t number) {
-  if (!payload.starts_with(request_mark))
-    return finish_connect(std::nullopt);
-  const auto request = read_sql_login_request(payload);
-  if (request.method != sql_login_method)
-    return finish_connect(sql_error{
-      1251, "08004",
-      "The server wants the login method '" + request.method + "' of '"
-        + credentials_.user + "', and troupe supports mysql_native_password only"});
-  const auto proof = sql_proof(credentials_.key, request.challenge);
-  if (!send(sql_packet(static_cast<std::uint8_t>(number + 1), proof)))
+  const auto next = login_->received(payload);
+  if (next.is_done || next.failure)
+    finish_connect(next.failure);
+  else if (
+    next.payload
+    && !send(sql_packet(static_cast<std::uint8_t>(number + 1), *next.payload)))
     fail("the connection is broken");
 }
 

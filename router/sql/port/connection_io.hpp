@@ -8,6 +8,7 @@
 #include "router/sql/protocol/account.hpp"
 #include "router/sql/protocol/answer.hpp"
 #include "router/sql/protocol/packet.hpp"
+#include "router/sql/protocol/server_login.hpp"
 #include "router/sql/protocol/session.hpp"
 
 #include <cstddef>
@@ -135,6 +136,9 @@ public:
   /// What the server has said first: its version, and its number of this connection.
   [[nodiscard]] const sql_greeting& greeting() const { return greeting_; }
 
+  /// Known once the server has sent its greeting, even if the login fails.
+  [[nodiscard]] sql_dialect dialect() const { return greeting_.dialect; }
+
   /// The node's address on this connection.
   [[nodiscard]] std::string own_address() const { return own_address_.to_string(); }
 
@@ -159,7 +163,6 @@ private:
   void take_login_packets(std::string_view bytes);
   void take_greeting(std::string_view payload, std::uint8_t number);
   void send_login(const std::string& header);
-  [[nodiscard]] sql_login own_login() const;
   void take_login_reply(std::string_view payload, std::uint8_t number);
   void finish_connect(const std::optional<sql_error>& why);
   void deliver();
@@ -178,7 +181,8 @@ private:
   std::shared_ptr<const sql_server_tls> tls_; // Null: none is wanted.
   std::string host_;
   bool requires_tls_ = false;
-  SSL* handshake_ = nullptr; // Belongs to `stream_`.
+  SSL* handshake_ = nullptr;              // Belongs to `stream_`.
+  std::optional<sql_server_login> login_; // After the greeting.
   std::uint8_t login_number_ = 0;
   boost::asio::ip::address own_address_;
   std::string login_input_;

@@ -5,10 +5,12 @@ troupe_library(NAME router_sql_protocol
     arguments.cpp
     compression.cpp
     config.cpp
+    dialect.cpp
     failures.cpp
     functions.cpp
     group.cpp
     gtid.cpp
+    gtid_set.cpp
     known_tables.cpp
     login.cpp
     newest.cpp
@@ -21,9 +23,11 @@ troupe_library(NAME router_sql_protocol
     rewrite.cpp
     roles.cpp
     roles_wire.cpp
+    server_login.cpp
     session.cpp
     session_steps.cpp
     settings.cpp
+    sha2_password.cpp
     statement.cpp
     table.cpp
     upload.cpp

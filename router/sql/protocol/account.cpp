@@ -62,6 +62,11 @@ sql_account read_sql_account(const std::vector<sql_row>& rows) {
   return result;
 }
 
+void sql_credentials::set_password(std::string_view x) {
+  key = sql_key(x);
+  password = x;
+}
+
 std::string sql_credentials::text() const {
   return user + '\0' + key + '\0' + std::to_string(features) + '\0'
          + std::to_string(charset) + '\0' + rights + '\0' + address

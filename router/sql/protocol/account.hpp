@@ -51,6 +51,13 @@ struct sql_credentials {
   std::string address{};
   bool is_encrypted = false; ///< The client uses TLS.
 
+  /// `caching_sha2_password` needs the password itself. It must fit `key`, and must never
+  /// be logged or stored.
+  std::optional<std::string> password{};
+
+  /// Sets `key` and `password`, which together serve both methods.
+  void set_password(std::string_view x);
+
   /// Connections with equal texts can be exchanged.
   [[nodiscard]] std::string text() const;
 };

@@ -23,6 +23,10 @@ bool take(std::string_view& text, Number& result) {
 } // namespace
 
 sql_position::sql_position(std::string_view text) {
+  if (text.find(':') != std::string_view::npos) {
+    set_ = sql_gtid_set{text};
+    return;
+  }
   while (!text.empty()) {
     const auto count = std::min(text.size(), text.find(','));
     auto one = text.substr(0, count);
@@ -35,6 +39,8 @@ sql_position::sql_position(std::string_view text) {
 }
 
 bool sql_position::covers(const sql_position& other) const {
+  if (!other.set_.empty() && !set_.covers(other.set_))
+    return false;
   return std::ranges::all_of(other.last_, [this](const auto& x) {
     const auto own = last_.find(x.first);
     return own != last_.end() && own->second.number >= x.second.number;
@@ -47,10 +53,18 @@ void sql_position::add(const sql_position& other) {
     if (x.number >= own.number)
       own = x;
   }
+  if (!other.set_.empty())
+    set_.add(other.set_);
+}
+
+void sql_position::demand(const sql_position& other) {
+  add(other);
+  if (!set_.empty())
+    set_.fill_gaps();
 }
 
 std::string to_string(const sql_position& x) {
-  auto result = std::string{};
+  auto result = to_string(x.set_);
   for (const auto& [domain, last] : x.last_)
     result += (result.empty() ? "" : ",") + std::to_string(domain) + '-'
               + std::to_string(last.server) + '-' + std::to_string(last.number);

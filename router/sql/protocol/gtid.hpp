@@ -1,7 +1,10 @@
-/// How far a server has replicated: the last transaction of each replication domain.
+/// How far a server has replicated.
 ///
-/// MariaDB writes `DOMAIN-SERVER-NUMBER`, and several of them with commas.
+/// MariaDB names the last transaction of each replication domain: `DOMAIN-SERVER-NUMBER`,
+/// and several of them with commas. MySQL names all transactions, as a set.
 #pragma once
+
+#include "router/sql/protocol/gtid_set.hpp"
 
 #include <cstdint>
 #include <map>
@@ -14,7 +17,7 @@ class sql_position {
 public:
   sql_position() = default;
 
-  /// Ignores what is not a GTID.
+  /// Reads the text of either server. Ignores what is not a GTID.
   explicit sql_position(std::string_view text);
 
   /// Whether all transactions of `other` are included.
@@ -23,7 +26,11 @@ public:
   /// Adds the transactions of `other`.
   void add(const sql_position& other);
 
-  [[nodiscard]] bool empty() const { return last_.empty(); }
+  /// The same for transactions that a server *must* have, such as a session's own writes.
+  /// It includes those in between, so that the position stays small.
+  void demand(const sql_position& other);
+
+  [[nodiscard]] bool empty() const { return last_.empty() && set_.empty(); }
   bool operator==(const sql_position&) const = default;
   friend std::string to_string(const sql_position& x);
 
@@ -34,7 +41,8 @@ private:
     bool operator==(const transaction&) const = default;
   };
 
-  std::map<std::uint32_t, transaction> last_; // By domain.
+  std::map<std::uint32_t, transaction> last_; // MariaDB's, by domain.
+  sql_gtid_set set_;                          // MySQL's.
 };
 
 } // namespace troupe::router

@@ -48,8 +48,9 @@ void read_method(sql_reader& in, sql_login& result) {
 } // namespace
 
 std::string sql_greeting_payload(const sql_greeting& x) {
-  const auto features
-    = offered_features | (x.offers_tls ? std::uint64_t{sql_with_tls} : 0);
+  auto features = offered_features | (x.offers_tls ? std::uint64_t{sql_with_tls} : 0);
+  if (x.dialect == sql_dialect::mysql)
+    features = (features & sql_common_features) | sql_is_mysql;
   auto result = std::string{};
   put_sql_integer(result, protocol_version, 1);
   result += x.version + '\0';
@@ -63,7 +64,7 @@ std::string sql_greeting_payload(const sql_greeting& x) {
   result.append(greeting_reserved_bytes, '\0');
   put_sql_integer(result, features >> 32, 4);
   result += x.challenge.substr(first_part_bytes) + '\0';
-  result += sql_login_method;
+  result += x.method.empty() ? sql_login_method : x.method;
   return result + '\0';
 }
 
@@ -76,12 +77,19 @@ std::optional<sql_greeting> read_sql_greeting(std::string_view payload) {
   result.connection = static_cast<std::uint32_t>(in.integer(4));
   result.challenge = in.bytes(first_part_bytes);
   in.bytes(1);
-  result.offers_tls = (in.integer(2) & sql_with_tls) != 0;
+  const auto features = in.integer(2);
+  result.offers_tls = (features & sql_with_tls) != 0;
+  if ((features & sql_is_mysql) != 0)
+    result.dialect = sql_dialect_of(result.version);
   result.charset = static_cast<std::uint8_t>(in.integer(1));
   result.status = static_cast<std::uint16_t>(in.integer(2));
   in.bytes(3 + greeting_reserved_bytes + 4); // Features, and the challenge's length.
   result.challenge += in.bytes(sql_challenge_bytes - first_part_bytes);
-  return in.failed() ? std::nullopt : std::optional{result};
+  if (in.failed())
+    return std::nullopt;
+  in.bytes(1);
+  result.method = in.text_to_zero(); // Very old servers name none.
+  return result;
 }
 
 std::optional<bool> wants_sql_tls(std::string_view input) {
@@ -152,13 +160,14 @@ std::string sql_login_payload(const sql_login& x) {
   result += x.proof;
   if (!x.database.empty())
     result += x.database + '\0';
-  result += sql_login_method;
+  result += x.method.empty() ? sql_login_method : x.method;
   return result + '\0';
 }
 
-std::string sql_login_request_payload(std::string_view challenge) {
+std::string
+sql_login_request_payload(std::string_view challenge, std::string_view method) {
   auto result = std::string{request_mark};
-  result += sql_login_method;
+  result += method;
   result += '\0';
   result += challenge;
   return result + '\0';

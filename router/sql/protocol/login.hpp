@@ -2,6 +2,8 @@
 /// is a server to its clients, and a client of the servers.
 #pragma once
 
+#include "router/sql/protocol/dialect.hpp"
+
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -31,7 +33,10 @@ enum sql_feature : std::uint64_t {
   sql_extended_types = 1ULL << 35,
 };
 
-/// The only method of logins that works.
+/// The lower half.
+inline constexpr auto sql_common_features = std::uint64_t{0xffff'ffff};
+
+/// MariaDB's method of logins. `sha2_password.hpp` has MySQL's.
 inline constexpr auto sql_login_method = std::string_view{"mysql_native_password"};
 
 struct sql_greeting {
@@ -41,6 +46,8 @@ struct sql_greeting {
   std::uint8_t charset = 0;
   bool offers_tls = false;
   std::uint16_t status = 0;
+  sql_dialect dialect = sql_dialect::mariadb;
+  std::string method{}; ///< Of the first proof. Empty: `sql_login_method`.
 };
 
 /// Returns the payload of troupe's greeting.
@@ -84,7 +91,8 @@ struct sql_login_request {
   std::string challenge;
 };
 
-[[nodiscard]] std::string sql_login_request_payload(std::string_view challenge);
+[[nodiscard]] std::string sql_login_request_payload(
+  std::string_view challenge, std::string_view method = sql_login_method);
 
 /// @pre the payload begins with 0xfe.
 [[nodiscard]] sql_login_request read_sql_login_request(std::string_view payload);

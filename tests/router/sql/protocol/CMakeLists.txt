@@ -3,6 +3,7 @@ troupe_test(RING unit
     answer_test.cpp
     compression_test.cpp
     group_test.cpp
+    gtid_test.cpp
     known_tables_test.cpp
     login_test.cpp
     newest_test.cpp

@@ -1,0 +1,23 @@
+#include "router/sql/protocol/dialect.hpp"
+
+#include <fmt/format.h>
+
+namespace troupe::router {
+
+std::string_view to_string(sql_dialect x) {
+  return x == sql_dialect::mysql ? "MySQL" : "MariaDB";
+}
+
+sql_dialect sql_dialect_of(std::string_view version) {
+  return version.find("MariaDB") == std::string_view::npos ? sql_dialect::mysql
+                                                           : sql_dialect::mariadb;
+}
+
+std::string sql_version_trouble(sql_dialect x, std::string_view version) {
+  if (x == sql_dialect::mariadb || sql_version_number(version) >= sql_mysql_version_min)
+    return {};
+  return fmt::format(
+    "it is MySQL {}, and troupe needs 8.0.26 or newer; upgrade the server", version);
+}
+
+} // namespace troupe::router

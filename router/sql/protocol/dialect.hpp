@@ -1,0 +1,29 @@
+/// The two kinds of servers. They speak one protocol, and differ in logins, positions,
+/// variables and statements. A server's greeting says which one it is, and all servers of
+/// a group have the same.
+#pragma once
+
+#include "router/sql/protocol/words.hpp"
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+namespace troupe::router {
+
+enum class sql_dialect : std::uint8_t { mariadb, mysql };
+
+/// "MariaDB" or "MySQL".
+[[nodiscard]] std::string_view to_string(sql_dialect x);
+
+/// The dialect of a server with this `VERSION()`. A connection has the one of its greeting,
+/// which is right even if a MariaDB server is told to claim another version.
+[[nodiscard]] sql_dialect sql_dialect_of(std::string_view version);
+
+/// The first MySQL that has all names with SOURCE and REPLICA, as `sql_version_number`.
+inline constexpr auto sql_mysql_version_min = std::uint32_t{80026};
+
+/// Why troupe cannot use such a server, and the remedy. Empty if it can.
+[[nodiscard]] std::string sql_version_trouble(sql_dialect x, std::string_view version);
+
+} // namespace troupe::router

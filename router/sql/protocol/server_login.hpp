@@ -1,0 +1,48 @@
+/// The login of troupe at a server, from its reply to the greeting to the server's OK.
+#pragma once
+
+#include "router/sql/protocol/account.hpp"
+#include "router/sql/protocol/login.hpp"
+#include "router/sql/protocol/packet.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace troupe::router {
+
+class sql_server_login {
+public:
+  /// What follows a packet of the server. If all is empty, another packet does.
+  struct output {
+    std::optional<std::string> payload{}; ///< For the server.
+    std::optional<sql_error> failure{};
+    bool is_done = false;
+  };
+
+  /// @param is_encrypted the connection has TLS.
+  /// @pre `credentials` outlives it.
+  sql_server_login(
+    const sql_credentials& credentials, const sql_greeting& greeting, bool is_encrypted);
+
+  /// The reply to the greeting.
+  [[nodiscard]] sql_login login() const;
+
+  [[nodiscard]] output received(std::string_view payload);
+
+private:
+  [[nodiscard]] std::string proof() const;
+  [[nodiscard]] output switch_method(std::string_view payload);
+  [[nodiscard]] output take_more(std::string_view payload);
+
+  const sql_credentials* credentials_;
+  sql_dialect dialect_;
+  bool is_encrypted_;
+  bool uses_sha2_;
+  bool wants_key_ = false; // It has asked for the server's public key.
+  std::uint8_t packets_ = 0;
+  std::string challenge_;
+};
+
+} // namespace troupe::router

@@ -1,0 +1,55 @@
+/// Logins by `caching_sha2_password`, MySQL's default, on both sides.
+///
+/// A server stores a salted hash, which only the password itself can be checked against. So
+/// the first login is a *full* one: the client sends the password, over TLS or encrypted
+/// with the server's RSA key. The server then remembers SHA256(SHA256(password)), the
+/// *digest*, and later logins are *fast*: the client sends
+/// `SHA256(password) XOR SHA256(digest + challenge)`.
+#pragma once
+
+#include <cstddef>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include <openssl/types.h>
+
+namespace troupe::router {
+
+inline constexpr auto sql_sha2_method = std::string_view{"caching_sha2_password"};
+
+/// Payloads between the proof and the end of the login.
+inline constexpr auto sql_more_mark = '\x01'; ///< Begins those of the server.
+inline constexpr auto sql_fast_login_done = std::string_view{"\x01\x03"};
+inline constexpr auto sql_full_login_needed = std::string_view{"\x01\x04"};
+inline constexpr auto sql_public_key_wanted = std::string_view{"\x02"};
+
+/// The client's answer to a challenge. Empty for an empty password.
+[[nodiscard]] std::string
+sql_sha2_proof(std::string_view password, std::string_view challenge);
+
+/// The password of a full login without TLS. None if `public_key` is no RSA key in PEM, or
+/// too small for the password.
+[[nodiscard]] std::optional<std::string> sql_encrypted_password(
+  std::string_view password, std::string_view challenge, std::string_view public_key);
+
+/// The key with which a server receives passwords without TLS. Immutable.
+class sql_rsa_key {
+public:
+  /// Makes a new key of 2,048 bits, which takes about 0.2 s. None if OpenSSL cannot.
+  [[nodiscard]] static std::optional<sql_rsa_key> make();
+
+  /// In PEM.
+  [[nodiscard]] const std::string& public_key() const { return public_key_; }
+
+  /// Undoes `sql_encrypted_password`, which takes about 1 ms.
+  [[nodiscard]] std::optional<std::string>
+  password_in(std::string_view encrypted, std::string_view challenge) const;
+
+private:
+  std::shared_ptr<EVP_PKEY> key_;
+  std::string public_key_;
+};
+
+} // namespace troupe::router
