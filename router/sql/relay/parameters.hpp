@@ -23,6 +23,7 @@ struct sql_parameter_state {
 /// Returns the statement with a literal in place of each `?`: one text for COM_STMT_EXECUTE,
 /// and one for each row of COM_STMT_BULK_EXECUTE. Remembers the types, and uses up the long
 /// data. Texts beyond `bytes_max` together are refused.
+/// @param syntax must be that of the session which executes the texts.
 [[nodiscard]] std::variant<sql_error, std::vector<std::string>> sql_with_parameters(
   std::string_view text, const sql_syntax& syntax, std::string_view payload,
   sql_parameter_state& state, std::size_t bytes_max);
@@ -31,7 +32,8 @@ struct sql_parameter_state {
 struct sql_prepared_columns {
   std::vector<std::string> names{};
 
-  /// No column loses digits as text, as a FLOAT does. So `sql_relay` can convert the rows.
+  /// No column loses digits as text, as FLOAT and DOUBLE(10,2) do. So `sql_relay` can convert
+  /// the rows.
   bool is_exact_as_text = true;
 };
 

@@ -30,7 +30,7 @@ struct sql_relay_part {
 
   bool has_more = false;  ///< The end says that the result of another statement follows.
   bool to_binary = false; ///< Rows in text become those of a prepared statement.
-  const std::vector<std::string>* names = nullptr; ///< Replace those of as many columns.
+  const std::vector<std::string>* names = nullptr; ///< For a result with as many columns.
   std::uint64_t insert_id = 0; ///< Replaces that of an OK which has affected rows. 0: no.
 
   /// Replace those bits of each status that `status_mask` has.
@@ -45,8 +45,9 @@ public:
   sql_relay(const sql_relay&) = delete;
   sql_relay& operator=(const sql_relay&) = delete;
 
-  /// The client has sent a command. The first packet of its answer gets the number 1.
-  void begin_command();
+  /// The client has sent a command, whose last packet has the number `command`. The first
+  /// packet of its answer gets the next number.
+  void begin_command(std::uint8_t command = 0);
 
   /// The answer to a statement follows. It may have several results, as that of CALL.
   void begin_part(const sql_relay_part& x);

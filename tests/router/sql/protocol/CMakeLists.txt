@@ -7,6 +7,7 @@ troupe_test(RING unit
     known_tables_test.cpp
     login_test.cpp
     newest_test.cpp
+    result_test.cpp
     rewrite_test.cpp
     roles_test.cpp
     session_test.cpp

@@ -1,0 +1,50 @@
+/// Converts rows in text to the rows of a prepared statement.
+#pragma once
+
+#include <cstdint>
+#include <span>
+#include <string>
+#include <string_view>
+
+namespace troupe::router {
+
+/// The types of columns and parameters that troupe tells apart.
+enum class sql_wire_type : std::uint8_t {
+  old_decimal = 0,
+  int8 = 1,
+  int16 = 2,
+  int32 = 3,
+  float32 = 4,
+  float64 = 5,
+  null = 6,
+  timestamp = 7,
+  int64 = 8,
+  int24 = 9,
+  date = 10,
+  time = 11,
+  datetime = 12,
+  year = 13,
+  varchar = 15,
+  bit = 16,
+  vector = 242,
+  json = 245,
+  decimal = 246,
+  enumeration = 247,
+  set = 248,
+  tiny_blob = 249,
+  medium_blob = 250,
+  long_blob = 251,
+  blob = 252,
+  var_string = 253,
+  string = 254,
+  geometry = 255,
+};
+
+/// The bytes of an integer of this type in a packet. 0 for all other types.
+[[nodiscard]] std::size_t sql_integer_bytes(sql_wire_type x);
+
+/// Appends the payload of the binary row. False if a value does not fit its type.
+[[nodiscard]] bool put_sql_binary_row(
+  std::string& to, std::string_view text_row, std::span<const sql_wire_type> types);
+
+} // namespace troupe::router

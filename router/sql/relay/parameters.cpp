@@ -1,0 +1,343 @@
+#include "router/sql/relay/parameters.hpp"
+
+#include "router/sql/map/refusal.hpp"
+#include "router/sql/protocol/command.hpp"
+#include "router/sql/protocol/result.hpp"
+#include "router/sql/relay/literals.hpp"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include <fmt/format.h>
+
+namespace troupe::router {
+
+namespace {
+
+constexpr auto bulk_sends_types = std::uint64_t{128};
+constexpr auto bulk_wants_each_result = std::uint64_t{64};
+constexpr auto unsigned_parameter = 0x80;
+
+// A DOUBLE with as many decimals, or more, is printed with all its digits.
+constexpr auto floating_decimals = 31;
+
+/// What stands before each value of COM_STMT_BULK_EXECUTE.
+enum class bulk_indicator : std::uint8_t { value, null, use_default, ignore };
+
+struct placeholder {
+  std::size_t at = 0;
+  bool is_row_count = false;   ///< Behind LIMIT or the like.
+  bool is_before_text = false; ///< A server would join two texts: `SELECT ? 'alias'`.
+};
+
+sql_error malformed_parameters() {
+  return {1210, "HY000", "Incorrect arguments to mysqld_stmt_execute"};
+}
+
+bool is_operator_word(const sql_word& x) {
+  switch (x.id) {
+    case sql_id("and"):
+    case sql_id("between"):
+    case sql_id("div"):
+    case sql_id("in"):
+    case sql_id("is"):
+    case sql_id("like"):
+    case sql_id("member"):
+    case sql_id("mod"):
+    case sql_id("not"):
+    case sql_id("or"):
+    case sql_id("regexp"):
+    case sql_id("rlike"):
+    case sql_id("sounds"):
+    case sql_id("xor"):
+      return true;
+    default:
+      return x.what == sql_word::kind::sign && !x.is(",") && !x.is(")") && !x.is(";");
+  }
+}
+
+/// Follows the lists of ORDER BY and GROUP BY. There a number means a column, but a
+/// parameter does not.
+class sort_lists {
+public:
+  void take(const sql_word& before, const sql_word& x) {
+    const auto is_in_list = !depths_.empty() && depths_.back() == depth_;
+    if (x.is("by") && (before.is("order") || before.is("group"))) {
+      if (!is_in_list)
+        depths_.push_back(depth_);
+      brackets_ = 0;
+    } else if (x.is(",") && is_in_list) {
+      brackets_ = 0;
+    } else if (x.is("(")) {
+      ++depth_;
+      brackets_ += brackets_ >= 0 ? 1 : 0;
+    } else if (!x.is("+") && !x.is("-")) {
+      brackets_ = -1;
+      const auto ends
+        = x.is(")") || x.is(";") || x.is("limit") || x.is("select") || x.is("returning");
+      if (is_in_list && ends && !before.is("."))
+        depths_.pop_back();
+      depth_ -= x.is(")") ? 1 : 0;
+    }
+  }
+
+  /// Whether the next word would be a whole item, if `rest` follows it.
+  [[nodiscard]] bool is_whole_item(sql_words rest) const {
+    if (brackets_ < 0)
+      return false;
+    auto x = rest.next();
+    for (auto i = brackets_; i > 0 && x.is(")"); --i)
+      x = rest.next();
+    return !is_operator_word(x);
+  }
+
+private:
+  std::vector<std::ptrdiff_t> depths_; // Of the lists that have not ended.
+  std::ptrdiff_t depth_ = 0;
+  std::ptrdiff_t brackets_
+    = -1; // Since an item began. -1: it has more than those and signs.
+};
+
+/// None if one is a whole item of ORDER BY or GROUP BY.
+std::optional<std::vector<placeholder>>
+find_placeholders(std::string_view text, const sql_syntax& syntax) {
+  auto result = std::vector<placeholder>{};
+  auto words = sql_words{text, syntax};
+  auto lists = sort_lists{};
+  auto before = sql_word{};
+  auto since_limit = std::size_t{3}; // Words, as in `LIMIT 1, ?`.
+  for (auto x = words.next(); x.what != sql_word::kind::end;
+       before = std::exchange(x, words.next())) {
+    if (x.is("?")) {
+      if (lists.is_whole_item(words))
+        return std::nullopt;
+      result.push_back(
+        {static_cast<std::size_t>(x.raw.data() - text.data()),
+         since_limit == 0 || (since_limit == 2 && before.is(",")) || before.is("offset")
+           || before.is("first") || before.is("next") || before.is("examined")});
+    } else if (x.what == sql_word::kind::text && before.is("?")) {
+      result.back().is_before_text = true;
+    }
+    since_limit = x.is("limit") && !before.is(".") ? 0 : since_limit + 1;
+    lists.take(before, x);
+  }
+  return result;
+}
+
+/// Writes the texts for one command.
+class statement_filler {
+public:
+  statement_filler(
+    std::string_view text, const sql_syntax& syntax, std::vector<placeholder> places,
+    std::size_t bytes_max)
+      : text_{text}, syntax_{syntax}, places_{std::move(places)}, bytes_max_{bytes_max} {}
+
+  /// Adds a text. `value_of(i)` gives a parameter, or the keyword that replaces it.
+  template <class ValueOf>
+  std::optional<sql_error> add(const ValueOf& value_of) {
+    auto& to = texts_.emplace_back();
+    auto done = std::size_t{0};
+    for (std::size_t i = 0; i < places_.size(); ++i) {
+      to += text_.substr(done, places_[i].at - done);
+      done = places_[i].at + 1;
+      auto keyword = std::string_view{};
+      const auto value = value_of(i, keyword);
+      if (!value)
+        return malformed_parameters();
+      if (bytes_ + to.size() + value->bytes.size() > bytes_max_)
+        return too_long();
+      if (const auto fault = put(to, places_[i], *value, keyword))
+        return *fault == sql_literal_fault::malformed ? malformed_parameters()
+                                                      : inexpressible(i);
+    }
+    to += text_.substr(done);
+    bytes_ += to.size();
+    return bytes_ > bytes_max_ ? std::optional{too_long()} : std::nullopt;
+  }
+
+  std::vector<std::string> take_texts() { return std::move(texts_); }
+
+private:
+  /// A blank separates the literal from a word. Behind `--`, it would begin a comment.
+  std::optional<sql_literal_fault> put(
+    std::string& to, const placeholder& place, const sql_parameter_value& value,
+    std::string_view keyword) const {
+    constexpr auto separators = std::string_view{" \t\r\n(),=<>+-"};
+    if (!to.empty() && separators.find(to.back()) == separators.npos)
+      to += ' ';
+    if (place.is_before_text)
+      to += '(';
+    auto result = std::optional<sql_literal_fault>{};
+    if (!keyword.empty())
+      to += keyword;
+    else if (place.is_row_count)
+      result = put_sql_row_count(to, value);
+    else
+      result = put_sql_parameter(to, value, syntax_);
+    if (place.is_before_text)
+      to += ')';
+    if (
+      place.at + 1 < text_.size()
+      && separators.find(text_[place.at + 1]) == separators.npos)
+      to += ' ';
+    return result;
+  }
+
+  [[nodiscard]] sql_error too_long() const {
+    return sql_refusal(
+      fmt::format(
+        "With its parameters, the statement has more than {} bytes", bytes_max_),
+      "Send fewer rows at once, or shorter values");
+  }
+
+  static sql_error inexpressible(std::size_t index) {
+    return sql_refusal(
+      fmt::format(
+        "The value of parameter {} is not valid for its type or place", index + 1),
+      "Send a finite number, a valid date or time, and a whole number for LIMIT");
+  }
+
+  std::string_view text_;
+  sql_syntax syntax_;
+  std::vector<placeholder> places_;
+  std::size_t bytes_max_;
+  std::size_t bytes_ = 0;
+  std::vector<std::string> texts_;
+};
+
+using optional_value = std::optional<sql_parameter_value>;
+
+/// A value without bytes. None if the client has sent no types.
+optional_value typed_value(const sql_parameter_state& state, std::size_t index) {
+  if (state.types.size() < 2 * index + 2)
+    return std::nullopt;
+  return sql_parameter_value{
+    static_cast<sql_wire_type>(state.types[2 * index]),
+    (state.types[2 * index + 1] & unsigned_parameter) != 0};
+}
+
+optional_value
+take_value(sql_reader& in, const sql_parameter_state& state, std::size_t index) {
+  auto result = typed_value(state, index);
+  if (result)
+    result->bytes = take_sql_parameter(in, result->type);
+  return in.failed() ? std::nullopt : result;
+}
+
+void take_types(sql_reader& in, sql_parameter_state& state) {
+  if (const auto types = in.bytes(std::size_t{2} * state.count); !in.failed())
+    state.types = types;
+}
+
+/// What a command has before its values.
+struct execution_head {
+  bool is_bulk = false;
+  std::uint64_t flags = 0;
+  std::string_view nulls{};
+};
+
+execution_head take_head(sql_reader& in, sql_parameter_state& state) {
+  auto result = execution_head{};
+  result.is_bulk = static_cast<sql_command>(in.integer(1)) == sql_command::execute_bulk;
+  in.integer(4); // The number of the statement.
+  result.flags = in.integer(result.is_bulk ? 2 : 1);
+  if (result.is_bulk) {
+    if ((result.flags & bulk_sends_types) != 0)
+      take_types(in, state);
+    return result;
+  }
+  in.integer(4); // Always 1.
+  result.nulls = in.bytes((std::size_t{state.count} + 7) / 8);
+  if (state.count > 0 && in.integer(1) != 0)
+    take_types(in, state);
+  return result;
+}
+
+std::optional<sql_error>
+fill_bulk(statement_filler& filler, sql_reader& in, const sql_parameter_state& state) {
+  const auto value_of = [&](std::size_t i, std::string_view& keyword) -> optional_value {
+    const auto indicator = static_cast<bulk_indicator>(in.integer(1));
+    if (in.failed() || indicator > bulk_indicator::ignore)
+      return std::nullopt;
+    if (indicator == bulk_indicator::value)
+      return take_value(in, state, i);
+    if (indicator != bulk_indicator::null)
+      keyword = indicator == bulk_indicator::ignore ? "IGNORE" : "DEFAULT";
+    return sql_parameter_value{};
+  };
+  auto result = filler.add(value_of);
+  while (!result && !in.rest().empty())
+    result = filler.add(value_of);
+  return result;
+}
+
+} // namespace
+
+std::variant<sql_error, std::vector<std::string>> sql_with_parameters(
+  std::string_view text, const sql_syntax& syntax, std::string_view payload,
+  sql_parameter_state& state, std::size_t bytes_max) {
+  const auto long_data = std::exchange(state.long_data, {});
+  auto in = sql_reader{payload};
+  const auto head = take_head(in, state);
+  if (in.failed() || (head.is_bulk && (state.count == 0 || !long_data.empty())))
+    return malformed_parameters();
+  if (head.is_bulk && (head.flags & bulk_wants_each_result) != 0)
+    return sql_refusal(
+      "A bulk execution on a sharded database gives no result for each row",
+      "Turn that option of the driver off");
+  auto places = find_placeholders(text, syntax);
+  if (!places)
+    return sql_refusal(
+      "A parameter is a whole item of ORDER BY or GROUP BY", "Name the column there");
+  if (places->size() != state.count)
+    return sql_refusal(
+      "troupe cannot find all parameters of the statement",
+      "Write each as ?, outside of comments");
+  auto filler = statement_filler{text, syntax, std::move(*places), bytes_max};
+  const auto value_of = [&](std::size_t i, std::string_view&) -> optional_value {
+    const auto sent = long_data.find(static_cast<std::uint16_t>(i));
+    if (sent == long_data.end())
+      return (head.nulls[i / 8] >> i % 8 & 1) != 0 ? sql_parameter_value{}
+                                                   : take_value(in, state, i);
+    const auto typed = typed_value(state, i);
+    if (!typed || !is_sql_string_type(typed->type))
+      return std::nullopt;
+    return sql_parameter_value{typed->type, false, sent->second};
+  };
+  if (auto why = head.is_bulk ? fill_bulk(filler, in, state) : filler.add(value_of))
+    return std::move(*why);
+  return filler.take_texts();
+}
+
+sql_prepared_columns read_sql_prepared_columns(std::string_view answer) {
+  auto packets = sql_reader{answer};
+  const auto next_payload = [&packets] {
+    const auto size = packets.integer(3);
+    packets.integer(1);
+    return packets.bytes(size);
+  };
+  auto first = sql_reader{next_payload()};
+  const auto is_ok = first.integer(1) == 0;
+  first.integer(4); // The number of the statement.
+  const auto columns = first.integer(2);
+  const auto parameters = first.integer(2);
+  if (!is_ok || first.failed())
+    return {.is_exact_as_text = false};
+  for (std::uint64_t i = 0; parameters > 0 && i <= parameters; ++i) // With their EOF.
+    next_payload();
+  auto result = sql_prepared_columns{};
+  while (result.names.size() < columns) {
+    auto column = read_sql_column(next_payload());
+    if (!column)
+      return {.is_exact_as_text = false};
+    const auto type = static_cast<sql_wire_type>(column->type);
+    const auto is_rounded = column->decimals > 0 && column->decimals < floating_decimals;
+    if (type == sql_wire_type::float32 || (type == sql_wire_type::float64 && is_rounded))
+      result.is_exact_as_text = false;
+    result.names.push_back(std::move(column->name));
+  }
+  return result;
+}
+
+} // namespace troupe::router
