@@ -1,2 +1,11 @@
 troupe_library(NAME router_sql_merge
+  SOURCES
+    clauses.cpp
+    fields.cpp
+    final_query.cpp
+    merge.cpp
+    names.cpp
+    shape.cpp
+    slot_queries.cpp
+    tokens.cpp
   DEPS troupe::router_sql_map)

@@ -1,0 +1,82 @@
+/// Divides a SELECT into its clauses.
+#pragma once
+
+#include "router/sql/merge/tokens.hpp"
+#include "router/sql/protocol/packet.hpp"
+
+#include <cstdint>
+#include <limits>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+namespace troupe::router::merging {
+
+inline constexpr auto all_rows = std::numeric_limits<std::uint64_t>::max();
+
+struct select_item {
+  tokens written{};   ///< With its alias.
+  tokens value{};     ///< Without it.
+  std::string name{}; ///< Of its column, in lower case.
+  bool is_star = false;
+};
+
+struct sort_term {
+  tokens value{};
+  bool descends = false;
+};
+
+struct row_limit {
+  bool is_written = false;
+  bool has_ties = false;
+
+  /// It has a parameter, or syntax that the server lacks. The server's error is the answer.
+  bool is_faulty = false;
+  std::uint64_t offset = 0;
+  std::uint64_t count = all_rows;
+
+  /// The rows up to the last one that is sent.
+  [[nodiscard]] std::uint64_t end() const {
+    return count > all_rows - offset ? all_rows : offset + count;
+  }
+};
+
+/// Its members point into each other, so it stays in its place.
+struct clauses {
+  clauses() = default;
+  clauses(const clauses&) = delete;
+  clauses& operator=(const clauses&) = delete;
+
+  /// The statement with another LIMIT and without SQL_CALC_FOUND_ROWS. All other bytes stay,
+  /// because the names of columns are made of them.
+  [[nodiscard]] std::string with_limit(std::uint64_t count) const;
+
+  std::string text;
+  std::vector<token> all;
+
+  std::string
+    options; ///< Optimizer hints and words such as STRAIGHT_JOIN, with a final blank.
+  bool is_distinct = false;
+  bool counts_all = false; ///< SQL_CALC_FOUND_ROWS
+  std::vector<select_item> items;
+  tokens from;  ///< Without the word FROM.
+  tokens where; ///< This one and the next three begin with their keywords.
+  tokens grouping;
+  tokens paging;
+  tokens locking;
+  tokens having; ///< Its condition.
+  std::vector<sort_term> groups;
+  std::vector<sort_term> order;
+  row_limit limit;
+};
+
+/// Returns a refusal for what no merge can answer, such as a window function.
+[[nodiscard]] std::variant<sql_error, std::unique_ptr<clauses>>
+read_clauses(std::string_view text, const sql_syntax& syntax);
+
+/// The refusal of `what`, which a statement may have if it goes to one slot.
+[[nodiscard]] sql_error cannot_merge(std::string_view what, std::string_view remedy = {});
+
+} // namespace troupe::router::merging

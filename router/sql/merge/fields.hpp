@@ -1,0 +1,93 @@
+/// Carries values from the rows of the slots into a JSON_TABLE without a change.
+#pragma once
+
+#include "router/sql/protocol/result.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace troupe::router::merging {
+
+/// The type of an operand.
+struct value_type {
+  enum class kind : std::uint8_t {
+    integer,
+    decimal,
+    real,
+    date,
+    time,
+    datetime,
+    timestamp,
+    bit,
+    listed,  ///< ENUM or SET.
+    text,    ///< Or bytes.
+    address, ///< UUID, INET4 or INET6 of MariaDB.
+    other,   ///< Geometry, and JSON of MySQL.
+  };
+
+  kind what = kind::integer;
+  std::size_t scale = 0;
+  bool has_fixed_scale = false; ///< As DOUBLE(10,2).
+  bool is_float = false;
+  bool is_year = false;
+  bool is_unsigned = false;
+  bool has_zeros = false; ///< ZEROFILL
+
+  // A definition does not tell these.
+  std::string collation{};
+  bool is_converted = false; ///< `character_set_results` changes its bytes.
+
+  [[nodiscard]] bool is_string() const {
+    return what == kind::text || what == kind::listed;
+  }
+};
+
+[[nodiscard]] value_type type_of(const sql_column_definition& x);
+
+/// "latin1" for "latin1_bin".
+[[nodiscard]] std::string_view charset_of(std::string_view collation);
+
+/// A column of the JSON_TABLE.
+struct field {
+  enum class form : std::uint8_t {
+    number, ///< Exact. A date or a time becomes a number with the same order.
+    real,
+    hex,
+    moment, ///< A date or a time, as it is.
+    address,
+  };
+
+  std::size_t column = 0; ///< In the rows of the slots.
+  form how = form::number;
+  std::string type{};      ///< Empty: the least one that has room for the values.
+  std::string collation{}; ///< For `hex`.
+  std::optional<std::size_t>
+    scale{}; ///< The least one of a DECIMAL. None: integers will do.
+
+  // What `write_rows` has seen.
+  std::size_t length = 0; ///< The most digits before the point, or the most characters.
+  std::size_t fraction = 0;
+  std::string example{}; ///< Of an address.
+
+  /// The expression for its value, if it is the field with this index.
+  [[nodiscard]] std::string expression(std::size_t index) const;
+};
+
+/// The text of a value in JSON. Values that a server prints in several ways get one.
+/// None if it does not have this form.
+[[nodiscard]] std::optional<std::string> encode(field::form how, std::string_view value);
+
+/// The JSON array of the rows. It has no single quote and no backslash. None if a value does
+/// not have the form of its field.
+[[nodiscard]] std::optional<std::string>
+write_rows(std::vector<field>& fields, const std::vector<sql_values>& rows);
+
+/// The table for FROM. Its column `n` numbers the rows from 1. None if no DECIMAL has room.
+[[nodiscard]] std::optional<std::string>
+json_table(const std::vector<field>& fields, std::string_view rows, bool is_mysql);
+
+} // namespace troupe::router::merging

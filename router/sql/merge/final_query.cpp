@@ -1,0 +1,501 @@
+#include "router/sql/merge/final_query.hpp"
+
+#include "router/sql/map/refusal.hpp"
+
+#include <algorithm>
+#include <charconv>
+#include <chrono>
+#include <map>
+#include <set>
+#include <unordered_map>
+#include <utility>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+namespace troupe::router::merging {
+
+namespace {
+
+using type_kind = value_type::kind;
+
+sql_error cannot_compute(std::string_view what) {
+  return cannot_merge(
+    fmt::format("an expression of aggregates with {}", what),
+    "Select its parts and compute it in the program");
+}
+
+template <class Number>
+std::optional<Number> whole_number(std::string_view text) {
+  auto result = Number{};
+  const auto read = std::from_chars(text.data(), text.data() + text.size(), result);
+  const auto is_read = read.ec == std::errc{} && read.ptr == text.data() + text.size();
+  return is_read ? std::optional{result} : std::nullopt;
+}
+
+/// Whether a JSON_TABLE takes the date as it is.
+bool is_storable_date(std::string_view text, bool takes_zeros) {
+  if (text.size() < 10)
+    return false;
+  const auto month = whole_number<unsigned>(text.substr(5, 2)).value_or(0);
+  const auto day = whole_number<unsigned>(text.substr(8, 2)).value_or(0);
+  if (month == 0 || day == 0)
+    return takes_zeros;
+  const auto year = std::chrono::year{whole_number<int>(text.substr(0, 4)).value_or(0)};
+  return (year / std::chrono::month{month} / std::chrono::day{day}).ok();
+}
+
+std::optional<sql_error> check_formula(const merge_task& task, const formula& x) {
+  auto collations = std::set<std::string>{};
+  auto has_weak_text = false;
+  for (const auto& part : x.pieces)
+    for (const auto i : part.operands) {
+      const auto& type = task.types[i];
+      const auto is_column = task.form.operands[i].is_column;
+      if (x.is_choice || part.what == piece::kind::distinct_count)
+        continue;
+      if (part.what == piece::kind::bits && type.what != type_kind::integer)
+        return cannot_merge("a bit aggregate of bytes", "Cast its argument to UNSIGNED");
+      if (type.what == type_kind::listed)
+        return cannot_compute("an ENUM or a SET");
+      if (part.what != piece::kind::any && part.what != piece::kind::extreme)
+        continue;
+      if (x.has_calls && (type.has_zeros || type.what == type_kind::bit))
+        return cannot_compute("a function of BIT or ZEROFILL");
+      // A server remembers that a text is JSON, and that a number is a truth value.
+      if (x.makes_json && (!is_column || type.collation == "utf8mb4_bin"))
+        return cannot_compute("a JSON function of this value");
+      if (type.what == type_kind::text) {
+        collations.insert(type.collation);
+        has_weak_text |= !is_column;
+      }
+    }
+  if (has_weak_text && collations.size() > 1)
+    return cannot_compute("texts of several collations");
+  return std::nullopt;
+}
+
+class final_writer {
+public:
+  final_writer(const merge_task& task, const partial_query& partial)
+      : task_{task}, form_{task.form}, partial_{partial} {
+    for (auto i = std::size_t{0}; i < form_.operands.size(); ++i) {
+      const auto& x = form_.operands[i];
+      keys_.push_back(x.needs_key ? add(key_field(i)) : 0);
+      values_.push_back(x.needs_value ? add(value_field(i)) : 0);
+    }
+  }
+
+  std::variant<sql_error, final_query> run(const std::vector<sql_values>& rows) {
+    const auto json = write_rows(fields_, rows);
+    if (!json)
+      return unexpected_result();
+    const auto table = json_table(fields_, *json, task_.session.is_mysql);
+    if (!table)
+      return cannot_merge("numbers of more than 65 digits", "Round them");
+    check_values(rows);
+    auto result = final_query{};
+    for (const auto& x : form_.outputs)
+      result.keys.push_back(
+        x && x->is_choice ? std::optional{fields_[keys_[x->pieces[0].operands[0]]]}
+                          : std::nullopt);
+    if (!form_.regroups)
+      result.text = row_query(*table);
+    else
+      result.text = form_.distinct.empty() ? group_query(*table) : distinct_query(*table);
+    if (failure_)
+      return std::move(*failure_);
+    return result;
+  }
+
+private:
+  std::size_t add(field x) {
+    const auto [found, is_new] = field_of_.emplace(
+      fmt::format(
+        "{} {} {} {}", x.column, static_cast<int>(x.how), x.type, x.scale.has_value()),
+      fields_.size());
+    if (is_new)
+      fields_.push_back(std::move(x));
+    return found->second;
+  }
+
+  [[nodiscard]] field key_field(std::size_t i) const {
+    const auto& type = task_.types[i];
+    const auto column = partial_.columns[i].key;
+    const auto is_extreme = form_.operands[i].what == operand::kind::extreme;
+    if (type.what == type_kind::text || (type.what == type_kind::listed && is_extreme))
+      return {column, field::form::hex, {}, type.collation};
+    if (type.what == type_kind::real)
+      return {column, field::form::real, "DOUBLE"};
+    return {
+      column,
+      type.what == type_kind::address ? field::form::address : field::form::number};
+  }
+
+  [[nodiscard]] field value_field(std::size_t i) const {
+    const auto& type = task_.types[i];
+    auto result = key_field(i);
+    result.column = partial_.columns[i].value;
+    const auto moment = [&](std::string name) {
+      return field{result.column, field::form::moment, std::move(name)};
+    };
+    switch (type.what) {
+      case type_kind::integer:
+        result.type = type.is_year       ? "YEAR"
+                      : type.is_unsigned ? "BIGINT UNSIGNED"
+                                         : "BIGINT";
+        result.how = type.is_year ? field::form::moment : field::form::number;
+        break;
+      case type_kind::bit:
+        result.type = "BIGINT UNSIGNED";
+        break;
+      case type_kind::decimal:
+        result.scale = type.scale;
+        break;
+      case type_kind::real:
+        result.type = type.is_float ? "FLOAT" : "DOUBLE";
+        if (
+          type.has_fixed_scale && form_.operands[i].is_column
+          && form_.operands[i].what != operand::kind::sum)
+          result.type += fmt::format("(255,{})", type.scale);
+        break;
+      case type_kind::date:
+        return moment("DATE");
+      case type_kind::time:
+        return moment(fmt::format("TIME({})", type.scale));
+      case type_kind::datetime:
+      case type_kind::timestamp:
+        return moment(fmt::format("DATETIME({})", type.scale));
+      default:
+        break;
+    }
+    return result;
+  }
+
+  void check_values(const std::vector<sql_values>& rows) {
+    for (auto i = std::size_t{0}; i < form_.operands.size(); ++i) {
+      const auto& columns = partial_.columns[i];
+      if (!form_.operands[i].needs_value || !fields_[values_[i]].type.starts_with("DATE"))
+        continue;
+      for (const auto& row : rows) {
+        const auto& value = row[columns.value];
+        if (value && !is_storable_date(*value, !task_.session.checks_zero_dates))
+          failure_ = cannot_compute("a zero or invalid date");
+        if (columns.is_ambiguous && row[*columns.is_ambiguous] == "1")
+          failure_ = cannot_compute("a TIMESTAMP in the hour that summer time repeats");
+      }
+    }
+  }
+
+  [[nodiscard]] std::string key(std::size_t i) const {
+    return fields_[keys_[i]].expression(keys_[i]);
+  }
+
+  [[nodiscard]] std::string value(std::size_t i) const {
+    return fields_[values_[i]].expression(values_[i]);
+  }
+
+  [[nodiscard]] std::string keys(const std::vector<std::size_t>& operands) const {
+    auto result = std::vector<std::string>{};
+    for (const auto i : operands)
+      result.push_back(key(i));
+    return fmt::format("{}", fmt::join(result, ", "));
+  }
+
+  /// A server shows a quotient with fewer digits than it computes with. No type does both, so
+  /// the digits can stay only where they are rounded at once.
+  std::string with_hidden_digits(const piece& x, bool is_alone, std::string text) {
+    const auto i = x.operands[0];
+    const auto& type = task_.types[i];
+    const auto is_average = x.what == piece::kind::average;
+    const auto hides = type.what == type_kind::decimal
+                       && form_.operands[i].may_hide_digits
+                       && (is_average || fields_[values_[i]].fraction > type.scale);
+    if (!hides || x.is_rounded)
+      return text;
+    if (!is_alone)
+      failure_ = cannot_merge(
+        "an expression with an aggregate of quotients",
+        "Round the quotients with ROUND()");
+    const auto scale = type.scale + (is_average ? task_.session.quotient_digits : 0);
+    return fmt::format("ROUND({}, {})", text, scale);
+  }
+
+  std::string print_piece(const piece& x, bool is_alone) {
+    using enum piece::kind;
+    if (x.what == text)
+      return x.text;
+    if (x.what == distinct_count)
+      return fmt::format("COUNT(DISTINCT {})", keys(x.operands));
+    const auto first = value(x.operands[0]);
+    switch (x.what) {
+      case any:
+        return with_hidden_digits(
+          x, is_alone, fmt::format("({})", task_.session.any(first)));
+      case count:
+        return fmt::format("CAST(SUM({}) AS SIGNED)", first);
+      case sum:
+        return with_hidden_digits(x, is_alone, fmt::format("SUM({})", first));
+      case average:
+        return with_hidden_digits(x, is_alone, print_average(x));
+      case distinct_sum:
+        return fmt::format("{}(DISTINCT {})", x.text, first);
+      default:
+        return with_hidden_digits(x, is_alone, fmt::format("{}({})", x.text, first));
+    }
+  }
+
+  [[nodiscard]] std::string print_average(const piece& x) const {
+    const auto i = x.operands[0];
+    // A sum of quotients has at least nine decimals within a server.
+    const auto is_wide
+      = task_.types[i].what == type_kind::decimal && form_.operands[i].may_hide_digits;
+    return fmt::format(
+      "({}SUM({}){} / SUM({}))", is_wide ? "(" : "", value(i),
+      is_wide ? " + 0.000000000)" : "", value(x.operands[1]));
+  }
+
+  std::string print_formula(const formula& x) {
+    if (x.is_choice) {
+      const auto& only = x.pieces[0];
+      const auto text = key(only.operands[0]);
+      return only.what == piece::kind::any ? task_.session.any(text)
+                                           : fmt::format("{}({})", only.text, text);
+    }
+    auto result = std::string{};
+    for (const auto& part : x.pieces) {
+      // Two names need a blank between them, but `-- ` begins a comment.
+      if (part.what != piece::kind::text && !result.empty() && !result.ends_with('-'))
+        result += result.ends_with(' ') || result.ends_with('(') ? "" : " ";
+      result += print_piece(part, x.pieces.size() == 1);
+    }
+    return result;
+  }
+
+  /// The rows that are equal in all terms stay in the order of `last`.
+  [[nodiscard]] std::string
+  ending(std::vector<std::string> terms, std::string_view last) const {
+    for (auto i = std::size_t{0}; i < terms.size(); ++i)
+      terms[i] += form_.order[i].descends ? " DESC" : "";
+    const auto has_ties = task_.limit.has_ties && !terms.empty();
+    if (!has_ties)
+      terms.emplace_back(last);
+    auto result = fmt::format(" ORDER BY {} ", fmt::join(terms, ", "));
+    if (task_.select->counts_all && !partial_.is_limited && !has_ties)
+      return result + limit_clause(all_rows, false);
+    return result + limit_clause(task_.limit.end(), has_ties);
+  }
+
+  std::string row_query(std::string_view table) {
+    auto terms = std::vector<std::string>{};
+    const auto is_distinct = !form_.distinct.empty();
+    for (const auto& x : form_.order)
+      terms.push_back(
+        is_distinct ? print_formula(x.value) : key(x.value.pieces[0].operands[0]));
+    if (!is_distinct)
+      return fmt::format("SELECT n FROM {}{}", table, ending(std::move(terms), "n"));
+    auto operands = std::vector<std::size_t>{};
+    for (const auto& x : form_.distinct)
+      operands.push_back(x.pieces[0].operands[0]);
+    return fmt::format(
+      "SELECT MIN(n) FROM {} GROUP BY {}{}", table, keys(operands),
+      ending(std::move(terms), "MIN(n)"));
+  }
+
+  /// " FROM ... GROUP BY ... HAVING ...". HAVING can name only what is selected or grouped.
+  std::string groups_of(std::string_view table) {
+    auto result = std::string{};
+    if (form_.having)
+      result = fmt::format(", ({}) IS TRUE AS passes", print_formula(*form_.having));
+    result.append(" FROM ").append(table);
+    if (!form_.groups.empty())
+      result.append(" GROUP BY ").append(keys(form_.groups));
+    result += form_.having ? " HAVING passes" : "";
+    return result;
+  }
+
+  /// `character_set_results` must not change a key.
+  [[nodiscard]] std::string as_output(const formula& x, const std::string& text) const {
+    const auto is_text
+      = x.is_choice && fields_[keys_[x.pieces[0].operands[0]]].how == field::form::hex;
+    return is_text ? fmt::format("CAST({} AS BINARY)", text) : text;
+  }
+
+  std::string group_query(std::string_view table) {
+    auto result = "SELECT " + task_.session.any("n");
+    for (const auto& x : form_.outputs)
+      if (x)
+        result.append(", ").append(as_output(*x, print_formula(*x)));
+    auto terms = std::vector<std::string>{};
+    for (const auto& x : form_.order)
+      terms.push_back(print_formula(x.value));
+    result += groups_of(table);
+    result += form_.is_one_group ? " LIMIT 1" : ending(std::move(terms), "1");
+    return result;
+  }
+
+  std::string distinct_query(std::string_view table) {
+    auto inner = "SELECT " + task_.session.any("n") + " AS first_row";
+    auto outer = std::string{"SELECT MIN(first_row)"};
+    auto names = std::vector<std::string>{};
+    for (auto i = std::size_t{0}; i < form_.distinct.size(); ++i) {
+      names.push_back(fmt::format("d{}", i));
+      inner += fmt::format(", {} AS d{}", print_formula(form_.distinct[i]), i);
+      if (form_.outputs[i])
+        outer.append(", ").append(as_output(*form_.outputs[i], names.back()));
+    }
+    auto terms = std::vector<std::string>{};
+    for (const auto& x : form_.order) {
+      inner += fmt::format(", {} AS s{}", print_formula(x.value), terms.size());
+      terms.push_back(task_.session.any(fmt::format("s{}", terms.size())));
+    }
+    inner += groups_of(table);
+    return fmt::format(
+      "{} FROM ({}) AS merged GROUP BY {}{}", outer, inner, fmt::join(names, ", "),
+      ending(std::move(terms), "1"));
+  }
+
+  const merge_task& task_;
+  const shape& form_;
+  const partial_query& partial_;
+  std::vector<field> fields_;
+  std::map<std::string, std::size_t> field_of_;
+  std::vector<std::size_t> keys_; // For each operand, its field.
+  std::vector<std::size_t> values_;
+  std::optional<sql_error> failure_;
+};
+
+/// Whether a server prints equal values of both types in the same way.
+bool prints_alike(const value_type& x, const value_type& y) {
+  const auto family = [](type_kind what) {
+    switch (what) {
+      case type_kind::decimal:
+        return type_kind::integer;
+      case type_kind::timestamp:
+        return type_kind::datetime;
+      default:
+        return what;
+    }
+  };
+  if (family(x.what) != family(y.what) || x.has_zeros)
+    return false;
+  if (x.what == type_kind::real)
+    return x.has_fixed_scale || (x.is_float == y.is_float && !y.has_fixed_scale);
+  return x.is_string() || x.scale == y.scale;
+}
+
+/// Replaces the keys in one column of `result` by what the slots have sent for them.
+bool restore_choices(
+  const field& key, std::size_t item, const std::vector<sql_values>& rows,
+  sql_result& result, std::size_t column) {
+  auto shown = std::unordered_map<std::string, const std::optional<std::string>*>{};
+  for (const auto& row : rows)
+    if (row[key.column])
+      shown.emplace(encode(key.how, *row[key.column]).value_or(""), &row[item]);
+  for (auto& row : result.rows) {
+    if (!row[column])
+      continue;
+    const auto found = shown.find(encode(key.how, *row[column]).value_or("?"));
+    if (found == shown.end())
+      return false;
+    row[column] = *found->second;
+  }
+  return true;
+}
+
+/// The sum of DOUBLE(10,2) has two decimals, which no column of the final query could have
+/// without rounding the sums of the slots.
+void fix_scale(sql_result& result, std::size_t column, std::size_t scale) {
+  for (auto& row : result.rows)
+    if (
+      const auto number = row[column] ? whole_number<double>(*row[column]) : std::nullopt)
+      row[column] = fmt::format("{:.{}f}", *number, scale);
+}
+
+} // namespace
+
+std::optional<sql_error>
+check_types(const merge_task& task, const std::vector<sql_column_definition>& columns) {
+  const auto& form = task.form;
+  for (auto i = std::size_t{0}; i < form.operands.size(); ++i) {
+    const auto& x = form.operands[i];
+    if (task.types[i].what == type_kind::other && (x.needs_key || x.needs_value))
+      return cannot_merge("by JSON or geometry", "Cast it to a text or a number");
+  }
+  auto formulas = std::vector<const formula*>{};
+  for (auto i = std::size_t{0}; i < form.outputs.size(); ++i) {
+    if (!form.outputs[i])
+      continue;
+    formulas.push_back(&*form.outputs[i]);
+    const auto is_fixed_sum = [&task](const piece& x) {
+      return x.what != piece::kind::text && task.types[x.operands[0]].has_fixed_scale
+             && task.types[x.operands[0]].what == type_kind::real;
+    };
+    if (
+      type_of(columns[i]).is_string()
+      && std::ranges::any_of(formulas.back()->pieces, is_fixed_sum))
+      return cannot_compute("a DOUBLE of fixed scale as text");
+  }
+  if (form.having)
+    formulas.push_back(&*form.having);
+  for (const auto& x : form.order)
+    formulas.push_back(&x.value);
+  for (const auto* x : formulas)
+    if (auto failure = check_formula(task, *x))
+      return failure;
+  return std::nullopt;
+}
+
+std::variant<sql_error, final_query> make_final_query(
+  const merge_task& task, const partial_query& partial,
+  const std::vector<sql_values>& rows) {
+  return final_writer{task, partial}.run(rows);
+}
+
+std::variant<sql_error, std::vector<sql_values>> read_final_result(
+  const merge_task& task, const final_query& query, std::vector<sql_values> rows,
+  sql_result result, const std::vector<sql_column_definition>& columns) {
+  const auto& outputs = task.form.outputs;
+  auto places
+    = std::vector<std::size_t>(outputs.size()); // In the result. 0: it is not there.
+  auto width = std::size_t{1};
+  for (auto i = std::size_t{0}; i < outputs.size(); ++i) {
+    if (!outputs[i])
+      continue;
+    places[i] = width++;
+    if (width > result.columns.size())
+      return unexpected_result();
+    const auto wanted = type_of(columns[i]);
+    if (query.keys[i]) {
+      if (!restore_choices(*query.keys[i], i, rows, result, places[i]))
+        return unexpected_result();
+    } else if (!prints_alike(wanted, type_of(result.columns[places[i]]))) {
+      return cannot_compute("this type of result");
+    } else if (wanted.what == type_kind::real && wanted.has_fixed_scale) {
+      fix_scale(result, places[i], wanted.scale);
+    }
+  }
+  auto answer = std::vector<sql_values>{};
+  answer.reserve(result.rows.size());
+  for (auto& row : result.rows) {
+    const auto number = whole_number<std::size_t>(row[0].value_or("")).value_or(0);
+    if (number == 0 || number > rows.size() || rows[number - 1].empty())
+      return unexpected_result();
+    auto& values = answer.emplace_back(std::exchange(rows[number - 1], {}));
+    values.resize(outputs.size());
+    for (auto i = std::size_t{0}; i < outputs.size(); ++i)
+      if (places[i] != 0)
+        values[i] = std::move(row[places[i]]);
+  }
+  return answer;
+}
+
+sql_error unexpected_result() {
+  return sql_refusal(
+    "troupe cannot merge the results of the slots, because they have other columns or values "
+    "than expected",
+    "Repeat the statement if a table was being changed, and do not use UTF-16 or UTF-32 as "
+    "character_set_results");
+}
+
+} // namespace troupe::router::merging

@@ -1,0 +1,43 @@
+/// The query with which one server merges the rows of the slots.
+///
+/// It gets only what it has to compare or compute. It names the other values by the number of
+/// their row, or by their key, so the client gets the bytes that a slot has sent.
+#pragma once
+
+#include "router/sql/merge/fields.hpp"
+#include "router/sql/merge/slot_queries.hpp"
+#include "router/sql/protocol/result.hpp"
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <variant>
+#include <vector>
+
+namespace troupe::router::merging {
+
+struct final_query {
+  std::string text{};
+
+  /// For each item that is a MIN or a MAX, the field of its key.
+  std::vector<std::optional<field>> keys{};
+};
+
+/// A refusal if a formula would give another value with the types that JSON_TABLE has.
+[[nodiscard]] std::optional<sql_error>
+check_types(const merge_task& task, const std::vector<sql_column_definition>& columns);
+
+/// @pre each row has the width of `partial`.
+[[nodiscard]] std::variant<sql_error, final_query> make_final_query(
+  const merge_task& task, const partial_query& partial,
+  const std::vector<sql_values>& rows);
+
+/// Makes the rows of the answer, with the types of `columns`, from the result of the query.
+[[nodiscard]] std::variant<sql_error, std::vector<sql_values>> read_final_result(
+  const merge_task& task, const final_query& query, std::vector<sql_values> rows,
+  sql_result result, const std::vector<sql_column_definition>& columns);
+
+/// For a result that does not fit its query, as after a concurrent ALTER TABLE.
+[[nodiscard]] sql_error unexpected_result();
+
+} // namespace troupe::router::merging

@@ -1,0 +1,144 @@
+#include "router/sql/merge/names.hpp"
+
+#include <charconv>
+#include <utility>
+
+namespace troupe::router::merging {
+
+namespace {
+
+// Each use of an alias repeats its expression.
+constexpr std::size_t added_bytes_max = std::size_t{1} << 20;
+
+token bracket_token(std::string_view sign) {
+  return token{{sql_word::kind::sign, sign, sign, sql_id(sign)}};
+}
+
+} // namespace
+
+name_resolver::name_resolver(
+  const std::vector<select_item>& items, const known_columns& columns)
+    : items_{items}, columns_{columns} {
+  for (const auto& x : items) {
+    const auto value = unwrapped(x.value);
+    if (x.is_star)
+      continue;
+    // Of equal names, servers take the first expression. Different columns are an error.
+    const auto [found, is_new] = by_name_.emplace(x.name, value);
+    if (!is_new && is_column(found->second) && !is_column(value))
+      found->second = value;
+    if (is_column(value))
+      by_column_.emplace(name_of(value.back()), value);
+  }
+}
+
+std::optional<tokens> name_resolver::by_position(tokens xs) const {
+  if (xs.size() != 1 || xs.front().what != sql_word::kind::number)
+    return std::nullopt;
+  const auto raw = xs.front().raw;
+  auto position = std::size_t{0};
+  const auto* end = std::from_chars(raw.data(), raw.data() + raw.size(), position).ptr;
+  if (end != raw.data() + raw.size() || position == 0 || position > items_.size())
+    return std::nullopt;
+  return unwrapped(items_[position - 1].value);
+}
+
+std::optional<tokens> name_resolver::item_first(const std::string& name) const {
+  for (const auto* names : {&by_name_, &by_column_})
+    if (const auto found = names->find(name); found != names->end())
+      return found->second;
+  return std::nullopt;
+}
+
+std::optional<tokens> name_resolver::column_first(const std::string& name) {
+  // The item says which table is meant if several have the column.
+  if (const auto found = by_column_.find(name); found != by_column_.end())
+    return found->second;
+  const auto found = by_name_.find(name);
+  if (found == by_name_.end() || columns_.names.contains(name))
+    return std::nullopt;
+  has_guessed_ |= !columns_.is_complete;
+  return found->second;
+}
+
+void name_resolver::check_subquery(tokens xs) {
+  for (auto i = std::size_t{1}; i + 1 < xs.size(); ++i) {
+    if (!xs[i].is_name() || xs[i - 1].is(".") || xs[i + 1].is(".") || xs[i + 1].is("("))
+      continue;
+    const auto name = name_of(xs[i]);
+    if (by_name_.contains(name) && !by_column_.contains(name))
+      failure_ = cannot_merge(
+        "a subquery that names an alias of the outer query", "Choose another alias");
+  }
+}
+
+tokens name_resolver::replace_names(tokens xs, bool is_having) {
+  auto result = std::vector<token>{};
+  auto places = std::vector<std::size_t>{}; // Of each of `xs` in the result.
+  auto aggregate_end = std::size_t{0};
+  for (auto i = std::size_t{0}; i < xs.size(); ++i) {
+    const auto& x = xs[i];
+    places.push_back(result.size());
+    if (x.role == token::use::aggregate && i >= aggregate_end)
+      aggregate_end = i + x.size;
+    if (x.role == token::use::subquery)
+      check_subquery(xs.subspan(i, x.size));
+    auto value = std::optional<tokens>{};
+    if (x.role == token::use::column && x.size == 1 && !failure_) {
+      const auto name = name_of(x);
+      if (!is_having || i < aggregate_end)
+        value = column_first(name);
+      else
+        value = grouped_.contains(name) ? grouped_[name] : item_first(name);
+    }
+    if (!value) {
+      result.push_back(x);
+      continue;
+    }
+    const auto needs_brackets = !is_column(*value);
+    if (needs_brackets) {
+      result.push_back(bracket_token("("));
+      result.back().size = value->size() + 2;
+    }
+    result.insert(result.end(), value->begin(), value->end());
+    if (needs_brackets)
+      result.push_back(bracket_token(")"));
+    result[places.back()].is_spaced = x.is_spaced;
+    for (const auto& added : *value)
+      added_bytes_ += added.raw.size();
+    if (added_bytes_ > added_bytes_max)
+      failure_ = cannot_merge("so many uses of aliases", "Shorten the statement");
+  }
+  places.push_back(result.size());
+  for (auto i = std::size_t{0}; i < xs.size(); ++i)
+    if (xs[i].size > 1)
+      result[places[i]].size = places[i + xs[i].size] - places[i];
+  return unwrapped(made_.emplace_back(std::move(result)));
+}
+
+tokens name_resolver::group_term(tokens xs) {
+  xs = unwrapped(xs);
+  const auto item = by_position(xs);
+  const auto result = item ? *item : replace_names(xs, false);
+  if (is_column(result)) {
+    // A term that is an item has the name of that item.
+    const auto name = name_of(is_column(xs) ? xs.back() : result.back());
+    const auto is_renamed
+      = !by_name_.contains(name) || by_name_[name].data() != result.data();
+    if (!(item && is_renamed))
+      grouped_.emplace(name, result);
+  }
+  return result;
+}
+
+tokens name_resolver::order_term(tokens xs) {
+  xs = unwrapped(xs);
+  auto item = by_position(xs);
+  if (xs.size() == 1 && is_column(xs))
+    item = item_first(name_of(xs.front()));
+  return item ? *item : replace_names(xs, false);
+}
+
+tokens name_resolver::condition(tokens xs) { return replace_names(xs, true); }
+
+} // namespace troupe::router::merging

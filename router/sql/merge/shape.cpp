@@ -1,0 +1,356 @@
+#include "router/sql/merge/shape.hpp"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include <fmt/format.h>
+
+namespace troupe::router::merging {
+
+namespace {
+
+constexpr std::size_t formula_depth_max = 64;
+
+// Servers take about 1,000 columns in a temporary table, and an operand may need three.
+constexpr std::size_t operands_max = 300;
+
+bool has_word(tokens xs, std::string_view word) {
+  return std::ranges::any_of(xs, [word](const token& x) { return x.is(word); });
+}
+
+/// What is within the brackets of a call.
+tokens arguments_of(tokens call) {
+  const auto open = std::ranges::find_if(call, [](const token& x) { return x.is("("); });
+  return {open + 1, call.end() - 1};
+}
+
+class shape_maker {
+public:
+  shape_maker(
+    const clauses& select, const std::vector<select_item>& items,
+    const std::vector<source>& sources, const known_columns& columns)
+      : select_{select}, items_{items}, sources_{sources}, names_{items, columns} {}
+
+  std::variant<sql_error, shape> run(bool is_mysql) {
+    resolve(is_mysql);
+    if (names_.failure())
+      return *names_.failure();
+    const auto is_local = std::ranges::any_of(
+      groups_, [this](const sort_term& x) { return is_key(x.value, true); });
+    to_.has_groups = !groups_.empty() || !aggregates_.empty();
+    to_.regroups = to_.has_groups && !is_local;
+    to_.is_one_group = to_.regroups && groups_.empty();
+    to_.has_guessed = names_.has_guessed();
+    counts_in_slots_ = std::ranges::all_of(
+      aggregates_, [this](tokens x) { return is_whole_in_slots(x); });
+    add_formulas();
+    if (to_.operands.size() > operands_max)
+      fail(cannot_merge(
+        fmt::format("more than {} keys and aggregates", operands_max), "Select fewer"));
+    if (failure_)
+      return std::move(*failure_);
+    return std::move(to_);
+  }
+
+private:
+  void fail(sql_error x) {
+    if (!failure_)
+      failure_ = std::move(x);
+  }
+
+  void find_aggregates(tokens xs) {
+    for (auto i = std::size_t{0}; i < xs.size(); ++i)
+      if (xs[i].role == token::use::aggregate) {
+        aggregates_.push_back(xs.subspan(i, xs[i].size));
+        i += xs[i].size - 1;
+      }
+  }
+
+  void resolve(bool is_mysql) {
+    for (auto i = std::size_t{0}; i < items_.size(); ++i) {
+      find_aggregates(items_[i].value);
+      item_of_.emplace(print(unwrapped(items_[i].value)), i);
+    }
+    for (const auto& x : select_.groups)
+      groups_.push_back({names_.group_term(x.value), x.descends});
+    having_ = select_.having;
+    find_aggregates(having_);
+    for (const auto& x : select_.order) {
+      const auto value = names_.order_term(x.value);
+      find_aggregates(x.value);
+      // A number may be the position of a column for which a star stands so far.
+      const auto is_position = std::ranges::any_of(items_, &select_item::is_star);
+      if (reads_rows(value) || has_role(value, token::use::call) || is_position)
+        order_.push_back({value, x.descends});
+    }
+    if (select_.order.empty() && !is_mysql)
+      order_ = groups_;
+  }
+
+  /// Whether equal values of the expression are all in one slot.
+  [[nodiscard]] bool is_key(tokens xs, bool counts_null) const {
+    xs = unwrapped(xs);
+    if (!is_column(xs))
+      return false;
+    const auto name = name_of(xs.back());
+    const auto alias = xs.size() > 2 ? name_of(xs[xs.size() - 3]) : std::string{};
+    const auto has_it = [&](const source& x) {
+      if (!alias.empty())
+        return x.alias == alias;
+      return x.columns.empty() || std::ranges::find(x.columns, name) != x.columns.end();
+    };
+    const auto found = std::ranges::find_if(sources_, has_it);
+    if (found == sources_.end() || found->key != name)
+      return false;
+    if (!alias.empty() && std::ranges::count_if(sources_, has_it) > 1)
+      return false;
+    // An outer join gives the key NULL in each slot.
+    return !(has_word(select_.from, "right") && (counts_null || alias.empty()))
+           && !(
+             counts_null && found != sources_.begin() && has_word(select_.from, "left"));
+  }
+
+  static bool is_distinct(tokens call) {
+    return call[2].is("distinct") && !call[0].is("min") && !call[0].is("max");
+  }
+
+  [[nodiscard]] bool is_whole_in_slots(tokens call) const {
+    return !is_distinct(call)
+           || std::ranges::any_of(
+             split_list(arguments_of(call).subspan(1)),
+             [this](tokens x) { return is_key(x, false); });
+  }
+
+  std::size_t add_operand(std::string text, operand::kind what, tokens from) {
+    const auto [found, is_new] = operand_of_.emplace(text, to_.operands.size());
+    if (!is_new)
+      return found->second;
+    const auto item = item_of_.find(text);
+    to_.operands.push_back({
+      .text = std::move(text),
+      .what = what,
+      .item = item == item_of_.end() ? std::nullopt : std::optional{item->second},
+      .is_column = is_column(from),
+      .has_aggregate
+      = what != operand::kind::plain || has_role(from, token::use::aggregate),
+      .may_hide_digits = has_word(from, "/") || has_word(from, "avg"),
+    });
+    return found->second;
+  }
+
+  std::size_t add_plain(tokens xs) {
+    xs = unwrapped(xs);
+    auto what = operand::kind::plain;
+    if (!xs.empty() && xs[0].size == xs.size() && (xs[0].is("min") || xs[0].is("max")))
+      what = xs[0].role == token::use::aggregate ? operand::kind::extreme : what;
+    return add_operand(print(xs), what, xs);
+  }
+
+  piece distinct_piece(tokens call) {
+    auto result = piece{piece::kind::distinct_count};
+    if (!call[0].is("count"))
+      result = {piece::kind::distinct_sum, call[0].is("sum") ? "SUM" : "AVG"};
+    for (const auto xs : split_list(arguments_of(call).subspan(1))) {
+      result.operands.push_back(add_plain(xs));
+      auto& added = to_.operands[result.operands.back()];
+      added.is_grouped = true;
+    }
+    return result;
+  }
+
+  piece aggregate_piece(tokens call) {
+    using enum operand::kind;
+    const auto arguments = arguments_of(call);
+    const auto name = std::string{call[0].raw};
+    const auto same = [&](operand::kind what) {
+      return add_operand(print(call), what, unwrapped(arguments));
+    };
+    const auto other = [&](std::string_view function, operand::kind what) {
+      return add_operand(
+        fmt::format("{}({})", function, print(arguments)), what, arguments);
+    };
+    const auto adds = call[0].is("count") || call[0].is("sum") || call[0].is("avg");
+    if (adds && is_distinct(call) && !counts_in_slots_)
+      return distinct_piece(call);
+    switch (call[0].id) {
+      case sql_id("count"):
+        return {piece::kind::count, {}, {same(count)}};
+      case sql_id("sum"):
+        return {piece::kind::sum, {}, {same(sum)}};
+      case sql_id("avg"):
+        return {piece::kind::average, {}, {other("SUM", sum), other("COUNT", count)}};
+      case sql_id("min"):
+      case sql_id("max"):
+        return {piece::kind::extreme, name, {same(extreme)}};
+      case sql_id("bit_and"):
+      case sql_id("bit_or"):
+      case sql_id("bit_xor"):
+        return {piece::kind::bits, name, {same(bits)}};
+      default:
+        fail(cannot_merge(fmt::format("{}()", name), "Add the key to GROUP BY"));
+        return {};
+    }
+  }
+
+  static void add_text(formula& to, tokens xs) {
+    if (xs.empty())
+      return;
+    if (to.pieces.empty() || to.pieces.back().what != piece::kind::text)
+      to.pieces.emplace_back();
+    to.pieces.back().text.append(xs.front().is_spaced ? " " : "").append(print(xs));
+  }
+
+  static void add_piece(formula& to, tokens xs, piece x) {
+    if (xs.front().is_spaced && !to.pieces.empty())
+      to.pieces.push_back({.text = " "});
+    to.pieces.push_back(std::move(x));
+  }
+
+  void add_any(formula& to, tokens xs) {
+    add_piece(to, xs, {piece::kind::any, {}, {add_plain(xs)}});
+    to_.skips_empty_slots = true;
+  }
+
+  /// Adds a column, a call, a bracket, a CASE or a single word.
+  void add_atom(formula& to, tokens xs, std::size_t depth) {
+    const auto& first = xs.front();
+    if (first.role == token::use::aggregate)
+      return add_piece(to, xs, aggregate_piece(xs));
+    if (!reads_rows(xs))
+      return add_text(to, xs);
+    const auto is_list = first.is("(") && first.role != token::use::subquery;
+    if (!has_role(xs, token::use::aggregate) && !is_list && !first.is("row"))
+      return add_any(to, xs);
+    if (depth > formula_depth_max)
+      return fail(cannot_merge("an expression with so many levels", "Simplify it"));
+    const auto is_call = first.role == token::use::call;
+    const auto inner = is_call ? arguments_of(xs) : xs.subspan(1, xs.size() - 2);
+    to.has_calls |= is_call;
+    to.makes_json |= is_call && name_of(first).starts_with("json_");
+    add_text(to, {xs.begin(), inner.begin()});
+    add_list(to, inner, depth + 1);
+    if (first.is("round") && inner.size() > 2 && inner[0].role == token::use::aggregate)
+      mark_rounded(to, inner);
+    add_text(to, xs.last(1));
+  }
+
+  static void mark_rounded(formula& to, tokens arguments) {
+    if (
+      arguments[0].size + 2 == arguments.size() && to.pieces.size() > 1
+      && arguments[arguments.size() - 2].is(",")
+      && arguments.back().what == sql_word::kind::number)
+      to.pieces[to.pieces.size() - 2].is_rounded = true;
+  }
+
+  /// The slots compute as much of it as they can, because only they have the real types.
+  void add_segment(formula& to, tokens xs, std::size_t depth) {
+    if (!reads_rows(xs))
+      return add_text(to, xs);
+    const auto is_row = xs[0].size == xs.size() && (xs[0].is("(") || xs[0].is("row"));
+    if (!has_role(xs, token::use::aggregate) && !xs[0].is("interval") && !is_row)
+      return add_any(to, xs);
+    for (auto i = std::size_t{0}; i < xs.size(); i += xs[i].size) {
+      const auto atom = xs.subspan(i, xs[i].size);
+      const auto rest = xs.subspan(i + atom.size());
+      const auto is_set = i > 0 && (xs[i - 1].is("in") || xs[i - 1].is("all"));
+      if (
+        (is_set
+         && has_role(
+           atom.first(std::min(atom.size(), std::size_t{2})), token::use::subquery))
+        || (atom.size() > 1 && (xs[i].is("any") || xs[i].is("some"))))
+        fail(cannot_merge(
+          "an aggregate beside IN, ANY or ALL with a subquery", "Use a join"));
+      const auto is_path = rest.size() > 1 && rest[0].is("-") && rest[1].is(">");
+      if (is_path || xs[i].is("against") || xs[i].is("of"))
+        fail(cannot_merge(
+          "this operator beside an aggregate", "Put it and its operands in brackets"));
+      add_atom(to, atom, depth);
+    }
+  }
+
+  void add_list(formula& to, tokens xs, std::size_t depth) {
+    auto begin = std::size_t{0};
+    for (auto i = std::size_t{0}; i < xs.size(); i += xs[i].size)
+      if (xs[i].role == token::use::separator) {
+        add_segment(to, xs.subspan(begin, i - begin), depth);
+        add_text(to, xs.subspan(i, 1));
+        begin = i + 1;
+      }
+    add_segment(to, xs.subspan(begin), depth);
+  }
+
+  formula make_formula(tokens xs, bool may_be_choice = true) {
+    auto result = formula{};
+    xs = unwrapped(xs);
+    if (to_.regroups && has_role(xs, token::use::aggregate))
+      add_list(result, xs, 0);
+    else
+      add_any(result, xs);
+    const auto first
+      = result.pieces.size() == 1 ? result.pieces[0].what : piece::kind::text;
+    result.is_choice
+      = may_be_choice && (first == piece::kind::any || first == piece::kind::extreme);
+    for (const auto& x : result.pieces)
+      for (const auto i : x.operands) {
+        const auto is_key_enough
+          = result.is_choice || x.what == piece::kind::distinct_count;
+        (is_key_enough ? to_.operands[i].needs_key : to_.operands[i].needs_value) = true;
+      }
+    return result;
+  }
+
+  void add_formulas() {
+    for (const auto& x : groups_) {
+      const auto i = add_plain(x.value);
+      to_.operands[i].is_grouped = true;
+      to_.operands[i].needs_key |= to_.regroups;
+      if (to_.regroups && std::ranges::find(to_.groups, i) == to_.groups.end())
+        to_.groups.push_back(i);
+    }
+    for (const auto& x : items_) {
+      const auto is_merged = to_.regroups && has_role(x.value, token::use::aggregate);
+      to_.outputs.push_back(
+        is_merged ? std::optional{make_formula(x.value)} : std::nullopt);
+      to_.skips_empty_slots |= !is_merged && (x.is_star || reads_rows(x.value));
+    }
+    if (to_.regroups && !having_.empty()) {
+      const auto condition = names_.condition(having_);
+      to_.has_guessed = names_.has_guessed();
+      if (names_.failure())
+        return fail(*names_.failure());
+      to_.having = make_formula(condition, false);
+    }
+    if (to_.is_one_group)
+      return;
+    if (select_.is_distinct)
+      for (const auto& x : items_)
+        to_.distinct.push_back(make_formula(x.value));
+    for (const auto& x : order_)
+      to_.order.push_back({make_formula(x.value), x.descends});
+  }
+
+  const clauses& select_;
+  const std::vector<select_item>& items_;
+  const std::vector<source>& sources_;
+  name_resolver names_;
+  std::vector<sort_term> groups_;
+  std::vector<sort_term> order_;
+  tokens having_;
+  std::vector<tokens> aggregates_;
+  bool counts_in_slots_ = false; // No value of a DISTINCT aggregate is in two slots.
+  std::map<std::string, std::size_t> item_of_;
+  std::map<std::string, std::size_t> operand_of_;
+  shape to_;
+  std::optional<sql_error> failure_;
+};
+
+} // namespace
+
+std::variant<sql_error, shape> make_shape(
+  const clauses& select, const std::vector<select_item>& items,
+  const std::vector<source>& sources, const known_columns& columns, bool is_mysql) {
+  return shape_maker{select, items, sources, columns}.run(is_mysql);
+}
+
+} // namespace troupe::router::merging

@@ -1,0 +1,105 @@
+/// Divides the work of a SELECT: slots compute operands, and the final query has formulas of
+/// them. This needs no types.
+#pragma once
+
+#include "router/sql/merge/clauses.hpp"
+#include "router/sql/merge/names.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <variant>
+#include <vector>
+
+namespace troupe::router::merging {
+
+/// A table in FROM.
+struct source {
+  std::string alias{};                ///< This and the next two are in lower case.
+  std::string key{};                  ///< Empty if the table is not split.
+  std::vector<std::string> columns{}; ///< Empty if they are unknown.
+};
+
+/// An expression that the slots compute for each of their rows or groups.
+struct operand {
+  enum class kind : std::uint8_t { plain, count, sum, extreme, bits };
+
+  std::string text{};
+  kind what = kind::plain;
+  std::optional<std::size_t>
+    item{};               ///< The column of the answer that has this expression.
+  bool is_column = false; ///< Or MIN or MAX of one.
+  bool has_aggregate = false;
+  bool is_grouped = false; ///< The slots group by it.
+
+  /// A quotient has more digits than it shows, and they count in sums and products.
+  bool may_hide_digits = false;
+
+  bool needs_key = false;   ///< The final query only sorts or groups by it.
+  bool needs_value = false; ///< The final query computes with it.
+};
+
+/// A part of a formula.
+struct piece {
+  enum class kind : std::uint8_t {
+    text,
+    any,     ///< The operand in some row of the group.
+    extreme, ///< `text` is MIN or MAX.
+    bits,    ///< `text` is the function.
+    count,
+    sum,
+    average, ///< Of a sum and a count.
+    distinct_count,
+    distinct_sum, ///< `text` is SUM or AVG.
+  };
+
+  kind what = kind::text;
+  std::string text{};
+  std::vector<std::size_t> operands{};
+  bool is_rounded = false; ///< It is the first argument of ROUND(x, n).
+};
+
+struct formula {
+  std::vector<piece> pieces{};
+  bool has_calls = false;
+  bool makes_json = false;
+
+  /// Its value is that of an operand in one of the rows, so a key can stand for it.
+  bool is_choice = false;
+};
+
+struct sort_formula {
+  formula value{};
+  bool descends = false;
+};
+
+struct shape {
+  /// Groups span slots, so the final query has the aggregates and HAVING. Otherwise each row of
+  /// a slot is a row of the answer.
+  bool regroups = false;
+  bool is_one_group = false; ///< It regroups without GROUP BY.
+  bool has_groups = false;   ///< It has GROUP BY or aggregates.
+
+  std::vector<operand> operands{};
+  std::vector<std::optional<formula>> outputs{}; ///< For each item. None: as in its slot.
+  std::vector<std::size_t> groups{};             ///< Operands, if it regroups.
+  std::optional<formula> having{};
+  std::vector<formula> distinct{};
+  std::vector<sort_formula> order{};
+
+  /// The row of an empty slot would lend its NULL to a column beside the aggregates.
+  bool skips_empty_slots = false;
+  bool has_guessed = false; ///< See `name_resolver::has_guessed`.
+
+  [[nodiscard]] bool compares() const {
+    return regroups || !distinct.empty() || !order.empty();
+  }
+};
+
+/// @param items those of `select`, in which columns may have replaced the stars.
+[[nodiscard]] std::variant<sql_error, shape> make_shape(
+  const clauses& select, const std::vector<select_item>& items,
+  const std::vector<source>& sources, const known_columns& columns, bool is_mysql);
+
+} // namespace troupe::router::merging

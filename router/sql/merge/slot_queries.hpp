@@ -1,0 +1,67 @@
+/// The queries that slots execute for a merge.
+#pragma once
+
+#include "router/sql/merge/clauses.hpp"
+#include "router/sql/merge/fields.hpp"
+#include "router/sql/merge/shape.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace troupe::router::merging {
+
+/// What the queries of a merge depend on in the client's session.
+struct dialect {
+  bool is_mysql = false;
+  bool checks_groups = true;       ///< ONLY_FULL_GROUP_BY is on, or may be.
+  bool checks_zero_dates = true;   ///< The same for NO_ZERO_DATE or NO_ZERO_IN_DATE.
+  std::size_t quotient_digits = 4; ///< `div_precision_increment`
+
+  /// An expression that has the value of `text` in some row of the group.
+  [[nodiscard]] std::string any(const std::string& text) const;
+};
+
+/// All that is known about a merge before the slots send rows.
+struct merge_task {
+  const clauses* select = nullptr;
+  const std::vector<select_item>* items = nullptr;
+  dialect session{};
+  row_limit limit{};
+  shape form{};
+  std::vector<value_type> types{}; ///< For each operand.
+};
+
+/// The columns in which the slots send an operand.
+struct operand_columns {
+  std::size_t key = 0;
+  std::size_t value = 0;
+
+  /// For a TIMESTAMP: 1 if its local time also stands for another time.
+  std::optional<std::size_t> is_ambiguous{};
+};
+
+struct partial_query {
+  std::string text{};
+  std::size_t width = 0; ///< The items come first.
+  std::vector<operand_columns> columns{};
+  bool is_limited = false; ///< A slot may have more rows than it sends.
+};
+
+/// Gives one row: the operands as NULL, their collations, and `character_set_results`.
+[[nodiscard]] std::string types_query(const merge_task& task);
+
+/// A slot sends at most `rows_max` rows.
+[[nodiscard]] partial_query
+make_partial_query(const merge_task& task, std::uint64_t rows_max);
+
+/// Whether `count_query` gives the rows that a slot would send without a limit.
+[[nodiscard]] bool can_count_apart(const merge_task& task);
+[[nodiscard]] std::string count_query(const clauses& select);
+
+/// "LIMIT 5", or the form that includes ties.
+[[nodiscard]] std::string limit_clause(std::uint64_t count, bool has_ties);
+
+} // namespace troupe::router::merging
