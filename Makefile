@@ -17,7 +17,7 @@ ctest := ctest --output-on-failure --no-tests=error --no-label-summary -j $(test
 find_feature = folder=$$(python3 tools/feature.py cmake/folders.txt '$(FEATURE)')
 in_feature = -L "^folder:$$folder(/|\$$)"
 
-.PHONY: help setup setup-tests run test test-packages deb image unit samples sim sim-coverage timers chaos soak mutants model \
+.PHONY: help setup setup-tests run test test-packages test-mysql deb image unit samples sim sim-coverage timers chaos soak mutants model \
   bench check build everything console install docs form format tidy gcc asan tsan clean
 
 help: ## List the targets
@@ -61,6 +61,10 @@ test-packages: build deb image ## Test packages, image, Kubernetes manifests and
 	  (cd build && /usr/bin/python3 -B "../$$script") || failed="$$failed $$script"; \
 	done; \
 	[ -z "$$failed" ] || { echo "failed:$$failed"; exit 1; }
+
+test-mysql: build ## Run the SQL tests with MySQL 8.4, or MYSQL_VERSION=8.0; needs micromamba, or SQL_MYSQL=FOLDER
+	@tools/setup.sh test
+	cd build && /usr/bin/python3 -B ../tests/packages/with_mysql.py
 
 unit: build-dev/build.ninja ## Build and run only the unit and actor tests of the folder FEATURE=NAME
 	@$(find_feature); \

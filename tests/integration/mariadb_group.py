@@ -1,6 +1,6 @@
-"""A MariaDB master and its slaves, as small processes of their own."""
+"""A master and its slaves, as small processes of their own. They are MariaDB's, unless
+sql_server_kind says otherwise."""
 
-import os
 import shutil
 import signal
 import subprocess
@@ -8,25 +8,31 @@ import tempfile
 import time
 from pathlib import Path
 
-OPTIONS = [
-    "--no-defaults", "--skip-name-resolve", "--bind-address=127.0.0.1",
-    "--innodb-buffer-pool-size=16M", "--innodb-log-file-size=8M", "--key-buffer-size=1M",
-    "--aria-pagecache-buffer-size=1M", "--performance-schema=off", "--max-connections=200",
-    "--max-allowed-packet=64M", "--log-bin=bin", "--binlog-format=ROW", "--log-slave-updates",
-    "--skip-slave-start", "--log-bin-trust-function-creators=1",
-    "--sync-binlog=0", "--innodb-flush-log-at-trx-commit=0"]
+import sql_server_kind as kind
+from sql_server_kind import either
 
-ACCOUNTS = """
+OPTIONS = [
+    "--no-defaults", "--skip-name-resolve", "--bind-address=127.0.0.1", f"--user={kind.USER}",
+    *(f"--{x}" for x in kind.SMALL), "--max-connections=200", "--max-allowed-packet=64M",
+    "--log-bin=bin", "--log-bin-trust-function-creators=1", "--sync-binlog=0",
+    "--innodb-flush-log-at-trx-commit=0",
+    *either(["--binlog-format=ROW", "--log-slave-updates", "--skip-slave-start"],
+            ["--gtid-mode=ON", "--enforce-gtid-consistency", "--skip-replica-start"])]
+
+SLAVE = either("slave", "replica")
+
+ACCOUNTS = f"""
 create user repl@'127.0.0.1' identified by 'r';
 grant replication slave on *.* to repl@'127.0.0.1';
 create user troupe@'127.0.0.1' identified by 't';
-grant slave monitor on *.* to troupe@'127.0.0.1';
+grant {either("slave monitor", "replication client")} on *.* to troupe@'127.0.0.1';
 grant select on mysql.* to troupe@'127.0.0.1';
+{either("", "grant select on performance_schema.* to troupe@'127.0.0.1';")}
 create user app@'127.0.0.1' identified by 'a';
 grant all on app.* to app@'127.0.0.1';
 create user admin@'127.0.0.1' identified by 'b';
 grant all on *.* to admin@'127.0.0.1';
-create user by_socket@'127.0.0.1' identified via unix_socket;
+create user by_socket@'127.0.0.1' identified {either("via unix_socket", "with sha256_password")};
 create user locked@'127.0.0.1' identified by 'a' account lock;
 create database app;
 create table app.t(id int auto_increment primary key, v int);
@@ -68,23 +74,16 @@ class MariadbGroup:
         return self.folder / f"{server}.tmp"
 
     def install(self):
-        user = ["--user=root"] if os.getuid() == 0 else []
         for server in range(len(self.ports)):
             self.temporary(server).mkdir()
-        subprocess.run(
-            ["mariadb-install-db", "--no-defaults", f"--datadir={self.folder}/0", *user,
-             f"--tmpdir={self.temporary(0)}",
-             "--auth-root-authentication-method=normal", "--skip-test-db",
-             "--skip-name-resolve", "--innodb-log-file-size=8M"],
-            check=True, capture_output=True, timeout=120)
+        kind.install(self.folder / "0", self.temporary(0))
         for server in range(1, len(self.ports)):
             shutil.copytree(self.folder / "0", self.folder / str(server))
 
     def start(self, server):
-        user = ["--user=root"] if os.getuid() == 0 else []
         with open(self.folder / f"{server}.log", "ab") as log:
             self.processes[server] = subprocess.Popen(
-                ["/usr/sbin/mariadbd", *OPTIONS, *self.options, *user,
+                [kind.SERVER, *OPTIONS, *self.options,
                  f"--datadir={self.folder}/{server}",
                  f"--server-id={server + 1}", f"--port={self.ports[server]}",
                  f"--tmpdir={self.temporary(server)}",
@@ -99,6 +98,14 @@ class MariadbGroup:
             time.sleep(0.05)
 
     def follow(self, slave, options="", master=0):
+        """`options` are in the words of MariaDB."""
+        if kind.IS_MYSQL:
+            self.sql(slave, "stop replica; change replication source to source_host='127.0.0.1', "
+                            f"source_port={self.ports[master]}, source_user='repl', "
+                            "source_password='r', source_auto_position=1, get_source_public_key=1, "
+                            f"source_connect_retry=1 {options.replace('master_', 'source_')}; "
+                            "start replica")
+            return
         self.sql(slave, f"stop slave; change master to master_host='127.0.0.1', "
                         f"master_port={self.ports[master]}, master_user='repl', master_password='r', "
                         f"master_use_gtid=slave_pos, master_connect_retry=1 {options}; start slave")
@@ -107,13 +114,20 @@ class MariadbGroup:
         """Makes a slave the master of the others, one of which may be the former master."""
         for slave in slaves:
             self.sql(slave, "set global read_only=1")
-        self.sql(server, "stop slave; reset slave all; set global read_only=0")
+        self.sql(server, f"stop {SLAVE}; reset {SLAVE} all; set global read_only=0")
         for slave in slaves:
-            self.follow(slave, ", master_demote_to_slave=1", master=server)
+            self.follow(slave, either(", master_demote_to_slave=1", ""), master=server)
+
+    def catch_up(self, *slaves):
+        """Waits until these slaves have all that server 0 has."""
+        waits = kind.wait_for_position(self.sql(0, kind.POSITION), 50)
+        for slave in slaves:
+            if self.sql(slave, waits) != "0":
+                raise TimeoutError(f"server {slave} does not catch up")
 
     def client(self, server, statements):
         return subprocess.run(
-            ["mariadb", "--no-defaults", "-uroot", "-S", f"{self.folder}/{server}.sock", "-NB",
+            [kind.CLIENT, "--no-defaults", "-uroot", "-S", f"{self.folder}/{server}.sock", "-NB",
              "-e", statements], capture_output=True, text=True, timeout=60, check=False)
 
     def pids(self):

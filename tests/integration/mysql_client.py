@@ -2,12 +2,16 @@
 compared. Drivers hide status flags, warnings and the descriptions of columns."""
 
 import hashlib
+import itertools
 import socket
+import ssl
 import struct
+import subprocess
+import tempfile
 import zlib
 
 # Capabilities. Those above 32 bits are MariaDB's.
-FOUND_ROWS, WITH_DATABASE, COMPRESS = 2, 8, 32
+FOUND_ROWS, WITH_DATABASE, COMPRESS, TLS = 2, 8, 32, 1 << 11
 SESSION_TRACK, DEPRECATE_EOF = 1 << 23, 1 << 24
 BULK, EXTENDED_METADATA = 1 << 34, 1 << 35
 # Long flags, protocol 4.1, transactions, secure login, several statements and results, plugins.
@@ -17,7 +21,7 @@ MORE_RESULTS, STATE_CHANGED = 8, 0x4000
 # No good index, no index, slow: they depend on the statistics and the speed of a server.
 ABOUT_THE_PLAN = 0x10 | 0x20 | 0x800
 LOST = [("lost",)]
-METHOD = b"mysql_native_password\0"
+NATIVE, SHA2 = b"mysql_native_password", b"caching_sha2_password"
 
 
 class Reader:
@@ -45,10 +49,28 @@ class Reader:
         return self.at < len(self.data)
 
 
-def proof(password, challenge):
+def masked(data, mask):
+    return bytes(a ^ b for a, b in zip(data, itertools.cycle(mask)))
+
+
+def proof(password, challenge, method=NATIVE):
+    if not password:
+        return b""
+    if method == SHA2:
+        key = hashlib.sha256(password.encode()).digest()
+        return masked(key, hashlib.sha256(hashlib.sha256(key).digest() + challenge).digest())
     key = hashlib.sha1(password.encode()).digest()
-    mask = hashlib.sha1(challenge + hashlib.sha1(key).digest()).digest()
-    return bytes(a ^ b for a, b in zip(key, mask))
+    return masked(key, hashlib.sha1(challenge + hashlib.sha1(key).digest()).digest())
+
+
+def encrypted(data, public_key):
+    with tempfile.NamedTemporaryFile() as key:
+        key.write(public_key)
+        key.flush()
+        return subprocess.run(
+            ["openssl", "pkeyutl", "-encrypt", "-pubin", "-inkey", key.name, "-pkeyopt",
+             "rsa_padding_mode:oaep"], input=data, capture_output=True, check=True,
+            timeout=60).stdout
 
 
 def error_in(packet):
@@ -65,7 +87,8 @@ class Client:
         self.inflated = b""
         self.is_compressed = False
         self.number = self.features = self.id = 0
-        self.challenge = b""
+        self.challenge, self.method = b"", NATIVE
+        self.login_steps = []  # "switch", "fast" and "full", as the server has asked.
         self.statements = {}
         self.database = (1, b"\0")  # The last report about it.
 
@@ -166,7 +189,8 @@ class Client:
 
     # -- commands
 
-    def log_in(self, user, password, database="", features=0):
+    def log_in(self, user, password, database="", features=0, method=None, charset=45):
+        """`method`: of the first proof, if not the one that the server names."""
         packet = self.read()
         if packet[0] == 255:
             return [error_in(packet)]
@@ -174,30 +198,56 @@ class Client:
         greeting.until_zero()
         self.id, self.challenge = greeting.fixed(4), greeting.take(9)[:8]
         low, _, status, high, _, extended = struct.unpack("<HBHH7sI", greeting.take(18))
-        self.challenge += greeting.take(12)
+        self.challenge += greeting.take(13)[:12]
+        self.method = method or greeting.until_zero()
         wanted = BASIC | features | (WITH_DATABASE if database else 0)
         self.features = wanted & (low | high << 16 | extended << 32)
-        self.send(struct.pack("<IIB19xI", self.features & 0xffffffff, 1 << 24, 45,
-                              self.features >> 32)
-                  + user.encode() + b"\0\x14" + proof(password, self.challenge)
-                  + (database.encode() + b"\0" if database else b"") + METHOD, 1)
+        start = struct.pack("<IIB19xI", self.features & 0xffffffff, 1 << 24, charset,
+                            self.features >> 32)
+        if self.features & TLS:
+            self.send(start, 1)
+            self.begin_tls()
+        self.send(start + self.names(user, password)
+                  + (database.encode() + b"\0" if database else b"") + self.method + b"\0",
+                  2 if self.features & TLS else 1)
         result = self.finish_login(password)
         self.is_compressed = bool(self.features & COMPRESS)
         return [("greeting", {"features": hex(self.features), "status": status}), *result]
 
+    def begin_tls(self):
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+        context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
+        self.input.close()
+        self.socket = context.wrap_socket(self.socket)
+        self.input = self.socket.makefile("rb")
+
+    def names(self, user, password):
+        first = proof(password, self.challenge, self.method)
+        return user.encode() + b"\0" + bytes([len(first)]) + first
+
     def finish_login(self, password):
-        packet = self.read()
-        if packet[0] == 254:
-            self.challenge = packet[1 + len(METHOD):][:20]
-            self.send(proof(password, self.challenge), self.number)
-            packet = self.read()
+        self.login_steps = []
+        while (packet := self.read())[0] not in (0, 255):
+            if packet[0] == 254:
+                self.login_steps.append("switch")
+                request = Reader(packet, 1)
+                self.method, self.challenge = request.until_zero(), request.take(20)
+                self.send(proof(password, self.challenge, self.method), self.number)
+            elif packet == b"\1\3":
+                self.login_steps.append("fast")
+            elif packet == b"\1\4":
+                self.login_steps.append("full")
+                self.send(password.encode() + b"\0" if self.features & TLS else b"\2", self.number)
+            else:
+                self.send(encrypted(masked(password.encode() + b"\0", self.challenge), packet[1:]),
+                          self.number)
         return [error_in(packet) if packet[0] == 255 else ("ok", self.ok_in(packet))]
 
     def change_user(self, user, password, database):
         self.statements.clear()
         return self.command(
-            b"\x11" + user.encode() + b"\0\x14" + proof(password, self.challenge)
-            + database.encode() + b"\0\x2d\0" + METHOD, lambda: self.finish_login(password))
+            b"\x11" + self.names(user, password) + database.encode() + b"\0\x2d\0" + self.method
+            + b"\0", lambda: self.finish_login(password))
 
     def query(self, text):
         return self.command(b"\x03" + text.encode())
