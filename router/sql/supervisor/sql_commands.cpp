@@ -2,16 +2,19 @@
 
 #include "actors/parts/part.hpp"
 #include "actors/parts/view.hpp"
+#include "router/sql/keeper/action.hpp"
 #include "router/sql/protocol/admin.pb.h"
 #include "router/sql/protocol/config.hpp"
 #include "router/sql/supervisor/groups.pb.h"
 
 #include <algorithm>
+#include <iterator>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 namespace troupe::apps {
 
@@ -146,10 +149,6 @@ void show_status(const parts::asked& in, const std::string& wanted, const receiv
 
 // -- changes
 
-parts::shown view_text(const std::string& text) {
-  return {"{\"text\":" + parts::json_text(text) + "}", {{{}}, {{{text}}}, {}}};
-}
-
 error found_group(
   const parts::asked& in, const parts::invocation& x, const receiver& to) {
   if (x.arguments.size() < 3)
@@ -160,8 +159,9 @@ error found_group(
   question.set_overwrite(x.has_flag(overwrite_flag));
   in.ask(question, [to](const expected<FoundGroup::Reply>& reply) {
     if (reply)
-      to(view_text("the servers are being configured; 'sql status' shows when they are "
-                   "ready"));
+      to(router::sql_shown_text(
+        "the servers are being configured; 'sql status' shows when they are "
+        "ready"));
     else
       to(reply.error());
   });
@@ -186,53 +186,115 @@ error change_group(
   question.set_overwrite(x.has_flag(overwrite_flag));
   in.ask(question, [to](const expected<ChangeGroup::Reply>& reply) {
     if (reply)
-      to(view_text(reply->text()));
+      to(router::sql_shown_text(reply->text()));
     else
       to(reply.error());
   });
   return {};
 }
 
+parts::command_run changing(ChangeGroup::Action action) {
+  return
+    [action](const parts::asked& in, const parts::invocation& x, const receiver& to) {
+      return change_group(in, x, action, to);
+    };
+}
+
+error run_status(const parts::asked& in, const parts::invocation& x, const receiver& to) {
+  show_status(in, x.arguments.size() > 1 ? x.arguments[1] : std::string{}, to);
+  return {};
+}
+
+// -- the command
+
+using sql_actions = std::vector<router::sql_action>;
+
+sql_actions group_actions() {
+  return {
+    {"status", "[GROUP]",
+     "lists the servers: their roles, how far they are behind, and what is wrong",
+     run_status},
+    {"init", "GROUP NODE:PORT...",
+     "makes a group of servers; the first becomes the master, and the others get its data",
+     found_group},
+    {"switchover",
+     "GROUP [SERVER]",
+     "makes another server the master",
+     changing(ChangeGroup::SWITCHOVER),
+     {{accept_loss_flag}}},
+    {"rejoin", "GROUP SERVER", "lets a server return that waits for you",
+     changing(ChangeGroup::REJOIN)},
+    {"add",
+     "GROUP NODE:PORT",
+     "adds a server, with a copy of the data",
+     changing(ChangeGroup::ADD),
+     {{overwrite_flag}}},
+    {"remove", "GROUP SERVER", "removes a slave", changing(ChangeGroup::REMOVE)}};
+}
+
+const sql_actions& all_actions() {
+  static const auto all = [] {
+    auto result = group_actions();
+    for (auto&& each : std::vector<sql_actions>{
+           // One line for each folder.
+         })
+      std::ranges::move(each, std::back_inserter(result));
+    return result;
+  }();
+  return all;
+}
+
 error run_sql(const parts::asked& in, const parts::invocation& x, const receiver& to) {
-  const auto action = x.first_argument();
-  if (action.empty() || action == "status") {
-    show_status(in, x.arguments.size() > 1 ? x.arguments[1] : std::string{}, to);
-    return {};
+  const auto name = x.arguments.empty() ? std::string{"status"} : x.first_argument();
+  const router::sql_action* fallback = nullptr;
+  auto names = std::vector<std::string_view>{};
+  for (const auto& each : all_actions()) {
+    if (each.name == name && each.takes == nullptr)
+      fallback = &each;
+    else if (each.name == name && each.takes(x))
+      return each.run(in, x, to);
+    if (std::ranges::count(names, each.name) == 0)
+      names.push_back(each.name);
   }
-  if (action == "init")
-    return found_group(in, x, to);
-  if (action == "switchover")
-    return change_group(in, x, ChangeGroup::SWITCHOVER, to);
-  if (action == "rejoin")
-    return change_group(in, x, ChangeGroup::REJOIN, to);
-  if (action == "add")
-    return change_group(in, x, ChangeGroup::ADD, to);
-  if (action == "remove")
-    return change_group(in, x, ChangeGroup::REMOVE, to);
+  if (fallback != nullptr)
+    return fallback->run(in, x, to);
   return fail(
-    ec::invalid_argument, "unknown action '" + action
-                            + "'; use status, init, switchover, rejoin, add or remove");
+    ec::invalid_argument,
+    fmt::format(
+      "unknown action '{}'; use {} or {}", name,
+      fmt::join(names.begin(), names.end() - 1, ", "), names.back()));
+}
+
+std::vector<parts::flag> flags_of_actions() {
+  auto result = std::vector<parts::flag>{};
+  for (const auto& action : all_actions())
+    for (const auto& x : action.flags)
+      if (std::ranges::count(result, x.name, &parts::flag::name) == 0)
+        result.push_back(x);
+  return result;
+}
+
+std::string help_of_actions() {
+  auto result = std::string{};
+  for (const auto& x : all_actions())
+    result += fmt::format(
+      "{:<32} {}\n", fmt::format("sql {} {}", x.name, x.arguments), x.about);
+  return result
+         + "With --accept-loss, 'switchover' goes on although a server with newer writes "
+           "may be missing. With --overwrite, 'init' and 'add' replace databases that a "
+           "server has.";
 }
 
 } // namespace
 
 parts::command sql_command() {
+  static const auto details = help_of_actions();
   return {
     .name = "sql",
     .parameters = {{"ACTION"}, {"ARGUMENT", "", false, true}},
-    .flags = {{accept_loss_flag}, {overwrite_flag}},
-    .about = "show the database servers, and change who is the master",
-    .details
-    = "sql status [GROUP]               lists the servers: their roles, how far they are "
-      "behind, and what is wrong\n"
-      "sql init GROUP NODE:PORT...      makes a group of MariaDB servers; the first becomes "
-      "the master, and the others get its data\n"
-      "sql switchover GROUP [SERVER]    makes another server the master\n"
-      "sql rejoin GROUP SERVER          lets a server return that waits for you\n"
-      "sql add GROUP NODE:PORT          adds a server, with a copy of the data\n"
-      "sql remove GROUP SERVER          removes a slave\n"
-      "With --accept-loss, 'switchover' goes on although a server with newer writes may be "
-      "missing. With --overwrite, 'init' and 'add' replace databases that a server has.",
+    .flags = flags_of_actions(),
+    .about = "show and change the database servers, and which of them have which tables",
+    .details = details,
     .effect = parts::command_effect::cluster,
     .run = run_sql};
 }

@@ -1,0 +1,32 @@
+/// Lets a folder add actions to the shell command `sql`.
+///
+/// Declare a function that returns them, and add one line to `all_actions` in
+/// router/sql/supervisor/sql_commands.cpp.
+#pragma once
+
+#include "actors/parts/command.hpp"
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace troupe::router {
+
+struct sql_action {
+  std::string_view name;      ///< The first argument: "move".
+  std::string_view arguments; ///< For the help: "DATABASE GROUP".
+  std::string_view about;     ///< For the help: "moves a database to another group".
+  parts::command_run run;     ///< Its first argument is `name`.
+  std::vector<parts::flag> flags{}; ///< Several actions may have the same flag.
+
+  /// Decides between actions of one name. Null: it gets what no other one takes.
+  bool (*takes)(const parts::invocation&) = nullptr;
+};
+
+/// The result of an action that only has a sentence: `{"text": ...}`.
+[[nodiscard]] parts::shown sql_shown_text(const std::string& text);
+
+/// The names in "g1,g2".
+[[nodiscard]] std::vector<std::string> sql_names_in(std::string_view list);
+
+} // namespace troupe::router

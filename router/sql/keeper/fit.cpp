@@ -1,0 +1,216 @@
+#include "router/sql/keeper/fit.hpp"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+namespace troupe::router {
+
+namespace {
+
+// Accounts, then rights, and then the rights on columns that a REVOKE has taken along.
+constexpr auto rights_rounds = 4;
+
+std::string quoted_list(const std::vector<std::string>& texts) {
+  auto all = std::vector<std::string>{};
+  std::ranges::transform(texts, std::back_inserter(all), sql_quoted_text);
+  return fmt::format("{}", fmt::join(all, ", "));
+}
+
+/// What exists in these schemas, as far as anybody has a right on its like in `database`.
+sql_objects objects_in(
+  sql_link& link, const std::vector<std::string>& schemas, const sql_grants& home,
+  const std::string& database) {
+  using enum sql_grant_target::kind;
+  auto names = std::set<std::string>{};
+  for (const auto& holder : home.holders)
+    for (const auto& x : holder.second.rights)
+      if (x.first.what >= table && x.first.schema == database)
+        names.insert(x.first.name);
+  auto result = sql_objects{};
+  if (names.empty() || schemas.empty())
+    return result;
+  for (const auto& x : link.run(fmt::format(
+         "SELECT TABLE_SCHEMA, TABLE_NAME, COLUMN_NAME FROM information_schema.COLUMNS "
+         "WHERE TABLE_SCHEMA IN ({}) AND TABLE_NAME IN ({})",
+         quoted_list(schemas), quoted_list({names.begin(), names.end()})))) {
+    result.insert({{table, x.at(0), x.at(1)}, {}});
+    result.insert({{table, x[0], x[1]}, x.at(2)});
+  }
+  for (const auto& x : link.run(fmt::format(
+         "SELECT ROUTINE_SCHEMA, ROUTINE_NAME, ROUTINE_TYPE FROM "
+         "information_schema.ROUTINES WHERE ROUTINE_SCHEMA IN ({})",
+         quoted_list(schemas))))
+    result.insert({{x.at(2) == "FUNCTION" ? function : procedure, x[0], x[1]}, {}});
+  return result;
+}
+
+/// Global rights and roles.
+void add_changes_of_holder(
+  const sql_grantee& who, const sql_holder& former, const sql_holder& present,
+  const sql_holder& copy, const sql_grants& target, std::vector<std::string>& out) {
+  auto wanted = copy.rights;
+  for (const auto& [on, privileges] : former.rights)
+    for (const auto& x : privileges)
+      if (!present.rights.contains(on) || !present.rights.at(on).contains(x))
+        wanted[on].erase(x);
+  for (const auto& [on, privileges] : present.rights)
+    for (const auto& x : privileges)
+      if (!former.rights.contains(on) || !former.rights.at(on).contains(x))
+        wanted[on].insert(x);
+  for (const auto& [on, privileges] : wanted)
+    if (
+      on.what == sql_grant_target::kind::global
+      || (on.what == sql_grant_target::kind::role && target.holders.contains(on.name)))
+      add_sql_grants(
+        who, on, copy.rights.contains(on) ? copy.rights.at(on) : sql_privileges{},
+        privileges, out);
+  if (
+    !present.default_role.empty() && copy.default_role == former.default_role
+    && copy.default_role != present.default_role)
+    out.push_back(fmt::format(
+      "SET DEFAULT ROLE {} FOR {}", sql_quoted_name(present.default_role), who));
+}
+
+bool is_granted_as_role(const sql_grants& all, const sql_grantee& who) {
+  return std::ranges::any_of(all.holders, [&who](const auto& x) {
+    return x.second.rights.contains({sql_grant_target::kind::role, {}, who});
+  });
+}
+
+/// Creates accounts, and changes passwords. Notes the conflicts.
+std::vector<std::string> plan_holders(sql_rights_copy& x, const sql_grants& copies) {
+  auto result = std::vector<std::string>{};
+  const auto needed = sql_holders_for(x.present, x.database, false);
+  for (const auto& who : sql_holders_for(x.present, x.database, true)) {
+    const auto& holder = x.present.holders.at(who);
+    const auto copy = copies.holders.find(who);
+    const auto former = x.former.holders.find(who);
+    const auto is_known = former != x.former.holders.end();
+    if (copy == copies.holders.end()) {
+      if (is_known && former->second == holder && !needed.contains(who))
+        continue; // Somebody has dropped it there.
+      if (holder.is_restricted)
+        x.conflicts.push_back(fmt::format(
+          "the account {} has partial revokes, which troupe does not copy; create it in "
+          "the group {} yourself",
+          who, x.target.server().group));
+      else if (who == "PUBLIC")
+        result.emplace_back("GRANT USAGE ON *.* TO PUBLIC");
+      else // MySQL names the default roles when it creates an account.
+        result.insert(
+          is_granted_as_role(x.present, who) ? result.begin() : result.end(),
+          holder.is_role ? "CREATE ROLE " + who
+                         : x.home.value("SHOW CREATE USER " + who));
+    } else if (
+      is_known && copy->second.hash == former->second.hash
+      && copy->second.hash != holder.hash) {
+      result.push_back("ALTER" + x.home.value("SHOW CREATE USER " + who).substr(6));
+    } else if (sql_passwords_differ(holder, copy->second)) {
+      x.conflicts.push_back(fmt::format(
+        "the account {} has another password in the group {} than in {}; give it the "
+        "same one, or drop it there",
+        who, x.target.server().group, x.home.server().group));
+    }
+  }
+  return result;
+}
+
+} // namespace
+
+std::vector<std::string> sql_rights_copy::plan() {
+  conflicts.clear();
+  const auto is_at_home = home.server().group == target.server().group;
+  const auto copies = read_sql_grants(target);
+  auto result = std::vector<std::string>{};
+  auto all = schemas;
+  std::erase(all, database);
+  if (!is_at_home) {
+    all.push_back(database);
+    result = plan_holders(*this, copies);
+    if (!result.empty())
+      return result;
+    const auto nobody = sql_holder{};
+    const auto holders = sql_holders_for(present, database, true);
+    const auto former_holders = sql_holders_for(former, database, true);
+    for (const auto& [who, copy] : copies.holders) {
+      const auto& now = present.holders.contains(who) ? present.holders.at(who) : nobody;
+      const auto& before = former_holders.contains(who) ? former.holders.at(who) : nobody;
+      if (
+        (holders.contains(who) || former_holders.contains(who)) && !now.is_restricted
+        && !sql_passwords_differ(&now == &nobody ? before : now, copy))
+        add_changes_of_holder(who, before, now, copy, copies, result);
+    }
+  }
+  const auto objects = objects_in(target, all, present, database);
+  for (const auto& x : all)
+    std::ranges::move(
+      sql_schema_grants(present, database, copies, x, objects, x == database),
+      std::back_inserter(result));
+  return result;
+}
+
+void sql_rights_copy::apply() {
+  auto why = error{};
+  for (auto round = 0; round < rights_rounds; ++round) {
+    const auto statements = plan();
+    if (statements.empty())
+      return;
+    // One that fails must not keep the others from their rights. It may also have failed
+    // because a client has made the same change meanwhile.
+    why = {};
+    for (const auto& x : statements)
+      if (auto failure = sql_attempt([&] { target.run(x); }); failure == ec::wrong_state)
+        why = std::move(failure);
+      else if (failure)
+        throw known_failure{failure};
+  }
+  if (why)
+    sql_throw(ec::wrong_state, "rights cannot be copied: " + sentence_of(why));
+}
+
+void sql_make_schemas(
+  sql_link& home, sql_link& target, const std::string& database,
+  const std::vector<std::string>& schemas) {
+  const auto collations_at = [](sql_link& link) {
+    auto result = std::map<std::string, std::string>{};
+    for (const auto& x : link.run("SELECT SCHEMA_NAME, DEFAULT_COLLATION_NAME FROM "
+                                  "information_schema.SCHEMATA"))
+      result[x.at(0)] = x.at(1);
+    return result;
+  };
+  const auto collation = collations_at(home)[database];
+  if (collation.empty())
+    sql_throw(
+      ec::not_found,
+      fmt::format("the group {} has no database '{}'", home.server().group, database));
+  auto present = collations_at(target);
+  for (const auto& x : schemas)
+    if (auto& has = present[x]; has != collation) {
+      target.run(fmt::format(
+        "{} {} COLLATE {}",
+        has.empty() ? "CREATE DATABASE IF NOT EXISTS" : "ALTER DATABASE",
+        sql_quoted_name(x), sql_quoted_name(collation)));
+      has = collation;
+    }
+}
+
+void sql_make_fit(
+  sql_link& home, sql_link& target, const std::string& database,
+  const std::vector<std::string>& schemas) {
+  const auto present = read_sql_grants(home);
+  const auto none = sql_grants{};
+  auto copy = sql_rights_copy{home, target, database, schemas, present, none};
+  static_cast<void>(copy.plan());
+  if (!copy.conflicts.empty())
+    sql_throw(ec::already_exists, copy.conflicts.front());
+  auto all = schemas;
+  all.push_back(database);
+  sql_make_schemas(home, target, database, all);
+  copy.apply();
+}
+
+} // namespace troupe::router

@@ -1,0 +1,57 @@
+/// Makes a group fit for a schema: gives it the accounts, and the schema the rights.
+#pragma once
+
+#include "router/sql/keeper/grants.hpp"
+#include "router/sql/keeper/world.hpp"
+
+#include <string>
+#include <vector>
+
+namespace troupe::router {
+
+/// Afterwards, in the group of `target`:
+///
+/// - `schemas` and `database` exist. New ones have the character set of `database` at `home`.
+/// - The accounts and roles exist that have rights on `database` at `home`, or global rights.
+///   They have the same password hashes, global rights and roles. Those of troupe and of the
+///   system are left out.
+/// - `schemas` and `database` have the rights that accounts have on `database` at `home`, and
+///   no others. A right on a table, column or routine can only be given if that exists. So
+///   call this again after they are created.
+///
+/// `database` is a sharded database, or an ordinary one; then `schemas` may be empty. Both
+/// links may lead to the same group. It can be repeated. Throws ec::already_exists, before
+/// any change, if an account exists at `target` with another password.
+void sql_make_fit(
+  sql_link& home, sql_link& target, const std::string& database,
+  const std::vector<std::string>& schemas);
+
+/// Creates those of `schemas` that are missing, and gives all the character set of `database`.
+void sql_make_schemas(
+  sql_link& home, sql_link& target, const std::string& database,
+  const std::vector<std::string>& schemas);
+
+/// Copies rights to a group that was fit before.
+struct sql_rights_copy {
+  sql_link& home;
+  sql_link& target;
+  std::string database;
+  std::vector<std::string> schemas;
+  const sql_grants& present; ///< At home.
+
+  /// What was at home when it was copied last. Passwords, global rights and roles follow only
+  /// the changes since then, because other databases of `target` may need its own. With
+  /// nothing in it, all are added.
+  const sql_grants& former;
+
+  /// Accounts that get no rights. Sentences.
+  std::vector<std::string> conflicts{};
+
+  /// The next statements for `target`. Empty: it has the rights.
+  [[nodiscard]] std::vector<std::string> plan();
+
+  /// Executes them, until there are none.
+  void apply();
+};
+
+} // namespace troupe::router

@@ -1,0 +1,382 @@
+#include "router/sql/keeper/grants.hpp"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+namespace troupe::router {
+
+namespace {
+
+using level = sql_grant_target::kind;
+
+constexpr auto grant_option = "GRANT OPTION";
+
+// -- reading
+
+bool is_system_account(
+  const std::string& user, const std::string& host, const std::string& method,
+  const std::string& own) {
+  const auto is_own
+    = user == own
+      || (user.starts_with(own + "_") && user.find_first_not_of("0123456789", own.size() + 1) == std::string::npos);
+  return is_own || user.empty() || user.starts_with("mysql.") || user == "mariadb.sys"
+         || user == "debian-sys-maint" || method == "unix_socket"
+         || method == "auth_socket" || (user == "mysql" && host == "localhost")
+         || (user == "root" && host.find('%') == std::string::npos);
+}
+
+class grants_reader {
+public:
+  explicit grants_reader(sql_link& link) : link_{link} {}
+
+  sql_grants read() && {
+    read_holders();
+    read_roles();
+    read_level(level::global, "'', '', ''", "USER");
+    read_level(level::schema, "TABLE_SCHEMA, '', ''", "SCHEMA");
+    read_level(level::table, "TABLE_SCHEMA, TABLE_NAME, ''", "TABLE");
+    read_level(level::table, "TABLE_SCHEMA, TABLE_NAME, COLUMN_NAME", "COLUMN");
+    read_routines();
+    if (link_.server().is_mysql)
+      result_.has_patterns = link_.value("SELECT @@global.partial_revokes") == "0";
+    else
+      read_global_rights_of_roles();
+    return std::move(result_);
+  }
+
+private:
+  /// As information_schema has it.
+  static std::string listed(const std::string& user, const std::string& host) {
+    return fmt::format("'{}'@'{}'", user, host);
+  }
+
+  sql_holder* find(const std::string& text) {
+    const auto found = names_.find(text);
+    return found == names_.end() ? nullptr : &result_.holders.at(found->second);
+  }
+
+  void read_holders() {
+    const auto is_mysql = link_.server().is_mysql;
+    const auto rows = link_.run(fmt::format(
+      "SELECT User, Host, plugin, HEX(authentication_string), {} FROM mysql.user",
+      is_mysql ? "0, '', User_attributes->'$.Restrictions' IS NOT NULL"
+               : "BINARY is_role = 'Y', default_role, 0"));
+    for (const auto& x : rows) {
+      if (is_system_account(x.at(0), x.at(1), x.at(2), link_.server().own_user))
+        continue;
+      const auto is_role = x.at(4) == "1";
+      auto name = is_role && x[0] == "PUBLIC" ? x[0] : sql_quoted_text(x[0]);
+      if (!is_role)
+        name.append("@").append(sql_quoted_text(x[1]));
+      result_.holders[name] = {x[2], x[3], is_role, x.at(6) == "1", x[5]};
+      names_[listed(x[0], x[1])] = std::move(name);
+    }
+  }
+
+  void read_roles() {
+    const auto rows = link_.run(
+      link_.server().is_mysql
+        ? "SELECT TO_USER, TO_HOST, FROM_USER, FROM_HOST, WITH_ADMIN_OPTION FROM "
+          "mysql.role_edges"
+        : "SELECT User, Host, Role, '', Admin_option FROM mysql.roles_mapping");
+    for (const auto& x : rows) {
+      auto* holder = find(listed(x.at(0), x.at(1)));
+      const auto role = names_.find(listed(x.at(2), x.at(3)));
+      if (holder == nullptr || role == names_.end())
+        continue;
+      auto& privileges = holder->rights[{level::role, {}, role->second}];
+      privileges.emplace("USE", "");
+      if (x.at(4) == "Y")
+        privileges.emplace("ADMIN", "");
+    }
+  }
+
+  void read_level(level what, std::string_view columns, std::string_view table) {
+    const auto rows = link_.run(fmt::format(
+      "SELECT GRANTEE, {}, PRIVILEGE_TYPE, IS_GRANTABLE FROM "
+      "information_schema.{}_PRIVILEGES",
+      columns, table));
+    for (const auto& x : rows) {
+      auto* holder = find(x.at(0));
+      if (holder == nullptr)
+        continue;
+      const auto on = sql_grant_target{what, x.at(1), x.at(2)};
+      if (x.at(4) != "USAGE")
+        holder->rights[on].emplace(x[4], x[3]);
+      // Each dynamic privilege of MySQL has an option of its own.
+      if (x.at(5) == "YES" && x[4].find('_') == std::string::npos)
+        holder->rights[on].emplace(grant_option, "");
+    }
+  }
+
+  void read_routines() {
+    const auto rows = link_.run("SELECT User, Host, Db, Routine_name, Routine_type, "
+                                "Proc_priv FROM mysql.procs_priv");
+    for (const auto& x : rows) {
+      auto* holder = find(listed(x.at(0), x.at(1)));
+      if (holder == nullptr || x.at(4).starts_with("PACKAGE"))
+        continue;
+      const auto on = sql_grant_target{
+        x[4] == "FUNCTION" ? level::function : level::procedure, x[2], x[3]};
+      for (const auto& [word, privilege] :
+           {std::pair{"Execute", "EXECUTE"}, std::pair{"Alter Routine", "ALTER ROUTINE"},
+            std::pair{"Grant", grant_option}})
+        if (x.at(5).find(word) != std::string::npos)
+          holder->rights[on].emplace(privilege, "");
+    }
+  }
+
+  /// MariaDB's information_schema lacks them.
+  void read_global_rights_of_roles() {
+    for (auto& [name, holder] : result_.holders) {
+      if (!holder.is_role)
+        continue;
+      // The lines of the roles that it has follow its own.
+      for (const auto& row : link_.run("SHOW GRANTS FOR " + name)) {
+        const auto& line = row.at(0);
+        const auto end = line.find(" ON *.* TO ");
+        if (end == std::string::npos || line.find('`') < end)
+          continue;
+        for (auto at = line.find(' ') + 1; at < end;) {
+          const auto next = std::min(line.find(", ", at), end);
+          if (const auto x = line.substr(at, next - at); x != "USAGE")
+            holder.rights[{}].emplace(x, "");
+          at = next + 2;
+        }
+        if (line.ends_with(" WITH GRANT OPTION"))
+          holder.rights[{}].emplace(grant_option, "");
+        break;
+      }
+    }
+  }
+
+  sql_link& link_;
+  sql_grants result_;
+  std::map<std::string, sql_grantee> names_;
+};
+
+// -- deciding
+
+/// A server uses only the most specific pattern that matches.
+std::pair<std::size_t, std::size_t> rank_of_pattern(std::string_view pattern) {
+  auto literals = std::size_t{0};
+  auto first_wildcard = std::string_view::npos;
+  for (auto i = std::size_t{0}; i < pattern.size(); ++i) {
+    if (pattern[i] == '%' || pattern[i] == '_') {
+      first_wildcard = std::min(first_wildcard, literals);
+      continue;
+    }
+    if (pattern[i] == '\\')
+      ++i;
+    ++literals;
+  }
+  return {literals, first_wildcard};
+}
+
+sql_privileges
+rights_on_schema(const sql_holder& x, bool has_patterns, const std::string& schema) {
+  const sql_grant_target* best = nullptr;
+  for (const auto& [on, privileges] : x.rights)
+    if (
+      on.what == level::schema
+      && (has_patterns ? sql_pattern_matches(on.schema, schema) : on.schema == schema)
+      && (best == nullptr || rank_of_pattern(on.schema) > rank_of_pattern(best->schema)))
+      best = &on;
+  return best == nullptr ? sql_privileges{} : x.rights.at(*best);
+}
+
+bool has_rights_within(const sql_holder& x, const std::string& schema) {
+  return std::ranges::any_of(x.rights, [&schema](const auto& each) {
+    return each.first.what >= level::table && each.first.schema == schema;
+  });
+}
+
+sql_privileges rights_at(const sql_holder& x, const sql_grant_target& on) {
+  const auto found = x.rights.find(on);
+  return found == x.rights.end() ? sql_privileges{} : found->second;
+}
+
+sql_privileges without(sql_privileges x, const sql_privileges& y) {
+  std::erase_if(x, [&y](const auto& each) { return y.contains(each); });
+  return x;
+}
+
+std::string text_of_target(const sql_grant_target& x) {
+  if (x.what == level::global)
+    return "*.*";
+  if (x.what == level::schema)
+    return sql_quoted_name(x.schema) + ".*";
+  return fmt::format(
+    "{} {}.{}",
+    x.what == level::table      ? "TABLE"
+    : x.what == level::function ? "FUNCTION"
+                                : "PROCEDURE",
+    sql_quoted_name(x.schema), sql_quoted_name(x.name));
+}
+
+std::string text_of_privileges(const sql_privileges& all) {
+  auto texts = std::vector<std::string>{};
+  for (const auto& [name, column] : all)
+    texts.push_back(
+      column.empty() ? name : fmt::format("{} ({})", name, sql_quoted_name(column)));
+  return fmt::format("{}", fmt::join(texts, ", "));
+}
+
+/// Rights on tables, columns and routines. Returns whether the holder has any afterwards.
+bool add_inner_grants(
+  const sql_grantee& who, const sql_holder& model, const std::string& database,
+  const sql_holder& holder, const std::string& schema, const sql_objects& objects,
+  std::vector<std::string>& statements) {
+  auto wanted = std::map<sql_grant_target, sql_privileges>{};
+  for (const auto& x : holder.rights)
+    if (x.first.what >= level::table && x.first.schema == schema)
+      wanted[x.first];
+  auto has_any = false;
+  for (const auto& [of_model, privileges] : model.rights) {
+    if (of_model.what < level::table || of_model.schema != database)
+      continue;
+    const auto on = sql_grant_target{of_model.what, schema, of_model.name};
+    const auto has = rights_at(holder, on);
+    // A server accepts a right on a missing table only together with CREATE.
+    const auto may_be_missing
+      = privileges.contains({"CREATE", ""}) && !has.contains({"CREATE", ""});
+    for (const auto& x : privileges)
+      if (
+        has.contains(x) || objects.contains({on, x.second})
+        || (may_be_missing && x.second.empty())) {
+        wanted[on].insert(x);
+        has_any = true;
+      }
+  }
+  for (const auto& [on, privileges] : wanted)
+    add_sql_grants(who, on, rights_at(holder, on), privileges, statements);
+  return has_any;
+}
+
+} // namespace
+
+sql_grants read_sql_grants(sql_link& link) { return grants_reader{link}.read(); }
+
+std::string sql_exact_pattern(std::string_view name) {
+  auto result = std::string{};
+  for (const auto x : name) {
+    if (x == '_' || x == '%' || x == '\\')
+      result += '\\';
+    result += x;
+  }
+  return result;
+}
+
+bool sql_pattern_matches(std::string_view pattern, std::string_view name) {
+  auto p = std::size_t{0};
+  auto n = std::size_t{0};
+  auto retry = std::pair{std::string_view::npos, n}; // Behind the last `%`.
+  while (n < name.size()) {
+    const auto is_escaped = p + 1 < pattern.size() && pattern[p] == '\\';
+    if (p < pattern.size() && pattern[p] == '%') {
+      retry = {++p, n};
+    } else if (
+      p < pattern.size()
+      && (pattern[p] == '_' || pattern[is_escaped ? p + 1 : p] == name[n])) {
+      p += is_escaped ? 2 : 1;
+      ++n;
+    } else if (retry.first != std::string_view::npos) {
+      p = retry.first;
+      n = ++retry.second;
+    } else {
+      return false;
+    }
+  }
+  return pattern.find_first_not_of('%', p) == std::string_view::npos;
+}
+
+std::set<sql_grantee>
+sql_holders_for(const sql_grants& home, const std::string& database, bool with_global) {
+  auto result = std::set<sql_grantee>{};
+  for (const auto& [name, x] : home.holders)
+    if (
+      (with_global && x.rights.contains({})) || has_rights_within(x, database)
+      || !rights_on_schema(x, home.has_patterns, database).empty())
+      result.insert(name);
+  for (const auto towards_roles : {false, true})
+    for (auto count = std::size_t{0}; count != result.size();) {
+      count = result.size();
+      for (const auto& [name, x] : home.holders)
+        for (const auto& each : x.rights)
+          if (const auto& role = each.first.name;
+              each.first.what == level::role
+              && result.contains(towards_roles ? name : role))
+            result.insert(towards_roles ? role : name);
+    }
+  return result;
+}
+
+bool sql_passwords_differ(const sql_holder& x, const sql_holder& y) {
+  if (x.hash == y.hash)
+    return !x.hash.empty() && x.method != y.method;
+  const auto is_salted = x.method == "caching_sha2_password"
+                         || x.method == "sha256_password" || x.method == "parsec";
+  return !is_salted || x.method != y.method || x.hash.empty() || y.hash.empty();
+}
+
+void add_sql_grants(
+  const sql_grantee& who, const sql_grant_target& on, const sql_privileges& has,
+  const sql_privileges& wanted, std::vector<std::string>& statements) {
+  const auto surplus = without(has, wanted);
+  const auto missing = without(wanted, has);
+  if (on.what == level::role) {
+    if (!surplus.empty())
+      statements.push_back(fmt::format("REVOKE {} FROM {}", on.name, who));
+    if (has != wanted && !wanted.empty())
+      statements.push_back(fmt::format(
+        "GRANT {} TO {}{}", on.name, who, wanted.size() > 1 ? " WITH ADMIN OPTION" : ""));
+    return;
+  }
+  // ALL PRIVILEGES cannot be in a list.
+  const auto option = sql_privileges{{grant_option, ""}};
+  if (const auto x = without(surplus, option); !x.empty())
+    statements.push_back(fmt::format(
+      "REVOKE {} ON {} FROM {}", text_of_privileges(x), text_of_target(on), who));
+  if (surplus.contains(*option.begin()))
+    statements.push_back(
+      fmt::format("REVOKE GRANT OPTION ON {} FROM {}", text_of_target(on), who));
+  if (const auto x = without(missing, option); !missing.empty())
+    statements.push_back(fmt::format(
+      "GRANT {} ON {} TO {}{}", x.empty() ? "USAGE" : text_of_privileges(x),
+      text_of_target(on), who, x == missing ? "" : " WITH GRANT OPTION"));
+}
+
+std::vector<std::string> sql_schema_grants(
+  const sql_grants& home, const std::string& database, const sql_grants& target,
+  const std::string& schema, const sql_objects& objects, bool is_entrance) {
+  auto result = std::vector<std::string>{};
+  const auto exact = target.has_patterns ? sql_exact_pattern(schema) : schema;
+  const auto nobody = sql_holder{};
+  for (const auto& [who, holder] : target.holders) {
+    const auto found = home.holders.find(who);
+    const auto& model
+      = found == home.holders.end() || sql_passwords_differ(found->second, holder)
+          ? nobody
+          : found->second;
+    auto wanted = rights_on_schema(model, home.has_patterns, database);
+    const auto has_inner
+      = add_inner_grants(who, model, database, holder, schema, objects, result);
+    // `USE` needs some right. This one shows nothing in an empty database.
+    if (is_entrance && wanted.empty() && !has_inner && has_rights_within(model, database))
+      wanted.emplace("SHOW VIEW", "");
+    if (rights_on_schema(holder, target.has_patterns, schema) == wanted)
+      continue;
+    const auto on = sql_grant_target{level::schema, exact, {}};
+    add_sql_grants(who, on, rights_at(holder, on), wanted, result);
+    // People write the name without escapes.
+    if (const auto plain = sql_grant_target{level::schema, schema, {}}; plain != on)
+      add_sql_grants(who, plain, rights_at(holder, plain), {}, result);
+  }
+  return result;
+}
+
+} // namespace troupe::router

@@ -1,0 +1,468 @@
+#include "router/sql/keeper/keeper_actor.hpp"
+
+#include "actors/engine/asio_loop.hpp"
+#include "actors/parts/journal_note.hpp"
+#include "actors/parts/troubles.hpp"
+#include "registry/registry_actor.hpp"
+#include "router/data/ask_data.hpp"
+#include "router/data/board.hpp"
+#include "router/data/catalog_request.hpp"
+#include "router/data/data_router_actor.hpp"
+#include "router/sql/keeper/link_io.hpp"
+#include "router/sql/keeper/nodes_wire.hpp"
+#include "router/sql/keeper/tasks.hpp"
+#include "router/sql/port/parts.hpp"
+#include "router/sql/protocol/config.hpp"
+#include "router/sql/protocol/roles_wire.hpp"
+#include "storage/model/key_slot.hpp"
+#include "storage/model/row_fetch.hpp"
+
+#include <set>
+#include <string>
+#include <vector>
+
+#include <caf/send.hpp>
+#include <caf/stateful_actor.hpp>
+#include <caf/typed_response_promise.hpp>
+#include <fmt/format.h>
+
+namespace troupe::router {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+// Longer than an election of a shard's master.
+constexpr auto storage_deadline = duration{5s};
+
+constexpr auto asked_tasks_max = std::size_t{2'000};
+
+struct keeper_duties {
+  std::vector<sql_task_body> all;
+};
+
+error no_keeper() {
+  return fail(ec::unreachable, "the catalog has no master at the moment; try again");
+}
+
+template <class T>
+T value_or_throw(expected<T> x) {
+  if (!x)
+    throw known_failure{x.error()};
+  return std::move(*x);
+}
+
+class keeper_state : public sql_world {
+public:
+  static inline constexpr const char* name = "sql-keeper";
+  using pointer = sql_keeper_actor::stateful_pointer<keeper_state>;
+
+  explicit keeper_state(pointer self) : self_{self} {}
+
+  ~keeper_state() override {
+    resign();
+    if (poller_)
+      poller_->close();
+  }
+
+  void begin(const parts::environment* node, const sql_link_environment& links) {
+    node_ = node;
+    troubles_ = parts::troubles_of(*node->board);
+    links_ = links;
+    links_.roles = &roles_;
+    links_.waker = [this] { return waker(); };
+    links_.wait = [this](const auto& is_done, duration x) { return wait(is_done, x); };
+    self_->send(
+      node->board->get<data_router_actor>(),
+      subscribe_data{caf::actor_cast<data_listener>(self_)});
+    self_
+      ->request(
+        node->board->get<registry::registry_actor>(), 10s,
+        registry::subscribe_entries{
+          {registry::entry_kind::config, {}},
+          caf::actor_cast<registry::registry_listener>(self_)})
+      .then([](caf::ok_atom) {}, [this](error& why) { self_->quit(std::move(why)); });
+  }
+
+  void on(const data_changed& x) {
+    if (!x.now || !x.now->map)
+      return;
+    auto present = std::set<std::pair<node_id, incarnation>>{};
+    for (const auto& [id, each] : x.now->map->nodes())
+      if (each.present)
+        present.emplace(id, each.incarnation);
+    if (!std::ranges::includes(present, present_))
+      ++departures_;
+    present_ = std::move(present);
+    is_master_ = x.now->map->master_of(storage::catalog_shard) == x.now->self;
+    follow_role();
+  }
+
+  std::uint64_t on(const registry::push& x) {
+    constexpr auto before = std::string_view{"sql/"};
+    for (const auto& [entry, removed] : *x.changes) {
+      const auto& key = entry.key.name;
+      if (!key.starts_with(before) || !entry.owner.is_catalog())
+        continue;
+      const auto group = key.substr(before.size(), key.rfind('/') - before.size());
+      if (key != sql_roles_key(group))
+        continue;
+      if (removed)
+        roles_.erase(group);
+      else if (auto roles = read_sql_roles(as_text(entry.value)))
+        roles_[group] = std::move(*roles);
+      tasks_.wake_all();
+    }
+    follow_role();
+    return x.number;
+  }
+
+  caf::result<bool> on(const run_sql_task& x) {
+    if (!is_master_)
+      return no_keeper();
+    if (asked_.size() >= asked_tasks_max)
+      return fail(ec::busy, "the keeper of SQL databases is busy; try again");
+    auto promise = self_->make_response_promise<bool>();
+    asked_.emplace(++last_ticket_, promise);
+    tasks_.add([this, ticket = last_ticket_, body = x.body] {
+      auto why = guarded([&] { body(*this); });
+      auto found = asked_.extract(ticket);
+      if (why)
+        found.mapped().deliver(std::move(why));
+      else
+        found.mapped().deliver(true);
+    });
+    run();
+    return promise;
+  }
+
+  void run() {
+    const auto next = tasks_.run(now());
+    if (next >= planned_)
+      return;
+    planned_ = next;
+    node_->context.clock->after(
+      self_, std::max(next - now(), duration{0}), sql_keeper_call{[this, next] {
+        if (planned_ == next)
+          planned_ = time_point::max();
+      }});
+  }
+
+  // -- for tasks
+
+  [[nodiscard]] time_point now() const override { return node_->context.clock->now(); }
+
+  [[nodiscard]] wall_point wall_time() const override {
+    return node_->context.clock->wall_time();
+  }
+
+  void sleep(duration length) override {
+    wait([] { return false; }, length);
+  }
+
+  [[nodiscard]] std::string keeper() const override {
+    const auto identity = node_->board->get<cluster::stored_identity>();
+    return fmt::format(
+      "{}/{}/{}", to_string(identity.id), identity.incarnation.value(),
+      since_.time_since_epoch().count());
+  }
+
+  void start(std::function<void()> task) override {
+    tasks_.add([this, task = std::move(task)] { log(guarded(task)); });
+  }
+
+  std::vector<error> side_by_side(std::vector<std::function<void()>> tasks) override {
+    auto result = std::vector<error>(tasks.size());
+    auto left = tasks.size();
+    for (auto i = std::size_t{0}; i < tasks.size(); ++i)
+      tasks_.add([&, i, parent = tasks_.current()] {
+        result[i] = guarded(tasks[i]);
+        --left;
+        tasks_.wake(parent);
+      });
+    while (left > 0) // Each of them has its own deadlines.
+      tasks_.wait(time_point::max());
+    return result;
+  }
+
+  [[nodiscard]] sql_all_roles groups() const override { return roles_; }
+
+  std::unique_ptr<sql_link> connect(const std::string& group) override {
+    if (!poller_)
+      links_.poller = &poller_.emplace(*links_.sockets);
+    return connect_sql_link(links_, group);
+  }
+
+  sql_stored read(const std::string& key) override {
+    const auto found = value_or_throw(
+      catalog_reply_of(ask(read_catalog(storage::catalog_get{key}, storage_deadline))));
+    if (found.entries.empty())
+      return {};
+    return {found.entries.front().value, found.entries.front().version};
+  }
+
+  std::map<std::string, sql_stored> list(const std::string& prefix) override {
+    auto result = std::map<std::string, sql_stored>{};
+    for (auto from = std::string{};; from = result.rbegin()->first + "!") {
+      const auto found = value_or_throw(catalog_reply_of(
+        ask(read_catalog(storage::catalog_list{prefix, from, 0}, storage_deadline))));
+      for (const auto& x : found.entries)
+        result[x.key] = {x.value, x.version};
+      if (!found.more || found.entries.empty())
+        return result;
+    }
+  }
+
+  bool write(
+    const std::string& key, std::optional<std::string> value,
+    std::uint64_t version) override {
+    auto command = storage::catalog_command{storage::catalog_delete{key, version}};
+    if (value && version == 0)
+      command = storage::catalog_put{key, std::move(*value), storage::is_absent{}};
+    else if (value)
+      command
+        = storage::catalog_put{key, std::move(*value), storage::has_version{version}};
+    else if (version == 0)
+      return read(key).version == 0;
+    const auto answer = value_or_throw(ask(write_catalog(command, storage_deadline)));
+    auto reply = catalog_reply_of(answer);
+    if (!reply && reply.error() == ec::wrong_state)
+      return false;
+    return value_or_throw(std::move(reply)).status == storage::catalog_status::ok;
+  }
+
+  sql_stored read_row(const std::string& key) override {
+    const auto answer = value_or_throw(ask(data_read_request{
+      std::nullopt,
+      key_slot(key),
+      {key},
+      storage::row_fetch{},
+      storage::read_level::lease,
+      storage_deadline}));
+    const auto rows = value_or_throw(storage::decode_rows(answer.reply));
+    if (rows.empty() || !rows.front())
+      return {};
+    return {rows.front()->bytes, rows.front()->version};
+  }
+
+  bool
+  write_row(const std::string& key, std::string value, std::uint64_t version) override {
+    auto when = storage::precondition{key, storage::is_absent{}, storage::space::app};
+    if (version != 0)
+      when.what = storage::has_version{version};
+    auto change = storage::conditional_write{{std::move(when)}, {}, "1", "0"};
+    change.effects.push_back(
+      {key, storage::row{0, 0, 0, std::move(value)}, storage::space::app});
+    const auto answer = value_or_throw(ask(data_write_request{
+      std::nullopt, key_slot(key), std::move(change), storage::ack_mode::quorum,
+      storage_deadline}));
+    return answer.reply == "1";
+  }
+
+  std::vector<sql_node_state> ask_nodes(duration deadline) override {
+    const auto admin
+      = caf::actor_cast<parts::admin_actor>(node_->names->find(parts::admin_name));
+    if (!admin)
+      sql_throw(ec::wrong_state, "the node is starting");
+    const auto reply = receive<parts::admin_reply>([&](const auto& done) {
+      self_->request(admin, deadline + 1s, sql_nodes_request(deadline))
+        .then(
+          [done](parts::admin_reply& x) { done(std::move(x)); },
+          [done](const error& why) { done(actors::ours(why)); });
+    });
+    return read_sql_nodes(value_or_throw(reply).body);
+  }
+
+  [[nodiscard]] std::uint64_t departures() const override { return departures_; }
+
+  void alert(
+    const std::string& condition, const std::string& subject,
+    const std::string& text) override {
+    if (text.empty()) {
+      troubles_->end(condition, subject);
+      alerts_.erase({condition, subject});
+    } else {
+      troubles_->raise({condition, subject, text, false});
+      alerts_.emplace(condition, subject);
+    }
+  }
+
+  void tell(const std::string& subject, const std::string& text) override {
+    node_->context.log.info("a database has changed", "database", subject, "news", text);
+    parts::note(
+      *node_->board, {.kind = "master",
+                      .text = fmt::format("database {}: {}", subject, text),
+                      .subject = "sql " + subject});
+  }
+
+private:
+  void follow_role() {
+    if (!is_master_) {
+      resign();
+      since_ = now();
+      for (auto& x : std::exchange(asked_, {}))
+        x.second.deliver(
+          fail(ec::link_lost, "another node has become the catalog's master; try again"));
+      return;
+    }
+    if (!roles_.empty() && !std::exchange(is_on_duty_, true))
+      for (const auto& duty : node_->board->get<keeper_duties>().all)
+        tasks_.add([this, duty] {
+          for (;; sleep(1s))
+            log(guarded([&] { duty(*this); }));
+        });
+    run();
+  }
+
+  void resign() {
+    is_on_duty_ = false;
+    tasks_.clear();
+    for (const auto& x : std::exchange(alerts_, {}))
+      troubles_->end(x.first, x.second);
+  }
+
+  static error guarded(const std::function<void()>& what) {
+    try {
+      return sql_attempt(what);
+    } catch (const std::exception& x) {
+      return fail(ec::internal, x.what());
+    }
+  }
+
+  void log(const error& why) {
+    if (why && std::exchange(logged_, render(why)) != render(why))
+      node_->context.log.warn("a task of the SQL keeper has failed", "why", why);
+  }
+
+  /// Sockets call it outside of the actor.
+  std::function<void()> waker() {
+    return [this, number = tasks_.current(), address = self_->address()] {
+      if (const auto self = caf::actor_cast<sql_keeper_actor>(address))
+        caf::anon_send(self, sql_keeper_call{[this, number] { tasks_.wake(number); }});
+    };
+  }
+
+  bool wait(const std::function<bool()>& is_done, duration deadline) {
+    for (const auto end = now() + deadline; !is_done(); tasks_.wait(end))
+      if (now() >= end)
+        return false;
+    return true;
+  }
+
+  /// `send` makes a request with a deadline.
+  template <class T>
+  expected<T> receive(const std::function<void(const parts::receiver<T>&)>& send) {
+    const auto result = std::make_shared<std::optional<expected<T>>>();
+    send([result, wake = waker()](expected<T> x) {
+      *result = std::move(x);
+      wake();
+    });
+    while (!*result)
+      tasks_.wait(time_point::max());
+    return std::move(**result);
+  }
+
+  template <class Request>
+  expected<data_reply> ask(Request x) {
+    return receive<data_reply>([&](const parts::receiver<data_reply>& done) {
+      ask_data(self_, node_->board->get<data_client_actor>(), std::move(x), done);
+    });
+  }
+
+  pointer self_;
+  const parts::environment* node_ = nullptr;
+  std::shared_ptr<parts::troubles> troubles_;
+  std::optional<socket_poller> poller_;
+  sql_link_environment links_;
+  sql_all_roles roles_;
+  std::set<std::pair<node_id, incarnation>> present_;
+  std::uint64_t departures_ = 0;
+  bool is_master_ = false;
+  bool is_on_duty_ = false;
+  time_point since_{}; // When it was not the master last.
+  time_point planned_ = time_point::max();
+  std::uint64_t last_ticket_ = 0;
+  std::map<std::uint64_t, caf::typed_response_promise<bool>> asked_;
+  std::set<std::pair<std::string, std::string>> alerts_;
+  std::string logged_;
+  sql_tasks tasks_;
+};
+
+sql_keeper_actor::behavior_type make_sql_keeper(
+  keeper_state::pointer self, const parts::environment* node,
+  const sql_link_environment& links) {
+  actors::install_defaults(self, &node->context);
+  auto* state = &self->state;
+  state->begin(node, links);
+  return {
+    [state](const run_sql_task& x) { return state->on(x); },
+    [state](const data_changed& x) { state->on(x); },
+    [state](const registry::push& x) { return state->on(x); },
+    [state](const sql_keeper_call& x) {
+      x.what();
+      state->run();
+    },
+  };
+}
+
+} // namespace
+
+expected<sql_keeper_actor> start_sql_keeper(parts::environment& in) {
+  const auto& config = in.config_of<sql_config>();
+  auto password = read_sql_password(config.password_file);
+  if (!password)
+    return password.error();
+  auto links = sql_link_environment{};
+  links.sockets = &in.loops->of_node().sockets();
+  links.user = config.user;
+  links.password = std::move(*password);
+  links.requires_tls = config.server_tls == sql_switch::on;
+  if (links.requires_tls) {
+    auto tls = sql_server_tls::load(config.server_ca);
+    if (!tls)
+      return tls.error();
+    links.tls = std::move(*tls);
+  }
+  auto result = in.engine->spawn(make_sql_keeper, &in, links);
+  in.board->put(result);
+  return result;
+}
+
+void add_sql_duty(parts::board& board, sql_task_body duty) {
+  auto duties = board.get<keeper_duties>();
+  duties.all.push_back(std::move(duty));
+  board.put(std::move(duties));
+}
+
+expected<std::optional<node_id>> find_sql_keeper(const parts::asked& in) {
+  if (!in.node->board->get<sql_keeper_actor>())
+    return fail(
+      ec::wrong_state,
+      "this node has not joined its cluster yet; try again when its status is ready");
+  const auto data = in.node->board->get<const data_board*>()->read();
+  const auto master = data->map->master_of(storage::catalog_shard);
+  if (master == data->self)
+    return std::optional<node_id>{};
+  if (!master || in.deadline < 100ms)
+    return no_keeper();
+  return master;
+}
+
+void ask_sql_keeper(
+  const parts::asked& in, sql_task_body body, std::function<void(const error&)> done) {
+  in.self
+    ->request(
+      in.node->board->get<sql_keeper_actor>(), in.deadline * 19 / 20,
+      run_sql_task{std::move(body)})
+    .then(
+      [done](bool) { done({}); },
+      [done](const error& why) {
+        done(
+          why == caf::sec::request_timeout ? fail(
+            ec::deadline_exceeded,
+            "the work takes longer, and goes on; repeat the command to see its result")
+                                           : actors::ours(why));
+      });
+}
+
+} // namespace troupe::router

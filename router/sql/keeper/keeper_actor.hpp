@@ -1,0 +1,94 @@
+/// Runs the tasks of the keeper (`world.hpp`). Each node has this actor, and publishes it on
+/// the board. Only that of the catalog's master runs tasks.
+///
+/// A folder with work of its own needs no actor. It adds a duty in `part::prepare`, and answers
+/// its questions with `sql_keeper_question`.
+#pragma once
+
+#include "actors/parts/part.hpp"
+#include "cluster/membership/ask_peer_actor.hpp"
+#include "registry/messages.hpp"
+#include "router/data/messages.hpp"
+#include "router/sql/keeper/world.hpp"
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include <caf/allowed_unsafe_message_type.hpp>
+#include <caf/typed_actor.hpp>
+
+namespace troupe::router {
+
+using sql_task_body = std::function<void(sql_world&)>;
+
+/// Is answered when the task has ended, with the failure that it has thrown. Fails with
+/// ec::unreachable if the node is not the catalog's master, and with ec::link_lost if it
+/// ceases to be.
+struct run_sql_task {
+  sql_task_body body;
+};
+
+/// Private: runs in the actor.
+struct sql_keeper_call {
+  std::function<void()> what;
+};
+
+using sql_keeper_actor = caf::typed_actor<
+  caf::replies_to<run_sql_task>::with<bool>,
+  // From the data router and the registry.
+  caf::reacts_to<data_changed>, caf::replies_to<registry::push>::with<std::uint64_t>,
+  caf::reacts_to<sql_keeper_call>>;
+
+/// Spawns it.
+[[nodiscard]] expected<sql_keeper_actor> start_sql_keeper(parts::environment& in);
+
+/// `duty` starts as a task whenever this node is the catalog's master and there is a group.
+/// If it ends or fails, it starts again a second later. Call this in `part::prepare`.
+void add_sql_duty(parts::board& board, sql_task_body duty);
+
+/// The catalog's master, or none if it is this node.
+[[nodiscard]] expected<std::optional<node_id>> find_sql_keeper(const parts::asked& in);
+
+/// Runs `body` at the keeper of this node. `done` runs in the admin actor, shortly before the
+/// asker's deadline at the latest. The task goes on then.
+void ask_sql_keeper(
+  const parts::asked& in, sql_task_body body, std::function<void(const error&)> done);
+
+/// A question that any node passes on to the catalog's master, where `handler` runs as a
+/// task. `handler` is `Query::Reply (sql_world&, const Query&)`.
+template <class Query, class Handler>
+[[nodiscard]] parts::question sql_keeper_question(Handler handler) {
+  using reply = typename Query::Reply;
+  return parts::answering<Query>(
+    [handler](const parts::asked& in, const Query& x, const parts::answer<Query>& to) {
+      const auto keeper = find_sql_keeper(in);
+      if (!keeper)
+        return to.fail(keeper.error());
+      // The shrinking deadline ends a circle of nodes that take each other for the master.
+      if (*keeper)
+        return cluster::ask_peer(
+          in, **keeper, x, in.deadline * 19 / 20, [to](expected<reply> y) {
+            if (y)
+              to(std::move(*y));
+            else
+              to.fail(y.error());
+          });
+      const auto result = std::make_shared<reply>();
+      ask_sql_keeper(
+        in, [handler, x, result](sql_world& world) { *result = handler(world, x); },
+        [to, result](const error& why) {
+          if (why)
+            to.fail(why);
+          else
+            to(std::move(*result));
+        });
+    });
+}
+
+} // namespace troupe::router
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::run_sql_task)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::sql_keeper_call)

@@ -1,0 +1,38 @@
+/// The keeper's connections to the masters. They run on the loop of the node.
+#pragma once
+
+#include "actors/net/socket_poller_io.hpp"
+#include "router/sql/keeper/world.hpp"
+#include "router/sql/port/server_tls_io.hpp"
+
+#include <functional>
+#include <memory>
+#include <string>
+
+#include <boost/asio/io_context.hpp>
+
+namespace troupe::router {
+
+struct sql_link_environment {
+  boost::asio::io_context* sockets = nullptr;
+  socket_poller* poller = nullptr;
+  std::string user;
+  std::string password;
+  std::shared_ptr<const sql_server_tls> tls; ///< Null: none.
+  bool requires_tls = false;
+  const sql_all_roles* roles = nullptr;
+
+  /// Returns a function that makes the calling task test its condition again.
+  std::function<std::function<void()>()> waker;
+
+  /// Lets the calling task wait for a condition. Returns false after the deadline. A change of
+  /// `roles` tests the condition too.
+  std::function<bool(const std::function<bool()>&, duration)> wait;
+};
+
+/// As `sql_world::connect`.
+/// @pre `environment` outlives the link.
+[[nodiscard]] std::unique_ptr<sql_link>
+connect_sql_link(const sql_link_environment& environment, const std::string& group);
+
+} // namespace troupe::router

@@ -1,0 +1,76 @@
+#include "router/sql/keeper/nodes_wire.hpp"
+
+#include "cluster/membership/ask_peer_actor.hpp"
+#include "router/sql/keeper/keeper.pb.h"
+
+#include <memory>
+#include <utility>
+
+namespace troupe::router {
+
+namespace {
+
+using sql::v1::SqlNodeQuery;
+using sql::v1::SqlNodesQuery;
+using sql::v1::SqlUsersQuery;
+
+void answer_for_node(
+  const parts::asked& in, const SqlNodeQuery&, const parts::answer<SqlNodeQuery>& to) {
+  in.ask(SqlUsersQuery{}, [to](const expected<SqlUsersQuery::Reply>& port) {
+    if (!port && port.error() != ec::not_found)
+      return to.fail(port.error());
+    auto reply = SqlNodeQuery::Reply{};
+    if (port)
+      *reply.mutable_port() = *port;
+    to(std::move(reply));
+  });
+}
+
+void answer_for_nodes(
+  const parts::asked& in, const SqlNodesQuery&, const parts::answer<SqlNodesQuery>& to) {
+  const auto reply = std::make_shared<SqlNodesQuery::Reply>();
+  cluster::ask_all<SqlNodeQuery>(
+    in, SqlNodeQuery{}, in.deadline,
+    [reply](const std::string& name, const expected<SqlNodeQuery::Reply>& x) {
+      auto& node = *reply->add_nodes();
+      node.set_name(name);
+      if (x) {
+        *node.mutable_port() = x->port();
+      } else {
+        node.set_trouble(render(actors::ours(x.error())));
+        node.set_is_old(x.error() == ec::not_found);
+      }
+    },
+    [reply, to](const error& why) {
+      if (why)
+        to.fail(why);
+      else
+        to(std::move(*reply));
+    });
+}
+
+} // namespace
+
+parts::admin_request sql_nodes_request(duration deadline) {
+  return {parts::method_of(SqlNodesQuery::descriptor()), {}, deadline};
+}
+
+std::vector<sql_node_state> read_sql_nodes(const std::string& reply) {
+  auto all = SqlNodesQuery::Reply{};
+  if (!parts::parse(reply, all))
+    sql_throw(ec::malformed, "the reply does not parse");
+  auto result = std::vector<sql_node_state>{};
+  for (const auto& x : all.nodes())
+    result.push_back(
+      {x.name(), x.trouble(), x.is_old(), x.port().has_port(), x.port().map_version(),
+       x.port().users()});
+  return result;
+}
+
+std::vector<parts::question> sql_node_questions() {
+  return {
+    parts::among_nodes(parts::answering(answer_for_node)),
+    parts::among_nodes(parts::answering(answer_for_nodes))};
+}
+
+} // namespace troupe::router

@@ -1,0 +1,52 @@
+/// Runs functions that can wait, each on a stack of its own, one at a time. Not thread-safe.
+#pragma once
+
+#include "actors/base/time.hpp"
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+
+namespace troupe::router {
+
+class sql_tasks {
+public:
+  sql_tasks();
+  ~sql_tasks();
+  sql_tasks(const sql_tasks&) = delete;
+  sql_tasks& operator=(const sql_tasks&) = delete;
+
+  /// It begins in the next `run`.
+  /// @pre `body` throws nothing.
+  void add(std::function<void()> body);
+
+  /// Runs tasks until all wait. Returns when it has to be called again at the latest.
+  /// @pre it is not called by a task.
+  time_point run(time_point now);
+
+  /// Lets the calling task wait for `wake`, or until `deadline`.
+  void wait(time_point deadline);
+
+  /// The number of the calling task.
+  [[nodiscard]] std::uint64_t current() const { return current_; }
+
+  /// The task goes on in `run`. Has no effect if it has ended.
+  void wake(std::uint64_t number);
+  void wake_all();
+
+  /// Unwinds the stacks of all tasks, the newest first.
+  /// @pre it is not called by a task.
+  void clear();
+
+  [[nodiscard]] std::size_t count() const { return all_.size(); }
+
+private:
+  struct task;
+
+  std::map<std::uint64_t, std::unique_ptr<task>> all_;
+  std::uint64_t last_number_ = 0;
+  std::uint64_t current_ = 0;
+};
+
+} // namespace troupe::router

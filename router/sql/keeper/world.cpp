@@ -1,0 +1,183 @@
+#include "router/sql/keeper/world.hpp"
+
+#include "router/sql/map/map_wire.hpp"
+
+#include <algorithm>
+#include <charconv>
+#include <utility>
+
+#include <fmt/format.h>
+
+namespace troupe::router {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr auto map_bytes_max = std::size_t{48} << 10;
+constexpr auto map_attempts = 50;
+
+// The former holder may have to roll a statement back.
+constexpr auto take_over_attempts = 60;
+
+sql_map map_in(const sql_stored& x) {
+  if (x.version == 0)
+    return {};
+  auto result = read_sql_map(x.value);
+  if (!result)
+    throw known_failure{result.error()};
+  return std::move(*result);
+}
+
+/// Empty if the node is ready.
+std::string
+reason_to_wait(const sql_node_state& x, std::uint64_t version, bool until_unused) {
+  if (!x.trouble.empty())
+    return fmt::format("the node {} does not answer: {}", x.name, x.trouble);
+  if (x.has_port && x.map_version < version)
+    return fmt::format("the node {} does not follow the new map yet", x.name);
+  if (until_unused && x.users > 0)
+    return fmt::format("the node {} has {} open transactions there", x.name, x.users);
+  return {};
+}
+
+} // namespace
+
+sql_texts sql_link::run(std::string_view statement, duration deadline) {
+  auto answer = execute(statement, deadline);
+  if (answer.failure)
+    throw known_failure{fail(
+      ec::wrong_state, fmt::format(
+                         "the master of {} answers with error {}: {}", server().group,
+                         answer.failure->code, answer.failure->text))};
+  auto result = sql_texts{};
+  for (auto& row : answer.rows) {
+    auto& texts = result.emplace_back();
+    for (auto& x : row)
+      texts.push_back(x ? std::move(*x) : std::string{});
+  }
+  return result;
+}
+
+std::string sql_link::value(std::string_view query, duration deadline) {
+  const auto rows = run(query, deadline);
+  return rows.empty() ? std::string{} : rows.front().at(0);
+}
+
+void sql_link::take_over(std::string_view name) {
+  const auto lock = sql_quoted_text(name);
+  for (auto i = 0; i < take_over_attempts; ++i) {
+    if (value(fmt::format("SELECT GET_LOCK({}, 1)", lock)) == "1")
+      return;
+    // It may have ended meanwhile, so KILL may fail.
+    if (const auto owner = sql_count_in(value("SELECT IS_USED_LOCK(" + lock + ")")))
+      execute(fmt::format("KILL {}", owner), sql_statement_deadline);
+  }
+  sql_throw(
+    ec::busy,
+    fmt::format("a former statement at the master of {} has not ended", server().group));
+}
+
+void sql_throw(ec code, std::string text) {
+  throw known_failure{fail(code, std::move(text))};
+}
+
+error sql_attempt(const std::function<void()>& what) {
+  try {
+    what();
+  } catch (const known_failure& x) {
+    return x.why();
+  }
+  return {};
+}
+
+std::string sql_quoted_text(std::string_view text) {
+  auto result = std::string{"'"};
+  for (const auto x : text)
+    result.append(x == '\'' || x == '\\' ? 2 : 1, x);
+  return result + "'";
+}
+
+std::uint64_t sql_count_in(std::string_view text) {
+  auto result = std::uint64_t{0};
+  std::from_chars(text.data(), text.data() + text.size(), result);
+  return result;
+}
+
+sql_map sql_current_map(sql_world& world) {
+  return map_in(world.read(std::string{sql_map_key}));
+}
+
+sql_map sql_change_map(sql_world& world, const std::function<void(sql_map&)>& change) {
+  const auto key = std::string{sql_map_key};
+  for (auto i = 0; i < map_attempts; ++i) {
+    const auto stored = world.read(key);
+    const auto before = map_in(stored);
+    auto after = before;
+    change(after);
+    if (after == before)
+      return after;
+    after.version = before.version + 1;
+    auto bytes = print_sql_map(after);
+    if (bytes.size() > map_bytes_max)
+      sql_throw(
+        ec::too_large,
+        "the map of SQL databases would exceed 48 KiB; use fewer slots, or "
+        "fewer tables that 'sql table' has named");
+    if (world.write(key, std::move(bytes), stored.version))
+      return after;
+  }
+  sql_throw(ec::busy, "others change the map of SQL databases; try again");
+}
+
+void sql_await_nodes(
+  sql_world& world, std::uint64_t version, duration deadline, bool until_unused) {
+  const auto end = world.now() + deadline;
+  for (auto pause = duration{5ms};; pause = std::min(2 * pause, duration{100ms})) {
+    auto reason = std::string{};
+    const auto left = std::clamp(end - world.now(), duration{200ms}, duration{2s});
+    for (const auto& x : world.ask_nodes(left))
+      if (reason.empty())
+        reason = reason_to_wait(x, version, until_unused);
+    if (reason.empty())
+      return;
+    if (world.now() >= end)
+      sql_throw(ec::deadline_exceeded, std::move(reason));
+    world.sleep(pause);
+  }
+}
+
+void sql_require_new_nodes(sql_world& world) {
+  for (const auto& x : world.ask_nodes(3s))
+    if (x.is_old)
+      sql_throw(
+        ec::version_mismatch,
+        fmt::format(
+          "the node {} has a release that does not know the map of SQL databases; upgrade "
+          "it first",
+          x.name));
+    else if (!x.trouble.empty())
+      sql_throw(
+        ec::unreachable, fmt::format(
+                           "the node {} does not answer, so its release is unknown: {}",
+                           x.name, x.trouble));
+}
+
+sql_link& sql_links::to(std::string_view group) {
+  if (const auto found = links_.find(group); found != links_.end())
+    return *found->second;
+  auto link = world_.connect(std::string{group});
+  return *links_.emplace(group, std::move(link)).first->second;
+}
+
+std::vector<std::string> sql_databases_at(sql_link& link) {
+  auto result = std::vector<std::string>{};
+  for (auto& row : link.run("SHOW DATABASES"))
+    if (auto& x = row.at(0); x != "mysql" && x != "information_schema"
+                             && x != "performance_schema" && x != "sys"
+                             && !x.starts_with("#mysql50#"))
+      result.push_back(std::move(x));
+  return result;
+}
+
+} // namespace troupe::router

@@ -1,0 +1,202 @@
+/// What a *task* of the keeper can use: the catalog, the masters of the groups, the nodes.
+///
+/// A task is a plain function that runs at the catalog's master, on a stack of its own. A
+/// call of `sql_world` or `sql_link` returns when its result is there. Other tasks run
+/// meanwhile, and only then, so tasks need no mutex. Tests pass a model.
+///
+/// - A call that fails throws `known_failure`. `sql_attempt` turns that into a value.
+/// - When the node ceases to be the catalog's master, the stacks of all tasks are unwound.
+///   So never catch `...`, and call nothing of this in a destructor or a `catch` block.
+#pragma once
+
+#include "actors/base/address.hpp"
+#include "actors/base/error.hpp"
+#include "actors/base/time.hpp"
+#include "router/sql/map/map.hpp"
+#include "router/sql/protocol/result.hpp"
+#include "router/sql/protocol/roles.hpp"
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace troupe::router {
+
+inline constexpr auto sql_statement_deadline = duration{std::chrono::seconds{30}};
+
+/// Rows in which NULL is an empty text.
+using sql_texts = std::vector<std::vector<std::string>>;
+
+struct sql_linked_server {
+  std::string group{};
+  actors::address address{};
+  std::uint64_t epoch = 0; ///< Of the group's roles.
+  std::string version{};   ///< From the greeting.
+  bool is_mysql = false;   ///< Otherwise MariaDB.
+  std::string own_user{};  ///< `sql.user`.
+};
+
+/// A connection with troupe's own account to the master of a group. Its session has utf8mb4,
+/// an empty `sql_mode`, UTC and autocommit. It is closed when the object is destroyed.
+class sql_link {
+public:
+  sql_link() = default;
+  sql_link(const sql_link&) = delete;
+  sql_link& operator=(const sql_link&) = delete;
+  virtual ~sql_link() = default;
+
+  [[nodiscard]] virtual const sql_linked_server& server() const = 0;
+
+  /// Executes one statement. An error of the server is in the result.
+  ///
+  /// Throws ec::link_lost if the connection ends, if the server is not the master any more,
+  /// or after `deadline`. The outcome is then unknown, and all later calls throw too.
+  virtual sql_result execute(std::string_view statement, duration deadline) = 0;
+
+  /// The same, but an error of the server throws ec::wrong_state.
+  sql_texts run(std::string_view statement, duration deadline = sql_statement_deadline);
+
+  /// The first value of the first row. Empty if there is none.
+  std::string value(std::string_view query, duration deadline = sql_statement_deadline);
+
+  /// Takes the server's lock `name`. Ends the connection that has it, and waits until the
+  /// last statement of that connection has ended. To exclude a former keeper, call this, and
+  /// then check in the catalog that the work is still yours.
+  void take_over(std::string_view name);
+};
+
+/// An entry of the catalog, or a counter.
+struct sql_stored {
+  std::string value{};
+  std::uint64_t version = 0; ///< 0: there is none.
+};
+
+/// The answer of a node to `SqlUsersQuery`.
+struct sql_node_state {
+  std::string name{};
+  std::string trouble{}; ///< Not empty: it has not answered.
+  bool is_old = false;   ///< Its release does not know the map. It has a `trouble` too.
+  bool has_port = false;
+  std::uint64_t map_version = 0;
+  std::uint32_t users = 0;
+};
+
+using sql_all_roles = std::map<std::string, sql_published_roles, std::less<>>;
+
+class sql_world {
+public:
+  sql_world() = default;
+  sql_world(const sql_world&) = delete;
+  sql_world& operator=(const sql_world&) = delete;
+  virtual ~sql_world() = default;
+
+  [[nodiscard]] virtual time_point now() const = 0;
+  [[nodiscard]] virtual wall_point wall_time() const = 0;
+  virtual void sleep(duration length) = 0;
+
+  /// Differs for each time that a node becomes the catalog's master.
+  [[nodiscard]] virtual std::string keeper() const = 0;
+
+  /// Starts another task, and returns at once. A failure that it throws is logged.
+  virtual void start(std::function<void()> task) = 0;
+
+  /// Runs the functions as tasks, and returns their failures when all have ended.
+  virtual std::vector<error> side_by_side(std::vector<std::function<void()>> tasks) = 0;
+
+  // -- servers
+
+  /// The present roles of all groups.
+  [[nodiscard]] virtual sql_all_roles groups() const = 0;
+
+  /// Waits some seconds for a master. Throws ec::not_found if there is no such group, and
+  /// ec::unreachable if it has no master that lets troupe in.
+  [[nodiscard]] virtual std::unique_ptr<sql_link> connect(const std::string& group) = 0;
+
+  // -- the catalog. A value has at most 48 KiB.
+
+  [[nodiscard]] virtual sql_stored read(const std::string& key) = 0;
+  [[nodiscard]] virtual std::map<std::string, sql_stored> list(const std::string& prefix)
+    = 0;
+
+  /// Returns false, and changes nothing, unless the entry has `version`. None deletes it.
+  /// After a failure, the outcome is unknown.
+  [[nodiscard]] virtual bool
+  write(const std::string& key, std::optional<std::string> value, std::uint64_t version)
+    = 0;
+
+  /// The same for rows of the shards, which no node keeps in memory.
+  [[nodiscard]] virtual sql_stored read_row(const std::string& key) = 0;
+  [[nodiscard]] virtual bool
+  write_row(const std::string& key, std::string value, std::uint64_t version)
+    = 0;
+
+  // -- nodes and people
+
+  /// Asks each node that is alive or suspect once, for at most `deadline`.
+  [[nodiscard]] virtual std::vector<sql_node_state> ask_nodes(duration deadline) = 0;
+
+  /// Increases when a node dies, leaves or restarts.
+  [[nodiscard]] virtual std::uint64_t departures() const = 0;
+
+  /// Raises an alert, or ends it if `text` is empty. It also ends with this keeper.
+  virtual void
+  alert(const std::string& condition, const std::string& subject, const std::string& text)
+    = 0;
+
+  /// Writes to the log and the journal.
+  virtual void tell(const std::string& subject, const std::string& text) = 0;
+};
+
+/// Throws `known_failure`.
+[[noreturn]] void sql_throw(ec code, std::string text);
+
+/// Returns the failure that `what` throws, or none.
+[[nodiscard]] error sql_attempt(const std::function<void()>& what);
+
+/// A text as a literal, for the session of a `sql_link`.
+[[nodiscard]] std::string sql_quoted_text(std::string_view text);
+
+/// 0 if the text is no number.
+[[nodiscard]] std::uint64_t sql_count_in(std::string_view text);
+
+/// The map as the catalog has it now.
+[[nodiscard]] sql_map sql_current_map(sql_world& world);
+
+/// Reads the map, lets `change` alter it, and writes it with the next `version` unless it is
+/// unchanged or another one was written meanwhile. In that case it begins again. Returns the
+/// resulting map.
+///
+/// `change` must check its preconditions in the map that it gets, and throw if they do not
+/// hold. So a former keeper cannot undo anything.
+sql_map sql_change_map(sql_world& world, const std::function<void(sql_map&)>& change);
+
+/// Asks the nodes until all ports follow at least `version` of the map and, with
+/// `until_unused`, have no users of held schemas. After `deadline`, throws
+/// ec::deadline_exceeded and names a node.
+void sql_await_nodes(
+  sql_world& world, std::uint64_t version, duration deadline, bool until_unused = false);
+
+/// Throws ec::version_mismatch if a node has a release that does not know the map.
+void sql_require_new_nodes(sql_world& world);
+
+/// Connections to the masters, made when they are first needed.
+class sql_links {
+public:
+  explicit sql_links(sql_world& world) : world_{world} {}
+  [[nodiscard]] sql_link& to(std::string_view group);
+
+private:
+  sql_world& world_;
+  std::map<std::string, std::unique_ptr<sql_link>, std::less<>> links_;
+};
+
+/// The databases of a server, without those of the system.
+[[nodiscard]] std::vector<std::string> sql_databases_at(sql_link& link);
+
+} // namespace troupe::router
