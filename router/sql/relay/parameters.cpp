@@ -35,6 +35,11 @@ sql_error malformed_parameters() {
   return {1210, "HY000", "Incorrect arguments to mysqld_stmt_execute"};
 }
 
+sql_error sorts_by_parameter() {
+  return sql_refusal(
+    "A parameter is a whole item of ORDER BY or GROUP BY", "Name the column there");
+}
+
 bool is_operator_word(const sql_word& x) {
   switch (x.id) {
     case sql_id("and"):
@@ -288,8 +293,7 @@ std::variant<sql_error, std::vector<std::string>> sql_with_parameters(
       "Turn that option of the driver off");
   auto places = find_placeholders(text, syntax);
   if (!places)
-    return sql_refusal(
-      "A parameter is a whole item of ORDER BY or GROUP BY", "Name the column there");
+    return sorts_by_parameter();
   if (places->size() != state.count)
     return sql_refusal(
       "troupe cannot find all parameters of the statement",
@@ -308,6 +312,12 @@ std::variant<sql_error, std::vector<std::string>> sql_with_parameters(
   if (auto why = head.is_bulk ? fill_bulk(filler, in, state) : filler.add(value_of))
     return std::move(*why);
   return filler.take_texts();
+}
+
+std::optional<sql_error>
+check_sql_parameters(std::string_view text, const sql_syntax& syntax) {
+  return find_placeholders(text, syntax) ? std::nullopt
+                                         : std::optional{sorts_by_parameter()};
 }
 
 sql_prepared_columns read_sql_prepared_columns(std::string_view answer) {

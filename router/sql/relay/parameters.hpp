@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <variant>
@@ -27,6 +28,10 @@ struct sql_parameter_state {
 [[nodiscard]] std::variant<sql_error, std::vector<std::string>> sql_with_parameters(
   std::string_view text, const sql_syntax& syntax, std::string_view payload,
   sql_parameter_state& state, std::size_t bytes_max);
+
+/// The refusal that `sql_with_parameters` gives for this text with any values.
+[[nodiscard]] std::optional<sql_error>
+check_sql_parameters(std::string_view text, const sql_syntax& syntax);
 
 /// What the answer to COM_STMT_PREPARE says of the result.
 struct sql_prepared_columns {

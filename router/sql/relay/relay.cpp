@@ -4,6 +4,7 @@
 #include "router/sql/relay/binary_row.hpp"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 namespace troupe::router {
@@ -21,6 +22,10 @@ constexpr std::size_t kept_bytes_max = std::size_t{1} << 30;
 
 // A larger buffer is freed after its use.
 constexpr std::size_t idle_bytes_max = std::size_t{16} << 10;
+
+char byte_of(std::size_t value, std::size_t index) {
+  return static_cast<char>(value >> 8 * index & 0xff);
+}
 
 bool is_decimal_digit(char x) { return x >= '0' && x <= '9'; }
 
@@ -193,7 +198,7 @@ private:
     const auto size = out.size() - at - sql_header_bytes;
     if (size < sql_payload_max) {
       for (std::size_t i = 0; i < 3; ++i)
-        out[at + i] = static_cast<char>(size >> 8 * i & 0xff);
+        out[at + i] = byte_of(size, i);
       out[at + 3] = static_cast<char>(number_);
     } else {
       const auto packets
@@ -204,10 +209,22 @@ private:
     number_ = static_cast<std::uint8_t>(number_ + 1 + size / sql_payload_max);
   }
 
+  /// @pre it fits one packet.
+  void put_header(std::size_t size, std::string& out) {
+    const auto header = std::array{
+      byte_of(size, 0), byte_of(size, 1), byte_of(size, 2), static_cast<char>(number_++)};
+    out.append(header.data(), header.size());
+  }
+
   void send(std::string_view payload, std::string& out) {
-    const auto at = begin_packet(out);
-    out += payload;
-    end_packet(at, out);
+    if (payload.size() < sql_payload_max) {
+      put_header(payload.size(), out);
+      out += payload;
+    } else {
+      const auto at = begin_packet(out);
+      out += payload;
+      end_packet(at, out);
+    }
   }
 
   // -- Payloads --------------------------------------------------------------------------
@@ -270,35 +287,42 @@ private:
   }
 
   void take_definition(std::string_view payload, std::string& out) {
-    auto in = sql_reader{payload};
-    const auto next = [&in] { return in.text().value_or(std::string_view{}); };
-    const auto catalog = next();
-    const auto schema = next();
-    const auto table = next();
-    const auto own_table = next();
-    const auto name = next();
-    if (in.failed() || in.rest().size() < type_from_end || column_ >= columns_)
+    if (payload.size() < type_from_end || column_ >= columns_)
       return fail(unreadable_answer(), out);
     const auto index = column_++;
     if (repeats_definitions_)
       return;
     types_.push_back(static_cast<sql_wire_type>(payload[payload.size() - type_from_end]));
-    const auto has_name = part_.names != nullptr && part_.names->size() == columns_;
+    auto in = sql_reader{payload};
+    const auto next = [&in] { return in.text().value_or(std::string_view{}); };
+    const auto position = [&] { return payload.size() - in.rest().size(); };
+    next(); // Always "def".
+    const auto schema_at = position();
+    const auto schema = next();
     const auto at = begin_packet(out);
-    put_sql_text(out, catalog);
+    out += payload.substr(0, schema_at);
     put_sql_text(out, is_schema_of(schema, part_.database) ? part_.database : schema);
-    put_sql_text(out, table);
-    put_sql_text(out, own_table);
-    put_sql_text(out, has_name ? std::string_view{(*part_.names)[index]} : name);
+    if (part_.names != nullptr && part_.names->size() == columns_) {
+      put_sql_text(out, next()); // The table's alias, and its name.
+      put_sql_text(out, next());
+      next();
+      put_sql_text(out, (*part_.names)[index]);
+    }
+    if (in.failed()) {
+      out.resize(at);
+      return fail(unreadable_answer(), out);
+    }
     out += in.rest();
     end_packet(at, out);
   }
 
   void take_row(std::string_view payload, std::string& out) {
-    const auto at = begin_packet(out);
     if (!part_.to_binary) {
-      out += payload;
-    } else if (!put_sql_binary_row(out, payload, types_)) {
+      ++rows;
+      return send(payload, out);
+    }
+    const auto at = begin_packet(out);
+    if (!put_sql_binary_row(out, payload, types_)) {
       out.resize(at);
       return fail(
         sql_refusal(
@@ -326,11 +350,10 @@ private:
   }
 
   void send_eof(std::uint16_t count, std::uint16_t status, std::string& out) {
-    const auto at = begin_packet(out);
-    out += '\xfe';
-    put_sql_integer(out, count, 2);
-    put_sql_integer(out, status_for_client(status), 2);
-    end_packet(at, out);
+    const auto shown = status_for_client(status);
+    const auto payload = std::array{
+      '\xfe', byte_of(count, 0), byte_of(count, 1), byte_of(shown, 0), byte_of(shown, 1)};
+    send({payload.data(), payload.size()}, out);
   }
 
   void take_ok(std::string_view payload, std::string& out) {

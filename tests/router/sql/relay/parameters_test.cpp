@@ -200,7 +200,7 @@ TEST_CASE("sql parameters: a bulk execution gives a text for each row") {
 
 TEST_CASE("sql parameters: a damaged command gives an error, or literals") {
   constexpr auto bits
-    = std::array{"\xfe"sv, "\xfb"sv, "\0"sv, "'"sv, "\\"sv, ";"sv, "e9"sv};
+    = std::array{"\xfe"sv, "\xfb"sv, "\0"sv, "'"sv, R"(\)"sv, ";"sv, "e9"sv};
   const auto valid = execution(
     {one, real(2), counted(decimal, "1.5"), counted(string, "abc"), counted(blob, "x"),
      counted(time, "\0\1\0\0\0\1\1\1"s), counted(datetime, "\xe8\7\2\1")});
