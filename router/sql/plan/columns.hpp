@@ -1,0 +1,77 @@
+/// Finds the column of a table of the map that a name in a query means.
+#pragma once
+
+#include "router/sql/plan/query.hpp"
+
+#include <cstddef>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+namespace troupe::router::planning {
+
+struct sql_column_use {
+  std::size_t source = 0; ///< The table.
+  std::size_t via = 0;    ///< The same, or the outermost derived table that passes it on.
+  const sql_table_column* column = nullptr;
+  bool is_key = false;    ///< Of a split table.
+  bool can_filter = true; ///< A condition on it means the same in the table's own block.
+  bool is_nullable = false; ///< An outer join or an aggregate may make it NULL.
+};
+
+/// Where it is in doubt, or has worked for too long, it finds nothing.
+class sql_columns {
+public:
+  sql_columns(const sql_plan_input& in, const sql_query& query);
+
+  [[nodiscard]] std::optional<sql_column_use> find(sql_range words, sql_scope scope);
+  [[nodiscard]] std::optional<sql_column_use>
+  find(std::string_view table, std::string_view name, const sql_scope& scope);
+
+  /// The same for a column that the block passes on as an item of its select list.
+  [[nodiscard]] std::optional<sql_column_use>
+  find_item(sql_range item, std::size_t block);
+
+  /// The names of keys that USING or NATURAL may compare.
+  [[nodiscard]] std::vector<std::string_view> joined_names(const sql_condition& x);
+
+  /// Whether each row of the block comes from rows with one key of this source, and from
+  /// no other rows of it.
+  [[nodiscard]] bool keeps_keys_apart(std::size_t block, std::size_t source);
+
+  /// Counts work. False if there has been too much of it.
+  bool spend(std::size_t steps);
+
+private:
+  struct name_parts {
+    std::string_view table;
+    std::string_view column;
+  };
+
+  /// Of two columns that USING compares, a name without a table means only one.
+  struct hidden_column {
+    std::string_view name;
+    sql_range sources;
+    sql_range join;
+  };
+
+  struct lookup {
+    std::optional<sql_column_use> use{};
+    bool is_final = false; ///< The name may mean something here, and not further out.
+  };
+
+  lookup look_up(const name_parts& x, const sql_scope& scope);
+  [[nodiscard]] bool is_hidden(std::string_view name, std::size_t source, sql_range seen);
+  std::optional<sql_column_use>
+  find_in_derived(std::string_view name, std::size_t source);
+  std::optional<sql_column_use>
+  passed_on(std::optional<sql_column_use> x, std::size_t block);
+  [[nodiscard]] bool is_key_of(sql_range words, std::size_t block, std::size_t source);
+
+  const sql_tokens& words_;
+  const sql_query& query_;
+  std::vector<hidden_column> hidden_;
+  std::size_t steps_left_;
+};
+
+} // namespace troupe::router::planning

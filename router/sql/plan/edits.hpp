@@ -1,0 +1,54 @@
+/// Writes a statement again with some words changed, for any schema.
+#pragma once
+
+#include "router/sql/plan/query.hpp"
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace troupe::router::planning {
+
+/// @pre the statement has no `/*! ... */`, and no two replacements overlap.
+class sql_edits {
+public:
+  explicit sql_edits(const sql_tokens& words) : words_{words} {}
+
+  void replace(sql_range words, std::string text);
+  void append(std::size_t word, std::string text);
+
+  /// Replaces a table's name by that in the schema.
+  void qualify(sql_range words, std::string_view table);
+
+  /// Qualifies the tables and columns, and replaces LAST_INSERT_ID(). The columns of results
+  /// keep their names.
+  /// @pre all tables are in the map, and in `database`.
+  void adapt(const sql_plan_input& in, const sql_query& query, std::string_view database);
+
+  [[nodiscard]] std::string text(std::string_view schema);
+
+  /// Appends these words, with what stands between them.
+  void write(std::string& result, sql_range words, std::string_view schema);
+
+  /// Appends the comments before the first word, and behind the last one.
+  void write_before(std::string& result) const;
+  void write_behind(std::string& result) const;
+
+private:
+  struct edit {
+    sql_range words; ///< Empty: the text follows the word before them.
+    std::string text;
+    bool has_schema = false; ///< The schema stands before the text.
+  };
+
+  void add(edit x);
+  [[nodiscard]] std::vector<edit>::const_iterator first_within(sql_range words);
+  void keep_names(const sql_block& block, std::vector<edit>& aliases);
+
+  const sql_tokens& words_;
+  std::vector<edit> all_;
+  bool is_sorted_ = true;
+};
+
+} // namespace troupe::router::planning

@@ -1,0 +1,123 @@
+#include "router/sql/plan/input.hpp"
+
+#include "actors/base/letter_case.hpp"
+#include "router/sql/map/refusal.hpp"
+#include "router/sql/plan/vocabulary.hpp"
+
+#include <algorithm>
+#include <set>
+
+#include <fmt/format.h>
+
+namespace troupe::router::planning {
+
+namespace {
+
+// Of the databases that one statement names. With two in different groups, it is refused.
+constexpr std::size_t databases_max = 1'024;
+
+bool has_capital(std::string_view name) {
+  return std::ranges::any_of(name, [](char x) { return x >= 'A' && x <= 'Z'; });
+}
+
+const sql_table_layout* find_in_lower_case(
+  const sql_map& map, std::string_view database, std::string_view table) {
+  if (map.sharded.empty() || !(has_capital(database) || has_capital(table)))
+    return nullptr;
+  return map.find(lower_case(database), lower_case(table));
+}
+
+} // namespace
+
+std::optional<sql_named_table>
+sql_plan_input::table_at(std::size_t i, std::string_view database) const {
+  const auto has_database = words.is(i + 1, ".");
+  const auto last = has_database ? i + 2 : i;
+  if (!words.is_name(i) || !words.is_word(last))
+    return std::nullopt;
+  auto result = sql_named_table{
+    .words = {i, last + 1},
+    .database = has_database ? words.name(i) : database,
+    .name = words.name(last)};
+  result.layout = map.find(result.database, result.name);
+  if (!result.layout && find_in_lower_case(map, result.database, result.name))
+    return std::nullopt;
+  return result;
+}
+
+std::optional<sql_named_table> sql_plan_input::suspect(sql_range x) const {
+  auto result = std::optional<sql_named_table>{};
+  if (map.sharded.empty())
+    return result;
+  // USE, or the name of a routine, may change what a name without a database means.
+  auto databases = std::set<std::string_view>{context.database};
+  for (std::size_t i = 0; i < words.size(); ++i)
+    if (words.is_word(i) && map.find(words.name(i)))
+      databases.insert(words.name(i));
+  const auto look = [&](std::size_t i, std::string_view database) {
+    const auto name = words.name(i);
+    const auto* layout = map.find(database, name);
+    layout = layout ? layout : find_in_lower_case(map, database, name);
+    if (layout && (!result || result->is_global()))
+      result = sql_named_table{{i, i + 1}, database, name, layout};
+  };
+  for (auto i = x.first; i < x.end; ++i) {
+    if (!words.is_word(i))
+      continue;
+    const auto is_part = words.is(i - 1, ".") && words.is_word(i - 2);
+    if (is_part)
+      look(i, words.name(i - 2));
+    // In `FROM .orders`, a keyword stands before the dot.
+    if (!is_part || (words[i - 2].id != 0 && !words.is(i - 2, {"new", "old"})))
+      for (const auto database : databases)
+        look(i, database);
+  }
+  return result;
+}
+
+sql_plan sql_refused(std::string_view reason, std::string_view remedy) {
+  return {.what = sql_plan::kind::refused, .why = sql_refusal(reason, remedy)};
+}
+
+std::string sql_described(const sql_named_table& x) {
+  const auto name = sql_quoted_name(x.name);
+  if (x.is(sql_table_layout::kind::apart))
+    return fmt::format("The table {}, which is apart on another group,", name);
+  const auto* what = x.is_split() ? "split" : x.is_global() ? "global" : "ordinary";
+  return fmt::format("The {} table {}", what, name);
+}
+
+void add_sql_database(sql_plan& plan, std::string_view database) {
+  if (
+    !database.empty() && !is_sql_server_database(database)
+    && plan.databases.size() < databases_max
+    && std::ranges::find(plan.databases, database) == plan.databases.end())
+    plan.databases.emplace_back(database);
+}
+
+void add_sql_mentions(sql_plan& plan, const sql_tokens& words) {
+  constexpr std::size_t literal_bytes_max = 200;
+  for (std::size_t i = 0; i < words.size() && plan.mentioned.size() < databases_max;
+       ++i) {
+    if (!words.is_text(i) || words.raw(i).size() > literal_bytes_max)
+      continue;
+    auto text = words.unescaped(i);
+    if (!text.empty() && std::ranges::count(plan.mentioned, text) == 0)
+      plan.mentioned.push_back(std::move(text));
+  }
+}
+
+bool is_same_sql_column(std::string_view a, std::string_view b) {
+  return a.size() == b.size() && sql_id(a) == sql_id(b);
+}
+
+bool is_sql_ascii(std::string_view text) {
+  return std::ranges::all_of(
+    text, [](char x) { return static_cast<unsigned char>(x) < 0x80; });
+}
+
+bool is_sql_utf8(std::string_view charset) {
+  return charset.empty() || charset.starts_with("utf8");
+}
+
+} // namespace troupe::router::planning

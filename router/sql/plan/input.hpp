@@ -1,0 +1,78 @@
+/// What all parts of the planner share: the statement, the session, and names of tables.
+#pragma once
+
+#include "router/sql/plan/plan.hpp"
+#include "router/sql/plan/tokens.hpp"
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace troupe::router::planning {
+
+struct sql_named_table {
+  sql_range words{};
+  std::string_view database{}; ///< Also if it is not written.
+  std::string_view name{};
+  const sql_table_layout* layout = nullptr; ///< Null for an ordinary table.
+
+  [[nodiscard]] bool is(sql_table_layout::kind x) const {
+    return layout != nullptr && layout->what == x;
+  }
+  [[nodiscard]] bool is_split() const { return is(sql_table_layout::kind::split); }
+  [[nodiscard]] bool is_global() const { return is(sql_table_layout::kind::global); }
+
+  /// Whether the home schema lacks its rows.
+  [[nodiscard]] bool is_away() const { return layout != nullptr && !is_global(); }
+
+  /// Whether it is in the map, but has not been created.
+  [[nodiscard]] bool is_missing() const {
+    return layout != nullptr && layout->columns.empty();
+  }
+};
+
+struct sql_plan_input {
+  const sql_tokens& words;
+  const sql_plan_context& context;
+  const sql_map& map;
+  std::string_view mode{}; ///< `sql_mode`
+  std::size_t first = 0;   ///< The word behind EXPLAIN or SET STATEMENT ... FOR.
+  bool is_explained = false;
+
+  [[nodiscard]] bool has_mode(std::string_view x) const {
+    return mode.find(x) != mode.npos;
+  }
+
+  /// Reads `table` or `database.table`. None if there is no name, or if only its letter case
+  /// differs from that of a table of the map: some servers ignore the case.
+  [[nodiscard]] std::optional<sql_named_table>
+  table_at(std::size_t i, std::string_view database) const;
+  [[nodiscard]] std::optional<sql_named_table> table_at(std::size_t i) const {
+    return table_at(i, context.database);
+  }
+
+  /// A table of the map that one of these words may name. It prefers one that is not global.
+  [[nodiscard]] std::optional<sql_named_table> suspect(sql_range x) const;
+};
+
+[[nodiscard]] sql_plan sql_refused(std::string_view reason, std::string_view remedy);
+
+/// "The split table `orders`", for the beginning of a sentence.
+[[nodiscard]] std::string sql_described(const sql_named_table& x);
+
+/// Adds to `sql_plan::databases`, unless it is empty, there already, or the server's.
+void add_sql_database(sql_plan& plan, std::string_view database);
+
+/// Adds the texts of the statement to `sql_plan::mentioned`.
+void add_sql_mentions(sql_plan& plan, const sql_tokens& words);
+
+/// Whether two names of columns are equal.
+[[nodiscard]] bool is_same_sql_column(std::string_view a, std::string_view b);
+
+[[nodiscard]] bool is_sql_ascii(std::string_view text);
+
+/// Whether the name of a character set or a collation is one of UTF-8. So is an empty one.
+[[nodiscard]] bool is_sql_utf8(std::string_view charset);
+
+} // namespace troupe::router::planning

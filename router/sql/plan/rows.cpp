@@ -1,0 +1,413 @@
+#include "router/sql/plan/rows.hpp"
+
+#include "router/sql/plan/keys.hpp"
+#include "router/sql/plan/vocabulary.hpp"
+
+#include <algorithm>
+#include <functional>
+#include <utility>
+
+#include <fmt/format.h>
+
+namespace troupe::router::planning {
+
+namespace {
+
+using query_kind = sql_query::kind;
+
+// Of a name in an error.
+constexpr std::size_t shown_bytes_max = 64;
+
+bool is_write(const sql_query& query) {
+  return query.what != query_kind::select && query.what != query_kind::other;
+}
+
+template <class Is>
+const sql_named_table* find_table(const sql_query& query, Is is) {
+  for (const auto& x : query.sources)
+    if (x.is_table() && is(x.table))
+      return &x.table;
+  return nullptr;
+}
+
+sql_range assigned_column(const sql_tokens& words, sql_range assignment) {
+  return {assignment.first, words.find(assignment, {"=", ":"})};
+}
+
+sql_plan plain_plan(const sql_plan_input& in, const sql_query& query) {
+  auto result = sql_plan{.writes = is_write(query)};
+  auto is_about_server = false;
+  for (const auto& x : query.sources) {
+    add_sql_database(result, x.table.database);
+    is_about_server = is_about_server || is_sql_server_database(x.table.database);
+  }
+  for (const auto& x : query.sequences)
+    add_sql_database(result, x.database);
+  for (const auto& x : query.calls) {
+    if (in.words.is(x.word - 1, "."))
+      add_sql_database(result, in.words.name(x.word - 2));
+    else if (
+      in.words.is(x.word, {"database", "schema"})
+      || sql_function_of(in.words[x.word].id) == sql_function::unknown)
+      add_sql_database(result, in.context.database);
+  }
+  if (is_about_server)
+    add_sql_mentions(result, in.words);
+  return result;
+}
+
+/// Whether an assignment of an UPDATE may change this source.
+bool is_assigned(const sql_tokens& words, sql_range column, const sql_source& x) {
+  if (column.size() > 1)
+    return words.name(column.end - 3) == x.alias;
+  const auto name = words.name(column.first);
+  return x.table.layout && (x.table.layout->column(name) || !is_sql_ascii(name));
+}
+
+bool is_removed(const sql_plan_input& in, sql_range name, const sql_source& x) {
+  const auto database = name.size() > 1 ? in.words.name(name.first) : x.table.database;
+  return in.words.name(name.end - 1) == x.alias && database == x.table.database;
+}
+
+/// Whether the statement may change a global table.
+bool writes_global(const sql_plan_input& in, const sql_query& query) {
+  if (!is_write(query))
+    return false;
+  if (query.what == query_kind::insert)
+    return query.sources.front().table.is_global();
+  if (!find_table(query, [](const sql_named_table& x) { return !x.is_global(); }))
+    return true;
+  const auto assignments = in.words.split(query.assignments);
+  const auto is_in_main = [&query](const sql_source& x) { return x.block == query.main; };
+  const auto is_alone = std::ranges::count_if(query.sources, is_in_main) == 1;
+  return std::ranges::any_of(query.sources, [&](const sql_source& x) {
+    const auto assigns = [&](sql_range each) {
+      return is_assigned(in.words, assigned_column(in.words, each), x);
+    };
+    const auto removes = [&](sql_range each) { return is_removed(in, each, x); };
+    return x.table.is_global() && is_in_main(x)
+           && (is_alone || std::ranges::any_of(assignments, assigns)
+               || std::ranges::any_of(query.removed, removes));
+  });
+}
+
+bool asks_for_insert_id(const sql_tokens& words, const sql_call& x) {
+  return words.is(x.word, "last_insert_id") && words.is(x.word + 2, ")");
+}
+
+/// The relevance of a row depends on the others in its schema, but not whether it matches.
+bool is_mere_match(const sql_tokens& words, std::size_t against) {
+  auto match = against - 2;
+  while (words.is_name(match) || words.is(match, {",", "."}))
+    --match;
+  auto around
+    = sql_range{words.is(match, "(") ? match - 1 : match, words.after(against + 1)};
+  if (words.is(around.end - 2, "expansion"))
+    return false;
+  while (words.is(around.first - 1, "(") && words.is(around.end, ")"))
+    around = {around.first - 1, around.end + 1};
+  return words.is(around.first - 1, {"where", "and", "or", "not", "on"})
+         && (words[around.end].what != sql_word::kind::sign || words.is(around.end, ")"));
+}
+
+/// Something in the statement that only the home schema's connection can execute.
+std::optional<std::string>
+find_obstacle(const sql_plan_input& in, const sql_query& query) {
+  const auto& words = in.words;
+  if (query.has_into)
+    return "INTO or PROCEDURE";
+  if (!query.sequences.empty())
+    return "a sequence";
+  for (std::size_t i = 0; i < words.size(); ++i) {
+    if (words[i].what == sql_word::kind::variable)
+      return "a user variable";
+    if (words[i].what != sql_word::kind::system)
+      continue;
+    const auto id = sql_id(words.name(i));
+    if (
+      id == sql_id("identity") || id == sql_id("last_insert_id")
+      || id == sql_id("insert_id") || id == sql_id("warning_count")
+      || id == sql_id("error_count"))
+      return std::string{words.raw(i).substr(0, shown_bytes_max)};
+  }
+  for (const auto& x : query.calls) {
+    const auto what = sql_function_of(words[x.word].id);
+    const auto name = words.name(x.word).substr(0, shown_bytes_max);
+    if (what == sql_function::unknown)
+      return fmt::format("the stored or unknown function {}", sql_quoted_name(name));
+    if (what == sql_function::of_session && !asks_for_insert_id(words, x))
+      return fmt::format("this call of {}()", name);
+  }
+  return std::nullopt;
+}
+
+bool needs_insert_id(const sql_plan_input& in, const sql_query& query) {
+  return std::ranges::any_of(
+    query.calls, [&in](const sql_call& x) { return asks_for_insert_id(in.words, x); });
+}
+
+sql_plan plan_at_home(
+  const sql_plan_input& in, const sql_query& query, std::string_view database) {
+  auto result = plain_plan(in, query);
+  const auto is_other = [database](const sql_named_table& x) {
+    return !x.layout || x.database != database;
+  };
+  if (
+    query.what != query_kind::select || query.has_lock || in.first > 0
+    || find_table(query, is_other) || find_obstacle(in, query)
+    || needs_insert_id(in, query))
+    return result;
+  auto edits = sql_edits{in.words};
+  edits.adapt(in, query, database);
+  const auto schema = sql_slot_schema(database, 0, in.map.find(database)->slots);
+  result.in_any_slot.emplace(edits.text(schema), schema, in.words.syntax());
+  return result;
+}
+
+/// A refusal if not all tables are in each schema that has rows of `main`.
+std::optional<sql_plan>
+check_company(const sql_query& query, const sql_named_table& main) {
+  const auto* other = find_table(query, [&main](const sql_named_table& x) {
+    return !x.layout || x.database != main.database
+           || x.layout->schema != main.layout->schema;
+  });
+  if (!other)
+    return std::nullopt;
+  const auto name = sql_quoted_name(other->name.substr(0, shown_bytes_max));
+  if (other->database != main.database)
+    return sql_refused(
+      fmt::format(
+        "{} cannot be used together with {} of another database", sql_described(main),
+        name),
+      "Use one statement for each database");
+  return sql_refused(
+    fmt::format(
+      "{} cannot be used together with {}, which is not in the same schemas",
+      sql_described(main), name),
+    "Use separate statements, or make the other table global");
+}
+
+/// A refusal if an UPDATE changes a key or an id.
+std::optional<sql_plan> check_update(const sql_routing& x) {
+  const auto& words = x.in.words;
+  const auto sources = x.query.blocks[x.query.main].sources;
+  auto& columns = x.binding.columns();
+  for (const auto assignment : words.split(x.query.assignments)) {
+    const auto target = x.target_of(assignment);
+    if (!columns.spend(sources.size()))
+      return sql_refused("This statement is too complex for troupe", "Divide it");
+    for (auto i = sources.first; i < sources.end; ++i) {
+      const auto& source = x.query.sources[i];
+      const auto* layout = source.table.layout;
+      if (!layout || source.block != x.query.main || !is_assigned(words, target, source))
+        continue;
+      const auto* column = layout->column(words.name(target.end - 1));
+      const auto is_key = column && source.table.is_split()
+                          && is_same_sql_column(column->name, layout->key);
+      if (!is_key && !(column && column->is_id))
+        continue;
+      const auto value = x.value_of(assignment);
+      const auto same = columns.find(value, {x.query.main});
+      const auto key = stored_sql_key(x.in, value, *column);
+      const auto is_pinned
+        = is_key && key.what == sql_key::kind::value && x.binding.key_of(i) == key.value;
+      const auto may_be_pinned
+        = is_key && key.what == sql_key::kind::parameter && x.binding.slots_of(i).none();
+      if (
+        !is_pinned && !may_be_pinned
+        && !(same && same->via == i && same->column == column))
+        return sql_refused_change(source.table, column->name);
+    }
+  }
+  return std::nullopt;
+}
+
+/// The tables before FROM have to be written as those behind it.
+void qualify_removed(const sql_routing& x) {
+  for (const auto name : x.query.removed) {
+    const auto found = std::ranges::find_if(x.query.sources, [&](const sql_source& each) {
+      return each.block == x.query.main && is_removed(x.in, name, each);
+    });
+    if (found != x.query.sources.end() && (name.size() > 1 || !found->has_alias))
+      x.edits.qualify(name, found->alias);
+  }
+}
+
+/// Whether its ORDER BY has the id of its only table.
+bool has_total_order(const sql_routing& x, std::size_t block) {
+  const auto& words = x.in.words;
+  const auto& all = x.query.blocks[block];
+  const auto items = words.split(all.list);
+  const auto is_id = [&](sql_range part) {
+    part.end -= words.is(part.end - 1, {"asc", "desc"}) ? 1 : 0;
+    const auto use = x.binding.columns().find(part, {block});
+    return use && use->column->is_id && use->source == all.sources.first
+           && x.binding.columns().spend(all.list.size())
+           && std::ranges::none_of(items, [&](sql_range item) {
+                return is_same_sql_column(
+                  words.name(words.alias_of(item)), use->column->name);
+              });
+  };
+  return all.sources.size() == 1 && all.group.empty() && !all.is_distinct
+         && std::ranges::any_of(words.split(all.order), is_id);
+}
+
+/// Something that may have different effects on equal copies.
+std::optional<std::string> find_variation(const sql_routing& x) {
+  const auto& words = x.in.words;
+  for (const auto& call : x.query.calls)
+    if (const auto what = sql_function_of(words[call.word].id);
+        what == sql_function::varying || what == sql_function::ordered_aggregate)
+      return fmt::format("{}()", words.raw(call.word));
+  for (std::size_t i = 0; i < x.query.blocks.size(); ++i) {
+    if (x.query.blocks[i].has_window)
+      return "a window function";
+    if (x.query.blocks[i].has_limit && !has_total_order(x, i))
+      return "LIMIT without ORDER BY the AUTO_INCREMENT column";
+  }
+  const auto has_varying_default = find_table(x.query, [](const sql_named_table& table) {
+    return std::ranges::any_of(
+      table.layout->columns, &sql_table_column::has_varying_default);
+  });
+  for (auto i = x.in.first; i < words.size(); ++i) {
+    if (words[i].what == sql_word::kind::system)
+      return "a system variable";
+    const auto is_assigned_default
+      = x.query.assignments.contains(i) || words.is(i + 1, "(");
+    if (has_varying_default && words.is(i, "default") && is_assigned_default)
+      return "the default of a column";
+  }
+  return std::nullopt;
+}
+
+sql_plan plan_routed(const sql_routing& x, const sql_named_table& main) {
+  const auto& words = x.in.words;
+  for (const auto& call : x.query.calls)
+    if (
+      main.is_split() && words.is(call.word, "against")
+      && !is_mere_match(words, call.word))
+      return sql_refused(
+        "The relevance that MATCH computes in a slot differs from that in the whole table",
+        "Use MATCH only as a condition, and without query expansion");
+  x.edits.adapt(x.in, x.query, x.database);
+  qualify_removed(x);
+  if (main.is(sql_table_layout::kind::apart)) {
+    auto result = x.plan(sql_plan::kind::one);
+    result.pieces.push_back({main.layout->schema, x.edits.text(main.layout->schema)});
+    return result;
+  }
+  if (x.query.what == query_kind::insert)
+    return plan_sql_insert(x);
+  if (x.query.what == query_kind::update)
+    if (auto refusal = check_update(x))
+      return std::move(*refusal);
+  if (main.is_global())
+    return x.in_copies();
+  const auto slots = x.binding.all_slots();
+  return slots.count() <= 1 ? x.in_slots(sql_plan::kind::one, slots) : plan_sql_spread(x);
+}
+
+} // namespace
+
+sql_plan sql_routing::plan(sql_plan::kind what) const {
+  auto result
+    = sql_plan{.what = what, .name = std::string{database}, .writes = is_write(query)};
+  for (const auto& x : query.sources)
+    if (x.is_table() && std::ranges::count(result.tables, x.table.name) == 0)
+      result.tables.emplace_back(x.table.name);
+  return result;
+}
+
+sql_plan sql_routing::in_slots(sql_plan::kind what, const sql_slot_set& which) const {
+  auto result = plan(what);
+  const auto count = std::clamp<std::size_t>(which.count(), 1, slots);
+  const auto is_any = which.none();
+  for (std::uint32_t i = 0; i < slots && result.pieces.size() < count; ++i) {
+    if (!is_any && !which[i])
+      continue;
+    auto schema = sql_slot_schema(database, i, slots);
+    auto text = what == sql_plan::kind::merge ? std::string{} : edits.text(schema);
+    result.pieces.push_back({std::move(schema), std::move(text)});
+  }
+  return result;
+}
+
+sql_plan sql_routing::in_copies() const {
+  if (const auto variation = find_variation(*this))
+    return sql_refused_variation(*variation);
+  auto result = in_slots(sql_plan::kind::copies, sql_slot_set{}.set());
+  result.pieces.insert(
+    result.pieces.begin(), {std::string{database}, edits.text(database)});
+  return result;
+}
+
+sql_range sql_routing::target_of(sql_range assignment) const {
+  return assigned_column(in.words, assignment);
+}
+
+sql_range sql_routing::value_of(sql_range assignment) const {
+  return {in.words.find(assignment, {"="}) + 1, assignment.end};
+}
+
+sql_plan sql_refused_change(const sql_named_table& table, std::string_view column) {
+  return sql_refused(
+    fmt::format(
+      "{} does not allow changes of {}, its {}", sql_described(table),
+      sql_quoted_name(column),
+      table.is_split() && is_same_sql_column(column, table.layout->key)
+        ? "key"
+        : "AUTO_INCREMENT column"),
+    "Leave that column out, or delete the row and insert a new one");
+}
+
+sql_plan sql_refused_variation(std::string_view what) {
+  return sql_refused(
+    fmt::format(
+      "The copies of a global table could become different because of {}", what),
+    "Compute the values first, and write them as literals");
+}
+
+sql_plan plan_sql_rows(const sql_plan_input& in, const sql_query& query) {
+  const auto* mapped
+    = find_table(query, [](const sql_named_table& x) { return x.layout; });
+  if (!mapped)
+    return plain_plan(in, query);
+  if (
+    const auto* missing = find_table(query, std::mem_fn(&sql_named_table::is_missing))) {
+    // The home schema may have the table before the map has its columns.
+    if (in.map.find(missing->database)->job == 0)
+      return plain_plan(in, query);
+    return sql_refused(
+      fmt::format(
+        "{} does not exist yet, and a job may be creating it", sql_described(*missing)),
+      "Try again when `sql status` shows no job");
+  }
+  const auto* away = find_table(query, std::mem_fn(&sql_named_table::is_away));
+  const auto changes_copies = writes_global(in, query);
+  if (!away && !changes_copies)
+    return plan_at_home(in, query, mapped->database);
+  const auto& main = away ? *away : *mapped;
+  if (query.what == query_kind::other)
+    return sql_refused(
+      fmt::format("{} cannot be read within this kind of statement", sql_described(main)),
+      "Read it with a SELECT of its own");
+  if (auto refusal = check_company(query, main))
+    return std::move(*refusal);
+  if (away && changes_copies)
+    return sql_refused(
+      fmt::format("{} cannot be used in a write to a global table", sql_described(main)),
+      "Read it with a SELECT of its own");
+  if (const auto obstacle = find_obstacle(in, query))
+    return sql_refused(
+      fmt::format("{} cannot be used together with {}", sql_described(main), *obstacle),
+      "Compute that in a statement of its own, and pass values as literals or parameters");
+  const auto slots = in.map.find(main.database)->slots;
+  auto binding = sql_binding{in, query, slots};
+  auto edits = sql_edits{in.words};
+  const auto routing = sql_routing{in, query, main.database, slots, binding, edits};
+  if (!in.context.insert_id && needs_insert_id(in, query))
+    return routing.plan(sql_plan::kind::needs_insert_id);
+  return plan_routed(routing, main);
+}
+
+} // namespace troupe::router::planning

@@ -1,0 +1,208 @@
+// Transactions, SET, USE and rights.
+#include "actors/base/letter_case.hpp"
+#include "router/sql/plan/statements.hpp"
+#include "router/sql/plan/vocabulary.hpp"
+
+namespace troupe::router::planning {
+
+namespace {
+
+/// A server answers with a syntax error.
+sql_plan malformed_plan() { return {}; }
+
+sql_plan plan_savepoint(const sql_plan_input& in, sql_plan::kind what, std::size_t i) {
+  if (!in.words.is_word(i) || i + 1 != in.words.size())
+    return malformed_plan();
+  return {.what = what, .name = lower_case(in.words.name(i))};
+}
+
+sql_plan plan_start(const sql_plan_input& in) {
+  const auto& words = in.words;
+  auto result = sql_plan{.what = sql_plan::kind::begin, .commits = true};
+  auto may_write = false;
+  for (const auto x : words.split({in.first + 2, words.size()})) {
+    const auto is_access = x.size() == 2 && words.is(x.first, "read");
+    if (is_access && words.is(x.first + 1, "only"))
+      result.is_read_only = true;
+    else if (is_access && words.is(x.first + 1, "write"))
+      may_write = true;
+    else if (
+      x.size() == 3 && words.is(x.first, "with") && words.is(x.first + 1, "consistent")
+      && words.is(x.first + 2, "snapshot"))
+      result.takes_snapshot = true;
+    else
+      return malformed_plan();
+  }
+  return may_write && result.is_read_only ? malformed_plan() : result;
+}
+
+/// COMMIT and ROLLBACK
+sql_plan plan_end(const sql_plan_input& in) {
+  const auto& words = in.words;
+  auto i = in.first + 1;
+  const auto take = [&](sql_keyword x) { return words.is(i, x) && ++i > 0; };
+  const auto is_commit = words.is(in.first, "commit");
+  take("work");
+  if (!is_commit && take("to")) {
+    if (i + 1 < words.size())
+      take("savepoint");
+    return plan_savepoint(in, sql_plan::kind::rollback_to_savepoint, i);
+  }
+  const auto completion = in.context.settings.get("completion_type");
+  auto chains = completion == "CHAIN";
+  auto releases = completion == "RELEASE";
+  if (take("and")) {
+    chains = !take("no");
+    if (!take("chain"))
+      return malformed_plan();
+  }
+  if (words.is(i, "release") || words.is(i + 1, "release")) {
+    releases = !take("no");
+    take("release");
+  }
+  if (i != words.size())
+    return malformed_plan();
+  if (releases)
+    return sql_refused(
+      "troupe cannot end a transaction with RELEASE on a port for all groups",
+      "End it with NO RELEASE, and close the connection");
+  return {
+    .what = is_commit ? sql_plan::kind::commit : sql_plan::kind::rollback,
+    .chains = chains};
+}
+
+sql_plan plan_set_statement(const sql_plan_input& in) {
+  const auto& words = in.words;
+  const auto before = words.find({in.first, words.size()}, {"for"});
+  auto changes_meaning = false;
+  for (auto i = in.first; i < before; ++i) {
+    if (words.is(i, {"select", "table"}))
+      return plan_sql_unread(in);
+    const auto name = lower_case(words.name(i));
+    changes_meaning = changes_meaning || name == "sql_mode" || name == "insert_id"
+                      || name == "timestamp" || name == "sql_select_limit";
+  }
+  if (in.first > 0 || before == words.size())
+    return plan_sql_unread(in);
+  auto inner = in;
+  inner.first = before + 1;
+  auto result = plan_sql_statement(inner);
+  using enum sql_plan::kind;
+  const auto is_routed = !result.tables.empty() && result.what != lock_tables;
+  if (
+    result.what == plain || result.what == refused || result.what == accounts
+    || (is_routed && !changes_meaning))
+    return result;
+  return sql_refused(
+    "troupe cannot route this statement within SET STATEMENT",
+    "Set the variables for the session");
+}
+
+bool is_transactions_variable(const sql_tokens& words, std::size_t i) {
+  return words[i].what == sql_word::kind::variable
+         && equals_ignoring_case(words.name(i), "troupe_transactions");
+}
+
+sql_plan plan_set_transactions(const sql_plan_input& in) {
+  const auto& words = in.words;
+  const auto last = words.size() - 1;
+  const auto is_alone = is_transactions_variable(words, in.first + 1)
+                        && words.is(last - 1, "=")
+                        && last == in.first + (words.is(in.first + 2, ":") ? 4 : 3);
+  const auto value = words.is_text(last) ? lower_case(words.name(last)) : std::string{};
+  if (
+    is_alone && words.is_sound()
+    && (words.is(last, "null") || value == "one" || value == "several"))
+    return {.what = sql_plan::kind::set_transactions, .name = value};
+  return sql_refused(
+    "@troupe_transactions can only be set alone, and to a literal",
+    "Use SET @troupe_transactions = 'several', 'one' or NULL");
+}
+
+/// In a GRANT for a whole database, `\_` stands for `_`.
+std::string granted_database(std::string_view pattern) {
+  auto result = std::string{};
+  for (std::size_t i = 0; i < pattern.size(); ++i)
+    result += pattern[i] == '\\' && i + 1 < pattern.size() ? pattern[++i] : pattern[i];
+  return result;
+}
+
+} // namespace
+
+sql_plan plan_sql_transaction(const sql_plan_input& in) {
+  const auto& words = in.words;
+  const auto i = in.first;
+  if (words.is(i, "begin") && i + 1 < words.size() && !words.is(i + 1, "work"))
+    return plan_sql_compound(in);
+  if (!words.is_sound())
+    return plan_sql_unread(in);
+  switch (words[i].id) {
+    case sql_id("begin"):
+      return i + 2 < words.size()
+               ? malformed_plan()
+               : sql_plan{.what = sql_plan::kind::begin, .commits = true};
+    case sql_id("start"):
+      return words.is(i + 1, "transaction") ? plan_start(in) : sql_plan{};
+    case sql_id("savepoint"):
+      return plan_savepoint(in, sql_plan::kind::savepoint, i + 1);
+    case sql_id("release"):
+      return words.is(i + 1, "savepoint")
+               ? plan_savepoint(in, sql_plan::kind::release_savepoint, i + 2)
+               : malformed_plan();
+    case sql_id("xa"):
+      if (in.map.find(in.context.database) && !words.is(i + 1, "recover"))
+        return sql_refused(
+          "A sharded database has no XA transactions", "Use BEGIN and COMMIT");
+      return {};
+    default:
+      return plan_end(in);
+  }
+}
+
+sql_plan plan_sql_set(const sql_plan_input& in) {
+  const auto& words = in.words;
+  const auto i = in.first + 1;
+  if (words.is(i, "statement"))
+    return plan_set_statement(in);
+  for (const auto x : words.split({i, words.size()}))
+    if (is_transactions_variable(words, x.first))
+      return plan_set_transactions(in);
+  auto result = plan_sql_expressions(in, i);
+  if (result.what == sql_plan::kind::refused || !words.is_sound())
+    return result;
+  if (words.is(i, "transaction"))
+    return {.what = sql_plan::kind::next_transaction};
+  if (words.is(i, "role"))
+    return {.what = sql_plan::kind::set_role};
+  if (words.is(i, "password") || (words.is(i, "default") && words.is(i + 1, "role")))
+    return {.what = sql_plan::kind::accounts, .commits = true};
+  return result;
+}
+
+sql_plan plan_sql_use(const sql_plan_input& in) {
+  const auto i = in.first + 1;
+  if (!in.words.is_word(i) || i + 1 != in.words.size() || !in.words.is_sound())
+    return plan_sql_unread(in);
+  return {.what = sql_plan::kind::use, .name = std::string{in.words.name(i)}};
+}
+
+sql_plan plan_sql_grant(const sql_plan_input& in) {
+  const auto& words = in.words;
+  if (!words.is_sound())
+    return plan_sql_unread(in);
+  auto result = sql_plan{.what = sql_plan::kind::accounts, .commits = true};
+  const auto on = words.find({in.first, words.size()}, {"on"});
+  if (on == words.size() || words.is(on - 1, "proxy"))
+    return result;
+  const auto end = words.find({on, words.size()}, {"to", "from"});
+  if (!words.is(end - 2, "."))
+    result.name = in.context.database;
+  else if (words.is_word(end - 3))
+    result.name = words.is(end - 1, "*") ? granted_database(words.name(end - 3))
+                                         : std::string{words.name(end - 3)};
+  if (is_sql_server_database(result.name))
+    result.name.clear();
+  return result;
+}
+
+} // namespace troupe::router::planning

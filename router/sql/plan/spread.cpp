@@ -1,0 +1,131 @@
+// Statements on several slots, other than INSERT.
+#include "router/sql/plan/rows.hpp"
+#include "router/sql/plan/vocabulary.hpp"
+
+#include <algorithm>
+#include <utility>
+#include <variant>
+
+#include <fmt/format.h>
+
+namespace troupe::router::planning {
+
+namespace {
+
+/// "Add `user_id` = ... for `orders`", for a table that is not bound to one slot.
+std::string key_remedy(const sql_routing& x) {
+  for (std::size_t i = 0; i < x.query.sources.size(); ++i)
+    if (const auto& table = x.query.sources[i].table;
+        table.is_split() && x.binding.slots_of(i).count() > 1)
+      return fmt::format(
+        "Add a condition {} = VALUE for the table {}", sql_quoted_name(table.layout->key),
+        sql_quoted_name(table.name));
+  return "Use the same value for the keys of all split tables";
+}
+
+sql_plan refused_in_several(const sql_routing& x, std::string_view what) {
+  return sql_refused(fmt::format("{} cannot run on several slots", what), key_remedy(x));
+}
+
+/// An aggregate in a subquery belongs to the outer query if it has only columns of that.
+bool may_aggregate_outside(const sql_routing& x, const sql_call& call) {
+  const auto& words = x.in.words;
+  const auto arguments = words.inside(call.word + 1);
+  auto has_column = false;
+  for (auto i = arguments.first; i < arguments.end; ++i) {
+    if (!x.binding.columns().spend(1))
+      return true;
+    if (!words.is_name(i) || words.is(i + 1, {".", "("}))
+      continue;
+    auto column = sql_range{i, i + 1};
+    while (words.is(column.first - 1, "."))
+      column.first -= 2;
+    const auto use = x.binding.columns().find(column, {call.block});
+    if (use && x.query.sources[use->via].block == call.block)
+      return false;
+    has_column = true;
+  }
+  return has_column;
+}
+
+/// Something whose result depends on rows of other slots, or differs between slots.
+std::optional<std::string_view> find_dependence(const sql_routing& x, std::size_t block) {
+  const auto& words = x.in.words;
+  if (x.query.blocks[block].has_window)
+    return "A window function or ROWNUM()";
+  for (const auto& call : x.query.calls) {
+    if (words.is(call.word, "rand") && !words.is(call.word + 2, ")"))
+      return "RAND() with a seed";
+    if (call.block == block || call.block == sql_nowhere)
+      continue;
+    if (words.is(call.word, {"rand", "uuid", "uuid_short", "sys_guid", "random_bytes"}))
+      return "A subquery with random values";
+    const auto what = sql_function_of(words[call.word].id);
+    if (
+      (what == sql_function::aggregate || what == sql_function::ordered_aggregate)
+      && x.query.blocks[call.block].is_in_expression && may_aggregate_outside(x, call))
+      return "A subquery that may aggregate columns of the outer query";
+  }
+  return std::nullopt;
+}
+
+sql_plan
+plan_spread_read(const sql_routing& x, std::size_t block, const sql_slot_set& slots) {
+  if (x.query.has_lock && slots.all())
+    return refused_in_several(x, "A locking read without a key");
+  if (x.in.first > 0 && !x.in.is_explained)
+    return refused_in_several(x, "A SELECT within another statement");
+  const auto schema = sql_slot_schema(x.database, 0, x.slots);
+  auto text = std::string{};
+  x.edits.write(text, {x.in.first, x.in.words.size()}, schema);
+  auto query = sql_merge_query{
+    .text = text,
+    .schema = schema,
+    .sources = {},
+    .syntax = x.in.words.syntax(),
+    .settings = x.in.context.settings,
+    .bytes_max = x.in.context.merge_bytes_max};
+  for (const auto& each : x.query.sources)
+    if (each.block == block)
+      query.sources.push_back({std::string{each.alias}, each.table.layout});
+  auto outcome = plan_sql_merge(query);
+  if (auto* error = std::get_if<sql_error>(&outcome))
+    return {.what = sql_plan::kind::refused, .why = std::move(*error)};
+  auto& merge = std::get<std::unique_ptr<sql_merge>>(outcome);
+  if (!merge || x.in.is_explained)
+    return x.in_slots(sql_plan::kind::append, slots);
+  auto result = x.in_slots(sql_plan::kind::merge, slots);
+  result.merge = std::move(merge);
+  return result;
+}
+
+} // namespace
+
+sql_plan plan_sql_spread(const sql_routing& x) {
+  const auto& words = x.in.words;
+  const auto is_read = x.query.what == sql_query::kind::select;
+  const auto block
+    = is_read ? x.query.block_of({x.in.first, words.size()}) : x.query.main;
+  if (block == sql_nowhere || (is_read && !words.is(x.in.first, "select")))
+    return refused_in_several(x, "A query with UNION, WITH, TABLE or outer brackets");
+  const auto anchor = x.binding.anchor(block);
+  if (!anchor)
+    return sql_refused(
+      "A join or a subquery needs rows of different slots together",
+      fmt::format(
+        "{}, or join the split tables by their keys, with one of them on the preserved side "
+        "of each outer join",
+        key_remedy(x)));
+  if (const auto what = find_dependence(x, block))
+    return refused_in_several(x, *what);
+  const auto& slots = x.binding.slots_of(*anchor);
+  if (is_read)
+    return plan_spread_read(x, block, slots);
+  if (x.query.blocks[block].has_limit)
+    return refused_in_several(x, "An UPDATE or DELETE with LIMIT");
+  if (!x.query.blocks[block].list.empty())
+    return refused_in_several(x, "RETURNING");
+  return x.in_slots(sql_plan::kind::write, slots);
+}
+
+} // namespace troupe::router::planning

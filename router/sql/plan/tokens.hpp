@@ -1,0 +1,158 @@
+/// The words of one statement, with their brackets matched.
+#pragma once
+
+#include "router/sql/protocol/words.hpp"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <initializer_list>
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace troupe::router::planning {
+
+inline constexpr auto sql_nowhere = ~std::size_t{0};
+
+/// Indexes from `first` to before `end`.
+struct sql_range {
+  std::size_t first = 0;
+  std::size_t end = 0;
+
+  [[nodiscard]] bool empty() const { return end <= first; }
+  [[nodiscard]] std::size_t size() const { return empty() ? 0 : end - first; }
+  [[nodiscard]] bool contains(std::size_t i) const { return i >= first && i < end; }
+  bool operator==(const sql_range&) const = default;
+};
+
+struct sql_keyword {
+  consteval sql_keyword(const char* word) : id{sql_id(word)} {}
+  std::uint64_t id;
+};
+
+struct sql_token {
+  std::uint64_t id = 0; ///< As in `sql_word`, but 0 for the parts of a name with dots.
+  std::uint32_t begin = 0;
+  std::uint32_t end = 0;
+  std::uint32_t partner = 0; ///< Of an opening bracket. Otherwise its own index.
+  sql_word::kind what = sql_word::kind::end;
+  bool opens_query = false; ///< A bracket around a query.
+  bool is_in_code = false;  ///< Within `/*! ... */`.
+};
+
+/// An index beyond the words, also `0 - 1`, stands for the end.
+class sql_tokens {
+public:
+  /// More words than these are not kept.
+  static constexpr std::size_t count_max = std::size_t{1} << 22;
+
+  /// @param splits whether a `;` may end the statement before the text ends.
+  /// @pre `text` outlives it.
+  sql_tokens(std::string_view text, const sql_syntax& syntax, bool splits);
+
+  [[nodiscard]] std::size_t size() const { return all_.size() - 1; }
+  [[nodiscard]] const sql_token& operator[](std::size_t i) const {
+    return all_[std::min(i, size())];
+  }
+
+  [[nodiscard]] bool is(std::size_t i, sql_keyword x) const {
+    return (*this)[i].id == x.id;
+  }
+  [[nodiscard]] bool is(std::size_t i, std::initializer_list<sql_keyword> any) const {
+    return std::ranges::any_of(any, [this, i](sql_keyword x) { return is(i, x); });
+  }
+  [[nodiscard]] bool is_text(std::size_t i) const {
+    return (*this)[i].what == sql_word::kind::text;
+  }
+  [[nodiscard]] bool is_word(std::size_t i) const {
+    return (*this)[i].what == sql_word::kind::name
+           || (*this)[i].what == sql_word::kind::quoted;
+  }
+  [[nodiscard]] bool is_reserved(std::size_t i) const;
+  [[nodiscard]] bool is_name(std::size_t i) const {
+    return is_word(i) && !is_reserved(i);
+  }
+
+  /// Whether nothing stands between this word and the next one.
+  [[nodiscard]] bool touches(std::size_t i) const {
+    return (*this)[i].end == (*this)[i + 1].begin;
+  }
+
+  /// Whether an operand may end with this word.
+  [[nodiscard]] bool ends_operand(std::size_t i) const;
+
+  [[nodiscard]] std::string_view raw(std::size_t i) const { return raw({i, i + 1}); }
+  [[nodiscard]] std::string_view raw(sql_range x) const;
+
+  /// Without quotes. For a variable, also without `@` and scope.
+  [[nodiscard]] std::string_view name(std::size_t i) const;
+
+  /// The bytes that a text in quotes stands for.
+  [[nodiscard]] std::string unescaped(std::size_t i) const;
+
+  /// The next word, or the one behind the brackets that open here.
+  [[nodiscard]] std::size_t after(std::size_t i) const {
+    return i < size() ? all_[i].partner + std::size_t{1} : i + 1;
+  }
+
+  /// The same, but it also passes `CASE ... END` and `INTERVAL ... DAY`.
+  [[nodiscard]] std::size_t after_operand(std::size_t i, std::size_t end) const;
+
+  /// The first such word outside of brackets, or `x.end`.
+  [[nodiscard]] std::size_t
+  find(sql_range x, std::initializer_list<sql_keyword> any) const;
+
+  /// The parts between commas.
+  [[nodiscard]] std::vector<sql_range> split(sql_range x) const;
+
+  [[nodiscard]] sql_range inside(std::size_t open) const {
+    return {open + 1, (*this)[open].partner};
+  }
+  [[nodiscard]] sql_range without_brackets(sql_range x) const;
+
+  /// The alias at the end of an item of a select list, or `sql_nowhere`.
+  [[nodiscard]] std::size_t alias_of(sql_range item) const;
+  [[nodiscard]] sql_range without_alias(sql_range item) const;
+
+  /// Whether it is `a`, `a.b` or `a.b.c`.
+  [[nodiscard]] bool is_column(sql_range x) const;
+
+  /// The statement without its `;`.
+  [[nodiscard]] std::string_view text() const { return text_; }
+
+  /// The same without the marks of `/*! ... */`, and without the code that is skipped.
+  [[nodiscard]] std::string text_without_marks() const;
+
+  [[nodiscard]] const sql_syntax& syntax() const { return syntax_; }
+  [[nodiscard]] std::size_t length() const { return length_; } ///< As in `sql_plan`.
+  [[nodiscard]] bool has_code() const { return has_code_; }
+
+  /// Quotes, comments and brackets are closed, and there is no `;` within it.
+  [[nodiscard]] bool is_sound() const { return is_sound_; }
+
+  /// It has more than `count_max` words.
+  [[nodiscard]] bool is_shortened() const { return is_shortened_; }
+
+  /// The words that were not kept have a query.
+  [[nodiscard]] bool hides_query() const { return hides_query_; }
+
+private:
+  void add(const sql_word& x, bool is_in_code);
+  void close_bracket();
+  [[nodiscard]] bool is_compound() const;
+
+  std::string_view text_;
+  sql_syntax syntax_;
+  std::vector<sql_token> all_;                       // The last one is the end.
+  mutable std::map<std::size_t, std::string> names_; // Those with a quote in them.
+  std::size_t open_ = sql_nowhere;                   // The innermost open bracket.
+  std::size_t length_ = 0;
+  bool has_code_ = false;
+  bool is_sound_ = true;
+  bool is_shortened_ = false;
+  bool hides_query_ = false;
+};
+
+} // namespace troupe::router::planning

@@ -1,0 +1,128 @@
+#include "router/sql/plan/vocabulary.hpp"
+
+#include "router/sql/protocol/functions.hpp"
+#include "router/sql/protocol/words.hpp"
+
+#include <array>
+#include <cstddef>
+
+namespace troupe::router::planning {
+
+namespace {
+
+/// A hash table of words that is filled at compile time.
+template <std::size_t Size>
+class word_table {
+public:
+  /// @pre each word has a blank behind it, and there are fewer than `Size`.
+  constexpr explicit word_table(std::string_view words) {
+    for (auto end = words.find(' '); end != words.npos; end = words.find(' ')) {
+      const auto id = sql_id(words.substr(0, end));
+      ids_[place_of(id)] = id;
+      words.remove_prefix(end + 1);
+    }
+  }
+
+  [[nodiscard]] constexpr bool contains(std::uint64_t id) const {
+    return id != 0 && ids_[place_of(id)] == id;
+  }
+
+private:
+  [[nodiscard]] constexpr std::size_t place_of(std::uint64_t id) const {
+    auto result = id % Size;
+    while (ids_[result] != 0 && ids_[result] != id)
+      result = (result + 1) % Size;
+    return result;
+  }
+
+  std::array<std::uint64_t, Size> ids_{};
+};
+
+constexpr auto reserved_words = word_table<1'024>{
+  "accessible add all alter analyze and as asc asensitive before between bigint binary "
+  "blob both by call cascade case change char character check collate column condition "
+  "constraint continue convert create cross current_date current_time current_timestamp "
+  "current_user cursor databases day_hour day_microsecond day_minute day_second dec "
+  "decimal declare default delayed delete desc describe deterministic distinct "
+  "distinctrow div double drop dual each else elseif enclosed escaped except exists exit "
+  "explain false fetch float float4 float8 for force foreign from fulltext grant group "
+  "having high_priority hour_microsecond hour_minute hour_second if ignore in index "
+  "infile inner inout insensitive insert int int1 int2 int3 int4 int8 integer intersect "
+  "interval into is iterate join key keys kill leading leave left like limit linear "
+  "lines load localtime localtimestamp lock long longblob longtext loop low_priority "
+  "match maxvalue mediumblob mediumint mediumtext middleint minute_microsecond "
+  "minute_second mod modifies natural no_write_to_binlog not null numeric on optimize "
+  "optionally or order out outer outfile over partition precision primary procedure "
+  "purge range read read_write reads real recursive references regexp release rename "
+  "repeat replace require resignal restrict return revoke right rlike row_number rows "
+  "schemas second_microsecond select sensitive separator set show signal smallint "
+  "spatial specific sql sql_big_result sql_calc_found_rows sql_small_result sqlexception "
+  "sqlstate sqlwarning ssl starting straight_join table terminated then tinyblob tinyint "
+  "tinytext to trailing trigger true undo union unique unlock unsigned update usage use "
+  "using utc_date utc_time utc_timestamp values varbinary varchar varcharacter varying "
+  "when where while with write xor year_month zerofill "};
+
+constexpr auto time_units = word_table<64>{
+  "microsecond second minute hour day week month quarter year second_microsecond "
+  "minute_microsecond minute_second hour_microsecond hour_second hour_minute "
+  "day_microsecond day_second day_minute day_hour year_month sql_tsi_second "
+  "sql_tsi_minute sql_tsi_hour sql_tsi_day sql_tsi_week sql_tsi_month sql_tsi_quarter "
+  "sql_tsi_year "};
+
+constexpr auto aggregate_functions = word_table<64>{
+  "avg bit_and bit_or bit_xor count max min std stddev stddev_pop stddev_samp sum "
+  "var_pop var_samp variance "};
+
+constexpr auto ordered_functions
+  = word_table<16>{"group_concat json_arrayagg json_objectagg st_collect "};
+
+constexpr auto varying_functions = word_table<64>{
+  "any_value connection_id current_role encrypt rand random_bytes rownum session_user "
+  "sys_guid sysdate system_user user uuid uuid_short uuid_v4 uuid_v7 version "};
+
+constexpr auto session_functions = word_table<64>{
+  "binlog_gtid_pos found_rows get_lock is_free_lock is_used_lock last_insert_id lastval "
+  "load_file master_gtid_wait master_pos_wait nextval release_all_locks release_lock "
+  "row_count setval source_pos_wait wait_for_executed_gtid_set "};
+
+// Those that `is_plain_sql_call` may lack, most of them of MySQL.
+constexpr auto more_pure_functions = word_table<256>{
+  "bin_to_uuid column_add column_check column_create column_delete column_exists "
+  "column_get column_json column_list decode encode format_bytes geomfromtext grouping "
+  "is_ipv4_compat is_ipv4_mapped is_uuid json_pretty json_schema_valid json_storage_size "
+  "linestring mbrcoveredby mbrcovers mbrdisjoint mbrequals mbroverlaps mbrtouches "
+  "multilinestring multipoint multipolygon password polygon regexp_like st_aswkt "
+  "st_crosses st_difference st_disjoint st_equals st_geometryfromtext st_geometrytype "
+  "st_intersection st_isempty st_isvalid st_latitude st_longitude st_numpoints "
+  "st_overlaps st_touches st_transform st_union uuid_to_bin "};
+
+} // namespace
+
+bool is_reserved_sql_word(std::uint64_t id, bool is_mysql) {
+  constexpr auto offset = sql_id("offset");
+  constexpr auto returning = sql_id("returning");
+  return reserved_words.contains(id) || (!is_mysql && (id == offset || id == returning));
+}
+
+bool is_sql_time_unit(std::uint64_t id) { return time_units.contains(id); }
+
+sql_function sql_function_of(std::uint64_t id) {
+  if (aggregate_functions.contains(id))
+    return sql_function::aggregate;
+  if (ordered_functions.contains(id))
+    return sql_function::ordered_aggregate;
+  if (varying_functions.contains(id))
+    return sql_function::varying;
+  if (session_functions.contains(id))
+    return sql_function::of_session;
+  const auto is_pure = reserved_words.contains(id) || is_plain_sql_call(id)
+                       || more_pure_functions.contains(id);
+  return is_pure ? sql_function::pure : sql_function::unknown;
+}
+
+bool is_sql_server_database(std::string_view name) {
+  return name == "mysql" || name == "sys"
+         || (name.size() == 18 && (sql_id(name) == sql_id("information_schema") || sql_id(name) == sql_id("performance_schema")));
+}
+
+} // namespace troupe::router::planning

@@ -1,0 +1,29 @@
+/// The keywords and functions that plans depend on. Each `id` is an `sql_id`.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+namespace troupe::router::planning {
+
+/// Whether it cannot be a name without quotes. Words that only MySQL reserves are left out.
+[[nodiscard]] bool is_reserved_sql_word(std::uint64_t id, bool is_mysql);
+
+/// Whether it can end an `INTERVAL`.
+[[nodiscard]] bool is_sql_time_unit(std::uint64_t id);
+
+enum class sql_function : std::uint8_t {
+  unknown,   ///< It may be a stored one.
+  pure,      ///< Or a type or a keyword. The present time counts as constant.
+  varying,   ///< Two calls, or two servers, may give different results.
+  aggregate, ///< Its result does not depend on the order of the rows.
+  ordered_aggregate,
+  of_session, ///< It needs the state of one connection, or the files of one server.
+};
+
+[[nodiscard]] sql_function sql_function_of(std::uint64_t id);
+
+/// Whether each server has a database of this name for itself.
+[[nodiscard]] bool is_sql_server_database(std::string_view name);
+
+} // namespace troupe::router::planning
