@@ -1,17 +1,31 @@
 troupe_library(NAME router_sql_port
   SOURCES
+    branch_io.cpp
     checker_io.cpp
     client_io.cpp
     clients_io.cpp
     connection_io.cpp
     directory_io.cpp
+    dispatcher_io.cpp
+    dispatcher_jobs_io.cpp
+    dispatcher_orders_io.cpp
+    dispatcher_prepared_io.cpp
+    dispatcher_routes_io.cpp
+    dispatcher_slots_io.cpp
+    dispatcher_transactions_io.cpp
+    errors.cpp
     executor_choice_io.cpp
     executor_connections_io.cpp
     executor_io.cpp
     follower_actor.cpp
+    groups_io.cpp
+    ids.cpp
+    places.cpp
     port_io.cpp
     server_tls_io.cpp
     servers_io.cpp
     sql_metrics.cpp
-  COLD clients_wire.cpp sql_part.cpp
+    sums.cpp
+    transaction.cpp
+  COLD ask_keeper_actor.cpp clients_wire.cpp sql_part.cpp
   DEPS troupe::registry troupe::router_http troupe::router_sql_plan troupe::router_sql_relay)

@@ -49,7 +49,7 @@ std::string sql_host_of(const boost::asio::ip::tcp::endpoint& x) {
                                 : address.to_string();
 }
 
-/// Whether the executor handles it.
+/// Whether the dispatcher handles it.
 bool needs_server(sql_command x) {
   switch (x) {
     case sql_command::use_database:
@@ -82,7 +82,7 @@ sql_client::sql_client(
 
 void sql_client::start(boost::asio::ip::tcp::socket socket) {
   moved_at_ = all_.servers().now();
-  if (all_.servers().group().version().empty())
+  if (all_.groups().first().group().version().empty())
     return refuse(
       std::move(socket),
       {1105, "08S01",
@@ -91,7 +91,7 @@ void sql_client::start(boost::asio::ip::tcp::socket socket) {
   if (!stream_.open(std::move(socket)))
     return close();
   // Drivers choose their first statements by the status in the greeting.
-  all_.servers().ask_defaults([weak = weak_from_this()](const sql_defaults*) {
+  all_.groups().first().ask_defaults([weak = weak_from_this()](const sql_defaults*) {
     if (const auto self = weak.lock(); self && self->phase_ == phase::greeting)
       self->greet();
   });
@@ -101,9 +101,9 @@ void sql_client::greet() {
   phase_ = phase::login;
   certificates_ = all_.certificates();
   may_ask_for_tls_ = certificates_ != nullptr;
+  auto& servers = all_.groups().first();
   reply(login_.greeting(
-    all_.servers().group().version(), number_, may_ask_for_tls_,
-    all_.servers().defaults().status));
+    servers.group().version(), number_, may_ask_for_tls_, servers.defaults().status));
   if (phase_ != phase::closed)
     stream_.await_input();
 }
@@ -165,7 +165,7 @@ void sql_client::process() {
     return;
   stream_.holds(
     input_.view().size() + (compressor_ ? compressor_->held_bytes() : 0)
-    + (executor_ ? executor_->held_bytes() : 0));
+    + (dispatcher_ ? dispatcher_->held_bytes() : 0));
   if (steps == turn_steps_max)
     process_soon();
   else if (phase_ != phase::closed && has_room())
@@ -185,7 +185,7 @@ void sql_client::process_soon() {
 
 bool sql_client::has_room() const {
   const auto payload_max
-    = executor_ ? all_.servers().config().statement_buffer.bytes : login_bytes_max;
+    = dispatcher_ ? all_.servers().config().statement_buffer.bytes : login_bytes_max;
   return input_.view().size() <= sql_header_bytes + payload_max;
 }
 
@@ -205,7 +205,7 @@ bool sql_client::unpack() {
 
 /// Returns false if nothing can be taken before something else happens.
 bool sql_client::take_some() {
-  if (phase_ == phase::executing && executor_->expects_upload())
+  if (phase_ == phase::executing && dispatcher_->expects_upload())
     return upload();
   const auto input = input_.view();
   const auto is_login = phase_ == phase::login;
@@ -232,7 +232,7 @@ bool sql_client::take_some() {
 }
 
 bool sql_client::upload() {
-  const auto count = input_.view().empty() ? 0 : executor_->upload(input_.view());
+  const auto count = input_.view().empty() ? 0 : dispatcher_->upload(input_.view());
   if (phase_ != phase::closed)
     input_.take(count);
   return count > 0;
@@ -249,13 +249,28 @@ void sql_client::take_login(std::string_view payload) {
   if (question)
     reply(*question);
   else
-    look_up_account(false);
+    look_up_database();
+}
+
+void sql_client::look_up_database() {
+  phase_ = phase::checking;
+  all_.groups().find_for_login(
+    login_.login().database,
+    [weak = weak_from_this()](std::vector<sql_servers*> groups, const sql_error& why) {
+      const auto self = weak.lock();
+      if (!self || self->phase_ != phase::checking)
+        return;
+      self->groups_ = std::move(groups);
+      if (self->groups_.empty())
+        self->refuse_login(why);
+      else
+        self->look_up_account(false);
+    });
 }
 
 void sql_client::look_up_account(bool must_be_new) {
-  phase_ = phase::checking;
   all_.find_account(
-    login_.login().user, must_be_new,
+    *groups_.back(), login_.login().user, must_be_new,
     [weak = weak_from_this(), must_be_new](const std::optional<sql_account>& found) {
       const auto self = weak.lock();
       if (!self || self->phase_ != phase::checking)
@@ -279,12 +294,15 @@ void sql_client::take_account(const sql_account& x, bool is_new) {
   auto checked = login_.check(x, host, may_need_tls);
   if (auto* credentials = std::get_if<sql_credentials>(&checked)) {
     credentials->is_encrypted = stream_.is_encrypted();
-    if (all_.servers().checks_hosts())
+    if (groups_.back()->checks_hosts())
       credentials->address = host;
     return begin_session(std::move(*credentials), !x.ignores_read_only);
   }
   if (!is_new) // The password may have been changed.
     return look_up_account(true);
+  groups_.pop_back();
+  if (!groups_.empty())
+    return look_up_account(false);
   refuse_login(std::get<sql_error>(checked));
 }
 
@@ -297,19 +315,23 @@ void sql_client::refuse_login(const sql_error& why) {
   refusal_ = why;
   auto former = *std::exchange(former_, std::nullopt);
   login_.restore(std::move(former.login));
+  groups_ = {former.group};
   begin_session(std::move(former.credentials), former.uses_slaves);
 }
 
 void sql_client::begin_session(sql_credentials credentials, bool uses_slaves) {
-  const auto is_change = executor_ != nullptr;
+  const auto is_change = dispatcher_ != nullptr;
   if (is_change)
-    executor_->leave();
+    dispatcher_->leave();
   const auto& login = login_.login();
-  auto& servers = all_.servers();
+  auto& servers = *groups_.back();
   uses_slaves_ = uses_slaves;
-  executor_ = std::make_shared<sql_executor>(
-    servers, *this, std::move(credentials), uses_slaves,
-    sql_session{
+  dispatcher_ = std::make_shared<sql_dispatcher>(
+    all_.groups(), servers, *this,
+    sql_login_facts{
+      std::move(credentials),
+      sql_host_of(address_),
+      uses_slaves,
       {.client = number_,
        .database = login.database,
        .takes_many = (login.features & sql_many_statements) != 0,
@@ -318,7 +340,7 @@ void sql_client::begin_session(sql_credentials credentials, bool uses_slaves) {
        .version = sql_version_number(servers.group().version())}});
   is_logged_in_ = false;
   phase_ = phase::executing;
-  executor_->open(is_change);
+  dispatcher_->open(is_change);
 }
 
 void sql_client::opened(const sql_error* why) {
@@ -326,7 +348,7 @@ void sql_client::opened(const sql_error* why) {
   if (why != nullptr)
     return refuse_login(*why);
   const auto next = static_cast<std::uint8_t>(last_number_ + 1);
-  const auto& session = executor_->session();
+  const auto& session = dispatcher_->session();
   former_.reset();
   if (refusal_)
     reply(sql_error_packet(next, *std::exchange(refusal_, std::nullopt)));
@@ -345,11 +367,11 @@ void sql_client::take_command(std::string_view payload, std::size_t size) {
     return close();
   const auto command = static_cast<sql_command>(payload.front());
   const auto execute = [this](const std::string& text) {
-    executor_->execute(static_cast<char>(sql_command::query) + text, text.size() + 1);
+    dispatcher_->execute(static_cast<char>(sql_command::query) + text, text.size() + 1);
   };
   phase_ = phase::executing;
   if (needs_server(command))
-    return executor_->execute(payload, size);
+    return dispatcher_->execute(payload, size);
   if (size > payload.size()) // No other command is that long.
     return close();
   switch (command) {
@@ -362,11 +384,11 @@ void sql_client::take_command(std::string_view payload, std::size_t size) {
     case sql_command::change_user:
       return change_user(payload);
     case sql_command::set_option:
-      executor_->session().set_takes_many(payload.size() > 1 && payload[1] == '\0');
-      reply(sql_eof_packet(1, executor_->session().status()));
+      dispatcher_->session().set_takes_many(payload.size() > 1 && payload[1] == '\0');
+      reply(sql_eof_packet(1, dispatcher_->status()));
       return executed();
     case sql_command::reset:
-      return executor_->reset();
+      return dispatcher_->reset();
     default:
       reply(sql_error_packet(1, unknown_command(command)));
       executed();
@@ -379,8 +401,9 @@ void sql_client::change_user(std::string_view payload) {
       1, {1047, "08S01", "Three changes of the user have failed; connect again"}));
     return executed();
   }
-  former_ = former_user{login_.login(), executor_->credentials(), uses_slaves_};
-  former_->login.database = executor_->session().database();
+  former_ = former_user{
+    login_.login(), dispatcher_->credentials(), uses_slaves_, &dispatcher_->servers()};
+  former_->login.database = dispatcher_->database();
   phase_ = phase::login;
   if (const auto question = login_.change_user(payload, last_number_))
     return reply(*question);
@@ -389,19 +412,21 @@ void sql_client::change_user(std::string_view payload) {
 
 void sql_client::kill(
   const sql_kill& x, std::function<void(const std::optional<sql_error>&)> done) {
-  all_.directory().kill(executor_->credentials(), x, std::move(done));
+  all_.directory().kill(
+    dispatcher_->servers(), dispatcher_->credentials(), x, std::move(done));
 }
 
 void sql_client::list_clients(
   bool only_locking, std::function<void(sql_process_list)> done) {
-  all_.directory().list(executor_->credentials(), only_locking, std::move(done));
+  all_.directory().list(
+    dispatcher_->servers(), dispatcher_->credentials(), only_locking, std::move(done));
 }
 
 sql_client_row sql_client::row() const {
   auto result = sql_client_row{
     .number = number_,
     .host = sql_host_of(address_) + ':' + std::to_string(address_.port())};
-  executor_->describe(result);
+  dispatcher_->describe(result);
   return result;
 }
 
@@ -427,8 +452,8 @@ void sql_client::reply(std::string_view bytes) {
 
 void sql_client::output_moved() {
   moved_at_ = all_.servers().now();
-  if (executor_ && phase_ == phase::executing)
-    executor_->go_on();
+  if (dispatcher_ && phase_ == phase::executing)
+    dispatcher_->go_on();
   else if (!input_.view().empty() && stream_.unsent_bytes() <= sql_unsent_max)
     process_soon();
 }
@@ -446,7 +471,7 @@ void sql_client::end(const sql_error* why) {
 
 void sql_client::leave() {
   is_leaving_ = true;
-  const auto is_idle = phase_ == phase::ready && !executor_->session().in_transaction();
+  const auto is_idle = phase_ == phase::ready && !dispatcher_->in_transaction();
   if (is_idle || phase_ == phase::login || phase_ == phase::greeting)
     close();
 }
@@ -455,13 +480,13 @@ void sql_client::leave() {
 duration sql_client::patience(bool is_idle) const {
   const auto& config = all_.servers().config();
   const auto limit = duration{is_idle ? config.idle_max : config.client_deadline};
-  if (!executor_)
+  if (!dispatcher_)
     return limit;
   const auto* name = is_idle                      ? "wait_timeout"
                      : stream_.unsent_bytes() > 0 ? "net_write_timeout"
                                                   : "net_read_timeout";
   const auto own
-    = duration{executor_->session().timeout(name).value_or(std::chrono::seconds{0})};
+    = duration{dispatcher_->session().timeout(name).value_or(std::chrono::seconds{0})};
   return is_idle && own > duration{0} ? std::min(limit, own) : std::max(limit, own);
 }
 
@@ -470,7 +495,7 @@ void sql_client::check(time_point now) {
     return;
   const auto is_idle = phase_ == phase::ready && input_.view().empty();
   const auto is_client_late = phase_ != phase::executing || stream_.unsent_bytes() > 0
-                              || (executor_ && executor_->expects_upload());
+                              || (dispatcher_ && dispatcher_->expects_upload());
   if (is_client_late && now - moved_at_ >= patience(is_idle))
     close();
 }
@@ -479,8 +504,8 @@ void sql_client::close() {
   if (std::exchange(phase_, phase::closed) == phase::closed)
     return;
   const auto self = shared_from_this();
-  if (executor_)
-    executor_->leave();
+  if (dispatcher_)
+    dispatcher_->leave();
   stream_.close();
   all_.forget(*this);
 }

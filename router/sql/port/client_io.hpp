@@ -4,7 +4,7 @@
 
 #include "actors/base/time.hpp"
 #include "actors/net/socket_stream_io.hpp"
-#include "router/sql/port/executor_io.hpp"
+#include "router/sql/port/dispatcher_io.hpp"
 #include "router/sql/protocol/account.hpp"
 #include "router/sql/protocol/compression.hpp"
 #include "router/sql/protocol/upload.hpp"
@@ -16,6 +16,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include <boost/asio/ip/tcp.hpp>
 
@@ -46,9 +47,9 @@ public:
   [[nodiscard]] std::uint32_t number() const override { return number_; }
 
   /// Null before the login.
-  [[nodiscard]] sql_executor* executor() const { return executor_.get(); }
+  [[nodiscard]] sql_dispatcher* dispatcher() const { return dispatcher_.get(); }
 
-  /// @pre it has an executor.
+  /// @pre it has a dispatcher.
   [[nodiscard]] sql_client_row row() const;
 
 private:
@@ -57,7 +58,7 @@ private:
     login,     // Expects packets of the login.
     checking,  // Waits for the account.
     ready,     // Expects a command.
-    executing, // Waits for the executor.
+    executing, // Waits for the dispatcher.
     closed,
   };
 
@@ -87,6 +88,7 @@ private:
   [[nodiscard]] bool upload();
   void take_login(std::string_view payload);
   void take_command(std::string_view payload, std::size_t size);
+  void look_up_database();
   void look_up_account(bool must_be_new);
   void take_account(const sql_account& x, bool is_new);
   void begin_session(sql_credentials credentials, bool uses_slaves);
@@ -102,13 +104,15 @@ private:
   phase phase_ = phase::greeting;
   sql_input input_;
   sql_client_login login_;
-  std::shared_ptr<sql_executor> executor_;
+  std::shared_ptr<sql_dispatcher> dispatcher_;
+  std::vector<sql_servers*> groups_; // That may have the account. The last one is asked.
 
   /// What the client goes on with if its change of the user fails.
   struct former_user {
     sql_login login;
     sql_credentials credentials;
     bool uses_slaves = false;
+    sql_servers* group = nullptr;
   };
   std::optional<former_user> former_;
   std::optional<sql_error> refusal_; // Of that change, until the former user is back.

@@ -1,5 +1,6 @@
 #include "router/sql/port/clients_io.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -41,20 +42,21 @@ void sql_clients::refuse(boost::asio::ip::tcp::socket socket) {
 }
 
 void sql_clients::find_account(
-  const std::string& user, bool must_be_new, account_callback done) {
-  const auto found = accounts_.find(user);
+  sql_servers& group, const std::string& user, bool must_be_new, account_callback done) {
+  const auto found = accounts_.find({&group, user});
   const auto is_fresh
     = found != accounts_.end()
       && servers_.now() - found->second.read_at < servers_.config().accounts_interval;
   if (is_fresh && !must_be_new)
     return done(found->second.account);
-  ask({user, std::move(done), servers_.now() + servers_.config().wait_max});
+  ask({&group, user, std::move(done), servers_.now() + servers_.config().wait_max});
 }
 
 // While the master changes, other servers may answer, or none for a while.
 void sql_clients::ask(account_question x) {
   const auto query = sql_account_query(x.user);
-  servers_.ask(query, [this, x = std::move(x)](const auto& rows) {
+  auto& group = *x.group;
+  group.ask(query, [this, x = std::move(x)](const auto& rows) {
     if (!rows && servers_.now() < x.deadline)
       return unanswered_.push_back(x);
     if (!rows)
@@ -62,7 +64,7 @@ void sql_clients::ask(account_question x) {
     const auto account = read_sql_account(*rows);
     if (accounts_.size() >= accounts_max)
       accounts_.clear();
-    accounts_.insert_or_assign(x.user, known_account{account, servers_.now()});
+    accounts_.insert_or_assign({x.group, x.user}, known_account{account, servers_.now()});
     x.done(account);
   });
 }
@@ -72,16 +74,15 @@ sql_process_list sql_clients::answer(const sql_clients_question& x) {
   if (x.servers != directory_.servers_name())
     return result;
   if (!x.kill && !x.only_locking)
-    result.threads = servers_.threads_at(x.master);
+    result.threads = groups_.threads_at(x.master);
   auto named = std::vector<std::shared_ptr<sql_client>>{};
   for (const auto& [number, client] : all_) {
-    auto* executor = client->executor();
-    if (executor == nullptr)
+    auto* dispatcher = client->dispatcher();
+    if (dispatcher == nullptr)
       continue;
-    const auto& session = executor->session();
-    if (x.only_locking && !session.keeps_state() && session.routines().empty())
+    if (x.only_locking && !dispatcher->may_have_lock())
       continue;
-    const auto& user = executor->credentials().user;
+    const auto& user = dispatcher->credentials().user;
     if (x.kill && (x.kill->number != 0 ? x.kill->number != number : x.kill->user != user))
       continue;
     result.clients.push_back(client->row());
@@ -89,11 +90,23 @@ sql_process_list sql_clients::answer(const sql_clients_question& x) {
       named.push_back(client);
   }
   for (const auto& client : named) {
-    client->executor()->interrupt(!x.kill->is_query);
+    client->dispatcher()->interrupt(!x.kill->is_query);
     if (!x.kill->is_query)
       client->close();
   }
   return result;
+}
+
+std::uint32_t sql_clients::users_of_held() const {
+  return static_cast<std::uint32_t>(std::ranges::count_if(all_, [](const auto& x) {
+    return x.second->dispatcher() != nullptr && x.second->dispatcher()->uses_held();
+  }));
+}
+
+void sql_clients::map_changed() {
+  for (const auto& [_, x] : std::unordered_map{all_})
+    if (x->dispatcher() != nullptr)
+      x->dispatcher()->map_changed();
 }
 
 void sql_clients::forget(const sql_client& x) {
@@ -105,7 +118,7 @@ void sql_clients::forget(const sql_client& x) {
 duration sql_clients::sweep_interval() const { return std::chrono::milliseconds{50}; }
 
 void sql_clients::sweep() {
-  servers_.sweep();
+  groups_.sweep();
   if (on_sweep_)
     on_sweep_();
   const auto now = servers_.now();
@@ -124,7 +137,7 @@ void sql_clients::close() {
   unanswered_.clear();
   for (const auto& [_, x] : std::unordered_map{all_})
     x->close();
-  servers_.close();
+  groups_.close();
 }
 
 } // namespace troupe::router

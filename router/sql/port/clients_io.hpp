@@ -6,6 +6,7 @@
 #include "actors/net/port_server_io.hpp"
 #include "router/sql/port/client_io.hpp"
 #include "router/sql/port/directory_io.hpp"
+#include "router/sql/port/groups_io.hpp"
 #include "router/sql/port/servers_io.hpp"
 #include "router/sql/port/sql_metrics.hpp"
 #include "router/sql/protocol/account.hpp"
@@ -14,6 +15,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -35,10 +37,10 @@ public:
   /// @pre everything that is passed outlives it.
   /// @param tls may be empty: no TLS.
   sql_clients(
-    sql_servers& servers, metrics_registry& metrics, std::uint64_t seed,
+    sql_port_groups& groups, metrics_registry& metrics, std::uint64_t seed,
     certificates_source tls, sql_directory::asker ask_all)
-      : servers_{servers}, random_{seed}, metrics_{metrics}, tls_{std::move(tls)},
-        directory_{servers, std::move(ask_all)},
+      : groups_{groups}, servers_{groups.base()}, random_{seed}, metrics_{metrics},
+        tls_{std::move(tls)}, directory_{servers_.config(), std::move(ask_all)},
         last_number_{static_cast<std::uint32_t>(random_.between(0, sql_range_size - 1))},
         range_{static_cast<std::uint32_t>(random_.between(0, sql_range_count - 1))} {}
 
@@ -64,14 +66,24 @@ public:
   /// Lists or ends clients of this node.
   [[nodiscard]] sql_process_list answer(const sql_clients_question& x);
 
+  /// How many statements and transactions use schemas that are held.
+  [[nodiscard]] std::uint32_t users_of_held() const;
+
+  /// Call it after each change of the map.
+  void map_changed();
+
   // For `sql_client`:
 
   /// Finds an account in memory or at a server. None: no server answers within
   /// `sql.wait_max`.
-  void find_account(const std::string& user, bool must_be_new, account_callback done);
+  void find_account(
+    sql_servers& group, const std::string& user, bool must_be_new, account_callback done);
 
   void forget(const sql_client& x);
 
+  [[nodiscard]] sql_port_groups& groups() { return groups_; }
+
+  /// As `sql_port_groups::base`.
   [[nodiscard]] sql_servers& servers() { return servers_; }
   [[nodiscard]] sql_directory& directory() { return directory_; }
   [[nodiscard]] random_source& random() { return random_; }
@@ -87,6 +99,7 @@ private:
   };
 
   struct account_question {
+    sql_servers* group = nullptr;
     std::string user;
     account_callback done;
     time_point deadline;
@@ -94,6 +107,7 @@ private:
 
   void ask(account_question x);
 
+  sql_port_groups& groups_;
   sql_servers& servers_;
   random_source random_;
   sql_client_metrics metrics_;
@@ -103,7 +117,7 @@ private:
   std::uint32_t last_number_; // Within the range.
   std::uint32_t range_;
   std::function<void()> on_sweep_;
-  std::unordered_map<std::string, known_account> accounts_;
+  std::map<std::pair<const sql_servers*, std::string>, known_account> accounts_;
   std::vector<account_question> unanswered_; // Asked again by `sweep`.
 };
 

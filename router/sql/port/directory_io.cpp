@@ -7,41 +7,46 @@
 
 namespace troupe::router {
 
-std::string sql_directory::servers_name() const {
-  auto all = std::set<std::string>{};
-  for (const auto& x : servers_.config().servers)
-    all.insert(to_string(x));
-  return fmt::format("{}{}", servers_.config().group, fmt::join(all, ","));
-}
-
-sql_clients_question sql_directory::question() const {
-  const auto master = servers_.group().roles().master;
-  return {servers_name(), master ? servers_.metrics_of(*master).name : std::string{}};
-}
+namespace {
 
 // Only a server knows which account the client has. The connection is not of the pool, because
 // the statements that are to be ended may occupy all of those.
-void sql_directory::find_rights(
-  const sql_credentials& by, std::function<void(sql_rights)> done) {
-  const auto& roles = servers_.group().roles();
+void find_rights(
+  sql_servers& servers, const sql_credentials& by, std::function<void(sql_rights)> done) {
+  const auto& roles = servers.group().roles();
   if (!roles.master && roles.readers.empty())
     return done({});
-  servers_.ask_once(
+  servers.ask_once(
     roles.master ? *roles.master : roles.readers.front(), by, "SHOW GRANTS",
     [done = std::move(done)](const auto& rows) {
       done(rows ? read_sql_rights(*rows) : sql_rights{});
     });
 }
 
+} // namespace
+
+std::string sql_directory::servers_name() const {
+  auto all = std::set<std::string>{};
+  for (const auto& x : config_.servers)
+    all.insert(to_string(x));
+  return fmt::format("{}{}", config_.group, fmt::join(all, ","));
+}
+
+sql_clients_question sql_directory::question(sql_servers& servers) const {
+  const auto master = servers.group().roles().master;
+  return {servers_name(), master ? servers.metrics_of(*master).name : std::string{}};
+}
+
 void sql_directory::list(
-  const sql_credentials& by, bool only_locking,
+  sql_servers& servers, const sql_credentials& by, bool only_locking,
   std::function<void(sql_process_list)> done) {
-  auto asked = question();
+  auto asked = question(servers);
   asked.only_locking = only_locking;
   if (only_locking) // Everybody may know who has a lock.
     return ask_(asked, std::move(done));
   find_rights(
-    by, [this, asked, user = by.user, done = std::move(done)](sql_rights rights) {
+    servers, by,
+    [this, asked, user = by.user, done = std::move(done)](sql_rights rights) {
       ask_(asked, [user, rights, done](sql_process_list x) {
         if (!rights.sees_all)
           x.only_of = user;
@@ -51,13 +56,14 @@ void sql_directory::list(
 }
 
 void sql_directory::kill(
-  const sql_credentials& by, const sql_kill& x,
+  sql_servers& servers, const sql_credentials& by, const sql_kill& x,
   std::function<void(const std::optional<sql_error>&)> done) {
-  auto asked = question();
+  auto asked = question(servers);
   asked.kill = x;
   asked.only_of = by.user;
   ask_(
-    asked, [this, asked, by, x, done = std::move(done)](const sql_process_list& found) {
+    asked, [this, &servers, asked, by, x,
+            done = std::move(done)](const sql_process_list& found) {
       if (found.clients.empty() && x.number != 0)
         return done(
           sql_error{1094, "HY000", fmt::format("Unknown thread id: {}", x.number)});
@@ -65,7 +71,7 @@ void sql_directory::kill(
             found.clients, [&by](const auto& each) { return each.user == by.user; }))
         return done(std::nullopt);
       find_rights(
-        by,
+        servers, by,
         [this, asked, number = found.clients.front().number, done](sql_rights rights) {
           if (!rights.kills_all)
             return done(sql_error{

@@ -17,28 +17,27 @@ public:
   using asker = std::function<void(
     const sql_clients_question&, std::function<void(sql_process_list)>)>;
 
-  /// @pre `servers` outlives it.
-  sql_directory(sql_servers& servers, asker ask)
-      : servers_{servers}, ask_{std::move(ask)} {}
+  /// @pre `config` outlives it.
+  sql_directory(const sql_config& config, asker ask)
+      : config_{config}, ask_{std::move(ask)} {}
 
-  /// The clients that `by` may see.
+  /// The clients that `by` may see, by its rights at `servers`.
   void list(
-    const sql_credentials& by, bool only_locking,
+    sql_servers& servers, const sql_credentials& by, bool only_locking,
     std::function<void(sql_process_list)> done);
 
   /// Ends statements or connections, as far as `by` may. `done` gets an error if not.
   void kill(
-    const sql_credentials& by, const sql_kill& x,
+    sql_servers& servers, const sql_credentials& by, const sql_kill& x,
     std::function<void(const std::optional<sql_error>&)> done);
 
   /// Equal for ports before the same servers.
   [[nodiscard]] std::string servers_name() const;
 
 private:
-  [[nodiscard]] sql_clients_question question() const;
-  void find_rights(const sql_credentials& by, std::function<void(sql_rights)> done);
+  [[nodiscard]] sql_clients_question question(sql_servers& servers) const;
 
-  sql_servers& servers_;
+  const sql_config& config_;
   asker ask_;
 };
 

@@ -63,6 +63,8 @@ void sql_executor::end_chores(slot& x) {
     rest(x);
   if (is_deferred_)
     work();
+  else if (after_chores_ && !has_chores())
+    std::exchange(after_chores_, {})();
 }
 
 /// Whether the session needs this very connection.
@@ -161,6 +163,7 @@ void sql_executor::discard(slot& x) {
 void sql_executor::leave() {
   const auto self = shared_from_this();
   client_ = nullptr;
+  after_chores_ = {};
   for (auto* x : {&writer_, &reader_}) {
     if (x->connection && (x == active_ || x->has_chore || keeps(*x)))
       discard(*x);

@@ -36,6 +36,7 @@ void sql_executor::begin() {
   awaits_rest_ = relayed_ = sent_ = false;
   guess_ = guess::right;
   lost_at_.reset();
+  ending_ = {};
 }
 
 void sql_executor::open(bool omits_init_connect) {
@@ -341,6 +342,12 @@ void sql_executor::master_is_gone() {
 void sql_executor::finish() {
   if (std::exchange(sent_, false)) {
     const auto& what = request_.what;
+    const auto& out = active().answer().outcome();
+    const auto is_of_transaction
+      = what.verb == sql_verb::begin || what.verb == sql_verb::savepoint;
+    ending_ = {
+      out.failure ? out.failure->code : std::uint16_t{0}, out.insert_id,
+      request_.executes() && !what.is_harmless() && !is_of_transaction};
     session_.answered(
       request_, payload_, active().answer(), active().state, active_->side, is_small_);
     if (what.has(sql_defines))
@@ -360,6 +367,7 @@ void sql_executor::refuse(const sql_error& why) {
   if (opening_)
     return client_->opened(&why);
   sent_ = false;
+  ending_.error = why.code;
   servers_.refusals().add();
   session_.refused(request_);
   if (request_.answer != sql_answer_kind::none)

@@ -20,6 +20,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 namespace troupe::router {
 
@@ -65,6 +66,13 @@ protected:
   ~sql_executor_owner() = default;
 };
 
+/// How the last command has ended.
+struct sql_ending {
+  std::uint16_t error = 0; ///< Its code. 0: it has succeeded.
+  std::uint64_t insert_id = 0;
+  bool may_have_written = false;
+};
+
 class sql_executor final : public sql_connection_user,
                            public sql_seeker,
                            public std::enable_shared_from_this<sql_executor> {
@@ -105,6 +113,19 @@ public:
   /// Fills in what it knows.
   void describe(sql_client_row& row) const;
 
+  /// Whether it still reads from a server what the last command has changed.
+  [[nodiscard]] bool has_chores() const { return reader_.has_chore || writer_.has_chore; }
+
+  /// Calls `done` once, when it has none any more; not after `leave`.
+  /// @pre it has chores, and no command.
+  void after_chores(std::function<void()> done) { after_chores_ = std::move(done); }
+
+  /// The error for the next command, because a transaction was lost. That one does not get it.
+  [[nodiscard]] std::optional<sql_error> take_pending() {
+    return std::exchange(pending_, std::nullopt);
+  }
+
+  [[nodiscard]] const sql_ending& ending() const { return ending_; }
   [[nodiscard]] std::size_t held_bytes() const {
     return payload_.capacity() + session_.held_bytes();
   }
@@ -180,6 +201,8 @@ private:
   slot writer_{sql_side::writer};
   std::optional<sql_error> pending_; // For the next command.
   std::uint64_t commands_ = 0;
+  std::function<void()> after_chores_;
+  sql_ending ending_;
 
   // The present command:
   sql_request request_;

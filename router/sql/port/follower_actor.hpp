@@ -1,13 +1,15 @@
-/// Tells the SQL port what the supervisor of its group decides.
+/// Tells the SQL port what the supervisors of its groups decide, and how the map changes.
 #pragma once
 
 #include "actors/engine/behavior.hpp"
 #include "registry/messages.hpp"
 #include "registry/registry_actor.hpp"
+#include "router/sql/map/map.hpp"
 #include "router/sql/protocol/roles.hpp"
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <string>
 
 #include <caf/stateful_actor.hpp>
@@ -23,11 +25,17 @@ struct sql_follower_state {
   static inline constexpr const char* name = "sql-follower";
 };
 
-/// Spawn function. Calls `decided` with each decision about `group`.
+struct sql_follower_callbacks {
+  std::function<void(std::string group, sql_published_roles)> decided;
+  std::function<void(std::shared_ptr<const sql_map>)> mapped;
+};
+
+/// Spawn function. `group` is `sql.group`. The map is told before the first decision, so that no
+/// client is served without it.
 /// @pre `context` outlives the actor.
 sql_follower_actor::behavior_type make_sql_follower(
   sql_follower_actor::stateful_pointer<sql_follower_state> self,
   const actors::actor_context* context, const registry::registry_actor& registry,
-  const std::string& group, std::function<void(sql_published_roles)> decided);
+  const std::string& group, sql_follower_callbacks to);
 
 } // namespace troupe::router

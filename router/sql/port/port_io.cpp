@@ -3,7 +3,7 @@
 #include "actors/engine/asio_loop.hpp"
 #include "actors/net/port_server_io.hpp"
 #include "router/sql/port/clients_io.hpp"
-#include "router/sql/port/servers_io.hpp"
+#include "router/sql/port/groups_io.hpp"
 #include "router/sql/protocol/password.hpp"
 
 #include <chrono>
@@ -17,25 +17,53 @@ namespace {
 // A new member changes the range of a node only if their hashes collide.
 constexpr auto range_interval = duration{std::chrono::seconds{2}};
 
+void add_status(
+  const std::string& group, sql_servers& servers, std::vector<sql_status_row>& result) {
+  for (std::size_t i = 0; i < servers.size(); ++i) {
+    if (!servers.group().is_member(i))
+      continue;
+    const auto& row = servers.group().row(i);
+    const auto& metrics = servers.metrics_of(i);
+    result.push_back(
+      {.server = metrics.name,
+       .state = std::string{to_string(row.state)},
+       .remedy = row.remedy,
+       .position = to_string(row.position),
+       .lag = row.lag,
+       .connections = servers.pool(i).size(),
+       .reads = metrics.read_seconds.snapshot().count(),
+       .writes = metrics.write_seconds.snapshot().count(),
+       .group = group});
+    if (row.state == sql_server_state::master && !servers.checks_hosts())
+      result.back().warnings.emplace_back(
+        "the hosts of accounts are not checked, so each account that may come from a node is "
+        "open to all clients; set sql.check_hosts = \"on\"");
+  }
+}
+
 class asio_sql_port final : public sql_port {
 public:
   asio_sql_port(
     const sql_config& config, sql_environment environment,
     std::shared_ptr<const sql_server_tls> tls)
       : environment_{std::move(environment)},
-        servers_{
-          loop().sockets(),
-          *environment_.clock,
-          *environment_.metrics,
-          config,
-          sql_key(environment_.password),
-          std::move(tls),
-          environment_.log},
+        groups_{
+          loop().sockets(), config,
+          [this, &config, tls = std::move(tls)] {
+            auto result = std::make_unique<sql_servers>(
+              loop().sockets(), *environment_.clock, *environment_.metrics, config,
+              sql_key(environment_.password), tls, environment_.log);
+            result->poller().charge_to(environment_.account);
+            return result;
+          },
+          [this](const sql_keeper_question& x, auto done) {
+            environment_.ask_keeper(x, on_loop<sql_keeper_reply>(std::move(done)));
+          },
+          environment_.seed},
         clients_{
-          servers_, *environment_.metrics, environment_.seed, environment_.certificates,
+          groups_, *environment_.metrics, environment_.seed, environment_.certificates,
           [this](const auto& x, auto done) { ask_all(x, std::move(done)); }},
         port_{loop(), clients_, environment_.log} {
-    servers_.poller().charge_to(environment_.account);
     port_.limit(environment_.account);
   }
 
@@ -54,25 +82,8 @@ public:
 
   [[nodiscard]] std::vector<sql_status_row> status() override {
     auto result = std::vector<sql_status_row>{};
-    for (std::size_t i = 0; i < servers_.size(); ++i) {
-      if (!servers_.group().is_member(i))
-        continue;
-      const auto& row = servers_.group().row(i);
-      const auto& metrics = servers_.metrics_of(i);
-      result.push_back(
-        {.server = metrics.name,
-         .state = std::string{to_string(row.state)},
-         .remedy = row.remedy,
-         .position = to_string(row.position),
-         .lag = row.lag,
-         .connections = servers_.pool(i).size(),
-         .reads = metrics.read_seconds.snapshot().count(),
-         .writes = metrics.write_seconds.snapshot().count()});
-      if (row.state == sql_server_state::master && !servers_.checks_hosts())
-        result.back().warnings.emplace_back(
-          "the hosts of accounts are not checked, so each account that may come from a node is "
-          "open to all clients; set sql.check_hosts = \"on\"");
-    }
+    for (const auto& [name, servers] : groups_.all())
+      add_status(name, *servers, result);
     return result;
   }
 
@@ -80,8 +91,22 @@ public:
     return clients_.answer(x);
   }
 
-  void follow(sql_published_roles roles) override {
-    loop().post([this, roles = std::move(roles)] { servers_.follow(roles); });
+  [[nodiscard]] sql_held_users held_users() override {
+    return {groups_.map().version, clients_.users_of_held()};
+  }
+
+  void follow(std::string group, sql_published_roles roles) override {
+    loop().post([this, group = std::move(group), roles = std::move(roles)] {
+      groups_.follow(group, roles);
+    });
+  }
+
+  void follow(std::shared_ptr<const sql_map> map) override {
+    loop().post([this, map = std::move(map)] {
+      groups_.follow(map);
+      clients_.map_changed();
+      groups_.wake();
+    });
   }
 
   void drain(duration within, std::function<void()> done) override {
@@ -114,11 +139,11 @@ private:
 
   void refresh_range() {
     using result = std::optional<std::uint32_t>;
-    if (servers_.now() < range_due_)
+    if (groups_.now() < range_due_)
       return;
     range_due_ = time_point::max();
     environment_.ask_range(on_loop<result>([this](result x) {
-      range_due_ = servers_.now() + (x ? range_interval : range_interval / 10);
+      range_due_ = groups_.now() + (x ? range_interval : range_interval / 10);
       if (x)
         clients_.use_range(*x);
     }));
@@ -132,7 +157,7 @@ private:
   std::shared_ptr<port_inbox> inbox_ = std::make_shared<port_inbox>();
   time_point range_due_;
   sql_environment environment_;
-  sql_servers servers_;
+  sql_port_groups groups_;
   sql_clients clients_;
   actors::port_server port_;
 };

@@ -12,6 +12,8 @@
 #include "actors/base/time.hpp"
 #include "actors/engine/node_clock.hpp"
 #include "actors/net/port_budget.hpp"
+#include "router/sql/map/map.hpp"
+#include "router/sql/port/keeper_question.hpp"
 #include "router/sql/protocol/config.hpp"
 #include "router/sql/protocol/process_list.hpp"
 #include "router/sql/protocol/roles.hpp"
@@ -53,6 +55,9 @@ struct sql_environment {
 
   /// The same for the range of this node's numbers.
   std::function<void(std::function<void(std::optional<std::uint32_t>)>)> ask_range{};
+
+  /// The same for the keeper of sharded databases.
+  sql_keeper_asker ask_keeper{};
 };
 
 /// A database server, for operators.
@@ -66,6 +71,13 @@ struct sql_status_row {
   std::uint64_t reads = 0;
   std::uint64_t writes = 0;
   std::vector<std::string> warnings{};
+  std::string group{}; ///< Empty: it is not supervised.
+};
+
+/// As `SqlUsersQuery` in router/sql/map/admin.proto.
+struct sql_held_users {
+  std::uint64_t map_version = 0;
+  std::uint32_t count = 0;
 };
 
 class sql_port {
@@ -89,8 +101,12 @@ public:
   /// Lists or ends clients. @pre called on the loop of the port.
   [[nodiscard]] virtual sql_process_list clients(const sql_clients_question& x) = 0;
 
-  /// The supervisor of `sql.group` has decided something. Any thread may call this.
-  virtual void follow(sql_published_roles roles) = 0;
+  /// @pre called on the loop of the port.
+  [[nodiscard]] virtual sql_held_users held_users() = 0;
+
+  /// The supervisor of a group has decided something. Any thread may call these two.
+  virtual void follow(std::string group, sql_published_roles roles) = 0;
+  virtual void follow(std::shared_ptr<const sql_map> map) = 0;
 
   /// Refuses new clients, and closes each connection after its present statement or
   /// transaction, all of them after `within`. Then calls `done` on the loop's thread.

@@ -3,6 +3,8 @@
 #include "actors/net/port_budget.hpp"
 #include "cluster/membership/ask_peer_actor.hpp"
 #include "router/http/client_certificates_io.hpp"
+#include "router/sql/map/admin.pb.h"
+#include "router/sql/port/ask_keeper_actor.hpp"
 #include "router/sql/port/clients_wire.hpp"
 #include "router/sql/port/follower_actor.hpp"
 #include "router/sql/port/parts.hpp"
@@ -35,10 +37,17 @@ public:
     port_ = port;
   }
 
-  void follow(sql_published_roles roles) const {
+  template <class... News>
+  void follow(News... news) const {
     const auto lock = std::lock_guard{mutex_};
     if (port_ != nullptr)
-      port_->follow(std::move(roles));
+      port_->follow(std::move(news)...);
+  }
+
+  /// None while it is not open. @pre called on the loop of the node.
+  [[nodiscard]] std::optional<sql_held_users> held_users() const {
+    const auto lock = std::lock_guard{mutex_};
+    return port_ != nullptr ? std::optional{port_->held_users()} : std::nullopt;
   }
 
   /// @pre called on the loop of the node.
@@ -139,6 +148,10 @@ expected<std::unique_ptr<parts::port>> open_port(parts::environment& in) {
            [done](const sql::v1::NumbersQuery::Reply* reply) {
              done(reply != nullptr ? std::optional{reply->range()} : std::nullopt);
            });
+       },
+     .ask_keeper =
+       [&in](const sql_keeper_question& x, auto done) {
+         ask_sql_keeper(in, x, std::move(done));
        }});
   if (!port)
     return port.error();
@@ -151,11 +164,15 @@ std::vector<actors::child_spec> children(parts::environment& in) {
     return {};
   const auto start
     = [&in, &config](caf::actor_system& engine) -> expected<actors::child_handle> {
+    const auto* open = in.board->get<open_sql*>();
     return actors::child_handle{engine.spawn(
       make_sql_follower, &in.context, in.board->get<registry::registry_actor>(),
-      config.group, [open = in.board->get<open_sql*>()](sql_published_roles x) {
-        open->follow(std::move(x));
-      })};
+      config.group,
+      sql_follower_callbacks{
+        [open](std::string group, sql_published_roles x) {
+          open->follow(std::move(group), std::move(x));
+        },
+        [open](std::shared_ptr<const sql_map> x) { open->follow(std::move(x)); }})};
   };
   return {{"sql-follower", start}};
 }
@@ -206,13 +223,25 @@ void find_range(
       to.failed());
 }
 
+void count_users(
+  const parts::asked& in, const sql::v1::SqlUsersQuery&,
+  const parts::answer<sql::v1::SqlUsersQuery>& to) {
+  auto reply = sql::v1::SqlUsersQuery::Reply{};
+  const auto users = in.node->board->get<open_sql*>()->held_users();
+  reply.set_has_port(users && !in.node->config_of<sql_config>().group.empty());
+  if (users) {
+    reply.set_map_version(users->map_version);
+    reply.set_users(users->count);
+  }
+  to(std::move(reply));
+}
+
 // -- the shell
 
 void status(
   const parts::asked& in, const sql::v1::StatusQuery&,
   const parts::answer<sql::v1::StatusQuery>& to) {
   auto reply = sql::v1::StatusQuery::Reply{};
-  const auto& group = in.node->config_of<sql_config>().group;
   for (const auto& x : in.node->board->get<open_sql*>()->status()) {
     auto& row = *reply.add_servers();
     row.set_server(x.server);
@@ -224,7 +253,7 @@ void status(
     row.set_writes(x.writes);
     row.set_position(x.position);
     row.set_remedy(x.remedy);
-    row.set_group(group);
+    row.set_group(x.group);
     for (const auto& warning : x.warnings)
       row.add_warnings(warning);
   }
@@ -261,6 +290,11 @@ expected<std::string> read_sql_password(const std::string& path) {
 }
 
 parts::part sql_part() {
+  auto questions = std::vector{
+    parts::seeing(parts::answering(status)),
+    parts::among_nodes(parts::answering(list_clients)),
+    parts::among_nodes(parts::answering(find_range)),
+    parts::among_nodes(parts::answering(count_users))};
   return {
     .name = "sql",
     .stage = parts::part_stage::member,
@@ -269,8 +303,7 @@ parts::part sql_part() {
     .prepare = prepare,
     .children = children,
     .open_port = open_port,
-    .questions
-    = {parts::seeing(parts::answering(status)), parts::among_nodes(parts::answering(list_clients)), parts::among_nodes(parts::answering(find_range))},
+    .questions = std::move(questions),
     .port_setting = [](const config_set& x) -> std::string_view {
       return x.of<sql_config>().is_on() ? "sql.listen" : "";
     },

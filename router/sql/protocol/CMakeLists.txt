@@ -25,6 +25,7 @@ troupe_library(NAME router_sql_protocol
     roles_wire.cpp
     server_login.cpp
     session.cpp
+    session_sharing.cpp
     session_steps.cpp
     settings.cpp
     sha2_password.cpp

@@ -24,7 +24,7 @@ std::vector<config_key> keys_of_group() {
     key(
       "group", &c::group,
       "The supervised group of servers behind the port, instead of sql.servers. The port then "
-      "follows what the group's supervisor decides."),
+      "follows what the group's supervisor decides. \"*\" serves all groups."),
     key(
       "user", &c::user,
       "The account with which troupe checks the servers and reads their accounts. "
@@ -123,6 +123,21 @@ std::vector<config_key> keys_of_traffic() {
       "takes more memory.")};
 }
 
+std::vector<config_key> keys_of_slots() {
+  using c = sql_config;
+  constexpr auto key = config_section<c>{"sql"};
+  return {
+    key.choice(
+      "transactions", &c::transactions,
+      {sql_transactions::one, sql_transactions::several},
+      "one: a transaction may write to one slot of a sharded database, or to one group, so it "
+      "is always atomic. several: it may write to more, and commits group by group."),
+    key(
+      "merge_max", &c::merge_max, {kib(64), mib(64)},
+      "A SELECT without the key is refused if the rows that have to be sorted or grouped take "
+      "more than this. Larger answers more of them and takes more memory.")};
+}
+
 } // namespace
 
 const std::vector<config_key>& sql_config::keys() {
@@ -130,6 +145,7 @@ const std::vector<config_key>& sql_config::keys() {
     auto all = keys_of_group();
     std::ranges::move(keys_of_rules(), std::back_inserter(all));
     std::ranges::move(keys_of_traffic(), std::back_inserter(all));
+    std::ranges::move(keys_of_slots(), std::back_inserter(all));
     return all;
   }();
   return result;

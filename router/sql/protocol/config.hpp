@@ -23,6 +23,16 @@ enum class sql_switch : std::uint8_t { automatic, on, off };
   return x == sql_switch::automatic ? "auto" : x == sql_switch::on ? "on" : "off";
 }
 
+/// To how many slots, or groups, one transaction may write.
+enum class sql_transactions : std::uint8_t { one, several };
+
+[[nodiscard]] constexpr std::string_view to_string(sql_transactions x) {
+  return x == sql_transactions::one ? "one" : "several";
+}
+
+/// As `sql.group`: all supervised groups.
+inline constexpr auto sql_all_groups = std::string_view{"*"};
+
 struct sql_config {
   actors::address listen{};
   std::vector<actors::address> servers{};
@@ -48,6 +58,8 @@ struct sql_config {
   std::chrono::milliseconds kept_max{60'000};
   byte_size statement_buffer = mib(1);
   byte_size answer_buffer = kib(64);
+  sql_transactions transactions = sql_transactions::one;
+  byte_size merge_max = mib(8);
 
   [[nodiscard]] bool is_on() const { return !listen.host.empty(); }
 

@@ -30,6 +30,14 @@ std::size_t bytes_of_type(unsigned char type) {
 
 } // namespace
 
+std::size_t sql_bytes_of(const sql_prepared& x) {
+  constexpr std::size_t fixed_bytes = 1'024; // With its settings.
+  auto result = fixed_bytes + x.text.size() + std::size_t{2} * x.parameter_count;
+  for (const auto& each : x.what.tables)
+    result += sizeof(each) + each.database.size() + each.name.size();
+  return result;
+}
+
 std::uint32_t sql_statement_number(std::string_view payload) {
   auto in = sql_reader{payload};
   in.integer(number_at);

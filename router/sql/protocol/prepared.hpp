@@ -31,6 +31,9 @@ struct sql_prepared {
   std::string types;
 };
 
+/// The memory that it takes.
+[[nodiscard]] std::size_t sql_bytes_of(const sql_prepared& x);
+
 /// A prepared statement on a connection to a server.
 struct sql_prepared_there {
   std::uint32_t number = 0;

@@ -91,14 +91,6 @@ bool may_commit_parts(const sql_statement& x) {
          || ((x.verb == sql_verb::evaluate || x.verb == sql_verb::other) && x.has(sql_calls_routine | sql_pins));
 }
 
-std::size_t bytes_of(const sql_prepared& x) {
-  constexpr std::size_t fixed_bytes = 1'024; // With its settings.
-  auto result = fixed_bytes + x.text.size() + std::size_t{2} * x.parameter_count;
-  for (const auto& each : x.what.tables)
-    result += sizeof(each) + each.database.size() + each.name.size();
-  return result;
-}
-
 sql_syntax::pairs pairs_of(std::string_view charset) {
   if (charset == "gbk")
     return sql_syntax::pairs::gbk;
@@ -330,7 +322,7 @@ void sql_session::take_reports(const sql_outcome& out, sql_connection_state& the
     else if (is_first || is_repeatable_setting(name, value))
       settings_.set(name, value);
     else
-      is_pinned_ = true;
+      take_local_setting(name);
   }
   there.settings = settings_;
   take_settings();
@@ -509,7 +501,7 @@ void sql_session::answered_prepared(
       .syntax = syntax_,
       .parameter_count = answer.parameter_count(),
       .types = {}};
-    prepared_bytes_ += bytes_of(prepared_[last_prepared_]);
+    prepared_bytes_ += sql_bytes_of(prepared_[last_prepared_]);
     there.statements[last_prepared_] = {answer.statement()};
     if (!x.is_whole)
       unfinished_.insert(last_prepared_);
@@ -526,7 +518,7 @@ void sql_session::answered_prepared(
 
 void sql_session::closed_statement(std::uint32_t number) {
   if (const auto closed = prepared_.extract(number))
-    prepared_bytes_ -= bytes_of(closed.mapped());
+    prepared_bytes_ -= sql_bytes_of(closed.mapped());
   unfinished_.erase(number);
 }
 

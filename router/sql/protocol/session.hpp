@@ -147,6 +147,15 @@ struct sql_session_start {
   std::uint32_t version = sql_syntax{}.version;
 };
 
+/// What a client can ask about its last statements, apart from any connection.
+struct sql_last_answer {
+  std::int64_t row_count = 0;
+  std::optional<std::uint64_t> found_rows = 0; ///< None: only a connection knows them.
+
+  /// The answer to SHOW WARNINGS. Empty: there are none. None: as above.
+  std::optional<std::string> warnings = std::string{};
+};
+
 class sql_session {
 public:
   explicit sql_session(sql_session_start start);
@@ -288,6 +297,36 @@ public:
     return position_is_known_ ? &position_ : nullptr;
   }
 
+  // For a client with a session in each of several groups; in session_sharing.cpp.
+
+  /// Takes the settings of the session that the client has used last.
+  /// @pre neither has a chore.
+  void follow(const sql_session& other);
+
+  /// The next command is executed in this database.
+  void use(std::string_view name);
+
+  /// Prepares a statement when it is first executed here.
+  void share(std::uint32_t number, sql_prepared statement);
+
+  [[nodiscard]] sql_last_answer last_answer() const;
+  void take_over(const sql_last_answer& x);
+
+  /// Null if there is none.
+  [[nodiscard]] const sql_prepared* prepared(std::uint32_t number) const;
+  [[nodiscard]] const sql_settings& settings() const { return settings_; }
+  [[nodiscard]] bool takes_many() const { return start_.takes_many; }
+  [[nodiscard]] bool has_table_locks() const { return has_table_locks_; }
+
+  /// Whether a transaction that begins now is read-only.
+  [[nodiscard]] bool is_read_only() const { return is_read_only_; }
+
+  /// Changes when a transaction ends. Within one, it stays.
+  [[nodiscard]] std::uint64_t transaction_number() const { return transaction_; }
+
+  /// A variable, such as `timestamp`, that changes results and that `follow` cannot take.
+  [[nodiscard]] const std::string& local_setting() const { return local_setting_; }
+
 private:
   /// Who knows a fact about the last statements.
   enum class holder : std::uint8_t { session, reader, writer, nobody };
@@ -328,6 +367,9 @@ private:
   void answered_prepared(
     const sql_request& x, std::string_view payload, const sql_answer& answer,
     sql_connection_state& there);
+
+  // In session_sharing.cpp:
+  void take_local_setting(const std::string& name);
 
   // In session_steps.cpp:
   [[nodiscard]] std::optional<sql_step>
@@ -383,6 +425,7 @@ private:
 
   // What only the connection to the master has:
   bool is_pinned_ = false;
+  std::string local_setting_;
   bool has_role_ = false;
   bool has_table_locks_ = false;
   bool has_unknown_locks_ = false;

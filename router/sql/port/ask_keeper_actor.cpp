@@ -1,0 +1,101 @@
+#include "router/sql/port/ask_keeper_actor.hpp"
+
+#include "actors/parts/ask_admin_actor.hpp"
+#include "router/sql/map/admin.pb.h"
+
+#include <chrono>
+#include <utility>
+
+#include <caf/event_based_actor.hpp>
+
+namespace troupe::router {
+
+namespace {
+
+constexpr auto keeper_deadline = duration{std::chrono::seconds{5}};
+
+sql::v1::OpenSqlJob query_for(const sql_job_opening& x) {
+  auto result = sql::v1::OpenSqlJob{};
+  result.set_database(x.database);
+  result.set_kind(static_cast<sql::v1::OpenSqlJob::Kind>(x.what));
+  result.mutable_tables()->Assign(x.tables.begin(), x.tables.end());
+  result.set_ticket(x.ticket);
+  result.set_statement(x.statement);
+  result.set_settings(x.settings);
+  return result;
+}
+
+sql::v1::StartSqlJob query_for(const sql_job_start& x) {
+  auto result = sql::v1::StartSqlJob{};
+  result.set_database(x.database);
+  result.set_job(x.job);
+  result.set_gives_up(x.gives_up);
+  return result;
+}
+
+sql::v1::AwaitSqlJob query_for(const sql_job_wait& x) {
+  auto result = sql::v1::AwaitSqlJob{};
+  result.set_database(x.database);
+  result.set_job(x.job);
+  return result;
+}
+
+sql::v1::TakeSqlIds query_for(const sql_id_wish& x) {
+  auto result = sql::v1::TakeSqlIds{};
+  result.set_database(x.database);
+  result.set_table(x.table);
+  result.set_count(x.count);
+  result.set_above(x.above);
+  return result;
+}
+
+template <class Reply>
+std::optional<sql_error> failure_in(const Reply& x) {
+  if (!x.has_failure())
+    return std::nullopt;
+  const auto& why = x.failure();
+  return sql_error{
+    static_cast<std::uint16_t>(why.code()),
+    why.state().size() == 5 ? why.state() : std::string{"HY000"}, why.text()};
+}
+
+sql_keeper_reply reply_of(const sql::v1::OpenSqlJob::Reply& x) {
+  return {.number = x.job(), .failure = failure_in(x)};
+}
+
+sql_keeper_reply reply_of(const sql::v1::StartSqlJob::Reply&) { return {}; }
+
+sql_keeper_reply reply_of(const sql::v1::AwaitSqlJob::Reply& x) {
+  return {
+    .failure = failure_in(x),
+    .has_ended = x.has_ended(),
+    .map_version = x.map_version(),
+    .affected = x.affected()};
+}
+
+sql_keeper_reply reply_of(const sql::v1::TakeSqlIds::Reply& x) {
+  return {.number = x.first()};
+}
+
+template <class Query>
+void pass_to_keeper(
+  const parts::environment& in, const Query& query,
+  const std::function<void(sql_keeper_reply)>& done) {
+  in.engine->spawn([names = in.names, query, done](caf::event_based_actor* self) {
+    parts::ask_admin(
+      self, *names, query, keeper_deadline,
+      [done](const expected<typename Query::Reply>& x) {
+        done(x ? reply_of(*x) : sql_keeper_reply{.trouble = sentence_of(x.error())});
+      });
+  });
+}
+
+} // namespace
+
+void ask_sql_keeper(
+  const parts::environment& in, const sql_keeper_question& x,
+  std::function<void(sql_keeper_reply)> done) {
+  std::visit([&](const auto& each) { pass_to_keeper(in, query_for(each), done); }, x);
+}
+
+} // namespace troupe::router

@@ -1,0 +1,101 @@
+#include "router/sql/port/branch_io.hpp"
+
+#include "router/sql/port/dispatcher_io.hpp"
+
+#include <utility>
+
+namespace troupe::router {
+
+namespace {
+
+sql_credentials credentials_at(const sql_servers& servers, const sql_login_facts& login) {
+  auto result = login.credentials;
+  result.address = servers.checks_hosts() ? login.host : std::string{};
+  return result;
+}
+
+} // namespace
+
+sql_branch::sql_branch(
+  sql_dispatcher& dispatcher, sql_executor_owner& client, sql_servers& servers,
+  std::string group, const sql_login_facts& login)
+    : dispatcher_{dispatcher}, client_{client}, servers_{servers},
+      group_{std::move(group)}, executor_{std::make_shared<sql_executor>(
+                                  servers, *this, credentials_at(servers, login),
+                                  login.uses_slaves, sql_session{login.start})} {}
+
+void sql_branch::pass_directly(std::string_view payload, std::size_t size) {
+  mode_ = mode::direct;
+  executor_->execute(payload, size);
+}
+
+void sql_branch::pass(
+  std::string_view payload, std::size_t size, std::function<void()> done) {
+  mode_ = mode::passing;
+  passed_ = std::move(done);
+  executor_->execute(payload, size);
+}
+
+void sql_branch::ask(
+  std::string_view payload, std::size_t bytes_max, answer_callback done) {
+  mode_ = mode::asking;
+  answered_ = std::move(done);
+  answer_.emplace();
+  bytes_max_ = bytes_max;
+  executor_->execute(payload, payload.size());
+}
+
+void sql_branch::reply(std::string_view bytes) {
+  if (mode_ == mode::direct)
+    return client_.reply(bytes);
+  if (mode_ == mode::passing)
+    return dispatcher_.shared_from_this()->take_answer(bytes);
+  if (answer_ && bytes.size() <= bytes_max_ - answer_->size()) {
+    answer_->append(bytes);
+  } else if (answer_) {
+    answer_.reset();
+    executor_->interrupt(false);
+  }
+}
+
+void sql_branch::executed() {
+  if (mode_ == mode::direct)
+    return client_.executed();
+  const auto alive = dispatcher_.shared_from_this();
+  has_written_ = (has_written_ && has_joined()) || executor_->ending().may_have_written;
+  if (mode_ == mode::passing)
+    std::exchange(passed_, {})();
+  else
+    std::exchange(answered_, {})(std::exchange(answer_, std::nullopt));
+}
+
+void sql_branch::end(const sql_error* why) {
+  if (mode_ == mode::direct)
+    client_.end(why);
+  else
+    dispatcher_.shared_from_this()->end(why);
+}
+
+void sql_branch::join(std::shared_ptr<const sql_map> map) {
+  map_at_join_ = std::move(map);
+  transaction_ = session().transaction_number();
+}
+
+void sql_branch::leave_transaction() {
+  map_at_join_.reset();
+  has_written_ = false;
+}
+
+bool sql_branch::has_dropped_out() const {
+  return has_joined()
+         && (!session().in_transaction() || session().transaction_number() != transaction_);
+}
+
+bool sql_branch::is_newer_than_snapshot(std::string_view schema) const {
+  if (!has_joined())
+    return false;
+  const auto former = map_at_join_->group_of(schema);
+  return !former.empty() && former != group_;
+}
+
+} // namespace troupe::router

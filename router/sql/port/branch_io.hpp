@@ -1,0 +1,106 @@
+/// A client's session in one group of servers. It passes answers on to its dispatcher, or
+/// collects them. Runs on the loop of the SQL port.
+#pragma once
+
+#include "router/sql/map/map.hpp"
+#include "router/sql/port/executor_io.hpp"
+#include "router/sql/port/ids.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace troupe::router {
+
+class sql_dispatcher;
+
+/// What a client's session in any group begins with.
+struct sql_login_facts {
+  sql_credentials credentials;
+  std::string host; ///< The client's IP address.
+  bool uses_slaves = false;
+  sql_session_start start;
+};
+
+class sql_branch final : public sql_executor_owner {
+public:
+  /// None: the answer was longer than its limit.
+  using answer_callback = std::function<void(std::optional<std::string>)>;
+
+  /// @pre `dispatcher` and `servers` outlive it, and `client` does until `leave`.
+  sql_branch(
+    sql_dispatcher& dispatcher, sql_executor_owner& client, sql_servers& servers,
+    std::string group, const sql_login_facts& login);
+
+  /// The answer goes to the client as it is, and the dispatcher learns nothing of it.
+  void pass_directly(std::string_view payload, std::size_t size);
+
+  /// The answer goes to `sql_dispatcher::take_answer`.
+  void pass(std::string_view payload, std::size_t size, std::function<void()> done);
+
+  /// The client gets nothing of the answer.
+  void ask(std::string_view payload, std::size_t bytes_max, answer_callback done);
+
+  /// Notes that it has a part of the client's transaction.
+  /// @param map that of the moment: the snapshot of the group may lack what moves there later.
+  void join(std::shared_ptr<const sql_map> map);
+  void leave_transaction();
+
+  [[nodiscard]] bool has_joined() const { return map_at_join_ != nullptr; }
+
+  /// Whether the transaction that it has joined has ended there.
+  [[nodiscard]] bool has_dropped_out() const;
+
+  /// Whether the schema has come to this group during the transaction.
+  [[nodiscard]] bool is_newer_than_snapshot(std::string_view schema) const;
+
+  [[nodiscard]] bool has_written() const { return has_written_; }
+  [[nodiscard]] const std::string& group() const { return group_; }
+  [[nodiscard]] sql_servers& servers() const { return servers_; }
+  [[nodiscard]] sql_executor& executor() const { return *executor_; }
+  [[nodiscard]] sql_session& session() const { return executor_->session(); }
+
+  sql_id_history ids;
+  std::string role; ///< The last SET ROLE that it has executed.
+
+private:
+  enum class mode : std::uint8_t { direct, passing, asking };
+
+  void reply(std::string_view bytes) override;
+  [[nodiscard]] std::size_t unsent_bytes() const override {
+    return mode_ == mode::asking ? 0 : client_.unsent_bytes();
+  }
+  void executed() override;
+  void opened(const sql_error* why) override { client_.opened(why); }
+  void wants_upload() override { client_.wants_upload(); }
+  [[nodiscard]] std::uint32_t number() const override { return client_.number(); }
+  void kill(const sql_kill& x, std::function<void(const std::optional<sql_error>&)> done)
+    override {
+    client_.kill(x, std::move(done));
+  }
+  void
+  list_clients(bool only_locking, std::function<void(sql_process_list)> done) override {
+    client_.list_clients(only_locking, std::move(done));
+  }
+  void end(const sql_error* why) override;
+
+  sql_dispatcher& dispatcher_;
+  sql_executor_owner& client_;
+  sql_servers& servers_;
+  std::string group_;
+  std::shared_ptr<sql_executor> executor_;
+  mode mode_ = mode::direct;
+  std::function<void()> passed_;
+  answer_callback answered_;
+  std::optional<std::string> answer_;
+  std::size_t bytes_max_ = 0;
+  std::shared_ptr<const sql_map> map_at_join_; // Null outside of a transaction.
+  std::uint64_t transaction_ = 0;              // Its number in the session.
+  bool has_written_ = false;
+};
+
+} // namespace troupe::router

@@ -1,0 +1,359 @@
+// Finds the groups of a statement, and passes one on that needs no change. Part of
+// `sql_dispatcher`.
+#include "router/sql/map/refusal.hpp"
+#include "router/sql/port/dispatcher_io.hpp"
+#include "router/sql/port/errors.hpp"
+#include "router/sql/protocol/failures.hpp"
+
+#include <algorithm>
+#include <chrono>
+
+#include <fmt/format.h>
+
+namespace troupe::router {
+
+namespace {
+
+// A mover may have died while it held a schema. After this, only its fence stops a statement.
+constexpr auto hold_wait_max = duration{std::chrono::milliseconds{2'500}};
+
+sql_error moved_too_slowly(std::string_view schema) {
+  return {
+    1205, "HY000",
+    fmt::format(
+      "'{}' is being moved to another group, which takes too long; see 'sql moves' in the "
+      "troupe shell. Repeat the statement",
+      schema)};
+}
+
+sql_error group_is_silent(std::string_view group) {
+  return {
+    1105, "08S01",
+    fmt::format(
+      "The group '{}' has not answered yet, and may have the database; 'sql status' in the "
+      "troupe shell says why",
+      group)};
+}
+
+/// Whether an error of it means that it has had no effect.
+bool fails_as_a_whole(std::string_view text, const sql_syntax& syntax) {
+  const auto x = read_sql_statement(text, syntax);
+  return !x.has(sql_many)
+         && (x.verb == sql_verb::select || x.verb == sql_verb::write || x.verb == sql_verb::show || x.has(sql_locks_tables));
+}
+
+} // namespace
+
+// -- groups
+
+/// Null if the supervisor has not told of the group yet.
+sql_branch* sql_dispatcher::branch_of(std::string_view group) {
+  for (const auto& x : branches_)
+    if (x->group() == group)
+      return x.get();
+  auto* found = groups_.find(group);
+  if (found == nullptr)
+    return nullptr;
+  branches_.push_back(
+    std::make_unique<sql_branch>(*this, *client_, *found, std::string{group}, login_));
+  return branches_.back().get();
+}
+
+/// For statements without tables.
+sql_branch& sql_dispatcher::home() {
+  const auto group
+    = database_.empty() ? std::nullopt : groups_.places().find(database_).group;
+  auto* found = group ? branch_of(*group) : home_;
+  home_ = found != nullptr ? found : branches_.front().get();
+  return *home_;
+}
+
+bool sql_dispatcher::uses_held() const {
+  const auto& held = groups_.map().held;
+  return !held.empty() && std::ranges::any_of(touched_, [&held](const auto& x) {
+    return held.contains(x);
+  });
+}
+
+void sql_dispatcher::map_changed() {
+  const auto* former = is_direct_ ? leader_ : home_;
+  const auto group = groups_.map().group_of(database());
+  if (former == nullptr || group.empty() || group == former->group())
+    return;
+  if (!former->session().keeps_state())
+    return static_cast<void>(home());
+  const auto self = shared_from_this();
+  const auto why = sql_lost_session("the database has moved to another group");
+  end(&why);
+}
+
+/// Returns false if the statement waits, or is refused.
+bool sql_dispatcher::add_target(std::string_view schema) {
+  const auto place = groups_.places().find(schema);
+  if (place.why && !now_.has_listed) { // One of the two may have been dropped.
+    now_.has_listed = true;
+    groups_.list_schemas(guarded([this] { route(); }));
+    return false;
+  }
+  if (place.why) {
+    fail(*place.why);
+    return false;
+  }
+  auto* branch = place.group ? branch_of(*place.group) : nullptr;
+  if (!place.group && !std::exchange(now_.has_listed, true)) {
+    groups_.list_schemas(guarded([this] { route(); }));
+    return false;
+  }
+  const auto silent = branch != nullptr ? std::string_view{}
+                      : place.group     ? *place.group
+                                        : groups_.places().silent_group();
+  if (!silent.empty()) {
+    wait(group_is_silent(silent));
+    return false;
+  }
+  targets_.push_back({std::string{schema}, branch});
+  return true;
+}
+
+/// Returns false if the statement waits for a move, or is refused.
+/// @pre each target has a branch.
+bool sql_dispatcher::admits_targets() {
+  const auto& map = groups_.map();
+  // A move waits for those who use its schemas already.
+  const auto may_wait
+    = !map.held.empty() && !uses_held() && groups_.now() - now_.since < hold_wait_max;
+  auto written = std::vector<sql_write_target>{};
+  for (const auto& x : targets_) {
+    if (may_wait && map.held.contains(x.schema)) {
+      wait(moved_too_slowly(x.schema));
+      return false;
+    }
+    if (x.branch->is_newer_than_snapshot(x.schema)) {
+      roll_back_all([this, why = sql_moved_in_transaction(x.schema)] { fail(why); });
+      return false;
+    }
+    for (const auto& other : branches_) {
+      const auto& setting = other->session().local_setting();
+      if (other.get() == x.branch || setting.empty())
+        continue;
+      fail(sql_refusal(
+        fmt::format(
+          "The session has set '{}', which applies only in the group '{}'", setting,
+          other->group()),
+        "Do not set it, or use another connection"));
+      return false;
+    }
+    const auto is_copy = plan_.what == kind::copies && x.schema != plan_.name;
+    if (plan_.writes && !is_copy && plan_.what != kind::lock_tables)
+      written.push_back(
+        {x.schema, x.branch->group(), !map.database_of(x.schema).empty()});
+  }
+  const auto rule = transactions_.value_or(groups_.config().transactions);
+  if (const auto why = transaction_.write(written, rule == sql_transactions::several)) {
+    fail(*why);
+    return false;
+  }
+  const auto before = static_cast<std::ptrdiff_t>(touched_.size());
+  for (const auto& x : targets_)
+    if (std::count(touched_.begin(), touched_.begin() + before, x.schema) == 0)
+      touched_.push_back(x.schema);
+  return true;
+}
+
+/// Begins the statement again when something may have changed.
+void sql_dispatcher::wait(const sql_error& otherwise) {
+  touched_.resize(std::min(touched_.size(), now_.touched_before));
+  if (groups_.now() - now_.since >= groups_.config().wait_max)
+    return fail(otherwise);
+  groups_.later(guarded([this] { route(); }));
+}
+
+/// A move fences its source before the map changes. So the statement may have met the fence.
+void sql_dispatcher::repeat_or_fail(const sql_error& why) {
+  const auto is_single = command_ == sql_command::prepare || !plan_.pieces.empty()
+                         || plan_.what == kind::use
+                         || fails_as_a_whole(own_text(), session().syntax());
+  if (!is_sql_missing_schema(why.code) || now_.has_sent || !is_single || pending_)
+    return fail(why);
+  groups_.list_schemas(guarded([this, why] {
+    for (const auto& x : targets_) {
+      const auto group = groups_.places().find(x.schema).group;
+      if (groups_.map().held.contains(x.schema) || (group && *group != x.branch->group()))
+        return wait(moved_too_slowly(x.schema));
+    }
+    fail(why);
+  }));
+}
+
+// -- statements that stay as they are
+
+/// Null: the statement waits, or is refused.
+sql_branch* sql_dispatcher::choose_for_plain() {
+  const auto is_use = plan_.what == kind::use;
+  if (is_use && !groups_.map().database_of(plan_.name).empty()) {
+    fail(sql_slot_is_hidden());
+    return nullptr;
+  }
+  if (is_use && !is_sql_server_schema(plan_.name) && !add_target(plan_.name))
+    return nullptr;
+  for (const auto& x : plan_.databases)
+    if (!is_use && !add_target(x))
+      return nullptr;
+  if (targets_.empty())
+    for (const auto& x : plan_.mentioned)
+      if (groups_.all().size() > 1 && groups_.places().find(x).group && !add_target(x))
+        return nullptr;
+  const target* first = nullptr;
+  for (const auto& x : targets_) {
+    if (first != nullptr && x.branch != nullptr && x.branch != first->branch) {
+      fail(sql_refusal(
+        fmt::format(
+          "'{}' is in the group '{}', and '{}' in '{}'", first->schema,
+          first->branch->group(), x.schema, x.branch->group()),
+        "Use a statement for each, or bring both into one group with 'sql move'"));
+      return nullptr;
+    }
+    first = first == nullptr && x.branch != nullptr ? &x : first;
+  }
+  if (first != nullptr)
+    return first->branch;
+  if (prepared_ != nullptr && now_.text.empty()) // Only its server has the long text.
+    return prepared_->branch;
+  if (plan_.uses_variables && variables_at_ != nullptr)
+    return variables_at_;
+  if (command_ == sql_command::ping)
+    return leader_;
+  return plan_.asks_last && last_at_ != nullptr ? last_at_ : &home();
+}
+
+/// Reads global tables in a slot while their home has no master. False: no slot has one either.
+bool sql_dispatcher::reads_a_copy() {
+  const auto& map = groups_.map();
+  const auto* sharded = targets_.empty() ? nullptr : map.find(targets_.front().schema);
+  if (sharded == nullptr || prepared_ != nullptr)
+    return false;
+  for (std::uint32_t i = 0; i < sharded->slots; ++i) {
+    const auto schema = sql_slot_schema(targets_.front().schema, i, sharded->slots);
+    auto* group = groups_.find(map.group_of(schema));
+    if (group == nullptr || !group->group().roles().master)
+      continue;
+    plan_.what = kind::one;
+    plan_.name = targets_.front().schema;
+    plan_.pieces = {{schema, plan_.in_any_slot->in(schema)}};
+    targets_.clear();
+    execute_pieces();
+    return true;
+  }
+  return false;
+}
+
+void sql_dispatcher::execute_plain() {
+  auto* to = choose_for_plain();
+  if (to == nullptr)
+    return;
+  if (plan_.in_any_slot && !to->servers().group().roles().master && reads_a_copy())
+    return;
+  for (auto& x : targets_)
+    x.branch = to;
+  if (plan_.uses_variables && variables_at_ != nullptr && variables_at_ != to)
+    return fail(sql_refusal(
+      fmt::format(
+        "The variables of this session are in the group '{}', and the statement needs '{}'",
+        variables_at_->group(), to->group()),
+      "Put their values into the statement, or use another connection"));
+  if (plan_.commits && in_transaction() && joined() != std::vector{to})
+    return commit_first([this] { route(); });
+  if (has_table_locks() && plan_.commits && branches_.size() > 1)
+    if (read_sql_statement(own_text(), session().syntax()).has(sql_locks_tables))
+      return unlock_all([this] { route(); });
+  if (!admits_targets())
+    return;
+  if (plan_.uses_variables && command_ != sql_command::prepare)
+    variables_at_ = to;
+  if (!plan_.asks_insert_id)
+    return pass_plain(*to);
+  if (branches_.size() == 1 && insert_id_stamp_ == 0) {
+    to->ids.add(sql_id_history::any, stamp_);
+    return pass_plain(*to);
+  }
+  find_insert_id(0, [this, to](std::uint64_t id) {
+    ask(*to, fmt::format("DO LAST_INSERT_ID({})", id), [this, to](const sql_result& x) {
+      to->ids.add(sql_id_history::any, stamp_);
+      if (x.failure)
+        return fail(*x.failure);
+      pass_plain(*to);
+    });
+  });
+}
+
+void sql_dispatcher::pass_plain(sql_branch& to) {
+  join({&to}, false, [this, &to](const std::optional<sql_error>& why) {
+    if (why)
+      return fail(*why);
+    if (prepared_ != nullptr && now_.is_payload)
+      share_prepared(to);
+    if (home_ == &to)
+      to.session().use(database_);
+    const auto part = relay_part();
+    const auto has_status
+      = command_ == sql_command::query || command_ == sql_command::ping
+        || command_ == sql_command::use_database || command_ == sql_command::execute;
+    now_.uses_relay = !now_.is_payload || (part.status_mask != 0 && has_status);
+    if (now_.uses_relay)
+      relay_.begin_part(part);
+    const auto has_others = std::ranges::any_of(
+      branches_, [&to](const auto& x) { return x->has_joined() && x.get() != &to; });
+    now_.holds_answer = now_.holds_answer || has_others;
+    const auto was_autocommit = is_autocommit();
+    const auto had_database = to.session().database() == database_;
+    const auto then = [this, was_autocommit, had_database] {
+      const auto has_failed = now_.ending.error != 0;
+      if (had_database || (plan_.what == kind::use && !has_failed))
+        database_ = session().database();
+      if (plan_.what == kind::use)
+        static_cast<void>(home());
+      if (plan_.what == kind::set_role && !has_failed)
+        role_ = leader_->role = own_text();
+      if (now_.ending.insert_id != 0)
+        leader_->ids.add(now_.ending.insert_id, stamp_);
+      now_.commits_after = !was_autocommit && is_autocommit() && !has_failed;
+      passed();
+    };
+    if (now_.is_payload)
+      pass(to, payload_, then);
+    else
+      pass(to, sql_query_payload(own_text()), then);
+  });
+}
+
+/// @pre `to` is the leader.
+void sql_dispatcher::pass(sql_branch& to, std::string_view payload, step then) {
+  if (last_at_ != &to)
+    to.session().take_over(last_);
+  active_ = last_at_ = &to;
+  after_pass_ = std::move(then);
+  to.pass(payload, payload.data() == payload_.data() ? size_ : payload.size(), [this] {
+    uploaded_ = size_ - payload_.size();
+    now_.ending = active_->executor().ending();
+    last_ = std::exchange(active_, nullptr)->session().last_answer();
+    std::exchange(after_pass_, {})();
+  });
+}
+
+/// Ends a statement whose answer a server has given.
+void sql_dispatcher::passed() {
+  review(now_.ending.error != 0, leader_, [this](const std::optional<sql_error>& why) {
+    if (why)
+      return now_.has_sent ? end(nullptr) : fail(*why);
+    if (std::exchange(now_.commits_after, false) && in_transaction())
+      return commit_first([this] { passed(); });
+    if (now_.swallowed)
+      return repeat_or_fail(*now_.swallowed);
+    if (command_ == sql_command::prepare && now_.ending.error == 0)
+      remember_prepared();
+    deliver(std::exchange(held_, {}));
+    conclude(now_.ending.error != 0);
+  });
+}
+
+} // namespace troupe::router

@@ -1,0 +1,368 @@
+// Executes the pieces of a statement on tables of the map. Part of `sql_dispatcher`.
+#include "router/sql/map/refusal.hpp"
+#include "router/sql/port/dispatcher_io.hpp"
+#include "router/sql/port/errors.hpp"
+#include "router/sql/port/sums.hpp"
+#include "router/sql/protocol/failures.hpp"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+namespace troupe::router {
+
+namespace {
+
+constexpr auto statement_savepoint = std::string_view{"SAVEPOINT troupe_statement"};
+constexpr auto float_type = std::uint8_t{4};
+
+// Of the answer to a prepare, which has a definition for each column.
+constexpr std::size_t prepared_answer_max = std::size_t{4} << 20;
+
+sql_error no_ids(const std::string& trouble) {
+  return {
+    1105, "08S01",
+    fmt::format(
+      "The counter for the ids of this table does not answer ({}), so nothing was written. "
+      "Repeat the statement",
+      trouble)};
+}
+
+std::string payload_about(sql_command command, std::string_view prepared_answer) {
+  return std::string{static_cast<char>(command)}.append(
+    prepared_answer.substr(sql_header_bytes + 1, 4));
+}
+
+} // namespace
+
+// -- what a plan needs
+
+/// Returns false if `again` is called when the values are there, or the statement fails.
+bool sql_dispatcher::has_values(const sql_plan& x, const step& again) {
+  if (x.what == kind::needs_insert_id) {
+    find_insert_id(0, [this, again](std::uint64_t id) {
+      now_.insert_id = id;
+      again();
+    });
+    return false;
+  }
+  const auto needs_ids = x.what == kind::needs_ids;
+  // A row of the same statement may have got the client's id.
+  const auto collides = x.id_count > 0 && x.highest_id >= now_.first_id.value_or(0);
+  if (!needs_ids && !collides && x.highest_id <= now_.counted_id)
+    return true;
+  const auto count = needs_ids || collides ? x.id_count : 0;
+  groups_.take_ids(
+    {x.name, x.tables.front(), count, x.highest_id},
+    guarded([this, again, count, above = x.highest_id](const sql_keeper_reply& reply) {
+      if (!reply.trouble.empty())
+        return fail(no_ids(reply.trouble));
+      if (count > 0)
+        now_.first_id = reply.number;
+      now_.counted_id = std::max(now_.counted_id, above);
+      again();
+    }));
+  return false;
+}
+
+std::vector<sql_branch*> sql_dispatcher::branches_of_targets() const {
+  auto result = std::vector<sql_branch*>{};
+  for (const auto& x : targets_)
+    if (std::ranges::count(result, x.branch) == 0)
+      result.push_back(x.branch);
+  return result;
+}
+
+void sql_dispatcher::execute_pieces() {
+  if (plan_.what == kind::lock_tables && has_table_locks())
+    return unlock_all([this] { route(); });
+  if (in_transaction() && (plan_.commits || plan_.what == kind::lock_tables))
+    return commit_first([this] { route(); });
+  for (const auto& x : plan_.pieces) {
+    if (!add_target(x.schema))
+      return;
+    if (targets_.back().branch == nullptr)
+      return fail({1049, "42000", fmt::format("Unknown database '{}'", x.schema)});
+  }
+  if (!admits_targets())
+    return;
+  now_.is_payload = false;
+  if (plan_.what == kind::write || plan_.what == kind::copies)
+    return write_pieces();
+  join(branches_of_targets(), false, [this](const std::optional<sql_error>& why) {
+    if (why)
+      return fail(*why);
+    if (plan_.what == kind::merge)
+      return merge_round();
+    if (plan_.what == kind::lock_tables)
+      return lock_tables();
+    if (plan_.what != kind::one)
+      return append_from(0);
+    auto part = relay_part();
+    part.insert_id
+      = plan_.id_count > 1 ? *now_.first_id : 0; // A server tells the last one.
+    pass_piece(0, part, [this] {
+      note_ids(now_.ending);
+      passed();
+    });
+  });
+}
+
+void sql_dispatcher::note_ids(const sql_ending& x) {
+  // If the statement has changed a row that was there, a server tells the id of that one.
+  const auto has_rows = plan_.what == kind::one && last_.row_count < 0; // RETURNING
+  if (
+    plan_.id_count > 0 && x.error == 0
+    && (has_rows || x.insert_id - *now_.first_id < plan_.id_count)) {
+    insert_id_ = *now_.first_id;
+    insert_id_stamp_ = stamp_;
+  } else if (x.insert_id != 0 && plan_.what == kind::one) {
+    leader_->ids.add(x.insert_id, stamp_);
+  }
+}
+
+// -- reads
+
+/// @pre its branch is the leader.
+void sql_dispatcher::pass_piece(std::size_t i, sql_relay_part part, step then) {
+  auto* at = targets_[i].branch;
+  const auto& text = plan_.pieces[i].text;
+  part.database = plan_.name;
+  now_.uses_relay = true;
+  const auto is_native = part.to_binary && !prepared_->columns.is_exact_as_text;
+  part.to_binary = part.to_binary && !is_native;
+  if (!is_native) {
+    relay_.begin_part(part);
+    return pass(*at, sql_query_payload(text), std::move(then));
+  }
+  last_at_ = nullptr;
+  at->ask(
+    static_cast<char>(sql_command::prepare) + text, prepared_answer_max,
+    [this, at, part, then = std::move(then)](const std::optional<std::string>& bytes) {
+      if (!bytes || bytes->size() < sql_header_bytes + 5)
+        return fail(sql_too_long());
+      if ((*bytes)[sql_header_bytes] == '\xff')
+        return end_reading(read_sql_error(bytes->substr(sql_header_bytes)), {});
+      relay_.begin_part(part);
+      // No cursor, and one iteration.
+      const auto execution = payload_about(sql_command::execute, *bytes)
+                               .append({'\0', '\1', '\0', '\0', '\0'});
+      pass(
+        *at, execution,
+        [at, then, closing = payload_about(sql_command::close_statement, *bytes)] {
+          at->ask(closing, 0, [then](const auto&) { then(); });
+        });
+    });
+}
+
+void sql_dispatcher::append_from(std::size_t i) {
+  if (is_interrupted_)
+    return end_reading(sql_interrupted(), {});
+  const auto is_last = i + 1 == targets_.size();
+  const auto go_on_from = [this, i, is_last] {
+    if (!is_last)
+      return with_room([this, i] { append_from(i + 1); });
+    last_ = {
+      -1, relay_.rows(),
+      now_.warnings.rows.empty() ? std::string{} : print_sql_result(now_.warnings)};
+    last_at_ = nullptr;
+    passed();
+  };
+  enter(*targets_[i].branch, [this, i, is_last, go_on_from] {
+    auto part = relay_part();
+    part.continues = i > 0;
+    part.is_last = is_last;
+    pass_piece(i, part, [this, go_on_from] {
+      if (now_.ending.error != 0)
+        passed();
+      else if (relay_.warnings() > 0)
+        gather_warnings(*leader_, go_on_from);
+      else
+        go_on_from();
+    });
+  });
+}
+
+void sql_dispatcher::merge_round() {
+  const auto round = plan_.merge->next();
+  if (!round) {
+    auto result = plan_.merge->answer();
+    const auto has_float
+      = std::ranges::count(result.columns, float_type, &sql_column_definition::type) > 0;
+    if (prepared_ != nullptr && has_float)
+      return end_reading(
+        sql_refusal(
+          "A merge would round the FLOAT columns of a prepared statement",
+          "Use CAST(... AS DOUBLE), or name the key"),
+        {});
+    result.warnings = static_cast<std::uint16_t>(now_.warnings.rows.size());
+    last_.found_rows = plan_.merge->found_rows();
+    return end_reading(
+      std::nullopt, [this, rows = std::make_shared<sql_result>(std::move(result))] {
+        answer(std::move(*rows));
+      });
+  }
+  const auto is_everywhere = round->at == sql_merge_round::where::slots;
+  auto reads = batch{
+    .is_parallel = true,
+    .is_of_client = is_everywhere,
+    .bytes_max = round->bytes_max,
+    .take = [this](std::size_t, sql_result x) {
+      return x.failure ? x.failure : plan_.merge->take(std::move(x));
+    }};
+  for (const auto& x : targets_)
+    if (is_everywhere || reads.orders.empty())
+      reads.orders.push_back({x.branch, round->text.in(x.schema)});
+  run(std::move(reads), [this](const std::optional<sql_error>& why) {
+    if (why)
+      end_reading(why, {});
+    else
+      merge_round();
+  });
+}
+
+/// Ends a statement that has nothing to undo. `otherwise` answers it if there is no error.
+void sql_dispatcher::end_reading(const std::optional<sql_error>& why, step otherwise) {
+  review(
+    why.has_value(), nullptr, [this, why, otherwise = std::move(otherwise)](const auto&) {
+      if (why)
+        repeat_or_fail(*why);
+      else
+        otherwise();
+    });
+}
+
+// -- writes
+
+void sql_dispatcher::write_pieces() {
+  const auto all = branches_of_targets();
+  if (plan_.what == kind::copies && std::ranges::count(with_copies_, plan_.name) == 0)
+    with_copies_.push_back(plan_.name);
+  if (in_transaction() || !is_autocommit())
+    return join(all, true, [this, all](const std::optional<sql_error>& refusal) {
+      if (refusal)
+        return fail(*refusal);
+      auto marks = batch{};
+      for (auto* x : all)
+        marks.orders.push_back({x, std::string{statement_savepoint}});
+      run(std::move(marks), [this](const std::optional<sql_error>& why) {
+        if (why)
+          return end_reading(why, {});
+        write_within([this](const std::optional<sql_error>& failure) {
+          if (failure)
+            return settle([this, failure] { undo_pieces(*failure); });
+          end_reading(std::nullopt, [this] { answer_write(); });
+        });
+      });
+    });
+  // BEGIN would release the locks.
+  const auto has_locks = has_table_locks();
+  const auto switching = [this, has_locks](const char* text) {
+    return has_locks ? batch{{{leader_, text}}} : batch{};
+  };
+  const auto finish = [this, switching](const std::optional<sql_error>& why) {
+    run(switching("SET autocommit = 1"), [this, why](const auto&) {
+      if (why)
+        repeat_or_fail(*why);
+      else
+        answer_write();
+    });
+  };
+  const auto decide = [this, finish](const std::optional<sql_error>& why) {
+    if (why)
+      roll_back_all([why, finish] { finish(why); });
+    else
+      commit_all(finish);
+  };
+  run(
+    switching("SET autocommit = 0"),
+    [this, all, decide](const std::optional<sql_error>& why) {
+      if (why)
+        return fail(*why);
+      join(all, true, [this, decide](const std::optional<sql_error>& refusal) {
+        if (refusal)
+          decide(refusal);
+        else
+          write_within(decide);
+      });
+    });
+}
+
+/// Executes the pieces in the order of the slots, so that two such statements do not wait for
+/// each other in two groups.
+void sql_dispatcher::write_within(const outcome_step& done) {
+  const auto write_at = [this, done](const std::string& seconds) {
+    const auto is_copy = plan_.what == kind::copies;
+    auto writes
+      = batch{.is_of_client = true, .take = [this, is_copy](std::size_t i, sql_result x) {
+                auto why = x.failure;
+                if (!is_copy || targets_[i].schema == plan_.name)
+                  results_.push_back(std::move(x));
+                return why;
+              }};
+    results_.clear();
+    for (std::size_t i = 0; i < targets_.size(); ++i) {
+      const auto& text = plan_.pieces[i].text;
+      writes.orders.push_back(
+        {targets_[i].branch,
+         is_copy ? sql_at_time(text, seconds, session().syntax()) : text});
+    }
+    run(std::move(writes), done);
+  };
+  if (plan_.what != kind::copies)
+    return write_at({});
+  ask(
+    *targets_.front().branch, "SELECT CAST(@@timestamp AS DECIMAL(20, 6)) LIMIT 1",
+    [done, write_at](const sql_result& x) {
+      if (x.failure || x.rows.empty())
+        return done(x.failure.value_or(sql_lost_transaction("it has not told its time")));
+      write_at(x.rows[0][0].value_or("0"));
+    });
+}
+
+/// Within the client's transaction.
+void sql_dispatcher::undo_pieces(const sql_error& why) {
+  const auto all = branches_of_targets();
+  if (std::ranges::any_of(all, &sql_branch::has_dropped_out))
+    return end_reading(why, {});
+  auto undo = batch{};
+  for (auto* x : all)
+    undo.orders.push_back({x, fmt::format("ROLLBACK TO {}", statement_savepoint)});
+  run(std::move(undo), [this, why](const std::optional<sql_error>& failure) {
+    if (!failure)
+      return end_reading(why, {});
+    roll_back_all([this, failure] { fail(sql_lost_transaction(failure->text)); });
+  });
+}
+
+void sql_dispatcher::answer_write() {
+  auto result = sum_sql_writes(results_, plan_.pieces.front().text, session().syntax());
+  if (plan_.what == kind::copies) // Each copy has had the same.
+    now_.warnings.rows.resize(
+      std::min<std::size_t>(now_.warnings.rows.size(), result.warnings));
+  for (const auto& x : results_)
+    note_ids({.insert_id = x.insert_id});
+  if (insert_id_stamp_ == stamp_)
+    result.insert_id = insert_id_;
+  answer(std::move(result));
+}
+
+void sql_dispatcher::lock_tables() {
+  auto locks = batch{.is_of_client = true};
+  auto all = branches_of_targets();
+  std::ranges::sort(all, {}, &sql_branch::group);
+  for (auto* x : all) {
+    auto text = std::string{};
+    for (std::size_t i = 0; i < targets_.size(); ++i)
+      if (targets_[i].branch == x)
+        text.append(text.empty() ? "LOCK TABLES " : ", ").append(plan_.pieces[i].text);
+    locks.orders.push_back({x, std::move(text)});
+  }
+  run(std::move(locks), [this](const std::optional<sql_error>& why) {
+    if (why)
+      return unlock_all([this, why] { end_reading(why, {}); });
+    end_reading(std::nullopt, [this] { answer({}); });
+  });
+}
+
+} // namespace troupe::router

@@ -1,0 +1,43 @@
+#include "router/sql/port/errors.hpp"
+
+#include "router/sql/map/refusal.hpp"
+
+#include <algorithm>
+#include <array>
+
+#include <fmt/format.h>
+
+namespace troupe::router {
+
+bool is_sql_nothing_to_change(const sql_error& x) {
+  // No such column, grant, table or routine.
+  constexpr auto missing = std::array{1054, 1141, 1146, 1147, 1305, 1403};
+  constexpr auto operation_failed = 1396;
+  return std::ranges::count(missing, x.code) > 0
+         || (x.code == operation_failed && x.text.find("DROP ") != std::string::npos);
+}
+
+bool is_sql_missing_schema(std::uint16_t code) {
+  constexpr auto unknown_database = 1049;
+  constexpr auto unknown_table = 1146;
+  constexpr auto invalid_view = 1356;
+  return code == unknown_database || code == unknown_table || code == invalid_view;
+}
+
+sql_error sql_interrupted() { return {1317, "70100", "Query execution was interrupted"}; }
+
+sql_error sql_slot_is_hidden() {
+  return sql_refusal(
+    "This schema is a part of a sharded database", "Use the name of that database");
+}
+
+sql_error sql_moved_in_transaction(std::string_view schema) {
+  return {
+    1213, "40001",
+    fmt::format(
+      "'{}' has moved to another group during the transaction, which was rolled back. Repeat "
+      "the transaction",
+      schema)};
+}
+
+} // namespace troupe::router

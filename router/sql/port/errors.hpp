@@ -1,0 +1,26 @@
+/// Errors of statements that concern several groups.
+#pragma once
+
+#include "router/sql/protocol/packet.hpp"
+
+#include <cstdint>
+#include <string_view>
+
+namespace troupe::router {
+
+/// Whether the error of a statement about accounts only says that a group has nothing to change.
+[[nodiscard]] bool is_sql_nothing_to_change(const sql_error& x);
+
+/// Whether a statement may have failed because its schema has left the group.
+[[nodiscard]] bool is_sql_missing_schema(std::uint16_t code);
+
+/// After KILL QUERY.
+[[nodiscard]] sql_error sql_interrupted();
+
+/// The client has named the schema of a slot.
+[[nodiscard]] sql_error sql_slot_is_hidden();
+
+/// The snapshot of the transaction is older than the rows that have arrived in its group.
+[[nodiscard]] sql_error sql_moved_in_transaction(std::string_view schema);
+
+} // namespace troupe::router

@@ -1,0 +1,191 @@
+#include "router/sql/port/groups_io.hpp"
+
+#include "router/sql/port/errors.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <iterator>
+
+namespace troupe::router {
+
+namespace {
+
+// So a port notices a database that was made or dropped without it.
+constexpr auto listing_interval = duration{std::chrono::seconds{1}};
+
+constexpr auto schemas_query
+  = "SELECT schema_name AS name FROM information_schema.schemata";
+
+/// 0 is best.
+int health_of(sql_servers& x) {
+  const auto& roles = x.group().roles();
+  return roles.master                   ? 0
+         : !roles.readers.empty()       ? 1
+         : !x.group().version().empty() ? 2
+                                        : 3;
+}
+
+} // namespace
+
+sql_port_groups::sql_port_groups(
+  boost::asio::io_context& context, const sql_config& config, servers_maker make,
+  sql_keeper_asker ask_keeper, std::uint64_t seed)
+    : serves_all_{config.group == sql_all_groups}, make_{std::move(make)},
+      ask_keeper_{std::move(ask_keeper)}, random_{seed},
+      without_servers_{make_()}, base_{without_servers_.get()},
+      places_{serves_all_ ? std::nullopt : std::optional{config.group}},
+      listing_{context, [this](const auto& done) { send_listing(done); }} {
+  if (!serves_all_)
+    all_.emplace(config.group, std::move(without_servers_));
+}
+
+void sql_port_groups::follow(const std::string& group, const sql_published_roles& roles) {
+  if (is_closed_)
+    return;
+  auto& servers = all_[group];
+  if (!servers)
+    servers = make_();
+  places_.add(group);
+  servers->follow(roles);
+}
+
+/// The best one last.
+std::vector<sql_servers*> sql_port_groups::by_health() const {
+  auto result = std::vector<sql_servers*>{};
+  for (auto i = all_.rbegin(); i != all_.rend(); ++i)
+    result.push_back(i->second.get());
+  std::ranges::stable_sort(
+    result, std::greater{}, [](sql_servers* x) { return health_of(*x); });
+  return result;
+}
+
+sql_servers& sql_port_groups::first() const {
+  return all_.empty() ? *base_ : *by_health().back();
+}
+
+sql_servers* sql_port_groups::find(std::string_view group) const {
+  const auto found = all_.find(group);
+  return found == all_.end() ? nullptr : found->second.get();
+}
+
+std::string_view sql_port_groups::name_of(const sql_servers& x) const {
+  const auto found = std::ranges::find_if(
+    all_, [&x](const auto& each) { return each.second.get() == &x; });
+  return found == all_.end() ? std::string_view{} : found->first;
+}
+
+void sql_port_groups::find_for_login(
+  const std::string& database,
+  const std::function<void(std::vector<sql_servers*>, const sql_error&)>& done) {
+  const auto answer = [this, database, done] {
+    if (!map().database_of(database).empty())
+      return done({}, sql_slot_is_hidden());
+    const auto place = places_.find(database);
+    if (place.why)
+      return done({}, *place.why);
+    if (auto* servers = place.group ? find(*place.group) : nullptr)
+      return done({servers}, {});
+    // Otherwise a wrong password would wait for a group that is down.
+    auto groups = by_health();
+    std::erase_if(groups, [](sql_servers* x) { return health_of(*x) > 1; });
+    done(groups.empty() ? std::vector{&first()} : std::move(groups), {});
+  };
+  if (database.empty() || is_sql_server_schema(database) || places_.find(database).group)
+    return answer();
+  list_schemas(answer);
+}
+
+// -- schemas
+
+void sql_port_groups::list_schemas(std::function<void()> done) {
+  if (!serves_all_)
+    return done();
+  listing_.ask([done = std::move(done)](const sql_places*) { done(); });
+}
+
+void sql_port_groups::send_listing(
+  const sql_master_question<sql_places>::callback& done) {
+  const auto one_less
+    = [this, missing = std::make_shared<std::size_t>(all_.size() + 1), done] {
+        if (--*missing == 0)
+          done(&places_);
+      };
+  for (const auto& each : all_) {
+    each.second->ask(
+      schemas_query, [this, one_less, group = each.first](const auto& rows) {
+        if (rows) {
+          auto names = sql_places::names{};
+          for (const auto& row : *rows)
+            names.insert(value_of(row, "name"));
+          places_.listed(group, std::move(names));
+        }
+        one_less();
+      });
+  }
+  one_less();
+}
+
+// -- the keeper
+
+void sql_port_groups::ask_keeper(
+  const sql_keeper_question& x, time_point deadline, reply_callback done) {
+  ask_keeper_(
+    x, [this, x, deadline, done = std::move(done)](const sql_keeper_reply& reply) {
+      if (is_closed_)
+        return;
+      if (reply.trouble.empty() || now() >= deadline)
+        return done(reply);
+      later([this, x, deadline, done] { ask_keeper(x, deadline, done); });
+    });
+}
+
+void sql_port_groups::take_ids(const sql_id_wish& x, reply_callback done) {
+  auto& block = ids_[{x.database, x.table}];
+  if (const auto first_id = block.take(x.count, x.above, now()))
+    return done({.number = *first_id});
+  auto asked = x;
+  asked.count = block.wanted(x.count, now());
+  ask_keeper(
+    asked, now() + config().wait_max,
+    [this, &block, count = asked.count, used = x.count,
+     done = std::move(done)](const sql_keeper_reply& reply) {
+      if (reply.trouble.empty())
+        block.granted(reply.number, count, used, now());
+      done(reply);
+    });
+}
+
+// -- all groups
+
+std::vector<std::uint32_t> sql_port_groups::threads_at(std::string_view server) const {
+  auto result = std::vector<std::uint32_t>{};
+  for (const auto& x : all_)
+    std::ranges::copy(x.second->threads_at(server), std::back_inserter(result));
+  return result;
+}
+
+void sql_port_groups::wake() {
+  for (const auto& what : std::exchange(waiting_, {}))
+    what();
+}
+
+void sql_port_groups::sweep() {
+  for (const auto& x : all_)
+    x.second->sweep();
+  if (serves_all_ && now() >= listing_due_) {
+    listing_due_ = time_point::max();
+    list_schemas([this] { listing_due_ = now() + listing_interval; });
+  }
+  wake();
+}
+
+void sql_port_groups::close() {
+  is_closed_ = true;
+  waiting_.clear();
+  for (const auto& x : all_)
+    x.second->close();
+  if (without_servers_)
+    without_servers_->close();
+}
+
+} // namespace troupe::router

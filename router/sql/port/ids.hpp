@@ -1,0 +1,66 @@
+/// The values of AUTO_INCREMENT columns in split and global tables, and LAST_INSERT_ID().
+#pragma once
+
+#include "actors/base/time.hpp"
+
+#include <chrono>
+#include <cstdint>
+#include <deque>
+#include <optional>
+
+namespace troupe::router {
+
+/// The ids of one table that this node has reserved.
+///
+/// A block lasts a second. So a node soon stops giving ids below one that a program has written
+/// through another node, and ids stay dense while inserts are rare.
+class sql_id_block {
+public:
+  static constexpr auto life = duration{std::chrono::seconds{1}};
+
+  /// The first of `count` consecutive ids above `above`. None: the keeper has to be asked.
+  [[nodiscard]] std::optional<std::uint64_t>
+  take(std::uint64_t count, std::uint64_t above, time_point now);
+
+  /// How many to ask for.
+  [[nodiscard]] std::uint64_t wanted(std::uint64_t count, time_point now) const;
+
+  /// The keeper has reserved `count` from `first` on. The asker keeps the first `used`.
+  void
+  granted(std::uint64_t first, std::uint64_t count, std::uint64_t used, time_point now);
+
+private:
+  std::uint64_t next_ = 0;
+  std::uint64_t end_ = 0; // The counter is at least this.
+  std::uint64_t taken_ = 0;
+  time_point since_;
+};
+
+/// The ids that the answers of one server have had. An answer does not say whether its id was
+/// generated, and only such an id changes LAST_INSERT_ID().
+class sql_id_history {
+public:
+  /// For a statement that may have called LAST_INSERT_ID(value).
+  static constexpr auto any = std::uint64_t{0};
+
+  /// @param stamp counts the statements of the client in all groups.
+  void add(std::uint64_t id, std::uint64_t stamp);
+
+  /// The statement that has given the server's LAST_INSERT_ID() this value. 0: none.
+  [[nodiscard]] std::uint64_t stamp_of(std::uint64_t value) const;
+
+  [[nodiscard]] std::uint64_t newest() const {
+    return all_.empty() ? 0 : all_.back().stamp;
+  }
+
+private:
+  struct entry {
+    std::uint64_t id = 0;
+    std::uint64_t stamp = 0;
+  };
+
+  std::deque<entry> all_;
+  std::uint64_t forgotten_ = 0; // The stamp of the last entry that had no room.
+};
+
+} // namespace troupe::router

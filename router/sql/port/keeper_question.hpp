@@ -1,0 +1,61 @@
+/// What the port asks the keeper of sharded databases. router/sql/map/admin.proto explains the
+/// fields.
+#pragma once
+
+#include "router/sql/protocol/packet.hpp"
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <variant>
+#include <vector>
+
+namespace troupe::router {
+
+struct sql_job_opening {
+  enum class kind : std::uint8_t { define, rights, copies, drop };
+
+  std::string database;
+  kind what = kind::define;
+  std::vector<std::string> tables{};
+  std::uint64_t ticket = 0;
+  std::string statement{};
+  std::string settings{};
+};
+
+struct sql_job_start {
+  std::string database;
+  std::uint64_t job = 0;
+  bool gives_up = false;
+};
+
+struct sql_job_wait {
+  std::string database;
+  std::uint64_t job = 0;
+};
+
+struct sql_id_wish {
+  std::string database;
+  std::string table;
+  std::uint64_t count = 0;
+  std::uint64_t above = 0;
+};
+
+using sql_keeper_question
+  = std::variant<sql_job_opening, sql_job_start, sql_job_wait, sql_id_wish>;
+
+struct sql_keeper_reply {
+  std::string trouble{};    ///< Why the keeper has not answered. Empty: it has.
+  std::uint64_t number = 0; ///< The job, or the first id.
+  std::optional<sql_error> failure{};
+  bool has_ended = false;
+  std::uint64_t map_version = 0;
+  std::uint64_t affected = 0;
+};
+
+/// Calls its second argument once.
+using sql_keeper_asker = std::function<void(
+  const sql_keeper_question&, std::function<void(sql_keeper_reply)>)>;
+
+} // namespace troupe::router

@@ -1,0 +1,94 @@
+#include "router/sql/port/places.hpp"
+
+#include "router/sql/map/refusal.hpp"
+#include "router/sql/protocol/words.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+namespace troupe::router {
+
+bool is_sql_server_schema(std::string_view name) {
+  return name == "mysql" || name == "sys" || name == "performance_schema"
+         || sql_id(name) == sql_id("information_schema");
+}
+
+void sql_places::follow(std::shared_ptr<const sql_map> x) {
+  if (x->version >= map_->version)
+    map_ = std::move(x);
+}
+
+void sql_places::listed(const std::string& group, names schemas) {
+  std::erase_if(schemas, is_sql_server_schema);
+  listed_[group] = std::move(schemas);
+}
+
+sql_place_of_schema sql_places::find(std::string_view schema) const {
+  const auto mapped = map_->group_of(schema);
+  if (only_ && !mapped.empty() && mapped != *only_)
+    return {
+      .why = sql_refusal(
+        fmt::format(
+          "'{}' is in the group '{}', and this port serves only '{}'", schema, mapped,
+          *only_),
+        R"(Use a node with sql.group = "*")")};
+  if (only_)
+    return {*only_};
+  if (!mapped.empty())
+    return {mapped};
+  auto result = sql_place_of_schema{};
+  for (const auto& [group, schemas] : listed_) {
+    if (!schemas || !schemas->contains(schema))
+      continue;
+    if (result.group)
+      return {
+        .why = sql_refusal(
+          fmt::format(
+            "The groups '{}' and '{}' both have a database '{}'", *result.group, group,
+            schema),
+          "Drop one of them, or use a node whose sql.group names its group")};
+    result.group = group;
+  }
+  return result;
+}
+
+bool sql_places::has(std::string_view group, std::string_view database) const {
+  if (is_sql_server_schema(database) || find(database).group == group)
+    return true;
+  if (map_->find(database) == nullptr)
+    return false;
+  const auto first = std::string{database}.append("__");
+  for (auto i = map_->groups.lower_bound(first);
+       i != map_->groups.end() && i->first.starts_with(first); ++i)
+    if (i->second == group)
+      return true;
+  return false;
+}
+
+bool sql_places::shows(std::string_view group, std::string_view schema) const {
+  const auto mapped = map_->group_of(schema);
+  return map_->database_of(schema).empty() && (mapped.empty() || mapped == group);
+}
+
+std::vector<std::string> sql_places::emptiest() const {
+  auto counted = std::vector<std::pair<std::size_t, std::string>>{};
+  for (const auto& [group, schemas] : listed_)
+    if (schemas)
+      counted.emplace_back(schemas->size(), group);
+  std::ranges::sort(counted);
+  auto result = std::vector<std::string>{};
+  result.reserve(counted.size());
+  for (auto& x : counted)
+    result.push_back(std::move(x.second));
+  return result;
+}
+
+std::string_view sql_places::silent_group() const {
+  const auto found
+    = std::ranges::find_if(listed_, [](const auto& x) { return !x.second; });
+  return found == listed_.end() ? std::string_view{} : found->first;
+}
+
+} // namespace troupe::router

@@ -1,0 +1,63 @@
+/// Which group has a schema: the one that the map names, or else the only one that lists it.
+#pragma once
+
+#include "router/sql/map/map.hpp"
+#include "router/sql/protocol/packet.hpp"
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace troupe::router {
+
+/// With neither: no group has it, as far as they have told.
+struct sql_place_of_schema {
+  std::optional<std::string_view> group{}; ///< Valid until the places change.
+  std::optional<sql_error> why{};
+};
+
+class sql_places {
+public:
+  using names = std::set<std::string, std::less<>>;
+
+  /// @param only the one group that the port serves. None: it serves all.
+  explicit sql_places(std::optional<std::string> only) : only_{std::move(only)} {}
+
+  /// Ignores an older one.
+  void follow(std::shared_ptr<const sql_map> x);
+
+  void add(const std::string& group) { listed_.try_emplace(group); }
+  void listed(const std::string& group, names schemas);
+
+  [[nodiscard]] sql_place_of_schema find(std::string_view schema) const;
+
+  /// Whether a connection to the group can have this current database.
+  [[nodiscard]] bool has(std::string_view group, std::string_view database) const;
+
+  /// Whether clients should see that a group lists this schema. Slots are hidden, and so are the
+  /// copies that a move makes or leaves.
+  [[nodiscard]] bool shows(std::string_view group, std::string_view schema) const;
+
+  /// The groups for a new database, those with the fewest schemas first.
+  [[nodiscard]] std::vector<std::string> emptiest() const;
+
+  /// A group that has never told its schemas. Empty: there is none.
+  [[nodiscard]] std::string_view silent_group() const;
+
+  [[nodiscard]] const std::shared_ptr<const sql_map>& map() const { return map_; }
+
+private:
+  std::optional<std::string> only_;
+  std::shared_ptr<const sql_map> map_ = std::make_shared<const sql_map>();
+  std::map<std::string, std::optional<names>, std::less<>> listed_; // By group.
+};
+
+/// `mysql`, `sys` and the like, which each server has.
+[[nodiscard]] bool is_sql_server_schema(std::string_view name);
+
+} // namespace troupe::router

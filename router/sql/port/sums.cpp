@@ -1,0 +1,83 @@
+#include "router/sql/port/sums.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cstdint>
+
+#include <fmt/format.h>
+
+namespace troupe::router {
+
+namespace {
+
+/// The numbers of "Records: 2  Duplicates: 0  Warnings: 0", or of "Rows matched: ...".
+using info_numbers = std::array<std::uint64_t, 3>;
+
+constexpr auto decimal_digits = std::string_view{"0123456789"};
+
+info_numbers numbers_in_info(std::string_view info) {
+  auto result = info_numbers{};
+  for (auto& x : result) {
+    info.remove_prefix(std::min(info.size(), info.find_first_of(decimal_digits)));
+    for (; info.find_first_of(decimal_digits) == 0; info.remove_prefix(1))
+      x = 10 * x + static_cast<std::uint64_t>(info.front() - '0');
+  }
+  return result;
+}
+
+/// Keeps the words, which are in the client's language.
+std::string info_with(std::string_view like, const info_numbers& numbers) {
+  auto result = std::string{};
+  for (const auto x : numbers) {
+    const auto words = std::min(like.size(), like.find_first_of(decimal_digits));
+    result.append(like.substr(0, words)).append(std::to_string(x));
+    like.remove_prefix(
+      std::min(like.size(), like.find_first_not_of(decimal_digits, words)));
+  }
+  return result.append(like);
+}
+
+} // namespace
+
+sql_result sum_sql_writes(
+  const std::vector<sql_result>& parts, std::string_view text, const sql_syntax& syntax) {
+  auto words = sql_words{text, syntax};
+  const auto verb = words.next();
+  const auto inserts = verb.is("insert") || verb.is("replace");
+  const auto ignores = words.next().is("ignore") || words.next().is("ignore");
+  auto result = sql_result{};
+  auto like = std::string_view{inserts ? "Records: 0  Duplicates: 0  Warnings: 0" : ""};
+  auto sums = info_numbers{};
+  auto warnings = std::uint64_t{0};
+  for (const auto& x : parts) {
+    result.affected += x.affected;
+    result.insert_id = x.insert_id != 0 ? x.insert_id : result.insert_id;
+    warnings += x.warnings;
+    // A server says nothing about a single row.
+    const auto is_duplicate = ignores ? x.affected != 1 : x.affected > 1;
+    const auto each = x.info.empty() ? info_numbers{1, is_duplicate ? 1U : 0U, x.warnings}
+                                     : numbers_in_info(x.info);
+    like = x.info.empty() ? like : x.info;
+    for (std::size_t i = 0; i < sums.size(); ++i)
+      sums[i] += each[i];
+  }
+  result.warnings = static_cast<std::uint16_t>(std::min<std::uint64_t>(warnings, 0xffff));
+  if (parts.size() == 1)
+    result.info = parts.front().info;
+  else if (!like.empty())
+    result.info = info_with(like, sums);
+  return result;
+}
+
+// SET timestamp would tie the session to its connection.
+std::string
+sql_at_time(std::string_view text, std::string_view seconds, const sql_syntax& syntax) {
+  if (!syntax.is_mysql)
+    return fmt::format("SET STATEMENT timestamp={} FOR {}", seconds, text);
+  const auto verb = sql_words{text, syntax}.next().raw;
+  const auto at = static_cast<std::size_t>(verb.data() - text.data()) + verb.size();
+  return fmt::format(
+    "{} /*+ SET_VAR(timestamp={}) */{}", text.substr(0, at), seconds, text.substr(at));
+}
+
+} // namespace troupe::router

@@ -1,0 +1,7 @@
+troupe_test(RING unit
+  SOURCES
+    ids_test.cpp
+    places_test.cpp
+    sums_test.cpp
+    transaction_test.cpp
+  DEPS troupe::router_sql_port)

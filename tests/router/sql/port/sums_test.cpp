@@ -1,0 +1,48 @@
+#include "router/sql/port/sums.hpp"
+
+#include <doctest/doctest.h>
+
+namespace troupe::router {
+namespace {
+
+TEST_CASE("sql sums: the counts of an update are added, in the words of the server") {
+  const auto sum = sum_sql_writes(
+    {{.affected = 2, .info = "Gefunden: 13  Geändert: 2  Warnungen: 0"},
+     {.affected = 9, .info = "Gefunden: 9  Geändert: 9  Warnungen: 1", .warnings = 1}},
+    "UPDATE t SET a = 1", {});
+  CHECK(sum.affected == 11);
+  CHECK(sum.warnings == 1);
+  CHECK(sum.info == "Gefunden: 22  Geändert: 11  Warnungen: 1");
+}
+
+TEST_CASE("sql sums: a delete has no text") {
+  const auto sum
+    = sum_sql_writes({{.affected = 1}, {.affected = 2}}, "DELETE FROM t", {});
+  CHECK(sum.affected == 3);
+  CHECK(sum.info.empty());
+}
+
+TEST_CASE("sql sums: pieces with a single row count as records") {
+  CHECK(
+    sum_sql_writes({{.affected = 1}, {.affected = 2}}, "REPLACE t VALUES (1)", {}).info
+    == "Records: 2  Duplicates: 1  Warnings: 0");
+  CHECK(
+    sum_sql_writes(
+      {{.affected = 0, .warnings = 1},
+       {.affected = 3, .info = "Records: 3  Duplicates: 0  Warnings: 0"}},
+      "insert low_priority ignore t VALUES (1)", {})
+      .info
+    == "Records: 4  Duplicates: 1  Warnings: 1");
+}
+
+TEST_CASE("sql sums: each dialect has its own way to fix the time") {
+  CHECK(
+    sql_at_time("DELETE FROM t", "1.5", {})
+    == "SET STATEMENT timestamp=1.5 FOR DELETE FROM t");
+  CHECK(
+    sql_at_time("/* a */ DELETE FROM t", "1.5", {.is_mysql = true})
+    == "/* a */ DELETE /*+ SET_VAR(timestamp=1.5) */ FROM t");
+}
+
+} // namespace
+} // namespace troupe::router
