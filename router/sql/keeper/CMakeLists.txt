@@ -1,13 +1,26 @@
 troupe_library(NAME router_sql_keeper
   COLD
     action.cpp
+    check.cpp
+    copies.cpp
+    define.cpp
+    definitions.cpp
     fit.cpp
     grants.cpp
+    ids.cpp
+    job_wire.cpp
+    jobs.cpp
     keeper.proto
     keeper_actor.cpp
+    keeper_commands.cpp
     keeper_part.cpp
+    keeper_questions.cpp
+    layout.cpp
     link_io.cpp
     nodes_wire.cpp
+    orders.cpp
+    rules.cpp
     tasks.cpp
+    work.cpp
     world.cpp
   DEPS troupe::router_data troupe::router_sql_port Boost::context)

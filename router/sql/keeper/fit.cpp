@@ -1,11 +1,12 @@
 #include "router/sql/keeper/fit.hpp"
 
+#include "router/sql/keeper/definitions.hpp"
+
 #include <algorithm>
 #include <iterator>
 #include <utility>
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 namespace troupe::router {
 
@@ -13,12 +14,6 @@ namespace {
 
 // Accounts, then rights, and then the rights on columns that a REVOKE has taken along.
 constexpr auto rights_rounds = 4;
-
-std::string quoted_list(const std::vector<std::string>& texts) {
-  auto all = std::vector<std::string>{};
-  std::ranges::transform(texts, std::back_inserter(all), sql_quoted_text);
-  return fmt::format("{}", fmt::join(all, ", "));
-}
 
 /// What exists in these schemas, as far as anybody has a right on its like in `database`.
 sql_objects objects_in(
@@ -36,14 +31,14 @@ sql_objects objects_in(
   for (const auto& x : link.run(fmt::format(
          "SELECT TABLE_SCHEMA, TABLE_NAME, COLUMN_NAME FROM information_schema.COLUMNS "
          "WHERE TABLE_SCHEMA IN ({}) AND TABLE_NAME IN ({})",
-         quoted_list(schemas), quoted_list({names.begin(), names.end()})))) {
+         sql_quoted_texts(schemas), sql_quoted_texts({names.begin(), names.end()})))) {
     result.insert({{table, x.at(0), x.at(1)}, {}});
     result.insert({{table, x[0], x[1]}, x.at(2)});
   }
   for (const auto& x : link.run(fmt::format(
          "SELECT ROUTINE_SCHEMA, ROUTINE_NAME, ROUTINE_TYPE FROM "
          "information_schema.ROUTINES WHERE ROUTINE_SCHEMA IN ({})",
-         quoted_list(schemas))))
+         sql_quoted_texts(schemas))))
     result.insert({{x.at(2) == "FUNCTION" ? function : procedure, x[0], x[1]}, {}});
   return result;
 }
@@ -93,6 +88,7 @@ std::vector<std::string> plan_holders(sql_rights_copy& x, const sql_grants& copi
     if (copy == copies.holders.end()) {
       if (is_known && former->second == holder && !needed.contains(who))
         continue; // Somebody has dropped it there.
+      x.created.insert(who);
       if (holder.is_restricted)
         x.conflicts.push_back(fmt::format(
           "the account {} has partial revokes, which troupe does not copy; create it in "
@@ -138,7 +134,9 @@ std::vector<std::string> sql_rights_copy::plan() {
     const auto former_holders = sql_holders_for(former, database, true);
     for (const auto& [who, copy] : copies.holders) {
       const auto& now = present.holders.contains(who) ? present.holders.at(who) : nobody;
-      const auto& before = former_holders.contains(who) ? former.holders.at(who) : nobody;
+      const auto& before = former_holders.contains(who) && !created.contains(who)
+                             ? former.holders.at(who)
+                             : nobody;
       if (
         (holders.contains(who) || former_holders.contains(who)) && !now.is_restricted
         && !sql_passwords_differ(&now == &nobody ? before : now, copy))
@@ -169,7 +167,7 @@ void sql_rights_copy::apply() {
         throw known_failure{failure};
   }
   if (why)
-    sql_throw(ec::wrong_state, "rights cannot be copied: " + sentence_of(why));
+    sql_throw(ec::wrong_state, std::string{sql_rights_refused} + sentence_of(why));
 }
 
 void sql_make_schemas(

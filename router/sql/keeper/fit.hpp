@@ -4,7 +4,9 @@
 #include "router/sql/keeper/grants.hpp"
 #include "router/sql/keeper/world.hpp"
 
+#include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace troupe::router {
@@ -31,6 +33,9 @@ void sql_make_schemas(
   sql_link& home, sql_link& target, const std::string& database,
   const std::vector<std::string>& schemas);
 
+/// Begins the failure for a statement about rights that a server refuses.
+inline constexpr auto sql_rights_refused = std::string_view{"rights cannot be copied: "};
+
 /// Copies rights to a group that was fit before.
 struct sql_rights_copy {
   sql_link& home;
@@ -46,6 +51,9 @@ struct sql_rights_copy {
 
   /// Accounts that get no rights. Sentences.
   std::vector<std::string> conflicts{};
+
+  /// Accounts that it creates. They get all global rights and roles.
+  std::set<sql_grantee> created{};
 
   /// The next statements for `target`. Empty: it has the rights.
   [[nodiscard]] std::vector<std::string> plan();

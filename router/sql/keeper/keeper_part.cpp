@@ -1,7 +1,11 @@
 #include "router/sql/keeper/keeper_actor.hpp"
+#include "router/sql/keeper/keeper_questions.hpp"
 #include "router/sql/keeper/nodes_wire.hpp"
 #include "router/sql/keeper/parts.hpp"
 
+#include <algorithm>
+#include <iterator>
+#include <utility>
 #include <vector>
 
 namespace troupe::router {
@@ -22,12 +26,15 @@ std::vector<actors::child_spec> keeper_children(parts::environment& in) {
 } // namespace
 
 parts::part sql_keeper_part() {
+  auto questions = sql_keeper_questions();
+  std::ranges::move(sql_node_questions(), std::back_inserter(questions));
   return {
     .name = "sql-keeper",
     .stage = parts::part_stage::member,
     .needs = {"data", "journal"},
+    .prepare = [](parts::environment& in) { prepare_sql_keeper(*in.board); },
     .children = keeper_children,
-    .questions = sql_node_questions(),
+    .questions = std::move(questions),
   };
 }
 

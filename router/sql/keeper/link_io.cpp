@@ -28,7 +28,13 @@ public:
   master_link(const sql_link_environment& environment, sql_linked_server where)
       : environment_{environment}, server_{std::move(where)} {}
 
-  ~master_link() override { close(); }
+  ~master_link() override {
+    // Otherwise the server logs an aborted connection.
+    if (connection_ && !server_.version.empty())
+      static_cast<void>(connection_->send(
+        sql_packet(0, std::string{static_cast<char>(sql_command::quit)})));
+    close();
+  }
 
   [[nodiscard]] const sql_linked_server& server() const override { return server_; }
 

@@ -3,6 +3,7 @@
 #include "actors/parts/part.hpp"
 #include "actors/parts/view.hpp"
 #include "router/sql/keeper/action.hpp"
+#include "router/sql/keeper/keeper_commands.hpp"
 #include "router/sql/protocol/admin.pb.h"
 #include "router/sql/protocol/config.hpp"
 #include "router/sql/supervisor/groups.pb.h"
@@ -32,8 +33,9 @@ constexpr auto overwrite_flag = std::string_view{"--overwrite"};
 tone tone_of_server(const std::string& state) {
   if (state == "master" || state == "slave")
     return tone::good;
-  return state == "down" || state == "lost" || state == "waits" ? tone::bad
-                                                                : tone::warning;
+  return state == "down" || state == "lost" || state == "waits" || state == "job stopped"
+           ? tone::bad
+           : tone::warning;
 }
 
 std::string remedies_of(const ServerRow& x) {
@@ -124,6 +126,19 @@ void add_group(const GroupView& group, std::vector<ServerRow>& rows) {
   }
 }
 
+/// Adds a row for each job that has stopped.
+void show_with_jobs(
+  const parts::asked& in, std::vector<ServerRow> rows, const receiver& to) {
+  router::ask_stopped_sql_jobs(
+    in, [to, rows = std::move(rows)](const std::vector<std::string>& texts) mutable {
+      for (const auto& text : texts) {
+        rows.emplace_back().set_state("job stopped");
+        rows.back().set_remedy(text);
+      }
+      to(view_servers(rows, {}));
+    });
+}
+
 void show_status(const parts::asked& in, const std::string& wanted, const receiver& to) {
   in.ask(StatusQuery{}, [=](const expected<StatusQuery::Reply>& port) {
     if (!port)
@@ -142,7 +157,9 @@ void show_status(const parts::asked& in, const std::string& wanted, const receiv
         return to(fail(
           ec::not_found, wanted == config.group ? text_for_no_group(wanted)
                                                 : "no group '" + wanted + "'"));
-      to(view_servers(rows, text_for_no_servers(config)));
+      if (!wanted.empty() || groups->groups().empty())
+        return to(view_servers(rows, text_for_no_servers(config)));
+      show_with_jobs(in, std::move(rows), to);
     });
   });
 }
@@ -237,6 +254,7 @@ const sql_actions& all_actions() {
     auto result = group_actions();
     for (auto&& each : std::vector<sql_actions>{
            // One line for each folder.
+           router::sql_keeper_actions(),
          })
       std::ranges::move(each, std::back_inserter(result));
     return result;

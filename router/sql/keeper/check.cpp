@@ -1,0 +1,232 @@
+#include "router/sql/keeper/check.hpp"
+
+#include "router/sql/keeper/definitions.hpp"
+#include "router/sql/keeper/fit.hpp"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+namespace troupe::router {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr auto scan_deadline = duration{1h};
+constexpr auto rights_interval = duration{20s};
+constexpr auto copies_interval = duration{10min};
+
+bool is_global(const sql_table_layout& x) {
+  return x.what == sql_table_layout::kind::global;
+}
+
+std::vector<sql_fault> find_hidden_rows(sql_world& world, const sql_spread& x) {
+  auto result = std::vector<sql_fault>{};
+  const auto home = world.connect(x.home);
+  for (const auto& [table, layout] : x.sharded().tables)
+    if (!is_global(layout) && sql_has_rows(*home, x.name, table))
+      result.push_back({"hidden", x.name, table, sql_text_for_hidden_rows(x, table)});
+  world.alert("sql_rows_hidden", x.name, result.empty() ? "" : result.front().text);
+  return result;
+}
+
+class table_check {
+public:
+  table_check(
+    sql_world& world, const sql_spread& database, const std::string& table,
+    std::vector<sql_fault>& faults)
+      : world_{world}, database_{database}, table_{table},
+        layout_{database.sharded().tables.at(table)}, faults_{faults} {}
+
+  void run() {
+    const auto former_count = faults_.size();
+    model_
+      = sql_creation_of(*world_.connect(database_.home), database_.name, table_).form();
+    auto tasks = std::vector<std::function<void()>>{};
+    for (const auto& x : database_.by_group(database_.schemas_of(layout_)))
+      tasks.emplace_back([this, x] {
+        const auto link = world_.connect(x.first);
+        for (const auto& schema : x.second)
+          check_schema(*link, schema);
+      });
+    for (const auto& why : world_.side_by_side(std::move(tasks)))
+      if (why)
+        throw known_failure{why};
+    if (is_global(layout_) && faults_.size() == former_count)
+      for (const auto& slot : compare_sql_copies(world_, database_, table_, false))
+        add("copy", slot, "its rows differ from those of the home schema");
+    if (highest_id_ == 0)
+      return;
+    if (const auto next = take_sql_ids(world_, database_.name, table_, 0, 0);
+        next <= highest_id_) {
+      take_sql_ids(world_, database_.name, table_, 0, highest_id_);
+      add(
+        "counter", database_.name,
+        fmt::format("the next id was {}, but a row has {}; mended", next, highest_id_));
+    }
+  }
+
+private:
+  void add(std::string kind, const std::string& schema, std::string text) {
+    faults_.push_back({std::move(kind), schema, table_, std::move(text)});
+  }
+
+  void check_schema(sql_link& link, const std::string& schema) {
+    const auto form = sql_creation_of(link, schema, table_).form();
+    if (form != model_)
+      return add(
+        "definition", schema,
+        form.empty()     ? "the table is missing"
+        : model_.empty() ? "the home schema has no such table"
+                         : "SHOW CREATE TABLE differs from that of the home schema");
+    if (form.empty() || layout_.what == sql_table_layout::kind::apart)
+      return;
+    const auto name = sql_qualified(schema, table_);
+    if (const auto* id = layout_.id_column()) {
+      const auto highest = sql_count_in(link.value(
+        fmt::format("SELECT MAX({}) FROM {}", sql_quoted_name(id->name), name),
+        scan_deadline));
+      highest_id_ = std::max(highest_id_, highest);
+    }
+    if (is_global(layout_))
+      return;
+    const auto count = link.value(
+      fmt::format("SELECT COUNT(*) FROM {} WHERE {}", name, misplaced_in(schema)),
+      scan_deadline);
+    if (count != "0")
+      add(
+        "misplaced", schema,
+        fmt::format(
+          "rows that statements with their key do not find: {}. They have {}", count,
+          misplaced_in(schema)));
+  }
+
+  [[nodiscard]] std::string misplaced_in(const std::string& slot) const {
+    const auto* key = layout_.column(layout_.key);
+    if (key == nullptr)
+      return "TRUE";
+    // Without the zeros of ZEROFILL.
+    return fmt::format(
+      "CRC32({}{}) % {} <> {}", sql_quoted_name(key->name),
+      key->what == sql_table_column::kind::integer ? " + 0" : "",
+      database_.sharded().slots, sql_count_in(slot.substr(database_.name.size() + 2)));
+  }
+
+  sql_world& world_;
+  const sql_spread& database_;
+  const std::string& table_;
+  const sql_table_layout& layout_;
+  std::vector<sql_fault>& faults_;
+  std::string model_;
+  std::uint64_t highest_id_ = 0;
+};
+
+} // namespace
+
+std::vector<sql_fault> check_sql_database(sql_world& world, const std::string& database) {
+  const auto x = sql_spread{sql_current_map(world), database};
+  auto result = find_hidden_rows(world, x);
+  for (const auto& table : x.tables())
+    table_check{world, x, table, result}.run();
+  const auto later = sql_spread{sql_current_map(world), database};
+  if (
+    !result.empty()
+    && (later.sharded() != x.sharded() || later.by_group(later.schemas()) != x.by_group(x.schemas())))
+    sql_throw(
+      ec::busy, "a job or a move has changed the database meanwhile; check again");
+  std::ranges::stable_sort(result, {}, &sql_fault::schema);
+  return result;
+}
+
+void sql_upkeep::tick(sql_world& world) {
+  const auto map = sql_current_map(world);
+  std::erase_if(databases_, [&](const auto& x) {
+    if (map.find(x.first) != nullptr)
+      return false;
+    world.alert("sql_rights_differ", x.first, {});
+    world.alert("sql_rows_hidden", x.first, {});
+    return true;
+  });
+  auto upsets = world.departures();
+  for (const auto& x : world.groups())
+    upsets += x.second.epoch;
+  if (std::exchange(upsets_, upsets) != upsets)
+    for (auto& x : databases_)
+      x.second.copies_at = {};
+  auto trouble = error{};
+  for (const auto& each : map.sharded) {
+    const auto x = sql_spread{map, each.first};
+    if (x.is_held() || (each.second.job != 0 && !jobs_.stopped().contains(x.name)))
+      continue;
+    auto& state = databases_[x.name];
+    const auto when_due = [&](time_point& at, duration interval, const auto& work) {
+      if (world.now() < at)
+        return;
+      auto why = sql_attempt(work);
+      at = world.now() + (why ? rights_interval : interval);
+      if (why)
+        trouble = std::move(why);
+    };
+    when_due(state.rights_at, rights_interval, [&] {
+      static_cast<void>(find_hidden_rows(world, x));
+      keep_rights(world, x, state);
+    });
+    when_due(state.copies_at, copies_interval, [&] { keep_copies(world, x); });
+  }
+  if (trouble)
+    throw known_failure{trouble};
+}
+
+void sql_upkeep::keep_rights(
+  sql_world& world, const sql_spread& x, database_state& state) {
+  auto links = sql_links{world};
+  const auto former = jobs_.copied_rights(world, x);
+  auto present = read_sql_grants(links.to(x.home));
+  auto statements = std::vector<std::string>{};
+  auto conflicts = std::vector<std::string>{};
+  for (const auto& [group, schemas] : x.by_group(x.schemas())) {
+    auto copy = sql_rights_copy{links.to(x.home), links.to(group), x.name,
+                                schemas,          present,         former};
+    std::ranges::move(copy.plan(), std::back_inserter(statements));
+    std::ranges::move(copy.conflicts, std::back_inserter(conflicts));
+  }
+  if (statements.empty()) {
+    world.alert(
+      "sql_rights_differ", x.name, fmt::format("{}", fmt::join(conflicts, ". ")));
+    if (auto& copied = jobs_.copied_rights(world, x); copied == former)
+      copied = std::move(present);
+    state.failed_rights.clear();
+    return;
+  }
+  if (statements == state.failed_rights)
+    return;
+  const auto why = sql_attempt([&] {
+    jobs_.perform(world, x.name, [](const sql_spread&) {
+      return sql_table_job{.what = sql_table_job::kind::rights};
+    });
+  });
+  if (!why)
+    return;
+  if (sentence_of(why).find(sql_rights_refused) != std::string::npos)
+    state.failed_rights = std::move(statements);
+  world.alert("sql_rights_differ", x.name, sentence_of(why));
+}
+
+void sql_upkeep::keep_copies(sql_world& world, const sql_spread& x) {
+  const auto stopped = jobs_.stopped().find(x.name);
+  const auto in_change = stopped == jobs_.stopped().end() ? std::vector<std::string>{}
+                                                          : stopped->second.tables;
+  if (std::ranges::any_of(x.sharded().tables, [&](const auto& each) {
+        return is_global(each.second) && std::ranges::count(in_change, each.first) == 0
+               && !compare_sql_copies(world, x, each.first, false).empty();
+      }))
+    jobs_.perform(world, x.name, [](const sql_spread&) {
+      return sql_table_job{.what = sql_table_job::kind::copies};
+    });
+}
+
+} // namespace troupe::router

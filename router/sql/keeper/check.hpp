@@ -1,0 +1,49 @@
+/// Finds what is wrong with a sharded database: for `sql check`, and now and then by itself.
+#pragma once
+
+#include "router/sql/keeper/jobs.hpp"
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+namespace troupe::router {
+
+struct sql_fault {
+  std::string kind; ///< "misplaced", "hidden", "definition", "copy" or "counter".
+  std::string schema;
+  std::string table;
+  std::string text;
+};
+
+/// Reads all rows of split and global tables. Raises a counter of ids that is too low.
+[[nodiscard]] std::vector<sql_fault>
+check_sql_database(sql_world& world, const std::string& database);
+
+/// Copies rights that were changed at the home master, mends the copies of global tables, and
+/// looks for rows in models. It begins a job only if something differs, because a job makes
+/// moves begin again.
+class sql_upkeep {
+public:
+  explicit sql_upkeep(sql_job_keeper& jobs) : jobs_{jobs} {}
+
+  /// Does what is due. Call it about once a second.
+  void tick(sql_world& world);
+
+private:
+  struct database_state {
+    time_point rights_at{};
+    time_point copies_at{};
+    std::vector<std::string> failed_rights{}; // The statements of the last attempt.
+  };
+
+  void keep_rights(sql_world& world, const sql_spread& x, database_state& state);
+  void keep_copies(sql_world& world, const sql_spread& x);
+
+  sql_job_keeper& jobs_;
+  std::map<std::string, database_state> databases_;
+  std::uint64_t upsets_ = 0; // Departures of nodes, and switches of masters.
+};
+
+} // namespace troupe::router

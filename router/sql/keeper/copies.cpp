@@ -1,0 +1,150 @@
+#include "router/sql/keeper/definitions.hpp"
+#include "router/sql/keeper/work.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+namespace troupe::router {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr auto copy_deadline = duration{10min};
+constexpr auto page_bytes = std::uint64_t{4} << 20;
+
+/// Expressions for the stored columns of a table.
+struct row_form {
+  std::vector<std::string> names;
+  std::vector<std::string> bytes; // From which a server restores the same value.
+  std::vector<bool> is_json;
+};
+
+row_form
+form_of_rows(sql_link& home, const std::string& schema, const std::string& table) {
+  auto result = row_form{};
+  for (
+    const auto& x : home.run(fmt::format(
+      "SELECT COLUMN_NAME, DATA_TYPE FROM information_schema.COLUMNS WHERE "
+      "TABLE_SCHEMA = {} AND TABLE_NAME = {} AND EXTRA NOT LIKE '% GENERATED%' ORDER BY "
+      "ORDINAL_POSITION",
+      sql_quoted_text(schema), sql_quoted_text(table)))) {
+    result.names.push_back(sql_quoted_name(x.at(0)));
+    // The text of a FLOAT has only six digits.
+    result.bytes.push_back(fmt::format(
+      "CAST({}{} AS BINARY)", result.names.back(), x.at(1) == "float" ? " + 0e0" : ""));
+    result.is_json.push_back(x[1] == "json");
+  }
+  return result;
+}
+
+/// The number of rows and a sum of their hashes, in any order of the rows.
+std::vector<std::string> checksum_of_rows(
+  sql_link& link, const row_form& form, const std::string& table, bool locks) {
+  return link
+    .run(
+      fmt::format(
+        "SELECT COUNT(*), SUM(CAST(CONV(LEFT(MD5(CONCAT_WS(',', IFNULL(MD5({}), ''))), 15), "
+        "16, 10) AS UNSIGNED)) FROM {}{}",
+        fmt::join(form.bytes, "), ''), IFNULL(MD5("), table,
+        locks ? " LOCK IN SHARE MODE" : ""),
+      copy_deadline)
+    .at(0);
+}
+
+std::string text_of_rows(const row_form& form, const std::vector<sql_values>& rows) {
+  auto result = std::string{};
+  for (const auto& row : rows) {
+    result += result.empty() ? "(" : ", (";
+    for (auto i = std::size_t{0}; i < row.size(); ++i) {
+      result += i == 0 ? "" : ", ";
+      if (!row[i])
+        result += "NULL";
+      else if (form.is_json.at(i))
+        result += fmt::format("CONVERT(UNHEX('{}') USING utf8mb4)", *row[i]);
+      else
+        result += fmt::format("UNHEX('{}')", *row[i]);
+    }
+    result += ")";
+  }
+  return result;
+}
+
+/// @pre `home` has locked `from`, so each page has the same order.
+void replace_rows(
+  sql_link& home, const std::string& from, sql_link& target, const std::string& to,
+  const row_form& form) {
+  const auto widest = sql_count_in(home.value(
+    fmt::format(
+      "SELECT MAX(IFNULL(LENGTH({}), 0)) FROM {}",
+      fmt::join(form.bytes, "), 0) + IFNULL(LENGTH("), from),
+    copy_deadline));
+  const auto page
+    = std::max(page_bytes / (2 * widest + 40 * form.names.size()), std::uint64_t{1});
+  // Rows that refer to the table must stay.
+  target.run("SET SESSION foreign_key_checks = 0, sql_mode = "
+             "'NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES'");
+  target.run("START TRANSACTION");
+  target.run("DELETE FROM " + to, copy_deadline);
+  for (auto offset = std::uint64_t{0};; offset += page) {
+    const auto found = home.execute(
+      fmt::format(
+        "SELECT HEX({}) FROM {} LIMIT {} OFFSET {} LOCK IN SHARE MODE",
+        fmt::join(form.bytes, "), HEX("), from, page, offset),
+      copy_deadline);
+    if (found.failure)
+      sql_throw(ec::wrong_state, found.failure->text);
+    if (!found.rows.empty())
+      target.run(
+        fmt::format(
+          "INSERT INTO {} ({}) VALUES {}", to, fmt::join(form.names, ", "),
+          text_of_rows(form, found.rows)),
+        copy_deadline);
+    if (found.rows.size() < page)
+      break;
+  }
+  target.run("COMMIT");
+}
+
+} // namespace
+
+std::vector<std::string> compare_sql_copies(
+  sql_world& world, const sql_spread& x, const std::string& table, bool mends) {
+  const auto home = world.connect(x.home);
+  const auto form = form_of_rows(*home, x.name, table);
+  if (form.names.empty())
+    return {};
+  const auto original = sql_qualified(x.name, table);
+  auto links = sql_links{world};
+  const auto differing = [&](bool locks) {
+    const auto wanted = checksum_of_rows(*home, form, original, locks);
+    auto result = x.slots();
+    std::erase_if(result, [&](const std::string& slot) {
+      return wanted
+             == checksum_of_rows(
+               links.to(x.group_of(slot)), form, sql_qualified(slot, table), locks);
+    });
+    return result;
+  };
+  if (differing(false).empty())
+    return {};
+  // A writer that is in progress has locks at home until all its commits have ended. The
+  // isolation level makes the lock cover the gaps between the rows too.
+  home->run("SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ");
+  home->run("SET SESSION innodb_lock_wait_timeout = 5");
+  for (const auto& each : x.by_group(x.slots()))
+    links.to(each.first).run("SET SESSION innodb_lock_wait_timeout = 5");
+  home->run("START TRANSACTION");
+  auto result = differing(true);
+  if (mends)
+    for (const auto& slot : result)
+      replace_rows(
+        *home, original, links.to(x.group_of(slot)), sql_qualified(slot, table), form);
+  home->run("COMMIT");
+  return result;
+}
+
+} // namespace troupe::router

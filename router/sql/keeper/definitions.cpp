@@ -1,0 +1,246 @@
+#include "router/sql/keeper/definitions.hpp"
+
+#include "router/sql/protocol/words.hpp"
+
+#include <algorithm>
+#include <array>
+#include <iterator>
+#include <utility>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <zlib.h>
+
+namespace troupe::router {
+
+namespace {
+
+bool has_part(std::string_view text, std::string_view part) {
+  return text.find(part) != std::string_view::npos;
+}
+
+bool is_missing_table(const sql_result& x) {
+  constexpr auto unknown_database = 1049;
+  constexpr auto unknown_table = 1146;
+  return x.failure
+         && (x.failure->code == unknown_table || x.failure->code == unknown_database);
+}
+
+/// No rows if the table is missing.
+std::vector<sql_values> rows_about_table(sql_link& link, const std::string& query) {
+  auto result = link.execute(query, sql_statement_deadline);
+  if (result.failure && !is_missing_table(result))
+    sql_throw(
+      ec::wrong_state,
+      fmt::format(
+        "the master of {} answers with error {}: {}", link.server().group,
+        result.failure->code, result.failure->text));
+  return std::move(result.rows);
+}
+
+std::uint32_t bits_of_integer(std::string_view type) {
+  constexpr auto all = std::array<std::pair<std::string_view, std::uint32_t>, 5>{
+    {{"tinyint", 8}, {"smallint", 16}, {"mediumint", 24}, {"int", 32}, {"bigint", 64}}};
+  for (const auto& x : all)
+    if (x.first == type)
+      return x.second;
+  return 0;
+}
+
+constexpr auto columns_of_columns
+  = "TABLE_NAME, COLUMN_NAME, DATA_TYPE, COLUMN_TYPE, CHARACTER_MAXIMUM_LENGTH, "
+    "CHARACTER_SET_NAME, COLLATION_NAME, EXTRA, COLUMN_DEFAULT";
+
+sql_defined_column column_in(const std::vector<std::string>& row, bool is_mysql) {
+  using kind = sql_table_column::kind;
+  const auto& type = row.at(2);
+  const auto& collation = row.at(6);
+  const auto& extra = row.at(7);
+  auto result = sql_defined_column{{row[1]}, row[5]};
+  auto& x = result.routed;
+  if (const auto bits = bits_of_integer(type); bits != 0) {
+    x.what = kind::integer;
+    x.size = bits;
+    x.is_unsigned = has_part(row[3], "unsigned");
+  } else if (type == "varbinary") {
+    x.what = kind::bytes;
+  } else if (
+    type == "varchar"
+    && (collation.starts_with("utf8") || collation.starts_with("ascii_"))
+    && (collation.ends_with("_nopad_bin") || collation == "utf8mb4_0900_bin")) {
+    x.what = kind::text;
+  }
+  if (x.what == kind::bytes || x.what == kind::text)
+    x.size = static_cast<std::uint32_t>(sql_count_in(row[4]));
+  x.is_id = has_part(extra, "auto_increment");
+  x.is_invisible = has_part(extra, "INVISIBLE");
+  // MySQL shows a constant without quotes.
+  x.has_varying_default
+    = (!is_mysql || has_part(extra, "DEFAULT_GENERATED")) && sql_is_varying(row.at(8));
+  result.is_generated = has_part(extra, " GENERATED");
+  return result;
+}
+
+void read_foreign_keys(
+  sql_link& link, const std::string& schema, const std::string& only,
+  sql_definitions& all) {
+  for (const auto& x : link.run(fmt::format(
+         "SELECT TABLE_NAME, CONSTRAINT_NAME, COLUMN_NAME, REFERENCED_TABLE_SCHEMA, "
+         "REFERENCED_TABLE_NAME, REFERENCED_COLUMN_NAME FROM "
+         "information_schema.KEY_COLUMN_USAGE WHERE TABLE_SCHEMA = {}{} AND "
+         "REFERENCED_TABLE_NAME IS NOT NULL ORDER BY ORDINAL_POSITION",
+         sql_quoted_text(schema), only))) {
+    auto& key = all[x.at(0)].foreign_keys[x.at(1)];
+    key.parent = x.at(3) == schema ? x.at(4) : fmt::format("{}.{}", x[3], x.at(4));
+    key.columns.emplace_back(x[2], x.at(5));
+  }
+  for (const auto& x : link.run(fmt::format(
+         "SELECT TABLE_NAME, CONSTRAINT_NAME, UPDATE_RULE, DELETE_RULE FROM "
+         "information_schema.REFERENTIAL_CONSTRAINTS WHERE CONSTRAINT_SCHEMA = {}{}",
+         sql_quoted_text(schema), only))) {
+    auto& key = all[x.at(0)].foreign_keys[x.at(1)];
+    key.on_update = x.at(2);
+    key.on_delete = x.at(3);
+  }
+}
+
+} // namespace
+
+const sql_defined_column* sql_definition::column(std::string_view name) const {
+  const auto found = std::ranges::find_if(columns, [name](const sql_defined_column& x) {
+    return sql_id(x.routed.name) == sql_id(name);
+  });
+  return found == columns.end() ? nullptr : &*found;
+}
+
+std::vector<sql_table_column> sql_definition::routed_columns() const {
+  auto result = std::vector<sql_table_column>{};
+  for (const auto& x : columns)
+    result.push_back(x.routed);
+  return result;
+}
+
+sql_definitions read_sql_definitions(
+  sql_link& link, const std::string& schema, const std::vector<std::string>& tables) {
+  const auto only = tables.empty()
+                      ? std::string{}
+                      : fmt::format(" AND TABLE_NAME IN ({})", sql_quoted_texts(tables));
+  const auto where
+    = fmt::format("WHERE TABLE_SCHEMA = {}{}", sql_quoted_text(schema), only);
+  auto result = sql_definitions{};
+  for (const auto& x : link.run(
+         "SELECT TABLE_NAME, TABLE_TYPE, ENGINE IN (SELECT ENGINE FROM "
+         "information_schema.ENGINES WHERE TRANSACTIONS = 'YES') FROM "
+         "information_schema.TABLES "
+         + where))
+    result[x.at(0)] = {x.at(2) == "1", x.at(1) == "BASE TABLE"};
+  for (const auto& x : link.run(fmt::format(
+         "SELECT {} FROM information_schema.COLUMNS {} ORDER BY ORDINAL_POSITION",
+         columns_of_columns, where)))
+    result[x.at(0)].columns.push_back(column_in(x, link.server().is_mysql));
+  for (const auto& x : link.run(fmt::format(
+         "SELECT TABLE_NAME, INDEX_NAME, IF(SUB_PART IS NULL, COLUMN_NAME, '') FROM "
+         "information_schema.STATISTICS {} AND NON_UNIQUE = 0 ORDER BY SEQ_IN_INDEX",
+         where)))
+    result[x.at(0)].unique_indexes[x.at(1)].push_back(x.at(2));
+  read_foreign_keys(link, schema, only, result);
+  // IN may ignore the letter case.
+  if (!tables.empty())
+    std::erase_if(result, [&tables](const auto& x) {
+      return std::ranges::count(tables, x.first) == 0;
+    });
+  return result;
+}
+
+std::vector<std::string> sql_tables_in(sql_link& link, const std::string& schema) {
+  auto result = std::vector<std::string>{};
+  for (const auto& x :
+       rows_about_table(link, "SHOW TABLES FROM " + sql_quoted_name(schema)))
+    result.push_back(x.at(0).value_or(""));
+  return result;
+}
+
+std::string sql_qualified(std::string_view schema, std::string_view table) {
+  return sql_quoted_name(schema) + "." + sql_quoted_name(table);
+}
+
+std::string sql_quoted_texts(const std::vector<std::string>& texts) {
+  auto all = std::vector<std::string>{};
+  std::ranges::transform(texts, std::back_inserter(all), sql_quoted_text);
+  return fmt::format("{}", fmt::join(all, ", "));
+}
+
+std::string sql_creation::form() const {
+  // MySQL adds the character set to a column whose collation was named.
+  constexpr auto charset = std::string_view{" CHARACTER SET "};
+  auto result = statement;
+  for (auto at = result.find(charset); at != result.npos;
+       at = result.find(charset, at + 1))
+    if (const auto end = result.find(' ', at + charset.size());
+        end != result.npos && result.compare(end, 9, " COLLATE ") == 0)
+      result.erase(at, end - at);
+  return result;
+}
+
+sql_creation
+sql_creation_of(sql_link& link, const std::string& schema, const std::string& table) {
+  const auto rows
+    = rows_about_table(link, "SHOW CREATE TABLE " + sql_qualified(schema, table));
+  if (rows.empty())
+    return {};
+  auto result = sql_creation{rows.front().at(1).value_or("")};
+  // It follows the engine. A comment has its line breaks escaped.
+  constexpr auto engine = std::string_view{"\n) ENGINE="};
+  constexpr auto option = std::string_view{" AUTO_INCREMENT="};
+  auto& text = result.statement;
+  const auto at = text.find(engine) == text.npos
+                    ? text.npos
+                    : text.find(' ', text.find(engine) + engine.size());
+  if (at != text.npos && text.compare(at, option.size(), option) == 0) {
+    result.next_id = sql_count_in(std::string_view{text}.substr(at + option.size()));
+    text.erase(at, text.find(' ', at + 1) - at);
+  }
+  return result;
+}
+
+std::uint32_t sql_fingerprint(
+  sql_link& link, const std::string& schema, const std::vector<std::string>& tables) {
+  auto all = std::string{};
+  for (const auto& x : tables)
+    all += sql_creation_of(link, schema, x).form();
+  const auto* bytes = static_cast<const Bytef*>(static_cast<const void*>(all.data()));
+  return static_cast<std::uint32_t>(::crc32_z(0, bytes, all.size()));
+}
+
+bool sql_has_rows(sql_link& link, const std::string& schema, const std::string& table) {
+  const auto query
+    = fmt::format("SELECT 1 FROM {} LIMIT 1", sql_qualified(schema, table));
+  return !rows_about_table(link, query).empty()
+         || !rows_about_table(link, query + " LOCK IN SHARE MODE").empty();
+}
+
+bool sql_is_varying(std::string_view expression) {
+  // A function that is not known to be constant counts as varying.
+  constexpr auto constant = std::string_view{
+    " current_timestamp now curdate curtime utc_timestamp utc_date utc_time unix_timestamp "
+    "json_array json_object concat concat_ws lcase ucase lower upper cast convert char "
+    "binary decimal unhex hex coalesce ifnull if left right substr length char_length abs "
+    "round floor date year point st_geometryfromtext st_geomfromtext and or not in "};
+  auto words = sql_words{expression, sql_syntax{}};
+  auto last = sql_word{};
+  for (auto x = words.next(); x.what != sql_word::kind::end; x = words.next()) {
+    if (x.what == sql_word::kind::variable || x.what == sql_word::kind::system)
+      return true;
+    if (x.is("(") && last.is_name()) {
+      auto name = fmt::format(" {} ", last.inner);
+      for (auto& each : name)
+        each = each >= 'A' && each <= 'Z' ? static_cast<char>(each | 0x20) : each;
+      if (!has_part(constant, name))
+        return true;
+    }
+    last = x;
+  }
+  return false;
+}
+
+} // namespace troupe::router

@@ -1,0 +1,101 @@
+/// The job of a sharded database, as the catalog has it under `sql-job/<database>`.
+#pragma once
+
+#include "router/sql/keeper/world.hpp"
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace troupe::router {
+
+inline constexpr auto sql_job_prefix = std::string_view{"sql-job/"};
+
+inline constexpr auto sql_entry_bytes_max = std::size_t{48} << 10;
+
+struct sql_job_outcome {
+  std::uint64_t job = 0;
+  std::optional<sql_error> failure{};
+  std::uint64_t map_version = 0;
+  std::uint64_t affected = 0;
+};
+
+/// The numbers of both enums are stored.
+struct sql_table_job {
+  /// The first four are those of `OpenSqlJob`.
+  enum class kind : std::uint8_t {
+    define,
+    rights,
+    copies,
+    drop,
+    shard,
+    declare,
+    unshard
+  };
+
+  enum class state : std::uint8_t {
+    ended,
+    opening, ///< The trial schema is being prepared.
+    open,    ///< The client tries the statement.
+    running,
+    stopped, ///< It has failed halfway, and waits for a person.
+  };
+
+  std::uint64_t number = 0;
+  kind what = kind::define;
+  state phase = state::ended;
+  std::uint64_t ticket = 0;
+  std::string keeper{};        ///< Only this one may go on with it.
+  std::uint64_t time_us = 0;   ///< NOW() of its statement, in each schema.
+  std::uint64_t opened_us = 0; ///< When its reservation has begun.
+  std::vector<std::string> tables{};
+  std::string statement{};
+  std::string settings{};
+
+  /// Fingerprints of `tables` in the trial schema, before and after the statement.
+  std::uint32_t model = 0;
+  std::uint32_t after = 0;
+
+  /// The fingerprint in each schema before the statement. Empty until the job has passed the
+  /// rules. A schema whose fingerprint has changed has executed the statement.
+  std::map<std::string, std::uint32_t> before{};
+
+  /// The mark for a statement that leaves equal definitions.
+  std::set<std::string> done{};
+
+  /// Tables for which the rules allow the statement only while they have no rows.
+  std::set<std::string> must_be_empty{};
+  std::uint64_t affected = 0;
+
+  /// Why it has stopped. It stays while a client repeats the statement, or tries another.
+  std::optional<sql_error> failure{};
+
+  /// That other statement, until it has passed the rules.
+  std::string remedy{};
+  std::string remedy_settings{};
+
+  /// For `declare`. None makes the table an ordinary one.
+  std::optional<sql_table_layout> layout{};
+  std::string group{}; ///< Of `layout->schema`.
+
+  std::vector<sql_job_outcome> outcomes{}; ///< Of the last jobs, the newest last.
+
+  /// Above `number` if other work was done while the job was stopped.
+  [[nodiscard]] std::uint64_t last_number() const;
+
+  /// Drops the oldest outcomes.
+  void add_outcome(sql_job_outcome x);
+};
+
+[[nodiscard]] std::string_view to_string(sql_table_job::kind x);
+[[nodiscard]] std::string_view to_string(sql_table_job::state x);
+
+/// Throws ec::malformed.
+[[nodiscard]] sql_table_job read_sql_job(std::string_view value);
+[[nodiscard]] std::string print_sql_job(const sql_table_job& x);
+
+} // namespace troupe::router

@@ -1,0 +1,231 @@
+#include "router/sql/keeper/keeper_commands.hpp"
+
+#include "actors/base/config_value.hpp"
+#include "router/sql/keeper/keeper.pb.h"
+#include "router/sql/map/map.hpp"
+
+#include <string>
+#include <utility>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+namespace troupe::router {
+
+namespace {
+
+using namespace sql::v1;
+
+constexpr auto slots_flag = std::string_view{"--slots"};
+constexpr auto groups_flag = std::string_view{"--groups"};
+constexpr auto key_flag = std::string_view{"--key"};
+constexpr auto global_flag = std::string_view{"--global"};
+constexpr auto group_flag = std::string_view{"--group"};
+constexpr auto ordinary_flag = std::string_view{"--ordinary"};
+constexpr auto abandon_flag = std::string_view{"--abandon"};
+
+error wrong_use(const parts::invocation& x, std::string_view arguments) {
+  return fail(
+    ec::invalid_argument, fmt::format("use 'sql {} {}'", x.first_argument(), arguments));
+}
+
+template <class Query>
+expected<Query> about_database(const parts::invocation& x) {
+  if (x.arguments.size() != 2)
+    return wrong_use(x, "DATABASE");
+  auto result = Query{};
+  result.set_database(x.arguments[1]);
+  return result;
+}
+
+template <class Query>
+parts::command_run ordering(expected<Query> (*ask)(const parts::invocation&)) {
+  return parts::showing<Query, parts::shown>(
+    ask, [](const typename Query::Reply& x, const parts::invocation&) {
+      return sql_shown_text(x.text());
+    });
+}
+
+expected<PlaceSqlDatabase> ask_place(const parts::invocation& x) {
+  if (x.arguments.size() != 3)
+    return wrong_use(x, "DATABASE GROUP");
+  auto result = PlaceSqlDatabase{};
+  result.set_database(x.arguments[1]);
+  result.set_group(x.arguments[2]);
+  return result;
+}
+
+expected<ShardSqlDatabase> ask_shard(const parts::invocation& x) {
+  auto result = about_database<ShardSqlDatabase>(x);
+  if (!result)
+    return result;
+  if (x.has_flag(slots_flag)) {
+    const auto slots = read_number(x.value_of(slots_flag), sql_slots_max);
+    if (!slots || *slots == 0)
+      return fail(ec::invalid_argument, "--slots takes a number from 1 to 256");
+    result->set_slots(static_cast<std::uint32_t>(*slots));
+  }
+  for (auto& group : sql_names_in(x.value_of(groups_flag)))
+    result->add_groups(std::move(group));
+  if (x.has_flag(groups_flag) && result->groups().empty())
+    return fail(ec::invalid_argument, "--groups takes names, such as g1,g2");
+  return result;
+}
+
+expected<DeclareSqlTable> ask_table(const parts::invocation& x) {
+  auto result = DeclareSqlTable{};
+  auto kinds = 0;
+  for (const auto& [flag, kind] :
+       {std::pair{key_flag, DeclareSqlTable::SPLIT},
+        std::pair{global_flag, DeclareSqlTable::GLOBAL},
+        std::pair{group_flag, DeclareSqlTable::APART},
+        std::pair{ordinary_flag, DeclareSqlTable::ORDINARY}})
+    if (x.has_flag(flag)) {
+      result.set_kind(kind);
+      ++kinds;
+    }
+  const auto dot = x.arguments.size() == 2 ? x.arguments[1].find('.') : std::string::npos;
+  if (dot == std::string::npos || kinds != 1)
+    return wrong_use(
+      x, "DATABASE.TABLE --key COLUMN | --global | --group GROUP | --ordinary");
+  result.set_database(x.arguments[1].substr(0, dot));
+  result.set_table(x.arguments[1].substr(dot + 1));
+  result.set_key(x.value_of(key_flag));
+  result.set_group(x.value_of(group_flag));
+  return result;
+}
+
+expected<ResumeSqlJob> ask_resume(const parts::invocation& x) {
+  auto result = about_database<ResumeSqlJob>(x);
+  if (result)
+    result->set_abandons(x.has_flag(abandon_flag));
+  return result;
+}
+
+// -- views
+
+expected<SqlDatabasesQuery> ask_databases(const parts::invocation& x) {
+  return x.arguments.size() == 1 ? SqlDatabasesQuery{}
+                                 : about_database<SqlDatabasesQuery>(x);
+}
+
+/// "0-15, 20".
+std::string text_of_slots(const SqlGroupRow& x) {
+  auto ranges = std::vector<std::string>{};
+  for (auto first = 0, last = 0; first < x.slots_size(); first = ++last) {
+    while (last + 1 < x.slots_size() && x.slots(last + 1) == x.slots(last) + 1)
+      ++last;
+    ranges.push_back(
+      first == last ? std::to_string(x.slots(first))
+                    : fmt::format("{}-{}", x.slots(first), x.slots(last)));
+  }
+  return fmt::format("{}", fmt::join(ranges, ", "));
+}
+
+parts::text_table table_of_database(const SqlDatabaseRow& x) {
+  auto text = parts::text_table{{{"WHAT"}, {"NAME"}, {"DETAILS"}}, {}, {}};
+  text.rows.push_back(
+    {{x.slots() == 0 ? "group" : "home"},
+     {x.group()},
+     {x.trouble(), parts::tone::warning}});
+  for (const auto& each : x.groups())
+    text.rows.push_back({{"slots"}, {each.group()}, {text_of_slots(each)}});
+  for (const auto& each : x.tables()) {
+    auto how = each.kind() == "split"   ? "split by " + each.key()
+               : each.kind() == "apart" ? "in " + each.group()
+                                        : each.kind();
+    how += each.exists() ? "" : "; not created yet";
+    text.rows.push_back({{"table"}, {each.table()}, {how}});
+  }
+  if (!x.has_job())
+    return text;
+  const auto& job = x.job();
+  text.rows.push_back(
+    {{"job"}, {job.state()}, {job.statement().empty() ? job.kind() : job.statement()}});
+  if (!job.trouble().empty())
+    text.rows.push_back({{"job"}, {"error", parts::tone::bad}, {job.trouble()}});
+  if (job.state() == "stopped" && !job.left().empty())
+    text.rows.push_back(
+      {{"job"}, {"missing in"}, {fmt::format("{}", fmt::join(job.left(), ", "))}});
+  return text;
+}
+
+parts::shown
+view_databases(const SqlDatabasesQuery::Reply& x, const parts::invocation& in) {
+  auto json = parts::to_json_array(x.databases());
+  if (in.arguments.size() > 1 && x.databases_size() == 1)
+    return {std::move(json), table_of_database(x.databases(0))};
+  auto text = parts::text_table{
+    {{"DATABASE"}, {"GROUP"}, {"SLOTS"}, {"JOB"}, {"TROUBLE"}},
+    {},
+    "there are no databases"};
+  for (const auto& row : x.databases()) {
+    auto slots = std::vector<std::string>{};
+    for (const auto& each : row.groups())
+      slots.push_back(fmt::format("{} in {}", each.slots_size(), each.group()));
+    text.rows.push_back(
+      {{row.database()},
+       {row.group()},
+       {fmt::format("{}", fmt::join(slots, ", "))},
+       {row.job().state(),
+        row.job().trouble().empty() ? parts::tone::good : parts::tone::bad},
+       {row.trouble(), parts::tone::warning}});
+  }
+  return {std::move(json), std::move(text)};
+}
+
+parts::shown view_findings(const CheckSqlDatabase::Reply& x, const parts::invocation&) {
+  auto text = parts::text_table{
+    {{"SCHEMA"}, {"TABLE"}, {"KIND"}, {"FINDING"}}, {}, "nothing is wrong"};
+  for (const auto& row : x.findings())
+    text.rows.push_back(
+      {{row.schema()}, {row.table()}, {row.kind(), parts::tone::bad}, {row.text()}});
+  return {parts::to_json_array(x.findings()), std::move(text)};
+}
+
+} // namespace
+
+std::vector<sql_action> sql_keeper_actions() {
+  return {
+    {"databases", "[DATABASE]",
+     "lists the databases of all groups, or the slots, tables and job of one",
+     parts::showing(ask_databases, view_databases)},
+    {"place", "DATABASE GROUP", "chooses the group of a database before it is created",
+     ordering(ask_place)},
+    {"shard",
+     "DATABASE",
+     "gives a database --slots N (32) in --groups G1,G2 (all)",
+     ordering(ask_shard),
+     {{slots_flag, "N"}, {groups_flag, "GROUPS"}}},
+    {"unshard", "DATABASE", "removes the slots of a database, if they have no tables",
+     ordering(about_database<UnshardSqlDatabase>)},
+    {"table",
+     "DATABASE.TABLE",
+     "declares a table as split by --key COLUMN, as --global, in --group GROUP, or as "
+     "--ordinary again",
+     ordering(ask_table),
+     {{key_flag, "COLUMN"}, {global_flag}, {group_flag, "GROUP"}, {ordinary_flag}}},
+    {"resume",
+     "DATABASE",
+     "goes on with a job that has stopped; --abandon ends it as it is",
+     ordering(ask_resume),
+     {{abandon_flag}}},
+    {"check", "DATABASE", "finds misplaced rows, and slots that differ",
+     parts::showing(about_database<CheckSqlDatabase>, view_findings)}};
+}
+
+void ask_stopped_sql_jobs(
+  const parts::asked& in, std::function<void(std::vector<std::string>)> done) {
+  in.ask(
+    SqlJobsQuery{}, [done = std::move(done)](const expected<SqlJobsQuery::Reply>& x) {
+      auto texts = std::vector<std::string>{};
+      if (x)
+        for (const auto& job : x->jobs())
+          texts.push_back(fmt::format(
+            "{}: {}{}{}", job.database(), job.trouble(),
+            job.left().empty() ? "" : ". Missing in ", fmt::join(job.left(), ", ")));
+      done(std::move(texts));
+    });
+}
+
+} // namespace troupe::router

@@ -1,0 +1,184 @@
+#include "router/sql/keeper/definitions.hpp"
+#include "router/sql/keeper/fit.hpp"
+#include "router/sql/keeper/work.hpp"
+#include "router/sql/map/refusal.hpp"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include <fmt/format.h>
+
+namespace troupe::router {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr auto drop_deadline = duration{10min};
+
+/// A server keeps the rights on a schema that is dropped.
+void drop_with_rights(sql_link& link, const std::vector<std::string>& schemas) {
+  const auto grants = read_sql_grants(link);
+  for (const auto& schema : schemas) {
+    for (const auto& x : sql_schema_grants({}, {}, grants, schema, {}, false))
+      link.run(x);
+    link.run("DROP DATABASE IF EXISTS " + sql_quoted_name(schema), drop_deadline);
+  }
+}
+
+/// Drops the schema of a table apart, if no other table needs it.
+void give_up_schema(sql_job_work& x, const std::string& table) {
+  const auto* old = x.database.map.find(x.database.name, table);
+  if (
+    old == nullptr || old->schema.empty()
+    || (x.job.layout && x.job.layout->schema == old->schema)
+    || std::ranges::any_of(x.database.sharded().tables, [&](const auto& each) {
+         return each.first != table && each.second.schema == old->schema;
+       }))
+    return;
+  const auto link = x.control(x.database.group_of(old->schema));
+  if (sql_tables_in(*link, old->schema).empty())
+    drop_with_rights(*link, {old->schema});
+}
+
+void write_declaration(
+  sql_job_work& x, const std::string& table, const std::optional<sql_table_layout>& to) {
+  x.change_map([&](sql_map& map, sql_sharded_database& all) {
+    const auto old = all.tables[table].schema;
+    all.tables.erase(table);
+    if (to)
+      all.tables.emplace(table, *to);
+    if (to && !to->schema.empty())
+      map.groups[to->schema] = x.job.group;
+    if (!old.empty() && std::ranges::count(map.schemas_of(x.database.name), old) == 0)
+      map.groups.erase(old);
+  });
+}
+
+void create_like_model(
+  sql_job_work& x, const std::string& table, const sql_table_layout& layout,
+  const sql_creation& model) {
+  x.in_groups(x.database.schemas_of(layout), [&](sql_link& link, const auto& schemas) {
+    link.run("SET SESSION foreign_key_checks = 0");
+    for (const auto& schema : schemas) {
+      const auto present = sql_creation_of(link, schema, table);
+      if (present.form() == model.form())
+        continue;
+      if (sql_has_rows(link, schema, table))
+        sql_throw(
+          ec::already_exists,
+          fmt::format("{} has another table '{}'; drop it there", schema, table));
+      link.run("USE " + sql_quoted_name(schema));
+      link.run("DROP TABLE IF EXISTS " + sql_quoted_name(table));
+      link.run(model.statement);
+    }
+    const auto home = x.world.connect(x.database.home);
+    const auto grants = read_sql_grants(*home);
+    sql_rights_copy{*home, link, x.database.name, schemas, grants, grants}.apply();
+  });
+  if (model.next_id > 1)
+    take_sql_ids(x.world, x.database.name, table, 0, model.next_id - 1);
+}
+
+} // namespace
+
+void spread_sql_database(sql_job_work& x) {
+  // A port that does not know the home would find the database in several groups.
+  sql_await_nodes(x.world, x.database.map.version, 10s);
+  x.in_groups(x.database.schemas(), [&](sql_link& link, const auto& schemas) {
+    sql_make_fit(*x.world.connect(x.database.home), link, x.database.name, schemas);
+  });
+}
+
+std::optional<sql_error> declare_sql_table(sql_job_work& x) {
+  const auto& name = x.job.tables.front();
+  const auto database = x.database.name;
+  auto layout = x.job.layout;
+  give_up_schema(x, name);
+  const auto home = x.world.connect(x.database.home);
+  if (layout && !layout->schema.empty()) {
+    x.database.map.groups[layout->schema] = x.job.group;
+    sql_make_fit(*home, *x.control(x.job.group), database, {layout->schema});
+  }
+  const auto model = sql_creation_of(*home, database, name);
+  if (layout && !model.statement.empty()) {
+    create_like_model(x, name, *layout, model);
+    layout->columns
+      = read_sql_definitions(*home, database, {name})[name].routed_columns();
+  }
+  write_declaration(x, name, layout);
+  sql_await_nodes(x.world, x.database.map.version, 10s);
+  if (!layout || !sql_has_rows(*home, database, name))
+    return std::nullopt;
+  if (layout->what == sql_table_layout::kind::global) {
+    compare_sql_copies(x.world, x.database, name, true);
+    return std::nullopt;
+  }
+  auto text = sql_text_for_hidden_rows(x.database, name);
+  x.world.alert("sql_rows_hidden", database, text);
+  return sql_error{sql_not_supported, "42000", std::move(text)};
+}
+
+std::string sql_text_for_hidden_rows(const sql_spread& x, const std::string& table) {
+  return fmt::format(
+    "{}.{} has rows in the home schema, which clients do not see. Dump them at the master "
+    "of {}, load them through the port, and delete them at that master",
+    x.name, table, x.home);
+}
+
+std::optional<sql_error> empty_sql_database(sql_job_work& x) {
+  const auto left = sql_tables_in(*x.world.connect(x.database.home), x.database.name);
+  if (std::ranges::any_of(left, [&x](const auto& each) {
+        return x.database.sharded().tables.contains(each);
+      }))
+    return sql_refusal(
+      fmt::format("The home schema of '{}' still has its tables", x.database.name),
+      "Repeat DROP DATABASE");
+  x.in_groups(x.database.schemas(), [](sql_link& link, const auto& schemas) {
+    link.run("SET SESSION foreign_key_checks = 0");
+    for (const auto& schema : schemas)
+      for (const auto& table : sql_tables_in(link, schema))
+        link.run("DROP TABLE IF EXISTS " + sql_qualified(schema, table), drop_deadline);
+  });
+  x.change_map([](sql_map&, sql_sharded_database& all) {
+    for (auto& each : all.tables)
+      each.second.columns.clear();
+  });
+  return std::nullopt;
+}
+
+void gather_sql_database(sql_job_work& x) {
+  const auto name = x.database.name;
+  const auto schemas = x.database.schemas();
+  x.in_groups(
+    schemas, [](sql_link& link, const auto& own) { drop_with_rights(link, own); });
+  // Also groups whose slots have all moved away have an empty database of that name.
+  for (const auto& each : x.world.groups())
+    if (each.first != x.database.home)
+      if (const auto link = x.control(each.first); sql_tables_in(*link, name).empty())
+        drop_with_rights(*link, {name});
+  sql_change_map(x.world, [&](sql_map& map) {
+    if (const auto* found = map.find(name);
+        found == nullptr || found->job != x.job.number)
+      return;
+    map.sharded.erase(name);
+    for (const auto& schema : schemas)
+      map.groups.erase(schema);
+  });
+}
+
+std::vector<std::string> copy_sql_rights(sql_job_work& x, sql_grants& former) {
+  auto present = read_sql_grants(*x.world.connect(x.database.home));
+  auto conflicts = std::vector<std::string>{};
+  x.in_groups(x.database.schemas(), [&](sql_link& link, const auto& schemas) {
+    const auto home = x.world.connect(x.database.home);
+    auto copy = sql_rights_copy{*home, link, x.database.name, schemas, present, former};
+    copy.apply();
+    std::ranges::move(copy.conflicts, std::back_inserter(conflicts));
+  });
+  former = std::move(present);
+  return conflicts;
+}
+
+} // namespace troupe::router

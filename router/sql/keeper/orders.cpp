@@ -1,0 +1,443 @@
+#include "router/sql/keeper/orders.hpp"
+
+#include "router/sql/keeper/definitions.hpp"
+#include "router/sql/keeper/fit.hpp"
+#include "router/sql/protocol/words.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+namespace troupe::router {
+
+namespace {
+
+using namespace std::chrono_literals;
+using all_facts = std::map<std::string, sql_group_facts>;
+
+constexpr auto follow_deadline = duration{8s};
+constexpr auto name_bytes_max = std::size_t{64};
+
+void check_name(std::string_view what, const std::string& name) {
+  if (
+    name.empty() || name.size() > name_bytes_max
+    || std::ranges::any_of(name, [](char x) { return x <= ' ' || x > '~'; }))
+    sql_throw(
+      ec::invalid_argument,
+      fmt::format(
+        "'{}' cannot be the name of a {}; use 1 to 64 ASCII characters without spaces",
+        name, what));
+}
+
+void check_not_system(const std::string& database) {
+  for (const auto* x : {"mysql", "information_schema", "performance_schema", "sys"})
+    if (sql_id(database) == sql_id(x))
+      sql_throw(
+        ec::invalid_argument,
+        fmt::format("each server has its own '{}'; name a database of yours", database));
+}
+
+void check_group(const sql_world& world, const std::string& group) {
+  if (!world.groups().contains(group))
+    sql_throw(
+      ec::not_found,
+      fmt::format("no group '{}' of database servers; 'sql status' lists them", group));
+}
+
+all_facts facts_of_all(sql_world& world) {
+  auto result = survey_sql_groups(world);
+  if (result.empty())
+    sql_throw(ec::not_found, "there is no group of database servers; see 'sql init'");
+  for (const auto& x : result)
+    if (!x.second.trouble.empty())
+      sql_throw(ec::unreachable, x.second.trouble);
+  return result;
+}
+
+/// The group that has the database. Empty if none has it.
+std::string
+owner_of(const all_facts& all, const sql_map& map, const std::string& database) {
+  auto result = std::string{};
+  for (const auto& [group, facts] : all) {
+    if (std::ranges::count(facts.databases, database) == 0)
+      continue;
+    if (!result.empty() && map.find(database) == nullptr)
+      sql_throw(
+        ec::already_exists,
+        fmt::format(
+          "the groups {} and {} both have a database '{}'; drop one of them at its "
+          "master, or wait for its move",
+          result, group, database));
+    result = group;
+  }
+  return result.empty() || map.find(database) == nullptr
+           ? result
+           : std::string{map.group_of(database)};
+}
+
+void check_alike(
+  const all_facts& all, const std::string& home, const std::string& group) {
+  for (const auto& x : {home, group})
+    if (!all.at(x).keeps_case)
+      sql_throw(
+        ec::wrong_state,
+        fmt::format("the group {} needs lower_case_table_names = 0 for that", x));
+  if (all.at(home).is_mysql != all.at(group).is_mysql)
+    sql_throw(
+      ec::wrong_state,
+      fmt::format(
+        "one of the groups {} and {} has MariaDB and the other one MySQL; name groups of "
+        "one kind",
+        home, group));
+}
+
+void check_accounts(
+  sql_world& world, const std::string& database, const std::string& home,
+  const std::string& group) {
+  auto links = sql_links{world};
+  const auto grants = read_sql_grants(links.to(home));
+  const auto none = sql_grants{};
+  auto copy
+    = sql_rights_copy{links.to(home), links.to(group), database, {}, grants, none};
+  static_cast<void>(copy.plan());
+  if (!copy.conflicts.empty())
+    sql_throw(ec::already_exists, copy.conflicts.front());
+}
+
+void await_map(sql_world& world) {
+  sql_await_nodes(world, sql_current_map(world).version, follow_deadline);
+}
+
+// -- sql shard
+
+/// The names of the schemas of `database` must be free.
+void check_prefix(
+  const sql_map& map, const std::string& database, const std::string& name) {
+  if (name.starts_with(database + "__"))
+    sql_throw(
+      ec::already_exists,
+      fmt::format(
+        "the names that begin with '{}__' are needed for the slots, but there is a "
+        "database '{}'; drop or rename it",
+        database, name));
+  if (const auto other = map.database_of(database); !other.empty())
+    sql_throw(
+      ec::invalid_argument,
+      fmt::format("the names that begin with '{}__' belong to its slots", other));
+}
+
+void write_slots(
+  sql_world& world, const std::string& database, std::uint32_t slots,
+  const std::vector<std::string>& groups) {
+  const auto all = facts_of_all(world);
+  const auto map = sql_current_map(world);
+  if (map.find(database) != nullptr)
+    return;
+  check_prefix(map, database, {});
+  for (const auto& x : all)
+    for (const auto& name : x.second.databases)
+      check_prefix(map, database, name);
+  const auto owner = owner_of(all, map, database);
+  const auto placed = std::string{map.group_of(database)};
+  auto home = placed.empty() ? owner : placed;
+  if (home.empty())
+    home = std::ranges::min(
+      groups, {}, [&all](const std::string& x) { return all.at(x).databases.size(); });
+  if (!owner.empty() && owner != home)
+    sql_throw(
+      ec::already_exists,
+      fmt::format(
+        "'{}' is placed in {}, but {} has it; drop it there", database, home, owner));
+  for (const auto& group : groups) {
+    check_alike(all, home, group);
+    check_accounts(world, database, home, group);
+  }
+  if (owner.empty())
+    world.connect(home)->run(
+      "CREATE DATABASE IF NOT EXISTS " + sql_quoted_name(database));
+  sql_change_map(world, [&](sql_map& next) {
+    if (next.find(database) != nullptr)
+      return;
+    if (next.group_of(database) != placed || next.held.contains(database))
+      sql_throw(ec::busy, fmt::format("'{}' is being moved; try again later", database));
+    for (const auto& x : next.groups)
+      check_prefix(next, database, x.first);
+    next.sharded[database].slots = slots;
+    next.groups[database] = home;
+    for (auto i = std::uint32_t{0}; i < slots; ++i)
+      next.groups[sql_slot_schema(database, i, slots)]
+        = groups[i * groups.size() / slots];
+  });
+  world.tell(database, fmt::format("it is sharded into {} slots", slots));
+}
+
+// -- sql table
+
+std::string text_of_layout(const sql_declaration& x) {
+  if (!x.what)
+    return "an ordinary table";
+  if (x.what == sql_table_layout::kind::split)
+    return fmt::format("split by '{}'", x.key);
+  return x.what == sql_table_layout::kind::global ? "global" : "in the group " + x.group;
+}
+
+bool is_declared_so(const sql_spread& database, const sql_declaration& x) {
+  const auto* old = database.map.find(x.database, x.table);
+  if (old == nullptr || !x.what)
+    return old == nullptr && !x.what;
+  return old->what == x.what && sql_id(old->key) == sql_id(x.key)
+         && database.group_of(old->schema) == x.group;
+}
+
+std::string schema_apart(const sql_spread& database, const std::string& group) {
+  for (const auto& x : database.sharded().tables)
+    if (!x.second.schema.empty() && database.group_of(x.second.schema) == group)
+      return x.second.schema;
+  for (auto i = 1;; ++i)
+    if (auto name = fmt::format("{}__t{}", database.name, i);
+        !database.map.groups.contains(name))
+      return name;
+}
+
+/// Such code would see only the model.
+void check_users_of_table(sql_link& home, const sql_declaration& x) {
+  const auto refuse = [&x](std::string_view what, const std::vector<std::string>& row) {
+    sql_throw(
+      ec::wrong_state,
+      fmt::format(
+        "the {} {}.{} names '{}', and would not see its rows; drop it first", what,
+        row.at(0), row.at(1), x.table));
+  };
+  for (const auto& [what, columns] :
+       {std::pair{
+          "view", "TABLE_SCHEMA, TABLE_NAME, VIEW_DEFINITION, '' FROM "
+                  "information_schema.VIEWS"},
+        std::pair{
+          "trigger", "TRIGGER_SCHEMA, TRIGGER_NAME, ACTION_STATEMENT, "
+                     "EVENT_OBJECT_TABLE FROM information_schema.TRIGGERS"},
+        std::pair{
+          "routine", "ROUTINE_SCHEMA, ROUTINE_NAME, ROUTINE_DEFINITION, '' FROM "
+                     "information_schema.ROUTINES"},
+        std::pair{
+          "event", "EVENT_SCHEMA, EVENT_NAME, EVENT_DEFINITION, '' FROM "
+                   "information_schema.EVENTS"}}) {
+    const auto schema
+      = std::string_view{columns}.substr(0, std::string_view{columns}.find(','));
+    for (const auto& row : home.run(
+           fmt::format("SELECT {} WHERE {} NOT IN ('sys', 'mysql')", columns, schema)))
+      if (
+        row.at(0) == x.database
+          ? row.at(3) == x.table || sql_code_names(row[2], x.table)
+          : sql_code_names(row.at(2), x.table) && sql_code_names(row[2], x.database))
+        refuse(what, row);
+  }
+}
+
+void check_children(
+  sql_link& home, const sql_spread& database, const sql_declaration& x) {
+  for (
+    const auto& row : home.run(fmt::format(
+      "SELECT CONSTRAINT_SCHEMA, TABLE_NAME, CONSTRAINT_NAME, REFERENCED_TABLE_NAME "
+      "FROM information_schema.REFERENTIAL_CONSTRAINTS WHERE UNIQUE_CONSTRAINT_SCHEMA = "
+      "{}",
+      sql_quoted_text(x.database))))
+    if (
+      row.at(3) == x.table && database.map.database_of(row[0]).empty()
+      && (row[0] != x.database || (row[1] != x.table && !database.sharded().tables.contains(row[1]))))
+      sql_throw(
+        ec::wrong_state,
+        fmt::format(
+          "the foreign key '{}' of the ordinary table {}.{} refers to '{}'; drop it, or "
+          "declare both tables before you create them",
+          row[2], row[0], row[1], x.table));
+}
+
+void check_model(
+  sql_link& home, const sql_spread& database, const sql_declaration& x,
+  const sql_table_layout& layout) {
+  const auto tables = std::vector{x.table};
+  const auto defined = read_sql_definitions(home, x.database, tables);
+  if (defined.empty())
+    return;
+  if (sql_has_rows(home, x.database, x.table))
+    sql_throw(
+      ec::wrong_state,
+      fmt::format(
+        "{}.{} has rows. Dump it with mariadb-dump or mysqldump, drop it, repeat this "
+        "command, and load the dump through the port",
+        x.database, x.table));
+  auto next = database.sharded();
+  next.tables[x.table] = layout;
+  if (
+    const auto why = judge_sql_change(
+      {next, tables, {}, {}, defined, [](const std::string&) { return false; }}))
+    sql_throw(ec::wrong_state, why->text);
+}
+
+std::optional<sql_table_job>
+job_for_table(sql_world& world, const sql_spread& database, const sql_declaration& x) {
+  auto job = sql_table_job{.what = sql_table_job::kind::declare, .tables = {x.table}};
+  const auto* old = database.map.find(x.database, x.table);
+  const auto is_repeated = is_declared_so(database, x);
+  if (is_repeated && database.sharded().job == 0)
+    return std::nullopt;
+  if (!is_repeated && old != nullptr && !old->columns.empty())
+    sql_throw(
+      ec::wrong_state,
+      fmt::format(
+        "{}.{} exists, and is declared otherwise. Dump it through the port, drop it, repeat "
+        "this command, and load the dump",
+        x.database, x.table));
+  if (!x.what)
+    return job;
+  job.layout = sql_table_layout{*x.what, x.key};
+  job.group = x.group;
+  if (!x.group.empty()) {
+    check_alike(facts_of_all(world), database.home, x.group);
+    check_accounts(world, x.database, database.home, x.group);
+    job.layout->schema = schema_apart(database, x.group);
+  }
+  if (!is_repeated) {
+    const auto home = world.connect(database.home);
+    check_users_of_table(*home, x);
+    check_children(*home, database, x);
+    check_model(*home, database, x, *job.layout);
+  }
+  return job;
+}
+
+} // namespace
+
+std::map<std::string, sql_group_facts> survey_sql_groups(sql_world& world) {
+  auto result = all_facts{};
+  auto tasks = std::vector<std::function<void()>>{};
+  for (const auto& x : world.groups())
+    tasks.emplace_back([&world, group = x.first, &facts = result[x.first]] {
+      const auto why = sql_attempt([&] {
+        const auto link = world.connect(group);
+        facts.is_mysql = link->server().is_mysql;
+        facts.keeps_case = link->value("SELECT @@lower_case_table_names") == "0";
+        facts.databases = sql_databases_at(*link);
+      });
+      facts.trouble = why ? sentence_of(why) : std::string{};
+    });
+  world.side_by_side(std::move(tasks));
+  return result;
+}
+
+std::string place_sql_database(
+  sql_world& world, const std::string& database, const std::string& group) {
+  check_name("placed database", database);
+  check_not_system(database);
+  check_group(world, group);
+  sql_require_new_nodes(world);
+  const auto map = sql_current_map(world);
+  const auto placed = std::string{map.group_of(database)};
+  if (placed != group) {
+    const auto is_part
+      = map.find(database) != nullptr || !map.database_of(database).empty();
+    const auto all = facts_of_all(world);
+    const auto owner = is_part ? placed : owner_of(all, map, database);
+    if (is_part && owner.empty())
+      check_prefix(map, database, {});
+    if (!owner.empty() && owner != group)
+      sql_throw(
+        ec::wrong_state,
+        fmt::format(
+          "the group {0} has '{1}'; use 'sql move {1} {2}'", owner, database, group));
+    sql_change_map(world, [&](sql_map& next) {
+      if (
+        next.group_of(database) != placed || next.held.contains(database)
+        || next.find(database) != nullptr)
+        sql_throw(ec::busy, fmt::format("somebody changes '{}'; try again", database));
+      next.groups[database] = group;
+    });
+    world.tell(database, "it is placed in " + group);
+  }
+  await_map(world);
+  return fmt::format("'{}' belongs to the group {}", database, group);
+}
+
+std::string shard_sql_database(
+  sql_world& world, sql_job_keeper& jobs, const std::string& database,
+  std::uint32_t slots, std::vector<std::string> groups) {
+  check_name("sharded database", database);
+  check_not_system(database);
+  if (sql_exact_pattern(sql_trial_schema(database)).size() > name_bytes_max)
+    sql_throw(
+      ec::invalid_argument,
+      fmt::format(
+        "'{}' is too long for the names of its slots; use at most 57 characters, and count "
+        "each '_' twice",
+        database));
+  if (slots > sql_slots_max)
+    sql_throw(ec::invalid_argument, "a database has 1 to 256 slots");
+  for (const auto& x : groups)
+    check_group(world, x);
+  if (groups.empty())
+    for (const auto& x : world.groups())
+      groups.push_back(x.first);
+  const auto distinct = std::set(groups.begin(), groups.end());
+  sql_require_new_nodes(world);
+  const auto was_sharded = sql_current_map(world).find(database) != nullptr;
+  if (!was_sharded)
+    write_slots(
+      world, database, slots == 0 ? sql_default_slots : slots,
+      {distinct.begin(), distinct.end()});
+  auto text = std::string{};
+  jobs.perform(world, database, [&](const sql_spread& x) {
+    if (slots != 0 && slots != x.sharded().slots)
+      sql_throw(
+        ec::already_exists, fmt::format(
+                              "'{}' has {} slots already, and that number is fixed",
+                              database, x.sharded().slots));
+    text = fmt::format("'{}' has its home in {}; slots:", database, x.home);
+    for (const auto& each : x.by_group(x.slots()))
+      text += fmt::format(
+        "{} {} in {}", text.ends_with(':') ? "" : ",", each.second.size(), each.first);
+    // After DROP DATABASE, the map has a database that no server has.
+    if (was_sharded)
+      world.connect(x.home)->run(
+        "CREATE DATABASE IF NOT EXISTS " + sql_quoted_name(database));
+    return sql_table_job{.what = sql_table_job::kind::shard};
+  });
+  await_map(world);
+  return was_sharded ? text + ". It was sharded before; 'sql rebalance' moves slots"
+                     : text;
+}
+
+std::string unshard_sql_database(
+  sql_world& world, sql_job_keeper& jobs, const std::string& database) {
+  if (sql_current_map(world).find(database) != nullptr) {
+    jobs.perform(world, database, [&world](const sql_spread& x) {
+      auto links = sql_links{world};
+      for (const auto& schema : x.map.schemas_of(x.name))
+        for (const auto& table : sql_tables_in(links.to(x.group_of(schema)), schema))
+          sql_throw(
+            ec::wrong_state,
+            fmt::format("{} has the table '{}'; drop it first", schema, table));
+      return sql_table_job{.what = sql_table_job::kind::unshard};
+    });
+    world.tell(database, "it is not sharded any more");
+  }
+  await_map(world);
+  return fmt::format("'{}' is not sharded", database);
+}
+
+std::string
+order_sql_table(sql_world& world, sql_job_keeper& jobs, const sql_declaration& x) {
+  check_name("declared table", x.table);
+  if (x.what == sql_table_layout::kind::split)
+    check_name("key", x.key);
+  if (x.what == sql_table_layout::kind::apart)
+    check_group(world, x.group);
+  static_cast<void>(sql_spread{sql_current_map(world), x.database});
+  jobs.perform(world, x.database, [&](const sql_spread& database) {
+    return job_for_table(world, database, x);
+  });
+  await_map(world);
+  return fmt::format("{}.{} is {}", x.database, x.table, text_of_layout(x));
+}
+
+} // namespace troupe::router

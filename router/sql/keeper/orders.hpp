@@ -1,0 +1,49 @@
+/// What people order the keeper to do. Each function returns a sentence for them when all nodes
+/// follow the new map, and throws what is in the way.
+#pragma once
+
+#include "router/sql/keeper/jobs.hpp"
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace troupe::router {
+
+inline constexpr auto sql_default_slots = std::uint32_t{32};
+
+struct sql_group_facts {
+  std::string trouble{}; ///< Not empty: the rest is unknown.
+  std::vector<std::string> databases{};
+  bool is_mysql = false;
+  bool keeps_case = true; ///< `lower_case_table_names` is 0.
+};
+
+/// Asks all groups side by side.
+[[nodiscard]] std::map<std::string, sql_group_facts> survey_sql_groups(sql_world& world);
+
+std::string place_sql_database(
+  sql_world& world, const std::string& database, const std::string& group);
+
+/// `slots` may be 0 and `groups` empty, for the defaults.
+std::string shard_sql_database(
+  sql_world& world, sql_job_keeper& jobs, const std::string& database,
+  std::uint32_t slots, std::vector<std::string> groups);
+
+std::string
+unshard_sql_database(sql_world& world, sql_job_keeper& jobs, const std::string& database);
+
+struct sql_declaration {
+  std::string database;
+  std::string table;
+  std::optional<sql_table_layout::kind> what{}; ///< None: an ordinary table.
+  std::string key{};
+  std::string group{};
+};
+
+std::string
+order_sql_table(sql_world& world, sql_job_keeper& jobs, const sql_declaration& x);
+
+} // namespace troupe::router

@@ -1,0 +1,124 @@
+/// What the kinds of jobs do at the servers. Each function can be repeated after a failure at
+/// any step, also by the next keeper. `jobs.hpp` decides when they run.
+#pragma once
+
+#include "router/sql/keeper/grants.hpp"
+#include "router/sql/keeper/job.hpp"
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace troupe::router {
+
+/// A sharded database, as a version of the map has it.
+struct sql_spread {
+  /// Throws ec::not_found if it is not sharded.
+  sql_spread(sql_map all, std::string database);
+
+  sql_map map;
+  std::string name;
+  std::string home; ///< The group of the home schema.
+
+  [[nodiscard]] const sql_sharded_database& sharded() const { return *map.find(name); }
+  [[nodiscard]] std::string group_of(const std::string& schema) const;
+  [[nodiscard]] std::vector<std::string> slots() const;
+
+  /// The schemas with rows of a table, without the home schema.
+  [[nodiscard]] std::vector<std::string> schemas_of(const sql_table_layout& x) const;
+
+  /// All that `sql table` has named.
+  [[nodiscard]] std::vector<std::string> tables() const;
+
+  /// The slots, the schemas of tables apart, and the trial schema.
+  [[nodiscard]] std::vector<std::string> schemas() const;
+
+  [[nodiscard]] std::map<std::string, std::vector<std::string>>
+  by_group(const std::vector<std::string>& all) const;
+
+  [[nodiscard]] bool is_held() const;
+};
+
+/// A job in the hands of this keeper.
+class sql_job_work {
+public:
+  /// Reads the job and the map. The job belongs to this keeper from the first `save` on.
+  sql_job_work(sql_world& in, const std::string& name);
+
+  sql_world& world;
+  sql_table_job job;
+  sql_spread database;
+
+  /// Writes `job`. Throws ec::cancelled if another keeper has taken it over.
+  void save();
+
+  /// Changes the map, if it still names this job.
+  void change_map(const std::function<void(sql_map&, sql_sharded_database&)>& change);
+
+  /// A connection on which the statements of former keepers have ended.
+  [[nodiscard]] std::unique_ptr<sql_link> control(const std::string& group);
+
+  /// Calls `each` with the groups of `schemas` side by side, and throws the first failure.
+  void in_groups(
+    const std::vector<std::string>& schemas,
+    const std::function<void(sql_link&, const std::vector<std::string>&)>& each);
+
+private:
+  [[nodiscard]] std::uint64_t own_version();
+
+  std::string key_;
+  std::uint64_t first_version_ = 0; // Of the entry that was read.
+};
+
+/// Error 1105 with the sentence of `why`.
+[[nodiscard]] sql_error sql_error_for(const error& why);
+
+// -- define.cpp
+
+/// Makes the trial schema a copy of the models, and sets `job.model`.
+void prepare_sql_trial(sql_job_work& x);
+
+[[nodiscard]] sql_error sql_refusal_for_stopped(const sql_job_work& x);
+
+/// Returns a refusal, or fills `job.before`.
+[[nodiscard]] std::optional<sql_error> judge_sql_trial(sql_job_work& x);
+
+/// Executes the statement where it is missing. Returns the error of a server.
+[[nodiscard]] std::optional<sql_error> define_sql_tables(sql_job_work& x);
+
+// -- layout.cpp
+
+void spread_sql_database(sql_job_work& x);
+[[nodiscard]] std::optional<sql_error> declare_sql_table(sql_job_work& x);
+[[nodiscard]] std::optional<sql_error> empty_sql_database(sql_job_work& x);
+
+/// Drops the schemas, and removes the database from the map.
+void gather_sql_database(sql_job_work& x);
+
+/// What to do about rows in the model of a table.
+[[nodiscard]] std::string
+sql_text_for_hidden_rows(const sql_spread& x, const std::string& table);
+
+/// Gives all schemas the rights of the home schema. Returns the conflicts of accounts.
+/// @param former see `sql_rights_copy`. Afterwards it is what was copied.
+std::vector<std::string> copy_sql_rights(sql_job_work& x, sql_grants& former);
+
+// -- copies.cpp
+
+/// Returns the slots whose copies of a global table differ from the home schema, and makes
+/// them equal if `mends`. Writers of the table wait meanwhile.
+std::vector<std::string> compare_sql_copies(
+  sql_world& world, const sql_spread& x, const std::string& table, bool mends);
+
+// -- ids.cpp
+
+/// As `TakeSqlIds`.
+std::uint64_t take_sql_ids(
+  sql_world& world, const std::string& database, const std::string& table,
+  std::uint64_t count, std::uint64_t above);
+
+} // namespace troupe::router

@@ -1,0 +1,91 @@
+#include "router/sql/keeper/grants.hpp"
+
+#include <string>
+#include <vector>
+
+#include <doctest/doctest.h>
+
+namespace troupe::router::test {
+
+namespace {
+
+using grant_level = sql_grant_target::kind;
+using statements = std::vector<std::string>;
+
+struct grants_fixture {
+  sql_grants home{true, {{"app", {"native", "A"}}}};
+  sql_grants target = home;
+  sql_holder& at_home = home.holders["app"];
+  sql_holder& at_target = target.holders["app"];
+  sql_objects objects;
+
+  statements plan(const std::string& schema = "shop__00") {
+    return sql_schema_grants(home, "shop", target, schema, objects, schema == "shop");
+  }
+};
+
+} // namespace
+
+TEST_CASE("sql grants: patterns match as in a server") {
+  for (const auto* x : {"my_shop", R"(my\_shop)", "%", "m%p", "my%%", "_______", "%o_"})
+    CHECK(sql_pattern_matches(x, "my_shop"));
+  for (const auto* x : {"", "my", R"(m\__shop)", R"(my\%)", "%x%", "my_shop_"})
+    CHECK_FALSE(sql_pattern_matches(x, "my_shop"));
+}
+
+TEST_CASE_FIXTURE(grants_fixture, "sql grants: a slot gets the most specific right") {
+  at_home.rights[{grant_level::schema, "s%"}] = {{"DROP", ""}};
+  at_home.rights[{grant_level::schema, "sho_"}] = {{"SELECT", ""}, {"GRANT OPTION", ""}};
+  CHECK(
+    plan() == statements{R"(GRANT SELECT ON `shop\_\_00`.* TO app WITH GRANT OPTION)"});
+  at_target.rights[{grant_level::schema, "shop%"}]
+    = {{"SELECT", ""}, {"GRANT OPTION", ""}};
+  CHECK(plan().empty());
+}
+
+TEST_CASE_FIXTURE(grants_fixture, "sql grants: what the home schema lacks is revoked") {
+  at_target.rights[{grant_level::schema, R"(shop\_\_00)"}] = {{"INSERT", ""}};
+  at_target.rights[{grant_level::table, "shop__00", "t"}] = {{"UPDATE", "c"}};
+  at_target.rights[{grant_level::schema, "blog"}] = {{"INSERT", ""}};
+  const auto revoked = statements{
+    "REVOKE UPDATE (`c`) ON TABLE `shop__00`.`t` FROM app",
+    R"(REVOKE INSERT ON `shop\_\_00`.* FROM app)"};
+  CHECK(plan() == revoked);
+  // It is another person's account.
+  at_home.rights[{grant_level::schema, "shop"}] = {{"INSERT", ""}};
+  at_home.hash = "B";
+  CHECK(plan() == revoked);
+}
+
+TEST_CASE_FIXTURE(
+  grants_fixture, "sql grants: a right on a column waits for the column") {
+  at_home.rights[{grant_level::table, "shop", "t"}] = {{"SELECT", "c"}};
+  CHECK(plan().empty());
+  CHECK(plan("shop") == statements{"GRANT SHOW VIEW ON `shop`.* TO app"});
+  objects.insert({{grant_level::table, "shop__00", "t"}, "c"});
+  CHECK(plan() == statements{"GRANT SELECT (`c`) ON TABLE `shop__00`.`t` TO app"});
+}
+
+TEST_CASE("sql grants: roles bring their members, and members their roles") {
+  auto home = sql_grants{};
+  home.holders["reader"].rights[{grant_level::schema, "shop"}] = {{"SELECT", ""}};
+  home.holders["ann"].rights[{grant_level::role, {}, "reader"}] = {{"USE", ""}};
+  home.holders["ann"].rights[{grant_level::role, {}, "staff"}] = {{"USE", ""}};
+  home.holders["bob"].rights[{grant_level::role, {}, "staff"}] = {{"USE", ""}};
+  home.holders["admin"].rights[{}] = {{"SUPER", ""}};
+  CHECK(
+    sql_holders_for(home, "shop", false)
+    == std::set<sql_grantee>{"ann", "reader", "staff"});
+  CHECK(sql_holders_for(home, "blog", true) == std::set<sql_grantee>{"admin"});
+}
+
+TEST_CASE("sql grants: only hashes without salt prove another password") {
+  CHECK(
+    sql_passwords_differ({"mysql_native_password", "A"}, {"mysql_native_password", "B"}));
+  CHECK(
+    sql_passwords_differ({"caching_sha2_password", "A"}, {"caching_sha2_password", ""}));
+  CHECK_FALSE(
+    sql_passwords_differ({"caching_sha2_password", "A"}, {"caching_sha2_password", "B"}));
+}
+
+} // namespace troupe::router::test
