@@ -8,4 +8,5 @@ troupe_library(NAME router_sql_merge
     shape.cpp
     slot_queries.cpp
     tokens.cpp
+    type_checks.cpp
   DEPS troupe::router_sql_map)

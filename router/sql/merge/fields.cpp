@@ -127,7 +127,7 @@ void measure(field& x, std::string_view text) {
 
 std::optional<std::string> declared_type(const field& x, bool is_mysql) {
   constexpr auto bigint_digits = std::size_t{18};
-  constexpr auto decimal_digits = std::size_t{65};
+
   constexpr auto varchar_length_max = std::size_t{1024};
   if (!x.type.empty())
     return x.type;
@@ -141,10 +141,10 @@ std::optional<std::string> declared_type(const field& x, bool is_mysql) {
   if (!x.scale && x.fraction == 0 && x.length <= bigint_digits)
     return "BIGINT";
   const auto scale = std::max(x.scale.value_or(0), x.fraction);
-  if (x.length + scale > decimal_digits || scale > (is_mysql ? 30U : 38U))
+  if (x.length + scale > decimal_digits_max || scale > (is_mysql ? 30U : 38U))
     return std::nullopt;
   return fmt::format(
-    "DECIMAL({},{})", std::min(x.length + scale + 1, decimal_digits), scale);
+    "DECIMAL({},{})", std::min(x.length + scale + 1, decimal_digits_max), scale);
 }
 
 } // namespace
@@ -177,8 +177,7 @@ std::string field::expression(std::size_t index) const {
     return fmt::format("f{}", index);
   // The column `z` is NULL, and gives its collation to the bytes. COLLATE would do so too, but
   // would win comparisons that a column loses.
-  return collation == "binary" ? fmt::format("UNHEX(f{})", index)
-                               : fmt::format("COALESCE(z{0},UNHEX(f{0}))", index);
+  return fmt::format("COALESCE(z{0},UNHEX(f{0}))", index);
 }
 
 std::optional<std::string> encode(field::form how, std::string_view value) {
@@ -223,18 +222,22 @@ write_rows(std::vector<field>& fields, const std::vector<sql_values>& rows) {
 
 std::optional<std::string>
 json_table(const std::vector<field>& fields, std::string_view rows, bool is_mysql) {
-  auto result
-    = fmt::format("JSON_TABLE(_utf8mb4'{}','$[*]' COLUMNS(n FOR ORDINALITY", rows);
+  auto result = fmt::format(
+    "JSON_TABLE(_utf8mb4'{}',_utf8mb4'$[*]' COLUMNS(n FOR ORDINALITY", rows);
   for (auto i = std::size_t{0}; i < fields.size(); ++i) {
     const auto& x = fields[i];
     const auto type = declared_type(x, is_mysql);
     if (!type)
       return std::nullopt;
-    fmt::format_to(std::back_inserter(result), ",f{0} {1} PATH '$[{0}]'", i, *type);
-    if (x.how == field::form::hex && x.collation != "binary")
+    fmt::format_to(
+      std::back_inserter(result), ",f{0} {1} PATH _utf8mb4'$[{0}]'", i, *type);
+    if (x.how == field::form::hex && x.collation == "binary")
+      fmt::format_to(
+        std::back_inserter(result), ",z{} VARBINARY(1) PATH _utf8mb4'$.z'", i);
+    else if (x.how == field::form::hex)
       fmt::format_to(
         std::back_inserter(result),
-        ",z{} VARCHAR(1) CHARACTER SET {} COLLATE {} PATH '$.z'", i,
+        ",z{} VARCHAR(1) CHARACTER SET {} COLLATE {} PATH _utf8mb4'$.z'", i,
         charset_of(x.collation), x.collation);
   }
   result += ")) AS slots";

@@ -12,6 +12,8 @@
 
 namespace troupe::router::merging {
 
+inline constexpr std::size_t decimal_digits_max = 65;
+
 /// The type of an operand.
 struct value_type {
   enum class kind : std::uint8_t {

@@ -1,12 +1,11 @@
 #include "router/sql/merge/final_query.hpp"
 
 #include "router/sql/map/refusal.hpp"
+#include "router/sql/merge/type_checks.hpp"
 
-#include <algorithm>
 #include <charconv>
 #include <chrono>
 #include <map>
-#include <set>
 #include <unordered_map>
 #include <utility>
 
@@ -18,12 +17,6 @@ namespace troupe::router::merging {
 namespace {
 
 using type_kind = value_type::kind;
-
-sql_error cannot_compute(std::string_view what) {
-  return cannot_merge(
-    fmt::format("an expression of aggregates with {}", what),
-    "Select its parts and compute it in the program");
-}
 
 template <class Number>
 std::optional<Number> whole_number(std::string_view text) {
@@ -40,39 +33,9 @@ bool is_storable_date(std::string_view text, bool takes_zeros) {
   const auto month = whole_number<unsigned>(text.substr(5, 2)).value_or(0);
   const auto day = whole_number<unsigned>(text.substr(8, 2)).value_or(0);
   if (month == 0 || day == 0)
-    return takes_zeros;
+    return takes_zeros && text.starts_with("0000-00-00");
   const auto year = std::chrono::year{whole_number<int>(text.substr(0, 4)).value_or(0)};
   return (year / std::chrono::month{month} / std::chrono::day{day}).ok();
-}
-
-std::optional<sql_error> check_formula(const merge_task& task, const formula& x) {
-  auto collations = std::set<std::string>{};
-  auto has_weak_text = false;
-  for (const auto& part : x.pieces)
-    for (const auto i : part.operands) {
-      const auto& type = task.types[i];
-      const auto is_column = task.form.operands[i].is_column;
-      if (x.is_choice || part.what == piece::kind::distinct_count)
-        continue;
-      if (part.what == piece::kind::bits && type.what != type_kind::integer)
-        return cannot_merge("a bit aggregate of bytes", "Cast its argument to UNSIGNED");
-      if (type.what == type_kind::listed)
-        return cannot_compute("an ENUM or a SET");
-      if (part.what != piece::kind::any && part.what != piece::kind::extreme)
-        continue;
-      if (x.has_calls && (type.has_zeros || type.what == type_kind::bit))
-        return cannot_compute("a function of BIT or ZEROFILL");
-      // A server remembers that a text is JSON, and that a number is a truth value.
-      if (x.makes_json && (!is_column || type.collation == "utf8mb4_bin"))
-        return cannot_compute("a JSON function of this value");
-      if (type.what == type_kind::text) {
-        collations.insert(type.collation);
-        has_weak_text |= !is_column;
-      }
-    }
-  if (has_weak_text && collations.size() > 1)
-    return cannot_compute("texts of several collations");
-  return std::nullopt;
 }
 
 class final_writer {
@@ -94,6 +57,7 @@ public:
     if (!table)
       return cannot_merge("numbers of more than 65 digits", "Round them");
     check_values(rows);
+    check_long_keys(rows);
     auto result = final_query{};
     for (const auto& x : form_.outputs)
       result.keys.push_back(
@@ -154,9 +118,7 @@ private:
         break;
       case type_kind::real:
         result.type = type.is_float ? "FLOAT" : "DOUBLE";
-        if (
-          type.has_fixed_scale && form_.operands[i].is_column
-          && form_.operands[i].what != operand::kind::sum)
+        if (type.has_fixed_scale && keeps_scale(form_.operands[i]))
           result.type += fmt::format("(255,{})", type.scale);
         break;
       case type_kind::date:
@@ -175,14 +137,46 @@ private:
   void check_values(const std::vector<sql_values>& rows) {
     for (auto i = std::size_t{0}; i < form_.operands.size(); ++i) {
       const auto& columns = partial_.columns[i];
-      if (!form_.operands[i].needs_value || !fields_[values_[i]].type.starts_with("DATE"))
-        continue;
+      const auto is_date
+        = form_.operands[i].needs_value && fields_[values_[i]].type.starts_with("DATE");
+      const auto takes_zeros
+        = !task_.session.checks_zero_dates && task_.types[i].what != type_kind::timestamp;
       for (const auto& row : rows) {
-        const auto& value = row[columns.value];
-        if (value && !is_storable_date(*value, !task_.session.checks_zero_dates))
+        const auto& date = row[columns.value];
+        if (is_date && date && !is_storable_date(*date, takes_zeros))
           failure_ = cannot_compute("a zero or invalid date");
+        if (
+          form_.operands[i].needs_value && task_.types[i].is_year && date
+          && date->starts_with('0'))
+          failure_ = cannot_compute("the year 0");
         if (columns.is_ambiguous && row[*columns.is_ambiguous] == "1")
-          failure_ = cannot_compute("a TIMESTAMP in the hour that summer time repeats");
+          failure_ = cannot_merge(
+            "this use of a TIMESTAMP in the hour that summer time repeats",
+            "Set time_zone to an offset such as '+00:00'");
+      }
+    }
+  }
+
+  /// With a small LIMIT, MariaDB may compare only a quarter of `max_sort_length`. The slots and
+  /// the final query could then disagree about whether the next term decides.
+  void check_long_keys(const std::vector<sql_values>& rows) {
+    if (task_.session.is_mysql || task_.limit.end() == all_rows)
+      return;
+    const auto bytes = task_.session.sort_bytes / 4;
+    for (auto term = std::size_t{0}; term + 1 < form_.order.size(); ++term) {
+      const auto& x = form_.order[term].value;
+      if (!x.is_choice || task_.types[x.pieces[0].operands[0]].what != type_kind::text)
+        continue;
+      auto seen = std::map<std::string_view, std::string_view>{};
+      for (const auto& row : rows) {
+        const auto& text = row[partial_.columns[x.pieces[0].operands[0]].key];
+        if (!text || text->size() < bytes)
+          continue;
+        const auto whole = std::string_view{*text};
+        if (seen.emplace(whole.substr(0, bytes), whole).first->second != whole)
+          failure_ = cannot_merge(
+            fmt::format("an order of texts that differ only after {} bytes", bytes),
+            "Raise max_sort_length");
       }
     }
   }
@@ -192,7 +186,10 @@ private:
   }
 
   [[nodiscard]] std::string value(std::size_t i) const {
-    return fields_[values_[i]].expression(values_[i]);
+    const auto& x = fields_[values_[i]];
+    const auto text = x.expression(values_[i]);
+    // MariaDB's COALESCE passes the bytes on without their character set. CONCAT adds it.
+    return x.how == field::form::hex ? fmt::format("CONCAT({})", text) : text;
   }
 
   [[nodiscard]] std::string keys(const std::vector<std::size_t>& operands) const {
@@ -239,17 +236,31 @@ private:
       case average:
         return with_hidden_digits(x, is_alone, print_average(x));
       case distinct_sum:
+        if (x.text == "AVG")
+          check_average(x.operands[0]);
         return fmt::format("{}(DISTINCT {})", x.text, first);
       default:
         return with_hidden_digits(x, is_alone, fmt::format("{}({})", x.text, first));
     }
   }
 
-  [[nodiscard]] std::string print_average(const piece& x) const {
+  /// A temporary table cuts off what no DECIMAL has room for.
+  void check_average(std::size_t i) {
+    const auto digits
+      = fields_[values_[i]].length + task_.types[i].scale + task_.session.quotient_digits;
+    if (
+      digits > decimal_digits_max && task_.types[i].what == type_kind::decimal
+      && !form_.is_one_group)
+      failure_
+        = cannot_merge("averages of more than 65 digits", "Cast the argument to DOUBLE");
+  }
+
+  std::string print_average(const piece& x) {
     const auto i = x.operands[0];
+    check_average(i);
     // A sum of quotients has at least nine decimals within a server.
-    const auto is_wide
-      = task_.types[i].what == type_kind::decimal && form_.operands[i].may_hide_digits;
+    const auto is_wide = task_.types[i].what == type_kind::decimal
+                         && task_.types[i].scale > 0 && form_.operands[i].may_hide_digits;
     return fmt::format(
       "({}SUM({}){} / SUM({}))", is_wide ? "(" : "", value(i),
       is_wide ? " + 0.000000000)" : "", value(x.operands[1]));
@@ -384,6 +395,13 @@ bool prints_alike(const value_type& x, const value_type& y) {
   return x.is_string() || x.scale == y.scale;
 }
 
+/// A temporary table of the slots may have added zeros to MIN or MAX, or made bits of it.
+bool is_shown_as_key(const merge_task& task, const value_type& x) {
+  if (x.is_year || (x.what == type_kind::bit && !task.session.is_mysql))
+    return task.form.groups_finer && task.form.is_streamed();
+  return x.what == type_kind::integer && !x.has_zeros;
+}
+
 /// Replaces the keys in one column of `result` by what the slots have sent for them.
 bool restore_choices(
   const field& key, std::size_t item, const std::vector<sql_values>& rows,
@@ -414,38 +432,6 @@ void fix_scale(sql_result& result, std::size_t column, std::size_t scale) {
 
 } // namespace
 
-std::optional<sql_error>
-check_types(const merge_task& task, const std::vector<sql_column_definition>& columns) {
-  const auto& form = task.form;
-  for (auto i = std::size_t{0}; i < form.operands.size(); ++i) {
-    const auto& x = form.operands[i];
-    if (task.types[i].what == type_kind::other && (x.needs_key || x.needs_value))
-      return cannot_merge("by JSON or geometry", "Cast it to a text or a number");
-  }
-  auto formulas = std::vector<const formula*>{};
-  for (auto i = std::size_t{0}; i < form.outputs.size(); ++i) {
-    if (!form.outputs[i])
-      continue;
-    formulas.push_back(&*form.outputs[i]);
-    const auto is_fixed_sum = [&task](const piece& x) {
-      return x.what != piece::kind::text && task.types[x.operands[0]].has_fixed_scale
-             && task.types[x.operands[0]].what == type_kind::real;
-    };
-    if (
-      type_of(columns[i]).is_string()
-      && std::ranges::any_of(formulas.back()->pieces, is_fixed_sum))
-      return cannot_compute("a DOUBLE of fixed scale as text");
-  }
-  if (form.having)
-    formulas.push_back(&*form.having);
-  for (const auto& x : form.order)
-    formulas.push_back(&x.value);
-  for (const auto* x : formulas)
-    if (auto failure = check_formula(task, *x))
-      return failure;
-  return std::nullopt;
-}
-
 std::variant<sql_error, final_query> make_final_query(
   const merge_task& task, const partial_query& partial,
   const std::vector<sql_values>& rows) {
@@ -467,7 +453,9 @@ std::variant<sql_error, std::vector<sql_values>> read_final_result(
       return unexpected_result();
     const auto wanted = type_of(columns[i]);
     if (query.keys[i]) {
-      if (!restore_choices(*query.keys[i], i, rows, result, places[i]))
+      if (
+        !is_shown_as_key(task, wanted)
+        && !restore_choices(*query.keys[i], i, rows, result, places[i]))
         return unexpected_result();
     } else if (!prints_alike(wanted, type_of(result.columns[places[i]]))) {
       return cannot_compute("this type of result");

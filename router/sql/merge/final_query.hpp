@@ -23,10 +23,6 @@ struct final_query {
   std::vector<std::optional<field>> keys{};
 };
 
-/// A refusal if a formula would give another value with the types that JSON_TABLE has.
-[[nodiscard]] std::optional<sql_error>
-check_types(const merge_task& task, const std::vector<sql_column_definition>& columns);
-
 /// @pre each row has the width of `partial`.
 [[nodiscard]] std::variant<sql_error, final_query> make_final_query(
   const merge_task& task, const partial_query& partial,

@@ -5,6 +5,7 @@
 #include "router/sql/merge/final_query.hpp"
 #include "router/sql/merge/shape.hpp"
 #include "router/sql/merge/slot_queries.hpp"
+#include "router/sql/merge/type_checks.hpp"
 
 #include <algorithm>
 #include <charconv>
@@ -46,6 +47,7 @@ dialect dialect_of(const sql_merge_query& x) {
     .checks_groups = !is_known || mode.find("ONLY_FULL_GROUP_BY") != mode.npos,
     .checks_zero_dates = !is_known || mode.find("NO_ZERO_") != mode.npos,
     .quotient_digits = read_count(x.settings.get("div_precision_increment")).value_or(4),
+    .sort_bytes = read_count(x.settings.get("max_sort_length")).value_or(1024),
   };
 }
 
@@ -383,8 +385,37 @@ private:
     if (x.rows.size() >= rows_max())
       return sql_merge_too_large(bytes_max_);
     answer_.warnings = std::max(answer_.warnings, x.warnings);
+    if (auto failure = take_definitions(x))
+      return failure;
     if (!x.rows.empty())
       parts_.push_back(std::move(x.rows));
+    return std::nullopt;
+  }
+
+  /// A temporary table changes the definitions of columns, and LIMIT 0 does not use any. So
+  /// those of the slot with the most rows are closest to what one server would send.
+  std::optional<sql_error> take_definitions(const sql_result& x) {
+    const auto is_largest = x.rows.size() >= most_rows_;
+    if (task_.form.is_streamed())
+      return std::nullopt;
+    for (auto i = std::size_t{0}; i < partial_.has_item.size(); ++i) {
+      if (!partial_.has_item[i])
+        continue;
+      const auto is_bit = [](const auto& column) {
+        return type_of(column).what == value_type::kind::bit;
+      };
+      if (
+        most_rows_ > 0 && !x.rows.empty()
+        && is_bit(answer_.columns[i]) != is_bit(x.columns[i]))
+        return cannot_merge(
+          "a BIT that only some slots send as a number", "Cast it to UNSIGNED");
+      if (is_largest) {
+        auto name = std::move(answer_.columns[i].name); // It may have comments.
+        answer_.columns[i] = x.columns[i];
+        answer_.columns[i].name = std::move(name);
+      }
+    }
+    most_rows_ = std::max(most_rows_, x.rows.size());
     return std::nullopt;
   }
 
@@ -472,6 +503,7 @@ private:
   std::optional<sql_error> failure_;
   partial_query partial_;
   std::vector<std::vector<sql_values>> parts_;
+  std::size_t most_rows_ = 0; // Of one slot.
   std::vector<sql_values> rows_;
   std::optional<std::uint64_t> counted_;
   final_query final_;

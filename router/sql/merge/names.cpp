@@ -17,8 +17,16 @@ token bracket_token(std::string_view sign) {
 } // namespace
 
 name_resolver::name_resolver(
-  const std::vector<select_item>& items, const known_columns& columns)
+  const std::vector<select_item>& items, tokens from, const known_columns& columns)
     : items_{items}, columns_{columns} {
+  for (auto i = std::size_t{0}; i + 1 < from.size(); ++i) {
+    is_natural_ |= from[i].is("natural");
+    if (!from[i].is("using"))
+      continue;
+    for (const auto& x : from.subspan(i + 1, from[i + 1].size))
+      united_.insert(name_of(x));
+    i += from[i + 1].size;
+  }
   for (const auto& x : items) {
     const auto value = unwrapped(x.value);
     if (x.is_star)
@@ -51,22 +59,38 @@ std::optional<tokens> name_resolver::item_first(const std::string& name) const {
 }
 
 std::optional<tokens> name_resolver::column_first(const std::string& name) {
-  // The item says which table is meant if several have the column.
-  if (const auto found = by_column_.find(name); found != by_column_.end())
-    return found->second;
   const auto found = by_name_.find(name);
-  if (found == by_name_.end() || columns_.names.contains(name))
+  if (
+    found == by_name_.end() || columns_.names.contains(name) || by_column_.contains(name))
     return std::nullopt;
   has_guessed_ |= !columns_.is_complete;
   return found->second;
 }
 
-void name_resolver::check_subquery(tokens xs) {
-  for (auto i = std::size_t{1}; i + 1 < xs.size(); ++i) {
-    if (!xs[i].is_name() || xs[i - 1].is(".") || xs[i + 1].is(".") || xs[i + 1].is("("))
+tokens name_resolver::use_item(tokens xs) {
+  if (failure_)
+    return {};
+  check_subqueries(xs);
+  for (const auto& x : xs)
+    added_bytes_ += x.raw.size();
+  if (added_bytes_ > added_bytes_max)
+    failure_ = cannot_merge("so many uses of aliases", "Shorten the statement");
+  return xs;
+}
+
+void name_resolver::check_subqueries(tokens xs) {
+  auto end = std::size_t{0}; // Of the subquery.
+  for (auto i = std::size_t{0}; i + 1 < xs.size(); ++i) {
+    if (xs[i].role == token::use::subquery)
+      end = i + xs[i].size;
+    if (
+      i >= end || !xs[i].is_name() || xs[i - 1].is(".") || xs[i - 1].is("as")
+      || xs[i + 1].is(".") || xs[i + 1].is("("))
       continue;
-    const auto name = name_of(xs[i]);
-    if (by_name_.contains(name) && !by_column_.contains(name))
+    const auto found = by_name_.find(name_of(xs[i]));
+    if (
+      found != by_name_.end() && found->second.data() != xs.data()
+      && !by_column_.contains(found->first))
       failure_ = cannot_merge(
         "a subquery that names an alias of the outer query", "Choose another alias");
   }
@@ -76,13 +100,13 @@ tokens name_resolver::replace_names(tokens xs, bool is_having) {
   auto result = std::vector<token>{};
   auto places = std::vector<std::size_t>{}; // Of each of `xs` in the result.
   auto aggregate_end = std::size_t{0};
+  check_subqueries(xs);
   for (auto i = std::size_t{0}; i < xs.size(); ++i) {
     const auto& x = xs[i];
     places.push_back(result.size());
     if (x.role == token::use::aggregate && i >= aggregate_end)
       aggregate_end = i + x.size;
-    if (x.role == token::use::subquery)
-      check_subquery(xs.subspan(i, x.size));
+
     auto value = std::optional<tokens>{};
     if (x.role == token::use::column && x.size == 1 && !failure_) {
       const auto name = name_of(x);
@@ -101,13 +125,11 @@ tokens name_resolver::replace_names(tokens xs, bool is_having) {
       result.back().size = value->size() + 2;
     }
     result.insert(result.end(), value->begin(), value->end());
+    result[result.size() - value->size()].is_spaced = false;
     if (needs_brackets)
       result.push_back(bracket_token(")"));
     result[places.back()].is_spaced = x.is_spaced;
-    for (const auto& added : *value)
-      added_bytes_ += added.raw.size();
-    if (added_bytes_ > added_bytes_max)
-      failure_ = cannot_merge("so many uses of aliases", "Shorten the statement");
+    use_item(*value);
   }
   places.push_back(result.size());
   for (auto i = std::size_t{0}; i < xs.size(); ++i)
@@ -118,16 +140,16 @@ tokens name_resolver::replace_names(tokens xs, bool is_having) {
 
 tokens name_resolver::group_term(tokens xs) {
   xs = unwrapped(xs);
-  const auto item = by_position(xs);
-  const auto result = item ? *item : replace_names(xs, false);
-  if (is_column(result)) {
-    // A term that is an item has the name of that item.
-    const auto name = name_of(is_column(xs) ? xs.back() : result.back());
-    const auto is_renamed
-      = !by_name_.contains(name) || by_name_[name].data() != result.data();
-    if (!(item && is_renamed))
-      grouped_.emplace(name, result);
+  auto item = by_position(xs);
+  if (xs.size() == 1 && is_column(xs)) {
+    // An item says which table is meant if several have the column, unless a join unites them.
+    const auto name = name_of(xs.front());
+    if (by_column_.contains(name) && !is_natural_ && !united_.contains(name))
+      item = by_column_[name];
   }
+  const auto result = item ? use_item(*item) : replace_names(xs, false);
+  if (is_column(result))
+    grouped_.emplace(name_of(result.back()), result);
   return result;
 }
 
@@ -136,7 +158,7 @@ tokens name_resolver::order_term(tokens xs) {
   auto item = by_position(xs);
   if (xs.size() == 1 && is_column(xs))
     item = item_first(name_of(xs.front()));
-  return item ? *item : replace_names(xs, false);
+  return item ? use_item(*item) : replace_names(xs, false);
 }
 
 tokens name_resolver::condition(tokens xs) { return replace_names(xs, true); }

@@ -30,12 +30,16 @@ struct known_columns {
 class name_resolver {
 public:
   /// @pre the arguments outlive it.
-  name_resolver(const std::vector<select_item>& items, const known_columns& columns);
+  name_resolver(
+    const std::vector<select_item>& items, tokens from, const known_columns& columns);
 
   /// @pre all terms of GROUP BY come before HAVING.
   [[nodiscard]] tokens group_term(tokens xs);
   [[nodiscard]] tokens order_term(tokens xs);
   [[nodiscard]] tokens condition(tokens xs);
+
+  /// Checks that the expression of an item can be repeated in another query, and returns it.
+  tokens use_item(tokens xs);
 
   /// An alias was taken for an item, but a table may have a column of that name.
   [[nodiscard]] bool has_guessed() const { return has_guessed_; }
@@ -46,7 +50,7 @@ private:
   [[nodiscard]] std::optional<tokens> item_first(const std::string& name) const;
   [[nodiscard]] std::optional<tokens> column_first(const std::string& name);
   [[nodiscard]] tokens replace_names(tokens xs, bool is_having);
-  void check_subquery(tokens xs);
+  void check_subqueries(tokens xs);
 
   const std::vector<select_item>& items_;
   const known_columns& columns_;
@@ -54,6 +58,8 @@ private:
   std::map<std::string, tokens>
     by_column_; // Items that are columns, whatever their alias.
   std::map<std::string, tokens> grouped_;
+  std::set<std::string> united_; // The columns of USING.
+  bool is_natural_ = false;
   std::deque<std::vector<token>> made_;
   std::size_t added_bytes_ = 0;
   bool has_guessed_ = false;

@@ -15,6 +15,14 @@ constexpr std::size_t formula_depth_max = 64;
 // Servers take about 1,000 columns in a temporary table, and an operand may need three.
 constexpr std::size_t operands_max = 300;
 
+// The same ones may be written several times.
+constexpr std::size_t terms_max = 4 * operands_max;
+
+sql_error too_many_terms() {
+  return cannot_merge(
+    fmt::format("more than {} keys and aggregates", operands_max), "Select fewer");
+}
+
 bool has_word(tokens xs, std::string_view word) {
   return std::ranges::any_of(xs, [word](const token& x) { return x.is(word); });
 }
@@ -29,15 +37,21 @@ class shape_maker {
 public:
   shape_maker(
     const clauses& select, const std::vector<select_item>& items,
-    const std::vector<source>& sources, const known_columns& columns)
-      : select_{select}, items_{items}, sources_{sources}, names_{items, columns} {}
+    const std::vector<source>& sources, const known_columns& columns, bool is_mysql)
+      : select_{select}, items_{items}, sources_{sources}, is_mysql_{is_mysql},
+        names_{items, select.from, columns} {}
 
-  std::variant<sql_error, shape> run(bool is_mysql) {
-    resolve(is_mysql);
+  std::variant<sql_error, shape> run() {
+    resolve();
     if (names_.failure())
       return *names_.failure();
+    if (groups_.size() + order_.size() + aggregates_.size() > terms_max)
+      return too_many_terms();
+    has_left_join_ = has_word(select_.from, "left");
+    has_right_join_ = has_word(select_.from, "right");
     const auto is_local = std::ranges::any_of(
       groups_, [this](const sort_term& x) { return is_key(x.value, true); });
+    to_.has_join = sources_.size() > 1;
     to_.has_groups = !groups_.empty() || !aggregates_.empty();
     to_.regroups = to_.has_groups && !is_local;
     to_.is_one_group = to_.regroups && groups_.empty();
@@ -46,8 +60,7 @@ public:
       aggregates_, [this](tokens x) { return is_whole_in_slots(x); });
     add_formulas();
     if (to_.operands.size() > operands_max)
-      fail(cannot_merge(
-        fmt::format("more than {} keys and aggregates", operands_max), "Select fewer"));
+      fail(too_many_terms());
     if (failure_)
       return std::move(*failure_);
     return std::move(to_);
@@ -67,15 +80,17 @@ private:
       }
   }
 
-  void resolve(bool is_mysql) {
+  void resolve() {
     for (auto i = std::size_t{0}; i < items_.size(); ++i) {
       find_aggregates(items_[i].value);
       item_of_.emplace(print(unwrapped(items_[i].value)), i);
     }
+    if (select_.is_distinct)
+      for (const auto& x : items_)
+        names_.use_item(unwrapped(x.value));
     for (const auto& x : select_.groups)
       groups_.push_back({names_.group_term(x.value), x.descends});
-    having_ = select_.having;
-    find_aggregates(having_);
+    find_aggregates(select_.having);
     for (const auto& x : select_.order) {
       const auto value = names_.order_term(x.value);
       find_aggregates(x.value);
@@ -84,7 +99,7 @@ private:
       if (reads_rows(value) || has_role(value, token::use::call) || is_position)
         order_.push_back({value, x.descends});
     }
-    if (select_.order.empty() && !is_mysql)
+    if (select_.order.empty() && !is_mysql_)
       order_ = groups_;
   }
 
@@ -106,9 +121,8 @@ private:
     if (!alias.empty() && std::ranges::count_if(sources_, has_it) > 1)
       return false;
     // An outer join gives the key NULL in each slot.
-    return !(has_word(select_.from, "right") && (counts_null || alias.empty()))
-           && !(
-             counts_null && found != sources_.begin() && has_word(select_.from, "left"));
+    return !(has_right_join_ && (counts_null || alias.empty()))
+           && !(counts_null && found != sources_.begin() && has_left_join_);
   }
 
   static bool is_distinct(tokens call) {
@@ -153,9 +167,9 @@ private:
       result = {piece::kind::distinct_sum, call[0].is("sum") ? "SUM" : "AVG"};
     for (const auto xs : split_list(arguments_of(call).subspan(1))) {
       result.operands.push_back(add_plain(xs));
-      auto& added = to_.operands[result.operands.back()];
-      added.is_grouped = true;
+      to_.operands[result.operands.back()].is_grouped = true;
     }
+    to_.groups_finer = true;
     return result;
   }
 
@@ -163,13 +177,19 @@ private:
     using enum operand::kind;
     const auto arguments = arguments_of(call);
     const auto name = std::string{call[0].raw};
-    const auto same = [&](operand::kind what) {
-      return add_operand(print(call), what, unwrapped(arguments));
-    };
+    const auto has_prefix = call[2].is("distinct") || call[2].is("all");
+    const auto value = unwrapped(arguments.subspan(has_prefix ? 1 : 0));
     const auto other = [&](std::string_view function, operand::kind what) {
-      return add_operand(
-        fmt::format("{}({})", function, print(arguments)), what, arguments);
+      const auto i = add_operand(
+        function == name ? print(call)
+                         : fmt::format("{}({})", function, print(arguments)),
+        what, value);
+      if (to_.operands[i].may_hide_digits && !is_distinct(call))
+        to_.operands[i].with_all_digits
+          = fmt::format("{}(({}) + {})", function, print(value), wide_zero);
+      return i;
     };
+    const auto same = [&](operand::kind what) { return other(name, what); };
     const auto adds = call[0].is("count") || call[0].is("sum") || call[0].is("avg");
     if (adds && is_distinct(call) && !counts_in_slots_)
       return distinct_piece(call);
@@ -196,9 +216,10 @@ private:
   static void add_text(formula& to, tokens xs) {
     if (xs.empty())
       return;
+    const auto is_spaced = xs.front().is_spaced && !to.pieces.empty();
     if (to.pieces.empty() || to.pieces.back().what != piece::kind::text)
       to.pieces.emplace_back();
-    to.pieces.back().text.append(xs.front().is_spaced ? " " : "").append(print(xs));
+    to.pieces.back().text.append(is_spaced ? " " : "").append(print(xs));
   }
 
   static void add_piece(formula& to, tokens xs, piece x) {
@@ -226,6 +247,11 @@ private:
       return fail(cannot_merge("an expression with so many levels", "Simplify it"));
     const auto is_call = first.role == token::use::call;
     const auto inner = is_call ? arguments_of(xs) : xs.subspan(1, xs.size() - 2);
+    if (
+      is_mysql_ && has_word(inner, "avg")
+      && (has_word(inner, "signed") || has_word(inner, "unsigned")))
+      fail(cannot_merge(
+        "AVG that is cast to an integer", "Use ROUND()")); // It rounds to even.
     to.has_calls |= is_call;
     to.makes_json |= is_call && name_of(first).starts_with("json_");
     add_text(to, {xs.begin(), inner.begin()});
@@ -314,8 +340,8 @@ private:
         is_merged ? std::optional{make_formula(x.value)} : std::nullopt);
       to_.skips_empty_slots |= !is_merged && (x.is_star || reads_rows(x.value));
     }
-    if (to_.regroups && !having_.empty()) {
-      const auto condition = names_.condition(having_);
+    if (to_.regroups && !select_.having.empty()) {
+      const auto condition = names_.condition(select_.having);
       to_.has_guessed = names_.has_guessed();
       if (names_.failure())
         return fail(*names_.failure());
@@ -333,11 +359,14 @@ private:
   const clauses& select_;
   const std::vector<select_item>& items_;
   const std::vector<source>& sources_;
+  bool is_mysql_;
   name_resolver names_;
   std::vector<sort_term> groups_;
   std::vector<sort_term> order_;
-  tokens having_;
+
   std::vector<tokens> aggregates_;
+  bool has_left_join_ = false;
+  bool has_right_join_ = false;
   bool counts_in_slots_ = false; // No value of a DISTINCT aggregate is in two slots.
   std::map<std::string, std::size_t> item_of_;
   std::map<std::string, std::size_t> operand_of_;
@@ -347,10 +376,20 @@ private:
 
 } // namespace
 
+bool shape::is_streamed() const {
+  auto group = groups.begin();
+  const auto is_next_group = [&](const sort_formula& x) {
+    return group != groups.end() && x.value.is_choice
+           && x.value.pieces[0].operands[0] == *group++;
+  };
+  return is_one_group
+         || (groups_finer && distinct.empty() && std::ranges::all_of(order, is_next_group));
+}
+
 std::variant<sql_error, shape> make_shape(
   const clauses& select, const std::vector<select_item>& items,
   const std::vector<source>& sources, const known_columns& columns, bool is_mysql) {
-  return shape_maker{select, items, sources, columns}.run(is_mysql);
+  return shape_maker{select, items, sources, columns, is_mysql}.run();
 }
 
 } // namespace troupe::router::merging

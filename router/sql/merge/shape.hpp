@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <variant>
 #include <vector>
 
@@ -20,6 +21,9 @@ struct source {
   std::string key{};                  ///< Empty if the table is not split.
   std::vector<std::string> columns{}; ///< Empty if they are unknown.
 };
+
+/// Added to a quotient, it makes a server show the digits that it has computed.
+inline constexpr auto wide_zero = std::string_view{"0.000000000000000000000000000000"};
 
 /// An expression that the slots compute for each of their rows or groups.
 struct operand {
@@ -35,6 +39,7 @@ struct operand {
 
   /// A quotient has more digits than it shows, and they count in sums and products.
   bool may_hide_digits = false;
+  std::string with_all_digits{}; ///< The same aggregate of an argument with 30 decimals.
 
   bool needs_key = false;   ///< The final query only sorts or groups by it.
   bool needs_value = false; ///< The final query computes with it.
@@ -79,7 +84,10 @@ struct shape {
   /// a slot is a row of the answer.
   bool regroups = false;
   bool is_one_group = false; ///< It regroups without GROUP BY.
-  bool has_groups = false;   ///< It has GROUP BY or aggregates.
+  bool groups_finer
+    = false; ///< The slots also group by the arguments of DISTINCT aggregates.
+  bool has_join = false;
+  bool has_groups = false; ///< It has GROUP BY or aggregates.
 
   std::vector<operand> operands{};
   std::vector<std::optional<formula>> outputs{}; ///< For each item. None: as in its slot.
@@ -91,6 +99,10 @@ struct shape {
   /// The row of an empty slot would lend its NULL to a column beside the aggregates.
   bool skips_empty_slots = false;
   bool has_guessed = false; ///< See `name_resolver::has_guessed`.
+
+  /// Whether one server would sort the rows and add them up without a temporary table, while the
+  /// slots may use one.
+  [[nodiscard]] bool is_streamed() const;
 
   [[nodiscard]] bool compares() const {
     return regroups || !distinct.empty() || !order.empty();

@@ -27,8 +27,12 @@ within_group(const merge_task& task, const operand& x, const std::string& text) 
 }
 
 std::string plain_text(const merge_task& task, const operand& x) {
-  return x.is_grouped || x.item || !task.form.regroups ? x.text
-                                                       : within_group(task, x, x.text);
+  return x.is_grouped || x.item ? x.text : within_group(task, x, x.text);
+}
+
+/// Whether a slot can compute the aggregate at no further cost.
+bool is_partial(const piece& x) {
+  return x.what != piece::kind::distinct_count && x.what != piece::kind::distinct_sum;
 }
 
 class partial_writer {
@@ -37,10 +41,12 @@ public:
     for (auto i = std::size_t{0}; i < task.items->size(); ++i) {
       const auto& item = (*task.items)[i];
       // A formula could fail on the aggregates of one slot, as an unsigned difference does.
-      const auto is_sent = !form_.outputs[i] || form_.outputs[i]->is_choice;
+      const auto& output = form_.outputs[i];
+      const auto is_sent
+        = !output || (output->pieces.size() == 1 && is_partial(output->pieces[0]));
       if (!item.written.empty())
         list_.push_back(is_sent ? print(item.written) : "NULL");
-      is_sent_.push_back(is_sent);
+      to_.has_item.push_back(is_sent);
     }
     to_.width = task.items->size();
   }
@@ -51,7 +57,8 @@ public:
       to_.columns.push_back(add_columns(form_.operands[i], task_.types[i]));
     auto rest = form_.regroups ? regrouping() : own_grouping();
     to_.is_limited = task_.limit.end() < rows_max && may_limit();
-    if (to_.is_limited)
+    // The order also decides about temporary tables, and those change the types of columns.
+    if (to_.is_limited || (!form_.regroups && !form_.order.empty()))
       rest += ordering();
     else if (!task_.session.is_mysql && rest.starts_with(" GROUP"))
       rest += " ORDER BY NULL";
@@ -78,7 +85,9 @@ private:
   }
 
   std::size_t add_plain(const operand& x) {
-    return x.item && is_sent_[*x.item] ? *x.item : add(plain_text(task_, x));
+    if (x.item && to_.has_item[*x.item])
+      return *x.item;
+    return add(form_.regroups ? plain_text(task_, x) : within_group(task_, x, x.text));
   }
 
   std::size_t add_changed(const operand& x, std::string_view pattern) {
@@ -107,14 +116,23 @@ private:
     auto result = operand_columns{};
     if (x.needs_key)
       result.key = add_key(x, type);
+    // MySQL sorts by UTC, but by local time if it has a temporary table.
+    const auto may_use_local_time = task_.session.is_mysql && x.needs_key
+                                    && x.what != operand::kind::extreme
+                                    && (form_.has_groups || !form_.distinct.empty());
+    if (type.what == timestamp && (x.needs_value || may_use_local_time))
+      result.is_ambiguous = add_changed(
+        x, "UNIX_TIMESTAMP({0}) <> UNIX_TIMESTAMP(CAST(({0}) AS DATETIME(6)))");
     if (!x.needs_value)
       return result;
     if (type.what == decimal && x.may_hide_digits && !x.is_grouped) {
-      result.value = add_changed(x, "({}) + 0.000000000000000000000000000000");
+      // A temporary table would round each term. One server uses it only for groups of a join.
+      const auto is_exact = form_.groups_finer && (form_.is_one_group || !form_.has_join);
+      result.value = is_exact && !x.with_all_digits.empty()
+                       ? add(x.with_all_digits)
+                       : add_changed(x, fmt::format("({{}}) + {}", wide_zero));
     } else if (type.what == timestamp) {
       result.value = add_plain(x);
-      result.is_ambiguous = add_changed(
-        x, "UNIX_TIMESTAMP({0}) <> UNIX_TIMESTAMP(CAST(({0}) AS DATETIME(6)))");
     } else {
       result.value = add_key(x, type);
     }
@@ -187,7 +205,7 @@ private:
   const merge_task& task_;
   const shape& form_;
   std::vector<std::string> list_;
-  std::vector<bool> is_sent_; // For each item.
+
   std::map<std::string, std::size_t> added_;
   bool splits_equal_rows_ = false;
   partial_query to_;

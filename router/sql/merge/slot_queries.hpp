@@ -20,6 +20,8 @@ struct dialect {
   bool checks_zero_dates = true;   ///< The same for NO_ZERO_DATE or NO_ZERO_IN_DATE.
   std::size_t quotient_digits = 4; ///< `div_precision_increment`
 
+  std::size_t sort_bytes = 1024; ///< `max_sort_length`
+
   /// An expression that has the value of `text` in some row of the group.
   [[nodiscard]] std::string any(const std::string& text) const;
 };
@@ -45,7 +47,8 @@ struct operand_columns {
 
 struct partial_query {
   std::string text{};
-  std::size_t width = 0; ///< The items come first.
+  std::size_t width = 0;        ///< The items come first.
+  std::vector<bool> has_item{}; ///< For each item. Otherwise NULL is in its place.
   std::vector<operand_columns> columns{};
   bool is_limited = false; ///< A slot may have more rows than it sends.
 };
