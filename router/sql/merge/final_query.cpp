@@ -289,7 +289,7 @@ private:
     for (auto i = std::size_t{0}; i < terms.size(); ++i)
       terms[i] += form_.order[i].descends ? " DESC" : "";
     const auto has_ties = task_.limit.has_ties && !terms.empty();
-    if (!has_ties)
+    if (!has_ties && !last.empty())
       terms.emplace_back(last);
     auto result = fmt::format(" ORDER BY {} ", fmt::join(terms, ", "));
     if (task_.select->counts_all && !partial_.is_limited && !has_ties)
@@ -338,10 +338,15 @@ private:
       if (x)
         result.append(", ").append(as_output(*x, print_formula(*x)));
     auto terms = std::vector<std::string>{};
+    // In the order of the groups, a server needs no second sort, whose table would round.
+    const auto is_by_groups
+      = form_.follows_groups() && form_.order.size() == form_.groups.size();
     for (const auto& x : form_.order)
-      terms.push_back(print_formula(x.value));
+      terms.push_back(
+        is_by_groups ? key(x.value.pieces[0].operands[0]) : print_formula(x.value));
     result += groups_of(table);
-    result += form_.is_one_group ? " LIMIT 1" : ending(std::move(terms), "1");
+    result += form_.is_one_group ? " LIMIT 1"
+                                 : ending(std::move(terms), is_by_groups ? "" : "1");
     return result;
   }
 

@@ -376,14 +376,13 @@ private:
 
 } // namespace
 
-bool shape::is_streamed() const {
+bool shape::follows_groups() const {
   auto group = groups.begin();
   const auto is_next_group = [&](const sort_formula& x) {
     return group != groups.end() && x.value.is_choice
            && x.value.pieces[0].operands[0] == *group++;
   };
-  return is_one_group
-         || (groups_finer && distinct.empty() && std::ranges::all_of(order, is_next_group));
+  return std::ranges::all_of(order, is_next_group);
 }
 
 std::variant<sql_error, shape> make_shape(

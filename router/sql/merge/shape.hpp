@@ -102,7 +102,12 @@ struct shape {
 
   /// Whether one server would sort the rows and add them up without a temporary table, while the
   /// slots may use one.
-  [[nodiscard]] bool is_streamed() const;
+  [[nodiscard]] bool is_streamed() const {
+    return is_one_group || (groups_finer && distinct.empty() && follows_groups());
+  }
+
+  /// Whether the terms of the order are the first terms of GROUP BY.
+  [[nodiscard]] bool follows_groups() const;
 
   [[nodiscard]] bool compares() const {
     return regroups || !distinct.empty() || !order.empty();

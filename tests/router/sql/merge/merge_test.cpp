@@ -145,6 +145,14 @@ TEST_CASE("sql merge: a slot gets the limit only if its first rows suffice") {
     CHECK_HAS(outline_of(text), " LIMIT 1000\n");
 }
 
+TEST_CASE("sql merge: only an order other than that of the groups needs a last term") {
+  CHECK_HAS(
+    outline_of("SELECT a FROM t GROUP BY a", {.mode = "ONLY_FULL_GROUP_BY"}),
+    "ORDER BY f0 LIMIT");
+  CHECK_HAS(
+    outline_of("SELECT a FROM t GROUP BY a, b ORDER BY a"), "ORDER BY f0, 1 LIMIT");
+}
+
 TEST_CASE("sql merge: ONLY_FULL_GROUP_BY accepts both queries") {
   const auto* text = "SELECT a + 1 x FROM t GROUP BY x HAVING x > 2 AND COUNT(*)";
   const auto mariadb = outline_of(text, {.mode = "ONLY_FULL_GROUP_BY"});
