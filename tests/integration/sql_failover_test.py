@@ -121,12 +121,13 @@ class SqlFailover(SupervisedGroupTest):
         master = self.master()
         other = (master + 1) % 3
         left = self.servers.addresses()[(master + 2) % 3]
+        origin = self.servers.sql(master, "select @@gtid_domain_id")
         for server in (other, master):
             self.servers.signal(server, signal.SIGSTOP)
         wait_until(lambda: any(row["state"] == "lost" for row in self.rows()), "a refusal")
         refused = self.fails(
-            self.shell(f"sql switchover shop {left}"), 1, f"{left} has 0-",
-            "The newest acknowledged write that was seen is 0-", "--accept-loss")
+            self.shell(f"sql switchover shop {left}"), 1, f"{left} has {origin}",
+            f"The newest acknowledged write that was seen is {origin}", "--accept-loss")
         print(refused.stderr)
         for server in (other, master):
             self.servers.signal(server, signal.SIGCONT)

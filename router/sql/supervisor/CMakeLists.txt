@@ -2,6 +2,7 @@ troupe_library(NAME router_sql_supervisor LEVEL 1
   SOURCES
     choice.cpp
     commits.cpp
+    domains.cpp
     global_settings.cpp
     holders.cpp
     next_orders.cpp

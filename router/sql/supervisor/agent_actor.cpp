@@ -23,7 +23,7 @@ constexpr auto script_deadline = std::chrono::minutes{1};
 
 void sql_worker_state::on(const sql_work& x) {
   if (x.what != sql_job_kind::copy)
-    return end(x, do_sql_job(x.what, x.on, environment_->owner));
+    return end(x, do_sql_job(x.what, x.on, x.domain, environment_->owner));
   auto target = sql_copy_target::open(x.on);
   if (!target)
     return end(x, target.error());
@@ -38,7 +38,7 @@ void sql_worker_state::copy(const sql_work& x, std::uint64_t number) {
       if (!part)
         return end(x, part.error());
       if (part->bytes.empty())
-        return end(x, target_->finish());
+        return end(x, target_->finish(x.domain));
       if (auto why = target_->write(part->bytes))
         return end(x, std::move(why));
       copy(x, number + 1);

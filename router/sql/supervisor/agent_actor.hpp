@@ -29,7 +29,8 @@ struct sql_work {
   std::uint64_t term = 0; ///< Of the supervisor. Work of former ones is refused.
   sql_job_kind what = sql_job_kind::start;
   sql_member on{};
-  sql_member from{}; ///< For `copy`.
+  sql_member from{};        ///< For `copy`.
+  std::uint32_t domain = 0; ///< Of the group.
 };
 
 struct sql_work_state {

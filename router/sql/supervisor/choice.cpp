@@ -36,8 +36,10 @@ void sql_supervisor::replace_master(sql_record& next, time_point now) const {
     return; // Perhaps it is this node that is isolated.
   if (!missing.empty())
     return report_missing(next, missing);
-  if (is_known)
-    begin_switch(next, task_of_lost_master(next));
+  if (!is_known)
+    return;
+  next.wanted = 0;
+  begin_switch(next, task_of_lost_master(next));
 }
 
 /// What it has to do before it follows the next one.

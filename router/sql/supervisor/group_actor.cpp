@@ -173,7 +173,8 @@ void sql_group_state::begin(const sql_job& x) {
     record.term,
     x.what,
     *record.find(x.to),
-    {}};
+    {},
+    record.domain};
   if (const auto* from = record.find(x.from))
     work.from = *from;
   on(work);

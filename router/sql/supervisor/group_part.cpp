@@ -54,6 +54,7 @@ void pass_work(
   auto question = WorkOnServer{};
   question.set_ticket(x.ticket);
   question.set_term(x.term);
+  question.set_domain(x.domain);
   question.set_job(static_cast<std::uint32_t>(x.what));
   to_wire(x.on, *question.mutable_on());
   to_wire(x.from, *question.mutable_from());

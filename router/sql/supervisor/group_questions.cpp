@@ -7,6 +7,7 @@
 #include "router/data/catalog_request.hpp"
 #include "router/sql/protocol/config.hpp"
 #include "router/sql/protocol/roles_wire.hpp"
+#include "router/sql/supervisor/domains.hpp"
 #include "router/sql/supervisor/groups.pb.h"
 #include "router/sql/supervisor/groups_actor.hpp"
 #include "router/sql/supervisor/newcomers.hpp"
@@ -15,6 +16,7 @@
 #include <algorithm>
 #include <chrono>
 #include <limits>
+#include <memory>
 #include <string>
 #include <utility>
 
@@ -58,6 +60,31 @@ void forward(const parts::asked& in, Query x, const parts::answer<Query>& to) {
     });
 }
 
+router::sql_records records_of(const known_groups& known) {
+  auto result = router::sql_records{};
+  for (const auto& x : known)
+    result.emplace(x.group, x.record);
+  return result;
+}
+
+error no_such_group(const std::string& group) {
+  return fail(
+    ec::not_found,
+    "no group '" + group + "' of database servers; 'sql status' lists them");
+}
+
+/// Fails while a node of a release runs, which could become the supervisor.
+error check_upgraded(const parts::asked& in) {
+  const auto map = map_of(in);
+  for (const auto& [_, node] : map->nodes())
+    if (node.present && !node.resp_cluster_port)
+      return fail(
+        ec::wrong_state,
+        fmt::format(
+          "the node {} runs an earlier release; upgrade it first", node.name.value()));
+  return {};
+}
+
 // -- the groups
 
 std::string state_of(
@@ -97,7 +124,21 @@ void compare_with_master(
       row.add_warnings(std::move(text));
 }
 
-GroupView view_of(const router::sql_group_view& x) {
+/// For the row of the master.
+void warn_of_domains(
+  const router::sql_group_view& x, const router::sql_records& all, GroupServer& row) {
+  const auto& facts = x.servers.at(x.record.master).facts;
+  if (auto text = router::warn_of_domain(x.group, all); !text.empty())
+    row.add_warnings(std::move(text));
+  else if (
+    facts && !facts->is_read_only && x.record.domain != 0
+    && facts->domain != x.record.domain)
+    row.add_warnings(fmt::format(
+      "its gtid_domain_id is {}, but that of its group is {}; use 'sql domain {}'",
+      facts->domain, x.record.domain, x.group));
+}
+
+GroupView view_of(const router::sql_group_view& x, const router::sql_records& all) {
   auto result = GroupView{};
   result.set_group(x.group);
   result.set_state(std::string{to_string(x.record.what)});
@@ -122,6 +163,8 @@ GroupView view_of(const router::sql_group_view& x) {
         fmt::format("commits have waited for {:.0f} s: {}", seconds, x.commit_wait->why));
     }
     compare_with_master(x, member.id, row);
+    if (member.id == x.record.master)
+      warn_of_domains(x, all, row);
     if (server.disk_free_bytes)
       row.set_disk_free_bytes(*server.disk_free_bytes);
     if (server.facts)
@@ -180,11 +223,13 @@ void list(
         }
         const auto all = parts::gathering<GroupsQuery::Reply>::make(
           known.size(), [to](GroupsQuery::Reply& reply) { to(std::move(reply)); });
+        const auto records
+          = std::make_shared<const router::sql_records>(records_of(known));
         for (const auto& group : known)
           in.self->request(groups, in.deadline, router::sql_group_query{group.group})
             .then(
-              [all](const router::sql_group_view& found) {
-                *all->state.add_groups() = view_of(found);
+              [all, records](const router::sql_group_view& found) {
+                *all->state.add_groups() = view_of(found, *records);
                 all->one_less();
               },
               [all, group](const error& why) {
@@ -221,14 +266,7 @@ void with_records(const parts::asked& in, const parts::answer<Query>& to, Done d
   if (!groups)
     return to.fail(not_joined);
   in.self->request(groups, in.deadline, router::list_sql_groups{})
-    .then(
-      [done](const known_groups& known) {
-        auto records = router::sql_records{};
-        for (const auto& x : known)
-          records.emplace(x.group, x.record);
-        done(records);
-      },
-      to.failed());
+    .then([done](const known_groups& known) { done(records_of(known)); }, to.failed());
 }
 
 error group_exists(const std::string& group) {
@@ -292,8 +330,10 @@ void write_group(
     });
 }
 
-router::sql_record first_record(const std::vector<router::sql_newcomer>& servers) {
+router::sql_record
+first_record(const std::vector<router::sql_newcomer>& servers, std::uint32_t domain) {
   auto record = router::sql_record{};
+  record.domain = domain;
   for (const auto& each : servers) {
     auto& member = record.members.emplace_back(each.member);
     member.id = static_cast<router::sql_server_id>(record.members.size());
@@ -314,6 +354,9 @@ void found_beside(
   const parts::answer<FoundGroup>& to) {
   if (groups.contains(x.group()))
     return to.fail(group_exists(x.group()));
+  const auto domain = router::domain_for(x.group(), groups);
+  if (!domain)
+    return to.fail(domain.error());
   using members = std::vector<expected<router::sql_newcomer>>;
   const auto count = static_cast<std::size_t>(x.servers_size());
   const auto all = parts::gathering<members>::make(count, [=](members& found_all) {
@@ -325,7 +368,8 @@ void found_beside(
     }
     if (const auto why = router::check_newcomers(servers, groups))
       return to.fail(why);
-    write_group(in, x.group(), first_record(servers), to);
+    write_group(
+      in, x.group(), first_record(servers, check_upgraded(in) ? 0 : *domain), to);
   });
   all->state.resize(count, fail(ec::internal, "not asked"));
   for (auto i = std::size_t{0}; i < count; ++i)
@@ -389,6 +433,7 @@ void ask_group(
   auto request = router::sql_group_change{};
   request.what = static_cast<router::sql_group_change::kind>(x.action());
   request.accepts_loss = x.accept_loss();
+  request.domain = x.domain();
   auto done = std::string{"done; 'sql status' shows the progress"};
   if (x.action() == ChangeGroup::ADD) {
     request.member = from_wire(x.member());
@@ -426,9 +471,7 @@ void add_beside(
     if (const auto* member = record.find(find_server(record, x.server())))
       return to.fail(router::check_not_member(*member, group, record));
   if (!groups.contains(x.group()))
-    return to.fail(fail(
-      ec::not_found,
-      "no group '" + x.group() + "' of database servers; 'sql status' lists them"));
+    return to.fail(no_such_group(x.group()));
   find_member(
     in, x.server(), x.overwrite(), [=](const expected<router::sql_newcomer>& added) {
       if (!added)
@@ -439,6 +482,20 @@ void add_beside(
       to_wire(added->member, *question.mutable_member());
       forward(in, question, to);
     });
+}
+
+void take_domain_beside(
+  const router::sql_records& groups, const parts::asked& in, ChangeGroup x,
+  const parts::answer<ChangeGroup>& to) {
+  if (!groups.contains(x.group()))
+    return to.fail(no_such_group(x.group()));
+  if (const auto why = check_upgraded(in))
+    return to.fail(why);
+  const auto domain = router::domain_for(x.group(), groups);
+  if (!domain)
+    return to.fail(domain.error());
+  x.set_domain(*domain);
+  forward(in, std::move(x), to);
 }
 
 void change(
@@ -453,6 +510,10 @@ void change(
         to.failed());
     return;
   }
+  if (x.action() == ChangeGroup::OWN_DOMAIN)
+    return with_records(in, to, [=](const router::sql_records& all) {
+      take_domain_beside(all, in, x, to);
+    });
   if (x.action() != ChangeGroup::ADD)
     return forward(in, x, to);
   with_records(

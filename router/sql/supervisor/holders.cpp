@@ -1,3 +1,4 @@
+#include "router/sql/supervisor/domains.hpp"
 #include "router/sql/supervisor/supervisor.hpp"
 
 #include <algorithm>
@@ -27,6 +28,8 @@ void sql_supervisor::serve(sql_record& next, time_point now) const {
   next.what = sql_record::state::serving;
   next.trouble.clear();
   next.runs_events = master->runs_events;
+  if (next.domain == 0 && is_own_domain(master->domain))
+    next.domain = master->domain; // A supervisor of a release drops it from the record.
   judge_slaves(next);
   if (!add_holders(next))
     drop_holders(next, now);
@@ -35,7 +38,22 @@ void sql_supervisor::serve(sql_record& next, time_point now) const {
     return x.task == sql_task::leave && !next.holders.contains(x.id)
            && (facts != nullptr ? !facts->master : is_long_gone(x.id, now));
   });
-  leave_full_disk(next, now);
+  if (next.wanted == next.master)
+    reopen_master(next);
+  else
+    leave_full_disk(next, now);
+}
+
+/// Begins a planned switch to the present master. Only a holder can be chosen, and a restart
+/// of a holder must not cut its binlog.
+void sql_supervisor::reopen_master(sql_record& next) const {
+  const auto& master = *find(next.master);
+  if (master.cuts_log != false || master.job)
+    return;
+  next.holders.insert(next.master);
+  const auto stays_alone = next.is_alone && next.holders.size() == 1;
+  begin_switch(next, sql_task::none);
+  next.is_alone = stays_alone;
 }
 
 /// A master without room for its binlog accepts no writes. Another one takes over before
@@ -122,9 +140,12 @@ bool sql_supervisor::add_holders(sql_record& next) const {
       || facts_of(x.id) == nullptr)
       continue;
     const auto& facts = *facts_of(x.id);
-    // The master has accepted its position: they have the same history.
+    // The master has accepted its position: they have the same history. But a master does
+    // not check domains that it lacks.
+    const auto& start = find(x.id)->start;
     const auto is_accepted
-      = facts.received == newest || facts.received != find(x.id)->start;
+      = facts.received == newest
+        || (start && facts.received != *start && newest.covers(*start));
     if (
       is_attached(next, x.id) && facts.is_connected && is_accepted
       && facts.received.covers(newest) && find(x.id)->cuts_log == false)

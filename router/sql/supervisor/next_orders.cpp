@@ -59,11 +59,26 @@ sql_supervisor::order_for(const sql_member& x, time_point now) const {
                           && (x.id == record_->former || record_->holders.contains(x.id));
   if (next_ || facts_of(x.id) == nullptr || (may_wait && !takes_part))
     return std::nullopt;
+  if (must_take_domain(x))
+    return sql_order{.to = x.id, .what = take_domain};
   if (record_->former != 0)
     return order_for_switch(x, now);
   if (record_->what != sql_record::state::serving)
     return std::nullopt;
-  return x.id == record_->master ? order_for_master(x, now) : order_for_slave(x);
+  if (
+    auto order = x.id == record_->master ? order_for_master(x, now) : order_for_slave(x))
+    return order;
+  if (!facts_of(x.id)->logs_rows && x.task == sql_task::none)
+    return sql_order{.to = x.id, .what = log_rows};
+  return std::nullopt;
+}
+
+/// That ends connections, so a master does it only before it opens. While a master is
+/// chosen, a node may need its connection to replay a relay log.
+bool sql_supervisor::must_take_domain(const sql_member& x) const {
+  const auto& facts = *facts_of(x.id);
+  return record_->domain != 0 && facts.domain != record_->domain && facts.is_read_only
+         && record_->master != 0 && x.task == sql_task::none;
 }
 
 std::optional<sql_order>
@@ -177,6 +192,7 @@ void sql_supervisor::job_next(const sql_member& x, output& out, time_point now) 
     server.job_trouble.clear();
   if (job && now >= server.job_at) {
     server.job = job->what;
+    server.job_domain = record_->domain;
     out.jobs.push_back(*job);
   }
 }
@@ -214,7 +230,7 @@ sql_supervisor::job_for(const sql_member& x, time_point now) const {
              : std::nullopt;
   // While the master is a holder, it must keep all that it has acknowledged.
   const auto cuts = x.id == r.master && !is_holder && !r.is_alone && !wants_alone(r, now)
-                    && !needs_master_as_holder(r);
+                    && !needs_master_as_holder(r) && r.wanted != r.master;
   if (is_served && server.cuts_log != cuts)
     return sql_job{x.id, cuts ? cut_log : keep_log};
   return std::nullopt;

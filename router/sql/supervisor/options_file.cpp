@@ -1,5 +1,7 @@
 #include "router/sql/supervisor/options_file.hpp"
 
+#include "router/sql/supervisor/domains.hpp"
+
 #include <algorithm>
 
 #include <fmt/format.h>
@@ -48,7 +50,8 @@ std::string options_text(const sql_options_place& place, const sql_options& x) {
   return "# Written by troupe for `sql init`. Changes are overwritten.\n[" + place.section
          + "]\n"
            "server-id = "
-         + std::to_string(x.id)
+         + std::to_string(server_id_of(x.domain, x.id, 0))
+         + (x.domain == 0 ? "" : "\ngtid-domain-id = " + std::to_string(x.domain))
          + "\n"
            "log-bin = "
          + x.binlog
@@ -56,6 +59,7 @@ std::string options_text(const sql_options_place& place, const sql_options& x) {
            "relay-log = troupe-relay\n"
            "log-slave-updates = 1\n"
            "binlog-format = ROW\n"
+           "binlog-row-image = FULL\n"
            "gtid-strict-mode = 1\n"
            "sync-binlog = 1\n"
            "innodb-flush-log-at-trx-commit = 1\n"

@@ -30,8 +30,9 @@ options_place_of(const std::vector<std::string>& command);
 
 struct sql_options {
   sql_server_id id = 0;
-  std::string binlog{};  ///< The option log-bin.
-  bool cuts_log = false; ///< A restart drops transactions that no slave has confirmed.
+  std::uint32_t domain = 0; ///< Of the group.
+  std::string binlog{};     ///< The option log-bin.
+  bool cuts_log = false;    ///< A restart drops transactions that no slave has confirmed.
   std::string certificate{}; ///< A file with a key and a certificate. Empty: none.
 };
 

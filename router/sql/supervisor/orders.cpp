@@ -30,6 +30,10 @@ std::string_view to_string(sql_order_kind x) {
       return "stop events";
     case sql_order_kind::adopt:
       return "adopt";
+    case sql_order_kind::take_domain:
+      return "take domain";
+    case sql_order_kind::log_rows:
+      return "log rows";
   }
   return "?";
 }

@@ -47,6 +47,8 @@ struct sql_member_facts {
   std::uint64_t confirmed_commits = 0; ///< Increases when such a wait ends.
   bool runs_events = false;
   sql_globals globals{};
+  std::uint32_t domain = 0; ///< `gtid_domain_id`
+  bool logs_rows = true;    ///< Its binlog has whole rows, and no statements.
 };
 
 enum class sql_order_kind : std::uint8_t {
@@ -64,6 +66,9 @@ enum class sql_order_kind : std::uint8_t {
   acknowledge,
   stop_events,
   adopt, ///< Change global settings.
+  /// Use the domain of the group. It ends the connections of clients, which keep theirs.
+  take_domain,
+  log_rows,
 };
 
 [[nodiscard]] std::string_view to_string(sql_order_kind x);

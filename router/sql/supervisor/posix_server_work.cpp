@@ -1,5 +1,6 @@
 #include "router/sql/supervisor/posix_server_work.hpp"
 
+#include "router/sql/supervisor/domains.hpp"
 #include "router/sql/supervisor/posix_server.hpp"
 #include "router/sql/supervisor/relay_log.hpp"
 #include "router/sql/supervisor/statements.hpp"
@@ -70,13 +71,13 @@ backup_command(const sql_process& x, const std::vector<std::string>& arguments) 
 }
 
 /// Options on its command line can contradict those of troupe.
-error check_options(const sql_member& on) {
+error check_options(const sql_member& on, std::uint32_t domain) {
   const auto found = ask_sql_server(
     on.process, "SELECT CONCAT(@@read_only, @@log_bin, @@log_slave_updates, "
                 "@@gtid_strict_mode, @@rpl_semi_sync_slave_enabled, @@server_id)");
   if (!found)
     return found.error();
-  const auto expected = "ONONONONON" + std::to_string(on.id) + "\n";
+  const auto expected = fmt::format("ONONONONON{}\n", server_id_of(domain, on.id, 0));
   if (*found == expected)
     return {};
   return fail(
@@ -85,19 +86,20 @@ error check_options(const sql_member& on) {
     "gtid_strict_mode, rpl_semi_sync_slave_enabled and server_id from its command line");
 }
 
-error restart_with(const sql_member& on, bool cuts_log, bool at_once) {
+error restart_with(
+  const sql_member& on, std::uint32_t domain, bool cuts_log, bool at_once) {
   const auto& x = on.process;
-  if (auto why = write_sql_options(x, {on.id, x.binlog, cuts_log}))
+  if (auto why = write_sql_options(x, {on.id, domain, x.binlog, cuts_log}))
     return why;
   if (auto why = end_sql_server(x, at_once))
     return why;
   return start_sql_server(x);
 }
 
-error install(const sql_member& on, const sql_owner& owner) {
-  if (auto why = restart_with(on, false, false))
+error install(const sql_member& on, std::uint32_t domain, const sql_owner& owner) {
+  if (auto why = restart_with(on, domain, false, false))
     return why;
-  if (auto why = check_options(on))
+  if (auto why = check_options(on, domain))
     return why;
   const auto account = sql_text(owner.user) + "@'%'";
   const auto done = ask_sql_server(
@@ -161,7 +163,7 @@ expected<std::optional<sql_relay_part>> unapplied_by(const sql_process& x) {
 
 /// Applies what a slave had received before its restart, which is in its relay log only.
 /// With GTIDs, the start of its threads would delete that log.
-error replay(const sql_member& on) {
+error replay(const sql_member& on, std::uint32_t domain) {
   const auto& x = on.process;
   const auto part = unapplied_by(x);
   if (!part)
@@ -194,7 +196,8 @@ error replay(const sql_member& on) {
     return fail(
       ec::wrong_state, "it cannot apply its relay log; SHOW SLAVE STATUS there says why");
   const auto ended = ask_sql_server(
-    x, "STOP SLAVE; SET GLOBAL server_id = " + std::to_string(on.id) + ";");
+    x, fmt::format(
+         "STOP SLAVE; SET GLOBAL server_id = {};", server_id_of(domain, on.id, 0)));
   return ended ? error{} : ended.error();
 }
 
@@ -228,11 +231,12 @@ error give_to(const fs::path& folder, const sql_process& x) {
 
 } // namespace
 
-error do_sql_job(sql_job_kind what, const sql_member& on, const sql_owner& owner) {
+error do_sql_job(
+  sql_job_kind what, const sql_member& on, std::uint32_t domain, const sql_owner& owner) {
   using enum sql_job_kind;
   switch (what) {
     case sql_job_kind::install:
-      return router::install(on, owner);
+      return router::install(on, domain, owner);
     case start:
       if (is_running(on.process) || has_crashed(on.process))
         return start_sql_server(on.process);
@@ -242,12 +246,14 @@ error do_sql_job(sql_job_kind what, const sql_member& on, const sql_owner& owner
     case restart:
       // MariaDB does not start if it would have to cut DDL or a write to a table without
       // transactions. With its whole binlog, it follows the master or waits for an operator.
-      return restart_with(on, true, true) ? restart_with(on, false, true) : error{};
+      return restart_with(on, domain, true, true) ? restart_with(on, domain, false, true)
+                                                  : error{};
     case sql_job_kind::replay:
-      return router::replay(on);
+      return router::replay(on, domain);
     case cut_log:
     case keep_log:
-      return write_sql_options(on.process, {on.id, on.process.binlog, what == cut_log});
+      return write_sql_options(
+        on.process, {on.id, domain, on.process.binlog, what == cut_log});
     case copy:
       break;
   }
@@ -343,7 +349,7 @@ error sql_copy_target::write(std::string_view bytes) {
       why.empty() ? sentence_of(unwritten) : why));
 }
 
-error sql_copy_target::finish() {
+error sql_copy_target::finish(std::uint32_t domain) {
   if (auto why = close())
     return why;
   const auto& x = to_.process;
@@ -367,16 +373,18 @@ error sql_copy_target::finish() {
   fs::remove_all(folder, ignored);
   if (auto why = give_to(folder_of(x), x))
     return why;
-  if (auto why = write_sql_options(x, {to_.id, x.binlog, false}))
+  if (auto why = write_sql_options(x, {to_.id, domain, x.binlog, false}))
     return why;
   if (auto why = start_sql_server(x))
     return why;
-  if (auto why = check_options(to_))
+  if (auto why = check_options(to_, domain))
     return why;
+  // As a master, it would not check the position of slaves in domains that its binlog lacks.
   const auto done = ask_sql_server(
     x,
-    "RESET MASTER; "
-      + (position.empty() ? std::string{} : "SET GLOBAL gtid_slave_pos = " + sql_text(position) + ";"));
+    fmt::format(
+      "RESET MASTER; SET GLOBAL gtid_binlog_state = {0}; SET GLOBAL gtid_slave_pos = {0};",
+      sql_text(position)));
   return done ? error{} : done.error();
 }
 

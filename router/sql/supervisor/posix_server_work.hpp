@@ -7,6 +7,7 @@
 #include "router/sql/supervisor/orders.hpp"
 #include "router/sql/supervisor/record.hpp"
 
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
@@ -21,8 +22,9 @@ struct sql_owner {
 };
 
 /// Every job except `copy`.
-[[nodiscard]] error
-do_sql_job(sql_job_kind what, const sql_member& on, const sql_owner& owner);
+/// @param domain of the group.
+[[nodiscard]] error do_sql_job(
+  sql_job_kind what, const sql_member& on, std::uint32_t domain, const sql_owner& owner);
 
 /// The data of a running server, as a stream.
 class sql_copy_source {
@@ -63,7 +65,7 @@ public:
   [[nodiscard]] error write(std::string_view bytes);
 
   /// All bytes have been written: ends the server, replaces its data, and starts it.
-  [[nodiscard]] error finish();
+  [[nodiscard]] error finish(std::uint32_t domain);
 
 private:
   [[nodiscard]] error close();

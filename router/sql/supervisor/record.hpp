@@ -15,7 +15,7 @@
 
 namespace troupe::router {
 
-/// MariaDB's server_id. 0: no server.
+/// The number of a server in its group. 0: no server.
 using sql_server_id = std::uint32_t;
 using sql_server_ids = std::set<sql_server_id>;
 
@@ -78,6 +78,7 @@ struct sql_record {
   sql_position newest{};     ///< Of the acknowledged transactions that were seen.
   bool checks_hosts = false; ///< The default of `sql.check_hosts`.
   bool runs_events = false;  ///< The master has `event_scheduler=ON`.
+  std::uint32_t domain = 0;  ///< See `domains.hpp`. 0: it has none of its own.
 
   bool operator==(const sql_record&) const = default;
 

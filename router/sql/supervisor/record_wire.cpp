@@ -71,6 +71,7 @@ std::string encode(const sql_record& x) {
   out.set_alone(x.is_alone);
   out.set_check_hosts(x.checks_hosts);
   out.set_run_events(x.runs_events);
+  out.set_domain(x.domain);
   out.set_newest(to_string(x.newest));
   for (const auto& each : x.members)
     to_wire(each, *out.add_members());
@@ -95,6 +96,7 @@ expected<sql_record> decode_sql_record(std::string_view bytes) {
   result.is_alone = in.alone();
   result.checks_hosts = in.check_hosts();
   result.runs_events = in.run_events();
+  result.domain = in.domain();
   result.newest = sql_position{in.newest()};
   for (const auto& each : in.members())
     result.members.push_back(from_wire(each));

@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <fmt/format.h>
+
 namespace troupe::router {
 
 namespace {
@@ -32,6 +34,8 @@ error sql_supervisor::apply(const sql_group_change& x, sql_record& next) const {
   using enum sql_group_change::kind;
   if (x.what == switchover)
     return x.accepts_loss ? accept_loss(x, next) : switch_to(x, next);
+  if (x.what == domain)
+    return change_domain(x, next);
   auto* member = next.find(x.what == add ? x.member.id : x.server);
   if (x.what == add) {
     if (auto why = check_not_member(x.member, group_, next))
@@ -89,6 +93,22 @@ error sql_supervisor::switch_to(const sql_group_change& x, sql_record& next) con
   return {};
 }
 
+/// A session keeps the domain with which it has begun. So the master takes the steps of a
+/// planned switch, which ends all sessions, and is chosen again.
+error sql_supervisor::change_domain(const sql_group_change& x, sql_record& next) const {
+  if (next.what == state::lost)
+    return refuse(next.trouble);
+  const auto* master = find(next.master);
+  if (next.former != 0 || master == nullptr || !master->facts)
+    return refuse("the group has no master at the moment; try again later");
+  if (next.domain == x.domain && master->facts->domain == x.domain)
+    return refuse(
+      fmt::format("{} has a domain of its own already: {}", group_, x.domain));
+  next.domain = x.domain;
+  next.wanted = next.master; // See `reopen_master`.
+  return {};
+}
+
 /// Goes on with the servers that are there.
 error sql_supervisor::accept_loss(const sql_group_change& x, sql_record& next) const {
   if (next.what != state::lost)
@@ -116,14 +136,28 @@ error sql_supervisor::accept_loss(const sql_group_change& x, sql_record& next) c
   return {};
 }
 
+sql_supervisor::answer
+sql_supervisor::answer_for_domain(const sql_group_change& x) const {
+  const auto* master = find(record_->master);
+  if (master != nullptr && master->facts && master->facts->domain == x.domain)
+    return {x.ticket, {}, fmt::format("{} has the domain {}", group_, x.domain)};
+  return {
+    x.ticket,
+    refuse("the master has not become read-only, so it keeps its domain. Long "
+           "transactions are a frequent cause; try again"),
+    {}};
+}
+
 /// Tells operators how their switches have ended.
 void sql_supervisor::answer_switches(output& out) {
-  if (record_->former != 0 && record_->what != state::lost)
+  if ((record_->former != 0 || record_->wanted != 0) && record_->what != state::lost)
     return;
   for (const auto& x : std::exchange(switches_, {})) {
     const auto name = name_of(*record_, record_->master);
     if (record_->what == state::lost)
       out.answers.push_back({x.ticket, refuse(record_->trouble), {}});
+    else if (x.what == sql_group_change::kind::domain)
+      out.answers.push_back(answer_for_domain(x));
     else if (record_->master != x.former && x.server != 0 && x.server != record_->master)
       out.answers.push_back(
         {x.ticket,

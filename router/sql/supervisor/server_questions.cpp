@@ -84,7 +84,7 @@ void work(
     in, x.on().node(), x, to,
     router::sql_work{
       x.ticket(), x.term(), static_cast<router::sql_job_kind>(x.job()), from_wire(x.on()),
-      from_wire(x.from())},
+      from_wire(x.from()), x.domain()},
     [to](const router::sql_work_state& state) {
       auto reply = WorkOnServer::Reply{};
       reply.set_done(state.is_done);

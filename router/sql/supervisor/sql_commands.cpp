@@ -190,7 +190,9 @@ error change_group(
   const receiver& to) {
   const auto may_choose = action == ChangeGroup::SWITCHOVER;
   const auto count = x.arguments.size();
-  if (count != 3 && !(may_choose && count == 2))
+  if (action == ChangeGroup::OWN_DOMAIN && count != 2)
+    return fail(ec::invalid_argument, "use 'sql domain GROUP'");
+  if (action != ChangeGroup::OWN_DOMAIN && count != 3 && !(may_choose && count == 2))
     return fail(
       ec::invalid_argument, "use 'sql " + x.arguments.front() + " GROUP "
                               + (may_choose ? "[SERVER]'" : "SERVER'"));
@@ -246,7 +248,9 @@ sql_actions group_actions() {
      "adds a server, with a copy of the data",
      changing(ChangeGroup::ADD),
      {{overwrite_flag}}},
-    {"remove", "GROUP SERVER", "removes a slave", changing(ChangeGroup::REMOVE)}};
+    {"remove", "GROUP SERVER", "removes a slave", changing(ChangeGroup::REMOVE)},
+    {"domain", "GROUP", "gives a group a GTID domain of its own",
+     changing(ChangeGroup::OWN_DOMAIN)}};
 }
 
 const sql_actions& all_actions() {

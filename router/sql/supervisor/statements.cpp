@@ -1,5 +1,6 @@
 #include "router/sql/supervisor/statements.hpp"
 
+#include "router/sql/supervisor/domains.hpp"
 #include "router/sql/supervisor/stored_programs.hpp"
 
 #include <algorithm>
@@ -52,10 +53,11 @@ void admit_slaves(const sql_order& x, const sql_order_context& in, sql_script& o
 }
 
 /// The server has logged all that it has applied, so its binlog knows where to go on. That
-/// of a fresh copy is empty.
+/// of a copy may lack domains. The pattern finds a GTID whose domain occurs again later.
 constexpr auto take_position
-  = "SET GLOBAL gtid_slave_pos = IF(@@global.gtid_binlog_pos = '', "
-    "@@global.gtid_slave_pos, @@global.gtid_binlog_pos)";
+  = "SET GLOBAL gtid_slave_pos = TRIM(BOTH ',' FROM REGEXP_REPLACE("
+    "CONCAT(@@global.gtid_slave_pos, ',', @@global.gtid_binlog_pos), "
+    R"('(?<![^,])([0-9]+)-[0-9]+-[0-9]+,(?=(.*,)?\\1-)', '')))";
 
 /// Only a slave that confirms writes has to have them on its disk at once. Others could not
 /// catch up with a busy master.
@@ -66,8 +68,8 @@ std::string sync_received(bool at_once) {
 /// A server ignores transactions that have its own server_id. A crashed master may have lost
 /// some of its own, which it now gets back. So it has a new one whenever it follows.
 std::string take_new_id(const sql_order& x, const sql_order_context& in) {
-  constexpr auto ids_max = std::uint64_t{10'000}; // Of members.
-  return "SET GLOBAL server_id = " + std::to_string(in.group->epoch * ids_max + x.to);
+  return fmt::format(
+    "SET GLOBAL server_id = {}", server_id_of(in.group->domain, x.to, in.group->epoch));
 }
 
 void follow_master(const sql_order& x, const sql_order_context& in, sql_script& out) {
@@ -218,6 +220,17 @@ sql_script script_of(const sql_order& x, const sql_order_context& in) {
     case adopt:
       all = set_globals(x.globals);
       break;
+    case take_domain:
+      all = {
+        take_new_id(x, in),
+        fmt::format(
+          "SET GLOBAL gtid_domain_id = {0}, SESSION gtid_domain_id = {0}",
+          in.group->domain),
+        sql_end_clients()};
+      break;
+    case log_rows:
+      all = {"SET GLOBAL binlog_format = 'ROW', GLOBAL binlog_row_image = 'FULL'"};
+      break;
   }
   return result;
 }
@@ -230,6 +243,8 @@ std::string sql_variables_query() {
     "@@global.gtid_binlog_pos AS binlog_position, "
     "@@global.gtid_slave_pos AS slave_position, "
     "@@global.event_scheduler AS runs_events, "
+    "@@global.gtid_domain_id AS domain, "
+    "@@global.binlog_format = 'ROW' AND @@global.binlog_row_image = 'FULL' AS logs_rows, "
     "(SELECT COUNT(*) FROM information_schema.innodb_trx) AS transactions, "
     "({0} = 'RPL_SEMI_SYNC_MASTER_WAIT_SESSIONS') AS waiting_commits, "
     "({0} = 'RPL_SEMI_SYNC_MASTER_YES_TX') AS confirmed_commits{1}",
@@ -248,6 +263,8 @@ sql_member_facts read_facts(const sql_row& variables, const sql_row& slave) {
   result.confirmed_commits
     = number_of<std::uint64_t>(variables, "confirmed_commits").value_or(0);
   result.runs_events = is_true(variables, "runs_events");
+  result.domain = number_of<std::uint32_t>(variables, "domain").value_or(0);
+  result.logs_rows = is_true(variables, "logs_rows");
   result.globals = read_globals(variables);
   result.applied = sql_position{value_of(variables, "binlog_position")};
   result.applied.add(sql_position{value_of(variables, "slave_position")});

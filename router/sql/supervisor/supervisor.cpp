@@ -53,6 +53,7 @@ void sql_supervisor::forget_servers(time_point now) {
     fresh.connected_in = operations_;
     fresh.busy = x.busy;
     fresh.job = x.job;
+    fresh.job_domain = x.job_domain;
     fresh.is_beating = x.is_beating;
     x = std::move(fresh);
   }
@@ -117,9 +118,13 @@ sql_supervisor::output sql_supervisor::written(std::uint64_t version, time_point
     x.is_controlled |= x.is_connected && x.connected_in < operations_;
     if (record_->holders.contains(id) && !before->holders.contains(id))
       x.confirmed_at = now; // It has not had the time to begin.
+    if (before->domain != record_->domain)
+      x.cuts_log.reset(); // So its options are written again.
   }
   if (auto done = std::exchange(applying_, std::nullopt)) {
-    if (done->what == sql_group_change::kind::switchover) {
+    if (
+      done->what == sql_group_change::kind::switchover
+      || done->what == sql_group_change::kind::domain) {
       done->former = before->master;
       switches_.push_back(*done);
     } else {
@@ -252,6 +257,8 @@ sql_supervisor::finished(const sql_job& job, const error& trouble, time_point no
       x.is_replayed = true;
     if (job.what != start && job.what != replay)
       x.cuts_log = job.what == cut_log || job.what == restart;
+    if (record_ && record_->domain != x.job_domain)
+      x.cuts_log.reset();
     x.is_fresh = false;
     x.check_at = now;
     if (

@@ -49,7 +49,7 @@ struct sql_supervisor_rules {
 
 /// What an operator wants.
 struct sql_group_change {
-  enum class kind : std::uint8_t { switchover, rejoin, add, remove };
+  enum class kind : std::uint8_t { switchover, rejoin, add, remove, domain };
 
   std::uint64_t ticket = 0; ///< Returned with the answer.
   kind what = kind::switchover;
@@ -57,6 +57,7 @@ struct sql_group_change {
   bool accepts_loss = false;
   sql_member member{};      ///< For `add`.
   sql_server_id former = 0; ///< The master before a `switchover`. The supervisor sets it.
+  std::uint32_t domain = 0; ///< For `domain`.
 };
 
 struct sql_stored_record {
@@ -218,6 +219,7 @@ private:
     std::optional<sql_job_kind> job;
     time_point job_at{}; // Not before.
     std::string job_trouble;
+    std::uint32_t job_domain = 0; // That the job writes into the options.
     std::optional<sql_task> finished;
     bool is_replayed = false;
     bool cannot_replay = false;
@@ -249,6 +251,7 @@ private:
   // holders.cpp
   void serve(sql_record& next, time_point now) const;
   void judge_slaves(sql_record& next) const;
+  void reopen_master(sql_record& next) const;
   void leave_full_disk(sql_record& next, time_point now) const;
   [[nodiscard]] bool add_holders(sql_record& next) const;
   void drop_holders(sql_record& next, time_point now) const;
@@ -274,6 +277,7 @@ private:
   order_for_master(const sql_member& x, time_point now) const;
   [[nodiscard]] std::optional<sql_order> order_for_slave(const sql_member& x) const;
   [[nodiscard]] std::optional<sql_job> job_for(const sql_member& x, time_point now) const;
+  [[nodiscard]] bool must_take_domain(const sql_member& x) const;
   [[nodiscard]] bool must_close_former() const;
   [[nodiscard]] bool may_restart_former(sql_server_id id, time_point now) const;
   [[nodiscard]] sql_server_id donor_for(sql_server_id id) const;
@@ -293,6 +297,8 @@ private:
   [[nodiscard]] error apply(const sql_group_change& x, sql_record& next) const;
   [[nodiscard]] error switch_to(const sql_group_change& x, sql_record& next) const;
   [[nodiscard]] error accept_loss(const sql_group_change& x, sql_record& next) const;
+  [[nodiscard]] error change_domain(const sql_group_change& x, sql_record& next) const;
+  [[nodiscard]] answer answer_for_domain(const sql_group_change& x) const;
   void answer_switches(output& out);
 
   [[nodiscard]] const server_state* find(sql_server_id id) const;

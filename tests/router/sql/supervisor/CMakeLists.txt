@@ -1,5 +1,6 @@
 troupe_test(RING unit
   SOURCES
+    domains_test.cpp
     group_world.cpp
     newcomers_test.cpp
     relay_log_test.cpp

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <fmt/format.h>
+
 namespace troupe::router {
 
 namespace {
@@ -188,10 +190,10 @@ void group_world::write(std::size_t i, const sql_supervisor::write& x) {
 
 void group_world::send(std::size_t i, const sql_order& x) {
   const auto number = nodes_[i].channels[x.to].number;
-  const auto epoch = nodes_[i].core->record()->epoch;
+  const auto group = *nodes_[i].core->record();
   // A node can stand still between the decision and the order.
   const auto delay = random_.chance(0.01) ? some(0ms, 3s) : some(1ms, 20ms);
-  after(delay, [=, this] { execute(i, x, number, epoch); });
+  after(delay, [=, this] { execute(i, x, number, group); });
 }
 
 /// @param place of the write in the log. 0: it is not there yet.
@@ -209,7 +211,7 @@ void group_world::beat(
 }
 
 void group_world::execute(
-  std::size_t i, const sql_order& x, std::uint64_t number, std::uint64_t epoch) {
+  std::size_t i, const sql_order& x, std::uint64_t number, const sql_record& group) {
   auto& to = server(x.to);
   const auto give_up = [=, this] {
     if (number != 0 && nodes_[i].channels[x.to].number == number)
@@ -219,13 +221,13 @@ void group_world::execute(
     return after(check_deadline, give_up);
   if (to.is_paused) { // The order waits there, and the supervisor does not.
     after(check_deadline, give_up);
-    return after(100ms, [=, this] { execute(i, x, number, epoch); });
+    return after(100ms, [=, this] { execute(i, x, number, group); });
   }
-  const auto succeeds = to.execute(x);
+  const auto succeeds = to.execute(x, group.domain);
   if (x.what == sql_order_kind::open)
-    if (const auto [other, is_new] = opened_.emplace(epoch, x.to);
+    if (const auto [other, is_new] = opened_.emplace(group.epoch, x.to);
         !is_new && other->second != x.to)
-      violations.push_back("two masters in epoch " + std::to_string(epoch));
+      violations.push_back("two masters in epoch " + std::to_string(group.epoch));
   if (x.what == sql_order_kind::acknowledge)
     return; // The connection has ended.
   if (x.what == sql_order_kind::open)
@@ -246,21 +248,23 @@ void group_world::execute(
 // -- jobs
 
 void group_world::work(std::size_t i, const sql_job& x) {
-  const auto term = nodes_[i].core->record()->term;
+  const auto group = *nodes_[i].core->record();
   after(some(20ms, 500ms), [=, this] {
-    const auto trouble = do_job(x, term);
+    const auto trouble = do_job(x, group);
     tell(i, [=, this](sql_supervisor& y) { return y.finished(x, trouble, now_); });
   });
 }
 
-error group_world::do_job(const sql_job& x, std::uint64_t term) {
+error group_world::do_job(const sql_job& x, const sql_record& group) {
   using enum sql_job_kind;
   auto& to = server(x.to);
   if (to.is_isolated)
     return fail(ec::unreachable, "its node does not answer");
-  if (term < to.newest_term)
+  if (group.term < to.newest_term)
     return fail(ec::wrong_state, "another node supervises the server");
-  to.newest_term = term;
+  to.newest_term = group.term;
+  if (x.what != start && x.what != replay)
+    to.domain_in_options = group.domain;
   switch (x.what) {
     case install:
       break;
@@ -309,6 +313,15 @@ void group_world::start(sql_server_id id) {
   x.is_paused = x.is_isolated = false;
 }
 
+void group_world::visit_of_release() {
+  stored_.record.domain = 0;
+  stored_.record.supervisor = "release";
+  ++stored_.record.term;
+  ++stored_.version;
+  for (auto& x : servers_)
+    x.controller = 0;
+}
+
 void group_world::suffer(duration time) {
   for (const auto end = now_ + time; now_ < end; step())
     if (random_.chance(0.01))
@@ -319,7 +332,7 @@ void group_world::fault() {
   const auto id = static_cast<sql_server_id>(1 + random_.below(servers_.size()));
   auto& x = server(id);
   const auto node = random_.below(nodes_.size());
-  switch (random_.below(8)) {
+  switch (random_.below(9)) {
     case 0:
     case 1:
       if (x.is_up)
@@ -344,6 +357,11 @@ void group_world::fault() {
       break;
     case 6:
       x.disconnect();
+      break;
+    case 7:
+      tell(node, [this, domain = 1001 + id](sql_supervisor& y) {
+        return y.ask({.what = sql_group_change::kind::domain, .domain = domain}, now_);
+      });
       break;
     default:
       tell(node, [this](sql_supervisor& y) { return y.ask({}, now_); });
@@ -387,7 +405,16 @@ bool group_world::recover(duration at_most) {
 
 void group_world::check_writes() {
   if (stored_.record.master == 0) {
-    violations.push_back("there is no master: " + stored_.record.trouble);
+    const auto& r = stored_.record;
+    auto text = fmt::format(
+      "there is no master after {}, and {} is wanted: {}", r.former, r.wanted, r.trouble);
+    for (const auto id : r.holders) {
+      const auto facts = server(id).facts(now_);
+      text += fmt::format(
+        " Holder {} ({}) has applied {} of {}.", id, to_string(r.find(id)->task),
+        to_string(facts.applied), to_string(facts.received));
+    }
+    violations.push_back(std::move(text));
     return;
   }
   auto present = std::set<std::uint64_t>{};

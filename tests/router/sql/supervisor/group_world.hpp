@@ -36,6 +36,9 @@ public:
   [[nodiscard]] const sql_record& record() const { return stored_.record; }
   [[nodiscard]] sql_supervisor::answer ask(sql_group_change x, duration at_most);
 
+  /// A supervisor of a release writes the record, without the fields that it does not know.
+  void visit_of_release();
+
   /// What the first supervisor says.
   [[nodiscard]] std::optional<sql_commit_wait> commit_wait() const {
     return nodes_[0].core->commit_wait(now_);
@@ -85,11 +88,11 @@ private:
   void perform(std::size_t i, output out);
   void write(std::size_t i, const sql_supervisor::write& x);
   void send(std::size_t i, const sql_order& x);
-  void
-  execute(std::size_t i, const sql_order& x, std::uint64_t number, std::uint64_t epoch);
+  void execute(
+    std::size_t i, const sql_order& x, std::uint64_t number, const sql_record& group);
   void beat(std::size_t i, sql_server_id id, std::uint64_t number, std::size_t place);
   void work(std::size_t i, const sql_job& x);
-  [[nodiscard]] error do_job(const sql_job& x, std::uint64_t term);
+  [[nodiscard]] error do_job(const sql_job& x, const sql_record& group);
   void lose(std::size_t i, sql_server_id id, bool is_refused);
   void lead(std::size_t i);
   [[nodiscard]] duration some(duration low, duration high) {

@@ -2,7 +2,10 @@
 
 #include <algorithm>
 #include <chrono>
+#include <map>
 #include <utility>
+
+#include <fmt/format.h>
 
 namespace troupe::router {
 
@@ -18,11 +21,20 @@ constexpr auto waiting_max = std::size_t{4};
 // InnoDB answers from a cache unless nobody has asked for this long.
 constexpr auto count_cache_time = std::chrono::milliseconds{100};
 
-sql_position position_of(const modelled_server::writes& log, std::size_t count) {
-  return count == 0
-           ? sql_position{}
-           : sql_position{
-             "0-" + std::to_string(log[count - 1].server) + "-" + std::to_string(count)};
+sql_position position_of(const modelled_server::writes& log) {
+  auto last = std::map<std::uint32_t, std::pair<sql_server_id, std::size_t>>{};
+  for (auto at = log.begin(); at != log.end();) {
+    const auto end = std::find_if(
+      at, log.end(), [at](const modelled_write& x) { return x.domain != at->domain; });
+    auto& [server, count] = last[at->domain];
+    server = (end - 1)->server;
+    count += static_cast<std::size_t>(end - at);
+    at = end;
+  }
+  auto result = sql_position{};
+  for (const auto& [domain, x] : last)
+    result.add(sql_position{fmt::format("{}-{}-{}", domain, x.first, x.second)});
+  return result;
 }
 
 } // namespace
@@ -42,6 +54,7 @@ void modelled_server::crash(random_source& random) {
 
 void modelled_server::start() {
   is_up = true;
+  domain = domain_in_options;
   if (cuts_log)
     log_.resize(flushed_);
   // Nobody waits for an answer any more.
@@ -62,7 +75,7 @@ void modelled_server::end_clients() {
 
 // -- orders
 
-bool modelled_server::execute(const sql_order& x) {
+bool modelled_server::execute(const sql_order& x, std::uint32_t group_domain) {
   using enum sql_order_kind;
   switch (x.what) {
     case check:
@@ -132,6 +145,13 @@ bool modelled_server::execute(const sql_order& x) {
       for (const auto& [name, value] : x.globals)
         globals[name] = value;
       return true;
+    case take_domain:
+      domain = group_domain;
+      end_clients();
+      return true;
+    case log_rows:
+      logs_rows = true;
+      return true;
   }
   return false;
 }
@@ -150,15 +170,17 @@ sql_member_facts modelled_server::facts(time_point now) {
   result.receives = receives_;
   result.is_connected = is_connected_;
   result.applies = applies_;
-  result.applied = position_of(log_, log_.size());
+  result.applied = position_of(log_);
   // After a restart, a server does not know what its relay log has.
-  result.received = applies_ ? position_of(all, all.size()) : result.applied;
+  result.received = applies_ ? position_of(all) : result.applied;
   result.read_up_to = {"binlog", all.size()};
   result.transactions = counted_transactions_;
   result.waiting_commits = log_.size() - committed_;
   result.confirmed_commits = committed_;
   result.runs_events = runs_events;
   result.globals = globals;
+  result.domain = domain;
+  result.logs_rows = logs_rows;
   result.obstacle = has_diverged_ ? sql_obstacle::diverged : sql_obstacle::none;
   return result;
 }
@@ -193,7 +215,7 @@ bool modelled_server::write_as_administrator(std::uint64_t id) {
 bool modelled_server::append(std::uint64_t id) {
   if (!answers() || is_locked || log_.size() - committed_ >= waiting_max)
     return false;
-  log_.push_back({id_, id});
+  log_.push_back({id_, id, domain});
   if (!waits_)
     commit(log_.size());
   return true;

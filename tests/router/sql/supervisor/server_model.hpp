@@ -14,10 +14,11 @@
 
 namespace troupe::router {
 
-/// A transaction. Its number is its place in the log.
+/// A transaction. Its number is its place among those of its domain.
 struct modelled_write {
   sql_server_id server = 0; ///< Where it was made.
   std::uint64_t id = 0;     ///< Its own in the whole simulation.
+  std::uint32_t domain = 0;
   bool operator==(const modelled_write&) const = default;
 };
 
@@ -48,7 +49,7 @@ public:
   }
 
   // -- orders. False: it refuses.
-  [[nodiscard]] bool execute(const sql_order& x);
+  [[nodiscard]] bool execute(const sql_order& x, std::uint32_t group_domain);
   [[nodiscard]] sql_member_facts facts(time_point now);
   std::uint64_t controller = 0; ///< The connection that may send orders.
 
@@ -68,6 +69,9 @@ public:
   std::uint64_t transactions = 0; ///< Of clients, in progress.
   bool runs_events = false;
   sql_globals globals{};
+  std::uint32_t domain = 0;
+  std::uint32_t domain_in_options = 0;
+  bool logs_rows = true;
 
   /// Writes that have been acknowledged since the last call.
   [[nodiscard]] writes take_acknowledged();

@@ -39,7 +39,8 @@ sql_script script(const sql_order& x) {
 }
 
 std::size_t place_of(const std::vector<std::string>& all, const std::string& wanted) {
-  const auto found = std::ranges::find(all, wanted);
+  const auto found = std::ranges::find_if(
+    all, [&](const std::string& x) { return x.starts_with(wanted); });
   REQUIRE(found != all.end());
   return static_cast<std::size_t>(found - all.begin());
 }
@@ -58,9 +59,7 @@ TEST_CASE("sql orders: a new master waits for slaves before it accepts writes") 
 
 TEST_CASE("sql orders: copies of a new master begin where it is") {
   const auto all = script({.to = 2, .what = sql_order_kind::open}).statements;
-  const auto position = place_of(
-    all, "SET GLOBAL gtid_slave_pos = IF(@@global.gtid_binlog_pos = '', "
-         "@@global.gtid_slave_pos, @@global.gtid_binlog_pos)");
+  const auto position = place_of(all, "SET GLOBAL gtid_slave_pos = ");
   CHECK(place_of(all, "STOP SLAVE") < position);
   CHECK(position < place_of(all, "SET GLOBAL read_only = 0"));
 }
@@ -163,7 +162,8 @@ TEST_CASE("sql facts: a slave that replays its relay log does not tell all it ha
 }
 
 TEST_CASE("sql record: the catalog gives back what was stored") {
-  const auto group = three_members();
+  auto group = three_members();
+  group.domain = 1007;
   const auto read = decode_sql_record(encode(group));
   REQUIRE(read);
   CHECK(*read == group);

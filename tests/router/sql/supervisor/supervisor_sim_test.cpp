@@ -308,5 +308,65 @@ TEST_CASE_FIXTURE(
   CHECK(world.server(3).globals == world.server(1).globals);
 }
 
+const auto own_domain
+  = sql_group_change{.what = sql_group_change::kind::domain, .domain = 1007};
+
+void check_domain(group_world& world) {
+  CHECK(world.record().domain == own_domain.domain);
+  CHECK(world.server(world.record().master).log().back().domain == own_domain.domain);
+  for (const auto& x : world.record().members) {
+    CHECK(world.server(x.id).domain == own_domain.domain);
+    CHECK(world.server(x.id).domain_in_options == own_domain.domain);
+  }
+  world.check_writes();
+  check(world);
+}
+
+TEST_CASE("sql supervisor: a group takes a domain, and keeps its master and slaves") {
+  for (const auto servers : {1U, 2U, 3U}) {
+    CAPTURE(servers);
+    auto world = group_world{servers, servers};
+    world.run(10s);
+    const auto holders = world.record().holders;
+    CHECK(world.ask(own_domain, 10s).text == "shop has the domain 1007");
+    world.run(3s);
+    const auto before = world.acknowledged_count();
+    world.run(500ms);
+    CHECK(world.acknowledged_count() > before);
+    world.run(5s);
+    CHECK(world.record().master == 1);
+    CHECK(world.record().holders == holders);
+    check_domain(world);
+    CHECK(world.ask(own_domain, 10s).trouble == ec::wrong_state);
+  }
+}
+
+TEST_CASE("sql supervisor: a new domain survives a crash of the master at any moment") {
+  for (auto at = duration{0}; at < 1200ms; at += 100ms) {
+    CAPTURE(at.count());
+    auto world = group_world{1, 3};
+    world.run(5s);
+    world.after(at, [&] { world.crash(1); });
+    (void)world.ask(own_domain, 10s);
+    CHECK(world.recover(30s));
+    check_domain(world);
+  }
+}
+
+TEST_CASE_FIXTURE(three_servers, "sql supervisor: a release does not undo a domain") {
+  CHECK_FALSE(world.ask(own_domain, 10s).trouble);
+  world.run(3s);
+  world.visit_of_release();
+  world.run(10s);
+  check_domain(world);
+}
+
+TEST_CASE_FIXTURE(three_servers, "sql supervisor: all servers log whole rows") {
+  world.server(1).logs_rows = world.server(2).logs_rows = false;
+  world.run(2s);
+  CHECK(world.server(1).logs_rows);
+  CHECK(world.server(2).logs_rows);
+}
+
 } // namespace
 } // namespace troupe::router

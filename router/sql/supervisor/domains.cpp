@@ -1,0 +1,64 @@
+#include "router/sql/supervisor/domains.hpp"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+namespace troupe::router {
+
+namespace {
+
+constexpr auto first_domain = std::uint32_t{1001};
+constexpr auto domain_count = std::uint32_t{399};
+
+/// Null if no other group has this domain.
+const std::string* other_with_domain(
+  std::uint32_t domain, const std::string& group, const sql_records& all) {
+  const auto found = std::ranges::find_if(
+    all, [&](const auto& x) { return x.first != group && x.second.domain == domain; });
+  return found == all.end() ? nullptr : &found->first;
+}
+
+} // namespace
+
+bool is_own_domain(std::uint32_t x) {
+  return x >= first_domain && x < first_domain + domain_count;
+}
+
+expected<std::uint32_t> domain_for(const std::string& group, const sql_records& all) {
+  const auto is_free
+    = [&](std::uint32_t x) { return other_with_domain(x, group, all) == nullptr; };
+  if (const auto own = all.find(group);
+      own != all.end() && own->second.domain != 0 && is_free(own->second.domain))
+    return own->second.domain;
+  auto start = std::uint32_t{0};
+  for (const auto character : group)
+    start = (start * 31 + static_cast<std::uint8_t>(character)) % domain_count;
+  for (auto i = std::uint32_t{0}; i < domain_count; ++i)
+    if (const auto x = first_domain + (start + i) % domain_count; is_free(x))
+      return x;
+  return fail(
+    ec::wrong_state, fmt::format("a cluster can have at most {} groups", domain_count));
+}
+
+std::string warn_of_domain(const std::string& group, const sql_records& all) {
+  const auto own = all.find(group);
+  const auto* other
+    = own == all.end() ? nullptr : other_with_domain(own->second.domain, group, all);
+  if (other == nullptr)
+    return {};
+  return fmt::format(
+    "the groups {0} and {1} have the same GTID domain; use 'sql domain {0}'", group,
+    *other);
+}
+
+// In decimal digits: 3 of the domain, 4 of the epoch, and 3 of the member.
+std::uint32_t
+server_id_of(std::uint32_t domain, sql_server_id member, std::uint64_t epoch) {
+  if (!is_own_domain(domain)) // As releases count.
+    return static_cast<std::uint32_t>(epoch * 10'000 + member);
+  const auto turn = static_cast<std::uint32_t>(epoch == 0 ? 0 : 1 + (epoch - 1) % 9'999);
+  return (domain - first_domain + 1) * 10'000'000 + turn * 1'000 + member % 1'000;
+}
+
+} // namespace troupe::router

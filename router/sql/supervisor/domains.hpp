@@ -1,0 +1,33 @@
+/// Each group has a *domain*: a number from 1001 to 1399 that is the `gtid_domain_id` of its
+/// servers, and selects the range of their `server_id`. So no two groups have equal GTIDs.
+/// Groups that a release has made have the domain 0.
+#pragma once
+
+#include "actors/base/error.hpp"
+#include "router/sql/supervisor/newcomers.hpp"
+#include "router/sql/supervisor/record.hpp"
+
+#include <cstdint>
+#include <string>
+
+namespace troupe::router {
+
+/// Whether troupe may have chosen this `gtid_domain_id`.
+[[nodiscard]] bool is_own_domain(std::uint32_t x);
+
+/// The domain of `group` if it has one of its own, else one that no group has. The search
+/// begins at a hash of the name, so that groups that are made at the same time differ.
+/// Fails with ec::wrong_state if all are taken.
+[[nodiscard]] expected<std::uint32_t>
+domain_for(const std::string& group, const sql_records& all);
+
+/// A sentence with a remedy if another group has the domain of `group`, else empty.
+[[nodiscard]] std::string
+warn_of_domain(const std::string& group, const sql_records& all);
+
+/// The `server_id` of a member. It differs for each of 9,999 epochs in a row.
+/// @param epoch 0 for the value in its options.
+[[nodiscard]] std::uint32_t
+server_id_of(std::uint32_t domain, sql_server_id member, std::uint64_t epoch);
+
+} // namespace troupe::router
