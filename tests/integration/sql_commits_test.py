@@ -15,6 +15,7 @@ import time
 
 import mysql_client as mysql
 from local_cluster import free_base_port, main, wait_until
+from sql_server_kind import IS_MYSQL, either, version
 from supervised_servers import TABLES, SupervisedGroupTest
 
 ROUNDS = int(os.environ.get("SQL_ROUNDS", "0"))
@@ -138,13 +139,6 @@ class SqlCommits(SupervisedGroupTest):
         self.servers.signal(master, signal.SIGKILL)
         wait_until(lambda: self.servers.pid(master) not in (0, pid), "its restart")
 
-    def settle(self):
-        """Only then may another server fail: a restart of the master would cut its binlog."""
-        self.wait_until_whole()
-        options = self.servers.folder / str(self.master()) / "my.cnf.troupe"
-        wait_until(lambda: "init-rpl-role = SLAVE" in options.read_text("utf-8"),
-                   "slaves that have all writes")
-
     def check_faults(self, count, rounds, kills=True):
         if not rounds:
             return
@@ -171,17 +165,16 @@ class SqlCommits(SupervisedGroupTest):
         """The only slave receives commits without confirming them."""
         self.settle()
         master = self.master()
-        before = self.servers.sql(master, "show status like 'Rpl_semi_sync_master_no_tx'")
+        before = self.servers.status(master, "no_tx")
         with Writers(self.port, 8) as writers:
             writers.wait_for_writes()
-            self.servers.sql(1 - master, "stop slave io_thread; "
-                             "set global rpl_semi_sync_slave_enabled = 0; start slave io_thread")
+            self.servers.sql(1 - master, "stop replica io_thread; set global rpl_semi_sync_"
+                             f"{either('slave', 'replica')}_enabled = 0; start replica io_thread")
             for _ in range(3):
                 writers.wait_for_writes()
         self.check_writes(writers.acknowledged)
         # The master has not stopped waiting for its slave.
-        self.assertEqual(
-            self.servers.sql(master, "show status like 'Rpl_semi_sync_master_no_tx'"), before)
+        self.assertEqual(self.servers.status(master, "no_tx"), before)
 
     # -- what operators see
 
@@ -208,17 +201,20 @@ class SqlCommits(SupervisedGroupTest):
     def check_heartbeats(self):
         """A crashed master can cut only those transactions from its binlog that end with Xid."""
         master = self.master()
-        log, start = self.servers.sql(master, "show master status").split()[:2]
+        binlog = "binary log" if IS_MYSQL and version() >= (8, 2) else "master"
+        log, start = self.servers.sql(master, f"show {binlog} status").split()[:2]
         query = f"show binlog events in '{log}' from {start}"
         wait_until(lambda: "troupe_heartbeat" in self.servers.sql(master, query), "a heartbeat")
         events = self.servers.sql(master, query)
         self.assertIn("\tXid\t", events)
-        self.assertNotIn("\tQuery\t", events)
+        self.assertNotRegex(events, r"\tQuery\t\d+\t\d+\t(?!BEGIN\n)")
 
     def check_tls(self):
         for slave in 1, 2:
-            status = self.servers.sql(slave, "show slave status")
+            status = self.servers.sql(slave, "show replica status")
             self.assertRegex(status, r"\tNone\t\t0\tYes\t")  # Until_*, and Master_SSL_Allowed.
+        if IS_MYSQL:  # It makes its certificate itself.
+            return
         self.assertEqual(self.servers.sql(0, "select @@have_ssl"), "YES")
         self.assertEqual((self.servers.data(0) / "troupe-tls.pem").stat().st_mode & 0o077, 0)
 
@@ -231,7 +227,9 @@ class SqlCommits(SupervisedGroupTest):
         wait_until(lambda: "SET GLOBAL time_zone = '+08:00'" in str(self.row_of(1)["warnings"]),
                    "a warning")
         self.servers.sql(1, "set global time_zone = '+08:00'")
-        wait_until(lambda: not any(row["warnings"] for row in self.rows()), "its end")
+        wait_until(lambda: "time_zone" not in str(self.rows()), "its end")
+        if not IS_MYSQL:
+            self.assertFalse(any(row["warnings"] for row in self.rows()))
 
     # -- planned switches
 
@@ -312,8 +310,8 @@ class SqlCommits(SupervisedGroupTest):
             self.assertEqual(self.servers.sql(master, "select distinct * from app.ticks"),
                              f"tick\t{self.servers.ports[master]}")
             self.assertEqual(
-                self.servers.sql(master, "select name, status, definer from mysql.event "
-                                         "order by name"),
+                self.servers.sql(master, "select event_name, status, definer "
+                                         "from information_schema.events order by event_name"),
                 "rest\tDISABLED\tadm@%\ntick\tENABLED\tadm@%")
         self.assertTrue(self.is_whole())
 

@@ -102,8 +102,7 @@ class SqlDomain(SupervisedGroupTest):
         self.assertEqual([x.split("-")[0] for x in after if x not in before], [domain])
         for server in range(self.members):
             self.assertEqual(self.value(server, "gtid_domain_id"), domain)
-            options = self.servers.folder / str(server) / "my.cnf.troupe"
-            wait_until(lambda x=options: f"gtid-domain-id = {domain}" in x.read_text("utf-8"),
+            wait_until(lambda x=server: f"-id = {domain}\n" in self.servers.options_of_troupe(x),
                        "the domain in the options")
 
     def check_step(self, writers):
@@ -118,8 +117,7 @@ class SqlDomain(SupervisedGroupTest):
         """An open transaction holds the step up, until the master is killed."""
         self.leave_domain()
         master = self.master()
-        options = self.servers.folder / str(master) / "my.cnf.troupe"
-        wait_until(lambda: "init-rpl-role = SLAVE" in options.read_text("utf-8"), "its slave")
+        self.settle()
         held = threading.Thread(target=self.servers.client, args=(
             master, "begin; insert into app.written values (-1); do sleep(50)"))
         held.start()

@@ -17,6 +17,7 @@ from pathlib import Path
 
 from local_cluster import free_base_port, main, wait_until
 from mariadb_group import sysbench
+from sql_server_kind import CLIENT, POSITION, either
 from sql_test import python_with_pymysql
 from supervised_servers import SupervisedGroupTest
 
@@ -26,8 +27,9 @@ PAUSE_AFTER_KILL_MAX = 3  # The median, in seconds.
 options = argparse.Namespace(rounds=0, fault=None)  # 0 rounds: the short version.
 
 
-def number_in(gtid):
-    return int(gtid.rpartition("-")[2] or 0)
+def number_in(position):
+    """Of transactions."""
+    return sum(int(re.split("[-:]", x)[-1] or 0) for x in position.split(","))
 
 
 class SqlFailover(SupervisedGroupTest):
@@ -67,7 +69,7 @@ class SqlFailover(SupervisedGroupTest):
         cause()
         wait_until(lambda: self.master() not in (None, former), "another master")
         self.wait_until_whole()
-        time.sleep(0.5)  # The supervisor checks the slaves again.
+        self.settle()
         return writer.longest_pause_since(began)
 
     def kill_master(self):
@@ -95,8 +97,9 @@ class SqlFailover(SupervisedGroupTest):
 
     def insert(self, port, number, seconds=30):
         return subprocess.run(
-            ["timeout", str(seconds), "mariadb", "--no-defaults", "-uapp", "-pa", "-h127.0.0.1",
-             f"-P{port}", "app", "-e", f"insert into written values ({number})"],
+            ["timeout", str(seconds), CLIENT, "--no-defaults", "-uapp", "-pa", "-h127.0.0.1",
+             *either([], ["--get-server-public-key"]), f"-P{port}", "app", "-e",
+             f"insert into written values ({number})"],
             capture_output=True, text=True, check=False, timeout=60)
 
     def check_switchover(self):
@@ -121,7 +124,7 @@ class SqlFailover(SupervisedGroupTest):
         master = self.master()
         other = (master + 1) % 3
         left = self.servers.addresses()[(master + 2) % 3]
-        origin = self.servers.sql(master, "select @@gtid_domain_id")
+        origin = self.servers.sql(master, POSITION).split("-")[0]
         for server in (other, master):
             self.servers.signal(server, signal.SIGSTOP)
         wait_until(lambda: any(row["state"] == "lost" for row in self.rows()), "a refusal")
@@ -139,10 +142,11 @@ class SqlFailover(SupervisedGroupTest):
         other, left = (master + 1) % 3, (master + 2) % 3
         name = self.servers.addresses()[left]
         self.servers.isolate(left, True)
-        self.servers.sql(left, "stop slave")
-        kept = self.servers.sql(left, "select @@gtid_current_pos")
+        self.servers.sql(left, "stop replica io_thread")
+        self.servers.sql(left, "do sleep(0.5); stop replica")  # It applies what it has received.
+        kept = self.servers.sql(left, POSITION)
         self.succeeds(self.insert(self.port, -2))
-        written = number_in(self.servers.sql(master, "select @@gtid_current_pos"))
+        written = number_in(self.servers.sql(master, POSITION))
         wait_until(lambda: sum(number_in(row["position"]) >= written for row in self.rows()) == 2,
                    "a check after the write")
         for server in (other, master):
@@ -152,7 +156,7 @@ class SqlFailover(SupervisedGroupTest):
         refused = self.fails(
             self.shell(f"sql switchover shop {name}"), 1, f"{name} has {kept}.", "--accept-loss")
         # Heartbeats have followed the write.
-        newest = re.search(r"acknowledged write that was seen is ([\d-]+)\.", refused.stderr)[1]
+        newest = re.search(r"acknowledged write that was seen is ([\w:,-]+)\.", refused.stderr)[1]
         self.assertGreaterEqual(number_in(newest), written)
         print(refused.stderr)
         accepted = self.succeeds(self.shell(f"sql switchover shop {name} --accept-loss"))

@@ -2,12 +2,12 @@
 
 import json
 import os
-import pwd
 import shutil
 import signal
 import threading
 
 from local_cluster import main, troupe, wait_until
+from sql_server_kind import IS_MYSQL, USER, either
 from supervised_servers import SupervisedGroupTest
 
 SCRIPT = """#!/bin/sh
@@ -21,7 +21,18 @@ echo "no inode is left" >&2
 """
 
 LARGE = "create table app.large (id int, t varchar(2000))"
-FILL = "insert into large select seq, repeat('x', 2000) from seq_1_to_10000"
+FILL = ("insert into large select 1, repeat('x', 2000) from information_schema.collations a, "
+        "information_schema.collations b limit 10000")
+
+# The first server has what must not get in the way: another login method than the others, and
+# variables that override all files of options.
+OF_FIRST_MYSQL = f"""
+install plugin auth_socket soname 'auth_socket.so';
+create user if not exists '{USER}'@localhost;
+grant all on *.* to '{USER}'@localhost with grant option;
+alter user '{USER}'@localhost identified with auth_socket;
+set persist server_id = 7, super_read_only = 0, max_connections = 77;
+"""
 
 
 class SqlGroup(SupervisedGroupTest):
@@ -37,7 +48,10 @@ class SqlGroup(SupervisedGroupTest):
         mbstream.write_text(
             MBSTREAM.format(flag=self.copies_fail, real=shutil.which("mbstream")), encoding="utf-8")
         mbstream.chmod(0o755)
-        self.start_processes(3, servers=4, TROUPE_SQL_SCRIPT=str(script),
+        # The socket of MySQL's X Protocol sorts before the one for the node.
+        options = either("", "mysqlx = 1\nmysqlx-socket = ./x\nmysqlx-bind-address = 127.0.0.1\n"
+                             f"mysqlx-port = {self.base + 250}\n")
+        self.start_processes(3, servers=4, options=options, TROUPE_SQL_SCRIPT=str(script),
                              TROUPE_SQL_REJOIN="manual",
                              PATH=f"{mbstream.parent}:{os.environ['PATH']}")
 
@@ -48,6 +62,10 @@ class SqlGroup(SupervisedGroupTest):
         self.check_refused_login()
         self.check_manual_rejoin()
         self.check_crash_of_all()
+        if IS_MYSQL:
+            self.check_changed_settings()
+            self.check_interrupted_transaction()
+            self.check_write_at_slave()
         self.check_status_without_supervisor()
 
     def remedies(self):
@@ -58,6 +76,10 @@ class SqlGroup(SupervisedGroupTest):
         self.assertIn("'sql init shop ", self.succeeds(shown).stdout)
         first = f"n1:{self.servers.ports[0]}"
         self.fails(self.shell(f"sql init shop {first} {first}"), 1, "named twice")
+        if IS_MYSQL:
+            self.servers.sql(0, OF_FIRST_MYSQL + "create table app.old (i int) engine = MyISAM")
+            self.fails(self.shell(f"sql init shop {first}"), 1, "ENGINE = InnoDB for app.old")
+            self.servers.sql(0, "drop table app.old")
         self.init_group()
 
         def is_ready():
@@ -76,10 +98,13 @@ class SqlGroup(SupervisedGroupTest):
         self.fails(self.shell(f"sql init shop {first} {second}"), 1, "a group 'shop' already")
 
     def check_refused_login(self):
-        user = pwd.getpwuid(os.geteuid()).pw_name
-        self.servers.sql(3, f"create or replace user '{user}'@localhost identified by 'unknown'")
+        self.servers.sql(3, either(
+            f"create or replace user '{USER}'@localhost identified by 'unknown'",
+            "set global super_read_only = 0; alter user " + ", ".join(
+                f"'{x}'@localhost identified with caching_sha2_password by 'unknown'"
+                for x in {USER, "root"})))
         self.fails(self.shell(f"sql add shop n1:{self.servers.ports[3]}"), 1,
-                   "@localhost IDENTIFIED VIA unix_socket; GRANT ALL")
+                   f"@localhost IDENTIFIED {either('VIA unix', 'WITH auth')}_socket; GRANT ALL")
 
     def check_add_and_remove(self):
         new, port = self.servers.addresses()[3], self.servers.ports[3]
@@ -87,17 +112,27 @@ class SqlGroup(SupervisedGroupTest):
         self.fails(self.shell("sql add shop n9:1"), 1, "n9 is not there", "named by its node")
         self.fails(self.shell("sql add shop n1:1"), 1, "no MariaDB server listens on port 1")
         self.fails(self.shell(f"sql add shop n1:{port}"), 1, "own", "--overwrite")
-        self.copies_fail.touch()
+        self.let_copies_fail(True)
         self.succeeds(self.shell(f"sql add shop n1:{port} --overwrite"))
-        wait_until(lambda: "no inode is left" in self.remedies(), "the reason of a failed copy")
-        self.copies_fail.unlink()
+        wait_until(lambda: either("no inode is left", "InnoDB for app.old") in self.remedies(),
+                   "the reason of a failed copy")
+        self.let_copies_fail(False)
         wait_until(lambda: self.state(3) == "slave", "another slave")
         self.assertNotIn("own", self.servers.sql(3, "show databases"))
         self.fails(self.shell(f"sql remove shop {self.servers.addresses()[0]}"), 1, "is the master")
         shown = self.succeeds(self.shell(f"sql remove shop {new}"))
         self.assertIn("my.cnf.troupe", shown.stdout)
         wait_until(lambda: self.state(3) is None, "the end of its membership")
-        self.assertEqual(self.servers.sql(3, "show slave status"), "")
+        self.assertEqual(self.servers.sql(3, "show replica status"), "")
+
+    def let_copies_fail(self, yes):
+        if not IS_MYSQL:
+            (self.copies_fail.touch if yes else self.copies_fail.unlink)()
+            return
+        self.servers.sql(
+            0, "create table app.old (i int) engine = MyISAM" if yes else "drop table app.old")
+        wait_until(lambda: all(("old" in self.servers.sql(x, "show tables from app")) == yes
+                               for x in (1, 2)), "the same tables at the slaves")
 
     def check_manual_rejoin(self):
         former = self.master()
@@ -148,6 +183,59 @@ class SqlGroup(SupervisedGroupTest):
         wait_until(lambda: self.state(0) == "unknown", "the last known roles")
         shown = self.succeeds(self.shell("sql status shop"))
         self.assertIn("nobody supervises", json.loads(shown.stdout)[0]["remedy"])
+
+    # -- MySQL
+
+    def check_changed_settings(self):
+        """With them, a slave would accept writes of administrators, also after a restart."""
+        slave = (self.master() + 1) % 3
+        self.servers.sql(slave, "set persist super_read_only = 0, max_connections = 77")
+        query = ("select @@super_read_only, group_concat(variable_name) "
+                 "from performance_schema.persisted_variables")
+        wait_until(lambda: self.servers.sql(slave, query) == "1\tmax_connections", "their end")
+        self.assertEqual(len({self.servers.sql(x, "select @@server_uuid") for x in range(3)}), 3)
+
+    def check_interrupted_transaction(self):
+        """All servers crash, and the master stays down. The slaves have not applied an
+        acknowledged write, and their relay logs end within the next transaction."""
+        self.settle()
+        master = self.master()
+        slaves = [x for x in range(3) if x != master]
+        lock = "lock tables app.written read; do sleep(59)"
+        lockers = [threading.Thread(target=self.servers.client, args=(x, lock)) for x in slaves]
+        for slave, locker in zip(slaves, lockers):
+            locker.start()
+            wait_until(lambda x=slave: "do sleep" in self.servers.sql(x, "show processlist"),
+                       "the lock")
+        self.servers.sql(master, f"use app; insert into written values (-7); {FILL}")
+        wait_until(lambda: all(self.last_relay_log(x).stat().st_size > 20e6 for x in slaves),
+                   "the large transaction")
+        for server in *slaves, master:
+            pid = self.servers.pid(server)
+            (self.servers.folder / str(server) / "pid").unlink()  # So its node does not start it.
+            self.end(pid)
+        for slave, locker in zip(slaves, lockers):
+            locker.join()
+            log = self.last_relay_log(slave)
+            os.truncate(log, log.stat().st_size - 10_000_000)
+            self.servers.start(slave)
+        wait_until(lambda: self.master() in slaves, "another master")
+        self.assertEqual(self.servers.sql(self.master(), "select min(id) from app.written"), "-7")
+        wait_until(self.is_whole_again, "master and slaves")
+        self.check_writes([-7])
+        counts = {self.servers.sql(x, "select count(*) from app.large") for x in range(3)}
+        self.assertEqual(len(counts), 1, "the former master has kept its transaction")
+
+    def last_relay_log(self, server):
+        return max(self.servers.data(server).glob("troupe-relay.0*"))
+
+    def check_write_at_slave(self):
+        slave = (self.master() + 1) % 3
+        write = "set global super_read_only = 0; insert into app.written values (-8)"
+        wait_until(lambda: self.servers.client(slave, write).returncode == 0, "a write")
+        wait_until(lambda: "it has writes of its own" in self.remedies(), "its discovery")
+        wait_until(self.is_whole_again, "master and slaves")
+        self.assertNotIn(-8, self.check_writes([]))
 
 
 if __name__ == "__main__":

@@ -1,6 +1,7 @@
-"""MariaDB servers as on a Debian machine with several of them, each behind a relay, and
+"""MariaDB or MySQL servers as on a machine with several of them, each behind a relay, and
 tests of a group that troupe makes of them."""
 
+import contextlib
 import json
 import os
 import shutil
@@ -11,6 +12,7 @@ import tempfile
 import time
 from pathlib import Path
 
+import sql_server_kind as kind
 from local_cluster import (LocalClusterTest, environment, free_base_port, is_gone, troupe,
                            wait_until)
 
@@ -23,7 +25,7 @@ create user app@'127.0.0.1' identified by 'a';
 grant all on app.* to app@'127.0.0.1';
 """
 
-OPTIONS = """[mariadbd]
+OPTIONS = """[mysqld]
 user = {user}
 datadir = {data}
 tmpdir = {folder}/tmp
@@ -35,12 +37,10 @@ bind-address = 127.0.0.1
 report-host = 127.0.0.1
 report-port = {relay}
 skip-name-resolve = 1
-performance-schema = 0
-innodb-buffer-pool-size = 16M
-innodb-log-file-size = 8M
-key-buffer-size = 1M
-aria-pagecache-buffer-size = 1M
-"""
+""" + "".join(f"{line}\n" for line in kind.SMALL)
+
+# In troupe's options for a master whose slaves have all writes.
+REPLACEABLE = kind.either("init-rpl-role = SLAVE", "its slaves can replace at once")
 
 
 class SupervisedServers:
@@ -75,8 +75,9 @@ class SupervisedServers:
             relay.kill()
             relay.wait()
         for server in range(len(self.ports)):
-            if pid := self.pid(server):
-                os.kill(pid, signal.SIGKILL)
+            for pid in self.processes(server):
+                with contextlib.suppress(ProcessLookupError):
+                    os.kill(pid, signal.SIGKILL)
         if self.disk:
             subprocess.run(["umount", "-l", self.data(0)], check=False)
         shutil.rmtree(self.folder, ignore_errors=True)
@@ -85,23 +86,17 @@ class SupervisedServers:
         return self.folder / str(server) / "data"
 
     def install(self):
-        user = "root" if os.getuid() == 0 else os.environ["USER"]
         first = self.folder / "0" / "data"
         # A server that starts deletes all temporary tables in its folder, also those of others.
         for server in range(len(self.ports)):
             (self.folder / str(server) / "tmp").mkdir(parents=True)
-        subprocess.run(
-            ["mariadb-install-db", "--no-defaults", f"--datadir={first}", f"--user={user}",
-             f"--tmpdir={first.parent / 'tmp'}",
-             "--auth-root-authentication-method=normal", "--skip-test-db",
-             "--skip-name-resolve", "--innodb-log-file-size=8M"],
-            check=True, capture_output=True, timeout=120)
+        kind.install(first, first.parent / "tmp")
         for server, port in enumerate(self.ports):
             folder = self.folder / str(server)
             if server > 0:
                 shutil.copytree(first, folder / "data")
             (folder / "my.cnf").write_text(OPTIONS.format(
-                user=user, data=folder / "data", folder=folder, port=port,
+                user=kind.USER, data=folder / "data", folder=folder, port=port,
                 relay=self.relays[server]) + self.options, encoding="utf-8")
             if self.relays != self.ports:
                 self.relay_processes.append(subprocess.Popen(
@@ -113,8 +108,10 @@ class SupervisedServers:
             shutil.copytree(copy, first, dirs_exist_ok=True)
 
     def start(self, server):
+        # MySQL does not start while the process in this file is a zombie.
+        (self.folder / str(server) / "socket.lock").unlink(missing_ok=True)
         with subprocess.Popen(
-                ["setsid", "--fork", "/usr/sbin/mariadbd",
+                ["setsid", "--fork", kind.SERVER,
                  f"--defaults-file={self.folder}/{server}/my.cnf"],
                 stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL):
             pass
@@ -137,6 +134,24 @@ class SupervisedServers:
             return 0
         return 0 if is_gone(pid) else pid
 
+    def processes(self, server):
+        """Also one that is starting, and has not written its pid file yet."""
+        option = f"--defaults-file={self.folder}/{server}/my.cnf".encode()
+        for file in Path("/proc").glob("[0-9]*/cmdline"):
+            with contextlib.suppress(OSError):
+                if option in file.read_bytes().split(b"\0"):
+                    yield int(file.parent.name)
+
+    def options_of_troupe(self, server):
+        return (self.folder / str(server) / "my.cnf.troupe").read_text("utf-8")
+
+    def status(self, server, name):
+        """A status variable of semi-synchronous masters, such as `clients`. None if it is down."""
+        side = kind.either("master", "source")
+        shown = self.client(server, f"show status like 'Rpl_semi_sync_{side}_{name}'")
+        words = shown.stdout.split()
+        return int(words[-1]) if words else None
+
     def signal(self, server, what):
         os.kill(self.pid(server), what)
 
@@ -145,7 +160,7 @@ class SupervisedServers:
 
     def client(self, server, statements):
         return subprocess.run(
-            ["mariadb", "--no-defaults", "-uroot", "-S", f"{self.folder}/{server}/socket", "-NB",
+            [kind.CLIENT, "--no-defaults", "-uroot", "-S", f"{self.folder}/{server}/socket", "-NB",
              "-e", statements], capture_output=True, text=True, timeout=60, check=False)
 
     def sql(self, server, statements):
@@ -215,15 +230,19 @@ class SupervisedGroupTest(LocalClusterTest):
         states = sorted(row["state"] for row in self.rows())
         if states != ["master"] + ["slave"] * (self.members - 1):
             return False
-        status = self.servers.client(
-            self.master(), "show status like 'Rpl_semi_sync_master_clients'")
-        return status.stdout.split()[-1:] == [str(self.members - 1)]
+        return self.servers.status(self.master(), "clients") == self.members - 1
 
     def wait_until_whole(self):
         try:
             wait_until(self.is_whole, "master and slaves")
         except TimeoutError:
             self.fail(json.dumps(self.rows(), indent=1))
+
+    def settle(self):
+        """Only then may another server fail: the slaves have all writes of the master."""
+        self.wait_until_whole()
+        wait_until(lambda: REPLACEABLE in self.servers.options_of_troupe(self.master()),
+                   "slaves that have all writes")
 
     def check_writes(self, acknowledged):
         """The tables are equal, and have these numbers."""

@@ -16,6 +16,9 @@ SECONDS_MAX = 3_600
 
 SCRIPTS = [
     "sql_test",
+    "sql_group_test",
+    "sql_failover_test",
+    "sql_commits_test",
 ]
 
 

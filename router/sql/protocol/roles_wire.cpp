@@ -17,8 +17,12 @@ actors::address address_in(const GroupMember& x) {
   return {x.host(), static_cast<std::uint16_t>(x.port())};
 }
 
+GroupRecord::State state_in(const GroupRecord& x) {
+  return x.state() == GroupRecord::MYSQL ? x.mysql_state() : x.state();
+}
+
 bool is_valid(const GroupRecord& x) {
-  return GroupRecord::State_IsValid(x.state())
+  return GroupRecord::State_IsValid(state_in(x)) && state_in(x) != GroupRecord::MYSQL
          && std::ranges::all_of(x.members(), [](const GroupMember& each) {
               return GroupMember::Task_IsValid(each.task()) && each.id() > 0
                      && !each.host().empty() && each.port() > 0
@@ -40,14 +44,14 @@ expected<sql_published_roles> read_sql_roles(std::string_view value) {
     return fail(ec::malformed, "the roles of the database servers are malformed");
   auto result = sql_published_roles{};
   result.epoch = record.epoch();
-  result.what = static_cast<sql_published_roles::state>(record.state());
+  result.what = static_cast<sql_published_roles::state>(state_in(record));
   result.trouble = record.trouble();
   result.checks_hosts = record.check_hosts();
   for (const auto& x : record.members()) {
     result.servers.push_back(address_in(x));
     if (x.id() == record.master() && result.what == sql_published_roles::state::serving)
       result.master = address_in(x);
-    else if (x.task() == GroupMember::NONE)
+    else if (x.task() == GroupMember::NONE && !x.was_master())
       result.readers.push_back(address_in(x));
   }
   return result;

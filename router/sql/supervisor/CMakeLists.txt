@@ -7,6 +7,7 @@ troupe_library(NAME router_sql_supervisor LEVEL 1
     holders.cpp
     next_orders.cpp
     orders.cpp
+    own_writes.cpp
     posix_server_work.cpp
     record.cpp
     relay_log.cpp
@@ -23,12 +24,16 @@ troupe_library(NAME router_sql_supervisor LEVEL 1
     group_questions.cpp
     groups.proto
     groups_actor.cpp
+    mysql_statements.cpp
     newcomers.cpp
     options_file.cpp
     outages.cpp
+    posix_client.cpp
+    posix_mysql_work.cpp
     posix_server.cpp
     record_wire.cpp
     server_questions.cpp
     sql_commands.cpp
+    statement_parts.cpp
     tls_certificate.cpp
   DEPS troupe::router_data troupe::router_sql_moves OpenSSL::Crypto)

@@ -1,5 +1,7 @@
 #include "router/sql/supervisor/agent_actor.hpp"
 
+#include "router/sql/supervisor/posix_mysql_work.hpp"
+
 #include <chrono>
 #include <cstdint>
 #include <limits>
@@ -24,11 +26,24 @@ constexpr auto script_deadline = std::chrono::minutes{1};
 void sql_worker_state::on(const sql_work& x) {
   if (x.what != sql_job_kind::copy)
     return end(x, do_sql_job(x.what, x.on, x.domain, environment_->owner));
+  if (x.on.process.dialect == sql_dialect::mysql)
+    return clone(x);
   auto target = sql_copy_target::open(x.on);
   if (!target)
     return end(x, target.error());
   target_ = std::move(*target);
   copy(x, 0);
+}
+
+/// The server fetches the data itself. The node of the source only says whether it may.
+void sql_worker_state::clone(const sql_work& x) {
+  environment_->read_part(
+    self_, x.from.node, {x.ticket, 0, x.from.process},
+    [=, this](const expected<sql_copy_part>& part) {
+      end(
+        x,
+        part ? clone_mysql(x.on, x.from, x.domain, environment_->owner) : part.error());
+    });
 }
 
 void sql_worker_state::copy(const sql_work& x, std::uint64_t number) {
@@ -56,6 +71,11 @@ void sql_worker_state::end(const sql_work& x, error why) {
 }
 
 caf::result<sql_copy_part> sql_worker_state::on(const sql_copy_read& x) {
+  if (x.number == 0 && x.from.dialect == sql_dialect::mysql) {
+    if (auto why = check_mysql_donor(x.from))
+      return why;
+    return sql_copy_part{};
+  }
   if (x.number == 0) {
     auto source = sql_copy_source::open(x.from);
     if (!source)

@@ -121,6 +121,7 @@ public:
   void on(const sql_run_script& x);
 
 private:
+  void clone(const sql_work& x);
   void copy(const sql_work& x, std::uint64_t number);
   void end(const sql_work& x, error why);
 

@@ -44,7 +44,7 @@ void sql_supervisor::replace_master(sql_record& next, time_point now) const {
 
 /// What it has to do before it follows the next one.
 sql_task sql_supervisor::task_of_lost_master(const sql_record& x) const {
-  // A restart has closed it, and has dropped what nobody had confirmed.
+  // A restart has closed it, and MariaDB has dropped what nobody had confirmed.
   if (const auto* facts = facts_of(x.master); facts != nullptr && facts->is_read_only)
     return sql_task::none;
   return rules_.rejoins ? sql_task::restart : sql_task::ask_restart;
@@ -58,6 +58,7 @@ void sql_supervisor::begin_switch(sql_record& next, sql_task of_former) const {
   next.is_alone = false;
   if (auto* former = next.find(next.former)) {
     former->task = of_former;
+    former->was_master = is_mysql() && rules_.rejoins;
     former->why = of_former == sql_task::ask_restart
                     ? "it was the master before; use 'sql rejoin' to let it follow"
                     : std::string{};
@@ -113,11 +114,12 @@ void sql_supervisor::choose(sql_record& next, time_point now) const {
     return report_missing(next, missing);
   next.what = state::switching;
   next.trouble.clear();
-  if (!is_ready)
+  if (!is_ready || report_conflict(next, all))
     return;
   next.master = best_candidate(next, all);
   if (auto* chosen = next.find(next.master)) {
     chosen->task = sql_task::none;
+    chosen->was_master = false;
     next.newest = all;
   }
 }
@@ -149,6 +151,7 @@ void sql_supervisor::give_back(sql_record& next) const {
   next.holders.insert(next.master);
   auto& master = *next.find(next.master);
   master.task = sql_task::none;
+  master.was_master = false;
   master.why.clear();
 }
 

@@ -3,14 +3,14 @@
 #include "actors/net/asio_name_lookup.hpp"
 #include "router/sql/protocol/command.hpp"
 #include "router/sql/protocol/login.hpp"
-#include "router/sql/protocol/password.hpp"
 #include "router/sql/protocol/table.hpp"
-#include "router/sql/supervisor/stored_programs.hpp"
 
 #include <chrono>
+#include <cstddef>
 #include <utility>
 
 #include <boost/asio/post.hpp>
+#include <fmt/format.h>
 
 namespace troupe::router {
 
@@ -34,6 +34,15 @@ constexpr auto many_results = std::uint64_t{1} << 17;
 constexpr auto charset = std::uint8_t{45}; // utf8mb4
 
 const auto lock_name = sql_text(sql_control_lock);
+
+bool may_fail(const std::string& statement) {
+  return statement.starts_with("KILL ") || statement.starts_with(sql_may_fail);
+}
+
+/// An error ends the whole text, and only the first result of a text is read.
+bool is_sent_alone(const std::string& statement) {
+  return may_fail(statement) || statement.starts_with("SELECT ");
+}
 
 } // namespace
 
@@ -77,7 +86,7 @@ private:
     std::shared_ptr {
       connection_
       } -> ask(
-        sql_query_payload(std::string{sql_session_settings} + "; " + sql_heartbeat()),
+        sql_query_payload(all_.queries_.settings + "; " + all_.queries_.heartbeat),
         sql_answer_kind::result, [this](const sql_answer& answer, const std::string&) {
           if (const auto& failure = answer.outcome().failure)
             return end(failure->text);
@@ -125,11 +134,11 @@ public:
 
   void check() {
     deadline_ = all_.now() + all_.environment_.silent_max;
-    ask(sql_variables_query(), [this](const std::vector<sql_row>& variables) {
-      ask(std::string{sql_slave_query}, [this, variables](const auto& slave) {
+    ask(all_.queries_.variables, [this](const std::vector<sql_row>& variables) {
+      ask(all_.queries_.slave, [this, variables](const auto& slave) {
         deadline_ = time_point::max();
         tell(read_facts(
-          variables.empty() ? sql_row{} : variables.front(),
+          all_.dialect_, variables.empty() ? sql_row{} : variables.front(),
           slave.empty() ? sql_row{} : slave.front()));
       });
     });
@@ -186,7 +195,13 @@ private:
       [self = shared_from_this()](const std::optional<sql_error>& why) {
         if (self->is_closed_)
           return;
-        if (!why)
+        if (!why && self->connection_->dialect() != self->all_.dialect_)
+          self->fail(
+            false,
+            fmt::format(
+              "it is {}, but its group has {} servers",
+              to_string(self->connection_->dialect()), to_string(self->all_.dialect_)));
+        else if (!why)
           self->take_control();
         else if (why->code == sql_unreachable)
           self->fail(true, why->text);
@@ -197,7 +212,7 @@ private:
 
   void take_control() {
     connection_->use(this);
-    ask(std::string{sql_session_settings}, [this](const auto&) { take_lock(); });
+    ask(all_.queries_.settings, [this](const auto&) { take_lock(); });
   }
 
   void take_lock() {
@@ -218,28 +233,43 @@ private:
     });
   }
 
-  /// Sends several statements at once, because clients may wait for their end. KILL is sent
-  /// alone: it may fail, and an error ends the whole text.
+  /// Sends several statements at once, because clients may wait for their end.
   void run_next() {
     const auto& all = script_.statements;
-    const auto is_kill = [&all](std::size_t i) { return all[i].starts_with("KILL "); };
     if (next_statement_ < all.size()) {
-      may_fail_ = is_kill(next_statement_);
       auto text = all[next_statement_++];
-      while (!may_fail_ && next_statement_ < all.size() && !is_kill(next_statement_))
+      may_fail_ = may_fail(text);
+      const auto is_alone = is_sent_alone(text);
+      while (!is_alone && next_statement_ < all.size()
+             && !is_sent_alone(all[next_statement_]))
         text += "; " + all[next_statement_++];
-      return ask(std::move(text), [this](const auto&) { run_next(); });
+      return ask(std::move(text), [this](const auto& rows) {
+        insert_statements(rows);
+        run_next();
+      });
     }
     if (!script_.last_command.empty())
       return send_last_command();
     if (script_.until_zero.empty())
       return end_order({});
+    may_fail_ = false;
     ask(script_.until_zero, [this](const auto& rows) {
       if (!rows.empty() && value_of(rows.front(), "count") != "0")
         run_next();
       else
         end_order({});
     });
+  }
+
+  void insert_statements(const std::vector<sql_row>& rows) {
+    auto found = std::vector<std::string>{};
+    for (const auto& row : rows)
+      if (const auto text = value_of(row, "statement"); !text.empty())
+        found.push_back(fmt::format("{}{}", sql_may_fail, text));
+    auto& all = script_.statements;
+    all.insert(
+      all.begin() + static_cast<std::ptrdiff_t>(next_statement_), found.begin(),
+      found.end());
   }
 
   void send_last_command() {
@@ -253,6 +283,7 @@ private:
 
   void end_order(error why) {
     deadline_ = time_point::max();
+    may_fail_ = false;
     script_ = {};
     tell(sql_order_done{std::move(why)});
   }
@@ -325,6 +356,10 @@ sql_control::~sql_control() {
 
 void sql_control::control(const sql_record& group) {
   const auto had_none = links_.empty();
+  if (had_none) {
+    dialect_ = group.dialect;
+    queries_ = queries_of(dialect_);
+  }
   std::erase_if(links_, [&](const auto& x) {
     const auto* member = group.find(x.first);
     const auto is_gone = member == nullptr || member->address != x.second->where();
@@ -371,9 +406,10 @@ std::shared_ptr<sql_connection> sql_control::make_connection(const std::string& 
 }
 
 sql_credentials sql_control::credentials() const {
-  return {
-    environment_.user, sql_key(environment_.password), sql_many_statements | many_results,
-    charset};
+  auto result
+    = sql_credentials{environment_.user, {}, sql_many_statements | many_results, charset};
+  result.set_password(environment_.password);
+  return result;
 }
 
 void sql_control::sweep() {

@@ -99,6 +99,8 @@ private:
   [[nodiscard]] time_point now() const { return environment_.clock->now(); }
 
   sql_control_environment environment_;
+  sql_dialect dialect_ = sql_dialect::mariadb; // Of the group.
+  sql_queries queries_;
   socket_poller poller_;
   boost::asio::steady_timer timer_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(); // Handlers watch it expire.

@@ -11,14 +11,6 @@ namespace {
 constexpr auto first_domain = std::uint32_t{1001};
 constexpr auto domain_count = std::uint32_t{399};
 
-/// Null if no other group has this domain.
-const std::string* other_with_domain(
-  std::uint32_t domain, const std::string& group, const sql_records& all) {
-  const auto found = std::ranges::find_if(
-    all, [&](const auto& x) { return x.first != group && x.second.domain == domain; });
-  return found == all.end() ? nullptr : &found->first;
-}
-
 } // namespace
 
 bool is_own_domain(std::uint32_t x) {
@@ -26,8 +18,10 @@ bool is_own_domain(std::uint32_t x) {
 }
 
 expected<std::uint32_t> domain_for(const std::string& group, const sql_records& all) {
-  const auto is_free
-    = [&](std::uint32_t x) { return other_with_domain(x, group, all) == nullptr; };
+  const auto is_free = [&](std::uint32_t domain) {
+    return std::ranges::none_of(
+      all, [&](const auto& x) { return x.first != group && x.second.domain == domain; });
+  };
   if (const auto own = all.find(group);
       own != all.end() && own->second.domain != 0 && is_free(own->second.domain))
     return own->second.domain;
@@ -43,13 +37,14 @@ expected<std::uint32_t> domain_for(const std::string& group, const sql_records& 
 
 std::string warn_of_domain(const std::string& group, const sql_records& all) {
   const auto own = all.find(group);
-  const auto* other
-    = own == all.end() ? nullptr : other_with_domain(own->second.domain, group, all);
-  if (other == nullptr)
+  if (own == all.end() || own->second.dialect == sql_dialect::mysql)
     return {};
-  return fmt::format(
-    "the groups {0} and {1} have the same GTID domain; use 'sql domain {0}'", group,
-    *other);
+  for (const auto& [name, other] : all)
+    if (name != group && other.domain == own->second.domain)
+      return fmt::format(
+        "the groups {0} and {1} have the same GTID domain; use 'sql domain {0}'", group,
+        name);
+  return {};
 }
 
 // In decimal digits: 3 of the domain, 4 of the epoch, and 3 of the member.

@@ -1,6 +1,6 @@
 /// Each group has a *domain*: a number from 1001 to 1399 that is the `gtid_domain_id` of its
 /// servers, and selects the range of their `server_id`. So no two groups have equal GTIDs.
-/// Groups that a release has made have the domain 0.
+/// MySQL has only the range. Groups that a release has made have the domain 0.
 #pragma once
 
 #include "actors/base/error.hpp"

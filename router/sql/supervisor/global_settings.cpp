@@ -17,7 +17,6 @@ constexpr auto dynamic_globals = std::to_array<std::string_view>(
    "autocommit",
    "character_set_server",
    "collation_server",
-   "default_regex_flags",
    "default_storage_engine",
    "default_week_format",
    "div_precision_increment",
@@ -29,16 +28,20 @@ constexpr auto dynamic_globals = std::to_array<std::string_view>(
    "log_bin_trust_function_creators",
    "max_allowed_packet",
    "max_join_size",
-   "max_recursive_iterations",
    "max_sort_length",
-   "max_statement_time",
-   "old_mode",
    "sql_auto_is_null",
    "sql_mode",
    "sql_safe_updates",
    "sql_select_limit",
-   "time_zone",
+   "time_zone"});
+
+constexpr auto mariadb_globals = std::to_array<std::string_view>(
+  {"default_regex_flags", "max_recursive_iterations", "max_statement_time", "old_mode",
    "tx_isolation"});
+
+constexpr auto mysql_globals = std::to_array<std::string_view>(
+  {"block_encryption_mode", "cte_max_recursion_depth", "max_execution_time",
+   "sql_require_primary_key", "transaction_isolation"});
 
 // Only a restart changes these.
 constexpr auto fixed_globals = std::to_array<std::string_view>(
@@ -47,7 +50,7 @@ constexpr auto fixed_globals = std::to_array<std::string_view>(
 
 constexpr auto global_prefix = std::string_view{"@@global."};
 
-/// MariaDB refuses a quoted number for a numeric variable.
+/// A server refuses a quoted number for a numeric variable.
 std::string literal_of_global(const std::string& value) {
   const auto is_number
     = !value.empty() && value.find_first_not_of("0123456789.") == std::string::npos;
@@ -60,9 +63,10 @@ std::string set_global(const std::string& name, const std::string& value) {
 
 } // namespace
 
-std::string global_columns() {
+std::string global_columns(sql_dialect x) {
   return fmt::format(
-    ", @@global.{}, @@global.{}", fmt::join(dynamic_globals, ", @@global."),
+    ", @@global.{}, @@global.{}, @@global.{}", fmt::join(dynamic_globals, ", @@global."),
+    fmt::join(x == sql_dialect::mysql ? mysql_globals : mariadb_globals, ", @@global."),
     fmt::join(fixed_globals, ", @@global."));
 }
 

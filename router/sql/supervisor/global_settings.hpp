@@ -1,7 +1,8 @@
-/// The global variables of MariaDB that change what a statement does or returns. They are
+/// The global variables of a server that change what a statement does or returns. They are
 /// not replicated, so they can differ between the servers of a group.
 #pragma once
 
+#include "router/sql/protocol/dialect.hpp"
 #include "router/sql/protocol/table.hpp"
 
 #include <map>
@@ -14,7 +15,7 @@ namespace troupe::router {
 using sql_globals = std::map<std::string, std::string>;
 
 /// The columns of a `SELECT` that returns them, each after a comma.
-[[nodiscard]] std::string global_columns();
+[[nodiscard]] std::string global_columns(sql_dialect x);
 
 /// Reads these columns.
 [[nodiscard]] sql_globals read_globals(const sql_row& row);

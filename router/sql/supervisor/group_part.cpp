@@ -55,7 +55,9 @@ void pass_work(
   question.set_ticket(x.ticket);
   question.set_term(x.term);
   question.set_domain(x.domain);
-  question.set_job(static_cast<std::uint32_t>(x.what));
+  const auto is_mysql = x.on.process.dialect == router::sql_dialect::mysql;
+  question.set_job(
+    static_cast<std::uint32_t>(x.what) + (is_mysql ? router::sql_mysql_jobs : 0));
   to_wire(x.on, *question.mutable_on());
   to_wire(x.from, *question.mutable_from());
   parts::ask_admin(

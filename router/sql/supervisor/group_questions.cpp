@@ -10,6 +10,7 @@
 #include "router/sql/supervisor/domains.hpp"
 #include "router/sql/supervisor/groups.pb.h"
 #include "router/sql/supervisor/groups_actor.hpp"
+#include "router/sql/supervisor/mysql_statements.hpp"
 #include "router/sql/supervisor/newcomers.hpp"
 #include "router/sql/supervisor/record_wire.hpp"
 
@@ -132,6 +133,7 @@ void warn_of_domains(
     row.add_warnings(std::move(text));
   else if (
     facts && !facts->is_read_only && x.record.domain != 0
+    && x.record.dialect == router::sql_dialect::mariadb
     && facts->domain != x.record.domain)
     row.add_warnings(fmt::format(
       "its gtid_domain_id is {}, but that of its group is {}; use 'sql domain {}'",
@@ -290,13 +292,17 @@ void find_member(
       = [&](ec code, const std::string& why) { done(fail(code, text + ": " + why)); };
     if (!found)
       return refuse(code_of(found.error()), sentence_of(found.error()));
-    if (found->version().find("MariaDB") == std::string::npos)
-      return refuse(ec::invalid_argument, "it is not MariaDB, but " + found->version());
+    const auto dialect = router::sql_dialect_of(found->version());
+    if (const auto why = router::sql_version_trouble(dialect, found->version());
+        !why.empty())
+      return refuse(ec::invalid_argument, why);
+    if (const auto why = check_upgraded(in); why && dialect == router::sql_dialect::mysql)
+      return refuse(code_of(why), "it is MySQL, and " + sentence_of(why));
     auto member = router::sql_member{};
     member.node = place->node;
     member.own_port = place->port;
     member.process = from_wire(found->process());
-    if (const auto place_of = router::options_place_of(member.process.command); !place_of)
+    if (const auto place_of = router::options_place_of(member.process); !place_of)
       return refuse(code_of(place_of.error()), sentence_of(place_of.error()));
     member.address = {found->report_host(), place->port};
     if (found->report_port() != 0)
@@ -307,7 +313,7 @@ void find_member(
           member.address.host = link->host;
     done(router::sql_newcomer{
       text, std::move(member), may_have_data ? std::string{} : found->databases(),
-      found->runs_events()});
+      found->runs_events(), found->uncopyable()});
   });
 }
 
@@ -344,7 +350,9 @@ first_record(const std::vector<router::sql_newcomer>& servers, std::uint32_t dom
   record.master = record.former = 1;
   record.holders = {1};
   record.is_alone = true; // A commit that waits for a slave would hold up its copy.
-  record.checks_hosts = true;
+  record.dialect = servers.front().member.process.dialect;
+  // MySQL cannot be told the address of a client.
+  record.checks_hosts = record.dialect == router::sql_dialect::mariadb;
   record.runs_events = servers.front().runs_events;
   return record;
 }
@@ -368,6 +376,10 @@ void found_beside(
     }
     if (const auto why = router::check_newcomers(servers, groups))
       return to.fail(why);
+    if (const auto& first = servers.front(); !first.uncopyable.empty())
+      return to.fail(fail(
+        ec::wrong_state,
+        first.name + ": " + router::text_for_uncopyable(first.uncopyable)));
     write_group(
       in, x.group(), first_record(servers, check_upgraded(in) ? 0 : *domain), to);
   });
@@ -409,7 +421,7 @@ router::sql_server_id find_server(const router::sql_record& x, const std::string
 }
 
 std::string text_for_removed(const router::sql_member& x) {
-  const auto place = router::options_place_of(x.process.command);
+  const auto place = router::options_place_of(x.process);
   return to_string(x.address)
          + " leaves the group. It keeps its data, and accepts no "
            "writes until you delete "
@@ -476,6 +488,10 @@ void add_beside(
     in, x.server(), x.overwrite(), [=](const expected<router::sql_newcomer>& added) {
       if (!added)
         return to.fail(added.error());
+      if (
+        const auto why
+        = router::check_dialect(added->member, groups.at(x.group()).dialect))
+        return to.fail(why);
       if (const auto why = router::check_newcomers({&*added, 1}, groups))
         return to.fail(why);
       auto question = x;

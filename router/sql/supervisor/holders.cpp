@@ -74,9 +74,11 @@ void sql_supervisor::leave_full_disk(sql_record& next, time_point now) const {
 void sql_supervisor::judge_slaves(sql_record& next) const {
   for (auto& x : next.members) {
     const auto* facts = facts_of(x.id);
+    if (x.id == next.master || x.task != sql_task::none || facts == nullptr)
+      continue;
+    judge_own_writes(x);
     if (
-      x.id == next.master || x.task != sql_task::none || facts == nullptr
-      || facts->obstacle == sql_obstacle::none
+      x.task != sql_task::none || facts->obstacle == sql_obstacle::none
       || facts->master != next.find(next.master)->address)
       continue;
     x.why = facts->trouble;
@@ -141,7 +143,7 @@ bool sql_supervisor::add_holders(sql_record& next) const {
       continue;
     const auto& facts = *facts_of(x.id);
     // The master has accepted its position: they have the same history. But a master does
-    // not check domains that it lacks.
+    // not check domains or UUIDs that it lacks.
     const auto& start = find(x.id)->start;
     const auto is_accepted
       = facts.received == newest
@@ -157,6 +159,12 @@ bool sql_supervisor::add_holders(sql_record& next) const {
 /// Holders that are not needed any more would delay the choice of a master if they were
 /// missing.
 void sql_supervisor::drop_holders(sql_record& next, time_point now) const {
+  // A MySQL master keeps all writes, and as a holder it is asked before the next is chosen.
+  if (is_mysql() && record_->holders.contains(next.master))
+    std::erase_if(next.holders, [&](sql_server_id id) {
+      const auto* member = next.find(id);
+      return member != nullptr && member->task == sql_task::copy;
+    });
   const auto kept = kept_holders(next, now);
   if (kept != next.holders && may_keep_only(next, kept)) {
     next.holders = kept;

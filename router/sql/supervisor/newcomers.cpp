@@ -28,12 +28,24 @@ error check_not_member(
   return {};
 }
 
+error check_dialect(const sql_member& x, sql_dialect of_group) {
+  if (x.process.dialect == of_group)
+    return {};
+  return fail(
+    ec::wrong_state,
+    fmt::format(
+      "{} is {}, but the group has {} servers; one cannot follow the other",
+      to_string(x.address), to_string(x.process.dialect), to_string(of_group)));
+}
+
 error check_newcomers(std::span<const sql_newcomer> all, const sql_records& groups) {
   for (auto i = std::size_t{0}; i < all.size(); ++i) {
     for (const auto& other : all.first(i))
       if (is_same_server(all[i].member, other.member))
         return fail(
           ec::invalid_argument, to_string(other.member.address) + " is named twice");
+    if (auto why = check_dialect(all[i].member, all.front().member.process.dialect))
+      return why;
     for (const auto& [group, record] : groups)
       if (auto why = check_not_member(all[i].member, group, record))
         return why;

@@ -17,6 +17,7 @@ struct sql_newcomer {
   sql_member member{};             ///< Without a server_id.
   std::string databases_at_risk{}; ///< That a copy would replace without consent.
   bool runs_events = false;
+  std::string uncopyable{}; ///< Tables whose rows a copy of it would lack.
 };
 
 using sql_records = std::map<std::string, sql_record>; ///< By the name of the group.
@@ -25,7 +26,10 @@ using sql_records = std::map<std::string, sql_record>; ///< By the name of the g
 [[nodiscard]] error
 check_not_member(const sql_member& x, const std::string& group, const sql_record& record);
 
-/// Advises `--overwrite` only if nothing else is wrong.
+/// Fails unless `x` is a server of the group's dialect.
+[[nodiscard]] error check_dialect(const sql_member& x, sql_dialect of_group);
+
+/// Advises `--overwrite` only if nothing else is wrong. The first server says the dialect.
 [[nodiscard]] error
 check_newcomers(std::span<const sql_newcomer> all, const sql_records& groups);
 

@@ -40,6 +40,10 @@ void sql_supervisor::order_next(const sql_member& x, output& out, time_point now
   server.asked_at = now;
   if (order->what == acknowledge)
     server.acknowledge_at = now + rules_.silent_max;
+  if (order->what == conform)
+    server.conform_at = now + rules_.silent_max;
+  if (order->what == check && x.id == record_->master)
+    note_positions();
   if (order->what == adopt)
     server.to_adopt.clear();
   if (order->what == open || order->what == admit) {
@@ -68,8 +72,10 @@ sql_supervisor::order_for(const sql_member& x, time_point now) const {
   if (
     auto order = x.id == record_->master ? order_for_master(x, now) : order_for_slave(x))
     return order;
-  if (!facts_of(x.id)->logs_rows && x.task == sql_task::none)
-    return sql_order{.to = x.id, .what = log_rows};
+  if (
+    !facts_of(x.id)->conforms && x.task == sql_task::none
+    && now >= find(x.id)->conform_at)
+    return sql_order{.to = x.id, .what = conform};
   return std::nullopt;
 }
 
@@ -77,8 +83,8 @@ sql_supervisor::order_for(const sql_member& x, time_point now) const {
 /// chosen, a node may need its connection to replay a relay log.
 bool sql_supervisor::must_take_domain(const sql_member& x) const {
   const auto& facts = *facts_of(x.id);
-  return record_->domain != 0 && facts.domain != record_->domain && facts.is_read_only
-         && record_->master != 0 && x.task == sql_task::none;
+  return !is_mysql() && record_->domain != 0 && facts.domain != record_->domain
+         && facts.is_read_only && record_->master != 0 && x.task == sql_task::none;
 }
 
 std::optional<sql_order>
@@ -173,7 +179,7 @@ std::optional<sql_order> sql_supervisor::order_for_slave(const sql_member& x) co
   }
   if (facts.receives && facts.confirms)
     return sql_order{.to = x.id, .what = seal};
-  if (!attached && contains(admitted_, x.id))
+  if (!attached && contains(admitted_, x.id) && may_follow(x.id))
     return to_follow;
   return std::nullopt;
 }
@@ -207,9 +213,11 @@ sql_supervisor::job_for(const sql_member& x, time_point now) const {
     return sql_job{x.id, install};
   const auto is_holder = r.holders.contains(x.id);
   if (x.task == sql_task::copy && is_served) {
-    // What only it has confirmed must not be replaced.
-    const auto from
-      = is_holder && !r.holders.contains(r.master) ? sql_server_id{} : donor_for(x.id);
+    // What only it has confirmed must not be replaced. MySQL erases its data first, and must
+    // not be chosen then.
+    const auto from = is_holder && (is_mysql() || !r.holders.contains(r.master))
+                        ? sql_server_id{}
+                        : donor_for(x.id);
     return from == 0 ? std::nullopt : std::optional{sql_job{x.id, copy, from}};
   }
   if (x.task == sql_task::restart && may_restart_former(x.id, now))

@@ -21,21 +21,39 @@ std::string option_in(const std::vector<std::string>& command, std::string_view 
   return result;
 }
 
+/// @param read the file or the folder that the server reads.
+expected<sql_options_place>
+mysql_options_place(const std::string& read, const std::string& suffix) {
+  if (read.empty())
+    return fail(
+      ec::wrong_state, "it has no file of options; create /etc/my.cnf, or start it with "
+                       "--defaults-file=FILE, so that troupe can configure it");
+  const auto section = "mysqld" + suffix;
+  if (!read.ends_with('/'))
+    return sql_options_place{read + suffix + ".troupe", read, section};
+  // The names sort after mysqld.cnf, and that with a suffix after that without.
+  const auto* const name = suffix.empty() ? "z0-troupe" : "z1-troupe";
+  return sql_options_place{read + name + suffix + ".cnf", {}, section};
+}
+
 } // namespace
 
-expected<sql_options_place> options_place_of(const std::vector<std::string>& command) {
+expected<sql_options_place> options_place_of(const sql_process& x) {
+  const auto& command = x.command;
   if (std::ranges::find(command, "--no-defaults") != command.end())
     return fail(
       ec::wrong_state, "it was started with --no-defaults; start it with "
                        "--defaults-file=FILE, so that troupe can configure it");
   const auto suffix = option_in(command, "--defaults-group-suffix");
   const auto file = option_in(command, "--defaults-file");
-  // MariaDB changes to its data directory when it starts, so `sql_process::folder` does
+  // A server changes to its data directory when it starts, so `sql_process::folder` does
   // not tell what the path was relative to.
   if (!file.empty() && !file.starts_with('/'))
     return fail(
       ec::wrong_state, "it was started with a relative path in --defaults-file; start it "
                        "with an absolute path, so that troupe can configure it");
+  if (x.dialect == sql_dialect::mysql)
+    return mysql_options_place(file.empty() ? x.options : file, suffix);
   const auto section = "mariadbd" + suffix;
   if (!file.empty())
     return sql_options_place{file + ".troupe", file, section};
@@ -77,6 +95,47 @@ std::string options_text(const sql_options_place& place, const sql_options& x) {
            "init-rpl-role = "
          + (x.cuts_log ? "SLAVE" : "MASTER") + "\n"
          + (x.certificate.empty() ? std::string{} : fmt::format("ssl-cert = \"{0}\"\nssl-key = \"{0}\"\n", x.certificate));
+}
+
+std::string mysql_options_text(const sql_options_place& place, const sql_options& x) {
+  return fmt::format(
+    R"(# Written by troupe for `sql init`. Changes are overwritten.
+{}[{}]
+server-id = {}
+log-bin = {}
+relay-log = troupe-relay
+log-replica-updates = 1
+binlog-format = ROW
+binlog-row-image = FULL
+binlog-row-value-options = ""
+gtid-mode = ON
+enforce-gtid-consistency = ON
+sync-binlog = 1
+innodb-flush-log-at-trx-commit = 1
+sync-relay-log = 1
+replica-net-timeout = 10
+# The relay log has acknowledged writes, so a restart must keep it.
+relay-log-recovery = 0
+# With workers, a slave that has a part of a transaction needs a minute to stop.
+replica-parallel-workers = 0
+plugin-load-add = semisync_source.so
+plugin-load-add = semisync_replica.so
+plugin-load-add = mysql_clone.so
+loose-rpl-semi-sync-replica-enabled = 1
+loose-rpl-semi-sync-source-enabled = 0
+loose-rpl-semi-sync-source-wait-point = AFTER_SYNC
+loose-rpl-semi-sync-source-wait-for-replica-count = 1
+loose-rpl-semi-sync-source-wait-no-replica = 1
+loose-rpl-semi-sync-source-timeout = 4294967295
+loose-clone-donor-timeout-after-network-failure = 1
+# Only troupe starts replication and events, and makes a master writable.
+event-scheduler = OFF
+skip-replica-start = 1
+read-only = 1
+super-read-only = 1
+)",
+    x.cuts_log ? "# It is a master that its slaves can replace at once.\n" : "",
+    place.section, server_id_of(x.domain, x.id, 0), x.binlog);
 }
 
 std::string with_include(std::string text, const sql_options_place& place) {

@@ -1,7 +1,7 @@
 /// The file with the options that a database server needs in a group.
 ///
-/// MariaDB reads it after its other files, so it takes precedence. Options on the command
-/// line take precedence over all files.
+/// The server reads it after its other files, so it takes precedence. Options on the command
+/// line, and MySQL's `SET PERSIST`, take precedence over all files.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -9,7 +9,6 @@
 
 #include <string>
 #include <string_view>
-#include <vector>
 
 namespace troupe::router {
 
@@ -19,14 +18,14 @@ struct sql_options_place {
   /// The server's `--defaults-file`, which must include `file`. Empty if the server reads
   /// `file` by default.
   std::string including{};
-  std::string section; ///< "mariadbd", or with the suffix of one of several servers.
+  std::string
+    section; ///< "mariadbd" or "mysqld", with the suffix of one of several servers.
   bool operator==(const sql_options_place&) const = default;
 };
 
-/// Finds the place for a server that was started by `command`. Fails with ec::wrong_state
+/// Finds the place for a server. Fails with ec::wrong_state
 /// if it reads no files, or if its `--defaults-file` is a relative path.
-[[nodiscard]] expected<sql_options_place>
-options_place_of(const std::vector<std::string>& command);
+[[nodiscard]] expected<sql_options_place> options_place_of(const sql_process& x);
 
 struct sql_options {
   sql_server_id id = 0;
@@ -38,6 +37,10 @@ struct sql_options {
 
 [[nodiscard]] std::string
 options_text(const sql_options_place& place, const sql_options& x);
+
+/// The same for MySQL, which needs no certificate and cannot cut its binlog.
+[[nodiscard]] std::string
+mysql_options_text(const sql_options_place& place, const sql_options& x);
 
 /// `text` with the line that includes the options. Unchanged if it has that line.
 [[nodiscard]] std::string with_include(std::string text, const sql_options_place& place);

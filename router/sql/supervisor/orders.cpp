@@ -32,8 +32,8 @@ std::string_view to_string(sql_order_kind x) {
       return "adopt";
     case sql_order_kind::take_domain:
       return "take domain";
-    case sql_order_kind::log_rows:
-      return "log rows";
+    case sql_order_kind::conform:
+      return "conform";
   }
   return "?";
 }

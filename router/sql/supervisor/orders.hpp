@@ -36,9 +36,9 @@ struct sql_member_facts {
   bool receives = false;                   ///< From its master, or tries to.
   bool is_connected = false;               ///< To its master.
   bool applies = false;                    ///< What it has received.
-  sql_position applied{};
-  sql_position received{};        ///< Includes what it has applied.
-  std::uint64_t transactions = 0; ///< Of clients, in progress.
+  sql_position applied{};                  ///< With the commits that wait for a slave.
+  sql_position received{};                 ///< Includes what it has applied.
+  std::uint64_t transactions = 0;          ///< Of clients, in progress.
   std::optional<duration> lag{};
   sql_obstacle obstacle = sql_obstacle::none;
   std::string trouble{};             ///< The server's own words about the obstacle.
@@ -48,7 +48,7 @@ struct sql_member_facts {
   bool runs_events = false;
   sql_globals globals{};
   std::uint32_t domain = 0; ///< `gtid_domain_id`
-  bool logs_rows = true;    ///< Its binlog has whole rows, and no statements.
+  bool conforms = true;     ///< It has the settings that `conform` makes.
 };
 
 enum class sql_order_kind : std::uint8_t {
@@ -68,7 +68,7 @@ enum class sql_order_kind : std::uint8_t {
   adopt, ///< Change global settings.
   /// Use the domain of the group. It ends the connections of clients, which keep theirs.
   take_domain,
-  log_rows,
+  conform, ///< Undo changes of settings on which supervision and moves depend.
 };
 
 [[nodiscard]] std::string_view to_string(sql_order_kind x);
@@ -91,10 +91,11 @@ struct sql_order {
 enum class sql_job_kind : std::uint8_t {
   install, ///< Write its settings, restart it, and create the accounts.
   start,   ///< If it has crashed.
-  restart, ///< End it at once. It drops what no slave has confirmed, and is read-only.
+  restart, ///< End it at once. It is read-only. MariaDB drops what is unconfirmed.
   replay,  ///< Apply what it had received before it was restarted.
   copy,    ///< Replace its data by those of another server.
   /// A restart drops what no slave has confirmed: right for a master that waits for slaves.
+  /// MySQL cannot do that, and keeps all.
   cut_log,
   keep_log, ///< A restart keeps all writes.
 };

@@ -2,7 +2,8 @@
 
 #include "actors/base/posix_folder.hpp"
 #include "actors/os/posix_program.hpp"
-#include "router/sql/supervisor/statements.hpp"
+#include "router/sql/supervisor/mysql_statements.hpp"
+#include "router/sql/supervisor/posix_client.hpp"
 #include "router/sql/supervisor/tls_certificate.hpp"
 
 #include <algorithm>
@@ -23,7 +24,6 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
-#include <pwd.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -70,7 +70,7 @@ int copy_rights(int file, const fs::path& original) {
 
 /// Replaces the file atomically and durably. Returns 0 or an errno.
 int replace_file(const fs::path& path, std::string_view text) {
-  // `mkostemp` replaces the Xs. MariaDB ignores the temporary file, because its name does
+  // `mkostemp` replaces the Xs. A server ignores the temporary file, because its name does
   // not end with ".cnf".
   auto temporary = path.string() + ".new-XXXXXX";
   const auto file = ::mkostemp(temporary.data(), O_CLOEXEC);
@@ -174,18 +174,22 @@ std::optional<fs::path> process_with(const std::set<std::string>& sockets) {
 }
 
 /// Source: proc(5), /proc/net/unix.
-std::string unix_socket_of(const fs::path& process) {
+std::vector<std::string> unix_sockets_of(const fs::path& process) {
   constexpr auto columns = std::size_t{8};
   const auto files = open_files(process);
+  auto found = std::set<std::string>{};
   auto in = std::istringstream{read_file("/proc/net/unix")};
   for (auto line = std::string{}; std::getline(in, line);) {
     const auto words = words_of(line);
     if (
       words.size() >= columns && !words[7].starts_with('@')
       && files.contains("socket:[" + words[6] + "]"))
-      return words[7];
+      found.insert(words[7]);
   }
-  return {};
+  auto result = std::vector<std::string>{found.begin(), found.end()};
+  std::ranges::stable_partition(
+    result, [](const std::string& x) { return !x.ends_with("mysqlx.sock"); });
+  return result;
 }
 
 std::vector<std::string> command_of(const fs::path& process) {
@@ -194,6 +198,16 @@ std::vector<std::string> command_of(const fs::path& process) {
   for (auto word = std::string{}; std::getline(in, word, '\0');)
     result.push_back(word);
   return result;
+}
+
+/// Where the packages of Debian and Ubuntu, and those of Red Hat, have MySQL's options.
+std::string default_mysql_options() {
+  auto ignored = std::error_code{};
+  for (const auto* const path :
+       {"/etc/mysql/mysql.conf.d/", "/etc/mysql/my.cnf", "/etc/my.cnf"})
+    if (fs::exists(path, ignored))
+      return path;
+  return {};
 }
 
 sql_process describe(const fs::path& process) {
@@ -210,13 +224,22 @@ sql_process describe(const fs::path& process) {
   while (unit.ends_with('\n'))
     unit.pop_back();
   unit = unit.substr(unit.rfind('/') + 1);
-  if (unit.ends_with(".service") && unit.find("mariadb") != std::string::npos)
+  if (
+    unit.ends_with(".service")
+    && (unit.find("mariadb") != std::string::npos || unit.find("mysql") != std::string::npos))
     result.unit = unit;
-  result.socket = unix_socket_of(process);
+  // MariaDB's `mysqld` is a link to `mariadbd`.
+  const auto program = fs::read_symlink(process / "exe", ignored);
+  if (program.filename().string().starts_with("mysqld") && !result.command.empty()) {
+    result.dialect = sql_dialect::mysql;
+    result.options = default_mysql_options();
+    if (!result.command.front().starts_with('/')) // The server has left that folder.
+      result.command.front() = (program.parent_path() / "mysqld").string();
+  }
   return result;
 }
 
-bool is_mariadb(const std::vector<std::string>& command) {
+bool is_sql_server(const std::vector<std::string>& command) {
   return !command.empty()
          && (command.front().ends_with("mariadbd") || command.front().ends_with("mysqld"));
 }
@@ -233,7 +256,7 @@ int process_of(const sql_process& x) {
   const auto after_name = state.rfind(')');
   const auto has_ended = after_name == std::string::npos || after_name + 2 >= state.size()
                          || state[after_name + 2] == 'Z';
-  return has_ended || !is_mariadb(command_of(folder)) ? 0 : number;
+  return has_ended || !is_sql_server(command_of(folder)) ? 0 : number;
 }
 
 constexpr auto questions = std::string_view{
@@ -242,32 +265,33 @@ constexpr auto questions = std::string_view{
   "FROM information_schema.schemata WHERE schema_name NOT IN ('mysql', 'sys', "
   "'information_schema', 'performance_schema', 'test')), ''), @@event_scheduler"};
 
-/// The user of this process, quoted if SQL needs that.
-std::string own_account() {
-  auto entry = passwd{};
-  auto buffer = std::vector<char>(std::size_t{1} << 14);
-  passwd* found = nullptr;
-  ::getpwuid_r(::geteuid(), &entry, buffer.data(), buffer.size(), &found);
-  const auto name = std::string{found != nullptr ? found->pw_name : "USER"};
-  const auto is_plain
-    = std::ranges::all_of(name, [](char x) { return x >= 'a' && x <= 'z'; });
-  return (is_plain ? name : sql_text(name)) + "@localhost";
+/// MySQL has a second socket for its X Protocol, which only a login tells from the first.
+expected<std::string> ask_at_any_socket(const fs::path& process, sql_process& x) {
+  auto result = expected<std::string>{fail(ec::not_found, "it has none")};
+  for (const auto& socket : unix_sockets_of(process)) {
+    x.socket = socket;
+    result = ask_sql_server(x, questions);
+    if (result || is_refused_login(result.error()))
+      break;
+  }
+  return result;
 }
 
-error explain_refusal(std::uint16_t port, const std::string& why) {
-  if (why.find("Access denied") == std::string::npos)
+/// Finds what would keep a MySQL server from working in a group.
+error inspect_mysql(sql_instance& x) {
+  const auto plugins = ask_sql_server(
+    x.process, "SELECT plugin_name FROM information_schema.plugins WHERE plugin_name IN "
+               "('rpl_semi_sync_master', 'rpl_semi_sync_slave')");
+  const auto tables = ask_sql_server(x.process, mysql_uncopyable_query);
+  if (!plugins || !tables)
+    return plugins ? tables.error() : plugins.error();
+  if (!plugins->empty())
     return fail(
-      ec::unauthorized,
-      fmt::format(
-        "the node cannot ask the server on port {} through its Unix socket: {}", port,
-        why));
-  return fail(
-    ec::unauthorized,
-    fmt::format(
-      "the server on port {0} refuses the node's login through its Unix socket: {1}. Run "
-      "there: CREATE USER {2} IDENTIFIED VIA unix_socket; GRANT ALL ON *.* TO {2} WITH "
-      "GRANT OPTION (ALTER USER, if the account exists)",
-      port, why, own_account()));
+      ec::wrong_state,
+      "it has the plugin rpl_semi_sync_master or rpl_semi_sync_slave, which excludes the "
+      "ones that troupe loads; use UNINSTALL PLUGIN, and remove them from its options");
+  x.uncopyable = tables->substr(0, tables->find('\n'));
+  return {};
 }
 
 // -- TLS
@@ -314,14 +338,14 @@ expected<sql_instance> find_sql_server(std::uint16_t port) {
   auto result = sql_instance{};
   if (process)
     result.process = describe(*process);
-  if (!is_mariadb(result.process.command))
+  if (!is_sql_server(result.process.command))
     return fail(
       ec::not_found,
       "no MariaDB server listens on port " + std::to_string(port)
-        + " that the node can see. Start it, and run the node as root or as its user");
-  const auto answer = ask_sql_server(result.process, questions);
+        + ", and no MySQL server, that the node can see. Start it, and run the node as root or as its user");
+  const auto answer = ask_at_any_socket(*process, result.process);
   if (!answer)
-    return explain_refusal(port, sentence_of(answer.error()));
+    return explain_refusal(result.process.dialect, port, answer.error());
   auto values = std::vector<std::string>{};
   auto in = std::istringstream{answer->substr(0, answer->find('\n')) + "\t"};
   for (auto value = std::string{}; std::getline(in, value, '\t');)
@@ -342,10 +366,15 @@ expected<sql_instance> find_sql_server(std::uint16_t port) {
   result.report_port = static_cast<std::uint16_t>(number_in(values[5]));
   result.databases = values[7];
   result.runs_events = values[8] == "ON";
+  if (x.dialect == sql_dialect::mysql)
+    if (auto why = inspect_mysql(result))
+      return why;
   return result;
 }
 
 // -- its life
+
+int sql_process_id(const sql_process& x) { return process_of(x); }
 
 bool is_running(const sql_process& x) { return process_of(x) != 0; }
 
@@ -369,7 +398,12 @@ error end_sql_server(const sql_process& x, bool at_once) {
   if (process == 0)
     return {};
   ::kill(process, at_once ? SIGKILL : SIGTERM);
-  for (auto left = end_deadline; process_of(x) == process; left -= poll_time) {
+  return await_sql_end(x, process);
+}
+
+error await_sql_end(const sql_process& x, int process) {
+  for (auto left = end_deadline; process != 0 && process_of(x) == process;
+       left -= poll_time) {
     if (left <= duration{0})
       return fail(ec::deadline_exceeded, "the server does not end");
     sleep_for(poll_time);
@@ -378,9 +412,12 @@ error end_sql_server(const sql_process& x, bool at_once) {
 }
 
 error start_sql_server(const sql_process& x) {
-  if (!is_mariadb(x.command))
+  if (!is_sql_server(x.command))
     return fail(ec::invalid_argument, "it is not known how the server was started");
   if (!is_running(x)) {
+    // MySQL does not start while the process in this file exists, even as a zombie.
+    if (x.dialect == sql_dialect::mysql)
+      ::unlink((fs::path{x.data} / (x.socket + ".lock")).c_str());
     if (!x.unit.empty()) {
       if (const auto done = run_program(
             {.command = {"systemctl", "restart", x.unit}}, {}, start_deadline);
@@ -396,6 +433,10 @@ error start_sql_server(const sql_process& x) {
       return begun.error();
     }
   }
+  return await_sql_server(x);
+}
+
+error await_sql_server(const sql_process& x) {
   auto silent = duration{0};
   for (auto left = start_deadline; !ask_sql_server(x, "SELECT 1"); left -= poll_time) {
     silent = is_running(x) ? duration{0} : silent + poll_time;
@@ -408,21 +449,15 @@ error start_sql_server(const sql_process& x) {
   return {};
 }
 
-expected<std::string> ask_sql_server(const sql_process& x, std::string_view statements) {
-  const auto socket = fs::path{x.socket}.is_absolute() ? x.socket : x.data + x.socket;
-  return run_program(
-    {.command
-     = {"mariadb", "--no-defaults", "--socket=" + socket, "--batch", "--skip-column-names", "--binary-mode"}},
-    statements, answer_deadline);
-}
-
 error write_sql_options(const sql_process& x, sql_options options) {
-  const auto place = options_place_of(x.command);
+  const auto place = options_place_of(x);
   if (!place)
     return place.error();
-  if (!decides_about_tls(x))
+  const auto is_mysql = x.dialect == sql_dialect::mysql; // It makes a certificate itself.
+  if (!is_mysql && !decides_about_tls(x))
     options.certificate = provide_certificate(x);
-  const auto text = options_text(*place, options);
+  const auto text
+    = is_mysql ? mysql_options_text(*place, options) : options_text(*place, options);
   if (read_file(place->file) != text)
     if (auto why = write_file(place->file, text))
       return why;

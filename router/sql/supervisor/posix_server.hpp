@@ -1,4 +1,4 @@
-/// The MariaDB servers of this machine as processes. All functions block.
+/// The database servers of this machine as processes. All functions block.
 ///
 /// The node must see their processes and files, and log in through their Unix sockets: it
 /// runs as root, or as the user of the servers.
@@ -10,7 +10,6 @@
 
 #include <cstdint>
 #include <string>
-#include <string_view>
 
 namespace troupe::router {
 
@@ -23,11 +22,15 @@ struct sql_instance {
   std::uint16_t report_port = 0;
   std::string databases{}; ///< Those of users, with commas.
   bool runs_events = false;
+  std::string uncopyable{}; ///< Tables whose rows a copy would lack, with commas.
 };
 
 /// Fails with ec::not_found if none listens on this port, and with ec::unauthorized if it
 /// refuses the node's login.
 [[nodiscard]] expected<sql_instance> find_sql_server(std::uint16_t port);
+
+/// 0 unless it is running.
+[[nodiscard]] int sql_process_id(const sql_process& x);
 
 [[nodiscard]] bool is_running(const sql_process& x);
 
@@ -43,9 +46,9 @@ struct sql_instance {
 /// Returns when it answers. Does nothing if it is running.
 [[nodiscard]] error start_sql_server(const sql_process& x);
 
-/// Executes statements as its administrator. Returns the values with tabs and newlines.
-[[nodiscard]] expected<std::string>
-ask_sql_server(const sql_process& x, std::string_view statements);
+/// For an end and a start that somebody else has caused.
+[[nodiscard]] error await_sql_end(const sql_process& x, int process);
+[[nodiscard]] error await_sql_server(const sql_process& x);
 
 /// Also makes a certificate, unless the operator has decided about TLS.
 [[nodiscard]] error write_sql_options(const sql_process& x, sql_options options);

@@ -1,8 +1,11 @@
 #include "router/sql/supervisor/posix_server_work.hpp"
 
 #include "router/sql/supervisor/domains.hpp"
+#include "router/sql/supervisor/posix_client.hpp"
+#include "router/sql/supervisor/posix_mysql_work.hpp"
 #include "router/sql/supervisor/posix_server.hpp"
 #include "router/sql/supervisor/relay_log.hpp"
+#include "router/sql/supervisor/statement_parts.hpp"
 #include "router/sql/supervisor/statements.hpp"
 #include "router/sql/supervisor/stored_programs.hpp"
 
@@ -175,10 +178,8 @@ error replay(const sql_member& on, std::uint32_t domain) {
     return "RELAY_LOG_FILE = " + sql_text(at.file)
            + ", RELAY_LOG_POS = " + std::to_string(at.offset);
   };
-  // It skips transactions with its own server_id, and may need some of them back.
-  constexpr auto unused_id = 4'294'967'295U;
   const auto begun = ask_sql_server(
-    x, "STOP SLAVE; SET GLOBAL server_id = " + std::to_string(unused_id)
+    x, "STOP SLAVE; SET GLOBAL server_id = " + std::to_string(sql_replay_id)
          + "; CHANGE MASTER TO MASTER_USE_GTID = no, " + place(begin)
          + "; START SLAVE SQL_THREAD UNTIL " + place(end) + ";");
   if (!begun)
@@ -234,9 +235,11 @@ error give_to(const fs::path& folder, const sql_process& x) {
 error do_sql_job(
   sql_job_kind what, const sql_member& on, std::uint32_t domain, const sql_owner& owner) {
   using enum sql_job_kind;
+  const auto is_mysql = on.process.dialect == sql_dialect::mysql;
   switch (what) {
     case sql_job_kind::install:
-      return router::install(on, domain, owner);
+      return is_mysql ? install_mysql(on, domain, owner)
+                      : router::install(on, domain, owner);
     case start:
       if (is_running(on.process) || has_crashed(on.process))
         return start_sql_server(on.process);
@@ -244,12 +247,14 @@ error do_sql_job(
         ec::wrong_state,
         "somebody has stopped it; start it, or remove it from the group");
     case restart:
+      if (is_mysql)
+        return restart_with(on, domain, false, true);
       // MariaDB does not start if it would have to cut DDL or a write to a table without
       // transactions. With its whole binlog, it follows the master or waits for an operator.
       return restart_with(on, domain, true, true) ? restart_with(on, domain, false, true)
                                                   : error{};
     case sql_job_kind::replay:
-      return router::replay(on, domain);
+      return is_mysql ? replay_mysql(on, domain) : router::replay(on, domain);
     case cut_log:
     case keep_log:
       return write_sql_options(

@@ -26,7 +26,7 @@ struct sql_owner {
 [[nodiscard]] error do_sql_job(
   sql_job_kind what, const sql_member& on, std::uint32_t domain, const sql_owner& owner);
 
-/// The data of a running server, as a stream.
+/// The data of a running MariaDB server, as a stream.
 class sql_copy_source {
 public:
   [[nodiscard]] static expected<std::unique_ptr<sql_copy_source>>
@@ -48,7 +48,7 @@ private:
   std::unique_ptr<memory_descriptor> errors_;
 };
 
-/// Replaces the data of a server.
+/// Replaces the data of a MariaDB server.
 class sql_copy_target {
 public:
   [[nodiscard]] static expected<std::unique_ptr<sql_copy_target>>

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "actors/base/address.hpp"
+#include "router/sql/protocol/dialect.hpp"
 #include "router/sql/protocol/gtid.hpp"
 #include "router/sql/protocol/roles.hpp"
 
@@ -43,6 +44,9 @@ struct sql_process {
   std::string data{};
   std::string pid_file{};
   std::string binlog{}; ///< The option log-bin.
+  sql_dialect dialect = sql_dialect::mariadb;
+  /// What MySQL reads without `--defaults-file`: a file, or a folder with a slash at its end.
+  std::string options{};
   bool operator==(const sql_process&) const = default;
 };
 
@@ -54,6 +58,9 @@ struct sql_member {
   sql_task task = sql_task::none;
   std::string why{}; ///< Of the task, for people.
   sql_process process{};
+  /// Of a MySQL group. Writes that only it has were never acknowledged, so a copy may
+  /// replace them without an operator. Cleared when it is known to have none.
+  bool was_master = false;
   bool operator==(const sql_member&) const = default;
 };
 
@@ -79,6 +86,7 @@ struct sql_record {
   bool checks_hosts = false; ///< The default of `sql.check_hosts`.
   bool runs_events = false;  ///< The master has `event_scheduler=ON`.
   std::uint32_t domain = 0;  ///< See `domains.hpp`. 0: it has none of its own.
+  sql_dialect dialect = sql_dialect::mariadb; ///< Of all members.
 
   bool operator==(const sql_record&) const = default;
 

@@ -20,6 +20,8 @@ void to_wire(const sql_process& x, sql::v1::ServerProcess& out) {
   out.set_data(x.data);
   out.set_pid_file(x.pid_file);
   out.set_binlog(x.binlog);
+  out.set_mysql(x.dialect == sql_dialect::mysql);
+  out.set_options(x.options);
 }
 
 sql_process from_wire(const sql::v1::ServerProcess& x) {
@@ -32,7 +34,9 @@ sql_process from_wire(const sql::v1::ServerProcess& x) {
     x.socket(),
     x.data(),
     x.pid_file(),
-    x.binlog()};
+    x.binlog(),
+    x.mysql() ? sql_dialect::mysql : sql_dialect::mariadb,
+    x.options()};
 }
 
 void to_wire(const sql_member& x, GroupMember& out) {
@@ -43,6 +47,7 @@ void to_wire(const sql_member& x, GroupMember& out) {
   out.set_own_port(x.own_port);
   out.set_task(static_cast<GroupMember::Task>(x.task));
   out.set_why(x.why);
+  out.set_was_master(x.was_master);
   to_wire(x.process, *out.mutable_process());
 }
 
@@ -54,13 +59,18 @@ sql_member from_wire(const GroupMember& x) {
     static_cast<std::uint16_t>(x.own_port()),
     static_cast<sql_task>(x.task()),
     x.why(),
-    from_wire(x.process())};
+    from_wire(x.process()),
+    x.was_master()};
 }
 
 std::string encode(const sql_record& x) {
   auto out = GroupRecord{};
   out.set_epoch(x.epoch);
   out.set_state(static_cast<GroupRecord::State>(x.what));
+  if (x.dialect == sql_dialect::mysql) {
+    out.set_mysql_state(out.state());
+    out.set_state(GroupRecord::MYSQL);
+  }
   out.set_master(x.master);
   out.set_trouble(x.trouble);
   out.mutable_holders()->Assign(x.holders.begin(), x.holders.end());
@@ -79,13 +89,16 @@ std::string encode(const sql_record& x) {
 }
 
 expected<sql_record> decode_sql_record(std::string_view bytes) {
-  if (const auto valid = read_sql_roles(bytes); !valid)
-    return valid.error();
+  const auto roles = read_sql_roles(bytes);
+  if (!roles)
+    return roles.error();
   auto in = GroupRecord{};
   in.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()));
   auto result = sql_record{};
   result.epoch = in.epoch();
-  result.what = static_cast<sql_record::state>(in.state());
+  result.what = roles->what;
+  if (in.state() == GroupRecord::MYSQL)
+    result.dialect = sql_dialect::mysql;
   result.master = in.master();
   result.trouble = in.trouble();
   result.holders = {in.holders().begin(), in.holders().end()};

@@ -25,4 +25,8 @@ void to_wire(const sql_member& x, sql::v1::GroupMember& out);
 void to_wire(const sql_process& x, sql::v1::ServerProcess& out);
 [[nodiscard]] sql_process from_wire(const sql::v1::ServerProcess& x);
 
+/// Is added to the number of a job on a MySQL server. A node of a release would give the
+/// server the options of MariaDB, but refuses unknown jobs.
+inline constexpr auto sql_mysql_jobs = std::uint32_t{100};
+
 } // namespace troupe::router

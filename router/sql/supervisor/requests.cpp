@@ -40,6 +40,8 @@ error sql_supervisor::apply(const sql_group_change& x, sql_record& next) const {
   if (x.what == add) {
     if (auto why = check_not_member(x.member, group_, next))
       return why;
+    if (auto why = check_dialect(x.member, next.dialect))
+      return why;
     if (member != nullptr) // Two requests at once have got the same server_id.
       return refuse(to_string(member->address) + " has just been added; try again");
     next.members.push_back(x.member);
@@ -58,6 +60,7 @@ error sql_supervisor::apply(const sql_group_change& x, sql_record& next) const {
   }
   if (member->task == sql_task::none && is_attached(next, member->id))
     return refuse(name + " follows the master already");
+  member->was_master = is_mysql() && member->task == sql_task::ask_restart;
   if (member->task == sql_task::ask_restart)
     member->task = sql_task::restart;
   else if (member->task == sql_task::ask_copy)
@@ -96,6 +99,8 @@ error sql_supervisor::switch_to(const sql_group_change& x, sql_record& next) con
 /// A session keeps the domain with which it has begun. So the master takes the steps of a
 /// planned switch, which ends all sessions, and is chosen again.
 error sql_supervisor::change_domain(const sql_group_change& x, sql_record& next) const {
+  if (is_mysql())
+    return refuse("MySQL has no domains: the GTIDs of its servers differ anyway");
   if (next.what == state::lost)
     return refuse(next.trouble);
   const auto* master = find(next.master);
@@ -118,10 +123,16 @@ error sql_supervisor::accept_loss(const sql_group_change& x, sql_record& next) c
     return fail(ec::not_found, "name the server that becomes the master");
   if (facts == nullptr)
     return refuse(name_of(next, x.server) + " does not answer");
+  if (is_mysql() && next.find(x.server)->task == sql_task::copy)
+    return refuse(name_of(next, x.server) + " may have only a part of its copy");
   auto present = sql_server_ids{x.server};
-  for (const auto id : next.holders)
-    if (facts_of(id) != nullptr && !find(id)->cannot_replay)
+  for (const auto id : next.holders) {
+    const auto* other = facts_of(id);
+    if (
+      other != nullptr && !find(id)->cannot_replay
+      && (other->received.covers(facts->received) || facts->received.covers(other->received)))
       present.insert(id);
+  }
   if (next.former == 0)
     begin_switch(next, task_of_lost_master(next));
   else if (const auto lost = std::exchange(next.master, 0); lost != 0) {
@@ -129,6 +140,8 @@ error sql_supervisor::accept_loss(const sql_group_change& x, sql_record& next) c
     ++next.epoch;
     next.former = lost;
   }
+  for (auto& member : next.members)
+    member.was_master = false; // It may have acknowledged writes that nobody else has.
   next.holders = present;
   next.wanted = x.server;
   next.what = state::switching;

@@ -74,6 +74,7 @@ void inspect(
       reply.set_report_port(found.report_port);
       reply.set_databases(found.databases);
       reply.set_runs_events(found.runs_events);
+      reply.set_uncopyable(found.uncopyable);
       to(std::move(reply));
     });
 }
@@ -83,8 +84,9 @@ void work(
   ask_agent(
     in, x.on().node(), x, to,
     router::sql_work{
-      x.ticket(), x.term(), static_cast<router::sql_job_kind>(x.job()), from_wire(x.on()),
-      from_wire(x.from()), x.domain()},
+      x.ticket(), x.term(),
+      static_cast<router::sql_job_kind>(x.job() % router::sql_mysql_jobs),
+      from_wire(x.on()), from_wire(x.from()), x.domain()},
     [to](const router::sql_work_state& state) {
       auto reply = WorkOnServer::Reply{};
       reply.set_done(state.is_done);

@@ -1,9 +1,9 @@
 #include "router/sql/supervisor/statements.hpp"
 
-#include "router/sql/supervisor/domains.hpp"
+#include "router/sql/supervisor/mysql_statements.hpp"
+#include "router/sql/supervisor/statement_parts.hpp"
 #include "router/sql/supervisor/stored_programs.hpp"
 
-#include <algorithm>
 #include <chrono>
 
 #include <fmt/format.h>
@@ -12,26 +12,17 @@ namespace troupe::router {
 
 namespace {
 
-// Of an error that a server reports about its replication.
-constexpr auto trouble_bytes_max = std::size_t{300};
-
 // A server with event_scheduler=DISABLED refuses any change of it.
 constexpr auto stop_scheduler
   = "IF @@global.event_scheduler = 'ON' THEN SET GLOBAL event_scheduler = OFF; END IF";
 
-/// The account with which the server `id` replicates.
-std::string account_of(const sql_order_context& in, sql_server_id id) {
-  return sql_text(in.user + "_" + std::to_string(id)) + "@'%'";
-}
-
 /// Not in the binlog: it is about connections to this server only.
 void admit_slaves(const sql_order& x, const sql_order_context& in, sql_script& out) {
-  auto refused = std::string{};
   out.statements.emplace_back("SET SESSION sql_log_bin = 0");
   for (const auto& member : in.group->members) {
     if (member.id == x.to)
       continue;
-    const auto account = account_of(in, member.id);
+    const auto account = replication_user(in, member.id) + "@'%'";
     const auto is_admitted = x.slaves.contains(member.id);
     // Creates it if it is missing.
     out.statements.push_back(
@@ -39,17 +30,11 @@ void admit_slaves(const sql_order& x, const sql_order_context& in, sql_script& o
       + sql_text(in.password));
     out.statements.push_back(
       "ALTER USER " + account + " ACCOUNT " + (is_admitted ? "UNLOCK" : "LOCK"));
-    if (is_admitted)
-      continue;
-    out.statements.push_back("KILL USER " + account);
-    refused += (refused.empty() ? "" : ", ")
-               + sql_text(in.user + "_" + std::to_string(member.id));
+    if (!is_admitted)
+      out.statements.push_back("KILL USER " + account);
   }
   out.statements.emplace_back("SET SESSION sql_log_bin = 1");
-  if (!refused.empty())
-    out.until_zero = "SELECT COUNT(*) AS count FROM information_schema.processlist "
-                     "WHERE user IN ("
-                     + refused + ")";
+  out.until_zero = count_refused(x, in);
 }
 
 /// The server has logged all that it has applied, so its binlog knows where to go on. That
@@ -58,19 +43,6 @@ constexpr auto take_position
   = "SET GLOBAL gtid_slave_pos = TRIM(BOTH ',' FROM REGEXP_REPLACE("
     "CONCAT(@@global.gtid_slave_pos, ',', @@global.gtid_binlog_pos), "
     R"('(?<![^,])([0-9]+)-[0-9]+-[0-9]+,(?=(.*,)?\\1-)', '')))";
-
-/// Only a slave that confirms writes has to have them on its disk at once. Others could not
-/// catch up with a busy master.
-std::string sync_received(bool at_once) {
-  return std::string{"SET GLOBAL sync_relay_log = "} + (at_once ? "1" : "10000");
-}
-
-/// A server ignores transactions that have its own server_id. A crashed master may have lost
-/// some of its own, which it now gets back. So it has a new one whenever it follows.
-std::string take_new_id(const sql_order& x, const sql_order_context& in) {
-  return fmt::format(
-    "SET GLOBAL server_id = {}", server_id_of(in.group->domain, x.to, in.group->epoch));
-}
 
 void follow_master(const sql_order& x, const sql_order_context& in, sql_script& out) {
   const auto& master = in.group->find(x.master)->address;
@@ -82,10 +54,10 @@ void follow_master(const sql_order& x, const sql_order_context& in, sql_script& 
     std::string{"SET GLOBAL rpl_semi_sync_slave_enabled = "} + (x.flag ? "1" : "0"),
     sync_received(x.flag),
     take_position,
-    "CHANGE MASTER TO MASTER_HOST = " + sql_text(master.host)
-      + ", MASTER_PORT = " + std::to_string(master.port) + ", MASTER_USER = "
-      + sql_text(in.user + "_" + std::to_string(x.to)) + ", MASTER_PASSWORD = "
-      + sql_text(in.password) + ", MASTER_USE_GTID = slave_pos, MASTER_CONNECT_RETRY = 1"
+    "CHANGE MASTER TO MASTER_HOST = " + sql_text(master.host) + ", MASTER_PORT = "
+      + std::to_string(master.port) + ", MASTER_USER = " + replication_user(in, x.to)
+      + ", MASTER_PASSWORD = " + sql_text(in.password)
+      + ", MASTER_USE_GTID = slave_pos, MASTER_CONNECT_RETRY = 1"
       + (in.uses_tls ? ", MASTER_SSL = 1" : ""),
     "START SLAVE"};
   if (x.ends_clients) // After `read_only`, and before commits stop waiting.
@@ -94,13 +66,8 @@ void follow_master(const sql_order& x, const sql_order_context& in, sql_script& 
 
 /// The events stop after `read_only`, because that can fail and the server stay the master.
 void close_server(const sql_order& x, const sql_order_context& in, sql_script& out) {
-  using std::chrono::seconds;
-  const auto patience
-    = std::clamp(std::chrono::ceil<seconds>(in.patience), seconds{1}, seconds{3});
   auto& all = out.statements;
-  all.push_back(fmt::format(
-    "SET SESSION lock_wait_timeout = {0}, innodb_lock_wait_timeout = {0}",
-    patience.count()));
+  all.push_back(limit_lock_waits(in));
   if (x.ends_clients)
     all.push_back(sql_list_events());
   all.emplace_back("SET GLOBAL read_only = 1");
@@ -109,31 +76,12 @@ void close_server(const sql_order& x, const sql_order_context& in, sql_script& o
     all.push_back(sql_end_clients());
 }
 
-/// A semi-synchronous slave that asks for the binlog from a place on confirms all before
-/// that place. Source: COM_BINLOG_DUMP in MariaDB's protocol, which is `[0x12][u32 offset]
-/// [u16 flags][u32 server_id][file]`, little-endian. The flag 1 ends it at the binlog's end.
-void acknowledge_up_to(const sql_binlog_place& place, sql_script& out) {
-  out.statements = {"SET @rpl_semi_sync_slave = 1, @mariadb_slave_capability = 4, "
-                    "@master_binlog_checksum = @@global.binlog_checksum"};
-  const auto offset = std::min<std::uint64_t>(place.offset, 0xffff'ffffU);
-  out.last_command = "\x12";
-  for (const auto shift : {0U, 8U, 16U, 24U})
-    out.last_command += static_cast<char>((offset >> shift) & 0xffU);
-  out.last_command += std::string{1, 0, 0, 0, 0, 0} + place.file;
-}
-
-bool has_one_of(std::string_view text, std::initializer_list<std::string_view> words) {
-  return std::ranges::any_of(
-    words, [text](std::string_view x) { return text.find(x) != std::string_view::npos; });
-}
-
 /// The errors of MariaDB with these numbers stop replication for good.
 void read_obstacle(const sql_row& slave, sql_member_facts& out) {
   constexpr auto fatal_master_error = 1236;
   constexpr auto out_of_order = 1950;
   const auto io_error = value_of(slave, "Last_IO_Error");
-  const auto sql_error = value_of(slave, "Last_SQL_Error");
-  out.trouble = (sql_error.empty() ? io_error : sql_error).substr(0, trouble_bytes_max);
+  out.trouble = replication_trouble(slave);
   const auto sql_number = number_of<int>(slave, "Last_SQL_Errno").value_or(0);
   if (!out.receives && number_of<int>(slave, "Last_IO_Errno") == fatal_master_error)
     out.obstacle = has_one_of(io_error, {"purged", "Could not find GTID state"})
@@ -145,24 +93,7 @@ void read_obstacle(const sql_row& slave, sql_member_facts& out) {
     out.obstacle = sql_obstacle::broken;
 }
 
-bool is_true(const sql_row& row, std::string_view column) {
-  const auto text = value_of(row, column);
-  return text == "1" || text == "ON";
-}
-
-} // namespace
-
-std::string sql_text(std::string_view x) {
-  auto result = std::string{"'"};
-  for (const auto character : x) {
-    if (character == '\'' || character == '\\')
-      result += '\\';
-    result += character;
-  }
-  return result + "'";
-}
-
-sql_script script_of(const sql_order& x, const sql_order_context& in) {
+sql_script mariadb_script_of(const sql_order& x, const sql_order_context& in) {
   using enum sql_order_kind;
   auto result = sql_script{};
   auto& all = result.statements;
@@ -212,7 +143,9 @@ sql_script script_of(const sql_order& x, const sql_order_context& in) {
         = {"STOP SLAVE", "RESET SLAVE ALL", "SET GLOBAL rpl_semi_sync_slave_enabled = 0"};
       break;
     case acknowledge:
-      acknowledge_up_to(x.up_to, result);
+      all = {"SET @rpl_semi_sync_slave = 1, @mariadb_slave_capability = 4, "
+             "@master_binlog_checksum = @@global.binlog_checksum"};
+      result.last_command = binlog_request(x.up_to);
       break;
     case stop_events:
       all = {stop_scheduler};
@@ -228,14 +161,14 @@ sql_script script_of(const sql_order& x, const sql_order_context& in) {
           in.group->domain),
         sql_end_clients()};
       break;
-    case log_rows:
+    case conform:
       all = {"SET GLOBAL binlog_format = 'ROW', GLOBAL binlog_row_image = 'FULL'"};
       break;
   }
   return result;
 }
 
-std::string sql_variables_query() {
+std::string mariadb_variables_query() {
   return fmt::format(
     "SELECT @@global.read_only AS read_only, "
     "@@global.rpl_semi_sync_master_enabled AS waits, "
@@ -244,28 +177,17 @@ std::string sql_variables_query() {
     "@@global.gtid_slave_pos AS slave_position, "
     "@@global.event_scheduler AS runs_events, "
     "@@global.gtid_domain_id AS domain, "
-    "@@global.binlog_format = 'ROW' AND @@global.binlog_row_image = 'FULL' AS logs_rows, "
+    "@@global.binlog_format = 'ROW' AND @@global.binlog_row_image = 'FULL' AS conforms, "
     "(SELECT COUNT(*) FROM information_schema.innodb_trx) AS transactions, "
     "({0} = 'RPL_SEMI_SYNC_MASTER_WAIT_SESSIONS') AS waiting_commits, "
     "({0} = 'RPL_SEMI_SYNC_MASTER_YES_TX') AS confirmed_commits{1}",
     "SELECT variable_value FROM information_schema.global_status WHERE variable_name",
-    global_columns());
+    global_columns(sql_dialect::mariadb));
 }
 
-sql_member_facts read_facts(const sql_row& variables, const sql_row& slave) {
-  auto result = sql_member_facts{};
-  result.is_read_only = is_true(variables, "read_only");
-  result.waits_for_slaves = is_true(variables, "waits");
-  result.confirms = is_true(variables, "confirms");
-  result.transactions = number_of<std::uint64_t>(variables, "transactions").value_or(0);
-  result.waiting_commits
-    = number_of<std::uint64_t>(variables, "waiting_commits").value_or(0);
-  result.confirmed_commits
-    = number_of<std::uint64_t>(variables, "confirmed_commits").value_or(0);
-  result.runs_events = is_true(variables, "runs_events");
+sql_member_facts read_mariadb_facts(const sql_row& variables, const sql_row& slave) {
+  auto result = read_common_facts(variables);
   result.domain = number_of<std::uint32_t>(variables, "domain").value_or(0);
-  result.logs_rows = is_true(variables, "logs_rows");
-  result.globals = read_globals(variables);
   result.applied = sql_position{value_of(variables, "binlog_position")};
   result.applied.add(sql_position{value_of(variables, "slave_position")});
   result.received = result.applied;
@@ -288,6 +210,37 @@ sql_member_facts read_facts(const sql_row& variables, const sql_row& slave) {
     result.lag = std::chrono::seconds{*lag};
   read_obstacle(slave, result);
   return result;
+}
+
+} // namespace
+
+std::string sql_text(std::string_view x) {
+  auto result = std::string{"'"};
+  for (const auto character : x) {
+    if (character == '\'' || character == '\\')
+      result += '\\';
+    result += character;
+  }
+  return result + "'";
+}
+
+sql_script script_of(const sql_order& x, const sql_order_context& in) {
+  return in.group->dialect == sql_dialect::mysql ? mysql_script_of(x, in)
+                                                 : mariadb_script_of(x, in);
+}
+
+sql_queries queries_of(sql_dialect x) {
+  if (x == sql_dialect::mysql)
+    return mysql_queries();
+  return {
+    std::string{sql_session_settings}, mariadb_variables_query(), "SHOW SLAVE STATUS",
+    sql_heartbeat()};
+}
+
+sql_member_facts
+read_facts(sql_dialect x, const sql_row& variables, const sql_row& slave) {
+  return x == sql_dialect::mysql ? read_mysql_facts(variables, slave)
+                                 : read_mariadb_facts(variables, slave);
 }
 
 } // namespace troupe::router

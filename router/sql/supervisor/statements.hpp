@@ -1,4 +1,5 @@
-/// The SQL behind a supervisor's orders, and what servers answer. For MariaDB 10.11.
+/// The SQL behind a supervisor's orders, and what servers answer.
+/// `statements.cpp` has that of MariaDB 10.11, and `mysql_statements.cpp` that of MySQL.
 #pragma once
 
 #include "router/sql/protocol/table.hpp"
@@ -11,7 +12,7 @@
 namespace troupe::router {
 
 /// The lock that a supervisor's connection has on a server. Only its owner sends orders.
-/// MariaDB releases it when the connection has ended, and with it its last statement.
+/// A server releases it when the connection has ended, and with it its last statement.
 inline constexpr auto sql_control_lock = std::string_view{"troupe.control"};
 
 /// What the statements need besides the order.
@@ -23,7 +24,12 @@ struct sql_order_context {
   bool uses_tls = false; ///< For replication.
 };
 
+/// Stands before a statement whose failure does not end its script. KILL needs none.
+inline constexpr auto sql_may_fail = std::string_view{"/* may fail */ "};
+
 struct sql_script {
+  /// MySQL has no loops outside of stored programs. So the rows of a SELECT are further
+  /// statements, in the column `statement`. They are executed next, and may fail.
   std::vector<std::string> statements{};
 
   /// Then this query is repeated until its value is 0. Empty: it is not needed.
@@ -36,14 +42,21 @@ struct sql_script {
 /// @pre `x` is no `check`.
 [[nodiscard]] sql_script script_of(const sql_order& x, const sql_order_context& in);
 
-/// The queries of a check. Their first rows go to `read_facts`.
-[[nodiscard]] std::string sql_variables_query();
-inline constexpr auto sql_slave_query = std::string_view{"SHOW SLAVE STATUS"};
+/// What a supervisor sends besides orders.
+struct sql_queries {
+  std::string settings;  ///< Makes a session independent of the global settings.
+  std::string variables; ///< Of a check. Its first row goes to `read_facts`.
+  std::string slave;     ///< The same.
+  std::string heartbeat; ///< Commits a write that is replicated.
+};
+
+[[nodiscard]] sql_queries queries_of(sql_dialect x);
 
 /// @param slave empty if the server follows nobody.
-[[nodiscard]] sql_member_facts read_facts(const sql_row& variables, const sql_row& slave);
+[[nodiscard]] sql_member_facts
+read_facts(sql_dialect x, const sql_row& variables, const sql_row& slave);
 
-/// Quotes a text for MariaDB.
+/// Quotes a text.
 [[nodiscard]] std::string sql_text(std::string_view x);
 
 } // namespace troupe::router

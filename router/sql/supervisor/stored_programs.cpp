@@ -19,13 +19,14 @@ constexpr auto update_event_list = std::string_view{R"(
 
 } // namespace
 
+std::string creation_of(const sql_own_table& x) {
+  return fmt::format(
+    "CREATE TABLE IF NOT EXISTS mysql.{} ({}) ENGINE = InnoDB", x.name, x.columns);
+}
+
 std::string sql_create_tables() {
-  return R"(
-  CREATE TABLE IF NOT EXISTS mysql.troupe_disabled_events (
-    db CHAR(64) COLLATE utf8mb3_bin, name CHAR(64) COLLATE utf8mb3_general_ci,
-    PRIMARY KEY (db, name)) ENGINE = InnoDB;
-  CREATE TABLE IF NOT EXISTS mysql.troupe_heartbeat (
-    id TINYINT PRIMARY KEY, beats BIGINT UNSIGNED NOT NULL) ENGINE = InnoDB;)";
+  return fmt::format(
+    "{}; {};", creation_of(sql_own_tables[0]), creation_of(sql_own_tables[1]));
 }
 
 // The account of troupe may write on a read-only server, so the statement has to look.

@@ -6,6 +6,7 @@
 /// and the next master enables all others.
 #pragma once
 
+#include <array>
 #include <string>
 #include <string_view>
 
@@ -16,6 +17,19 @@ inline constexpr auto sql_session_settings = std::string_view{
   "SET SESSION sql_mode = '', autocommit = 1, sql_safe_updates = 0, tx_read_only = 0, "
   "tx_isolation = 'READ-COMMITTED', max_statement_time = 0, completion_type = 'NO_CHAIN', "
   "sql_select_limit = 18446744073709551615, max_join_size = 18446744073709551615"};
+
+/// A table of the supervisor in the schema `mysql`, of MariaDB or MySQL.
+struct sql_own_table {
+  std::string_view name;
+  std::string_view columns;
+};
+
+inline constexpr auto sql_own_tables = std::to_array<sql_own_table>(
+  {{"troupe_disabled_events", "db CHAR(64) COLLATE utf8mb3_bin, name CHAR(64) COLLATE "
+                              "utf8mb3_general_ci, PRIMARY KEY (db, name)"},
+   {"troupe_heartbeat", "id TINYINT PRIMARY KEY, beats BIGINT UNSIGNED NOT NULL"}});
+
+[[nodiscard]] std::string creation_of(const sql_own_table& x);
 
 /// Creates the tables of the supervisor if they are missing. Ends with a semicolon.
 [[nodiscard]] std::string sql_create_tables();

@@ -75,8 +75,11 @@ sql_supervisor::seen(std::optional<sql_stored_record> x, time_point now) {
   record_ = std::move(x->record);
   version_ = x->version;
   newest_.add(record_->newest);
-  if (is_first)
+  if (is_first) {
     phase_since_ = now;
+    for (auto& [_, each] : servers_)
+      each.forget_writes();
+  }
   if (record_->supervisor == self_) {
     for (auto& [_, each] : servers_)
       each.is_controlled |= each.is_connected && each.connected_in < operations_;
@@ -109,6 +112,8 @@ sql_supervisor::output sql_supervisor::written(std::uint64_t version, time_point
   }
   if (before->master != record_->master) {
     admitted_.reset();
+    for (auto& [_, x] : servers_)
+      x.forget_writes();
     if (record_->master == 0)
       servers_[before->master].check_at = now + count_interval;
     else
@@ -156,6 +161,7 @@ sql_supervisor::output sql_supervisor::connected(sql_server_id id, time_point no
   x.is_connected = true;
   x.is_controlled = x.is_refused = x.is_fresh = x.is_beating = false;
   x.is_replayed = x.cannot_replay = false;
+  x.forget_writes();
   x.connected_in = operations_;
   x.answered_at = x.check_at = now;
   x.facts.reset();
@@ -192,6 +198,8 @@ sql_supervisor::checked(sql_server_id id, sql_member_facts facts, time_point now
     x.check_at = now + count_interval;
   watch_commits(id, facts, now);
   pass_on_globals(id, facts);
+  if (record_ && id == record_->master)
+    compare_positions(facts);
   x.checked_at = x.asked_at;
   x.facts = std::move(facts);
   x.is_fresh = true;
@@ -241,6 +249,8 @@ sql_supervisor::finished(const sql_job& job, const error& trouble, time_point no
   auto out = output{};
   auto& x = servers_[job.to];
   x.job.reset();
+  if (job.what == sql_job_kind::copy)
+    x.forget_writes();
   x.job_trouble = trouble ? sentence_of(trouble) : std::string{};
   x.job_at = trouble ? now + job_pause : now;
   using enum sql_job_kind;

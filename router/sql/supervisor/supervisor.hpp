@@ -17,6 +17,7 @@
 /// The record and what the servers say determine the next step, so a supervisor can take
 /// over at any time. `choice.cpp` chooses masters, `holders.cpp` says
 /// who has all writes, `next_orders.cpp` brings the servers to their roles,
+/// `own_writes.cpp` finds servers with writes that the master lacks,
 /// `commits.cpp` sees to it that the master commits, `outages.cpp` says what deserves an
 /// alert, and `requests.cpp` serves operators.
 ///
@@ -215,6 +216,10 @@ private:
     time_point acknowledge_at{};              // Not before.
     std::optional<time_point> behind_since;   // It lacks writes, and receives no byte.
     bool receives_nothing = false;
+    time_point conform_at{}; // Not before.
+
+    std::optional<sql_position> had; // When the master's present check was sent.
+    bool has_own_writes = false;     // That check has not found them.
 
     std::optional<sql_job_kind> job;
     time_point job_at{}; // Not before.
@@ -224,6 +229,12 @@ private:
     bool is_replayed = false;
     bool cannot_replay = false;
     std::optional<bool> cuts_log;
+
+    /// The master or the server's data have changed.
+    void forget_writes() {
+      had.reset();
+      has_own_writes = false;
+    }
   };
 
   void decide(output& out, time_point now);
@@ -265,6 +276,14 @@ private:
   [[nodiscard]] bool is_confirming(const sql_record& x, sql_server_id id) const;
   [[nodiscard]] bool is_silent_slave(sql_server_id id) const;
   [[nodiscard]] sql_server_ids admissible(const sql_record& x, time_point now) const;
+
+  // own_writes.cpp
+  void note_positions();
+  void compare_positions(const sql_member_facts& master);
+  void judge_own_writes(sql_member& x) const;
+  [[nodiscard]] bool may_follow(sql_server_id id) const;
+  [[nodiscard]] bool report_conflict(sql_record& next, const sql_position& all) const;
+  [[nodiscard]] bool is_mysql() const { return record_->dialect == sql_dialect::mysql; }
 
   // next_orders.cpp
   void order_next(const sql_member& x, output& out, time_point now);

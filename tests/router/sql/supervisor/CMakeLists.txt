@@ -2,6 +2,7 @@ troupe_test(RING unit
   SOURCES
     domains_test.cpp
     group_world.cpp
+    mysql_statements_test.cpp
     newcomers_test.cpp
     relay_log_test.cpp
     server_model.cpp

@@ -16,24 +16,29 @@ constexpr auto check_deadline = duration{2s};
 
 } // namespace
 
-group_world::group_world(std::uint64_t seed, std::size_t servers) : random_{seed} {
+group_world::group_world(
+  std::uint64_t seed, std::size_t servers, sql_dialect dialect, bool rejoins)
+    : random_{seed} {
   auto& record = stored_.record;
+  record.dialect = dialect;
   record.epoch = 1;
   record.what = sql_record::state::switching;
   record.master = record.former = 1;
   record.holders = {1};
   for (std::size_t i = 1; i <= servers; ++i) {
     const auto id = static_cast<sql_server_id>(i);
-    servers_.emplace_back(id);
+    servers_.emplace_back(id, dialect);
     auto member = sql_member{};
     member.id = id;
+    member.process.dialect = dialect;
     member.address = address_of(id);
     record.members.push_back(std::move(member));
   }
   stored_.version = 1;
   for (std::size_t i = 0; i < nodes_.size(); ++i)
     nodes_[i].core.emplace(
-      "shop", "node" + std::to_string(i), sql_supervisor_rules{.disk_free_min = 100});
+      "shop", "node" + std::to_string(i),
+      sql_supervisor_rules{.rejoins = rejoins, .disk_free_min = 100});
   lead(0);
 }
 
@@ -249,20 +254,33 @@ void group_world::execute(
 
 void group_world::work(std::size_t i, const sql_job& x) {
   const auto group = *nodes_[i].core->record();
-  after(some(20ms, 500ms), [=, this] {
+  const auto erases = x.what == sql_job_kind::copy && group.dialect == sql_dialect::mysql;
+  if (erases)
+    after(some(1ms, 20ms), [=, this] {
+      if (!begin_job(x, group))
+        server(x.to).erase();
+    });
+  after(some(20ms, 500ms) + (erases ? 1s : 0s), [=, this] {
     const auto trouble = do_job(x, group);
     tell(i, [=, this](sql_supervisor& y) { return y.finished(x, trouble, now_); });
   });
 }
 
-error group_world::do_job(const sql_job& x, const sql_record& group) {
-  using enum sql_job_kind;
+error group_world::begin_job(const sql_job& x, const sql_record& group) {
   auto& to = server(x.to);
   if (to.is_isolated)
     return fail(ec::unreachable, "its node does not answer");
   if (group.term < to.newest_term)
     return fail(ec::wrong_state, "another node supervises the server");
   to.newest_term = group.term;
+  return {};
+}
+
+error group_world::do_job(const sql_job& x, const sql_record& group) {
+  using enum sql_job_kind;
+  if (auto why = begin_job(x, group))
+    return why;
+  auto& to = server(x.to);
   if (x.what != start && x.what != replay)
     to.domain_in_options = group.domain;
   switch (x.what) {
@@ -400,7 +418,18 @@ bool group_world::recover(duration at_most) {
   if (acknowledged_.size() == before)
     violations.emplace_back("the master does not commit");
   check_writes();
+  check_slaves();
   return was_done;
+}
+
+void group_world::check_slaves() {
+  if (stored_.record.master == 0)
+    return; // `check_writes` reports that.
+  const auto& all = server(stored_.record.master).log();
+  for (const auto& x : servers_)
+    if (std::ranges::mismatch(x.log(), all).in1 != x.log().end())
+      violations.push_back(
+        "server " + std::to_string(x.id()) + " has writes that the master lacks");
 }
 
 void group_world::check_writes() {

@@ -18,7 +18,9 @@ namespace troupe::router {
 
 class group_world {
 public:
-  group_world(std::uint64_t seed, std::size_t servers);
+  group_world(
+    std::uint64_t seed, std::size_t servers, sql_dialect dialect = sql_dialect::mariadb,
+    bool rejoins = true);
 
   /// Runs with random faults.
   void suffer(duration time);
@@ -64,6 +66,9 @@ public:
   /// Checks that the master has all acknowledged writes.
   void check_writes();
 
+  /// Checks that no server has a write that the master lacks.
+  void check_slaves();
+
 private:
   using output = sql_supervisor::output;
 
@@ -92,6 +97,7 @@ private:
     std::size_t i, const sql_order& x, std::uint64_t number, const sql_record& group);
   void beat(std::size_t i, sql_server_id id, std::uint64_t number, std::size_t place);
   void work(std::size_t i, const sql_job& x);
+  [[nodiscard]] error begin_job(const sql_job& x, const sql_record& group);
   [[nodiscard]] error do_job(const sql_job& x, const sql_record& group);
   void lose(std::size_t i, sql_server_id id, bool is_refused);
   void lead(std::size_t i);

@@ -21,6 +21,20 @@ constexpr auto waiting_max = std::size_t{4};
 // InnoDB answers from a cache unless nobody has asked for this long.
 constexpr auto count_cache_time = std::chrono::milliseconds{100};
 
+sql_position gtid_set_of(const modelled_server::writes& log) {
+  auto text = std::string{};
+  for (auto at = log.begin(); at != log.end();) {
+    auto last = std::adjacent_find(at, log.end(), [](const auto& x, const auto& y) {
+      return x.uuid != y.uuid || x.number + 1 != y.number;
+    });
+    last -= last == log.end() ? 1 : 0;
+    text += fmt::format(
+      "{:08x}-0000-0000-0000-000000000000:{}-{},", at->uuid, at->number, last->number);
+    at = last + 1;
+  }
+  return sql_position{text};
+}
+
 sql_position position_of(const modelled_server::writes& log) {
   auto last = std::map<std::uint32_t, std::pair<sql_server_id, std::size_t>>{};
   for (auto at = log.begin(); at != log.end();) {
@@ -55,7 +69,7 @@ void modelled_server::crash(random_source& random) {
 void modelled_server::start() {
   is_up = true;
   domain = domain_in_options;
-  if (cuts_log)
+  if (cuts_log && !is_mysql_) // MySQL commits all that is in its binlog.
     log_.resize(flushed_);
   // Nobody waits for an answer any more.
   committed_ = flushed_ = told_ = log_.size();
@@ -149,8 +163,8 @@ bool modelled_server::execute(const sql_order& x, std::uint32_t group_domain) {
       domain = group_domain;
       end_clients();
       return true;
-    case log_rows:
-      logs_rows = true;
+    case conform:
+      conforms = true;
       return true;
   }
   return false;
@@ -170,17 +184,19 @@ sql_member_facts modelled_server::facts(time_point now) {
   result.receives = receives_;
   result.is_connected = is_connected_;
   result.applies = applies_;
-  result.applied = position_of(log_);
-  // After a restart, a server does not know what its relay log has.
-  result.received = applies_ ? position_of(all) : result.applied;
-  result.read_up_to = {"binlog", all.size()};
+  result.applied = is_mysql_ ? gtid_set_of(log_) : position_of(log_);
+  if (is_mysql_)
+    result.received = gtid_set_of(all);
+  else // After a restart, MariaDB does not know what its relay log has.
+    result.received = applies_ ? position_of(all) : result.applied;
+  result.read_up_to = {"binlog", read_};
   result.transactions = counted_transactions_;
   result.waiting_commits = log_.size() - committed_;
   result.confirmed_commits = committed_;
   result.runs_events = runs_events;
   result.globals = globals;
   result.domain = domain;
-  result.logs_rows = logs_rows;
+  result.conforms = conforms;
   result.obstacle = has_diverged_ ? sql_obstacle::diverged : sql_obstacle::none;
   return result;
 }
@@ -193,7 +209,16 @@ void modelled_server::replay() {
   committed_ = told_ = log_.size();
 }
 
+void modelled_server::erase() {
+  log_.clear();
+  relay_.clear();
+  committed_ = flushed_ = told_ = 0;
+  stop_threads();
+}
+
 void modelled_server::copy(const modelled_server& from) {
+  uuid_ += 100;
+  last_number_ = 0;
   log_ = from.log_;
   log_.resize(from.committed_);
   relay_.clear();
@@ -209,13 +234,18 @@ void modelled_server::copy(const modelled_server& from) {
 bool modelled_server::write(std::uint64_t id) { return !is_read_only_ && append(id); }
 
 bool modelled_server::write_as_administrator(std::uint64_t id) {
-  return has_administrators_ && append(id);
+  return has_administrators_ && !(is_mysql_ && is_read_only_) && append(id);
+}
+
+void modelled_server::write_at_slave(std::uint64_t id) {
+  log_.push_back({id_, id, domain, uuid_, ++last_number_});
+  committed_ = told_ = log_.size();
 }
 
 bool modelled_server::append(std::uint64_t id) {
   if (!answers() || is_locked || log_.size() - committed_ >= waiting_max)
     return false;
-  log_.push_back({id_, id, domain});
+  log_.push_back({id_, id, domain, uuid_, ++last_number_});
   if (!waits_)
     commit(log_.size());
   return true;
@@ -235,29 +265,37 @@ modelled_server::writes modelled_server::take_acknowledged() {
 
 // -- replication
 
+/// MySQL sends what the slave lacks, whatever else the slave has.
+bool modelled_server::connect_to(const modelled_server& master) {
+  auto own = log_;
+  own.insert(own.end(), relay_.begin(), relay_.end());
+  const auto differs = std::ranges::mismatch(own, master.log_).in1;
+  if (differs != own.end() && !is_mysql_) {
+    has_diverged_ = true;
+    receives_ = false;
+    return false;
+  }
+  read_ = static_cast<std::size_t>(differs - own.begin());
+  is_connected_ = true;
+  to_confirm_ = 0;
+  return true;
+}
+
 void modelled_server::receive(modelled_server& master, random_source& random) {
   if (!receives_ || !reach(*this, master) || !master.slaves_.contains(id_)) {
     is_connected_ = false;
     return;
   }
-  const auto count = received();
-  if (!is_connected_) {
-    const auto& own = relay_.empty() ? log_ : relay_;
-    if (
-      count > master.log_.size() || (count > 0 && master.log_[count - 1] != own.back())) {
-      has_diverged_ = true;
-      receives_ = false;
-      return;
-    }
-    is_connected_ = true;
-    to_confirm_ = 0;
-  }
+  if (!is_connected_ && !connect_to(master))
+    return;
+  const auto count = read_;
   if (is_deaf)
     return;
   const auto wanted
     = std::min<std::size_t>(count + random.below(batch_max), master.log_.size());
   for (auto i = count; i < wanted; ++i)
     relay_.push_back(master.log_[i]);
+  read_ = std::max(read_, wanted);
   // It confirms a transaction when that arrives, and never again.
   if (wanted > count && confirms_ && master.waits_)
     to_confirm_ = wanted;

@@ -1,6 +1,6 @@
-/// A MariaDB server as far as its supervisor can tell: binlog, relay log, semi-synchronous
-/// replication, and what a crash leaves of them. The rules are those that MariaDB 10.11 was
-/// seen to follow.
+/// A database server as far as its supervisor can tell: binlog, relay log, semi-synchronous
+/// replication, and what a crash leaves of them. The rules are those that MariaDB 10.11 and
+/// MySQL 8.4 were seen to follow.
 #pragma once
 
 #include "actors/base/random.hpp"
@@ -14,11 +14,13 @@
 
 namespace troupe::router {
 
-/// A transaction. Its number is its place among those of its domain.
+/// A transaction. In MariaDB, its number is its place among those of its domain.
 struct modelled_write {
   sql_server_id server = 0; ///< Where it was made.
   std::uint64_t id = 0;     ///< Its own in the whole simulation.
   std::uint32_t domain = 0;
+  std::uint32_t uuid = 0;   ///< Of MySQL.
+  std::uint64_t number = 0; ///< The same.
   bool operator==(const modelled_write&) const = default;
 };
 
@@ -26,7 +28,8 @@ class modelled_server {
 public:
   using writes = std::vector<modelled_write>;
 
-  explicit modelled_server(sql_server_id id) : id_{id} {}
+  modelled_server(sql_server_id id, sql_dialect dialect)
+      : id_{id}, is_mysql_{dialect == sql_dialect::mysql}, uuid_{id} {}
 
   // -- its process
   void crash(random_source& random);
@@ -35,7 +38,7 @@ public:
   bool is_paused = false;
   bool is_isolated = false;
   bool cuts_log
-    = false; ///< In its settings: a restart drops what no slave has confirmed.
+    = false; ///< In its settings: MariaDB drops at a restart what is unconfirmed.
   std::uint64_t disk_free_bytes = 1'000;
   bool is_deaf = false;   ///< It stays connected to its master, but receives nothing.
   bool is_locked = false; ///< Somebody holds a lock that all commits need.
@@ -56,6 +59,7 @@ public:
   // -- jobs
   std::uint64_t newest_term = 0; ///< That its node has worked for.
   void replay();
+  void erase(); ///< The first step of a copy in MySQL.
   void copy(const modelled_server& from);
 
   // -- clients
@@ -66,12 +70,15 @@ public:
   /// does not stop it. Returns false if no such connection is left.
   bool write_as_administrator(std::uint64_t id);
 
+  /// An administrator writes at a MySQL slave, without `super_read_only`.
+  void write_at_slave(std::uint64_t id);
+
   std::uint64_t transactions = 0; ///< Of clients, in progress.
   bool runs_events = false;
   sql_globals globals{};
   std::uint32_t domain = 0;
   std::uint32_t domain_in_options = 0;
-  bool logs_rows = true;
+  bool conforms = true;
 
   /// Writes that have been acknowledged since the last call.
   [[nodiscard]] writes take_acknowledged();
@@ -92,9 +99,13 @@ private:
   bool append(std::uint64_t id);
   void end_clients();
   void stop_threads();
-  [[nodiscard]] std::size_t received() const { return log_.size() + relay_.size(); }
+  [[nodiscard]] bool connect_to(const modelled_server& master);
 
   sql_server_id id_;
+  bool is_mysql_;
+  std::uint32_t uuid_;
+  std::uint64_t last_number_ = 0; // Of its UUID.
+  std::size_t read_ = 0;          // Of the master's log.
   writes log_;
   writes relay_;              // Received, and not applied.
   std::size_t committed_ = 0; // Of the log. The rest waits for a slave.

@@ -128,8 +128,9 @@ sql_row slave_row(const std::string& io_number, const std::string& io_error) {
 }
 
 TEST_CASE("sql facts: what a slave has received includes what it has applied") {
-  const auto facts
-    = read_facts({{"read_only", "1"}, {"binlog_position", "0-1-12"}}, slave_row("0", ""));
+  const auto facts = read_facts(
+    sql_dialect::mariadb, {{"read_only", "1"}, {"binlog_position", "0-1-12"}},
+    slave_row("0", ""));
   CHECK(facts.received == sql_position{"0-1-12"});
   CHECK(facts.master == actors::address{"10.0.0.1", 3306});
   CHECK(facts.obstacle == sql_obstacle::none);
@@ -137,16 +138,17 @@ TEST_CASE("sql facts: what a slave has received includes what it has applied") {
 
 TEST_CASE("sql facts: deleted binlogs differ from writes that only the slave has") {
   const auto purged = read_facts(
-    {},
+    sql_dialect::mariadb, {},
     slave_row(
       "1236", "Could not find GTID state requested by slave in any binlog files. "
               "Probably the slave state is too old and required binlog files have been "
               "purged."));
   CHECK(purged.obstacle == sql_obstacle::purged);
   const auto diverged = read_facts(
-    {}, slave_row(
-          "1236", "Error: connecting slave requested to start from GTID 0-1-9, which is "
-                  "not in the master's binlog"));
+    sql_dialect::mariadb, {},
+    slave_row(
+      "1236", "Error: connecting slave requested to start from GTID 0-1-9, which is "
+              "not in the master's binlog"));
   CHECK(diverged.obstacle == sql_obstacle::diverged);
 }
 
@@ -157,8 +159,8 @@ TEST_CASE("sql facts: a slave that replays its relay log does not tell all it ha
       {"Slave_SQL_Running", "Yes"},
       {"Using_Gtid", with_gtids}};
   };
-  CHECK(read_facts({}, slave("Slave_Pos")).applies);
-  CHECK_FALSE(read_facts({}, slave("No")).applies);
+  CHECK(read_facts(sql_dialect::mariadb, {}, slave("Slave_Pos")).applies);
+  CHECK_FALSE(read_facts(sql_dialect::mariadb, {}, slave("No")).applies);
 }
 
 TEST_CASE("sql record: the catalog gives back what was stored") {
@@ -170,31 +172,30 @@ TEST_CASE("sql record: the catalog gives back what was stored") {
 }
 
 TEST_CASE("sql options: they are where the server reads them last") {
-  using command = std::vector<std::string>;
   CHECK(
-    *options_place_of(command{"/usr/sbin/mariadbd"})
+    *options_place_of({.command = {"/usr/sbin/mariadbd"}})
     == sql_options_place{"/etc/mysql/mariadb.conf.d/90-troupe.cnf", "", "mariadbd"});
   CHECK(
-    *options_place_of(command{"mariadbd", "--defaults-group-suffix=.b"})
+    *options_place_of({.command = {"mariadbd", "--defaults-group-suffix=.b"}})
     == sql_options_place{"/etc/mysql/mariadb.conf.d/91-troupe.b.cnf", "", "mariadbd.b"});
-  const auto own = options_place_of(command{"mariadbd", "--defaults-file=/x/my.cnf"});
+  const auto own
+    = options_place_of({.command = {"mariadbd", "--defaults-file=/x/my.cnf"}});
   CHECK(*own == sql_options_place{"/x/my.cnf.troupe", "/x/my.cnf", "mariadbd"});
   const auto once = with_include("[mariadbd]", *own);
   CHECK(once == "[mariadbd]\n!include /x/my.cnf.troupe\n");
   CHECK(with_include(once, *own) == once);
-  CHECK(options_place_of(command{"mariadbd", "--no-defaults"}) == ec::wrong_state);
+  CHECK(options_place_of({.command = {"mariadbd", "--no-defaults"}}) == ec::wrong_state);
 }
 
 TEST_CASE("sql options: a relative defaults file is refused") {
   const auto command = std::vector<std::string>{"mariadbd", "--defaults-file=my.cnf"};
-  CHECK(options_place_of(command) == ec::wrong_state);
+  CHECK(options_place_of({.command = command}) == ec::wrong_state);
 }
 
 TEST_CASE("sql options: the file of a server with a suffix sorts after the plain one") {
-  using command = std::vector<std::string>;
-  const auto plain = options_place_of(command{"mariadbd"});
+  const auto plain = options_place_of({.command = {"mariadbd"}});
   const auto suffixed
-    = options_place_of(command{"mariadbd", "--defaults-group-suffix=.b"});
+    = options_place_of({.command = {"mariadbd", "--defaults-group-suffix=.b"}});
   REQUIRE(plain);
   REQUIRE(suffixed);
   CHECK(plain->file < suffixed->file);

@@ -19,17 +19,26 @@ std::uint64_t number_from(const char* variable, std::uint64_t otherwise) {
   return text == nullptr ? otherwise : std::strtoull(text, nullptr, 10);
 }
 
+/// Lets the test case run once for each.
+sql_dialect each_dialect() {
+  auto result = sql_dialect::mariadb;
+  SUBCASE("MariaDB") {}
+  SUBCASE("MySQL") { result = sql_dialect::mysql; }
+  return result;
+}
+
 void check(group_world& world) {
   for (const auto& x : world.violations)
     FAIL_CHECK(x);
 }
 
 TEST_CASE("sql supervisor: no acknowledged write is lost, whatever fails") {
+  const auto dialect = each_dialect();
   const auto first = number_from("SQL_SEED", 1);
   const auto count = number_from("SQL_SEEDS", 20);
   for (auto seed = first; seed < first + count; ++seed) {
     CAPTURE(seed);
-    auto world = group_world{seed, 2 + seed % 3};
+    auto world = group_world{seed, 2 + seed % 3, dialect};
     world.run(5s);
     world.suffer(60s);
     CHECK(world.recover(120s));
@@ -40,7 +49,7 @@ TEST_CASE("sql supervisor: no acknowledged write is lost, whatever fails") {
 
 struct three_servers {
   three_servers() { world.run(10s); }
-  group_world world{1, 3};
+  group_world world{1, 3, each_dialect()};
 };
 
 TEST_CASE_FIXTURE(three_servers, "sql supervisor: both slaves can replace the master") {
@@ -66,7 +75,7 @@ TEST_CASE_FIXTURE(
   world.server(1).is_isolated = true;
   world.run(4s);
   CHECK(world.record().what == state::lost);
-  CHECK(world.record().trouble.find("10.0.0.3:3306 has 0-1-") != std::string::npos);
+  CHECK(world.record().trouble.find("10.0.0.3:3306 has 0") != std::string::npos);
   const auto refused = world.ask({.server = 3}, 5s);
   CHECK(refused.trouble == ec::wrong_state);
   const auto accepted = world.ask({.server = 3, .accepts_loss = true}, 10s);
@@ -84,7 +93,7 @@ TEST_CASE_FIXTURE(
   world.server(3).is_isolated = false;
   world.run(5s);
   CHECK(world.record().what == state::lost);
-  CHECK(world.record().trouble.find("10.0.0.3:3306 has 0-1-") != std::string::npos);
+  CHECK(world.record().trouble.find("10.0.0.3:3306 has 0") != std::string::npos);
   CHECK_FALSE(world.ask({.server = 3, .accepts_loss = true}, 10s).trouble);
   CHECK(world.record().master == 3);
 }
@@ -153,10 +162,11 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE("sql supervisor: a group without a master is reported") {
+  const auto dialect = each_dialect();
   // With a server that answers, the state is `lost`. With none, it stays `serving`.
   for (const auto gone : {2U, 3U}) {
     CAPTURE(gone);
-    auto world = group_world{1, 3};
+    auto world = group_world{1, 3, dialect};
     world.run(10s);
     for (auto id = 1U; id <= gone; ++id)
       world.server(id).is_isolated = true;
@@ -185,7 +195,8 @@ TEST_CASE_FIXTURE(three_servers, "sql supervisor: an ordinary switch is no outag
 }
 
 TEST_CASE("sql supervisor: a master goes on without slaves after a while") {
-  auto world = group_world{1, 2};
+  const auto dialect = each_dialect();
+  auto world = group_world{1, 2, dialect};
   world.run(5s);
   world.server(2).is_isolated = true;
   world.run(5s);
@@ -202,9 +213,10 @@ TEST_CASE("sql supervisor: a master goes on without slaves after a while") {
 }
 
 TEST_CASE("sql supervisor: switchovers lose no commit of an administrator") {
+  const auto dialect = each_dialect();
   for (const auto servers : {2U, 3U, 4U}) {
     CAPTURE(servers);
-    auto world = group_world{servers, servers};
+    auto world = group_world{servers, servers, dialect};
     world.run(10s);
     for (auto i = 0; i < 5; ++i) {
       const auto former = world.record().master;
@@ -219,22 +231,29 @@ TEST_CASE("sql supervisor: switchovers lose no commit of an administrator") {
 }
 
 TEST_CASE("sql supervisor: writes go on when the only slave has returned") {
-  auto world = group_world{1, 2};
-  world.run(10s);
-  SUBCASE("after a switchover") { CHECK_FALSE(world.ask({}, 10s).trouble); }
-  SUBCASE("after a crash") { world.crash(1); }
-  world.run(5s);
-  const auto before = world.acknowledged_count();
-  world.run(1s);
-  CHECK(world.acknowledged_count() > before);
-  CHECK_FALSE(world.record().is_alone);
-  CHECK_FALSE(world.commit_wait());
-  world.check_writes();
-  check(world);
+  const auto dialect = each_dialect();
+  for (const auto crashes : {false, true}) {
+    CAPTURE(crashes);
+    auto world = group_world{1, 2, dialect};
+    world.run(10s);
+    if (crashes)
+      world.crash(1);
+    else
+      CHECK_FALSE(world.ask({}, 10s).trouble);
+    world.run(dialect == sql_dialect::mysql ? 8s : 5s); // It may need a copy.
+    const auto before = world.acknowledged_count();
+    world.run(1s);
+    CHECK(world.acknowledged_count() > before);
+    CHECK_FALSE(world.record().is_alone);
+    CHECK_FALSE(world.commit_wait());
+    world.check_writes();
+    check(world);
+  }
 }
 
 TEST_CASE("sql supervisor: a slave that receives nothing counts as none") {
-  auto world = group_world{1, 2};
+  const auto dialect = each_dialect();
+  auto world = group_world{1, 2, dialect};
   world.run(10s);
   world.server(2).is_deaf = true;
   world.run(5s);
@@ -353,7 +372,9 @@ TEST_CASE("sql supervisor: a new domain survives a crash of the master at any mo
   }
 }
 
-TEST_CASE_FIXTURE(three_servers, "sql supervisor: a release does not undo a domain") {
+TEST_CASE("sql supervisor: a release does not undo a domain") {
+  auto world = group_world{1, 3};
+  world.run(10s);
   CHECK_FALSE(world.ask(own_domain, 10s).trouble);
   world.run(3s);
   world.visit_of_release();
@@ -362,10 +383,115 @@ TEST_CASE_FIXTURE(three_servers, "sql supervisor: a release does not undo a doma
 }
 
 TEST_CASE_FIXTURE(three_servers, "sql supervisor: all servers log whole rows") {
-  world.server(1).logs_rows = world.server(2).logs_rows = false;
+  world.server(1).conforms = world.server(2).conforms = false;
   world.run(2s);
-  CHECK(world.server(1).logs_rows);
-  CHECK(world.server(2).logs_rows);
+  CHECK(world.server(1).conforms);
+  CHECK(world.server(2).conforms);
+}
+
+// -- MySQL
+
+/// The master has commits in its binlog that no slave has received.
+void crash_with_unconfirmed(group_world& world) {
+  world.run(10s);
+  world.server(2).is_deaf = world.server(3).is_deaf = true;
+  world.run(100ms);
+  world.crash(1);
+  world.server(2).is_deaf = world.server(3).is_deaf = false;
+}
+
+TEST_CASE("sql supervisor: a crashed MySQL master gets a copy without an operator") {
+  auto world = group_world{1, 3, sql_dialect::mysql};
+  crash_with_unconfirmed(world);
+  world.run(15s);
+  CHECK(world.record().master != 1);
+  CHECK(world.record().holders.contains(1));
+  CHECK_FALSE(world.record().find(1)->was_master);
+  world.check_writes();
+  world.check_slaves();
+  check(world);
+}
+
+TEST_CASE("sql supervisor: with manual rejoins, it keeps its data until it is told") {
+  auto world = group_world{1, 3, sql_dialect::mysql, false};
+  crash_with_unconfirmed(world);
+  const auto had = world.server(1).log();
+  world.run(15s);
+  CHECK(world.server(1).log() == had);
+  CHECK_FALSE(
+    world.ask({.what = sql_group_change::kind::rejoin, .server = 1}, 5s).trouble);
+  world.run(15s);
+  CHECK(world.record().holders.contains(1));
+  world.check_slaves();
+  check(world);
+}
+
+TEST_CASE("sql supervisor: MySQL servers keep the writes that an operator has given up") {
+  auto world = group_world{1, 3, sql_dialect::mysql};
+  world.run(10s);
+  world.server(3).is_deaf = true;
+  world.run(1s);
+  world.server(1).is_isolated = world.server(2).is_isolated = true;
+  world.server(3).is_deaf = false;
+  world.run(4s);
+  CHECK_FALSE(world.ask({.server = 3, .accepts_loss = true}, 10s).trouble);
+  world.server(1).is_isolated = world.server(2).is_isolated = false;
+  world.run(20s);
+  for (const auto id : {1U, 2U})
+    CHECK(world.record().find(id)->task == sql_task::ask_copy);
+}
+
+TEST_CASE("sql supervisor: a MySQL slave with a write of its own waits") {
+  auto world = group_world{1, 3, sql_dialect::mysql};
+  world.run(10s);
+  world.server(2).write_at_slave(0);
+  world.run(3s);
+  CHECK(world.record().find(2)->task == sql_task::ask_copy);
+  CHECK(world.record().holders == sql_server_ids{3});
+}
+
+TEST_CASE("sql supervisor: an operator chooses between holders with different writes") {
+  auto world = group_world{1, 3, sql_dialect::mysql};
+  world.run(10s);
+  world.server(2).is_deaf = true;
+  world.run(200ms);
+  world.server(2).write_at_slave(0);
+  world.stopped = {1};
+  world.crash(1);
+  world.run(3s);
+  CHECK(world.record().trouble.starts_with("each server lacks writes"));
+  CHECK_FALSE(world.ask({.server = 3, .accepts_loss = true}, 10s).trouble);
+  CHECK(world.record().master == 3);
+  world.check_writes();
+  check(world);
+}
+
+TEST_CASE("sql supervisor: a MySQL server is no holder while a copy erases its data") {
+  auto world = group_world{1, 2, sql_dialect::mysql};
+  world.run(10s);
+  world.server(2).write_at_slave(0);
+  world.run(2s);
+  REQUIRE(world.record().holders.contains(2));
+  CHECK_FALSE(
+    world.ask({.what = sql_group_change::kind::rejoin, .server = 2}, 5s).trouble);
+  for (auto left = 300; left > 0 && !world.server(2).log().empty(); --left)
+    world.run(10ms);
+  REQUIRE(world.server(2).log().empty());
+  CHECK(world.record().holders == sql_server_ids{1});
+  world.crash(1);
+  CHECK(world.recover(60s));
+  check(world);
+}
+
+TEST_CASE("sql supervisor: a server of the other dialect is refused by name") {
+  auto world = group_world{1, 2, sql_dialect::mysql};
+  world.run(5s);
+  const auto added = sql_member{.id = 3, .address = address_of(3)};
+  const auto answer
+    = world.ask({.what = sql_group_change::kind::add, .member = added}, 5s);
+  CHECK(
+    sentence_of(answer.trouble).starts_with("10.0.0.3:3306 is MariaDB, but the group"));
+  CHECK(world.ask(own_domain, 5s).trouble == ec::wrong_state);
 }
 
 } // namespace

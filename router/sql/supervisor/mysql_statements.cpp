@@ -1,0 +1,352 @@
+#include "router/sql/supervisor/mysql_statements.hpp"
+
+#include "router/sql/supervisor/statement_parts.hpp"
+#include "router/sql/supervisor/stored_programs.hpp"
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <vector>
+
+#include <fmt/format.h>
+
+namespace troupe::router {
+
+namespace {
+
+// Other channels are not those of the supervisor.
+constexpr auto stop_replica = "STOP REPLICA FOR CHANNEL ''";
+constexpr auto reset_replica = "RESET REPLICA ALL FOR CHANNEL ''";
+constexpr auto stop_receiver = "STOP REPLICA IO_THREAD FOR CHANNEL ''";
+
+// A server with event_scheduler=DISABLED refuses any change of it.
+constexpr auto end_scheduler = "SELECT 'SET GLOBAL event_scheduler = OFF' AS statement "
+                               "WHERE @@global.event_scheduler = 'ON'";
+
+// KILL closes the socket before it returns, so the client gets no further answer.
+constexpr auto kill_clients
+  = "SELECT CONCAT('KILL ', id) AS statement FROM information_schema.processlist "
+    "WHERE id <> CONNECTION_ID() AND user <> 'system user' "
+    "AND command NOT IN ('Binlog Dump', 'Binlog Dump GTID', 'Daemon')";
+
+// Without the last two, a master acknowledges commits that no slave has.
+constexpr auto needed_globals
+  = "SET GLOBAL binlog_row_image = 'FULL', GLOBAL binlog_row_value_options = '', "
+    "GLOBAL rpl_semi_sync_source_timeout = 4294967295, "
+    "GLOBAL rpl_semi_sync_source_wait_no_replica = 1";
+
+// A server refuses this while it applies the writes of a master.
+constexpr auto format_of_rows = "SET GLOBAL binlog_format = 'ROW'";
+
+constexpr auto persisted_options = std::string_view{
+  "FROM performance_schema.persisted_variables WHERE variable_name LIKE 'rpl_semi_sync%' "
+  "OR variable_name IN ('read_only', 'super_read_only', 'server_id', 'event_scheduler', "
+  "'gtid_mode', 'enforce_gtid_consistency', 'sync_binlog', 'sync_relay_log', "
+  "'innodb_flush_log_at_trx_commit', 'binlog_format', 'binlog_row_image', "
+  "'binlog_row_value_options', 'replica_parallel_workers', 'relay_log_recovery', "
+  "'skip_replica_start', 'log_replica_updates')"};
+
+// -- events: see `stored_programs.hpp`
+
+// Writes nothing to the binlog if the list is right.
+constexpr auto list_disabled_events = std::string_view{
+  "DELETE FROM mysql.troupe_disabled_events WHERE (db, name) NOT IN (SELECT event_schema, "
+  "event_name FROM information_schema.events WHERE status <> 'ENABLED'); "
+  "INSERT IGNORE INTO mysql.troupe_disabled_events SELECT event_schema, event_name "
+  "FROM information_schema.events WHERE status <> 'ENABLED'"};
+
+// ALTER EVENT replaces the definer and the character sets by those of the session. The
+// statement itself is in UTF-8, which matters if a name has other characters than ASCII.
+constexpr auto restore_events = std::string_view{R"(SELECT CONCAT(
+  'SET collation_connection = ', QUOTE(e.collation_connection), ', character_set_client = ',
+  QUOTE(IF(CONCAT(e.definer, e.event_schema, e.event_name) REGEXP '^[ -~]*$'
+    OR e.character_set_client LIKE 'utf8%', e.character_set_client, 'utf8mb4')),
+  '; ALTER DEFINER = ', QUOTE(LEFT(e.definer,
+    CHAR_LENGTH(e.definer) - CHAR_LENGTH(SUBSTRING_INDEX(e.definer, '@', -1)) - 1)),
+  '@', QUOTE(SUBSTRING_INDEX(e.definer, '@', -1)),
+  ' EVENT `', REPLACE(e.event_schema, '`', '``'), '`.`', REPLACE(e.event_name, '`', '``'),
+  '` ', IF(d.db IS NULL, 'ENABLE', 'DISABLE')) AS statement
+FROM information_schema.events e LEFT JOIN mysql.troupe_disabled_events d
+  ON d.db = e.event_schema AND d.name = e.event_name
+WHERE e.status <> IF(d.db IS NULL, 'ENABLED', 'DISABLED')
+  AND EXISTS (SELECT 1 FROM mysql.troupe_heartbeat))"};
+
+/// `CREATE TABLE IF NOT EXISTS` would get into the binlog each time.
+std::string create_if_missing(const sql_own_table& x) {
+  return fmt::format(
+    "SET @troupe = IF(EXISTS (SELECT 1 FROM information_schema.tables WHERE table_schema = "
+    "'mysql' AND table_name = {}), 'DO 0', {}); PREPARE troupe FROM @troupe; EXECUTE troupe",
+    sql_text(x.name), sql_text(creation_of(x)));
+}
+
+// -- orders
+
+std::string optional_statement(std::string_view x) {
+  return fmt::format("{}{}", sql_may_fail, x);
+}
+
+std::string set_waiting(bool yes) {
+  return fmt::format("SET GLOBAL rpl_semi_sync_source_enabled = {:d}", yes);
+}
+
+std::string set_confirming(bool yes) {
+  return fmt::format("SET GLOBAL rpl_semi_sync_replica_enabled = {:d}", yes);
+}
+
+/// SOURCE_PASSWORD takes at most 32 bytes.
+std::string_view replica_password(std::string_view x) {
+  auto size = std::size_t{32};
+  while (size > 0 && size < x.size()
+         && (static_cast<std::uint8_t>(x[size]) & 0xc0U) == 0x80U)
+    --size; // It is within a character of UTF-8.
+  return x.substr(0, size);
+}
+
+/// Not in the binlog: it is about connections to this server only.
+/// @pre `super_read_only` is off.
+void admit_replicas(const sql_order& x, const sql_order_context& in, sql_script& out) {
+  auto& all = out.statements;
+  all.insert(all.end(), {limit_lock_waits(in), "SET SESSION sql_log_bin = 0"});
+  const auto identified = mysql_identified_by(replica_password(in.password));
+  for (const auto& member : in.group->members) {
+    if (member.id == x.to)
+      continue;
+    const auto user = replication_user(in, member.id);
+    const auto is_admitted = x.slaves.contains(member.id);
+    all.insert(
+      all.end(),
+      {fmt::format("CREATE USER IF NOT EXISTS {}@'%' {} ACCOUNT LOCK", user, identified),
+       fmt::format("GRANT REPLICATION SLAVE ON *.* TO {}@'%'", user),
+       fmt::format(
+         "ALTER USER {}@'%' {} ACCOUNT {}", user, identified,
+         is_admitted ? "UNLOCK" : "LOCK")});
+    if (!is_admitted)
+      all.push_back(fmt::format(
+        "SELECT CONCAT('KILL ', id) AS statement FROM information_schema.processlist "
+        "WHERE user = {}",
+        user));
+  }
+  all.emplace_back("SET SESSION sql_log_bin = 1");
+  out.until_zero = count_refused(x, in);
+}
+
+/// Accounts and events change only without `super_read_only`. Then administrators can write,
+/// so the server has to wait for slaves before.
+void open_source(const sql_order& x, const sql_order_context& in, sql_script& out) {
+  auto& all = out.statements;
+  all = {stop_replica,   reset_replica,       format_of_rows,
+         needed_globals, set_waiting(x.flag), "SET GLOBAL super_read_only = 0"};
+  admit_replicas(x, in, out);
+  all.insert(
+    all.end(),
+    {"SET SESSION sql_log_bin = 0", optional_statement(restore_events),
+     "SET NAMES utf8mb4, SESSION sql_log_bin = 1", "SET GLOBAL read_only = 0"});
+  if (in.group->runs_events)
+    all.emplace_back("SET GLOBAL event_scheduler = ON");
+}
+
+/// `super_read_only` waits for the commits in progress, and stops administrators too.
+void close_source(const sql_order& x, const sql_order_context& in, sql_script& out) {
+  auto& all = out.statements;
+  all.push_back(limit_lock_waits(in));
+  if (x.ends_clients)
+    all.push_back(optional_statement(list_disabled_events));
+  all.insert(all.end(), {"SET GLOBAL super_read_only = 1", end_scheduler});
+  if (x.ends_clients)
+    all.emplace_back(kill_clients);
+}
+
+/// A server that has only `read_only` may have commits of administrators that wait. They
+/// would get OK when it stops waiting, and until then they hold up `super_read_only`.
+void follow_source(const sql_order& x, const sql_order_context& in, sql_script& out) {
+  const auto& master = in.group->find(x.master)->address;
+  auto& all = out.statements;
+  all = {limit_lock_waits(in), stop_replica, "SET GLOBAL read_only = 1"};
+  if (x.ends_clients)
+    all.emplace_back(kill_clients);
+  all.insert(
+    all.end(),
+    {set_waiting(false), "SET GLOBAL super_read_only = 1", take_new_id(x, in),
+     set_confirming(x.flag), sync_received(x.flag), reset_replica,
+     fmt::format(
+       "CHANGE REPLICATION SOURCE TO SOURCE_HOST = {}, SOURCE_PORT = {}, SOURCE_USER = {}, "
+       "SOURCE_PASSWORD = {}, SOURCE_AUTO_POSITION = 1, SOURCE_CONNECT_RETRY = 1, "
+       "SOURCE_RETRY_COUNT = 0, GET_SOURCE_PUBLIC_KEY = 1, SOURCE_SSL = {:d} FOR CHANNEL ''",
+       sql_text(master.host), master.port, replication_user(in, x.to),
+       sql_text(replica_password(in.password)), in.uses_tls),
+     "START REPLICA FOR CHANNEL ''"});
+}
+
+// -- facts
+
+/// `gtid_owned` has `#THREAD` after each number.
+sql_position without_owners(std::string_view owned) {
+  auto text = std::string{};
+  auto is_owner = false;
+  for (const auto character : owned) {
+    is_owner = character == '#' || (is_owner && character >= '0' && character <= '9');
+    if (!is_owner)
+      text += character;
+  }
+  return sql_position{text};
+}
+
+/// The errors of MySQL with these numbers stop replication for good.
+sql_obstacle obstacle_in(const sql_row& replica, const sql_member_facts& facts) {
+  constexpr auto fatal_source_error = 13114;
+  // A crash has interrupted the last event. The next `follow` deletes the relay log.
+  constexpr auto unreadable_relay_log = 13121;
+  const auto io_error = value_of(replica, "Last_IO_Error");
+  if (!facts.receives && number_of<int>(replica, "Last_IO_Errno") == fatal_source_error) {
+    if (has_one_of(io_error, {"purged"}))
+      return sql_obstacle::purged;
+    return has_one_of(io_error, {"more GTIDs"}) ? sql_obstacle::diverged
+                                                : sql_obstacle::broken;
+  }
+  const auto number = number_of<int>(replica, "Last_SQL_Errno").value_or(0);
+  return !facts.applies && number != 0 && number != unreadable_relay_log
+           ? sql_obstacle::broken
+           : sql_obstacle::none;
+}
+
+} // namespace
+
+sql_script mysql_script_of(const sql_order& x, const sql_order_context& in) {
+  using enum sql_order_kind;
+  auto result = sql_script{};
+  auto& all = result.statements;
+  switch (x.what) {
+    case check:
+    case take_domain: // Its GTIDs have the UUID of the server instead.
+      break;
+    case seal:
+      all = {stop_receiver};
+      break;
+    case open:
+      open_source(x, in, result);
+      break;
+    case close:
+      close_source(x, in, result);
+      break;
+    case admit:
+      admit_replicas(x, in, result);
+      break;
+    case follow:
+      follow_source(x, in, result);
+      break;
+    case confirm:
+      all = {
+        sync_received(true), set_confirming(true), stop_receiver,
+        "START REPLICA IO_THREAD FOR CHANNEL ''"};
+      break;
+    case wait_for_slaves:
+    case go_alone:
+      all = {set_waiting(x.what == wait_for_slaves)};
+      break;
+    case dismiss:
+      all = {stop_replica, reset_replica, set_confirming(false)};
+      break;
+    case acknowledge: // A request by GTIDs, as slaves make it, would confirm nothing.
+      all = {"SET @rpl_semi_sync_replica = 1, "
+             "@source_binlog_checksum = @@global.binlog_checksum"};
+      result.last_command = binlog_request(x.up_to);
+      break;
+    case stop_events:
+      all = {end_scheduler};
+      break;
+    case adopt:
+      all = set_globals(x.globals);
+      break;
+    case conform:
+      all = {
+        limit_lock_waits(in), mysql_persisted_query(), needed_globals,
+        x.to == in.group->master ? format_of_rows : "SET GLOBAL super_read_only = 1"};
+      break;
+  }
+  return result;
+}
+
+sql_queries mysql_queries() {
+  auto result = sql_queries{};
+  result.settings
+    = "SET SESSION sql_mode = '', autocommit = 1, sql_safe_updates = 0, "
+      "transaction_read_only = 0, transaction_isolation = 'READ-COMMITTED', "
+      "max_execution_time = 0, completion_type = 'NO_CHAIN', "
+      "sql_select_limit = 18446744073709551615, max_join_size = 18446744073709551615";
+  // A commit passes from `gtid_owned` to `gtid_executed`. In whatever order the server reads
+  // the three columns, one of them has it.
+  result.variables = fmt::format(
+    "SELECT @@global.read_only AS read_only, @@global.server_id AS id, "
+    "@@global.rpl_semi_sync_source_enabled AS waits, "
+    "@@global.rpl_semi_sync_replica_enabled AS confirms, "
+    "@@global.gtid_executed AS executed, @@global.gtid_owned AS owned, "
+    "@@global.gtid_executed AS executed_again, @@global.event_scheduler AS runs_events, "
+    "IF(@@global.read_only, @@global.super_read_only, @@global.binlog_format = 'ROW') "
+    "AND @@global.binlog_row_image = 'FULL' AND @@global.binlog_row_value_options = '' "
+    "AND @@global.rpl_semi_sync_source_timeout = 4294967295 "
+    "AND @@global.rpl_semi_sync_source_wait_no_replica "
+    "AND NOT EXISTS (SELECT 1 {1}) AS conforms, "
+    "(SELECT COUNT(*) FROM information_schema.innodb_trx) AS transactions, "
+    "({0} = 'Rpl_semi_sync_source_wait_sessions') AS waiting_commits, "
+    "({0} = 'Rpl_semi_sync_source_yes_tx') AS confirmed_commits{2}",
+    "SELECT variable_value FROM performance_schema.global_status WHERE variable_name",
+    persisted_options, global_columns(sql_dialect::mysql));
+  result.slave = "SHOW REPLICA STATUS FOR CHANNEL ''";
+  result.heartbeat = fmt::format(
+    "{}; {}; {}; INSERT INTO mysql.troupe_heartbeat VALUES (1, 1) "
+    "ON DUPLICATE KEY UPDATE beats = beats + 1",
+    create_if_missing(sql_own_tables[0]), create_if_missing(sql_own_tables[1]),
+    list_disabled_events);
+  return result;
+}
+
+sql_member_facts read_mysql_facts(const sql_row& variables, const sql_row& replica) {
+  auto result = read_common_facts(variables);
+  result.applied = sql_position{value_of(variables, "executed")};
+  result.applied.add(sql_position{value_of(variables, "executed_again")});
+  // Commits that wait for a slave are in the binlog, but do not count as executed.
+  if (!result.is_read_only)
+    result.applied.add(without_owners(value_of(variables, "owned")));
+  result.received = result.applied;
+  const auto host = value_of(replica, "Source_Host");
+  if (host.empty())
+    return result;
+  result.master
+    = actors::address{host, number_of<std::uint16_t>(replica, "Source_Port").value_or(0)};
+  const auto io = value_of(replica, "Replica_IO_Running");
+  result.receives = io != "No";
+  result.is_connected = io == "Yes";
+  result.applies = value_of(replica, "Replica_SQL_Running") == "Yes"
+                   && number_of<std::uint32_t>(variables, "id") != sql_replay_id;
+  // It has only complete transactions, also after a crash.
+  result.received.add(sql_position{value_of(replica, "Retrieved_Gtid_Set")});
+  result.read_up_to = {
+    value_of(replica, "Source_Log_File"),
+    number_of<std::uint64_t>(replica, "Read_Source_Log_Pos").value_or(0)};
+  if (const auto lag = number_of<std::int64_t>(replica, "Seconds_Behind_Source"))
+    result.lag = std::chrono::seconds{*lag};
+  result.trouble = replication_trouble(replica);
+  result.obstacle = obstacle_in(replica, result);
+  return result;
+}
+
+std::string mysql_persisted_query() {
+  return fmt::format(
+    "SELECT CONCAT('RESET PERSIST IF EXISTS ', variable_name, ';') AS statement {}",
+    persisted_options);
+}
+
+std::string text_for_uncopyable(std::string_view tables) {
+  return fmt::format(
+    "MySQL copies only the rows of InnoDB tables; use ALTER TABLE ... ENGINE = InnoDB for {}",
+    tables);
+}
+
+std::string mysql_identified_by(std::string_view password) {
+  return fmt::format(
+    "IDENTIFIED WITH caching_sha2_password BY {} PASSWORD EXPIRE NEVER PASSWORD HISTORY 0 "
+    "PASSWORD REUSE INTERVAL 0 DAY",
+    sql_text(password));
+}
+
+} // namespace troupe::router

@@ -1,0 +1,132 @@
+#include "router/sql/supervisor/posix_client.hpp"
+
+#include "actors/os/posix_program.hpp"
+#include "router/sql/supervisor/statements.hpp"
+
+#include <algorithm>
+#include <filesystem>
+#include <sstream>
+#include <utility>
+#include <vector>
+
+#include <fmt/format.h>
+#include <pwd.h>
+#include <unistd.h>
+
+namespace troupe::router {
+
+namespace {
+
+std::string own_user() {
+  auto entry = passwd{};
+  auto buffer = std::vector<char>(std::size_t{1} << 14);
+  passwd* found = nullptr;
+  ::getpwuid_r(::geteuid(), &entry, buffer.data(), buffer.size(), &found);
+  return found != nullptr ? found->pw_name : "USER";
+}
+
+/// Quoted if SQL needs that.
+std::string own_account() {
+  const auto name = own_user();
+  const auto is_plain
+    = std::ranges::all_of(name, [](char x) { return x >= 'a' && x <= 'z'; });
+  return (is_plain ? name : sql_text(name)) + "@localhost";
+}
+
+/// MySQL from an archive has its client beside the server, and not in PATH.
+std::string client_program(const sql_process& x) {
+  if (x.dialect == sql_dialect::mariadb)
+    return "mariadb";
+  const auto beside
+    = std::filesystem::path{x.command.empty() ? "" : x.command.front()}.replace_filename(
+      "mysql");
+  return ::access(beside.c_str(), X_OK) == 0 ? beside.string() : "mysql";
+}
+
+expected<std::string> run_client(
+  const sql_process& x, std::string_view statements, duration deadline, bool has_names) {
+  auto command = std::vector<std::string>{
+    client_program(x),
+    "--no-defaults",
+    "--socket=" + (x.socket.starts_with('/') ? x.socket : x.data + x.socket),
+    "--batch",
+    has_names ? "--column-names" : "--skip-column-names",
+    "--binary-mode"};
+  if (x.dialect == sql_dialect::mariadb)
+    return run_program({.command = command}, statements, deadline);
+  const auto user = own_user();
+  command.insert(command.end(), {"--default-character-set=utf8mb4", "--user=" + user});
+  auto result = run_program({.command = command}, statements, deadline);
+  if (result || user == "root" || !is_refused_login(result.error()))
+    return result;
+  command.back() = "--user=root";
+  auto as_root = run_program({.command = command}, statements, deadline);
+  if (as_root || !is_refused_login(as_root.error()))
+    return as_root;
+  return result;
+}
+
+/// The client writes a line break within a value as `\n`.
+std::string without_line_breaks(std::string_view x) {
+  auto result = std::string{};
+  for (auto i = std::size_t{0}; i < x.size(); ++i) {
+    const auto is_escape = x[i] == '\\' && i + 1 < x.size();
+    i += is_escape ? 1 : 0;
+    if (!is_escape || x[i] != 'n')
+      result += x[i];
+  }
+  return result;
+}
+
+} // namespace
+
+expected<std::string>
+ask_sql_server(const sql_process& x, std::string_view statements, duration deadline) {
+  return run_client(x, statements, deadline, false);
+}
+
+expected<sql_row> ask_sql_row(const sql_process& x, std::string_view query) {
+  const auto answer = run_client(x, query, std::chrono::minutes{1}, true);
+  if (!answer)
+    return answer.error();
+  auto lines = std::istringstream{*answer};
+  const auto next_line = [&lines] {
+    auto line = std::string{};
+    std::getline(lines, line);
+    return std::istringstream{line};
+  };
+  auto names = next_line();
+  auto values = next_line();
+  auto result = sql_row{};
+  auto value = std::string{};
+  for (auto name = std::string{};
+       std::getline(names, name, '\t') && std::getline(values, value, '\t');)
+    result.emplace(name, without_line_breaks(value));
+  return result;
+}
+
+// The error of a statement has "at line" before its colon.
+bool is_refused_login(const error& x) {
+  return sentence_of(x).find("(28000): Access denied") != std::string::npos;
+}
+
+error explain_refusal(sql_dialect x, std::uint16_t port, const error& why) {
+  const auto text = sentence_of(why);
+  if (text.find("Access denied") == std::string::npos)
+    return fail(
+      ec::unauthorized,
+      fmt::format(
+        "the node cannot ask the server on port {} through its Unix socket: {}", port,
+        text));
+  const auto is_mysql = x == sql_dialect::mysql;
+  return fail(
+    ec::unauthorized,
+    fmt::format(
+      "the server on port {0} refuses the node's login through its Unix socket: {1}. Run "
+      "there: {2}CREATE USER {3} IDENTIFIED {4}; GRANT ALL ON *.* TO {3} WITH GRANT OPTION "
+      "(ALTER USER, if the account exists)",
+      port, text, is_mysql ? "INSTALL PLUGIN auth_socket SONAME 'auth_socket.so'; " : "",
+      own_account(), is_mysql ? "WITH auth_socket" : "VIA unix_socket"));
+}
+
+} // namespace troupe::router

@@ -1,0 +1,183 @@
+#include "router/sql/supervisor/posix_mysql_work.hpp"
+
+#include "router/sql/supervisor/domains.hpp"
+#include "router/sql/supervisor/mysql_statements.hpp"
+#include "router/sql/supervisor/posix_client.hpp"
+#include "router/sql/supervisor/posix_server.hpp"
+#include "router/sql/supervisor/statement_parts.hpp"
+#include "router/sql/supervisor/stored_programs.hpp"
+
+#include <chrono>
+#include <filesystem>
+#include <string>
+#include <system_error>
+
+#include <fmt/format.h>
+
+namespace troupe::router {
+
+namespace {
+
+constexpr auto mysql_work_deadline = std::chrono::hours{24};
+
+error tell_mysql(const sql_process& x, const std::string& statements) {
+  const auto done = ask_sql_server(x, statements);
+  return done ? error{} : done.error();
+}
+
+/// The next start uses the options of troupe.
+error configure_mysql(const sql_member& on, std::uint32_t domain) {
+  const auto& x = on.process;
+  if (auto why = write_sql_options(x, {on.id, domain, x.binlog}))
+    return why;
+  if (auto why = start_sql_server(x))
+    return why;
+  const auto resets = ask_sql_server(x, mysql_persisted_query());
+  return resets ? tell_mysql(x, *resets) : resets.error();
+}
+
+error restart_mysql(const sql_process& x) {
+  auto why = end_sql_server(x, false);
+  return why ? why : start_sql_server(x);
+}
+
+/// Options on its command line, or in a later file, can contradict those of troupe.
+error check_mysql_options(const sql_member& on, std::uint32_t domain) {
+  const auto found = ask_sql_server(
+    on.process,
+    "SELECT @@super_read_only AND @@log_bin AND @@log_replica_updates AND @@gtid_mode = 'ON' "
+    "AND @@sync_binlog = 1 AND @@rpl_semi_sync_replica_enabled AND NOT @@relay_log_recovery "
+    "AND @@rpl_semi_sync_source_wait_point = 'AFTER_SYNC' AND @@skip_replica_start "
+    "AND @@replica_parallel_workers = 0, @@server_id");
+  if (found && *found == fmt::format("1\t{}\n", server_id_of(domain, on.id, 0)))
+    return {};
+  const auto place = options_place_of(on.process);
+  return fail(
+    ec::wrong_state,
+    fmt::format(
+      "it does not use the options in {}. Remove those that contradict them from its "
+      "command line{}",
+      place ? place->file : "the file of troupe",
+      found ? "" : ", and see its error log: " + sentence_of(found.error())));
+}
+
+/// Waits while the server applies its relay log. MySQL 8.0 then stops with an error if a
+/// crash has interrupted the last event, which no master was told of.
+error await_relay_log(const sql_process& x) {
+  const auto query = mysql_queries().slave;
+  auto was_idle = false;
+  for (auto left = std::chrono::seconds{mysql_work_deadline}.count(); left > 0; --left) {
+    const auto row = ask_sql_row(x, query);
+    if (!row)
+      return row.error();
+    const auto received = sql_position{value_of(*row, "Retrieved_Gtid_Set")};
+    if (sql_position{value_of(*row, "Executed_Gtid_Set")}.covers(received))
+      return {};
+    const auto is_idle
+      = value_of(*row, "Replica_SQL_Running") != "Yes"
+        || has_one_of(value_of(*row, "Replica_SQL_Running_State"), {"has read all"});
+    if (is_idle && was_idle)
+      break;
+    was_idle = is_idle;
+    if (
+      auto why = tell_mysql(
+        x, fmt::format(
+             "DO WAIT_FOR_EXECUTED_GTID_SET({}, 1)", sql_text(to_string(received)))))
+      return why;
+  }
+  return fail(
+    ec::wrong_state, "it cannot apply its relay log; SHOW REPLICA STATUS there says why");
+}
+
+/// Returns when the server runs with the data of `from`.
+error fetch_clone(const sql_process& x, const sql_member& from, const sql_owner& owner) {
+  const auto process = sql_process_id(x);
+  const auto done = ask_sql_server(
+    x,
+    fmt::format(
+      "SET sql_mode = ''; STOP REPLICA; SET GLOBAL read_only = 1; "
+      "SET GLOBAL super_read_only = 0; SET GLOBAL clone_valid_donor_list = {};\n"
+      "CLONE INSTANCE FROM {}@{}:{} IDENTIFIED BY {};",
+      sql_text(fmt::format("{}:{}", from.address.host, from.address.port)),
+      sql_text(owner.user), sql_text(from.address.host), from.address.port,
+      sql_text(owner.password)),
+    mysql_work_deadline);
+  // The copy is complete, and the server ends, but no systemd or mysqld_safe restarts it.
+  const auto needs_start
+    = !done && has_one_of(sentence_of(done.error()), {"ERROR 3707 "});
+  if (!done && !needs_start)
+    return fail(ec::system, "CLONE: " + sentence_of(done.error()));
+  if (auto why = await_sql_end(x, process))
+    return why;
+  return needs_start ? start_sql_server(x) : await_sql_server(x);
+}
+
+} // namespace
+
+// The supervisor opens the server as soon as it can log in. So the account is unlocked
+// last, and `super_read_only` is not turned on again.
+error install_mysql(const sql_member& on, std::uint32_t domain, const sql_owner& owner) {
+  if (auto why = configure_mysql(on, domain))
+    return why;
+  if (auto why = restart_mysql(on.process))
+    return why;
+  if (auto why = check_mysql_options(on, domain))
+    return why;
+  return tell_mysql(
+    on.process,
+    fmt::format(
+      "SET sql_log_bin = 0, sql_mode = ''; SET GLOBAL super_read_only = 0; {0} "
+      "CREATE USER IF NOT EXISTS {1}@'%' {2} ACCOUNT LOCK; "
+      "GRANT ALL ON *.* TO {1}@'%' WITH GRANT OPTION; ALTER USER {1}@'%' {2} ACCOUNT UNLOCK;",
+      sql_create_tables(), sql_text(owner.user), mysql_identified_by(owner.password)));
+}
+
+error replay_mysql(const sql_member& on, std::uint32_t domain) {
+  const auto stop_as = [&on](std::uint32_t id) {
+    return tell_mysql(
+      on.process,
+      fmt::format("STOP REPLICA FOR CHANNEL ''; SET GLOBAL server_id = {};", id));
+  };
+  auto why = stop_as(sql_replay_id);
+  if (!why)
+    why = tell_mysql(on.process, "START REPLICA SQL_THREAD FOR CHANNEL ''");
+  if (!why)
+    why = await_relay_log(on.process);
+  auto unstopped = stop_as(server_id_of(domain, on.id, 0));
+  return why ? why : unstopped;
+}
+
+error check_mysql_donor(const sql_process& x) {
+  const auto found = ask_sql_server(x, mysql_uncopyable_query);
+  if (!found)
+    return found.error();
+  const auto tables = found->substr(0, found->find('\n'));
+  return tables.empty() ? error{} : fail(ec::wrong_state, text_for_uncopyable(tables));
+}
+
+error clone_mysql(
+  const sql_member& on, const sql_member& from, std::uint32_t domain,
+  const sql_owner& owner) {
+  const auto& x = on.process;
+  if (auto why = configure_mysql(on, domain))
+    return why;
+  // A new server lacks the plugins.
+  if (!ask_sql_server(x, "DO @@clone_valid_donor_list, @@rpl_semi_sync_source_enabled"))
+    if (auto why = restart_mysql(x))
+      return why;
+  // It starts with a new server_uuid. With the former one, it would use the GTIDs of the
+  // erased transactions again. A copy of a machine even has that of another server.
+  auto trouble = std::error_code{};
+  std::filesystem::remove(std::filesystem::path{x.data} / "auto.cnf", trouble);
+  if (trouble)
+    return fail(
+      ec::system,
+      fmt::format("cannot delete auto.cnf in {}: {}", x.data, trouble.message()));
+  if (auto why = fetch_clone(x, from, owner))
+    return why;
+  if (auto why = check_mysql_options(on, domain))
+    return why;
+  return tell_mysql(x, "RESET REPLICA ALL"); // The copy has the channels of `from`.
+}
+
+} // namespace troupe::router

@@ -1,0 +1,50 @@
+/// What the statements for MariaDB and for MySQL have in common.
+#pragma once
+
+#include "router/sql/protocol/table.hpp"
+#include "router/sql/supervisor/orders.hpp"
+#include "router/sql/supervisor/statements.hpp"
+
+#include <cstdint>
+#include <initializer_list>
+#include <string>
+#include <string_view>
+
+namespace troupe::router {
+
+/// The `server_id` of a slave while its node replays its relay log. A slave skips
+/// transactions with its own `server_id`, and may need some of them back.
+inline constexpr auto sql_replay_id = std::uint32_t{4'294'967'295};
+
+/// The quoted user with which the server `id` replicates.
+[[nodiscard]] std::string replication_user(const sql_order_context& in, sql_server_id id);
+
+/// The query for `sql_script::until_zero`: the connections of slaves that `x` does not admit.
+/// Empty if it admits all.
+[[nodiscard]] std::string count_refused(const sql_order& x, const sql_order_context& in);
+
+/// Only a slave that confirms writes has to have them on its disk at once. Others could not
+/// catch up with a busy master.
+[[nodiscard]] std::string sync_received(bool at_once);
+
+/// A server ignores transactions that have its own server_id. A former master may have lost
+/// some of its own, which it now gets back. So it has a new one whenever it follows.
+[[nodiscard]] std::string take_new_id(const sql_order& x, const sql_order_context& in);
+
+/// Limits the session's waits for locks.
+[[nodiscard]] std::string limit_lock_waits(const sql_order_context& in);
+
+/// A semi-synchronous slave that asks for the binlog from a place on confirms all before
+/// that place. Returns the payload of this command.
+[[nodiscard]] std::string binlog_request(const sql_binlog_place& place);
+
+/// Reads the columns that the queries of variables have for both servers.
+[[nodiscard]] sql_member_facts read_common_facts(const sql_row& variables);
+
+/// The beginning of the last error of replication.
+[[nodiscard]] std::string replication_trouble(const sql_row& slave);
+
+[[nodiscard]] bool
+has_one_of(std::string_view text, std::initializer_list<std::string_view> words);
+
+} // namespace troupe::router
