@@ -18,7 +18,9 @@ sql_binding::sql_binding(
   const sql_plan_input& in, const sql_query& query, std::uint32_t slots)
     : in_{in}, words_{in.words}, query_{query}, slot_count_{slots}, columns_{in, query},
       tables_(query.sources.size()) {
-  for (const auto& x : query.conditions) {
+  // Each WHERE comes before its joins.
+  for (auto i = query.conditions.size(); i > 0; --i) {
+    const auto x = strengthened(query.conditions[i - 1]);
     if (x.what == sql_condition::kind::expression)
       read_condition(x.words, {x});
     else
@@ -44,6 +46,16 @@ sql_slot_set sql_binding::all_slots() const {
     if (is_read(i))
       result |= slots_of(i);
   return result;
+}
+
+/// An outer join is an inner one if the WHERE demands a row of its inner side.
+sql_condition sql_binding::strengthened(sql_condition x) {
+  if (x.is_where() || !columns_.spend(x.filtered.size()))
+    return x;
+  for (auto i = x.filtered.first; i < x.filtered.end; ++i)
+    if (tables_[i].is_required && query_.sources[i].block == x.scope.block)
+      x.filtered = x.scope.sources;
+  return x;
 }
 
 void sql_binding::read_join(const sql_condition& x) {
@@ -236,6 +248,8 @@ void sql_binding::bind(
 void sql_binding::add_fact(std::size_t source, const sql_slot_set& slots, const term& x) {
   if (!x.facts) {
     tables_[source].slots &= slots;
+    if (x.condition.is_where() && query_.sources[source].block == x.condition.scope.block)
+      tables_[source].is_required = true;
     return;
   }
   const auto found = std::ranges::find(*x.facts, source, &fact::source);

@@ -46,6 +46,7 @@ private:
   struct table {
     sql_slot_set slots = sql_slot_set{}.set();
     std::optional<std::string> key{};
+    bool is_required = false; ///< The WHERE of its block drops rows in which it is NULL.
   };
 
   struct fact {
@@ -71,6 +72,7 @@ private:
 
   [[nodiscard]] bool is_read(std::size_t source) const;
   [[nodiscard]] sql_range find_junction(sql_range words, junction what) const;
+  [[nodiscard]] sql_condition strengthened(sql_condition x);
   void read_join(const sql_condition& x);
   void read_condition(sql_range words, const term& x);
   void read_branches(sql_range words, const term& x);

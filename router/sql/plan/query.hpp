@@ -38,6 +38,7 @@ struct sql_block {
   sql_scope outer{};
   std::size_t owner = sql_nowhere; ///< The derived table whose `inner` it is.
   sql_range sources{};             ///< With those of the blocks within its FROM.
+  std::size_t source_count = 0;    ///< Without those.
   sql_range list{};                ///< Of SELECT or RETURNING.
   sql_range group{};
   sql_range order{};
@@ -59,6 +60,8 @@ struct sql_condition {
   sql_range filtered{};   ///< The sources whose rows count only if it holds.
   std::size_t middle = 0; ///< The first source of the right side.
   bool is_right = false;  ///< RIGHT JOIN
+
+  [[nodiscard]] bool is_where() const { return scope.sources.end == sql_nowhere; }
 };
 
 struct sql_call {

@@ -69,6 +69,7 @@ private:
   void read_factor(std::size_t block);
   void read_derived(std::size_t block);
   void read_table(std::size_t block);
+  void add_source(const sql_source& x);
   void read_alias(sql_source& x);
   void read_insert();
   void read_rows();

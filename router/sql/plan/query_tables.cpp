@@ -6,6 +6,13 @@
 
 namespace troupe::router::planning {
 
+namespace {
+
+// Servers join at most 61 tables.
+constexpr std::size_t joined_max = 64;
+
+} // namespace
+
 void sql_query_reader::read_from(std::size_t block) {
   const auto first = result_.sources.size();
   do
@@ -15,13 +22,10 @@ void sql_query_reader::read_from(std::size_t block) {
 }
 
 void sql_query_reader::read_joins(std::size_t block) {
-  // Servers join at most 61 tables.
-  constexpr auto joins_max = 64;
   const auto first = result_.sources.size();
   read_factor(block);
-  for (auto count = 0; read_join(block, first); ++count)
-    if (count == joins_max)
-      fail();
+  while (read_join(block, first)) {
+  }
 }
 
 /// A join whose right side is another join without brackets leaves an ON that nothing reads.
@@ -74,7 +78,7 @@ void sql_query_reader::read_factor(std::size_t block) {
     end_ = has_failed_ ? end_ : end;
     auto x = sql_source{.block = block};
     read_alias(x);
-    result_.sources.push_back(x);
+    add_source(x);
   } else {
     read_table(block);
   }
@@ -93,7 +97,7 @@ void sql_query_reader::read_derived(std::size_t block) {
     x.inner = result_.block_of(words_.inside(open));
   if (x.inner != sql_nowhere)
     result_.blocks[x.inner].owner = result_.sources.size();
-  result_.sources.push_back(x);
+  add_source(x);
 }
 
 void sql_query_reader::read_table(std::size_t block) {
@@ -113,7 +117,13 @@ void sql_query_reader::read_table(std::size_t block) {
     }
     take_names();
   }
+  add_source(x);
+}
+
+void sql_query_reader::add_source(const sql_source& x) {
   result_.sources.push_back(x);
+  if (++result_.blocks[x.block].source_count > joined_max)
+    fail();
 }
 
 void sql_query_reader::read_alias(sql_source& x) {
@@ -212,7 +222,7 @@ void sql_query_reader::read_delete() {
     for (auto x : words_.split({at_, list_end})) {
       if (x.size() > 2 && words_.is(x.end - 1, "*") && words_.is(x.end - 2, "."))
         x.end -= 2;
-      if (x.size() > 3 || !words_.is_column(x))
+      if (x.size() > 3 || !words_.is_column(x) || result_.removed.size() == joined_max)
         return fail();
       result_.removed.push_back(x);
     }

@@ -79,7 +79,7 @@ bool writes_global(const sql_plan_input& in, const sql_query& query) {
     return true;
   const auto assignments = in.words.split(query.assignments);
   const auto is_in_main = [&query](const sql_source& x) { return x.block == query.main; };
-  const auto is_alone = std::ranges::count_if(query.sources, is_in_main) == 1;
+  const auto is_alone = query.blocks[query.main].source_count == 1;
   return std::ranges::any_of(query.sources, [&](const sql_source& x) {
     const auto assigns = [&](sql_range each) {
       return is_assigned(in.words, assigned_column(in.words, each), x);

@@ -276,6 +276,8 @@ std::string sql_tokens::text_without_marks() const {
                           || gap.find("/*M!") != gap.npos;
     if (const auto first = gap.find_first_not_of(blank_characters);
         has_mark && first != gap.npos) {
+      if (result.ends_with("--")) // With a blank, it would begin a comment.
+        result += "/**/";
       const auto rest = gap.substr(gap.find_last_not_of(blank_characters) + 1);
       result.append(gap.substr(0, first)).append(first == 0 && rest.empty() ? " " : rest);
     } else {

@@ -165,6 +165,7 @@ TEST_CASE("sql plan: the syntax of the session decides what is a table") {
   auto context = shop_context("ANSI_QUOTES");
   const auto* newer = "select 1 /*!80000 from logs */";
   check_all("plain", {newer}, context);
+  check_all("one t1", {"select 1--/*!40000 1 */ from logs"}, context);
   context.syntax = {.version = 80'402, .is_mysql = true};
   check_all(
     "one t1",

@@ -147,6 +147,7 @@ TEST_CASE("sql plan: equal keys carry a slot from table to table") {
     {"select * from users u join orders o on o.user_id = u.id where u.id = 7",
      "select * from users u, orders o where u.id = o.user_id and o.user_id = 7",
      "select * from users u left join orders o on o.user_id = u.id where u.id = 7",
+     "select * from users u left join orders o on o.user_id = u.id where user_id = 7",
      "select * from orders o right join users u on o.user_id = u.id where u.id = 7",
      "select * from orders join items using (user_id) where user_id = 7",
      "select * from orders natural left join items where user_id = 7",
