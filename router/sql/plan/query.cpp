@@ -247,7 +247,7 @@ void sql_query_reader::read_lock() {
 void sql_query_reader::read_into() {
   result_.has_into = true;
   while (at_ < end_
-         && !sees({"from", "for", "lock", "union", "select", "table", "(", ")"}))
+         && !sees({"from", "join", "for", "lock", "union", "select", "table", "(", ")"}))
     ++at_;
 }
 

@@ -229,6 +229,11 @@ void sql_query_reader::read_delete() {
     at_ = list_end + 1;
   }
   read_from(block);
+  for (const auto x : result_.removed)
+    if (
+      std::ranges::count(result_.sources, words_.name(x.end - 1), &sql_source::alias)
+      == 0)
+      fail();
   read_where(block);
   read_clauses(block);
   read_returning(block);

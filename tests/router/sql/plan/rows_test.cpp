@@ -278,6 +278,7 @@ TEST_CASE("sql plan: a refusal has the reason and the remedy") {
     {"set @a = (select count(*) from orders)", "SELECT of its own"},
     {"call p((select 1 from orders))", "SELECT of its own"},
     {"select * from orders for system_time all", "does not understand"},
+    {"delete from orders, rates using rates", "does not understand"},
     {"select * from .orders", "does not understand"},
     {"select * from {oj notes left join orders on 1}", "does not understand"},
     {"select * from notes join orders join items on 1 on 1", "does not understand"},

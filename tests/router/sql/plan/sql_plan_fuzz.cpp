@@ -113,13 +113,13 @@ bool uses_model(std::string_view text, const sql_syntax& syntax) {
     !all[0].is("select") && !all[0].is("insert") && !all[0].is("update")
     && !all[0].is("delete"))
     return false;
-  auto has_query = std::vector<bool>{true}; // For each level of brackets.
+  auto has_query = std::vector<bool>{!all[0].is("insert")}; // For each level of brackets.
   auto result = false;
   for (std::size_t i = 0; i + 2 < all.size(); ++i) {
     const auto& x = all[i];
     if (x.inner == "later") // The server refuses it, because that table does not exist.
       return false;
-    if (i > 0 && all[i - 1].is("."))
+    if (i > 0 && all[i - 1].is(".") && x.is_name())
       continue;
     if (x.is("(") || x.is("{"))
       has_query.push_back(false);
