@@ -20,8 +20,12 @@ std::optional<std::string> take_result_payload(std::string_view& rest) {
       return std::nullopt;
     result.append(rest.substr(sql_header_bytes, size));
     rest.remove_prefix(sql_header_bytes + size);
-    if (size < sql_payload_max)
+    if (size == sql_payload_max)
+      continue;
+    // MariaDB reports the progress of ALTER TABLE as errors with the code 65535.
+    if (!result.starts_with("\xff\xff\xff"))
       return result;
+    result.clear();
   }
 }
 

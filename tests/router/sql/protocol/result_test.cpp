@@ -71,4 +71,13 @@ TEST_CASE("sql result: an OK") {
 }
 
 } // namespace
+TEST_CASE("sql result: a report of progress is no error") {
+  const auto progress = sql_packet(1, "\xff\xff\xff\x01\x01\x02");
+  const auto read
+    = read_sql_result(progress + progress + print_sql_result({.affected = 3}));
+  REQUIRE(read);
+  CHECK(!read->failure);
+  CHECK(read->affected == 3);
+}
+
 } // namespace troupe::router
