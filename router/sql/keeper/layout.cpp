@@ -153,11 +153,15 @@ void gather_sql_database(sql_job_work& x) {
   const auto schemas = x.database.schemas();
   x.in_groups(
     schemas, [](sql_link& link, const auto& own) { drop_with_rights(link, own); });
-  // Also groups whose slots have all moved away have an empty database of that name.
-  for (const auto& each : x.world.groups())
-    if (each.first != x.database.home)
-      if (const auto link = x.control(each.first); sql_tables_in(*link, name).empty())
-        drop_with_rights(*link, {name});
+  // Moves leave the empty database of that name behind, and the trial schema.
+  for (const auto& each : x.world.groups()) {
+    if (each.first == x.database.home)
+      continue;
+    const auto link = x.control(each.first);
+    drop_with_rights(*link, {sql_trial_schema(name)});
+    if (sql_tables_in(*link, name).empty())
+      drop_with_rights(*link, {name});
+  }
   sql_change_map(x.world, [&](sql_map& map) {
     if (const auto* found = map.find(name);
         found == nullptr || found->job != x.job.number)
