@@ -133,8 +133,10 @@ void sql_binding::read_branches(sql_range words, const term& x) {
     common = std::move(facts);
     rest.first = found.end;
   }
+  // If one side says nothing about a table, its rows may also be the NULLs of an outer join.
   for (const auto& each : common)
-    add_fact(each.source, each.slots, x);
+    if (!each.slots.all())
+      add_fact(each.source, each.slots, x);
 }
 
 // Each side has to be a column, a literal or a list as a whole. So no other operator, and no

@@ -254,6 +254,13 @@ std::optional<sql_plan> plan_view(const sql_plan_input& in, const sql_named_tabl
   const auto is_away = [](const sql_source& x) { return x.table.is_away(); };
   if (!query || std::ranges::any_of(query->sources, is_away))
     return std::nullopt;
+  const auto is_global = [](const sql_source& x) { return x.table.is_global(); };
+  if (
+    std::ranges::any_of(query->sources, is_global)
+    && words.find({in.first, view.words.first}, {"temptable"}) == view.words.first)
+    return sql_refused(
+      "A write through a view would change only one copy of a global table",
+      "Make the view read-only with ALGORITHM = TEMPTABLE");
   query->what = sql_query::kind::other;
   return plan_sql_rows(in, *query);
 }

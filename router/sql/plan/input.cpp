@@ -45,6 +45,11 @@ sql_plan_input::table_at(std::size_t i, std::string_view database) const {
   return result;
 }
 
+bool sql_plan_input::names_sharded(std::size_t i) const {
+  return words.is_word(i) && (words.is(i + 1, ".") || words.is(i - 1, "use"))
+         && map.find(words.name(i)) != nullptr;
+}
+
 std::optional<sql_named_table> sql_plan_input::suspect(sql_range x) const {
   auto result = std::optional<sql_named_table>{};
   if (map.sharded.empty())
@@ -52,7 +57,7 @@ std::optional<sql_named_table> sql_plan_input::suspect(sql_range x) const {
   // USE, or the name of a routine, may change what a name without a database means.
   auto databases = std::set<std::string_view>{context.database};
   for (std::size_t i = 0; i < words.size(); ++i)
-    if (words.is_word(i) && map.find(words.name(i)))
+    if (names_sharded(i))
       databases.insert(words.name(i));
   const auto look = [&](std::size_t i, std::string_view database) {
     const auto name = words.name(i);

@@ -52,6 +52,9 @@ struct sql_plan_input {
     return table_at(i, context.database);
   }
 
+  /// Whether the word stands for a sharded database, and is no column of that name.
+  [[nodiscard]] bool names_sharded(std::size_t i) const;
+
   /// A table of the map that one of these words may name. It prefers one that is not global.
   [[nodiscard]] std::optional<sql_named_table> suspect(sql_range x) const;
 };

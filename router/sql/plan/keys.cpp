@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <cmath>
 #include <optional>
 #include <string_view>
 #include <system_error>
@@ -35,6 +36,18 @@ std::optional<std::uint64_t> digits_value(std::string_view digits, int base = 10
   return wrong == std::errc{} && rest == end ? std::optional{result} : std::nullopt;
 }
 
+/// Drivers for JavaScript send each number as a DOUBLE. Below 2^53, only one integer equals it.
+std::optional<std::uint64_t> double_value(std::string_view text) {
+  auto value = 0.0;
+  const auto* end = text.data() + text.size();
+  const auto [rest, wrong] = std::from_chars(text.data(), end, value);
+  if (
+    wrong != std::errc{} || rest != end || text.find_first_of("eE") == text.npos
+    || value >= 0x1p53 || value != std::floor(value))
+    return std::nullopt;
+  return static_cast<std::uint64_t>(value);
+}
+
 bool is_insert_id(const sql_tokens& words, sql_range x) {
   return x.size() == 3 && words.is(x.first, "last_insert_id")
          && words.is(x.first + 1, "(");
@@ -62,6 +75,8 @@ number_literal(const sql_plan_input& in, sql_range x, bool may_have_point) {
       && digits.find_first_not_of('0', point + 1) == digits.npos)
       digits = digits.substr(0, point);
     size = digits_value(digits);
+    if (!size && may_have_point)
+      size = double_value(digits);
   }
   return size ? std::optional{whole_number{*size, is_negative}} : std::nullopt;
 }

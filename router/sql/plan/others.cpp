@@ -177,7 +177,7 @@ std::optional<sql_plan> check_sql_program(const sql_plan_input& in, std::size_t 
   auto database = in.context.database;
   auto writes = false;
   for (std::size_t i = 0; i < words.size(); ++i) {
-    if (words.is_word(i) && in.map.find(words.name(i)))
+    if (in.names_sharded(i))
       database = words.name(i);
     writes = writes || (i >= body && may_write(words, i));
   }

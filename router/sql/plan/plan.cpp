@@ -48,10 +48,16 @@ bool has_name_of_map(const sql_plan_input& in) {
 std::string_view find_own_schema(const sql_plan_input& in, const sql_plan& plan) {
   const auto is_own
     = [&in](std::string_view x) { return !in.map.database_of(x).empty(); };
+  // Before a dot, any other name may be an alias.
+  const auto is_schema = [&is_own](std::string_view x) {
+    const auto last = x.substr(x.rfind('_') + 1);
+    return is_own(x)
+           && (last == "try" || last.find_first_not_of("t0123456789") == last.npos);
+  };
   const auto& words = in.words;
   for (std::size_t i = 1; i < words.size(); ++i)
     if (words.is(i, ".") && words.is_word(i - 1) && !words.is(i - 2, "."))
-      if (is_own(words.name(i - 1)))
+      if (is_schema(words.name(i - 1)))
         return words.name(i - 1);
   using enum sql_plan::kind;
   const auto has_name = plan.what == use || plan.what == create_database

@@ -117,6 +117,10 @@ struct sql_plan {
   bool chains = false;
 };
 
+/// Of the pieces of one statement together, because each slot may get all of its text.
+inline constexpr std::size_t sql_pieces_bytes_max = std::size_t{64} << 20;
+[[nodiscard]] sql_error sql_pieces_too_long();
+
 /// Plans the first statement of `text`. Takes time in proportion to its length, and to the
 /// number of slots that it uses.
 [[nodiscard]] sql_plan plan_sql(std::string_view text, const sql_plan_context& context);

@@ -309,6 +309,12 @@ sql_plan plan_routed(const sql_routing& x, const sql_named_table& main) {
 
 } // namespace
 
+sql_error sql_pieces_too_long() {
+  return sql_refusal(
+    "The copies of this statement for its slots would have more than 64 MiB",
+    "Send fewer rows or values at a time");
+}
+
 sql_plan sql_routing::plan(sql_plan::kind what) const {
   auto result
     = sql_plan{.what = what, .name = std::string{database}, .writes = is_write(query)};
@@ -327,6 +333,8 @@ sql_plan sql_routing::in_slots(sql_plan::kind what, const sql_slot_set& which) c
       continue;
     auto schema = sql_slot_schema(database, i, slots);
     auto text = what == sql_plan::kind::merge ? std::string{} : edits.text(schema);
+    if (text.size() > sql_pieces_bytes_max / count)
+      return {.what = sql_plan::kind::refused, .why = sql_pieces_too_long()};
     result.pieces.push_back({std::move(schema), std::move(text)});
   }
   return result;
@@ -336,6 +344,8 @@ sql_plan sql_routing::in_copies() const {
   if (const auto variation = find_variation(*this))
     return sql_refused_variation(*variation);
   auto result = in_slots(sql_plan::kind::copies, sql_slot_set{}.set());
+  if (result.what == sql_plan::kind::refused)
+    return result;
   result.pieces.insert(
     result.pieces.begin(), {std::string{database}, edits.text(database)});
   return result;

@@ -39,7 +39,7 @@ TEST_CASE("sql plan: other definitions are plain") {
      "create temporary table notes select * from countries",
      "drop temporary table if exists orders", "rename table a to b, c to d",
      "create view v as select a orders from notes with local check option",
-     "/*!50001 CREATE ALGORITHM=UNDEFINED */ /*!50013 DEFINER=`user`@`%` SQL SECURITY DEFINER */ /*!50001 VIEW v AS select * from countries */",
+     "/*!50001 CREATE ALGORITHM=TEMPTABLE */ /*!50013 DEFINER=`user`@`%` SQL SECURITY DEFINER */ /*!50001 VIEW v AS select * from countries */",
      "create trigger t before insert on notes for each row set new.orders = (select 1 from countries)",
      "create function f() returns int return (select count(*) from countries)",
      "drop view if exists orders", "drop procedure orders", "create sequence s"});
@@ -77,6 +77,7 @@ TEST_CASE("sql plan: nothing in the home schema may depend on the rows of a mode
     {"alter table notes exchange partition p with table orders", "exchange"},
     {"create table m (a int) engine=merge union=(a, orders)", "exchange"},
     {"create view v as select * from orders", "view"},
+    {"create view v as select * from countries", "TEMPTABLE"},
     {"create view later as select 1", "view"},
     {"create trigger t after insert on countries for each row do 1", "triggers"},
     {"create trigger t after insert on notes for each row delete from countries",

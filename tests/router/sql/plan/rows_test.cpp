@@ -92,14 +92,14 @@ TEST_CASE("sql plan: operators around a comparison keep it from binding") {
 
 TEST_CASE("sql plan: a literal binds an integer key if one integer equals it") {
   for (const auto* x :
-       {"007", "+7", "- -7", "7.0", "7.", "'7'", "'+07'", "'' '7'", "n'7'",
-        "_binary x'37'", "-1"})
+       {"007", "+7", "- -7", "7.0", "7.", "7e+00", "0.7E1", "'7'", "'+07'", "'' '7'",
+        "n'7'", "_binary x'37'", "-1"})
     check_conditions("one 02", {std::string{"user_id = "} + x});
   check_conditions("one 01", {"user_id = -0", "user_id = false", "user_id = '-0'"});
   check_conditions("one 03", {"user_id = true"});
   for (const auto* x :
-       {"7e0", "7.5", "'7x'", "' 7'", "'7.0'", "''", "0x07", "x'37'", "b'111'", "-'7'",
-        "_utf16'7'", "99999999999999999999"})
+       {"75e-1", "1e16", "7.5", "'7x'", "' 7'", "'7.0'", "''", "0x07", "x'37'", "b'111'",
+        "-'7'", "_utf16'7'", "99999999999999999999"})
     check_conditions(all_appended, {std::string{"user_id = "} + x});
   auto mysql = shop_context();
   mysql.syntax = {.version = 80'402, .is_mysql = true};
@@ -211,6 +211,8 @@ TEST_CASE("sql plan: a read without a key goes to all slots") {
      "SELECT /*!40001 SQL_NO_CACHE */ `id`, `total` FROM `orders`",
      "select * from users u join orders o on o.user_id = u.id join countries c on code = total",
      "select * from users u left join orders o on o.user_id = u.id and o.user_id = 7",
+     "select * from users u left join orders o on o.user_id = u.id and o.user_id = 7 where u.name or o.user_id = 7",
+     "select shop__owner.id from users shop__owner",
      "select * from orders left join items using (user_id) where items.n is null",
      "select * from countries right join orders on code = total",
      "select * from users u where not exists (select 1 from orders where user_id = u.id)",
