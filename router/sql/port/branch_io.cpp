@@ -37,12 +37,19 @@ void sql_branch::pass(
 }
 
 void sql_branch::ask(
-  std::string_view payload, std::size_t bytes_max, answer_callback done) {
+  std::string_view payload, std::size_t bytes_max, answer_callback done,
+  bool is_of_client) {
   mode_ = mode::asking;
+  is_of_client_ = is_of_client;
   answered_ = std::move(done);
   answer_.emplace();
   bytes_max_ = bytes_max;
   executor_->execute(payload, payload.size());
+}
+
+void sql_branch::interrupt(bool with_connection) {
+  if (mode_ != mode::asking || is_of_client_)
+    executor_->interrupt(with_connection);
 }
 
 void sql_branch::reply(std::string_view bytes) {
@@ -69,12 +76,7 @@ void sql_branch::executed() {
     std::exchange(answered_, {})(std::exchange(answer_, std::nullopt));
 }
 
-void sql_branch::end(const sql_error* why) {
-  if (mode_ == mode::direct)
-    client_.end(why);
-  else
-    dispatcher_.shared_from_this()->end(why);
-}
+void sql_branch::end(const sql_error* why) { dispatcher_.shared_from_this()->end(why); }
 
 void sql_branch::join(std::shared_ptr<const sql_map> map) {
   map_at_join_ = std::move(map);

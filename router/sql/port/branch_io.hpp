@@ -43,7 +43,13 @@ public:
   void pass(std::string_view payload, std::size_t size, std::function<void()> done);
 
   /// The client gets nothing of the answer.
-  void ask(std::string_view payload, std::size_t bytes_max, answer_callback done);
+  /// @param is_of_client otherwise KILL does not end it, as it must not end a ROLLBACK.
+  void ask(
+    std::string_view payload, std::size_t bytes_max, answer_callback done,
+    bool is_of_client = false);
+
+  /// As `sql_executor::interrupt`.
+  void interrupt(bool with_connection);
 
   /// Notes that it has a part of the client's transaction.
   /// @param map that of the moment: the snapshot of the group may lack what moves there later.
@@ -101,6 +107,7 @@ private:
   std::shared_ptr<const sql_map> map_at_join_; // Null outside of a transaction.
   std::uint64_t transaction_ = 0;              // Its number in the session.
   bool has_written_ = false;
+  bool is_of_client_ = false;
 };
 
 } // namespace troupe::router

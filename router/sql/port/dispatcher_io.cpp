@@ -125,11 +125,13 @@ void sql_dispatcher::go_on() {
 void sql_dispatcher::interrupt(bool with_connection) {
   is_interrupted_ = is_busy_;
   for (const auto& x : branches_)
-    x->executor().interrupt(with_connection);
+    x->interrupt(with_connection);
 }
 
 void sql_dispatcher::leave() {
   client_ = nullptr;
+  if (committing_) // Otherwise only some groups would have the transaction.
+    return;
   for (const auto& x : branches_)
     x->executor().leave();
 }
@@ -193,6 +195,16 @@ void sql_dispatcher::take_command() {
   switch (command_) {
     case sql_command::query:
     case sql_command::prepare:
+      // The rest may name a split table, whose model would take the statement.
+      if (size_ > payload_.size() && !groups_.map().sharded.empty()) {
+        if (size_ < sql_payload_max)
+          return take_rest(std::nullopt);
+        if (groups_.map().find(database_) != nullptr)
+          return take_rest(sql_refusal(
+            "In a sharded database, a statement must have less than 16 MiB",
+            "Send fewer rows at a time, or a long value as a parameter"));
+      }
+      [[fallthrough]];
     case sql_command::use_database:
       return begin_statement(std::string_view{payload_}.substr(1), true);
     case sql_command::execute:
@@ -205,6 +217,20 @@ void sql_dispatcher::take_command() {
     default:
       return begin_statement({}, true);
   }
+}
+
+/// Reads the rest of a long command. Then it begins again as a whole, or gets the error: a client
+/// reads nothing before it has sent all.
+void sql_dispatcher::take_rest(std::optional<sql_error> why) {
+  now_.swallowed = std::move(why);
+  now_.uses_relay = false;
+  now_.text = {};
+  auto header = std::string{};
+  put_sql_integer(header, size_, sql_header_bytes);
+  upload_.begin(sql_upload::ending::short_packet, 0);
+  auto ignored = std::string{};
+  static_cast<void>(upload_.take(header.append(payload_), ignored));
+  client_->wants_upload();
 }
 
 void sql_dispatcher::begin_statement(std::string_view text, bool is_payload) {
@@ -376,21 +402,10 @@ void sql_dispatcher::fail(const sql_error& why) {
   held_.clear();
   if (command_ == sql_command::prepare)
     session().refused({.command = command_});
-  if (size_ > payload_.size() + uploaded_ && !now_.has_sent) {
-    // The client reads nothing until it has sent the rest. If that fits into one packet, the
-    // statement can be planned as a whole.
-    const auto is_worth_reading
-      = why.code == sql_not_supported && size_ < sql_payload_max;
-    now_.swallowed = is_worth_reading ? std::nullopt : std::optional{why};
-    now_.uses_relay = false;
-    now_.text = {};
-    auto header = std::string{};
-    put_sql_integer(header, size_, sql_header_bytes);
-    upload_.begin(sql_upload::ending::short_packet, 0);
-    auto ignored = std::string{};
-    static_cast<void>(upload_.take(header.append(payload_), ignored));
-    return client_->wants_upload();
-  }
+  if (size_ > payload_.size() + uploaded_ && !now_.has_sent)
+    return take_rest(
+      why.code == sql_not_supported && size_ < sql_payload_max ? std::nullopt
+                                                               : std::optional{why});
   if (now_.has_sent && !now_.uses_relay)
     return end(nullptr);
   if (why.code == sql_not_supported)
@@ -412,6 +427,8 @@ void sql_dispatcher::fail(const sql_error& why) {
 void sql_dispatcher::conclude(bool has_failed) {
   if (client_ == nullptr)
     return;
+  if (!in_transaction())
+    transaction_.forget_writes();
   if (!in_transaction() && !touched_.empty()) {
     if (command_ != sql_command::prepare) // It does not use up SET TRANSACTION.
       transaction_.end();
@@ -429,8 +446,8 @@ void sql_dispatcher::conclude(bool has_failed) {
   }
   is_busy_ = has_replied_ = false;
   now_.text = {};
-  plan_ = {};
-  texts_.clear();
+  plan_ = bulk_ = {};
+  texts_ = {};
   shrink_buffer(payload_);
   shrink_buffer(out_);
   client_->executed();

@@ -24,6 +24,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -111,6 +112,7 @@ private:
     sql_parameter_state parameters{};
     sql_prepared_columns columns{{}, false};
     std::optional<std::uint64_t> mapped_in{}; ///< A version in which it was not plain.
+    bool has_sent_data = false;               ///< Long data waits at `branch`.
     bool has_lost_data = false;
   };
 
@@ -137,13 +139,14 @@ private:
   template <class Callback>
   [[nodiscard]] auto guarded(Callback what) {
     return [weak = weak_from_this(), what = std::move(what)](const auto&... arguments) {
-      if (const auto self = weak.lock(); self && self->client_ != nullptr)
+      if (const auto self = weak.lock(); self && (self->client_ || self->committing_))
         what(arguments...);
     };
   }
 
   // In dispatcher_io.cpp:
   void take_command();
+  void take_rest(std::optional<sql_error> why);
   void begin_statement(std::string_view text, bool is_payload);
   void route();
   void execute_plan();
@@ -204,6 +207,9 @@ private:
   // In dispatcher_slots_io.cpp:
   void execute_pieces();
   [[nodiscard]] bool has_values(const sql_plan& x, const step& again);
+  [[nodiscard]] bool may_insert(
+    const std::string& database, const std::string& table, std::string_view column,
+    const step& again);
   [[nodiscard]] std::vector<sql_branch*> branches_of_targets() const;
   void pass_piece(std::size_t i, sql_relay_part part, step then);
   void append_from(std::size_t i);
@@ -221,7 +227,7 @@ private:
   [[nodiscard]] known_statement* find_statement(std::uint32_t number);
   void prepare();
   void remember_prepared();
-  void share_prepared(sql_branch& to);
+  [[nodiscard]] bool share_prepared(sql_branch& to);
   void close_prepared(std::size_t from);
   void keep_long_data();
   void put_parameters();
@@ -259,6 +265,7 @@ private:
   sql_branch* variables_at_ = nullptr;
   std::map<std::uint32_t, known_statement> statements_;
   std::size_t long_data_bytes_ = 0;
+  std::set<std::string> allowed_inserts_; // That a server has prepared.
   sql_last_answer last_;
   sql_branch* last_at_ = nullptr; // Its session knows as much, or more.
   std::uint64_t stamp_ = 0;       // Counts statements.
@@ -269,7 +276,8 @@ private:
   sql_transaction transaction_;
   std::vector<std::string> touched_;     // Schemas.
   std::vector<std::string> with_copies_; // Databases whose global tables it has changed.
-  std::optional<sql_error> pending_;     // For the next statement.
+  std::shared_ptr<sql_dispatcher> committing_; // Itself, until all groups have answered.
+  std::optional<sql_error> pending_;           // For the next statement.
 
   // The present command:
   sql_command command_ = sql_command::ping;

@@ -122,7 +122,8 @@ void sql_dispatcher::run_next(const std::shared_ptr<batch_run>& all, std::size_t
   const auto send = [all, at, from, take] {
     at->ask(
       sql_query_payload(all->what.orders[from].text),
-      all->what.bytes_max - std::min(all->bytes, all->what.bytes_max), take);
+      all->what.bytes_max - std::min(all->bytes, all->what.bytes_max), take,
+      all->what.is_of_client);
   };
   if (all->what.is_parallel)
     send();
@@ -157,11 +158,8 @@ void sql_dispatcher::find_insert_id(
   std::size_t from, std::function<void(std::uint64_t)> done) {
   while (from < branches_.size() && branches_[from]->ids.newest() <= insert_id_stamp_)
     ++from;
-  if (from == branches_.size()) {
-    for (const auto& x : branches_)
-      x->ids = {};
+  if (from == branches_.size())
     return done(insert_id_);
-  }
   auto* at = branches_[from].get();
   ask(
     *at, "SELECT LAST_INSERT_ID() LIMIT 1",
@@ -171,7 +169,9 @@ void sql_dispatcher::find_insert_id(
       const auto text = x.rows.empty() ? std::string{} : x.rows[0][0].value_or("");
       auto value = std::uint64_t{0};
       std::from_chars(text.data(), text.data() + text.size(), value);
-      if (const auto stamp = at->ids.stamp_of(value); stamp > insert_id_stamp_) {
+      const auto stamp = at->ids.stamp_of(value);
+      at->ids.add(value, stamp); // So a later CALL is not taken for its cause.
+      if (stamp > insert_id_stamp_) {
         insert_id_ = value;
         insert_id_stamp_ = stamp;
       }

@@ -64,7 +64,7 @@ void sql_dispatcher::take_prepared_command() {
   if (command_ == sql_command::reset_statement) {
     long_data_bytes_ -= long_bytes_of(prepared_->parameters);
     prepared_->parameters.long_data.clear();
-    prepared_->has_lost_data = false;
+    prepared_->has_sent_data = prepared_->has_lost_data = false;
   }
   if (command_ == sql_command::reset_statement || command_ == sql_command::fetch)
     return pass_to(*prepared_->branch);
@@ -75,6 +75,7 @@ void sql_dispatcher::take_prepared_command() {
   }
   if (is_mapped || plan_sql(text, context()).what != kind::plain)
     return keep_long_data();
+  prepared_->has_sent_data = true;
   pass_to(*prepared_->branch);
 }
 
@@ -104,17 +105,22 @@ void sql_dispatcher::remember_prepared() {
       = {leader_, database_, {there->parameter_count}, read_sql_prepared_columns(held_)};
 }
 
-void sql_dispatcher::share_prepared(sql_branch& to) {
+/// Returns false if its long data has gone to another group.
+bool sql_dispatcher::share_prepared(sql_branch& to) {
+  const auto has_sent_data = std::exchange(prepared_->has_sent_data, false);
   auto* from = std::exchange(prepared_->branch, &to);
   prepared_->parameters.types.clear(); // The session learns newer ones.
   if (from == &to)
-    return;
+    return true;
   auto statement = *from->session().prepared(number_);
   statement.database = groups_.places().has(to.group(), prepared_->database)
                          ? prepared_->database
                          : to.session().database();
   to.session().share(number_, std::move(statement));
   now_.text = to.session().prepared(number_)->text;
+  if (has_sent_data)
+    from->session().closed_statement(number_);
+  return !has_sent_data;
 }
 
 void sql_dispatcher::close_prepared(std::size_t from) {
@@ -143,8 +149,10 @@ void sql_dispatcher::keep_long_data() {
   if (fits) {
     auto in = sql_reader{std::string_view{payload_}.substr(long_data_at - 2)};
     const auto parameter = static_cast<std::uint16_t>(in.integer(2));
-    prepared_->parameters.long_data[parameter] += in.rest();
-    long_data_bytes_ += in.rest().size();
+    if (parameter < prepared_->branch->session().prepared(number_)->parameter_count) {
+      prepared_->parameters.long_data[parameter] += in.rest();
+      long_data_bytes_ += in.rest().size();
+    }
   }
   conclude(false);
 }
@@ -154,6 +162,15 @@ void sql_dispatcher::put_parameters() {
   if (size_ > payload_.size())
     return fail(too_many_values());
   const auto& there = *prepared_->branch->session().prepared(number_);
+  // The text with its values is read in the present way, so a value could end its literal.
+  const auto& syntax = session().syntax();
+  if (
+    there.syntax.has_escapes != syntax.has_escapes
+    || there.syntax.charset != syntax.charset
+    || there.syntax.has_ansi_quotes != syntax.has_ansi_quotes)
+    return fail(sql_refusal(
+      "The character set or sql_mode has changed since the statement was prepared",
+      "Prepare it again"));
   auto& parameters = prepared_->parameters;
   parameters.count = there.parameter_count;
   if (parameters.types.empty())
@@ -203,6 +220,10 @@ void sql_dispatcher::plan_bulk() {
     now_.first_id.reset();
     bulk_.what = x.what == kind::copies ? kind::copies : kind::write;
     bulk_.name = x.name;
+    for (const auto& piece : x.pieces)
+      bulk_.length += sizeof(piece) + piece.text.size();
+    if (bulk_.length > sql_pieces_bytes_max)
+      return fail(sql_pieces_too_long());
     std::ranges::move(x.pieces, std::back_inserter(bulk_.pieces));
     ++planned_texts_;
   }

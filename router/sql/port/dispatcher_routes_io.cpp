@@ -153,9 +153,9 @@ bool sql_dispatcher::admits_targets() {
     fail(*why);
     return false;
   }
-  const auto before = static_cast<std::ptrdiff_t>(touched_.size());
+
   for (const auto& x : targets_)
-    if (std::count(touched_.begin(), touched_.begin() + before, x.schema) == 0)
+    if (std::ranges::find(touched_, x.schema) == touched_.end())
       touched_.push_back(x.schema);
   return true;
 }
@@ -270,19 +270,16 @@ void sql_dispatcher::execute_plain() {
     return;
   if (plan_.uses_variables && command_ != sql_command::prepare)
     variables_at_ = to;
-  if (!plan_.asks_insert_id)
+  if (!plan_.asks_insert_id || (branches_.size() == 1 && insert_id_stamp_ == 0))
     return pass_plain(*to);
-  if (branches_.size() == 1 && insert_id_stamp_ == 0) {
-    to->ids.add(sql_id_history::any, stamp_);
-    return pass_plain(*to);
-  }
   find_insert_id(0, [this, to](std::uint64_t id) {
-    ask(*to, fmt::format("DO LAST_INSERT_ID({})", id), [this, to](const sql_result& x) {
-      to->ids.add(sql_id_history::any, stamp_);
-      if (x.failure)
-        return fail(*x.failure);
-      pass_plain(*to);
-    });
+    ask(
+      *to, fmt::format("DO LAST_INSERT_ID({})", id), [this, to, id](const sql_result& x) {
+        to->ids.add(id, insert_id_stamp_);
+        if (x.failure)
+          return fail(*x.failure);
+        pass_plain(*to);
+      });
   });
 }
 
@@ -290,15 +287,18 @@ void sql_dispatcher::pass_plain(sql_branch& to) {
   join({&to}, false, [this, &to](const std::optional<sql_error>& why) {
     if (why)
       return fail(*why);
-    if (prepared_ != nullptr && now_.is_payload)
-      share_prepared(to);
+    if (prepared_ != nullptr && now_.is_payload && !share_prepared(to))
+      return fail(
+        {1105, "HY000",
+         "The database has moved while the long parameters were sent. Repeat the statement"});
     if (home_ == &to)
       to.session().use(database_);
     const auto part = relay_part();
     const auto has_status
       = command_ == sql_command::query || command_ == sql_command::ping
         || command_ == sql_command::use_database || command_ == sql_command::execute;
-    now_.uses_relay = !now_.is_payload || (part.status_mask != 0 && has_status);
+    now_.uses_relay = !now_.is_payload
+                      || (part.status_mask != 0 && has_status && size_ < sql_payload_max);
     if (now_.uses_relay)
       relay_.begin_part(part);
     const auto has_others = std::ranges::any_of(
@@ -316,6 +316,8 @@ void sql_dispatcher::pass_plain(sql_branch& to) {
         role_ = leader_->role = own_text();
       if (now_.ending.insert_id != 0)
         leader_->ids.add(now_.ending.insert_id, stamp_);
+      else if (plan_.asks_insert_id || now_.ending.may_have_written)
+        leader_->ids.add_unknown(stamp_);
       now_.commits_after = !was_autocommit && is_autocommit() && !has_failed;
       passed();
     };
@@ -335,6 +337,8 @@ void sql_dispatcher::pass(sql_branch& to, std::string_view payload, step then) {
   to.pass(payload, payload.data() == payload_.data() ? size_ : payload.size(), [this] {
     uploaded_ = size_ - payload_.size();
     now_.ending = active_->executor().ending();
+    if (now_.uses_relay && relay_.failure()) // The relay may have refused the answer.
+      now_.ending.error = relay_.failure()->code;
     last_ = std::exchange(active_, nullptr)->session().last_answer();
     std::exchange(after_pass_, {})();
   });

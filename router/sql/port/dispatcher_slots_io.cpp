@@ -28,6 +28,11 @@ sql_error no_ids(const std::string& trouble) {
       trouble)};
 }
 
+bool fits_column(std::uint64_t id, const sql_table_column& x) {
+  const auto bits = x.is_unsigned ? x.size : x.size - 1;
+  return bits >= 64 || id >> bits == 0;
+}
+
 std::string payload_about(sql_command command, std::string_view prepared_answer) {
   return std::string{static_cast<char>(command)}.append(
     prepared_answer.substr(sql_header_bytes + 1, 4));
@@ -48,12 +53,22 @@ bool sql_dispatcher::has_values(const sql_plan& x, const step& again) {
   }
   const auto needs_ids = x.what == kind::needs_ids;
   // A row of the same statement may have got the client's id.
-  const auto collides = x.id_count > 0 && x.highest_id >= now_.first_id.value_or(0);
+  const auto collides = x.id_count > 0 && x.highest_id >= now_.first_id.value_or(0)
+                        && x.highest_id > now_.counted_id;
   if (!needs_ids && !collides && x.highest_id <= now_.counted_id)
     return true;
   const auto count = needs_ids || collides ? x.id_count : 0;
+  const auto* layout = groups_.map().find(x.name, x.tables.front());
+  const auto* column = layout != nullptr ? layout->id_column() : nullptr;
+  // The counter never goes back. So an id counts only if a server can accept it of this client.
+  const auto counted
+    = column != nullptr && fits_column(x.highest_id, *column) ? x.highest_id : 0;
+  if (counted > 0 && !may_insert(x.name, x.tables.front(), column->name, again))
+    return false;
+  if (count == 0 && counted == 0)
+    return true;
   groups_.take_ids(
-    {x.name, x.tables.front(), count, x.highest_id},
+    {x.name, x.tables.front(), count, counted},
     guarded([this, again, count, above = x.highest_id](const sql_keeper_reply& reply) {
       if (!reply.trouble.empty())
         return fail(no_ids(reply.trouble));
@@ -62,6 +77,37 @@ bool sql_dispatcher::has_values(const sql_plan& x, const step& again) {
       now_.counted_id = std::max(now_.counted_id, above);
       again();
     }));
+  return false;
+}
+
+/// Returns false if a server is asked first. Then `again` is called, or the statement fails.
+bool sql_dispatcher::may_insert(
+  const std::string& database, const std::string& table, std::string_view column,
+  const step& again) {
+  auto text = fmt::format(
+    "{:c}INSERT INTO {}.{} ({}) VALUES (1)", static_cast<char>(sql_command::prepare),
+    sql_quoted_name(database), sql_quoted_name(table), sql_quoted_name(column));
+  if (allowed_inserts_.contains(text))
+    return true;
+  auto* at = branch_of(groups_.map().group_of(database));
+  const auto prepared = [this, again, text](const std::optional<std::string>& bytes) {
+    if (!bytes || bytes->size() < sql_header_bytes + 5)
+      return fail(sql_too_long());
+    if ((*bytes)[sql_header_bytes] == '\xff')
+      return end_reading(read_sql_error(bytes->substr(sql_header_bytes)), {});
+    allowed_inserts_.insert(text);
+    leader_->ask(
+      payload_about(sql_command::close_statement, *bytes), 0,
+      [again](const auto&) { again(); });
+  };
+  auto role = batch{};
+  at = at != nullptr ? at : leader_;
+  if (at->role != role_)
+    role.orders.push_back({at, role_});
+  run(std::move(role), [this, at, text, prepared](const auto&) {
+    last_at_ = nullptr;
+    enter(*at, [at, text, prepared] { at->ask(text, prepared_answer_max, prepared); });
+  });
   return false;
 }
 
@@ -118,6 +164,8 @@ void sql_dispatcher::note_ids(const sql_ending& x) {
     insert_id_stamp_ = stamp_;
   } else if (x.insert_id != 0 && plan_.what == kind::one) {
     leader_->ids.add(x.insert_id, stamp_);
+  } else if (has_rows && plan_.writes) { // A table apart has the server's own ids.
+    leader_->ids.add_unknown(stamp_);
   }
 }
 

@@ -156,6 +156,8 @@ void sql_dispatcher::commit_all(outcome_step done) {
     state->why = state->why ? state->why : x.failure;
     return std::nullopt;
   };
+  if (writers > 1)
+    committing_ = shared_from_this();
   run(
     std::move(commits),
     [this, state, done = std::move(done)](std::optional<sql_error> why) {
@@ -163,6 +165,9 @@ void sql_dispatcher::commit_all(outcome_step done) {
         repair_copies();
         why = sql_partly_committed(state->committed, state->failed, *state->why);
       }
+      const auto self = std::exchange(committing_, nullptr);
+      if (client_ == nullptr)
+        return leave();
       if (why)
         return roll_back_all([why, done] { done(why); });
       transaction_.end();
@@ -180,8 +185,13 @@ void sql_dispatcher::roll_back_all(step then) {
       rollbacks.orders.push_back({x.get(), rollback_text});
   }
   run(std::move(rollbacks), [this, then = std::move(then)](const auto&) {
-    for (const auto& x : branches_)
+    for (const auto& x : branches_) {
+      if (x->session().in_transaction()) { // Only the end of its connection is left.
+        const auto why = sql_lost_session("a rollback has failed");
+        return end(&why);
+      }
       x->leave_transaction();
+    }
     transaction_.end();
     with_copies_.clear();
     if (!has_table_locks()) {
@@ -302,7 +312,7 @@ void sql_dispatcher::pass_savepoint() {
       each.orders.push_back({x, std::string{own_text()}});
     run(std::move(each), [this](std::optional<sql_error> why) {
       if (!why && plan_.what == kind::savepoint)
-        why = transaction_.save(plan_.name, std::string{own_text()});
+        why = transaction_.save(plan_.name, "SAVEPOINT " + sql_quoted_name(plan_.name));
       else if (!why && plan_.what == kind::release_savepoint)
         transaction_.release(plan_.name);
       else if (!why)

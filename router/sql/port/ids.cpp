@@ -42,17 +42,17 @@ void sql_id_block::granted(
 
 void sql_id_history::add(std::uint64_t id, std::uint64_t stamp) {
   all_.push_back({id, stamp});
+  newest_ = std::max(newest_, stamp);
   if (all_.size() > history_max) {
-    forgotten_ = all_.front().stamp;
+    unknown_ = std::max(unknown_, all_.front().stamp);
     all_.pop_front();
   }
 }
 
 std::uint64_t sql_id_history::stamp_of(std::uint64_t value) const {
-  const auto found = std::find_if(all_.rbegin(), all_.rend(), [value](const entry& x) {
-    return x.id == value || x.id == any;
-  });
-  return found != all_.rend() ? found->stamp : value != 0 ? forgotten_ : 0;
+  const auto found = std::find_if(
+    all_.rbegin(), all_.rend(), [value](const entry& x) { return x.id == value; });
+  return found != all_.rend() ? found->stamp : value != 0 ? unknown_ : 0;
 }
 
 } // namespace troupe::router

@@ -40,18 +40,16 @@ private:
 /// generated, and only such an id changes LAST_INSERT_ID().
 class sql_id_history {
 public:
-  /// For a statement that may have called LAST_INSERT_ID(value).
-  static constexpr auto any = std::uint64_t{0};
-
   /// @param stamp counts the statements of the client in all groups.
   void add(std::uint64_t id, std::uint64_t stamp);
+
+  /// For a statement that may have changed the value without telling, such as CALL.
+  void add_unknown(std::uint64_t stamp) { unknown_ = newest_ = stamp; }
 
   /// The statement that has given the server's LAST_INSERT_ID() this value. 0: none.
   [[nodiscard]] std::uint64_t stamp_of(std::uint64_t value) const;
 
-  [[nodiscard]] std::uint64_t newest() const {
-    return all_.empty() ? 0 : all_.back().stamp;
-  }
+  [[nodiscard]] std::uint64_t newest() const { return newest_; }
 
 private:
   struct entry {
@@ -60,7 +58,8 @@ private:
   };
 
   std::deque<entry> all_;
-  std::uint64_t forgotten_ = 0; // The stamp of the last entry that had no room.
+  std::uint64_t unknown_ = 0; // The last stamp whose id is not known, or not any more.
+  std::uint64_t newest_ = 0;
 };
 
 } // namespace troupe::router

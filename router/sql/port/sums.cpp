@@ -74,7 +74,15 @@ std::string
 sql_at_time(std::string_view text, std::string_view seconds, const sql_syntax& syntax) {
   if (!syntax.is_mysql)
     return fmt::format("SET STATEMENT timestamp={} FOR {}", seconds, text);
-  const auto verb = sql_words{text, syntax}.next().raw;
+  auto words = sql_words{text, syntax};
+  auto word = words.next();
+  // A server ignores a hint behind WITH.
+  for (auto depth = word.is("with") ? 0 : -1; depth >= 0; word = words.next()) {
+    if (word.raw.empty() || (depth == 0 && (word.is("update") || word.is("delete"))))
+      break;
+    depth += word.is("(") ? 1 : word.is(")") ? -1 : 0;
+  }
+  const auto verb = word.raw;
   const auto at = static_cast<std::size_t>(verb.data() - text.data()) + verb.size();
   return fmt::format(
     "{} /*+ SET_VAR(timestamp={}) */{}", text.substr(0, at), seconds, text.substr(at));

@@ -14,6 +14,7 @@ namespace {
 // A group that joins executes them all.
 constexpr std::size_t savepoints_max = 10'000;
 constexpr std::size_t settings_of_next_max = 100;
+constexpr std::size_t kept_text_max = 1'024;
 
 // Slots of one group could be written together, but the program would fail when one of them moves.
 bool is_one_place(const sql_write_target& x, const sql_write_target& y) {
@@ -29,9 +30,10 @@ void sql_transaction::begin(std::string text, bool is_read_only) {
 
 std::optional<sql_error> sql_transaction::set_next(std::string text) {
   std::erase(next_, text);
-  if (next_.size() >= settings_of_next_max)
+  if (next_.size() >= settings_of_next_max || text.size() > kept_text_max)
     return sql_refusal(
-      "There are too many different SET TRANSACTION", "Begin the transaction");
+      "SET TRANSACTION has too long a text, or too many before it",
+      "Send it once, without comments");
   next_.push_back(std::move(text));
   return std::nullopt;
 }
@@ -39,9 +41,10 @@ std::optional<sql_error> sql_transaction::set_next(std::string text) {
 std::optional<sql_error>
 sql_transaction::save(const std::string& name, std::string text) {
   std::erase_if(savepoints_, [&name](const savepoint& x) { return x.name == name; });
-  if (savepoints_.size() >= savepoints_max)
+  if (savepoints_.size() >= savepoints_max || text.size() > kept_text_max)
     return sql_refusal(
-      fmt::format("A transaction can have {} savepoints", savepoints_max),
+      fmt::format(
+        "A transaction can have {} savepoints, with short names", savepoints_max),
       "Release those that it does not need");
   savepoints_.push_back({name, std::move(text)});
   return std::nullopt;

@@ -39,6 +39,9 @@ public:
   [[nodiscard]] std::optional<sql_error>
   write(const std::vector<sql_write_target>& targets, bool allows_several);
 
+  /// A statement has ended without a transaction.
+  void forget_writes() { written_.clear(); }
+
   /// @param chains the next one begins at once, of the same kind.
   void end(bool chains = false);
 

@@ -62,7 +62,8 @@ TEST_CASE("sql ids: the history finds the statement that has generated a value")
   CHECK(history.newest() == 3);
   CHECK(history.stamp_of(5) == 1);
   CHECK(history.stamp_of(0) == 0);
-  history.add(sql_id_history::any, 4);
+  history.add_unknown(4);
+  CHECK(history.stamp_of(5) == 1);
   CHECK(history.stamp_of(9) == 4);
 }
 

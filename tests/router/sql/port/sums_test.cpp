@@ -42,6 +42,9 @@ TEST_CASE("sql sums: each dialect has its own way to fix the time") {
   CHECK(
     sql_at_time("/* a */ DELETE FROM t", "1.5", {.is_mysql = true})
     == "/* a */ DELETE /*+ SET_VAR(timestamp=1.5) */ FROM t");
+  CHECK(
+    sql_at_time("WITH c AS (SELECT 1 FOR UPDATE) UPDATE t", "1", {.is_mysql = true})
+    == "WITH c AS (SELECT 1 FOR UPDATE) UPDATE /*+ SET_VAR(timestamp=1) */ t");
 }
 
 } // namespace
