@@ -159,6 +159,7 @@ troupe_script_test(sql_comparison_test 3 25 FOLDERS router/sql)
 troupe_script_test(sql_programs_test 2 15 FOLDERS router/sql)
 troupe_script_test(sql_commits_test 2 80 FOLDERS router/sql)
 troupe_script_test(sql_disk_test 1 20 FOLDERS router/sql)
+troupe_script_test(sql_dispatcher_test 2 12 FOLDERS router/sql)
 troupe_script_test(sql_keeper_test 2 25 FOLDERS router/sql)
 
 # Storage.
