@@ -449,7 +449,8 @@ expected<std::optional<node_id>> find_sql_keeper(const parts::asked& in) {
 }
 
 void ask_sql_keeper(
-  const parts::asked& in, sql_task_body body, std::function<void(const error&)> done) {
+  const parts::asked& in, sql_task_body body,
+  const std::function<void(const error&)>& done) {
   in.self
     ->request(
       in.node->board->get<sql_keeper_actor>(), in.deadline * 19 / 20,

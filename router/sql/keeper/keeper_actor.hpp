@@ -55,7 +55,8 @@ void add_sql_duty(parts::board& board, sql_task_body duty);
 /// Runs `body` at the keeper of this node. `done` runs in the admin actor, shortly before the
 /// asker's deadline at the latest. The task goes on then.
 void ask_sql_keeper(
-  const parts::asked& in, sql_task_body body, std::function<void(const error&)> done);
+  const parts::asked& in, sql_task_body body,
+  const std::function<void(const error&)>& done);
 
 /// A question that any node passes on to the catalog's master, where `handler` runs as a
 /// task. `handler` is `Query::Reply (sql_world&, const Query&)`.
