@@ -17,7 +17,8 @@ OPTIONS = [
     "--log-bin=bin", "--log-bin-trust-function-creators=1", "--sync-binlog=0",
     "--innodb-flush-log-at-trx-commit=0",
     *either(["--binlog-format=ROW", "--log-slave-updates", "--skip-slave-start"],
-            ["--gtid-mode=ON", "--enforce-gtid-consistency", "--skip-replica-start"])]
+            ["--gtid-mode=ON", "--enforce-gtid-consistency", "--skip-replica-start",
+             "--local-infile"])]
 
 SLAVE = either("slave", "replica")
 

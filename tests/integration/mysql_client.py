@@ -17,7 +17,7 @@ BULK, EXTENDED_METADATA = 1 << 34, 1 << 35
 # Long flags, protocol 4.1, transactions, secure login, several statements and results, plugins.
 BASIC = 4 | 1 << 9 | 1 << 13 | 1 << 15 | 1 << 16 | 1 << 17 | 1 << 18 | 1 << 19
 
-MORE_RESULTS, STATE_CHANGED = 8, 0x4000
+AUTOCOMMIT, MORE_RESULTS, OUT_PARAMETERS, STATE_CHANGED = 2, 8, 0x1000, 0x4000
 # No good index, no index, slow: they depend on the statistics and the speed of a server.
 ABOUT_THE_PLAN = 0x10 | 0x20 | 0x800
 LOST = [("lost",)]
@@ -90,6 +90,7 @@ class Client:
         self.challenge, self.method = b"", NATIVE
         self.login_steps = []  # "switch", "fast" and "full", as the server has asked.
         self.statements = {}
+        self.awaits_ok = False  # MySQL does not announce the one after OUT parameters.
         self.database = (1, b"\0")  # The last report about it.
 
     def close(self):
@@ -158,10 +159,11 @@ class Client:
     def read_columns(self, count):
         columns = [self.read() for _ in range(count)]
         if count and not self.features & DEPRECATE_EOF:
-            self.read()
+            self.awaits_ok = bool(int.from_bytes(self.read()[3:5], "little") & OUT_PARAMETERS)
         return columns
 
     def read_result(self):
+        self.awaits_ok = False
         packet = self.read()
         if packet[0] == 255:
             return error_in(packet)
@@ -176,7 +178,8 @@ class Client:
 
     def read_results(self):
         results = [self.read_result()]
-        while results[-1][0] != "error" and results[-1][1]["status"] & MORE_RESULTS:
+        while results[-1][0] != "error" and (self.awaits_ok
+                                             or results[-1][1]["status"] & MORE_RESULTS):
             results.append(self.read_result())
         return results
 

@@ -6,6 +6,7 @@ differences after which it ends. Each is printed with a short history that leads
 SQL_LEAVE_OUT is a regular expression for steps, to find the differences behind a frequent one.
 """
 
+import json
 import os
 import random
 import re
@@ -13,7 +14,9 @@ import sys
 import time
 
 import mysql_client as mysql
-from local_cluster import free_base_port, main, wait_until
+import sql_server_kind as kind
+from local_cluster import environment, free_base_port, main, wait_until
+from mariadb_group import MariadbGroup
 from sql_sessions import ACCOUNTS, DATA, HEAVY, PASSWORD, PROFILES, Generator
 from supervised_servers import SupervisedGroupTest, SupervisedServers
 
@@ -89,6 +92,27 @@ class Side:
             self.clients.popitem()[1].close()
 
 
+def end_connections(servers, server):
+    users = "app", "adm", "two", "loc", "rem"
+    if not kind.IS_MYSQL:
+        servers.sql(server, "".join(f"kill user {name};" for name in users))
+        return
+    for number in servers.sql(
+            server, f"select id from information_schema.processlist where user in {users}").split():
+        servers.client(server, f"kill {number}")  # It may have ended.
+
+
+def drop_listed_differences(step, answer, profile):
+    """Those of docs/sql-mysql.md."""
+    for what, facts, *_ in (x for x in answer or [] if x[0] in ("greeting", "ok", "rows")):
+        if what == "greeting":
+            del facts["status"]
+        elif "autocommit" in profile:
+            facts["status"] &= ~mysql.AUTOCOMMIT
+        if step.action in ("ping", "use", "refresh"):
+            del facts["warnings"]
+
+
 def describe(answer, other):
     """Leaves out the long parts that both answers have."""
     def part(x, results):
@@ -101,35 +125,56 @@ class SqlComparison(SupervisedGroupTest):
     def setUp(self):
         super().setUp()
         self.port = free_base_port()
-        self.single = self.enterContext(SupervisedServers(
-            self.port + 1, 1, has_relays=False, options="log-bin = bin\nbinlog-format = ROW\n"))
-        self.single.sql(0, ACCOUNTS)
-        self.start_group(1, servers=2, has_relays=False, tables=ACCOUNTS,
-                         TROUPE_SQL_LISTEN=f"127.0.0.1:{self.port}",
-                         TROUPE_SQL_CONNECTIONS_MAX=str(CONNECTIONS),
-                         TROUPE_SQL_CHECK_DEADLINE="20 s", TROUPE_SQL_CHECK_INTERVAL="200 ms")
+        settings = {"TROUPE_SQL_CONNECTIONS_MAX": str(CONNECTIONS),
+                    "TROUPE_SQL_CHECK_DEADLINE": "20 s", "TROUPE_SQL_CHECK_INTERVAL": "200 ms"}
+        if kind.IS_MYSQL:
+            self.start_mysql(settings)
+        else:
+            self.start_mariadb(settings)
         self.sides = Side(self.single.ports[0]), Side(self.port)
         self.all_servers = (self.single, 0), (self.servers, 0), (self.servers, 1)
         self.compared = 0
 
+    def start_mysql(self, settings):
+        """Servers that troupe does not supervise."""
+        self.single = self.enterContext(MariadbGroup(self.port + 1, slaves=0))
+        self.servers = self.enterContext(MariadbGroup(free_base_port(), slaves=1))
+        for servers in self.single, self.servers:
+            servers.sql(0, "drop user app@'127.0.0.1';" + ACCOUNTS)
+        self.first_up(1, env=environment(**self.servers.settings(self.port), **settings))
+
+    def rows(self):
+        return json.loads(self.shell("sql status").stdout) if kind.IS_MYSQL else super().rows()
+
+    def start_mariadb(self, settings):
+        self.single = self.enterContext(SupervisedServers(
+            self.port + 1, 1, has_relays=False, options="log-bin = bin\nbinlog-format = ROW\n"))
+        self.single.sql(0, ACCOUNTS)
+        self.start_group(1, servers=2, has_relays=False, tables=ACCOUNTS,
+                         TROUPE_SQL_LISTEN=f"127.0.0.1:{self.port}", **settings)
+
     def start_afresh(self, profile):
         """Ends the connections of the port, too, so that they keep nothing."""
+        self.profile = profile
         values = ", ".join(f"global {name} = {x}" for name, x in {**GLOBALS, **profile}.items())
         for side in self.sides:
             side.close()
         for servers, i in self.all_servers:
-            servers.sql(i, f"set {values};" + "".join(
-                f"kill user {name};" for name in ("app", "adm", "two", "loc", "rem")))
+            servers.sql(i, f"set {values}")
+            end_connections(servers, i)
         for servers in self.single, self.servers:
             own = servers.sql(0, "show databases like 'own%'").split()
             servers.sql(0, "".join(f"drop database {name};" for name in own) + DATA)
-        position = self.servers.sql(0, "select @@gtid_binlog_pos")
-        self.servers.sql(1, f"do master_gtid_wait('{position}', 30)")
+        position = self.servers.sql(0, kind.POSITION)
+        self.servers.sql(1, kind.wait_for_position(position, 30))
 
     def first_difference(self, steps):
         """The step and both answers, or None."""
         for step in steps:
             single, port = (side.perform(step) for side in self.sides)
+            if kind.IS_MYSQL:
+                for answer in single, port:
+                    drop_listed_differences(step, answer, self.profile)
             if single != port:
                 return step, single, port
             self.compared += single not in (None, [])

@@ -14,9 +14,11 @@ import time
 import zlib
 
 import mysql_client
+import sql_server_kind as kind
 from local_cluster import (LocalClusterTest, environment, free_base_port, main, troupe,
                            wait_until)
-from mariadb_group import MariadbGroup, sysbench
+from mariadb_group import SLAVE, MariadbGroup, sysbench
+from sql_server_kind import IS_MYSQL, either
 from sql_test import python_with_pymysql, run as start
 
 if not importlib.util.find_spec("pymysql"):
@@ -30,6 +32,8 @@ from sql_switch_test import InBackground  # noqa: E402
 READS = int(os.environ.get("SQL_READS", "2000"))
 CONNECTIONS = 4
 ELSEWHERE = "127.0.0.9"
+# MySQL lacks these features. sql_mysql_test has its hosts.
+OF_MARIADB = "sequences", "set_statement", "hosts"
 
 OBJECTS = f"""
 create role rw; grant all on secret.* to rw; grant rw to app@'127.0.0.1';
@@ -46,7 +50,8 @@ create table w (x int); insert into w values (1);
 create table cfg (tz varchar(9)); insert into cfg values ('+03:00');
 create table sales (tenant int, amount int); insert into sales values (1, 10), (1, 20), (2, 5);
 create table quiet (v int);
-create sequence s;
+{either("create sequence s;", "")}
+create table thousands (n int); insert into thousands values {", ".join(["(1)"] * 3000)};
 delimiter //
 create trigger hide before insert on quiet for each row
   if new.v = 1 then select 7 into @hidden; else do get_lock('hidden', 0); end if //
@@ -68,7 +73,7 @@ create view plain as select * from sales;
 # Statements, and the first value of the last one.
 SESSIONS = [
     (["select @@global.read_only"], 0),
-    (["select variable_value from information_schema.global_variables "
+    ([f"select variable_value from {either('information', 'performance')}_schema.global_variables "
       "where variable_name = 'read_only'"], "OFF"),
     (["set @tenant = 1", "select sum(amount) from mine"], 30),
     (["select enter(2)", "select @tenant"], 2),
@@ -81,7 +86,7 @@ SESSIONS = [
     (["select last_insert_id()"], 0),
     (["set sql_auto_is_null = 1", "insert into t (v) values (77)",
       "select v from t where id is null"], 77),
-    (["set statement max_statement_time = 5 for create temporary table w (a int)",
+    ([either("set statement max_statement_time = 5 for ", "") + "create temporary table w (a int)",
       "select count(*) from w"], 0),
     (["set sql_mode = 'NO_BACKSLASH_ESCAPES'", "set @a = 5",
       "select if('C:\\' = '', 0, @a) from w"], 5),
@@ -94,7 +99,7 @@ SESSIONS = [
     (["create database gone", "use gone", "select 1", "drop database gone",
       "select database()"], None),
     (["set time_zone = '+08:00'", "/*!80000 set time_zone = '+00:00' */", "begin",
-      "select @@time_zone"], "+08:00"),
+      "select @@time_zone"], either("+08:00", "+00:00")),
     (["set div_precision_increment = @@div_precision_increment + 1"] * 2
      + ["select length(x / 3) from w"], 8),
     (["set div_precision_increment = 8", "set group_concat_max_len = @@div_precision_increment",
@@ -105,7 +110,7 @@ SESSIONS = [
     (["set session_track_system_variables = 'time_zone', time_zone = '+04:00'",
       "select concat(@@session_track_system_variables, @@time_zone)"], "time_zone+04:00"),
     (["set @troupe_reads = 'own'", "select @troupe_reads"], "own"),
-    (["select current_role()"], None),
+    (["select current_role()"], either(None, "NONE")),
 ]
 
 
@@ -120,7 +125,7 @@ class SqlOneServer(LocalClusterTest):
         self.certificate.write_bytes(self.certificate.read_bytes() + key.read_bytes())
         self.group = self.enterContext(MariadbGroup(free_base_port(), options=[
             f"--ssl-cert={self.certificate}", f"--ssl-key={key}",
-            "--proxy-protocol-networks=127.0.0.1"]))
+            *either(["--proxy-protocol-networks=127.0.0.1"], [])]))
         self.group.sql(0, OBJECTS)
         base = free_base_port()
         self.sql_ports = base, base + 1
@@ -165,6 +170,8 @@ class SqlOneServer(LocalClusterTest):
                      "commands", "replacements", "set_statement", "many_commands", "many_prepared",
                      "slow_reader", "share_of_slaves", "rare_writes", "late_slave",
                      "demoted_master", "refusal"):
+            if IS_MYSQL and name in OF_MARIADB:
+                continue
             with self.subTest(name):
                 getattr(self, f"check_{name}")()
 
@@ -270,7 +277,7 @@ class SqlOneServer(LocalClusterTest):
             run(victim, "do get_lock('mine', 0)")
             self.assertEqual(value(killer, "select is_used_lock('mine')"), number)
             run(victim, "do release_lock('mine')")
-            statement = "select sleep(100) from w"
+            statement = either("select sleep(100) from w", "select sleep(100) from w, sales")
             running = InBackground(run, victim, statement)
 
             def listed(client):
@@ -288,9 +295,12 @@ class SqlOneServer(LocalClusterTest):
             self.assertRaises(pymysql.err.OperationalError, run, victim, "select 1")
             fails(1094, run, killer, f"kill {number}")
             with self.connect(0, "two") as far:
-                run(admin, "kill user two")
-                for client in stranger, far:
-                    self.assertRaises(pymysql.err.OperationalError, run, client, "select 1")
+                if IS_MYSQL:
+                    fails(1064, run, admin, "kill user two")
+                else:
+                    run(admin, "kill user two")
+                    for client in stranger, far:
+                        self.assertRaises(pymysql.err.OperationalError, run, client, "select 1")
             self.assertEqual(value(killer, "select 1"), 1)
 
     def check_hosts(self):
@@ -315,16 +325,17 @@ class SqlOneServer(LocalClusterTest):
 
     def check_commands(self):
         login = ["--no-defaults", "-h127.0.0.1", f"-P{self.sql_ports[0]}", "-uadmin", "-pb",
-                 "--skip-ssl"]
+                 either("--skip-ssl", "--ssl-mode=disabled")]
         with contextlib.closing(mysql_client.Client(self.sql_ports[0])) as client:
             client.log_in("admin", "b")
-            self.assertEqual(client.refresh()[0][0], "ok")
-            self.assertEqual(client.change_user("app", "wrong", "app")[0][1], 1045)
+            if not IS_MYSQL:
+                self.assertEqual(client.refresh()[0][0], "ok")
+                self.assertEqual(client.change_user("app", "wrong", "app")[0][1], 1045)
             self.assertEqual(client.query("select current_user()")[0][2], [b"\x0fadmin@127.0.0.1"])
         rows = self.folder / "rows.csv"
         rows.write_text("".join(f"{i}\n" for i in range(100_000)), encoding="ascii")
         shown = self.succeeds(start(
-            "mariadb", *login, "--compress", "--local-infile", "app", "-NBe",
+            kind.CLIENT, *login, "--compress", "--local-infile", "app", "-NBe",
             f"create temporary table c (v int); load data local infile '{rows}' into table c;"
             "select v from c"))
         self.assertEqual(shown.stdout, rows.read_text("ascii"))
@@ -395,16 +406,14 @@ class SqlOneServer(LocalClusterTest):
         with self.connect(cursorclass=pymysql.cursors.SSCursor) as client:
             run(client, "set net_write_timeout = 600")
             with client.cursor() as cursor:
-                cursor.execute("select repeat('x', 10000) from seq_1_to_3000")
+                cursor.execute("select repeat('x', 10000) from thousands")
                 time.sleep(3.5)
                 self.assertEqual(sum(1 for _ in cursor), 3000)
 
     def check_share_of_slaves(self):
         self.succeeds(sysbench(self.sql_ports[1], "oltp_read_write", "prepare"))
         # On a busy disk, the slaves need longer for these tables than the reads last.
-        end = self.group.sql(0, "select @@gtid_binlog_pos")
-        for slave in 1, 2:
-            self.assertEqual(self.group.sql(slave, f"select master_gtid_wait('{end}', 50)"), "0")
+        self.group.catch_up(1, 2)
         before = self.status(1)
         reader = InBackground(sysbench, self.sql_ports[1], "oltp_read_only", "run", "--threads=4",
                               "--time=3", "--skip-trx=on")
@@ -437,7 +446,7 @@ class SqlOneServer(LocalClusterTest):
                     self.assertEqual({len(read()) for _ in range(40)}, {rows})
                     return self.slave_reads(1) >= before + 40
 
-                run(writer, "insert into t (v) select 1 from seq_1_to_500")
+                run(writer, "insert into t (v) select 1 from thousands limit 500")
                 for slave in 1, 2:
                     self.group.follow(slave, ", master_delay = 1000")
                 self.group.follow(1, ", master_delay = 0")
@@ -483,7 +492,7 @@ class SqlOneServer(LocalClusterTest):
 
     def check_demoted_master(self):
         """The master becomes read-only within a procedure, and the next one is ready."""
-        self.group.sql(1, "stop slave; reset slave all; set global read_only = 0")
+        self.group.sql(1, f"stop {SLAVE}; reset {SLAVE} all; set global read_only = 0")
         wait_until(lambda: self.status(0)[1]["state"] == "second master", "a second master")
         with self.connect() as client:
             fails(1105, run, client, "call two_rows()")

@@ -11,6 +11,8 @@ import time
 import pymysql
 from pymysql.constants import CLIENT
 
+from sql_server_kind import IS_MYSQL, either
+
 
 def connect(user="app", password="a", **options):
     options.setdefault("autocommit", True)
@@ -41,7 +43,7 @@ def check_logins():
     fails(1045, connect, password="wrong")
     fails(1045, connect, user="nobody")
     assert "ALTER USER" in fails(1251, connect, user="by_socket")
-    assert "UNLOCK" in fails(4151, connect, user="locked")
+    assert either("UNLOCK", "locked") in fails(either(4151, 3118), connect, user="locked")
     fails(1049, pymysql.connect, host="127.0.0.1", port=PORT, user="admin", password="b",
           database="missing")
 
@@ -80,7 +82,7 @@ def check_split():
 def check_hidden_write():
     """The master executes a function, because it may write."""
     with connect("admin", "b") as client:
-        run(client, "create or replace function f(x int) returns int begin "
+        run(client, "create function f(x int) returns int begin "
                     "insert into t(v) values (x); return x; end")
     with connect() as client:
         for number in (771, 772):
@@ -146,7 +148,10 @@ def check_kill():
         killer = threading.Thread(target=end_it)
         killer.start()
         began = time.monotonic()
-        fails(1317, run, client, "select sleep(20)")
+        if IS_MYSQL:
+            assert value(client, "select sleep(20)") == 1
+        else:
+            fails(1317, run, client, "select sleep(20)")
         assert time.monotonic() - began < 15
         killer.join()
         fails(1094, run, other, "kill query 99999999")

@@ -7,9 +7,11 @@ the remaining connections.
 """
 
 import itertools
+import re
 from dataclasses import dataclass
 
 import mysql_client as mysql
+from sql_server_kind import IS_MYSQL, either
 
 HEAVY, LIGHT = 4, 12  # Sessions at a time.
 PASSWORD = "a"
@@ -27,20 +29,22 @@ grant select on app.* to two; grant all on *.* to adm;
 
 DATA = f"""
 set sql_mode = '', autocommit = 1;
-create or replace database secret; create table secret.s (x int); insert into secret.s values (7);
-create or replace database app2; create table app2.w (x int); insert into app2.w values (2);
-create or replace database app; use app;
+drop database if exists secret; drop database if exists app2; drop database if exists app;
+create database secret; create table secret.s (x int); insert into secret.s values (7);
+create database app2; create table app2.w (x int); insert into app2.w values (2);
+create database app; use app;
 create table w (x int); insert into w values (1);
 create table o (a int); insert into o values (1), (2), (3);
 create table cfg (tz varchar(9)); insert into cfg values ('+03:00');
-create table j (a json, u uuid); insert into j values ('{{"k":1}}', null);
+create table j (a json, u {either("uuid", "binary(16)")}); insert into j values ('{{"k":1}}', null);
 create table log (id int auto_increment primary key, v int);
 create table kv (k int primary key, v int, t varchar(4));
-insert into kv select seq, 0, 'é' from seq_0_to_{HEAVY + LIGHT};
+insert into kv values {", ".join(f"({k}, 0, 'é')" for k in range(HEAVY + LIGHT + 1))};
 create table sales (tenant int, amount int); insert into sales values (1, 10), (1, 20), (2, 5);
 create table traced (v int);
 create trigger trace before insert on traced for each row set @traced = new.v;
-create sequence s;
+{either("create sequence s;", "")}
+create table guarded (v int);
 {"".join(f"create table locked{place} (v int);" for place in range(HEAVY))}
 delimiter //
 create function tenant() returns int no sql return @tenant //
@@ -52,15 +56,19 @@ create function note(x int) returns int deterministic
 create procedure add_row(x int) insert into log (v) values (x) //
 create procedure hold(name text) do get_lock(name, 0) //
 create procedure zone() set time_zone = '+05:00' //
-create procedure scratch() create or replace temporary table o (a int) //
+create procedure scratch()
+  begin drop temporary table if exists o; create temporary table o (a int); end //
+create trigger guard before insert on guarded for each row select new.v into @guarded //
+create function shift() returns int no sql begin set time_zone = '-03:00'; return 1; end //
 create procedure twice(out x int) begin select 1; select x from w; set x = 2; end //
 delimiter ;
 create view mine as select * from sales where tenant = tenant();
 create view of_mine as select sum(amount) as total from mine;
 create view plain as select * from sales;
+create view shifting as select shift() as x;
 """
 
-# What differs from MariaDB's defaults, on all servers.
+# What differs from the defaults, on all servers.
 PROFILES = [
     {},
     {"autocommit": "0"},
@@ -87,8 +95,10 @@ READS = [
     "select 1", "do 1", "select x from w", "select database(), current_user(), user()",
     "select @@time_zone, from_unixtime(86400), 1 / 3, monthname('2020-02-02') from w",
     "select from_unixtime(86400), x / 3, monthname('2020-02-02'), 'a' = 'A' from w",
-    "select @@div_precision_increment, @@group_concat_max_len, @@sql_mode, @@tx_isolation",
-    "select @@character_set_client, @@collation_connection, @@autocommit, @@in_transaction",
+    "select @@div_precision_increment, @@group_concat_max_len, @@sql_mode, "
+    + either("@@tx_isolation", "@@transaction_isolation"),
+    "select @@character_set_client, @@collation_connection, @@autocommit"
+    + either(", @@in_transaction", ""),
     "select @@global.read_only", "show variables like 'read_only'", "select current_role()",
     "select * from app.kv order by k", "select * from app.log order by id desc limit 3",
     "select group_concat(amount order by amount) from app.plain", "select * from app.j",
@@ -114,7 +124,7 @@ LIGHT_PHRASES = [
     ["select last_insert_id({n})", "select x from app.w", "select last_insert_id()"],
     ["update app.kv set v = v + 1 where k = {place}", "select row_count()"],
     ["select sql_calc_found_rows * from app.o order by a limit 1", "select found_rows()"],
-    ["select x / 0, cast('1x' as int) from app.w", "show warnings", "select @@warning_count"],
+    ["select x / 0, cast('1x' as signed) from app.w", "show warnings", "select @@warning_count"],
     ["select * from app.missing", "show errors"],
     ["select get_lock('brief', 0), release_lock('brief')"],
     ["select is_free_lock('place{other}')"],
@@ -178,6 +188,25 @@ HEAVY_PHRASES = [
     ["set role none", ("change_user", "app", PASSWORD, "app2"),
      "select @a, @@time_zone, database()"]]
 
+# MySQL reports changes late, and gives other counts.
+if IS_MYSQL:
+    LIGHT_PHRASES += [
+        ["update app.kv set v = v where k = {place}", "select found_rows()"],
+        ["select a from app.o", "do 1", "select found_rows()"],
+        ["set names utf8", "show warnings"], ["table app.w"], ["set character set latin1"],
+        ["select x from app.w where x in (table app.w)"],
+        ["select any_value(x), regexp_like('a', 'A') from app.w"]]
+    HEAVY_PHRASES += [
+        ["select * from app.shifting", "select from_unixtime(86400) from app.w"],
+        ["select * from app.shifting", "set div_precision_increment = 3", "select @@time_zone"],
+        ["insert into app.guarded values ({n})", "do 1", "select @guarded"],
+        ["select /*+ set_var(time_zone = '+11:00') */ from_unixtime(86400) from app.w",
+         "select from_unixtime(86400) from app.w"],
+        ["commit", "select @@session_track_gtids, @@session_track_schema"]]
+
+# A server reports their settings with a later answer, and the port does not.
+REPORTED_LATE = re.compile("shifting|set_var")
+
 # They take long.
 RARE_PHRASES = [
     # A server goes on with its own character set, and the port with that of the login.
@@ -185,7 +214,8 @@ RARE_PHRASES = [
      "select current_user()"],
     [("prepare", "i", "select x from app.w /* {padding} */"), ("execute", "i")],
     ["select length('{padding}') as size from app.w"],
-    ["select seq, repeat('x', 100) from app.seq_1_to_3000"]]
+    [either("select seq, repeat('x', 100) from app.seq_1_to_3000",
+            "select repeat('x', 100) from app.kv a, app.kv b, app.kv c")]]
 
 
 @dataclass(frozen=True)
@@ -227,6 +257,9 @@ class Generator:
             [("app", "127.0.0.1"), ("adm", "127.0.0.1"), ("app", ELSEWHERE), ("two", ELSEWHERE),
              ("two", "127.0.0.1"), ("loc", ELSEWHERE), ("rem", ELSEWHERE), ("rem", "127.0.0.1")],
             [80, 8, 2, 2, 2, 1, 2, 1])[0]
+        # It sees the address of the node, and draws the error for an unknown account.
+        if IS_MYSQL:
+            user, source = user.replace("rem", "loc"), "127.0.0.1"
         features = sum(each for each in (
             mysql.FOUND_ROWS, mysql.COMPRESS, mysql.SESSION_TRACK, mysql.BULK,
             mysql.EXTENDED_METADATA) if pick.random() < 0.4)
@@ -252,7 +285,10 @@ class Generator:
             values = {"n": self.chance.randrange(1, 100), "tenant": self.chance.randint(1, 2),
                       "serial": next(self.serials), "place": session.place,
                       "other": self.chance.randrange(HEAVY), "id": "{id}", "padding": "{padding}"}
-            for each in self.phrase(is_heavy):
+            phrase = self.phrase(is_heavy)
+            if session.features & mysql.SESSION_TRACK and REPORTED_LATE.search(str(phrase)):
+                continue
+            for each in phrase:
                 action, *arguments = ("query", each) if isinstance(each, str) else each
                 yield Step(session, action, tuple(
                     x.format(**values) if isinstance(x, str) else x for x in arguments))

@@ -7,9 +7,10 @@ import threading
 import time
 from pathlib import Path
 
+import sql_server_kind as kind
 from local_cluster import (TIMEOUT, LocalClusterTest, environment, free_base_port, main, troupe,
                            wait_until)
-from mariadb_group import MariadbGroup, sysbench
+from mariadb_group import SLAVE, MariadbGroup, sysbench
 
 HERE = Path(__file__).parent
 CONNECTOR = "/usr/share/java/mariadb-java-client.jar"
@@ -55,7 +56,7 @@ class Sql(LocalClusterTest):
 
     def test_stock_clients_work_unchanged(self):
         self.assertIn("sql.check_hosts", " ".join(self.ask("sql status")[0]["warnings"]))
-        self.check_mariadb_client()
+        self.check_own_client()
         self.pymysql(*CHECKS)
         self.succeeds(run("java", "-cp", CONNECTOR, HERE / "SqlClient.java", self.port))
         self.check_sysbench()
@@ -64,9 +65,9 @@ class Sql(LocalClusterTest):
         self.check_late_slave()
         self.check_alert_without_slaves()
 
-    def check_mariadb_client(self):
+    def check_own_client(self):
         shown = self.succeeds(run(
-            "mariadb", "--no-defaults", "-h127.0.0.1", f"-P{self.port}", "-uapp", "-pa", "app",
+            kind.CLIENT, "--no-defaults", "-h127.0.0.1", f"-P{self.port}", "-uapp", "-pa", "app",
             "-NBe", "insert into t(v) values (1); select last_insert_id(), max(id) from t"))
         new, last = shown.stdout.split()
         self.assertEqual(new, last)
@@ -93,14 +94,14 @@ class Sql(LocalClusterTest):
         self.assertEqual(self.states(), ["master", "down", "slave"])
         self.group.start(1)
         self.group.wait_for(1)
-        self.group.sql(1, "start slave")
+        self.group.sql(1, f"start {SLAVE}")
         wait_until(lambda: self.states() == ["master", "slave", "slave"], "return of the slave")
 
     def check_foreign_slave(self):
         """Server 2 keeps the id that its master had when it connected. No server has it now."""
         self.group.sql(1, "set global server_id = 9")
         self.group.follow(2, master=1)
-        wait_until(lambda: "\t9\t" in self.group.sql(2, "show slave status"), "its connection")
+        wait_until(lambda: "\t9\t" in self.group.sql(2, f"show {SLAVE} status"), "its connection")
         self.group.sql(1, "set global server_id = 2")
         wait_until(lambda: self.states() == ["master", "slave", "foreign"], "a foreign slave")
         self.group.follow(2)

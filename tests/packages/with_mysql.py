@@ -15,10 +15,13 @@ INTEGRATION = Path(__file__).resolve().parent.parent / "integration"
 SECONDS_MAX = 3_600
 
 SCRIPTS = [
+    "sql_mysql_test",
     "sql_test",
     "sql_group_test",
     "sql_failover_test",
     "sql_commits_test",
+    "sql_one_server_test",
+    "sql_comparison_test",
 ]
 
 

@@ -57,6 +57,7 @@ LIBRARIES = [
           "cluster/authority/authority.cpp",
           "router/sql/port/server_tls_io.cpp",
           "router/front/routes/passwords.cpp",
+          "router/sql/protocol/certificate.cpp", "router/sql/protocol/sha2_password.?pp",
           "router/sql/protocol/password.cpp", "storage/objects/sha256.cpp",
           "storage/repository/cipher.cpp",
           "router/redis/lua/script_text.cpp", "apps/lab/plan/run_trace.cpp")),

@@ -3,6 +3,7 @@ troupe_library(NAME router_sql_port
     branch_io.cpp
     checker_io.cpp
     client_io.cpp
+    client_mysql_io.cpp
     clients_io.cpp
     connection_io.cpp
     directory_io.cpp
@@ -18,6 +19,8 @@ troupe_library(NAME router_sql_port
     executor_connections_io.cpp
     executor_io.cpp
     follower_actor.cpp
+    login_keys_io.cpp
+    password_checks_io.cpp
     groups_io.cpp
     ids.cpp
     places.cpp

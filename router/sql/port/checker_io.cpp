@@ -1,9 +1,9 @@
 #include "router/sql/port/checker_io.hpp"
 
 #include "router/sql/port/servers_io.hpp"
+#include "router/sql/protocol/queries.hpp"
 
 #include <algorithm>
-#include <chrono>
 
 #include <fmt/format.h>
 
@@ -13,31 +13,7 @@ namespace {
 
 constexpr std::size_t questions_max = 10'000;
 
-// Of an error that a server reports about its replication.
-constexpr std::size_t trouble_bytes_max = 200;
-
 constexpr auto check_overdue = "it does not answer a check within sql.check_deadline";
-
-constexpr auto facts_query
-  = "SELECT @@global.read_only AS read_only, @@global.server_id AS id, "
-    "@@global.gtid_current_pos AS position, @@global.proxy_protocol_networks AS proxies, "
-    "SUBSTRING_INDEX(USER(), '@', -1) AS own_host, "
-    "CONCAT('lower_case_table_names=', @@global.lower_case_table_names, "
-    "' and the system time zone ', TIME_FORMAT(TIMEDIFF(CONVERT_TZ(UTC_TIMESTAMP(), "
-    "'+00:00', 'SYSTEM'), UTC_TIMESTAMP()), '%H:%i')) AS fixed_settings, "
-    "(SELECT SUM(variable_value) FROM information_schema.global_status WHERE variable_name "
-    "IN ('COM_CREATE_VIEW', 'COM_DROP_VIEW', 'COM_RENAME_TABLE', 'COM_ALTER_TABLE', "
-    "'COM_DROP_TABLE', 'COM_CREATE_FUNCTION', 'COM_CREATE_PROCEDURE')) AS definitions";
-
-constexpr auto replication_query = "SHOW ALL SLAVES STATUS";
-
-/// Why a slave does not replicate, in one line.
-std::string trouble_in(const sql_row& row) {
-  for (const auto* const column : {"Last_SQL_Error", "Last_IO_Error"})
-    if (const auto text = value_of(row, column); !text.empty())
-      return text.substr(0, std::min(text.find('\n'), trouble_bytes_max));
-  return "its threads are stopped; use START SLAVE";
-}
 
 } // namespace
 
@@ -82,18 +58,24 @@ void sql_checker::connect() {
     where_, all_.own_credentials(), time_point::max(),
     [this](const std::optional<sql_error>& why) {
       const auto connection = std::exchange(connecting_, nullptr);
+      const auto& version = connection->greeting().version;
+      if (why && !version.empty())
+        if (auto trouble = sql_version_trouble(connection->dialect(), version);
+            !trouble.empty())
+          return refuse(std::move(trouble));
       if (why && why->code == sql_unreachable)
         return fail(why->text, true);
       if (why)
         return fail("it refuses the login of sql.user: " + why->text, false);
       connection_ = connection;
       connection_->use(this);
+      hidden_due_ = {};
       check();
     });
 }
 
 void sql_checker::check() {
-  ask(facts_query, [this](const auto& rows) {
+  ask(sql_facts_query(connection_->dialect()), [this](const auto& rows) {
     if (!checking_)
       return; // The check has failed meanwhile.
     if (rows && !rows->empty())
@@ -105,22 +87,38 @@ void sql_checker::check() {
 
 void sql_checker::take_facts(const std::vector<sql_row>& rows) {
   const auto& row = rows.front();
-  if (all_.checks_hosts() && !all_.config().group.empty() && !admits_node(row))
+  const auto dialect = connection_->dialect();
+  const auto is_mysql = dialect == sql_dialect::mysql;
+  if (
+    !is_mysql && all_.checks_hosts() && !all_.config().group.empty() && !admits_node(row))
     return;
-  const auto definitions = value_of(row, "definitions");
-  if (std::exchange(definitions_, definitions) != definitions)
-    all_.known_tables().forget();
-  const auto read_only = value_of(row, "read_only");
-  facts_ = {
-    .version = connection_->greeting().version,
-    .id = number_of<std::uint32_t>(row, "id").value_or(0),
-    .is_read_only = read_only != "0" && read_only != "OFF",
-    .position = sql_position{value_of(row, "position")},
-    .fixed_settings = value_of(row, "fixed_settings")};
-  ask(replication_query, [this](const auto& slaves) {
+  facts_ = read_sql_facts(row, dialect, connection_->greeting().version);
+  if (is_mysql)
+    ask_mysql();
+  else
+    take_definitions(value_of(row, "definitions"));
+  ask(sql_replication_query(dialect), [this](const auto& slaves) {
     if (checking_)
       take_replication(slaves);
   });
+}
+
+void sql_checker::ask_mysql() {
+  send(sql_mysql_definitions_query(), [this](std::string_view answer) {
+    take_definitions(std::string{answer});
+  });
+  // Somebody may grant or revoke the right at any time.
+  if (all_.now() < hidden_due_)
+    return;
+  hidden_due_ = all_.now() + all_.config().accounts_interval;
+  ask(sql_mysql_hidden_query(0), [this](const auto& rows) {
+    hides_sessions_ = !has_nothing_hidden(rows);
+  });
+}
+
+void sql_checker::take_definitions(const std::string& x) {
+  if (std::exchange(definitions_, x) != x)
+    all_.known_tables().forget();
 }
 
 /// Whether the server believes this node where its clients come from. If not, tells it to,
@@ -147,31 +145,22 @@ bool sql_checker::admits_node(const sql_row& facts) {
   return false;
 }
 
-/// There is one row for each master that the server follows.
 void sql_checker::take_replication(const std::optional<std::vector<sql_row>>& rows) {
   if (!rows)
     return fail(
-      "sql.user may not see its replication; use GRANT SLAVE MONITOR ON *.*: "
-        + last_error_,
+      fmt::format(
+        "sql.user may not see its replication; use GRANT {} ON *.*: {}",
+        sql_replication_right(facts_.dialect), last_error_),
       false);
-  facts_.is_slave = !rows->empty();
-  facts_.trouble = "it has no master";
-  if (facts_.is_slave)
-    facts_.lag = duration{0};
-  for (const auto& row : *rows)
-    if (const auto id = number_of<std::uint32_t>(row, "Master_Server_Id").value_or(0))
-      facts_.sources.push_back(id); // 0: it has not connected yet.
-  for (const auto& row : *rows) {
-    const auto seconds = number_of<std::int64_t>(row, "Seconds_Behind_Master");
-    if (!seconds) {
-      facts_.lag.reset();
-      facts_.trouble = trouble_in(row);
-      break;
-    }
-    facts_.lag = std::max(*facts_.lag, duration{std::chrono::seconds{*seconds}});
-  }
+  read_sql_replication(*rows, facts_);
   checking_ = false;
   all_.checked(server_, std::move(facts_));
+}
+
+/// The server is one that troupe cannot use.
+void sql_checker::refuse(std::string why) {
+  checking_ = false;
+  all_.checked(server_, {.unsupported = std::move(why)});
 }
 
 // -- questions

@@ -49,11 +49,17 @@ public:
   /// The server's address when it was looked up last.
   [[nodiscard]] const boost::asio::ip::tcp::endpoint& where() const { return where_; }
 
+  /// Whether it is a MySQL server that does not answer `sql_mysql_hidden_query`.
+  [[nodiscard]] bool hides_sessions() const { return hides_sessions_; }
+
 private:
   void look_up();
   void connect();
   void check();
   void take_facts(const std::vector<sql_row>& rows);
+  void ask_mysql();
+  void take_definitions(const std::string& x);
+  void refuse(std::string why);
   void take_replication(const std::optional<std::vector<sql_row>>& rows);
   [[nodiscard]] bool admits_node(const sql_row& facts);
   void run_next();
@@ -72,6 +78,8 @@ private:
   std::string definitions_; // Changes when the server defines a view or a routine.
   std::string last_error_;  // Of the server, about the last query.
   std::deque<std::pair<std::string, answer_callback>> questions_; // With payloads.
+  time_point hidden_due_;
+  bool hides_sessions_ = false;
   bool busy_ = false; // The connection executes something.
   bool checking_ = false;
   bool closed_ = false;

@@ -2,6 +2,7 @@
 
 #include "router/sql/port/clients_io.hpp"
 #include "router/sql/protocol/command.hpp"
+#include "router/sql/protocol/failures.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -100,10 +101,15 @@ void sql_client::start(boost::asio::ip::tcp::socket socket) {
 void sql_client::greet() {
   phase_ = phase::login;
   certificates_ = all_.certificates();
-  may_ask_for_tls_ = certificates_ != nullptr;
+  needs_tls_ = certificates_ && all_.servers().config().require_tls;
   auto& servers = all_.groups().first();
+  // Without TLS, most clients refuse a full login unless they are told to trust an RSA key.
+  if (!certificates_ && servers.is_mysql())
+    certificates_ = all_.login_keys().certificate();
+  may_ask_for_tls_ = certificates_ != nullptr;
   reply(login_.greeting(
-    servers.group().version(), number_, may_ask_for_tls_, servers.defaults().status));
+    servers.group().version(), number_, may_ask_for_tls_, servers.defaults().status,
+    servers.group().dialect()));
   if (phase_ != phase::closed)
     stream_.await_input();
 }
@@ -241,13 +247,20 @@ bool sql_client::upload() {
 // -- login
 
 void sql_client::take_login(std::string_view payload) {
+  if (mysql_login_) {
+    phase_ = phase::checking;
+    mysql_login_->received(payload);
+    return look_up_account(false);
+  }
   const auto question = login_.received(payload, last_number_);
   if (login_.is_malformed())
     return end(&malformed_login);
-  if (certificates_ && !stream_.is_encrypted() && all_.servers().config().require_tls)
+  if (needs_tls_ && !stream_.is_encrypted())
     return end(&needs_tls);
   if (question)
     reply(*question);
+  else if (login_.dialect() == sql_dialect::mysql)
+    begin_mysql_login();
   else
     look_up_database();
 }
@@ -260,9 +273,14 @@ void sql_client::look_up_database() {
       const auto self = weak.lock();
       if (!self || self->phase_ != phase::checking)
         return;
+      const auto best = groups.empty() ? sql_dialect{} : groups.back()->group().dialect();
+      const auto others = std::erase_if(groups, [&self](sql_servers* x) {
+        return !x->group().version().empty()
+               && x->group().dialect() != self->login_.dialect();
+      });
       self->groups_ = std::move(groups);
       if (self->groups_.empty())
-        self->refuse_login(why);
+        self->refuse_login(others > 0 ? sql_other_dialect(best) : why);
       else
         self->look_up_account(false);
     });
@@ -275,27 +293,27 @@ void sql_client::look_up_account(bool must_be_new) {
       const auto self = weak.lock();
       if (!self || self->phase_ != phase::checking)
         return;
-      const auto why = sql_error{
-        1105, "08S01",
-        "No database server answers, so nobody can log in; 'sql status' in "
-        "the troupe shell says why"};
-      if (found)
+      const auto why = sql_no_server_for_login();
+      if (found && self->mysql_login_)
+        self->take_mysql_account(*found, must_be_new);
+      else if (found)
         self->take_account(*found, must_be_new);
       else
         self->end(&why);
     });
 }
 
+std::string sql_client::host() const { return sql_host_of(address_); }
+
 void sql_client::take_account(const sql_account& x, bool is_new) {
-  const auto host = sql_host_of(address_);
   // A server cannot tell that the client has no TLS if the node always has.
   const auto may_need_tls
     = stream_.is_encrypted() || all_.servers().config().server_tls != sql_switch::on;
-  auto checked = login_.check(x, host, may_need_tls);
+  auto checked = login_.check(x, host(), may_need_tls);
   if (auto* credentials = std::get_if<sql_credentials>(&checked)) {
     credentials->is_encrypted = stream_.is_encrypted();
     if (groups_.back()->checks_hosts())
-      credentials->address = host;
+      credentials->address = host();
     return begin_session(std::move(*credentials), !x.ignores_read_only);
   }
   if (!is_new) // The password may have been changed.
@@ -306,10 +324,11 @@ void sql_client::take_account(const sql_account& x, bool is_new) {
   refuse_login(std::get<sql_error>(checked));
 }
 
-// After a failed change of the user, a server goes on with the former one, in a new session.
+// After a failed change of the user, MariaDB goes on with the former one, in a new session.
+// MySQL ends the connection.
 void sql_client::refuse_login(const sql_error& why) {
   all_.metrics().refused_logins.add();
-  if (!former_)
+  if (!former_ || login_.dialect() == sql_dialect::mysql)
     return end(&why);
   ++refusals_;
   refusal_ = why;
@@ -337,7 +356,8 @@ void sql_client::begin_session(sql_credentials credentials, bool uses_slaves) {
        .takes_many = (login.features & sql_many_statements) != 0,
        .reads_reports = (login.features & sql_session_tracking) != 0,
        .tracking = servers.defaults().tracking,
-       .version = sql_version_number(servers.group().version())}});
+       .version = sql_version_number(servers.group().version()),
+       .is_mysql = login_.dialect() == sql_dialect::mysql}});
   is_logged_in_ = false;
   phase_ = phase::executing;
   dispatcher_->open(is_change);
@@ -407,7 +427,10 @@ void sql_client::change_user(std::string_view payload) {
   phase_ = phase::login;
   if (const auto question = login_.change_user(payload, last_number_))
     return reply(*question);
-  end(&malformed_login);
+  if (login_.is_malformed())
+    end(&malformed_login);
+  else
+    begin_mysql_login();
 }
 
 void sql_client::kill(

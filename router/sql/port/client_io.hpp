@@ -7,6 +7,7 @@
 #include "router/sql/port/dispatcher_io.hpp"
 #include "router/sql/protocol/account.hpp"
 #include "router/sql/protocol/compression.hpp"
+#include "router/sql/protocol/mysql_login.hpp"
 #include "router/sql/protocol/upload.hpp"
 
 #include <cstddef>
@@ -96,6 +97,15 @@ private:
   void change_user(std::string_view payload);
   void greet();
   [[nodiscard]] duration patience(bool is_idle) const;
+  [[nodiscard]] std::string host() const;
+
+  // In client_mysql_io.cpp:
+  void begin_mysql_login();
+  [[nodiscard]] sql_mysql_login::facts mysql_facts(const sql_account& x) const;
+  void take_mysql_account(const sql_account& x, bool is_new);
+  void perform(sql_mysql_login::step next, const sql_account& account);
+  void check_password(sql_credentials credentials, const sql_account& account);
+  void refuse_mysql_login(const sql_error& why);
 
   sql_clients& all_;
   std::uint32_t number_;
@@ -104,6 +114,8 @@ private:
   phase phase_ = phase::greeting;
   sql_input input_;
   sql_client_login login_;
+  std::unique_ptr<sql_mysql_login> mysql_login_; // Only during such a login.
+  bool has_new_account_ = false;                 // It was read for that login.
   std::shared_ptr<sql_dispatcher> dispatcher_;
   std::vector<sql_servers*> groups_; // That may have the account. The last one is asked.
 
@@ -122,6 +134,7 @@ private:
   std::uint8_t last_number_ = 0;                         // Of the client's packets.
   std::shared_ptr<const tls_certificates> certificates_; // Null without TLS.
   bool may_ask_for_tls_ = false;
+  bool needs_tls_ = false;
   time_point moved_at_; // The last input or output.
   bool is_processing_ = false;
   bool will_process_ = false;

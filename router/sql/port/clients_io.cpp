@@ -1,5 +1,7 @@
 #include "router/sql/port/clients_io.hpp"
 
+#include "router/sql/protocol/mysql_account.hpp"
+
 #include <algorithm>
 #include <chrono>
 #include <utility>
@@ -54,14 +56,17 @@ void sql_clients::find_account(
 
 // While the master changes, other servers may answer, or none for a while.
 void sql_clients::ask(account_question x) {
-  const auto query = sql_account_query(x.user);
   auto& group = *x.group;
-  group.ask(query, [this, x = std::move(x)](const auto& rows) {
+  const auto is_mysql = group.is_mysql();
+  const auto query
+    = is_mysql ? sql_mysql_account_query(x.user) : sql_account_query(x.user);
+  group.ask(query, [this, is_mysql, x = std::move(x)](const auto& rows) {
     if (!rows && servers_.now() < x.deadline)
       return unanswered_.push_back(x);
     if (!rows)
       return x.done(std::nullopt);
-    const auto account = read_sql_account(*rows);
+    const auto account
+      = is_mysql ? read_sql_mysql_account(*rows) : read_sql_account(*rows);
     if (accounts_.size() >= accounts_max)
       accounts_.clear();
     accounts_.insert_or_assign({x.group, x.user}, known_account{account, servers_.now()});
@@ -119,6 +124,9 @@ duration sql_clients::sweep_interval() const { return std::chrono::milliseconds{
 
 void sql_clients::sweep() {
   groups_.sweep();
+  for (const auto& each : groups_.all())
+    if (each.second->is_mysql())
+      login_keys_.prepare();
   if (on_sweep_)
     on_sweep_();
   const auto now = servers_.now();

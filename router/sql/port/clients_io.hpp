@@ -7,6 +7,7 @@
 #include "router/sql/port/client_io.hpp"
 #include "router/sql/port/directory_io.hpp"
 #include "router/sql/port/groups_io.hpp"
+#include "router/sql/port/login_keys_io.hpp"
 #include "router/sql/port/servers_io.hpp"
 #include "router/sql/port/sql_metrics.hpp"
 #include "router/sql/protocol/account.hpp"
@@ -86,6 +87,7 @@ public:
   /// As `sql_port_groups::base`.
   [[nodiscard]] sql_servers& servers() { return servers_; }
   [[nodiscard]] sql_directory& directory() { return directory_; }
+  [[nodiscard]] sql_login_keys& login_keys() { return login_keys_; }
   [[nodiscard]] random_source& random() { return random_; }
   [[nodiscard]] sql_client_metrics& metrics() { return metrics_; }
   [[nodiscard]] std::shared_ptr<const tls_certificates> certificates() const {
@@ -112,6 +114,7 @@ private:
   random_source random_;
   sql_client_metrics metrics_;
   certificates_source tls_;
+  sql_login_keys login_keys_;
   std::unordered_map<std::uint32_t, std::shared_ptr<sql_client>> all_;
   sql_directory directory_;
   std::uint32_t last_number_; // Within the range.

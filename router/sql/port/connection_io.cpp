@@ -98,8 +98,10 @@ void sql_connection::take_greeting(std::string_view payload, std::uint8_t number
   const auto uses_tls = tls_ && greeting_.offers_tls;
   login_.emplace(credentials_, greeting_, uses_tls);
   // One send: a server that refuses the header closes the connection at once.
-  const auto header
-    = credentials_.address.empty() ? std::string{} : proxy_header(credentials_.address);
+  // MySQL knows none; there the node has checked the address.
+  const auto has_header
+    = !credentials_.address.empty() && dialect() == sql_dialect::mariadb;
+  const auto header = has_header ? proxy_header(credentials_.address) : std::string{};
   if (!uses_tls)
     return send_login(header);
   phase_ = phase::handshake;

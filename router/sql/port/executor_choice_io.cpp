@@ -1,11 +1,9 @@
 // Chooses the server for a command, and sets up its connection. Part of `sql_executor`.
 #include "router/sql/port/executor_io.hpp"
 #include "router/sql/protocol/failures.hpp"
+#include "router/sql/protocol/queries.hpp"
 
-#include <chrono>
 #include <utility>
-
-#include <fmt/format.h>
 
 namespace troupe::router {
 
@@ -49,6 +47,11 @@ sql_executor::slot* sql_executor::choose() {
     !tables.is_safe || servers_.group().roles().readers.empty()
     || (is_of_transaction && servers_.keeps_transactions(credentials().user)))
     return &writer_;
+  if (writer_.connection && active_ != &writer_ && session_.asks_for_late_reports()) {
+    is_deferred_ = true;
+    do_chores(writer_);
+    return nullptr;
+  }
   return knows_needed_writes(!tables.missing) ? choose_reader() : nullptr;
 }
 
@@ -156,11 +159,10 @@ bool sql_executor::prepares_slave() {
     work();
     return true;
   }
-  const auto wait = std::chrono::duration<double>{servers_.config().own_writes_wait};
-  const auto text = is_late ? fmt::format(
-                      "SELECT MASTER_GTID_WAIT('{}', {:f}) AS late LIMIT 1",
-                      to_string(wish_.own), wait.count())
-                            : sql_known_tables::query_for(*tables.missing);
+  const auto text
+    = is_late
+        ? sql_wait_query(active().dialect(), wish_.own, servers_.config().own_writes_wait)
+        : sql_known_tables::query_for(*tables.missing);
   active().state.interrupt();
   active().ask(
     sql_query_payload(text), sql_answer_kind::result,
@@ -168,7 +170,8 @@ bool sql_executor::prepares_slave() {
      table = tables.missing](const sql_answer&, const std::string& bytes) {
       const auto rows = read_sql_rows(bytes);
       if (!is_late)
-        servers_.known_tables().learn(credentials().user, *table, rows);
+        servers_.known_tables().learn(
+          credentials().user, *table, rows, servers_.is_mysql());
       else if (rows && !rows->empty() && value_of(rows->front(), "late") == "0")
         servers_.group().learned(server, awaited);
       else

@@ -1,6 +1,7 @@
 // Keeps, gives up and loses the two connections of a client. Part of `sql_executor`.
 #include "router/sql/port/executor_io.hpp"
 #include "router/sql/protocol/failures.hpp"
+#include "router/sql/protocol/queries.hpp"
 
 #include <utility>
 
@@ -19,15 +20,23 @@ void sql_executor::save(sql_connection& x, const std::function<void(bool)>& done
   auto& from = slot_of(x);
   from.saved = done;
   from.has_chore = true;
-  const auto go = [this, self = shared_from_this(), &from, number = x.number()] {
+  const auto go = [this, self = shared_from_this(), &from,
+                   number = x.number()](bool may_hide = false) {
     if (!from.connection || from.connection->number() != number)
       return;
-    if (&from == &writer_ && servers_.known_tables().may_lock(session_.routines()))
+    if (
+      may_hide
+      || (&from == &writer_ && servers_.known_tables().may_lock(session_.routines())))
       session_.pin();
     do_chores(from);
   };
+  const auto is_mysql = x.dialect() == sql_dialect::mysql;
+  if (is_mysql && &from == &writer_ && session_.may_hide_state())
+    return servers_.ask_at(
+      x.server(), sql_mysql_hidden_query(x.greeting().connection),
+      [go](const auto& rows) { go(!has_nothing_hidden(rows)); });
   if (
-    &from == &reader_ || session_.routines().empty()
+    &from == &reader_ || is_mysql || session_.routines().empty()
     || servers_.known_tables().knows_locking())
     return go();
   servers_.ask(sql_known_tables::locking_query(), [this, go](const auto& rows) {

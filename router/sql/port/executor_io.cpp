@@ -23,7 +23,8 @@ constexpr auto refuses_writes = std::uint16_t{1290};
 sql_executor::sql_executor(
   sql_servers& servers, sql_executor_owner& client, sql_credentials credentials,
   bool uses_slaves, sql_session session)
-    : servers_{servers}, client_{&client}, uses_slaves_{uses_slaves},
+    : servers_{servers}, client_{&client},
+      uses_slaves_{uses_slaves || servers.group().stops_administrators()},
       session_{std::move(session)}, wish_{.credentials = std::move(credentials)} {}
 
 // -- a command
@@ -70,6 +71,10 @@ void sql_executor::work() {
   is_deferred_ = reader_.has_chore || writer_.has_chore;
   if (is_deferred_ || answers_without_server())
     return;
+  if (
+    session_.syntax().is_mysql != servers_.is_mysql()
+    && !servers_.group().version().empty())
+    return refuse(sql_other_dialect(servers_.group().dialect()));
   auto* chosen = choose();
   if (chosen == nullptr)
     return;

@@ -4,7 +4,6 @@
 #include "actors/net/port_server_io.hpp"
 #include "router/sql/port/clients_io.hpp"
 #include "router/sql/port/groups_io.hpp"
-#include "router/sql/protocol/password.hpp"
 
 #include <chrono>
 #include <mutex>
@@ -34,10 +33,7 @@ void add_status(
        .reads = metrics.read_seconds.snapshot().count(),
        .writes = metrics.write_seconds.snapshot().count(),
        .group = group});
-    if (row.state == sql_server_state::master && !servers.checks_hosts())
-      result.back().warnings.emplace_back(
-        "the hosts of accounts are not checked, so each account that may come from a node is "
-        "open to all clients; set sql.check_hosts = \"on\"");
+    result.back().warnings = servers.warnings_of(i);
   }
 }
 
@@ -52,7 +48,7 @@ public:
           [this, &config, tls = std::move(tls)] {
             auto result = std::make_unique<sql_servers>(
               loop().sockets(), *environment_.clock, *environment_.metrics, config,
-              sql_key(environment_.password), tls, environment_.log);
+              environment_.password, tls, environment_.log);
             result->poller().charge_to(environment_.account);
             return result;
           },

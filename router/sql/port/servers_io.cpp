@@ -2,6 +2,7 @@
 
 #include "router/sql/port/checker_io.hpp"
 #include "router/sql/protocol/command.hpp"
+#include "router/sql/protocol/queries.hpp"
 
 #include <algorithm>
 #include <array>
@@ -18,15 +19,6 @@ namespace {
 // A server with these errors has no room at the moment.
 constexpr auto full = std::array<std::uint16_t, 3>{1040, 1203, 1226};
 
-// What the checks need of a server.
-constexpr auto own_features = std::uint64_t{0};
-constexpr auto own_charset = std::uint8_t{45}; // utf8mb4
-
-constexpr auto defaults_query
-  = "SELECT @@read_only AS ro, @@global.autocommit AS commits, @@global.sql_mode AS modes, "
-    "@@global.init_connect AS init, @@global.session_track_system_variables AS variables, "
-    "@@global.session_track_schema AS db, @@global.session_track_state_change AS state";
-
 constexpr auto proxy_refused = std::uint16_t{1130};
 
 bool is_full(const sql_error& x) { return std::ranges::find(full, x.code) != full.end(); }
@@ -41,14 +33,14 @@ bool serves(sql_server_state x) {
 
 sql_servers::sql_servers(
   boost::asio::io_context& context, const actors::node_clock& clock,
-  metrics_registry& metrics, const sql_config& config, std::string key,
+  metrics_registry& metrics, const sql_config& config, std::string_view password,
   std::shared_ptr<const sql_server_tls> tls, logger log)
     : context_{context}, clock_{clock}, registry_{metrics}, config_{config},
-      log_{std::move(log)}, poller_{context},
-      own_{config.user, std::move(key), own_features, own_charset},
+      log_{std::move(log)}, poller_{context}, own_{config.user, {}, 0, sql_own_charset},
       group_{0, config.lag_max}, tls_{std::move(tls)},
       newest_{context, [this](auto done) { send_newest(std::move(done)); }},
       new_defaults_{context, [this](auto done) { send_defaults(std::move(done)); }} {
+  own_.set_password(password);
   for (const auto& x : config.servers)
     static_cast<void>(number_of(x));
 }
@@ -247,27 +239,48 @@ void sql_servers::connect_failed(
 void sql_servers::ask_once(
   std::size_t server, const sql_credentials& credentials, const std::string& query,
   rows_callback done, std::function<bool()> is_needed) {
-  const auto rows = std::make_shared<std::optional<std::vector<sql_row>>>();
-  const auto connection = make_connection(
-    server, [this, rows, done = std::move(done)](const sql_connection& x) {
-      connections_.erase(x.number());
-      if (!closed_)
-        done(*rows);
-    });
+  log_in_once(
+    server, credentials, query,
+    [done = std::move(done)](const auto& rows, const sql_error&) { done(rows); },
+    std::move(is_needed));
+}
+
+void sql_servers::log_in_once(
+  std::size_t server, const sql_credentials& credentials, const std::string& query,
+  std::function<void(const std::optional<std::vector<sql_row>>&, const sql_error&)> done,
+  std::function<bool()> is_needed) {
+  const auto finish
+    = [this, done = std::move(done)](const auto& rows, const sql_error& why) {
+        if (!closed_)
+          done(rows, why);
+      };
+  // A connection closes before it reports a failed login, and reports no later loss.
+  const auto awaits_answer = std::make_shared<bool>(false);
+  const auto connection
+    = make_connection(server, [this, awaits_answer, finish](const sql_connection& x) {
+        connections_.erase(x.number());
+        if (*awaits_answer)
+          finish(std::nullopt, {sql_unreachable, "08S01", "it does not answer"});
+      });
   connections_.emplace(connection->number(), connection);
   secure(*connection, credentials);
   connection->connect(
     checkers_[server]->where(), credentials, now() + config_.connect_deadline,
-    [this, connection, rows, query,
+    [this, connection, awaits_answer, finish, query,
      is_needed = std::move(is_needed)](const std::optional<sql_error>& why) {
-      if (why || (is_needed && !is_needed()))
+      if (why)
+        return finish(std::nullopt, *why);
+      *awaits_answer = true;
+      if (is_needed && !is_needed())
         return connection->close();
       connection->end_by(now() + config_.connect_deadline, "it does not answer");
       connection->ask(
         sql_query_payload(query), sql_answer_kind::result,
-        [connection, rows](const sql_answer&, const std::string& bytes) {
-          *rows = read_sql_rows(bytes);
+        [connection, awaits_answer,
+         finish](const sql_answer& answer, const std::string& bytes) {
+          *awaits_answer = false;
           connection->close();
+          finish(read_sql_rows(bytes), answer.outcome().failure.value_or(sql_error{}));
         });
     });
 }
@@ -381,6 +394,27 @@ void sql_servers::ask(const std::string& query, const rows_callback& done) {
   done(std::nullopt);
 }
 
+void sql_servers::ask_at(
+  std::size_t server, std::string_view query, const rows_callback& done) {
+  checkers_[server]->ask(query, done);
+}
+
+std::vector<std::string> sql_servers::warnings_of(std::size_t server) const {
+  auto result = std::vector<std::string>{};
+  if (group_.row(server).state != sql_server_state::master)
+    return result;
+  if (!checks_hosts())
+    result.emplace_back(
+      "the hosts of accounts are not checked, so each account that may come from a node is "
+      "open to all clients; set sql.check_hosts = \"on\"");
+  if (checkers_[server]->hides_sessions())
+    result.emplace_back(
+      "sql.user cannot see the variables and locks of sessions, so clients that have used "
+      "tables do not share connections; set performance_schema=ON, and GRANT SELECT ON "
+      "performance_schema.*");
+  return result;
+}
+
 /// `done` gets the answer; nothing if there is none, or another server is the master by then.
 template <class Done>
 void sql_servers::ask_master(std::string_view query, Done done) {
@@ -394,33 +428,37 @@ void sql_servers::ask_master(std::string_view query, Done done) {
 }
 
 void sql_servers::send_newest(sql_master_question<sql_position>::callback done) {
-  ask_master(sql_newest::query, [this, done = std::move(done)](std::string_view answer) {
-    done(position_.read(answer, now()));
-  });
+  ask_master(
+    is_mysql() ? sql_newest::mysql_query : sql_newest::query,
+    [this, done = std::move(done)](std::string_view answer) {
+      done(position_.read(answer, now()));
+    });
 }
 
 void sql_servers::send_defaults(sql_master_question<sql_defaults>::callback done) {
-  ask_master(defaults_query, [this, done = std::move(done)](std::string_view answer) {
-    const auto rows = read_sql_rows(answer);
-    if (!rows || rows->empty())
-      return done(nullptr);
-    const auto* row = &rows->front();
-    if (const auto read_only = value_of(*row, "ro");
-        read_only != "0" && read_only != "OFF")
-      return done(nullptr);
-    const auto has_mode = [modes = value_of(*row, "modes")](const char* x) {
-      return modes.find(x) != std::string::npos;
-    };
-    defaults_ = {
-      static_cast<std::uint16_t>(
-        (value_of(*row, "commits") == "1" ? sql_autocommit : 0)
-        | (has_mode("NO_BACKSLASH_ESCAPES") ? sql_no_escapes : 0)
-        | (has_mode("ANSI_QUOTES") ? sql_ansi_quotes : 0)),
-      {value_of(*row, "variables"), value_of(*row, "db") == "1",
-       value_of(*row, "state") == "1"},
-      !value_of(*row, "init").empty()};
-    done(&defaults_);
-  });
+  ask_master(
+    sql_defaults_query(group_.dialect()),
+    [this, done = std::move(done)](std::string_view answer) {
+      const auto rows = read_sql_rows(answer);
+      if (!rows || rows->empty())
+        return done(nullptr);
+      const auto* row = &rows->front();
+      if (const auto read_only = value_of(*row, "ro");
+          read_only != "0" && read_only != "OFF")
+        return done(nullptr);
+      const auto has_mode = [modes = value_of(*row, "modes")](const char* x) {
+        return modes.find(x) != std::string::npos;
+      };
+      defaults_ = {
+        static_cast<std::uint16_t>(
+          (value_of(*row, "commits") == "1" ? sql_autocommit : 0)
+          | (has_mode("NO_BACKSLASH_ESCAPES") ? sql_no_escapes : 0)
+          | (has_mode("ANSI_QUOTES") && !is_mysql() ? sql_ansi_quotes : 0)),
+        {value_of(*row, "variables"), value_of(*row, "db") == "1",
+         value_of(*row, "state") == "1", "OFF", value_of(*row, "gtids")},
+        !value_of(*row, "init").empty()};
+      done(&defaults_);
+    });
 }
 
 /// Ends what clients have at a former master: their transactions, locks and variables.
@@ -527,6 +565,7 @@ void sql_servers::sweep() {
     enqueue(std::move(who));
   serve_waiting(true, true);
   serve_waiting(false, true);
+  passwords_.sweep();
 }
 
 void sql_servers::close() {
@@ -534,6 +573,7 @@ void sql_servers::close() {
   wait_for_master_.clear();
   wait_for_slave_.clear();
   later_.clear();
+  passwords_.close();
   for (const auto& x : checkers_)
     x->close();
   for (const auto& [_, x] : std::unordered_map{connections_})

@@ -8,6 +8,7 @@
 #include "actors/net/socket_poller_io.hpp"
 #include "router/sql/port/connection_io.hpp"
 #include "router/sql/port/master_question_io.hpp"
+#include "router/sql/port/password_checks_io.hpp"
 #include "router/sql/port/sql_metrics.hpp"
 #include "router/sql/protocol/account.hpp"
 #include "router/sql/protocol/config.hpp"
@@ -25,6 +26,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <unordered_map>
 #include <unordered_set>
 #include <vector>
@@ -76,7 +78,7 @@ public:
   /// @pre everything that is passed outlives it.
   sql_servers(
     boost::asio::io_context& context, const actors::node_clock& clock,
-    metrics_registry& metrics, const sql_config& config, std::string key,
+    metrics_registry& metrics, const sql_config& config, std::string_view password,
     std::shared_ptr<const sql_server_tls> tls, logger log);
   ~sql_servers();
 
@@ -119,7 +121,7 @@ public:
   /// Whether a client would have to wait for a connection to the master.
   [[nodiscard]] bool is_master_busy() const;
 
-  /// Whether the servers check accounts against the addresses of the clients.
+  /// Whether accounts are checked against the addresses of the clients.
   [[nodiscard]] bool checks_hosts() const;
 
   /// The numbers that a server has given to this node's connections for clients.
@@ -137,6 +139,20 @@ public:
     std::size_t server, const sql_credentials& credentials, const std::string& query,
     rows_callback done, std::function<bool()> is_needed = {});
 
+  /// The same. Without rows, `done` gets the reason; its code is `sql_unreachable` if the
+  /// server has not answered.
+  void log_in_once(
+    std::size_t server, const sql_credentials& credentials, const std::string& query,
+    std::function<void(const std::optional<std::vector<sql_row>>&, const sql_error&)>
+      done,
+    std::function<bool()> is_needed = {});
+
+  /// Asks one server with troupe's own account.
+  void ask_at(std::size_t server, std::string_view query, const rows_callback& done);
+
+  /// What `sql status` says about a server besides its state.
+  [[nodiscard]] std::vector<std::string> warnings_of(std::size_t server) const;
+
   /// Asks any server with troupe's own account. No rows: no server has answered.
   void ask(const std::string& query, const rows_callback& done);
 
@@ -153,6 +169,8 @@ public:
 
   [[nodiscard]] socket_poller& poller() { return poller_; }
   [[nodiscard]] sql_group& group() { return group_; }
+  [[nodiscard]] bool is_mysql() const { return group_.dialect() == sql_dialect::mysql; }
+  [[nodiscard]] sql_password_checks& passwords() { return passwords_; }
   [[nodiscard]] sql_known_tables& known_tables() { return known_tables_; }
   [[nodiscard]] const sql_config& config() const { return config_; }
   [[nodiscard]] time_point now() const { return clock_.now(); }
@@ -213,6 +231,7 @@ private:
   bool group_checks_hosts_ = false;
   sql_known_tables known_tables_;
   std::unordered_set<std::string> keep_transactions_; // Users who have logged in.
+  sql_password_checks passwords_{*this};
   sql_defaults defaults_;
   sql_newest position_;
   sql_master_question<sql_position> newest_;

@@ -3,6 +3,7 @@ troupe_library(NAME router_sql_protocol
     account.cpp
     answer.cpp
     arguments.cpp
+    certificate.cpp
     compression.cpp
     config.cpp
     dialect.cpp
@@ -11,20 +12,25 @@ troupe_library(NAME router_sql_protocol
     group.cpp
     gtid.cpp
     gtid_set.cpp
+    known_passwords.cpp
     known_tables.cpp
     login.cpp
+    mysql_account.cpp
+    mysql_login.cpp
     newest.cpp
     packet.cpp
     password.cpp
     pool.cpp
     prepared.cpp
     process_list.cpp
+    queries.cpp
     result.cpp
     rewrite.cpp
     roles.cpp
     roles_wire.cpp
     server_login.cpp
     session.cpp
+    session_mysql.cpp
     session_sharing.cpp
     session_steps.cpp
     settings.cpp

@@ -1,6 +1,7 @@
 #include "router/sql/protocol/account.hpp"
 
 #include "router/sql/protocol/password.hpp"
+#include "router/sql/protocol/sha2_password.hpp"
 #include "router/sql/protocol/words.hpp"
 
 #include <algorithm>
@@ -14,8 +15,8 @@ constexpr auto access_denied = std::uint16_t{1045};
 constexpr auto unsupported_login = std::uint16_t{1251};
 constexpr auto account_is_locked = std::uint16_t{4151};
 
-// utf8mb4, which all clients can read in a greeting.
-constexpr auto greeting_charset = std::uint8_t{45};
+// utf8mb4_0900_ai_ci. Some drivers take the character set of the greeting for theirs.
+constexpr auto mysql_greeting_charset = std::uint8_t{255};
 
 // The servers see nothing of these, so clients that differ in them can share connections.
 constexpr auto features_of_port = std::uint64_t{
@@ -73,25 +74,45 @@ std::string sql_credentials::text() const {
          + (is_encrypted ? 'e' : 'p');
 }
 
+sql_credentials
+sql_credentials_of(const sql_login& login, std::string key, const sql_account& account) {
+  return {
+    login.user, std::move(key), login.features & ~features_of_port, login.charset,
+    account.rights};
+}
+
+sql_error
+sql_access_denied(std::string_view user, std::string_view address, bool has_password) {
+  return {
+    access_denied, "28000",
+    "Access denied for user '" + std::string{user} + "'@'" + std::string{address}
+      + "' (using password: " + (has_password ? "YES" : "NO") + ")"};
+}
+
 // Whoever has seen a challenge and its answer must not meet the same challenge again.
 // Zero bytes would end it early.
-void sql_client_login::draw_challenge() {
-  challenge_.clear();
-  while (challenge_.size() < sql_challenge_bytes)
-    challenge_ += static_cast<char>(random_.between(1, 127));
+std::string draw_sql_challenge(random_source& random) {
+  auto result = std::string{};
+  while (result.size() < sql_challenge_bytes)
+    result += static_cast<char>(random.between(1, 127));
+  return result;
 }
 
 std::string sql_client_login::greeting(
-  std::string_view version, std::uint32_t client, bool offers_tls, std::uint16_t status) {
-  draw_challenge();
+  std::string_view version, std::uint32_t client, bool offers_tls, std::uint16_t status,
+  sql_dialect dialect) {
+  dialect_ = dialect;
+  challenge_ = draw_sql_challenge(random_);
+  const auto is_mysql = dialect == sql_dialect::mysql;
   return sql_packet(
-    0,
-    sql_greeting_payload(
-      {std::string{version}, client, challenge_, greeting_charset, offers_tls, status}));
+    0, sql_greeting_payload(
+         {std::string{version}, client, challenge_,
+          is_mysql ? mysql_greeting_charset : sql_own_charset, offers_tls, status,
+          dialect, std::string{is_mysql ? sql_sha2_method : sql_login_method}}));
 }
 
 std::string sql_client_login::ask_again(std::uint8_t number) {
-  draw_challenge();
+  challenge_ = draw_sql_challenge(random_);
   has_names_ = true;
   return sql_packet(
     static_cast<std::uint8_t>(number + 1), sql_login_request_payload(challenge_));
@@ -108,7 +129,9 @@ sql_client_login::received(std::string_view payload, std::uint8_t number) {
   if (malformed_)
     return std::nullopt;
   login_ = std::move(*read);
-  if (login_.method.empty() || login_.method == sql_login_method)
+  if (
+    dialect_ == sql_dialect::mysql || login_.method.empty()
+    || login_.method == sql_login_method)
     return std::nullopt;
   return ask_again(number);
 }
@@ -120,7 +143,10 @@ sql_client_login::change_user(std::string_view payload, std::uint8_t number) {
   if (malformed_)
     return std::nullopt;
   login_ = std::move(*read);
-  return ask_again(number);
+  if (dialect_ == sql_dialect::mariadb)
+    return ask_again(number);
+  challenge_.clear();
+  return std::nullopt;
 }
 
 std::variant<sql_credentials, sql_error> sql_client_login::check(
@@ -129,8 +155,7 @@ std::variant<sql_credentials, sql_error> sql_client_login::check(
     if (!may_need_tls && std::ranges::count(x.tls_passwords, stored) > 0)
       continue;
     if (const auto key = sql_proven_key(login_.proof, challenge_, stored))
-      return sql_credentials{
-        login_.user, *key, login_.features & ~features_of_port, login_.charset, x.rights};
+      return sql_credentials_of(login_, *key, x);
   }
   for (const auto& stored : x.locked_passwords)
     if (sql_proven_key(login_.proof, challenge_, stored))
@@ -143,10 +168,7 @@ std::variant<sql_credentials, sql_error> sql_client_login::check(
       "The account '" + login_.user + "' logs in by " + x.other_method
         + ", and troupe supports mysql_native_password only. Use ALTER USER ... IDENTIFIED "
           "VIA mysql_native_password USING PASSWORD('...')"};
-  return sql_error{
-    access_denied, "28000",
-    "Access denied for user '" + login_.user + "'@'" + std::string{address}
-      + "' (using password: " + (login_.proof.empty() ? "NO" : "YES") + ")"};
+  return sql_access_denied(login_.user, address, !login_.proof.empty());
 }
 
 } // namespace troupe::router

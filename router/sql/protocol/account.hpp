@@ -16,6 +16,17 @@
 
 namespace troupe::router {
 
+/// utf8mb4, which all servers and clients know. troupe's own connections have it.
+inline constexpr auto sql_own_charset = std::uint8_t{45};
+
+/// One account of a MySQL server.
+struct sql_account_host {
+  std::string host;
+  std::string method;
+  bool has_password = false;
+  bool requires_tls = false;
+};
+
 /// What the servers know about a user name. There may be one account for each host.
 struct sql_account {
   std::vector<std::string> passwords;        ///< As the servers store them.
@@ -29,6 +40,10 @@ struct sql_account {
   bool ignores_read_only = false;
 
   std::vector<std::string> tls_passwords{}; ///< Those of accounts with REQUIRE SSL.
+
+  // Only for MySQL:
+  std::vector<sql_account_host> hosts{};
+  std::string stamp{}; ///< Changes with a password, a lock, an expiry or the hosts.
 };
 
 /// The query for an account. It has the columns that `read_sql_account` expects.
@@ -62,7 +77,17 @@ struct sql_credentials {
   [[nodiscard]] std::string text() const;
 };
 
-/// The login of a client, from the greeting to the proof of its password.
+/// For a client that has proved `key`.
+[[nodiscard]] sql_credentials
+sql_credentials_of(const sql_login& login, std::string key, const sql_account& account);
+
+[[nodiscard]] sql_error
+sql_access_denied(std::string_view user, std::string_view address, bool has_password);
+
+[[nodiscard]] std::string draw_sql_challenge(random_source& random);
+
+/// The login of a client, from the greeting to the proof of its password. Before MySQL,
+/// `sql_mysql_login` takes over after the first packet.
 class sql_client_login {
 public:
   explicit sql_client_login(random_source& random) : random_{random} {}
@@ -70,7 +95,7 @@ public:
   /// Returns the first packet of the connection. `client` is its number.
   [[nodiscard]] std::string greeting(
     std::string_view version, std::uint32_t client, bool offers_tls,
-    std::uint16_t status = sql_autocommit);
+    std::uint16_t status = sql_autocommit, sql_dialect dialect = sql_dialect::mariadb);
 
   /// Takes a packet of the client. Returns an answer after which the client sends another
   /// packet. None: all is there, or it is malformed.
@@ -86,6 +111,8 @@ public:
 
   [[nodiscard]] bool is_malformed() const { return malformed_; }
   [[nodiscard]] const sql_login& login() const { return login_; }
+  [[nodiscard]] sql_dialect dialect() const { return dialect_; }
+  [[nodiscard]] const std::string& challenge() const { return challenge_; }
 
   /// Checks whether the client knows the password. The error names its `address`.
   /// @param may_need_tls otherwise accounts with REQUIRE SSL do not count.
@@ -94,9 +121,9 @@ public:
 
 private:
   [[nodiscard]] std::string ask_again(std::uint8_t number);
-  void draw_challenge();
 
   random_source& random_;
+  sql_dialect dialect_ = sql_dialect::mariadb;
   std::string challenge_;
   sql_login login_;
   bool has_names_ = false; // Only the proof is missing.

@@ -20,7 +20,7 @@ constexpr std::size_t held_bytes_max = std::size_t{1} << 20;
 constexpr auto progress_code = std::uint16_t{0xffff};
 
 // What the server reports about the session.
-enum class change : std::uint8_t { variable = 0, database = 1, other = 2 };
+enum class change : std::uint8_t { variable = 0, database = 1, other = 2, gtids = 3 };
 
 } // namespace
 
@@ -250,9 +250,13 @@ std::string sql_answer::take_changes(std::string_view changes) {
       const auto value = content.text().value_or(std::string_view{});
       if (name == "last_gtid")
         outcome_.position = value;
-      else
+      else if (name != "statement_id") // MySQL reports it with each OK.
         outcome_.variables.emplace_back(name, value);
       is_wanted = asked == nullptr || asked->reports(name);
+    } else if (what == change::gtids) {
+      content.integer(1); // There is only one encoding.
+      outcome_.position = content.text().value_or(std::string_view{});
+      is_wanted = asked == nullptr || (!asked->gtids.empty() && asked->gtids != "OFF");
     }
     if (is_wanted)
       result += all.substr(0, all.size() - in.rest().size());

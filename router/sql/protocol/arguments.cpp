@@ -56,11 +56,11 @@ read_sql_kill(std::string_view text, const sql_syntax& syntax, std::uint32_t own
   auto result = sql_kill{};
   auto words = sql_words{text, syntax};
   auto x = words.next();
-  for (; x.is("kill") || x.is("hard") || x.is("soft") || x.is("connection")
-         || x.is("query") || x.is("(");
+  for (; x.is("kill") || (!syntax.is_mysql && (x.is("hard") || x.is("soft")))
+         || x.is("connection") || x.is("query") || x.is("(");
        x = words.next())
     result.is_query = result.is_query || x.is("query");
-  if (x.is("user")) {
+  if (x.is("user") && !syntax.is_mysql) {
     result.user = words.next().inner;
   } else if (x.is("connection_id")) {
     result.number = own;

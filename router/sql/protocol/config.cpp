@@ -19,7 +19,7 @@ std::vector<config_key> keys_of_group() {
       "Empty opens none."),
     key(
       "servers", &c::servers,
-      "The MariaDB servers behind the port: a master and its slaves, for example "
+      "The MariaDB or MySQL servers behind the port: a master and its slaves, for example "
       "[\"10.0.0.1:3306\", \"10.0.0.2:3306\"]. troupe finds out which one is the master."),
     key(
       "group", &c::group,
@@ -68,8 +68,9 @@ std::vector<config_key> keys_of_rules() {
       "master. A session or a statement can choose another level."),
     key.choice(
       "check_hosts", &c::check_hosts, switches,
-      "Lets the servers check the host of an account against the client's address instead of "
-      "the node's. Servers in sql.servers need the node in proxy_protocol_networks. "
+      "Checks the host of an account against the client's address. MariaDB servers in "
+      "sql.servers need the node in proxy_protocol_networks. Before MySQL, the node checks it, "
+      "and the host must include the nodes, too. "
       "auto: as the supervised group was made; off for sql.servers."),
     key.choice(
       "server_tls", &c::server_tls, switches,

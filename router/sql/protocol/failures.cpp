@@ -84,4 +84,20 @@ sql_error sql_lost_two_servers() {
     "their error logs before you repeat it"};
 }
 
+sql_error sql_no_server_for_login() {
+  return {
+    1105, "08S01",
+    "No database server answers, so nobody can log in; 'sql status' in the troupe shell says "
+    "why"};
+}
+
+sql_error sql_other_dialect(sql_dialect of_servers) {
+  return {
+    1235, "42000",
+    fmt::format(
+      "This needs {} servers, and the connection has begun with the other kind. Connect again; "
+      "MariaDB and MySQL groups need a port each (sql.group)",
+      to_string(of_servers))};
+}
+
 } // namespace troupe::router

@@ -1,6 +1,7 @@
 /// The errors with which troupe itself answers MySQL clients. Each names the remedy.
 #pragma once
 
+#include "router/sql/protocol/dialect.hpp"
 #include "router/sql/protocol/packet.hpp"
 
 #include <cstddef>
@@ -41,5 +42,10 @@ namespace troupe::router {
 
 /// The statement may be the cause of the failures, so it is not repeated again.
 [[nodiscard]] sql_error sql_lost_two_servers();
+
+[[nodiscard]] sql_error sql_no_server_for_login();
+
+/// The servers are not of the kind that the client was told in its greeting.
+[[nodiscard]] sql_error sql_other_dialect(sql_dialect of_servers);
 
 } // namespace troupe::router

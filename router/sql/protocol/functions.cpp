@@ -63,17 +63,33 @@ constexpr auto plain_calls = std::string_view{
   // The session, as far as each connection has it.
   "benchmark current_user database schema sleep "};
 
+// At MySQL, these of them would be stored functions.
+constexpr auto mariadb_calls = std::string_view{
+  "add_months chr crc32c decode_oracle json_compact json_detailed json_equals json_exists "
+  "json_loose json_normalize json_query lengthb median natural_sort_key nvl nvl2 "
+  "percentile_cont percentile_disc rownum sformat to_char"};
+
+constexpr auto mysql_calls = std::string_view{
+  "any_value bin_to_uuid grouping is_uuid json_pretty json_schema_valid json_storage_size "
+  "regexp_like st_latitude st_longitude uuid_to_bin"};
+
+std::unordered_set<std::uint64_t> ids_of_calls(std::string_view text) {
+  auto result = std::unordered_set<std::uint64_t>{};
+  auto words = sql_words{text, {}};
+  for (auto x = words.next(); x.what != sql_word::kind::end; x = words.next())
+    result.insert(x.id);
+  return result;
+}
+
 } // namespace
 
-bool is_plain_sql_call(std::uint64_t id) {
-  static const auto all = [] {
-    auto result = std::unordered_set<std::uint64_t>{};
-    auto words = sql_words{plain_calls, {}};
-    for (auto x = words.next(); x.what != sql_word::kind::end; x = words.next())
-      result.insert(x.id);
-    return result;
-  }();
-  return all.contains(id);
+bool is_plain_sql_call(std::uint64_t id, bool is_mysql) {
+  static const auto all = ids_of_calls(plain_calls);
+  if (!is_mysql)
+    return all.contains(id);
+  static const auto missing = ids_of_calls(mariadb_calls);
+  static const auto added = ids_of_calls(mysql_calls);
+  return all.contains(id) ? !missing.contains(id) : added.contains(id);
 }
 
 } // namespace troupe::router

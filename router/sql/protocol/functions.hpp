@@ -7,6 +7,6 @@ namespace troupe::router {
 
 /// Whether the word before a bracket is such a function, a type or a keyword.
 /// @param id as `sql_id`.
-[[nodiscard]] bool is_plain_sql_call(std::uint64_t id);
+[[nodiscard]] bool is_plain_sql_call(std::uint64_t id, bool is_mysql = false);
 
 } // namespace troupe::router

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <fmt/format.h>
+
 namespace troupe::router {
 
 namespace {
@@ -35,6 +37,8 @@ std::string_view to_string(sql_server_state x) {
       return "different";
     case sql_server_state::excluded:
       return "excluded";
+    case sql_server_state::unsupported:
+      return "unsupported";
     case sql_server_state::down:
       return "down";
     case sql_server_state::unknown:
@@ -71,13 +75,21 @@ bool sql_group::is_switching() const {
 
 void sql_group::checked(std::size_t i, sql_server_facts facts, time_point now) {
   auto& x = servers_[i];
+  if (!facts.unsupported.empty()) {
+    failed(i, std::move(facts.unsupported), now);
+    x.row.state = sql_server_state::unsupported;
+    return;
+  }
   if (!x.is_up || facts.lag)
     x.last_fresh = now;
   x.is_up = true;
   x.is_slow = false;
   x.facts = std::move(facts);
-  version_ = x.facts.version;
+  if (version_.empty())
+    dialect_ = x.facts.dialect;
   decide(now);
+  if (x.facts.dialect == dialect_)
+    version_ = x.facts.version;
 }
 
 void sql_group::failed(std::size_t i, std::string why, time_point now) {
@@ -89,6 +101,13 @@ void sql_group::failed(std::size_t i, std::string why, time_point now) {
 
 void sql_group::decide(time_point now) {
   choose_master();
+  if (roles_.master) {
+    const auto& master = servers_[*roles_.master].facts;
+    if (
+      !master.version.empty()
+      && std::exchange(dialect_, master.dialect) != master.dialect)
+      version_ = master.version;
+  }
   roles_.readers.clear();
   for (std::size_t i = 0; i < servers_.size(); ++i) {
     if (servers_[i].is_up)
@@ -151,8 +170,18 @@ void sql_group::judge(std::size_t i, time_point now) {
   };
   // Whom such a server replicates from does not matter: it may just get another master.
   const auto is_reader = decision_ && decision_->master != i && x.facts.is_read_only;
+  const auto is_mysql = x.facts.dialect == sql_dialect::mysql;
+  const auto* change = is_mysql ? "CHANGE REPLICATION SOURCE TO" : "CHANGE MASTER TO";
+  const auto* slave = is_mysql ? "REPLICA" : "SLAVE";
   if (roles_.master == i)
     set(sql_server_state::master, {});
+  else if (x.facts.dialect != dialect_)
+    set(
+      sql_server_state::different,
+      fmt::format(
+        "it is {}, and the group is {}; all servers of a group must be of one kind, so replace "
+        "or remove it",
+        to_string(x.facts.dialect), to_string(dialect_)));
   else if (is_duplicate(i))
     set(
       sql_server_state::duplicate,
@@ -167,9 +196,10 @@ void sql_group::judge(std::size_t i, time_point now) {
     set(sql_server_state::excluded, "the supervisor of its group is changing its role");
   else if (!x.facts.is_slave && x.facts.is_read_only)
     set(
-      sql_server_state::alone,
-      "it replicates from nobody; use CHANGE MASTER TO and START SLAVE, or set "
-      "read_only=0 if it is the master");
+      sql_server_state::alone, fmt::format(
+                                 "it replicates from nobody; use {} and START {}, or set "
+                                 "read_only=0 if it is the master",
+                                 change, slave));
   else if (!x.facts.is_slave)
     set(
       sql_server_state::second_master,
@@ -178,13 +208,17 @@ void sql_group::judge(std::size_t i, time_point now) {
   else if (!x.facts.is_read_only)
     set(
       sql_server_state::writable,
-      "it is a slave and accepts writes; set read_only=1, or use RESET SLAVE ALL if it is "
-      "the new master");
+      fmt::format(
+        "it is a slave and accepts writes; set read_only=1, or use RESET {} ALL if it is "
+        "the new master",
+        slave));
   else
     set(
       sql_server_state::foreign,
-      "it replicates from a server that is not in sql.servers or has never answered; "
-      "correct the list, or use CHANGE MASTER TO");
+      fmt::format(
+        "it replicates from a server that is not in sql.servers or has never answered; "
+        "correct the list, or use {}",
+        change));
 }
 
 // Without a master there is nothing newer than what the slaves have.
@@ -206,6 +240,13 @@ void sql_group::judge_slave(entry& x, time_point now) const {
   x.row.remedy = x.facts.lag ? "it is further behind than sql.lag_max; it answers reads "
                                "again when it has caught up"
                              : "it does not replicate: " + x.facts.trouble;
+}
+
+bool sql_group::stops_administrators() const {
+  return !roles_.readers.empty()
+         && std::ranges::all_of(roles_.readers, [this](std::size_t i) {
+              return servers_[i].facts.stops_administrators;
+            });
 }
 
 bool sql_group::may_read(std::size_t i, const sql_position& own) const {

@@ -5,6 +5,7 @@
 #pragma once
 
 #include "actors/base/time.hpp"
+#include "router/sql/protocol/dialect.hpp"
 #include "router/sql/protocol/gtid.hpp"
 
 #include <cstddef>
@@ -47,6 +48,10 @@ struct sql_server_facts {
 
   /// The global settings that change results, and that no session can set.
   std::string fixed_settings{};
+
+  sql_dialect dialect = sql_dialect::mariadb;
+  bool stops_administrators = false; ///< MySQL's `super_read_only`.
+  std::string unsupported{};         ///< Why troupe cannot use it, and the remedy.
 };
 
 /// Ordered by how bad it is.
@@ -61,6 +66,7 @@ enum class sql_server_state : std::uint8_t {
   duplicate,     ///< It has the server_id of another one.
   different,     ///< A slave whose results would differ from the master's.
   excluded,      ///< The supervisor does not want it to be used.
+  unsupported,   ///< Too old, or without GTIDs.
   down,
   unknown, ///< Not checked yet.
 };
@@ -134,7 +140,13 @@ public:
     return decision_ ? std::string_view{decision_->trouble} : std::string_view{};
   }
 
-  /// The version of MariaDB that clients see. Empty until a server has answered.
+  /// That of the master, or of the last one. Servers with the other one are not used.
+  [[nodiscard]] sql_dialect dialect() const { return dialect_; }
+
+  /// Whether slaves answer reads, and all of them refuse the writes of administrators, too.
+  [[nodiscard]] bool stops_administrators() const;
+
+  /// The version that clients see. Empty until a server has answered.
   [[nodiscard]] const std::string& version() const { return version_; }
 
 private:
@@ -159,6 +171,7 @@ private:
   std::optional<sql_decision> decision_; // None in a group without a supervisor.
   sql_roles roles_;
   std::string version_;
+  sql_dialect dialect_ = sql_dialect::mariadb;
 };
 
 } // namespace troupe::router

@@ -58,7 +58,7 @@ std::string sql_known_tables::query_for(const sql_table_name& x) {
 
 void sql_known_tables::learn(
   std::string_view user, const sql_table_name& x,
-  const std::optional<std::vector<sql_row>>& rows) {
+  const std::optional<std::vector<sql_row>>& rows, bool is_mysql) {
   if (all_.size() >= known_tables_max) // They are soon learned again.
     all_.clear();
   auto& result = all_[key_of(user, x.database, x.name)];
@@ -68,7 +68,8 @@ void sql_known_tables::learn(
     return;
   const auto kind = value_of(rows->front(), "kind");
   if (kind == "VIEW") { // Its definition is empty without the right SHOW VIEW.
-    auto view = read_sql_statement(value_of(rows->front(), "definition"));
+    auto view
+      = read_sql_statement(value_of(rows->front(), "definition"), {.is_mysql = is_mysql});
     result = {view.is_safe(), std::move(view.tables)};
   } else {
     result.is_safe = kind != "SEQUENCE" && kind != "SYSTEM VIEW"

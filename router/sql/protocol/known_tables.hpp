@@ -35,7 +35,7 @@ public:
   /// Takes the result of that query. None: it has failed.
   void learn(
     std::string_view user, const sql_table_name& x,
-    const std::optional<std::vector<sql_row>>& rows);
+    const std::optional<std::vector<sql_row>>& rows, bool is_mysql = false);
 
   /// Whether one of these routines may take a lock and not release it.
   /// @param routines the `sql_id` of their names.

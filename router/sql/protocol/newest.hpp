@@ -17,7 +17,10 @@ public:
   static constexpr auto query = std::string_view{
     "SELECT CONCAT(@@read_only, ';', @@gtid_binlog_pos, ';', @@gtid_slave_pos) AS p"};
 
-  /// Reads the complete answer to `query`. Null: it is an error, or the server is read-only.
+  static constexpr auto mysql_query = std::string_view{
+    "SELECT CONCAT(@@read_only, ';', @@global.gtid_executed, ';') AS p"};
+
+  /// Reads the complete answer to either. Null: it is an error, or the server is read-only.
   /// The result is valid until the next call.
   [[nodiscard]] const sql_position* read(std::string_view answer, time_point now);
 

@@ -34,17 +34,28 @@ std::string listed_or_null(std::string_view text) {
   return text.empty() ? "NULL" : listed(text);
 }
 
-std::string client_values(const sql_process_list& x) {
+std::string client_values(const sql_process_list& x, std::string_view before_row = {}) {
   auto result = std::string{};
   for (const auto& each : x.clients)
     if (!x.only_of || each.user == *x.only_of)
       result += fmt::format(
-        ",({},{},{},{},{},{},{},{},{})", each.number, listed(each.user),
+        ",{}({},{},{},{},{},{},{},{},{})", before_row, each.number, listed(each.user),
         listed(each.host), listed_or_null(each.database),
         each.is_executing ? "'Query'" : "'Sleep'", each.milliseconds,
         listed_or_null(each.statement), each.thread,
         each.slave.empty() ? "NULL" : listed("Reading at " + each.slave));
   return result;
+}
+
+std::string mysql_process_table(const sql_process_list& x) {
+  return fmt::format(
+    "SELECT ID, USER, HOST, DB, COMMAND, TIME, STATE, INFO FROM information_schema.processlist "
+    "WHERE ID NOT IN (CONNECTION_ID(){}{}) UNION ALL SELECT CAST(c.n AS UNSIGNED), c.u, c.h, "
+    "c.d, CONVERT(c.c USING utf8mb4), c.t DIV 1000, COALESCE(c.s, p.STATE, _utf8mb4''), c.i "
+    "FROM (VALUES ROW(0,_utf8mb4'',_utf8mb4'',_utf8mb4'','',0,_utf8mb4'',0,_utf8mb4''){}) "
+    "c (n,u,h,d,c,t,i,p,s) LEFT JOIN information_schema.processlist p ON p.ID = c.p "
+    "WHERE c.n > 0",
+    x.threads.empty() ? "" : ",", fmt::join(x.threads, ","), client_values(x, "ROW"));
 }
 
 } // namespace
@@ -73,8 +84,8 @@ sql_rights read_sql_rights(const std::vector<sql_row>& rows) {
       for (; (x.what == sql_word::kind::name && !x.is("on")) || x.is(",");
            x = words.next()) {
         found.sees_all = found.sees_all || x.is("all") || x.is("process");
-        found.kills_all
-          = found.kills_all || x.is("all") || x.is("super") || x.is("connection");
+        found.kills_all = found.kills_all || x.is("all") || x.is("super")
+                          || x.is("connection") || x.is("connection_admin");
       }
       if (!x.is("on") || !words.next().is("*"))
         continue;
@@ -84,7 +95,9 @@ sql_rights read_sql_rights(const std::vector<sql_row>& rows) {
   return result;
 }
 
-std::string sql_process_table(const sql_process_list& x) {
+std::string sql_process_table(const sql_process_list& x, bool is_mysql) {
+  if (is_mysql)
+    return mysql_process_table(x);
   // The asker's connection may be newer than the list.
   return fmt::format(
     "SELECT ID, USER, HOST, DB, COMMAND, TIME, STATE, INFO, TIME_MS, STAGE, MAX_STAGE, "
@@ -102,20 +115,29 @@ std::string sql_process_table(const sql_process_list& x) {
     x.threads.empty() ? "" : ",", fmt::join(x.threads, ","), client_values(x));
 }
 
-std::string sql_show_process_list(const sql_process_list& x, bool is_full) {
+std::string
+sql_show_process_list(const sql_process_list& x, bool is_full, bool is_mysql) {
   return fmt::format(
     "SELECT ID AS Id, USER AS User, HOST AS Host, DB AS db, COMMAND AS Command, TIME AS Time, "
-    "STATE AS State, {} AS Info, PROGRESS + 0e0 AS Progress FROM ({}) l ORDER BY ID "
+    "STATE AS State, {} AS Info{} FROM ({}) l ORDER BY ID "
     "LIMIT 100000000",
-    is_full ? "INFO" : "LEFT(INFO, 100)", sql_process_table(x));
+    is_full ? "INFO" : "LEFT(INFO, 100)", is_mysql ? "" : ", PROGRESS + 0e0 AS Progress",
+    sql_process_table(x, is_mysql));
 }
 
 // The pattern finds the number itself, or what stands after it in the list.
-std::pair<std::string, std::string> sql_owner_expression(const sql_process_list& x) {
+std::pair<std::string, std::string>
+sql_owner_expression(const sql_process_list& x, bool is_mysql) {
   auto owners = std::string{};
   for (const auto& each : x.clients)
     if (each.thread != 0)
       owners += fmt::format(";{}={}", each.thread, each.number);
+  if (is_mysql) // Its patterns lack `\K`.
+    return {
+      "CAST(SUBSTRING_INDEX(REGEXP_SUBSTR(CONVERT(CONCAT(",
+      fmt::format(
+        ",';{}') USING utf8mb4),{}),'=',-1) AS UNSIGNED)", owners,
+        sql_literal(R"(^([0-9]+)(.*;\1=[0-9]+)?)"))};
   return {
     "CAST(REGEXP_SUBSTR(CONCAT(",
     fmt::format(

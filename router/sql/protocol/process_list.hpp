@@ -67,14 +67,16 @@ struct sql_rights {
 [[nodiscard]] sql_rights read_sql_rights(const std::vector<sql_row>& rows);
 
 /// A query with the columns of `information_schema.processlist`, for the master.
-[[nodiscard]] std::string sql_process_table(const sql_process_list& x);
+[[nodiscard]] std::string
+sql_process_table(const sql_process_list& x, bool is_mysql = false);
 
 /// The same for SHOW PROCESSLIST.
-[[nodiscard]] std::string sql_show_process_list(const sql_process_list& x, bool is_full);
+[[nodiscard]] std::string
+sql_show_process_list(const sql_process_list& x, bool is_full, bool is_mysql = false);
 
 /// The texts before and after an expression that turn the number of a connection at the
 /// master into that of its client.
 [[nodiscard]] std::pair<std::string, std::string>
-sql_owner_expression(const sql_process_list& x);
+sql_owner_expression(const sql_process_list& x, bool is_mysql = false);
 
 } // namespace troupe::router

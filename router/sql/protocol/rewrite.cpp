@@ -21,10 +21,10 @@ constexpr std::size_t cost_max = std::size_t{16} << 20;
 constexpr std::size_t look_cost = 8;
 
 // The server raises it, so it has the effects of any other error, also if it is prepared.
+// MySQL takes a message of up to 128 characters.
 constexpr auto too_costly = std::string_view{
   "SIGNAL SQLSTATE 'HY000' SET MYSQL_ERRNO = 1105, MESSAGE_TEXT = 'This text is too large for "
-  "troupe to replace the process list, CONNECTION_ID() and the like in it. Use fewer of them in "
-  "one text'"};
+  "troupe to replace the process list, CONNECTION_ID() and the like in it. Use fewer of them'"};
 
 /// The beginning of `text` that fits into an alias, without a part of a character.
 std::string_view alias_part(std::string_view text, sql_syntax::pairs charset) {
@@ -222,7 +222,7 @@ private:
   void look_at_call(std::size_t i) {
     const auto& x = at(i);
     if (x.is("is_used_lock") && values_.clients != nullptr) {
-      const auto [before, after] = sql_owner_expression(clients());
+      const auto [before, after] = sql_owner_expression(clients(), syntax_.is_mysql);
       add({begin_of(i), begin_of(i), before});
       append(closing_[i + 1], after);
     }
@@ -241,7 +241,8 @@ private:
       return;
     const auto is_full = i > 1 && at(i - 1).is("full");
     if (const auto first = i - (is_full ? 2 : 1); at(first).is("show"))
-      return replace(first, i, sql_show_process_list(clients(), is_full));
+      return replace(
+        first, i, sql_show_process_list(clients(), is_full, syntax_.is_mysql));
     const auto has_database = i > 2 && at(i - 1).is(".");
     const auto first = has_database ? i - 2 : i;
     const auto database = has_database ? at(first).inner : values_.database;
@@ -251,7 +252,9 @@ private:
       || !(before.is("from") || before.is("join") || before.is(",")))
       return;
     const auto alias = is_alias(at(i + 1)) ? std::string_view{} : at(i).raw;
-    replace(first, i, fmt::format("({}) {}", sql_process_table(clients()), alias));
+    replace(
+      first, i,
+      fmt::format("({}) {}", sql_process_table(clients(), syntax_.is_mysql), alias));
   }
 
   /// Gives each changed column of a list the name that the server would have given it.

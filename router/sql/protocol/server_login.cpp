@@ -67,11 +67,13 @@ sql_server_login::output sql_server_login::switch_method(std::string_view payloa
   uses_sha2_ = request.method == sql_sha2_method && credentials_->password;
   if (!uses_sha2_ && request.method != sql_login_method)
     return login_refused(fmt::format(
-      "The server wants the login method '{}' of '{}', and troupe supports {} only",
+      "The server wants the login method '{}' of '{}', and troupe supports {} only{}",
       request.method, credentials_->user,
       dialect_ == sql_dialect::mysql && credentials_->password
         ? "caching_sha2_password and mysql_native_password"
-        : sql_login_method));
+        : sql_login_method,
+      dialect_ == sql_dialect::mysql ? ". It may also have no such account for this host"
+                                     : ""));
   challenge_ = std::move(request.challenge);
   return {.payload = proof()};
 }

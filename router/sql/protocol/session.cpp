@@ -92,7 +92,7 @@ bool may_commit_parts(const sql_statement& x) {
 }
 
 sql_syntax::pairs pairs_of(std::string_view charset) {
-  if (charset == "gbk")
+  if (charset == "gbk" || charset == "gb18030")
     return sql_syntax::pairs::gbk;
   if (charset == "big5")
     return sql_syntax::pairs::big5;
@@ -110,6 +110,8 @@ void sql_connection_state::reset() {
   fresh.is_writable = is_writable;
   fresh.is_new = false; // The global settings may change until another session gets it.
   fresh.login_results = login_results;
+  fresh.login_names = std::move(login_names);
+  fresh.has_login_names = false;
   fresh.is_spoiled = is_spoiled;
   fresh.has_old_rights = has_old_rights;
   *this = std::move(fresh);
@@ -118,6 +120,7 @@ void sql_connection_state::reset() {
 sql_session::sql_session(sql_session_start start)
     : start_{std::move(start)}, first_tracking_{start_.tracking}, id_{start_.client} {
   syntax_.version = start_.version;
+  syntax_.is_mysql = start_.is_mysql;
 }
 
 // -- before a command
@@ -248,9 +251,11 @@ sql_reports sql_session::reports_for(const sql_connection_state& there) const {
 bool sql_session::is_final(const sql_outcome& x) {
   constexpr auto interrupted = 1317;
   constexpr auto too_slow = 1969;
+  constexpr auto too_slow_for_mysql = 3024;
   // The master may have tables, rights and limits that a slave lacks.
   if (x.failure)
-    return x.failure->code == interrupted || x.failure->code == too_slow;
+    return x.failure->code == interrupted || x.failure->code == too_slow
+           || x.failure->code == too_slow_for_mysql;
   return std::ranges::all_of(x.variables, [](const auto& each) {
     return is_repeatable_setting(each.first, each.second) && each.first != "identity";
   });
@@ -284,11 +289,13 @@ void sql_session::answered(
     take_state(x, payload, out);
     there.is_dirty = there.is_dirty || is_unsaved_;
   }
+  if (start_.is_mysql)
+    take_mysql_ending(x, out, there);
+  else // An error has no status and no reports.
+    needs_report_ = needs_report_ || out.failure || out.has_hidden_changes;
   // A reset would end the locks, but not what else it may have done.
   there.is_spoiled = there.is_spoiled || is_pinned_;
   there.settings = settings_;
-  // An error has no status and no reports.
-  needs_report_ = needs_report_ || out.failure || out.has_hidden_changes;
 }
 
 void sql_session::answered_itself() {
@@ -307,7 +314,7 @@ void sql_session::take_reports(const sql_outcome& out, sql_connection_state& the
     is_name_of_login_ = false;
   }
   if (!out.position.empty()) {
-    position_.add(sql_position{out.position});
+    position_.demand(sql_position{out.position});
     position_is_known_ = true;
   }
   if (out.variables.empty())
@@ -329,10 +336,15 @@ void sql_session::take_reports(const sql_outcome& out, sql_connection_state& the
 }
 
 void sql_session::take_settings() {
-  const auto isolation = settings_.get("tx_isolation");
+  const auto isolation
+    = settings_.get(start_.is_mysql ? "transaction_isolation" : "tx_isolation");
   syntax_.charset = pairs_of(settings_.get("character_set_client"));
   reads_ = read_sql_reads(settings_.get(reads_variable));
-  is_read_only_ = settings_.get("tx_read_only") == "ON";
+  is_read_only_
+    = settings_.get(start_.is_mysql ? "transaction_read_only" : "tx_read_only") == "ON";
+  if (start_.is_mysql) // It has no flag for this.
+    syntax_.has_ansi_quotes
+      = settings_.get("sql_mode").find("ANSI_QUOTES") != std::string_view::npos;
   has_snapshots_ = isolation == "REPEATABLE-READ";
   needs_master_
     = isolation == "SERIALIZABLE" || settings_.get("sql_auto_is_null") == "ON";
@@ -343,7 +355,8 @@ void sql_session::take_status(std::uint16_t status, sql_connection_state& there)
     abort_transaction();
   status_ = status & lasting_status;
   syntax_.has_escapes = (status & sql_no_escapes) == 0;
-  syntax_.has_ansi_quotes = (status & sql_ansi_quotes) != 0;
+  if (!start_.is_mysql)
+    syntax_.has_ansi_quotes = (status & sql_ansi_quotes) != 0;
   there.transaction = in_transaction() ? transaction_ : 0;
 }
 
@@ -456,27 +469,32 @@ void sql_session::take_last(
   const auto& what = x.what;
   there.last_statement = ++last_.number;
   last_.row_count = out.row_count;
-  const auto has_warnings = out.warnings > 0 || out.failure;
+  // At MySQL each statement removes the warnings, and other commands repeat their number.
+  const auto is_statement = x.executes() || x.command == sql_command::prepare;
+  const auto clears = start_.is_mysql ? is_statement : what.clears_warnings();
+  const auto has_warnings
+    = out.failure
+      || (out.warnings > 0 && (!start_.is_mysql || is_statement || x.command == sql_command::fetch));
   const auto is_list = what.verb == sql_verb::diagnostics && !out.failure;
   // Only the connection knows whether another statement has removed its warnings.
   const auto is_held_elsewhere = last_.of_warnings != holder_of(side);
-  const auto may_clear = !is_transparent(what) && what.verb != sql_verb::select
-                         && what.verb != sql_verb::set && is_held_elsewhere
-                         && !what.has(sql_asks_warnings)
+  const auto may_clear = !start_.is_mysql && !is_transparent(what)
+                         && what.verb != sql_verb::select && what.verb != sql_verb::set
+                         && is_held_elsewhere && !what.has(sql_asks_warnings)
                          && (!what.has(sql_defines_database) || what.has(sql_many));
   const auto had_warnings
     = last_.of_warnings != holder::session || !last_.warnings.empty();
-  if (!is_list && (has_warnings || what.clears_warnings() || may_clear)) {
-    last_.of_warnings = has_warnings                              ? holder_of(side)
-                        : what.clears_warnings() || !had_warnings ? holder::session
-                                                                  : holder::nobody;
+  if (!is_list && (has_warnings || clears || may_clear)) {
+    last_.of_warnings = has_warnings              ? holder_of(side)
+                        : clears || !had_warnings ? holder::session
+                                                  : holder::nobody;
     last_.warnings.clear();
     last_.cause.clear();
     last_.warning_count = last_.error_count = 0;
-    there.has_warnings = has_warnings || (there.has_warnings && !what.clears_warnings());
+    there.has_warnings = has_warnings || (there.has_warnings && !clears);
   }
   if (
-    !x.executes()
+    !x.executes() || (start_.is_mysql && out.failure)
     || !(what.has(sql_selects | sql_calls_routine) || what.verb == sql_verb::show))
     return;
   there.last_select = last_.select = last_.number;
@@ -563,7 +581,7 @@ void sql_session::lost(sql_side side, bool sent) {
   gave_up(side);
   keeps_next_ = is_pinned_ = has_role_ = has_table_locks_ = has_unknown_locks_ = false;
   needs_report_ = needs_tracking_ = needs_locks_ = needs_audit_ = false;
-  needs_results_ = is_unsaved_ = false;
+  needs_results_ = is_unsaved_ = has_late_reports_ = needs_late_reports_ = false;
   locks_.clear();
   unreported_.clear();
   unfinished_.clear();

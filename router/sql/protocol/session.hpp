@@ -48,11 +48,15 @@ struct sql_connection_state {
   std::uint64_t last_statement = 0; ///< The session's number of it. 0: one of troupe.
   std::uint64_t last_select = 0;    ///< The same for the one that has set FOUND_ROWS().
   std::string login_results{}; ///< `character_set_results` after the login, if known.
+  std::optional<std::string>
+    login_names{}; ///< The same for MySQL, as `SET NAMES` takes it.
   sql_statements_there statements{};
   bool is_new = true;              ///< It has the present global settings.
   bool is_writable = false;        ///< It has seen that its server is not read-only.
   bool reports_changes = false;    ///< The server reports all that troupe needs.
   bool reports_for_client = false; ///< It has the client's `session_track_*` instead.
+  bool reports_gtids = false;      ///< MySQL's setting for them.
+  bool has_login_names = true;     ///< A reset of MySQL loses them.
   bool takes_many = false;         ///< Several statements in one command.
   bool has_warnings = false;
   bool needs_reset = false;
@@ -118,7 +122,10 @@ struct sql_step {
     read_warnings,
     read_found_rows,
     read_locks,
-    audit, ///< Looks for what the server has not reported.
+    read_login,   ///< The character set that MySQL has taken from the login.
+    login_names,  ///< Sets it again.
+    late_reports, ///< Those that MySQL has held back.
+    audit,        ///< Looks for what the server has not reported.
   };
   kind what{};
   std::string payload;
@@ -145,6 +152,7 @@ struct sql_session_start {
   bool reads_reports = false; ///< The client has CLIENT_SESSION_TRACK.
   sql_tracking tracking{};
   std::uint32_t version = sql_syntax{}.version;
+  bool is_mysql = false;
 };
 
 /// What a client can ask about its last statements, apart from any connection.
@@ -259,6 +267,13 @@ public:
     return is_pinned_ || has_table_locks_ || has_unknown_locks_ || !locks_.empty()
            || !unfinished_.empty();
   }
+
+  /// Whether MySQL may hold back reports of changes. If so, the next chore gets them. Call
+  /// it before a slave reads.
+  [[nodiscard]] bool asks_for_late_reports();
+
+  /// Whether a trigger, view or routine may have left something on the writer.
+  [[nodiscard]] bool may_hide_state() const { return is_unsaved_; }
 
   /// An audit has released a lock that troupe did not know of.
   [[nodiscard]] bool has_lost_lock() const { return has_lost_lock_; }
@@ -394,6 +409,22 @@ private:
     sql_side side);
   void take_warnings(std::string_view bytes);
   void chore_failed(sql_connection_state& there, sql_side side);
+  [[nodiscard]] std::optional<sql_step>
+  own_chore(const sql_connection_state& there, sql_side side, bool saves) const;
+  [[nodiscard]] sql_step login_step(const sql_connection_state& there) const;
+  [[nodiscard]] std::string all_reports(const sql_connection_state& there) const;
+  [[nodiscard]] static sql_step warnings_step();
+  void take_report(const sql_outcome& out, sql_connection_state& there);
+
+  // In session_mysql.cpp. `next` is what would follow otherwise.
+  [[nodiscard]] std::optional<sql_step>
+  mysql_step(const sql_request& x, std::optional<sql_step> next, sql_side side) const;
+  [[nodiscard]] std::optional<sql_step> mysql_chore(
+    const sql_connection_state& there, std::optional<sql_step> next, sql_side side,
+    bool saves) const;
+  void take_mysql_ending(
+    const sql_request& x, const sql_outcome& out, const sql_connection_state& there);
+  void take_late_reports(const sql_outcome& out, sql_connection_state& there);
 
   sql_session_start start_; // With the present values.
   sql_tracking first_tracking_;
@@ -442,8 +473,10 @@ private:
   bool needs_tracking_ = false;
   bool needs_results_ = false;
   bool needs_locks_ = false;
-  bool needs_audit_ = false; // Before a slave may read.
-  bool is_unsaved_ = false;  // Before another client may have the connection.
+  bool has_late_reports_ = false;   // Perhaps, at MySQL.
+  bool needs_late_reports_ = false; // They cannot wait for the next OK.
+  bool needs_audit_ = false;        // Before a slave may read.
+  bool is_unsaved_ = false;         // Before another client may have the connection.
 };
 
 } // namespace troupe::router

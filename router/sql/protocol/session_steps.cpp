@@ -21,10 +21,14 @@ constexpr auto report_all = std::string_view{
   ",@@session.session_track_system_variables='*',@@session.session_track_schema=1,"
   "@@session.session_track_state_change=1,@@session.session_track_transaction_info='OFF'"};
 
+// MySQL refuses to change this within a transaction.
+constexpr auto report_gtids
+  = std::string_view{",@@session.session_track_gtids='OWN_GTID'"};
+
 constexpr auto tracking_query = std::string_view{
   "SELECT @@session.session_track_system_variables AS variables, "
   "@@session.session_track_schema AS db, @@session.session_track_state_change AS state, "
-  "@@session.session_track_transaction_info AS transactions LIMIT 1"};
+  "@@session.session_track_transaction_info AS transactions{} LIMIT 1"};
 
 constexpr auto results_query = std::string_view{
   "SELECT @@session.character_set_results AS results, @@session.collation_connection AS "
@@ -38,6 +42,10 @@ constexpr auto count_variables
 constexpr auto count_objects = std::string_view{
   "+ (SELECT SUM(variable_value) FROM information_schema.session_status WHERE variable_name "
   "IN ('COM_CREATE_TEMPORARY_TABLE', 'COM_PREPARE_SQL', 'COM_EXECUTE_IMMEDIATE'))"};
+
+// The executor has looked for variables by `sql_mysql_hidden_query`.
+constexpr auto mysql_audit
+  = "SELECT LAST_INSERT_ID() AS id, 0 AS hidden, RELEASE_ALL_LOCKS() AS locks LIMIT 1";
 
 constexpr auto changing_traits = std::uint32_t{
   sql_asks_found_rows | sql_asks_row_count | sql_asks_warnings | sql_asks_own_number
@@ -88,7 +96,9 @@ void sql_session::adopt(sql_connection_state& there) const {
   if (there.session == id_)
     return;
   // A session begins with the present global settings.
-  if (!there.statements.empty() || there.is_dirty || (settings_.empty() && !there.is_new))
+  // After its reset, MySQL has its own character set, and not that of the login.
+  const auto is_fresh = there.is_new && !(start_.is_mysql && id_ != start_.client);
+  if (!there.statements.empty() || there.is_dirty || (settings_.empty() && !is_fresh))
     there.needs_reset = true;
   there.session = id_;
   there.has_old_rights = there.has_old_rights || settings_.empty();
@@ -104,29 +114,48 @@ bool sql_session::has_stale_transaction(const sql_connection_state& there) const
 
 std::optional<sql_step> sql_session::next_step(
   const sql_request& x, sql_connection_state& there, sql_side side) const {
-  if (auto step = first_step(there, side))
-    return step;
-  if (auto step = prepare_step(x, there, side))
-    return step;
-  if (auto step = context_step(x, settings_, start_.database, there, side))
-    return step;
-  return last_step(x, there, side);
+  auto step = first_step(there, side);
+  if (!step)
+    step = prepare_step(x, there, side);
+  if (!step)
+    step = context_step(x, settings_, start_.database, there, side);
+  if (!step)
+    step = last_step(x, there, side);
+  if (start_.is_mysql)
+    return mysql_step(x, std::move(step), side);
+  return step;
+}
+
+std::string sql_session::all_reports(const sql_connection_state& there) const {
+  const auto sets_gtids = start_.is_mysql && there.transaction == 0;
+  return fmt::format("{}{}", report_all, sets_gtids ? report_gtids : "");
+}
+
+/// The next step of a session that does not know its settings yet.
+sql_step sql_session::login_step(const sql_connection_state& there) const {
+  if (
+    start_.is_mysql && id_ == start_.client && !there.has_login_names
+    && !there.login_names->empty())
+    return query_step(step_kind::login_names, "SET NAMES " + *there.login_names);
+  auto names = sql_login_settings(start_.is_mysql);
+  if (start_.is_mysql || !there.login_results.empty()) // That would change its collation.
+    std::erase(names, "character_set_results");
+  return report_step(all_reports(there), names);
 }
 
 std::optional<sql_step>
 sql_session::first_step(const sql_connection_state& there, sql_side side) const {
+  if (start_.is_mysql && !there.login_names)
+    return query_step(
+      side == sql_side::writer ? step_kind::check_role : step_kind::read_login,
+      results_query);
   if (there.needs_reset)
     return sql_step{step_kind::reset, payload_of(sql_command::reset)};
   // A former master accepts the writes of administrators.
   if (side == sql_side::writer && !there.is_writable)
     return query_step(step_kind::check_role, results_query);
-  if (settings_.empty() && there.login_results.empty())
-    return report_step(report_all, sql_login_settings());
-  if (settings_.empty()) {
-    auto names = sql_login_settings();
-    std::erase(names, "character_set_results");
-    return report_step(report_all, names);
-  }
+  if (settings_.empty())
+    return login_step(there);
   if (there.takes_many != start_.takes_many)
     return sql_step{
       step_kind::set_option,
@@ -154,7 +183,11 @@ std::optional<sql_step> sql_session::context_step(
   if (all.empty())
     there.settings = wanted;
   if (!there.reports_changes && !there.reports_for_client)
-    all += report_all;
+    all += all_reports(there);
+  else if (
+    start_.is_mysql && !there.reports_gtids && !there.reports_for_client
+    && there.transaction == 0 && !x.what.has(sql_asks_warnings))
+    all += report_gtids;
   if (side == sql_side::writer && !is_unsaved_ && there.insert_id != insert_id_)
     all += fmt::format(",@@session.last_insert_id={}", insert_id_);
   if (!all.empty()) {
@@ -206,9 +239,12 @@ std::optional<sql_step> sql_session::last_step(
     if (there.has_warnings)
       return query_step(step_kind::warnings, "DO (SELECT 1 FROM (SELECT 1) t)");
   }
-  if (x.what.has(sql_asks_tracking) && !there.reports_for_client)
-    return set_step(step_kind::client_tracking, ',' + start_.tracking.assignments());
-  return std::nullopt;
+  if (!x.what.has(sql_asks_tracking) || there.reports_for_client)
+    return std::nullopt;
+  auto all = ',' + start_.tracking.assignments();
+  if (!start_.tracking.gtids.empty() && there.transaction == 0)
+    all += ",@@session.session_track_gtids=" + sql_literal(start_.tracking.gtids);
+  return set_step(step_kind::client_tracking, all);
 }
 
 std::optional<std::string> sql_session::rewritten(
@@ -254,15 +290,26 @@ std::optional<sql_step> sql_session::next_chore(
   const sql_connection_state& there, sql_side side, bool saves) const {
   if (there.session != id_)
     return std::nullopt;
+  if (start_.is_mysql)
+    return mysql_chore(there, own_chore(there, side, saves), side, saves);
+  return own_chore(there, side, saves);
+}
+
+sql_step sql_session::warnings_step() {
+  return query_step(step_kind::read_warnings, "SHOW WARNINGS LIMIT 65535");
+}
+
+std::optional<sql_step> sql_session::own_chore(
+  const sql_connection_state& there, sql_side side, bool saves) const {
   if (has_stale_transaction(there))
     return query_step(step_kind::rollback, "ROLLBACK AND NO CHAIN NO RELEASE");
   const auto is_writer = side == sql_side::writer;
   if (is_writer && !needs_tracking_ && there.reports_for_client)
-    return report_step(report_all, names_after(unreported_));
+    return report_step(all_reports(there), names_after(unreported_));
   if (is_writer && !needs_tracking_ && needs_report_)
     return report_step({}, {"collation_connection"});
   if (saves && last_.of_warnings == holder_of(side))
-    return query_step(step_kind::read_warnings, "SHOW WARNINGS LIMIT 65535");
+    return warnings_step();
   auto result = is_writer ? question(saves) : std::nullopt;
   if ((saves || result) && last_.of_found_rows == holder_of(side))
     return query_step(step_kind::read_found_rows, "SELECT FOUND_ROWS() AS n LIMIT 1");
@@ -272,7 +319,11 @@ std::optional<sql_step> sql_session::next_chore(
 /// The next query that the writer has to answer.
 std::optional<sql_step> sql_session::question(bool saves) const {
   if (needs_tracking_)
-    return query_step(step_kind::read_tracking, tracking_query);
+    return query_step(
+      step_kind::read_tracking,
+      fmt::format(
+        tracking_query,
+        start_.is_mysql ? ", @@session.session_track_gtids AS gtids" : ""));
   if (needs_results_)
     return query_step(step_kind::read_results, results_query);
   if (needs_locks_) {
@@ -289,11 +340,13 @@ std::optional<sql_step> sql_session::question(bool saves) const {
   // No query tells whether a connection has a lock, except the one that releases them.
   auto result = query_step(
     step_kind::audit,
-    fmt::format(
-      "SELECT LAST_INSERT_ID() AS id, n > 0 AS hidden, 0 {} AS locks FROM (SELECT {} {} AS n) t "
-      "LIMIT 1",
-      saves ? "/*M!100502 + IF(n > 0, 0, RELEASE_ALL_LOCKS()) */" : "", count_variables,
-      needs_audit_ ? count_objects : ""));
+    start_.is_mysql
+      ? mysql_audit
+      : fmt::format(
+        "SELECT LAST_INSERT_ID() AS id, n > 0 AS hidden, 0 {} AS locks FROM (SELECT {} {} AS n) t "
+        "LIMIT 1",
+        saves ? "/*M!100502 + IF(n > 0, 0, RELEASE_ALL_LOCKS()) */" : "", count_variables,
+        needs_audit_ ? count_objects : ""));
   result.saves = saves;
   return result;
 }
@@ -304,31 +357,28 @@ void sql_session::stepped(
   const sql_step& x, const sql_answer& answer, std::string_view bytes,
   sql_connection_state& there, sql_side side) {
   const auto& out = answer.outcome();
-  const auto is_first = settings_.empty();
   there.last_statement = 0;
   there.is_new = false;
   there.has_warnings = there.has_warnings || out.warnings > 0 || out.failure;
   if (out.failure)
     return chore_failed(there, side);
+  if (
+    start_.is_mysql && x.payload.starts_with("\3SET ")
+    && x.payload.find("session_track_gtids=") != std::string::npos)
+    there.reports_gtids = x.what != step_kind::client_tracking;
   switch (x.what) {
+    case step_kind::login_names:
+      there.has_login_names = true;
+      return;
+    case step_kind::late_reports:
+      return take_late_reports(out, there);
     case step_kind::reset:
       return there.reset();
     case step_kind::set_option:
       there.takes_many = start_.takes_many;
       return;
     case step_kind::report:
-      is_pinned_ = is_pinned_ || std::ranges::any_of(unreported_, [](const auto& name) {
-                     return !is_repeatable_setting(name, {});
-                   });
-      there.reports_changes = true;
-      there.reports_for_client = needs_report_ = false;
-      unreported_.clear();
-      take_reports(out, there);
-      if (is_first && !there.login_results.empty()) {
-        settings_.set("character_set_results", there.login_results);
-        there.settings = settings_;
-      }
-      return take_status(out.status, there);
+      return take_report(out, there);
     case step_kind::settings:
       there.settings = x.settings;
       there.reports_changes = !there.reports_for_client;
@@ -372,13 +422,35 @@ void sql_session::stepped(
   }
 }
 
+void sql_session::take_report(const sql_outcome& out, sql_connection_state& there) {
+  const auto is_first = settings_.empty();
+  is_pinned_ = is_pinned_ || std::ranges::any_of(unreported_, [](const auto& name) {
+                 return !is_repeatable_setting(name, {});
+               });
+  there.reports_changes = true;
+  there.reports_for_client = needs_report_ = has_late_reports_ = needs_late_reports_
+    = false;
+  unreported_.clear();
+  take_reports(out, there);
+  if (is_first && start_.is_mysql && !there.has_login_names) {
+    needs_results_ = true;
+  } else if (is_first && (start_.is_mysql || !there.login_results.empty())) {
+    settings_.set(
+      "character_set_results", there.login_names.value_or(there.login_results));
+    there.settings = settings_;
+  }
+  take_status(out.status, there);
+}
+
 void sql_session::take_answer(
   const sql_step& x, std::string_view bytes, sql_connection_state& there, sql_side side) {
   there.last_select = 0;
   const auto rows = read_sql_rows(bytes);
   if (!rows || rows->empty())
     return chore_failed(there, side);
-  if (x.what == step_kind::check_role || x.what == step_kind::read_results) {
+  if (
+    x.what == step_kind::check_role || x.what == step_kind::read_results
+    || x.what == step_kind::read_login) {
     take_results(x, rows->front(), there);
   } else if (x.what != step_kind::read_found_rows) {
     take_rows(x, *rows, there);
@@ -393,8 +465,10 @@ void sql_session::take_results(
   const auto value
     = sql_results_setting(value_of(row, "results"), value_of(row, "connection"));
   const auto read_only = value_of(row, "read_only");
-  if (x.what == step_kind::check_role) {
+  if (x.what != step_kind::read_results) {
     there.is_writable = read_only == "0" || read_only == "OFF";
+    if (start_.is_mysql && !there.login_names)
+      there.login_names = value;
     if (there.settings.empty())
       there.login_results = value;
     return;
@@ -413,7 +487,8 @@ void sql_session::take_rows(
   if (x.what == step_kind::read_tracking) {
     start_.tracking = {
       value_of(row, "variables"), is_set("db"), is_set("state"),
-      value_of(row, "transactions")};
+      value_of(row, "transactions"),
+      there.reports_gtids ? start_.tracking.gtids : value_of(row, "gtids")};
     needs_tracking_ = false;
   } else if (x.what == step_kind::read_locks) {
     auto number = 0;
@@ -449,6 +524,8 @@ void sql_session::chore_failed(sql_connection_state& there, sql_side side) {
       *each = holder::nobody;
   there.is_spoiled = true;
   there.reports_for_client = false;
+  if (start_.is_mysql && !there.login_names)
+    there.login_names.emplace();
   if (has_stale_transaction(there)) {
     there.transaction = 0;
     there.needs_reset = true;
@@ -457,6 +534,7 @@ void sql_session::chore_failed(sql_connection_state& there, sql_side side) {
     return;
   is_pinned_ = true;
   needs_report_ = needs_tracking_ = needs_results_ = needs_locks_ = false;
+  has_late_reports_ = needs_late_reports_ = false;
 }
 
 } // namespace troupe::router

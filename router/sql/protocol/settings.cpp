@@ -105,31 +105,24 @@ std::string sql_settings::assignments(const sql_settings& from) const {
   return result;
 }
 
-const std::vector<std::string>& sql_login_settings() {
-  static const auto result = std::vector<std::string>{
-    "autocommit",
-    "character_set_client",
-    "character_set_results",
-    "collation_connection",
-    "default_regex_flags",
-    "default_week_format",
-    "div_precision_increment",
-    "group_concat_max_len",
-    "lc_messages",
-    "lc_time_names",
-    "max_error_count",
-    "max_recursive_iterations",
-    "max_sort_length",
-    "max_statement_time",
-    "old_mode",
-    "sql_auto_is_null",
-    "sql_mode",
-    "sql_notes",
-    "sql_select_limit",
-    "time_zone",
-    "tx_isolation",
-    "tx_read_only"};
-  return result;
+const std::vector<std::string>& sql_login_settings(bool is_mysql) {
+  const auto with = [](std::vector<std::string> all) {
+    all.insert(
+      all.end(),
+      {"autocommit", "character_set_client", "character_set_results",
+       "collation_connection", "default_week_format", "div_precision_increment",
+       "group_concat_max_len", "lc_messages", "lc_time_names", "max_sort_length",
+       "sql_auto_is_null", "sql_mode", "sql_notes", "sql_select_limit", "time_zone"});
+    std::ranges::sort(all);
+    return all;
+  };
+  static const auto of_mariadb = with(
+    {"default_regex_flags", "max_error_count", "max_recursive_iterations",
+     "max_statement_time", "old_mode", "tx_isolation", "tx_read_only"});
+  static const auto of_mysql = with(
+    {"block_encryption_mode", "cte_max_recursion_depth", "max_execution_time",
+     "transaction_isolation", "transaction_read_only", "windowing_use_high_precision"});
+  return is_mysql ? of_mysql : of_mariadb;
 }
 
 std::string sql_results_setting(std::string_view charset, std::string_view collation) {
@@ -144,9 +137,13 @@ bool is_repeatable_setting(std::string_view name, std::string_view value) {
     case sql_id("character_set_database"):
     case sql_id("collation_database"):
     case sql_id("default_master_connection"):
+    case sql_id("immediate_server_version"):
     case sql_id("insert_id"):
     case sql_id("max_join_size"):
+    case sql_id("original_commit_timestamp"):
+    case sql_id("original_server_version"):
     case sql_id("profiling"):
+    case sql_id("pseudo_replica_mode"):
     case sql_id("pseudo_slave_mode"):
     case sql_id("pseudo_thread_id"):
     case sql_id("rand_seed1"):
@@ -155,6 +152,7 @@ bool is_repeatable_setting(std::string_view name, std::string_view value) {
     case sql_id("timestamp"):
     // With them, the slaves lack what the session writes.
     case sql_id("gtid_domain_id"):
+    case sql_id("gtid_next"):
     case sql_id("gtid_seq_no"):
     case sql_id("server_id"):
     case sql_id("skip_replication"):

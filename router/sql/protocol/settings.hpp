@@ -39,7 +39,7 @@ private:
 
 /// The variables whose values at the login a session takes to every connection, because they
 /// change the results of reads. So the global values of a slave do not matter.
-[[nodiscard]] const std::vector<std::string>& sql_login_settings();
+[[nodiscard]] const std::vector<std::string>& sql_login_settings(bool is_mysql = false);
 
 /// The value of `character_set_results` for `sql_settings`. The variable holds a collation that
 /// it does not show. The login and SET NAMES give it that of the connection.
@@ -55,6 +55,7 @@ struct sql_tracking {
   bool database = false;
   bool state = false;
   std::string transactions = "OFF";
+  std::string gtids{}; ///< Empty before MariaDB. `assignments` leaves it out.
 
   [[nodiscard]] bool reports(std::string_view variable) const;
 

@@ -208,7 +208,8 @@ private:
 class statement_reader {
 public:
   statement_reader(std::string_view text, const sql_syntax& syntax)
-      : text_{text}, words_{text, syntax}, next_{words_.next()} {}
+      : text_{text}, is_mysql_{syntax.is_mysql}, words_{text, syntax}, next_{
+                                                                         words_.next()} {}
 
   sql_statement read() {
     while (next_.what != word_kind::end) {
@@ -262,10 +263,17 @@ private:
     mark(traits_of_first(word_));
     if (word_.is("call"))
       mark(sql_calls_routine);
+    if (is_mysql_ && (word_.is("do") || word_.is("update")))
+      mark(sql_selects);
   }
 
   void look_at_second() {
-    if (first_.is("start") && word_.is("transaction")) {
+    if (is_mysql_ && word_.is("instance") && (first_.is("lock") || first_.is("unlock"))) {
+      result_.traits &= ~std::uint32_t{sql_locks_tables | sql_unlocks_tables};
+      mark(sql_pins);
+    } else if (is_mysql_ && first_.is("set") && word_.is("resource")) {
+      mark(sql_pins);
+    } else if (first_.is("start") && word_.is("transaction")) {
       result_.verb = sql_verb::begin;
     } else if (first_.is("begin") && !word_.is("work")) { // A compound statement.
       result_.verb = sql_verb::other;
@@ -275,7 +283,7 @@ private:
     } else if (first_.is("set")) {
       if (word_.is("transaction"))
         mark(sql_for_next);
-      if (word_.is("statement"))
+      if (word_.is("statement") && !is_mysql_)
         mark(sql_for_itself);
       if (word_.is("statement") || word_.is("password") || word_.is("default"))
         result_.verb = sql_verb::other;
@@ -389,9 +397,12 @@ private:
       || (result_.verb == sql_verb::write && !has_values_))
       return;
     const auto is_own = last_.is(".") || first_.is("call");
-    if (const auto traits = traits_of_call(word_.id); traits && !last_.is("."))
+    const auto traits = traits_of_call(word_.id);
+    const auto is_of_sequence
+      = (traits.value_or(0) & (sql_next_value | sql_last_value)) != 0;
+    if (traits && !last_.is(".") && !(is_mysql_ && is_of_sequence))
       return mark(*traits);
-    if (!is_own && is_plain_sql_call(word_.id))
+    if (!is_own && is_plain_sql_call(word_.id, is_mysql_))
       return;
     mark(sql_calls_routine);
     if (result_.routines.size() < names_max)
@@ -412,12 +423,12 @@ private:
         break;
       case sql_id("value"):
         has_values_ = true;
-        if (next_.is("for"))
+        if (next_.is("for") && !is_mysql_)
           mark(last_.is("previous") ? sql_last_value : sql_next_value);
         break;
       case sql_id("currval"):
       case sql_id("nextval"):
-        if (last_.is("."))
+        if (last_.is(".") && !is_mysql_)
           mark(word_.is("currval") ? sql_last_value : sql_next_value);
         break;
       case sql_id("limit"):
@@ -469,7 +480,13 @@ private:
         if (first_.is("set"))
           mark(sql_sets_collation);
         break;
+      case sql_id("table"): // A query of MySQL.
+        if (is_mysql_ && result_.verb == sql_verb::select)
+          mark(sql_calls_routine);
+        break;
       case sql_id("global"):
+      case sql_id("persist"):
+      case sql_id("persist_only"):
         if (first_.is("set"))
           mark(sql_of_master);
         break;
@@ -496,6 +513,7 @@ private:
   }
 
   std::string_view text_;
+  bool is_mysql_;
   sql_words words_;
   sql_word next_;
   sql_word word_;

@@ -6,7 +6,10 @@ troupe_test(RING unit
     gtid_test.cpp
     known_tables_test.cpp
     login_test.cpp
+    mysql_login_test.cpp
+    mysql_session_test.cpp
     newest_test.cpp
+    recorded_mysql.cpp
     result_test.cpp
     rewrite_test.cpp
     roles_test.cpp

@@ -1,0 +1,117 @@
+#include "router/sql/port/password_checks_io.hpp"
+
+#include "router/sql/port/servers_io.hpp"
+#include "router/sql/protocol/failures.hpp"
+#include "router/sql/protocol/mysql_login.hpp"
+
+#include <utility>
+#include <vector>
+
+namespace troupe::router {
+
+namespace {
+
+constexpr auto wrong_password = std::uint16_t{1045};
+constexpr auto other_login_method = std::uint16_t{1251};
+
+constexpr auto chosen_account_query = "SELECT CURRENT_USER() AS account LIMIT 1";
+
+} // namespace
+
+void sql_password_checks::check(question x) {
+  const auto user = x.credentials.user;
+  x.deadline = servers_.now() + servers_.config().wait_max;
+  users_[user].waiting.push_back(std::move(x));
+  go_on(user);
+}
+
+void sql_password_checks::sweep() {
+  auto names = std::vector<std::string>{};
+  for (const auto& [user, _] : users_)
+    names.push_back(user);
+  for (const auto& user : names)
+    go_on(user);
+}
+
+// `done` may add a question, so the line is looked up anew each time.
+void sql_password_checks::go_on(const std::string& user) {
+  for (auto at = users_.find(user); at != users_.end() && !at->second.is_busy;
+       at = users_.find(user)) {
+    auto& waiting = at->second.waiting;
+    if (waiting.empty()) {
+      users_.erase(at);
+    } else if (waiting.front().has_left()) {
+      waiting.pop_front();
+    } else if (const auto result = verdict_without_server(waiting.front())) {
+      const auto done = std::move(waiting.front().done);
+      waiting.pop_front();
+      done(*result);
+    } else {
+      const auto& roles = servers_.group().roles();
+      if (!roles.master && roles.readers.empty())
+        return;
+      at->second.is_busy = true;
+      return ask_server(
+        roles.master ? *roles.master : roles.readers.front(),
+        waiting.front().credentials);
+    }
+  }
+}
+
+std::optional<sql_password_checks::verdict>
+sql_password_checks::verdict_without_server(const question& x) {
+  const auto& user = x.credentials.user;
+  for (const auto& each : known_.of(user, x.stamp))
+    if (each.key == x.credentials.key && (each.password || !x.credentials.password))
+      return each;
+  if (!known_.may_guess(user, x.address, servers_.now()))
+    return sql_too_many_guesses(user, x.address);
+  if (servers_.now() >= x.deadline)
+    return sql_no_server_for_login();
+  return std::nullopt;
+}
+
+void sql_password_checks::ask_server(
+  std::size_t server, const sql_credentials& credentials) {
+  auto plain = credentials;
+  plain.charset = sql_own_charset; // The client's may be one that troupe cannot read.
+  servers_.log_in_once(
+    server, plain, chosen_account_query,
+    [this, user = plain.user, secret = sql_known_password{plain.key, plain.password}](
+      const std::optional<std::vector<sql_row>>& rows, const sql_error& why) {
+      if (!rows || rows->empty())
+        return answered(user, why);
+      const auto account = value_of(rows->front(), "account");
+      // The name is empty if the server has chosen an anonymous account.
+      if (!account.starts_with(user + '@'))
+        return answered(user, sql_error{wrong_password, {}, {}});
+      answered(
+        user,
+        sql_known_password{secret.key, secret.password, account.substr(user.size() + 1)});
+    });
+}
+
+void sql_password_checks::answered(const std::string& user, const verdict& x) {
+  const auto at = users_.find(user);
+  if (at == users_.end())
+    return;
+  at->second.is_busy = false;
+  const auto* why = std::get_if<sql_error>(&x);
+  if (why != nullptr && why->code == sql_unreachable)
+    return; // Until `sweep`.
+  const auto first = std::move(at->second.waiting.front());
+  at->second.waiting.pop_front();
+  if (why == nullptr)
+    known_.add(user, first.stamp, std::get<sql_known_password>(x));
+  else
+    known_.guessed_wrong(user, first.address, servers_.now());
+  // The server's error names the node. If it has no account for the node, it pretends one
+  // with any method.
+  if (why != nullptr && (why->code == wrong_password || why->code == other_login_method))
+    first.done(sql_access_denied(user, first.address, !first.credentials.key.empty()));
+  else
+    first.done(x);
+  go_on(user);
+}
+
+} // namespace troupe::router

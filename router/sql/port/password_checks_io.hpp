@@ -1,0 +1,64 @@
+/// Lets a MySQL server check the passwords of clients, by a login. Runs on the loop of the
+/// SQL port.
+#pragma once
+
+#include "actors/base/time.hpp"
+#include "router/sql/protocol/account.hpp"
+#include "router/sql/protocol/known_passwords.hpp"
+#include "router/sql/protocol/packet.hpp"
+
+#include <cstddef>
+#include <deque>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <variant>
+
+namespace troupe::router {
+
+class sql_servers;
+
+/// Checks one password of each user at a time. So many clients with the right one cause one
+/// login, and those that guess cannot occupy the server.
+class sql_password_checks {
+public:
+  using verdict = std::variant<sql_known_password, sql_error>;
+
+  struct question {
+    sql_credentials credentials;
+    std::string stamp;   ///< Of the account.
+    std::string address; ///< Of the client.
+    std::function<bool()> has_left;
+    std::function<void(const verdict&)> done; ///< Within about `sql.wait_max`.
+    time_point deadline{};
+  };
+
+  /// @pre `servers` outlives it.
+  explicit sql_password_checks(sql_servers& servers) : servers_{servers} {}
+
+  void check(question x);
+
+  /// Goes on with those for which no server has answered. Call it regularly.
+  void sweep();
+  void close() { users_.clear(); }
+
+  [[nodiscard]] sql_known_passwords& known() { return known_; }
+
+private:
+  struct line {
+    std::deque<question> waiting;
+    bool is_busy = false; ///< A server has the first one.
+  };
+
+  void go_on(const std::string& user);
+  [[nodiscard]] std::optional<verdict> verdict_without_server(const question& x);
+  void ask_server(std::size_t server, const sql_credentials& credentials);
+  void answered(const std::string& user, const verdict& x);
+
+  sql_servers& servers_;
+  sql_known_passwords known_;
+  std::map<std::string, line> users_;
+};
+
+} // namespace troupe::router

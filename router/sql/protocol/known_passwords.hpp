@@ -1,0 +1,50 @@
+/// What a node remembers of the logins at MySQL servers: the passwords that a server has
+/// accepted, and who has tried wrong ones. All of it is in memory only.
+#pragma once
+
+#include "actors/base/time.hpp"
+
+#include <map>
+#include <optional>
+#include <span>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace troupe::router {
+
+struct sql_known_password {
+  std::string key{};                     ///< As in `sql_credentials`.
+  std::optional<std::string> password{}; ///< The same.
+  std::string host{};                    ///< Of the account that the server has chosen.
+};
+
+class sql_known_passwords {
+public:
+  /// Forgets the user's passwords if `stamp` has changed. Valid until the next call.
+  /// @param stamp as in `sql_account`.
+  [[nodiscard]] std::span<const sql_known_password>
+  of(const std::string& user, const std::string& stamp);
+
+  void add(const std::string& user, const std::string& stamp, sql_known_password x);
+
+  /// Whether a password of this user from this address may be checked now. After 10 wrong
+  /// ones, that is one each second.
+  [[nodiscard]] bool
+  may_guess(const std::string& user, const std::string& address, time_point now) const;
+
+  void guessed_wrong(const std::string& user, const std::string& address, time_point now);
+
+private:
+  struct entry {
+    std::string stamp;
+    std::vector<sql_known_password> passwords;
+  };
+
+  std::map<std::string, entry> users_;
+
+  // By user and address: when all wrong passwords will be forgiven.
+  std::map<std::pair<std::string, std::string>, time_point> guesses_;
+};
+
+} // namespace troupe::router

@@ -1,0 +1,31 @@
+/// The accounts of MySQL servers, and their hosts.
+#pragma once
+
+#include "router/sql/protocol/account.hpp"
+#include "router/sql/protocol/packet.hpp"
+#include "router/sql/protocol/table.hpp"
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace troupe::router {
+
+/// As `sql_account_query` and `read_sql_account`.
+[[nodiscard]] std::string sql_mysql_account_query(std::string_view user);
+[[nodiscard]] sql_account read_sql_mysql_account(const std::vector<sql_row>& rows);
+
+/// Whether the host of an account includes this IP address. None: that depends on the name
+/// of the address.
+[[nodiscard]] std::optional<bool>
+sql_host_includes(std::string_view host, std::string_view address);
+
+/// MySQL chooses the account by the node's address. Returns an error unless it would
+/// certainly choose the same one for the client's.
+/// @param chosen the host of that account.
+[[nodiscard]] std::optional<sql_error> sql_host_refusal(
+  std::string_view user, const sql_account& x, std::string_view chosen,
+  std::string_view address);
+
+} // namespace troupe::router

@@ -1,0 +1,195 @@
+#include "router/sql/protocol/mysql_login.hpp"
+
+#include "router/sql/protocol/mysql_account.hpp"
+#include "router/sql/protocol/password.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+namespace troupe::router {
+
+namespace {
+
+// MySQL takes no longer ones.
+constexpr std::size_t password_bytes_max = 256;
+
+// A second one follows only if the account changes meanwhile, or in another group.
+constexpr auto method_switches_max = std::uint8_t{2};
+
+bool has_method(const sql_account& x, std::string_view method) {
+  return std::ranges::any_of(
+    x.hosts, [method](const auto& each) { return each.method == method; });
+}
+
+/// Oracle's library sends a zero byte for an empty password.
+bool is_empty_proof(std::string_view x) {
+  return x.empty() || x == std::string_view{"\0", 1};
+}
+
+} // namespace
+
+void sql_mysql_login::received(std::string_view payload) {
+  if (stage_ == stage::proof) {
+    client_.login.proof = payload;
+  } else if (payload == sql_public_key_wanted && !has_sent_key_) {
+    stage_ = stage::key_wanted;
+  } else if (client_.is_encrypted && !has_sent_key_) {
+    password_ = payload.substr(0, payload.size() - (payload.ends_with('\0') ? 1 : 0));
+    stage_ = stage::known;
+  } else {
+    password_ = payload;
+    stage_ = stage::sealed;
+  }
+}
+
+sql_mysql_login::step sql_mysql_login::next(const facts& x) {
+  if (stage_ != stage::proof)
+    return take_password(x);
+  const auto& account = x.account;
+  const auto has_native = has_method(account, sql_login_method);
+  const auto has_sha2 = has_method(account, sql_sha2_method);
+  if (!has_native && !has_sha2 && !account.hosts.empty()) {
+    if (!x.is_new)
+      return read_account{};
+    return refused{sql_error{
+      1251, "08004",
+      fmt::format(
+        "The account '{}' logs in by {}, which troupe does not support. Use ALTER USER ... "
+        "IDENTIFIED WITH caching_sha2_password BY '...'",
+        client_.login.user, account.hosts.front().method)}};
+  }
+  if (auto key = native_key(account))
+    return check(x, {.key = std::move(*key)});
+  // A name without an account gets the same questions as others.
+  const auto method = has_native && !has_sha2 ? sql_login_method : sql_sha2_method;
+  const auto& used = client_.login.method;
+  if (client_.challenge.empty() || method != (used.empty() ? sql_login_method : used))
+    return switches_ > 0 && !x.is_new ? read_account{} : switch_to(method);
+  return method == sql_sha2_method ? take_sha2_proof(x) : deny(x);
+}
+
+sql_mysql_login::step sql_mysql_login::switch_to(std::string_view method) {
+  if ((client_.login.features & sql_plugin_login) == 0)
+    return refused{sql_error{
+      1251, "08004",
+      fmt::format(
+        "This client does not support the login method {}; upgrade it", method)}};
+  if (switches_ >= method_switches_max)
+    return refused{denial()};
+  ++switches_;
+  client_.challenge = draw_sql_challenge(random_);
+  client_.login.method = method;
+  return ask_client{sql_login_request_payload(client_.challenge, method)};
+}
+
+/// The key of `mysql_native_password`, if the client has proved it.
+std::optional<std::string> sql_mysql_login::native_key(const sql_account& x) const {
+  const auto& login = client_.login;
+  if (
+    client_.challenge.empty()
+    || (!login.method.empty() && login.method != sql_login_method))
+    return std::nullopt;
+  for (const auto& stored : x.passwords)
+    if (auto key = sql_proven_key(login.proof, client_.challenge, stored))
+      return key;
+  return std::nullopt;
+}
+
+sql_mysql_login::step sql_mysql_login::take_sha2_proof(const facts& x) {
+  const auto& proof = client_.login.proof;
+  if (is_empty_proof(proof)) {
+    const auto is_possible = std::ranges::any_of(
+      x.account.hosts, [](const auto& each) { return !each.has_password; });
+    return is_possible ? check(x, {.password = std::string{}}) : deny(x);
+  }
+  for (const auto& each : x.known)
+    if (each.password && sql_sha2_proof(*each.password, client_.challenge) == proof)
+      return admit(x, each);
+  if (!x.is_new)
+    return read_account{};
+  stage_ = stage::password;
+  return ask_client{std::string{sql_full_login_needed}};
+}
+
+sql_mysql_login::step sql_mysql_login::take_password(const facts& x) {
+  const auto* key = stage_ != stage::known ? key_() : nullptr;
+  if (stage_ != stage::known && key == nullptr)
+    return refused{sql_error{
+      1105, "HY000", "The node could not make an RSA key for logins; connect with TLS"}};
+  if (stage_ == stage::key_wanted) {
+    stage_ = stage::password;
+    has_sent_key_ = true;
+    return ask_client{sql_more_mark + key->public_key()};
+  }
+  if (x.account.hosts.empty())
+    return deny(x);
+  if (!x.may_guess)
+    return refused{sql_too_many_guesses(client_.login.user, client_.address)};
+  if (stage_ == stage::sealed) {
+    auto plain = key->password_in(password_, client_.challenge);
+    if (!plain)
+      return refused{denial(), true};
+    password_ = std::move(*plain);
+    stage_ = stage::known;
+  }
+  if (password_.empty() || password_.size() > password_bytes_max)
+    return refused{denial(), true};
+  return check(x, {sql_key(password_), password_});
+}
+
+sql_mysql_login::step
+sql_mysql_login::check(const facts& x, const sql_known_password& secret) const {
+  for (const auto& each : x.known)
+    if (each.key == secret.key && (each.password || !secret.password))
+      return admit(x, each);
+  return ask_server{credentials_of(x.account, secret)};
+}
+
+sql_mysql_login::step
+sql_mysql_login::admit(const facts& x, const sql_known_password& password) const {
+  const auto& login = client_.login;
+  const auto& hosts = x.account.hosts;
+  const auto chosen = std::ranges::find(hosts, password.host, &sql_account_host::host);
+  // The server cannot tell whether the client has TLS, or where it is.
+  if (chosen == hosts.end() || (chosen->requires_tls && !client_.is_encrypted))
+    return deny(x);
+  if (x.checks_hosts)
+    if (
+      auto why = sql_host_refusal(login.user, x.account, password.host, client_.address))
+      return x.is_new ? step{refused{std::move(*why)}} : read_account{};
+  return admitted{
+    credentials_of(x.account, password), stage_ == stage::proof
+                                           && login.method == sql_sha2_method
+                                           && !is_empty_proof(login.proof)};
+}
+
+sql_mysql_login::step sql_mysql_login::deny(const facts& x) const {
+  return x.is_new ? step{refused{denial()}} : read_account{};
+}
+
+sql_error sql_mysql_login::denial() const {
+  return sql_access_denied(
+    client_.login.user, client_.address, !is_empty_proof(client_.login.proof));
+}
+
+sql_credentials sql_mysql_login::credentials_of(
+  const sql_account& x, const sql_known_password& secret) const {
+  auto result = sql_credentials_of(client_.login, secret.key, x);
+  result.features &= sql_common_features;
+  result.is_encrypted = client_.is_encrypted;
+  result.password = secret.password;
+  return result;
+}
+
+sql_error sql_too_many_guesses(std::string_view user, std::string_view address) {
+  return {
+    1045, "28000",
+    fmt::format(
+      "Access denied for user '{}'@'{}': too many wrong passwords have come from this "
+      "address. Try again in a second",
+      user, address)};
+}
+
+} // namespace troupe::router

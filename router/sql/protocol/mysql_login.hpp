@@ -1,0 +1,103 @@
+/// The login of a client before MySQL servers, after its first packet.
+///
+/// A stored `caching_sha2_password` hash does not let troupe check a proof, and each server
+/// needs the password once. So the first login of a user at a node is a full one, and a
+/// server checks the password. Later ones are checked against `sql_known_passwords`.
+#pragma once
+
+#include "actors/base/random.hpp"
+#include "router/sql/protocol/account.hpp"
+#include "router/sql/protocol/known_passwords.hpp"
+#include "router/sql/protocol/login.hpp"
+#include "router/sql/protocol/sha2_password.hpp"
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <variant>
+
+namespace troupe::router {
+
+class sql_mysql_login {
+public:
+  struct client {
+    sql_login login{};
+    std::string challenge{}; ///< Of the proof in `login`. Empty: it needs a new one.
+    std::string address{};
+    bool is_encrypted = false;
+  };
+
+  /// What the node knows of the user in one group.
+  struct facts {
+    const sql_account& account;
+    bool is_new = false; ///< The account was read for this login.
+    std::span<const sql_known_password> known{};
+    bool may_guess = true; ///< As in `sql_known_passwords`.
+    bool checks_hosts = false;
+  };
+
+  // What follows:
+  struct ask_client {
+    std::string payload; ///< `received` takes the answer.
+  };
+  struct read_account {}; ///< It may have changed. Call `next` with a new one.
+  struct ask_server {
+    sql_credentials credentials; ///< If it accepts them, call `admit`.
+  };
+  struct admitted {
+    sql_credentials credentials;
+    bool is_fast = false; ///< The client expects `sql_fast_login_done` before the OK.
+  };
+  struct refused {
+    sql_error why;
+    bool is_guess = false; ///< It counts for `may_guess`.
+  };
+  using step = std::variant<ask_client, read_account, ask_server, admitted, refused>;
+
+  /// Returns the node's key, or null if it has none.
+  using key_source = std::function<const sql_rsa_key*()>;
+
+  /// @pre `random` outlives it.
+  sql_mysql_login(client x, random_source& random, key_source key)
+      : client_{std::move(x)}, random_{random}, key_{std::move(key)} {}
+
+  /// Takes the answer to `ask_client`. Call `next` afterwards.
+  void received(std::string_view payload);
+
+  /// After `refused`, it may be called again for another group.
+  [[nodiscard]] step next(const facts& x);
+
+  [[nodiscard]] step admit(const facts& x, const sql_known_password& password) const;
+
+  /// The error for a wrong password.
+  [[nodiscard]] sql_error denial() const;
+
+private:
+  enum class stage : std::uint8_t { proof, password, key_wanted, sealed, known };
+
+  [[nodiscard]] step switch_to(std::string_view method);
+  [[nodiscard]] std::optional<std::string> native_key(const sql_account& x) const;
+  [[nodiscard]] step take_sha2_proof(const facts& x);
+  [[nodiscard]] step take_password(const facts& x);
+  [[nodiscard]] step check(const facts& x, const sql_known_password& secret) const;
+  [[nodiscard]] step deny(const facts& x) const;
+  [[nodiscard]] sql_credentials
+  credentials_of(const sql_account& x, const sql_known_password& secret) const;
+
+  client client_;
+  random_source& random_;
+  key_source key_;
+  stage stage_ = stage::proof;
+  std::uint8_t switches_ = 0;
+  bool has_sent_key_ = false;
+  std::string password_; // Encrypted while the stage is `sealed`.
+};
+
+/// The error for a client that `sql_known_passwords::may_guess` stops.
+[[nodiscard]] sql_error
+sql_too_many_guesses(std::string_view user, std::string_view address);
+
+} // namespace troupe::router

@@ -1,0 +1,78 @@
+// What a session does differently before MySQL. docs/internals/sql-port.md has the reasons.
+
+#include "router/sql/protocol/session.hpp"
+
+#include <utility>
+
+namespace troupe::router {
+
+namespace {
+
+// A ping gets the reports, and keeps the warnings and FOUND_ROWS().
+sql_step late_reports_step() {
+  return {
+    sql_step::kind::late_reports, std::string{static_cast<char>(sql_command::ping)}};
+}
+
+} // namespace
+
+// The OK of a step, a SET or a USE would have the late reports, and explain them.
+std::optional<sql_step> sql_session::mysql_step(
+  const sql_request& x, std::optional<sql_step> next, sql_side side) const {
+  if (!has_late_reports_ || side != sql_side::writer)
+    return next;
+  const auto takes_them = x.executes()
+                            ? x.what.verb != sql_verb::set && x.what.verb != sql_verb::use
+                            : x.command == sql_command::prepare;
+  return next || !takes_them ? std::optional{late_reports_step()} : std::nullopt;
+}
+
+std::optional<sql_step> sql_session::mysql_chore(
+  const sql_connection_state& there, std::optional<sql_step> next, sql_side side,
+  bool saves) const {
+  if (
+    has_late_reports_ && side == sql_side::writer && !there.reports_for_client
+    && (next || saves || needs_late_reports_))
+    return late_reports_step();
+  // Each statement removes the warnings.
+  if (next && last_.of_warnings == holder_of(side))
+    return warnings_step();
+  return next;
+}
+
+/// Only an OK has reports. The end of a result does not even say that there are some.
+void sql_session::take_mysql_ending(
+  const sql_request& x, const sql_outcome& out, const sql_connection_state& there) {
+  const auto& what = x.what;
+  const auto may_call = what.has(sql_calls_routine | sql_many);
+  const auto is_ok = !out.failure && out.row_count >= 0;
+  if (!there.reports_gtids && !what.is_harmless())
+    position_is_known_ = false;
+  // No query finds temporary tables.
+  is_pinned_ = is_pinned_ || std::exchange(needs_audit_, false);
+  if (is_ok) {
+    has_late_reports_ = needs_late_reports_ = false;
+  } else if (out.failure || may_call) {
+    has_late_reports_ = needs_late_reports_ = true;
+  } else if (what.verb == sql_verb::select && !what.tables.empty()) {
+    has_late_reports_ = true; // A view may call a function.
+  }
+  // The server forgets the GTID at the end of the answer.
+  if (has_late_reports_)
+    position_is_known_ = false;
+}
+
+void sql_session::take_late_reports(const sql_outcome& out, sql_connection_state& there) {
+  has_late_reports_ = needs_late_reports_ = false;
+  take_reports(out, there);
+  take_status(out.status, there);
+  is_pinned_ = is_pinned_ || out.changed_session;
+  there.is_spoiled = there.is_spoiled || is_pinned_;
+}
+
+bool sql_session::asks_for_late_reports() {
+  needs_late_reports_ = has_late_reports_;
+  return has_late_reports_;
+}
+
+} // namespace troupe::router
