@@ -181,6 +181,13 @@ void sql_dispatcher::put_parameters() {
   parameters.long_data.clear();
   if (std::exchange(prepared_->has_lost_data, false))
     return fail(too_many_values());
+  // The session would end a literal elsewhere, and read the rest of the value as code.
+  if (const auto& now = session().syntax();
+      now.has_escapes != there.syntax.has_escapes || now.charset != there.syntax.charset
+      || now.has_ansi_quotes != there.syntax.has_ansi_quotes)
+    return fail(sql_refusal(
+      "The character set or sql_mode has changed since the statement was prepared",
+      "Prepare it again"));
   if (const auto* why = std::get_if<sql_error>(&texts))
     return fail(*why);
   texts_ = std::get<std::vector<std::string>>(std::move(texts));
