@@ -4,13 +4,16 @@
 import json
 import os
 import re
+import subprocess
 import sys
 import time
+import unittest
 import urllib.error
 import urllib.request
 from pathlib import Path
 
 from local_cluster import PROGRAMS, LocalClusterTest, environment, main, troupe, wait_until
+from sharded_groups import ShardedGroups
 
 try:
     from selenium import webdriver
@@ -361,6 +364,63 @@ class KeysAndPhones(ConsolePage, LocalClusterTest):
         self.go("nodes")
         self.sees("metrics.finish_max", "tbody")
         self.sees("3 s on n2", "tbody")
+
+
+class ShardedDatabases(ConsolePage, unittest.TestCase):
+    def setUp(self):
+        self.cluster = self.enterContext(ShardedGroups(groups=2))
+        self.base = self.cluster.base
+        self.page = browser(self.base)
+        self.addCleanup(self.page.quit)
+        PICTURES.mkdir(exist_ok=True)
+
+    def slots(self):
+        """The title and the colour of each."""
+        return dict(self.page.execute_script(
+            "return [...document.querySelectorAll('.slots li')]"
+            ".map(x => [x.title, getComputedStyle(x).backgroundColor])"))
+
+    def start_client(self, statements):
+        client = self.enterContext(subprocess.Popen(
+            ["mariadb", *self.cluster.login(), "-NB", "--unbuffered", "shop"],
+            stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True))
+        self.addCleanup(client.kill)
+        print(statements, file=client.stdin, flush=True)
+        return client
+
+    def test_groups_slots_a_job_and_a_move(self):
+        self.cluster.shard("shop", "orders --key user_id", "countries --global")
+        self.cluster.sql("create table orders (user_id int primary key)", "shop")
+        self.cluster.direct("g2", "create database `<i>blog`")
+        self.go("databases")
+        self.sees("g2 <i>blog 2 of shop", "tbody")
+        self.sees("orders split user_id", "tbody")
+        self.sees("not created yet", "tr.dim")
+        slots = self.slots()
+        self.assertEqual(len(slots), 4)
+        self.assertEqual(len({(title[-2:], colour) for title, colour in slots.items()}), 2)
+        self.assertEqual(len(set(slots.values())), 2)
+
+        schema = next(title for title in slots if title.endswith("g1")).split()[0]
+        self.cluster.ask(f"sql move {schema} g2")
+        self.sees("1 of 1 have ended")
+        self.sees("3 of shop", "tbody")
+        self.assertIn(f"{schema} in g2", self.slots())
+
+        # The transaction keeps the job from ending.
+        reader = self.start_client("begin; select count(*) from orders;")
+        self.assertEqual(reader.stdout.readline(), "0\n")
+        self.start_client("alter table orders comment '<b>new';")
+        self.sees("'<b>new'", ".job")
+        self.picture("databases")
+        self.page.execute_cdp_cmd("Emulation.setDeviceMetricsOverride", {
+            "width": 390, "height": 1000, "deviceScaleFactor": 1, "mobile": False})
+        self.page.execute_script("document.documentElement.dataset.theme = 'dark'")
+        self.picture("databases_phone")
+        self.assertLessEqual(
+            self.page.execute_script("return document.documentElement.scrollWidth"), 390)
+        reader.kill()
+        wait_until(lambda: not self.page.find_elements(By.CSS_SELECTOR, ".job"), "the job's end")
 
 
 if __name__ == "__main__":

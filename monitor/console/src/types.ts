@@ -141,6 +141,40 @@ export interface Database {
   warnings: string[];
 }
 
+/** A row of `sql databases`. */
+export interface Placed {
+  database: string;
+  group: string;
+  /** 0: it is not sharded. */
+  slots: number;
+  groups: { group: string; slots: number[] }[];
+  tables: { table: string; kind: string; key: string; group: string; exists: boolean }[];
+  job: TableJob | null;
+  trouble: string;
+}
+
+export interface TableJob {
+  kind: string;
+  state: string;
+  statement: string;
+  /** Schemas. */
+  done: string[];
+  left: string[];
+  trouble: string;
+}
+
+export interface Move {
+  schema: string;
+  from: string;
+  to: string;
+  phase: string;
+  rows: number;
+  bytes: number;
+  behind_bytes: number;
+  pause_seconds: number;
+  failure: string;
+}
+
 export interface Sessions {
   /** At most 1,000 of each node. */
   sessions: Session[];

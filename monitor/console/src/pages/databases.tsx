@@ -1,8 +1,9 @@
-// The database servers behind the SQL port, and who of them is the master.
+// The database servers behind the SQL port, who of them is the master, and what they have.
 import { ActionButton, type Action } from "../action";
 import { count, millis } from "../format";
 import { self, useFeed } from "../live";
 import { Missing, Section, Stale, State } from "../parts";
+import { Placement } from "../slots";
 import { Table, type TableColumn } from "../table";
 import type { Database } from "../types";
 
@@ -45,6 +46,7 @@ const rejoin = ({ group, server, remedy }: Database): Action => ({
 
 export function Databases() {
   const { value, failure } = useFeed<Database[]>("sql", ["status"]);
+  const groups = value?.flatMap(x => x.group || []) ?? [];
   return (
     <>
       <h1>Databases</h1>
@@ -97,6 +99,7 @@ export function Databases() {
       ) : (
         <Missing failure={failure} />
       )}
+      {groups.length > 0 && <Placement groups={groups} />}
     </>
   );
 }
