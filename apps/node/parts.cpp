@@ -41,6 +41,7 @@
 #include "router/redis/scripts/parts.hpp"
 #include "router/redis/statistics/parts.hpp"
 #include "router/sessions/parts.hpp"
+#include "router/sql/advice/parts.hpp"
 #include "router/sql/keeper/parts.hpp"
 #include "router/sql/port/parts.hpp"
 #include "router/sql/supervisor/parts.hpp"
@@ -100,6 +101,7 @@ const std::vector<parts::part>& node_parts() {
     router::certificates_part(),
     router::sql_part(),
     router::sql_keeper_part(),
+    router::sql_advice_part(),
     sql_group_part(),
     zookeeper::zookeeper_part(),
     call_policy_part(),

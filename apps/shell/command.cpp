@@ -70,7 +70,7 @@ error take_flag(std::span<std::string>& rest, typed_command& x) {
     return misuse(name + " needs " + found->value() + "; usage: " + usage_of(x.what));
   auto& value = x.given.flags[name];
   const auto takes_list
-    = found->value() == "NAME=VALUE" || found->value().ends_with(",...");
+    = found->value().find('=') != std::string::npos || found->value().ends_with(",...");
   if (takes_list && !value.empty())
     value += ',' + rest[1];
   else

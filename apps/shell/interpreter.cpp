@@ -10,6 +10,7 @@
 #include "apps/shell/text_table.hpp"
 #include "apps/shell/user_name.hpp"
 #include "cluster/membership/admin.pb.h"
+#include "router/sql/advice/commands.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -123,6 +124,8 @@ exit_status interpreter::run(const typed_command& x) {
   }
   if (x.what.name() == "help")
     return print(help(where_->commands(), x.given));
+  if (x.what.name() == "sql" && router::is_sql_log_check(x.given))
+    return check_log(x.given);
   if (!is_inject_command(x.what.name()))
     return run_on_node(x);
   if (const auto trouble = check_inject(x.what.name(), x.given))
@@ -133,6 +136,23 @@ exit_status interpreter::run(const typed_command& x) {
   given.user = user_name();
   const auto result
     = run_inject(where_->client(), where_->deadline(), x.what.name(), given);
+  return result ? print(*result) : report(result.error(), exit_status::failed);
+}
+
+exit_status interpreter::check_log(const parts::invocation& x) {
+  for (auto i = std::size_t{2}; i < x.arguments.size();
+       ++i) // The file's name is not sent.
+    if (
+      const auto other
+      = find_other_encoding(x.arguments[i] + x.value_of("--key"), "the command"))
+      return report(fail(ec::invalid_argument, other->sentence), exit_status::misuse);
+  const auto question = router::sql_log_question(x);
+  if (!question)
+    return report(question.error(), exit_status::misuse);
+  if (const auto trouble = where_->reach())
+    return report(trouble, exit_status::unconnected);
+  const auto basis = where_->client().ask(*question, where_->deadline());
+  const auto result = basis ? router::check_sql_log(x, *basis) : basis.error();
   return result ? print(*result) : report(result.error(), exit_status::failed);
 }
 

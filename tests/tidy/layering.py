@@ -117,6 +117,7 @@ OPTIONAL = [
     Rule("the simulated world", r"actors/sim/", ("actors/sim/*", "apps/lab/*")),
     Rule("SQL", r"router/sql/", ("router/sql/*", "apps/lab/*"),
          ("apps/node/parts.cpp",
+          "apps/shell/interpreter.cpp",  # Reads query logs on the machine of the shell.
           "monitor/alerts/alerts_part.cpp")),  # Asks for the status of the databases.
     Rule("the load balancer", r"router/front/", ("router/front/*", "apps/front/*", "apps/lab/*"),
          ("apps/node/parts.cpp",

@@ -204,7 +204,10 @@ std::vector<sql_action> sql_keeper_actions() {
      "declares a table as split by --key COLUMN, as --global, in --group GROUP, or as "
      "--ordinary again",
      ordering(ask_table),
-     {{key_flag, "COLUMN"}, {global_flag}, {group_flag, "GROUP"}, {ordinary_flag}}},
+     {{key_flag, "[TABLE=]COLUMN"},
+      {global_flag},
+      {group_flag, "GROUP"},
+      {ordinary_flag}}},
     {"resume",
      "DATABASE",
      "goes on with a job that has stopped; --abandon ends it as it is",

@@ -36,4 +36,4 @@ troupe_library(NAME router_sql_supervisor LEVEL 1
     sql_commands.cpp
     statement_parts.cpp
     tls_certificate.cpp
-  DEPS troupe::router_data troupe::router_sql_moves OpenSSL::Crypto)
+  DEPS troupe::router_data troupe::router_sql_advice troupe::router_sql_moves OpenSSL::Crypto)

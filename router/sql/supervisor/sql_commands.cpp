@@ -2,6 +2,7 @@
 
 #include "actors/parts/part.hpp"
 #include "actors/parts/view.hpp"
+#include "router/sql/advice/commands.hpp"
 #include "router/sql/keeper/action.hpp"
 #include "router/sql/keeper/keeper_commands.hpp"
 #include "router/sql/protocol/admin.pb.h"
@@ -259,6 +260,7 @@ const sql_actions& all_actions() {
     for (auto&& each : std::vector<sql_actions>{
            // One line for each folder.
            router::sql_keeper_actions(),
+           router::sql_advice_actions(),
          })
       std::ranges::move(each, std::back_inserter(result));
     return result;

@@ -1,0 +1,42 @@
+#include "router/sql/advice/overlay.hpp"
+#include "router/sql/advice/parts.hpp"
+#include "router/sql/keeper/keeper_actor.hpp"
+#include "router/sql/protocol/config.hpp"
+
+#include <utility>
+
+namespace troupe::router {
+
+namespace {
+
+using sql::v1::SqlBasisQuery;
+using sql::v1::SqlOverlayQuery;
+
+void answer_basis(
+  const parts::asked& in, const SqlBasisQuery& x,
+  const parts::answer<SqlBasisQuery>& to) {
+  const auto& config = in.node->config_of<sql_config>();
+  auto reply = SqlBasisQuery::Reply{};
+  reply.set_allows_several(config.transactions == sql_transactions::several);
+  reply.set_merge_bytes_max(config.merge_max.bytes);
+  in.ask(x.overlay(), [to, reply](expected<SqlOverlayQuery::Reply> overlay) mutable {
+    if (!overlay)
+      return to.fail(overlay.error());
+    *reply.mutable_overlay() = std::move(*overlay);
+    to(std::move(reply));
+  });
+}
+
+} // namespace
+
+parts::part sql_advice_part() {
+  return {
+    .name = "sql-advice",
+    .stage = parts::part_stage::member,
+    .needs = {"sql-keeper"},
+    .questions
+    = {parts::seeing(parts::answering(answer_basis)), parts::seeing(sql_keeper_question<SqlOverlayQuery>(overlay_sql_map))},
+  };
+}
+
+} // namespace troupe::router

@@ -1,0 +1,22 @@
+/// Conversions that both commands need.
+#pragma once
+
+#include "actors/base/error.hpp"
+#include "router/sql/advice/advice.pb.h"
+#include "router/sql/advice/verdict.hpp"
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+
+namespace troupe::router {
+
+/// Fails with ec::malformed.
+[[nodiscard]] expected<sql_advice_basis>
+read_sql_basis(const sql::v1::SqlBasisQuery::Reply& x, std::string database);
+
+/// Makes any bytes one line of UTF-8. After `characters_max`, it ends with "...".
+[[nodiscard]] std::string sql_shown_line(
+  std::string_view text, std::size_t characters_max = std::string_view::npos);
+
+} // namespace troupe::router

@@ -1,0 +1,248 @@
+#include "actors/base/config_value.hpp"
+#include "actors/base/text.hpp"
+#include "actors/parts/readable.hpp"
+#include "router/sql/advice/basis_wire.hpp"
+#include "router/sql/advice/commands.hpp"
+#include "router/sql/advice/tally.hpp"
+
+#include <algorithm>
+#include <cerrno>
+#include <memory>
+#include <system_error>
+#include <utility>
+
+#include <fmt/format.h>
+#include <zlib.h>
+
+namespace troupe::router {
+
+namespace {
+
+using sql::v1::SqlLogReport;
+
+constexpr std::size_t file_at = 1;
+constexpr std::size_t database_at = 2;
+
+// Of each verdict.
+constexpr std::size_t reported_forms_max = 200;
+constexpr auto shown_troubles_max = 10;
+constexpr auto shown_forms_max = 3;
+
+constexpr std::size_t shown_form_characters_max = 120;
+
+error wrong_check(std::string_view what) {
+  return fail(
+    ec::invalid_argument,
+    fmt::format(
+      "{}; use 'sql check FILE DATABASE [--key TABLE=COLUMN...] [--global TABLE...] [--slots N]'",
+      what));
+}
+
+/// `word` is TABLE, TABLE=COLUMN or TABLE=COLUMN:text.
+error add_checked_table(
+  std::string_view word, bool may_be_global, sql::v1::SqlOverlayQuery& to) {
+  constexpr auto text_mark = std::string_view{":text"};
+  auto name = word.substr(0, word.find('='));
+  const auto has_key = name.size() < word.size();
+  auto key = word.substr(std::min(name.size() + 1, word.size()));
+  const auto has_text_key = key.ends_with(text_mark);
+  key.remove_suffix(has_text_key ? text_mark.size() : 0);
+  if (name.starts_with(to.database() + '.'))
+    name.remove_prefix(to.database().size() + 1);
+  if (
+    name.empty() || (has_key ? key.empty() : !may_be_global) || key.find(':') != key.npos)
+    return wrong_check(
+      fmt::format("'{}' is not TABLE=COLUMN or TABLE=COLUMN:text", word));
+  if (std::ranges::any_of(
+        to.tables(), [name](const auto& x) { return x.name() == name; }))
+    return wrong_check(fmt::format("the table '{}' is named twice", name));
+  auto& table = *to.add_tables();
+  table.set_name(std::string{name});
+  table.set_key(std::string{key});
+  table.set_has_text_key(has_text_key);
+  return {};
+}
+
+error read_log_file(const std::string& path, sql_log_reader& reader) {
+  const auto file = std::unique_ptr<gzFile_s, int (*)(gzFile)>{
+    ::gzopen(path.c_str(), "rbe"), ::gzclose};
+  if (!file) {
+    const auto code = errno;
+    return fail(
+      code == ENOENT ? ec::not_found : ec::system, std::generic_category().message(code));
+  }
+  auto buffer = std::string(std::size_t{64} << 10, '\0');
+  for (;;) {
+    const auto count
+      = ::gzread(file.get(), buffer.data(), static_cast<unsigned>(buffer.size()));
+    const auto system_code = errno;
+    auto code = Z_OK;
+    ::gzerror(file.get(), &code);
+    if (code == Z_ERRNO)
+      return fail(ec::system, std::generic_category().message(system_code));
+    if (code != Z_OK)
+      return fail(
+        ec::invalid_argument, "the file is compressed with gzip, and cut or damaged");
+    if (count <= 0)
+      return reader.finish();
+    if (auto why = reader.read({buffer.data(), static_cast<std::size_t>(count)}))
+      return why;
+  }
+}
+
+void add_verdicts(const sql_tally& tally, SqlLogReport& to) {
+  for (std::size_t i = 0; i < sql_verdict_names.size(); ++i) {
+    const auto verdict = static_cast<sql_verdict>(i);
+    auto& row = *to.add_verdicts();
+    row.set_verdict(std::string{to_string(verdict)});
+    row.set_count(tally.count(verdict));
+    to.set_statements(to.statements() + row.count());
+    auto forms = tally.forms(verdict);
+    if (forms.size() > reported_forms_max) {
+      to.add_notes(fmt::format(
+        "'{}' has {} forms. The JSON has the {} most frequent.", row.verdict(),
+        forms.size(), reported_forms_max));
+      forms.resize(reported_forms_max);
+    }
+    for (const auto& x : forms) {
+      auto& form = *row.add_forms();
+      form.set_form(sql_shown_line(x.form));
+      form.set_count(x.count);
+      form.set_line(x.line);
+      form.set_reason(sql_shown_line(x.reason));
+      form.set_remedy(sql_shown_line(x.remedy));
+    }
+  }
+}
+
+void add_log_notes(
+  const sql_tally& tally, const sql_advice_basis& basis, SqlLogReport& to) {
+  if (to.statements() > 0 && tally.count(sql_verdict::unchanged) == to.statements())
+    to.add_notes(fmt::format(
+      "No statement uses a split or global table of {}. Check the names, and their letter case.",
+      basis.database));
+  if (tally.guessed_clients() > 0 && to.format() != "script")
+    to.add_notes(fmt::format(
+      "The log does not name the database of {} of its connections. {} was assumed.",
+      tally.guessed_clients(), basis.database));
+  if (to.format() == "slow log")
+    to.add_notes(
+      "A slow log has all statements, and whole transactions, only with long_query_time = 0.");
+  if (tally.count(sql_verdict::several) > 0 && basis.allows_several)
+    to.add_notes(
+      R"(This node has sql.transactions = "several", so it allows those that need it.)");
+  if (tally.has_dropped_forms())
+    to.add_notes(
+      "There are too many forms to keep all, so the count of a form may be too low.");
+}
+
+std::string shown_count(std::uint64_t x) {
+  return parts::readable_number(static_cast<double>(x));
+}
+
+void add_form_lines(const SqlLogReport::Verdict& x, parts::text_table& to) {
+  if (x.forms().empty())
+    return;
+  const auto shown = std::min(
+    x.forms_size(), x.forms(0).reason().empty() ? shown_forms_max : shown_troubles_max);
+  to.notes.push_back({""});
+  to.notes.push_back({x.verdict() + ":"});
+  for (auto i = 0; i < shown; ++i) {
+    const auto& form = x.forms(i);
+    to.notes.push_back({fmt::format(
+      "  {} x, first in line {}: {}", shown_count(form.count()), form.line(),
+      sql_shown_line(form.form(), shown_form_characters_max))});
+    if (!form.reason().empty())
+      to.notes.push_back(
+        {fmt::format(
+           "      {}. {}{}", form.reason(), form.remedy(),
+           form.remedy().empty() ? "" : "."),
+         parts::tone::warning});
+  }
+  if (x.forms_size() > shown)
+    to.notes.push_back({"  and more forms, which --json shows", parts::tone::faint});
+}
+
+parts::text_table table_of_report(const SqlLogReport& x) {
+  auto result
+    = parts::text_table{{{"VERDICT"}, {"STATEMENTS", true}, {"SHARE", true}}, {}, {}};
+  for (const auto& row : x.verdicts()) {
+    const auto is_trouble = !row.forms().empty() && !row.forms(0).reason().empty();
+    const auto share
+      = 100.0 * static_cast<double>(row.count()) / static_cast<double>(x.statements());
+    result.rows.push_back(
+      {{row.verdict(), is_trouble ? parts::tone::bad : parts::tone::plain},
+       {shown_count(row.count())},
+       {(share > 0 && share < 0.05 ? "<0.1" : fixed(share, 1)) + " %"}});
+  }
+  std::for_each(x.verdicts().rbegin(), x.verdicts().rend(), [&result](const auto& row) {
+    add_form_lines(row, result);
+  });
+  result.notes.push_back({""});
+  result.notes.push_back({fmt::format("The file was read as a {}.", x.format())});
+  for (const auto& note : x.notes())
+    result.notes.push_back({note});
+  return result;
+}
+
+} // namespace
+
+bool is_sql_log_check(const parts::invocation& x) {
+  return x.first_argument() == "check" && x.arguments.size() > database_at;
+}
+
+expected<sql::v1::SqlBasisQuery> sql_log_question(const parts::invocation& x) {
+  auto result = sql::v1::SqlBasisQuery{};
+  auto& overlay = *result.mutable_overlay();
+  overlay.set_database(x.arguments[database_at]);
+  for (const auto& flag : x.flags)
+    if (flag.first != "--key" && flag.first != "--global" && flag.first != "--slots")
+      return wrong_check(fmt::format("{} does not apply", flag.first));
+  if (x.has_flag("--key"))
+    for (const auto& word : split(x.value_of("--key"), ','))
+      if (auto why = add_checked_table(word, false, overlay))
+        return why;
+  // The shell gives a flag one value at most, and `--global` none.
+  for (auto i = database_at + 1; i < x.arguments.size(); ++i)
+    for (const auto& word : split(x.arguments[i], ','))
+      if (auto why = add_checked_table(word, x.has_flag("--global"), overlay))
+        return why;
+  const auto is_global = [](const auto& table) { return table.key().empty(); };
+  if (x.has_flag("--global") && std::ranges::none_of(overlay.tables(), is_global))
+    return wrong_check("--global needs a table");
+  if (x.has_flag("--slots")) {
+    const auto slots = read_number(x.value_of("--slots"), sql_slots_max);
+    if (!slots || *slots == 0)
+      return wrong_check(
+        fmt::format("--slots needs a number from 1 to {}", sql_slots_max));
+    overlay.set_slots(static_cast<std::uint32_t>(*slots));
+  }
+  return result;
+}
+
+expected<parts::shown>
+check_sql_log(const parts::invocation& x, const sql::v1::SqlBasisQuery::Reply& answer) {
+  const auto& path = x.arguments[file_at];
+  const auto basis = read_sql_basis(answer, x.arguments[database_at]);
+  if (!basis)
+    return basis.error();
+  const auto* database = basis->map.find(basis->database);
+  if (database == nullptr || database->tables.empty())
+    return wrong_check(fmt::format(
+      "no table of '{}' is split yet, so name those that would be", basis->database));
+  auto tally = sql_tally{*basis};
+  auto reader
+    = sql_log_reader{[&tally](const sql_log_entry& entry) { tally.take(entry); }};
+  if (const auto why = read_log_file(path, reader))
+    return fail(code_of(why), fmt::format("{}: {}", path, sentence_of(why)));
+  auto report = SqlLogReport{};
+  report.set_format(std::string{reader.format_name()});
+  *report.mutable_notes() = answer.overlay().notes();
+  add_verdicts(tally, report);
+  if (report.statements() == 0)
+    return fail(ec::invalid_argument, path + ": the file has no statements");
+  add_log_notes(tally, *basis, report);
+  return parts::shown{parts::to_json(report), table_of_report(report)};
+}
+
+} // namespace troupe::router

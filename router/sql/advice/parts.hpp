@@ -1,0 +1,11 @@
+/// The part of this folder.
+#pragma once
+
+#include "actors/parts/part.hpp"
+
+namespace troupe::router {
+
+/// Answers the questions of `sql explain` and `sql check FILE`.
+[[nodiscard]] parts::part sql_advice_part();
+
+} // namespace troupe::router

@@ -1,0 +1,75 @@
+/// Reads the statements of a general log, a slow log or a script, from parts of any size.
+///
+/// It keeps one statement and one line at most, each cut at `sql_logged_bytes_max`.
+#pragma once
+
+#include "actors/base/error.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+
+namespace troupe::router {
+
+inline constexpr std::size_t sql_logged_bytes_max = std::size_t{16} << 20;
+
+struct sql_log_entry {
+  enum class kind : std::uint8_t {
+    connect,  ///< A session begins. `text` is its database, or empty.
+    database, ///< `text` is the current database from now on.
+    quit,
+    query,
+    prepare,
+    execute, ///< The server has filled in the parameters.
+  };
+
+  kind what = kind::query;
+  std::uint64_t connection = 0;
+  std::uint64_t line = 0; ///< In which it begins.
+  std::string text{};
+  bool is_whole = true;
+
+  /// Appends to `text` as much as its limit allows.
+  void append(std::string_view bytes);
+  bool operator==(const sql_log_entry&) const = default;
+};
+
+using sql_log_receiver = std::function<void(const sql_log_entry&)>;
+
+/// Reads one format.
+class sql_log_format {
+public:
+  sql_log_format() = default;
+  sql_log_format(const sql_log_format&) = delete;
+  sql_log_format& operator=(const sql_log_format&) = delete;
+  virtual ~sql_log_format() = default;
+
+  virtual void read(std::string_view bytes) = 0;
+  virtual void finish() = 0;
+};
+
+/// Tells the format from the beginning of the file.
+class sql_log_reader {
+public:
+  explicit sql_log_reader(sql_log_receiver to);
+
+  /// Both fail with ec::invalid_argument if the file has none of the formats.
+  [[nodiscard]] error read(std::string_view bytes);
+  [[nodiscard]] error finish();
+
+  /// "general log", "slow log" or "script".
+  [[nodiscard]] std::string_view format_name() const { return name_; }
+
+private:
+  [[nodiscard]] error choose_format();
+
+  sql_log_receiver to_;
+  std::string beginning_;
+  std::string_view name_;
+  std::unique_ptr<sql_log_format> format_;
+};
+
+} // namespace troupe::router

@@ -1,0 +1,86 @@
+/// Says what a SQL port would do with the statements of one client. It asks no server.
+#pragma once
+
+#include "router/sql/map/map.hpp"
+#include "router/sql/plan/plan.hpp"
+#include "router/sql/port/transaction.hpp"
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <utility>
+
+namespace troupe::router {
+
+/// From the best to the worst.
+enum class sql_verdict : std::uint8_t {
+  unchanged, ///< It uses no table of the map.
+  one_slot,
+  all_slots, ///< Or several.
+  merged,
+  job,
+  several, ///< It is refused unless `sql.transactions` is "several".
+  refused,
+};
+
+inline constexpr auto sql_verdict_names = std::to_array<std::string_view>(
+  {"unchanged", "one slot", "all slots", "merged", "job", "needs several", "refused"});
+
+[[nodiscard]] constexpr std::string_view to_string(sql_verdict x) {
+  return sql_verdict_names.at(static_cast<std::size_t>(x));
+}
+
+/// What plans depend on, besides the client.
+struct sql_advice_basis {
+  sql_map map{};
+  std::string database{}; ///< The user asks about it.
+  sql_syntax syntax{};
+  std::size_t merge_bytes_max = std::size_t{8} << 20;
+  bool allows_several = false;
+
+  /// A schema that the map lacks is taken to be with `database`.
+  [[nodiscard]] std::string_view group_of(std::string_view schema) const;
+};
+
+struct sql_judgement {
+  sql_plan plan{};
+  sql_verdict verdict = sql_verdict::unchanged;
+  std::string reason{}; ///< For `several` and `refused`, as `remedy`.
+  std::string remedy{};
+  bool fills_ids = false; ///< The plan has examples in place of the real ones.
+};
+
+class sql_client_model {
+public:
+  explicit sql_client_model(std::string database) : database_{std::move(database)} {}
+
+  void use(std::string database) { database_ = std::move(database); }
+
+  /// Judges the first statement of `text`, and follows its effect on the session.
+  [[nodiscard]] sql_judgement
+  execute(std::string_view text, bool is_whole, const sql_advice_basis& basis);
+
+  /// Finds what is wrong with a prepared statement, but not visible in its executions.
+  [[nodiscard]] sql_judgement
+  prepare(std::string_view text, const sql_advice_basis& basis) const;
+
+private:
+  [[nodiscard]] sql_judgement
+  judge(std::string_view text, bool is_whole, const sql_advice_basis& basis) const;
+  void follow(const sql_plan& x, std::string_view text, const sql_syntax& syntax);
+  void note_writes(sql_judgement& x, const sql_advice_basis& basis);
+
+  std::string database_;
+  sql_transaction transaction_;
+  bool is_autocommit_ = true;
+  std::uint64_t new_keys_ = 0; // Statements whose key is an id that troupe fills in.
+  bool has_only_new_key_
+    = false; // The last write was one, and the first of its transaction.
+};
+
+/// What the plan does, as a sentence without a full stop.
+[[nodiscard]] std::string_view sql_plan_in_words(const sql_plan& x);
+
+} // namespace troupe::router
