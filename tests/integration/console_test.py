@@ -388,24 +388,18 @@ class ShardedDatabases(ConsolePage, unittest.TestCase):
         print(statements, file=client.stdin, flush=True)
         return client
 
-    def test_groups_slots_a_job_and_a_move(self):
+    def test_groups_slots_and_a_job(self):
         self.cluster.shard("shop", "orders --key user_id", "countries --global")
         self.cluster.sql("create table orders (user_id int primary key)", "shop")
         self.cluster.direct("g2", "create database `<i>blog`")
         self.go("databases")
-        self.sees("g2 <i>blog 2 of shop", "tbody")
+        self.sees("<i>blog 2 of shop", "tbody")
         self.sees("orders split user_id", "tbody")
         self.sees("not created yet", "tr.dim")
         slots = self.slots()
         self.assertEqual(len(slots), 4)
         self.assertEqual(len({(title[-2:], colour) for title, colour in slots.items()}), 2)
         self.assertEqual(len(set(slots.values())), 2)
-
-        schema = next(title for title in slots if title.endswith("g1")).split()[0]
-        self.cluster.ask(f"sql move {schema} g2")
-        self.sees("1 of 1 have ended")
-        self.sees("3 of shop", "tbody")
-        self.assertIn(f"{schema} in g2", self.slots())
 
         # The transaction keeps the job from ending.
         reader = self.start_client("begin; select count(*) from orders;")

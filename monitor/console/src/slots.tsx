@@ -155,7 +155,7 @@ export function Placement({ groups }: { groups: string[] }) {
   return (
     <>
       <Section title="Groups">
-        <Stale failure={failure ?? moved.failure} />
+        <Stale failure={failure ?? (moved.value && moved.failure)} />
         <Table<string>
           rows={all}
           what="groups"
