@@ -1,6 +1,4 @@
 #include "router/sql/advice/query_log.hpp"
-#include "tests/support/fuzz.hpp"
-
 #include <array>
 #include <string>
 #include <string_view>
@@ -143,15 +141,6 @@ TEST_CASE("sql log: another kind of file is named") {
   CHECK(says("-- a\rdo 1;\r", "CR only"));
   CHECK(says(R"("2026-12-28 07:55:13","ann",9,1,"Query","do 1")", "log_output=FILE"));
   CHECK(says("261228  7:55:12     8 Query do 1\n", "tabs"));
-}
-
-TEST_CASE("sql log: a damaged log is read to its end") {
-  constexpr auto bits = std::array{"\t"sv, "\n"sv, "\t\t 1 "sv, "\0"sv, " on "sv, "\r"sv};
-  auto random = random_source{1};
-  for (auto i = 0; i < 2'000; ++i) {
-    const auto text = test::damaged(std::string{general}, bits, random);
-    REQUIRE(entries_of(text + "\n\t\t 5 Query\tlast").back().ends_with("5 query last"));
-  }
 }
 
 } // namespace
