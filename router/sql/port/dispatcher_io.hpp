@@ -168,6 +168,7 @@ private:
   [[nodiscard]] bool add_target(std::string_view schema);
   [[nodiscard]] bool admits_targets();
   void wait(const sql_error& otherwise);
+  [[nodiscard]] bool can_be_repeated() const;
   void repeat_or_fail(const sql_error& why);
   [[nodiscard]] bool reads_a_copy();
   void execute_plain();

@@ -119,9 +119,10 @@ bool sql_dispatcher::add_target(std::string_view schema) {
 /// @pre each target has a branch.
 bool sql_dispatcher::admits_targets() {
   const auto& map = groups_.map();
-  // A move waits for those who use its schemas already.
+  // A move waits for those who use its schemas already. Its fence would not stop CREATE TABLE.
   const auto may_wait
-    = !map.held.empty() && !uses_held() && groups_.now() - now_.since < hold_wait_max;
+    = !map.held.empty() && !uses_held()
+      && (groups_.now() - now_.since < hold_wait_max || !can_be_repeated());
   auto written = std::vector<sql_write_target>{};
   for (const auto& x : targets_) {
     if (may_wait && map.held.contains(x.schema)) {
@@ -168,12 +169,14 @@ void sql_dispatcher::wait(const sql_error& otherwise) {
   groups_.later(guarded([this] { route(); }));
 }
 
+bool sql_dispatcher::can_be_repeated() const {
+  return command_ == sql_command::prepare || !plan_.pieces.empty()
+         || plan_.what == kind::use || fails_as_a_whole(own_text(), session().syntax());
+}
+
 /// A move fences its source before the map changes. So the statement may have met the fence.
 void sql_dispatcher::repeat_or_fail(const sql_error& why) {
-  const auto is_single = command_ == sql_command::prepare || !plan_.pieces.empty()
-                         || plan_.what == kind::use
-                         || fails_as_a_whole(own_text(), session().syntax());
-  if (!is_sql_missing_schema(why.code) || now_.has_sent || !is_single || pending_)
+  if (!is_sql_missing_schema(why.code) || now_.has_sent || !can_be_repeated() || pending_)
     return fail(why);
   groups_.list_schemas(guarded([this, why] {
     for (const auto& x : targets_) {
