@@ -86,6 +86,15 @@ class SqlDispatcher(unittest.TestCase):
         cursor.execute("call add_note()")
         self.assertEqual(self.value(cursor, "select last_insert_id()"), 900001)
 
+    def test_an_update_may_assign_the_key_that_a_row_has(self):
+        cursor = self.connect()
+        cursor.execute("set @troupe_transactions = 'one'")
+        cursor.execute("insert into orders (user_id) values (7)")
+        save = f"update orders set user_id = {{}}, note = '{{}}' where id = {cursor.lastrowid}"
+        self.assertEqual(cursor.execute(save.format(7, "saved")), 1)
+        self.assertEqual(self.refusal(cursor, save.format(4, "moved")), 1235)
+        self.assertEqual(self.value(cursor, "select concat(user_id, note) from orders"), "7saved")
+
     def test_a_killed_write_is_undone_in_all_slots(self):
         cursor, killer = self.connect(), self.connect()
         cursor.execute(f"insert into orders (user_id) values {USERS}")

@@ -101,6 +101,10 @@ struct sql_plan {
   std::shared_ptr<sql_merge> merge{};
   std::vector<std::string> tables{};
 
+  /// For a `write` that assigns the key: the slot of that value. If it changes a row of another
+  /// slot, it has to be undone and refused.
+  std::string only_schema{};
+
   /// For a read of global tables only, which has no other reason to prefer a schema.
   std::optional<sql_slot_text> in_any_slot{};
 

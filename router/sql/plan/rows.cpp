@@ -188,7 +188,8 @@ check_company(const sql_query& query, const sql_named_table& main) {
 }
 
 /// A refusal if an UPDATE changes a key or an id.
-std::optional<sql_plan> check_update(const sql_routing& x) {
+/// @param only_schema gets its value for `sql_plan`.
+std::optional<sql_plan> check_update(const sql_routing& x, std::string& only_schema) {
   const auto& words = x.in.words;
   const auto sources = x.query.blocks[x.query.main].sources;
   auto& columns = x.binding.columns();
@@ -214,9 +215,14 @@ std::optional<sql_plan> check_update(const sql_routing& x) {
       const auto may_be_pinned
         = is_key && key.what == sql_key::kind::parameter && x.binding.slots_of(i).none();
       if (
-        !is_pinned && !may_be_pinned
-        && !(same && same->via == i && same->column == column))
+        is_pinned || may_be_pinned || (same && same->via == i && same->column == column))
+        continue;
+      // An ORM saves a row by its id, and assigns the key that the row has.
+      if (
+        !is_key || column->is_id || key.what != sql_key::kind::value || sources.size() > 1
+        || x.binding.all_slots().count() <= 1)
         return sql_refused_change(source.table, column->name);
+      only_schema = sql_slot_schema(x.database, sql_slot_of(key.value, x.slots), x.slots);
     }
   }
   return std::nullopt;
@@ -298,13 +304,18 @@ sql_plan plan_routed(const sql_routing& x, const sql_named_table& main) {
   }
   if (x.query.what == query_kind::insert)
     return plan_sql_insert(x);
+  auto only_schema = std::string{};
   if (x.query.what == query_kind::update)
-    if (auto refusal = check_update(x))
+    if (auto refusal = check_update(x, only_schema))
       return std::move(*refusal);
   if (main.is_global())
     return x.in_copies();
   const auto slots = x.binding.all_slots();
-  return slots.count() <= 1 ? x.in_slots(sql_plan::kind::one, slots) : plan_sql_spread(x);
+  if (slots.count() <= 1)
+    return x.in_slots(sql_plan::kind::one, slots);
+  auto result = plan_sql_spread(x);
+  result.only_schema = std::move(only_schema);
+  return result;
 }
 
 } // namespace

@@ -8,7 +8,6 @@ troupe_library(NAME router_sql_port
     connection_io.cpp
     directory_io.cpp
     dispatcher_io.cpp
-    dispatcher_jobs_io.cpp
     dispatcher_orders_io.cpp
     dispatcher_prepared_io.cpp
     dispatcher_routes_io.cpp
@@ -30,5 +29,5 @@ troupe_library(NAME router_sql_port
     sql_metrics.cpp
     sums.cpp
     transaction.cpp
-  COLD ask_keeper_actor.cpp clients_wire.cpp sql_part.cpp
+  COLD ask_keeper_actor.cpp clients_wire.cpp dispatcher_jobs_io.cpp sql_part.cpp
   DEPS troupe::registry troupe::router_http troupe::router_sql_plan troupe::router_sql_relay)

@@ -215,10 +215,10 @@ void sql_dispatcher::plan_bulk() {
     if (x.what == kind::refused)
       return fail(x.why);
     if (
-      !x.writes
+      !x.writes || !x.only_schema.empty()
       || (x.what != kind::one && x.what != kind::write && x.what != kind::copies))
       return fail(sql_refusal(
-        "Only writes to sharded tables can be executed in bulk",
+        "This statement on a sharded table cannot be executed in bulk",
         "Execute it for each row"));
     if (x.id_count > 0 && bulk_.id_count == 0) {
       bulk_.id_count = 1;

@@ -145,7 +145,8 @@ bool sql_dispatcher::admits_targets() {
       return false;
     }
     const auto is_copy = plan_.what == kind::copies && x.schema != plan_.name;
-    if (plan_.writes && !is_copy && plan_.what != kind::lock_tables)
+    const auto stays = !plan_.only_schema.empty() && x.schema != plan_.only_schema;
+    if (plan_.writes && !is_copy && !stays && plan_.what != kind::lock_tables)
       written.push_back(
         {x.schema, x.branch->group(), !map.database_of(x.schema).empty()});
   }

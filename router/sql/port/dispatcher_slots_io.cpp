@@ -346,6 +346,8 @@ void sql_dispatcher::write_within(const outcome_step& done) {
                 auto why = x.failure;
                 if (!is_copy || targets_[i].schema == plan_.name)
                   results_.push_back(std::move(x));
+                if (!plan_.only_schema.empty() && targets_[i].schema != plan_.only_schema)
+                  why = sql_failure_of_other_slot(results_.back());
                 return why;
               }};
     results_.clear();

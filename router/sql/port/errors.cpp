@@ -9,6 +9,16 @@
 
 namespace troupe::router {
 
+namespace {
+
+/// @param info "Rows matched: 1  Changed: 0  Warnings: 1", in any language.
+bool sql_has_matched(std::string_view info) {
+  const auto first = info.find_first_of("0123456789");
+  return first != info.npos && info[first] != '0';
+}
+
+} // namespace
+
 bool is_sql_nothing_to_change(const sql_error& x) {
   // No such column, grant, table or routine.
   constexpr auto missing = std::array{1054, 1141, 1146, 1147, 1305, 1403};
@@ -22,6 +32,17 @@ bool is_sql_missing_schema(std::uint16_t code) {
   constexpr auto unknown_table = 1146;
   constexpr auto invalid_view = 1356;
   return code == unknown_database || code == unknown_table || code == invalid_view;
+}
+
+std::optional<sql_error> sql_failure_of_other_slot(const sql_result& x) {
+  // A constraint fails only for a row that it has tried to change, and IGNORE makes that a warning.
+  const auto has_tried
+    = x.failure ? x.failure->state == "23000" : x.affected > 0 || sql_has_matched(x.info);
+  if (!has_tried)
+    return x.failure;
+  return sql_refusal(
+    "This would change the key of a row, which then belonged to another slot",
+    "Delete the row, and insert it with the new key");
 }
 
 sql_error sql_interrupted() { return {1317, "70100", "Query execution was interrupted"}; }

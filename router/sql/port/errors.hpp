@@ -1,9 +1,10 @@
 /// Errors of statements that concern several groups.
 #pragma once
 
-#include "router/sql/protocol/packet.hpp"
+#include "router/sql/protocol/result.hpp"
 
 #include <cstdint>
+#include <optional>
 #include <string_view>
 
 namespace troupe::router {
@@ -13,6 +14,9 @@ namespace troupe::router {
 
 /// Whether a statement may have failed because its schema has left the group.
 [[nodiscard]] bool is_sql_missing_schema(std::uint16_t code);
+
+/// The error of an UPDATE that assigns the key, if a slot that lacks that key has answered so.
+[[nodiscard]] std::optional<sql_error> sql_failure_of_other_slot(const sql_result& x);
 
 /// After KILL QUERY.
 [[nodiscard]] sql_error sql_interrupted();

@@ -236,6 +236,10 @@ TEST_CASE("sql plan: UPDATE and DELETE go to the slots of their rows") {
      "update users u join orders o on o.user_id = u.id join countries set total = code",
      "delete o from orders o left join users u on u.id = o.user_id where u.id is null"});
   check_all("write 00 02", {"delete from orders where user_id in (4, 7)"});
+  CHECK(
+    plan_sql("update orders set user_id = 7, total = 1 where id = 3", shop_context())
+      .only_schema
+    == "shop__02");
   check_all("one 02", {"update orders set user_id = '7', total = 1 where user_id = 7"});
   const auto plan = plan_sql("delete from orders where user_id = 7", shop_context());
   CHECK(plan.writes);
