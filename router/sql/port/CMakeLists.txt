@@ -29,5 +29,5 @@ troupe_library(NAME router_sql_port
     sql_metrics.cpp
     sums.cpp
     transaction.cpp
-  COLD ask_keeper_actor.cpp clients_wire.cpp dispatcher_jobs_io.cpp sql_part.cpp
+  COLD clients_wire.cpp dispatcher_jobs_io.cpp keeper_questions.cpp sql_part.cpp
   DEPS troupe::registry troupe::router_http troupe::router_sql_plan troupe::router_sql_relay)

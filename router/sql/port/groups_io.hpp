@@ -6,7 +6,7 @@
 #include "actors/base/time.hpp"
 #include "router/sql/map/map.hpp"
 #include "router/sql/port/ids.hpp"
-#include "router/sql/port/keeper_question.hpp"
+#include "router/sql/port/keeper_messages.hpp"
 #include "router/sql/port/master_question_io.hpp"
 #include "router/sql/port/places.hpp"
 #include "router/sql/port/servers_io.hpp"

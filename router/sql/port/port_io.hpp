@@ -13,7 +13,7 @@
 #include "actors/engine/node_clock.hpp"
 #include "actors/net/port_budget.hpp"
 #include "router/sql/map/map.hpp"
-#include "router/sql/port/keeper_question.hpp"
+#include "router/sql/port/keeper_messages.hpp"
 #include "router/sql/protocol/config.hpp"
 #include "router/sql/protocol/process_list.hpp"
 #include "router/sql/protocol/roles.hpp"

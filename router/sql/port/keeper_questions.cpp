@@ -1,12 +1,10 @@
-#include "router/sql/port/ask_keeper_actor.hpp"
+#include "router/sql/port/keeper_questions.hpp"
 
-#include "actors/parts/ask_admin_actor.hpp"
 #include "router/sql/map/admin.pb.h"
+#include "router/sql/port/ask_node_actor.hpp"
 
 #include <chrono>
 #include <utility>
-
-#include <caf/event_based_actor.hpp>
 
 namespace troupe::router {
 
@@ -81,13 +79,10 @@ template <class Query>
 void pass_to_keeper(
   const parts::environment& in, const Query& query,
   const std::function<void(sql_keeper_reply)>& done) {
-  in.engine->spawn([names = in.names, query, done](caf::event_based_actor* self) {
-    parts::ask_admin(
-      self, *names, query, keeper_deadline,
-      [done](const expected<typename Query::Reply>& x) {
-        done(x ? reply_of(*x) : sql_keeper_reply{.trouble = sentence_of(x.error())});
-      });
-  });
+  ask_node_of_port(
+    in, query, keeper_deadline, [done](const expected<typename Query::Reply>& x) {
+      done(x ? reply_of(*x) : sql_keeper_reply{.trouble = sentence_of(x.error())});
+    });
 }
 
 } // namespace

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "actors/parts/part.hpp"
-#include "router/sql/port/keeper_question.hpp"
+#include "router/sql/port/keeper_messages.hpp"
 
 #include <functional>
 
