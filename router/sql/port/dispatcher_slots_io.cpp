@@ -237,10 +237,12 @@ void sql_dispatcher::merge_round() {
     auto result = plan_.merge->answer();
     const auto has_float
       = std::ranges::count(result.columns, float_type, &sql_column_definition::type) > 0;
-    if (prepared_ != nullptr && has_float)
+    if (
+      prepared_ != nullptr
+      && (prepared_->columns.names.empty() ? has_float : !prepared_->columns.is_exact_as_text))
       return end_reading(
         sql_refusal(
-          "A merge would round the FLOAT columns of a prepared statement",
+          "A merge would round the FLOAT or DOUBLE(M, D) columns of a prepared statement",
           "Use CAST(... AS DOUBLE), or name the key"),
         {});
     result.warnings = static_cast<std::uint16_t>(now_.warnings.rows.size());
