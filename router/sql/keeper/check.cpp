@@ -160,7 +160,7 @@ void sql_upkeep::tick(sql_world& world) {
   auto trouble = error{};
   for (const auto& each : map.sharded) {
     const auto x = sql_spread{map, each.first};
-    if (x.is_held() || (each.second.job != 0 && !jobs_.stopped().contains(x.name)))
+    if (x.is_held())
       continue;
     auto& state = databases_[x.name];
     const auto when_due = [&](time_point& at, duration interval, const auto& work) {
@@ -171,6 +171,14 @@ void sql_upkeep::tick(sql_world& world) {
       if (why)
         trouble = std::move(why);
     };
+    if (each.second.job != 0 && !jobs_.stopped().contains(x.name)) {
+      when_due(state.beside_at, rights_interval, [&] {
+        // A short job is not worth it.
+        if (std::exchange(state.running_job, each.second.job) == each.second.job)
+          jobs_.copy_rights_beside(world, x.name);
+      });
+      continue;
+    }
     when_due(state.rights_at, rights_interval, [&] {
       static_cast<void>(find_hidden_rows(world, x));
       keep_rights(world, x, state);

@@ -35,6 +35,8 @@ private:
   struct database_state {
     time_point rights_at{};
     time_point copies_at{};
+    time_point beside_at{}; // For the rights while a job runs.
+    std::uint64_t running_job = 0;
     std::vector<std::string> failed_rights{}; // The statements of the last attempt.
   };
 

@@ -16,6 +16,12 @@ using namespace std::chrono_literals;
 constexpr auto copy_deadline = duration{10min};
 constexpr auto page_bytes = std::uint64_t{4} << 20;
 
+// Ends the locks of a keeper that is frozen or cut off.
+constexpr auto idle_limit = "SET SESSION wait_timeout = 60";
+
+/// Throws if the connection has ended, and with it its locks. Otherwise it prolongs them.
+void confirm_locks(sql_link& home) { home.run("SELECT 1"); }
+
 /// Expressions for the stored columns of a table.
 struct row_form {
   std::vector<std::string> names;
@@ -87,6 +93,7 @@ void replace_rows(
   // Rows that refer to the table must stay.
   target.run("SET SESSION foreign_key_checks = 0, sql_mode = "
              "'NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES'");
+  target.run(idle_limit);
   target.run("START TRANSACTION");
   target.run("DELETE FROM " + to, copy_deadline);
   for (auto offset = std::uint64_t{0};; offset += page) {
@@ -106,7 +113,9 @@ void replace_rows(
     if (found.rows.size() < page)
       break;
   }
+  confirm_locks(home);
   target.run("COMMIT");
+  target.run("SET SESSION wait_timeout = DEFAULT");
 }
 
 } // namespace
@@ -119,10 +128,18 @@ std::vector<std::string> compare_sql_copies(
     return {};
   const auto original = sql_qualified(x.name, table);
   auto links = sql_links{world};
+  if (mends) {
+    // Two names, because a group can have the home schema and slots.
+    home->take_over("source/" + x.name);
+    for (const auto& each : x.by_group(x.slots()))
+      links.to(each.first).take_over("copies/" + x.name);
+  }
   const auto differing = [&](bool locks) {
     const auto wanted = checksum_of_rows(*home, form, original, locks);
     auto result = x.slots();
     std::erase_if(result, [&](const std::string& slot) {
+      if (locks)
+        confirm_locks(*home);
       return wanted
              == checksum_of_rows(
                links.to(x.group_of(slot)), form, sql_qualified(slot, table), locks);
@@ -137,6 +154,7 @@ std::vector<std::string> compare_sql_copies(
   home->run("SET SESSION innodb_lock_wait_timeout = 5");
   for (const auto& each : x.by_group(x.slots()))
     links.to(each.first).run("SET SESSION innodb_lock_wait_timeout = 5");
+  home->run(idle_limit);
   home->run("START TRANSACTION");
   auto result = differing(true);
   if (mends)

@@ -61,7 +61,10 @@ std::optional<sql_error> survey(sql_job_work& x, sql_table_job& next) {
       next.before[schema] = sql_fingerprint(link, schema, next.tables);
   });
   const auto at_home = next.before.at(x.database.name);
-  if (!x.job.remedy.empty() && next.after != 0 && next.after != at_home)
+  // Nothing undoes a statement that leaves equal definitions.
+  if (
+    !x.job.remedy.empty() && next.after != 0
+    && (next.after != at_home || x.job.model == x.job.after))
     return sql_refusal_for_stopped(x);
   if (!x.job.failure && at_home == 0 && next.after != 0)
     for (const auto& [schema, fingerprint] : next.before)
@@ -90,15 +93,10 @@ bool fits_into_catalog(sql_spread x, sql_table_job job, const sql_definitions& a
 /// Before the statement, so that no port gives a lower id afterwards.
 void raise_counters(sql_job_work& x, sql_link& home, const sql_table_job& next) {
   const auto& database = x.database.name;
-  auto highest = std::uint64_t{0};
-  if (sql_may_rename(next.statement, next.tables))
-    for (const auto& table : next.tables)
-      highest = std::max(highest, take_sql_ids(x.world, database, table, 0, 0) - 1);
-  for (const auto& table : next.tables) {
-    const auto next_id = sql_creation_of(home, sql_trial_schema(database), table).next_id;
-    if (const auto above = std::max(highest, next_id == 0 ? 0 : next_id - 1); above > 0)
-      take_sql_ids(x.world, database, table, 0, above);
-  }
+  for (const auto& table : next.tables)
+    if (const auto id = sql_creation_of(home, sql_trial_schema(database), table).next_id;
+        id > 1)
+      take_sql_ids(x.world, database, table, 0, id - 1);
 }
 
 // -- the schemas
@@ -261,6 +259,13 @@ void prepare_sql_trial(sql_job_work& x) {
     if (!each.second.statement.empty())
       home->run(each.second.statement);
   const auto grants = read_sql_grants(*home);
+  if (const auto role = sql_role_with_wider_pattern(grants, name, trial);
+      home->server().is_mysql && !role.empty())
+    sql_throw(
+      ec::wrong_state,
+      fmt::format(
+        "a pattern gives the role {} more rights on {} than on {}; revoke them", role,
+        trial, name));
   sql_rights_copy{*home, *home, name, {trial}, grants, grants}.apply();
   if (!x.job.failure)
     x.job.model = sql_fingerprint(*home, trial, x.job.tables);
@@ -328,7 +333,6 @@ std::optional<sql_error> define_sql_tables(sql_job_work& x) {
     if (auto why = define_in(x, part))
       return why;
   const auto home = x.world.connect(x.database.home);
-  copy_inner_rights(x, *home);
   const auto defined = read_sql_definitions(*home, x.database.name, x.job.tables);
   x.change_map([&](sql_map&, sql_sharded_database& all) {
     for (const auto& table : x.job.tables)
@@ -336,6 +340,7 @@ std::optional<sql_error> define_sql_tables(sql_job_work& x) {
                                        ? defined.at(table).routed_columns()
                                        : std::vector<sql_table_column>{};
   });
+  copy_inner_rights(x, *home);
   return std::nullopt;
 }
 

@@ -65,9 +65,9 @@ sql_defined_column column_in(const std::vector<std::string>& row, bool is_mysql)
   } else if (type == "varbinary") {
     x.what = kind::bytes;
   } else if (
-    type == "varchar"
-    && (collation.starts_with("utf8") || collation.starts_with("ascii_"))
+    type == "varchar" && collation.starts_with("utf8mb4_")
     && (collation.ends_with("_nopad_bin") || collation == "utf8mb4_0900_bin")) {
+    // A smaller character set stores `?` for what it lacks, which has another slot.
     x.what = kind::text;
   }
   if (x.what == kind::bytes || x.what == kind::text)

@@ -96,10 +96,6 @@ struct sql_change_of_tables {
 /// Returns error 1235, or none if the tables may become so.
 [[nodiscard]] std::optional<sql_error> judge_sql_change(const sql_change_of_tables& x);
 
-/// Whether a statement on several tables may give one the name of another.
-[[nodiscard]] bool
-sql_may_rename(std::string_view statement, const std::vector<std::string>& tables);
-
 /// Whether SQL code has this name as a word.
 [[nodiscard]] bool sql_code_names(std::string_view code, std::string_view name);
 

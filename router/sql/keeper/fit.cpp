@@ -43,6 +43,18 @@ sql_objects objects_in(
   return result;
 }
 
+bool is_namesake_in(const sql_grants& target, const sql_grantee& role) {
+  return target.holders.contains(role) && target.holders.at(role).is_namesake;
+}
+
+/// MySQL names the default roles, which ALTER USER does not accept beside a password.
+std::string alteration_like(std::string creation) {
+  if (const auto at = creation.rfind(" DEFAULT ROLE `"); at != std::string::npos)
+    if (const auto end = creation.find("` REQUIRE ", at); end != std::string::npos)
+      creation.erase(at, end + 1 - at);
+  return "ALTER" + creation.substr(std::string_view{"CREATE"}.size());
+}
+
 /// Global rights and roles.
 void add_changes_of_holder(
   const sql_grantee& who, const sql_holder& former, const sql_holder& present,
@@ -59,13 +71,14 @@ void add_changes_of_holder(
   for (const auto& [on, privileges] : wanted)
     if (
       on.what == sql_grant_target::kind::global
-      || (on.what == sql_grant_target::kind::role && target.holders.contains(on.name)))
+      || (on.what == sql_grant_target::kind::role && target.holders.contains(on.name) && !is_namesake_in(target, on.name)))
       add_sql_grants(
         who, on, copy.rights.contains(on) ? copy.rights.at(on) : sql_privileges{},
         privileges, out);
   if (
     !present.default_role.empty() && copy.default_role == former.default_role
-    && copy.default_role != present.default_role)
+    && copy.default_role != present.default_role
+    && !is_namesake_in(target, sql_quoted_text(present.default_role)))
     out.push_back(fmt::format(
       "SET DEFAULT ROLE {} FOR {}", sql_quoted_name(present.default_role), who));
 }
@@ -88,6 +101,14 @@ std::vector<std::string> plan_holders(sql_rights_copy& x, const sql_grants& copi
     if (copy == copies.holders.end()) {
       if (is_known && former->second == holder && !needed.contains(who))
         continue; // Somebody has dropped it there.
+      // MySQL grants the default roles when it creates an account.
+      if (
+        x.target.server().is_mysql
+        && std::ranges::any_of(holder.rights, [&copies](const auto& each) {
+             return each.first.what == sql_grant_target::kind::role
+                    && is_namesake_in(copies, each.first.name);
+           }))
+        continue;
       x.created.insert(who);
       if (holder.is_restricted)
         x.conflicts.push_back(fmt::format(
@@ -101,10 +122,15 @@ std::vector<std::string> plan_holders(sql_rights_copy& x, const sql_grants& copi
           is_granted_as_role(x.present, who) ? result.begin() : result.end(),
           holder.is_role ? "CREATE ROLE " + who
                          : x.home.value("SHOW CREATE USER " + who));
+    } else if (copy->second.is_namesake) {
+      x.conflicts.push_back(fmt::format(
+        "the role {} has other members or rights in the group {} than in {}; give it the "
+        "same members, or drop it there",
+        who, x.target.server().group, x.home.server().group));
     } else if (
       is_known && copy->second.hash == former->second.hash
       && copy->second.hash != holder.hash) {
-      result.push_back("ALTER" + x.home.value("SHOW CREATE USER " + who).substr(6));
+      result.push_back(alteration_like(x.home.value("SHOW CREATE USER " + who)));
     } else if (sql_passwords_differ(holder, copy->second)) {
       x.conflicts.push_back(fmt::format(
         "the account {} has another password in the group {} than in {}; give it the "
@@ -120,12 +146,13 @@ std::vector<std::string> plan_holders(sql_rights_copy& x, const sql_grants& copi
 std::vector<std::string> sql_rights_copy::plan() {
   conflicts.clear();
   const auto is_at_home = home.server().group == target.server().group;
-  const auto copies = read_sql_grants(target);
+  auto copies = read_sql_grants(target);
   auto result = std::vector<std::string>{};
   auto all = schemas;
   std::erase(all, database);
   if (!is_at_home) {
     all.push_back(database);
+    mark_sql_namesakes(present, former, database, copies);
     result = plan_holders(*this, copies);
     if (!result.empty())
       return result;

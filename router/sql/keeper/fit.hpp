@@ -23,7 +23,8 @@ namespace troupe::router {
 ///
 /// `database` is a sharded database, or an ordinary one; then `schemas` may be empty. Both
 /// links may lead to the same group. It can be repeated. Throws ec::already_exists, before
-/// any change, if an account exists at `target` with another password.
+/// any change, if an account exists at `target` with another password, or a role of one
+/// name is another one there.
 void sql_make_fit(
   sql_link& home, sql_link& target, const std::string& database,
   const std::vector<std::string>& schemas);

@@ -15,6 +15,9 @@ using level = sql_grant_target::kind;
 
 constexpr auto grant_option = "GRANT OPTION";
 
+/// It allows nothing in a schema without views.
+sql_privileges harmless_right() { return {{"SHOW VIEW", ""}}; }
+
 // -- reading
 
 bool is_system_account(
@@ -205,6 +208,62 @@ sql_privileges without(sql_privileges x, const sql_privileges& y) {
   return x;
 }
 
+bool is_wider_pattern(const sql_grant_target& on, const std::string& schema) {
+  return on.what == level::schema && on.schema != schema
+         && sql_pattern_matches(on.schema, schema)
+         && on.schema != sql_exact_pattern(schema);
+}
+
+bool has_wider_pattern(const sql_holder& x, const std::string& schema) {
+  return std::ranges::any_of(x.rights, [&schema](const auto& each) {
+    return is_wider_pattern(each.first, schema);
+  });
+}
+
+std::set<sql_grantee> granted_roles(const sql_grants& all) {
+  auto result = std::set<sql_grantee>{};
+  for (const auto& holder : all.holders)
+    for (const auto& x : holder.second.rights)
+      if (x.first.what == level::role)
+        result.insert(x.first.name);
+  return result;
+}
+
+/// Whether a right is about `database` or one of its slots. Both may have escapes.
+bool is_about_database(const sql_grant_target& on, std::string database) {
+  auto schema = on.schema;
+  std::erase(schema, '\\');
+  std::erase(database, '\\');
+  return on.what >= level::schema
+         && (schema == database || (schema.starts_with(database + "__") && !schema.ends_with('%')));
+}
+
+/// Whether `copy` has a right that cannot stem from `original`.
+bool has_own_rights(const sql_holder& copy, const sql_holder& original) {
+  return std::ranges::any_of(copy.rights, [&original](const auto& x) {
+    if (x.first.what < level::schema)
+      return !without(x.second, rights_at(original, x.first)).empty();
+    return std::ranges::none_of(original.rights, [&x](const auto& y) {
+      return y.first.what >= level::schema && is_about_database(x.first, y.first.schema);
+    });
+  });
+}
+
+/// Whether `role` has a member in `x` that it has neither in `y` nor in `z`.
+bool has_other_member(
+  const sql_grantee& role, const sql_grants& x, const sql_grants& y,
+  const sql_grants& z) {
+  const auto on = sql_grant_target{level::role, {}, role};
+  return std::ranges::any_of(x.holders, [&](const auto& member) {
+    const auto is_in = [&](const sql_grants& all) {
+      const auto found = all.holders.find(member.first);
+      return found != all.holders.end() && found->second.rights.contains(on)
+             && !sql_passwords_differ(found->second, member.second);
+    };
+    return member.second.rights.contains(on) && !is_in(y) && !is_in(z);
+  });
+}
+
 std::string text_of_target(const sql_grant_target& x) {
   if (x.what == level::global)
     return "*.*";
@@ -315,12 +374,48 @@ sql_holders_for(const sql_grants& home, const std::string& database, bool with_g
   return result;
 }
 
+void mark_sql_namesakes(
+  const sql_grants& home, const sql_grants& former, const std::string& database,
+  sql_grants& target) {
+  auto roles = granted_roles(home);
+  roles.merge(granted_roles(target));
+  for (const auto& who : sql_holders_for(home, database, true)) {
+    if (!roles.contains(who) || !target.holders.contains(who))
+      continue;
+    auto& copy = target.holders.at(who);
+    const auto is_accepted = std::ranges::any_of(copy.rights, [&database](const auto& x) {
+      return is_about_database(x.first, database) && x.second != harmless_right();
+    });
+    copy.is_namesake
+      = !is_accepted
+        && (has_other_member(who, target, home, former) || (has_own_rights(copy, home.holders.at(who)) && has_other_member(who, home, target, target)));
+  }
+}
+
 bool sql_passwords_differ(const sql_holder& x, const sql_holder& y) {
+  if (y.is_namesake)
+    return true;
   if (x.hash == y.hash)
     return !x.hash.empty() && x.method != y.method;
   const auto is_salted = x.method == "caching_sha2_password"
                          || x.method == "sha256_password" || x.method == "parsec";
   return !is_salted || x.method != y.method || x.hash.empty() || y.hash.empty();
+}
+
+sql_grantee sql_role_with_wider_pattern(
+  const sql_grants& all, const std::string& database, const std::string& schema) {
+  if (!all.has_patterns)
+    return {};
+  for (const auto& who : granted_roles(all)) {
+    const auto& role = all.holders.at(who);
+    auto allowed = rights_on_schema(role, true, database);
+    allowed.merge(harmless_right());
+    allowed.merge(rights_at(role, {}));
+    for (const auto& [on, privileges] : role.rights)
+      if (is_wider_pattern(on, schema) && !without(privileges, allowed).empty())
+        return who;
+  }
+  return {};
 }
 
 void add_sql_grants(
@@ -365,13 +460,23 @@ std::vector<std::string> sql_schema_grants(
     auto wanted = rights_on_schema(model, home.has_patterns, database);
     const auto has_inner
       = add_inner_grants(who, model, database, holder, schema, objects, result);
-    // `USE` needs some right. This one shows nothing in an empty database.
+    // `USE` needs some right.
     if (is_entrance && wanted.empty() && !has_inner && has_rights_within(model, database))
-      wanted.emplace("SHOW VIEW", "");
+      wanted = harmless_right();
+    // Only a right on the exact name keeps a pattern from applying.
+    const auto masks = wanted.empty() && !database.empty() && target.has_patterns
+                       && has_wider_pattern(holder, schema);
+    if (masks)
+      wanted = harmless_right();
     if (rights_on_schema(holder, target.has_patterns, schema) == wanted)
       continue;
     const auto on = sql_grant_target{level::schema, exact, {}};
-    add_sql_grants(who, on, rights_at(holder, on), wanted, result);
+    auto has = rights_at(holder, on);
+    if (masks) { // Before the last other right goes.
+      add_sql_grants(who, on, {}, without(wanted, has), result);
+      has.insert(wanted.begin(), wanted.end());
+    }
+    add_sql_grants(who, on, has, wanted, result);
     // People write the name without escapes.
     if (const auto plain = sql_grant_target{level::schema, schema, {}}; plain != on)
       add_sql_grants(who, plain, rights_at(holder, plain), {}, result);

@@ -37,6 +37,7 @@ struct sql_holder {
   bool is_restricted = false; ///< It has a partial revoke of MySQL.
   std::string default_role{}; ///< Of MariaDB.
   std::map<sql_grant_target, sql_privileges> rights{};
+  bool is_namesake = false; ///< See `mark_sql_namesakes`.
   bool operator==(const sql_holder&) const = default;
 };
 
@@ -61,8 +62,21 @@ using sql_objects = std::set<std::pair<sql_grant_target, std::string>>;
 [[nodiscard]] std::set<sql_grantee>
 sql_holders_for(const sql_grants& home, const std::string& database, bool with_global);
 
-/// Whether two accounts surely have different passwords. Salted hashes do not tell.
+/// Marks the roles of `target` that have only their names in common with those at `home`: they
+/// have no rights on `database` yet, and somebody would gain the rights of the other role.
+/// @param former what was at `home` before. Its members are no strangers.
+void mark_sql_namesakes(
+  const sql_grants& home, const sql_grants& former, const std::string& database,
+  sql_grants& target);
+
+/// Whether two accounts surely have different passwords, or `y` is a namesake. Salted hashes
+/// do not tell.
 [[nodiscard]] bool sql_passwords_differ(const sql_holder& x, const sql_holder& y);
+
+/// A role that a pattern allows more in `schema` than it may do in `database`, or an empty
+/// text. In MySQL, a right of a role on the exact name does not override that.
+[[nodiscard]] sql_grantee sql_role_with_wider_pattern(
+  const sql_grants& all, const std::string& database, const std::string& schema);
 
 /// Adds the statements that turn `has` into `wanted`.
 void add_sql_grants(
@@ -70,7 +84,7 @@ void add_sql_grants(
   const sql_privileges& wanted, std::vector<std::string>& statements);
 
 /// The statements that give `schema` at `target` the rights of `database` at `home`. Holders
-/// that `target` lacks get none.
+/// that `target` lacks get none. With an empty `database`, they only revoke.
 /// @param is_entrance it is the empty database that clients have as their current one.
 [[nodiscard]] std::vector<std::string> sql_schema_grants(
   const sql_grants& home, const std::string& database, const sql_grants& target,

@@ -87,6 +87,9 @@ struct sql_table_job {
   /// Above `number` if other work was done while the job was stopped.
   [[nodiscard]] std::uint64_t last_number() const;
 
+  /// Under which ports know the present attempt. Each one on a stopped job has a new number.
+  [[nodiscard]] std::uint64_t attempt_number() const;
+
   /// Drops the oldest outcomes.
   void add_outcome(sql_job_outcome x);
 };

@@ -35,6 +35,12 @@ std::uint64_t sql_table_job::last_number() const {
   return result;
 }
 
+std::uint64_t sql_table_job::attempt_number() const {
+  const auto has_ended_before = std::ranges::any_of(
+    outcomes, [this](const sql_job_outcome& x) { return x.job >= number; });
+  return has_ended_before ? last_number() + 1 : number;
+}
+
 void sql_table_job::add_outcome(sql_job_outcome x) {
   constexpr auto count_max = std::size_t{16};
   constexpr auto text_bytes_max = std::size_t{512}; // Clients cut a longer one.

@@ -3,6 +3,7 @@
 #include "router/sql/map/refusal.hpp"
 
 #include <algorithm>
+#include <limits>
 #include <utility>
 
 #include <fmt/format.h>
@@ -18,6 +19,9 @@ using job_state = sql_table_job::state;
 
 constexpr auto reservation = duration{30s};
 constexpr auto statement_bytes_max = std::size_t{32} << 10;
+
+// For work that has succeeded beside a running job, and has no outcome in its entry.
+constexpr auto finished_beside = std::numeric_limits<std::uint64_t>::max();
 
 // For servers that are out of reach: before a job has changed anything, and afterwards.
 constexpr auto patience_before = duration{30s};
@@ -97,13 +101,21 @@ std::vector<std::string> sql_schemas_left(const sql_table_job& x) {
 sql_opened_job sql_job_keeper::open(
   sql_world& world, const std::string& database, sql_table_job wanted) {
   const auto own = take_turn(world, database, 500ms);
-  if (!own)
-    return {};
+  if (!own) {
+    auto result = sql_opened_job{};
+    if (const auto why = sql_attempt([&] {
+          if (wanted.what == job_kind::rights && copy_rights_beside(world, database))
+            result.job = finished_beside;
+        });
+        why && !is_passing(why))
+      result.failure = sql_error_for(why);
+    return result;
+  }
   auto x = sql_job_work{world, database};
   if (auto why = check_wanted(x.database, wanted))
     return {0, std::move(why)};
   if (x.job.ticket == wanted.ticket && x.job.phase == job_state::open)
-    return {x.job.number};
+    return {x.job.attempt_number()};
   if (!settle(x, own))
     return {};
   std::ranges::sort(wanted.tables);
@@ -142,8 +154,6 @@ sql_job_keeper::open_beside_stopped(sql_job_work& x, sql_table_job wanted) {
   }
   job.ticket = wanted.ticket;
   job.phase = job_state::opening;
-  std::erase_if(
-    job.outcomes, [&job](const auto& each) { return each.job == job.number; });
   x.save();
   return prepare(x);
 }
@@ -156,14 +166,16 @@ sql_opened_job sql_job_keeper::prepare(sql_job_work& x) {
   x.job.phase = job_state::open;
   x.job.opened_us = microseconds_of(x.world);
   x.save();
-  return {x.job.number};
+  return {x.job.attempt_number()};
 }
 
 void sql_job_keeper::start(
   sql_world& world, const std::string& database, std::uint64_t job, bool gives_up) {
   const auto is_open = [job](const sql_table_job& x) {
-    return x.number == job && x.phase == job_state::open;
+    return x.attempt_number() == job && x.phase == job_state::open;
   };
+  if (job == finished_beside)
+    return;
   auto own = take_turn(world, database, 1s);
   auto x = sql_job_work{world, database};
   if (!is_open(x.job))
@@ -179,13 +191,15 @@ void sql_job_keeper::start(
 
 std::optional<sql_job_outcome>
 sql_job_keeper::await(sql_world& world, const std::string& database, std::uint64_t job) {
+  if (job == finished_beside)
+    return sql_job_outcome{job};
   for (const auto end = world.now() + 1s;;) {
     const auto ends = ends_[database];
     const auto x = read_sql_job(world.read(std::string{sql_job_prefix} + database).value);
     if (const auto found = std::ranges::find(x.outcomes, job, &sql_job_outcome::job);
         found != x.outcomes.end())
       return *found;
-    if (x.number != job)
+    if (x.attempt_number() != job)
       return sql_job_outcome{
         job, sql_error{1105, "HY000", "troupe: the outcome of the job is not known"}};
     while (ends_[database] == ends && world.now() < end)
@@ -279,6 +293,22 @@ void sql_job_keeper::look_after(sql_world& world) {
     throw known_failure{trouble};
 }
 
+bool sql_job_keeper::copy_rights_beside(sql_world& world, const std::string& database) {
+  auto x = sql_job_work{world, database};
+  if (x.job.what != job_kind::define || x.job.phase != job_state::running)
+    return false;
+  auto copied = copied_rights(world, x.database);
+  auto conflicts = std::vector<std::string>{};
+  const auto why = sql_attempt([&] { conflicts = copy_sql_rights(x, copied, true); });
+  world.alert(
+    "sql_rights_differ", database,
+    why ? sentence_of(why) : fmt::format("{}", fmt::join(conflicts, ". ")));
+  if (why)
+    throw known_failure{why};
+  rights_[database] = std::move(copied);
+  return true;
+}
+
 sql_grants& sql_job_keeper::copied_rights(sql_world& world, const sql_spread& x) {
   if (!rights_.contains(x.name))
     rights_.emplace(x.name, read_sql_grants(*world.connect(x.home)));
@@ -365,7 +395,6 @@ void sql_job_keeper::run(sql_job_work& x) {
   auto why = error{};
   auto since = std::optional<time_point>{}; // When the present trouble has begun.
   for (auto errors = 0;; x.world.sleep(300ms)) {
-
     const auto done_before = x.job.done.size();
     why = sql_attempt([&] { failure = step(x, x.job.what); });
     if (why == ec::cancelled)
@@ -459,7 +488,8 @@ void sql_job_keeper::stop(sql_job_work& x, sql_error why) {
 /// The job stays stopped if it has a `failure`.
 void sql_job_keeper::close(sql_job_work& x, std::optional<sql_error> why) {
   auto& job = x.job;
-  job.add_outcome({job.number, std::move(why), x.database.map.version, job.affected});
+  job.add_outcome(
+    {job.attempt_number(), std::move(why), x.database.map.version, job.affected});
   job.phase = job_state::stopped;
   job.ticket = 0;
   job.remedy.clear();

@@ -56,6 +56,9 @@ public:
   /// Goes on with the jobs that nobody works on. Call it about once a second.
   void look_after(sql_world& world);
 
+  /// Copies the rights if a definition runs, which may take hours. Returns whether it has.
+  bool copy_rights_beside(sql_world& world, const std::string& database);
+
   /// What `copy_sql_rights` has copied last.
   [[nodiscard]] sql_grants& copied_rights(sql_world& world, const sql_spread& x);
 

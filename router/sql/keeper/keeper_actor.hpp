@@ -2,7 +2,7 @@
 /// the board. Only that of the catalog's master runs tasks.
 ///
 /// A folder with work of its own needs no actor. It adds a duty in `part::prepare`, and answers
-/// its questions with `sql_keeper_question`.
+/// its questions with `sql_task_question`.
 #pragma once
 
 #include "actors/parts/part.hpp"
@@ -61,7 +61,7 @@ void ask_sql_keeper(
 /// A question that any node passes on to the catalog's master, where `handler` runs as a
 /// task. `handler` is `Query::Reply (sql_world&, const Query&)`.
 template <class Query, class Handler>
-[[nodiscard]] parts::question sql_keeper_question(Handler handler) {
+[[nodiscard]] parts::question sql_task_question(Handler handler) {
   using reply = typename Query::Reply;
   return parts::answering<Query>(
     [handler](const parts::asked& in, const Query& x, const parts::answer<Query>& to) {

@@ -51,11 +51,11 @@ using memory_ptr = std::shared_ptr<keeper_memory>;
 template <class Query>
 parts::question
 with_memory(typename Query::Reply (*handler)(sql_world&, keeper_memory&, const Query&)) {
-  auto result = sql_keeper_question<Query>(
+  auto result = sql_task_question<Query>(
     [](sql_world&, const Query&) { return typename Query::Reply{}; });
   result.run = [handler](const parts::asked& in, const std::string& body, auto done) {
-    sql_keeper_question<Query>([handler, memory = in.node->board->get<memory_ptr>()](
-                                 sql_world& world, const Query& x) {
+    sql_task_question<Query>([handler, memory = in.node->board->get<memory_ptr>()](
+                               sql_world& world, const Query& x) {
       return handler(world, memory->of(world), x);
     }).run(in, body, std::move(done));
   };
@@ -325,15 +325,15 @@ std::vector<parts::question> sql_keeper_questions() {
     parts::among_nodes(with_memory(open_job)),
     parts::among_nodes(with_memory(start_job)),
     parts::among_nodes(with_memory(await_job)),
-    parts::among_nodes(sql_keeper_question<TakeSqlIds>(take_ids)),
-    sql_keeper_question<PlaceSqlDatabase>(answer_place),
+    parts::among_nodes(sql_task_question<TakeSqlIds>(take_ids)),
+    sql_task_question<PlaceSqlDatabase>(answer_place),
     with_memory(answer_shard),
     with_memory(answer_unshard),
     with_memory(answer_table),
     with_memory(answer_resume),
     with_memory(answer_check),
     parts::seeing(impatient(with_memory(answer_jobs))),
-    parts::seeing(sql_keeper_question<SqlDatabasesQuery>(answer_databases))};
+    parts::seeing(sql_task_question<SqlDatabasesQuery>(answer_databases))};
 }
 
 void prepare_sql_keeper(parts::board& board) {

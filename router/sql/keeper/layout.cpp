@@ -2,6 +2,7 @@
 #include "router/sql/keeper/fit.hpp"
 #include "router/sql/keeper/work.hpp"
 #include "router/sql/map/refusal.hpp"
+#include "router/sql/protocol/words.hpp"
 
 #include <algorithm>
 #include <iterator>
@@ -77,11 +78,51 @@ void create_like_model(
     const auto grants = read_sql_grants(*home);
     sql_rights_copy{*home, link, x.database.name, schemas, grants, grants}.apply();
   });
-  if (model.next_id > 1)
-    take_sql_ids(x.world, x.database.name, table, 0, model.next_id - 1);
+}
+
+void drop_empty_copies(
+  sql_job_work& x, const std::string& table, const sql_table_layout& layout) {
+  x.in_groups(x.database.schemas_of(layout), [&](sql_link& link, const auto& schemas) {
+    link.run("SET SESSION foreign_key_checks = 0");
+    for (const auto& schema : schemas)
+      if (!sql_has_rows(link, schema, table))
+        link.run("DROP TABLE IF EXISTS " + sql_qualified(schema, table));
+  });
+}
+
+/// The server gives the ids until all ports follow the declaration.
+void raise_counter_to_model(sql_job_work& x, sql_link& home, const std::string& table) {
+  if (const auto next = sql_creation_of(home, x.database.name, table).next_id; next > 1)
+    take_sql_ids(x.world, x.database.name, table, 0, next - 1);
+}
+
+bool is_in_map(const sql_spread& x, const std::string& table, const sql_table_layout& y) {
+  const auto* old = x.map.find(x.name, table);
+  return old != nullptr && old->what == y.what && sql_id(old->key) == sql_id(y.key)
+         && old->schema == y.schema;
 }
 
 } // namespace
+
+std::optional<sql_error> judge_sql_model(
+  sql_link& home, const sql_spread& database, const std::string& table,
+  const sql_table_layout& layout) {
+  const auto tables = std::vector{table};
+  const auto defined = read_sql_definitions(home, database.name, tables);
+  if (defined.empty())
+    return std::nullopt;
+  if (sql_has_rows(home, database.name, table))
+    return sql_error{
+      sql_not_supported, "42000",
+      fmt::format(
+        "{}.{} has rows. Dump it with mariadb-dump or mysqldump, drop it, repeat this "
+        "command, and load the dump through the port",
+        database.name, table)};
+  auto next = database.sharded();
+  next.tables[table] = layout;
+  return judge_sql_change(
+    {next, tables, {}, {}, defined, [](const std::string&) { return false; }});
+}
 
 void spread_sql_database(sql_job_work& x) {
   // A port that does not know the home would find the database in several groups.
@@ -104,12 +145,22 @@ std::optional<sql_error> declare_sql_table(sql_job_work& x) {
   const auto model = sql_creation_of(*home, database, name);
   if (layout && !model.statement.empty()) {
     create_like_model(x, name, *layout, model);
+    // Clients may have changed the table since the order was checked.
+    if (!is_in_map(x.database, name, *layout))
+      if (auto why = judge_sql_model(*home, x.database, name, *layout)) {
+        drop_empty_copies(x, name, *layout);
+        return why;
+      }
+    raise_counter_to_model(x, *home, name);
     layout->columns
       = read_sql_definitions(*home, database, {name})[name].routed_columns();
   }
   write_declaration(x, name, layout);
   sql_await_nodes(x.world, x.database.map.version, 10s);
-  if (!layout || !sql_has_rows(*home, database, name))
+  if (!layout)
+    return std::nullopt;
+  raise_counter_to_model(x, *home, name);
+  if (!sql_has_rows(*home, database, name))
     return std::nullopt;
   if (layout->what == sql_table_layout::kind::global) {
     compare_sql_copies(x.world, x.database, name, true);
@@ -172,16 +223,31 @@ void gather_sql_database(sql_job_work& x) {
   });
 }
 
-std::vector<std::string> copy_sql_rights(sql_job_work& x, sql_grants& former) {
-  auto present = read_sql_grants(*x.world.connect(x.database.home));
+std::vector<std::string>
+copy_sql_rights(sql_job_work& x, sql_grants& former, bool is_beside) {
+  constexpr auto rounds_max = 3;
+  const auto read = [&x] { return read_sql_grants(*x.world.connect(x.database.home)); };
+  auto present = read();
   auto conflicts = std::vector<std::string>{};
-  x.in_groups(x.database.schemas(), [&](sql_link& link, const auto& schemas) {
+  const auto copy_to = [&](sql_link& link, const std::vector<std::string>& schemas) {
     const auto home = x.world.connect(x.database.home);
     auto copy = sql_rights_copy{*home, link, x.database.name, schemas, present, former};
     copy.apply();
     std::ranges::move(copy.conflicts, std::back_inserter(conflicts));
-  });
-  former = std::move(present);
+  };
+  for (auto round = 0; round < rounds_max; ++round) {
+    conflicts.clear();
+    if (is_beside)
+      for (const auto& each : x.database.by_group(x.database.schemas()))
+        copy_to(*x.world.connect(each.first), each.second);
+    else
+      x.in_groups(x.database.schemas(), copy_to);
+    // Another task may have copied newer rights meanwhile, which this one has undone.
+    former = present;
+    present = read();
+    if (present == former)
+      break;
+  }
   return conflicts;
 }
 

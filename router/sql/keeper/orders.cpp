@@ -253,28 +253,6 @@ void check_children(
           row[2], row[0], row[1], x.table));
 }
 
-void check_model(
-  sql_link& home, const sql_spread& database, const sql_declaration& x,
-  const sql_table_layout& layout) {
-  const auto tables = std::vector{x.table};
-  const auto defined = read_sql_definitions(home, x.database, tables);
-  if (defined.empty())
-    return;
-  if (sql_has_rows(home, x.database, x.table))
-    sql_throw(
-      ec::wrong_state,
-      fmt::format(
-        "{}.{} has rows. Dump it with mariadb-dump or mysqldump, drop it, repeat this "
-        "command, and load the dump through the port",
-        x.database, x.table));
-  auto next = database.sharded();
-  next.tables[x.table] = layout;
-  if (
-    const auto why = judge_sql_change(
-      {next, tables, {}, {}, defined, [](const std::string&) { return false; }}))
-    sql_throw(ec::wrong_state, why->text);
-}
-
 std::optional<sql_table_job>
 job_for_table(sql_world& world, const sql_spread& database, const sql_declaration& x) {
   auto job = sql_table_job{.what = sql_table_job::kind::declare, .tables = {x.table}};
@@ -302,7 +280,8 @@ job_for_table(sql_world& world, const sql_spread& database, const sql_declaratio
     const auto home = world.connect(database.home);
     check_users_of_table(*home, x);
     check_children(*home, database, x);
-    check_model(*home, database, x, *job.layout);
+    if (const auto why = judge_sql_model(*home, database, x.table, *job.layout))
+      sql_throw(ec::wrong_state, why->text);
   }
   return job;
 }

@@ -64,21 +64,16 @@ bool keeps_values(const sql_defined_column& before, const sql_defined_column& af
     return false;
   if (x.what == sql_table_column::kind::integer)
     return x.is_unsigned == y.is_unsigned || (x.is_unsigned && y.size > x.size);
-  return before.charset == after.charset || before.charset == "ascii"
-         || after.charset == "utf8mb4";
+  return before.charset == after.charset;
 }
 
 class table_judge {
 public:
   table_judge(const sql_change_of_tables& change, const std::string& table)
       : change_{change}, table_{table}, layout_{change.database.tables.at(table)},
-        after_{change.after.at(table)}, former_name_{table} {
-    if (!change.before.contains(table) && sql_may_rename(change.statement, change.tables))
-      for (const auto& x : change.before)
-        if (!change.after.contains(x.first))
-          former_name_ = x.first;
-    if (change.before.contains(former_name_))
-      before_ = &change.before.at(former_name_);
+        after_{change.after.at(table)} {
+    if (change.before.contains(table))
+      before_ = &change.before.at(table);
   }
 
   [[nodiscard]] verdict all() const {
@@ -143,7 +138,7 @@ private:
     if (
       (x == nullptr || old == nullptr || !keeps_values(*old, *x)
        || drops_or_renames(change_.statement, layout_.key))
-      && change_.has_rows(former_name_))
+      && change_.has_rows(table_))
       return sql_refusal(
         fmt::format(
           "'{}' has rows, so its key '{}' can only be widened, not dropped, renamed or "
@@ -177,7 +172,7 @@ private:
       const auto& x = each.routed;
       const auto* old = before_->column(x.name);
       const auto is_new = old == nullptr || drops_or_renames(change_.statement, x.name);
-      if (x.is_id && (is_new || !old->routed.is_id) && change_.has_rows(former_name_))
+      if (x.is_id && (is_new || !old->routed.is_id) && change_.has_rows(table_))
         return sql_refusal(
           fmt::format(
             "'{}' has rows, so each slot would number the new AUTO_INCREMENT column '{}' "
@@ -186,7 +181,7 @@ private:
           by_a_dump);
       if (
         layout_.what == layout_kind::global && x.has_varying_default && is_new
-        && change_.has_rows(former_name_))
+        && change_.has_rows(table_))
         return sql_refusal(
           fmt::format(
             "The default of '{}' would fill the copies of the global table '{}' with "
@@ -227,13 +222,11 @@ private:
   const std::string& table_;
   const sql_table_layout& layout_;
   const sql_definition& after_;
-  std::string former_name_;
   const sql_definition* before_ = nullptr; // Null: it is new.
 };
 
 /// The same statement has to be right in each schema.
 verdict judge_tables_together(const sql_change_of_tables& x) {
-  const auto may_rename = sql_may_rename(x.statement, x.tables);
   for (const auto& name : x.tables) {
     const auto& first = x.database.tables.at(x.tables.front());
     const auto& each = x.database.tables.at(name);
@@ -241,10 +234,6 @@ verdict judge_tables_together(const sql_change_of_tables& x) {
       return sql_refusal(
         fmt::format("'{}' and '{}' are in different schemas", x.tables.front(), name),
         "Use one statement for each table");
-    if (may_rename && (each.what != first.what || !same_column(each.key, first.key)))
-      return sql_refusal(
-        fmt::format("'{}' and '{}' are not divided alike", x.tables.front(), name),
-        "Declare the new name with 'sql table' in the same way as the old one");
   }
   return std::nullopt;
 }
@@ -268,15 +257,6 @@ std::optional<sql_error> judge_sql_change(const sql_change_of_tables& x) {
       return why;
   }
   return std::nullopt;
-}
-
-bool sql_may_rename(std::string_view statement, const std::vector<std::string>& tables) {
-  return tables.size() > 1
-         && any_reading(statement, [](const std::vector<sql_word>& all) {
-              return std::ranges::any_of(all, [](const sql_word& x) {
-                return x.is("rename") || x.is("exchange");
-              });
-            });
 }
 
 bool sql_code_names(std::string_view code, std::string_view name) {

@@ -92,6 +92,11 @@ void prepare_sql_trial(sql_job_work& x);
 
 // -- layout.cpp
 
+/// Returns a refusal if the ordinary table of that name cannot get `layout`.
+[[nodiscard]] std::optional<sql_error> judge_sql_model(
+  sql_link& home, const sql_spread& database, const std::string& table,
+  const sql_table_layout& layout);
+
 void spread_sql_database(sql_job_work& x);
 [[nodiscard]] std::optional<sql_error> declare_sql_table(sql_job_work& x);
 [[nodiscard]] std::optional<sql_error> empty_sql_database(sql_job_work& x);
@@ -105,7 +110,9 @@ sql_text_for_hidden_rows(const sql_spread& x, const std::string& table);
 
 /// Gives all schemas the rights of the home schema. Returns the conflicts of accounts.
 /// @param former see `sql_rights_copy`. Afterwards it is what was copied.
-std::vector<std::string> copy_sql_rights(sql_job_work& x, sql_grants& former);
+/// @param is_beside another task runs the job, and must keep its connections.
+std::vector<std::string>
+copy_sql_rights(sql_job_work& x, sql_grants& former, bool is_beside = false);
 
 // -- copies.cpp
 

@@ -21,7 +21,7 @@ struct sql_table_column {
     other,
     integer,
     bytes, ///< VARBINARY.
-    text,  ///< In UTF-8 or ASCII, with a binary collation that does not pad.
+    text,  ///< In utf8mb4, with a binary collation that does not pad.
   };
 
   std::string name{};

@@ -79,6 +79,60 @@ TEST_CASE("sql grants: roles bring their members, and members their roles") {
   CHECK(sql_holders_for(home, "blog", true) == std::set<sql_grantee>{"admin"});
 }
 
+TEST_CASE_FIXTURE(grants_fixture, "sql grants: a pattern for slots alone is overridden") {
+  at_home.rights[{grant_level::schema, R"(shop\_%)"}] = {{"DROP", ""}};
+  at_target = at_home;
+  const auto mask = std::string{R"(GRANT SHOW VIEW ON `shop\_\_00`.* TO app)"};
+  CHECK(plan() == statements{mask});
+  auto& exact = at_target.rights[{grant_level::schema, R"(shop\_\_00)"}];
+  exact = {{"INSERT", ""}};
+  CHECK(plan() == statements{mask, R"(REVOKE INSERT ON `shop\_\_00`.* FROM app)"});
+  exact = {{"SHOW VIEW", ""}};
+  CHECK(plan().empty());
+  CHECK(
+    sql_schema_grants({}, {}, target, "shop__00", {}, false)
+    == statements{R"(REVOKE SHOW VIEW ON `shop\_\_00`.* FROM app)"});
+}
+
+TEST_CASE_FIXTURE(grants_fixture, "sql grants: unrelated roles of one name stay apart") {
+  const auto member = sql_grant_target{grant_level::role, {}, "reader"};
+  home.holders["reader"].rights[{grant_level::schema, "shop"}] = {{"SELECT", ""}};
+  at_home.rights[member] = {{"USE", ""}};
+  auto& role = target.holders["reader"];
+  auto former = sql_grants{};
+  const auto is_namesake = [&] {
+    mark_sql_namesakes(home, former, "shop", target);
+    return role.is_namesake;
+  };
+  CHECK_FALSE(is_namesake());
+  role.rights[{grant_level::schema, "blog"}] = {{"SELECT", ""}};
+  CHECK(is_namesake());
+  CHECK(plan().empty());
+  at_target.rights[member] = {{"USE", ""}};
+  CHECK_FALSE(is_namesake());
+  CHECK(plan().size() == 1);
+  target.holders["bob"].rights[member] = {{"USE", ""}};
+  CHECK(is_namesake());
+  SUBCASE("a former member is no stranger") {
+    former.holders["bob"] = target.holders["bob"];
+    CHECK_FALSE(is_namesake());
+  }
+  SUBCASE("a role that has the rights keeps them") {
+    role.rights[{grant_level::schema, R"(shop\_\_00)"}] = {{"SELECT", ""}};
+    CHECK_FALSE(is_namesake());
+  }
+}
+
+TEST_CASE_FIXTURE(
+  grants_fixture, "sql grants: a role with a pattern for slots is found") {
+  auto& rights = home.holders["staff"].rights;
+  at_home.rights[{grant_level::role, {}, "staff"}] = {{"USE", ""}};
+  rights[{grant_level::schema, R"(shop\_%)"}] = {{"DROP", ""}};
+  CHECK(sql_role_with_wider_pattern(home, "shop", "shop__try") == "staff");
+  rights[{grant_level::schema, "shop"}] = {{"DROP", ""}};
+  CHECK(sql_role_with_wider_pattern(home, "shop", "shop__try").empty());
+}
+
 TEST_CASE("sql grants: only hashes without salt prove another password") {
   CHECK(
     sql_passwords_differ({"mysql_native_password", "A"}, {"mysql_native_password", "B"}));

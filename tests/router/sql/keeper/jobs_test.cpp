@@ -1,3 +1,4 @@
+#include "router/sql/keeper/definitions.hpp"
 #include "router/sql/keeper/jobs.hpp"
 #include "router/sql/keeper/orders.hpp"
 #include "tests/router/sql/keeper/world_model.hpp"
@@ -17,6 +18,7 @@ namespace {
 using namespace std::chrono_literals;
 using fault = world_model::fault;
 using names = std::vector<std::string>;
+using interception = std::optional<sql_result>;
 
 const auto duplicate = sql_error{1062, "23000", "Duplicate entry"};
 const auto schemas_with_orders
@@ -379,6 +381,137 @@ TEST_CASE_FIXTURE(
   declare();
   CHECK_REFUSED(order_sql_table(world, jobs, {"shop", "orders"}), "declared otherwise");
   CHECK_REFUSED(unshard_sql_database(world, jobs, "shop"), "has the table 'orders'");
+}
+
+TEST_CASE_FIXTURE(shop_fixture, "sql jobs: a late start does not begin another attempt") {
+  stop_halfway();
+  const auto late = open("ALTER orders ADD c").job;
+  const auto untried = open("DROP orders").job;
+  CHECK(untried != late);
+  CHECK(finish(late).failure->code == 1205);
+  CHECK_FALSE(jobs.await(world, "shop", untried));
+  CHECK(finish(untried, true).failure->code == 1317);
+  CHECK(jobs.stopped().contains("shop"));
+}
+
+TEST_CASE_FIXTURE(shop_fixture, "sql jobs: no other statement ends a stopped TRUNCATE") {
+  create();
+  world.refusing["shop__02"] = duplicate;
+  REQUIRE(execute("TRUNCATE orders").failure);
+  world.refusing.clear();
+  const auto other = execute("TRUNCATE orders WAIT 1");
+  REQUIRE(other.failure);
+  CHECK(other.failure->code == 1235);
+  CHECK_FALSE(execute("TRUNCATE orders").failure);
+  CHECK(schema("shop__03").at("orders").truncations == 1);
+}
+
+TEST_CASE_FIXTURE(shop_fixture, "sql jobs: the map gets the columns before the rights") {
+  create();
+  world.intercept = [this](const auto&, const std::string& text) -> interception {
+    if (text.ends_with("mysql.user") && schema("shop").at("orders").columns.size() == 2)
+      return sql_result{.failure = duplicate};
+    return std::nullopt;
+  };
+  CHECK(execute("ALTER orders ADD c").failure);
+  CHECK(sql_current_map(world).find("shop", "orders")->columns.size() == 2);
+}
+
+TEST_CASE_FIXTURE(shop_fixture, "sql jobs: rights are copied beside a definition") {
+  create();
+  const auto job = open("TRUNCATE orders").job;
+  REQUIRE_FALSE(world_model::define(schema("shop__try"), "TRUNCATE orders"));
+  jobs.start(world, "shop", job, false);
+  auto visited = std::set<std::string>{};
+  world.intercept = [&](const std::string& group, const std::string& text) {
+    CHECK_FALSE(text.starts_with("SELECT GET_LOCK"));
+    if (text.ends_with("mysql.user"))
+      visited.insert(group);
+    return interception{};
+  };
+  const auto rights
+    = jobs.open(world, "shop", {.what = sql_table_job::kind::rights, .ticket = 99});
+  world.intercept = nullptr;
+  CHECK(visited.size() == 2);
+  CHECK_FALSE(finish(rights.job).failure);
+  CHECK_FALSE(jobs.await(world, "shop", job));
+  CHECK_FALSE(finish(job).failure);
+}
+
+TEST_CASE_FIXTURE(shop_fixture, "sql jobs: a copy is committed only under the lock") {
+  create();
+  auto seen = names{};
+  auto has_lock = true;
+  world.intercept = [&](const auto&, const std::string& text) -> interception {
+    seen.push_back(text);
+    if (text.starts_with("SELECT COLUMN_NAME"))
+      return sql_result{.rows = {sql_values{"k", "int"}}};
+    if (text.starts_with("SELECT COUNT"))
+      return sql_result{.rows = {sql_values{text.find("__03") == text.npos ? "0" : "1"}}};
+    has_lock = has_lock && !text.starts_with("DELETE");
+    if (text == "SELECT 1" && !has_lock)
+      sql_throw(ec::link_lost, "the home has another master");
+    return text.starts_with("SELECT GET_LOCK") ? interception{} : sql_result{};
+  };
+  const auto shop = sql_spread{sql_current_map(world), "shop"};
+  CHECK_REFUSED(compare_sql_copies(world, shop, "orders", true), "another master");
+  CHECK(std::ranges::count(seen, "COMMIT") == 0);
+  CHECK(std::ranges::count(seen, "SET SESSION wait_timeout = 60") == 2);
+  CHECK(std::ranges::count(seen, "SELECT GET_LOCK('copies/shop', 1)") == 2);
+}
+
+TEST_CASE_FIXTURE(shop_fixture, "sql orders: a table changes while it is declared") {
+  shard();
+  auto& model = schema("shop")["orders"];
+  model.columns = {"k"};
+  SUBCASE("it gets rows before the job goes on") {
+    world.down = {"g2"};
+    CHECK_REFUSED(declare(), "has stopped");
+    world.down.clear();
+    model.has_rows = true;
+    CHECK_REFUSED(jobs.resume(world, "shop", false), "has rows");
+    CHECK(sql_current_map(world).find("shop", "orders") == nullptr);
+    CHECK(sql_current_map(world).find("shop")->job == 0);
+    CHECK(schema("shop__00").empty());
+  }
+  SUBCASE("the server gives ids until the ports follow") {
+    world.intercept = [&](const auto&, const auto&) {
+      if (sql_current_map(world).find("shop", "orders") != nullptr)
+        model.next_id = 8;
+      return interception{};
+    };
+    declare();
+    CHECK(take_sql_ids(world, "shop", "orders", 1, 0) == 8);
+  }
+}
+
+TEST_CASE_FIXTURE(shop_fixture, "sql orders: a table with a view cannot become global") {
+  shard();
+  world.intercept = [](const auto&, const std::string& text) -> interception {
+    if (text.find(".VIEWS") == text.npos)
+      return std::nullopt;
+    return sql_result{.rows = {sql_values{"shop", "v", "select k from `lands`", ""}}};
+  };
+  CHECK_REFUSED(
+    order_sql_table(world, jobs, {"shop", "lands", sql_table_layout::kind::global}),
+    "the view shop.v");
+}
+
+TEST_CASE_FIXTURE(shop_fixture, "sql orders: only utf8mb4 makes a text a key") {
+  shard();
+  for (const std::string set : {"utf8mb4", "utf8mb3", "ascii"}) {
+    world.intercept = [&set](const auto&, const std::string& text) -> interception {
+      if (!text.starts_with("SELECT TABLE_NAME, COLUMN_NAME"))
+        return std::nullopt;
+      return sql_result{
+        .rows
+        = {sql_values{"t", "k", "varchar", "", "9", set, set + "_nopad_bin", "", ""}}};
+    };
+    const auto all = read_sql_definitions(*world.connect("g1"), "shop");
+    CHECK(
+      (all.at("t").columns.at(0).routed.what == sql_table_column::kind::text)
+      == (set == "utf8mb4"));
+  }
 }
 
 TEST_CASE("sql orders: a command waits for a node that follows an old map") {

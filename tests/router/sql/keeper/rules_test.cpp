@@ -149,16 +149,10 @@ TEST_CASE_FIXTURE(
   CHECK(is_refused_for("an ordinary table"));
 }
 
-TEST_CASE_FIXTURE(rules_fixture, "sql rules: tables of one statement are divided alike") {
-  after = {{"sales", before["orders"]}};
-  tables = {"orders", "sales"};
-  statement = "RENAME TABLE orders TO sales";
-  CHECK(verdict() == "");
-  after["sales"].columns[0].routed.size = 8;
-  CHECK(is_refused_for("widened"));
+TEST_CASE_FIXTURE(
+  rules_fixture, "sql rules: tables of one statement are in the same schemas") {
   after.clear();
   tables = {"orders", "users"};
-  CHECK(is_refused_for("not divided alike"));
   statement = "DROP TABLE orders, users";
   CHECK(verdict() == "");
   tables = {"orders", "log"};

@@ -55,6 +55,9 @@ private:
   }
 
   sql_result answer(const std::string& text) {
+    if (world_.intercept)
+      if (auto result = world_.intercept(server_.group, text))
+        return std::move(*result);
     const auto names = quoted_in(text, '`');
     if (text.starts_with("SELECT") || text.starts_with("SHOW"))
       return query(text, names);
@@ -92,7 +95,10 @@ private:
         result.rows.push_back(
           {names[1],
            fmt::format(
-             "CREATE TABLE `{}` ({}", names[1], fmt::join(table->columns, " "))});
+             "CREATE TABLE `{}` ({}{}", names[1], fmt::join(table->columns, " "),
+             table->next_id == 0
+               ? std::string{}
+               : fmt::format("\n) ENGINE=InnoDB AUTO_INCREMENT={} ", table->next_id))});
     } else if (text.starts_with("SHOW TABLES")) {
       if (schemas_.contains(names.at(0)))
         for (const auto& x : schemas_.at(names[0]))

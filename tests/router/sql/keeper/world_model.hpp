@@ -21,6 +21,7 @@ struct model_table {
   std::vector<std::string> columns{}; ///< Integers. The server accepts a name twice.
   bool has_rows = false;
   int truncations = 0;
+  int next_id = 0;
 };
 
 using model_schema = std::map<std::string, model_table>;
@@ -38,6 +39,10 @@ public:
   std::vector<sql_node_state> nodes{{.name = "n1"}};
   std::map<std::string, std::string> alerts{}; ///< By their conditions.
   int term = 1;
+
+  /// Sees each statement first, and may answer it.
+  std::function<std::optional<sql_result>(const std::string& group, const std::string&)>
+    intercept{};
 
   /// Takes the servers and the catalog of another one.
   void copy(const world_model& x);
