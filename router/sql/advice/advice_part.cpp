@@ -35,7 +35,7 @@ parts::part sql_advice_part() {
     .stage = parts::part_stage::member,
     .needs = {"sql-keeper"},
     .questions
-    = {parts::seeing(parts::answering(answer_basis)), parts::seeing(sql_keeper_question<SqlOverlayQuery>(overlay_sql_map))},
+    = {parts::seeing(parts::answering(answer_basis)), parts::seeing(sql_task_question<SqlOverlayQuery>(overlay_sql_map))},
   };
 }
 
