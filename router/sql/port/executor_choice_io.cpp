@@ -43,6 +43,7 @@ sql_executor::slot* sql_executor::choose() {
     = session_.in_transaction() || (session_.status() & sql_autocommit) == 0;
   const auto tables = servers_.known_tables().judge(
     credentials().user, session_.database_of(request_), request_.what.tables);
+  request_.has_plain_tables = tables.is_safe && !tables.missing;
   if (
     !tables.is_safe || servers_.group().roles().readers.empty()
     || (is_of_transaction && servers_.keeps_transactions(credentials().user)))

@@ -13,6 +13,7 @@ namespace {
 
 constexpr auto wrong_password = std::uint16_t{1045};
 constexpr auto other_login_method = std::uint16_t{1251};
+constexpr auto method_is_off = std::uint16_t{1524};
 
 constexpr auto chosen_account_query = "SELECT CURRENT_USER() AS account LIMIT 1";
 
@@ -107,7 +108,7 @@ void sql_password_checks::answered(const std::string& user, const verdict& x) {
     known_.guessed_wrong(user, first.address, servers_.now());
   // The server's error names the node. If it has no account for the node, it pretends one
   // with any method.
-  if (why != nullptr && (why->code == wrong_password || why->code == other_login_method))
+  if (why != nullptr && (why->code == wrong_password || why->code == other_login_method || (why->code == method_is_off && first.credentials.password)))
     first.done(sql_access_denied(user, first.address, !first.credentials.key.empty()));
   else
     first.done(x);

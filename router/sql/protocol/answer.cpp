@@ -187,9 +187,12 @@ void sql_answer::take_eof(std::string_view payload) {
       held_.back() &= static_cast<char>(~(sql_session_changed >> 8));
   }
   const auto is_part = kind_ != sql_answer_kind::result;
+  // At the end of these rows, MySQL does not say that an OK follows.
+  if (phase_ == phase::definitions)
+    awaits_ok_ = (outcome_.status & sql_out_parameters) != 0;
   if (phase_ == phase::definitions && (outcome_.status & sql_has_cursor) == 0)
     phase_ = phase::rows;
-  else if (!is_part && (outcome_.status & sql_more_results) != 0)
+  else if (!is_part && (awaits_ok_ || (outcome_.status & sql_more_results) != 0))
     phase_ = phase::first;
   else
     phase_ = phase::end;

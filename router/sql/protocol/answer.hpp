@@ -105,6 +105,7 @@ private:
   bool is_continued_ = false;   // The next packet belongs to the present one.
   std::size_t definitions_ = 0; // Groups of definitions that follow.
   std::uint8_t last_number_ = 0;
+  bool awaits_ok_ = false; // After the parameters of a procedure.
   bool wants_file_ = false;
   bool malformed_ = false;
   sql_reports reports_;

@@ -27,7 +27,8 @@ enum sql_status : std::uint16_t {
   sql_more_results = 0x0008,
   sql_has_cursor = 0x0040,
   sql_no_escapes = 0x0200,
-  sql_in_read_only = 0x2000, ///< The transaction is.
+  sql_out_parameters = 0x1000, ///< The result has those of a procedure.
+  sql_in_read_only = 0x2000,   ///< The transaction is.
   sql_session_changed = 0x4000,
   sql_ansi_quotes = 0x8000,
 };

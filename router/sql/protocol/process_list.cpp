@@ -47,13 +47,15 @@ std::string client_values(const sql_process_list& x, std::string_view before_row
   return result;
 }
 
+// Each reading of the table gives a warning. LIMIT makes the server read it once.
 std::string mysql_process_table(const sql_process_list& x) {
   return fmt::format(
-    "SELECT ID, USER, HOST, DB, COMMAND, TIME, STATE, INFO FROM information_schema.processlist "
+    "WITH own AS (SELECT * FROM information_schema.processlist LIMIT 100000000) "
+    "SELECT ID, USER, HOST, DB, COMMAND, TIME, STATE, INFO FROM own "
     "WHERE ID NOT IN (CONNECTION_ID(){}{}) UNION ALL SELECT CAST(c.n AS UNSIGNED), c.u, c.h, "
     "c.d, CONVERT(c.c USING utf8mb4), c.t DIV 1000, COALESCE(c.s, p.STATE, _utf8mb4''), c.i "
     "FROM (VALUES ROW(0,_utf8mb4'',_utf8mb4'',_utf8mb4'','',0,_utf8mb4'',0,_utf8mb4''){}) "
-    "c (n,u,h,d,c,t,i,p,s) LEFT JOIN information_schema.processlist p ON p.ID = c.p "
+    "c (n,u,h,d,c,t,i,p,s) LEFT JOIN own p ON p.ID = c.p "
     "WHERE c.n > 0",
     x.threads.empty() ? "" : ",", fmt::join(x.threads, ","), client_values(x, "ROW"));
 }

@@ -354,6 +354,9 @@ void sql_session::take_status(std::uint16_t status, sql_connection_state& there)
   if (in_transaction() && (status & sql_in_transaction) == 0)
     abort_transaction();
   status_ = status & lasting_status;
+  // If MySQL's global value is 0, its flag is wrong until the session changes the value.
+  if (start_.is_mysql && settings_.get("autocommit") == "OFF")
+    status_ &= static_cast<std::uint16_t>(~sql_autocommit);
   syntax_.has_escapes = (status & sql_no_escapes) == 0;
   if (!start_.is_mysql)
     syntax_.has_ansi_quotes = (status & sql_ansi_quotes) != 0;

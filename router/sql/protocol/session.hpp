@@ -86,6 +86,7 @@ struct sql_request {
   /// Filled in by the caller:
   bool lacks_database = false; ///< The current one does not exist any more.
   std::optional<sql_process_list> clients{};
+  bool has_plain_tables = false; ///< None of them is a view that calls a routine.
 
   [[nodiscard]] bool executes() const {
     return command == sql_command::query || command == sql_command::execute

@@ -54,7 +54,8 @@ void sql_session::take_mysql_ending(
     has_late_reports_ = needs_late_reports_ = false;
   } else if (out.failure || may_call) {
     has_late_reports_ = needs_late_reports_ = true;
-  } else if (what.verb == sql_verb::select && !what.tables.empty()) {
+  } else if (
+    what.verb == sql_verb::select && !what.tables.empty() && !x.has_plain_tables) {
     has_late_reports_ = true; // A view may call a function.
   }
   // The server forgets the GTID at the end of the answer.

@@ -149,6 +149,20 @@ TEST_CASE("sql mysql: the process list has the numbers of clients") {
   }
 }
 
+TEST_CASE("sql mysql: an OK follows the parameters of a procedure unannounced") {
+  const auto rows = sql_packet(1, "\1") + sql_packet(2, "\3def")
+                    + sql_eof_packet(3, sql_out_parameters | sql_more_results)
+                    + sql_packet(4, "\1a") + sql_eof_packet(5, sql_autocommit);
+  auto answer = sql_answer{};
+  auto out = std::string{};
+  answer.begin(sql_answer_kind::result);
+  answer.read(rows, out);
+  CHECK_FALSE(answer.ended());
+  answer.read(sql_ok_packet(6, sql_autocommit), out);
+  CHECK(answer.ended());
+  CHECK_FALSE(answer.is_malformed());
+}
+
 // -- sessions
 
 /// Sessions on one connection to the master.
