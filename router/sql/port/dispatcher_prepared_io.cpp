@@ -162,15 +162,6 @@ void sql_dispatcher::put_parameters() {
   if (size_ > payload_.size())
     return fail(too_many_values());
   const auto& there = *prepared_->branch->session().prepared(number_);
-  // The text with its values is read in the present way, so a value could end its literal.
-  const auto& syntax = session().syntax();
-  if (
-    there.syntax.has_escapes != syntax.has_escapes
-    || there.syntax.charset != syntax.charset
-    || there.syntax.has_ansi_quotes != syntax.has_ansi_quotes)
-    return fail(sql_refusal(
-      "The character set or sql_mode has changed since the statement was prepared",
-      "Prepare it again"));
   auto& parameters = prepared_->parameters;
   parameters.count = there.parameter_count;
   if (parameters.types.empty())
