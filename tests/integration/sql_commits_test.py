@@ -227,9 +227,7 @@ class SqlCommits(SupervisedGroupTest):
         wait_until(lambda: "SET GLOBAL time_zone = '+08:00'" in str(self.row_of(1)["warnings"]),
                    "a warning")
         self.servers.sql(1, "set global time_zone = '+08:00'")
-        wait_until(lambda: "time_zone" not in str(self.rows()), "its end")
-        if not IS_MYSQL:
-            self.assertFalse(any(row["warnings"] for row in self.rows()))
+        wait_until(lambda: not any(row["warnings"] for row in self.rows()), "its end")
 
     # -- planned switches
 

@@ -351,8 +351,7 @@ first_record(const std::vector<router::sql_newcomer>& servers, std::uint32_t dom
   record.holders = {1};
   record.is_alone = true; // A commit that waits for a slave would hold up its copy.
   record.dialect = servers.front().member.process.dialect;
-  // MySQL cannot be told the address of a client.
-  record.checks_hosts = record.dialect == router::sql_dialect::mariadb;
+  record.checks_hosts = true;
   record.runs_events = servers.front().runs_events;
   return record;
 }

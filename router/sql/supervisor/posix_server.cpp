@@ -187,8 +187,9 @@ std::vector<std::string> unix_sockets_of(const fs::path& process) {
       found.insert(words[7]);
   }
   auto result = std::vector<std::string>{found.begin(), found.end()};
-  std::ranges::stable_partition(
-    result, [](const std::string& x) { return !x.ends_with("mysqlx.sock"); });
+  std::stable_partition(result.begin(), result.end(), [](const std::string& x) {
+    return !x.ends_with("mysqlx.sock");
+  });
   return result;
 }
 
@@ -252,10 +253,10 @@ int process_of(const sql_process& x) {
   if (number <= 0)
     return 0;
   const auto folder = fs::path{"/proc"} / std::to_string(number);
-  const auto state = read_file(folder / "stat");
-  const auto after_name = state.rfind(')');
-  const auto has_ended = after_name == std::string::npos || after_name + 2 >= state.size()
-                         || state[after_name + 2] == 'Z';
+  const auto about = read_file(folder / "stat");
+  const auto after_name = about.rfind(')');
+  const auto has_ended = after_name == std::string::npos || after_name + 2 >= about.size()
+                         || about[after_name + 2] == 'Z';
   return has_ended || !is_sql_server(command_of(folder)) ? 0 : number;
 }
 

@@ -64,6 +64,23 @@ void follow_master(const sql_order& x, const sql_order_context& in, sql_script& 
     out.statements.insert(out.statements.begin() + 2, sql_end_clients());
 }
 
+void open_server(const sql_order& x, const sql_order_context& in, sql_script& out) {
+  auto& all = out.statements;
+  // mariadb-backup writes this position into a copy until the master has a transaction of
+  // its own. After a replay or a restart, it can be too old.
+  all = {"STOP SLAVE", "RESET SLAVE ALL", take_position};
+  admit_slaves(x, in, out);
+  all.insert(
+    all.end(),
+    {"SET SESSION sql_log_bin = 0", sql_take_events(), "SET SESSION sql_log_bin = 1"});
+  // Before it accepts writes, so that it acknowledges none that only it has.
+  all.push_back(
+    std::string{"SET GLOBAL rpl_semi_sync_master_enabled = "} + (x.flag ? "1" : "0"));
+  all.emplace_back("SET GLOBAL read_only = 0");
+  if (in.group->runs_events)
+    all.emplace_back("SET GLOBAL event_scheduler = ON");
+}
+
 /// The events stop after `read_only`, because that can fail and the server stay the master.
 void close_server(const sql_order& x, const sql_order_context& in, sql_script& out) {
   auto& all = out.statements;
@@ -104,19 +121,7 @@ sql_script mariadb_script_of(const sql_order& x, const sql_order_context& in) {
       all = {"STOP SLAVE IO_THREAD"};
       break;
     case open:
-      // mariadb-backup writes this position into a copy until the master has a transaction of
-      // its own. After a replay or a restart, it can be too old.
-      all = {"STOP SLAVE", "RESET SLAVE ALL", take_position};
-      admit_slaves(x, in, result);
-      all.insert(
-        all.end(), {"SET SESSION sql_log_bin = 0", sql_take_events(),
-                    "SET SESSION sql_log_bin = 1"});
-      // Before it accepts writes, so that it acknowledges none that only it has.
-      all.push_back(
-        std::string{"SET GLOBAL rpl_semi_sync_master_enabled = "} + (x.flag ? "1" : "0"));
-      all.emplace_back("SET GLOBAL read_only = 0");
-      if (in.group->runs_events)
-        all.emplace_back("SET GLOBAL event_scheduler = ON");
+      open_server(x, in, result);
       break;
     case close:
       close_server(x, in, result);

@@ -89,6 +89,19 @@ void modelled_server::end_clients() {
 
 // -- orders
 
+void modelled_server::become_master(const sql_order& x) {
+  stop_threads();
+  relay_.clear();
+  master_ = 0;
+  has_diverged_ = false;
+  waits_ = x.flag;
+  slaves_ = x.slaves;
+  is_read_only_ = false;
+  has_administrators_ = true;
+  if (!waits_)
+    commit(log_.size());
+}
+
 bool modelled_server::execute(const sql_order& x, std::uint32_t group_domain) {
   using enum sql_order_kind;
   switch (x.what) {
@@ -98,16 +111,7 @@ bool modelled_server::execute(const sql_order& x, std::uint32_t group_domain) {
       receives_ = is_connected_ = false;
       return true;
     case open:
-      stop_threads();
-      relay_.clear();
-      master_ = 0;
-      has_diverged_ = false;
-      waits_ = x.flag;
-      slaves_ = x.slaves;
-      is_read_only_ = false;
-      has_administrators_ = true;
-      if (!waits_)
-        commit(log_.size());
+      become_master(x);
       return true;
     case close:
       if (!is_read_only_ && has_waiting_commits())

@@ -97,6 +97,7 @@ public:
 private:
   void commit(std::size_t count);
   bool append(std::uint64_t id);
+  void become_master(const sql_order& x);
   void end_clients();
   void stop_threads();
   [[nodiscard]] bool connect_to(const modelled_server& master);
