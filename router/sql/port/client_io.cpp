@@ -456,6 +456,7 @@ sql_client_row sql_client::row() const {
 void sql_client::executed() {
   if (phase_ == phase::closed)
     return;
+  const auto self = shared_from_this(); // `leave` may remove its last owner.
   phase_ = phase::ready;
   if (is_leaving_)
     leave();
