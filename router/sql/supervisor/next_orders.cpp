@@ -199,6 +199,7 @@ void sql_supervisor::job_next(const sql_member& x, output& out, time_point now) 
   if (job && now >= server.job_at) {
     server.job = job->what;
     server.job_domain = record_->domain;
+    server.job_source = job->from;
     out.jobs.push_back(*job);
   }
 }
@@ -254,13 +255,18 @@ bool sql_supervisor::may_restart_former(sql_server_id id, time_point now) const 
          && (std::ranges::none_of(r.holders, is_other_slave) || has_confirming_slave(r) || now - phase_since_ >= restart_after);
 }
 
-/// Rather a slave, because a copy costs the server time.
+/// Rather a slave, because a copy costs the server time. MySQL gives one copy at a time.
 sql_server_id sql_supervisor::donor_for(sql_server_id id) const {
   const auto& r = *record_;
+  const auto is_free = [this](sql_server_id donor) {
+    return !is_mysql() || std::ranges::none_of(servers_, [donor](const auto& x) {
+      return x.second.job && x.second.job_source == donor;
+    });
+  };
   for (const auto& x : r.members)
-    if (x.id != id && is_confirming(r, x.id))
+    if (x.id != id && is_confirming(r, x.id) && is_free(x.id))
       return x.id;
-  return facts_of(r.master) != nullptr ? r.master : 0;
+  return facts_of(r.master) != nullptr && is_free(r.master) ? r.master : 0;
 }
 
 } // namespace troupe::router

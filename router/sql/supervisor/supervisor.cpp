@@ -54,6 +54,7 @@ void sql_supervisor::forget_servers(time_point now) {
     fresh.busy = x.busy;
     fresh.job = x.job;
     fresh.job_domain = x.job_domain;
+    fresh.job_source = x.job_source;
     fresh.is_beating = x.is_beating;
     x = std::move(fresh);
   }

@@ -225,6 +225,7 @@ private:
     time_point job_at{}; // Not before.
     std::string job_trouble;
     std::uint32_t job_domain = 0; // That the job writes into the options.
+    sql_server_id job_source = 0; // Of a copy.
     std::optional<sql_task> finished;
     bool is_replayed = false;
     bool cannot_replay = false;

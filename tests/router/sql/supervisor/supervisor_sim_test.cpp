@@ -3,6 +3,7 @@
 
 #include "tests/router/sql/supervisor/group_world.hpp"
 
+#include <algorithm>
 #include <cstdlib>
 #include <string>
 
@@ -480,6 +481,27 @@ TEST_CASE("sql supervisor: a MySQL server is no holder while a copy erases its d
   CHECK(world.record().holders == sql_server_ids{1});
   world.crash(1);
   CHECK(world.recover(60s));
+  check(world);
+}
+
+TEST_CASE("sql supervisor: a MySQL server gives one copy at a time") {
+  auto world = group_world{1, 3, sql_dialect::mysql};
+  world.run(10s);
+  world.server(2).write_at_slave(0);
+  world.server(3).write_at_slave(0);
+  world.run(2s);
+  auto most = 0;
+  for (auto at = duration{0}; at < 10s; at += 10ms)
+    world.after(at, [&] {
+      const auto is_erased
+        = [&](sql_server_id id) { return world.server(id).log().empty() ? 1 : 0; };
+      most = std::max(most, is_erased(2) + is_erased(3));
+    });
+  for (const auto id : {2U, 3U})
+    CHECK_FALSE(
+      world.ask({.what = sql_group_change::kind::rejoin, .server = id}, 5s).trouble);
+  CHECK(world.recover(30s));
+  CHECK(most == 1);
   check(world);
 }
 
