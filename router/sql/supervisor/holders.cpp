@@ -101,7 +101,13 @@ bool sql_supervisor::is_attached(const sql_record& x, sql_server_id id) const {
          && facts->receives && facts->applies;
 }
 
+/// A MySQL slave with writes of its own goes on, but must not become a master or be copied.
 bool sql_supervisor::is_confirming(const sql_record& x, sql_server_id id) const {
+  const auto* member = x.find(id);
+  if (
+    member == nullptr || member->task == sql_task::ask_copy
+    || member->task == sql_task::copy)
+    return false;
   return x.holders.contains(id) && is_attached(x, id) && facts_of(id)->is_connected
          && facts_of(id)->confirms && !find(id)->receives_nothing;
 }

@@ -473,6 +473,7 @@ TEST_CASE("sql supervisor: a MySQL server is no holder while a copy erases its d
   world.server(2).write_at_slave(0);
   world.run(2s);
   REQUIRE(world.record().holders.contains(2));
+  CHECK(sentence_of(world.ask({}, 5s).trouble).starts_with("no slave is ready"));
   CHECK_FALSE(
     world.ask({.what = sql_group_change::kind::rejoin, .server = 2}, 5s).trouble);
   for (auto left = 300; left > 0 && !world.server(2).log().empty(); --left)
