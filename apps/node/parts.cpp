@@ -43,6 +43,7 @@
 #include "router/sessions/parts.hpp"
 #include "router/sql/advice/parts.hpp"
 #include "router/sql/keeper/parts.hpp"
+#include "router/sql/moves/parts.hpp"
 #include "router/sql/port/parts.hpp"
 #include "router/sql/supervisor/parts.hpp"
 #include "router/types/parts.hpp"
@@ -102,6 +103,7 @@ const std::vector<parts::part>& node_parts() {
     router::sql_part(),
     router::sql_keeper_part(),
     router::sql_advice_part(),
+    router::sql_moves_part(),
     sql_group_part(),
     zookeeper::zookeeper_part(),
     call_policy_part(),

@@ -5,6 +5,7 @@
 #include "router/sql/advice/commands.hpp"
 #include "router/sql/keeper/action.hpp"
 #include "router/sql/keeper/keeper_commands.hpp"
+#include "router/sql/moves/parts.hpp"
 #include "router/sql/protocol/admin.pb.h"
 #include "router/sql/protocol/config.hpp"
 #include "router/sql/supervisor/groups.pb.h"
@@ -261,6 +262,7 @@ const sql_actions& all_actions() {
            // One line for each folder.
            router::sql_keeper_actions(),
            router::sql_advice_actions(),
+           router::sql_move_actions(),
          })
       std::ranges::move(each, std::back_inserter(result));
     return result;

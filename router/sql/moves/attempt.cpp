@@ -1,0 +1,304 @@
+#include "router/sql/moves/attempt.hpp"
+
+#include "actors/base/text.hpp"
+#include "router/sql/moves/move_wire.hpp"
+
+#include <algorithm>
+#include <chrono>
+
+#include <fmt/format.h>
+
+namespace troupe::router {
+
+namespace {
+
+using namespace std::chrono_literals;
+using move_phase = sql_move::phase;
+
+constexpr auto progress_interval = duration{1s};
+constexpr auto nodes_deadline = duration{10s};
+constexpr auto failure_bytes_max = std::size_t{600};
+
+// Between pauses that have failed, statements run for at least as long as they have waited.
+constexpr auto pause_rest_max = duration{30s};
+constexpr auto pauses_max = 20;
+
+// The attempt fails if its rounds have not become shorter for so long.
+constexpr auto approach_deadline = duration{10min};
+
+const sql_sharded_database* database_with(const sql_map& map, const std::string& schema) {
+  const auto* home = map.find(schema);
+  return home != nullptr ? home : map.find(map.database_of(schema));
+}
+
+/// A server's message may have bytes that are not UTF-8.
+std::string shortened_failure(std::string_view text) {
+  auto result = std::string{};
+  while (!text.empty() && result.size() < failure_bytes_max) {
+    const auto size = utf8_size(text);
+    result += size == 0 ? "?" : text.substr(0, size);
+    text.remove_prefix(std::max<std::size_t>(size, 1));
+  }
+  return text.empty() ? result : result + "...";
+}
+
+} // namespace
+
+sql_move_attempt::sql_move_attempt(
+  sql_world& world, const sql_move_config& config, const sql_move_servers_maker& make,
+  std::uint64_t id)
+    : world_{world}, config_{config}, move_{sql_change_move(
+                                        world, id, [](sql_move& x) { ++x.claim; })},
+      servers_{make(move_, [this] { check_in(); })}, saved_at_{world.now()} {}
+
+void sql_move_attempt::run() {
+  if (move_.has_ended())
+    return;
+  if (settle())
+    return finish();
+  if (move_.is_cancelled || move_.is_refused)
+    return give_up();
+  begin();
+  transfer();
+  finish();
+}
+
+void sql_move_attempt::recover(const error& why) {
+  if (move_.has_ended())
+    return;
+  const auto is_decided = settle();
+  move_.now_in = is_decided ? move_phase::cleaning : move_phase::waiting;
+  if (!is_decided && why == ec::invalid_argument)
+    move_.is_refused = true;
+  if (why == ec::invalid_argument || (why != ec::cancelled && !move_.is_refused))
+    move_.failure = shortened_failure(sentence_of(why));
+  save();
+  if (move_.has_begun && !is_decided)
+    servers_->take_source(); // A long query may go on there, and block DDL.
+}
+
+// -- steps
+
+/// Returns whether the map names the target. Otherwise the source serves the schema now.
+bool sql_move_attempt::settle() {
+  if (move_.now_in == move_phase::cleaning)
+    return true;
+  if (!move_.has_begun)
+    return false;
+  const auto map = change_map([](sql_map& x) { ++x.version; });
+  if (map.group_of(move_.schema) == move_.to)
+    return true;
+  if (map.held.contains(move_.schema)) {
+    servers_->take_source();
+    confirm();
+    servers_->unfence();
+    change_map([this](sql_map& x) { x.held.erase(move_.schema); });
+  }
+  return false;
+}
+
+void sql_move_attempt::begin() {
+  ++move_.attempts;
+  move_.rows = move_.bytes = move_.behind_bytes = 0;
+  save();
+  sql_require_new_nodes(world_);
+  const auto before = sql_current_map(world_);
+  if (const auto* database = database_with(before, move_.schema))
+    jobs_begun_ = database->jobs_begun;
+  check_jobs(before);
+  is_transferring_ = true;
+  servers_->take_source();
+  servers_->take_target();
+  confirm();
+  servers_->check(before);
+  move_.has_begun = true;
+  enter(move_phase::copying);
+  // A port refuses a database that two groups have, unless the map names one of them.
+  const auto map = change_map([this](sql_map& x) {
+    x.groups.try_emplace(move_.schema, move_.from);
+    check_jobs(x);
+  });
+  sql_await_nodes(world_, map.version, nodes_deadline);
+  servers_->prepare(map);
+}
+
+void sql_move_attempt::transfer() {
+  const auto patience = config_.move_pause_max / 4;
+  const auto take_snapshot = [this, patience] {
+    const auto step = [this, patience] { return servers_->take_snapshot(patience); };
+    if (servers_->snapshot_stops_writes())
+      with_pause(step);
+    else if (!step())
+      sql_throw(ec::busy, "the source has given no snapshot");
+  };
+  take_snapshot();
+  servers_->copy();
+  enter(move_phase::following);
+  approach();
+  enter(move_phase::comparing);
+  take_snapshot();
+  servers_->compare();
+  servers_->get_ready(sql_current_map(world_));
+  enter(move_phase::switching);
+  with_pause([this, patience] {
+    if (!servers_->fence(patience))
+      return false;
+    servers_->drain();
+    change_map([this](sql_map& x) {
+      check_jobs(x);
+      x.groups[move_.schema] = move_.to;
+      x.held.erase(move_.schema);
+    });
+    is_transferring_ = false;
+    return true;
+  });
+}
+
+/// Follows the source until little is left for a pause.
+void sql_move_attempt::approach() {
+  auto shortest = duration::max();
+  for (auto gained_at = world_.now(); world_.now() - gained_at < approach_deadline;
+       check_in()) {
+    const auto began = world_.now();
+    servers_->catch_up();
+    const auto round = world_.now() - began;
+    if (round <= config_.move_pause_max / 8)
+      return;
+    if (round < shortest) {
+      shortest = round;
+      gained_at = world_.now();
+    }
+  }
+  sql_throw(ec::busy, "the target, or a slave of it, does not keep up with the writes");
+}
+
+/// Repeats `step`, each time in a pause of its own, until it returns true.
+void sql_move_attempt::with_pause(const std::function<bool()>& step) {
+  auto rest = duration{0};
+  for (auto i = 0; i < pauses_max; ++i) {
+    if (move_.now_in == move_phase::switching)
+      approach();
+    // The later the fence, the later a successor of this mover can lift it.
+    if (try_pause(config_.move_pause_max / (i < 3 ? 4 : 2), step))
+      return;
+    save();
+    rest = std::max(std::min(rest * 3 / 2, pause_rest_max), move_.pause);
+    for (const auto until = world_.now() + rest; world_.now() < until; check_in())
+      world_.sleep(100ms);
+  }
+  sql_throw(ec::busy, move_.failure);
+}
+
+bool sql_move_attempt::try_pause(duration patience, const std::function<bool()>& step) {
+  held_since_ = world_.now();
+  const auto map = change_map([this](sql_map& x) {
+    check_jobs(x);
+    x.held.insert(move_.schema);
+  });
+  const auto users
+    = sql_attempt([&] { sql_await_nodes(world_, map.version, patience, true); });
+  const auto has_succeeded = !users && step();
+  if (is_transferring_)
+    change_map([this](sql_map& x) { x.held.erase(move_.schema); });
+  move_.pause = std::max(move_.pause, world_.now() - *held_since_);
+  held_since_.reset();
+  if (!has_succeeded)
+    move_.failure = shortened_failure(
+      "it waits for a moment without long transactions: "
+      + (users ? sentence_of(users) : "a connection to the source uses the tables"));
+  return has_succeeded;
+}
+
+void sql_move_attempt::finish() {
+  move_.behind_bytes = 0;
+  enter(move_phase::cleaning);
+  servers_->take_source();
+  servers_->take_target();
+  confirm();
+  // A port with an older map repeats a statement whose table is missing, but not one whose
+  // routine is. A node that does not answer must not keep the events from running.
+  const auto map = sql_current_map(world_);
+  static_cast<void>(sql_attempt([&] { sql_await_nodes(world_, map.version, 2s); }));
+  servers_->pass_events();
+  servers_->retire(map);
+  move_.ended = world_.wall_time();
+  move_.events.clear();
+  enter(move_phase::done);
+  world_.tell(
+    move_.schema, fmt::format(
+                    "it has moved from {0} to {1}; {0} keeps the old tables in {2}",
+                    move_.from, move_.to, move_.archive()));
+}
+
+void sql_move_attempt::give_up() {
+  if (move_.has_begun) {
+    servers_->take_target();
+    confirm();
+    servers_->discard(sql_current_map(world_));
+  }
+  move_.ended = world_.wall_time();
+  enter(move_.is_refused ? move_phase::refused : move_phase::cancelled);
+  world_.tell(
+    move_.schema, fmt::format(
+                    "it stays in {}: {}", move_.from,
+                    move_.is_refused ? move_.failure : "its move is cancelled"));
+}
+
+// -- the catalog
+
+void sql_move_attempt::check_in() {
+  if (held_since_) {
+    if (world_.now() - *held_since_ > config_.move_pause_max)
+      sql_throw(
+        ec::deadline_exceeded, "the switch has taken longer than sql.move_pause_max");
+  } else if (is_transferring_ && world_.now() - saved_at_ >= progress_interval) {
+    save();
+    check_jobs(sql_current_map(world_));
+  }
+}
+
+/// Also checks that the schema is still at the source.
+void sql_move_attempt::check_jobs(const sql_map& map) const {
+  const auto group = map.group_of(move_.schema);
+  if (!group.empty() && group != move_.from)
+    sql_throw(ec::invalid_argument, fmt::format("{} is in {} now", move_.schema, group));
+  const auto* database = database_with(map, move_.schema);
+  if (
+    database == nullptr ? jobs_begun_.has_value()
+                        : database->job != 0 || database->jobs_begun != jobs_begun_)
+    sql_throw(ec::busy, "a job has changed the tables of the database");
+}
+
+void sql_move_attempt::check_claim(const sql_move& stored) const {
+  if (stored.claim != move_.claim)
+    sql_throw(ec::in_use, "another mover has taken the move over");
+  if (stored.is_cancelled && is_transferring_)
+    sql_throw(ec::cancelled, "the move is cancelled");
+}
+
+void sql_move_attempt::confirm() {
+  sql_change_move(world_, move_.id, [this](const sql_move& x) { check_claim(x); });
+}
+
+void sql_move_attempt::enter(move_phase next) {
+  move_.now_in = next;
+  save();
+}
+
+void sql_move_attempt::save() {
+  sql_change_move(world_, move_.id, [this](sql_move& x) {
+    check_claim(x);
+    move_.is_cancelled = x.is_cancelled;
+    x = move_;
+  });
+  saved_at_ = world_.now();
+}
+
+sql_map sql_move_attempt::change_map(const std::function<void(sql_map&)>& change) {
+  return sql_change_map(world_, [&](sql_map& x) {
+    confirm();
+    change(x);
+  });
+}
+
+} // namespace troupe::router

@@ -1,0 +1,110 @@
+/// Turns the binlog of one server into statements that make the same changes to one schema at
+/// another server. It parses no rows: their events pass on in `BINLOG` statements.
+///
+/// The statements keep the order of the changes, but not the bounds of transactions.
+///
+/// Sources of the format: sql/log_event.h of MariaDB 10.11, and libbinlogevents of MySQL 8.0.
+#pragma once
+
+#include "actors/base/error.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace troupe::router {
+
+/// The largest row or event that a move takes.
+inline constexpr std::size_t sql_move_packet_max = std::size_t{256} << 20;
+
+struct sql_log_place {
+  std::uint64_t file = 0; ///< The number at the end of its name.
+  std::uint64_t offset = 0;
+  auto operator<=>(const sql_log_place&) const = default; // NOLINT(modernize-use-nullptr)
+};
+
+/// 7 for "binlog.000007".
+[[nodiscard]] std::uint64_t sql_log_number(std::string_view file);
+
+struct sql_log_statement {
+  std::string text{};
+
+  /// It describes the events that follow. It must run outside a transaction, and again on
+  /// each new connection.
+  bool is_format = false;
+};
+
+class sql_binlog_filter {
+public:
+  /// @param from where the events begin, between two transactions.
+  /// @param has_checksums whether the first event has one.
+  sql_binlog_filter(std::string schema, sql_log_place from, bool has_checksums);
+
+  /// Fails if the statements cannot keep the copy equal, as after DDL.
+  /// @param seconds since 1970. With the source's time, the target's slaves would seem late.
+  [[nodiscard]] error take(std::string_view event, std::uint32_t seconds);
+
+  /// The end of the last event.
+  [[nodiscard]] const sql_log_place& place() const { return place_; }
+
+  /// The size of what `take_statements` would return, roughly.
+  [[nodiscard]] std::size_t pending_bytes() const { return pending_bytes_; }
+  [[nodiscard]] std::vector<sql_log_statement> take_statements();
+
+  /// Later statements may roll back to a savepoint, so a commit must wait.
+  [[nodiscard]] bool has_savepoints() const { return set_savepoints_ > 0; }
+
+  /// This statement is the mover's own.
+  void expect(std::string statement) { expected_ = std::move(statement); }
+
+  /// From now on no checksum would show that a transaction is missing.
+  void be_strict() { is_strict_ = true; }
+
+private:
+  struct piece {
+    enum class kind : std::uint8_t { events, format, statement };
+    kind what = kind::events;
+    std::string bytes{};
+  };
+
+  void take_format(std::string_view event);
+  [[nodiscard]] error take_table(std::string_view event);
+  [[nodiscard]] error take_rows(std::string_view event, std::uint32_t seconds);
+  [[nodiscard]] error take_query(std::string_view event, bool is_compressed);
+  [[nodiscard]] error take_statement(std::string_view database, std::string_view text);
+  [[nodiscard]] error take_xa(std::string_view text);
+  [[nodiscard]] error take_savepoint(std::string_view name, bool rolls_back);
+  void take_prepare(bool commits);
+  void end_transaction();
+  void add(piece x);
+  void add_event(std::string event, std::uint32_t seconds, std::string& to) const;
+  [[nodiscard]] bool names_schema(std::string_view text) const;
+
+  std::string schema_;
+  sql_log_place place_;
+  bool has_checksums_;
+  bool is_strict_ = false;
+  std::string expected_;
+  std::string format_;
+  std::vector<piece> pending_;
+  std::size_t pending_bytes_ = 0;
+
+  // Of the present statement: the events that map the tables of the schema, by their ids.
+  std::map<std::uint64_t, std::string> tables_;
+
+  // Of the present transaction.
+  bool has_rows_ = false;
+  std::vector<std::string> savepoints_;
+  std::size_t set_savepoints_ = 0;       // The first ones, which rows have followed.
+  std::optional<std::vector<piece>> xa_; // Its changes wait for its commit.
+  std::string xid_;
+
+  std::map<std::string, std::vector<piece>, std::less<>> prepared_; // By their xids.
+  std::size_t xa_bytes_ = 0;                                        // In it and `xa_`.
+};
+
+} // namespace troupe::router

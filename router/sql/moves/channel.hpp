@@ -1,0 +1,63 @@
+/// A connection of the mover. Beyond a `sql_link`, it can read an answer of any size packet by
+/// packet, can let several servers work at once, and can lead to a slave.
+#pragma once
+
+#include "actors/base/address.hpp"
+#include "router/sql/keeper/world.hpp"
+#include "router/sql/protocol/answer.hpp"
+
+#include <chrono>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace troupe::router {
+
+/// For statements whose time grows with the size of a table.
+inline constexpr auto sql_long_deadline = duration{std::chrono::hours{24}};
+
+/// Names and values arrive as the server stores them. Its session ignores foreign keys, and
+/// waits for a lock for a second.
+class sql_channel : public sql_link {
+public:
+  /// @pre the former answer has been read.
+  virtual void send(std::string_view payload, sql_answer_kind kind) = 0;
+  void send_query(std::string_view statement);
+
+  /// Returns whether the answer is complete, after `patience` at the latest.
+  [[nodiscard]] virtual bool has_answered(duration patience) = 0;
+  [[nodiscard]] virtual sql_result receive(duration deadline) = 0;
+
+  /// The same, but an error of the server throws.
+  sql_result receive_well(duration deadline);
+
+  /// The payload of the next packet, instead of `receive`. None: the answer has ended. An
+  /// error of the server throws.
+  [[nodiscard]] virtual std::optional<std::string> next_packet(duration deadline) = 0;
+
+  sql_result execute(std::string_view statement, duration deadline) final;
+
+  /// Gives the session its settings, also after a statement has changed them.
+  void reset_settings();
+
+  /// As `take_over`, but without waiting for the present holder first.
+  void seize(std::string_view lock);
+
+  [[noreturn]] void throw_error(const sql_error& x) const;
+};
+
+/// Connects to a server of `group`; by default to its master. The channel calls `check_in`
+/// often while it waits. It fails when the group gets another master.
+using sql_channel_opener = std::function<std::unique_ptr<sql_channel>(
+  sql_world& world, const std::string& group, const std::optional<actors::address>& slave,
+  std::function<void()> check_in)>;
+
+/// "`shop`.`orders`".
+[[nodiscard]] std::string sql_full_name(std::string_view schema, std::string_view name);
+
+/// A condition for `information_schema`, some of whose columns ignore letter case.
+[[nodiscard]] std::string sql_is_named(std::string_view column, std::string_view name);
+
+} // namespace troupe::router

@@ -1,0 +1,46 @@
+/// Keeps everybody from the tables of a schema, by one `RENAME TABLE` of all of them.
+///
+/// That statement waits for open transactions, stops administrators too, is atomic, and is
+/// replicated. The table `mysql.troupe_fences` has the real names meanwhile.
+#pragma once
+
+#include "router/sql/keeper/world.hpp"
+#include "router/sql/moves/tables.hpp"
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace troupe::router {
+
+inline constexpr auto sql_fence_prefix = std::string_view{"troupe_fence_"};
+
+/// Of the table with this index.
+[[nodiscard]] std::string sql_fenced_name(std::size_t table);
+
+/// Empty if there are no tables.
+[[nodiscard]] std::string sql_fence_statement(
+  const std::string& schema, const std::vector<sql_moved_table>& tables,
+  bool lifts = false);
+
+/// Creates `mysql.troupe_fences` if it is missing.
+void sql_prepare_fences(sql_link& link);
+
+/// Call it before the fence.
+void sql_store_names(
+  sql_link& link, const std::string& schema, const std::vector<sql_moved_table>& tables);
+
+/// Commits a write. Afterwards every later master has all that this one has logged, also a
+/// statement that was killed while it waited for a slave.
+void sql_await_slave(sql_link& link);
+
+/// Gives fenced tables their names back, if there are any.
+void sql_lift_fence(sql_link& link, const std::string& schema);
+
+/// Puts all tables into the database `archive`, under their real names.
+/// @pre the schema has no triggers.
+void sql_archive_tables(
+  sql_link& link, const std::string& schema, const std::string& archive);
+
+} // namespace troupe::router

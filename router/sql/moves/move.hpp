@@ -1,0 +1,60 @@
+/// The move of one schema to another group, as the catalog stores it.
+#pragma once
+
+#include "actors/base/time.hpp"
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace troupe::router {
+
+struct sql_move {
+  enum class phase : std::uint8_t {
+    waiting,
+    copying,
+    following, ///< The target gets the changes since the copy began.
+    comparing,
+    switching,
+    cleaning, ///< The map names the target. The source still has the schema.
+    done,
+    cancelled,
+    refused,
+  };
+
+  std::uint64_t id = 0; ///< Later moves have higher ones.
+  std::string schema{};
+  std::string from{};
+  std::string to{};
+  phase now_in = phase::waiting;
+
+  /// Increases whenever a mover takes the move up. A mover with a lower one must stop.
+  std::uint64_t claim = 0;
+
+  /// The target had no such schema, so what it has now is a copy that may be dropped.
+  bool has_begun = false;
+  bool is_cancelled = false;
+  bool is_refused = false; ///< It ends as a cancelled one does. `failure` says why.
+
+  std::uint32_t attempts = 0;
+  std::string failure{}; ///< The last one.
+  std::uint64_t rows = 0;
+  std::uint64_t bytes = 0;
+  std::uint64_t behind_bytes = 0; ///< Of the source's binlog.
+  duration pause{};               ///< The longest time for which the schema was held.
+  wall_point ended{};
+  std::vector<std::string> events{}; ///< Those that are enabled at the source.
+
+  [[nodiscard]] bool has_ended() const { return now_in >= phase::done; }
+
+  /// The database that has the old tables at the source, once the move is done.
+  [[nodiscard]] std::string archive() const;
+  bool operator==(const sql_move&) const = default;
+};
+
+inline constexpr auto sql_archive_prefix = std::string_view{"troupe_moved_"};
+
+[[nodiscard]] std::string_view to_string(sql_move::phase x);
+
+} // namespace troupe::router

@@ -1,0 +1,110 @@
+#include "router/sql/moves/move_wire.hpp"
+
+#include "router/sql/moves/moves.pb.h"
+
+#include <chrono>
+#include <utility>
+
+#include <fmt/format.h>
+
+namespace troupe::router {
+
+namespace {
+
+constexpr auto move_key_prefix = "sql-move/";
+constexpr auto move_writes_max = 20;
+
+sql_move move_in(const sql_stored& x) {
+  auto result = read_sql_move(x.value);
+  if (!result)
+    sql_throw(ec::malformed, "the entry of a move in the catalog cannot be read");
+  return std::move(*result);
+}
+
+} // namespace
+
+std::string sql_move_key(std::uint64_t id) {
+  return fmt::format("{}{:020}", move_key_prefix, id);
+}
+
+std::optional<sql_move> read_sql_move(std::string_view value) {
+  auto x = sql::v1::MoveRecord{};
+  if (
+    !x.ParseFromArray(value.data(), static_cast<int>(value.size())) || x.schema().empty()
+    || !sql::v1::MoveRecord::Phase_IsValid(x.phase()))
+    return std::nullopt;
+  return sql_move{
+    .id = x.id(),
+    .schema = x.schema(),
+    .from = x.from(),
+    .to = x.to(),
+    .now_in = static_cast<sql_move::phase>(x.phase()),
+    .claim = x.claim(),
+    .has_begun = x.has_begun(),
+    .is_cancelled = x.is_cancelled(),
+    .is_refused = x.is_refused(),
+    .attempts = x.attempts(),
+    .failure = x.failure(),
+    .rows = x.rows(),
+    .bytes = x.bytes(),
+    .behind_bytes = x.behind_bytes(),
+    .pause = std::chrono::milliseconds{x.pause_ms()},
+    .ended = wall_point{std::chrono::milliseconds{x.ended_ms()}},
+    .events = {x.events().begin(), x.events().end()}};
+}
+
+std::string print_sql_move(const sql_move& x) {
+  using std::chrono::milliseconds;
+  auto to = sql::v1::MoveRecord{};
+  to.set_id(x.id);
+  to.set_schema(x.schema);
+  to.set_from(x.from);
+  to.set_to(x.to);
+  to.set_phase(static_cast<sql::v1::MoveRecord::Phase>(x.now_in));
+  to.set_claim(x.claim);
+  to.set_has_begun(x.has_begun);
+  to.set_is_cancelled(x.is_cancelled);
+  to.set_is_refused(x.is_refused);
+  to.set_attempts(x.attempts);
+  to.set_failure(x.failure);
+  to.set_rows(x.rows);
+  to.set_bytes(x.bytes);
+  to.set_behind_bytes(x.behind_bytes);
+  to.set_pause_ms(
+    static_cast<std::uint32_t>(std::chrono::ceil<milliseconds>(x.pause).count()));
+  to.set_ended_ms(std::chrono::floor<milliseconds>(x.ended.time_since_epoch()).count());
+  to.mutable_events()->Assign(x.events.begin(), x.events.end());
+  return to.SerializeAsString();
+}
+
+std::vector<sql_move> sql_all_moves(sql_world& world) {
+  auto result = std::vector<sql_move>{};
+  for (const auto& x : world.list(move_key_prefix))
+    result.push_back(move_in(x.second));
+  return result;
+}
+
+sql_move sql_change_move(
+  sql_world& world, std::uint64_t id, const std::function<void(sql_move&)>& change) {
+  const auto key = sql_move_key(id);
+  for (auto i = 0; i < move_writes_max; ++i) {
+    const auto stored = world.read(key);
+    if (stored.version == 0)
+      sql_throw(ec::not_found, "the move has ended");
+    auto result = move_in(stored);
+    change(result);
+    auto value = print_sql_move(result);
+    if (value == stored.value || world.write(key, std::move(value), stored.version))
+      return result;
+  }
+  sql_throw(ec::busy, "others change the entry of the move all the time");
+}
+
+void sql_forget_move(sql_world& world, std::uint64_t id) {
+  const auto key = sql_move_key(id);
+  // If it has changed meanwhile, it is forgotten later.
+  if (const auto stored = world.read(key); stored.version != 0)
+    static_cast<void>(world.write(key, std::nullopt, stored.version));
+}
+
+} // namespace troupe::router

@@ -1,0 +1,46 @@
+/// Works through the moves in the catalog, one at a time. It is a duty of the keeper.
+#pragma once
+
+#include "actors/base/error.hpp"
+#include "actors/base/time.hpp"
+#include "router/sql/keeper/world.hpp"
+#include "router/sql/moves/config.hpp"
+#include "router/sql/moves/move.hpp"
+#include "router/sql/moves/servers.hpp"
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace troupe::router {
+
+class sql_mover {
+public:
+  sql_mover(sql_world& world, const sql_move_config& config, sql_move_servers_maker make)
+      : world_{world}, config_{config}, make_{std::move(make)} {}
+
+  /// Returns when nothing is left to do. Throws if it cannot read the catalog.
+  void run();
+
+private:
+  struct retry {
+    std::string subject{};
+    int failures = 0; // In a row.
+    time_point failed_at{};
+  };
+
+  [[nodiscard]] const sql_move* next_of(const std::vector<sql_move>& moves);
+  [[nodiscard]] bool is_rested(const sql_move& x, bool is_held) const;
+  void advance(const sql_move& x);
+  void forget(const sql_move& x);
+  void note(const sql_move& x, const error& why);
+
+  sql_world& world_;
+  sql_move_config config_;
+  sql_move_servers_maker make_;
+  std::map<std::uint64_t, retry> retries_; // By the ids of the moves that have failed.
+};
+
+} // namespace troupe::router

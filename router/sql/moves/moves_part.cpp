@@ -1,0 +1,139 @@
+#include "actors/engine/asio_loop.hpp"
+#include "router/sql/keeper/keeper_actor.hpp"
+#include "router/sql/moves/channel_io.hpp"
+#include "router/sql/moves/config.hpp"
+#include "router/sql/moves/move_wire.hpp"
+#include "router/sql/moves/mover.hpp"
+#include "router/sql/moves/moves.pb.h"
+#include "router/sql/moves/parts.hpp"
+#include "router/sql/moves/requests.hpp"
+#include "router/sql/moves/transfer.hpp"
+#include "router/sql/port/parts.hpp"
+#include "router/sql/protocol/config.hpp"
+
+#include <chrono>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+namespace troupe::router {
+
+namespace {
+
+/// Published on the board. Only the keeper's tasks use it.
+class move_tools {
+public:
+  explicit move_tools(const parts::environment& node) : node_{node} {}
+
+  [[nodiscard]] const sql_move_config& config() const {
+    return node_.config_of<sql_move_config>();
+  }
+
+  [[nodiscard]] sql_move_servers_maker servers(sql_world& world) {
+    if (!open_)
+      open_ = sql_socket_channels(read_files());
+    return sql_transfers(world, config(), open_);
+  }
+
+private:
+  [[nodiscard]] sql_channel_environment read_files() const {
+    const auto& port = node_.config_of<sql_config>();
+    const auto password = read_sql_password(port.password_file);
+    if (!password)
+      throw known_failure{password.error()};
+    auto result
+      = sql_channel_environment{&node_.loops->of_node().sockets(), port.user, *password};
+    if (port.server_tls == sql_switch::on) {
+      auto tls = sql_server_tls::load(port.server_ca);
+      if (!tls)
+        throw known_failure{tls.error()};
+      result.tls = std::move(*tls);
+    }
+    return result;
+  }
+
+  const parts::environment& node_;
+  sql_channel_opener open_;
+};
+
+void prepare_moves(parts::environment& in) {
+  if (in.loops == nullptr) // Simulated nodes have no database servers.
+    return;
+  auto* tools = in.make<move_tools>(in);
+  in.board->put(tools);
+  add_sql_duty(*in.board, [tools](sql_world& world) {
+    sql_mover{world, tools->config(), tools->servers(world)}.run();
+  });
+}
+
+/// `handler` returns the text of the reply.
+template <class Query>
+parts::question move_question(std::string (*handler)(sql_move_requests&, const Query&)) {
+  const auto with = [handler](move_tools* tools) {
+    return sql_task_question<Query>([handler, tools](sql_world& world, const Query& x) {
+      auto requests = sql_move_requests{world, tools->servers(world)};
+      auto reply = typename Query::Reply{};
+      reply.set_text(handler(requests, x));
+      return reply;
+    });
+  };
+  auto result = with(nullptr);
+  result.run = [with](const parts::asked& in, const std::string& body, auto done) {
+    with(in.node->board->get<move_tools*>()).run(in, body, std::move(done));
+  };
+  return result;
+}
+
+std::string answer_move(sql_move_requests& in, const sql::v1::MoveSqlSchema& x) {
+  in.dead_nodes.assign(x.dead_nodes().begin(), x.dead_nodes().end());
+  return in.move(x.schema(), x.group());
+}
+
+std::string answer_rebalance(sql_move_requests& in, const sql::v1::RebalanceSqlSlots& x) {
+  in.dead_nodes.assign(x.dead_nodes().begin(), x.dead_nodes().end());
+  return in.rebalance(x.database(), {x.groups().begin(), x.groups().end()});
+}
+
+std::string answer_cancel(sql_move_requests& in, const sql::v1::CancelSqlMoves& x) {
+  return in.cancel(x.database());
+}
+
+sql::v1::SqlMovesQuery::Reply
+list_moves(sql_world& world, const sql::v1::SqlMovesQuery&) {
+  auto result = sql::v1::SqlMovesQuery::Reply{};
+  for (const auto& x : sql_all_moves(world)) {
+    const auto gives_up
+      = (x.is_cancelled || x.is_refused) && x.now_in < sql_move::phase::cleaning;
+    auto& row = *result.add_moves();
+    row.set_schema(x.schema);
+    row.set_from(x.from);
+    row.set_to(x.to);
+    row.set_phase(std::string{gives_up ? "cancelling" : to_string(x.now_in)});
+    row.set_rows(x.rows);
+    row.set_bytes(x.bytes);
+    row.set_behind_bytes(x.behind_bytes);
+    row.set_attempts(x.attempts);
+    row.set_pause_seconds(std::chrono::duration<double>{x.pause}.count());
+    row.set_failure(x.failure);
+    if (x.now_in == sql_move::phase::done)
+      row.set_old_tables(x.archive());
+  }
+  return result;
+}
+
+} // namespace
+
+parts::part sql_moves_part() {
+  return {
+    .name = "sql-moves",
+    .stage = parts::part_stage::member,
+    .needs = {"sql-keeper"},
+    .config = {schema_of<sql_move_config>()},
+    .prepare = prepare_moves,
+    .questions
+    = {move_question(answer_move), move_question(answer_rebalance), move_question(answer_cancel), parts::seeing(sql_task_question<sql::v1::SqlMovesQuery>(list_moves))},
+  };
+}
+
+} // namespace troupe::router

@@ -1,0 +1,16 @@
+/// The part of a node that this folder describes, and its actions of the command `sql`.
+#pragma once
+
+#include "actors/parts/part.hpp"
+#include "router/sql/keeper/action.hpp"
+
+#include <vector>
+
+namespace troupe::router {
+
+/// Moves of schemas between groups of database servers.
+[[nodiscard]] parts::part sql_moves_part();
+
+[[nodiscard]] std::vector<sql_action> sql_move_actions();
+
+} // namespace troupe::router

@@ -1,0 +1,38 @@
+/// Puts moves into the catalog, and cancels them. These are tasks of the keeper. Each returns
+/// a sentence for the operator, or throws `known_failure`.
+#pragma once
+
+#include "router/sql/keeper/world.hpp"
+#include "router/sql/moves/servers.hpp"
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+namespace troupe::router {
+
+struct sql_move_requests {
+  sql_world& world;
+  sql_move_servers_maker make;
+  std::vector<std::string> dead_nodes{};
+
+  [[nodiscard]] std::string
+  move(const std::string& schema, const std::string& group) const;
+
+  /// @param groups empty: all.
+  [[nodiscard]] std::string
+  rebalance(const std::string& database, std::vector<std::string> groups) const;
+
+  /// @param name of a schema, or of a sharded database for all its schemas.
+  [[nodiscard]] std::string cancel(const std::string& name) const;
+};
+
+/// The fewest slots that have to move, with their new groups, so that only `groups` have
+/// slots and their numbers differ by at most one.
+/// @param slots the present group of each.
+/// @pre `groups` is not empty, and has no name twice.
+[[nodiscard]] std::map<std::uint32_t, std::string>
+sql_even_out(const std::vector<std::string>& slots, std::vector<std::string> groups);
+
+} // namespace troupe::router

@@ -1,0 +1,59 @@
+/// The tables of a schema, and the statements that copy and compare their rows.
+#pragma once
+
+#include "router/sql/keeper/world.hpp"
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace troupe::router {
+
+struct sql_moved_column {
+  std::string name{};
+  std::string type{};      ///< Without sizes: "varchar".
+  std::string collation{}; ///< Empty unless it is a text.
+  bool is_generated = false;
+  bool is_virtual = false;
+  bool operator==(const sql_moved_column&) const = default;
+};
+
+struct sql_moved_table {
+  std::string name{};
+  bool is_sequence = false;
+  std::vector<sql_moved_column> columns{};
+  bool operator==(const sql_moved_table&) const = default;
+};
+
+/// Without views. Sequences come first, because other tables may name them.
+[[nodiscard]] std::vector<sql_moved_table>
+sql_read_tables(sql_link& link, const std::string& schema);
+
+/// Selects the rows in a form that loses nothing.
+/// @param from the table's present name, quoted.
+[[nodiscard]] std::string sql_copy_query(const sql_moved_table& x, std::string_view from);
+
+/// Counts the rows and adds up their hashes, so their order does not matter.
+[[nodiscard]] std::string
+sql_checksum_query(const sql_moved_table& x, std::string_view from);
+
+/// Makes INSERT statements of the rows of `sql_copy_query`.
+class sql_insert_builder {
+public:
+  sql_insert_builder(const sql_moved_table& x, std::string_view into);
+
+  /// Returns false if the packet is malformed.
+  [[nodiscard]] bool add(std::string_view row);
+  [[nodiscard]] std::size_t bytes() const { return text_.size(); }
+
+  /// Empty if there is no row.
+  [[nodiscard]] std::string take();
+
+private:
+  std::string head_;
+  std::vector<std::string_view> openings_; // Of the literals. Empty: a number.
+  std::string text_;
+};
+
+} // namespace troupe::router

@@ -1,0 +1,448 @@
+#include "router/sql/moves/transfer.hpp"
+
+#include "router/sql/keeper/fit.hpp"
+#include "router/sql/moves/binlog.hpp"
+#include "router/sql/moves/fence.hpp"
+#include "router/sql/moves/objects.hpp"
+#include "router/sql/moves/obstacles.hpp"
+#include "router/sql/moves/tables.hpp"
+#include "router/sql/moves/target.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <map>
+#include <utility>
+
+#include <fmt/format.h>
+
+namespace troupe::router {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr auto batch_bytes = std::size_t{1} << 20;
+constexpr auto waiters_interval = duration{500ms};
+
+// With more tables, the time of the fence is measured at the target first.
+constexpr auto quick_tables_max = std::size_t{16};
+
+// No server has it. A new reader with this id ends the former one.
+constexpr auto reader_server_id = 0xffff'ff00U;
+
+struct binlog_end {
+  std::string file{};
+  std::uint64_t offset = 0;
+  [[nodiscard]] sql_log_place place() const { return {sql_log_number(file), offset}; }
+};
+
+binlog_end end_of_binlog(sql_link& link) {
+  const auto& server = link.server();
+  const auto is_new = server.is_mysql && !server.version.starts_with("8.0.");
+  const auto rows = link.run(is_new ? "SHOW BINARY LOG STATUS" : "SHOW MASTER STATUS");
+  if (rows.empty())
+    sql_throw(
+      ec::wrong_state, fmt::format("the master of {} has no binlog", server.group));
+  return {rows.front().at(0), sql_count_in(rows.front().at(1))};
+}
+
+std::map<std::string, std::uint64_t>
+counters_of(sql_link& link, const std::string& schema) {
+  auto result = std::map<std::string, std::uint64_t>{};
+  for (const auto& x : link.run(
+         "SELECT table_name, auto_increment FROM information_schema.tables WHERE "
+         + sql_is_named("table_schema", schema) + " AND table_type = 'BASE TABLE'"))
+    result[x.at(0)] = sql_count_in(x.at(1));
+  return result;
+}
+
+class transfer final : public sql_move_servers {
+public:
+  transfer(
+    sql_world& world, const sql_move_config& config, sql_channel_opener open,
+    sql_move& move, std::function<void()> check_in)
+      : world_{world}, config_{config}, open_{std::move(open)}, move_{move},
+        schema_{move.schema}, check_in_{std::move(check_in)} {}
+
+  void check(const sql_map& map) override {
+    if (source_ && target_)
+      sql_check_move(*source_, target_->control(), map, move_);
+    else
+      sql_check_move(*connect(move_.from), *connect(move_.to), map, move_);
+  }
+
+  void take_source() override {
+    if (source_)
+      return;
+    source_ = connect(move_.from);
+    source_->seize(sql_move_lock);
+    source_id_ = sql_count_in(source_->value("SELECT CONNECTION_ID()"));
+  }
+
+  void take_target() override {
+    if (!target_)
+      target_.emplace([this](const auto& slave) { return connect(move_.to, slave); });
+  }
+
+  void prepare(const sql_map& map) override {
+    sql_prepare_fences(*source_);
+    helper_ = connect(move_.from);
+    discard(map);
+    sql_copy_schema(*source_, target_->control(), schema_);
+    make_fit(map);
+    tables_ = sql_read_tables(*source_, schema_);
+  }
+
+  /// Only MariaDB knows the position of a snapshot.
+  [[nodiscard]] bool snapshot_stops_writes() const override {
+    return source_->server().is_mysql;
+  }
+
+  bool take_snapshot(duration patience) override {
+    if (snapshot_stops_writes())
+      return take_locked_snapshot(patience);
+    source_->run("START TRANSACTION WITH CONSISTENT SNAPSHOT");
+    for (const auto& x : source_->run("SHOW STATUS LIKE 'binlog_snapshot_%'")) {
+      if (x.at(0).ends_with("file"))
+        snapshot_.file = x.at(1);
+      else
+        snapshot_.offset = sql_count_in(x.at(1));
+    }
+    has_snapshot_ = true;
+    return true;
+  }
+
+  void copy() override {
+    // From the snapshot on, the binlog shows DDL.
+    if (sql_read_tables(*source_, schema_) != tables_)
+      sql_throw(ec::busy, "the tables have changed");
+    sql_copy_tables(*source_, target_->control(), schema_, tables_);
+    try_fence();
+    for (const auto& x : tables_)
+      copy_rows(x, x.name);
+    move_.events = sql_copy_programs(*source_, target_->control(), schema_);
+    end_snapshot();
+    sql_copy_defaults(*source_, target_->control(), schema_);
+    read_binlog();
+  }
+
+  void catch_up() override {
+    follow_to(end_of_binlog(*source_));
+    const auto groups = world_.groups();
+    if (const auto found = groups.find(move_.to); found != groups.end())
+      target_->meet_slaves(found->second.readers);
+    target_->await_slaves();
+  }
+
+  void compare() override {
+    follow_to(snapshot_);
+    auto& copy = target_->control();
+    for (const auto& x : tables_) {
+      if (x.is_sequence) // It has no snapshots.
+        continue;
+      const auto query = sql_checksum_query(x, sql_full_name(schema_, x.name));
+      source_->send_query(query);
+      copy.send_query(query);
+      const auto wanted = source_->receive_well(sql_long_deadline).rows;
+      if (copy.receive_well(sql_long_deadline).rows != wanted)
+        sql_throw(
+          ec::corrupt, fmt::format("the checksums of the table {} differ", x.name));
+    }
+    end_snapshot();
+    filter_->be_strict();
+  }
+
+  void get_ready(const sql_map& map) override {
+    make_fit(map);
+    sql_store_names(*source_, schema_, tables_);
+    raise_counters(false);
+  }
+
+  bool fence(duration patience) override {
+    const auto statement = sql_fence_statement(schema_, tables_);
+    if (statement.empty())
+      return true;
+    filter_->expect(statement);
+    if (get_locks(*source_, source_id_, *helper_, statement, patience)) {
+      sql_await_slave(*source_);
+      return true;
+    }
+    if (counters_of(*source_, schema_).contains(sql_fenced_name(tables_.size() - 1)))
+      sql_throw(ec::wrong_state, "the fence has failed halfway");
+    return false;
+  }
+
+  /// The binlog lacks the values that a transaction has taken before its rollback.
+  void drain() override {
+    follow_to(end_of_binlog(*source_));
+    for (auto i = std::size_t{0}; i < tables_.size() && tables_[i].is_sequence; ++i)
+      copy_rows(tables_[i], sql_fenced_name(i));
+    raise_counters(true);
+    target_->await_slaves();
+  }
+
+  void unfence() override {
+    sql_prepare_fences(*source_);
+    sql_lift_fence(*source_, schema_);
+    sql_await_slave(*source_);
+  }
+
+  void discard(const sql_map& map) override {
+    auto& copy = target_->control();
+    if (map.find(schema_) != nullptr) { // Slots need it as their current database.
+      sql_drop_programs(copy, schema_);
+      sql_drop_tables(copy, schema_);
+    } else if (sql_has_schema(copy, schema_)) {
+      copy.run("DROP DATABASE " + sql_quoted_name(schema_), sql_long_deadline);
+    }
+  }
+
+  void pass_events() override {
+    if (move_.events.empty())
+      return;
+    sql_drop_events(*source_, schema_);
+    sql_await_slave(*source_);
+    sql_enable_events(target_->control(), schema_, move_.events);
+  }
+
+  void retire(const sql_map& map) override {
+    if (sql_has_schema(*source_, schema_)) {
+      sql_drop_programs(*source_, schema_);
+      sql_archive_tables(*source_, schema_, move_.archive());
+      // Slots need the name of their home schema. The keeper makes the trial schema anew.
+      source_->run(
+        "DROP DATABASE IF EXISTS "
+        + sql_quoted_name(
+          map.find(schema_) == nullptr ? schema_ : sql_trial_schema(schema_)));
+    }
+    sql_await_slave(*source_);
+  }
+
+  void drop_archive() override {
+    connect(move_.from)
+      ->run(
+        "DROP DATABASE IF EXISTS " + sql_quoted_name(move_.archive()), sql_long_deadline);
+  }
+
+private:
+  std::unique_ptr<sql_channel>
+  connect(const std::string& group, const std::optional<actors::address>& slave = {}) {
+    return open_(world_, group, slave, [this] {
+      check_in_();
+      yield_to_waiters();
+    });
+  }
+
+  void make_fit(const sql_map& map) {
+    const auto sharded = std::string{map.database_of(schema_)};
+    const auto home
+      = world_.connect(sharded.empty() ? move_.from : std::string{map.group_of(sharded)});
+    const auto copy = world_.connect(move_.to);
+    if (sharded.empty())
+      sql_make_fit(*home, *copy, schema_, {});
+    else
+      sql_make_fit(*home, *copy, sharded, {schema_});
+  }
+
+  // -- locks
+
+  /// Executes a statement that locks the tables. Returns false if it had to wait too long.
+  static bool get_locks(
+    sql_channel& by, std::uint64_t id, sql_channel& other, const std::string& statement,
+    duration patience) {
+    constexpr auto timed_out = 1205;
+    constexpr auto deadlock = 1213;
+    constexpr auto killed = 1317;
+    by.send_query(statement);
+    for (; !by.has_answered(patience); patience = 50ms) {
+      const auto state = other.value(fmt::format(
+        "SELECT state FROM information_schema.processlist WHERE id = {}", id));
+      if (state.starts_with("Waiting for") && state.ends_with(" lock"))
+        other.run(fmt::format("KILL QUERY {}", id));
+    }
+    const auto why = by.receive(sql_statement_deadline).failure;
+    if (why && why->code != timed_out && why->code != deadlock && why->code != killed)
+      by.throw_error(*why);
+    return !why;
+  }
+
+  bool take_locked_snapshot(duration patience) {
+    auto locks = std::vector<std::string>{};
+    for (const auto& x : tables_)
+      locks.push_back(sql_full_name(schema_, x.name) + " READ");
+    // The locks end with this connection, and soon if the mover stalls.
+    const auto locker = connect(move_.from);
+    locker->run("SET wait_timeout = 2");
+    const auto id = sql_count_in(locker->value("SELECT CONNECTION_ID()"));
+    const auto statement = fmt::format("LOCK TABLES {}", fmt::join(locks, ", "));
+    if (!locks.empty() && !get_locks(*locker, id, *helper_, statement, patience))
+      return false;
+    source_->run("START TRANSACTION WITH CONSISTENT SNAPSHOT");
+    snapshot_ = end_of_binlog(*locker);
+    locker->run("UNLOCK TABLES");
+    has_snapshot_ = true;
+    return true;
+  }
+
+  void end_snapshot() {
+    has_snapshot_ = false;
+    source_->run("COMMIT");
+  }
+
+  /// DDL waits for the snapshot, and all other statements wait for the DDL.
+  void yield_to_waiters() {
+    if (!has_snapshot_ || world_.now() < next_look_)
+      return;
+    next_look_ = time_point::max(); // The query comes back here while it waits.
+    const auto waiters = helper_->run(fmt::format(
+      "SELECT 1 FROM information_schema.processlist WHERE state LIKE 'Waiting for %metadata "
+      "lock' AND (db = {0} OR INSTR(CAST(info AS BINARY), {0}))",
+      sql_quoted_text(schema_)));
+    if (!waiters.empty()) {
+      helper_->run(fmt::format("KILL {}", source_id_));
+      sql_throw(
+        ec::busy, "it has made way for a statement that locks a table, such as DDL");
+    }
+    next_look_ = world_.now() + waiters_interval;
+  }
+
+  /// A RENAME TABLE cannot be stopped, and its time grows with the number of tables.
+  void try_fence() {
+    if (tables_.size() <= quick_tables_max)
+      return;
+    auto least = duration::max();
+    for (const auto lifts : {false, true}) {
+      const auto began = world_.now();
+      target_->control().run(
+        sql_fence_statement(schema_, tables_, lifts), sql_long_deadline);
+      least = std::min(least, world_.now() - began);
+    }
+    if (least > config_.move_pause_max / 2)
+      sql_throw(
+        ec::too_large,
+        fmt::format(
+          "the fence of its {} tables would take {} ms; raise sql.move_pause_max to more than "
+          "twice that",
+          tables_.size(), least / 1ms));
+  }
+
+  // -- rows
+
+  /// @param name that the table has at the source.
+  void copy_rows(const sql_moved_table& x, const std::string& name) {
+    const auto is_end = [](const std::string& packet) {
+      return packet.size() <= sql_eof_bytes_max && packet.starts_with('\xfe');
+    };
+    auto inserts = sql_insert_builder{x, sql_full_name(schema_, x.name)};
+    source_->send_query(sql_copy_query(x, sql_full_name(schema_, name)));
+    auto has_columns = false;
+    while (const auto packet = source_->next_packet(sql_long_deadline)) {
+      if (is_end(*packet) || !has_columns) {
+        has_columns = is_end(*packet);
+        continue;
+      }
+      if (!inserts.add(*packet))
+        sql_throw(ec::malformed, fmt::format("a row of {} cannot be read", x.name));
+      move_.rows += x.is_sequence ? 0 : 1;
+      move_.bytes += packet->size();
+      if (inserts.bytes() >= batch_bytes)
+        target_->write(inserts.take());
+    }
+    if (inserts.bytes() > 0)
+      target_->write(inserts.take());
+  }
+
+  void raise_counters(bool is_fenced) {
+    auto wanted = counters_of(*source_, schema_);
+    auto present = counters_of(target_->control(), schema_);
+    for (auto i = std::size_t{0}; i < tables_.size(); ++i) {
+      const auto& name = tables_[i].name;
+      if (const auto x = wanted[is_fenced ? sql_fenced_name(i) : name]; x > present[name])
+        target_->control().run(fmt::format(
+          "ALTER TABLE {} AUTO_INCREMENT = {}", sql_full_name(schema_, name), x));
+    }
+  }
+
+  // -- the binlog
+
+  /// COM_BINLOG_DUMP is `[0x12][u32 offset][u16 flags][u32 server_id][file]`. With the flag 2,
+  /// MariaDB leaves no event out.
+  void read_binlog() {
+    if (snapshot_.offset > 0xffff'ffffU)
+      sql_throw(ec::too_large, "the binlog of the source is longer than 4 GiB");
+    binlog_ = connect(move_.from);
+    binlog_->run("SET @master_binlog_checksum = @@global.binlog_checksum, "
+                 "@source_binlog_checksum = @@global.binlog_checksum, "
+                 "@mariadb_slave_capability = 4");
+    filter_.emplace(
+      schema_, snapshot_.place(),
+      binlog_->value("SELECT @master_binlog_checksum") != "NONE");
+    auto command = std::string{"\x12"};
+    put_sql_integer(command, snapshot_.offset, 4);
+    put_sql_integer(command, binlog_->server().is_mysql ? 0 : 2, 2);
+    put_sql_integer(command, reader_server_id, 4);
+    binlog_->send(command + snapshot_.file, sql_answer_kind::rows);
+  }
+
+  void follow_to(const binlog_end& end) {
+    const auto goal = end.place();
+    auto left = bytes_up_to(goal);
+    while (filter_->place() < goal) {
+      const auto packet = binlog_->next_packet(sql_statement_deadline);
+      if (!packet || !packet->starts_with('\0'))
+        sql_throw(ec::link_lost, "the source sends its binlog no more");
+      const auto seconds
+        = static_cast<std::uint32_t>(world_.wall_time().time_since_epoch() / 1s);
+      if (auto why = filter_->take(std::string_view{*packet}.substr(1), seconds))
+        throw known_failure{why};
+      left -= std::min<std::uint64_t>(left, packet->size() - 1);
+      move_.behind_bytes = left;
+      if (filter_->pending_bytes() >= batch_bytes)
+        target_->apply(filter_->take_statements(), !filter_->has_savepoints());
+    }
+    target_->apply(filter_->take_statements(), true);
+    move_.behind_bytes = 0;
+  }
+
+  std::uint64_t bytes_up_to(const sql_log_place& goal) {
+    const auto from = filter_->place();
+    auto result = goal.offset;
+    if (from.file < goal.file)
+      for (const auto& x : source_->run("SHOW BINARY LOGS"))
+        if (const auto file = sql_log_number(x.at(0));
+            file >= from.file && file < goal.file)
+          result += sql_count_in(x.at(1));
+    return result - std::min(result, from.offset);
+  }
+
+  sql_world& world_;
+  sql_move_config config_;
+  sql_channel_opener open_;
+  sql_move& move_;
+  std::string schema_;
+  std::function<void()> check_in_;
+
+  std::unique_ptr<sql_channel> source_; // It has the lock, the snapshots and the fence.
+  std::uint64_t source_id_ = 0;
+  std::unique_ptr<sql_channel> helper_; // At the source too. It watches the former.
+  std::unique_ptr<sql_channel> binlog_;
+  std::optional<sql_move_target> target_;
+
+  std::vector<sql_moved_table> tables_;
+  binlog_end snapshot_;
+  bool has_snapshot_ = false;
+  time_point next_look_{};
+  std::optional<sql_binlog_filter> filter_;
+};
+
+} // namespace
+
+sql_move_servers_maker
+sql_transfers(sql_world& world, const sql_move_config& config, sql_channel_opener open) {
+  return [&world, config,
+          opener = std::move(open)](sql_move& move, std::function<void()> check_in) {
+    return std::make_unique<transfer>(world, config, opener, move, std::move(check_in));
+  };
+}
+
+} // namespace troupe::router

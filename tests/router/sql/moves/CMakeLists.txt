@@ -1,0 +1,7 @@
+troupe_test(RING unit
+  SOURCES
+    binlog_test.cpp
+    move_model.cpp
+    mover_test.cpp
+    texts_test.cpp
+  DEPS troupe::router_sql_moves ZLIB::ZLIB)
