@@ -289,6 +289,10 @@ void sql_client::look_up_database() {
 void sql_client::look_up_account(bool must_be_new) {
   all_.find_account(
     *groups_.back(), login_.login().user, must_be_new,
+    [weak = weak_from_this()] {
+      const auto self = weak.lock();
+      return !self || self->phase_ != phase::checking;
+    },
     [weak = weak_from_this(), must_be_new](const std::optional<sql_account>& found) {
       const auto self = weak.lock();
       if (!self || self->phase_ != phase::checking)

@@ -56,6 +56,22 @@ void sql_client::perform(sql_mysql_login::step next, const sql_account& account)
       groups_.back()->passwords().known().guessed_wrong(
         login_.login().user, host(), all_.servers().now());
     refuse_mysql_login(refused->why);
+  } else if (std::holds_alternative<login::wrong_proof>(next)) {
+    groups_.back()->passwords().known().guessed_wrong(
+      login_.login().user, host(), all_.servers().now());
+    perform(mysql_login_->next(mysql_facts(account)), account);
+  } else if (std::holds_alternative<login::wait_for_turn>(next)) {
+    groups_.back()->passwords().wait_for_turn(
+      {login_.login().user, host(), [weak = weak_from_this(), account](bool has_turn) {
+         const auto self = weak.lock();
+         if (!self || self->phase_ != phase::checking)
+           return;
+         if (has_turn)
+           self->perform(self->mysql_login_->next(self->mysql_facts(account)), account);
+         else
+           self->refuse_mysql_login(
+             sql_too_many_guesses(self->login_.login().user, self->host()));
+       }});
   } else {
     look_up_account(true);
   }

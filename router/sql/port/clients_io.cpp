@@ -12,6 +12,9 @@ namespace {
 
 constexpr std::size_t accounts_max = 10'000;
 
+// For each group. The checks of a server share a queue with them, and must find room.
+constexpr std::size_t account_questions_max = 1'000;
+
 boost::asio::ip::tcp::endpoint address_of(const boost::asio::ip::tcp::socket& socket) {
   auto failure = boost::system::error_code{}; // Then its first read fails, too.
   return socket.remote_endpoint(failure);
@@ -44,23 +47,36 @@ void sql_clients::refuse(boost::asio::ip::tcp::socket socket) {
 }
 
 void sql_clients::find_account(
-  sql_servers& group, const std::string& user, bool must_be_new, account_callback done) {
+  sql_servers& group, const std::string& user, bool must_be_new,
+  std::function<bool()> has_left, account_callback done) {
+  if (!is_sql_user_name(user))
+    return done(sql_account{});
   const auto found = accounts_.find({&group, user});
   const auto is_fresh
     = found != accounts_.end()
       && servers_.now() - found->second.read_at < servers_.config().accounts_interval;
   if (is_fresh && !must_be_new)
     return done(found->second.account);
-  ask({&group, user, std::move(done), servers_.now() + servers_.config().wait_max});
+  ask(
+    {&group, user, std::move(has_left), std::move(done),
+     servers_.now() + servers_.config().wait_max});
 }
 
 // While the master changes, other servers may answer, or none for a while.
 void sql_clients::ask(account_question x) {
+  if (x.has_left())
+    return;
   auto& group = *x.group;
+  auto& asked = asked_[&group];
+  if (asked >= account_questions_max)
+    return servers_.now() < x.deadline ? unanswered_.push_back(std::move(x))
+                                       : x.done(std::nullopt);
+  ++asked;
   const auto is_mysql = group.is_mysql();
   const auto query
     = is_mysql ? sql_mysql_account_query(x.user) : sql_account_query(x.user);
   group.ask(query, [this, is_mysql, x = std::move(x)](const auto& rows) {
+    --asked_[x.group];
     if (!rows && servers_.now() < x.deadline)
       return unanswered_.push_back(x);
     if (!rows)

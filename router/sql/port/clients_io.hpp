@@ -78,7 +78,8 @@ public:
   /// Finds an account in memory or at a server. None: no server answers within
   /// `sql.wait_max`.
   void find_account(
-    sql_servers& group, const std::string& user, bool must_be_new, account_callback done);
+    sql_servers& group, const std::string& user, bool must_be_new,
+    std::function<bool()> has_left, account_callback done);
 
   void forget(const sql_client& x);
 
@@ -103,6 +104,7 @@ private:
   struct account_question {
     sql_servers* group = nullptr;
     std::string user;
+    std::function<bool()> has_left;
     account_callback done;
     time_point deadline;
   };
@@ -121,7 +123,8 @@ private:
   std::uint32_t range_;
   std::function<void()> on_sweep_;
   std::map<std::pair<const sql_servers*, std::string>, known_account> accounts_;
-  std::vector<account_question> unanswered_; // Asked again by `sweep`.
+  std::vector<account_question> unanswered_;        // Asked again by `sweep`.
+  std::map<const sql_servers*, std::size_t> asked_; // Questions that a server has.
 };
 
 } // namespace troupe::router

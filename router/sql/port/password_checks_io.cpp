@@ -2,6 +2,7 @@
 
 #include "router/sql/port/servers_io.hpp"
 #include "router/sql/protocol/failures.hpp"
+#include "router/sql/protocol/mysql_account.hpp"
 #include "router/sql/protocol/mysql_login.hpp"
 
 #include <utility>
@@ -26,7 +27,19 @@ void sql_password_checks::check(question x) {
   go_on(user);
 }
 
+void sql_password_checks::wait_for_turn(guesser x) {
+  x.deadline = servers_.now() + servers_.config().wait_max;
+  guessers_.push_back(std::move(x));
+}
+
 void sql_password_checks::sweep() {
+  for (auto& x : std::exchange(guessers_, {})) {
+    const auto has_turn = known_.may_guess(x.user, x.address, servers_.now());
+    if (has_turn || servers_.now() >= x.deadline)
+      x.done(has_turn);
+    else
+      guessers_.push_back(std::move(x));
+  }
   auto names = std::vector<std::string>{};
   for (const auto& [user, _] : users_)
     names.push_back(user);
@@ -78,7 +91,8 @@ void sql_password_checks::ask_server(
   plain.charset = sql_own_charset; // The client's may be one that troupe cannot read.
   servers_.log_in_once(
     server, plain, chosen_account_query,
-    [this, user = plain.user, secret = sql_known_password{plain.key, plain.password}](
+    [this, server, user = plain.user,
+     secret = sql_known_password{plain.key, plain.password}](
       const std::optional<std::vector<sql_row>>& rows, const sql_error& why) {
       if (!rows || rows->empty())
         return answered(user, why);
@@ -86,26 +100,40 @@ void sql_password_checks::ask_server(
       // The name is empty if the server has chosen an anonymous account.
       if (!account.starts_with(user + '@'))
         return answered(user, sql_error{wrong_password, {}, {}});
-      answered(
-        user,
+      accepted(
+        server, user,
         sql_known_password{secret.key, secret.password, account.substr(user.size() + 1)});
     });
 }
 
-void sql_password_checks::answered(const std::string& user, const verdict& x) {
+// The verdict is about the account as this server has it now. The question may have another
+// stamp: one from before the account was unlocked, or one that a slave has not reached yet.
+void sql_password_checks::accepted(
+  std::size_t server, const std::string& user, const sql_known_password& x) {
+  servers_.ask_at(
+    server, sql_mysql_account_query(user), [this, user, x](const auto& rows) {
+      if (rows)
+        answered(user, x, read_sql_mysql_account(*rows).stamp);
+      else
+        answered(user, sql_error{sql_unreachable, {}, {}});
+    });
+}
+
+void sql_password_checks::answered(
+  const std::string& user, const verdict& x, const std::string& stamp) {
   const auto at = users_.find(user);
   if (at == users_.end())
     return;
   at->second.is_busy = false;
   const auto* why = std::get_if<sql_error>(&x);
-  if (why != nullptr && why->code == sql_unreachable)
+  if (why != nullptr && (why->code == sql_unreachable || is_sql_server_full(*why)))
     return; // Until `sweep`.
   const auto first = std::move(at->second.waiting.front());
   at->second.waiting.pop_front();
-  if (why == nullptr)
-    known_.add(user, first.stamp, std::get<sql_known_password>(x));
-  else
+  if (why != nullptr)
     known_.guessed_wrong(user, first.address, servers_.now());
+  else if (stamp == first.stamp)
+    known_.add(user, stamp, std::get<sql_known_password>(x));
   // The server's error names the node. If it has no account for the node, it pretends one
   // with any method.
   if (why != nullptr && (why->code == wrong_password || why->code == other_login_method || (why->code == method_is_off && first.credentials.password)))

@@ -14,6 +14,7 @@
 #include <optional>
 #include <string>
 #include <variant>
+#include <vector>
 
 namespace troupe::router {
 
@@ -34,14 +35,27 @@ public:
     time_point deadline{};
   };
 
+  struct guesser {
+    std::string user;
+    std::string address;
+    std::function<void(bool has_turn)> done; ///< Within about `sql.wait_max`.
+    time_point deadline{};
+  };
+
   /// @pre `servers` outlives it.
   explicit sql_password_checks(sql_servers& servers) : servers_{servers} {}
 
   void check(question x);
 
+  /// Waits until `sql_known_passwords::may_guess` holds.
+  void wait_for_turn(guesser x);
+
   /// Goes on with those for which no server has answered. Call it regularly.
   void sweep();
-  void close() { users_.clear(); }
+  void close() {
+    users_.clear();
+    guessers_.clear();
+  }
 
   [[nodiscard]] sql_known_passwords& known() { return known_; }
 
@@ -54,11 +68,14 @@ private:
   void go_on(const std::string& user);
   [[nodiscard]] std::optional<verdict> verdict_without_server(const question& x);
   void ask_server(std::size_t server, const sql_credentials& credentials);
-  void answered(const std::string& user, const verdict& x);
+  void accepted(std::size_t server, const std::string& user, const sql_known_password& x);
+  /// @param stamp of the account at the server that has accepted the password.
+  void answered(const std::string& user, const verdict& x, const std::string& stamp = {});
 
   sql_servers& servers_;
   sql_known_passwords known_;
   std::map<std::string, line> users_;
+  std::vector<guesser> guessers_;
 };
 
 } // namespace troupe::router

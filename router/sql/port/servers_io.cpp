@@ -2,10 +2,10 @@
 
 #include "router/sql/port/checker_io.hpp"
 #include "router/sql/protocol/command.hpp"
+#include "router/sql/protocol/failures.hpp"
 #include "router/sql/protocol/queries.hpp"
 
 #include <algorithm>
-#include <array>
 #include <chrono>
 #include <limits>
 #include <utility>
@@ -16,12 +16,7 @@ namespace troupe::router {
 
 namespace {
 
-// A server with these errors has no room at the moment.
-constexpr auto full = std::array<std::uint16_t, 3>{1040, 1203, 1226};
-
 constexpr auto proxy_refused = std::uint16_t{1130};
-
-bool is_full(const sql_error& x) { return std::ranges::find(full, x.code) != full.end(); }
 
 double seconds_of(duration x) { return std::chrono::duration<double>{x}.count(); }
 
@@ -223,7 +218,7 @@ void sql_servers::connect_failed(
   const auto lacks_proxy
     = why.code == proxy_refused && why.text.starts_with("Proxy header");
   if (
-    why.code == sql_unreachable || is_full(why)
+    why.code == sql_unreachable || is_sql_server_full(why)
     || (lacks_proxy && !config_.group.empty()))
     later_.push_back(who);
   else if (lacks_proxy && !who->has_left())

@@ -1,5 +1,7 @@
 #include "router/sql/protocol/answer.hpp"
 
+#include "router/sql/protocol/gtid.hpp"
+
 #include <algorithm>
 #include <utility>
 
@@ -258,7 +260,13 @@ std::string sql_answer::take_changes(std::string_view changes) {
       is_wanted = asked == nullptr || asked->reports(name);
     } else if (what == change::gtids) {
       content.integer(1); // There is only one encoding.
-      outcome_.position = content.text().value_or(std::string_view{});
+      auto gtids = std::string{content.text().value_or(std::string_view{})};
+      if (!outcome_.position.empty()) { // Each statement of a text reports its own.
+        auto both = sql_position{outcome_.position};
+        both.demand(sql_position{gtids});
+        gtids = to_string(both);
+      }
+      outcome_.position = std::move(gtids);
       is_wanted = asked == nullptr || (!asked->gtids.empty() && asked->gtids != "OFF");
     }
     if (is_wanted)

@@ -84,6 +84,10 @@ sql_error sql_lost_two_servers() {
     "their error logs before you repeat it"};
 }
 
+bool is_sql_server_full(const sql_error& x) {
+  return x.code == 1040 || x.code == 1203 || x.code == 1226;
+}
+
 sql_error sql_no_server_for_login() {
   return {
     1105, "08S01",

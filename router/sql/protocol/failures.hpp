@@ -45,6 +45,9 @@ namespace troupe::router {
 
 [[nodiscard]] sql_error sql_no_server_for_login();
 
+/// Whether a server has refused a login for a limit of its own or of the account.
+[[nodiscard]] bool is_sql_server_full(const sql_error& x);
+
 /// The servers are not of the kind that the client was told in its greeting.
 [[nodiscard]] sql_error sql_other_dialect(sql_dialect of_servers);
 

@@ -108,6 +108,28 @@ int rank_of_host(std::string_view host) {
 
 } // namespace
 
+bool is_sql_user_name(std::string_view x) {
+  constexpr auto bytes_max = std::size_t{128} * 3; // MariaDB's.
+  if (x.size() > bytes_max)
+    return false;
+  for (auto i = std::size_t{0}; i < x.size();) {
+    const auto first = static_cast<unsigned char>(x[i++]);
+    if (first < 0x80)
+      continue;
+    if (first < 0xc2 || first > 0xef)
+      return false;
+    auto code = first & 0x1fU;
+    for (const auto end = i + (first < 0xe0 ? 1U : 2U); i < end; ++i) {
+      if (i == x.size() || (static_cast<unsigned char>(x[i]) & 0xc0U) != 0x80)
+        return false;
+      code = code << 6 | (static_cast<unsigned char>(x[i]) & 0x3fU);
+    }
+    if (first >= 0xe0 && (code < 0x800 || (code >= 0xd800 && code <= 0xdfff)))
+      return false;
+  }
+  return true;
+}
+
 std::string sql_mysql_account_query(std::string_view user) {
   return fmt::format(mysql_account_text, sql_literal(user));
 }

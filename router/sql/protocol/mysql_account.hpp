@@ -12,6 +12,10 @@
 
 namespace troupe::router {
 
+/// Whether MySQL or MariaDB could have an account of this name: it is short, and UTF-8 with
+/// at most three bytes for a character. A server may reject the query for another.
+[[nodiscard]] bool is_sql_user_name(std::string_view x);
+
 /// As `sql_account_query` and `read_sql_account`.
 [[nodiscard]] std::string sql_mysql_account_query(std::string_view user);
 [[nodiscard]] sql_account read_sql_mysql_account(const std::vector<sql_row>& rows);

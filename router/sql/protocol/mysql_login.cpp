@@ -45,9 +45,49 @@ void sql_mysql_login::received(std::string_view payload) {
 }
 
 sql_mysql_login::step sql_mysql_login::next(const facts& x) {
-  if (stage_ != stage::proof)
-    return take_password(x);
+  // As at a server, an account does not exist for a client that its hosts exclude. Such a
+  // client must not learn whether a password is right.
+  const auto is_excluded
+    = x.checks_hosts && std::ranges::all_of(x.account.hosts, [this](const auto& each) {
+        return sql_host_includes(each.host, client_.address) == false;
+      });
+  const auto none = sql_account{};
+  const auto seen = is_excluded ? facts{none, x.is_new} : x;
+  return stage_ == stage::proof ? take_proof(seen) : take_password(seen);
+}
+
+/// Whether the node can tell without a server that the proof is right.
+bool sql_mysql_login::can_test_proof(const facts& x) const {
+  const auto& login = client_.login;
+  if (client_.challenge.empty() || is_empty_proof(login.proof))
+    return false;
+  if (login.method.empty() || login.method == sql_login_method)
+    return !x.account.passwords.empty();
+  return login.method == sql_sha2_method
+         && std::ranges::any_of(
+           x.known, [](const auto& each) { return each.password.has_value(); });
+}
+
+/// The known password that the client has proved, or null.
+const sql_known_password* sql_mysql_login::sha2_password(const facts& x) const {
+  for (const auto& each : x.known)
+    if (
+      each.password
+      && sql_sha2_proof(*each.password, client_.challenge) == client_.login.proof)
+      return &each;
+  return nullptr;
+}
+
+sql_mysql_login::step sql_mysql_login::take_proof(const facts& x) {
   const auto& account = x.account;
+  // A right proof waits as well. Otherwise the delay would give away the wrong ones.
+  if (!is_counted_ && can_test_proof(x)) {
+    if (!x.may_guess)
+      return wait_for_turn{};
+    is_counted_ = !native_key(account) && sha2_password(x) == nullptr;
+    if (is_counted_)
+      return wrong_proof{};
+  }
   const auto has_native = has_method(account, sql_login_method);
   const auto has_sha2 = has_method(account, sql_sha2_method);
   if (!has_native && !has_sha2 && !account.hosts.empty()) {
@@ -79,6 +119,7 @@ sql_mysql_login::step sql_mysql_login::switch_to(std::string_view method) {
   if (switches_ >= method_switches_max)
     return refused{denial()};
   ++switches_;
+  is_counted_ = false;
   client_.challenge = draw_sql_challenge(random_);
   client_.login.method = method;
   return ask_client{sql_login_request_payload(client_.challenge, method)};
@@ -104,9 +145,8 @@ sql_mysql_login::step sql_mysql_login::take_sha2_proof(const facts& x) {
       x.account.hosts, [](const auto& each) { return !each.has_password; });
     return is_possible ? check(x, {.password = std::string{}}) : deny(x);
   }
-  for (const auto& each : x.known)
-    if (each.password && sql_sha2_proof(*each.password, client_.challenge) == proof)
-      return admit(x, each);
+  if (const auto* known = sha2_password(x))
+    return admit(x, *known);
   if (!x.is_new)
     return read_account{};
   stage_ = stage::password;
@@ -125,6 +165,8 @@ sql_mysql_login::step sql_mysql_login::take_password(const facts& x) {
   }
   if (x.account.hosts.empty())
     return deny(x);
+  if (!x.may_guess && is_counted_) // Its own proof may have used up the turn.
+    return wait_for_turn{};
   if (!x.may_guess)
     return refused{sql_too_many_guesses(client_.login.user, client_.address)};
   if (stage_ == stage::sealed) {

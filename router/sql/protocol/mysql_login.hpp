@@ -43,7 +43,9 @@ public:
   struct ask_client {
     std::string payload; ///< `received` takes the answer.
   };
-  struct read_account {}; ///< It may have changed. Call `next` with a new one.
+  struct read_account {};  ///< It may have changed. Call `next` with a new one.
+  struct wrong_proof {};   ///< It counts for `may_guess`. Then call `next` again.
+  struct wait_for_turn {}; ///< Call `next` again as soon as `may_guess` holds.
   struct ask_server {
     sql_credentials credentials; ///< If it accepts them, call `admit`.
   };
@@ -55,7 +57,8 @@ public:
     sql_error why;
     bool is_guess = false; ///< It counts for `may_guess`.
   };
-  using step = std::variant<ask_client, read_account, ask_server, admitted, refused>;
+  using step = std::variant<
+    ask_client, read_account, wrong_proof, wait_for_turn, ask_server, admitted, refused>;
 
   /// Returns the node's key, or null if it has none.
   using key_source = std::function<const sql_rsa_key*()>;
@@ -78,6 +81,9 @@ public:
 private:
   enum class stage : std::uint8_t { proof, password, key_wanted, sealed, known };
 
+  [[nodiscard]] step take_proof(const facts& x);
+  [[nodiscard]] bool can_test_proof(const facts& x) const;
+  [[nodiscard]] const sql_known_password* sha2_password(const facts& x) const;
   [[nodiscard]] step switch_to(std::string_view method);
   [[nodiscard]] std::optional<std::string> native_key(const sql_account& x) const;
   [[nodiscard]] step take_sha2_proof(const facts& x);
@@ -93,7 +99,8 @@ private:
   stage stage_ = stage::proof;
   std::uint8_t switches_ = 0;
   bool has_sent_key_ = false;
-  std::string password_; // Encrypted while the stage is `sealed`.
+  bool is_counted_ = false; // The proof has been a `wrong_proof`.
+  std::string password_;    // Encrypted while the stage is `sealed`.
 };
 
 /// The error for a client that `sql_known_passwords::may_guess` stops.

@@ -315,7 +315,8 @@ void sql_session::take_reports(const sql_outcome& out, sql_connection_state& the
   }
   if (!out.position.empty()) {
     position_.demand(sql_position{out.position});
-    position_is_known_ = true;
+    // A MySQL slave may have a transaction without an earlier one whose GTID was lost.
+    position_is_known_ = position_is_known_ || !start_.is_mysql;
   }
   if (out.variables.empty())
     return;

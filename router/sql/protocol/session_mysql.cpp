@@ -58,8 +58,9 @@ void sql_session::take_mysql_ending(
     what.verb == sql_verb::select && !what.tables.empty() && !x.has_plain_tables) {
     has_late_reports_ = true; // A view may call a function.
   }
-  // The server forgets the GTID at the end of the answer.
-  if (has_late_reports_)
+  // The server forgets the GTID at the end of the answer. Of several statements, a result
+  // may have come before the last OK.
+  if (has_late_reports_ || what.has(sql_many))
     position_is_known_ = false;
 }
 

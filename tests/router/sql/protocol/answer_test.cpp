@@ -1,4 +1,5 @@
 #include "router/sql/protocol/answer.hpp"
+#include "router/sql/protocol/gtid.hpp"
 #include "router/sql/protocol/table.hpp"
 
 #include <string>
@@ -154,6 +155,23 @@ TEST_CASE("sql table: rows are read by the names of their columns") {
   CHECK(value_of(rows->front(), "Other").empty());
   CHECK_FALSE(read_sql_rows(sql_error_packet(1, {1, "HY000", "no"})));
   CHECK_FALSE(read_sql_rows(one_value("a", "b", 2).substr(0, 40)));
+}
+
+TEST_CASE("sql answer: the GTIDs of MySQL add up over the statements of a text") {
+  const auto server = "3e11fa47-71ca-11e1-9e33-c80aa9429562:"s;
+  const auto ok = [](std::uint8_t number, char status, const std::string& gtid) {
+    auto content = "\0"s;
+    put_sql_text(content, gtid);
+    auto change = "\3"s;
+    put_sql_text(change, content);
+    auto payload = "\0\1\0"s + status + "\x40\0\0\0"s;
+    put_sql_text(payload, change);
+    return sql_packet(number, payload);
+  };
+  auto x = sql_answer{};
+  x.begin(sql_answer_kind::result);
+  read_in_steps(x, ok(1, '\x0a', server + "5") + ok(2, '\2', server + "6"), 1000);
+  CHECK(sql_position{x.outcome().position}.covers(sql_position{server + "5-6"}));
 }
 
 } // namespace

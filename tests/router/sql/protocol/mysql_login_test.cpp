@@ -123,6 +123,8 @@ struct mysql_door {
   random_source random{1};
   bool has_tls = false;
   bool may_guess = true;
+  bool checks_hosts = false;
+  int wrong_proofs = 0;
   std::string first_method{sql_sha2_method};
 
   /// Returns the steps of a login, with blanks between them.
@@ -145,8 +147,14 @@ struct mysql_door {
     auto is_new = false;
     while (result.size() < 100) {
       const auto facts = sql_mysql_login::facts{
-        account, is_new, known.of(user, account.stamp), may_guess};
+        account, is_new, known.of(user, account.stamp), may_guess, checks_hosts};
       auto next = login.next(facts);
+      if (std::holds_alternative<sql_mysql_login::wrong_proof>(next)) {
+        ++wrong_proofs;
+        next = login.next(facts);
+      }
+      if (std::holds_alternative<sql_mysql_login::wait_for_turn>(next))
+        return result + "waits";
       if (const auto* x = std::get_if<sql_mysql_login::ask_server>(&next)) {
         if (x->credentials.key != sql_key(user == "empty_one" ? "" : "a"))
           return result + "server refuses";
@@ -225,6 +233,41 @@ TEST_CASE("sql mysql: a known password does not replace TLS") {
   CHECK(x.log_in("safe", "a") == "full server ok");
   x.has_tls = false;
   CHECK(x.log_in("safe", "a") == "1045");
+}
+
+TEST_CASE("sql mysql: proofs that the node tests are guesses, too") {
+  auto x = mysql_door{};
+  CHECK(x.log_in("app", "a") == "full rsa server ok");
+  CHECK(x.log_in("app", "a") == "fast");
+  CHECK(x.wrong_proofs == 0);
+  CHECK(x.log_in("app", "b") == "full rsa server refuses");
+  CHECK(x.log_in("old", "b") == "switch 1045");
+  CHECK(x.wrong_proofs == 2);
+  x.may_guess = false;
+  for (const auto* password : {"a", "b"}) {
+    CHECK(x.log_in("app", password) == "waits");
+    CHECK(x.log_in("old", password) == "switch waits");
+  }
+}
+
+TEST_CASE("sql mysql: an excluded host does not learn whether a password is right") {
+  auto x = mysql_door{};
+  x.accounts["app"].hosts.at(0).host = "10.0.1.%";
+  CHECK(x.log_in("app", "a") == "full rsa server ok");
+  x.checks_hosts = true;
+  CHECK(x.log_in("app", "a") == "full rsa 1045");
+  CHECK(x.log_in("app", "b") == "full rsa 1045");
+}
+
+TEST_CASE("sql mysql: the name of a user is short and well-formed") {
+  for (const auto* name : {"", "app", "o'\\", "\xc3\xbc", "\xe2\x82\xac"})
+    CHECK(is_sql_user_name(name));
+  for (const auto* name :
+       {"\xfc", "\x80", "\xc3", "\xc3x", "\xc0\x80", "\xe0\x80\x80", "\xed\xa0\x80",
+        "\xf0\x9f\x98\x80"})
+    CHECK_FALSE(is_sql_user_name(name));
+  CHECK(is_sql_user_name(std::string(384, 'a')));
+  CHECK_FALSE(is_sql_user_name(std::string(385, 'a')));
 }
 
 TEST_CASE("sql mysql: after ten wrong passwords, one is checked each second") {
