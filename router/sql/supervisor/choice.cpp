@@ -58,7 +58,8 @@ void sql_supervisor::begin_switch(sql_record& next, sql_task of_former) const {
   next.is_alone = false;
   if (auto* former = next.find(next.former)) {
     former->task = of_former;
-    former->was_master = is_mysql() && rules_.rejoins;
+    former->was_master
+      = is_mysql() && (rules_.rejoins || of_former == sql_task::ask_restart);
     former->why = of_former == sql_task::ask_restart
                     ? "it was the master before; use 'sql rejoin' to let it follow"
                     : std::string{};

@@ -81,6 +81,9 @@ void sql_supervisor::judge_slaves(sql_record& next) const {
       x.task != sql_task::none || facts->obstacle == sql_obstacle::none
       || facts->master != next.find(next.master)->address)
       continue;
+    // The next check of the master tells whether a copy would erase writes of its own.
+    if (facts->obstacle == sql_obstacle::purged && !may_follow(x.id))
+      continue;
     x.why = facts->trouble;
     x.task
       = facts->obstacle == sql_obstacle::purged ? sql_task::copy : sql_task::ask_copy;

@@ -51,7 +51,8 @@ expected<std::string> run_client(
     "--socket=" + (x.socket.starts_with('/') ? x.socket : x.data + x.socket),
     "--batch",
     has_names ? "--column-names" : "--skip-column-names",
-    "--binary-mode"};
+    "--binary-mode",
+    "--loose-skip-print-query-on-error"}; // The statement may have a password.
   if (x.dialect == sql_dialect::mariadb)
     return run_program({.command = command}, statements, deadline);
   const auto user = own_user();

@@ -60,7 +60,7 @@ error sql_supervisor::apply(const sql_group_change& x, sql_record& next) const {
   }
   if (member->task == sql_task::none && is_attached(next, member->id))
     return refuse(name + " follows the master already");
-  member->was_master = is_mysql() && member->task == sql_task::ask_restart;
+  member->was_master = member->was_master && member->task == sql_task::ask_restart;
   if (member->task == sql_task::ask_restart)
     member->task = sql_task::restart;
   else if (member->task == sql_task::ask_copy)
@@ -123,7 +123,8 @@ error sql_supervisor::accept_loss(const sql_group_change& x, sql_record& next) c
     return fail(ec::not_found, "name the server that becomes the master");
   if (facts == nullptr)
     return refuse(name_of(next, x.server) + " does not answer");
-  if (is_mysql() && next.find(x.server)->task == sql_task::copy)
+  if (const auto task = next.find(x.server)->task;
+      is_mysql() && (task == sql_task::copy || task == sql_task::leave))
     return refuse(name_of(next, x.server) + " may have only a part of its copy");
   auto present = sql_server_ids{x.server};
   for (const auto id : next.holders) {
