@@ -25,6 +25,7 @@ from messages_table import bench_messages
 from processes import run
 from redis_tables import bench_collections, bench_redis
 from sql_table import bench_sql
+from sql_tables_table import bench_sql_tables
 from stopped_node import bench_stopped_node
 from tables import (bench_calls, bench_entities, bench_get, bench_hashes, bench_keys,
                     bench_membership, bench_remote_calls, bench_set)
@@ -74,6 +75,8 @@ def compare(name, build, rounds, works):
         return with_conditions(*bench_jobs(build, rounds), rounds)
     if name == "zookeeper":
         return with_conditions(*bench_zookeeper(build, rounds), rounds)
+    if name == "sql_tables":
+        return with_conditions(*bench_sql_tables(build, rounds), rounds)
     if name == "choices":
         return with_conditions(*bench_choices(build, rounds), rounds)
     comparison = Comparison(rounds)
@@ -98,7 +101,7 @@ def write_page(path, part, text):
 def main():
     names = ["engine", "large", "loops", "grpc",
              *COMPARISONS, "redis", "collections", "choices", "http",
-             "jobs", "zookeeper", "membership"]
+             "jobs", "sql_tables", "zookeeper", "membership"]
     parser = argparse.ArgumentParser(description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("build", type=Path)

@@ -163,6 +163,8 @@ troupe_script_test(sql_move_test 2 15 FOLDERS router/sql)
 troupe_script_test(sql_disk_test 1 20 FOLDERS router/sql)
 troupe_script_test(sql_dispatcher_test 2 12 FOLDERS router/sql)
 troupe_script_test(sql_keeper_test 2 25 FOLDERS router/sql)
+troupe_script_test(sql_tables_comparison_test 3 15 FOLDERS router/sql)
+troupe_script_test(sql_tables_programs_test 2 20 FOLDERS router/sql)
 
 # Storage.
 troupe_script_test(shard_failover_test 3 45 FOLDERS storage router/data)

@@ -14,6 +14,7 @@ import subprocess
 import tempfile
 from pathlib import Path
 
+import sql_server_kind as kind
 from local_cluster import TIMEOUT, environment, free_base_port, is_gone, troupe, wait_until
 from supervised_servers import SupervisedServers
 
@@ -198,14 +199,14 @@ class ShardedGroups:
     # -- the port
 
     def login(self, user="app", node=0):
-        """Options for the programs of MariaDB."""
+        """Options for the programs that come with the server."""
         return ["--no-defaults", "-h127.0.0.1", f"-P{self.ports[node]}", f"-u{user}",
                 f"-p{PASSWORDS[user]}"]
 
     def client(self, statements, database="", user="app", node=0):
         """The result has returncode, stdout and stderr."""
         return subprocess.run(
-            ["mariadb", *self.login(user, node), "--default-character-set=utf8mb4", "-NB",
+            [kind.CLIENT, *self.login(user, node), "--default-character-set=utf8mb4", "-NB",
              *([database] if database else [])],
             input=statements, capture_output=True, text=True, timeout=TIMEOUT, check=False)
 

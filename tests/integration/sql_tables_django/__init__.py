@@ -1,0 +1,1 @@
+"""A Django app whose customers and orders are split by a key."""

@@ -1,0 +1,1 @@
+"""The second and the third migration change tables that have rows."""
