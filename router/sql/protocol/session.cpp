@@ -280,7 +280,8 @@ void sql_session::answered(
     return;
   // After SET STATEMENT the server reports temporary values, which must not be repeated. If the
   // text may also make lasting changes, the session is pinned, and so repeats nothing.
-  if (!x.what.has(sql_for_itself) || x.what.has(sql_pins))
+  has_restored_ = x.what.has(sql_for_itself);
+  if (!has_restored_ || x.what.has(sql_pins))
     take_reports(out, there);
   take_transaction(x, out, there, side);
   if (side == sql_side::reader)
@@ -325,7 +326,7 @@ void sql_session::take_reports(const sql_outcome& out, sql_connection_state& the
     if (name == "last_insert_id" || name == "identity")
       there.insert_id = insert_id_
         = number_of<std::uint64_t>({{name, value}}, name).value_or(0);
-    else if (name.starts_with("session_track"))
+    else if (name.starts_with("session_track") || (has_restored_ && name == "timestamp"))
       continue;
     else if (is_first || is_repeatable_setting(name, value))
       settings_.set(name, value);

@@ -470,6 +470,8 @@ private:
 
   // What the chores have to find out:
   bool needs_report_ = false;
+  bool has_restored_
+    = false; // The report has the values that SET STATEMENT has restored.
   std::vector<std::string> unreported_; // Variables.
   bool needs_tracking_ = false;
   bool needs_results_ = false;

@@ -387,6 +387,12 @@ private:
       result_.has(sql_for_itself) && last_.is("for")
       && (word_.is("set") || word_.is("use") || word_.is("call") || word_.is("execute")))
       mark(sql_pins);
+    if (
+      result_.has(sql_for_itself) && last_.is("for")
+      && verb_of(word_) == sql_verb::write) {
+      writes_for_itself_ = true;
+      has_values_ = false;
+    }
     look_at_keyword();
   }
 
@@ -394,7 +400,7 @@ private:
     // These name a table or an index, and its columns.
     if (
       traits_of_first(first_) == sql_defines
-      || (result_.verb == sql_verb::write && !has_values_))
+      || ((result_.verb == sql_verb::write || writes_for_itself_) && !has_values_))
       return;
     const auto is_own = last_.is(".") || first_.is("call");
     const auto traits = traits_of_call(word_.id);
@@ -524,7 +530,8 @@ private:
   sql_statement result_;
   bool is_kind_next_ = true;
   bool has_begun_ = false;
-  bool has_values_ = false; // What follows may be an expression.
+  bool writes_for_itself_ = false; // SET STATEMENT ... FOR is followed by a write.
+  bool has_values_ = false;        // What follows may be an expression.
   bool is_after_limit_ = false;
 };
 

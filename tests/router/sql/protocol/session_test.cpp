@@ -382,6 +382,16 @@ TEST_CASE("sql session: SET STATEMENT does not hide lasting changes") {
   CHECK(x.session.keeps_state());
 }
 
+TEST_CASE("sql session: a timestamp for one statement is no setting of the session") {
+  auto x = client{};
+  x.run("set statement timestamp=5 for delete from t", writer);
+  x.chore(ok(sql_autocommit, changed("timestamp", "1798447661.5")));
+  CHECK(x.session.local_setting().empty());
+  CHECK_FALSE(x.session.keeps_state());
+  x.run("set timestamp=5", writer, ok(sql_autocommit, changed("timestamp", "5")));
+  CHECK(x.session.local_setting() == "timestamp");
+}
+
 TEST_CASE("sql session: prepared statements are counted and limited") {
   auto x = client{};
   const auto prepare = "\x16select 1" + std::string(std::size_t{1} << 20, ' ');

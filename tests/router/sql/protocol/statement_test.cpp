@@ -94,6 +94,8 @@ TEST_CASE("sql statement: what no server reports is known by its words") {
   CHECK_FALSE(has("flush tables", sql_locks_tables));
   CHECK_FALSE(has("unlock tables; lock tables t read", sql_unlocks_tables));
   CHECK(has("set statement a=5 for select own_function()", sql_pins));
+  CHECK(has("set statement a=5 for insert d.t (a) values (own_function())", sql_pins));
+  CHECK_FALSE(has("set statement a=5 for insert d.t (a) values (1)", sql_pins));
   CHECK(has("set statement a=5 for create temporary table o(a int)", sql_pins));
   CHECK(has("select 1 into @a", sql_pins));
   CHECK(has("set role r", sql_sets_role));
