@@ -48,6 +48,7 @@ dialect dialect_of(const sql_merge_query& x) {
     .checks_zero_dates = !is_known || mode.find("NO_ZERO_") != mode.npos,
     .quotient_digits = read_count(x.settings.get("div_precision_increment")).value_or(4),
     .sort_bytes = read_count(x.settings.get("max_sort_length")).value_or(1024),
+    .results = std::string{x.settings.get("character_set_results")},
   };
 }
 

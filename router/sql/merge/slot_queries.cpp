@@ -230,10 +230,17 @@ std::string types_query(const merge_task& task) {
     if (x.is_grouped)
       positions.push_back(position);
   }
+  // A variable would need the master, which a read-only transaction at a slave cannot use.
+  const auto& results = task.session.results;
+  const auto is_known
+    = !results.empty()
+      && results.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789")
+           == results.npos;
   return fmt::format(
-    "SELECT operands.*, {}@@character_set_results FROM (SELECT 1) AS one_row LEFT JOIN "
+    "SELECT operands.*, {}{} FROM (SELECT 1) AS one_row LEFT JOIN "
     "(SELECT {}{}{}{} LIMIT 0) AS operands ON TRUE LIMIT 1",
-    collations, fmt::join(inner, ", "), rows_clause(*task.select),
+    collations, is_known ? "'" + results + "'" : "@@character_set_results",
+    fmt::join(inner, ", "), rows_clause(*task.select),
     positions.empty() ? "" : " GROUP BY ", fmt::join(positions, ", "));
 }
 

@@ -21,6 +21,7 @@ struct dialect {
   std::size_t quotient_digits = 4; ///< `div_precision_increment`
 
   std::size_t sort_bytes = 1024; ///< `max_sort_length`
+  std::string results{};         ///< `character_set_results`. Empty if it is not known.
 
   /// An expression that has the value of `text` in some row of the group.
   [[nodiscard]] std::string any(const std::string& text) const;

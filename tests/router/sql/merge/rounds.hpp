@@ -28,6 +28,7 @@ struct merge_session {
   bool is_mysql = false;
   std::string mode{};
   std::string select_limit{};
+  std::string results{};
   std::vector<std::string> tables{"t"}; ///< Others than `t` and `u` are derived.
   std::size_t bytes_max = 4995;         ///< A slot sends at most 1,000 rows.
 };
@@ -39,6 +40,7 @@ inline auto plan_merge(std::string_view text, const merge_session& session = {})
   query.syntax.is_mysql = session.is_mysql;
   query.settings.set("sql_mode", session.mode);
   query.settings.set("sql_select_limit", session.select_limit);
+  query.settings.set("character_set_results", session.results);
   for (const auto& name : session.tables)
     query.sources.push_back({name, name == "t" || name == "u" ? &layout : nullptr});
   return plan_sql_merge(query);

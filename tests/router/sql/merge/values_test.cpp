@@ -47,6 +47,12 @@ TEST_CASE("sql merge values: equal numbers get one text, and times keep their or
       CHECK(!merging::encode(how, text));
 }
 
+TEST_CASE("sql merge values: a slave can tell the types, because no variable is read") {
+  auto merge = merge_rounds{"SELECT a FROM t ORDER BY a", {.results = "latin1"}};
+  merge.one({text_column});
+  CHECK_HAS(tell_types(merge, {text_column}, "latin1_bin"), "troupe_1), 'latin1' FROM");
+}
+
 TEST_CASE("sql merge values: a text is sorted by its own bytes, and sent as it came") {
   auto merge = merge_rounds{"SELECT a /* x */ FROM t ORDER BY a DESC LIMIT 1, 5"};
   CHECK_HAS(merge.one({text_column}), "SELECT a /* x */ FROM t ORDER BY a DESC    ");
