@@ -346,6 +346,8 @@ void sql_dispatcher::write_within(const outcome_step& done) {
     auto writes
       = batch{.is_of_client = true, .take = [this, is_copy](std::size_t i, sql_result x) {
                 auto why = x.failure;
+                if (why && !is_copy)
+                  why = sql_failure_of_piece(*why, session().settings().get("sql_mode"));
                 if (!is_copy || targets_[i].schema == plan_.name)
                   results_.push_back(std::move(x));
                 if (!plan_.only_schema.empty() && targets_[i].schema != plan_.only_schema)

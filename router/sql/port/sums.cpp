@@ -1,5 +1,7 @@
 #include "router/sql/port/sums.hpp"
 
+#include "router/sql/map/refusal.hpp"
+
 #include <algorithm>
 #include <array>
 #include <cstdint>
@@ -67,6 +69,14 @@ sql_result sum_sql_writes(
   else if (!like.empty())
     result.info = info_with(like, sums);
   return result;
+}
+
+sql_error sql_failure_of_piece(const sql_error& x, std::string_view sql_mode) {
+  constexpr auto cannot_be_null = 1048;
+  // Without a strict mode, this fails an INSERT of one row, but is a warning among several.
+  if (x.code != cannot_be_null || sql_mode.find("STRICT_") != std::string_view::npos)
+    return x;
+  return sql_refusal(x.text + " in a row that is alone in its slot", "Give it a value");
 }
 
 // SET timestamp would tie the session to its connection.

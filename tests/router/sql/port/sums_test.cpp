@@ -35,6 +35,13 @@ TEST_CASE("sql sums: pieces with a single row count as records") {
     == "Records: 4  Duplicates: 1  Warnings: 1");
 }
 
+TEST_CASE("sql sums: an error that only a single row causes becomes a refusal") {
+  const auto null = sql_error{1048, "23000", "Column 'a' cannot be null"};
+  CHECK(sql_failure_of_piece(null, "ANSI_QUOTES").code == 1235);
+  CHECK(sql_failure_of_piece(null, "ANSI_QUOTES,STRICT_ALL_TABLES").code == 1048);
+  CHECK(sql_failure_of_piece({1062, "23000", "Duplicate entry"}, "").code == 1062);
+}
+
 TEST_CASE("sql sums: each dialect has its own way to fix the time") {
   CHECK(
     sql_at_time("DELETE FROM t", "1.5", {})
