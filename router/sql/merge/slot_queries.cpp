@@ -144,6 +144,16 @@ private:
     for (const auto& x : form_.operands)
       if (x.is_grouped)
         positions.push_back(add_plain(x) + 1);
+    // ONLY_FULL_GROUP_BY wants each item in GROUP BY that repeats one of the groups.
+    const auto& items = *task_.items;
+    for (const auto& x : form_.operands) {
+      if (!task_.session.checks_groups || !x.is_grouped || !x.item || x.is_column)
+        continue;
+      const auto text = print(items[*x.item].value);
+      for (auto i = std::size_t{0}; i < items.size(); ++i)
+        if (i != *x.item && to_.has_item[i] && print(items[i].value) == text)
+          positions.push_back(i + 1);
+    }
     if (!positions.empty())
       return fmt::format(" GROUP BY {}", fmt::join(positions, ", "));
     return form_.skips_empty_slots ? " HAVING COUNT(*) > 0" : "";

@@ -84,6 +84,12 @@ TEST_CASE(
     "GROUP BY 2");
 }
 
+TEST_CASE("sql merge: an expression that is grouped twice stays so in the slots") {
+  CHECK_HAS(
+    outline_of("SELECT -a x, -a y FROM t GROUP BY x, y", {.mode = "ONLY_FULL_GROUP_BY"}),
+    "GROUP BY 1, 2");
+}
+
 TEST_CASE("sql merge: the last word of an item is not always an alias") {
   for (const std::string item :
        {"a + INTERVAL b DAY", "CASE a WHEN 1 THEN b END", "a IS NOT NULL", "a COLLATE c",
