@@ -354,7 +354,11 @@ void sql_dispatcher::passed() {
     if (why)
       return now_.has_sent ? end(nullptr) : fail(*why);
     if (std::exchange(now_.commits_after, false) && in_transaction())
-      return commit_first([this] { passed(); });
+      return commit_first([this] {
+        if (now_.uses_relay && !now_.has_sent) // Its status has the former transaction.
+          relay_.begin_part(relay_part());
+        passed();
+      });
     if (now_.swallowed)
       return repeat_or_fail(*now_.swallowed);
     if (command_ == sql_command::prepare && now_.ending.error == 0)
