@@ -478,7 +478,9 @@ private:
     step_ = step::done;
     const auto all = std::uint64_t{rows.size()};
     const auto end = std::min(all, task_.limit.end());
-    found_rows_ = select_->counts_all ? counted_.value_or(all) : end;
+    const auto looked_at
+      = task_.limit.count == 0 ? 0 : end; // Not even at those of OFFSET.
+    found_rows_ = select_->counts_all ? counted_.value_or(all) : looked_at;
     rows.resize(end);
     rows.erase(
       rows.begin(),

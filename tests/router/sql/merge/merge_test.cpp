@@ -90,6 +90,13 @@ TEST_CASE("sql merge: an expression that is grouped twice stays so in the slots"
     "GROUP BY 1, 2");
 }
 
+TEST_CASE("sql merge: LIMIT 0 finds no rows, whatever its offset is") {
+  auto merge = merge_rounds{"SELECT a FROM t LIMIT 1, 0"};
+  merge.slots({int_column}, {table_rows{{"1"}}, table_rows{{"2"}}});
+  CHECK(merge.answer().rows.empty());
+  CHECK(merge.found_rows() == 0);
+}
+
 TEST_CASE("sql merge: the last word of an item is not always an alias") {
   for (const std::string item :
        {"a + INTERVAL b DAY", "CASE a WHEN 1 THEN b END", "a IS NOT NULL", "a COLLATE c",
