@@ -9,6 +9,16 @@
 
 #include <fmt/format.h>
 
+namespace troupe::router {
+
+sql_error sql_pieces_too_long() {
+  return sql_refusal(
+    "The copies of this statement for its slots would have more than 64 MiB",
+    "Send fewer rows or values at a time");
+}
+
+} // namespace troupe::router
+
 namespace troupe::router::planning {
 
 namespace {
@@ -319,12 +329,6 @@ sql_plan plan_routed(const sql_routing& x, const sql_named_table& main) {
 }
 
 } // namespace
-
-sql_error sql_pieces_too_long() {
-  return sql_refusal(
-    "The copies of this statement for its slots would have more than 64 MiB",
-    "Send fewer rows or values at a time");
-}
 
 sql_plan sql_routing::plan(sql_plan::kind what) const {
   auto result
