@@ -145,6 +145,7 @@ void sql_move_attempt::transfer() {
       return false;
     servers_->drain();
     change_map([this](sql_map& x) {
+      check_in(); // The longer the fence stands, the likelier is a stray table.
       check_jobs(x);
       x.groups[move_.schema] = move_.to;
       x.held.erase(move_.schema);
@@ -217,21 +218,32 @@ void sql_move_attempt::finish() {
   confirm();
   // A port with an older map repeats a statement whose table is missing, but not one whose
   // routine is. A node that does not answer must not keep the events from running.
-  const auto map = sql_current_map(world_);
-  static_cast<void>(sql_attempt([&] { sql_await_nodes(world_, map.version, 2s); }));
-  servers_->pass_events();
-  servers_->retire(map);
+  const auto version = sql_current_map(world_).version;
+  static_cast<void>(sql_attempt([&] { sql_await_nodes(world_, version, 2s); }));
+  // Somebody may have dropped the schema meanwhile, and made a new one at the source.
+  auto map = sql_current_map(world_);
+  const auto is_back = [&] { return map.group_of(move_.schema) == move_.from; };
+  if (!is_back()) {
+    servers_->pass_events();
+    map = sql_current_map(world_);
+  }
+  if (!is_back())
+    servers_->retire(map);
   move_.ended = world_.wall_time();
   move_.events.clear();
   enter(move_phase::done);
+  const auto rest = is_back()
+                      ? "has it again, so its old tables stay there as troupe_fence_N"
+                      : "keeps the old tables in " + move_.archive();
   world_.tell(
-    move_.schema, fmt::format(
-                    "it has moved from {0} to {1}; {0} keeps the old tables in {2}",
-                    move_.from, move_.to, move_.archive()));
+    move_.schema,
+    fmt::format("it has moved from {0} to {1}; {0} {2}", move_.from, move_.to, rest));
 }
 
 void sql_move_attempt::give_up() {
   if (move_.has_begun) {
+    // A frozen mover's snapshot blocks DDL there. A source that is down is no obstacle.
+    static_cast<void>(sql_attempt([this] { servers_->take_source(); }));
     servers_->take_target();
     confirm();
     servers_->discard(sql_current_map(world_));

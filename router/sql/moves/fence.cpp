@@ -36,24 +36,31 @@ std::string renaming(const std::vector<std::string>& steps) {
 
 /// Somebody may have created a table with the name of a fenced one. It keeps its rows under
 /// another name.
-void rename_back(sql_link& link, const std::string& schema, const std::string& into) {
+std::vector<std::string>
+rename_back(sql_link& link, const std::string& schema, const std::string& into) {
   auto found = read_fence(link, schema);
   auto steps = std::vector<std::string>{};
+  auto strays = std::vector<std::string>{};
   const auto rename = [&](const std::string& from, const std::string& to) {
     steps.push_back(
       fmt::format("{} TO {}", sql_full_name(schema, from), sql_full_name(into, to)));
   };
+  const auto put_aside = [&](const std::string& from, const std::string& to) {
+    rename(from, to);
+    strays.push_back(sql_full_name(into, to));
+  };
   for (const auto& [fenced, name] : found.real_names) {
     if (found.tables.erase(name) > 0)
-      rename(name, "troupe_stray_" + link.value("SELECT UUID_SHORT()"));
+      put_aside(name, "troupe_stray_" + link.value("SELECT UUID_SHORT()"));
     found.tables.erase(fenced);
     rename(fenced, name);
   }
   if (into != schema)
     for (const auto& x : found.tables)
-      rename(x, x);
+      put_aside(x, x);
   if (!steps.empty())
     link.run(renaming(steps), sql_long_deadline);
+  return strays;
 }
 
 void forget_names(sql_link& link, const std::string& schema) {
@@ -103,15 +110,16 @@ void sql_await_slave(sql_link& link) {
   link.run("REPLACE INTO mysql.troupe_fences VALUES ('', '', UUID())");
 }
 
-void sql_lift_fence(sql_link& link, const std::string& schema) {
-  rename_back(link, schema, schema);
+std::vector<std::string> sql_lift_fence(sql_link& link, const std::string& schema) {
+  return rename_back(link, schema, schema);
 }
 
-void sql_archive_tables(
+std::vector<std::string> sql_archive_tables(
   sql_link& link, const std::string& schema, const std::string& archive) {
   link.run("CREATE DATABASE IF NOT EXISTS " + sql_quoted_name(archive));
-  rename_back(link, schema, archive);
+  auto strays = rename_back(link, schema, archive);
   forget_names(link, schema);
+  return strays;
 }
 
 } // namespace troupe::router

@@ -35,12 +35,14 @@ void sql_store_names(
 /// statement that was killed while it waited for a slave.
 void sql_await_slave(sql_link& link);
 
-/// Gives fenced tables their names back, if there are any.
-void sql_lift_fence(sql_link& link, const std::string& schema);
+/// Gives fenced tables their names back, if there are any. Returns the full names of the
+/// *stray* tables: those that somebody has created behind the fence, and that it has renamed.
+[[nodiscard]] std::vector<std::string>
+sql_lift_fence(sql_link& link, const std::string& schema);
 
-/// Puts all tables into the database `archive`, under their real names.
+/// Puts all tables into the database `archive`, under their real names. Returns the strays.
 /// @pre the schema has no triggers.
-void sql_archive_tables(
-  sql_link& link, const std::string& schema, const std::string& archive);
+[[nodiscard]] std::vector<std::string>
+sql_archive_tables(sql_link& link, const std::string& schema, const std::string& archive);
 
 } // namespace troupe::router

@@ -16,6 +16,7 @@ using namespace std::chrono_literals;
 
 constexpr auto move_alert = "sql_move_fails";
 constexpr auto failures_for_alert = 3;
+constexpr auto urgent_cleanings_max = 6; // The rests between them outlast a failover.
 constexpr auto mover_interval = duration{100ms};
 
 } // namespace
@@ -41,8 +42,9 @@ void sql_mover::run() {
   }
 }
 
-/// A schema that is held comes first, and while it is held no other one begins to move. Old
-/// tables make room before their schema returns.
+/// A schema that is held comes first, and while it is held no other one begins to move. The
+/// same holds for the first tries of a clean-up, for which events wait. Old tables make room
+/// before their schema returns.
 const sql_move* sql_mover::next_of(const std::vector<sql_move>& moves) {
   const auto find = [&](const auto& is_wanted, bool is_held = false) -> const sql_move* {
     const auto found = std::ranges::find_if(
@@ -56,6 +58,13 @@ const sql_move* sql_mover::next_of(const std::vector<sql_move>& moves) {
       = [&](const sql_move& x) { return is_active(x) && map.held.contains(x.schema); };
     if (std::ranges::any_of(moves, is_held))
       return find(is_held, true);
+    const auto is_cleaning = [&](const sql_move& x) {
+      const auto found = retries_.find(x.id);
+      return is_active(x) && x.has_begun && map.group_of(x.schema) == x.to
+             && (found == retries_.end() || found->second.failures < urgent_cleanings_max);
+    };
+    if (std::ranges::any_of(moves, is_cleaning))
+      return find(is_cleaning);
   }
   if (const auto* next = find(is_active)) {
     const auto* former = find([next](const sql_move& x) {

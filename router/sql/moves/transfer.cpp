@@ -101,6 +101,9 @@ public:
   bool take_snapshot(duration patience) override {
     if (snapshot_stops_writes())
       return take_locked_snapshot(patience);
+    // The target may have commits that still wait for a slave, which a snapshot would lack.
+    if (filter_)
+      sql_await_slave(*source_);
     source_->run("START TRANSACTION WITH CONSISTENT SNAPSHOT");
     for (const auto& x : source_->run("SHOW STATUS LIKE 'binlog_snapshot_%'")) {
       if (x.at(0).ends_with("file"))
@@ -183,7 +186,7 @@ public:
 
   void unfence() override {
     sql_prepare_fences(*source_);
-    sql_lift_fence(*source_, schema_);
+    tell_strays(sql_lift_fence(*source_, schema_));
     sql_await_slave(*source_);
   }
 
@@ -208,7 +211,7 @@ public:
   void retire(const sql_map& map) override {
     if (sql_has_schema(*source_, schema_)) {
       sql_drop_programs(*source_, schema_);
-      sql_archive_tables(*source_, schema_, move_.archive());
+      tell_strays(sql_archive_tables(*source_, schema_, move_.archive()));
       // Slots need the name of their home schema. The keeper makes the trial schema anew.
       source_->run(
         "DROP DATABASE IF EXISTS "
@@ -237,11 +240,21 @@ private:
     const auto sharded = std::string{map.database_of(schema_)};
     const auto home
       = world_.connect(sharded.empty() ? move_.from : std::string{map.group_of(sharded)});
-    const auto copy = world_.connect(move_.to);
+    auto& copy = target_->control(); // A successor ends this connection.
     if (sharded.empty())
-      sql_make_fit(*home, *copy, schema_, {});
+      sql_make_fit(*home, copy, schema_, {});
     else
-      sql_make_fit(*home, *copy, sharded, {schema_});
+      sql_make_fit(*home, copy, sharded, {schema_});
+  }
+
+  void tell_strays(const std::vector<std::string>& tables) {
+    for (const auto& x : tables)
+      world_.tell(
+        schema_,
+        fmt::format(
+          "somebody has created a table in {} behind the fence; it is {} now, so "
+          "copy the rows that you need from there",
+          move_.from, x));
   }
 
   // -- locks
@@ -289,14 +302,16 @@ private:
     source_->run("COMMIT");
   }
 
-  /// DDL waits for the snapshot, and all other statements wait for the DDL.
+  /// DDL waits for the snapshot, and all other statements wait for the DDL. FLUSH TABLES
+  /// does the same, and names no database.
   void yield_to_waiters() {
     if (!has_snapshot_ || world_.now() < next_look_)
       return;
     next_look_ = time_point::max(); // The query comes back here while it waits.
     const auto waiters = helper_->run(fmt::format(
-      "SELECT 1 FROM information_schema.processlist WHERE state LIKE 'Waiting for %metadata "
-      "lock' AND (db = {0} OR INSTR(CAST(info AS BINARY), {0}))",
+      "SELECT 1 FROM information_schema.processlist WHERE (state LIKE 'Waiting for %metadata "
+      "lock' AND (db = {0} OR INSTR(CAST(info AS BINARY), {0}))) "
+      "OR (state = 'Waiting for table flush' AND time > 1)",
       sql_quoted_text(schema_)));
     if (!waiters.empty()) {
       helper_->run(fmt::format("KILL {}", source_id_));

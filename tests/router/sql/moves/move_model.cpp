@@ -246,6 +246,15 @@ void move_model::disturb(move_fault x) {
   }
 }
 
+void move_model::reload_at(const std::string& group) {
+  auto next = map_;
+  auto& former = at[std::exchange(next.groups[schema], group)];
+  former.master = former.slave = {};
+  at[group].master = at[group].slave
+    = {.exists = true, .runs_events = true, .rows = acknowledged_};
+  set_map(next);
+}
+
 void move_model::set_map(sql_map x) {
   ++x.version;
   catalog_[std::string{sql_map_key}] = {print_sql_map(x), ++last_number_};

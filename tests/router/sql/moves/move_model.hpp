@@ -65,6 +65,9 @@ public:
   /// Lets movers work. Stops early when an invariant is broken, or when all moves have ended.
   void run_for(duration length, bool stops_at_end = true);
 
+  /// As a dump, `DROP DATABASE`, `sql place` and a reload.
+  void reload_at(const std::string& group);
+
   [[nodiscard]] sql_move_servers_maker servers();
   [[nodiscard]] const sql_map& map() const { return map_; }
   [[nodiscard]] std::vector<sql_move> moves() const;

@@ -6,6 +6,7 @@
 #include <chrono>
 #include <map>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <doctest/doctest.h>
@@ -95,6 +96,78 @@ TEST_CASE("sql mover: a job makes the move begin again") {
   move_well(model, "g2");
   CHECK(model.moves().back().attempts == 2);
   CHECK(model.moves().back().failure == "a job has changed the tables of the database");
+}
+
+TEST_CASE("sql mover: a mover that stalls behind the fence does not switch") {
+  auto model = move_model{1};
+  auto fenced_steps = 0;
+  model.fault_at = [&](int) {
+    // Three steps drain the source, and the fourth reads the map for the decision.
+    if (model.at["g1"].slave.is_fenced && ++fenced_steps == 4)
+      model.sleep(model.config.move_pause_max);
+    return move_fault::none;
+  };
+  move_well(model, "g2");
+  CHECK(model.moves().back().attempts == 2);
+  CHECK(model.moves().back().failure.ends_with("longer than sql.move_pause_max"));
+}
+
+TEST_CASE("sql mover: the clean-up spares a schema that is at the source again") {
+  auto model = move_model{1};
+  auto has_struck = false;
+  model.fault_at = [&](int) {
+    if (
+      model.moves().back().now_in == move_phase::cleaning
+      && !std::exchange(has_struck, true))
+      model.reload_at("g1");
+    return move_fault::none;
+  };
+  REQUIRE_FALSE(ask_move(model, "g2"));
+  model.run_for(1min);
+  CHECK(model.violation == "");
+  CHECK(model.moves().back().now_in == move_phase::done);
+  CHECK(model.at["g1"].master.exists);
+  CHECK(model.at["g1"].master.runs_events);
+}
+
+TEST_CASE("sql mover: a clean-up that has failed precedes the next move") {
+  auto model = move_model{1};
+  REQUIRE_FALSE(ask_move(model, "g2"));
+  REQUIRE_FALSE(model.perform([&] {
+    static_cast<void>(sql_move_requests{model, model.servers()}.move("shop__02", "g2"));
+  }));
+  auto is_overtaken = false;
+  model.fault_at = [&](int) {
+    const auto moves = model.moves();
+    if (moves.front().now_in != move_phase::cleaning)
+      return move_fault::none;
+    is_overtaken = is_overtaken || moves.back().attempts > 0;
+    if (model.obstacle)
+      return move_fault::none;
+    model.obstacle = fail(ec::invalid_argument, "the servers model only one schema");
+    return move_fault::fails_before;
+  };
+  model.run_for(1min);
+  CHECK(model.violation == "");
+  CHECK(model.moves().front().now_in == move_phase::done);
+  CHECK(model.moves().front().failure == "the step has failed");
+  CHECK(model.moves().back().attempts == 1);
+  CHECK_FALSE(is_overtaken);
+}
+
+TEST_CASE("sql mover: giving up ends a former mover's connection to the source") {
+  auto model = move_model{1};
+  auto former = std::uint64_t{0};
+  auto strikes = 0;
+  model.fault_at = [&](int) {
+    if (strikes == 2 || model.moves().back().now_in != move_phase::copying)
+      return move_fault::none;
+    former = model.at["g1"].owner;
+    return ++strikes == 1 ? move_fault::cancel : move_fault::mover_dies;
+  };
+  move_well(model, "g2");
+  CHECK(model.moves().back().now_in == move_phase::cancelled);
+  CHECK(model.at["g1"].owner != former);
 }
 
 TEST_CASE("sql mover: long transactions delay the switch, but not by a new copy") {
