@@ -241,11 +241,11 @@ std::string types_query(const merge_task& task) {
       positions.push_back(position);
   }
   // A variable would need the master, which a read-only transaction at a slave cannot use.
-  const auto& results = task.session.results;
-  const auto is_known
-    = !results.empty()
-      && results.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789")
-           == results.npos;
+  // After a login, the setting has the name of a collation.
+  const auto& setting = task.session.results;
+  const auto results = setting.substr(
+    0, setting.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789"));
+  const auto is_known = !results.empty() && results.front() >= 'a';
   return fmt::format(
     "SELECT operands.*, {}{} FROM (SELECT 1) AS one_row LEFT JOIN "
     "(SELECT {}{}{}{} LIMIT 0) AS operands ON TRUE LIMIT 1",
