@@ -23,7 +23,7 @@ for_tests=(
   libclang-rt-19-dev libfaketime flake8 mypy shellcheck iproute2 iputils-arping
   tomcat10-user tomcat10-examples nginx openjdk-17-jdk-headless php-redis php-cli
   chromium chromium-driver python3-selenium
-  mariadb-backup sysbench libmariadb-java
+  mariadb-backup mariadb-client sysbench libmariadb-java
   python3-django python3-mysqldb python3-django-redis prometheus-redis-exporter
   python3-botocore zsh man-db groff-base umoci logrotate prometheus prometheus-alertmanager
   python3-jwt python3-cryptography libnss3-tools

@@ -21,7 +21,8 @@ MAY_COPY_ROWS = re.compile("distinct|group by|order by")
 ABOUT_THE_PLAN = 2 | 4 | 8 | 0x200 | 0x1000 | 0x4000 | 0x8000
 BINARY, ENUM_OR_SET = 0x80, 0x900
 INTEGERS = (1, 2, 3, 8, 9)
-NUMBERS = (*INTEGERS, 4, 5, 246)
+REALS = (4, 5)
+NUMBERS = (*INTEGERS, *REALS, 246)
 TEXTS = range(249, 255)
 
 
@@ -116,7 +117,7 @@ def without_plan(column):
         column["real name"] = b""
         if column["type"] in TEXTS:
             column.update(type="text", decimals=0, flags=column["flags"] & ~ENUM_OR_SET)
-        if column["type"] in INTEGERS:
+        if column["type"] in (*INTEGERS, *REALS):
             column["length"] = 0
     return column
 
@@ -151,7 +152,7 @@ def in_any_order(rows):
     return sorted(rows, key=lambda row: [(x is not None, x) for x in row])
 
 
-def reduced(result, step):
+def reduced(result, step, features):
     """A dictionary that is equal for all answers that a single server may give."""
     may_be_copied = MAY_COPY_ROWS.search(step.text)
     if result[0] == "error":
@@ -171,6 +172,9 @@ def reduced(result, step):
     if step.has_varying_warnings:
         del answer["warnings"]
         answer["info"] = re.sub(rb"Warnings: \d+", b"", answer.get("info", b""))
+    if features & mysql.FOUND_ROWS and "on duplicate key" in step.text:
+        # A slot with one row gives the same answer for a new row as for an unchanged one.
+        answer["info"] = re.sub(rb"Duplicates: \d+", b"", answer["info"])
     if result[0] == "rows":
         columns = answer["columns"] = [column_in(x, may_be_copied) for x in result[3]]
         rows = [text_row(x) if step.parameters is None else binary_row(x, columns)

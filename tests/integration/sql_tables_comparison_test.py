@@ -90,7 +90,7 @@ class SqlTablesComparison(LocalClusterTest):
     def compare(self, step, single, port):
         parts = step.parts or [step] * len(single)
         lines = [line for part, a, b in zip(parts, single, port)
-                 for line in difference(reduced(a, part), reduced(b, part))]
+                 for line in difference(*(reduced(x, part, self.port.features) for x in (a, b)))]
         if len(single) != len(port):
             lines.append(f"{len(single)} results of the single server, {len(port)} of the port")
         if lines:
@@ -105,7 +105,7 @@ class SqlTablesComparison(LocalClusterTest):
             return session.text(step.data)
         return session.execute_with(step.data, step.parameters)
 
-    def perform(self, step):
+    def perform(self, step, may_prepare_again=True):
         """Whether it has succeeded. The port goes first, because it may refuse."""
         self.history.append(step)
         if step.parameters is not None and (port := self.port.prepare_bytes(step.data)):
@@ -117,6 +117,11 @@ class SqlTablesComparison(LocalClusterTest):
                 self.port.forget(step.data)
                 return False
         port = self.send(self.port, step)
+        if is_refusal(port[-1]) and may_prepare_again and port[-1][2].endswith("Prepare it again"):
+            self.refused["execution after a change of the quoting"] += 1
+            self.single.forget(step.data)
+            self.port.forget(step.data)
+            return self.perform(self.history.pop(), may_prepare_again=False)
         if is_refusal(port[-1]):
             return self.note_refusal(step, port)
         if step.must_be_refused:

@@ -49,6 +49,7 @@ DOUBTFUL_WRITES = {
                    "(1, 6, (select count(*) from {users}))")),
     "write with LIMIT, without the key": (
         ("orders", "delete from {orders} order by user_id, n limit 2"),
+        ("countries", "update {countries} set rate = 0.5 order by iso limit 2"),
         ("users", "update {users} set flag = 0 order by id desc limit 3"),
         ("orders", "delete from {orders} where user_id in ({k}, {j}) order by n, user_id limit 1")),
     "write with other tables": (
@@ -98,7 +99,7 @@ class Generator(Reads):
         super().__init__(random)
         self.has_database = has_database
         self.node_allows_several = self.allows_several = node_allows_several
-        self.is_in_transaction = self.is_read_only = self.has_rare_setting = False
+        self.is_in_transaction = self.has_rare_setting = False
         self.fresh = itertools.count(100)  # For rows that collide with no other.
         self.common = {
             self.read_with_key: 8, self.read_of_one_row: 4, self.rich_read_with_key: 3,
@@ -199,7 +200,7 @@ class Generator(Reads):
                 f"{x.name} = " + (f"{x.name} + 1" if x.kind == "number" and self.chance(0.3)
                                   else self.value(x)) for x in self.some(table.others(), 2))
         text += self.where(source, *terms)
-        if how == "with the key" and self.chance(0.2):
+        if how == "with the key" and table.layout != "global" and self.chance(0.2):
             text += f" order by {', '.join(source.unique)} limit 1"
         is_odd = how == "with an odd key"
         return Step(f"{verb} {how}" if table.key else f"write to a table that is {table.layout}",
@@ -230,9 +231,7 @@ class Generator(Reads):
         marked = step.text
         step.text = MARK.sub(lambda x: self.literal(self.values[int(x[1])]), marked)
         sent = step.text
-        # In a read-only transaction, a server refuses to prepare a write. The port refuses to
-        # execute it.
-        if may_prepare and self.chance(0.25) and not (step.writes and self.is_read_only):
+        if may_prepare and self.chance(0.25):
             values = (self.values[int(x)] for x in MARK.findall(marked))
             step.parameters = [self.encode(x) if isinstance(x, str) else
                                bytearray(x) if isinstance(x, bytes) else x for x in values]
@@ -291,13 +290,16 @@ class Generator(Reads):
             return self.plain("transactions and savepoints", text)
 
         begin = self.pick("begin", "start transaction", "set autocommit = 0", "begin work",
-                          "start transaction with consistent snapshot",
-                          "start transaction read only")
+                          "start transaction with consistent snapshot")
         steps = [control(begin)]
-        self.is_in_transaction, self.is_read_only = True, "read only" in begin
+        self.is_in_transaction = True
         for _ in range(self.random.randint(1, 5)):
             steps += self.statements(3)
             if self.chance(0.6):
+                # With autocommit = 0, the port takes a savepoint for the begin of a transaction,
+                # and a server only the use of a table.
+                if "autocommit" in begin:
+                    steps.append(control("select count(*) from shop.notes"))
                 steps.append(control(self.pick(
                     "savepoint a", "savepoint a", "savepoint `B`", "rollback to savepoint a",
                     "rollback to a", "rollback to b", "release savepoint a",
@@ -305,8 +307,17 @@ class Generator(Reads):
         steps.append(control(self.pick("commit", "commit", "rollback")))
         if "autocommit" in begin:
             steps += [*self.statements(2), control("set autocommit = 1")]
-        self.is_in_transaction = self.is_read_only = False
+        self.is_in_transaction = False
         return steps
+
+    def read_only_transaction(self):
+        """After its first read at a slave, whatever needs the master would end it with error 1213.
+        And the port refuses a write only when it is executed, not when it is prepared."""
+        reads = [self.pick(self.read_with_keys, self.read_without_key)() for _ in range(4)]
+        return [self.plain("transactions and savepoints", "start transaction read only"),
+                self.plain("write in a read-only transaction", "delete from shop.orders "
+                           f"where user_id = {self.random.randint(1, 9)}"),
+                *map(self.finish, reads), self.plain("transactions and savepoints", "commit")]
 
     def second_slot(self):
         """By default, a program learns at once that it relies on slots being in one group."""
@@ -439,7 +450,7 @@ class Generator(Reads):
         """`choice` is the session's value of @troupe_transactions."""
         scenes = {self.statement: 200, self.transaction: 6, self.setting: 8, self.rare_setting: 2,
                   self.several_statements: 5, self.counted_rows: 2, self.second_slot: 1,
-                  self.session_state: 3, self.stored_program: 1}
+                  self.session_state: 3, self.stored_program: 1, self.read_only_transaction: 2}
         steps = [*self.filling(), self.choose_transactions(choice)]
         for goal, scene in (length // 2, self.definitions), (length, self.second_slot):
             while len(steps) < goal:

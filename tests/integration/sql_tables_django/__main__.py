@@ -100,6 +100,7 @@ def main() -> None:
     with connection.cursor() as cursor:
         cursor.execute("SELECT * FROM shop_order")
         seen.append([cursor.rowcount, [x[0] for x in cursor.description]])
+        cursor.execute("DELETE FROM shop_order")  # Only an empty table may lose its key.
     migrate("shop", "zero")
     print(json.dumps([*seen, connection.introspection.table_names()], default=str))
 
