@@ -120,26 +120,35 @@ class Growth(unittest.TestCase):
         wait_until(lambda: self.cluster.shell(f"sql rebalance shop --groups {groups}").returncode
                    == 0 or self.unfinished(), "the rebalance")
 
-    def block(self, move):
-        """A transaction at the source that keeps the move from its fence."""
-        client = mysql.Client(self.cluster.servers.ports[self.cluster.master(move["from"])])
+    def slots_of(self, group):
+        schemas = self.cluster.direct(group, r"show databases like 'shop\_\_%'").split()
+        return [schema for schema in schemas if schema[6:].isdigit()]
+
+    def block(self, group):
+        """A transaction that keeps the moves of the group's slots from their fences."""
+        client = mysql.Client(self.cluster.servers.ports[self.cluster.master(group)])
         self.addCleanup(client.close)
         client.log_in("admin", "b")
         client.query("begin")
-        client.query(f"select 1 from {move['schema']}.totals limit 1")
+        for schema in self.slots_of(group):
+            client.query(f"select 1 from {schema}.totals limit 1")
         return client
 
-    def kill_mover_at_the_fence(self, blocker):
+    def kill_mover_at_the_fence(self, blocker, source):
         """Its RENAME TABLE succeeds after its death, so a successor has to lift the fence."""
         name = next(row["master"] for row in self.cluster.ask("shards") if row["shard"] == 0)
         mover = int(name[1:]) - 1
         waiting = ("select 1 from information_schema.processlist where info like 'RENAME%' "
                    "and state like 'Waiting%'")
-        wait_until(lambda: blocker.query(waiting)[0][2], "the fence")
+        try:
+            wait_until(lambda: blocker.query(waiting)[0][2], "the fence")
+        except TimeoutError:
+            self.fail(self.moves())
         begin = time.monotonic()
         self.cluster.kill_node(mover)
         blocker.query("rollback")
         self.moves()
+        self.block(source)  # Until its master is killed.
         self.cluster.restart_node(mover)
         self.mover_deaths.append((begin, time.monotonic()))
 
@@ -157,19 +166,23 @@ class Growth(unittest.TestCase):
         wait_until(is_whole, group)
         self.failovers.append((begin, time.monotonic()))
 
-    def disturb(self, victims):
-        """The last move is kept waiting, so that it sees all faults."""
-        move = self.unfinished()[-1]
-        self.kill_mover_at_the_fence(self.block(move))
-        for victim in victims:
-            self.kill_master(move[victim])
+    def rebalance_under_faults(self, groups):
+        """Small slots move within a second, so one is kept waiting until it has seen the faults."""
+        blockers = {group: self.block(group) for group in self.cluster.groups}
+        self.rebalance(groups)
+        move = self.unfinished()[0]
+        for group, blocker in blockers.items():
+            if group != move["from"]:
+                blocker.close()
+        self.kill_master(move["to"])
+        self.kill_mover_at_the_fence(blockers[move["from"]], move["from"])
+        self.kill_master(move["from"])
 
     def rows(self):
         """Reads each slot where it is. Returns the rows, the totals, and the slots per group."""
         written, totals, slots = [], collections.Counter(), {}
         for group in self.cluster.groups:
-            slots[group] = self.cluster.direct(group, r"show databases like 'shop\_\_%'").split()
-            slots[group] = [schema for schema in slots[group] if schema[6:].isdigit()]
+            slots[group] = self.slots_of(group)
             for schema in slots[group]:
                 for line in self.cluster.direct(
                         group, f"select 0, user_id, n from {schema}.written union all "
@@ -187,10 +200,9 @@ class Growth(unittest.TestCase):
         with Writers(self.cluster.ports) as writers:
             self.cluster.add_group(servers=2)
             rounds = ["g1,g2,g3", "g1,g2"] * (ROUNDS // 2) + ["g1,g2,g3"]
-            for number, groups in enumerate(rounds):
+            for groups in rounds:
                 writers.await_progress()
-                self.rebalance(groups)
-                self.disturb(["from", "to"][::1 if number % 4 < 2 else -1])
+                self.rebalance_under_faults(groups)
                 try:
                     wait_until(lambda: not self.unfinished(), "the moves")
                 except TimeoutError:
