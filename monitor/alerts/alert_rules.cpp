@@ -133,8 +133,15 @@ void find_in_node(
 /// Nodes with the same master raise one alert.
 void find_in_databases(const cluster_facts& x, std::vector<finding>& out) {
   auto unused = std::map<std::string, std::vector<std::string>>{}; // By master.
+  auto views = std::vector<std::vector<database_facts>>{}; // Of each group, by each node.
   for (const auto& node : x.nodes) {
-    const auto& all = node.databases;
+    auto groups = std::map<std::string, std::vector<database_facts>>{};
+    for (const auto& each : node.databases)
+      groups[each.group].push_back(each);
+    for (auto& each : groups)
+      views.push_back(std::move(each.second));
+  }
+  for (const auto& all : views) {
     const auto master = std::ranges::find(all, "master", &database_facts::state);
     if (
       master == all.end() || all.size() == 1 || unused.contains(master->server)

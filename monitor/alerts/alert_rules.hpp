@@ -45,6 +45,7 @@ struct job_facts {
 struct database_facts {
   std::string server;
   std::string state; ///< "master", "slave", or why it is not used.
+  std::string group{};
 };
 
 struct node_facts {

@@ -172,6 +172,7 @@ void add_databases(const sql::v1::StatusQuery::Reply& x, NodeFactsQuery::Reply& 
     auto& to = *out.add_databases();
     to.set_server(row.server());
     to.set_state(row.state());
+    to.set_group(row.group());
   }
 }
 
@@ -303,7 +304,7 @@ node_facts facts_of(const std::string& name, const NodeFactsQuery::Reply& x) {
   for (const auto& each : x.failing_jobs().jobs())
     result.failing_jobs.reasons.emplace(each.name(), each.why());
   for (const auto& each : x.databases())
-    result.databases.push_back({each.server(), each.state()});
+    result.databases.push_back({each.server(), each.state(), each.group()});
   for (const auto& each : x.troubles())
     result.troubles.push_back(from_wire(each));
   result.unreachable_peers = {x.unreachable_peers().begin(), x.unreachable_peers().end()};

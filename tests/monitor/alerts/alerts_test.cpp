@@ -164,6 +164,14 @@ TEST_CASE("alert_rules: a database without a slave for reads raises one alert") 
     return find_conditions(facts, {});
   };
   CHECK(found_with({{"a:1", "master"}}).empty());
+  CHECK(found_with({{"a:1", "master", "g1"}, {"b:1", "master", "g2"}}).empty());
+  CHECK(
+    found_with({{"a:1", "master", "g1"},
+                {"b:1", "slave", "g1"},
+                {"c:1", "master", "g2"},
+                {"d:1", "down", "g2"}})
+      .size()
+    == 1);
   CHECK(found_with({{"a:1", "master"}, {"b:1", "late"}, {"c:1", "slave"}}).empty());
   const auto found = found_with({{"a:1", "master"}, {"b:1", "late"}, {"c:1", "down"}});
   REQUIRE(found.size() == 1);
