@@ -8,9 +8,10 @@ from sql_tables_data import CHANGING, LAST_KEPT_USER, SLOTS, SPLIT, TABLES
 from sql_tables_reads import MARK, Reads, Step
 
 ENCODINGS = {"utf8mb4": "utf-8", "latin1": "cp1252", "gbk": "gbk"}
-# The port refuses to merge a FLOAT for a prepared statement.
+# The port refuses to merge a FLOAT or a rounded DOUBLE for a prepared statement.
 MERGES_FLOAT = re.compile(
-    r"^select (?=(.*weight.* from |(a\.)?\* from .*orders))(distinct|.*(min\(|max\(| by | limit ))",
+    r"^select (?=(.*weight.* from |(a\.)?\* from .*orders))(distinct|.*(min\(|max\(| by | limit ))"
+    r"|round\(\w+\((distinct )?(\w+\.)?(ratio|weight)",
     re.DOTALL)
 AGGREGATES = re.compile(r"(count|sum|avg|min|max)\(", re.IGNORECASE)
 USUAL_MODES = ("STRICT_TRANS_TABLES", "TRADITIONAL", "", "ANSI_QUOTES,STRICT_ALL_TABLES",

@@ -116,7 +116,8 @@ std::optional<sql_error> judge_sql_model(
       sql_not_supported, "42000",
       fmt::format(
         "{}.{} has rows. Dump it with mariadb-dump or mysqldump, drop it, repeat this "
-        "command, and load the dump through the port",
+        "command, and load the dump through the port, after "
+        "SET @troupe_transactions = 'several'",
         database.name, table)};
   auto next = database.sharded();
   next.tables[table] = layout;

@@ -89,7 +89,7 @@ private:
       return refused(
         fmt::format(
           "has no column {} that can be its key", sql_quoted_name(table_.layout->key)),
-        "Add that column with ALTER TABLE");
+        "Add that column with ALTER TABLE, or name another one with 'sql table --key'");
     if (id_ && id_->what != sql_table_column::kind::integer)
       return refused(
         "has an AUTO_INCREMENT column that is no integer", "Change its type");

@@ -115,7 +115,7 @@ sql_plan plan_set_transactions(const sql_plan_input& in) {
     && (words.is(last, "null") || value == "one" || value == "several"))
     return {.what = sql_plan::kind::set_transactions, .name = value};
   return sql_refused(
-    "@troupe_transactions can only be set alone, and to a literal",
+    "@troupe_transactions can only be set alone, and only to one of three literals",
     "Use SET @troupe_transactions = 'several', 'one' or NULL");
 }
 

@@ -170,7 +170,7 @@ std::uint16_t sql_dispatcher::status() const {
   if (transaction_.is_read_only())
     result |= sql_in_read_only;
   for (const auto& x : branches_)
-    result |= x->session().status() & transaction_bits;
+    result |= static_cast<std::uint16_t>(x->session().status() & transaction_bits);
   return result;
 }
 

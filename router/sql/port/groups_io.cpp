@@ -52,8 +52,10 @@ void sql_port_groups::follow(const std::string& group, const sql_published_roles
 /// The best one last.
 std::vector<sql_servers*> sql_port_groups::by_health() const {
   auto result = std::vector<sql_servers*>{};
-  for (auto i = all_.rbegin(); i != all_.rend(); ++i)
-    result.push_back(i->second.get());
+  result.reserve(all_.size());
+  for (const auto& x : all_)
+    result.push_back(x.second.get());
+  std::ranges::reverse(result);
   std::ranges::stable_sort(
     result, std::greater{}, [](sql_servers* x) { return health_of(*x); });
   return result;

@@ -535,7 +535,7 @@ void sql_servers::roles_changed(
     log_.info("statements wait while another database server becomes the master");
   else if (before.master && !roles.master)
     log_.error("no database server accepts writes; statements wait for a new master");
-  if (!before.readers.empty() && roles.readers.empty() && roles.master)
+  if (!before.readers.empty() && roles.readers.empty() && roles.master && size() > 1)
     log_.error("no slave answers reads any more; the master has to answer all");
   if (roles.master && last_master_ != roles.master)
     if (const auto former = std::exchange(last_master_, roles.master))

@@ -81,8 +81,11 @@ std::optional<sql_error> sql_transaction::write(
         fmt::format(
           "This would write to both '{}' and '{}', which cannot commit as one",
           first.schema, x.schema),
-        R"(Write to each in a transaction of its own, or set sql.transactions or )"
-        R"(@troupe_transactions to 'several')");
+        fmt::format(
+          "{}, or set sql.transactions or @troupe_transactions to 'several'",
+          written_.empty()
+            ? "Give the statement one value of the key, in WHERE or in its rows"
+            : "Write to each in a transaction of its own"));
   for (const auto& x : targets)
     if (std::ranges::count(written_, x.schema, &sql_write_target::schema) == 0)
       written_.push_back(x);
