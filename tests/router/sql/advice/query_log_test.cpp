@@ -1,4 +1,5 @@
 #include "router/sql/advice/query_log.hpp"
+
 #include <array>
 #include <string>
 #include <string_view>

@@ -48,7 +48,8 @@ TEST_CASE("sql merge values: equal numbers get one text, and times keep their or
 }
 
 TEST_CASE("sql merge values: a slave can tell the types, because no variable is read") {
-  auto merge = merge_rounds{"SELECT a FROM t ORDER BY a", {.results = "latin1_swedish_ci"}};
+  auto merge
+    = merge_rounds{"SELECT a FROM t ORDER BY a", {.results = "latin1_swedish_ci"}};
   merge.one({text_column});
   CHECK_HAS(tell_types(merge, {text_column}, "latin1_bin"), "troupe_1), 'latin1' FROM");
 }
