@@ -181,7 +181,8 @@ TEST_CASE("sql binlog: damaged events do no harm") {
     for (auto& x : body)
       x = random.below(4) == 0 ? static_cast<char>(random()) : '\0';
     auto event = event_of("\x02\x04\x0f\x13\x17\x26\xa2\xa5\xa7"s[random.below(9)], body);
-    event.resize(event.size() - random.below(2) * random.below(event.size()));
+    if (random.below(2) == 0)
+      event.resize(event.size() - random.below(event.size()));
     refused += filter.take(event, 0) ? 1 : 0;
   }
   CHECK(refused > 2000);

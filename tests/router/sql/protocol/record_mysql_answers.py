@@ -15,6 +15,7 @@ It starts a master and a slave of its own. The lines of the file:
 import contextlib
 import re
 import sys
+from collections.abc import Iterator
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
@@ -44,43 +45,43 @@ create view plain as select any_value(v) as v from t;
 """
 
 
-def escaped(data):
+def escaped(data: bytes) -> str:
     return re.sub(rb"[^ -\[\]-~]| $", lambda x: b"\\%02x" % x[0][0], data).decode()
 
 
-def unescaped(text):
+def unescaped(text: str) -> bytes:
     return re.sub(rb"\\(..)", lambda x: bytes([int(x[1], 16)]), text.encode())
 
 
-class Recorder(mysql.Client):
-    def __init__(self, port):
+class Recorder(mysql.Client):  # type: ignore[misc]  # mypy does not follow sys.path.
+    def __init__(self, port: int) -> None:
         super().__init__(port)
-        self.packets = []
+        self.packets: list[tuple[str, int, bytes]] = []
 
-    def read(self):
+    def read(self) -> bytes:
         payload = super().read()
         self.packets.append(("<", (self.number - 1) % 256, payload))
         return payload
 
-    def send(self, payload, number=0):
+    def send(self, payload: bytes, number: int = 0) -> None:
         self.packets.append((":", number, payload))
         super().send(payload, number)
 
-    def lines_of_login(self, user, password, tls=""):
+    def lines_of_login(self, user: str, password: str, tls: str = "") -> list[str]:
         self.log_in(user, password.strip("-"),
                     features=mysql.SESSION_TRACK | (mysql.TLS if tls else 0))
         if tls:
             del self.packets[1]  # The request for TLS.
         return [f"{mark} {escaped(payload)}".rstrip() for mark, _, payload in self.packets]
 
-    def line_of_answer(self, payload):
+    def line_of_answer(self, payload: bytes) -> str:
         self.packets = []
         self.command(payload)
         return "< " + escaped(b"".join(len(x).to_bytes(3, "little") + bytes([number]) + x
                                        for _, number, x in self.packets[1:]))
 
 
-def record(group, lines):
+def record(group: MariadbGroup, lines: list[str]) -> Iterator[str]:
     group.sql(0, "flush privileges")  # The server forgets who has logged in.
     with contextlib.ExitStack() as clients:
         for line in lines:
@@ -96,7 +97,7 @@ def record(group, lines):
 
 
 @contextlib.contextmanager
-def servers():
+def servers() -> Iterator[MariadbGroup]:
     native = ["--mysql-native-password=ON"] if kind.version() >= (8, 4) else []
     with MariadbGroup(PORT, slaves=1, options=native) as group:
         group.sql(0, OBJECTS)
@@ -104,7 +105,7 @@ def servers():
         yield group
 
 
-def main():
+def main() -> None:
     if not kind.IS_MYSQL:
         sys.exit("SQL_MYSQL must name the folder of a MySQL installation")
     file = HERE / f"mysql_{kind.version()[0]}.{kind.version()[1]}_answers.txt"
