@@ -137,7 +137,10 @@ class SqlCommits(SupervisedGroupTest):
         master = self.master()
         pid = self.servers.pid(master)
         self.servers.signal(master, signal.SIGKILL)
-        wait_until(lambda: self.servers.pid(master) not in (0, pid), "its restart")
+        try:
+            wait_until(lambda: self.servers.pid(master) not in (0, pid), "its restart")
+        except TimeoutError:
+            self.fail(json.dumps(self.rows(), indent=1) + self.servers.log(master)[-3000:])
 
     def check_faults(self, count, rounds, kills=True):
         if not rounds:

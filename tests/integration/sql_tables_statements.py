@@ -8,11 +8,6 @@ from sql_tables_data import CHANGING, LAST_KEPT_USER, SLOTS, SPLIT, TABLES
 from sql_tables_reads import MARK, Reads, Step
 
 ENCODINGS = {"utf8mb4": "utf-8", "latin1": "cp1252", "gbk": "gbk"}
-# The port refuses to merge a FLOAT or a rounded DOUBLE for a prepared statement.
-MERGES_FLOAT = re.compile(
-    r"^select (?=(.*weight.* from |(a\.)?\* from .*orders))(distinct|.*(min\(|max\(| by | limit ))"
-    r"|round\(\w+\((distinct )?(\w+\.)?(ratio|weight)",
-    re.DOTALL)
 AGGREGATES = re.compile(r"(count|sum|avg|min|max)\(", re.IGNORECASE)
 USUAL_MODES = ("STRICT_TRANS_TABLES", "TRADITIONAL", "", "ANSI_QUOTES,STRICT_ALL_TABLES",
                "NO_BACKSLASH_ESCAPES", "ONLY_FULL_GROUP_BY,STRICT_TRANS_TABLES", "ANSI")
@@ -237,8 +232,6 @@ class Generator(Reads):
             step.parameters = [self.encode(x) if isinstance(x, str) else
                                bytearray(x) if isinstance(x, bytes) else x for x in values]
             sent = MARK.sub("?", marked)
-            if MERGES_FLOAT.search(marked):
-                step.is_supported = False
         step.data = self.encode(sent)
         if self.has_rare_setting or (step.writes and not self.allows_several and (
                 self.is_in_transaction or not step.is_in_one_slot)):

@@ -1,6 +1,7 @@
 troupe_library(NAME router_sql_merge
   SOURCES
     clauses.cpp
+    exact_reals.cpp
     fields.cpp
     final_query.cpp
     merge.cpp

@@ -2,6 +2,7 @@
 
 #include "router/sql/map/refusal.hpp"
 #include "router/sql/merge/clauses.hpp"
+#include "router/sql/merge/exact_reals.hpp"
 #include "router/sql/merge/final_query.hpp"
 #include "router/sql/merge/shape.hpp"
 #include "router/sql/merge/slot_queries.hpp"
@@ -78,8 +79,9 @@ enum class step : std::uint8_t {
 class slot_merge final : public sql_merge {
 public:
   slot_merge(const sql_merge_query& x, std::unique_ptr<clauses> select)
-      : schema_{x.schema}, syntax_{x.syntax},
-        bytes_max_{x.bytes_max}, select_{std::move(select)}, items_{select_->items} {
+      : schema_{x.schema}, syntax_{x.syntax}, bytes_max_{x.bytes_max},
+        needs_all_bits_{x.needs_all_bits}, select_{std::move(select)}, items_{
+                                                                         select_->items} {
     task_ = {select_.get(), &items_, dialect_of(x), select_->limit};
     if (!task_.limit.is_written)
       task_.limit.count
@@ -106,7 +108,7 @@ public:
       return cannot_merge("SQL_CALC_FOUND_ROWS of groups WITH TIES", "Count them apart");
     if (task_.limit.is_faulty)
       step_ = step::fault;
-    else if (!needs_columns())
+    else if (!needs_columns() && !needs_all_bits_)
       ask_for_rows();
     return std::nullopt;
   }
@@ -359,6 +361,12 @@ private:
   std::optional<sql_error> use_types() {
     if (auto failure = check_types(task_, answer_.columns))
       return failure;
+    if (needs_all_bits_) {
+      auto items = find_rounded_items(task_, answer_.columns);
+      if (auto* failure = std::get_if<sql_error>(&items))
+        return std::move(*failure);
+      task_.rounded_items = std::get<1>(std::move(items));
+    }
     ask_for_rows();
     return std::nullopt;
   }
@@ -388,6 +396,7 @@ private:
     answer_.warnings = std::max(answer_.warnings, x.warnings);
     if (auto failure = take_definitions(x))
       return failure;
+    use_exact_items(partial_, x.rows);
     if (!x.rows.empty())
       parts_.push_back(std::move(x.rows));
     return std::nullopt;
@@ -493,6 +502,7 @@ private:
   std::string schema_;
   sql_syntax syntax_;
   std::size_t bytes_max_;
+  bool needs_all_bits_;
   std::unique_ptr<clauses> select_;
   std::vector<source> sources_;
   known_columns known_;

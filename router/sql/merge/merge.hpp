@@ -35,8 +35,9 @@ struct sql_merge_query {
   std::string_view schema; ///< One of the slots.
   std::vector<sql_merge_source> sources;
   sql_syntax syntax{};
-  sql_settings settings{};   ///< Of the session. May be empty.
-  std::size_t bytes_max = 0; ///< Of the partial results together.
+  sql_settings settings{};     ///< Of the session. May be empty.
+  std::size_t bytes_max = 0;   ///< Of the partial results together.
+  bool needs_all_bits = false; ///< Of FLOAT and DOUBLE(M, D), whose texts are rounded.
 };
 
 struct sql_merge_round {

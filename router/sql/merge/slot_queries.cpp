@@ -55,6 +55,8 @@ public:
     const auto& select = *task_.select;
     for (auto i = std::size_t{0}; i < form_.operands.size(); ++i)
       to_.columns.push_back(add_columns(form_.operands[i], task_.types[i]));
+    for (const auto i : task_.rounded_items)
+      to_.exact_items[i] = add(fmt::format("({}) + 0e0", print((*task_.items)[i].value)));
     auto rest = form_.regroups ? regrouping() : own_grouping();
     to_.is_limited = task_.limit.end() < rows_max && may_limit();
     // The order also decides about temporary tables, and those change the types of columns.

@@ -7,6 +7,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -34,7 +35,8 @@ struct merge_task {
   dialect session{};
   row_limit limit{};
   shape form{};
-  std::vector<value_type> types{}; ///< For each operand.
+  std::vector<value_type> types{};          ///< For each operand.
+  std::vector<std::size_t> rounded_items{}; ///< See exact_reals.hpp.
 };
 
 /// The columns in which the slots send an operand.
@@ -51,6 +53,7 @@ struct partial_query {
   std::size_t width = 0;        ///< The items come first.
   std::vector<bool> has_item{}; ///< For each item. Otherwise NULL is in its place.
   std::vector<operand_columns> columns{};
+  std::map<std::size_t, std::size_t> exact_items{}; ///< The column of each rounded item.
   bool is_limited = false; ///< A slot may have more rows than it sends.
 };
 

@@ -28,6 +28,9 @@ struct sql_plan_context {
   sql_settings settings{}; ///< Of the session, such as `sql_mode`. May be empty.
   std::size_t merge_bytes_max = std::size_t{8} << 20;
 
+  /// The client gets binary rows, with columns that a text would round.
+  bool needs_all_bits = false;
+
   bool takes_many = false; ///< The client may send several statements in one text.
   bool is_whole = true;    ///< Otherwise the text is only the beginning of a long one.
 

@@ -84,7 +84,8 @@ plan_spread_read(const sql_routing& x, std::size_t block, const sql_slot_set& sl
     .sources = {},
     .syntax = x.in.words.syntax(),
     .settings = x.in.context.settings,
-    .bytes_max = x.in.context.merge_bytes_max};
+    .bytes_max = x.in.context.merge_bytes_max,
+    .needs_all_bits = x.in.context.needs_all_bits};
   for (const auto& each : x.query.sources)
     if (each.block == block)
       query.sources.push_back({std::string{each.alias}, each.table.layout});

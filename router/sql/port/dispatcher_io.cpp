@@ -250,6 +250,7 @@ sql_plan_context sql_dispatcher::context() const {
     .syntax = session().syntax(),
     .settings = session().settings(),
     .merge_bytes_max = groups_.config().merge_max.bytes,
+    .needs_all_bits = prepared_ != nullptr && !prepared_->columns.is_exact_as_text,
     .takes_many = command_ == sql_command::query && session().takes_many(),
     .is_whole = prepared_ != nullptr || size_ == payload_.size(),
     .has_parameters = now_.is_payload && command_ != sql_command::query,

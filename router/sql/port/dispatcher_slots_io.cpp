@@ -14,7 +14,6 @@ namespace troupe::router {
 namespace {
 
 constexpr auto statement_savepoint = std::string_view{"SAVEPOINT troupe_statement"};
-constexpr auto float_type = std::uint8_t{4};
 
 // Of the answer to a prepare, which has a definition for each column.
 constexpr std::size_t prepared_answer_max = std::size_t{4} << 20;
@@ -235,16 +234,6 @@ void sql_dispatcher::merge_round() {
   const auto round = plan_.merge->next();
   if (!round) {
     auto result = plan_.merge->answer();
-    const auto has_float
-      = std::ranges::count(result.columns, float_type, &sql_column_definition::type) > 0;
-    if (
-      prepared_ != nullptr
-      && (prepared_->columns.names.empty() ? has_float : !prepared_->columns.is_exact_as_text))
-      return end_reading(
-        sql_refusal(
-          "A merge would round the FLOAT or DOUBLE(M, D) columns of a prepared statement",
-          "Use CAST(... AS DOUBLE), or name the key"),
-        {});
     result.warnings = static_cast<std::uint16_t>(now_.warnings.rows.size());
     last_.found_rows = plan_.merge->found_rows();
     return end_reading(

@@ -31,12 +31,14 @@ struct merge_session {
   std::string results{};
   std::vector<std::string> tables{"t"}; ///< Others than `t` and `u` are derived.
   std::size_t bytes_max = 4995;         ///< A slot sends at most 1,000 rows.
+  bool needs_all_bits = false;
 };
 
 inline auto plan_merge(std::string_view text, const merge_session& session = {}) {
   const auto layout = sql_table_layout{.key = "k", .columns = {{"k"}, {"a"}, {"b"}}};
   auto query
     = sql_merge_query{.text = text, .schema = "s", .bytes_max = session.bytes_max};
+  query.needs_all_bits = session.needs_all_bits;
   query.syntax.is_mysql = session.is_mysql;
   query.settings.set("sql_mode", session.mode);
   query.settings.set("sql_select_limit", session.select_limit);

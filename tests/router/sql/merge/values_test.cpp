@@ -194,6 +194,29 @@ TEST_CASE("sql merge values: a sum of doubles keeps its fixed scale") {
   CHECK(merge.answer().rows == merge_rounds::rows{{"0.10"}});
 }
 
+TEST_CASE("sql merge values: a prepared statement gets all bits of a FLOAT") {
+  const auto single = sql_column_definition{.type = 4, .decimals = 31};
+  auto merge = merge_rounds{"SELECT a FROM t LIMIT 1", {.needs_all_bits = true}};
+  merge.one({single});
+  CHECK_HAS(
+    merge.slots({single, double_column}, {{{"1.23457", "1.2345677614212036"}}}),
+    "a, (a) + 0e0");
+  CHECK(merge.answer().rows == merge_rounds::rows{{"1.2345677614212036"}});
+  CHECK(outline_of("SELECT a FROM t", {.needs_all_bits = true}) == "append");
+}
+
+TEST_CASE("sql merge values: a prepared statement is refused if its bits are uncertain") {
+  const auto failure_of = [](const char* text) {
+    auto merge = merge_rounds{text, {.needs_all_bits = true}};
+    merge.one({{.type = 5, .decimals = 2}});
+    return merge.failure;
+  };
+  CHECK_HAS(failure_of("SELECT a * 3 FROM t LIMIT 1"), "would round");
+  CHECK_HAS(failure_of("SELECT ROUND(a, 2) * 3 FROM t LIMIT 1"), "would round");
+  CHECK(failure_of("SELECT ROUND(a, 2) FROM t LIMIT 1") == "");
+  CHECK(failure_of("SELECT MAX(t.a) FROM t") == "");
+}
+
 TEST_CASE("sql merge values: a formula is refused if the final query lacks its types") {
   const auto failure_of = [](const char* text, const sql_column_definition& type) {
     auto merge = merge_rounds{text};
