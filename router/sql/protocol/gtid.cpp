@@ -47,6 +47,14 @@ bool sql_position::covers(const sql_position& other) const {
   });
 }
 
+std::optional<std::uint32_t>
+sql_position::domain_beyond(const sql_position& other) const {
+  for (const auto& x : last_)
+    if (!other.last_.contains(x.first))
+      return x.first;
+  return std::nullopt;
+}
+
 void sql_position::add(const sql_position& other) {
   for (const auto& [domain, x] : other.last_) {
     auto& own = last_[domain];

@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -29,6 +30,10 @@ public:
   /// The same for transactions that a server *must* have, such as a session's own writes.
   /// It includes those in between, so that the position stays small.
   void demand(const sql_position& other);
+
+  /// The first of MariaDB's domains that `other` does not have at all.
+  [[nodiscard]] std::optional<std::uint32_t>
+  domain_beyond(const sql_position& other) const;
 
   [[nodiscard]] bool empty() const { return last_.empty() && set_.empty(); }
   bool operator==(const sql_position&) const = default;

@@ -47,6 +47,16 @@ std::string warn_of_domain(const std::string& group, const sql_records& all) {
   return {};
 }
 
+std::string warn_of_extra_domain(const sql_position& slave, const sql_position& master) {
+  const auto domain = slave.domain_beyond(master);
+  if (!domain)
+    return {};
+  return fmt::format(
+    "it has the GTID domain {}, which the master lacks, so it confirms no writes and cannot "
+    "take over; use 'sql remove', and then 'sql add' with --overwrite",
+    *domain);
+}
+
 // In decimal digits: 3 of the domain, 4 of the epoch, and 3 of the member.
 std::uint32_t
 server_id_of(std::uint32_t domain, sql_server_id member, std::uint64_t epoch) {

@@ -25,6 +25,10 @@ domain_for(const std::string& group, const sql_records& all);
 [[nodiscard]] std::string
 warn_of_domain(const std::string& group, const sql_records& all);
 
+/// The same if a slave has a domain that its master lacks. It replicates, but is no holder.
+[[nodiscard]] std::string
+warn_of_extra_domain(const sql_position& slave, const sql_position& master);
+
 /// The `server_id` of a member. It differs for each of 9,999 epochs in a row.
 /// @param epoch 0 for the value in its options.
 [[nodiscard]] std::uint32_t

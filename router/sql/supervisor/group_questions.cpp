@@ -119,9 +119,14 @@ void compare_with_master(
   const router::sql_group_view& x, router::sql_server_id id, GroupServer& row) {
   const auto master = x.servers.find(x.record.master);
   const auto& facts = x.servers.at(id).facts;
-  if (facts && master != x.servers.end() && master->second.facts)
-    for (auto& text :
-         router::warn_of_globals(facts->globals, master->second.facts->globals))
+  if (!facts || master == x.servers.end() || !master->second.facts)
+    return;
+  const auto& there = *master->second.facts;
+  for (auto& text : router::warn_of_globals(facts->globals, there.globals))
+    row.add_warnings(std::move(text));
+  if (facts->is_connected && !x.record.holders.contains(id))
+    if (auto text = router::warn_of_extra_domain(facts->received, there.applied);
+        !text.empty())
       row.add_warnings(std::move(text));
 }
 

@@ -9,6 +9,13 @@
 namespace troupe::router {
 namespace {
 
+TEST_CASE("sql domains: a slave with a domain that the master lacks gets a warning") {
+  const auto master = sql_position{"1001-1-5"};
+  CHECK(warn_of_extra_domain(sql_position{"1001-1-9"}, master).empty());
+  CHECK(warn_of_extra_domain(sql_position{"7-2-1,1001-1-5"}, master)
+          .starts_with("it has the GTID domain 7,"));
+}
+
 TEST_CASE("sql domains: each group gets another one, until none is left") {
   auto all = sql_records{};
   auto taken = std::set<std::uint32_t>{};
