@@ -132,7 +132,9 @@ class Building(LocalClusterTest):
         sources = [line for line in commands if " -c " in line]
         of_troupe = [line for line in sources if "-ffp-contract=off" in line]
         self.assertEqual([line for line in sources if "/tests/" in line or "/mall/" in line], [])
-        self.assertLess(len(sources), 230, "the sources are not compiled in batches")
+        written = [line for line in of_troupe if not line.endswith(".pb.cc")]
+        batched = sum(batch.read_text().count("#include") for batch in built.rglob("unity_*.cxx"))
+        self.assertLess(4 * len(written), batched, "the sources are not compiled in batches")
         for line in of_troupe:
             self.assertIn(" -w ", line)
         self.assertTrue([line for line in of_troupe if "router_calls_O2" in line
