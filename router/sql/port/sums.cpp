@@ -1,6 +1,7 @@
 #include "router/sql/port/sums.hpp"
 
 #include "router/sql/map/refusal.hpp"
+#include "router/sql/protocol/session.hpp"
 
 #include <algorithm>
 #include <array>
@@ -95,7 +96,7 @@ sql_at_time(std::string_view text, std::string_view seconds, const sql_syntax& s
   const auto verb = word.raw;
   const auto at = static_cast<std::size_t>(verb.data() - text.data()) + verb.size();
   return fmt::format(
-    "{} /*+ SET_VAR(timestamp={}) */{}", text.substr(0, at), seconds, text.substr(at));
+    "{} {}{}) */{}", text.substr(0, at), sql_time_hint, seconds, text.substr(at));
 }
 
 } // namespace troupe::router

@@ -281,6 +281,8 @@ void sql_session::answered(
   // After SET STATEMENT the server reports temporary values, which must not be repeated. If the
   // text may also make lasting changes, the session is pinned, and so repeats nothing.
   has_restored_ = x.what.has(sql_for_itself);
+  if (start_.is_mysql && side == sql_side::writer)
+    look_for_time_hint(x, payload);
   if (!has_restored_ || x.what.has(sql_pins))
     take_reports(out, there);
   take_transaction(x, out, there, side);
@@ -326,7 +328,9 @@ void sql_session::take_reports(const sql_outcome& out, sql_connection_state& the
     if (name == "last_insert_id" || name == "identity")
       there.insert_id = insert_id_
         = number_of<std::uint64_t>({{name, value}}, name).value_or(0);
-    else if (name.starts_with("session_track") || (has_restored_ && name == "timestamp"))
+    else if (
+      name.starts_with("session_track")
+      || ((has_restored_ || has_stopped_clock_) && name == "timestamp"))
       continue;
     else if (is_first || is_repeatable_setting(name, value))
       settings_.set(name, value);
@@ -587,6 +591,7 @@ void sql_session::lost(sql_side side, bool sent) {
   keeps_next_ = is_pinned_ = has_role_ = has_table_locks_ = has_unknown_locks_ = false;
   needs_report_ = needs_tracking_ = needs_locks_ = needs_audit_ = false;
   needs_results_ = is_unsaved_ = has_late_reports_ = needs_late_reports_ = false;
+  has_stopped_clock_ = false;
   locks_.clear();
   unreported_.clear();
   unfinished_.clear();

@@ -35,6 +35,9 @@
 
 namespace troupe::router {
 
+/// Begins the hint that gives one write at MySQL its time.
+constexpr auto sql_time_hint = std::string_view{"/*+ SET_VAR(timestamp="};
+
 /// One of the two connections of a session.
 enum class sql_side : std::uint8_t { reader, writer };
 
@@ -420,6 +423,7 @@ private:
   // In session_mysql.cpp. `next` is what would follow otherwise.
   [[nodiscard]] std::optional<sql_step>
   mysql_step(const sql_request& x, std::optional<sql_step> next, sql_side side) const;
+  void look_for_time_hint(const sql_request& x, std::string_view payload);
   [[nodiscard]] std::optional<sql_step> mysql_chore(
     const sql_connection_state& there, std::optional<sql_step> next, sql_side side,
     bool saves) const;
@@ -473,6 +477,7 @@ private:
   bool has_restored_
     = false; // The report has the values that SET STATEMENT has restored.
   std::vector<std::string> unreported_; // Variables.
+  bool has_stopped_clock_ = false;      // See `look_for_time_hint`.
   bool needs_tracking_ = false;
   bool needs_results_ = false;
   bool needs_locks_ = false;

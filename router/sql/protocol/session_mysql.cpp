@@ -40,6 +40,17 @@ std::optional<sql_step> sql_session::mysql_chore(
   return next;
 }
 
+/// After the hint, MySQL restores `timestamp` by assigning the time that it had read before. That
+/// stops the clock of the connection, so a chore starts it again, unless the client has stopped it.
+void sql_session::look_for_time_hint(const sql_request& x, std::string_view payload) {
+  if (
+    x.command != sql_command::query || x.what.is_harmless()
+    || local_setting_ == "timestamp"
+    || payload.find(sql_time_hint) == std::string_view::npos)
+    return;
+  has_stopped_clock_ = needs_report_ = true;
+}
+
 /// Only an OK has reports. The end of a result does not even say that there are some.
 void sql_session::take_mysql_ending(
   const sql_request& x, const sql_outcome& out, const sql_connection_state& there) {

@@ -304,10 +304,11 @@ std::optional<sql_step> sql_session::own_chore(
   if (has_stale_transaction(there))
     return query_step(step_kind::rollback, "ROLLBACK AND NO CHAIN NO RELEASE");
   const auto is_writer = side == sql_side::writer;
+  const auto* clock = has_stopped_clock_ ? ",@@session.timestamp=DEFAULT" : "";
   if (is_writer && !needs_tracking_ && there.reports_for_client)
-    return report_step(all_reports(there), names_after(unreported_));
+    return report_step(clock + all_reports(there), names_after(unreported_));
   if (is_writer && !needs_tracking_ && needs_report_)
-    return report_step({}, {"collation_connection"});
+    return report_step(clock, {"collation_connection"});
   if (saves && last_.of_warnings == holder_of(side))
     return warnings_step();
   auto result = is_writer ? question(saves) : std::nullopt;
@@ -432,6 +433,7 @@ void sql_session::take_report(const sql_outcome& out, sql_connection_state& ther
     = false;
   unreported_.clear();
   take_reports(out, there);
+  has_stopped_clock_ = false;
   if (is_first && start_.is_mysql && !there.has_login_names) {
     needs_results_ = true;
   } else if (is_first && (start_.is_mysql || !there.login_results.empty())) {
@@ -533,6 +535,8 @@ void sql_session::chore_failed(sql_connection_state& there, sql_side side) {
   if (side == sql_side::reader)
     return;
   is_pinned_ = true;
+  if (std::exchange(has_stopped_clock_, false))
+    take_local_setting("timestamp");
   needs_report_ = needs_tracking_ = needs_results_ = needs_locks_ = false;
   has_late_reports_ = needs_late_reports_ = false;
 }

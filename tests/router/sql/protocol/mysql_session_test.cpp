@@ -290,6 +290,16 @@ TEST_CASE("sql mysql: the chores do not remove warnings") {
   }
 }
 
+TEST_CASE("sql mysql: the clock runs again after a write with a given time") {
+  for (const auto* version : recorded_versions) {
+    auto x = mysql_connection{version, "a given time"};
+    x.run(fmt::format("INSERT {}1000.5) */ INTO guarded VALUES (2)", sql_time_hint));
+    CHECK(x.session.local_setting().empty());
+    const auto first = x.value("NOW(6)");
+    CHECK(x.value("NOW(6)") > first);
+  }
+}
+
 TEST_CASE("sql mysql: the next client has the character set of its login") {
   for (const auto* version : recorded_versions) {
     auto x = mysql_connection{version, "resets"};
