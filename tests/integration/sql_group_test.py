@@ -88,7 +88,7 @@ class SqlGroup(SupervisedGroupTest):
                     self.assertNotIn("refuses the login", row["remedy"])
             return self.is_whole()
 
-        wait_until(is_ready, "master and slaves")
+        self.wait_until_whole(is_ready)
 
     def check_members_are_refused(self):
         first, second = (f"n1:{port}" for port in self.servers.ports[:2])
@@ -165,7 +165,7 @@ class SqlGroup(SupervisedGroupTest):
         for server in range(3):
             self.servers.signal(server, signal.SIGKILL)
         writer.join()
-        wait_until(self.is_whole_again, "master and slaves")
+        self.wait_until_whole(self.is_whole_again)
         self.check_writes(acknowledged)
 
     def is_whole_again(self):
@@ -221,7 +221,7 @@ class SqlGroup(SupervisedGroupTest):
             self.servers.start(slave)
         wait_until(lambda: self.master() in slaves, "another master")
         self.assertEqual(self.servers.sql(self.master(), "select min(id) from app.written"), "-7")
-        wait_until(self.is_whole_again, "master and slaves")
+        self.wait_until_whole(self.is_whole_again)
         self.check_writes([-7])
         counts = {self.servers.sql(x, "select count(*) from app.large") for x in range(3)}
         self.assertEqual(len(counts), 1, "the former master has kept its transaction")
@@ -234,7 +234,7 @@ class SqlGroup(SupervisedGroupTest):
         write = "set global super_read_only = 0; insert into app.written values (-8)"
         wait_until(lambda: self.servers.client(slave, write).returncode == 0, "a write")
         wait_until(lambda: "it has writes of its own" in self.remedies(), "its discovery")
-        wait_until(self.is_whole_again, "master and slaves")
+        self.wait_until_whole(self.is_whole_again)
         self.assertNotIn(-8, self.check_writes([]))
 
 

@@ -120,9 +120,11 @@ class Move(unittest.TestCase):
 
     def contents(self, group):
         tables = self.direct(group, "show tables", NAME).splitlines()
-        return self.direct(group, DEFINITIONS + "".join(
+        shown = self.direct(group, DEFINITIONS + "".join(
             f"show create table `{table}`; select {COLUMNS.get(table, '*')} from `{table}`;"
-            for table in tables), NAME).splitlines()
+            for table in tables), NAME)
+        # MySQL names the character set if the definition has named the collation.
+        return shown.replace(" CHARACTER SET latin1 COLLATE", " COLLATE").splitlines()
 
     def move_of(self, name):
         return [row for row in self.cluster.ask("sql moves") if row["schema"] == name][-1]
@@ -140,7 +142,10 @@ class Move(unittest.TestCase):
         """Returns the transaction that the move waits for."""
         blocker = self.connect(self.port_of("g1"), name)
         blocker.query("begin")
-        self.assertEqual(blocker.query("insert into a values (1)")[0][0], "ok")
+        # In MySQL, a writer would already keep the move from its snapshot.
+        statement, answer = kind.either(
+            ("insert into a values (1)", "ok"), ("select * from a", "rows"))
+        self.assertEqual(blocker.query(statement)[0][0], answer)
         self.cluster.ask(f"sql move '{name}' g2")
         self.wait_for(name, "switching")
         return blocker
@@ -161,7 +166,8 @@ class Move(unittest.TestCase):
         self.assertEqual(self.contents("g2"), before)
         self.assertEqual(self.direct("g2", "select @@max_allowed_packet"), str(16 << 20))
         self.assertEqual(client.query("select twice(n) from b_outer")[0][2], [b"\x016"])
-        self.assertEqual(blocker.query("insert into a values (2)")[0][:2], ("error", 1146))
+        self.assertEqual(blocker.query("insert into a values (2)")[0][:2],
+                         ("error", kind.either(1146, 1049)))
         self.assertNotIn(NAME, self.databases("g1"))
         self.assertEqual(self.direct("g1", "select count(*) from kinds", move["old_tables"]), "3")
         self.assertIn("it has moved from g1 to g2", wait_until(
@@ -182,17 +188,18 @@ class Move(unittest.TestCase):
         blocker.query("commit")
         move = self.wait_for("altered", "done", attempts=2)
         self.assertIn("'alter ...' may have changed the schema", move["failure"])
-        self.assertEqual(self.cluster.sql("select * from a, t1", "altered"), "1\t1\t5")
+        self.assertEqual(self.cluster.sql("select count(*) from a", "altered"), kind.either("1", "0"))
+        self.assertEqual(self.cluster.sql("select * from t1", "altered"), "1\t5")
 
     def test_a_cancelled_move_leaves_nothing_behind(self):
-        self.create("stays", "create table a (id int primary key)")
+        self.create("stays", "create table a (id int primary key); insert into a values (2)")
         blocker = self.move_up_to_the_fence("stays")
         self.assertIn("stays", self.databases("g2"))
         self.cluster.ask("sql cancel stays")
         blocker.query("commit")
         self.wait_for("stays", "cancelled")
         self.assertNotIn("stays", self.databases("g2"))
-        self.assertEqual(self.cluster.sql("select * from a", "stays"), "1")
+        self.assertEqual(self.cluster.sql("select sum(id) from a", "stays"), kind.either("3", "2"))
 
     def test_what_cannot_move_is_refused_by_name(self):
         self.create("near", "create table p (id int primary key)")

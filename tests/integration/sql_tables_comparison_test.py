@@ -15,7 +15,8 @@ import zlib
 import mysql_client as mysql
 from local_cluster import LocalClusterTest, main, wait_until
 from sharded_groups import ShardedGroups
-from sql_tables_answers import STOPPED, Session, difference, in_any_order, is_refusal, reduced
+from sql_tables_answers import (STOPPED, Session, difference, in_any_order, in_other_words,
+                                is_refusal, reduced)
 from sql_tables_data import CHANGING, SLOTS, TABLES
 from sql_tables_reads import Step
 from sql_tables_statements import Generator
@@ -55,6 +56,7 @@ class SqlTablesComparison(LocalClusterTest):
         self.node_allows_several = False
         self.answered, self.refused = collections.Counter(), collections.Counter()
         self.differences = []
+        self.contradictions = 0
         self.history = []
         self.single = self.port = self.round = None
 
@@ -87,12 +89,28 @@ class SqlTablesComparison(LocalClusterTest):
              step.text[:1500], *(x[:600] for x in sent), f"after: {'; '.join(settings.values())}",
              *(f"before: {x.text[:400]}" for x in self.history[-3:-1]), *lines)
 
+    def contradicts_itself(self, step, port):
+        """Whether the single server gives the port's rows when it is asked in other words."""
+        def rows(answer):
+            return reduced(answer[0], step, self.port.features).get("values")
+
+        if step.parts or step.parameters is not None or not step.text.startswith("select"):
+            return False
+        for other in in_other_words(step.data):
+            if rows(port) is not None and rows(self.single.text(other)) == rows(port):
+                tell(f"\nThe single server contradicts itself in round {self.round}:", step.text)
+                self.contradictions += 1
+                return True
+        return False
+
     def compare(self, step, single, port):
         parts = step.parts or [step] * len(single)
         lines = [line for part, a, b in zip(parts, single, port)
                  for line in difference(*(reduced(x, part, self.port.features) for x in (a, b)))]
         if len(single) != len(port):
             lines.append(f"{len(single)} results of the single server, {len(port)} of the port")
+        if lines and lines[0].startswith("single:") and self.contradicts_itself(step, port):
+            return
         if lines:
             self.report(step, *lines)
             changes = any(x.writes or not x.text.startswith(("select", "(", "with")) for x in parts)
@@ -240,7 +258,8 @@ class SqlTablesComparison(LocalClusterTest):
             f"{self.answered[x]:4} {self.refused[x]:8}  {x}"
             for x in sorted(self.answered + self.refused)))
         tell(f"{self.answered.total()} answers, {prepared} of them to prepared statements, "
-             f"{self.refused.total()} refusals, {len(self.differences)} differences")
+             f"{self.refused.total()} refusals, {len(self.differences)} differences; "
+             f"the single server has contradicted itself {self.contradictions} times")
         self.assertEqual(len(self.differences), 0, f"SQL_SEED={SEED}")
         self.cluster.ask("sql check shop")
 

@@ -196,14 +196,16 @@ class Generator(Reads):
                 f"{x.name} = " + (f"{x.name} + 1" if x.kind == "number" and self.chance(0.3)
                                   else self.value(x)) for x in self.some(table.others(), 2))
         text += self.where(source, *terms)
-        if how == "with the key" and table.layout != "global" and self.chance(0.2):
+        has_key = how == "with the key" and table.layout != "global"
+        is_in_one_slot = has_key and (table.name != "labels" or self.encoding == "utf-8")
+        has_limit = has_key and self.chance(0.2)
+        if has_limit:
             text += f" order by {', '.join(source.unique)} limit 1"
         is_odd = how == "with an odd key"
         return Step(f"{verb} {how}" if table.key else f"write to a table that is {table.layout}",
-                    text, is_supported=not is_odd, writes=table.name, has_several_failures=True,
-                    has_varying_warnings=is_odd,
-                    is_in_one_slot=how == "with the key" and table.layout != "global"
-                    and (table.name != "labels" or self.encoding == "utf-8"))
+                    text, is_supported=not is_odd and (is_in_one_slot or not has_limit),
+                    writes=table.name, has_several_failures=True, has_varying_warnings=is_odd,
+                    is_in_one_slot=is_in_one_slot)
 
     def rich_write_with_key(self):
         return Step("write with the key and other tables", self.fill(self.pick(

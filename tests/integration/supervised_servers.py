@@ -232,9 +232,9 @@ class SupervisedGroupTest(LocalClusterTest):
             return False
         return self.servers.status(self.master(), "clients") == self.members - 1
 
-    def wait_until_whole(self):
+    def wait_until_whole(self, is_whole=None):
         try:
-            wait_until(self.is_whole, "master and slaves")
+            wait_until(is_whole or self.is_whole, "master and slaves")
         except TimeoutError:
             self.fail(json.dumps(self.rows(), indent=1))
 
