@@ -112,8 +112,8 @@ def in_other_words(data):
     # DISTINCT can ignore a column whose expression is repeated in ORDER BY.
     if data.startswith(b"select distinct"):
         yield b"set statement optimizer_switch = 'table_elimination=off' for " + data
-    # With an index, an integer column finds 10 for '9.5'.
-    if (numbers := re.sub(rb"'(\d\.5)'", rb"\1", data)) != data:
+    # With an index, an integer column finds 10 for '9.5'. RAND() rules the index out.
+    if (numbers := re.sub(rb"'(\d\.5)'", rb"(\1 + 0 * rand())", data)) != data:
         yield numbers
 
 
