@@ -188,7 +188,8 @@ class Move(unittest.TestCase):
         blocker.query("commit")
         move = self.wait_for("altered", "done", attempts=2)
         self.assertIn("'alter ...' may have changed the schema", move["failure"])
-        self.assertEqual(self.cluster.sql("select count(*) from a", "altered"), kind.either("1", "0"))
+        self.assertEqual(self.cluster.sql("select count(*) from a", "altered"),
+                         kind.either("1", "0"))
         self.assertEqual(self.cluster.sql("select * from t1", "altered"), "1\t5")
 
     def test_a_cancelled_move_leaves_nothing_behind(self):
