@@ -29,6 +29,7 @@ troupe_library(NAME apps_node
     tree_view.cpp
   DEPS troupe::router_access troupe::router_front_proxy troupe::router_sql_supervisor
     troupe::router_zookeeper_port
+    troupe::router_front_cache troupe::router_front_limits troupe::router_front_room
     troupe::router_front_certificates
     troupe::router_jobs troupe::router_backups troupe::monitor_series troupe::monitor_alerts troupe::monitor_health
     troupe::monitor_capacity troupe::monitor_http troupe::storage_clocks

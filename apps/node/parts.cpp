@@ -25,8 +25,11 @@
 #include "router/documents/parts.hpp"
 #include "router/dubbo/registry/parts.hpp"
 #include "router/entities/parts.hpp"
+#include "router/front/cache/parts.hpp"
 #include "router/front/certificates/parts.hpp"
+#include "router/front/limits/parts.hpp"
 #include "router/front/proxy/parts.hpp"
+#include "router/front/room/parts.hpp"
 #include "router/grpc/port/parts.hpp"
 #include "router/grpc/providers/parts.hpp"
 #include "router/http/parts.hpp"
@@ -53,6 +56,17 @@
 #include "storage/space/parts.hpp"
 
 namespace troupe::apps {
+
+namespace {
+
+std::vector<front_action> front_actions() {
+  auto result = router::front_cache_actions();
+  for (const auto& more : {router::front_limits_actions(), router::front_room_actions()})
+    result.insert(result.end(), more.begin(), more.end());
+  return result;
+}
+
+} // namespace
 
 const std::vector<parts::part>& node_parts() {
   static const auto result = parts::in_start_order({
@@ -98,7 +112,10 @@ const std::vector<parts::part>& node_parts() {
     monitor::inventory_part(commit_of_program()),
     monitor::settings_part(listed_settings),
     jobs::jobs_part(),
-    front_part(),
+    front_part(front_actions()),
+    router::front_cache_part(),
+    router::front_limits_part(),
+    router::front_room_part(),
     router::certificates_part(),
     router::sql_part(),
     router::sql_keeper_part(),

@@ -147,6 +147,9 @@ troupe_script_test(front_tls_test 1 35 FOLDERS router/front actors/net)
 troupe_script_test(front_import_test 3 20 FOLDERS router/front apps/front)
 troupe_script_test(front_address_test 2 12 FOLDERS router/front)
 troupe_script_test(front_memory_test 3 15 FOLDERS router/front router/http)
+troupe_script_test(front_cache_test 2 20 FOLDERS router/front/cache router/front/proxy)
+troupe_script_test(front_limits_test 2 30 FOLDERS router/front/limits)
+troupe_script_test(front_room_test 3 30 FOLDERS router/front/room)
 
 # SQL.
 troupe_script_test(sql_test 2 20 FOLDERS router/sql)
@@ -199,6 +202,8 @@ troupe_script_test(outage_test 1 90 FOLDERS monitor/alerts monitor/health monito
 troupe_script_test(listing_test 2 12 FOLDERS router/listing monitor/console NEEDS archive_app)
 troupe_script_test(console_test 4 48 FOLDERS monitor/console monitor/http NEEDS counter_app)
 troupe_script_test(live_test 1 15 FOLDERS monitor/live)
+troupe_script_test(shop_test 3 40 FOLDERS apps/mall router/front)
+troupe_script_test(drill_test 4 100 FOLDERS apps/mall router/front router/sessions)
 troupe_script_test(run_test 4 25 FOLDERS apps/mall monitor/live monitor/console)
 troupe_script_test(inject_test 3 28 FOLDERS apps/inject)
 troupe_script_test(chaos_test 3 260 FOLDERS apps/lab apps/inject apps/mall storage)

@@ -11,6 +11,7 @@
 #include "router/front/routes/front_file.hpp"
 
 #include <algorithm>
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
@@ -162,7 +163,9 @@ error run_explain(
   return {};
 }
 
-error run_front(const parts::asked& in, const parts::invocation& x, const receiver& to) {
+error run_front(
+  const std::vector<front_action>& more, const parts::asked& in,
+  const parts::invocation& x, const receiver& to) {
   if (const auto done = run_document_action(front_document, in, x, to))
     return *done;
   const auto& action = x.arguments.front();
@@ -172,38 +175,68 @@ error run_front(const parts::asked& in, const parts::invocation& x, const receiv
     return run_explain(in, x, to);
   if (action == "add" || action == "remove")
     return run_change(in, x, to, action == "add");
+  auto names = std::string{};
+  for (const auto& other : more) {
+    if (other.name == action)
+      return other.run(in, x, to);
+    names.append(other.name).append(", ");
+  }
   return fail(
     ec::invalid_argument,
-    "unknown action '" + action
-      + "'; use set, check, diff, rollback, show, history, explain, servers, add "
-        "or remove");
+    fmt::format(
+      "unknown action '{}'; use set, check, diff, rollback, show, history, explain, "
+      "servers, {}add or remove",
+      action, names));
+}
+
+std::vector<parts::flag> flags_of_front(const std::vector<front_action>& more) {
+  auto result = std::vector<parts::flag>{
+    document_version_flag(),  {server_flag, "GROUP=ADDRESS"}, {method_flag, "NAME"},
+    {client_flag, "ADDRESS"}, {field_flag, "LINE"},           document_parsed_flag(),
+    document_force_flag()};
+  for (const auto& action : more)
+    for (const auto& x : action.flags)
+      if (std::ranges::count(result, x.name, &parts::flag::name) == 0)
+        result.push_back(x);
+  return result;
+}
+
+std::string help_of_front(const std::vector<front_action>& more) {
+  auto result = std::string{
+    "front set FILE       replaces the rules\n"
+    "front check FILE     looks for mistakes, and changes nothing\n"
+    "front diff [FILE]    compares them with a file, or with the version before\n"
+    "front rollback       goes back to the version before, or to --version N\n"
+    "front show           shows the rules, or those of --version N\n"
+    "front history        lists their versions\n"
+    "front explain URL    shows the way of a request, with --method, --client and --field\n"
+    "front servers        lists the servers as this node sees them\n"
+    "front add --server GROUP=ADDRESS     adds a server to a group that accepts it\n"
+    "front remove --server GROUP=ADDRESS  removes it\n"};
+  for (const auto& x : more)
+    result += fmt::format(
+      "{:<19}  {}\n", fmt::format("front {} {}", x.name, x.arguments), x.about);
+  return result
+         + "With --parsed, 'show' prints what the rules contain as JSON.\n"
+           "An empty file needs --force.\n"
+           "New rules apply on all nodes at once. No connection is closed.";
 }
 
 } // namespace
 
-parts::command front_command() {
+parts::command front_command(std::vector<front_action> actions) {
+  // A command only refers to its texts. The function keeps this one alive.
+  const auto details = std::make_shared<const std::string>(help_of_front(actions));
   return {
     .name = "front",
     .parameters = {{"ACTION", "", true}, {"FILE", file_parameter}},
-    .flags
-    = {document_version_flag(), {server_flag, "GROUP=ADDRESS"}, {method_flag, "NAME"}, {client_flag, "ADDRESS"}, {field_flag, "LINE"}, document_parsed_flag(), document_force_flag()},
+    .flags = flags_of_front(actions),
     .about = "show or change the rules of the load balancer on all nodes",
-    .details
-    = "front set FILE       replaces the rules\n"
-      "front check FILE     looks for mistakes, and changes nothing\n"
-      "front diff [FILE]    compares them with a file, or with the version before\n"
-      "front rollback       goes back to the version before, or to --version N\n"
-      "front show           shows the rules, or those of --version N\n"
-      "front history        lists their versions\n"
-      "front explain URL    shows the way of a request, with --method, --client and --field\n"
-      "front servers        lists the servers as this node sees them\n"
-      "front add --server GROUP=ADDRESS     adds a server to a group that accepts it\n"
-      "front remove --server GROUP=ADDRESS  removes it\n"
-      "With --parsed, 'show' prints what the rules contain as JSON.\n"
-      "An empty file needs --force.\n"
-      "New rules apply on all nodes at once. No connection is closed.",
+    .details = *details,
     .effect = parts::command_effect::cluster,
-    .run = run_front};
+    .run = [details, actions](const auto& in, const auto& x, const receiver& to) {
+      return run_front(actions, in, x, to);
+    }};
 }
 
 } // namespace troupe::apps

@@ -90,7 +90,10 @@ private:
   const parts::board& board_;
 };
 
-void prepare_front(parts::environment& in) { in.board->put(in.make<open_front>()); }
+void prepare_front(parts::environment& in) {
+  in.board->put(in.make<open_front>());
+  in.board->put(in.make<router::front_gates>());
+}
 
 /// Calls a service for anybody. A token shows who it is, if its issuer is known.
 void call_for_visitor(
@@ -144,10 +147,12 @@ router::front_callbacks callbacks_of(const parts::environment& in) {
       [&in](router::front_call x, const router::http_responder& respond) {
         call_for_visitor(in, std::move(x), respond);
       },
-    .certificates = in.board->get<router::site_certificates*>()};
+    .certificates = in.board->get<router::site_certificates*>(),
+    .gates = *in.board->get<router::front_gates*>()};
 }
 
-/// The threads outlive all actors, because these may still answer calls of the front.
+/// An actor may post an answer to a thread after the port has closed, so the node keeps the
+/// threads until all actors have ended.
 std::vector<actors::event_loop*>
 start_threads(parts::environment& in, std::size_t count) {
   auto result = std::vector<actors::event_loop*>{};
@@ -368,7 +373,7 @@ std::string_view front_port_setting(const config_set& config) {
 
 } // namespace
 
-parts::part front_part() {
+parts::part front_part(std::vector<front_action> actions) {
   return {
     .name = "front",
     .stage = parts::part_stage::member,
@@ -378,7 +383,7 @@ parts::part front_part() {
     .children = front_children,
     .open_port = open_port,
     .questions = {parts::seeing(parts::answering(servers))},
-    .commands = {front_command()},
+    .commands = {front_command(std::move(actions))},
     .documents = front_documents(),
     .port_setting = front_port_setting,
     .check_files = check_front_files,

@@ -2,10 +2,13 @@
 #pragma once
 
 #include "actors/parts/part.hpp"
+#include "router/front/proxy/action.hpp"
+
+#include <vector>
 
 namespace troupe::apps {
 
-/// The HTTP load balancer. Off unless front.listen is set.
-[[nodiscard]] parts::part front_part();
+/// The HTTP load balancer. Off unless front.listen is set. `actions` are added to its command.
+[[nodiscard]] parts::part front_part(std::vector<front_action> actions = {});
 
 } // namespace troupe::apps

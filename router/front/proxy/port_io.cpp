@@ -158,6 +158,9 @@ public:
   void change(checked_rules_ptr rules) override {
     if (auto* certificates = commons_.callbacks.certificates)
       certificates->sites_are(rules->rules.sites);
+    for (auto* gate : {commons_.callbacks.gates.limits, commons_.callbacks.gates.room})
+      if (gate != nullptr)
+        gate->rules_are(rules->rules);
     const auto lock = std::lock_guard{mutex_};
     names_.groups_are(rules->rules.groups);
     for (const auto& [host, answer] : rules->names)

@@ -10,6 +10,7 @@
 #include "actors/base/time.hpp"
 #include "router/front/proxy/call_io.hpp"
 #include "router/front/proxy/front_config.hpp"
+#include "router/front/proxy/gate_io.hpp"
 #include "router/front/proxy/plan_io.hpp"
 #include "router/front/proxy/site_certificates_io.hpp"
 #include "router/front/routes/rules.hpp"
@@ -49,6 +50,8 @@ struct front_callbacks {
 
   /// Outlives the port. Null: the port reads `front_config::certificates` itself.
   site_certificates* certificates = nullptr;
+
+  front_gates gates{};
 };
 
 class front_port {

@@ -34,6 +34,8 @@ public:
 
   site_certificates* certificates = nullptr; ///< May be null.
 
+  void use(const front_gates& gates) { tools_.gates = gates; }
+
   [[nodiscard]] std::unique_ptr<http_exchange>
   begin(const request_head& head, http_client& client) override {
     return begin(head, client, {.is_encrypted = client.is_encrypted()});

@@ -35,6 +35,7 @@ front_thread::front_thread(
       timer_{loop_.sockets()} {
   groups_.poller.charge_to(commons.host.account);
   service_.certificates = commons.callbacks.certificates;
+  service_.use(commons.callbacks.gates);
   service_.recorded_ratio = commons.config.recorded_ratio;
 }
 

@@ -9,6 +9,7 @@
 #include "actors/engine/node_clock.hpp"
 #include "router/front/proxy/call_io.hpp"
 #include "router/front/proxy/files_io.hpp"
+#include "router/front/proxy/gate_io.hpp"
 #include "router/front/proxy/logins_io.hpp"
 #include "router/front/proxy/output_io.hpp"
 #include "router/front/proxy/request.hpp"
@@ -33,6 +34,7 @@ struct visit_tools {
   actors::event_loop& loop;
   front_worker files{loop, "troupe-files"};
   front_logins logins{loop, clock};
+  front_gates gates{};
 };
 
 struct visit_origin {
@@ -79,7 +81,7 @@ public:
 
 private:
   enum class phase : std::uint8_t {
-    routing,    // It may wait for a password or a file.
+    routing,    // It may wait for a gate, a password or a file.
     collecting, // The body, for a server.
     answering,  // `exchange_` does.
     finished,   // The response is complete, but a part may wait for the client.
@@ -116,6 +118,11 @@ private:
   void use(std::unique_ptr<http_exchange> exchange);
   [[nodiscard]] std::weak_ptr<void> life();
 
+  // In visit_gates_io.cpp:
+  void pass_gates();
+  void ask_gate(front_gate& gate);
+  void take_verdict(const gate_verdict& x);
+
   visit_tools& tools_;
   front_request about_; // Keeps the rules.
   front_report report_{about_};
@@ -127,7 +134,9 @@ private:
   unsigned depth_ = 0;               // Of `guarded`.
   mutable bool owes_resume_ = false; // `wants_body` has told the connection to wait.
   bool has_client_ended_ = false;
-  bool is_limited_ = false;    // A route has counted the request.
+  bool is_limited_ = false; // A route has counted the request.
+  bool has_met_limits_ = false;
+  bool has_met_room_ = false;
   std::shared_ptr<bool> life_; // Of the present wait for a worker.
   std::shared_ptr<front_file> file_;
 

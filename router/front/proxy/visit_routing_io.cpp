@@ -50,9 +50,7 @@ void front_visit::enter(const route_refusal& refusal) {
     return fail(screened);
   if (!drops_body_ && is_too_large())
     return fail({413});
-  if (walk_.needs_password())
-    return check_password();
-  find_file();
+  pass_gates();
 }
 
 void front_visit::check_password() {

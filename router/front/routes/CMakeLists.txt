@@ -26,9 +26,12 @@ troupe_library(NAME router_front_routes
     sticky_clients.cpp
     waiting_requests.cpp
   COLD
+    cache_file.cpp
     explain.cpp
     front_file.cpp
     group_file.cpp
+    limit_file.cpp
+    room_file.cpp
     route_checks_file.cpp
     route_file.cpp
   DEPS troupe::registry troupe::router_balance troupe::router_http Crypt::crypt RE2::re2)

@@ -4,7 +4,9 @@
 #include "actors/os/read_text.hpp"
 #include "actors/toml/reader.hpp"
 #include "router/front/routes/group_file.hpp"
+#include "router/front/routes/limit_file.hpp"
 #include "router/front/routes/passwords.hpp"
+#include "router/front/routes/room_file.hpp"
 #include "router/front/routes/route_checks_file.hpp"
 #include "router/front/routes/route_file.hpp"
 #include "router/front/routes/route_finder.hpp"
@@ -101,11 +103,16 @@ bool has_words_of_nginx(std::string_view text) {
 class rules_reader {
 public:
   front_rules read(const toml_entry& root) {
-    const auto known = toml_entry::names{"groups", "sites", "routes", "error_pages"};
+    const auto known
+      = toml_entry::names{"groups", "sites", "routes", "error_pages", "limits", "rooms"};
     if (const auto unknown = root.find_unknown(known))
       reject_unknown(*unknown, known);
     if (const auto groups = root.find("groups"))
       read_groups(*groups);
+    if (const auto limits = root.find("limits"))
+      read_limit_rules(*limits, result_);
+    if (const auto rooms = root.find("rooms"))
+      read_room_rules(*rooms, result_);
     if (const auto pages = root.find("error_pages"))
       read_error_pages(*pages, result_.error_pages);
     auto defaults = front_route{};
@@ -114,8 +121,11 @@ public:
       add_route(x, defaults, doubt_list{result_.doubts});
     for (const auto& x : tables_of(root, "sites"))
       add_site(x, defaults_of_sites(defaults));
-    for (std::size_t i = 0; i < tables_.size(); ++i)
+    for (std::size_t i = 0; i < tables_.size(); ++i) {
       check_names_of_routes(result_.routes[i], tables_[i]);
+      check_named_limits(result_.routes[i], tables_[i], result_);
+      check_room(result_.routes[i], tables_[i], result_);
+    }
     return std::move(result_);
   }
 

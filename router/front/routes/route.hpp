@@ -6,6 +6,7 @@
 
 #include "actors/base/config.hpp"
 #include "actors/base/config_key.hpp"
+#include "router/front/routes/cache_rule.hpp"
 #include "router/front/routes/client_limits.hpp"
 #include "router/front/routes/posix_address_rules.hpp"
 #include "router/front/routes/re2_pattern.hpp"
@@ -96,6 +97,9 @@ struct front_route {
   /// Routes with the same name and the same `limits` count a client's requests together.
   std::string limits_name{};
 
+  std::vector<std::string> named_limits{}; ///< Keys of `front_rules::limits`.
+  std::string room{};                      ///< A key of `front_rules::rooms`, or empty.
+
   byte_size body_max{}; ///< 0: no limit, except for services.
   address_rules addresses{};
   std::string passwords{};
@@ -152,6 +156,7 @@ struct front_route {
   std::uint32_t gzip_level = 4;
   router::error_pages error_pages{};
   bool replace_errors = false;
+  std::optional<cache_rule> cache{};
 
   [[nodiscard]] std::uint64_t body_bytes_max() const;
   [[nodiscard]] bool has_files() const { return !root.empty() || !directory.empty(); }

@@ -1,7 +1,10 @@
 #include "router/front/routes/route_file.hpp"
 
 #include "actors/base/letter_case.hpp"
+#include "router/front/routes/cache_file.hpp"
+#include "router/front/routes/limit_file.hpp"
 #include "router/front/routes/path.hpp"
+#include "router/front/routes/room_file.hpp"
 #include "router/front/routes/route_checks_file.hpp"
 #include "router/front/routes/table_file.hpp"
 #include "router/http/characters.hpp"
@@ -148,6 +151,9 @@ constexpr auto composite_keys = std::to_array<composite_key>({
    }},
   {"allow", true, read_addresses},
   {"deny", true, read_addresses},
+  {"cache", true, read_cache},
+  {"limits", true, read_named_limits},
+  {"room", true, read_room},
   {"index", true, read_index},
   {"file_types", true, read_file_types},
   {"retry_statuses", true, read_statuses},

@@ -2,6 +2,8 @@
 #pragma once
 
 #include "router/front/routes/group.hpp"
+#include "router/front/routes/limit_rule.hpp"
+#include "router/front/routes/room_rule.hpp"
 #include "router/front/routes/route.hpp"
 #include "router/front/routes/site.hpp"
 
@@ -16,7 +18,10 @@ struct front_rules {
   std::vector<front_site> sites;
   std::vector<front_route> routes; ///< Those of the sites, too.
 
-  /// For requests without a route. Routes have them too.
+  std::map<std::string, limit_rule> limits;
+  std::map<std::string, room_rule> rooms;
+
+  /// For requests that no route takes. Each route has its own copy.
   router::error_pages error_pages;
 
   /// What a release accepted, but cannot be what was meant: "FILE:LINE: sentence". New rules

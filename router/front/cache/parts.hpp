@@ -1,0 +1,14 @@
+/// The part of a node that this folder describes, and its actions of the command `front`.
+#pragma once
+
+#include "actors/parts/part.hpp"
+#include "router/front/proxy/action.hpp"
+
+#include <vector>
+
+namespace troupe::router {
+
+[[nodiscard]] parts::part front_cache_part();
+[[nodiscard]] std::vector<apps::front_action> front_cache_actions();
+
+} // namespace troupe::router

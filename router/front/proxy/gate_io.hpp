@@ -1,0 +1,63 @@
+/// A check that a request must pass before its route answers, and that may have to ask another
+/// node: the named limits and the waiting rooms. Their parts enter them in `front_gates`.
+#pragma once
+
+#include "actors/base/time.hpp"
+#include "router/front/routes/own_answer.hpp"
+#include "router/front/routes/request_facts.hpp"
+#include "router/front/routes/rules.hpp"
+
+#include <functional>
+#include <optional>
+#include <string>
+
+namespace troupe::router {
+
+/// The request goes on if it has neither a status nor an answer.
+struct gate_verdict {
+  unsigned status
+    = 0; ///< Refuses the request, with the route's error page if it has one.
+  std::optional<own_answer> answer{};
+  std::string fields{}; ///< Whole lines for the response, whoever answers.
+};
+
+/// Any thread may call it, once. It does nothing if the client has left.
+using gate_reply = std::function<void(gate_verdict)>;
+
+/// Valid only during `front_gate::check`.
+struct gate_request {
+  const front_rules& rules;
+  const front_route& route;
+  const request_facts& facts;
+  time_point now;
+
+  /// Lets the request wait for the reply that it returns. The gate must call that within a
+  /// deadline of its own.
+  std::function<gate_reply()> wait;
+};
+
+/// Thread-safe. No function may block.
+class front_gate {
+public:
+  front_gate() = default;
+  front_gate(const front_gate&) = delete;
+  front_gate& operator=(const front_gate&) = delete;
+
+  /// The front is about to use these rules. Requests may still come with the former ones.
+  virtual void rules_are(const front_rules& rules) = 0;
+
+  /// Returns nothing if it has called `x.wait`. Gets each request once, at the first route
+  /// that asks for this gate.
+  [[nodiscard]] virtual std::optional<gate_verdict> check(const gate_request& x) = 0;
+
+protected:
+  ~front_gate() = default;
+};
+
+/// The board has a pointer to it, which parts use in `prepare`. The gates outlive the port.
+struct front_gates {
+  front_gate* limits = nullptr;
+  front_gate* room = nullptr;
+};
+
+} // namespace troupe::router

@@ -1,0 +1,4 @@
+troupe_library(NAME router_front_room
+  COLD
+    room_part.cpp
+  DEPS troupe::router_front_proxy)

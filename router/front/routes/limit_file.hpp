@@ -1,0 +1,19 @@
+/// Reads the tables [limits.NAME], and the key `limits` of a route or a site.
+#pragma once
+
+#include "actors/toml/reader.hpp"
+#include "router/front/routes/rules.hpp"
+
+namespace troupe::apps {
+
+void read_limit_rules(const toml_entry& all, router::front_rules& to);
+
+/// `to` has what the route inherits.
+void read_named_limits(const toml_entry& x, router::front_route& to);
+
+/// Rejects the table `x` of a route that names an unknown limit.
+void check_named_limits(
+  const router::front_route& route, const toml_entry& x,
+  const router::front_rules& rules);
+
+} // namespace troupe::apps
