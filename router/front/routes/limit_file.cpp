@@ -1,10 +1,116 @@
 #include "router/front/routes/limit_file.hpp"
 
+#include "router/front/routes/route_file.hpp"
+#include "router/http/characters.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include <fmt/format.h>
+
 namespace troupe::apps {
 
-void read_limit_rules(const toml_entry&, router::front_rules&) {}
-void read_named_limits(const toml_entry&, router::front_route&) {}
+namespace {
+
+using router::limit_rule;
+using router::request_key;
+
+bool is_limit_name(const std::string& text) {
+  const auto fits = [](char x) {
+    return (x >= 'a' && x <= 'z') || (x >= 'A' && x <= 'Z') || (x >= '0' && x <= '9')
+           || x == '-' || x == '_' || x == '.';
+  };
+  return !text.empty() && text.size() <= 64 && std::ranges::all_of(text, fits);
+}
+
+std::optional<request_key> read_limit_key(const toml_entry& x) {
+  auto text = x.text();
+  if (text == "all")
+    return std::nullopt;
+  if (text.starts_with("field "))
+    text.replace(0, text.find(' '), "header");
+  auto result = request_key{};
+  if (read_value(text, result))
+    x.reject(fmt::format(
+      "'{}' is no key of a limit; use all, address, host, url, cookie NAME, field NAME or "
+      "argument NAME",
+      x.text()));
+  const auto is_possible = result.which == request_key::part::argument
+                             ? router::is_target(result.name)
+                                 && result.name.find_first_of("&=") == std::string::npos
+                             : router::is_token(result.name);
+  if (!result.name.empty() && !is_possible)
+    x.reject(fmt::format("no request can have the name '{}'", result.name));
+  return result;
+}
+
+/// "5/min" lets five requests pass at once, as people expect. If "100/s" did so with 100, the
+/// first second would have twice the rate.
+std::uint32_t default_burst(const router::limit_rate& x) {
+  return std::min(x.count, std::max<std::uint32_t>(10, x.count / 5));
+}
+
+limit_rule read_limit_rule(const toml_entry& x) {
+  if (!is_limit_name(x.key()))
+    x.reject_key("the name of a limit has 1 to 64 letters, digits, '-', '_' and '.'");
+  if (!x.is_table())
+    x.reject(R"(write a limit as a table [limits.NAME], with a rate such as "100/s")");
+  x.allow_only({"key", "rate", "burst", "scope", "keys_max"});
+  auto result = limit_rule{};
+  if (const auto key = x.find("key"))
+    result.key = read_limit_key(*key);
+  const auto rate = x.need("rate");
+  if (!rate.is_text())
+    rate.reject(R"(write a rate with its time and in quotes, such as "100/s")");
+  if (const auto wrong = read_value(rate.text(), result.rate))
+    rate.reject(sentence_of(wrong));
+  result.burst = default_burst(result.rate);
+  if (const auto burst = x.find("burst")) {
+    // Times of more than a year could overflow.
+    const auto most = std::min<std::int64_t>(
+      router::limit_rate::count_max, std::chrono::days{365} / result.rate.interval());
+    result.burst = static_cast<std::uint32_t>(burst->whole_number(1, most));
+  }
+  if (const auto scope = x.find("scope")) {
+    result.is_per_node = scope->text() == "node";
+    if (!result.is_per_node && scope->text() != "cluster")
+      scope->reject(R"(scope is "cluster" or "node")");
+  }
+  if (const auto keys = x.find("keys_max"))
+    result.keys_max = static_cast<std::uint32_t>(keys->whole_number(100, 10'000'000));
+  return result;
+}
+
+} // namespace
+
+void read_limit_rules(const toml_entry& all, router::front_rules& to) {
+  if (!all.is_table())
+    all.reject("write each limit as a table [limits.NAME]");
+  for (const auto& x : all.entries())
+    to.limits[x.key()] = read_limit_rule(x);
+}
+
+void read_named_limits(const toml_entry& x, router::front_route& to) {
+  to.named_limits.clear();
+  for (const auto& item : items_of(x)) {
+    if (!item.is_text())
+      item.reject("limits is the name of a table [limits.NAME], or a list of such names");
+    if (std::ranges::count(to.named_limits, item.text()) > 0)
+      item.reject(fmt::format("the limit '{}' is in the list twice", item.text()));
+    to.named_limits.push_back(item.text());
+  }
+}
+
 void check_named_limits(
-  const router::front_route&, const toml_entry&, const router::front_rules&) {}
+  const router::front_route& route, const toml_entry& x,
+  const router::front_rules& rules) {
+  for (const auto& name : route.named_limits)
+    if (!rules.limits.contains(name))
+      x.find("limits").value_or(x).reject(
+        fmt::format("there is no limit '{0}'; add a table [limits.{0}]", name));
+}
 
 } // namespace troupe::apps
