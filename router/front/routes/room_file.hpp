@@ -11,9 +11,9 @@ void read_room_rules(const toml_entry& all, router::front_rules& to);
 /// `to` has what the route inherits.
 void read_room(const toml_entry& x, router::front_route& to);
 
-/// Rejects the table `x` of a route that names an unknown room.
+/// Adds the room that the table `x` of a route or a site describes in place. Rejects a route
+/// that names an unknown room.
 void check_room(
-  const router::front_route& route, const toml_entry& x,
-  const router::front_rules& rules);
+  const router::front_route& route, const toml_entry& x, router::front_rules& rules);
 
 } // namespace troupe::apps
