@@ -1,7 +1,83 @@
 #include "router/front/routes/cache_file.hpp"
 
+#include "router/front/routes/route_file.hpp"
+#include "router/front/routes/table_file.hpp"
+
+#include <chrono>
+#include <cstdint>
+#include <utility>
+#include <vector>
+
 namespace troupe::apps {
 
-void read_cache(const toml_entry&, router::front_route&) {}
+namespace {
+
+using router::cache_rule;
+
+const std::vector<config_key>& keys_of_cache() {
+  using namespace std::chrono_literals;
+  constexpr auto key = config_section<cache_rule>{"cache"};
+  constexpr auto year = 24h * 365;
+  static const auto result = std::vector{
+    key("for", &cache_rule::fresh_for, {0ms, year}, "How long a response is fresh."),
+    key(
+      "stale", &cache_rule::stale, {0ms, year},
+      "How long after that it is sent while a new one is fetched."),
+    key(
+      "stale_if_error", &cache_rule::stale_if_error, {0ms, year},
+      "How long after that it is sent while the servers fail."),
+    key(
+      "wait_max", &cache_rule::wait_max, {10ms, 1h},
+      "How long a request waits for the response to another one."),
+    key(
+      "with_cookies", &cache_rule::with_cookies,
+      "Requests with cookies use the cache, too.")};
+  return result;
+}
+
+std::vector<std::uint32_t> read_cached_statuses(const toml_entry& x) {
+  auto result = std::vector<std::uint32_t>{};
+  for (const auto& item : items_of(x)) {
+    result.push_back(static_cast<std::uint32_t>(item.whole_number(200, 499)));
+    if (result.back() == 206 || result.back() == 304)
+      item.reject("the cache stores only whole responses, so neither 206 nor 304");
+  }
+  return result;
+}
+
+std::vector<router::route_template> read_cache_tags(const toml_entry& x) {
+  auto result = std::vector<router::route_template>{};
+  for (const auto& item : items_of(x)) {
+    const auto& tag = result.emplace_back(item.text());
+    if (tag.empty() || tag.source().find_first_of(" \t\r\n") != std::string::npos)
+      item.reject("a tag is one word, such as \"item-{argument.id}\"");
+    if (!tag.unknown_name().empty())
+      item.reject("the tag has the unknown name {" + tag.unknown_name() + "}");
+  }
+  return result;
+}
+
+} // namespace
+
+void read_cache(const toml_entry& x, router::front_route& to) {
+  if (x.is_text() || x.is_list())
+    x.reject("cache is true, false, or a table such as {for = \"1 s\"}");
+  if (!x.is_table() && !x.truth())
+    return to.cache.reset();
+  auto rule = to.cache.value_or(cache_rule{});
+  if (x.is_table()) {
+    const auto is_list
+      = [](const toml_entry& y) { return y.key() == "statuses" || y.key() == "tags"; };
+    rule = read_table(x, keys_of_cache(), {"statuses", "tags"}, is_list, std::move(rule));
+    if (const auto statuses = x.find("statuses"))
+      rule.statuses = read_cached_statuses(*statuses);
+    if (const auto tags = x.find("tags"))
+      rule.tags = read_cache_tags(*tags);
+  }
+  rule.is_for_service = !to.service.empty();
+  if (rule.is_for_service && rule.fresh_for.count() == 0)
+    x.reject("a service cannot say how long its reply is fresh; write cache = {for = \"1 s\"}");
+  to.cache = std::move(rule);
+}
 
 } // namespace troupe::apps

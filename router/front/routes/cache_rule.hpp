@@ -1,8 +1,30 @@
-/// What a route says about the response cache.
+/// What a route says about the response cache. docs/front-cache.md describes each member by its key.
 #pragma once
+
+#include "router/front/routes/route_template.hpp"
+
+#include <chrono>
+#include <cstdint>
+#include <vector>
 
 namespace troupe::router {
 
-struct cache_rule {};
+struct cache_rule {
+  // These three apply where the response does not name the time.
+  std::chrono::milliseconds fresh_for{0}; ///< The key `for`.
+  std::chrono::milliseconds stale{0};
+  std::chrono::milliseconds stale_if_error{0};
+
+  /// Those to which `fresh_for` applies.
+  std::vector<std::uint32_t> statuses{200, 203, 204, 300, 301, 308, 404, 410};
+
+  std::chrono::milliseconds wait_max{5'000};
+  bool with_cookies = false;
+  std::vector<route_template> tags{};
+
+  /// A route to a service has the key itself, and so says that its methods only read. A key that
+  /// it has inherited says nothing about them.
+  bool is_for_service = false;
+};
 
 } // namespace troupe::router
