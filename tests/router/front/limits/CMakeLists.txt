@@ -1,0 +1,8 @@
+troupe_test(RING unit
+  SOURCES
+    error_bound_test.cpp
+    gate_test.cpp
+    limit_file_test.cpp
+    limiter_test.cpp
+    tokens_wire_test.cpp
+  DEPS troupe::router_front_limits)

@@ -1,0 +1,96 @@
+/// Lets the threads of the load balancer, and the actor that talks to other nodes, use the
+/// limiters of a node.
+///
+/// Thread-safe. Each limit has a mutex. A request that needs no other node stays on its thread.
+#pragma once
+
+#include "actors/base/ids.hpp"
+#include "actors/base/metrics.hpp"
+#include "actors/base/sip_hash.hpp"
+#include "router/front/limits/limiter.hpp"
+#include "router/front/proxy/gate_io.hpp"
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace troupe::router {
+
+/// What the gate needs done.
+struct limits_errand {
+  std::vector<std::pair<node_id, token_question>> questions{};
+  time_point wake_at = time_point::max(); ///< Call `tick` then, at the latest.
+  bool has_new_rules = false;             ///< `shared_names` may have changed.
+};
+
+struct limit_row {
+  std::string name;
+  limit_rule rule;
+  limit_counts counts; ///< Since this node has had a limit of this name.
+};
+
+class limits_gate final : public front_gate {
+public:
+  using courier = std::function<void(limits_errand)>;
+
+  /// The nodes that have each limit.
+  using fronts_by_limit = std::map<std::string, std::set<node_id>>;
+
+  limits_gate(std::function<time_point()> clock, metrics_registry& metrics);
+
+  /// Until then, the node is the only front. `send` is called on any thread.
+  void join(const node_id& self, const cluster_id& cluster, courier send);
+
+  /// Drops the courier.
+  void release();
+
+  void rules_are(const front_rules& rules) override;
+  [[nodiscard]] std::optional<gate_verdict> check(const gate_request& x) override;
+
+  void fronts_are(fronts_by_limit all);
+
+  /// Returns nothing if this node has no such limit. The asker then treats it as silent.
+  [[nodiscard]] std::optional<token_answer> asked(const token_question& x);
+  void answered(const node_id& from, const token_answer& x);
+
+  /// Returns when to call it again.
+  [[nodiscard]] time_point tick();
+
+  /// The limits whose scope is the cluster.
+  [[nodiscard]] std::set<std::string> shared_names() const;
+
+  [[nodiscard]] std::vector<limit_row> rows() const;
+
+private:
+  struct limit;
+  struct passage;
+
+  /// Immutable, so a request takes the gate's own mutex only to get the pointer.
+  struct setup {
+    std::map<std::string, std::shared_ptr<limit>> limits{};
+    sip_key salt{}; // Clients do not know it, so they cannot choose keys that collide.
+    courier send = [](const limits_errand&) {};
+  };
+
+  [[nodiscard]] std::shared_ptr<const setup> current() const;
+  [[nodiscard]] std::optional<gate_verdict>
+  advance(passage x, const std::function<gate_reply()>& wait);
+  template <class Event>
+  void handle(limit& x, Event event);
+  void tell_fronts();
+
+  std::function<time_point()> clock_;
+  metrics_registry& metrics_;
+  mutable std::mutex mutex_; // Never taken while that of a limit is held.
+  std::shared_ptr<const setup> setup_;
+  node_id self_{};
+  fronts_by_limit fronts_;
+};
+
+} // namespace troupe::router

@@ -1,0 +1,109 @@
+#include "router/front/limits/key_io.hpp"
+
+#include "actors/base/config_value.hpp"
+#include "actors/base/letter_case.hpp"
+#include "router/front/routes/path.hpp"
+#include "router/http/networks_io.hpp"
+
+#include <algorithm>
+#include <optional>
+#include <string_view>
+#include <utility>
+
+namespace troupe::router {
+
+namespace {
+
+/// Collects the values that a request has for one name.
+class sole_value {
+public:
+  void add(std::string x) {
+    if (!value_)
+      value_ = std::move(x);
+    else if (*value_ != x)
+      value_->clear();
+  }
+
+  /// Empty if there is none, or if they differ.
+  [[nodiscard]] std::string get() const { return value_.value_or(""); }
+
+private:
+  std::optional<std::string> value_;
+};
+
+/// Calls `take` with each name and value of "a=1; b=2", or of "a=1&b=2".
+template <class Take>
+void for_each_pair(std::string_view list, char separator, Take take) {
+  while (!list.empty()) {
+    const auto item = list.substr(0, list.find(separator));
+    list.remove_prefix(std::min(item.size() + 1, list.size()));
+    const auto name = item.substr(0, item.find('='));
+    take(trimmed(name), trimmed(item.substr(std::min(name.size() + 1, item.size()))));
+  }
+}
+
+std::string form_decoded(std::string_view text) {
+  auto result = std::string{text};
+  std::ranges::replace(result, '+', ' ');
+  return percent_decoded(result);
+}
+
+std::string sole_field(const request_head& x, std::string_view name) {
+  auto result = sole_value{};
+  for (const auto& field : x.fields)
+    if (equals_ignoring_case(field.name, name))
+      result.add(std::string{field.value});
+  return result.get();
+}
+
+std::string sole_cookie(const request_head& x, std::string_view wanted) {
+  auto result = sole_value{};
+  for (const auto& field : x.fields)
+    if (equals_ignoring_case(field.name, "cookie"))
+      for_each_pair(field.value, ';', [&](std::string_view name, std::string_view value) {
+        if (value.size() >= 2 && value.starts_with('"') && value.ends_with('"'))
+          value = value.substr(1, value.size() - 2);
+        if (name == wanted)
+          result.add(percent_decoded(value));
+      });
+  return result.get();
+}
+
+std::string sole_argument(std::string_view query, const std::string& wanted) {
+  auto result = sole_value{};
+  for_each_pair(query, '&', [&](std::string_view name, std::string_view value) {
+    if (form_decoded(name) == wanted)
+      result.add(form_decoded(value));
+  });
+  return result.get();
+}
+
+std::string counted_value(const request_key& key, const request_facts& x) {
+  switch (key.which) {
+    case request_key::part::address:
+      break;
+    case request_key::part::url:
+      return x.bare + "?" + form_decoded(x.query.value_or(""));
+    case request_key::part::host:
+      return x.host();
+    case request_key::part::header:
+      return sole_field(*x.head, key.name);
+    case request_key::part::cookie:
+      return sole_cookie(*x.head, key.name);
+    case request_key::part::argument:
+      return sole_argument(x.query.value_or(""), form_decoded(key.name));
+  }
+  return {};
+}
+
+} // namespace
+
+std::string counted_as(const limit_rule& rule, const request_facts& x) {
+  if (!rule.key)
+    return {};
+  // The first letter keeps a client from using up the limit of an address with its cookie.
+  const auto value = counted_value(*rule.key, x);
+  return value.empty() ? "a" + network_of(std::string{x.client}) : "v" + value;
+}
+
+} // namespace troupe::router

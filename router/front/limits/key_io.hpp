@@ -1,0 +1,17 @@
+/// Says which requests a limit counts together.
+#pragma once
+
+#include "router/front/routes/limit_rule.hpp"
+#include "router/front/routes/request_facts.hpp"
+
+#include <string>
+
+namespace troupe::router {
+
+/// Returns the same text for requests that count together, however they encode the value.
+///
+/// A request counts by its address if it lacks the cookie, field or argument. So does one that
+/// has different values for it, because servers disagree on which of them is valid.
+[[nodiscard]] std::string counted_as(const limit_rule& rule, const request_facts& x);
+
+} // namespace troupe::router

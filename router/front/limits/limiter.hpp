@@ -1,0 +1,142 @@
+/// Decides on one node which requests a limit admits, together with the same class on the others.
+///
+/// Each key has an *owner* among the fronts, which hands out its tokens. A node asks when a request
+/// finds no token. The answer says when the next one exists, and until then the node refuses
+/// without a message. For a high rate, the node leases the tokens of up to `lease_time` at once.
+/// These may lie in the future, so that busy nodes take turns and the owner has no advantage.
+///
+/// A request whose answer is late gets the node's *own share* of the limit, and the owner learns
+/// of that with the next question. An owner that stays silent is passed over, long before
+/// membership notices: shares alone would admit too little if all load came to one node.
+/// Nodes need not agree on an owner, because each one answers every question.
+///
+/// Pure, and not thread-safe. Only a request that waits needs a timer. docs/front-limits.md has
+/// the error bound. Cost: O(1) for a request that needs no question, else O(fronts).
+/// Sources: the generic cell rate algorithm (ITU-T I.371); rendezvous hashing.
+#pragma once
+
+#include "actors/base/ids.hpp"
+#include "actors/base/time.hpp"
+#include "router/front/limits/key_table.hpp"
+#include "router/front/limits/protocol.hpp"
+#include "router/front/routes/limit_rule.hpp"
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace troupe::router {
+
+struct limit_verdict {
+  bool is_admitted = false;
+  duration retry_after{}; ///< Of a refusal: no token exists before.
+};
+
+struct limit_counts {
+  std::uint64_t admitted = 0;
+  std::uint64_t refused = 0;
+  std::uint64_t by_share = 0; ///< Of both: decided without the owner.
+  std::uint64_t questions = 0;
+  std::uint64_t forgotten = 0;
+  std::uint64_t keys = 0;
+};
+
+class limiter {
+public:
+  static constexpr auto wait_max = duration{std::chrono::milliseconds{20}};
+  static constexpr auto lease_time = duration{std::chrono::milliseconds{50}};
+
+  /// Further requests get the own share at once.
+  static constexpr auto waiting_max = std::size_t{10'000};
+
+  /// Identifies a request that waits.
+  using ticket = std::uint64_t;
+
+  struct output {
+    std::vector<std::pair<node_id, token_question>> questions;
+    std::vector<std::pair<ticket, limit_verdict>> verdicts;
+  };
+
+  /// Exactly one of them is set.
+  struct outcome {
+    std::optional<limit_verdict> verdict{};
+    ticket waits_as = 0; ///< A later output has its verdict, within `wait_max`.
+  };
+
+  limiter(std::string name, const limit_rule& rule);
+
+  /// The live nodes that have this limit. `self` counts as one of them in any case.
+  void fronts_are(const node_id& self, const std::set<node_id>& fronts);
+
+  /// Refuses a request if that needs no question. Otherwise changes nothing.
+  [[nodiscard]] std::optional<limit_verdict> refuse_early(limit_key key, time_point now);
+
+  /// Appends only questions to `out`.
+  [[nodiscard]] outcome request(limit_key key, time_point now, output& out);
+
+  [[nodiscard]] token_answer asked(const token_question& x, time_point now);
+  [[nodiscard]] output
+  answered(const node_id& from, const token_answer& x, time_point now);
+
+  /// Call it at `wake_at`.
+  [[nodiscard]] output tick(time_point now);
+
+  /// `time_point::max()` if no request waits.
+  [[nodiscard]] time_point wake_at() const;
+
+  [[nodiscard]] limit_counts counts() const;
+
+private:
+  struct front {
+    std::uint64_t seed = 0;
+    std::uint32_t unanswered = 0; // Questions since its last answer.
+    time_point asked_at = key_record::long_ago;
+    time_point silent_from = time_point::max();
+
+    [[nodiscard]] bool is_silent(time_point now) const;
+  };
+
+  struct waiter {
+    limit_key key = 0;
+    time_point deadline;
+  };
+
+  struct grant {
+    std::uint32_t count = 0;
+    time_point first;
+  };
+
+  // As the owner.
+  [[nodiscard]] grant
+  give(key_record& x, std::uint32_t wanted, std::uint32_t used, time_point now);
+
+  // As the node that has the request.
+  [[nodiscard]] std::optional<limit_verdict> use_token(key_record& x, time_point now);
+  [[nodiscard]] limit_verdict use_share(key_record& x, time_point now);
+  [[nodiscard]] limit_verdict counted(const limit_verdict& x);
+  void take(key_record& x, grant given);
+  void serve_waiters(key_record& x, time_point now, output& out);
+  void ask(key_record& x, std::size_t waiting, time_point now, output& out);
+  void send(const node_id& to, token_question x, time_point now, output& out);
+  [[nodiscard]] node_id choose_owner(limit_key key, time_point now, output& out);
+  [[nodiscard]] std::uint32_t lease_size() const;
+
+  std::string name_;
+  limit_rule rule_;
+  duration price_; // Of a token.
+  node_id self_{};
+  std::map<node_id, front> fronts_{{self_, {}}};
+  key_table keys_;
+  std::map<ticket, waiter> waiters_; // In the order of their deadlines, too.
+  std::set<std::pair<limit_key, ticket>> waiters_by_key_;
+  std::uint64_t last_number_ = 0; // Of tickets and questions.
+  limit_counts counts_;
+};
+
+} // namespace troupe::router

@@ -1,0 +1,16 @@
+/// The messages about limits that cross links.
+#pragma once
+
+#include "actors/remote/codec.hpp"
+#include "router/front/limits/protocol.hpp"
+
+#include <caf/allowed_unsafe_message_type.hpp>
+
+namespace troupe::router {
+
+void register_token_codecs(actors::message_codecs& codecs);
+
+} // namespace troupe::router
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::token_question)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::token_answer)

@@ -1,0 +1,38 @@
+/// What the nodes tell each other about a limit (docs/internals/formats/front-limits.md).
+#pragma once
+
+#include "actors/base/time.hpp"
+
+#include <cstdint>
+#include <string>
+
+namespace troupe::router {
+
+/// The hash of what makes requests count together. It is the same on all nodes.
+using limit_key = std::uint64_t;
+
+/// Asks the owner of a key for tokens. A token admits one request.
+struct token_question {
+  std::string limit;
+  limit_key key = 0;
+  std::uint64_t number = 0; ///< 0: only asks whether the node answers.
+  std::uint32_t wanted = 0;
+  std::uint32_t used = 0; ///< Requests that the asker has admitted from its own share.
+
+  friend bool operator==(const token_question&, const token_question&) = default;
+};
+
+struct token_answer {
+  std::string limit;
+  limit_key key = 0;
+  std::uint64_t number = 0;
+  std::uint32_t granted = 0;
+
+  /// When the first token becomes valid; negative if it has been for a while. The others follow
+  /// at the limit's rate, and so do those that the owner has not granted yet.
+  duration first_in{};
+
+  friend bool operator==(const token_answer&, const token_answer&) = default;
+};
+
+} // namespace troupe::router

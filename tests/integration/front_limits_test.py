@@ -1,0 +1,196 @@
+"""The named rate limits of the load balancer hold over three real nodes.
+
+LIMITS_SECONDS=30 makes the load last that long, and demands 90 to 110 requests a second in any
+10 s. That needs a quiet machine. Without it, the test allows 75 to 125."""
+
+import bisect
+import http.client
+import itertools
+import json
+import os
+import re
+import subprocess
+import time
+from concurrent.futures import ThreadPoolExecutor
+
+from local_cluster import TIMEOUT, TROUPE, LocalClusterTest, environment, main, troupe, wait_until
+
+NODES = range(3)
+SECONDS = int(os.environ.get("LIMITS_SECONDS", "12"))
+ERROR_MAX = 10 if "LIMITS_SECONDS" in os.environ else 25
+OFFERED = 240  # Requests in a second, for a limit of 100.
+
+
+def limit(name, keys):
+    return f'[limits.{name}]\n{keys}\n[[routes]]\nexact = "/{name}"\ntext = "ok"\n' \
+           f'limits = "{name}"\n'
+
+
+def rates_in_windows(times, begin, end):
+    """The lowest and the highest rate in any 10 s."""
+    counts = [bisect.bisect_left(times, x + 10) - bisect.bisect_left(times, x)
+              for x in [begin, *times, *(y + 1e-6 for y in times)] if x + 10 <= end]
+    return min(counts) / 10, max(counts) / 10
+
+
+class Limits(LocalClusterTest):
+    def setUp(self):
+        super().setUp()
+        self.running = [self.start_node(i) for i in NODES]
+        wait_until(lambda: self.shell("get x").returncode == 0, "the cluster")
+
+    def start_node(self, i):
+        with open(self.folder / f"n{i}.log", "w", encoding="utf-8") as log:
+            node = subprocess.Popen(
+                [TROUPE, "node", "--name", f"n{i}", "--data-dir", self.folder / f"n{i}",
+                 "--listen", f"127.0.0.1:{self.base + i}",
+                 "--resp", f"127.0.0.1:{self.base + 10 + i}",
+                 "--http", f"127.0.0.1:{self.base + 20 + i}"],
+                stderr=log, env=environment(
+                    TROUPE_CLUSTER_FOUNDERS=",".join(
+                        f"n{j}=127.0.0.1:{self.base + j}" for j in NODES),
+                    TROUPE_FRONT_LISTEN=f"127.0.0.1:{self.base + 30 + i}"))
+        self.addCleanup(node.wait)
+        self.addCleanup(node.kill)
+        return node
+
+    def shell(self, command, node=0, form=("--json",)):
+        return troupe("shell", "--connect", f"127.0.0.1:{self.base + node}", *form,
+                      "--timeout", "60 s", "-c", command)
+
+    def report(self, node=0):
+        reply = json.loads(self.succeeds(self.shell("front limits", node)).stdout)
+        return {x["name"]: x for x in reply["limits"]}
+
+    def connect(self, port):
+        client = http.client.HTTPConnection("127.0.0.1", port, timeout=TIMEOUT)
+        self.addCleanup(client.close)
+        return client
+
+    def fronts(self):
+        return [self.connect(self.base + 30 + i) for i in NODES]
+
+    @staticmethod
+    def ask(client, path, **fields):
+        client.request("GET", path, headers=fields)
+        answer = client.getresponse()
+        answer.text = answer.read().decode()
+        return answer
+
+    def metric(self, node, name):
+        """By the name of the limit."""
+        text = self.ask(self.connect(self.base + 20 + node), "/metrics").text
+        return {x: float(y) for x, y in re.findall(
+            rf'^troupe_front_limit_{name}\{{[^}}]*limit="(\w+)"[^}}]*\}} (\S+)', text, re.M)}
+
+    def use(self, rules):
+        """Returns when each node knows of both others: it then owns only a third of the keys."""
+        file = self.folder / "routes.toml"
+        file.write_text(rules + limit("probe", 'key = "argument k"\nrate = "1/h"'),
+                        encoding="utf-8")
+        self.succeeds(self.shell(f"front set '{file}'"))
+        numbers = itertools.count()
+        fronts = self.fronts()
+
+        def have_one_owner():
+            keys = [next(numbers) for _ in range(30)]
+            before = sum(self.metric(i, "questions_total").get("probe", 0) for i in NODES)
+            for key, front in itertools.product(keys, fronts):
+                self.ask(front, f"/probe?k={key}")
+            after = sum(self.metric(i, "questions_total").get("probe", 0) for i in NODES)
+            return after - before == 2 * len(keys)
+
+        wait_until(have_one_owner, "one owner for each key")
+
+    def test_small_limits(self):
+        self.use(limit("buy", 'key = "cookie session"\nrate = "5/h"')
+                 + limit("own", 'rate = "2/h"\nscope = "node"')
+                 + '[error_pages]\n429 = "<p>slow down</p>"\n')
+        fronts = self.fronts()
+
+        def admitted(count, path="/buy", **fields):
+            return sum(self.ask(fronts[i % 3], path, **fields).status == 200
+                       for i in range(count))
+
+        counts = [admitted(12, Cookie=f"session=user{i}") for i in range(6)]
+        counts.append(admitted(12))  # Without the cookie, by address.
+        late = self.report()["buy"]["by_share"]
+        if late == 0:
+            self.assertEqual(counts, [5] * 7)
+        self.assertLessEqual(sum(abs(x - 5) for x in counts), 5 * late)
+        self.assertEqual(admitted(12, "/own"), 3 * 2)
+
+        refusal = self.ask(fronts[1], "/buy", Cookie="session=user0")
+        self.assertEqual((refusal.status, refusal.text), (429, "<p>slow down</p>"))
+        self.assertIn(int(refusal.headers["Retry-After"]), range(500, 2_000))
+
+        before = self.report()["buy"]
+        flood = admitted(900, Cookie="session=user1")
+        row = self.report(node=2)["buy"]
+        self.assertLessEqual(flood, late)
+        self.assertLessEqual(row["questions"] - before["questions"], late)
+        self.assertEqual([row[x] for x in ("key", "rate", "burst", "scope", "nodes", "admitted")],
+                         ["cookie session", "5/h", 5, "cluster", 3, sum(counts) + flood])
+        self.assertEqual(row["admitted"] + row["refused"], 7 * 12 + 1 + 900)
+        self.assertEqual(sum(self.metric(i, "refused_total")["buy"] for i in NODES),
+                         row["refused"])
+        self.assertRegex(self.succeeds(self.shell("front limits", form=())).stdout,
+                         r"buy +cookie session +5/h +5 +cluster +3 ")
+        self.assertIn("no further argument", self.shell("front limits buy").stderr)
+
+    def owners_of(self, names):
+        """The owner of a key is the node that needs no question."""
+        for front, name in itertools.product(self.fronts(), names):
+            self.ask(front, f"/{name}")
+        questions = [self.metric(i, "questions_total") for i in NODES]
+        return [[x for x in names if questions[i][x] == 0] for i in NODES]
+
+    def offer(self, name, nodes, begin):
+        """Sends requests to `nodes` in turn. Those for a dead node go to the next one.
+        Returns the times of the admitted requests."""
+        fronts = self.fronts()
+        dead = set()
+        result = []
+        for number, node in zip(range(SECONDS * OFFERED), itertools.cycle(nodes)):
+            time.sleep(max(0.0, begin + number / OFFERED - time.monotonic()))
+            node = (node + 1) % 3 if node in dead else node
+            try:
+                status = self.ask(fronts[node], f"/{name}").status
+            except (OSError, http.client.HTTPException):
+                dead.add(node)
+                continue
+            self.assertIn(status, (200, 429))
+            if status == 200:
+                result.append(time.monotonic())
+        self.assertLessEqual(len(dead), 1)
+        return result
+
+    def test_100_a_second_while_a_node_dies(self):
+        # Each case has a limit of its own, so one death serves all of them.
+        names = [f"all{i}" for i in range(40)]
+        self.use("".join(limit(x, 'key = "all"\nrate = "100/s"') for x in names))
+        owned = self.owners_of(names)
+        self.assertEqual(sum(map(len, owned)), len(names))
+        victim = max(NODES, key=lambda i: len(owned[i]))
+        second, third = (victim + 1) % 3, (victim + 2) % 3
+        cases = {"even load, the owner dies": (owned[victim][0], NODES),
+                 "even load, another node dies": (owned[second][0], NODES),
+                 "all load at one node, the owner dies": (owned[victim][1], [second]),
+                 "all load at the owner, which dies": (owned[victim][2], [victim]),
+                 "all load at a node that dies": (owned[third][0], [victim])}
+        begin = time.monotonic() + 0.3
+        with ThreadPoolExecutor(len(cases)) as pool:
+            results = {what: pool.submit(self.offer, *x, begin) for what, x in cases.items()}
+            time.sleep(SECONDS / 2)
+            self.running[victim].kill()
+        for what, result in results.items():
+            lowest, highest = rates_in_windows(result.result(), begin, begin + SECONDS)
+            print(f"{what}: {lowest} to {highest} a second")
+            with self.subTest(what):
+                self.assertGreaterEqual(lowest, 100 - ERROR_MAX)
+                self.assertLessEqual(highest, 100 + ERROR_MAX)
+        self.assertEqual(self.report(second)[names[0]]["nodes"], 2)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,194 @@
+#include "router/front/limits/gate_io.hpp"
+#include "router/front/limits/key_io.hpp"
+#include "router/front/routes/front_file.hpp"
+
+#include <chrono>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <doctest/doctest.h>
+
+namespace troupe::router {
+namespace {
+
+using namespace std::chrono_literals;
+
+struct sent_request {
+  std::vector<std::pair<std::string, std::string>> fields{};
+  std::string query{};
+  std::string client = "10.0.0.1";
+
+  template <class Use>
+  auto with_facts(Use use) const {
+    auto head = request_head{};
+    for (const auto& [name, value] : fields)
+      head.fields.push_back({{}, name, value, {}});
+    return use(request_facts{.head = &head, .client = client, .query = query});
+  }
+};
+
+std::string text_for(const std::string& key, const sent_request& x) {
+  auto rule = limit_rule{};
+  REQUIRE_FALSE(read_value(key, *rule.key));
+  return x.with_facts([&](const request_facts& y) { return counted_as(rule, y); });
+}
+
+sent_request with_cookie(const std::string& text) {
+  return {.fields = {{"Cookie", text}}};
+}
+
+TEST_CASE("limit key: the spelling of a value does not matter") {
+  const auto cookie = text_for("cookie s", with_cookie("s=ab"));
+  for (const auto* text : {"x=1; s=ab", "s=\"ab\"", "s = ab ;", "s=%61b", "s=ab; s=ab"})
+    CHECK(text_for("cookie s", with_cookie(text)) == cookie);
+  CHECK(text_for("cookie s", with_cookie("s=ac")) != cookie);
+  CHECK(
+    text_for("argument id", {.query = "x=1&%69d=a+b"})
+    == text_for("argument id", {.query = "id=a%20b"}));
+  CHECK(
+    text_for("argument id", {.query = "id=1"})
+    != text_for("argument id", {.query = "id=2"}));
+  CHECK(text_for("header k", {.fields = {{"K", "1"}}}) != text_for("header k", {}));
+}
+
+TEST_CASE("limit key: a request without one clear value counts by its address") {
+  const auto address = text_for("address", {});
+  for (const auto* text : {"", "s", "s=", "t=1", "s=1; s=2", "s=; s=1", "s=1; s=2; s=1"})
+    CHECK(text_for("cookie s", with_cookie(text)) == address);
+  CHECK(text_for("header k", {.fields = {{"k", "1"}, {"K", "2"}}}) == address);
+  CHECK(text_for("argument id", {.query = "id=1&id=2"}) == address);
+  CHECK(text_for("cookie s", {.client = "10.0.0.2"}) != address);
+  CHECK(text_for("cookie s", with_cookie("s=10.0.0.1")) != address);
+}
+
+TEST_CASE("limit key: the addresses of a network of IPv6 count together") {
+  const auto one = text_for("address", {.client = "2001:db8::1"});
+  CHECK(text_for("address", {.client = "2001:db8::2"}) == one);
+  CHECK(text_for("address", {.client = "2001:db8:0:1::1"}) != one);
+}
+
+/// A gate, whose questions go to a second one when the test says so.
+struct two_gates {
+  two_gates() {
+    const auto cluster = cluster_id{uuid{0, 9}};
+    gate.join(own_id, cluster, [this](const limits_errand& x) {
+      questions.insert(questions.end(), x.questions.begin(), x.questions.end());
+      wake_at = std::min(wake_at, x.wake_at);
+    });
+    other.join(other_id, cluster, [](const limits_errand&) {});
+    use("5/min");
+    for (auto* x : {&gate, &other})
+      x->fronts_are({{"user", {own_id, other_id}}, {"host", {own_id, other_id}}});
+  }
+
+  void use(const std::string& rate_of_user) {
+    rules = *apps::parse_front_rules(
+      "limits.user = {key = 'cookie s', rate = '" + rate_of_user
+        + "'}\nlimits.host.rate = '20/h'\nroutes = [{text = '', limits = ['user', 'host']}]",
+      "f");
+    gate.rules_are(rules);
+    other.rules_are(rules);
+  }
+
+  void send(const sent_request& x) {
+    const auto note = [this](gate_verdict y) { verdicts.push_back(std::move(y)); };
+    x.with_facts([&](const request_facts& facts) {
+      const auto wait = [&] { return gate_reply{note}; };
+      if (const auto verdict = gate.check({rules, rules.routes.at(0), facts, now, wait}))
+        note(*verdict);
+    });
+  }
+
+  void deliver() {
+    while (!questions.empty())
+      for (const auto& x : std::exchange(questions, {}))
+        gate.answered(other_id, *other.asked(x.second));
+  }
+
+  /// Sends requests of new clients until one waits. Returns how many have a verdict.
+  std::size_t make_one_wait() {
+    while (questions.empty())
+      send({.client = "10.0.1." + std::to_string(verdicts.size())});
+    return verdicts.size();
+  }
+
+  [[nodiscard]] std::ptrdiff_t admitted() const {
+    return std::ranges::count(verdicts, 0U, &gate_verdict::status);
+  }
+
+  node_id own_id{uuid{0, 1}};
+  node_id other_id{uuid{0, 2}};
+  time_point now{1h};
+  metrics_registry metrics;
+  metrics_registry other_metrics;
+  limits_gate gate{[this] { return now; }, metrics};
+  limits_gate other{[this] { return now; }, other_metrics};
+  front_rules rules;
+  std::vector<std::pair<node_id, token_question>> questions;
+  time_point wake_at = time_point::max();
+  std::vector<gate_verdict> verdicts;
+};
+
+TEST_CASE_FIXTURE(two_gates, "limits gate: refuses with 429, and rounds Retry-After up") {
+  for (auto i = 0; i < 6; ++i, now += 100ms) {
+    send(with_cookie("s=1"));
+    deliver();
+  }
+  CHECK(admitted() == 5);
+  CHECK(verdicts.at(5).status == 429);
+  CHECK(verdicts.at(5).fields == "Retry-After: 12\r\n");
+}
+
+TEST_CASE_FIXTURE(
+  two_gates, "limits gate: what one limit refuses costs the others nothing") {
+  for (auto i = 0; i < 500; ++i) {
+    send(with_cookie("s=" + std::to_string(i)));
+    deliver();
+  }
+  CHECK(verdicts.size() == 500);
+  CHECK(admitted() == 10);
+  const auto rows = gate.rows();
+  CHECK(rows.at(0).counts.refused == 490);
+  CHECK(rows.at(1).counts.admitted == 10);
+  CHECK(rows.at(1).counts.questions <= 10);
+}
+
+TEST_CASE_FIXTURE(two_gates, "limits gate: needs a timer only while a request waits") {
+  CHECK(wake_at == time_point::max());
+  const auto before = make_one_wait();
+  CHECK(wake_at == now + 20ms);
+  for (auto i = 0; i < 2 && wake_at != time_point::max(); ++i) {
+    now = wake_at;
+    wake_at = gate.tick();
+  }
+  CHECK(verdicts.size() == before + 1);
+  CHECK(wake_at == time_point::max());
+}
+
+TEST_CASE_FIXTURE(
+  two_gates, "limits gate: a request gets its verdict when its limit is removed") {
+  const auto before = make_one_wait();
+  gate.rules_are({});
+  CHECK(gate.shared_names().empty());
+  now += 20ms;
+  CHECK(gate.tick() == time_point::max());
+  CHECK(verdicts.size() == before + 1);
+  CHECK_FALSE(gate.asked({"user", 1, 1, 1, 0}));
+}
+
+TEST_CASE_FIXTURE(
+  two_gates, "limits gate: new rules reset only a limit that has changed") {
+  for (const auto* rate : {"5/min", "5/min", "2/min"}) {
+    use(rate);
+    for (auto i = 0; i < 6; ++i) {
+      send(with_cookie("s=1"));
+      deliver();
+    }
+  }
+  CHECK(admitted() == 5 + 2);
+  CHECK(gate.rows().at(1).counts.admitted == 5 + 2);
+}
+
+} // namespace
+} // namespace troupe::router
