@@ -1,0 +1,108 @@
+/// The replicated record of a waiting room: how many numbers are given out, and up to which
+/// one they are called.
+///
+/// The record is also a schedule. `advance` depends on nothing else, and two steps give the same
+/// as one. So each front computes "now serving" for itself, also while nobody can write.
+///
+/// Times are *room times*: they count from the creation of the record (`room_desk`).
+#pragma once
+
+#include "actors/base/sip_hash.hpp"
+#include "actors/base/time.hpp"
+#include "router/front/routes/room_rule.hpp"
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace troupe::router {
+
+/// What the schedule needs of the rule.
+struct room_terms {
+  duration interval{}; ///< Between two calls.
+  std::uint64_t active_max = 0;
+  duration stay{};
+
+  friend bool operator==(const room_terms&, const room_terms&) = default;
+};
+
+[[nodiscard]] room_terms terms_of(const room_rule& x);
+
+/// The passes of the places after the previous batch, up to `last`, end together.
+struct room_batch {
+  std::uint64_t last = 0;
+  duration ends{};
+
+  friend bool operator==(const room_batch&, const room_batch&) = default;
+};
+
+/// The places from `first` to `last` were shuffled at an opening.
+struct room_draw {
+  std::uint64_t first = 0;
+  std::uint64_t last = 0;
+
+  friend bool operator==(const room_draw&, const room_draw&) = default;
+};
+
+/// Invariant: expired <= serving <= issued, and `batches` cover the places between the first two.
+struct room_line {
+  static constexpr std::size_t batches_max = 160;
+  static constexpr std::size_t draws_max = 16;
+
+  std::string secret{}; ///< Random. The keys of the room follow from it.
+  room_terms terms{};
+  duration at{};        ///< The rest holds at this time.
+  wall_point written{}; ///< By the clock of the last writer.
+
+  std::uint64_t issued = 0;
+  std::uint64_t serving = 0;
+  std::uint64_t expired = 0;
+  duration due = -std::chrono::seconds{1}; ///< The rate allows the next call from then on.
+  std::vector<room_batch> batches{};
+
+  bool is_closed = false;
+  std::optional<wall_point> opened{}; ///< The last `room_rule::opens` that has come.
+  std::vector<room_draw> draws{};
+
+  [[nodiscard]] std::uint64_t waiting() const { return issued - serving; }
+  [[nodiscard]] std::uint64_t active() const { return serving - expired; }
+  [[nodiscard]] bool is_moving() const { return !is_closed && waiting() > 0; }
+
+  /// Calls the places whose turn comes until `time`, and ends passes. Cost: O(places called).
+  void advance(duration time);
+
+  /// Whether the room is yet to open. The first node whose clock says so opens it for all.
+  [[nodiscard]] bool is_early(const room_rule& rule, wall_point wall) const;
+
+  /// Whether `follow` would change nothing of importance.
+  [[nodiscard]] bool follows(const room_rule& rule, wall_point wall) const;
+
+  /// Takes over the terms of `rule`, and closes or opens the room.
+  void follow(const room_rule& rule, wall_point wall);
+
+  /// Gives out `count` numbers, and returns the first.
+  std::uint64_t issue(std::uint64_t count);
+
+  /// Returns where a number stands after the draws.
+  [[nodiscard]] std::uint64_t place_of(std::uint64_t number, const sip_key& key) const;
+
+  /// @pre expired < place <= serving.
+  [[nodiscard]] duration end_of_pass(std::uint64_t place) const;
+
+  /// The turn comes no sooner, unless the terms change.
+  /// @pre place > serving.
+  [[nodiscard]] double seconds_until(std::uint64_t place) const;
+
+  friend bool operator==(const room_line&, const room_line&) = default;
+};
+
+/// See docs/internals/formats/room.md.
+[[nodiscard]] std::string encode_line(const room_line& x);
+
+/// Returns nothing for a record that breaks the invariant, or has values out of range.
+[[nodiscard]] std::optional<room_line> decode_line(const std::string& bytes);
+
+} // namespace troupe::router
