@@ -4,6 +4,7 @@
 #include "actors/base/letter_case.hpp"
 #include "router/front/routes/path.hpp"
 #include "router/front/routes/static_file.hpp"
+#include "router/front/routes/room_fields.hpp"
 #include "router/http/field_lines.hpp"
 #include "router/http/response.hpp"
 
@@ -204,9 +205,11 @@ std::string edit_response(
   const auto mapper = url_mapper{route, x};
   const auto expires = route.expires.is != expiry::kind::off && is_success(origin.status);
   auto result = std::string{};
+  auto is_of_room = false;
   result.reserve(fields.size() + 256);
   for_each_field(fields, [&](std::string_view name, std::string_view value) {
     const auto is = [name](std::string_view other) { return same_letters(name, other); };
+    is_of_room = is_of_room || is(room_refusal_field) || is(room_admission_field);
     if (
       rule_for(route.response_fields, name) != nullptr
       || (expires && (is("expires") || is("cache-control"))))
@@ -215,7 +218,7 @@ std::string edit_response(
       append_field(name, mapper.location(value), result);
     else if (origin.is_from_server && is("refresh"))
       append_field(name, mapper.refresh(value), result);
-    else if (origin.is_from_server && is("set-cookie"))
+    else if (origin.is_from_server && is("set-cookie") && !value.starts_with(room_cookie_prefix))
       append_field(name, mapper.cookie(value), result);
     else if (!route.charset.empty() && is("content-type") && lacks_charset(value))
       append_field(name, std::string{value} + "; charset=" + route.charset, result);
@@ -228,7 +231,8 @@ std::string edit_response(
   append_templates(route.add_response_fields, x, result);
   if (is_success(origin.status))
     append_templates(route.add_success_fields, x, result);
-  return result;
+  // A shared cache would give one visitor's ticket to others.
+  return is_of_room ? with_fields(result, "Cache-Control: no-store\r\n") : result;
 }
 
 std::string with_fields(std::string_view fields, std::string_view others) {
