@@ -1,5 +1,6 @@
 #include "router/front/room/response.hpp"
 
+#include "router/front/routes/room_fields.hpp"
 #include "router/http/response.hpp"
 
 #include <algorithm>
@@ -101,7 +102,7 @@ std::string json_of_room(std::string_view room, const room_decision& x) {
 } // namespace
 
 std::string cookie_of_room(std::string_view room) {
-  return fmt::format("troupe-room-{}", room);
+  return std::string{room_cookie_prefix}.append(room);
 }
 
 room_response
@@ -118,10 +119,10 @@ response_of_room(std::string_view room, const room_decision& x, const room_clien
       result.fields);
   append_field("Cache-Control", "no-store", result.fields);
   if (x.outcome == room_outcome::admitted) {
-    append_field("Troupe-Room-Number", x.place, result.fields);
+    append_field(room_admission_field, x.place, result.fields);
     return result;
   }
-  append_field("Troupe-Room", room, result.fields);
+  append_field(room_refusal_field, room, result.fields);
   append_field("Retry-After", retry_seconds(x), result.fields);
   result.answer = client.wants_page
                     ? html_answer(503, page_of_room(room, x))

@@ -1,0 +1,8 @@
+troupe_test(RING unit
+  SOURCES
+    crowd_test.cpp
+    desk_test.cpp
+    file_test.cpp
+    line_test.cpp
+    response_test.cpp
+  DEPS troupe::router_front_room)

@@ -1,0 +1,261 @@
+"""The waiting room on three real nodes: a crowd while a node dies, the draw, sessions, and the
+loss of the majority.
+
+ROOM=full sends 20,000 visitors instead of 1,500, and demands that each is admitted within 2 s
+of its turn, or 5 s during the kill. That needs a quiet machine."""
+
+import asyncio
+import http.client
+import json
+import os
+import random
+import resource
+import subprocess
+import time
+from dataclasses import dataclass
+
+from local_cluster import (TIMEOUT, TROUPE, LocalClusterTest, environment, free_base_port, main,
+                           troupe, wait_until)
+
+IS_FULL = os.environ.get("ROOM") == "full"
+VISITORS, RATE = (20_000, 500) if IS_FULL else (1_500, 200)
+
+
+def room(name, keys):
+    return (f"[rooms.{name}]\n{keys}\n"
+            f"[[routes]]\nprefix = '/{name}'\nroom = '{name}'\ntext = 'inside'\n")
+
+
+@dataclass
+class Visitor:
+    came: float = 0
+    numbered: float = 0
+    admitted: float = 0
+    number: int = 0
+
+
+class Crowd:
+    """Visitors that ask any node, and come back when they are told to."""
+
+    def __init__(self, ports):
+        self.idle = {port: [] for port in ports}
+
+    async def ask(self, cookie):
+        """The fields and the body of the first answer that a node gives."""
+        while True:
+            port = random.choice(list(self.idle))
+            idle, writer = self.idle[port], None
+            try:
+                reader, writer = idle.pop() if idle else await asyncio.open_connection(
+                    "127.0.0.1", port)
+                writer.write(f"GET /sale HTTP/1.1\r\nHost: a\r\nCookie: {cookie}\r\n\r\n".encode())
+                lines = (await reader.readuntil(b"\r\n\r\n")).decode().split("\r\n")
+                fields = dict(x.split(": ", 1) for x in lines[1:-2])
+                body = await reader.readexactly(int(fields["Content-Length"]))
+            except (OSError, asyncio.IncompleteReadError):
+                if writer:
+                    writer.close()
+                continue
+            if fields.get("Connection") == "close":
+                writer.close()
+            else:
+                idle.append((reader, writer))
+            return fields, body
+
+    async def visit(self, delay):
+        await asyncio.sleep(delay)
+        visitor, cookie = Visitor(came=time.monotonic()), "a=b"
+        while True:
+            fields, body = await self.ask(cookie)
+            cookie = fields.get("Set-Cookie", cookie).split(";")[0]
+            is_in = body == b"inside"
+            number = int(fields["Troupe-Room-Number"]) if is_in else json.loads(body)["number"]
+            if number and not visitor.number:
+                visitor.number, visitor.numbered = number, time.monotonic()
+            assert number in (None, visitor.number), f"{visitor} has got the number {number}"
+            if is_in:
+                visitor.admitted = time.monotonic()
+                return visitor
+            await asyncio.sleep(int(fields["Retry-After"]))
+
+    async def run(self, kill):
+        """They come twice as fast as they are admitted. Halfway through, `kill` is called."""
+        asyncio.get_running_loop().call_later(VISITORS / RATE / 4, kill)
+        visits = asyncio.gather(*(self.visit(0.5 + i / RATE / 2) for i in range(VISITORS)))
+        try:
+            return await asyncio.wait_for(visits, TIMEOUT)
+        finally:
+            for _, writer in sum(self.idle.values(), []):
+                writer.close()
+
+
+def turns(visitors, arrival):
+    """When the rate calls each, if it has got its number at `arrival`. An empty room calls one
+    second's worth at once."""
+    due, previous = float("-inf"), 0
+    for x in visitors:
+        due += (x.number - previous) / RATE
+        due, previous = max(due, arrival(x) - 1 + 1 / RATE), x.number
+        yield max(due, arrival(x))
+
+
+class Room(LocalClusterTest):
+    def setUp(self):
+        super().setUp()
+        _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
+        resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
+        port = free_base_port()
+        self.fronts = [port + i for i in range(3)]
+        self.key = self.folder / "cluster.key"
+        self.succeeds(troupe("key", "new", "--out", self.key))
+        self.running = [self.start(i) for i in range(3)]
+
+    def start(self, i):
+        founders = ",".join(f"n{j}=127.0.0.1:{self.base + j}" for j in range(3))
+        with open(self.folder / f"n{i}.log", "a", encoding="utf-8") as log:
+            node = subprocess.Popen(
+                [TROUPE, "node", "--name", f"n{i}", "--data-dir", self.folder / f"n{i}",
+                 "--listen", f"127.0.0.1:{self.base + i}",
+                 "--resp", f"127.0.0.1:{self.base + 10 + i}",
+                 "--http", f"127.0.0.1:{self.base + 20 + i}"],
+                stderr=log, env=environment(
+                    TROUPE_CLUSTER_FOUNDERS=founders, TROUPE_CLUSTER_KEY_FILE=str(self.key),
+                    TROUPE_FRONT_LISTEN=f"127.0.0.1:{self.fronts[i]}"))
+        self.addCleanup(node.wait)
+        self.addCleanup(node.kill)
+        return node
+
+    def shell(self, command, node=0, form=("--json",)):
+        return troupe("shell", "--connect", f"127.0.0.1:{self.base + node}", *form,
+                      "--key-file", self.key, "--timeout", "60 s", "-c", command)
+
+    def rooms(self, node=0):
+        run = self.shell("front rooms", node)
+        return {x["room"]: x for x in json.loads(run.stdout)} if run.returncode == 0 else {}
+
+    def set_rules(self, text):
+        file = self.folder / "routes.toml"
+        file.write_text(text, encoding="utf-8")
+        wait_until(lambda: self.shell(f"front set '{file}'").returncode == 0, "the rules")
+        for node in range(3):
+            self.await_rooms(node, text.count("[rooms."))
+
+    def await_rooms(self, node, count):
+        wait_until(lambda: sum(x["state"] != "unknown" for x in self.rooms(node).values())
+                   == count, "the records of the rooms")
+
+    def ask(self, node, path, jar, **fields):
+        """Keeps the cookie in `jar`."""
+        connection = http.client.HTTPConnection("127.0.0.1", self.fronts[node], timeout=TIMEOUT)
+        self.addCleanup(connection.close)
+        cookies = "; ".join(f"{name}={value}" for name, value in jar.items())
+        connection.request("GET", path, headers={"Cookie": cookies, **fields})
+        response = connection.getresponse()
+        response.text = response.read().decode()
+        if cookie := response.getheader("Set-Cookie"):
+            jar.update([cookie.split(";")[0].split("=")])
+        return response
+
+    def test_a_crowd_is_admitted_in_order_while_the_master_of_the_catalog_dies(self):
+        self.set_rules(room("sale", f"admit = '{RATE}/s'"))
+        shards = json.loads(self.succeeds(self.shell("shards")).stdout)
+        victim = int(next(x["master"] for x in shards if x["shard"] == 0)[1:])
+        killed = []
+
+        def kill():
+            self.running[victim].kill()
+            killed.append(time.monotonic())
+
+        visitors = sorted(asyncio.run(Crowd(self.fronts).run(kill)), key=lambda x: x.number)
+        self.assertEqual(len({x.number for x in visitors}), VISITORS)
+        last_came = 0
+        for x in visitors:
+            self.assertGreater(x.numbered, last_came, f"a later visitor stands before {x}")
+            last_came = max(last_came, x.came)
+        early = max(turn - x.admitted
+                    for x, turn in zip(visitors, turns(visitors, lambda x: x.came)))
+        late = {False: [0], True: [0]}
+        for x, turn in zip(visitors, turns(visitors, lambda x: x.numbered)):
+            late[killed[0] - 2 < turn < killed[0] + 5].append(x.admitted - turn)
+        held = max(x.numbered - x.came for x in visitors)
+        print(f"{VISITORS} visitors, {visitors[-1].number - VISITORS} numbers unused; after their "
+              f"turn at most {max(late[False]):.2f} s, during the kill {max(late[True]):.2f} s; "
+              f"the longest wait for a number {held:.2f} s")
+        self.assertLess(early, 0.1)
+        self.assertLess(max(late[False]), 2 if IS_FULL else 20)
+        self.assertLess(max(late[True]), 5 if IS_FULL else 20)
+        wait_until(lambda: self.rooms((victim + 1) % 3)["sale"]["waiting"] == 0, "an empty line")
+
+    def test_passes_sessions_and_places_survive_the_loss_of_nodes(self):
+        self.set_rules(
+            room("shop", "admit = '1/h'\nsession_cookie = 'sid'\nsessions_max = 2")
+            + room("small", "admit = '100/s'\nactive_max = 1\nstay = '3 s'")
+            + room("later", "admit = '1/h'\nopens = '2199-01-01T00:00:00Z'"))
+        inside, waiting = self.check_a_pass_and_a_ticket()
+        self.check_sessions(inside)
+        self.check_the_draw()
+
+        first, second = {}, {}
+        self.assertEqual(self.ask(0, "/small", first).status, 200)
+        self.assertIn("troupe-room-small", self.ask(0, "/small", second).getheader("Set-Cookie"))
+        for node in self.running[1:]:
+            self.end(node.pid)
+        wait_until(lambda: self.ask(0, "/small", second).status == 200, "a turn without majority")
+        self.assertEqual(self.ask(0, "/shop", inside).status, 200)
+        self.assertEqual(json.loads(self.ask(0, "/shop", waiting).text)["number"], 2)
+        self.assertEqual(json.loads(self.ask(0, "/small", first).text)["state"], "unavailable")
+
+        self.end(self.running[0].pid)
+        self.running = [self.start(i) for i in range(3)]
+        self.await_rooms(1, 3)
+        self.assertEqual(self.ask(1, "/shop", inside).status, 200)
+        self.assertEqual(json.loads(self.ask(1, "/shop", waiting).text)["number"], 2)
+
+    def check_a_pass_and_a_ticket(self):
+        inside, waiting = {}, {}
+        admitted = self.ask(0, "/shop", inside)
+        self.assertEqual((admitted.text, admitted.getheader("Cache-Control")),
+                         ("inside", "no-store"))
+        passed = self.ask(1, "/shop", inside)
+        self.assertEqual((passed.text, passed.getheader("Set-Cookie")), ("inside", None))
+        refused = self.ask(1, "/shop", waiting)
+        self.assertEqual((refused.status, refused.getheader("Retry-After")), (503, "20"))
+        self.assertEqual(json.loads(refused.text)["position"], 1)
+        page = self.ask(2, "/shop", waiting, Accept="text/html,*/*")
+        self.assertIn('<strong id="position">1</strong>', page.text)
+        state = self.rooms(2)["shop"]
+        self.assertEqual((state["serving"], state["waiting"], state["active"]), (1, 1, 1))
+        self.assertRegex(self.shell("front rooms", 2, ()).stdout, r"shop +open +1/h +1 +1 +1 ")
+        self.assertIn("troupe_router_front_room_waiting_visitors",
+                      self.succeeds(self.shell("metrics", 2)).stdout)
+        return inside, waiting
+
+    def check_sessions(self, inside):
+        copy = dict(inside)
+
+        def is_bound(node, session):
+            inside["sid"], before = session, inside["troupe-room-shop"]
+            self.assertEqual(self.ask(node, "/shop", inside).status, 200)
+            return inside["troupe-room-shop"] != before
+
+        wait_until(lambda: is_bound(0, "guest"), "the first session")
+        wait_until(lambda: is_bound(1, "user"), "the second session")
+        self.assertIsNone(self.ask(2, "/shop", inside).getheader("Set-Cookie"))
+        copy["sid"] = "friend"
+        wait_until(lambda: self.ask(2, "/shop", copy).status == 503, "the refusal of a copy")
+
+    def check_the_draw(self):
+        jars = [{} for _ in range(20)]
+        for i, jar in enumerate(jars):
+            self.assertEqual(json.loads(self.ask(i % 3, "/later", jar).text)["state"], "early")
+        self.set_rules((self.folder / "routes.toml").read_text("utf-8").replace("2199", "2020"))
+        for node in range(3):
+            wait_until(lambda n=node: self.rooms(n)["later"]["state"] == "open", "the opening")
+        answers = [self.ask((i + 1) % 3, "/later", jar) for i, jar in enumerate(jars)]
+        places = [1 if x.status == 200 else json.loads(x.text)["number"] for x in answers]
+        self.assertEqual(sorted(places), list(range(1, 21)))
+        self.assertNotEqual(places, sorted(places))
+
+
+if __name__ == "__main__":
+    main()
