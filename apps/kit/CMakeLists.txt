@@ -1,16 +1,19 @@
 # What apps are written with: the public headers, and the generator of service classes.
 
-# Options that .proto files of apps import.
+# What .proto files of apps import.
 set(options_dir "${TROUPE_GENERATED_DIR}/options")
 file(MAKE_DIRECTORY "${options_dir}")
-add_custom_command(
-  OUTPUT "${options_dir}/troupe/options.pb.cc" "${options_dir}/troupe/options.pb.h"
-  COMMAND protobuf::protoc "--cpp_out=${options_dir}" -I include troupe/options.proto
-  WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}"
-  DEPENDS include/troupe/options.proto
-  VERBATIM)
 troupe_archive(troupe_options)
-troupe_compile(troupe_options 0 "${options_dir}/troupe/options.pb.cc")
+foreach(proto IN ITEMS include/troupe/options.proto include/troupe/http.proto)
+  cmake_path(GET proto STEM name)
+  add_custom_command(
+    OUTPUT "${options_dir}/troupe/${name}.pb.cc" "${options_dir}/troupe/${name}.pb.h"
+    COMMAND protobuf::protoc "--cpp_out=${options_dir}" -I include troupe/${name}.proto
+    WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}"
+    DEPENDS ${proto}
+    VERBATIM)
+  troupe_compile(troupe_options 0 "${options_dir}/troupe/${name}.pb.cc")
+endforeach()
 target_include_directories(troupe_options SYSTEM PUBLIC "${options_dir}")
 target_link_libraries(troupe_options PUBLIC protobuf::libprotobuf)
 set_property(GLOBAL APPEND PROPERTY TROUPE_ARCHIVES troupe_options)
@@ -100,7 +103,8 @@ add_custom_target(package ALL DEPENDS "${archive}" protoc-gen-troupe troupe)
 install(PROGRAMS $<TARGET_FILE:troupe> $<TARGET_FILE:protoc-gen-troupe> DESTINATION bin)
 install(FILES "${archive}" DESTINATION lib)
 install(DIRECTORY include/troupe DESTINATION include)
-install(FILES "${options_dir}/troupe/options.pb.h" DESTINATION include/troupe)
+install(FILES "${options_dir}/troupe/options.pb.h" "${options_dir}/troupe/http.pb.h"
+  DESTINATION include/troupe)
 install(
   FILES
     "${PROJECT_SOURCE_DIR}/cmake/troupeConfig.cmake"

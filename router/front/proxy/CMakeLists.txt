@@ -22,6 +22,8 @@ troupe_library(NAME router_front_proxy
     visit_gates_io.cpp
     visit_io.cpp
     visit_routing_io.cpp
+    whole_request.proto
+    whole_request_wire.cpp
     worker_io.cpp
   COLD
     address_actor.cpp

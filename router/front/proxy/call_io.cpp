@@ -1,5 +1,7 @@
 #include "router/front/proxy/call_io.hpp"
 
+#include "router/http/response.hpp"
+
 #include <algorithm>
 #include <cstddef>
 #include <utility>
@@ -23,7 +25,8 @@ bool is_ascii(std::string_view text) {
 
 call_exchange::~call_exchange() { all_held_bytes_ -= held_bytes_; }
 
-void call_exchange::prepare(const request_head& head, std::string_view path) {
+void call_exchange::prepare(
+  const request_head& head, std::string_view path, const request_facts& facts) {
   const auto& about = client_.about();
   const auto& rule = *about.where->rule;
   client_.report().result.server = rule.service;
@@ -31,6 +34,13 @@ void call_exchange::prepare(const request_head& head, std::string_view path) {
   call_.method = rule.method.empty() ? path : rule.method;
   call_.request = request_of(head);
   is_head_ = head.method == "HEAD";
+  if (rule.whole_request) {
+    call_.is_whole = true;
+    call_.is_encrypted = facts.is_encrypted;
+    call_.may_repeat = rule.retry_unsafe || is_head_ || head.method == "GET";
+    call_.request.path = facts.bare;
+    call_.request.query = facts.query.value_or("");
+  }
   call_.body_bytes_max = rule.body_bytes_max();
   call_.trace = about.trace.trace();
   call_.attachments.emplace(client_address, about.client);
@@ -81,7 +91,14 @@ void call_exchange::call() {
 }
 
 void call_exchange::respond(const http_response& x) {
-  send_response(client_, x, is_head_, {});
+  if (x.status == 204 || x.status == 304) { // They have neither a type nor a length.
+    auto fields = std::string{};
+    for (const auto& [name, value] : x.fields)
+      append_field(name, value, fields);
+    client_.send_head({x.status, fields}, {});
+  } else {
+    send_response(client_, x, is_head_, {});
+  }
   client_.finish();
 }
 

@@ -6,6 +6,7 @@
 
 #include "actors/engine/asio_loop.hpp"
 #include "router/front/proxy/request.hpp"
+#include "router/front/routes/request_facts.hpp"
 #include "router/http/exchange.hpp"
 #include "router/http/handler_io.hpp"
 
@@ -32,6 +33,11 @@ struct front_call {
   std::map<std::string, std::string, std::less<>> attachments;
 
   std::string sender; ///< Tells the senders of equal keys of idempotency apart.
+
+  // For a route with `whole_request`.
+  bool is_whole = false;
+  bool is_encrypted = false;
+  bool may_repeat = false; ///< Also if a provider may have executed it.
 };
 
 /// Must not block.
@@ -47,7 +53,8 @@ public:
   ~call_exchange() override;
 
   /// Call it first. `path` names the method, unless the route does.
-  void prepare(const request_head& head, std::string_view path);
+  void
+  prepare(const request_head& head, std::string_view path, const request_facts& facts);
 
   void receive(std::string_view payload, bool last) override;
   [[nodiscard]] bool wants_body() const override { return !called_; }

@@ -138,6 +138,9 @@ const std::vector<config_key>& front_route::keys() {
       key(
         "attached_fields", &c::attached_fields,
         "Fields of the request that the service gets as attachments."),
+      key(
+        "whole_request", &c::whole_request,
+        "The method gets the HTTP request, and returns the response."),
       key("redirect", &c::redirect, "The URL to redirect to."),
       key(
         "redirect_status", &c::redirect_status, {301, 308},

@@ -121,6 +121,7 @@ struct front_route {
   std::string service{}; ///< Of the cluster: interface, or group/interface:version.
   std::string method{};  ///< Of the service. Empty: the path after the prefix names it.
   std::vector<std::string> attached_fields{}; ///< In lower case.
+  bool whole_request = false; ///< The method has the messages of troupe/http.proto.
   route_template redirect{};
   std::uint32_t redirect_status = 301;
   std::uint32_t status = 0;

@@ -163,6 +163,9 @@ private:
   }
 
   void check_service() const {
+    need(
+      !route_.whole_request || (!route_.service.empty() && !route_.method.empty()),
+      "whole_request needs a service and its method");
     if (route_.service.empty())
       return need(
         route_.method.empty() && route_.attached_fields.empty(),

@@ -1,0 +1,19 @@
+/// Requests and responses of HTTP as the messages of troupe/http.proto, for routes with
+/// `whole_request`.
+#pragma once
+
+#include "actors/base/error.hpp"
+#include "router/http/handler_io.hpp"
+
+#include <string>
+
+namespace troupe::router {
+
+/// Leaves out the cookie that has a key of the cluster.
+[[nodiscard]] std::string whole_request_to_wire(const http_request& x, bool is_encrypted);
+
+/// Leaves out the fields that belong to the connection. Fails with ec::malformed if the bytes are
+/// no response, or one that HTTP cannot carry.
+[[nodiscard]] expected<http_response> whole_response_from_wire(const std::string& bytes);
+
+} // namespace troupe::router
