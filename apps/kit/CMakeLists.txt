@@ -53,6 +53,7 @@ troupe_library(NAME ${kit}
     service_object.cpp
     service_streams.cpp
     service_waits.cpp
+    sessions.cpp
     stream_inboxes.cpp
     stored_calls.cpp
     stored_types.cpp

@@ -101,6 +101,7 @@ apps::service_maker apps::services_of(const troupe::app& x) {
     place.random
       = std::make_shared<apps::shared_random>(~random_source{node.part->random}());
     place.simulated = node.part->loops == nullptr;
+    place.sessions = {node.part->board, place.simulated};
     place.actors = apps::app_actors::install(node, place, declared);
     auto result = std::vector<router::service_definition>{};
     for (const auto& each : served)

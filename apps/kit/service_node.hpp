@@ -3,6 +3,7 @@
 
 #include "actors/base/metrics.hpp"
 #include "actors/engine/behavior.hpp"
+#include "apps/kit/session_access.hpp"
 #include "apps/kit/shared_random.hpp"
 
 #include <map>
@@ -26,6 +27,7 @@ struct service_place {
   bool simulated = false;
   app_actors* actors = nullptr; ///< Outlives the service.
   std::string actor_name{};     ///< Of an actor, not a service.
+  detail::session_access sessions{};
 };
 
 /// Not thread-safe. Each object of a service has one.

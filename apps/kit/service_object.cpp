@@ -137,6 +137,10 @@ public:
     return waits_.expect(wait_of(std::move(done), terms.within), terms.from_thread);
   }
 
+  [[nodiscard]] const detail::session_access* sessions() const override {
+    return node_.place().sessions.board != nullptr ? &node_.place().sessions : nullptr;
+  }
+
   [[nodiscard]] detail::actor_access* actors() override {
     return node_.place().actors != nullptr ? this : nullptr;
   }

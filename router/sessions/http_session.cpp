@@ -103,7 +103,8 @@ session_response refusal_with(unsigned status, ec code, std::string_view why) {
   return {
     .status = status,
     .body = R"({"error":{"code":)" + parts::json_text(to_string(code)) + R"(,"message":)"
-            + parts::json_text(why) + "}}\n"};
+            + parts::json_text(why) + "}}\n",
+    .why = std::string{why}};
 }
 
 std::string etag_of(std::uint64_t version) {
@@ -160,7 +161,11 @@ session_response response_with(
             + std::to_string(x.version) + R"(,"value":)" + json_of(x.value) + "}";
     separator = ",";
   }
-  return {.body = json + "}}\n"};
+  return {
+    .body = json + "}}\n",
+    .attributes = attributes,
+    .idle_s = times.idle_s,
+    .left_ms = expires_ms == 0 ? std::nullopt : std::optional{left}};
 }
 
 session_response response_with(const session_attribute& x) {

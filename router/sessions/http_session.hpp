@@ -35,12 +35,24 @@ struct session_request {
   std::string if_none_match{}; ///< The same.
 };
 
+struct session_attribute {
+  std::string name;
+  std::uint64_t version = 0;
+  std::string value;
+};
+
 struct session_response {
   unsigned status = 200;
   std::string type = "application/json";
   std::string body = "{}\n";
   std::string etag{};  ///< For the field ETag, if not empty.
   std::string allow{}; ///< The same for Allow.
+
+  // What `body` says, for services of this node.
+  std::string why{};                           ///< Of a refusal.
+  std::vector<session_attribute> attributes{}; ///< Of a whole session.
+  std::int64_t idle_s = 0;
+  std::optional<std::uint64_t> left_ms{}; ///< None: it never expires.
 };
 
 enum class session_action : std::uint8_t { read, change, remove };
@@ -54,19 +66,13 @@ struct session_order {
   std::int64_t idle_s = 0; ///< Of the session.
 
   std::optional<std::uint64_t> version{}; ///< That the attribute must have.
-  bool must_exist = false;
+  bool must_exist = false;                ///< The attribute, or without one the session.
   bool must_be_new = false;
 };
 
 /// Returns the response if the request cannot be understood.
 [[nodiscard]] std::variant<session_order, session_response>
 order_of(const session_request& x);
-
-struct session_attribute {
-  std::string name;
-  std::uint64_t version = 0;
-  std::string value;
-};
 
 /// @param expires_ms since 1970; 0 for never
 [[nodiscard]] session_response response_with(

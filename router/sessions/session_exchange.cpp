@@ -109,6 +109,8 @@ void session_exchange::read_session() {
 
 void session_exchange::open_session() {
   const auto self = shared_from_this();
+  if (order_.must_exist)
+    return find([self] { self->renew_session(); });
   find([self] { self->renew_session(); }, [self] { self->create_session(); });
 }
 

@@ -43,6 +43,9 @@ troupe_generate(apps_kit_simulation ticker.proto)
 troupe_test_tool(ticker_app SOURCES ticker_main.cpp DEPS troupe::kit)
 troupe_generate(ticker_app ticker.proto)
 
+troupe_test(RING simulation NAME apps_kit_sessions SOURCES sessions_sim.cpp DEPS troupe::kit)
+troupe_generate(apps_kit_sessions sessions.proto)
+
 # With the compiler of apps, whichever one builds troupe.
 function(troupe_header_test TARGET SOURCE TITLE LEVEL)
   cmake_path(GET SOURCE STEM NAME)

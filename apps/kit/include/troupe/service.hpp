@@ -152,6 +152,7 @@ struct expectation {
 };
 
 class actor_access;
+struct session_access;
 
 /// What a service uses of the actor that it lives in.
 class host : public caller, public node_access, public timing {
@@ -163,6 +164,9 @@ public:
 
   /// See troupe/actor.hpp. Null if there are none.
   [[nodiscard]] virtual actor_access* actors() { return nullptr; }
+
+  /// See troupe/sessions.hpp. Null in an entity.
+  [[nodiscard]] virtual const session_access* sessions() const { return nullptr; }
 
   virtual void after(std::chrono::milliseconds delay, std::function<void()> what) = 0;
   [[nodiscard]] virtual const std::string& node() const = 0;

@@ -1,0 +1,50 @@
+/// The sessions of visitors, which all nodes share.
+///
+///     troupe::sessions sessions_{*this, 30min};      // A member of the service.
+///
+///     const auto id = co_await sessions_.begin(attributes); // At a login; for a cookie.
+///     const auto found = co_await sessions_.find(id);       // None, or the attributes.
+///     co_await sessions_.end(id);
+///
+/// They are those of docs/sessions.md. The shell lists and ends them by the attribute `user`.
+/// Everything here fails with `code::busy` or `code::deadline_exceeded` if the shard does not
+/// answer in time, and in an entity with `code::invalid_argument`.
+#pragma once
+
+#include <chrono>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+
+#include <troupe/service.hpp>
+
+namespace troupe {
+
+using session_attributes = std::map<std::string, std::string, std::less<>>;
+
+class sessions {
+public:
+  /// @param idle A session that this object begins ends when it is not found for so long, or up to
+  /// a tenth later. Throws std::invalid_argument unless it is from a second to ten years.
+  explicit sessions(service& owner, std::chrono::seconds idle = std::chrono::minutes{30});
+
+  /// Returns the id of a new session: 32 hexadecimal digits that nobody can guess. In a
+  /// simulation they follow from the seed.
+  [[nodiscard]] result<std::string> begin(session_attributes attributes);
+
+  /// Returns the attributes, and renews the session. `id` can be any text of a client.
+  [[nodiscard]] result<std::optional<session_attributes>> find(std::string id);
+
+  /// Sets one attribute. Returns false if there is no such session.
+  [[nodiscard]] result<bool> set(std::string id, std::string name, std::string value);
+
+  /// Does nothing if there is no such session.
+  [[nodiscard]] result<void> end(std::string id);
+
+private:
+  detail::host& host_;
+  std::chrono::seconds idle_;
+};
+
+} // namespace troupe
