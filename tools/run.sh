@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # Starts three nodes with the mall on them, holds a sale, kills a node in the middle of it,
-# prints what happened, and opens a shell on what is left. Without a terminal, or with
-# ONCE=1: ends the nodes, and exits 0 if nothing was lost or oversold, else 1.
+# prints what happened, and opens a shell on what is left. Meanwhile and afterwards, a person can
+# buy in the shop (docs/shop.md). Without a terminal, or with ONCE=1: ends the nodes, and exits 0
+# if nothing was lost or oversold, else 1.
 #
 # DIR is the cluster's directory, BASE_PORT as for `mall up` if DIR is new, LENGTH the seconds
 # of the sale, and MALL the program.
@@ -56,11 +57,20 @@ password_file=$shop/sql-password
 apps/mall/database.sh "$scratch" "$database_port" "$password_file" > "$scratch/log" 2>&1 &
 database=$!
 
+# The routes of the shop and of the mall. The waiting room and the shop open at the same time.
+opens=$((EPOCHSECONDS + length))
+/usr/bin/python3 -c 'import json, sys
+page, opens = sys.argv[1:]
+routes = sys.stdin.read().replace(json.dumps("/srv/shop/page"), json.dumps(page, ensure_ascii=False))
+print(routes.replace("[rooms.sale]", "[rooms.sale]\nopens = " + json.dumps(opens)))' \
+  "$PWD/examples/shop/page" "$(date -u -d "@$opens" +%FT%TZ)" \
+  < <(cat examples/shop/routes.toml apps/mall/routes.toml) > "$shop/routes.toml"
+
 # `up` gives all nodes the same settings, except for three ports. This script adds two more, also
 # when `up` starts a node again.
 {
   echo '#!/usr/bin/env bash'
-  printf 'export TROUPE_FRONT_ROUTES=%q\n' "$PWD/apps/mall/routes.toml"
+  printf 'export TROUPE_FRONT_ROUTES=%q\n' "$shop/routes.toml"
   printf 'export TROUPE_SQL_PASSWORD_FILE=%q\n' "$password_file"
   cat << END
 export TROUPE_SQL_SERVERS=127.0.0.1:$database_port
@@ -84,6 +94,11 @@ done
 
 console="http://$(node 0 http)/"
 echo "The console shows the cluster in a browser: $console"
+
+# The shop keeps its accounts and orders from earlier runs.
+/usr/bin/python3 apps/mall/open_shop.py "$(node 0 http)" examples/shop/sale.json "$opens"
+address="http://127.0.0.1:$((front_base + 1))/"
+echo "The shop is at $address"
 
 kill_one_in_the_middle() {
   sleep $((length / 2))
@@ -111,6 +126,7 @@ killer=''
 
 [[ -n $interactive ]] || exit "$verdict"
 echo
+echo "The shop is open for an hour: $address"
 echo "The console shows the sale, and when $(node 1 name) died: $console"
 echo "The two other nodes are up, and $(node 1 name) comes back with"
 echo "  $mall up --dir $directory"

@@ -1,3 +1,13 @@
+# The shop is an app of its own, which the mall serves too. Tests link programs in which their
+# own item.cpp or version.cpp replaces the one here, so no source is in a batch.
+set(shop "${PROJECT_SOURCE_DIR}/examples/shop")
+troupe_archive(troupe_shop)
+troupe_compile(troupe_shop 1
+  ${shop}/accounts.cpp ${shop}/item.cpp ${shop}/office.cpp ${shop}/version.cpp ${shop}/web.cpp)
+troupe_generate(troupe_shop ${shop}/shop.proto PROTO_DIRS ${shop})
+target_include_directories(troupe_shop PUBLIC ${shop})
+target_link_libraries(troupe_shop PUBLIC troupe::kit Crypt::crypt PRIVATE troupe_warnings)
+
 troupe_library(NAME mall LEVEL 1
   SOURCES
     inventory.cpp
@@ -10,7 +20,7 @@ troupe_library(NAME mall LEVEL 1
     sale.cpp
     sale_check.cpp
     sale_watch.cpp
-  DEPS troupe::kit)
+  DEPS troupe::kit troupe_shop)
 troupe_generate(troupe_mall mall.proto)
 
 troupe_program(NAME mall SOURCES main.cpp DEPS troupe::mall)

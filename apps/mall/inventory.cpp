@@ -5,6 +5,7 @@
 #include <utility>
 
 #include <mall.troupe.h>
+#include <shop_services.hpp>
 #include <troupe/app.hpp>
 #include <troupe/entity.hpp>
 
@@ -58,5 +59,11 @@ class item final : public ::mall::Inventory {
 } // namespace
 
 apps::service_maker inventory() { return apps::services_of(app{"mall"}.serve<item>()); }
+
+apps::service_maker inventory_and_shop() {
+  auto all = app{"mall"};
+  shop::serve_all(all.serve<item>());
+  return apps::services_of(all);
+}
 
 } // namespace troupe::mall

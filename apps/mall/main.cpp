@@ -47,7 +47,7 @@ int main(int argc, char** argv) {
   return apps::run(
     argc, argv,
     {.name = "mall",
-     .services = mall::inventory(),
+     .services = mall::inventory_and_shop(),
      .commands = {sale_command(sale), check_command(check)},
      .workload
      = [](lab::stage& on) { return std::make_unique<mall::sale_simulation>(on); }});

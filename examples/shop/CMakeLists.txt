@@ -1,0 +1,8 @@
+cmake_minimum_required(VERSION 3.25)
+project(shop CXX)
+find_package(troupe REQUIRED)
+troupe_app(shop
+  SOURCES accounts.cpp item.cpp main.cpp office.cpp version.cpp web.cpp
+  PROTOS shop.proto
+  LIBRARIES crypt
+  TESTS shop_test.cpp)
