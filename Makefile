@@ -9,6 +9,8 @@ test_jobs := $(shell expr 4 '*' $(JOBS))
 CHECKS ?= yes
 SEEDS ?= 1..50
 MINUTES ?= 60
+RUNS ?= 1
+STOCK_CHECK ?= yes
 PREFIX ?= /usr/local
 
 rings := tidy unit actor simulation integration
@@ -17,8 +19,8 @@ ctest := ctest --output-on-failure --no-tests=error --no-label-summary -j $(test
 find_feature = folder=$$(python3 tools/feature.py cmake/folders.txt '$(FEATURE)')
 in_feature = -L "^folder:$$folder(/|\$$)"
 
-.PHONY: help setup setup-tests run test test-packages test-mysql deb image unit samples sim sim-coverage timers chaos soak mutants model \
-  bench check build everything console install docs form format tidy gcc asan tsan clean
+.PHONY: help setup setup-tests run test test-packages test-mysql deb image unit samples sim sim-coverage timers chaos drill soak mutants \
+  model bench check build everything console install docs form format tidy gcc asan tsan clean
 
 help: ## List the targets
 	@sed -nE 's/^([a-z-]+):.*## (.*)/\1|\2/p' $(MAKEFILE_LIST) \
@@ -94,6 +96,15 @@ chaos: build ## Run every scenario of tests/chaos on real processes
 	@for file in tests/chaos/*.toml; do \
 	  build/bin/mall chaos run "$$file"; \
 	done
+
+no_stock_check := $(filter no,$(STOCK_CHECK))
+drill: ## A flash sale with Tomcats and MariaDB while parts fail; SEED, RUNS, STOCK_CHECK=no; needs root or user namespaces
+	@tools/setup.sh drill
+	@$(MAKE) --no-print-directory --silent build/build.ninja
+	cmake --build build -j $(JOBS) --target tomcat_sessions \
+	  $(if $(no_stock_check),mall_unchecked,mall mall_next)
+	/usr/bin/python3 -B tests/drill/run.py build --runs $(RUNS) $(if $(SEED),--seed $(SEED)) \
+	  $(if $(no_stock_check),--no-stock-check)
 
 soak: setup-tests build ## Run nodes with every part under light load and random faults, for MINUTES
 	cd build && MINUTES=$(MINUTES) python3 -B ../tests/integration/soak_test.py

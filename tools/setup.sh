@@ -3,7 +3,8 @@
 # everything is there. Runs apt-get through sudo unless it is root already.
 #
 #   setup.sh [test] [bench]    also what tests need, or what benchmarks are compared with
-#   setup.sh run | deb | packages    also what `make run`, `make deb` or `make test-packages` needs
+#   setup.sh run | drill | deb    also what `make run`, `make drill` or `make deb` needs
+#   setup.sh packages    also what `make test-packages` needs
 #   setup.sh test mediawiki    also MediaWiki, which one test of the SQL port can use
 #   setup.sh test redis-clients    also the job queues that `make test` does not run
 set -euo pipefail
@@ -17,17 +18,20 @@ packages=(
   libfmt-dev libabsl-dev doctest-dev tzdata libnghttp2-dev libyaml-cpp-dev libcrypt-dev
 )
 for_run=(mariadb-server-core mariadb-client-core python3-pymysql python3-redis)
-for_tests=(
+for_drill=(
   "${for_run[@]}"
-  clang-format-14 clang-tidy-14 patch curl redis-tools strace spin openssl python3-croniter
-  libclang-rt-19-dev libfaketime flake8 mypy shellcheck iproute2 iputils-arping
-  tomcat10-user tomcat10-examples nginx openjdk-17-jdk-headless php-redis php-cli
-  chromium chromium-driver python3-selenium
-  mariadb-backup mariadb-client sysbench libmariadb-java
+  mariadb-client mariadb-backup tomcat10-user openjdk-17-jdk-headless patch
+  iproute2 iputils-arping python3-grpcio python3-protobuf chromium chromium-driver python3-selenium
+)
+for_tests=(
+  "${for_drill[@]}"
+  clang-format-14 clang-tidy-14 curl redis-tools strace spin openssl python3-croniter
+  libclang-rt-19-dev libfaketime flake8 mypy shellcheck
+  tomcat10-examples nginx php-redis php-cli sysbench libmariadb-java
   python3-django python3-mysqldb python3-django-redis prometheus-redis-exporter
   python3-botocore zsh man-db groff-base umoci logrotate prometheus prometheus-alertmanager
   python3-jwt python3-cryptography libnss3-tools
-  python3-hpack python3-grpcio python3-protobuf grpc-proto
+  python3-hpack grpc-proto
   libgrpc-java libprotobuf-java protobuf-compiler-grpc-java-plugin
   libnetty-java libguava-java libperfmark-java libgeronimo-annotation-1.3-spec-java
   python3-kazoo libzookeeper-java libcurator-discovery-java libcurator-recipes-java
@@ -43,13 +47,14 @@ for purpose in "$@"; do
   case $purpose in
     test) packages+=("${for_tests[@]}") ;;
     run) packages+=("${for_run[@]}") ;;
+    drill) packages+=("${for_drill[@]}") ;;
     deb) packages+=(debhelper) ;;
     packages) packages+=(debhelper lintian mmdebstrap umoci skopeo) ;;
     mediawiki) packages+=("${for_mediawiki[@]}") ;;
     redis-clients) packages+=("${for_redis_clients[@]}") ;;
     bench) packages+=("${for_benchmarks[@]}") ;;
     *) echo "setup: unknown purpose '$purpose':" \
-            "run, test, deb, packages, bench, mediawiki or redis-clients" >&2
+            "run, drill, test, deb, packages, bench, mediawiki or redis-clients" >&2
        exit 2 ;;
   esac
 done
