@@ -1,7 +1,7 @@
 #include "router/front/limits/key_io.hpp"
 
-#include "actors/base/config_value.hpp"
 #include "actors/base/letter_case.hpp"
+#include "router/front/routes/cookie_values.hpp"
 #include "router/front/routes/path.hpp"
 #include "router/http/networks_io.hpp"
 
@@ -31,17 +31,6 @@ private:
   std::optional<std::string> value_;
 };
 
-/// Calls `take` with each name and value of "a=1; b=2", or of "a=1&b=2".
-template <class Take>
-void for_each_pair(std::string_view list, char separator, Take take) {
-  while (!list.empty()) {
-    const auto item = list.substr(0, list.find(separator));
-    list.remove_prefix(std::min(item.size() + 1, list.size()));
-    const auto name = item.substr(0, item.find('='));
-    take(trimmed(name), trimmed(item.substr(std::min(name.size() + 1, item.size()))));
-  }
-}
-
 std::string form_decoded(std::string_view text) {
   auto result = std::string{text};
   std::ranges::replace(result, '+', ' ');
@@ -58,23 +47,23 @@ std::string sole_field(const request_head& x, std::string_view name) {
 
 std::string sole_cookie(const request_head& x, std::string_view wanted) {
   auto result = sole_value{};
-  for (const auto& field : x.fields)
-    if (equals_ignoring_case(field.name, "cookie"))
-      for_each_pair(field.value, ';', [&](std::string_view name, std::string_view value) {
-        if (value.size() >= 2 && value.starts_with('"') && value.ends_with('"'))
-          value = value.substr(1, value.size() - 2);
-        if (name == wanted)
-          result.add(percent_decoded(value));
-      });
+  for (auto value : cookie_values(x, wanted)) {
+    if (value.size() >= 2 && value.starts_with('"') && value.ends_with('"'))
+      value = value.substr(1, value.size() - 2);
+    result.add(percent_decoded(value));
+  }
   return result.get();
 }
 
 std::string sole_argument(std::string_view query, const std::string& wanted) {
   auto result = sole_value{};
-  for_each_pair(query, '&', [&](std::string_view name, std::string_view value) {
+  while (!query.empty()) {
+    const auto item = query.substr(0, query.find('&'));
+    query.remove_prefix(std::min(item.size() + 1, query.size()));
+    const auto name = item.substr(0, item.find('='));
     if (form_decoded(name) == wanted)
-      result.add(form_decoded(value));
-  });
+      result.add(form_decoded(item.substr(std::min(name.size() + 1, item.size()))));
+  }
   return result.get();
 }
 
