@@ -21,24 +21,24 @@ class limit_metrics {
 public:
   limit_metrics(metrics_registry& all, const std::string& name)
       : admitted_{all.own_counter(
-        "troupe_front_limit_admitted_total", "Requests that a named limit has admitted.",
-        {{"limit", name}})},
+        "troupe_router_front_limit_admitted_total",
+        "Requests that a named limit has admitted.", {{"limit", name}})},
         refused_{all.own_counter(
-          "troupe_front_limit_refused_total", "Requests that a named limit has refused.",
-          {{"limit", name}})},
+          "troupe_router_front_limit_refused_total",
+          "Requests that a named limit has refused.", {{"limit", name}})},
         by_share_{all.own_counter(
-          "troupe_front_limit_by_share_total",
+          "troupe_router_front_limit_by_share_total",
           "Requests that this node has decided alone, because the key's owner was late.",
           {{"limit", name}})},
         questions_{all.own_counter(
-          "troupe_front_limit_questions_total", "Questions to the owners of keys.",
+          "troupe_router_front_limit_questions_total", "Questions to the owners of keys.",
           {{"limit", name}})},
         forgotten_{all.own_counter(
-          "troupe_front_limit_forgotten_total",
+          "troupe_router_front_limit_forgotten_total",
           "Keys that were forgotten too early, because the limit had keys_max of them.",
           {{"limit", name}})},
         keys_{all.own_gauge(
-          "troupe_front_limit_keys", "Keys that this node remembers.",
+          "troupe_router_front_limit_keys", "Keys that this node remembers.",
           {{"limit", name}})} {}
 
   void show(const limit_counts& x) {
