@@ -4,6 +4,7 @@ troupe_library(NAME router_front_room
     desks_io.cpp
     line.cpp
     response.cpp
+    session.cpp
     ticket.cpp
   COLD
     admin.proto

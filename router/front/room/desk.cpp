@@ -22,17 +22,19 @@ constexpr auto pause_after_read = duration{10ms};
 constexpr auto pause_after_conflict_max = duration{30ms};
 constexpr auto pause_after_failure = duration{200ms};
 
-// Browsers keep no longer cookies (RFC 6265, section 6.1).
-constexpr auto cookie_bytes_max = std::size_t{4096};
-
-room_visitor shortened(const room_visitor& x) {
-  return {x.ticket.substr(0, cookie_bytes_max), x.session.substr(0, cookie_bytes_max)};
-}
+// New rules reach the fronts one after the other. If a late one wrote its former rule back, it
+// could close a room that has just opened, and the places would be drawn again.
+constexpr auto rules_delay_max = duration{2s};
 
 } // namespace
 
 room_desk::room_desk(room_rule rule, random_source random)
     : rule_{std::move(rule)}, random_{random} {}
+
+void room_desk::rule_is(const room_rule& x) {
+  if (std::exchange(rule_, x) != x)
+    yields_until_ = time_point::min();
+}
 
 void room_desk::cluster_key_is(const sip_key& x) {
   cluster_key_ = x;
@@ -49,7 +51,8 @@ const room_line* room_desk::line(time_point now) {
 // -- decisions
 
 room_desk::judgement room_desk::judge(const room_visitor& x, const room_moment& at) {
-  const auto ticket = line(at.now) != nullptr ? read_ticket(x.ticket, key_) : std::nullopt;
+  const auto ticket
+    = line(at.now) != nullptr ? read_ticket(x.ticket, key_) : std::nullopt;
   if (!ticket)
     return {need::number};
   if (ticket->is_pass())
@@ -66,7 +69,10 @@ room_desk::judgement room_desk::judge(const room_visitor& x, const room_moment& 
   if (!present_.is_closed)
     return {
       .decision = {
-        room_outcome::waiting, {}, place, place - present_.serving,
+        room_outcome::waiting,
+        {},
+        place,
+        place - present_.serving,
         present_.seconds_until(place)}};
   if (!present_.is_early(rule_, at.wall))
     return {need::opening};
@@ -89,7 +95,7 @@ room_decision room_desk::admission(const room_ticket& pass) const {
 
 std::optional<room_decision>
 room_desk::decide(const room_visitor& x, const room_moment& at) {
-  auto found = judge(shortened(x), at);
+  auto found = judge(x, at);
   if (found.needs != need::nothing)
     return std::nullopt;
   return std::move(found.decision);
@@ -102,8 +108,8 @@ room_desk::hold(const room_visitor& x, const room_moment& at) {
   if (asking_.size() + numbering_.size() + claiming_.size() >= held_count_max)
     return std::nullopt;
   const auto id = next_id_++;
-  const auto [ticket, session] = shortened(x);
-  auto request = held_request{std::string{ticket}, std::string{session}, at.now + hold_max};
+  auto request
+    = held_request{std::string{x.ticket}, std::string{x.session}, at.now + hold_max};
   if (settle(id, request, at) != need::nothing)
     asking_.emplace(id, std::move(request));
   return id;
@@ -150,7 +156,8 @@ room_desk::claimed(std::uint64_t request, claim_result result, const room_moment
 // A visitor with a valid pass is not turned away because the storage fails.
 void room_desk::end_overdue(time_point now) {
   for (auto* all : {&asking_, &numbering_, &claiming_})
-    for (; !all->empty() && all->begin()->second.deadline <= now; all->erase(all->begin())) {
+    for (; !all->empty() && all->begin()->second.deadline <= now;
+         all->erase(all->begin())) {
       const auto& [id, x] = *all->begin();
       out_.answers.push_back(
         {id, all == &claiming_
@@ -188,9 +195,12 @@ room_desk::seen(std::uint64_t version, room_line x, const room_moment& at) {
   const auto has_changed = is_same_room && version != version_;
   if (!is_same_room) {
     clock_ = {};
+    yields_until_ = time_point::min();
     if (x.terms == room_terms{})
       x.written = at.wall;
   }
+  if (has_changed && stored_.follows(rule_, at.wall) && !x.follows(rule_, at.wall))
+    yields_until_ = at.now + rules_delay_max;
   if (!is_same_room || has_changed) {
     clock_.saw(x, has_changed && heard_at_ > at.now - 2 * record_age_max, at);
     take_record(version, std::move(x));
@@ -209,7 +219,8 @@ room_desk::seen(std::uint64_t version, room_line x, const room_moment& at) {
   // A new version with an old time comes from a front whose time is behind.
   const auto is_old = (stored_.is_moving() || has_changed)
                       && clock_.time(at.now) - stored_.at > record_age_max;
-  if (is_old || !numbering_.empty() || !stored_.follows(rule_, at.wall))
+  const auto needs_rule = at.now >= yields_until_ && !stored_.follows(rule_, at.wall);
+  if (is_old || !numbering_.empty() || needs_rule)
     begin_write(at);
   else
     end_round(pause_after_read, at);
@@ -219,7 +230,9 @@ room_desk::seen(std::uint64_t version, room_line x, const room_moment& at) {
 void room_desk::begin_write(const room_moment& at) {
   proposed_ = present_;
   proposed_.advance(clock_.time(at.now));
-  proposed_.follow(rule_, at.wall);
+  proposed_.written = at.wall;
+  if (at.now >= yields_until_)
+    proposed_.follow(rule_, at.wall);
   proposed_.issue(numbering_.size());
   out_.put = write{proposed_, version_};
 }

@@ -27,7 +27,7 @@ namespace troupe::router {
 /// The values of a request's cookies.
 struct room_visitor {
   std::string_view ticket{};
-  std::string_view session{};
+  std::string_view session{}; ///< From `session_of`.
 };
 
 enum class room_outcome : std::uint8_t {
@@ -75,7 +75,7 @@ public:
 
   room_desk(room_rule rule, random_source random);
 
-  void rule_is(const room_rule& x) { rule_ = x; }
+  void rule_is(const room_rule& x);
   [[nodiscard]] const room_rule& rule() const { return rule_; }
 
   /// See `room_key`.
@@ -141,6 +141,7 @@ private:
   void end_overdue(time_point now);
 
   room_rule rule_;
+  time_point yields_until_ = time_point::min(); // To the rule of another front.
   random_source random_;
   sip_key cluster_key_{};
   sip_key key_{};

@@ -1,5 +1,6 @@
 #include "router/front/room/desks_io.hpp"
 
+#include "router/front/room/session.hpp"
 #include "router/http/cookies.hpp"
 
 #include <cstddef>
@@ -44,12 +45,11 @@ std::optional<gate_verdict> shared_room::check(const gate_request& x, bool can_h
   const auto client = room_client{
     head.find("accept").find("text/html") != std::string_view::npos,
     x.facts.is_encrypted};
-  auto visitor = room_visitor{cookie_of(head, cookie_)};
   auto lock = std::unique_lock{mutex_};
   if (has_ended_)
     return gate_verdict{};
-  if (const auto& session = desk_.rule().session_cookie; !session.empty())
-    visitor.session = cookie_of(head, session);
+  const auto session = session_of(head, desk_.rule().session_cookie);
+  const auto visitor = room_visitor{cookie_of(head, cookie_), session};
   const auto at = moment();
   const auto decision = desk_.decide(visitor, at);
   if (const auto id = !decision && can_hold ? desk_.hold(visitor, at) : std::nullopt) {

@@ -59,7 +59,8 @@ private:
   };
 
   [[nodiscard]] room_moment moment() const { return {clock_.now(), clock_.wall_time()}; }
-  [[nodiscard]] gate_verdict verdict_of(const room_decision& x, const room_client& client);
+  [[nodiscard]] gate_verdict
+  verdict_of(const room_decision& x, const room_client& client);
 
   const std::string name_;
   const std::string cookie_;

@@ -93,8 +93,8 @@ void room_keeper_state::read(const room_ptr& room) {
 }
 
 void room_keeper_state::write(const room_ptr& room, const room_desk::write& x) {
-  auto put
-    = storage::catalog_put{catalog_key_of(*room), encode_line(x.line), storage::is_absent{}};
+  auto put = storage::catalog_put{
+    catalog_key_of(*room), encode_line(x.line), storage::is_absent{}};
   if (x.expected != 0)
     put.expected = storage::has_version{x.expected};
   const auto answered = [this, room](const expected<data_reply>& y) {
@@ -138,7 +138,8 @@ void room_keeper_state::read_claims(
     const auto ends = in_.context->clock->wall_time() + x.time_left + claim_margin;
     const auto row = storage::row{0, 0, storage::to_wall_ms(ends), *content};
     write_claims(
-      room, x, {{when}, {{x.row, row, storage::space::app}}, claim_written, "0"}, deadline);
+      room, x, {{when}, {{x.row, row, storage::space::app}}, claim_written, "0"},
+      deadline);
   };
   ask_data(
     self_, in_.data,

@@ -50,7 +50,8 @@ void call_next(room_line& x) {
 
 /// A permutation that nobody can predict without the key: a Feistel network, repeated until its
 /// result is in the range. Source: Black, Rogaway, "Ciphers with Arbitrary Finite Domains", 2002.
-std::uint64_t drawn_place(std::uint64_t place, const room_draw& draw, const sip_key& key) {
+std::uint64_t
+drawn_place(std::uint64_t place, const room_draw& draw, const sip_key& key) {
   const auto highest = draw.last - draw.first;
   const auto half = std::max(static_cast<unsigned>(std::bit_width(highest) + 1) / 2, 4U);
   const auto mask = (std::uint64_t{1} << half) - 1;
@@ -59,7 +60,8 @@ std::uint64_t drawn_place(std::uint64_t place, const room_draw& draw, const sip_
     auto left = x >> half;
     auto right = x & mask;
     for (auto round = 0; round < 6; ++round) {
-      const auto text = fmt::format("draw {} {} {} {}", draw.first, draw.last, round, right);
+      const auto text
+        = fmt::format("draw {} {} {} {}", draw.first, draw.last, round, right);
       left = std::exchange(right, left ^ (sip_hash(key, text) & mask));
     }
     x = left << half | right;

@@ -60,7 +60,8 @@ struct room_line {
   std::uint64_t issued = 0;
   std::uint64_t serving = 0;
   std::uint64_t expired = 0;
-  duration due = -std::chrono::seconds{1}; ///< The rate allows the next call from then on.
+  duration due
+    = -std::chrono::seconds{1}; ///< The rate allows the next call from then on.
   std::vector<room_batch> batches{};
 
   bool is_closed = false;

@@ -16,14 +16,16 @@ bool is_line_time(duration x) {
 
 bool has_valid_terms(const room_terms& x) {
   constexpr auto day = std::chrono::hours{24};
-  return x.interval > duration{0} && x.interval <= day && x.stay >= std::chrono::seconds{1}
-         && x.stay <= day && x.active_max <= std::uint64_t{1} << 32;
+  return x.interval > duration{0} && x.interval <= day
+         && x.stay >= std::chrono::seconds{1} && x.stay <= day
+         && x.active_max <= std::uint64_t{1} << 32;
 }
 
 bool is_valid_line(const room_line& x) {
   auto before = room_batch{x.expired, duration{0}};
   for (const auto& batch : x.batches) {
-    if (batch.last <= before.last || batch.ends < before.ends || !is_line_time(batch.ends))
+    if (
+      batch.last <= before.last || batch.ends < before.ends || !is_line_time(batch.ends))
       return false;
     before = batch;
   }
@@ -33,7 +35,8 @@ bool is_valid_line(const room_line& x) {
   return !x.secret.empty() && has_valid_terms(x.terms) && x.at >= duration{0}
          && is_line_time(x.at) && is_line_time(x.due) && x.written >= wall_point{}
          && before.last == x.serving && x.serving <= x.issued
-         && x.issued < std::uint64_t{1} << 53 && x.batches.size() <= room_line::batches_max
+         && x.issued < std::uint64_t{1} << 53
+         && x.batches.size() <= room_line::batches_max
          && x.draws.size() <= room_line::draws_max
          && std::ranges::all_of(x.draws, is_issued);
 }

@@ -105,8 +105,8 @@ std::string cookie_of_room(std::string_view room) {
   return std::string{room_cookie_prefix}.append(room);
 }
 
-room_response
-response_of_room(std::string_view room, const room_decision& x, const room_client& client) {
+room_response response_of_room(
+  std::string_view room, const room_decision& x, const room_client& client) {
   auto result = room_response{};
   if (x.outcome == room_outcome::passed)
     return result;

@@ -23,7 +23,7 @@ struct room_response {
 [[nodiscard]] std::string cookie_of_room(std::string_view room);
 
 /// @pre The name of the room needs no escapes, as the routes file ensures.
-[[nodiscard]] room_response
-response_of_room(std::string_view room, const room_decision& x, const room_client& client);
+[[nodiscard]] room_response response_of_room(
+  std::string_view room, const room_decision& x, const room_client& client);
 
 } // namespace troupe::router

@@ -114,8 +114,10 @@ parts::text_table table_of_rooms(const RoomsQuery::Reply& all) {
 }
 
 error run_rooms(
-  const parts::asked& in, const parts::invocation&,
+  const parts::asked& in, const parts::invocation& x,
   const parts::receiver<parts::shown>& to) {
+  if (x.arguments.size() > 1)
+    return fail(ec::invalid_argument, "'front rooms' takes no further argument");
   in.ask(RoomsQuery{}, [to](const expected<RoomsQuery::Reply>& all) {
     if (all)
       to(parts::shown{parts::to_json_array(all->rooms()), table_of_rooms(*all)});
@@ -138,7 +140,11 @@ parts::part front_room_part() {
 }
 
 std::vector<apps::front_action> front_room_actions() {
-  return {{.name = "rooms", .arguments = "", .about = "lists the waiting rooms", .run = run_rooms}};
+  return {
+    {.name = "rooms",
+     .arguments = "",
+     .about = "lists the waiting rooms",
+     .run = run_rooms}};
 }
 
 } // namespace troupe::router

@@ -22,8 +22,8 @@ sip_key room_key(const sip_key& of_cluster, std::string_view secret) {
 }
 
 std::string signed_ticket(const room_ticket& x, const sip_key& key) {
-  const auto text
-    = fmt::format("{}{:x}.{:x}.{:x}.", ticket_version, x.number, x.ends.count(), x.session);
+  const auto text = fmt::format(
+    "{}{:x}.{:x}.{:x}.", ticket_version, x.number, x.ends.count(), x.session);
   return fmt::format("{}{:016x}", text, sip_hash(key, text));
 }
 

@@ -100,7 +100,8 @@ void read_room(const toml_entry& x, router::front_route& to) {
   else if (x.as_setting(key_kind::truth) == "false")
     to.room.clear();
   else
-    x.reject(R"(room is the name of a room, a table such as {admit = "200/s"}, or false)");
+    x.reject(
+      R"(room is the name of a room, a table such as {admit = "200/s"}, or false)");
 }
 
 void check_room(

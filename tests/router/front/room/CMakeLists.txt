@@ -5,4 +5,5 @@ troupe_test(RING unit
     file_test.cpp
     line_test.cpp
     response_test.cpp
+    session_test.cpp
   DEPS troupe::router_front_room)

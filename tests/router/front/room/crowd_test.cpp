@@ -56,7 +56,8 @@ public:
       start(node);
     // They come twice as fast as they are admitted, so the line never runs empty.
     for (std::size_t i = 0; i < count; ++i) {
-      const auto spread = duration{1s} * static_cast<std::int64_t>(count) / (2 * crowd_rate);
+      const auto spread
+        = duration{1s} * static_cast<std::int64_t>(count) / (2 * crowd_rate);
       visitors[i].came = 1s + (i < 2'000 ? 0s : random_.between(0s, spread));
       after(visitors[i].came, [this, i] { visit(i); });
     }
@@ -91,7 +92,8 @@ public:
 
   /// By the rate alone, from the write that has called the first place.
   [[nodiscard]] duration turn_of(std::uint64_t place) const {
-    const auto later = std::max<std::int64_t>(0, static_cast<std::int64_t>(place) - crowd_rate);
+    const auto later
+      = std::max<std::int64_t>(0, static_cast<std::int64_t>(place) - crowd_rate);
     return *first_call_ + duration{1s} * later / crowd_rate;
   }
 
@@ -122,8 +124,12 @@ private:
     tell(x, x.life, 0s, tick);
   }
 
-  static room_desk::output tick(room_desk& x, const room_moment& at) { return x.tick(at); }
-  static room_desk::output fail(room_desk& x, const room_moment& at) { return x.failed(at); }
+  static room_desk::output tick(room_desk& x, const room_moment& at) {
+    return x.tick(at);
+  }
+  static room_desk::output fail(room_desk& x, const room_moment& at) {
+    return x.failed(at);
+  }
 
   void tell(crowd_node& node, std::uint64_t life, duration delay, const event& x) {
     after(delay, [this, &node, life, x] {
@@ -154,7 +160,8 @@ private:
   void ask_storage(crowd_node& node, const std::function<event()>& execute) {
     if (random_.chance(loss))
       return tell(node, node.life, 200ms, fail);
-    const auto delay = std::max(stalled_until_ - now_, duration{0}) + random_.between(1ms, 8ms);
+    const auto delay
+      = std::max(stalled_until_ - now_, duration{0}) + random_.between(1ms, 8ms);
     after(delay, [this, &node, life = node.life, execute] {
       const auto reply = execute();
       if (random_.chance(loss))
@@ -236,7 +243,8 @@ std::uint64_t crowd_seed_count() {
 std::vector<crowd_visitor> by_place(const crowd_world& world) {
   auto result = world.visitors;
   std::ranges::sort(result, {}, &crowd_visitor::place);
-  REQUIRE(std::ranges::all_of(result, [](const auto& x) { return x.admitted.has_value(); }));
+  REQUIRE(
+    std::ranges::all_of(result, [](const auto& x) { return x.admitted.has_value(); }));
   REQUIRE(std::ranges::adjacent_find(result, {}, &crowd_visitor::place) == result.end());
   return result;
 }

@@ -5,6 +5,7 @@
 #include <map>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include <doctest/doctest.h>
 
@@ -144,6 +145,42 @@ TEST_CASE("room_desk: early visitors get their place at the opening") {
   x.at = {x.at.now + 30s, x.at.wall + 30s};
   CHECK(x.ask(first.ticket).place + x.ask(second.ticket).place == 3);
   CHECK(x.ask().place == 3);
+}
+
+TEST_CASE("room_desk: a front that gets new rules late does not undo the draw") {
+  auto x = lone_desk{{.admit = {1, 1h}, .opens = wall_point{200h}}};
+  auto tickets = std::vector<std::string>(20);
+  for (auto& ticket : tickets)
+    ticket = x.ask().ticket;
+  const auto opened = room_rule{.admit = {1, 1h}, .opens = wall_point{50h}};
+  x.record.follow(opened, x.at.wall); // By another front.
+  ++x.version;
+  const auto drawn = x.record;
+  x.pass(500ms);
+  CHECK(x.ask().place == 21);
+  x.desk.rule_is(opened);
+  x.pass(3s);
+  for (std::size_t i = 0; i < tickets.size(); ++i)
+    CHECK(x.ask(tickets[i]).place == drawn.place_of(i + 1, room_key({}, "s")));
+}
+
+TEST_CASE("room_desk: the rule of another front does not hold for long") {
+  auto x = lone_desk{{.admit = {1, 1h}}};
+  x.ask();
+  x.record.follow({.admit = {2, 1h}}, x.at.wall);
+  ++x.version;
+  x.pass(500ms);
+  CHECK(x.record.terms.interval == 30min);
+  x.pass(2s);
+  CHECK(x.record.terms.interval == 1h);
+}
+
+TEST_CASE("room_desk: sessions that differ only at a far end are different") {
+  auto x = lone_desk{{.admit = {1, 1h}, .session_cookie = "sid", .sessions_max = 1}};
+  const auto start = std::string(5'000, 'x');
+  const auto pass = x.ask({}, start + ";a").ticket;
+  CHECK(x.ask(pass, start + ";a").outcome == room_outcome::passed);
+  CHECK(x.ask(pass, start + ";b").outcome == room_outcome::waiting);
 }
 
 TEST_CASE("room_desk: a wall clock that jumps admits nobody") {

@@ -55,7 +55,7 @@ TEST_CASE("room_file: a route may describe its room in place") {
 
 TEST_CASE("room_file: mistakes are reported with their line") {
   const auto room = std::string{"[rooms.a]\nadmit = '1/s'\n"};
-  const auto route = std::string{"[[routes]]\ntext = 'a'\n"};
+  const auto route = std::string{"[[routes]]\nprefix = '/'\ntext = 'a'\n"};
   const auto mistakes = std::vector<std::pair<std::string, std::string>>{
     {"[rooms.a]\nstay = '1 s'", "admit"},
     {"[rooms.a]\nadmit = 200", "f:2: admit is a rate"},
@@ -69,9 +69,9 @@ TEST_CASE("room_file: mistakes are reported with their line") {
     {room + "session_cookie = 'a b'", "f:3: session_cookie is the name"},
     {room + "sessions_max = 2", "f:3: sessions_max needs session_cookie"},
     {room + "sty = '1 s'", "did you mean 'stay'"},
-    {route + "room = 'b'", "f:3: there is no room 'b'"},
-    {route + "room = true", "f:3: room is the name of a room"},
-    {room + route + "room = {name = 'a', admit = '2/s'}", "f:5: there is another room"}};
+    {route + "room = 'b'", "f:4: there is no room 'b'"},
+    {route + "room = true", "f:4: room is the name of a room"},
+    {room + route + "room = {name = 'a', admit = '2/s'}", "f:6: there is another room"}};
   for (const auto& x : mistakes) {
     const auto rules = apps::parse_front_rules(x.first, "f");
     REQUIRE_MESSAGE(!rules, x.first);

@@ -56,7 +56,8 @@ TEST_CASE("room_line: the schedule does not depend on the steps, and keeps its l
     const auto rate = static_cast<std::uint32_t>(random.between(1, 60));
     const auto most = random.below(3) * 40;
     const auto stay = random.between(1s, 9s);
-    const auto start = line_with({.admit = {rate}, .active_max = most, .stay = stay}, 500);
+    const auto start
+      = line_with({.admit = {rate}, .active_max = most, .stay = stay}, 500);
     auto line = start;
     while (line.waiting() > 0) {
       const auto place = random.between(line.serving + 1, line.issued);

@@ -15,7 +15,8 @@ bool has_part(const std::string& text, std::string_view part) {
 }
 
 TEST_CASE("room_response: a program gets its position as JSON") {
-  const auto x = response_of_room("sale", {room_outcome::waiting, "t", 1234, 834, 4.2}, {});
+  const auto x
+    = response_of_room("sale", {room_outcome::waiting, "t", 1234, 834, 4.2}, {});
   CHECK(x.answer->status == 503);
   CHECK(
     x.answer->body
