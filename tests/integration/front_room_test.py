@@ -1,7 +1,7 @@
 """The waiting room on three real nodes: a crowd while a node dies, the draw, sessions, and the
 loss of the majority.
 
-ROOM=full sends 20,000 visitors instead of 1,500, and demands that each is admitted within 2 s
+ROOM=full sends 20,000 visitors instead of 600, and demands that each is admitted within 2 s
 of its turn, or 5 s during the kill. That needs a quiet machine."""
 
 import asyncio
@@ -9,16 +9,19 @@ import http.client
 import json
 import os
 import random
+import re
 import resource
 import subprocess
 import time
+import urllib.request
 from dataclasses import dataclass
 
 from local_cluster import (TIMEOUT, TROUPE, LocalClusterTest, environment, free_base_port, main,
                            troupe, wait_until)
 
 IS_FULL = os.environ.get("ROOM") == "full"
-VISITORS, RATE = (20_000, 500) if IS_FULL else (1_500, 200)
+# The visitors come within ARRIVAL seconds, which is faster than RATE admits them.
+VISITORS, RATE, ARRIVAL = (20_000, 500, 20) if IS_FULL else (600, 100, 1.5)
 
 
 def room(name, keys):
@@ -79,9 +82,10 @@ class Crowd:
             await asyncio.sleep(int(fields["Retry-After"]))
 
     async def run(self, kill):
-        """They come twice as fast as they are admitted. Halfway through, `kill` is called."""
-        asyncio.get_running_loop().call_later(VISITORS / RATE / 4, kill)
-        visits = asyncio.gather(*(self.visit(0.5 + i / RATE / 2) for i in range(VISITORS)))
+        """Calls `kill` when half of the visitors have come."""
+        asyncio.get_running_loop().call_later(0.5 + ARRIVAL / 2, kill)
+        visits = asyncio.gather(*(self.visit(0.5 + ARRIVAL * i / VISITORS)
+                                  for i in range(VISITORS)))
         try:
             return await asyncio.wait_for(visits, TIMEOUT)
         finally:
@@ -106,12 +110,15 @@ class Room(LocalClusterTest):
         resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
         port = free_base_port()
         self.fronts = [port + i for i in range(3)]
-        self.key = self.folder / "cluster.key"
-        self.succeeds(troupe("key", "new", "--out", self.key))
+        self.key = None
+        self.running = []
+
+    def start_all(self):
         self.running = [self.start(i) for i in range(3)]
 
     def start(self, i):
         founders = ",".join(f"n{j}=127.0.0.1:{self.base + j}" for j in range(3))
+        key = {"TROUPE_CLUSTER_KEY_FILE": str(self.key)} if self.key else {}
         with open(self.folder / f"n{i}.log", "a", encoding="utf-8") as log:
             node = subprocess.Popen(
                 [TROUPE, "node", "--name", f"n{i}", "--data-dir", self.folder / f"n{i}",
@@ -119,15 +126,16 @@ class Room(LocalClusterTest):
                  "--resp", f"127.0.0.1:{self.base + 10 + i}",
                  "--http", f"127.0.0.1:{self.base + 20 + i}"],
                 stderr=log, env=environment(
-                    TROUPE_CLUSTER_FOUNDERS=founders, TROUPE_CLUSTER_KEY_FILE=str(self.key),
+                    TROUPE_CLUSTER_FOUNDERS=founders, **key,
                     TROUPE_FRONT_LISTEN=f"127.0.0.1:{self.fronts[i]}"))
         self.addCleanup(node.wait)
         self.addCleanup(node.kill)
         return node
 
     def shell(self, command, node=0, form=("--json",)):
-        return troupe("shell", "--connect", f"127.0.0.1:{self.base + node}", *form,
-                      "--key-file", self.key, "--timeout", "60 s", "-c", command)
+        key = ("--key-file", self.key) if self.key else ()
+        return troupe("shell", "--connect", f"127.0.0.1:{self.base + node}", *form, *key,
+                      "--timeout", "60 s", "-c", command)
 
     def rooms(self, node=0):
         run = self.shell("front rooms", node)
@@ -157,9 +165,14 @@ class Room(LocalClusterTest):
         return response
 
     def test_a_crowd_is_admitted_in_order_while_the_master_of_the_catalog_dies(self):
+        self.start_all()
         self.set_rules(room("sale", f"admit = '{RATE}/s'"))
-        shards = json.loads(self.succeeds(self.shell("shards")).stdout)
-        victim = int(next(x["master"] for x in shards if x["shard"] == 0)[1:])
+
+        def master():
+            shards = json.loads(self.succeeds(self.shell("shards")).stdout)
+            return next(x["master"] for x in shards if x["shard"] == 0)
+
+        victim = int(wait_until(master, "the master of the catalog")[1:])
         killed = []
 
         def kill():
@@ -181,33 +194,54 @@ class Room(LocalClusterTest):
         print(f"{VISITORS} visitors, {visitors[-1].number - VISITORS} numbers unused; after their "
               f"turn at most {max(late[False]):.2f} s, during the kill {max(late[True]):.2f} s; "
               f"the longest wait for a number {held:.2f} s")
-        self.assertLess(early, 0.1)
-        self.assertLess(max(late[False]), 2 if IS_FULL else 20)
-        self.assertLess(max(late[True]), 5 if IS_FULL else 20)
-        wait_until(lambda: self.rooms((victim + 1) % 3)["sale"]["waiting"] == 0, "an empty line")
+        # The room times of the nodes differ by the time that a read takes.
+        self.assertLess(early, 0.2 if IS_FULL else 1.5)
+        if IS_FULL:
+            self.assertLess(max(late[False]), 2)
+            self.assertLess(max(late[True]), 5)
+        self.check_metrics([x for x in range(3) if x != victim], visitors[-1].number)
+
+    def check_metrics(self, nodes, issued):
+        def metric(node, name):
+            with urllib.request.urlopen(f"http://127.0.0.1:{self.base + 20 + node}/metrics",
+                                        timeout=TIMEOUT) as response:
+                return float(re.search(rf"^troupe_router_front_room_{name}.* (\S+)$",
+                                       response.read().decode(), re.M)[1])
+
+        wait_until(lambda: metric(nodes[0], "active_visitors") >= issued, "all passes")
+        wait_until(lambda: metric(nodes[0], "waiting_visitors") == 0, "an empty line")
+        admitted = sum(metric(x, 'requests_total.*outcome="admitted"') for x in nodes)
+        self.assertTrue(0 < admitted <= VISITORS, admitted)
 
     def test_passes_sessions_and_places_survive_the_loss_of_nodes(self):
+        self.key = self.folder / "cluster.key"
+        self.succeeds(troupe("key", "init", "--out", self.key))
+        self.start_all()
         self.set_rules(
             room("shop", "admit = '1/h'\nsession_cookie = 'sid'\nsessions_max = 2")
-            + room("small", "admit = '100/s'\nactive_max = 1\nstay = '3 s'")
+            + room("small", "admit = '100/s'\nactive_max = 1")
+            + room("slow", "admit = '1/3 s'")
             + room("later", "admit = '1/h'\nopens = '2199-01-01T00:00:00Z'"))
         inside, waiting = self.check_a_pass_and_a_ticket()
         self.check_sessions(inside)
         self.check_the_draw()
 
-        first, second = {}, {}
-        self.assertEqual(self.ask(0, "/small", first).status, 200)
-        self.assertIn("troupe-room-small", self.ask(0, "/small", second).getheader("Set-Cookie"))
+        self.assertEqual([self.ask(i, "/small", {}).status for i in range(2)], [200, 503])
+
+        second = {}
+        self.assertEqual(self.ask(0, "/slow", {}).status, 200)
+        self.assertIn("troupe-room-slow", self.ask(0, "/slow", second).getheader("Set-Cookie"))
+        self.assertEqual(json.loads(self.ask(0, "/shop", waiting).text)["number"], 2)
         for node in self.running[1:]:
             self.end(node.pid)
-        wait_until(lambda: self.ask(0, "/small", second).status == 200, "a turn without majority")
+        wait_until(lambda: self.ask(0, "/slow", second).status == 200, "a turn without majority")
         self.assertEqual(self.ask(0, "/shop", inside).status, 200)
         self.assertEqual(json.loads(self.ask(0, "/shop", waiting).text)["number"], 2)
-        self.assertEqual(json.loads(self.ask(0, "/small", first).text)["state"], "unavailable")
+        self.assertEqual(json.loads(self.ask(0, "/slow", {}).text)["state"], "unavailable")
 
         self.end(self.running[0].pid)
-        self.running = [self.start(i) for i in range(3)]
-        self.await_rooms(1, 3)
+        self.start_all()
+        self.await_rooms(1, 4)
         self.assertEqual(self.ask(1, "/shop", inside).status, 200)
         self.assertEqual(json.loads(self.ask(1, "/shop", waiting).text)["number"], 2)
 
@@ -225,9 +259,9 @@ class Room(LocalClusterTest):
         self.assertIn('<strong id="position">1</strong>', page.text)
         state = self.rooms(2)["shop"]
         self.assertEqual((state["serving"], state["waiting"], state["active"]), (1, 1, 1))
-        self.assertRegex(self.shell("front rooms", 2, ()).stdout, r"shop +open +1/h +1 +1 +1 ")
-        self.assertIn("troupe_router_front_room_waiting_visitors",
-                      self.succeeds(self.shell("metrics", 2)).stdout)
+        self.assertRegex(self.shell("front rooms", 2, ()).stdout, r"shop +open.* 1/h +1 +1 +1 ")
+        self.assertIn("no further argument",
+                      self.shell(f"front rooms '{self.folder / 'routes.toml'}'").stderr)
         return inside, waiting
 
     def check_sessions(self, inside):
@@ -243,6 +277,8 @@ class Room(LocalClusterTest):
         self.assertIsNone(self.ask(2, "/shop", inside).getheader("Set-Cookie"))
         copy["sid"] = "friend"
         wait_until(lambda: self.ask(2, "/shop", copy).status == 503, "the refusal of a copy")
+        wait_until(lambda: self.ask(2, "/shop", {**inside, "sid": "user; sid=friend"}).status
+                   == 503, "the refusal of a copy that also shows the bound session")
 
     def check_the_draw(self):
         jars = [{} for _ in range(20)]

@@ -2,8 +2,10 @@
 #include "router/front/limits/key_io.hpp"
 #include "router/front/routes/front_file.hpp"
 
+#include <atomic>
 #include <chrono>
 #include <string>
+#include <thread>
 #include <utility>
 #include <vector>
 
@@ -40,7 +42,9 @@ sent_request with_cookie(const std::string& text) {
 
 TEST_CASE("limit key: the spelling of a value does not matter") {
   const auto cookie = text_for("cookie s", with_cookie("s=ab"));
-  for (const auto* text : {"x=1; s=ab", "s=\"ab\"", "s = ab ;", "s=%61b", "s=ab; s=ab"})
+  for (const auto* text :
+       {"x=1; s=ab", "s=\"ab\"", "s = ab ;", "s=%61b", "s=ab; s=ab", "s=ab\t; x=1",
+        "x=1;\tS=ab"})
     CHECK(text_for("cookie s", with_cookie(text)) == cookie);
   CHECK(text_for("cookie s", with_cookie("s=ac")) != cookie);
   CHECK(
@@ -83,10 +87,13 @@ struct two_gates {
   }
 
   void use(const std::string& rate_of_user) {
-    rules = *apps::parse_front_rules(
+    const auto parsed = apps::parse_front_rules(
       "limits.user = {key = 'cookie s', rate = '" + rate_of_user
-        + "'}\nlimits.host.rate = '20/h'\nroutes = [{text = '', limits = ['user', 'host']}]",
+        + "'}\nlimits.host.rate = '20/h'\n"
+          "routes = [{prefix = '/', text = '', limits = ['user', 'host']}]",
       "f");
+    REQUIRE_MESSAGE(parsed, render(parsed.error()));
+    rules = *parsed;
     gate.rules_are(rules);
     other.rules_are(rules);
   }
@@ -188,6 +195,42 @@ TEST_CASE_FIXTURE(
   }
   CHECK(admitted() == 5 + 2);
   CHECK(gate.rows().at(1).counts.admitted == 5 + 2);
+}
+
+TEST_CASE_FIXTURE(
+  two_gates,
+  "limits gate: each request of several threads gets one verdict while the rules change") {
+  constexpr auto thread_count = 3;
+  constexpr auto request_count = 2'000;
+  gate.join(
+    own_id, cluster_id{uuid{0, 9}}, [](const limits_errand&) {}); // Nobody answers.
+  const auto first_rules = rules;
+  auto verdict_count = std::atomic<int>{0};
+  auto running_count = std::atomic<int>{thread_count};
+  const auto wait
+    = [&] { return gate_reply{[&](const gate_verdict&) { ++verdict_count; }}; };
+  const auto ask = [&](const request_facts& x) {
+    if (gate.check({first_rules, first_rules.routes.at(0), x, now, wait}))
+      ++verdict_count;
+  };
+  auto threads = std::vector<std::thread>{};
+  threads.reserve(thread_count);
+  for (auto i = 0; i < thread_count; ++i)
+    threads.emplace_back([&] {
+      for (auto j = 0; j < request_count; ++j)
+        sent_request{.client = "10.0.2." + std::to_string(j % 250)}.with_facts(ask);
+      --running_count;
+    });
+  while (running_count > 0) {
+    for (auto& each : rules.limits)
+      each.second.burst ^= 16U;
+    gate.rules_are(rules);
+    std::this_thread::yield();
+  }
+  for (auto& x : threads)
+    x.join();
+  gate.rules_are({});
+  CHECK(verdict_count == thread_count * request_count);
 }
 
 } // namespace

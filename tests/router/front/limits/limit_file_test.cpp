@@ -56,7 +56,7 @@ TEST_CASE("limit file: a route inherits the limits of its site, or replaces them
 
 TEST_CASE("limit file: a mistake is reported with its line") {
   const auto head = std::string{"[limits.a]\nrate = '1/d'\n"};
-  const auto route = head + "[[routes]]\ntext = ''\n";
+  const auto route = head + "[[routes]]\nprefix = '/'\ntext = ''\n";
   for (const auto& x : std::vector<std::pair<std::string, std::string>>{
          {"limits = 5", "f:1: write each limit as a table"},
          {"limits.a = '5/s'", "f:1: write a limit as a table"},
@@ -75,9 +75,9 @@ TEST_CASE("limit file: a mistake is reported with its line") {
          {head + "burst = 366", "f:3: "},
          {head + "scope = 'zone'", "f:3: scope is"},
          {head + "brust = 1", "did you mean 'burst'"},
-         {route + "limits = 'b'", "f:5: there is no limit 'b'"},
-         {route + "limits = ['a', 'a']", "f:5: the limit 'a' is in the list twice"},
-         {route + "limits = 5", "f:5: limits is the name"}}) {
+         {route + "limits = 'b'", "f:6: there is no limit 'b'"},
+         {route + "limits = ['a', 'a']", "f:6: the limit 'a' is in the list twice"},
+         {route + "limits = 5", "f:6: limits is the name"}}) {
     CAPTURE(x.first);
     const auto rules = apps::parse_front_rules(x.first, "f");
     REQUIRE_FALSE(rules);
