@@ -43,10 +43,11 @@ error check_encoding(const parts::v1::RunCommand& x) {
   return {};
 }
 
-/// `front explain` has a URL where its other actions have a file.
+/// `front explain` and `front purge` have a URL where the other actions have a file.
 bool names_file(const typed_command& x, std::size_t index) {
+  const auto action = x.given.first_argument();
   return find_parameter(x.what, index)->kind() == file_parameter
-         && (index == 0 || x.given.first_argument() != "explain");
+         && (index == 0 || (action != "explain" && action != "purge"));
 }
 
 /// The file that the user has named, or empty.

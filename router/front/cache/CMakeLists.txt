@@ -1,4 +1,17 @@
 troupe_library(NAME router_front_cache
+  SOURCES
+    exchange_io.cpp
+    fetch_io.cpp
+    loop_cache_io.cpp
+    page.cpp
+    policy.cpp
+    shared_cache_io.cpp
+    store.cpp
   COLD
+    admin.proto
     cache_part.cpp
+    keeper_actor.cpp
+    purge_desk.cpp
+    purges.proto
+    purges_wire.cpp
   DEPS troupe::router_front_proxy)

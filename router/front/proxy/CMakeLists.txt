@@ -19,6 +19,7 @@ troupe_library(NAME router_front_proxy
     thread_io.cpp
     tls_client_io.cpp
     spool_io.cpp
+    visit_cache_io.cpp
     visit_gates_io.cpp
     visit_io.cpp
     visit_routing_io.cpp

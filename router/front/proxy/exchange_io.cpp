@@ -320,8 +320,11 @@ void front_exchange::begin_response(const response_head& head, std::string_view 
   server_keeps_ = head.keep_alive && head.body != body_kind::until_close;
   body_ = body_reader{head};
   append_response_fields(head, text);
-  if (servers_.sticky().enabled() && bound_ != asked_.server)
-    servers_.sticky().append_cookie(asked_.server, client_.is_encrypted(), text);
+  if (servers_.sticky().enabled() && bound_ != asked_.server) {
+    auto line = std::string{};
+    servers_.sticky().append_cookie(asked_.server, client_.is_encrypted(), line);
+    client_.add_sticky_cookie(line, text);
+  }
   const auto has_length = head.body == body_kind::length || head.body == body_kind::none;
   client_.skip_body();
   const auto start = response_start{

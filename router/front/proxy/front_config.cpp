@@ -84,6 +84,10 @@ std::vector<config_key> keys_of_requests() {
       "Largest size of all files that hold buffered bodies, together. Larger frees servers "
       "from more slow clients; smaller takes less of the disk."),
     key(
+      "cache_max", &c::cache_max, {kib(64), gib(1'024)},
+      "Memory for the responses that routes with a cache keep. Larger spares the servers "
+      "more requests."),
+    key(
       "recorded_ratio", &c::recorded_ratio, {0, 1},
       "Share of the traces beginning here that servers with OpenTelemetry are asked to "
       "record. Requests with a valid field 'traceparent' keep the decision in it."),

@@ -54,10 +54,13 @@ protected:
   ~front_gate() = default;
 };
 
+class front_cache;
+
 /// The board has a pointer to it, which parts use in `prepare`. The gates outlive the port.
 struct front_gates {
   front_gate* limits = nullptr;
   front_gate* room = nullptr;
+  front_cache* cache = nullptr;
 };
 
 } // namespace troupe::router

@@ -161,6 +161,8 @@ public:
     for (auto* gate : {commons_.callbacks.gates.limits, commons_.callbacks.gates.room})
       if (gate != nullptr)
         gate->rules_are(rules->rules);
+    if (auto* cache = commons_.callbacks.gates.cache)
+      cache->rules_are(rules->rules);
     const auto lock = std::lock_guard{mutex_};
     names_.groups_are(rules->rules.groups);
     for (const auto& [host, answer] : rules->names)

@@ -11,6 +11,7 @@
 #include <cstddef>
 #include <memory>
 #include <string>
+#include <string_view>
 
 namespace troupe::router {
 
@@ -63,6 +64,11 @@ public:
   /// then gives up its server, and calls `replace` as its last action.
   [[nodiscard]] virtual bool replaces(const response_head& x) = 0;
   virtual void replace() = 0;
+
+  /// Adds the line of a sticky cookie to the `fields` of the response.
+  virtual void add_sticky_cookie(std::string_view line, std::string& fields) {
+    fields += line;
+  }
 
 protected:
   ~front_client() = default;

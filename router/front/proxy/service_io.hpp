@@ -34,7 +34,14 @@ public:
 
   site_certificates* certificates = nullptr; ///< May be null.
 
-  void use(const front_gates& gates) { tools_.gates = gates; }
+  void use(const front_gates& gates) {
+    tools_.gates = gates;
+    if (gates.cache != nullptr)
+      tools_.cache = gates.cache->open(tools_.loop);
+  }
+
+  /// Cancels the fetches of the cache, which have outlived their clients.
+  void close() { tools_.cache.reset(); }
 
   [[nodiscard]] std::unique_ptr<http_exchange>
   begin(const request_head& head, http_client& client) override {

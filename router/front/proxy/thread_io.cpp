@@ -95,6 +95,7 @@ void front_thread::sweep() {
 void front_thread::close() {
   closed_ = true;
   timer_.cancel();
+  service_.close();
   switch_to(nullptr);
   for (const auto& x : retired_)
     x->close();

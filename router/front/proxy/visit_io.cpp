@@ -220,6 +220,10 @@ void front_visit::send(const response_part& x) {
     head.reason = {};
   }
   auto fields = std::string{};
+  if (exchange_ && tools_.cache && tools_.cache->note(head_.get(), *x.head, fields))
+    head.fields = fields;
+  if (!cache_status_.empty())
+    head.fields = fields = std::string{head.fields} + cache_status_;
   if (has_accel_fields_)
     head.fields = fields = without_accel_fields(head.fields);
   for (const auto* others : {&accel_fields_, &added_fields_})

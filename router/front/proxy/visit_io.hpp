@@ -7,6 +7,7 @@
 #pragma once
 
 #include "actors/engine/node_clock.hpp"
+#include "router/front/proxy/cache_io.hpp"
 #include "router/front/proxy/call_io.hpp"
 #include "router/front/proxy/files_io.hpp"
 #include "router/front/proxy/gate_io.hpp"
@@ -35,6 +36,7 @@ struct visit_tools {
   front_worker files{loop, "troupe-files"};
   front_logins logins{loop, clock};
   front_gates gates{};
+  std::unique_ptr<cache_of_loop> cache{}; ///< May be null.
 };
 
 struct visit_origin {
@@ -42,7 +44,7 @@ struct visit_origin {
   bool from_proxy = false; ///< What the sender says about its own client is true.
 };
 
-class front_visit final : public http_exchange, public front_client {
+class front_visit final : public http_exchange, public cache_client {
 public:
   front_visit(
     visit_tools& tools, front_request request, const request_head& head,
@@ -79,6 +81,14 @@ public:
   [[nodiscard]] bool replaces(const response_head& x) override;
   void replace() override;
 
+  // For the cache:
+  [[nodiscard]] const route_walk& walk() const override { return walk_; }
+  [[nodiscard]] bool append_origin_key(std::string& key) const override;
+  [[nodiscard]] std::unique_ptr<http_exchange>
+  ask_origin_for(front_client& other, const request_head& head) const override;
+  void pass_cache(std::string status) override;
+  void sends_stored_page() override { is_stream_ = true; }
+
 private:
   enum class phase : std::uint8_t {
     routing,    // It may wait for a gate, a password or a file.
@@ -108,6 +118,7 @@ private:
   void take_page_file();
   void send_file();
   void answer_without_file();
+  void ask_origin();
   void ask_servers();
   void call_service();
   void fail(const route_refusal& x);
@@ -117,6 +128,9 @@ private:
   void drop_body();
   void use(std::unique_ptr<http_exchange> exchange);
   [[nodiscard]] std::weak_ptr<void> life();
+
+  // In visit_cache_io.cpp:
+  void ask_cache();
 
   // In visit_gates_io.cpp:
   void pass_gates();
@@ -158,7 +172,8 @@ private:
   std::string accel_fields_;      // Kept from a response with X-Accel-Redirect.
   bool has_accel_fields_ = false; // The response has some, which are only for us.
   bool is_from_server_ = false;
-  bool is_stream_ = false; // The server has said so.
+  bool is_stream_ = false; // Nothing must keep the body for a slow client.
+  std::string cache_status_; // The line for the response of an origin.
   front_output output_;
 
   std::unique_ptr<http_exchange> exchange_; // Last, because it uses the others.

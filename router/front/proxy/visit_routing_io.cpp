@@ -28,6 +28,8 @@ std::weak_ptr<void> front_visit::life() { return life_ = std::make_shared<bool>(
 
 void front_visit::use(std::unique_ptr<http_exchange> exchange) {
   life_.reset();
+  if (!exchange)
+    cache_status_.clear();
   exchange_ = std::move(exchange);
   phase_ = exchange_ ? phase::answering : phase::routing;
   has_passed_all_ = false;
@@ -154,16 +156,8 @@ void front_visit::send_file() {
 void front_visit::answer_without_file() {
   const auto& route = *walk_.route();
   file_.reset();
-  if (!route.group.empty()) {
-    if (!route.buffer_request || has_all_body_ || drops_body_)
-      return ask_servers();
-    if (head_.get().body_bytes > tools_.shared.spools.bytes_max + spool::memory_bytes_max)
-      return fail({413});
-    phase_ = phase::collecting;
-    return;
-  }
-  if (!route.service.empty())
-    return call_service();
+  if (!route.group.empty() || !route.service.empty())
+    return ask_cache();
   if (!route.redirect.empty())
     return fail(
       {route.redirect_status, route.redirect.expand(walk_.facts(), template_place::url)});
@@ -172,6 +166,17 @@ void front_visit::answer_without_file() {
   if (route.text)
     return answer(fixed_answer(route, walk_.facts()));
   fail({route.status != 0 ? route.status : 404});
+}
+
+void front_visit::ask_origin() {
+  const auto& route = *walk_.route();
+  if (route.group.empty())
+    return call_service();
+  if (!route.buffer_request || has_all_body_ || drops_body_)
+    return ask_servers();
+  if (head_.get().body_bytes > tools_.shared.spools.bytes_max + spool::memory_bytes_max)
+    return fail({413});
+  phase_ = phase::collecting;
 }
 
 void front_visit::ask_servers() {

@@ -1,5 +1,6 @@
 #include "router/front/routes/explain.hpp"
 
+#include "actors/base/config_value.hpp"
 #include "actors/base/letter_case.hpp"
 #include "router/front/routes/path.hpp"
 #include "router/front/routes/route_walk.hpp"
@@ -127,6 +128,10 @@ private:
     }
     if (route->limits.any())
       say("check", "429 if the client is above the limits");
+    for (const auto& name : route->named_limits)
+      say("limit", name + ": 429 if the request is above it");
+    if (!route->room.empty())
+      say("room", route->room + ": 503 until it is the visitor's turn");
     if (walk_.needs_password())
       say("check", "401 without a password of " + route->passwords);
     return true;
@@ -171,6 +176,8 @@ private:
       say("go_to", route.go_to.source());
       return walk_.go_to(route.go_to);
     }
+    if (route.cache && (!route.group.empty() || route.cache->is_for_service))
+      tell_cache(*route.cache);
     if (!route.group.empty())
       tell_server();
     else if (!route.service.empty())
@@ -187,6 +194,20 @@ private:
     else
       tell_status({route.status != 0 ? route.status : 404});
     return std::nullopt;
+  }
+
+  void tell_cache(const cache_rule& x) {
+    auto text = x.fresh_for.count() > 0 ? "for " + troupe::print_value(x.fresh_for)
+                                        : std::string{"as long as the response says"};
+    if (x.stale.count() > 0)
+      text += ", stale " + troupe::print_value(x.stale);
+    if (x.stale_if_error.count() > 0)
+      text += ", stale_if_error " + troupe::print_value(x.stale_if_error);
+    text += x.with_cookies ? "; GET and HEAD without Authorization"
+                           : "; GET and HEAD without Authorization and cookies";
+    say("cache", std::move(text));
+    for (const auto& tag : x.tags)
+      say("tag", tag.expand(walk_.facts(), template_place::field));
   }
 
   void tell_server() {

@@ -126,11 +126,6 @@ constexpr auto known_file_types = std::to_array<file_type>({
 });
 static_assert(std::ranges::is_sorted(known_file_types));
 
-struct range {
-  std::uint64_t first;
-  std::uint64_t bytes;
-};
-
 std::optional<std::uint64_t> number_in(std::string_view text) {
   auto result = std::uint64_t{0};
   const auto* end = text.data() + text.size();
@@ -138,30 +133,6 @@ std::optional<std::uint64_t> number_in(std::string_view text) {
   if (rest != end || wrong != std::errc{})
     return std::nullopt;
   return result;
-}
-
-/// Reads "bytes=0-99", "bytes=100-" or "bytes=-100". Returns nothing if the whole file is to
-/// be sent, and a range of 0 bytes if there is nothing to send.
-std::optional<range> range_in(std::string_view text, std::uint64_t size) {
-  constexpr auto unit = std::string_view{"bytes="};
-  const auto dash = text.find('-');
-  if (
-    !equals_ignoring_case(text.substr(0, unit.size()), unit)
-    || dash == std::string_view::npos)
-    return std::nullopt;
-  const auto first = number_in(text.substr(unit.size(), dash - unit.size()));
-  const auto last = number_in(text.substr(dash + 1));
-  const auto has_first = dash > unit.size();
-  const auto has_last = dash + 1 < text.size();
-  if ((has_first && !first) || (has_last && !last) || (!has_first && !has_last))
-    return std::nullopt;
-  if (!has_first)
-    return range{size - std::min(*last, size), std::min(*last, size)};
-  if (has_last && *last < *first)
-    return std::nullopt;
-  if (*first >= size)
-    return range{0, 0};
-  return range{*first, (has_last ? std::min(*last, size - 1) : size - 1) - *first + 1};
 }
 
 std::string tag_of(const file_facts& x) {
@@ -172,26 +143,6 @@ std::string tag_of(const file_facts& x) {
   *at++ = '-';
   at = std::to_chars(at, end, x.bytes, 16).ptr;
   return "\"" + std::string{text.data(), at} + "\"";
-}
-
-enum class tag_comparison : std::uint8_t { strong, weak };
-
-/// Whether the list is `*` or has `tag`, which is strong. A tag can contain commas.
-bool lists_tag(std::string_view list, std::string_view tag, tag_comparison how) {
-  if (list == "*")
-    return true;
-  for (;;) {
-    const auto begin = list.find('"');
-    const auto end = begin == std::string_view::npos ? begin : list.find('"', begin + 1);
-    if (end == std::string_view::npos)
-      return false;
-    const auto is_weak = list.substr(0, begin).ends_with("W/");
-    if (
-      list.substr(begin, end + 1 - begin) == tag
-      && (how == tag_comparison::weak || !is_weak))
-      return true;
-    list.remove_prefix(end + 1);
-  }
 }
 
 /// Whether the client wants only another version of the file. A date that is not valid is
@@ -223,6 +174,52 @@ std::string joined_values(const request_head& head, std::string_view lower_case)
 
 } // namespace
 
+std::optional<byte_range> range_in(std::string_view text, std::uint64_t size) {
+  constexpr auto unit = std::string_view{"bytes="};
+  const auto dash = text.find('-');
+  if (
+    !equals_ignoring_case(text.substr(0, unit.size()), unit)
+    || dash == std::string_view::npos)
+    return std::nullopt;
+  const auto first = number_in(text.substr(unit.size(), dash - unit.size()));
+  const auto last = number_in(text.substr(dash + 1));
+  const auto has_first = dash > unit.size();
+  const auto has_last = dash + 1 < text.size();
+  if ((has_first && !first) || (has_last && !last) || (!has_first && !has_last))
+    return std::nullopt;
+  if (!has_first)
+    return byte_range{size - std::min(*last, size), std::min(*last, size)};
+  if (has_last && *last < *first)
+    return std::nullopt;
+  if (*first >= size)
+    return byte_range{0, 0};
+  return byte_range{*first, (has_last ? std::min(*last, size - 1) : size - 1) - *first + 1};
+}
+
+bool lists_tag(std::string_view list, std::string_view tag, tag_comparison how) {
+  if (list == "*")
+    return true;
+  for (;;) {
+    const auto begin = list.find('"');
+    const auto end = begin == std::string_view::npos ? begin : list.find('"', begin + 1);
+    if (end == std::string_view::npos)
+      return false;
+    const auto is_weak = list.substr(0, begin).ends_with("W/");
+    if (
+      list.substr(begin, end + 1 - begin) == tag
+      && (how == tag_comparison::weak || !is_weak))
+      return true;
+    list.remove_prefix(end + 1);
+  }
+}
+
+std::string content_range(const byte_range& x, std::uint64_t size) {
+  const auto which
+    = x.bytes > 0 ? std::to_string(x.first) + "-" + std::to_string(x.first + x.bytes - 1)
+                  : std::string{"*"};
+  return "bytes " + which + "/" + std::to_string(size);
+}
+
 file_wish::file_wish(const request_head& x)
     : is_head{x.method == "HEAD"}, known_tags{joined_values(x, "if-none-match")},
       known_date{joined_values(x, "if-modified-since")},
@@ -252,12 +249,7 @@ file_answer answer_with_file(const file_wish& x, const file_facts& file) {
     result.status = part->bytes > 0 ? 206 : 416;
     result.first = part->first;
     result.bytes = part->bytes;
-    const auto which = part->bytes > 0 ? std::to_string(part->first) + "-"
-                                           + std::to_string(part->first + part->bytes - 1)
-                                       : std::string{"*"};
-    append_field(
-      "Content-Range", "bytes " + which + "/" + std::to_string(file.bytes),
-      result.fields);
+    append_field("Content-Range", content_range(*part, file.bytes), result.fields);
   }
   if (result.status != 416)
     append_field(

@@ -9,10 +9,30 @@
 #include "router/http/head.hpp"
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
 namespace troupe::router {
+
+struct byte_range {
+  std::uint64_t first = 0;
+  std::uint64_t bytes = 0;
+};
+
+/// Reads "bytes=0-99", "bytes=100-" or "bytes=-100". Returns nothing if the whole file is to
+/// be sent, and a range of 0 bytes if there is nothing to send.
+[[nodiscard]] std::optional<byte_range>
+range_in(std::string_view text, std::uint64_t size);
+
+/// The value of Content-Range.
+[[nodiscard]] std::string content_range(const byte_range& x, std::uint64_t size);
+
+enum class tag_comparison : std::uint8_t { strong, weak };
+
+/// Whether the list is `*` or has `tag`, which is strong. A tag can contain commas.
+[[nodiscard]] bool
+lists_tag(std::string_view list, std::string_view tag, tag_comparison how);
 
 /// What matters of the request. Outlives its head.
 struct file_wish {

@@ -1,0 +1,92 @@
+/// Asks the origin for a page, on behalf of all requests that want it. Runs on one loop.
+///
+/// To the exchange with the origin, it is the client. It collects a response that may be shared,
+/// also when the request that began it has left. Any other response goes to that request alone,
+/// while it arrives.
+#pragma once
+
+#include "router/front/cache/loop_cache_io.hpp"
+#include "router/front/routes/kept_head.hpp"
+
+#include <cstddef>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <boost/asio/steady_timer.hpp>
+
+namespace troupe::router {
+
+class cache_exchange;
+
+class cache_fetch final : public front_client,
+                          public std::enable_shared_from_this<cache_fetch> {
+public:
+  /// `old` is the page to validate, or null. `cache` keeps the fetch until it has ended.
+  [[nodiscard]] static std::shared_ptr<cache_fetch>
+  make(loop_cache& cache, const cache_client& client, flight_ptr flight, page_ptr old);
+
+  cache_fetch(
+    loop_cache& cache, const cache_client& client, flight_ptr flight, page_ptr old);
+  ~cache_fetch();
+
+  /// `first` gets the response, and may be destroyed in this call. Null: nobody does.
+  void start(cache_exchange* first);
+  void lose_client();
+  void output_moved();
+
+  void send(const response_part& x) override;
+  [[nodiscard]] std::size_t unsent_bytes() const override;
+  void skip_body() override {}
+  void resume() override {}
+  void upgrade() override {}
+  void finish() override;
+  void abort() override;
+  [[nodiscard]] std::string_view address() const override { return address_; }
+  [[nodiscard]] bool is_encrypted() const override { return is_encrypted_; }
+  [[nodiscard]] const front_request& about() const override { return about_; }
+  [[nodiscard]] front_report& report() override { return report_; }
+  void refuse(unsigned status) override;
+  [[nodiscard]] bool replaces(const response_head& x) override;
+  void replace() override;
+  void add_sticky_cookie(std::string_view line, std::string&) override { cookie_ = line; }
+
+private:
+  void watch();
+  void take_head(const response_start& head);
+  void collect(std::string_view data, bool last);
+  void store();
+  void relay(const response_start& head);
+  void end_flight(fetch_end how, const page_ptr& page = {});
+  void fail();
+  [[nodiscard]] cache_client* take_client();
+  void end();
+
+  loop_cache& cache_;
+  flight_ptr flight_; // Until the waiters have been told.
+  page_ptr old_;
+  cache_exchange* first_ = nullptr;
+
+  front_request about_;
+  front_report report_{about_};
+  kept_head head_;
+  std::string address_;
+  bool is_encrypted_;
+  std::vector<std::string> labels_; // Those that the request gives the page.
+  time_point asked_;
+
+  std::optional<cached_page> page_; // While it is collected.
+  std::string first_fields_;        // As they came, in case the body is too large.
+  std::size_t reserved_bytes_ = 0;
+  std::string cookie_;
+  bool is_validated_ = false;
+  bool relays_ = false;
+  bool has_ended_ = false;
+  boost::asio::steady_timer timer_;
+
+  std::unique_ptr<http_exchange> origin_; // Last, because it uses the others.
+};
+
+} // namespace troupe::router

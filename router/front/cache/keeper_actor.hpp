@@ -1,0 +1,85 @@
+/// Runs the `purge_desk` of a node. Has no timer while no route has a cache.
+#pragma once
+
+#include "actors/engine/behavior.hpp"
+#include "actors/engine/wake_timer.hpp"
+#include "cluster/link/messages.hpp"
+#include "router/data/data_client_actor.hpp"
+#include "router/front/cache/purge_desk.hpp"
+#include "router/front/cache/shared_cache_io.hpp"
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <caf/allowed_unsafe_message_type.hpp>
+#include <caf/stateful_actor.hpp>
+#include <caf/typed_event_based_actor.hpp>
+
+namespace troupe::router {
+
+/// With labels: `purge_desk::purge`. Without: `purge_desk::confirm`. Stays in its process.
+struct purge_order {
+  std::vector<std::string> labels;
+  std::uint64_t number = 0;
+};
+
+} // namespace troupe::router
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::purge_order)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::purge_desk::ending)
+
+namespace troupe::router {
+
+using cache_keeper = caf::typed_actor<
+  caf::replies_to<purge_order>::with<purge_desk::ending>,
+  // The rules have changed, or a response has asked for a purge.
+  caf::reacts_to<caf::flush_atom>,
+  // Private: the actor's timer.
+  caf::reacts_to<caf::tick_atom, std::uint64_t>>;
+
+/// All that it points to outlives the actor.
+struct cache_keeper_environment {
+  const actors::actor_context* context = nullptr;
+  shared_cache* cache = nullptr; ///< Null: the node has no load balancer.
+  data_client_actor data;
+  cluster::links_actor links;
+  node_id self;
+};
+
+class cache_keeper_state {
+public:
+  static inline constexpr const char* name = "front-cache";
+  using pointer = cache_keeper::stateful_pointer<cache_keeper_state>;
+  using promise = caf::typed_response_promise<purge_desk::ending>;
+
+  explicit cache_keeper_state(pointer self) : self_{self} {}
+
+  void start(cache_keeper_environment in);
+  [[nodiscard]] promise take(const purge_order& x);
+  void follow_cache();
+  void tick(std::uint64_t number);
+
+private:
+  void perform(const purge_desk::output& out);
+  void read();
+  void write(const purge_desk::write& x);
+  void ask(const purge_desk::question& x);
+  [[nodiscard]] time_point now() const { return in_.context->clock->now(); }
+
+  pointer self_;
+  cache_keeper_environment in_;
+  purge_desk desk_{""};
+  std::map<std::uint64_t, promise> requests_;
+  std::uint64_t last_request_ = 0;
+  actors::wake_timer alarm_;
+};
+
+/// Spawn function. The actor begins with its first message.
+cache_keeper::behavior_type
+make_cache_keeper(cache_keeper_state::pointer self, const cache_keeper_environment& in);
+
+} // namespace troupe::router

@@ -1,0 +1,41 @@
+#include "router/front/cache/page.hpp"
+
+#include "actors/base/letter_case.hpp"
+
+#include <algorithm>
+
+namespace troupe::router {
+
+namespace {
+
+constexpr std::size_t label_bytes_max = 256;
+
+std::string cut_label(std::string x) {
+  x.resize(std::min(x.size(), label_bytes_max));
+  return x;
+}
+
+} // namespace
+
+std::string label_of_tag(std::string_view tag) {
+  return cut_label(std::string{"tag "}.append(tag));
+}
+
+std::string label_of_url(std::string_view host, std::string_view target) {
+  if (!host.ends_with(']'))
+    host = host.substr(0, host.rfind(':'));
+  if (host.ends_with('.'))
+    host.remove_suffix(1);
+  return cut_label(("url " + lower_case(host)).append(target));
+}
+
+void append_tag_labels(std::string_view words, std::vector<std::string>& result) {
+  while (!words.empty()) {
+    const auto word = words.substr(0, words.find_first_of(" \t,"));
+    words.remove_prefix(std::min(word.size() + 1, words.size()));
+    if (!word.empty())
+      result.push_back(label_of_tag(word));
+  }
+}
+
+} // namespace troupe::router

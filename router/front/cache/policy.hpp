@@ -1,0 +1,69 @@
+/// Decides which requests may use the cache, which responses it keeps and for how long, and what
+/// a request gets of a stored page.
+///
+/// Source: RFC 9111, sections 3 and 4; RFC 5861; RFC 9110, section 13.
+#pragma once
+
+#include "router/front/cache/page.hpp"
+#include "router/front/routes/route.hpp"
+#include "router/http/head.hpp"
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace troupe::router {
+
+/// Servers and services purge tags with this field of a response.
+inline constexpr std::string_view purge_field = "troupe-purge";
+
+struct cache_wish {
+  /// Why the request must not use the cache, as a token. Empty: it may.
+  std::string_view obstacle{};
+  bool has_range = false;
+  bool has_condition = false;
+};
+
+/// `sticky_cookie` is that of the route's group, or empty. Neither it nor the cookie of a waiting
+/// room tells the server who the user is.
+[[nodiscard]] cache_wish
+wish_of(const request_head& x, const cache_rule& rule, std::string_view sticky_cookie);
+
+/// Equal for two requests only if they agree in the fields `names`.
+[[nodiscard]] std::string
+variant_of(const request_head& x, const std::vector<std::string>& names);
+
+struct fetch_times {
+  time_point asked;
+  time_point answered;
+  wall_point wall; ///< At the answer.
+};
+
+/// Returns the page without its body, its variant, its length and the labels of its request.
+/// Returns nothing if the response must not be shared.
+/// @pre `route` has a cache.
+[[nodiscard]] std::optional<cached_page> page_of(
+  const front_route& route, unsigned status, std::string_view fields,
+  const fetch_times& at);
+
+/// The fields of `old` after a 304 with `fields`.
+[[nodiscard]] std::string
+refreshed_fields(const cached_page& old, std::string_view fields);
+
+/// Whether a stale page may be sent instead.
+[[nodiscard]] constexpr bool is_server_error(unsigned status) {
+  return status == 500 || (status >= 502 && status <= 504);
+}
+
+struct page_part {
+  unsigned status = 200;
+  std::string_view body{}; ///< Points into the page.
+};
+
+/// Applies the conditions and the range of `x`. Appends the fields of the answer to `fields`.
+[[nodiscard]] page_part part_for(
+  const cached_page& page, const request_head& x, const cache_wish& wish,
+  std::string& fields);
+
+} // namespace troupe::router

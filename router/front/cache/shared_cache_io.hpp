@@ -1,0 +1,89 @@
+/// The cache of a node, as its threads share it: the store under a lock, and its metrics.
+#pragma once
+
+#include "actors/base/metrics.hpp"
+#include "actors/engine/node_clock.hpp"
+#include "router/front/cache/store.hpp"
+#include "router/front/proxy/cache_io.hpp"
+
+#include <atomic>
+#include <cstddef>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <set>
+#include <string>
+#include <vector>
+
+namespace troupe::router {
+
+struct cache_metrics {
+  explicit cache_metrics(metrics_registry& registry);
+
+  // Each request at a route with a cache counts in one of these five.
+  counter& hits;
+  counter& stale;
+  counter& misses;
+  counter& waited;
+  counter& passed;
+
+  counter& bypassed;
+  counter& evicted;
+  counter& purges;
+  gauge& objects;
+  gauge& bytes;
+};
+
+class shared_cache final : public front_cache {
+public:
+  /// `wake` tells the keeper to call `is_used` and `take_purges`. The references outlive it.
+  shared_cache(
+    std::size_t bytes_max, const actors::node_clock& clock, metrics_registry& registry,
+    std::function<void()> wake)
+      : clock_{clock}, metrics_{registry}, wake_{std::move(wake)}, store_{bytes_max} {}
+
+  void rules_are(const front_rules& rules) override;
+  [[nodiscard]] std::unique_ptr<cache_of_loop> open(actors::event_loop& loop) override;
+
+  /// Whether a route has a cache.
+  [[nodiscard]] bool is_used() const { return is_used_; }
+
+  /// Calls `action` with the store, under the lock.
+  template <class Action>
+  auto with_store(const Action& action) {
+    const auto lock = std::lock_guard{mutex_};
+    return action(store_);
+  }
+
+  /// As `page_store::end`, and tells the waiters.
+  void end(const flight_ptr& flight, fetch_end how, const page_ptr& page);
+
+  /// Removes pages on this node only.
+  void remove(const std::vector<std::string>& labels);
+
+  /// Removes pages here, and lets the keeper purge them on all nodes.
+  void purge(const std::vector<std::string>& labels);
+  [[nodiscard]] std::vector<std::string> take_purges();
+
+  /// Counts the bodies that fetches collect. Returns false if they would need more than the store.
+  [[nodiscard]] bool reserve(std::size_t bytes);
+  void release(std::size_t bytes) { collected_bytes_ -= bytes; }
+
+  [[nodiscard]] const actors::node_clock& clock() const { return clock_; }
+  [[nodiscard]] const cache_metrics& metrics() const { return metrics_; }
+
+private:
+  void show_size();
+
+  const actors::node_clock& clock_;
+  cache_metrics metrics_;
+  std::function<void()> wake_;
+  std::atomic<bool> is_used_ = false;
+  std::atomic<std::size_t> collected_bytes_ = 0;
+
+  std::mutex mutex_; // Guards all below.
+  page_store store_;
+  std::set<std::string> purges_;
+};
+
+} // namespace troupe::router

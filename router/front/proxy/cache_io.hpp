@@ -1,0 +1,78 @@
+/// What the front needs of the response cache. Its part enters it in `front_gates`.
+#pragma once
+
+#include "router/front/proxy/request.hpp"
+#include "router/front/routes/forwarding.hpp"
+#include "router/front/routes/route_walk.hpp"
+
+#include <memory>
+#include <string>
+#include <string_view>
+
+namespace troupe::actors {
+class event_loop;
+} // namespace troupe::actors
+
+namespace troupe::router {
+
+/// A request at a route with a cache. Its *origin* is the route's group or service.
+class cache_client : public front_client {
+public:
+  [[nodiscard]] virtual const route_walk& walk() const = 0;
+
+  /// Appends all but the head that decides what the origin gets. Returns false if it gets nothing.
+  [[nodiscard]] virtual bool append_origin_key(std::string& key) const = 0;
+
+  /// Returns an exchange that sends `head` to the origin for `other`, and may outlive this request.
+  /// @pre `append_origin_key` succeeds.
+  [[nodiscard]] virtual std::unique_ptr<http_exchange>
+  ask_origin_for(front_client& other, const request_head& head) const = 0;
+
+  /// Lets the origin answer. As `finish`, it must be the last action.
+  /// @param status The line of Cache-Status.
+  virtual void pass_cache(std::string status) = 0;
+
+  /// The response is in memory already, so nothing must keep a copy for a slow client.
+  virtual void sends_stored_page() = 0;
+
+protected:
+  ~cache_client() = default;
+};
+
+/// The cache, as one loop of the front uses it. Its end cancels the fetches of that loop.
+class cache_of_loop {
+public:
+  cache_of_loop() = default;
+  cache_of_loop(const cache_of_loop&) = delete;
+  cache_of_loop& operator=(const cache_of_loop&) = delete;
+  virtual ~cache_of_loop() = default;
+
+  /// Returns an exchange, which begins with its first `receive`. Or returns null and sets
+  /// `status` as for `pass_cache`, if the request must not use the cache.
+  [[nodiscard]] virtual std::unique_ptr<http_exchange>
+  begin(cache_client& client, std::string& status) = 0;
+
+  /// Removes the pages that a response of an origin makes outdated. Returns true and sets `rest`
+  /// to the fields for the client, if they are not the same.
+  [[nodiscard]] virtual bool
+  note(const request_head& request, const response_start& response, std::string& rest)
+    = 0;
+};
+
+/// Thread-safe.
+class front_cache {
+public:
+  front_cache() = default;
+  front_cache(const front_cache&) = delete;
+  front_cache& operator=(const front_cache&) = delete;
+
+  /// As `front_gate::rules_are`.
+  virtual void rules_are(const front_rules& rules) = 0;
+
+  [[nodiscard]] virtual std::unique_ptr<cache_of_loop> open(actors::event_loop& loop) = 0;
+
+protected:
+  ~front_cache() = default;
+};
+
+} // namespace troupe::router
