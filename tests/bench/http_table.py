@@ -62,6 +62,7 @@ PROXY = COMMON + """
   ssl_protocols TLSv1.3;
   ssl_certificate {folder}/site.pem;
   ssl_certificate_key {folder}/site.pem;
+  proxy_cache_path {directory}/cache keys_zone=pages:1m;
   upstream app {{
     server 127.0.0.1:{one};
     server 127.0.0.1:{two};
@@ -77,6 +78,12 @@ PROXY = COMMON + """
       proxy_set_header Connection "";
       proxy_set_header Host $host;
       proxy_set_header X-Forwarded-For $proxy_add_x_forwarded_for;
+    }}
+    location /cached {{
+      proxy_pass http://app;
+      proxy_cache pages;
+      proxy_cache_valid 1h;
+      add_header Cache-Status $upstream_cache_status;
     }}
   }}
 }}
@@ -102,6 +109,15 @@ listen app
   http-reuse always
   server one 127.0.0.1:{one}
   server two 127.0.0.1:{two}
+  use_backend cached if {{ path_beg /cached }}
+backend cached
+  http-request cache-use pages
+  http-response cache-store pages
+  http-response set-header Cache-Status hit if {{ res.cache_hit }}
+  server one 127.0.0.1:{one}
+cache pages
+  total-max-size 4
+  max-age 3600
 """
 
 ROUTES = """
@@ -114,6 +130,11 @@ default = true
 [[sites.routes]]
 prefix = "/"
 group = "app"
+
+[[sites.routes]]
+prefix = "/cached"
+group = "app"
+cache = {{for = "1 h"}}
 """
 
 HEAD = ("| requests | troupe CPU us | per second | nginx CPU us | per second | HAProxy CPU us "
@@ -129,6 +150,7 @@ class Load(NamedTuple):
     has_tls: bool = False
     has_gzip: bool = False
     is_http2: bool = False
+    is_cached: bool = False
 
     def fields(self) -> list[str]:
         return ["-H", "Accept-Encoding: gzip"] if self.has_gzip else []
@@ -136,7 +158,8 @@ class Load(NamedTuple):
 
 LOADS = (Load("plain, 1 KiB"), Load("TLS, 1 KiB", has_tls=True),
          Load("gzip, 16 KiB", "/page", has_gzip=True),
-         Load("HTTP/2 with TLS, 1 KiB", has_tls=True, is_http2=True))
+         Load("HTTP/2 with TLS, 1 KiB", has_tls=True, is_http2=True),
+         Load("cache hit, 1 KiB", "/cached", is_cached=True))
 
 
 class Daemon:
@@ -205,7 +228,8 @@ class Proxy(NamedTuple):
 def write_files(folder: Path) -> None:
     folder.chmod(0o755)  # For the workers of nginx.
     (folder / "www").mkdir()
-    (folder / "www" / "small").write_text("x" * 1024, encoding="ascii")
+    for name in ("small", "cached"):
+        (folder / "www" / name).write_text("x" * 1024, encoding="ascii")
     draw = random.Random(1)
     words = ["".join(draw.choices("etaoinshrdlu", k=draw.randint(2, 9))) for _ in range(300)]
     page = "".join(f'<li><a href="/item/{draw.randrange(10**5)}">'
@@ -246,7 +270,8 @@ def check(proxy: Proxy, load: Load, folder: Path) -> None:
                "-o", folder / "body", "--http2" if load.is_http2 else "--http1.1",
                *load.fields(), proxy.url(load)).lower()
     if (("http/2 200" if load.is_http2 else "http/1.1 200") not in head
-            or ("content-encoding: gzip" in head) != load.has_gzip):
+            or ("content-encoding: gzip" in head) != load.has_gzip
+            or bool(re.search(r"cache-status: .*hit", head)) != load.is_cached):
         fail(f"{proxy.name}, {load.name}: {head}")
 
 
@@ -334,26 +359,33 @@ def flood_row(gets: Program, proxies: list[Proxy], rounds: int) -> str:
             f"| {theirs:,.0f} | {verdict(ours / theirs, [a / b for a, b in taken], FLOOD_BAR)} |")
 
 
-def bench_http(build: Path, rounds: int) -> tuple[str, float]:
-    """Returns the tables, and the highest share of the machine that other programs have used."""
+def bench_http(build: Path, rounds: int, word: str = "") -> tuple[str, float]:
+    """Returns the tables, and the highest share of the machine that other programs have used.
+    With `word`, only the rows of the first table whose names have it."""
+    loads = [x for x in LOADS if word in x.name]
+    if not loads:
+        fail(f"no row of the table http has '{word}' in its name")
     rows, busy = [HEAD], 0.0
     with tempfile.TemporaryDirectory(prefix="troupe-bench-http-") as name:
         folder = Path(name)
         write_files(folder)
         with (started(build, folder) as (servers, node, proxies),
               resp_load(build, node, GET, 1, "--keys", KEYS, "--rate", GETS_A_SECOND) as gets):
-            for proxy in proxies:
-                for load in LOADS:
-                    check(proxy, load, folder)
             fill(build, node, SET, KEYS)
             wait_until_idle(node)
+            for proxy in proxies:
+                for load in loads:
+                    if load.is_cached:
+                        run("curl", "-sS", "--noproxy", "*", proxy.url(load))
+                    check(proxy, load, folder)
             known = Side("all", lambda _: None, [servers, gets, *(x.process for x in proxies)])
-            for load in LOADS:
+            for load in loads:
                 others = Others(known)
                 rows.append(cpu_row(proxies, load, rounds))
                 busy = max(busy, others.share())
                 tell(rows[-1])
-            others = Others(known)
-            rows += ["", FLOOD_HEAD, flood_row(gets, proxies[:2], rounds)]
-            busy = max(busy, others.share())
+            if not word:
+                others = Others(known)
+                rows += ["", FLOOD_HEAD, flood_row(gets, proxies[:2], rounds)]
+                busy = max(busy, others.share())
     return "\n".join(rows), busy

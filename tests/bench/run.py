@@ -55,9 +55,9 @@ def machine():
             f"RelWithDebInfo with assertions, commit {commit or 'none'}")
 
 
-def compare(name, build, rounds, works):
+def compare(name, build, rounds, options):
     if name == "engine":
-        return with_conditions(*bench_engine(build, rounds, works), rounds)
+        return with_conditions(*bench_engine(build, rounds, options.work), rounds)
     if name == "loops":
         return with_conditions(*bench_loops(build, rounds), rounds)
     if name == "redis":
@@ -69,7 +69,7 @@ def compare(name, build, rounds, works):
     if name == "grpc":
         return with_conditions(*bench_grpc(build, rounds), rounds)
     if name == "http":
-        return with_conditions(*bench_http(build, rounds), rounds)
+        return with_conditions(*bench_http(build, rounds, options.row), rounds)
     if name == "jobs":
         rounds = min(rounds, 3)  # Each takes a minute.
         return with_conditions(*bench_jobs(build, rounds), rounds)
@@ -108,6 +108,8 @@ def main():
     parser.add_argument("--only", choices=names, help="the only table to measure")
     parser.add_argument("--work", nargs="+", choices=WORKS, default=list(WORKS),
                         help="the only rows of the table engine to measure")
+    parser.add_argument("--row", default="", metavar="WORD",
+                        help="of the table http, measure only the rows with this in their names")
     parser.add_argument("--write", type=Path, help="the page whose tables to replace")
     parser.add_argument("--quick", action="store_true", help="one round instead of five, and shorter loads")
     options = parser.parse_args()
@@ -119,7 +121,7 @@ def main():
     for name in [options.only] if options.only else names:
         text = (bench_membership(options.build / "tests-bin" / "membership_bench", scale)
                 + "\n\n" + bench_stopped_node(options.build, rounds)
-                if name == "membership" else compare(name, options.build, rounds, options.work))
+                if name == "membership" else compare(name, options.build, rounds, options))
         print(text, flush=True)
         if options.write:
             write_page(options.write, name, text)

@@ -1,0 +1,471 @@
+"""The response cache on real nodes: single flight and purges on three of them; privacy, stale
+pages and large bodies on one; and the same requests through nginx's proxy_cache.
+
+SEED repeats a comparison."""
+
+import asyncio
+import base64
+import collections
+import email.utils
+import gzip
+import hashlib
+import http.client
+import http.server
+import json
+import os
+import random
+import signal
+import socket
+import subprocess
+import threading
+import time
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import dataclass, field
+
+from local_cluster import (TIMEOUT, TROUPE, environment, free_base_port, main, port_is_free, troupe,
+                           wait_until)
+from site_front import SiteFrontTest
+
+
+@dataclass
+class Page:
+    """The body of an answer is its number, and then `tail`."""
+    fields: list = field(default_factory=list)
+    status: int = 200
+    tail: bytes = b""
+    is_chunked: bool = False
+    gate: threading.Event = None  # The answer waits for it.
+
+
+class Origin(http.server.ThreadingHTTPServer):
+    request_queue_size = 256
+
+    def __init__(self, port):
+        super().__init__(("127.0.0.1", port), Handler)
+        self.pages = collections.defaultdict(Page)
+        self.asked = collections.defaultdict(list)
+        self.lock = threading.Lock()
+
+    def handle_error(self, *_):
+        """The front closes connections whose responses nobody wants."""
+
+
+class Handler(http.server.BaseHTTPRequestHandler):
+    protocol_version = "HTTP/1.1"
+    wbufsize = -1
+
+    def log_message(self, *_):
+        pass
+
+    def do_GET(self):
+        self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        with self.server.lock:
+            page = self.server.pages[self.path]
+            self.server.asked[self.path].append(self.headers)
+            body = b"%d" % len(self.server.asked[self.path]) + page.tail
+        if page.gate:
+            page.gate.wait(TIMEOUT)
+        is_known = ("ETag", self.headers.get("If-None-Match")) in page.fields
+        status = 304 if is_known and page.status == 200 else page.status
+        self.send_response(status)
+        for name, value in page.fields:
+            self.send_header(name, value)
+        if page.is_chunked:
+            self.send_header("Transfer-Encoding", "chunked")
+            body = b"%x\r\n%s\r\n0\r\n\r\n" % (len(body), body)
+        elif status != 304:
+            self.send_header("Content-Length", len(body))
+        self.end_headers()
+        if self.command != "HEAD" and status != 304:
+            self.wfile.write(body)
+
+    do_HEAD = do_POST = do_GET
+
+
+def ask(port, path, fields=None, method="GET"):
+    connection = http.client.HTTPConnection("127.0.0.1", port, timeout=TIMEOUT)
+    try:
+        connection.request(method, path, headers={"Host": "shop.test", **(fields or {})})
+        response = connection.getresponse()
+        response.body = response.read()
+        response.cache = response.getheader("Cache-Status", "").removeprefix("troupe; ")
+        return response
+    finally:
+        connection.close()
+
+
+def route(prefix, keys):
+    return f"[[routes]]\nprefix = '{prefix}'\ngroup = 'app'\n{keys}\n"
+
+
+class CacheTest(SiteFrontTest):
+    def setUp(self):
+        super().setUp()
+        self.origin = self.serve(Origin(self.server_port))
+        self.pages, self.asked = self.origin.pages, self.origin.asked
+        self.pool = ThreadPoolExecutor(16)
+        self.addCleanup(self.pool.shutdown)
+
+    def held(self, path, **more):
+        """Lets the answers to `path` wait for the event that it returns."""
+        self.pages[path] = Page(gate=threading.Event(), **more)
+        self.addCleanup(self.pages[path].gate.set)
+        return self.pages[path].gate
+
+    def await_asked(self, path, count):
+        wait_until(lambda: len(self.asked[path]) >= count, f"request {count} for {path}")
+
+    def await_cache(self, port):
+        wait_until(lambda: ask(port, "/warm").cache.startswith("hit"), "a hit")
+
+
+class ThreeNodes(CacheTest):
+    def setUp(self):
+        super().setUp()
+        port = free_base_port()
+        self.fronts = [port + i for i in range(3)]
+        self.key = self.folder / "cluster.key"
+        self.succeeds(troupe("key", "init", "--out", self.key))
+        (self.folder / "routes.toml").write_text(
+            f"[groups.app]\nservers = ['127.0.0.1:{self.server_port}']\n"
+            + route("/", "cache = {for = '1 h', wait_max = '1 min', tags = ['n-{argument.n}']}")
+            + route("/edit", ""), encoding="utf-8")
+        self.running = [self.start(i) for i in range(3)]
+        for i in range(3):
+            wait_until(lambda: self.shell("front cache", i).returncode == 0, "a node")
+            wait_until(lambda: not port_is_free(self.fronts[i]), "a front")
+            self.await_cache(self.fronts[i])
+
+    def start(self, i):
+        founders = ",".join(f"n{j}=127.0.0.1:{self.base + j}" for j in range(3))
+        with open(self.folder / f"n{i}.log", "a", encoding="utf-8") as log:
+            node = subprocess.Popen(
+                [TROUPE, "node", "--name", f"n{i}", "--data-dir", self.folder / f"n{i}",
+                 "--listen", f"127.0.0.1:{self.base + i}",
+                 "--resp", f"127.0.0.1:{self.base + 10 + i}",
+                 "--http", f"127.0.0.1:{self.base + 20 + i}"],
+                stderr=log, env=environment(
+                    TROUPE_CLUSTER_FOUNDERS=founders, TROUPE_CLUSTER_KEY_FILE=str(self.key),
+                    TROUPE_FRONT_LISTEN=f"127.0.0.1:{self.fronts[i]}", TROUPE_FRONT_LOOPS="2",
+                    TROUPE_FRONT_ROUTES=str(self.folder / "routes.toml")))
+        self.addCleanup(node.wait)
+        self.addCleanup(node.kill)
+        return node
+
+    def shell(self, command, node=0):
+        return troupe("shell", "--connect", f"127.0.0.1:{self.base + node}", "--json",
+                      "--key-file", self.key, "--timeout", "60 s", "-c", command)
+
+    def json_of(self, command, node=0):
+        return json.loads(self.succeeds(self.shell(command, node)).stdout)
+
+    def bodies(self, path):
+        return {ask(port, path).body for port in self.fronts}
+
+    async def crowd(self, gate):
+        """5,000 requests on 250 connections. All connections ask before the server answers."""
+        request = b"GET /cold HTTP/1.1\r\nHost: shop.test\r\n\r\n"
+
+        async def visit(reader, writer):
+            result = []
+            for i in range(20):
+                writer.write(request if i else b"")
+                head = await reader.readuntil(b"\r\n\r\n")
+                result.append((head.split()[1], await reader.readexactly(1)))
+            writer.close()
+            return result
+
+        streams = [await asyncio.open_connection("127.0.0.1", self.fronts[i % 3])
+                   for i in range(250)]
+        for _, writer in streams:
+            writer.write(request)
+        asyncio.get_running_loop().call_later(0.5, gate.set)
+        return sum(await asyncio.wait_for(asyncio.gather(*(visit(*x) for x in streams)),
+                                          TIMEOUT), [])
+
+    def test_a_crowd_costs_one_request_for_each_node_and_purges_reach_all(self):
+        answers = asyncio.run(self.crowd(self.held("/cold")))
+        self.assertEqual([status for status, _ in answers], [b"200"] * 5_000)
+        self.assertLessEqual(len(self.asked["/cold"]), 3)
+        caches = self.json_of("front cache")
+        self.assertEqual([(x["node"], x["state"], x["objects"]) for x in caches],
+                         [(f"n{i}", "on", 2) for i in range(3)])
+        self.assertGreater(sum(x["waited"] for x in caches), 0)
+        self.assertGreaterEqual(sum(x["waited"] + x["hits"] for x in caches), 4_997)
+
+        path = "/item?n=7"
+        self.pages[path] = Page([("Surrogate-Key", "items red")])
+        for i, what in enumerate((f"'http://Shop.test:81{path}'", f"'{path}'", "--tag red",
+                                  "--tag n-7", "--all")):
+            old, other = self.bodies(path), self.bodies("/other")
+            self.assertEqual(self.bodies(path), old)
+            self.assertEqual(self.json_of(f"front purge {what}", i % 3)["confirmed"], 3)
+            self.assertFalse(self.bodies(path) & old, what)
+            self.assertEqual(self.bodies("/other") == other, what != "--all")
+        for wrong in ("", "shop.test", "/a --all"):
+            self.assertNotEqual(self.shell(f"front purge {wrong}").returncode, 0)
+
+        old = self.bodies(path)
+        self.pages["/edit"] = Page([("Troupe-Purge", "blue, red")])
+        self.assertIsNone(ask(self.fronts[0], "/edit", method="POST").getheader("Troupe-Purge"))
+        self.assertNotIn(ask(self.fronts[0], path).body, old)
+        wait_until(lambda: not self.bodies(path) & old, "the purge of a server")
+
+        gate = self.held("/slow")
+        early = self.pool.submit(ask, self.fronts[1], "/slow")
+        self.await_asked("/slow", 1)
+        self.json_of("front purge /slow")
+        late = self.pool.submit(ask, self.fronts[1], "/slow")
+        time.sleep(0.2)
+        gate.set()
+        self.assertEqual((early.result().body, late.result().body), (b"1", b"2"))
+
+    def test_a_paused_node_sends_no_old_page_and_a_lonely_one_bypasses_its_cache(self):
+        master = int(next(x["master"] for x in self.json_of("shards") if x["shard"] == 0)[1:])
+        paused, third = (master + 1) % 3, (master + 2) % 3
+        old = self.bodies("/item")
+        self.running[paused].send_signal(signal.SIGSTOP)
+        began = time.monotonic()
+        purge = self.json_of("front purge /item", master)
+        self.assertGreaterEqual(time.monotonic() - began, 2)
+        self.assertEqual((purge["confirmed"], purge["silent"]), (2, 1))
+        # These are the first that the node reads when it goes on.
+        queued = [self.pool.submit(ask, self.fronts[paused], "/item") for _ in range(8)]
+        time.sleep(0.2)
+        self.running[paused].send_signal(signal.SIGCONT)
+        self.assertFalse({x.result().body for x in queued} & old)
+        self.await_cache(self.fronts[paused])
+        self.assertFalse(self.bodies("/item") & old)
+
+        for i in (paused, third):
+            self.running[i].kill()
+        wait_until(lambda: ask(self.fronts[master], "/item").cache == "fwd=bypass; detail=catalog",
+                   "the end of the lease")
+        self.assertEqual([x["state"] for x in self.json_of("front cache", master)], ["bypassed"])
+
+
+NGINX = """
+daemon off;
+master_process off;
+pid "{folder}/nginx.pid";
+error_log stderr error;
+events {{}}
+http {{
+  access_log off;
+  client_body_temp_path "{folder}/t1";
+  proxy_temp_path "{folder}/t2";
+  fastcgi_temp_path "{folder}/t3";
+  uwsgi_temp_path "{folder}/t4";
+  scgi_temp_path "{folder}/t5";
+  proxy_cache_path "{folder}/pages" keys_zone=pages:1m;
+  server {{
+    listen 127.0.0.1:{port};
+    location / {{
+      proxy_pass http://127.0.0.1:{server};
+      proxy_http_version 1.1;
+      proxy_cache pages;
+      proxy_cache_valid 200 203 300 301 308 404 410 1h;
+      # What troupe does without being told:
+      proxy_cache_bypass $http_authorization $http_cookie;
+      proxy_no_cache $http_authorization $http_cookie;
+    }}
+  }}
+}}
+"""
+
+
+def drawn_page(draw):
+    hour = time.time() + 3_600
+    choices = {
+        "Cache-Control": ["max-age=600", "public, max-age=600", "s-maxage=600", "max-age=0",
+                          "no-store", "No-Cache", "private", "max-age=600, private", "public",
+                          "max-age=0, s-maxage=600", "max-age=600, s-maxage=0", "max-age=x",
+                          "must-revalidate, max-age=600", 'private="X-User"'],
+        "Expires": [email.utils.formatdate(x, usegmt=True) for x in (hour, 1e9)] + ["0"],
+        "Vary": ["Accept-Language", "accept-language, X-Theme", "*"],
+        "ETag": ['"a"', 'W/"a"'],
+        "Last-Modified": ["Sun, 09 Sep 2001 01:46:40 GMT"]}
+    fields = [(name, draw.choice(values)) for name, values in choices.items()
+              if draw.random() < 0.4]
+    fields += [x for x in (("Set-Cookie", "a=b"), ("Age", "9000")) if draw.random() < 0.08]
+    return Page(fields, draw.choice([200] * 8 + [203, 301, 302, 403, 404, 410, 500]),
+                is_chunked=draw.random() < 0.3)
+
+
+def drawn_request(draw):
+    choices = (("Accept-Language", ["de", "en"], 0.5), ("X-Theme", ["dark"], 0.2),
+               ("Cookie", ["a=b"], 0.1), ("Authorization", ["Bearer a"], 0.1),
+               ("Cache-Control", ["no-cache", "max-age=0"], 0.1),
+               ("If-None-Match", ['"b"', '"a"'], 0.15))
+    return ({name: draw.choice(values) for name, values, share in choices if draw.random() < share},
+            draw.choice(["GET"] * 5 + ["HEAD"]))
+
+
+def declared_difference(page):
+    """Why nginx keeps a response that troupe asks for again. docs/front-cache.md lists these."""
+    fields = dict(page.fields)
+    names_time = "Expires" in fields or "age=" in fields.get("Cache-Control", "")
+    if page.status >= 500 and names_time:
+        return "nginx keeps errors of the server"
+    if "Age" in fields and names_time:
+        return "nginx ignores Age"
+    return None
+
+
+class OneNode(CacheTest):
+    def start(self, routes):
+        self.start_front(routes + route("/", "cache = {for = '1 h'}"))
+        self.await_cache(self.plain)
+
+    def get(self, path, fields=None, method="GET"):
+        return ask(self.plain, path, fields, method)
+
+    def bodies(self, path, *requests):
+        return [int(self.get(path, x).body) for x in requests]
+
+    def test_no_user_gets_the_page_of_another(self):
+        digest = base64.b64encode(hashlib.sha1(b"secret").digest()).decode()
+        (self.folder / "users").write_text(f"ann:{{SHA}}{digest}\n", encoding="utf-8")
+        shared = "cache = {for = '1 h', with_cookies = true}\n"
+        self.start(
+            f"[groups.sticky]\nservers = ['127.0.0.1:{self.server_port}']\nsticky_cookie = 'at'\n"
+            "[[routes]]\nprefix = '/sticky'\ngroup = 'sticky'\ncache = {for = '1 h'}\n"
+            + route("/shared", shared)
+            + route("/told", shared + "request_fields = {X-User = '{cookie.user}'}")
+            + route("/moved", shared + "new_path = '/of/{cookie.user}'")
+            + route("/locked", shared + f"passwords = '{self.folder}/users'"))
+        ann, bob = {"Cookie": "user=ann"}, {"Cookie": "user=bob"}
+        self.assertEqual(self.bodies("/a", ann, {}, bob, {}), [1, 2, 3, 2])
+        self.assertEqual(self.bodies("/shared", ann, bob, {"Authorization": "a"}, {}), [1, 1, 2, 1])
+        self.assertEqual(self.bodies("/told", ann, bob, ann), [1, 2, 1])
+        self.pages["/of/bob"] = Page(tail=b"0")
+        self.assertEqual(self.bodies("/moved", ann, bob, ann), [1, 10, 1])
+        self.assertEqual(self.bodies("/host", {}, {"Host": "other.test"}, {}), [1, 2, 1])
+        login = {"Authorization": "Basic " + base64.b64encode(b"ann:secret").decode()}
+        self.assertEqual(self.bodies("/locked", login, login), [1, 2])
+        self.assertEqual(self.get("/locked").status, 401)
+        self.pages["/shared/vary"] = Page([("Vary", "Cookie")])
+        hidden = {"Connection": "cookie", **ann}
+        self.assertEqual(self.bodies("/shared/vary", hidden, ann, bob, {}, ann), [1, 2, 3, 4, 2])
+
+        first, second = self.get("/sticky"), self.get("/sticky")
+        self.assertEqual((second.body, second.getheader("Set-Cookie")), (b"1", None))
+        cookie = first.getheader("Set-Cookie").split(";")[0]
+        self.assertEqual(self.bodies("/sticky", {"Cookie": cookie}), [1])
+
+        for i, secret in enumerate((("Set-Cookie", "a=b"), ("Cache-Control", "private"),
+                                    ("Cache-Control", "no-store"), ("Vary", "*"),
+                                    ("Vary", "X-Real-IP"), ("Vary", "Cookie"))):
+            path = f"/shared/{i}"
+            gate = self.held(path, fields=[secret])
+            waiting = [self.pool.submit(self.get, path, {"Cookie": f"user={x}"}) for x in range(6)]
+            self.await_asked(path, 1)
+            time.sleep(0.1)
+            gate.set()
+            self.assertEqual(sorted(int(x.result().body) for x in waiting), [1, 2, 3, 4, 5, 6])
+
+    def test_stale_pages_cover_a_refresh_and_a_failure_and_waits_end(self):
+        self.start(route("/stale", "cache = {for = '50 ms', stale = '1 h'}")
+                   + route("/error", "cache = {for = '50 ms', stale_if_error = '1 h'}")
+                   + route("/brief", "cache = {for = '1 h', wait_max = '200 ms'}"))
+        self.pages["/error/tag"] = Page([("ETag", '"a"')])
+        for path in ("/stale", "/error", "/error/tag"):
+            self.get(path)
+        time.sleep(0.1)
+        gate = self.held("/stale")
+        self.assertEqual(self.bodies("/stale", {}, {}, {}), [1, 1, 1])
+        self.await_asked("/stale", 2)
+        self.assertEqual(len(self.asked["/stale"]), 2)
+        gate.set()
+        wait_until(lambda: self.get("/stale").body != b"1", "the new page")
+        validated = self.get("/error/tag")
+        self.assertEqual((validated.status, validated.body), (200, b"1"))
+        self.assertIn("fwd-status=304", validated.cache)
+        self.pages["/error"] = Page(status=503)
+        self.assertEqual(self.bodies("/error", {}, {}), [1, 1])
+        self.pages["/error"] = Page(status=403)
+        self.assertEqual(self.get("/error").status, 403)
+
+        gate = self.held("/left")
+        with socket.create_connection(("127.0.0.1", self.plain)) as client:
+            client.sendall(b"GET /left HTTP/1.1\r\nHost: shop.test\r\n\r\n")
+            self.await_asked("/left", 1)
+            client.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, bytes([1] + [0] * 7))
+        time.sleep(0.1)
+        gate.set()
+        self.assertEqual(self.bodies("/left", {}), [1])
+
+        gate = self.held("/brief")
+        both = [self.pool.submit(self.get, "/brief") for _ in range(2)]
+        self.await_asked("/brief", 2)
+        gate.set()
+        self.assertEqual({x.result().body for x in both}, {b"1", b"2"})
+
+        self.origin.shutdown()
+        self.origin.server_close()
+        self.pages["/error/tag"] = Page(status=0)  # For connections that are still open.
+        self.assertEqual(self.get("/error/tag").body, b"1")
+
+    def test_each_client_gets_the_form_that_it_asks_for(self):
+        self.start(route("/zip", "cache = {for = '1 h'}\ngzip = true"))
+        text = b"0123456789" * 20_000
+        self.pages["/zip"] = Page([("Content-Type", "text/html"), ("ETag", '"a"')], tail=text)
+        self.assertEqual(self.get("/zip", method="HEAD").getheader("Content-Length"), "200001")
+        packed = self.get("/zip", {"Accept-Encoding": "gzip"})
+        self.assertEqual(gzip.decompress(packed.body), b"1" + text)
+        self.assertEqual(self.get("/zip").body, b"1" + text)
+        self.assertEqual(self.get("/zip", {"If-None-Match": packed.getheader("ETag")}).status, 304)
+        part = self.get("/zip", {"Range": "bytes=3-5", "Accept-Encoding": "gzip"})
+        self.assertEqual((part.status, part.body), (206, b"234"))
+        over_http2 = subprocess.run(
+            ["curl", "-sS", "--noproxy", "*", "--http2-prior-knowledge", "-H", "Host: shop.test",
+             f"http://127.0.0.1:{self.plain}/zip"], capture_output=True, timeout=TIMEOUT,
+            check=True)
+        self.assertEqual(over_http2.stdout, b"1" + text)
+        self.assertEqual(self.get("/zip", method="POST").cache, "fwd=method")
+        self.assertEqual(self.get("/zip").body, b"3" + text)
+
+        for is_chunked in (False, True):
+            for size, second in ((2**20, b"1"), (2**20 + 1, b"2"), (2**23, b"2")):
+                path, tail = f"/{size}/{is_chunked}", os.urandom(size - 1)
+                self.pages[path] = Page(tail=tail, is_chunked=is_chunked)
+                self.assertTrue(self.get(path).body == b"1" + tail, path)
+                self.assertTrue(self.get(path).body == second + tail, path)
+        self.pages["/head"] = Page([("Cache-Control", "private")], tail=text)
+        self.assertEqual(self.get("/head", method="HEAD").status, 200)
+
+    def test_nginx_asks_the_server_for_the_same_requests(self):
+        self.start("")
+        config = self.folder / "nginx.conf"
+        config.write_text(NGINX.format(folder=self.folder, port=self.spare_port,
+                                       server=self.server_port), encoding="utf-8")
+        nginx = subprocess.Popen(["/usr/sbin/nginx", "-p", self.folder, "-c", config])
+        self.addCleanup(nginx.wait)
+        self.addCleanup(nginx.terminate)
+        wait_until(lambda: not port_is_free(self.spare_port), "nginx")
+        seed = int(os.environ.get("SEED", random.randrange(10**6)))
+        print(f"SEED={seed}")
+        draw, hits = random.Random(seed), 0
+        for i in range(150):
+            page = drawn_page(draw)
+            requests = [({}, "GET")] + [drawn_request(draw) for _ in range(5)]
+            seen = []
+            for port in (self.plain, self.spare_port):
+                path = f"/{port}/{i}"
+                self.pages[path] = page
+                answers = [(ask(port, path, *x), len(self.asked[path])) for x in requests]
+                seen.append([(x.status, x.body, count) for x, count in answers])
+            ours, theirs = seen
+            hits += len(requests) - ours[-1][2]
+            if ours[-1][2] > theirs[-1][2] and declared_difference(page):
+                continue
+            for request, one, other in zip(requests, ours, theirs):
+                # Where nothing is stored, each may leave a condition to the server or drop it.
+                if "If-None-Match" in request[0] and ours[-1][2] == len(requests):
+                    one, other = one[2], other[2]
+                self.assertEqual(one, other, f"{request} in {requests} for {page}")
+        self.assertGreater(hits, 75)
+
+
+if __name__ == "__main__":
+    main()
