@@ -369,6 +369,7 @@ void service_host_state::run(const invocation& x, taken_call& taken) {
     .trace = x.trace,
     .method = &method,
     .keyed = x.keyed,
+    .is_from_service = !x.from.empty(),
     .counted = counted_call::begin(entrance_->statistics_of(index), 0),
     .place = std::move(taken.place)};
   if (!is_short(x.arrived)) { // Nothing should wait for it.
@@ -494,10 +495,12 @@ void service_host_state::answered(
     result.why = sentence_of(why);
     result.app_code = subject_of(why);
   }
-  const auto may_have_run
-    = notes.failure == outcome::abandoned && !call.method->idempotent;
+  // The outbox repeats the keyed calls of services until they succeed. A stored error would
+  // only delay that by `retention`.
+  const auto must_not_run_again = notes.failure == outcome::abandoned
+                                  && !call.method->idempotent && !call.is_from_service;
   const auto may_succeed_later
-    = !answer && !may_have_run && is_temporary(code_of(answer.error()));
+    = !answer && !must_not_run_again && is_temporary(code_of(answer.error()));
   if (call.keyed && (service_.entity_field != 0 || may_succeed_later))
     keyed_->forget(call.id); // An entity keeps its replies itself.
   else if (call.keyed)

@@ -167,6 +167,7 @@ private:
     trace_id trace;
     const method_definition* method = nullptr;
     bool keyed = false;
+    bool is_from_service = false;
     counted_call counted{};
     admission::place place{};
     std::shared_ptr<stream_sender> stream{};

@@ -59,6 +59,7 @@ caf::behavior make_caller(
       what.keyed = method == "KeepAgain";
       self->send(host, std::move(what));
     },
+    [self, host](const invocation& x) { self->send(host, x); },
     [results](const invocation_result& x) { results->push_back(x); },
   };
 }
@@ -180,6 +181,31 @@ TEST_CASE_FIXTURE(
   CHECK(kept.empty());
   REQUIRE(results.size() == 3);
   CHECK(results[2].content == results[0].content);
+}
+
+TEST_CASE_FIXTURE(
+  host_fixture,
+  "service_host: after a lost answer, a stored message runs again, a client's call not") {
+  const auto runs_again = [this](std::uint64_t number, const std::string& from) {
+    auto x = invocation{};
+    x.id = {caller_id{uuid{0, 1}}, number};
+    x.remaining = 1min;
+    x.method = "Keep";
+    x.from = from;
+    x.keyed = true;
+    caf::anon_send(caller, x);
+    system.settle();
+    REQUIRE(kept.size() == 1);
+    kept.front().second(fail(ec::link_lost, "UNAVAILABLE"), {outcome::abandoned});
+    kept.clear();
+    system.settle();
+    caf::anon_send(caller, x);
+    system.settle();
+    return !kept.empty();
+  };
+  CHECK_FALSE(runs_again(1, ""));
+  CHECK(runs_again(2, "shop.Item"));
+  CHECK(results.size() == 3);
 }
 
 TEST_CASE_FIXTURE(
