@@ -203,7 +203,8 @@ troupe_script_test(listing_test 2 12 FOLDERS router/listing monitor/console NEED
 troupe_script_test(console_test 4 48 FOLDERS monitor/console monitor/http NEEDS counter_app)
 troupe_script_test(live_test 1 15 FOLDERS monitor/live)
 troupe_script_test(shop_test 3 40 FOLDERS apps/mall router/front)
-troupe_script_test(drill_test 4 100 FOLDERS apps/mall router/front router/sessions)
+troupe_script_test(drill_test 4 45 FOLDERS apps/mall router/front router/sessions
+  NEEDS mall_next ${session_manager})
 troupe_script_test(run_test 4 25 FOLDERS apps/mall monitor/live monitor/console)
 troupe_script_test(inject_test 3 28 FOLDERS apps/inject)
 troupe_script_test(chaos_test 3 260 FOLDERS apps/lab apps/inject apps/mall storage)
