@@ -12,6 +12,12 @@ from sandbox import WORK
 from shop import PLENTY
 
 WIDTHS = ["desktop", "phone"]
+DRIVER = WORK / "chromedriver"
+# Real browsers have processors of their own. As root, Chromium would raise the priority of its
+# threads, and starve the nodes while it loads a page.
+DRIVER_SCRIPT = """#!/bin/sh
+exec setpriv --bounding-set -sys_nice --inh-caps -sys_nice nice -n 5 chromedriver "$@"
+"""
 
 
 class Browser(threading.Thread):
@@ -41,7 +47,7 @@ class Browser(threading.Thread):
         pictures = WORK / f"pictures-{self.width}"
         pictures.mkdir()
         size = DESKTOP if self.width == "desktop" else PHONE
-        with Shopper(f"http://{PUBLIC_ADDRESS}", size, pictures=pictures) as shopper:
+        with Shopper(f"http://{PUBLIC_ADDRESS}", size, pictures, driver=DRIVER) as shopper:
             self.is_started.set()
             self.may_enter.wait()
             purchase.begin = time.monotonic()
@@ -65,6 +71,8 @@ class Browsers:
         self.all = [Browser(width, history) for width in history.browser_widths]
 
     def start(self) -> None:
+        DRIVER.write_text(DRIVER_SCRIPT, encoding="utf-8")
+        DRIVER.chmod(0o755)
         for browser in self.all:
             browser.start()
         if not all(x.is_started.wait(STEP_SECONDS_MAX) for x in self.all):

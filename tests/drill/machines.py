@@ -77,6 +77,8 @@ class Machine:
 
     def start(self, log: str, *command: object,
               variables: Mapping[str, str] | None = None) -> Process:
+        # Linux shares the processor among sessions, so a JVM that starts does not starve a node.
         with self.log(log).open("ab") as file:
             return subprocess.Popen([*self.inside, *map(str, command)], stdout=file, stderr=file,
-                                    env={**os.environ, **(variables or {})})
+                                    env={**os.environ, **(variables or {})},
+                                    start_new_session=True)

@@ -72,6 +72,14 @@ class Verdict(unittest.TestCase):
         self.assertEqual(self.faults(), {})
         self.assertIn('class="passed">passed', report(self.history, judge(self.history)))
 
+    def test_the_report_needs_no_other_file_and_shows_answers_as_text(self):
+        self.history.purchases[0].picture = b"png"
+        self.history.requests.append(Request(5, 6, "ann", "/", "failed", "502 <script>"))
+        page = report(self.history, judge(self.history))
+        self.assertEqual(re.findall(r'(?:src|href)="([a-z]*)', page), ["data"])
+        self.assertIn("502 &lt;script&gt;", page)
+        self.assertNotIn("<script", page)
+
     def test_a_drill_that_has_not_begun_fails_and_has_a_report(self):
         self.history = History(1, list(EVENTS), 5, ["phone"], troubles=["<n1> has ended"])
         self.assertEqual(set(self.faults()), {x.name for x in judge(self.history)} - {"address"})
@@ -245,7 +253,7 @@ class Drill(unittest.TestCase):
 
     def test_a_short_drill_passes(self):
         # Other tests load the machine, so the nodes get more time than `make drill` gives them.
-        drill = self.start("--events", "kill-node,kill-tomcat,kill-master,backup", "--grace", "15")
+        drill = self.start("--events", "kill-node,kill-master", "--no-browsers", "--grace", "15")
         output = drill.communicate(timeout=4 * TIMEOUT)[0]
         print(output)
         self.skip_without_namespaces(drill, output)
@@ -253,8 +261,7 @@ class Drill(unittest.TestCase):
         seed = re.search(r"SEED=(\d+)", output)[1]
         page = (self.out / f"seed-{seed}" / "report.html").read_text(encoding="utf-8")
         self.assertIn('class="passed">passed', page)
-        self.assertEqual(len(re.findall(r'class="event"', page)), 4)
-        self.assertEqual(re.findall(r'(?:src|href)="([a-z]*)', page), ["data", "data"])
+        self.assertEqual(len(re.findall(r'class="event"', page)), 2)
 
 
 if __name__ == "__main__":

@@ -14,6 +14,7 @@ from selenium.webdriver.chrome.service import Service
 from selenium.webdriver.common.by import By
 
 T = TypeVar("T")
+DRIVER = Path("/usr/bin/chromedriver")
 
 
 class Screen(NamedTuple):
@@ -37,7 +38,7 @@ class Shopper:
     """A context manager. `pictures` is the folder for screenshots, and `port` the driver's."""
 
     def __init__(self, address: str, screen: Screen = DESKTOP, pictures: Path | None = None,
-                 port: int | None = None) -> None:
+                 port: int | None = None, driver: Path = DRIVER) -> None:
         self.address = address
         self.screen = screen
         self.pictures = pictures
@@ -47,7 +48,7 @@ class Shopper:
             options.add_argument(word)
         options.set_capability("goog:loggingPrefs", {"browser": "ALL"})
         self.page: Any = webdriver.Chrome(
-            service=Service("/usr/bin/chromedriver", port=port or any_free_port()),
+            service=Service(str(driver), port=port or any_free_port()),
             options=options)
         self.use(screen)
 
