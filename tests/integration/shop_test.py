@@ -8,9 +8,10 @@ import re
 import shlex
 import signal
 import sys
+import threading
 import time
 import unittest
-from contextlib import closing
+from contextlib import closing, contextmanager
 from pathlib import Path
 
 from local_cluster import TIMEOUT, TROUPE, LocalClusterTest, environment, main, troupe, wait_until
@@ -96,6 +97,26 @@ class Shop(LocalClusterTest):
         return self.succeeds(troupe("shell", "--connect", self.nodes()[0]["link"], "--timeout",
                                     "1min", "-c", command)).stdout
 
+    @contextmanager
+    def line_of(self, length, rate):
+        """Others keep the line so long, however slow the browser is."""
+        is_long, is_over = threading.Event(), threading.Event()
+
+        def come():
+            while not is_over.is_set():
+                position = json.loads(self.request("GET", "/api/door")[2]).get("position") or 0
+                if position >= length:
+                    is_long.set()
+                    is_over.wait((position - length + 1) / rate)
+        others = threading.Thread(target=come)
+        others.start()
+        try:
+            self.assertTrue(is_long.wait(TIMEOUT), "no line forms")
+            yield
+        finally:
+            is_over.set()
+            others.join()
+
     def arrive(self, screen, name):
         """From the first page to the login, behind others in the waiting room."""
         self.start(3, admit="5/s")
@@ -108,10 +129,9 @@ class Shop(LocalClusterTest):
         x.picture("1-countdown")
         self.open_sale(hold_ms=600_000)
         x.sees("Open now", "#phase")
-        wait_until(lambda: (json.loads(self.request("GET", "/api/door")[2]).get("position") or 0)
-                   >= 12, "a line")
-        x.click("#enter")
-        x.sees("in line", "#place")
+        with self.line_of(15, rate=5):
+            x.click("#enter")
+            x.sees("in line", "#place")
         x.picture("2-waiting")
         x.sees("It is your turn")
         x.picture("3-login")
@@ -150,7 +170,7 @@ class Shop(LocalClusterTest):
         self.assertEqual(self.states("radio"), ["HELD"])
 
         x.sees("11 of 12 left")
-        x.page.execute_script("document.getElementById('notice').textContent = ''")
+        x.page.execute_script("document.getElementById('notice').textContent = ''; scrollTo(0, 0)")
         x.picture("5-orders")
         x.use(DESKTOP, dark=True)
         x.picture("6-dark")
@@ -165,7 +185,7 @@ class Shop(LocalClusterTest):
         x.click_order("radio")
         x.until(lambda: x.page.execute_script("return window.lost"), "no order was sent")
         x.page.refresh()
-        x.sees("Held for you", '[data-id="radio"]')
+        x.sees("Held", '[data-id="radio"]')
         self.assertEqual(self.states("radio"), ["HELD"])
         x.picture("5-orders")
         x.use(PHONE, dark=True)
@@ -202,6 +222,8 @@ class Shop(LocalClusterTest):
                          (200, "no-store", "1"))
         self.assertRegex("\n".join(head.get_all("Set-Cookie")),
                          r"(?m)^session=[0-9a-f]{32}; Path=/; HttpOnly; SameSite=Lax$")
+        for path in ("/api/order", "/api/login", "/api//order", "/api/%6Frder"):
+            self.assertIn("Troupe-Room-Number", self.request("POST", path, {})[1], path)
         self.assertEqual(ask("HEAD", "/api/me")[::2], (200, ""))
 
         accounts = self.shell("table shop.account ann")

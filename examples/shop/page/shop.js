@@ -99,7 +99,7 @@ function obstacleTo(item) {
   if (state.busy.has(item.id)) return "Ordering…";
   // So a double click orders once.
   if ([...state.orders.values()].some((x) => x.item === item.id && x.state === "HELD"))
-    return "Held for you";
+    return "Held";
   if (item.left <= 0) return item.held > 0 ? "All held" : "Sold out";
   return {early: "Soon", over: "Ended"}[phase().name];
 }
@@ -224,6 +224,11 @@ const enter = () => act("/door", async () => {
   state.isAdmitted = true;
 });
 
+/** Who has entered before a reload keeps the place, or the pass. */
+function enterAgain() {
+  if (kept.get("entered") && !state.user) enter();
+}
+
 async function leadToLogin() {
   document.querySelector(".panel").scrollIntoView({block: "nearest"});
   if (!state.isAdmitted) await enter();
@@ -282,7 +287,10 @@ $("login").onsubmit = (event) => {
   });
 };
 
-$("log-out").onclick = () => act("/logout", async () => takeVisitor(await ask("logout", {})));
+$("log-out").onclick = () => act("/logout", async () => {
+  takeVisitor(await ask("logout", {}));
+  enterAgain();
+});
 
 listeners.waiting = (place) => {
   state.place = place;
@@ -311,4 +319,4 @@ document.addEventListener("visibilitychange", () => document.hidden || refresh()
 setInterval(draw, 250);
 watch();
 await refresh();
-if (kept.get("entered") && !state.user) enter();
+enterAgain();
