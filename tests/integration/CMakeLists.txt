@@ -201,6 +201,7 @@ troupe_script_test(inventory_test 1 25
 troupe_script_test(outage_test 1 90 FOLDERS monitor/alerts monitor/health monitor/http apps/node)
 troupe_script_test(listing_test 2 12 FOLDERS router/listing monitor/console NEEDS archive_app)
 troupe_script_test(console_test 4 48 FOLDERS monitor/console monitor/http NEEDS counter_app)
+troupe_script_test(console_front_test 3 25 FOLDERS monitor/console router/front)
 troupe_script_test(live_test 1 15 FOLDERS monitor/live)
 troupe_script_test(shop_test 3 40 FOLDERS apps/mall router/front)
 troupe_script_test(drill_test 4 45 FOLDERS apps/mall router/front router/sessions

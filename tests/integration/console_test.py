@@ -80,6 +80,18 @@ class ConsolePage:
         return self.page.find_element(By.CSS_SELECTOR, "dialog details pre").get_attribute(
             "textContent")
 
+    def log_in(self, role):
+        """With a new key that is made of `key_file`."""
+        made = troupe("key", "make", "--key-file", self.key_file, "--name", role, "--role", role)
+        self.sees("Log in", "h1")
+        self.page.find_element(By.NAME, "key").send_keys(self.succeeds(made).stdout.strip())
+        self.click("Log in")
+
+    def log_out(self, role):
+        self.page.execute_script("window.before = true")
+        self.click("Log out " + role, "//nav")
+        wait_until(lambda: not self.page.execute_script("return window.before"), "a new page")
+
     def picture(self, name):
         self.page.save_screenshot(str(PICTURES / f"{name}.png"))
 
@@ -329,12 +341,6 @@ class KeysAndPhones(ConsolePage, LocalClusterTest):
         self.addCleanup(self.page.quit)
         PICTURES.mkdir(exist_ok=True)
 
-    def log_in(self, role):
-        made = troupe("key", "make", "--key-file", self.key_file, "--name", role, "--role", role)
-        self.sees("Log in", "h1")
-        self.page.find_element(By.NAME, "key").send_keys(self.succeeds(made).stdout.strip())
-        self.click("Log in")
-
     def test_the_first_line_on_a_phone_and_what_differs(self):
         self.page.execute_cdp_cmd("Emulation.setDeviceMetricsOverride", {
             "width": 390, "height": 800, "deviceScaleFactor": 1, "mobile": False})
@@ -342,9 +348,7 @@ class KeysAndPhones(ConsolePage, LocalClusterTest):
         self.log_in("app")  # It may see neither shards nor alerts.
         self.sees("Shards or alerts are not known", "h1")
         self.assertNotIn("0 shards", self.text())
-        self.page.execute_script("window.before = true")
-        self.click("Log out app", "//nav")
-        wait_until(lambda: not self.page.execute_script("return window.before"), "a new page")
+        self.log_out("app")
         self.log_in("operator")
         wait_until(lambda: re.search("alerts? stands?", self.text("h1")), "the alert")
         self.sees("Redis", ".live")

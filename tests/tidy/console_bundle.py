@@ -15,7 +15,7 @@ import sys
 from pathlib import Path
 
 SOURCE = Path(__file__).resolve().parents[2] / "monitor" / "console"
-BYTES_MAX = 64_300  # Gzipped, of all files together.
+BYTES_MAX = 67_000  # Gzipped, of all files together.
 SKIPPED = 1 if os.environ.get("CI") == "true" else 77
 PACKAGE_FILES = ("package.json", "package-lock.json")
 UNREACHABLE = ("ENOTFOUND", "ECONNREFUSED", "ETIMEDOUT", "EAI_AGAIN", "ECONNRESET")

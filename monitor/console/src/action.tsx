@@ -42,16 +42,18 @@ export function ActionButton({
   of,
   children,
   quiet,
+  disabled,
 }: {
   of(): Action;
   children: ComponentChildren;
   quiet?: boolean;
+  disabled?: boolean;
 }) {
   return (
     <button
       type="button"
       class={quiet ? "quiet" : undefined}
-      disabled={!mayChange.value}
+      disabled={disabled || !mayChange.value}
       title={mayChange.value ? undefined : reason()}
       onClick={() => ask(of())}
     >

@@ -17,6 +17,13 @@ export interface TableColumn<T> {
   minor?: boolean;
 }
 
+/** A sortable column of numbers. */
+export const numbers = <T,>(
+  name: string,
+  value: (x: T) => number | null | undefined,
+  format = count,
+): TableColumn<T> => ({ name, cell: x => format(value(x)), value, numeric: true });
+
 interface Props<T> {
   rows: T[];
   columns: TableColumn<T>[];

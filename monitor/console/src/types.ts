@@ -126,6 +126,55 @@ export interface FrontServer {
   p99_seconds: number;
 }
 
+/** The response cache of one node. */
+export interface FrontCache {
+  node: string;
+  state: string;
+  objects: number;
+  bytes: number;
+  bytes_max: number;
+  hits: number;
+  stale: number;
+  misses: number;
+  waited: number;
+  passed: number;
+  evicted: number;
+  purges: number;
+}
+
+/** A named rate limit, with the sums of its nodes. */
+export interface FrontLimit {
+  name: string;
+  key: string;
+  rate: string;
+  burst: number;
+  scope: string;
+  nodes: number;
+  admitted: number;
+  refused: number;
+  keys: number;
+  forgotten: number;
+}
+
+export interface FrontLimits {
+  limits: FrontLimit[];
+  silent_nodes: string[];
+}
+
+export interface WaitingRoom {
+  room: string;
+  state: string;
+  admit: string;
+  serving: number;
+  waiting: number;
+  active: number;
+  /** 0: no limit. */
+  active_max: number;
+  wait_seconds: number;
+  opens: string;
+  age_seconds: number;
+}
+
 /** A server behind the SQL port. */
 export interface Database {
   /** Empty if nobody supervises the servers. */

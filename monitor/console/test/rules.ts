@@ -1,8 +1,9 @@
-// What the page reads in rules, and how it changes them.
+// What the page reads in rules, how it changes them, and how it makes rates of counters.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { typed } from "../src/api";
 import { withState } from "../src/front_rules";
+import { Growth } from "../src/growth";
 import { callersOf, readRules } from "../src/rules";
 
 const rules = readRules({
@@ -72,4 +73,32 @@ test("a command is shown as the shell reads it, and only a file as FILE", () => 
   assert.equal(shown("o'hara"), "x y 'o'\\''hara'");
   assert.equal(shown('{"a":\n1}'), 'x y {"a":\n1}');
   assert.equal(shown("# one line", true), "x y FILE");
+});
+
+/** Each sample is a time in seconds and a total. */
+function rateAfter(...samples: [number, number?][]) {
+  const growth = new Growth();
+  for (const [at, x] of samples) growth.add(at * 1000, x === undefined ? {} : { x });
+  return growth.rate("x");
+}
+
+test("growth: one total gives no rate", () => {
+  assert.equal(rateAfter(), undefined);
+  assert.equal(rateAfter([0, 500]), undefined);
+  assert.equal(rateAfter([0], [1, 500]), undefined);
+  assert.equal(rateAfter([0, 500], [1, 600], [2]), undefined);
+});
+
+test("growth: a repeated answer does not lower a steady rate", () => {
+  assert.equal(rateAfter([0, 0], [0.9, 0], [1, 100], [1.9, 100]), 100);
+});
+
+test("growth: the rate is 0 ten seconds after the last change", () => {
+  assert.equal(rateAfter([0, 0], [1, 100], [4, 100]), 25);
+  assert.equal(rateAfter([0, 0], [1, 100], [4, 100], [7, 100], [11, 100]), 0);
+});
+
+test("growth: a counter that begins anew gives no negative rate", () => {
+  assert.equal(rateAfter([0, 900], [1, 1000], [2, 5]), undefined);
+  assert.equal(rateAfter([0, 900], [1, 1000], [2, 5], [3, 25]), 20);
 });

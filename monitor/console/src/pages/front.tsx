@@ -1,8 +1,11 @@
-// The load balancer, as in HAProxy's table: a row for each server, below its group.
+// The load balancer, as in HAProxy's table: a row for each server, below its group. Then its
+// waiting rooms, limits and cache, its routes, and the rules.
 import { useState } from "preact/hooks";
 import { ActionButton, type Action } from "../action";
 import { Document, rollBack, useDocument, useParsed, type DocumentKind } from "../document";
 import { count, list, many, millis, percent } from "../format";
+import { Cache } from "../front_cache";
+import { Limits, Rooms } from "../front_gates";
 import { withState } from "../front_rules";
 import { self, useFeed } from "../live";
 import { Missing, Section, Stale, State, Trouble } from "../parts";
@@ -98,13 +101,14 @@ export function Front() {
     <>
       <h1>Front</h1>
       <p class="lead">
-        The HTTP load balancer. Numbers are those of {self.value} since its start.
+        The HTTP load balancer. The numbers of servers are those of {self.value} since its
+        start.
       </p>
       <Stale failure={failure} />
       {servers.length === 0 && (
         <p>
-          This node has no load balancer, or it has no servers. The setting{" "}
-          <code>front.listen</code> turns it on.
+          No groups of servers: the rules have none, or this node runs without{" "}
+          <code>front.listen</code>, which turns the load balancer on.
         </p>
       )}
       {servers.length > 0 && (
@@ -147,6 +151,9 @@ export function Front() {
           </Section>
         );
       })}
+      <Rooms />
+      <Limits />
+      <Cache />
       {text && parsed && <Routes parsed={parsed} />}
       <Document kind={kind} />
     </>
@@ -197,6 +204,10 @@ function stateAction(
   };
 }
 
+/** A route names its room, or describes it in place. */
+const roomOf = (x: unknown) =>
+  typeof x === "string" ? x : ((x as Parsed).name ?? "default");
+
 function Routes({ parsed }: { parsed: Parsed }) {
   const routes = (parsed.routes ?? []) as Parsed[];
   const path = (x: Parsed) =>
@@ -206,9 +217,11 @@ function Routes({ parsed }: { parsed: Parsed }) {
       ? `group ${x.group}`
       : x.service
         ? `service ${x.service}${x.method ? "." + x.method : ""}`
-        : x.directory
-          ? `files in ${x.directory}`
-          : `redirect to ${x.redirect ?? "https"}`;
+        : x.directory || x.root
+          ? `files in ${x.directory ?? x.root}`
+          : x.text !== undefined
+            ? "a fixed text"
+            : `redirect to ${x.redirect ?? "https"}`;
   return (
     <Section title="Routes" note={String(routes.length)}>
       <Table<Parsed>
@@ -225,11 +238,14 @@ function Routes({ parsed }: { parsed: Parsed }) {
           },
           { name: "Path", cell: x => path(x), value: path },
           { name: "Answered by", cell: x => target(x), value: target },
+          { name: "Cache", minor: true, cell: x => (x.cache ? "yes" : "") },
           {
             name: "Limits",
             minor: true,
             cell: x =>
               [
+                ...[x.limits].flat(),
+                x.room && `room ${roomOf(x.room)}`,
                 x.rate_max && `${x.rate_max} a second`,
                 x.active_max && `${x.active_max} at a time`,
                 x.body_max,
