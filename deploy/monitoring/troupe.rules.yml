@@ -87,3 +87,14 @@ groups:
           summary: "The nodes of {{ $labels.job }} run different versions."
           description: >-
             Finish the update. 'members' in the shell shows the version of each node.
+
+      - alert: TroupeLimitForgetsKeys
+        expr: >-
+          sum by (job, limit) (increase(troupe_router_front_limit_forgotten_total[5m])) > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The limit {{ $labels.limit }} of {{ $labels.job }} forgets keys too early."
+          description: >-
+            Their clients get more than the rate. Raise keys_max, or put a limit by address before it.

@@ -165,3 +165,23 @@ tests:
               summary: The nodes of troupe run different versions.
               description: >-
                 Finish the update. 'members' in the shell shows the version of each node.
+
+  - name: one limit keeps forgetting keys, and another does so once
+    interval: 1m
+    input_series:
+      - series: 'troupe_router_front_limit_forgotten_total{job="troupe", instance="a", limit="buy"}'
+        values: 0+50x20
+      - series: 'troupe_router_front_limit_forgotten_total{job="troupe", instance="a", limit="login"}'
+        values: 0 900x19
+    alert_rule_test:
+      - eval_time: 8m
+        alertname: TroupeLimitForgetsKeys
+        exp_alerts: []
+      - eval_time: 12m
+        alertname: TroupeLimitForgetsKeys
+        exp_alerts:
+          - exp_labels: {job: troupe, limit: buy, severity: warning}
+            exp_annotations:
+              summary: The limit buy of troupe forgets keys too early.
+              description: >-
+                Their clients get more than the rate. Raise keys_max, or put a limit by address before it.

@@ -20,7 +20,9 @@ DEPLOY = Path(__file__).resolve().parents[2] / "deploy" / "monitoring"
 # Names of releases, which dashboards of users may have.
 FORMER_NAMES = {"troupe_monitor_dropped_minutes_total"}
 ALERTMANAGER = "route: {receiver: nobody}\nreceivers: [{name: nobody}]\n"
-ROUTES = '[groups.shop]\nservers = [{{address = "{}"}}]\n[[routes]]\nprefix = "/"\ngroup = "shop"\n'
+ROUTES = ('[groups.shop]\nservers = [{{address = "{}"}}]\n'
+          '[limits.buy]\nrate = "5/min"\n[rooms.sale]\nadmit = "200/s"\n'
+          '[[routes]]\nprefix = "/"\ngroup = "shop"\ncache = true\nlimits = "buy"\nroom = "sale"\n')
 
 
 def get(url, headers=None, context=None):
