@@ -4,13 +4,16 @@ loss of the majority.
 ROOM=full sends 20,000 visitors instead of 600, and demands that each is admitted within 2 s
 of its turn, or 5 s during the kill. That needs a quiet machine."""
 
-import asyncio
+import contextlib
+import heapq
 import http.client
 import json
 import os
 import random
 import re
 import resource
+import selectors
+import socket
 import subprocess
 import time
 import urllib.request
@@ -35,62 +38,91 @@ class Visitor:
     numbered: float = 0
     admitted: float = 0
     number: int = 0
+    cookie: bytes = b"a=b"
 
 
 class Crowd:
-    """Visitors that ask any node, and come back when they are told to."""
+    """Visitors that ask any node, and come back when they are told to. With a task of asyncio for
+    each, this process would be slower than the nodes."""
 
     def __init__(self, ports):
         self.idle = {port: [] for port in ports}
+        self.busy = selectors.DefaultSelector()
+        self.visitors = [Visitor() for _ in range(VISITORS)]
+        self.due = []  # A heap of times and indexes.
+        self.lag = 0  # How far this process has been behind them.
 
-    async def ask(self, cookie):
-        """The fields and the body of the first answer that a node gives."""
+    def run(self, kill):
+        """Calls `kill` when half of the visitors have come."""
+        begin = time.monotonic()
+        self.due = [(begin + ARRIVAL * i / VISITORS, i) for i in range(VISITORS)]
+        try:
+            while self.due or self.busy.get_map():
+                now = time.monotonic()
+                assert now < begin + TIMEOUT, "not all visitors are admitted"
+                if kill and now > begin + ARRIVAL / 2:
+                    kill()
+                    kill = None
+                for _ in range(100):
+                    if self.due and self.due[0][0] <= now:
+                        due, index = heapq.heappop(self.due)
+                        self.lag = max(self.lag, now - due)
+                        self.send(index)
+                for key, _ in self.busy.select(0 if self.due and self.due[0][0] <= now else 0.005):
+                    self.receive(key.fileobj, *key.data)
+        finally:
+            for x in sum(self.idle.values(), [y.fileobj for y in self.busy.get_map().values()]):
+                x.close()
+            self.busy.close()
+        return self.visitors
+
+    def send(self, index):
+        visitor = self.visitors[index]
+        visitor.came = visitor.came or time.monotonic()
         while True:
             port = random.choice(list(self.idle))
-            idle, writer = self.idle[port], None
             try:
-                reader, writer = idle.pop() if idle else await asyncio.open_connection(
-                    "127.0.0.1", port)
-                writer.write(f"GET /sale HTTP/1.1\r\nHost: a\r\nCookie: {cookie}\r\n\r\n".encode())
-                lines = (await reader.readuntil(b"\r\n\r\n")).decode().split("\r\n")
-                fields = dict(x.split(": ", 1) for x in lines[1:-2])
-                body = await reader.readexactly(int(fields["Content-Length"]))
-            except (OSError, asyncio.IncompleteReadError):
-                if writer:
-                    writer.close()
+                connection = (self.idle[port].pop() if self.idle[port]
+                              else socket.create_connection(("127.0.0.1", port), TIMEOUT))
+            except (ConnectionRefusedError, ConnectionResetError):
                 continue
-            if fields.get("Connection") == "close":
-                writer.close()
-            else:
-                idle.append((reader, writer))
-            return fields, body
+            with contextlib.suppress(ConnectionError):  # `receive` notices it.
+                connection.sendall(
+                    b"GET /sale HTTP/1.1\r\nHost: a\r\nCookie: %s\r\n\r\n" % visitor.cookie)
+            self.busy.register(connection, selectors.EVENT_READ, (index, port, bytearray()))
+            return
 
-    async def visit(self, delay):
-        await asyncio.sleep(delay)
-        visitor, cookie = Visitor(came=time.monotonic()), "a=b"
-        while True:
-            fields, body = await self.ask(cookie)
-            cookie = fields.get("Set-Cookie", cookie).split(";")[0]
-            is_in = body == b"inside"
-            number = int(fields["Troupe-Room-Number"]) if is_in else json.loads(body)["number"]
-            if number and not visitor.number:
-                visitor.number, visitor.numbered = number, time.monotonic()
-            assert number in (None, visitor.number), f"{visitor} has got the number {number}"
-            if is_in:
-                visitor.admitted = time.monotonic()
-                return visitor
-            await asyncio.sleep(int(fields["Retry-After"]))
-
-    async def run(self, kill):
-        """Calls `kill` when half of the visitors have come."""
-        asyncio.get_running_loop().call_later(0.5 + ARRIVAL / 2, kill)
-        visits = asyncio.gather(*(self.visit(0.5 + ARRIVAL * i / VISITORS)
-                                  for i in range(VISITORS)))
+    def receive(self, connection, index, port, text):
         try:
-            return await asyncio.wait_for(visits, TIMEOUT)
-        finally:
-            for _, writer in sum(self.idle.values(), []):
-                writer.close()
+            more = connection.recv(4096)
+        except ConnectionError:
+            more = b""
+        text += more
+        if more and not text.endswith((b"inside", b"}\n")):
+            return
+        self.busy.unregister(connection)
+        if more and b"Connection: close" not in text:
+            self.idle[port].append(connection)
+        else:
+            connection.close()
+        if more:
+            self.take(index, bytes(text))
+        else:
+            heapq.heappush(self.due, (time.monotonic(), index))
+
+    def take(self, index, response):
+        visitor, now = self.visitors[index], time.monotonic()
+        if cookie := re.search(rb"Set-Cookie: ([^;]+)", response):
+            visitor.cookie = cookie[1]
+        if number := re.search(rb'(?:Troupe-Room-Number: |"number":)(\d+)', response):
+            if not visitor.number:
+                visitor.number, visitor.numbered = int(number[1]), now
+            assert int(number[1]) == visitor.number, f"{visitor} has got {response}"
+        if response.endswith(b"inside"):
+            visitor.admitted = now
+        else:
+            wait = int(re.search(rb"Retry-After: (\d+)", response)[1])
+            heapq.heappush(self.due, (now + wait, index))
 
 
 def turns(visitors, arrival):
@@ -179,7 +211,8 @@ class Room(LocalClusterTest):
             self.running[victim].kill()
             killed.append(time.monotonic())
 
-        visitors = sorted(asyncio.run(Crowd(self.fronts).run(kill)), key=lambda x: x.number)
+        crowd = Crowd(self.fronts)
+        visitors = sorted(crowd.run(kill), key=lambda x: x.number)
         self.assertEqual(len({x.number for x in visitors}), VISITORS)
         last_came = 0
         for x in visitors:
@@ -193,7 +226,8 @@ class Room(LocalClusterTest):
         held = max(x.numbered - x.came for x in visitors)
         print(f"{VISITORS} visitors, {visitors[-1].number - VISITORS} numbers unused; after their "
               f"turn at most {max(late[False]):.2f} s, during the kill {max(late[True]):.2f} s; "
-              f"the longest wait for a number {held:.2f} s")
+              f"the longest wait for a number {held:.2f} s; "
+              f"the test itself was up to {crowd.lag:.2f} s late")
         # The room times of the nodes differ by the time that a read takes.
         self.assertLess(early, 0.2 if IS_FULL else 1.5)
         if IS_FULL:
