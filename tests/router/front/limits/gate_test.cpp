@@ -115,8 +115,9 @@ struct two_gates {
 
   /// Sends requests of new clients until one waits. Returns how many have a verdict.
   std::size_t make_one_wait() {
-    while (questions.empty())
+    while (questions.empty() && verdicts.size() < 250)
       send({.client = "10.0.1." + std::to_string(verdicts.size())});
+    REQUIRE_FALSE(questions.empty());
     return verdicts.size();
   }
 
