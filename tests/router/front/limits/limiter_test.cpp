@@ -22,6 +22,7 @@ struct two_limiters {
     asker.fronts_are(here, {here, there});
     owner.fronts_are(there, {here, there});
     for (auto probe = limiter::output{}; probe.questions.empty();) {
+      REQUIRE(key < 100);
       auto other = limiter{"a", rule};
       other.fronts_are(here, {here, there});
       std::ignore = other.request(++key, start, probe);
