@@ -13,6 +13,10 @@ def check(tree):
     included = {include.target
                 for path in tree.having(".hpp", ".cpp") if path not in PRECOMPILED
                 for include in tree.includes(path) if include.target != path}
+    # An example can be copied, so it names its headers from its own folder.
+    included |= {posixpath.join(posixpath.dirname(path), include.target)
+                 for path in tree.having(".cpp") if path.startswith("examples/")
+                 for include in tree.includes(path)}
     included |= set(FORWARDING) | named_by_modules(tree)
     dead = [Violation(path, 1, "is listed in no CMakeLists.txt")
             for path in tree.having(".cpp", ".proto")

@@ -135,7 +135,7 @@ PRIVATE = [
 ]
 
 # The folders of tests/ that mirror no folder of the sources.
-TEST_FOLDERS = ("bench", "chaos", "coverage", "data", "integration", "model", "mutants",
+TEST_FOLDERS = ("bench", "chaos", "coverage", "data", "drill", "integration", "model", "mutants",
                 "packages", "simulation", "support", "tidy")
 
 SOURCES = (".hpp", ".cpp", ".proto")
