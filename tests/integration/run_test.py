@@ -1,12 +1,15 @@
 #!/usr/bin/env python3
 """What `make run` does after the build, in a terminal, and with the console in a browser."""
 
+import json
 import os
 import pty
 import re
 import select
 import signal
 import subprocess
+import urllib.error
+import urllib.request
 from pathlib import Path
 
 from console_test import PICTURES, By, ConsolePage, browser
@@ -58,9 +61,32 @@ class Run(ConsolePage, LocalClusterTest):
                   "Call time", "Redis time", "HTTP time", "SQL time"}
         wait_until(lambda: highest() == wanted, "points in all charts")
 
+    def buy_in_the_shop(self, address):
+        visitor = urllib.request.build_opener(urllib.request.HTTPCookieProcessor)
+        visitor.addheaders = [("Connect-Timeout-Ms", "10000")]
+
+        def ask(path, **body):
+            def answer():
+                try:
+                    with visitor.open(address + path, json.dumps(body).encode() if body else None,
+                                      TIMEOUT) as response:
+                        return response.read().decode()
+                except urllib.error.HTTPError as refusal:
+                    with refusal:  # The waiting room answers with 503.
+                        self.assertIn(refusal.code, (502, 503, 504), refusal.read())
+                    return None
+            return wait_until(answer, path)
+
+        self.assertIn("<title>The mall</title>", ask(""))
+        ask("api/signup", name="ann", password="correct horse")
+        order = json.loads(ask("api/order", item="lamp", key="one-click", quantity=1))
+        self.assertEqual(json.loads(ask("api/pay", id=order["id"]))["state"], "PAID")
+
     def test_the_console_shows_the_sale_and_the_kill(self):
         self.prints(f"in a browser: http://127.0.0.1:{self.base + 201}/")
         self.assertNotIn("buyers", self.output.split("in a browser")[0])
+        shop = f"http://127.0.0.1:{self.base + 51}/"
+        self.prints(f"The shop is at {shop}")
         self.go("")
         self.prints("n2 is killed")
         self.prints("orders per second")
@@ -69,6 +95,7 @@ class Run(ConsolePage, LocalClusterTest):
         self.prints("visitors looked at")
         self.prints("n1> ")
         self.assertRegex(self.output, r"oversold 0\s+lost 0")
+        self.buy_in_the_shop(shop)
 
         self.page.refresh()  # The sale is over, and a new page has it all the same.
         self.charts_have_points()
