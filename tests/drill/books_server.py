@@ -1,4 +1,4 @@
-"""The provider of drill.Books: an ordinary gRPC server that writes paid orders to MariaDB.
+"""The provider of shop.Warehouse: an ordinary gRPC server that writes paid orders to MariaDB.
 
     books_server.py LISTEN SQL_HOST SQL_PORT
 
@@ -49,8 +49,8 @@ if __name__ == "__main__":
     if len(sys.argv) != 4:
         sys.exit(__doc__)
     books = Books(sys.argv[2], int(sys.argv[3]))
-    service = grpc.method_handlers_generic_handler("drill.Books", {
-        "Paid": grpc.unary_unary_rpc_method_handler(books.paid, OrderPaid.FromString)})
+    service = grpc.method_handlers_generic_handler("shop.Warehouse", {
+        "Ship": grpc.unary_unary_rpc_method_handler(books.paid, OrderPaid.FromString)})
     server = grpc.server(ThreadPoolExecutor(4), [service])
     server.add_insecure_port(sys.argv[1])
     server.start()

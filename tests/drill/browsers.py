@@ -1,5 +1,6 @@
 """Two people who buy in Chromium, at a desk and on a phone, while the node with the address dies.
-One has ordered before the kill and pays after it. The other does both after it."""
+They log in when the sale begins. One orders just before the kill, and pays after it. The other
+does both after it."""
 
 import sys
 import threading
@@ -27,6 +28,7 @@ class Browser(threading.Thread):
         self.history = history
         self.is_started = threading.Event()
         self.may_enter = threading.Event()
+        self.may_order = threading.Event()
         self.is_midway = threading.Event()
         self.may_finish = threading.Event()
 
@@ -54,6 +56,7 @@ class Browser(threading.Thread):
             shopper.open()
             shopper.enter()
             shopper.sign_up(self.width, "a long password")
+            self.may_order.wait()
             if self.width == "desktop":
                 purchase.order_id = shopper.order(PLENTY.id)
             self.is_midway.set()
@@ -78,9 +81,13 @@ class Browsers:
         if not all(x.is_started.wait(STEP_SECONDS_MAX) for x in self.all):
             raise Trouble("Chromium does not start")
 
-    def begin_purchases(self) -> None:
+    def enter(self) -> None:
         for browser in self.all:
             browser.may_enter.set()
+
+    def begin_purchases(self) -> None:
+        for browser in self.all:
+            browser.may_order.set()
         if not all(x.is_midway.wait(STEP_SECONDS_MAX) for x in self.all):
             raise Trouble("Chromium does not get into the shop")
 

@@ -33,6 +33,7 @@ def run_sale(programs: Programs, steps: Sequence[Step], history: History, logs: 
         say(f"3 nodes, 3 MariaDB servers, 2 Tomcats and the provider run after "
             f"{time.monotonic() - history.begin:.0f} s")
         history.begin = time.monotonic()
+        world.browsers.enter()
         world.crowd.start()
         for step, item in zip(steps, scarce):
             world.crowd.all_pay = step is steps[-1]  # Or the end would wait for their holds.

@@ -48,6 +48,10 @@ def open_sale(cluster: Cluster, items: Iterable[Item], hold_seconds: float) -> N
         "items": [{"id": x.id, "name": x.id.title(), "cents": 1990, "stock": x.stock,
                    "about": "Only a few." if x.is_scarce else "Enough for everybody."}
                   for x in items]})
+    # Chromium buys this item, and may be slow to pay.
+    cluster.call("shop.Item/Offer", {
+        "item": PLENTY.id, "name": PLENTY.id.title(), "cents": 1990, "stock": PLENTY.stock,
+        "hold_ms": 600_000})
 
 
 def books(cluster: Cluster, item: Item) -> Books:

@@ -220,8 +220,9 @@ def check_browsers(history: History) -> Check:
         elif not kill or not purchase.begin < kill.begin < purchase.end:
             faults.append(f"not tested: no node was killed during the purchase at {width} width")
     return Check("browsers", "A purchase in Chromium survives the death of its node",
-                 ", ".join(f"{x.width} in {x.end - x.begin:.1f} s"
-                           for x in history.purchases if not x.trouble) or "none has ended", faults)
+                 ", ".join(f"{x.width}: paid {x.end - kill.begin:.1f} s after the kill"
+                           for x in history.purchases if kill and not x.trouble)
+                 or "none has ended", faults)
 
 
 def judge(history: History) -> list[Check]:

@@ -12,6 +12,7 @@ from cluster import ROUTES, Cluster
 from database import Database
 from history import History
 from machines import Machine, Process, make_bridge
+from plan import TAKEOVER_SECONDS
 from provider import start_provider
 from sandbox import WORK
 from tomcats import Tomcat, build_app
@@ -58,7 +59,7 @@ class World:
         self.provider = start_provider(
             Machine("python", 30, self.logs), self.cluster, self.database.password)
         # A hold outlasts the death of a node.
-        shop.open_sale(self.cluster, self.history.items, hold_seconds=2 * self.history.grace)
+        shop.open_sale(self.cluster, self.history.items, hold_seconds=2 * TAKEOVER_SECONDS)
 
     def start_tomcats(self) -> None:
         build_app()
