@@ -1,6 +1,7 @@
 """The programs in examples/ are built with the installed package alone, and run."""
 
 import json
+import os
 import shutil
 import subprocess
 import sys
@@ -203,6 +204,10 @@ class Examples(LocalClusterTest):
         wait_until(lambda: entered() >= ORDERS, "all sales are in the ledger")
         wait_until(lambda: self.ask(program, node, "outbox") == [], "no message waits")
         self.assertEqual(entered(), ORDERS)
+
+    if os.environ.get("BUILDING") == "full":  # g++ needs one and a half minutes for it.
+        def test_shop(self):
+            self.build("shop")
 
     def test_tickets_is_short(self):
         """The commands of the tutorial build and run it."""
