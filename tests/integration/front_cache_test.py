@@ -22,8 +22,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
 
-from local_cluster import (TIMEOUT, TROUPE, environment, free_base_port, main, port_is_free, troupe,
-                           wait_until)
+from local_cluster import TIMEOUT, TROUPE, environment, free_base_port, main, troupe, wait_until
 from site_front import SiteFrontTest
 
 
@@ -53,6 +52,7 @@ class Origin(http.server.ThreadingHTTPServer):
 class Handler(http.server.BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
     wbufsize = -1
+    disable_nagle_algorithm = True
 
     def log_message(self, *_):
         pass
@@ -94,6 +94,11 @@ def ask(port, path, fields=None, method="GET"):
         connection.close()
 
 
+def is_open(port):
+    with socket.socket() as probe:
+        return probe.connect_ex(("127.0.0.1", port)) == 0
+
+
 def route(prefix, keys):
     return f"[[routes]]\nprefix = '{prefix}'\ngroup = 'app'\n{keys}\n"
 
@@ -133,7 +138,7 @@ class ThreeNodes(CacheTest):
         self.running = [self.start(i) for i in range(3)]
         for i in range(3):
             wait_until(lambda: self.shell("front cache", i).returncode == 0, "a node")
-            wait_until(lambda: not port_is_free(self.fronts[i]), "a front")
+            wait_until(lambda: is_open(self.fronts[i]), "a front")
             self.await_cache(self.fronts[i])
 
     def start(self, i):
@@ -442,7 +447,7 @@ class OneNode(CacheTest):
         nginx = subprocess.Popen(["/usr/sbin/nginx", "-p", self.folder, "-c", config])
         self.addCleanup(nginx.wait)
         self.addCleanup(nginx.terminate)
-        wait_until(lambda: not port_is_free(self.spare_port), "nginx")
+        wait_until(lambda: is_open(self.spare_port), "nginx")
         seed = int(os.environ.get("SEED", random.randrange(10**6)))
         print(f"SEED={seed}")
         draw, hits = random.Random(seed), 0

@@ -251,8 +251,10 @@ def _(request, theirs, ours):
                                     for y in x.fields.get("x-request-id", [])]
 
 
-@tolerated("proxy_cache: differs: there is no cache")
+@tolerated("proxy_cache: differs: the cache is in memory")
 def _(request, theirs, ours):
+    drop("cache-status", ours.response)
+    drop("age", ours.response)
     if "x-cached" in theirs.response.fields:
         ours.response, ours.requests = theirs.response, theirs.requests
 

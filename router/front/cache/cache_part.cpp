@@ -43,6 +43,14 @@ void prepare_cache(parts::environment& in) {
   in.board->get<front_gates*>()->cache = cache;
 }
 
+parts::admin_request confirmation_of(std::uint64_t number) {
+  auto query = ConfirmPurge{};
+  query.set_number(number);
+  return {
+    parts::method_of(ConfirmPurge::descriptor()), parts::serialize(query),
+    purge_desk::lease};
+}
+
 // A node without a load balancer has a keeper too, because any node can purge.
 std::vector<actors::child_spec> cache_children(parts::environment& in) {
   if (in.loops == nullptr)
@@ -53,7 +61,7 @@ std::vector<actors::child_spec> cache_children(parts::environment& in) {
       cache_keeper_environment{
         &in.context, in.board->get<shared_cache*>(), in.board->get<data_client_actor>(),
         in.board->get<cluster::links_actor>(),
-        in.board->get<cluster::stored_identity>().id});
+        in.board->get<cluster::stored_identity>().id, confirmation_of});
     in.board->put(actor);
     caf::anon_send(actor, caf::flush_atom_v);
     return actors::child_handle{actor};
@@ -188,7 +196,8 @@ expected<CachesQuery> ask_caches(const parts::invocation& x) {
 }
 
 parts::shown view_caches(const CachesQuery::Reply& all, const parts::invocation&) {
-  auto table = parts::text_table{{{"NODE"}, {"STATE"}}, {}, "no node has a load balancer"};
+  auto table
+    = parts::text_table{{{"NODE"}, {"STATE"}}, {}, "no node has a load balancer"};
   for (const auto* name :
        {"OBJECTS", "MEMORY", "HITS", "STALE", "MISSES", "WAITED", "PASSED", "EVICTED",
         "PURGES"})

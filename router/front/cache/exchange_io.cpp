@@ -118,7 +118,8 @@ void cache_exchange::look(time_point now) {
     case kind::wait:
       return;
     case kind::pass:
-      return pass(wish_.has_range ? "fwd=miss; detail=range" : "fwd=miss; detail=unshared");
+      return pass(
+        wish_.has_range ? "fwd=miss; detail=range" : "fwd=miss; detail=unshared");
     case kind::bypassed:
       metrics.bypassed.add();
       return pass("fwd=bypass; detail=catalog");
@@ -151,9 +152,8 @@ void cache_exchange::pass(std::string_view why) {
 
 bool cache_exchange::send_stale() {
   const auto now = cache_.shared().clock().now();
-  const auto page = make_key() ? cache_.shared().with_store([&](page_store& store) {
-    return store.find_for_error(query(now));
-  })
+  const auto page = make_key() ? cache_.shared().with_store(
+                      [&](page_store& store) { return store.find_for_error(query(now)); })
                                : nullptr;
   if (!page)
     return false;

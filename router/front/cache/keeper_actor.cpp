@@ -1,9 +1,7 @@
 #include "router/front/cache/keeper_actor.hpp"
 
-#include "actors/parts/question.hpp"
 #include "router/data/ask_data.hpp"
 #include "router/data/catalog_request.hpp"
-#include "router/front/cache/admin.pb.h"
 #include "storage/catalog/catalog_wire.hpp"
 
 #include <chrono>
@@ -107,11 +105,7 @@ void cache_keeper_state::ask(const purge_desk::question& x) {
   auto peer = uuid{};
   if (!parse(x.node, peer))
     return;
-  auto query = troupe::cache::v1::ConfirmPurge{};
-  query.set_number(x.number);
-  const auto request = parts::admin_request{
-    parts::method_of(troupe::cache::v1::ConfirmPurge::descriptor()),
-    parts::serialize(query), purge_desk::lease};
+  const auto request = in_.confirmation(x.number);
   const auto ignore = [](const error&) {};
   const auto ask_admin = [this, x, request, ignore](const caf::strong_actor_ptr& admin) {
     self_->request(caf::actor_cast<parts::admin_actor>(admin), purge_desk::lease, request)

@@ -3,6 +3,7 @@
 
 #include "actors/engine/behavior.hpp"
 #include "actors/engine/wake_timer.hpp"
+#include "actors/parts/messages.hpp"
 #include "cluster/link/messages.hpp"
 #include "router/data/data_client_actor.hpp"
 #include "router/front/cache/purge_desk.hpp"
@@ -48,6 +49,9 @@ struct cache_keeper_environment {
   data_client_actor data;
   cluster::links_actor links;
   node_id self;
+
+  /// Makes the question that asks another node to confirm a number.
+  parts::admin_request (*confirmation)(std::uint64_t) = nullptr;
 };
 
 class cache_keeper_state {

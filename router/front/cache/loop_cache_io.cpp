@@ -27,9 +27,10 @@ loop_cache::begin(cache_client& client, std::string& status) {
   if (wish.obstacle.empty())
     return std::make_unique<cache_exchange>(*this, client, wish);
   shared_.metrics().passed.add();
-  status = wish.obstacle == "method"
-             ? cache_status_line("fwd=method")
-             : cache_status_line(std::string{"fwd=bypass; detail="}.append(wish.obstacle));
+  status
+    = wish.obstacle == "method"
+        ? cache_status_line("fwd=method")
+        : cache_status_line(std::string{"fwd=bypass; detail="}.append(wish.obstacle));
   return nullptr;
 }
 

@@ -140,10 +140,10 @@ private:
 
   batch waiting_;
   batch sent_;
-  std::map<std::uint64_t, round> rounds_;          // By number.
+  std::map<std::uint64_t, round> rounds_;           // By number.
   std::map<std::uint64_t, sighting> confirmations_; // By request: number and deadline.
-  std::set<std::string> silent_;                   // To be marked.
-  std::map<std::string, sighting> marks_;          // When this node first saw each.
+  std::set<std::string> silent_;                    // To be marked.
+  std::map<std::string, sighting> marks_;           // When this node first saw each.
 };
 
 } // namespace troupe::router

@@ -64,7 +64,8 @@ page_store::finding page_store::find(const query& x) {
   auto whole_key = std::string{x.key} + variant;
   const auto other = flights_.find(whole_key);
   if (other != flights_.end() && x.now - other->second->began < x.wait_max)
-    return is_usable ? finding{kind::stale, page} : finding{kind::wait, {}, other->second};
+    return is_usable ? finding{kind::stale, page}
+                     : finding{kind::wait, {}, other->second};
   if (!x.may_fetch)
     return is_usable ? finding{kind::stale, page} : finding{kind::pass};
   auto flight = std::make_shared<page_flight>(

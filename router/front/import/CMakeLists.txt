@@ -1,5 +1,6 @@
 troupe_library(NAME router_front_import
   COLD
+    cache.cpp
     choices.cpp
     context.cpp
     draft.cpp

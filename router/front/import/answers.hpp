@@ -31,6 +31,9 @@ void answer_with_servers(
   symbolic_request& request, const directive& block, const directive& pass,
   route_draft& route);
 
+/// Translates `proxy_cache`, unless the route could then send a page that nginx would not.
+void add_cache(import_context& context, const directive& block, route_draft& route);
+
 /// The type of a fixed text.
 [[nodiscard]] std::string text_type(symbolic_request& request, const directive& block);
 

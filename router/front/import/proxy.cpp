@@ -307,6 +307,7 @@ void answer_with_servers(
     context, block, wish.upstream != nullptr ? wish.upstream->own("server").size() : 1,
     route);
   add_switches(context, block, route);
+  add_cache(context, block, route);
 }
 
 } // namespace troupe::nginx

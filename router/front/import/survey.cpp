@@ -62,6 +62,9 @@ constexpr auto translated_rows = std::to_array<translated_row>({
   {"allow deny auth_basic auth_basic_user_file", levels_and_limit, 1, 1},
   {"index gzip_types proxy_next_upstream proxy_ignore_headers limit_req", levels, 1,
    many},
+  {"proxy_cache proxy_cache_key", levels, 1, 1},
+  {"proxy_cache_valid proxy_cache_use_stale proxy_cache_bypass proxy_no_cache", levels, 1,
+   many},
   {"valid_referers", "server location", 1, many},
   {"proxy_set_header limit_conn", levels, 2, 2},
   {"proxy_redirect proxy_cookie_path proxy_cookie_domain keepalive_timeout", levels, 1,
@@ -99,7 +102,7 @@ constexpr auto fixed_rows = std::to_array<fixed_row>({
    verdict_kind::not_needed, "the load balancer tunes this itself"},
   {"server_tokens=off proxy_http_version gzip_vary=on gzip_proxied=any etag=on autoindex=off "
    "absolute_redirect=off port_in_redirect=off server_name_in_redirect=off ssi=off "
-   "merge_slashes=on underscores_in_headers=on real_ip_recursive=on proxy_cache=off "
+   "merge_slashes=on underscores_in_headers=on real_ip_recursive=on "
    "chunked_transfer_encoding=on recursive_error_pages=off ssl_verify_client=off "
    "ssl_stapling=off ssl_early_data=off auth_request=off limit_req_status=429 "
    "limit_conn_status=429 proxy_pass_request_headers=on proxy_pass_request_body=on "
@@ -108,9 +111,8 @@ constexpr auto fixed_rows = std::to_array<fixed_row>({
    "proxy_pass_header=Server proxy_pass_header=Set-Cookie proxy_pass_header=Date "
    "proxy_pass_header=Authorization gzip_disable=msie6 limit_req_dry_run=off",
    verdict_kind::not_needed, "the load balancer behaves so anyway"},
-  {"proxy_cache", verdict_kind::differs,
-   "there is no cache, so each request reaches a server"},
-  {"proxy_cache_* proxy_no_cache", verdict_kind::not_needed, "there is no cache"},
+  {"proxy_cache_*", verdict_kind::not_needed,
+   "the verdict of proxy_cache tells what is cached"},
   {"fastcgi_pass uwsgi_pass scgi_pass memcached_pass", verdict_kind::refused,
    "servers must speak HTTP; let the application do so, or keep an nginx before it and "
    "proxy_pass to that one"},

@@ -172,7 +172,7 @@ private:
   std::string accel_fields_;      // Kept from a response with X-Accel-Redirect.
   bool has_accel_fields_ = false; // The response has some, which are only for us.
   bool is_from_server_ = false;
-  bool is_stream_ = false; // Nothing must keep the body for a slow client.
+  bool is_stream_ = false;   // Nothing must keep the body for a slow client.
   std::string cache_status_; // The line for the response of an origin.
   front_output output_;
 

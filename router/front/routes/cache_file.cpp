@@ -76,7 +76,8 @@ void read_cache(const toml_entry& x, router::front_route& to) {
   }
   rule.is_for_service = !to.service.empty();
   if (rule.is_for_service && rule.fresh_for.count() == 0)
-    x.reject("a service cannot say how long its reply is fresh; write cache = {for = \"1 s\"}");
+    x.reject(
+      "a service cannot say how long its reply is fresh; write cache = {for = \"1 s\"}");
   to.cache = std::move(rule);
 }
 

@@ -3,8 +3,8 @@
 #include "actors/base/config_value.hpp"
 #include "actors/base/letter_case.hpp"
 #include "router/front/routes/path.hpp"
-#include "router/front/routes/static_file.hpp"
 #include "router/front/routes/room_fields.hpp"
+#include "router/front/routes/static_file.hpp"
 #include "router/http/field_lines.hpp"
 #include "router/http/response.hpp"
 
@@ -218,7 +218,8 @@ std::string edit_response(
       append_field(name, mapper.location(value), result);
     else if (origin.is_from_server && is("refresh"))
       append_field(name, mapper.refresh(value), result);
-    else if (origin.is_from_server && is("set-cookie") && !value.starts_with(room_cookie_prefix))
+    else if (
+      origin.is_from_server && is("set-cookie") && !value.starts_with(room_cookie_prefix))
       append_field(name, mapper.cookie(value), result);
     else if (!route.charset.empty() && is("content-type") && lacks_charset(value))
       append_field(name, std::string{value} + "; charset=" + route.charset, result);

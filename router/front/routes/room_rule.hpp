@@ -14,7 +14,8 @@ namespace troupe::router {
 struct room_rule {
   limit_rate admit{};
   std::uint64_t active_max = 0; ///< Passes that are valid at one time. 0: no limit.
-  duration stay = std::chrono::minutes{10}; ///< From a visitor's turn to the end of the pass.
+  duration stay
+    = std::chrono::minutes{10}; ///< From a visitor's turn to the end of the pass.
   std::optional<wall_point> opens{};
   std::string session_cookie{};   ///< Empty: a pass is bound to nothing.
   std::uint32_t sessions_max = 4; ///< Values of that cookie that one number may serve.

@@ -193,7 +193,8 @@ std::optional<byte_range> range_in(std::string_view text, std::uint64_t size) {
     return std::nullopt;
   if (*first >= size)
     return byte_range{0, 0};
-  return byte_range{*first, (has_last ? std::min(*last, size - 1) : size - 1) - *first + 1};
+  return byte_range{
+    *first, (has_last ? std::min(*last, size - 1) : size - 1) - *first + 1};
 }
 
 bool lists_tag(std::string_view list, std::string_view tag, tag_comparison how) {

@@ -1,5 +1,4 @@
 #include "router/front/cache/policy.hpp"
-
 #include "router/front/routes/explain.hpp"
 #include "router/front/routes/front_file.hpp"
 
@@ -35,7 +34,8 @@ struct request_with {
   request_head head;
 };
 
-TEST_CASE("cache policy: the response names the times, and the route those that it omits") {
+TEST_CASE(
+  "cache policy: the response names the times, and the route those that it omits") {
   const auto table = std::vector<std::tuple<std::string, int, int, int>>{
     {"", 10, 30, 40},
     {"Cache-Control: max-age=60", 59, 79, 89},
@@ -65,7 +65,8 @@ TEST_CASE("cache policy: a time that is too large does not wrap around") {
   CHECK(page->error_until > answered_at + 24h * 365 * 100);
 }
 
-TEST_CASE("cache policy: what may be personal, or is a stream or too large, is not kept") {
+TEST_CASE(
+  "cache policy: what may be personal, or is a stream or too large, is not kept") {
   for (const std::string fields :
        {"Set-Cookie: a=b", "set-cookie: a=b\r\nCache-Control: public, max-age=60",
         "Cache-Control: max-age=60,PRIVATE", "Cache-Control: private=\"a\"",
@@ -79,7 +80,8 @@ TEST_CASE("cache policy: what may be personal, or is a stream or too large, is n
   }
 }
 
-TEST_CASE("cache policy: other statuses need a time of their own, and errors never stay") {
+TEST_CASE(
+  "cache policy: other statuses need a time of their own, and errors never stay") {
   CHECK(page_with("", 404));
   CHECK(!page_with("", 302));
   CHECK(page_with("Cache-Control: max-age=60", 302));
@@ -135,7 +137,8 @@ TEST_CASE("cache policy: conditions and ranges are answered from the page") {
 }
 
 TEST_CASE("cache policy: a 304 replaces the fields that it has, except the length") {
-  const auto old = cached_page{.fields = "A: 1\r\nB: 1\r\nDate: x\r\nContent-Length: 5\r\n"};
+  const auto old
+    = cached_page{.fields = "A: 1\r\nB: 1\r\nDate: x\r\nContent-Length: 5\r\n"};
   CHECK(
     refreshed_fields(old, "b: 2\r\nContent-Length: 0\r\n")
     == "A: 1\r\nContent-Length: 5\r\nb: 2\r\n");

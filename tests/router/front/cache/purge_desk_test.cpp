@@ -1,6 +1,5 @@
-#include "router/front/cache/purge_desk.hpp"
-
 #include "actors/base/random.hpp"
+#include "router/front/cache/purge_desk.hpp"
 #include "router/front/cache/store.hpp"
 
 #include <chrono>
@@ -71,7 +70,8 @@ public:
     const auto x = fronts_.at(at);
     auto labels = std::vector{label_of_tag(std::to_string(page))};
     while (labels.size() <= ballast)
-      labels.push_back(label_of_tag(std::string(250, 'z') + std::to_string(labels.size())));
+      labels.push_back(
+        label_of_tag(std::string(250, 'z') + std::to_string(labels.size())));
     at_front(x, 0s, [this, x, page, version, labels] {
       const auto done = [this, page, version, began = now_](const purge_desk::ending& y) {
         if (y.has_failed)
@@ -219,11 +219,12 @@ private:
       .body = std::to_string(versions_.at(page)),
       .labels = {label_of_tag(key)},
       .fresh_until = time_point::max()});
-    at_front(x, random_.between(duration{1ms}, duration{500ms}), [this, x, found, fetched] {
-      for (const auto& tell :
-           x->store.end(found.flight, fetch_end::page, fetched, clock_of(*x)))
-        tell();
-    });
+    at_front(
+      x, random_.between(duration{1ms}, duration{500ms}), [this, x, found, fetched] {
+        for (const auto& tell :
+             x->store.end(found.flight, fetch_end::page, fetched, clock_of(*x)))
+          tell();
+      });
   }
 
   random_source random_;
@@ -256,7 +257,8 @@ TEST_CASE("purge_desk: after a purge has returned, no node serves the old page")
   }
 }
 
-TEST_CASE("purge_desk: a purge waits for the lease of a dead node, and later ones do not") {
+TEST_CASE(
+  "purge_desk: a purge waits for the lease of a dead node, and later ones do not") {
   auto cluster = purging_cluster{1, 0};
   const auto time_of_purge = [&] {
     cluster.change_page(0);
@@ -283,7 +285,8 @@ TEST_CASE("purge_desk: a purge fails while the catalog is silent, and is written
   CHECK(desk.seen(0, {}, late).put.value().record == purge_record{1, {"all"}, {}});
 }
 
-TEST_CASE("purge_desk: a front that has missed labels, or sees fewer, empties its cache") {
+TEST_CASE(
+  "purge_desk: a front that has missed labels, or sees fewer, empties its cache") {
   auto desk = purge_desk{"a"};
   const auto removed = [&](std::uint64_t last) {
     return desk.seen(1, {last, {"x", "y"}, {}}, time_point{}).remove;

@@ -1,6 +1,5 @@
-#include "router/front/cache/store.hpp"
-
 #include "router/front/cache/policy.hpp"
+#include "router/front/cache/store.hpp"
 
 #include <chrono>
 #include <string>
@@ -22,8 +21,7 @@ struct store_fixture {
   }
 
   /// Fresh for 1 s, stale for 2 s, and for errors for 3 s.
-  page_ptr
-  page(std::size_t bytes = 1, const std::vector<std::string>& vary = {}) const {
+  page_ptr page(std::size_t bytes = 1, const std::vector<std::string>& vary = {}) const {
     return std::make_shared<cached_page>(cached_page{
       .body = std::string(bytes, 'x'),
       .vary = vary,
@@ -47,9 +45,8 @@ struct store_fixture {
   void wait() {
     const auto found = find();
     REQUIRE(found.is == found_kind::wait);
-    store.wait(*found.flight, [this](fetch_end how, const page_ptr&) {
-      told.push_back(how);
-    });
+    store.wait(
+      *found.flight, [this](fetch_end how, const page_ptr&) { told.push_back(how); });
   }
 
   page_store store{100'000};
@@ -68,7 +65,8 @@ TEST_CASE_FIXTURE(store_fixture, "page_store: one request fetches, and the other
   CHECK(find().is == found_kind::fresh);
 }
 
-TEST_CASE_FIXTURE(store_fixture, "page_store: a stale page begins one fetch, and outlasts its failure") {
+TEST_CASE_FIXTURE(
+  store_fixture, "page_store: a stale page begins one fetch, and outlasts its failure") {
   fill("a", page());
   now += 1s;
   const auto first = find();
@@ -81,7 +79,8 @@ TEST_CASE_FIXTURE(store_fixture, "page_store: a stale page begins one fetch, and
   CHECK(!store.find_for_error({"a", head, now + 1s, 5s}));
 }
 
-TEST_CASE_FIXTURE(store_fixture, "page_store: an answer that cannot be shared is remembered") {
+TEST_CASE_FIXTURE(
+  store_fixture, "page_store: an answer that cannot be shared is remembered") {
   const auto first = find();
   wait();
   end(first.flight, fetch_end::unshared);
@@ -91,7 +90,8 @@ TEST_CASE_FIXTURE(store_fixture, "page_store: an answer that cannot be shared is
   CHECK(find().is == found_kind::fetch);
 }
 
-TEST_CASE_FIXTURE(store_fixture, "page_store: a fetch across a purge serves only who came before") {
+TEST_CASE_FIXTURE(
+  store_fixture, "page_store: a fetch across a purge serves only who came before") {
   const auto first = find();
   store.purge("tag other");
   wait();
@@ -102,7 +102,8 @@ TEST_CASE_FIXTURE(store_fixture, "page_store: a fetch across a purge serves only
   CHECK(find().is == found_kind::fetch);
 }
 
-TEST_CASE_FIXTURE(store_fixture, "page_store: a slow fetch does not replace the page of a later one") {
+TEST_CASE_FIXTURE(
+  store_fixture, "page_store: a slow fetch does not replace the page of a later one") {
   const auto slow = find();
   now += 5s;
   const auto later = page();
@@ -111,7 +112,8 @@ TEST_CASE_FIXTURE(store_fixture, "page_store: a slow fetch does not replace the 
   CHECK(find().page == later);
 }
 
-TEST_CASE_FIXTURE(store_fixture, "page_store: each variant has its page, and a purge removes all") {
+TEST_CASE_FIXTURE(
+  store_fixture, "page_store: each variant has its page, and a purge removes all") {
   fill("a", page(1, {"x"}));
   head.fields.push_back({field_id::other, "X", "1", {}});
   fill("a", page(2, {"x"}));
@@ -136,7 +138,8 @@ TEST_CASE_FIXTURE(store_fixture, "page_store: the least recently used page makes
   CHECK(store.bytes() == 0);
 }
 
-TEST_CASE_FIXTURE(store_fixture, "page_store: without trust it gives nothing, not even for errors") {
+TEST_CASE_FIXTURE(
+  store_fixture, "page_store: without trust it gives nothing, not even for errors") {
   fill("a", page());
   store.trust_until(now);
   CHECK(find().is == found_kind::bypassed);

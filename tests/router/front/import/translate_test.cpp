@@ -55,6 +55,24 @@ std::size_t directive_count(const directive& block) {
 
 } // namespace
 
+TEST_CASE(
+  "nginx import: a cache is translated unless it could send what nginx would not") {
+  const auto with = [](const std::string& lines) {
+    return of_server("proxy_cache a; location / {proxy_pass http://a:81;" + lines + "}");
+  };
+  const auto timed
+    = with("proxy_cache_valid 5m; proxy_cache_valid 404 5m; proxy_cache_valid 410 1m;"
+           "proxy_cache_use_stale error timeout; proxy_cache_key $host$request_uri;");
+  check_has(timed, "for = \"5 min\"");
+  check_has(timed, "statuses = [200, 301, 302, 404]");
+  check_has(timed, "stale_if_error = \"10 min\"");
+  check_has(with(""), "with_cookies = true");
+  for (const auto* lines :
+       {"proxy_cache off;", "proxy_buffering off;", "proxy_no_cache $cookie_a;",
+        "proxy_cache_key $host$uri$cookie_a;", "proxy_ignore_headers Cache-Control;"})
+    check_lacks(with(lines), "cache = ");
+}
+
 TEST_CASE("nginx import: the hidden defaults of nginx are written out") {
   CHECK(
     report_of(

@@ -1,0 +1,116 @@
+#include "actors/base/letter_case.hpp"
+#include "router/front/import/answers.hpp"
+
+#include <algorithm>
+#include <optional>
+#include <set>
+
+#include <fmt/format.h>
+
+namespace troupe::nginx {
+
+namespace {
+
+constexpr auto default_inactive_ms = std::uint64_t{600'000};
+constexpr auto cache_time_max_ms = std::uint64_t{365} * 24 * 3'600'000;
+
+/// Whether a `proxy_cache_key` has nothing that the key of the load balancer lacks.
+bool is_key_of_url(std::string key) {
+  for (const auto* name :
+       {"$scheme", "$proxy_host", "$http_host", "$host", "$request_uri",
+        "$request_method", "$uri", "$is_args", "$args"})
+    key = replaced(key, name, " ");
+  return key.find('$') == std::string::npos && key.find(" _") == std::string::npos;
+}
+
+/// The directive without which a cache could send what nginx would not, or null.
+const directive* obstacle_to_cache(const directive& block) {
+  for (const auto* name : {"proxy_no_cache", "proxy_cache_bypass"})
+    if (const auto all = block.inherited(name); !all.empty())
+      return all.front();
+  for (const auto* x : block.inherited("proxy_cache_key"))
+    if (!is_key_of_url(x->arguments[0]))
+      return x;
+  for (const auto* x : block.inherited("proxy_ignore_headers"))
+    for (const auto& word : x->arguments)
+      if (is_among(router::lower_case(word), "cache-control expires"))
+        return x;
+  return nullptr;
+}
+
+/// A route has one time, so only the lines with that of the first count.
+void add_lifetime(verdict_book& book, const directive& block, toml_entries& keys) {
+  auto time = std::optional<std::uint64_t>{};
+  auto statuses = std::set<std::uint64_t>{};
+  for (const auto* x : block.inherited("proxy_cache_valid")) {
+    const auto& words = x->arguments;
+    const auto own = milliseconds_of(words.back());
+    if (!own || *own > cache_time_max_ms || time.value_or(*own) != *own) {
+      book.differ(
+        *x,
+        "a route has one time of at most a year, so this and later ones are left out");
+      break; // Their statuses could be those of this line.
+    }
+    time = own;
+    book.keep(*x);
+    if (words.size() == 1)
+      statuses.insert({200, 301, 302});
+    for (std::size_t i = 0; i + 1 < words.size(); ++i)
+      if (const auto status = number_of(words[i]).value_or(0);
+          status >= 200 && status < 500 && status != 206 && status != 304)
+        statuses.insert(status);
+      else
+        book.differ(*x, "the time does not apply to " + words[i]);
+  }
+  if (statuses.empty() || time.value_or(0) == 0)
+    return;
+  keys["for"] = toml_time(time.value_or(0));
+  keys["statuses"] = fmt::format("[{}]", fmt::join(statuses, ", "));
+}
+
+void add_stale_times(verdict_book& book, const directive& block, toml_entries& keys) {
+  for (const auto* x : block.inherited("proxy_cache_use_stale")) {
+    const auto has
+      = [x](std::string_view word) { return std::ranges::count(x->arguments, word) > 0; };
+    if (has("off"))
+      return book.keep(*x);
+    if (has("updating"))
+      keys["stale"] = toml_time(default_inactive_ms);
+    if (has("error") && has("timeout"))
+      keys["stale_if_error"] = toml_time(default_inactive_ms);
+    book.differ(
+      *x,
+      "`updating` becomes stale, and `error timeout` becomes stale_if_error, which also "
+      "covers 500 and 502 to 504; both end after 10 min");
+  }
+}
+
+} // namespace
+
+void add_cache(import_context& context, const directive& block, route_draft& route) {
+  const auto all = block.inherited("proxy_cache");
+  if (
+    all.empty() || all.front()->arguments[0] == "off"
+    || !context.is_on(block, "proxy_buffering", true))
+    return;
+  auto& book = context.book;
+  const auto& cache = *all.front();
+  if (cache.arguments[0].find('$') != std::string::npos)
+    return book.differ(cache, "a variable cannot choose the cache, so it is left out");
+  if (const auto* other = obstacle_to_cache(block)) {
+    book.differ(*other, "the route gets no cache");
+    return book.differ(
+      cache, fmt::format(
+               "it is left out because of {} at {}; write the key `cache` yourself",
+               other->name, other->place()));
+  }
+  auto keys = toml_entries{{"with_cookies", "true"}};
+  add_lifetime(book, block, keys);
+  add_stale_times(book, block, keys);
+  route.add("cache", toml_table(keys));
+  book.differ(
+    cache, "the cache is in memory, and keeps nothing above 1 MiB or for requests with "
+           "Authorization");
+}
+
+} // namespace troupe::nginx
