@@ -112,8 +112,12 @@ class Cluster:
         link = (at or self.nodes[0]).link
         return run(self.program, name, "--connect", link, "--key-file", KEY, *arguments)
 
-    def shell(self, line: str) -> Any:
-        return json.loads(self.command("shell", "--json", "-c", line))
+    def shell(self, line: str, at: Node | None = None) -> Any:
+        return json.loads(self.command("shell", "--json", "-c", line, at=at))
+
+    def format_level(self, at: Node | None = None) -> int:
+        """The lowest one of all shards."""
+        return min((x["format"] or 0 for x in self.shell("shards", at)), default=0)
 
     def call(self, method: str, request: object, at: Node | None = None) -> Any:
         """Calls an idempotent method at a node's own port, until it succeeds."""

@@ -102,5 +102,8 @@ def restore(world: World) -> list[Order]:
     node = Node(Machine("restored", 40, world.logs), "")
     node.start(world.cluster.program)
     node.wait_until_caught_up()
+    # New shards begin at the lowest level, at which they refuse the Tomcats' sorted sets.
+    wait_until(lambda: world.cluster.format_level(node) >= world.cluster.format_level(),
+               "the format level of the new cluster")
     world.cluster.command("restore", "--from", BACKUP, at=node)
     return shop.paid_orders(world.cluster, world.history.items, node)
