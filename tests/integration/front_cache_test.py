@@ -33,6 +33,7 @@ class Page:
     status: int = 200
     tail: bytes = b""
     is_chunked: bool = False
+    has_length: bool = True
     gate: threading.Event = None  # The answer waits for it.
 
 
@@ -73,6 +74,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
         if page.is_chunked:
             self.send_header("Transfer-Encoding", "chunked")
             body = b"%x\r\n%s\r\n0\r\n\r\n" % (len(body), body)
+        elif not page.has_length:
+            self.close_connection = True
         elif status != 304:
             self.send_header("Content-Length", len(body))
         self.end_headers()
@@ -353,6 +356,9 @@ class OneNode(CacheTest):
         hidden = {"Connection": "cookie", **ann}
         self.assertEqual(self.bodies("/shared/vary", hidden, ann, bob, {}, ann), [1, 2, 3, 4, 2])
 
+        self.pages["/tenant"] = Page([("Vary", "X-Tenant")])
+        self.assertEqual(self.bodies("/tenant", {"X_Tenant": "b"}, {}, {}), [1, 2, 2])
+
         first, second = self.get("/sticky"), self.get("/sticky")
         self.assertEqual((second.body, second.getheader("Set-Cookie")), (b"1", None))
         cookie = first.getheader("Set-Cookie").split(";")[0]
@@ -383,6 +389,10 @@ class OneNode(CacheTest):
         self.assertEqual(len(self.asked["/stale"]), 2)
         gate.set()
         wait_until(lambda: self.get("/stale").body != b"1", "the new page")
+        self.get("/stale/refused")
+        self.pages["/stale/refused"] = Page(status=400)
+        wait_until(lambda: self.assertEqual(self.get("/stale/refused").status, 200)
+                   or len(self.asked["/stale/refused"]) > 2, "refreshes that are refused")
         validated = self.get("/error/tag")
         self.assertEqual((validated.status, validated.body), (200, b"1"))
         self.assertIn("fwd-status=304", validated.cache)
@@ -411,6 +421,26 @@ class OneNode(CacheTest):
         self.pages["/error/tag"] = Page(status=0)  # For connections that are still open.
         self.assertEqual(self.get("/error/tag").body, b"1")
 
+    def test_pages_outlast_a_change_of_servers_but_not_one_of_routes(self):
+        self.start("")
+        self.assertEqual(self.bodies("/a?n=%37", {}, {}), [1, 1])
+        rules = f"[groups.app]\nservers = ['127.0.0.1:{self.server_port}']\n"
+        tagged = route("/", "cache = {for = '1 h', tags = ['n-{argument.n}']}")
+        self.set_rules(rules + tagged)
+        wait_until(lambda: self.get("/a?n=%37").body == b"2", "the page of the new route")
+        self.set_rules(rules + "[groups.more]\nservers = ['127.0.0.1:1']\n" + tagged)
+        wait_until(lambda: "more" in self.shell("front servers").stdout, "the new group")
+        self.assertEqual(self.bodies("/a?n=%37", {}), [2])
+        self.succeeds(self.shell("front purge --tag n-7"))
+        self.assertEqual(self.bodies("/a?n=%37", {}), [3])
+
+    def shell(self, command):
+        return troupe("shell", "--connect", self.nodes()[0]["link"], "-c", command)
+
+    def set_rules(self, text):
+        (self.folder / "new.toml").write_text(text, encoding="utf-8")
+        self.succeeds(self.shell(f"front set {self.folder}/new.toml"))
+
     def test_each_client_gets_the_form_that_it_asks_for(self):
         self.start(route("/zip", "cache = {for = '1 h'}\ngzip = true"))
         text = b"0123456789" * 20_000
@@ -436,6 +466,8 @@ class OneNode(CacheTest):
                 self.pages[path] = Page(tail=tail, is_chunked=is_chunked)
                 self.assertTrue(self.get(path).body == b"1" + tail, path)
                 self.assertTrue(self.get(path).body == second + tail, path)
+        self.pages["/cut"] = Page(has_length=False)
+        self.assertEqual(self.bodies("/cut", {}, {}), [1, 2])
         self.pages["/head"] = Page([("Cache-Control", "private")], tail=text)
         self.assertEqual(self.get("/head", method="HEAD").status, 200)
 

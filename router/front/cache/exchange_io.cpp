@@ -50,8 +50,7 @@ void cache_exchange::stop_waiting() { wait_.reset(); }
 // Routes that a condition chooses share their URLs, but not their pages.
 bool cache_exchange::make_key() {
   auto& key = cache_.key;
-  key.assign(client_.is_encrypted() ? "s" : "p").append(rule().with_cookies ? "c" : "n");
-  key.append(std::to_string(client_.walk().route_number())).append("\n");
+  key.assign(client_.is_encrypted() ? "s" : "p").append(rule().version).append("\n");
   key.append(head().host).append("\n").append(head().target).append("\n");
   return client_.append_origin_key(key);
 }

@@ -23,6 +23,7 @@ public:
   void receive(std::string_view payload, bool last) override;
   [[nodiscard]] bool wants_body() const override { return true; }
   void output_moved() override;
+  void client_ended() override { client_.abort(); }
 
   // For its fetch. Both may destroy the exchange.
 

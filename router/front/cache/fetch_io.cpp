@@ -3,6 +3,7 @@
 #include "actors/base/letter_case.hpp"
 #include "actors/engine/asio_loop.hpp"
 #include "router/front/cache/exchange_io.hpp"
+#include "router/front/routes/path.hpp"
 #include "router/front/routes/response_fields.hpp"
 #include "router/http/response.hpp"
 
@@ -22,8 +23,15 @@ std::vector<std::string> labels_of_request(const route_walk& walk) {
   auto result
     = std::vector{label_of_url(head.host, head.target), label_of_url("", head.target)};
   for (const auto& tag : walk.route()->cache->tags)
-    result.push_back(label_of_tag(tag.expand(walk.facts(), template_place::field)));
+    append_tag_labels(
+      percent_decoded(tag.expand(walk.facts(), template_place::field)), result);
   return result;
+}
+
+/// These judge one request and not the page, so they must not remove the page that others get.
+bool is_about_request(unsigned status) {
+  return status == 400 || status == 408 || status == 413 || status == 414 || status == 429
+         || status == 431;
 }
 
 /// Appends a field to `head`. It points into `line`.
@@ -142,9 +150,16 @@ void cache_fetch::fail() {
 
 // -- the response
 
-bool cache_fetch::replaces(const response_head& x) {
-  if (is_server_error(x.status))
+void cache_fetch::take_status(unsigned status) {
+  if (is_server_error(status))
     fail();
+  else if (is_about_request(status))
+    end_flight(fetch_end::failed);
+}
+
+bool cache_fetch::replaces(const response_head& x) {
+  take_status(x.status);
+  may_be_cut_ = x.body == body_kind::until_close;
   if (first_ == nullptr || (x.status == 304 && old_) || !first_->client().replaces(x))
     return false;
   end_flight(fetch_end::unshared);
@@ -157,8 +172,7 @@ void cache_fetch::replace() {
 }
 
 void cache_fetch::take_head(const response_start& head) {
-  if (is_server_error(head.status))
-    fail();
+  take_status(head.status);
   if (first_ != nullptr) {
     auto& report = first_->client().report();
     report.result.server = report_.result.server;
@@ -170,8 +184,10 @@ void cache_fetch::take_head(const response_start& head) {
   is_validated_ = head.status == 304 && old_;
   first_fields_ = is_validated_ ? refreshed_fields(*old_, head.fields) : head.fields;
   const auto status = is_validated_ ? old_->status : head.status;
-  page_ = page_of(
-    *about_.where->rule, status, first_fields_, {asked_, clock.now(), clock.wall_time()});
+  if (flight_ && !may_be_cut_)
+    page_ = page_of(
+      *about_.where->rule, status, first_fields_,
+      {asked_, clock.now(), clock.wall_time()});
   if (page_ && is_validated_)
     page_->body = old_->body;
   if (!page_)
@@ -234,7 +250,8 @@ void cache_fetch::store() {
   if (status_has_body(page.status))
     append_field("Content-Length", page.body.size(), page.fields);
   page.body.shrink_to_fit();
-  const auto kept = std::make_shared<const cached_page>(std::move(page));
+  const auto kept = cache_.shared().share(std::move(page));
+  cache_.shared().release(std::exchange(reserved_bytes_, 0));
   page_.reset();
   end_flight(fetch_end::page, kept);
   auto* first = first_;

@@ -55,6 +55,7 @@ public:
 
 private:
   void watch();
+  void take_status(unsigned status);
   void take_head(const response_start& head);
   void collect(std::string_view data, bool last);
   void store();
@@ -81,6 +82,8 @@ private:
   std::string first_fields_;        // As they came, in case the body is too large.
   std::size_t reserved_bytes_ = 0;
   std::string cookie_;
+  bool may_be_cut_
+    = false; // The death of the server would look like the end of the body.
   bool is_validated_ = false;
   bool relays_ = false;
   bool has_ended_ = false;

@@ -55,7 +55,7 @@ bool loop_cache::note(
     return false;
   // RFC 9111, section 4.4.
   if (response.status < 400 && is_unsafe_method(request.method))
-    shared_.remove({label_of_url(request.host, request.target)});
+    shared_.invalidate(label_of_url(request.host, request.target));
   if (!purge_as_told(response.fields))
     return false;
   for_each_field(response.fields, [&](std::string_view name, std::string_view value) {

@@ -213,6 +213,9 @@ std::string variant_of(const request_head& x, const std::vector<std::string>& na
     for (const auto& field : x.fields)
       if (equals_ignoring_case(field.name, name))
         result.append("\r").append(field.value);
+      else if (is_same_name(
+                 field.name, name)) // Only some servers take it for that field.
+        result.append("\r\r").append(field.name).append(":").append(field.value);
   }
   return result;
 }

@@ -74,6 +74,12 @@ void shared_cache::remove(const std::vector<std::string>& labels) {
   show_size();
 }
 
+void shared_cache::invalidate(const std::string& url_label) {
+  const auto lock = std::lock_guard{mutex_};
+  store_.invalidate(url_label);
+  show_size();
+}
+
 void shared_cache::purge(const std::vector<std::string>& labels) {
   remove(labels);
   const auto was_empty = with_store([&](const page_store&) {
@@ -95,10 +101,19 @@ std::vector<std::string> shared_cache::take_purges() {
 
 bool shared_cache::reserve(std::size_t bytes) {
   // The limit of the store is constant, so it needs no lock.
-  if (collected_bytes_.fetch_add(bytes) + bytes <= store_.bytes_max())
+  if (body_bytes_->fetch_add(bytes) + bytes <= 2 * store_.bytes_max())
     return true;
   release(bytes);
   return false;
+}
+
+page_ptr shared_cache::share(cached_page page) {
+  *body_bytes_ += page.body.size();
+  auto kept = std::make_unique<const cached_page>(std::move(page));
+  return {kept.release(), [total = body_bytes_](const cached_page* x) {
+            const auto owned = std::unique_ptr<const cached_page>{x};
+            *total -= owned->body.size();
+          }};
 }
 
 } // namespace troupe::router

@@ -61,13 +61,20 @@ public:
   /// Removes pages on this node only.
   void remove(const std::vector<std::string>& labels);
 
+  /// As `page_store::invalidate`.
+  void invalidate(const std::string& url_label);
+
   /// Removes pages here, and lets the keeper purge them on all nodes.
   void purge(const std::vector<std::string>& labels);
   [[nodiscard]] std::vector<std::string> take_purges();
 
-  /// Counts the bodies that fetches collect. Returns false if they would need more than the store.
+  /// Counts the bodies that fetches collect. Returns false if they and the bodies of all pages
+  /// would need more than twice the store.
   [[nodiscard]] bool reserve(std::size_t bytes);
-  void release(std::size_t bytes) { collected_bytes_ -= bytes; }
+  void release(std::size_t bytes) { *body_bytes_ -= bytes; }
+
+  /// Counts the body for as long as anybody has the page: a slow client keeps it after the store.
+  [[nodiscard]] page_ptr share(cached_page page);
 
   [[nodiscard]] const actors::node_clock& clock() const { return clock_; }
   [[nodiscard]] const cache_metrics& metrics() const { return metrics_; }
@@ -79,7 +86,8 @@ private:
   cache_metrics metrics_;
   std::function<void()> wake_;
   std::atomic<bool> is_used_ = false;
-  std::atomic<std::size_t> collected_bytes_ = 0;
+  std::shared_ptr<std::atomic<std::size_t>> body_bytes_
+    = std::make_shared<std::atomic<std::size_t>>(0);
 
   std::mutex mutex_; // Guards all below.
   page_store store_;

@@ -68,8 +68,10 @@ page_store::finding page_store::find(const query& x) {
                      : finding{kind::wait, {}, other->second};
   if (!x.may_fetch)
     return is_usable ? finding{kind::stale, page} : finding{kind::pass};
-  auto flight = std::make_shared<page_flight>(
-    page_flight{std::string{x.key}, std::move(variant), x.now, purge_count_});
+  auto flight = std::make_shared<page_flight>(page_flight{
+    std::string{x.key}, std::move(variant), x.now, purge_count_,
+    label_of_url(x.head.host, x.head.target)});
+  ++flight_counts_[flight->url_label];
   flights_.insert_or_assign(std::move(whole_key), flight);
   return {is_usable ? kind::stale : kind::fetch, std::move(page), std::move(flight)};
 }
@@ -104,6 +106,8 @@ page_store::calls page_store::end(
   if (const auto at = flights_.find(flight->key + flight->variant);
       at != flights_.end() && at->second == flight)
     flights_.erase(at);
+  if (--flight_counts_.at(flight->url_label) == 0)
+    flight_counts_.erase(flight->url_label);
   const auto clean_count = page ? last_clean_count(*flight, *page) : never_purged;
   if (page && clean_count == never_purged)
     keep(*flight, page);
@@ -180,6 +184,11 @@ void page_store::erase(std::string_view key) {
   }
   bytes_ -= at->bytes;
   entries_.erase(at);
+}
+
+void page_store::invalidate(const std::string& url_label) {
+  if (keys_by_label_.contains(url_label) || flight_counts_.contains(url_label))
+    purge(url_label);
 }
 
 void page_store::purge(const std::string& label) {

@@ -44,6 +44,7 @@ struct page_flight {
   std::string variant;
   time_point began{};
   std::uint64_t purge_count = 0; ///< When it began.
+  std::string url_label{};
   std::vector<waiting> waiters{};
 };
 
@@ -94,6 +95,10 @@ public:
 
   void purge(const std::string& label);
 
+  /// Purges a URL only if it has a page or a fetch. Most writes go to other URLs, and would push
+  /// the purges that fetches need out of the memory.
+  void invalidate(const std::string& url_label);
+
   /// No purge that the store has not seen returns before `when`.
   void trust_until(time_point when) { trusted_until_ = when; }
   [[nodiscard]] bool is_trusted(time_point now) const { return now < trusted_until_; }
@@ -127,8 +132,9 @@ private:
   std::list<entry> entries_; // The most recently used one first.
   std::unordered_map<std::string_view, std::list<entry>::iterator> by_key_;
   std::unordered_map<std::string, std::unordered_set<std::string_view>> keys_by_label_;
-  std::unordered_map<std::string, flight_ptr> flights_; // By key and variant.
-  std::deque<std::string> purges_;                      // The latest.
+  std::unordered_map<std::string, flight_ptr> flights_;        // By key and variant.
+  std::unordered_map<std::string, std::size_t> flight_counts_; // By the label of the URL.
+  std::deque<std::string> purges_;                             // The latest.
   std::uint64_t purge_count_ = 0;
   time_point trusted_until_ = time_point::min();
   std::size_t bytes_ = 0;

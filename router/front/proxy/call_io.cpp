@@ -1,5 +1,6 @@
 #include "router/front/proxy/call_io.hpp"
 
+#include "router/front/proxy/whole_request_wire.hpp"
 #include "router/http/response.hpp"
 
 #include <algorithm>
@@ -26,7 +27,8 @@ bool is_ascii(std::string_view text) {
 call_exchange::~call_exchange() { all_held_bytes_ -= held_bytes_; }
 
 void call_exchange::prepare(
-  const request_head& head, std::string_view path, const request_facts& facts) {
+  const request_head& head, std::string_view path, const request_facts& facts,
+  bool is_from_proxy) {
   const auto& about = client_.about();
   const auto& rule = *about.where->rule;
   client_.report().result.server = rule.service;
@@ -40,6 +42,7 @@ void call_exchange::prepare(
     call_.may_repeat = rule.retry_unsafe || is_head_ || head.method == "GET";
     call_.request.path = facts.bare;
     call_.request.query = facts.query.value_or("");
+    correct_origin(call_.request.fields, head.host, is_from_proxy);
   }
   call_.body_bytes_max = rule.body_bytes_max();
   call_.trace = about.trace.trace();

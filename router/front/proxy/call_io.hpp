@@ -53,8 +53,9 @@ public:
   ~call_exchange() override;
 
   /// Call it first. `path` names the method, unless the route does.
-  void
-  prepare(const request_head& head, std::string_view path, const request_facts& facts);
+  void prepare(
+    const request_head& head, std::string_view path, const request_facts& facts,
+    bool is_from_proxy);
 
   void receive(std::string_view payload, bool last) override;
   [[nodiscard]] bool wants_body() const override { return !called_; }

@@ -62,7 +62,7 @@ front_visit::ask_origin_for(front_client& other, const request_head& head) const
   if (walk_.route()->group.empty()) {
     auto result = std::make_unique<call_exchange>(
       tools_.caller, tools_.shared.call_bytes, tools_.loop, other);
-    result->prepare(head, walk_.rest(), walk_.facts());
+    result->prepare(head, walk_.rest(), walk_.facts(), from_proxy_);
     return result;
   }
   auto result = std::make_unique<front_exchange>(other);

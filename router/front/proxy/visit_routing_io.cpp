@@ -200,7 +200,7 @@ void front_visit::call_service() {
     tools_.caller, tools_.shared.call_bytes, tools_.loop, *this);
   auto& caller = *exchange;
   use(std::move(exchange));
-  caller.prepare(head_.get(), walk_.rest(), walk_.facts());
+  caller.prepare(head_.get(), walk_.rest(), walk_.facts(), from_proxy_);
 }
 
 // -- errors

@@ -3,6 +3,7 @@
 #include "actors/base/letter_case.hpp"
 #include "actors/base/text.hpp"
 #include "router/front/proxy/whole_request.pb.h"
+#include "router/front/routes/forwarding.hpp"
 #include "router/http/characters.hpp"
 #include "router/http/cookies.hpp"
 
@@ -44,6 +45,14 @@ bool is_written_by_front(std::string_view name) {
 }
 
 } // namespace
+
+void correct_origin(http_fields& fields, std::string_view host, bool is_from_proxy) {
+  std::erase_if(fields, [&](const auto& x) {
+    return equals_ignoring_case(x.first, "host")
+           || (!is_from_proxy && tells_origin(x.first));
+  });
+  fields.emplace_back("host", host);
+}
 
 std::string whole_request_to_wire(const http_request& x, bool is_encrypted) {
   auto result = whole_request::Request{};

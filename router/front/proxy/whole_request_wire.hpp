@@ -6,8 +6,13 @@
 #include "router/http/handler_io.hpp"
 
 #include <string>
+#include <string_view>
 
 namespace troupe::router {
+
+/// Names the host that has chosen the route, and removes what only a trusted proxy may say about
+/// the client and its URL. Otherwise a client could put its own links into a cached page.
+void correct_origin(http_fields& fields, std::string_view host, bool is_from_proxy);
 
 /// Leaves out the cookie that has a key of the cluster.
 [[nodiscard]] std::string whole_request_to_wire(const http_request& x, bool is_encrypted);

@@ -5,8 +5,12 @@
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
+#include <string>
 #include <utility>
 #include <vector>
+
+#include <fmt/format.h>
 
 namespace troupe::apps {
 
@@ -49,7 +53,7 @@ std::vector<router::route_template> read_cache_tags(const toml_entry& x) {
   auto result = std::vector<router::route_template>{};
   for (const auto& item : items_of(x)) {
     const auto& tag = result.emplace_back(item.text());
-    if (tag.empty() || tag.source().find_first_of(" \t\r\n") != std::string::npos)
+    if (tag.empty() || tag.source().find_first_of(" ,\t\r\n") != std::string::npos)
       item.reject("a tag is one word, such as \"item-{argument.id}\"");
     if (!tag.unknown_name().empty())
       item.reject("the tag has the unknown name {" + tag.unknown_name() + "}");
@@ -75,10 +79,21 @@ void read_cache(const toml_entry& x, router::front_route& to) {
       rule.tags = read_cache_tags(*tags);
   }
   rule.is_for_service = !to.service.empty();
-  if (rule.is_for_service && rule.fresh_for.count() == 0)
-    x.reject(
-      "a service cannot say how long its reply is fresh; write cache = {for = \"1 s\"}");
   to.cache = std::move(rule);
+}
+
+void set_cache_versions(
+  const toml_entry& root, std::vector<router::front_route>& routes) {
+  // Without the groups, because pages must outlast the servers that they stand in for.
+  auto text = std::string{};
+  for (const auto* name : {"routes", "sites"})
+    if (const auto tables = root.find(name))
+      for (const auto& x : tables->elements())
+        text += x.json();
+  const auto digest = std::hash<std::string>{}(text);
+  for (std::size_t i = 0; i < routes.size(); ++i)
+    if (auto& cache = routes[i].cache)
+      cache->version = fmt::format("{:x} {}", digest, i);
 }
 
 } // namespace troupe::apps

@@ -4,9 +4,14 @@
 #include "actors/toml/reader.hpp"
 #include "router/front/routes/rules.hpp"
 
+#include <vector>
+
 namespace troupe::apps {
 
 /// `to` has what the route inherits.
 void read_cache(const toml_entry& x, router::front_route& to);
+
+/// Sets `cache_rule::version`. `root` is the whole file.
+void set_cache_versions(const toml_entry& root, std::vector<router::front_route>& routes);
 
 } // namespace troupe::apps

@@ -5,6 +5,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <string>
 #include <vector>
 
 namespace troupe::router {
@@ -25,6 +26,10 @@ struct cache_rule {
   /// A route to a service has the key itself, and so says that its methods only read. A key that
   /// it has inherited says nothing about them.
   bool is_for_service = false;
+
+  /// Differs for each route, and after each change of routes or sites. Part of the key of a page,
+  /// so that no page is sent under other rules than those that have fetched it.
+  std::string version{};
 };
 
 } // namespace troupe::router

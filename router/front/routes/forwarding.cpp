@@ -38,11 +38,6 @@ bool is_for_one_hop(const http_head& head, const http_field& x) {
 
 char as_servers_read(char x) { return x == '_' ? '-' : static_cast<char>(x | 0x20); }
 
-/// Many servers read X_User as X-User.
-bool is_same_name(std::string_view a, std::string_view b) {
-  return std::ranges::equal(a, b, {}, as_servers_read, as_servers_read);
-}
-
 bool is_replaced(const std::vector<field_rule>& rules, const http_field& x) {
   return std::ranges::any_of(
     rules, [&](const field_rule& y) { return is_same_name(x.name, y.name); });
@@ -166,6 +161,10 @@ bool is_ours(const http_field& x, const forwarded_client& client) {
 }
 
 } // namespace
+
+bool is_same_name(std::string_view a, std::string_view b) {
+  return std::ranges::equal(a, b, {}, as_servers_read, as_servers_read);
+}
 
 bool tells_origin(std::string_view name) {
   constexpr auto prefix = std::string_view{"x-forwarded-"};

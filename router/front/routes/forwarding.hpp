@@ -30,6 +30,9 @@ struct forwarded_client {
   std::string_view new_trace{};
 };
 
+/// Many servers read X_User as X-User.
+[[nodiscard]] bool is_same_name(std::string_view a, std::string_view b);
+
 /// Whether only a proxy may send a field, because it tells servers who the client is or
 /// which URL it has asked for. Ignores letter case.
 [[nodiscard]] bool tells_origin(std::string_view name);

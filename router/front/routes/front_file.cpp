@@ -3,6 +3,7 @@
 #include "actors/base/letter_case.hpp"
 #include "actors/os/read_text.hpp"
 #include "actors/toml/reader.hpp"
+#include "router/front/routes/cache_file.hpp"
 #include "router/front/routes/group_file.hpp"
 #include "router/front/routes/limit_file.hpp"
 #include "router/front/routes/passwords.hpp"
@@ -126,6 +127,7 @@ public:
       check_named_limits(result_.routes[i], tables_[i], result_);
       check_room(result_.routes[i], tables_[i], result_);
     }
+    set_cache_versions(root, result_.routes);
     return std::move(result_);
   }
 

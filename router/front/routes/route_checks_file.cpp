@@ -172,6 +172,9 @@ private:
         "method and attached_fields need a service; methods is the condition");
     if (const auto name = registry::parse_service_name(route_.service); !name)
       table_.reject(sentence_of(name.error()));
+    need(
+      route_.whole_request || !route_.cache || !route_.cache->is_for_service,
+      "only GET uses the cache, so a service needs whole_request = true for it");
     const auto is_folder = route_.how == match::prefix && route_.location.ends_with('/');
     need(
       !route_.method.empty() || is_folder,

@@ -65,6 +65,24 @@ TEST_CASE_FIXTURE(store_fixture, "page_store: one request fetches, and the other
   CHECK(find().is == found_kind::fresh);
 }
 
+TEST_CASE_FIXTURE(store_fixture, "page_store: only writes to its own URL spoil a fetch") {
+  head.target = "/a";
+  const auto url = label_of_url("", head.target);
+  auto x = *page();
+  x.labels = {url};
+  const auto fetched = std::make_shared<const cached_page>(x);
+  const auto spoiled = find();
+  store.invalidate(url);
+  end(spoiled.flight, fetch_end::page, fetched);
+  const auto next = find();
+  for (auto i = 0; i < 10'000; ++i)
+    store.invalidate(label_of_url("", "/order"));
+  end(next.flight, fetch_end::page, fetched);
+  CHECK(find().is == found_kind::fresh);
+  store.invalidate(url);
+  CHECK(find().is == found_kind::fetch);
+}
+
 TEST_CASE_FIXTURE(
   store_fixture, "page_store: a stale page begins one fetch, and outlasts its failure") {
   fill("a", page());

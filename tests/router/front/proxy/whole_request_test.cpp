@@ -66,6 +66,16 @@ TEST_CASE("whole_request: a method gets fields and cookies, but no key of the cl
   CHECK(pairs_of(got.cookies()) == http_fields{{"a", "1"}, {"b", "c=d"}, {"f", ""}});
 }
 
+TEST_CASE("whole_request: a client cannot choose the host that a method sees") {
+  auto fields = http_fields{{"Host", "other"}, {"X_Forwarded-Host", "other"}, {"A", "1"}};
+  auto of_proxy = fields;
+  correct_origin(fields, "shop", false);
+  CHECK(fields == http_fields{{"A", "1"}, {"host", "shop"}});
+  correct_origin(of_proxy, "shop", true);
+  CHECK(
+    of_proxy == http_fields{{"X_Forwarded-Host", "other"}, {"A", "1"}, {"host", "shop"}});
+}
+
 TEST_CASE("whole_request: a method sets any field except those of the connection") {
   const auto x = response_with(
     303, {{"Set-Cookie", "a=1"},
