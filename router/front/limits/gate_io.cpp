@@ -160,7 +160,7 @@ void limits_gate::handle(limit& x, Event event) {
   if (!out.questions.empty())
     current()->send({std::move(out.questions)});
   for (auto& [way, verdict] : decided) {
-    const auto reply = way.reply;
+    auto reply = way.reply;
     if (!verdict.is_admitted)
       reply(too_many_requests(verdict));
     else if (auto last = advance(std::move(way), [&] { return reply; }))
