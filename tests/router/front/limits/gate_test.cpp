@@ -22,7 +22,7 @@ struct sent_request {
   std::string client = "10.0.0.1";
 
   template <class Use>
-  auto with_facts(Use use) const {
+  auto with_facts(Use use) const { // NOLINT(modernize-use-nodiscard): may be void.
     auto head = request_head{};
     for (const auto& [name, value] : fields)
       head.fields.push_back({{}, name, value, {}});

@@ -37,8 +37,8 @@ public:
   std::size_t refused_count = 0;
   std::size_t question_count = 0;
 
-  simulated_fronts(const limit_rule& rule, std::size_t count, std::uint64_t seed)
-      : rule_{rule}, random_{seed} {
+  simulated_fronts(limit_rule rule, std::size_t count, std::uint64_t seed)
+      : rule_{std::move(rule)}, random_{seed} {
     for (std::size_t i = 0; i < count; ++i)
       add_node();
     for (std::size_t i = 0; i < count; ++i)
