@@ -66,7 +66,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
             body = b"%d" % len(self.server.asked[self.path]) + page.tail
         if page.gate:
             page.gate.wait(TIMEOUT)
-        is_known = ("ETag", self.headers.get("If-None-Match")) in page.fields
+        tag = dict(page.fields).get("ETag", "none").removeprefix("W/")
+        is_known = tag == self.headers.get("If-None-Match", "").removeprefix("W/")
         status = 304 if is_known and page.status == 200 else page.status
         self.send_response(status)
         for name, value in page.fields:
