@@ -111,7 +111,8 @@ def main():
     parser.add_argument("--row", default="", metavar="WORD",
                         help="of the table http, measure only the rows with this in their names")
     parser.add_argument("--write", type=Path, help="the page whose tables to replace")
-    parser.add_argument("--quick", action="store_true", help="one round instead of five, and shorter loads")
+    parser.add_argument("--quick", action="store_true",
+                        help="one round instead of five, and shorter loads")
     options = parser.parse_args()
     load = os.getloadavg()[0]
     if load > 0.5:

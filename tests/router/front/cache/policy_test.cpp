@@ -49,7 +49,8 @@ TEST_CASE(
      79, 89},
     {"Expires: 0\r\nCache-Control: max-age=60", 59, 79, 89}};
   for (const auto& [fields, fresh, stale, error] : table) {
-    INFO(std::string{fields});
+    const auto shown = fields;
+    INFO(shown);
     const auto page = page_with(fields);
     REQUIRE(page);
     CHECK(page->fresh_until == answered_at + fresh * 1s);
@@ -127,7 +128,8 @@ TEST_CASE("cache policy: conditions and ranges are answered from the page") {
     {"Range: bytes=1-2\r\nIf-Range: \"b\"", 200, page.body},
     {"Range: bytes=10-", 416, ""}};
   for (const auto& [fields, status, body] : table) {
-    INFO(std::string{fields});
+    const auto shown = fields;
+    INFO(shown);
     const auto request = request_with{fields};
     auto lines = std::string{};
     const auto part = part_for(page, request.head, wish_of(request.head, {}, ""), lines);
