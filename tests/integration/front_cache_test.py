@@ -440,7 +440,7 @@ class OneNode(CacheTest):
 
     def set_rules(self, text):
         (self.folder / "new.toml").write_text(text, encoding="utf-8")
-        self.succeeds(self.shell(f"front set {self.folder}/new.toml"))
+        self.succeeds(self.shell(f"front set '{self.folder}/new.toml'"))
 
     def test_each_client_gets_the_form_that_it_asks_for(self):
         self.start(route("/zip", "cache = {for = '1 h'}\ngzip = true"))
