@@ -58,7 +58,8 @@ std::string content_of(int descriptor) {
   ::sigprocmask(SIG_SETMASK, &none, nullptr);
   ::signal(SIGPIPE, SIG_DFL);
   auto fails = !x.folder.empty() && ::chdir(x.folder.c_str()) != 0;
-  if (x.user >= 0 && ::getuid() == 0) // Or it would keep the groups of root.
+  // Only root may keep the groups of root. A user namespace can forbid this call.
+  if (x.user > 0 && ::getuid() == 0)
     fails |= ::setgroups(0, nullptr) != 0;
   if (x.group >= 0 && ::getgid() != static_cast<gid_t>(x.group))
     fails |= ::setgid(static_cast<gid_t>(x.group)) != 0;
