@@ -23,8 +23,8 @@ http_response whole_response_to(const external_answer& x) {
   auto result = whole_response_from_wire(x.content);
   if (result)
     return std::move(*result);
-  auto refusal
-    = as_http(response_to(external_answer{.why = result.error(), .trace = x.trace}));
+  auto refusal = as_http(
+    response_to(external_answer{.why = result.error(), .content = {}, .trace = x.trace}));
   refusal.status = 502;
   return refusal;
 }

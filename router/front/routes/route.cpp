@@ -17,7 +17,9 @@ constexpr auto route_key = config_section<front_route>{"route"};
 config_key limit_key(
   std::string_view name, std::uint32_t client_limits_config::*member,
   std::string_view about) {
-  auto result = config_key{.section = "route", .name = name};
+  auto result = config_key{};
+  result.section = "route";
+  result.name = name;
   result.kind = key_kind::number;
   result.about = about;
   result.read = [member](config_set& all, std::string_view text) {
