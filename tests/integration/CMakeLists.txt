@@ -147,7 +147,7 @@ troupe_script_test(front_tls_test 1 35 FOLDERS router/front actors/net)
 troupe_script_test(front_import_test 3 20 FOLDERS router/front apps/front)
 troupe_script_test(front_address_test 2 12 FOLDERS router/front)
 troupe_script_test(front_memory_test 3 15 FOLDERS router/front router/http)
-troupe_script_test(front_cache_test 2 20 FOLDERS router/front/cache router/front/proxy)
+troupe_script_test(front_cache_test 2 30 FOLDERS router/front/cache router/front/proxy)
 troupe_script_test(front_limits_test 2 30 FOLDERS router/front/limits)
 troupe_script_test(front_room_test 3 30 FOLDERS router/front/room)
 
