@@ -124,6 +124,7 @@ cat "$scratch/visits"
 wait "$killer" || { echo "no node was killed: this run shows nothing"; exit 1; }
 killer=''
 
+[[ -n $interactive || -n ${ONCE:-} ]] || echo "There is no terminal for a shell, so the shop ends here."
 [[ -n $interactive ]] || exit "$verdict"
 echo
 echo "The shop is open for an hour: $address"

@@ -211,7 +211,7 @@ class ThreeNodes(CacheTest):
             self.assertEqual(self.json_of(f"front purge {what}", i % 3)["confirmed"], 3)
             self.assertFalse(self.bodies(path) & old, what)
             self.assertEqual(self.bodies("/other") == other, what != "--all")
-        for wrong in ("", "shop.test", "/a --all"):
+        for wrong in ("", "shop.test", "/a --all", "/a*"):
             self.assertNotEqual(self.shell(f"front purge {wrong}").returncode, 0)
 
         old = self.bodies(path)

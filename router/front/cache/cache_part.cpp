@@ -117,6 +117,10 @@ void gather_caches(
 
 expected<std::string> label_of_typed_url(std::string_view url) {
   url = url.substr(0, url.find('#'));
+  if (url.ends_with('*'))
+    return fail(
+      ec::invalid_argument,
+      "a URL stands for one page, and * is no wildcard; give the route tags, and use --tag");
   if (url.starts_with('/'))
     return label_of_url("", url);
   const auto mark = url.find("://");
