@@ -23,8 +23,8 @@ std::vector<std::string> labels_of_request(const route_walk& walk) {
   auto result
     = std::vector{label_of_url(head.host, head.target), label_of_url("", head.target)};
   for (const auto& tag : walk.route()->cache->tags)
-    append_tag_labels(
-      percent_decoded(tag.expand(walk.facts(), template_place::field)), result);
+    result.push_back(
+      label_of_tag(percent_decoded(tag.expand(walk.facts(), template_place::field))));
   return result;
 }
 
@@ -35,7 +35,7 @@ bool is_about_request(unsigned status) {
 }
 
 /// Appends a field to `head`. It points into `line`.
-void add_validator(
+void add_own_field(
   std::string_view name, std::string_view value, std::string& line, request_head& head) {
   if (value.empty())
     return;
@@ -69,13 +69,20 @@ std::shared_ptr<cache_fetch> cache_fetch::make(
   head.method = "GET";
   std::erase_if(head.fields, [](const http_field& x) {
     return equals_ignoring_case(x.name, "range")
+           || equals_ignoring_case(x.name, "connect-timeout-ms")
            || equals_ignoring_case(x.name.substr(0, 3), "if-");
   });
+  // Nor does this client choose the deadline for all.
+  const auto& route = *client.walk().route();
+  const auto deadline = std::to_string(route.cache->wait_max.count());
+  auto deadline_line = std::string{};
+  if (route.whole_request)
+    add_own_field("Connect-Timeout-Ms", deadline, deadline_line, head);
   auto tag_line = std::string{};
   auto date_line = std::string{};
   if (const auto& page = result->old_; page && page->status == 200) {
-    add_validator("If-None-Match", page->etag, tag_line, head);
-    add_validator("If-Modified-Since", page->last_modified, date_line, head);
+    add_own_field("If-None-Match", page->etag, tag_line, head);
+    add_own_field("If-Modified-Since", page->last_modified, date_line, head);
   }
   result->origin_ = client.ask_origin_for(*result, head);
   cache.keep(result);

@@ -49,7 +49,7 @@ bool is_written_by_front(std::string_view name) {
 void correct_origin(http_fields& fields, std::string_view host, bool is_from_proxy) {
   std::erase_if(fields, [&](const auto& x) {
     return equals_ignoring_case(x.first, "host")
-           || (!is_from_proxy && tells_origin(x.first));
+           || (tells_origin(x.first) && !(is_from_proxy && is_set_by_proxies(x.first)));
   });
   fields.emplace_back("host", host);
 }

@@ -152,9 +152,7 @@ bool is_ours(const http_field& x, const forwarded_client& client) {
     case field_id::other:
       if (!tells_origin(x.name))
         return has_login(x);
-      // Proxies do not know the names with underscores either.
-      return !client.trusted || is_one_of(forbidden_names, x.name)
-             || x.name.find('_') != std::string_view::npos;
+      return !client.trusted || !is_set_by_proxies(x.name);
     default:
       return false;
   }
@@ -170,6 +168,11 @@ bool tells_origin(std::string_view name) {
   constexpr auto prefix = std::string_view{"x-forwarded-"};
   return is_same_name(name.substr(0, prefix.size()), prefix)
          || is_one_of(names_of_clients, name) || is_one_of(forbidden_names, name);
+}
+
+// Proxies do not know the names with underscores either.
+bool is_set_by_proxies(std::string_view name) {
+  return !is_one_of(forbidden_names, name) && name.find('_') == std::string_view::npos;
 }
 
 bool passes_upgrade(const request_head& x) {

@@ -37,6 +37,10 @@ struct forwarded_client {
 /// which URL it has asked for. Ignores letter case.
 [[nodiscard]] bool tells_origin(std::string_view name);
 
+/// Whether a trusted proxy vouches for such a field, instead of passing on what its client says.
+/// @pre `tells_origin(name)`.
+[[nodiscard]] bool is_set_by_proxies(std::string_view name);
+
 /// Whether the server is asked to change the protocol. Only WebSockets are: with HTTP/2
 /// in a tunnel, a client could reach what no route allows.
 [[nodiscard]] bool passes_upgrade(const request_head& x);

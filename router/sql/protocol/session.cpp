@@ -285,6 +285,10 @@ void sql_session::answered(
     look_for_time_hint(x, payload);
   if (!has_restored_ || x.what.has(sql_pins))
     take_reports(out, there);
+  if (
+    has_given_time_ && x.command == sql_command::query && x.what.verb == sql_verb::set
+    && !out.failure)
+    look_for_default_time(payload);
   take_transaction(x, out, there, side);
   if (side == sql_side::reader)
     return;
@@ -591,7 +595,7 @@ void sql_session::lost(sql_side side, bool sent) {
   keeps_next_ = is_pinned_ = has_role_ = has_table_locks_ = has_unknown_locks_ = false;
   needs_report_ = needs_tracking_ = needs_locks_ = needs_audit_ = false;
   needs_results_ = is_unsaved_ = has_late_reports_ = needs_late_reports_ = false;
-  has_stopped_clock_ = false;
+  has_stopped_clock_ = has_given_time_ = false;
   locks_.clear();
   unreported_.clear();
   unfinished_.clear();

@@ -424,6 +424,7 @@ private:
   [[nodiscard]] std::optional<sql_step>
   mysql_step(const sql_request& x, std::optional<sql_step> next, sql_side side) const;
   void look_for_time_hint(const sql_request& x, std::string_view payload);
+  void look_for_default_time(std::string_view payload);
   [[nodiscard]] std::optional<sql_step> mysql_chore(
     const sql_connection_state& there, std::optional<sql_step> next, sql_side side,
     bool saves) const;
@@ -462,6 +463,7 @@ private:
   // What only the connection to the master has:
   bool is_pinned_ = false;
   std::string local_setting_;
+  bool has_given_time_ = false; // The client has set `timestamp`.
   bool has_role_ = false;
   bool has_table_locks_ = false;
   bool has_unknown_locks_ = false;

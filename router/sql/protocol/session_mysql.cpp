@@ -1,6 +1,7 @@
 // What a session does differently before MySQL. docs/internals/sql-port.md has the reasons.
 
 #include "router/sql/protocol/session.hpp"
+#include "router/sql/protocol/words.hpp"
 
 #include <utility>
 
@@ -43,12 +44,22 @@ std::optional<sql_step> sql_session::mysql_chore(
 /// After the hint, MySQL restores `timestamp` by assigning the time that it had read before. That
 /// stops the clock of the connection, so a chore starts it again, unless the client has stopped it.
 void sql_session::look_for_time_hint(const sql_request& x, std::string_view payload) {
-  if (
-    x.command != sql_command::query || x.what.is_harmless()
-    || local_setting_ == "timestamp"
-    || payload.find(sql_time_hint) == std::string_view::npos)
+  if (x.command != sql_command::query || has_given_time_ || x.what.is_harmless())
     return;
-  has_stopped_clock_ = needs_report_ = true;
+  if (payload.find(sql_time_hint) != std::string_view::npos)
+    has_stopped_clock_ = needs_report_ = true;
+}
+
+/// The server reports a time for DEFAULT, too, so only the text tells it from a given one.
+void sql_session::look_for_default_time(std::string_view payload) {
+  auto words = sql_words{payload.substr(1), syntax_};
+  for (auto word = words.next(); !word.raw.empty(); word = words.next())
+    if (
+      word.what != sql_word::kind::variable && sql_id(word.inner) == sql_id("timestamp")
+      && words.next().is("=")) {
+      const auto value = words.next();
+      has_given_time_ = !value.is("default") && value.raw != "0";
+    }
 }
 
 /// Only an OK has reports. The end of a result does not even say that there are some.

@@ -67,13 +67,18 @@ TEST_CASE("whole_request: a method gets fields and cookies, but no key of the cl
 }
 
 TEST_CASE("whole_request: a client cannot choose the host that a method sees") {
-  auto fields = http_fields{{"Host", "other"}, {"X_Forwarded-Host", "other"}, {"A", "1"}};
+  auto fields = http_fields{
+    {"Host", "other"},
+    {"X-Forwarded-Host", "other"},
+    {"X_Forwarded-Host", "other"},
+    {"X-Original-URL", "/"},
+    {"A", "1"}};
   auto of_proxy = fields;
   correct_origin(fields, "shop", false);
   CHECK(fields == http_fields{{"A", "1"}, {"host", "shop"}});
   correct_origin(of_proxy, "shop", true);
   CHECK(
-    of_proxy == http_fields{{"X_Forwarded-Host", "other"}, {"A", "1"}, {"host", "shop"}});
+    of_proxy == http_fields{{"X-Forwarded-Host", "other"}, {"A", "1"}, {"host", "shop"}});
 }
 
 TEST_CASE("whole_request: a method sets any field except those of the connection") {

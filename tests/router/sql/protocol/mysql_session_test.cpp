@@ -293,10 +293,21 @@ TEST_CASE("sql mysql: the chores do not remove warnings") {
 TEST_CASE("sql mysql: the clock runs again after a write with a given time") {
   for (const auto* version : recorded_versions) {
     auto x = mysql_connection{version, "a given time"};
-    x.run(fmt::format("INSERT {}1000.5) */ INTO guarded VALUES (2)", sql_time_hint));
+    const auto write
+      = fmt::format("INSERT {}1000.5) */ INTO guarded VALUES (2)", sql_time_hint);
+    x.run(write);
     CHECK(x.session.local_setting().empty());
     const auto first = x.value("NOW(6)");
     CHECK(x.value("NOW(6)") > first);
+
+    x.run("SET timestamp = 2000");
+    x.run("SET sql_log_bin = 1");
+    x.run(write);
+    CHECK(x.value("UNIX_TIMESTAMP()") == "2000");
+    x.run("SET @@session.timestamp = DEFAULT");
+    x.run(write);
+    const auto later = x.value("NOW(6)");
+    CHECK(x.value("NOW(6)") > later);
   }
 }
 
