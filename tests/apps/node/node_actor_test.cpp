@@ -494,7 +494,8 @@ TEST_CASE_FIXTURE(node_fixture, "node: one that leaves finishes the calls under 
 TEST_CASE_FIXTURE(
   asked_node_fixture, "node: it works without SQL and the load balancer") {
   services = {echo_service()};
-  start_without({"sql", "sql-groups", "front"});
+  start_without(
+    {"sql", "sql-groups", "front", "front-cache", "front-limits", "front-room"});
   call("test.Echo", "Echo");
   system.advance(2s);
   REQUIRE(heard.size() == 1);
