@@ -301,7 +301,7 @@ TEST_CASE("sql mysql: the clock runs again after a write with a given time") {
     CHECK(x.value("NOW(6)") > first);
 
     x.run("SET timestamp = 2000");
-    x.run("SET sql_log_bin = 1");
+    x.run("SET insert_id = 5");
     x.run(write);
     CHECK(x.value("UNIX_TIMESTAMP()") == "2000");
     x.run("SET @@session.timestamp = DEFAULT");
