@@ -183,6 +183,17 @@ TEST_CASE("sql supervisor: a group without a master is reported") {
   }
 }
 
+TEST_CASE("sql supervisor: a group whose only server is silent is reported") {
+  auto world = group_world{1, 1, each_dialect()};
+  world.run(10s);
+  CHECK(world.outages().empty());
+  world.server(1).is_isolated = true;
+  world.run(15s);
+  const auto outages = world.outages();
+  REQUIRE(outages.size() == 2);
+  CHECK(outages[0].condition == "sql_group_down");
+}
+
 TEST_CASE_FIXTURE(three_servers, "sql supervisor: an ordinary switch is no outage") {
   auto count = std::size_t{0};
   for (auto at = duration{0}; at < 40s; at += 50ms)
