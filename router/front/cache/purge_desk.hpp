@@ -2,10 +2,10 @@
 /// long the node may trust its cache. Pure; not thread-safe.
 ///
 /// One record in the catalog has the latest purges and the fronts that use a cache. A front trusts
-/// its cache for `lease` from the *beginning* of a read that lists it. So a purge is complete when
-/// each front of the record that it wrote has confirmed it, or when `lease` has passed since that
-/// write. Membership plays no part: a node that others take for dead, or do not know yet, is in
-/// the record or has no lease.
+/// its cache for `lease` from the *beginning* of a read that lists it. A purge is written into that
+/// record. It is complete when all fronts that the record lists have confirmed it, or one `lease`
+/// after the write. Membership plays no part: a node that others take for dead, or do not know
+/// yet, is in the record or has no lease.
 ///
 /// A front that does not confirm is marked, and gets no lease from a record with its mark. A
 /// living one removes the mark. Any node that has seen the same mark for `lease` removes the

@@ -16,7 +16,8 @@ constexpr auto record_poll_interval = duration{500ms};
 // A moving line is rewritten this often, so that all fronts have the same time.
 constexpr auto record_age_max = duration{1s};
 
-// Each write reaches all nodes, and the other fronts need their chance.
+// Writes are costly, because all nodes copy them. A front that never paused would also make the
+// writes of the other fronts fail, since each expects the version that it has read.
 constexpr auto pause_after_write = duration{50ms};
 constexpr auto pause_after_read = duration{10ms};
 constexpr auto pause_after_conflict_max = duration{30ms};
