@@ -169,6 +169,9 @@ void event_loop::end() {
 }
 
 void event_loop::run_what_is_ready() {
+  // Whoever spawns an actor keeps CAF's logger for its thread. CAF then takes a lock and searches
+  // a table twice for each run of an actor, to tell the logger which one it is.
+  caf::logger::set_current_actor_system(nullptr);
   auto now = steady_clock::now();
   const auto end = now + share_of_turn;
   const auto run_tasks = [&](std::vector<task>& list) {

@@ -34,6 +34,7 @@ troupe_library(NAME storage_replica
     slave_reads.cpp
     slot_exports.cpp
     slot_moves.cpp
+    spare_slaves.cpp
     state.cpp
     status.cpp
     stream_bundles.cpp

@@ -50,6 +50,7 @@ struct peer {
   std::uint32_t format_max = 0; ///< The latest format level that it supports; 0: unknown.
   bool takes_copies = false;    ///< Can replace its store by a copy.
   bool reluctant = false;       ///< See `replica::set_reluctant`.
+  bool is_spare = false;        ///< See `spare_slaves.hpp`.
   disk_level disk = disk_level::ample;
   int close_beats = 0; ///< For so many beats, it has lacked one batch at most.
   std::optional<outgoing_stream> stream;
@@ -139,6 +140,29 @@ struct commit_group {
   lsn released;
   time_point release_at = time_point::max(); ///< At the latest.
   bool is_urgent = false;
+  time_point released_at{};
+  std::uint64_t count
+    = 0; ///< Of the records that were released then; 0 after their commit.
+};
+
+/// The clients of the last commit, whose next writes a group waits for (`group_commit.hpp`).
+struct expected_clients {
+  std::uint64_t count = 0; ///< 0 if nobody is expected.
+  time_point since{};
+  lsn log_end;                  ///< At that time.
+  bool has_waited = false;      ///< A record has waited only for them.
+  std::uint32_t pause = 0;      ///< Grows with each wait in vain.
+  std::uint32_t pause_left = 0; ///< So many commits expect nobody.
+};
+
+/// The records behind `shared` are kept from the spare slaves (`spare_slaves.hpp`).
+struct spared_records {
+  lsn shared;
+  time_point shared_at = time_point::min();
+  time_point share_at = time_point::max();   ///< At the latest.
+  lsn commit;                                ///< The last one that was seen.
+  time_point stalled_at = time_point::max(); ///< Unless `commit` moves before.
+  time_point awaited_until = time_point::min();
 };
 
 struct mastership {
@@ -163,6 +187,8 @@ struct mastership {
   time_point handover_after; ///< When a master that must go may try again to hand over.
 
   commit_group group;
+  expected_clients expected;
+  spared_records sparing;
   record_buffer records;
   pending_requests requests;
   row_table rows;

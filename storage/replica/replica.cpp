@@ -17,6 +17,7 @@
 #include "storage/replica/shipping.hpp"
 #include "storage/replica/slave_reads.hpp"
 #include "storage/replica/slot_moves.hpp"
+#include "storage/replica/spare_slaves.hpp"
 #include "storage/replica/writes.hpp"
 
 #include <algorithm>
@@ -67,7 +68,7 @@ time_point next_wake(const turn& t) {
   if (t.s.master)
     return std::min(
       {next_master_tick(t), t.s.master->deadline, t.s.master->group.release_at,
-       t.s.master->rests_until, t.s.apply_at});
+       t.s.master->sparing.share_at, t.s.master->rests_until, t.s.apply_at});
   return std::min({t.s.election_at, t.s.apply_at, t.s.late.wake_at});
 }
 
@@ -89,6 +90,7 @@ replica_output replica::handle(time_point now, Event event) {
   late_reads_may_go(t);
   if (state_.master) {
     release_group(t);
+    spare_slaves(t);
     ship_all(t); // All records of the event go out together.
   }
   apply_more(t);
@@ -193,6 +195,13 @@ replica_output replica::transfer_to(std::optional<replica_id> to, time_point now
       && t.s.master->peers.at(*to).reluctant)
       return;
     start_transfer(t, to);
+  });
+}
+
+replica_output replica::slaves_awaited(time_point now) {
+  return handle(now, [](turn& t) {
+    if (t.s.master)
+      await_all_slaves(t);
   });
 }
 

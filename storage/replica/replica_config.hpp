@@ -42,6 +42,10 @@ struct replica_config {
   /// syncs and messages with later ones. 0 switches that off.
   duration group_delay_max{};
 
+  /// Longest time that records are kept from a slave which their commit does not need. 0
+  /// switches that off.
+  duration spare_delay_max{};
+
   /// Maximum bytes of records that are sent to a slave but not acknowledged.
   std::size_t credit_bytes = std::size_t{4} << 20;
 

@@ -2,6 +2,7 @@
 
 #include "storage/replica/beats.hpp"
 #include "storage/replica/commit.hpp"
+#include "storage/replica/spare_slaves.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -27,11 +28,10 @@ void ship_batch(
 }
 
 /// Returns the next records in memory; none when they must be read from disk.
-std::vector<record_ptr> next_batch(const turn& t, lsn first) {
+std::vector<record_ptr> next_batch(const turn& t, lsn first, lsn last) {
   constexpr auto usual_count_max = std::size_t{1'024};
   auto result = std::vector<record_ptr>{};
   auto bytes = std::size_t{0};
-  const auto last = t.s.master->group.released;
   for (auto seq = first; seq <= last && bytes < t.s.self.batch_bytes; seq = seq.next()) {
     const auto* found = t.s.log.find(seq);
     if (found == nullptr)
@@ -66,10 +66,11 @@ void refer_to_copy(turn& t, replica_id to, std::uint64_t stream, const position&
 }
 
 void fill(turn& t, replica_id to, outgoing_stream& stream) {
-  while (stream.sent < t.s.master->group.released && has_credit(stream) && !stream.reading
+  const auto last = last_for(*t.s.master, t.s.master->peers.at(to));
+  while (stream.sent < last && has_credit(stream) && !stream.reading
          && has_next(t, stream)) {
     auto first = stream.sent.next();
-    auto records = next_batch(t, first);
+    auto records = next_batch(t, first, last);
     if (records.empty()) {
       stream.reading = true;
       t.out.reads.push_back({to, stream.id, first, t.s.self.batch_bytes});
@@ -115,8 +116,9 @@ void on(turn& t, replica_id from, const subscribe& m) {
   stream.credit_bytes = m.credit_bytes;
   stream.progress_at = t.now;
   // Sent even if it is empty: the slave learns from it that its log equals the master's.
-  auto first
-    = has_credit(stream) ? next_batch(t, shared.seq.next()) : std::vector<record_ptr>{};
+  auto first = has_credit(stream)
+                 ? next_batch(t, shared.seq.next(), last_for(*t.s.master, p))
+                 : std::vector<record_ptr>{};
   ship_batch(t, from, stream, std::move(first));
   fill(t, from, stream);
 }
@@ -128,6 +130,8 @@ void on(turn& t, replica_id from, const ship_ack& m) {
   p.heard = true;
   p.match = std::max(p.match, m.acked);
   p.applied = std::max(p.applied, m.applied);
+  if (m.asks_commit)
+    await_all_slaves(t);
   if (p.stream) {
     acknowledged(*p.stream, m.acked, t.now);
     p.stream->sent = std::max(p.stream->sent, p.match);

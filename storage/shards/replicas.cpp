@@ -96,6 +96,7 @@ replica_config shards_state::config_of(const identity& who) {
   result.disk_stall = config_.disk_stall;
   result.batch_bytes = config_.batch_bytes;
   result.group_delay_max = config_.group_commit_delay;
+  result.spare_delay_max = who.shard == catalog_shard ? 0ms : config_.spare_delay;
   result.credit_bytes = config_.credit_bytes;
   result.uncommitted_bytes_max = config_.uncommitted_bytes_max;
   result.unapplied_bytes_max = config_.unapplied_bytes_max;

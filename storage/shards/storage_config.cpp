@@ -129,9 +129,14 @@ std::vector<config_key> store_keys() {
   return {
     key(
       "group_commit_delay", &c::group_commit_delay, {0ms, 100ms},
-      "Longest time that a write waits for the commit of earlier writes to its shard, so that "
-      "it shares its syncs and messages with later ones. A lone write never waits. Longer saves "
+      "Longest time that a write waits for other writes to its shard, so that they share their "
+      "syncs and messages. A lone write never waits. Longer saves "
       "CPU time under load; 0 gives the lowest latency between distant nodes."),
+    key(
+      "spare_delay", &c::spare_delay, {0ms, 100ms},
+      "Longest time that a master collects writes for a slave which their commit does not "
+      "need, such as the slower one of two. Longer saves CPU time and syncs under load. With 0, "
+      "all slaves get each write at once, so it is sooner on more disks than a majority."),
     key(
       "apply_interval", &c::apply_interval, {0ms, 10s},
       "Time that committed writes wait in memory until they are written to RocksDB together. "

@@ -60,6 +60,7 @@ struct storage_config {
   std::size_t unapplied_bytes_max = std::size_t{64} << 20;
   std::size_t move_tail_bytes = std::size_t{64} << 20;
   std::chrono::milliseconds group_commit_delay{2};
+  std::chrono::milliseconds spare_delay{20};
   std::chrono::milliseconds apply_interval{100};
   std::uint32_t apply_intervals_max = 5;
   std::size_t row_table_bytes = automatic_bytes;

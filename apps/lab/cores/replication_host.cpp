@@ -32,6 +32,7 @@ replica_config config_of(const identity& who, const replication_options& options
   result.format_after = 500ms;
   // Longer than most syncs and shorter than some, so that groups end in both ways.
   result.group_delay_max = options.one_by_one ? 0ms : options.tiny_batches ? 20ms : 2ms;
+  result.spare_delay_max = 5 * result.group_delay_max;
   if (options.tiny_batches) {
     result.batch_bytes = 300;
     result.credit_bytes = 600;

@@ -25,6 +25,7 @@ troupe_test(RING unit
     shipping_test.cpp
     slave_reads_test.cpp
     slave_test.cpp
+    spare_slaves_test.cpp
     start_test.cpp
     writes_test.cpp
   DEPS troupe::storage_log troupe::storage_replica)

@@ -33,7 +33,80 @@ struct gathering_master : replica_fixture {
   }
 };
 
+/// Clients whose writes take 1 ms to commit.
+struct returning_clients : gathering_master {
+  /// Returns how many records the last of these writes lets go.
+  std::size_t write(std::size_t count) {
+    for (; count > 0; --count)
+      out = core.write(some_write(++write_count), now);
+    return released_count();
+  }
+
+  void commit() {
+    now += 1ms;
+    const auto last = core.state().master->group.released;
+    hear(2, 2, beat_ack{1, last, lsn{0}});
+    out = core.synced_to(0, last, now);
+    acked(2, last.value());
+  }
+
+  /// Three clients have just got their answers, and nothing is gathered.
+  returning_clients() {
+    write(3);
+    commit();
+    REQUIRE(out.append_may_wait);
+    now += 1ms;
+    tick();
+    REQUIRE(released_count() == 3);
+    commit();
+  }
+
+  std::uint64_t write_count = 1;
+};
+
 } // namespace
+
+TEST_CASE_FIXTURE(returning_clients, "group_commit: clients that return share a commit") {
+  for (auto round = 0; round < 100; ++round) {
+    now += 200us;
+    REQUIRE(write(2) == 0);
+    REQUIRE(write(1) == 3);
+    commit();
+  }
+}
+
+TEST_CASE_FIXTURE(
+  returning_clients, "group_commit: they are awaited for one commit's time") {
+  const auto due = now + 1ms;
+  now += 200us;
+  CHECK(write(2) == 0);
+  REQUIRE(out.wake_at == due);
+  now = due;
+  tick();
+  CHECK(released_count() == 2);
+}
+
+TEST_CASE_FIXTURE(returning_clients, "group_commit: they are not awaited after a pause") {
+  now += 1ms;
+  CHECK(write(1) == 1);
+}
+
+TEST_CASE_FIXTURE(
+  returning_clients, "group_commit: a steady stream seldom waits in vain") {
+  REQUIRE(write(3) == 3);
+  auto wait_count = 0;
+  for (auto round = 0; round < 200; ++round) {
+    write(4);
+    commit();
+    wait_count += out.append_may_wait ? 1 : 0;
+    while (out.append_may_wait) {
+      now += 250us;
+      write(1);
+    }
+  }
+  CHECK(wait_count > 5); // It notices when the clients change.
+  CHECK(wait_count < 15);
+}
 
 TEST_CASE_FIXTURE(gathering_master, "group_commit: a lone write does not wait") {
   CHECK(released_count() == 1);

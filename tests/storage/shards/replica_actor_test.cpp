@@ -324,4 +324,19 @@ TEST_CASE("replica_actor: writes that wait for a commit become one job of the lo
   CHECK(!it.jobs[1].save);
 }
 
+TEST_CASE("replica_actor: a wait for both slaves sends the spare one its records") {
+  auto config = replica_config{};
+  config.group_delay_max = config.spare_delay_max = 100ms;
+  auto it = lone_replica{{}, config};
+  it.rule();
+  it.hear(3, 2, subscribe{6, {epoch{1}, lsn{2}}, {{epoch{1}, lsn{1}}}, 1'000'000});
+  it.posts.clear();
+  (void)it.ask({write_of(1, "put k v")});
+  const auto written = position{epoch{2}, lsn{4}};
+  (void)it.ask({data_request{2, slot{7}, data_wait{written, 1, 5s}, 9s}});
+  CHECK(it.posted<ship>() == 1);
+  (void)it.ask({data_request{3, slot{7}, data_wait{written, 2, 5s}, 9s}});
+  CHECK(it.posted<ship>() == 2);
+}
+
 } // namespace troupe::storage::test
