@@ -10,6 +10,11 @@ namespace {
 
 constexpr auto pause_max = std::uint32_t{63};
 
+// Timers can be a millisecond late, which is many commits of a fast cluster. A wait that was late
+// by the time of one commit is followed by so many without a wait.
+constexpr auto pause_for_lateness = 8;
+constexpr auto late_pause_max = duration::rep{1'000};
+
 // -- clients that return
 
 std::uint64_t returned_count(const turn& t) {
@@ -43,6 +48,14 @@ bool was_worth_waiting(const turn& t) {
   return gained * commit_time(m) > 2 * before * (t.now - m.expected.since);
 }
 
+/// @pre a record has waited, so the commit has taken some time.
+std::uint32_t pause_after_late_wait(const turn& t) {
+  const auto& m = *t.s.master;
+  const auto lateness = t.now - m.expected.since - 2 * commit_time(m);
+  return static_cast<std::uint32_t>(std::clamp(
+    pause_for_lateness * lateness / commit_time(m), duration::rep{0}, late_pause_max));
+}
+
 void stop_expecting(turn& t) {
   auto& x = t.s.master->expected;
   x.count = 0;
@@ -50,7 +63,7 @@ void stop_expecting(turn& t) {
     return;
   const auto was_worth = was_worth_waiting(t);
   x.pause = was_worth ? x.pause / 2 : std::min(2 * x.pause + 1, pause_max);
-  x.pause_left = was_worth ? 0 : x.pause / 2;
+  x.pause_left = std::max(was_worth ? 0 : x.pause / 2, pause_after_late_wait(t));
 }
 
 // -- groups
@@ -76,7 +89,9 @@ void release_group(turn& t) {
   const auto end = t.s.log.end().seq;
   if (group.released == end)
     return;
-  const auto awaits_clients = is_committed && returned_count(t) < m.expected.count;
+  // A slave that catches up can get gathered records from the disk, and so commit them.
+  const auto awaits_clients
+    = t.s.commit == group.released && returned_count(t) < m.expected.count;
   group.release_at = std::min(group.release_at, t.now + t.s.self.group_delay_max);
   if (awaits_clients)
     group.release_at = std::min(group.release_at, m.expected.since + commit_time(m));

@@ -3,14 +3,14 @@
 /// This file owns `group` and `expected` of `mastership`.
 ///
 /// A record is *released* when it may go to the disk and to the slaves. While released records
-/// are not committed, a master gathers new ones, and then releases them together. So a lone
-/// write never waits, and under load a sync on each replica serves many. No record waits for
+/// are not committed, a master gathers new ones, and then releases them together. So a write
+/// to an idle shard never waits, and under load a sync on each replica serves many. No record waits for
 /// longer than `replica_config::group_delay_max`.
 /// Source: Nagle's algorithm (RFC 896), with the commit as acknowledgement.
 ///
 /// Clients that wait for each answer would so form two groups, which take turns. Therefore, after
-/// the commit of n records, the next group waits for n more, but not for longer than that commit
-/// has taken. If such waits gain little, most commits go without one.
+/// the commit of n records, the next group waits for n more, or for as long as that commit has
+/// taken. If such waits gain little, most commits go without one.
 #pragma once
 
 #include "storage/replica/state.hpp"

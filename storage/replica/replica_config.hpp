@@ -38,8 +38,8 @@ struct replica_config {
   /// delays other messages less.
   std::size_t batch_bytes = std::size_t{256} << 10;
 
-  /// Longest time that a write waits for the commit of earlier ones, so that it shares its
-  /// syncs and messages with later ones. 0 switches that off.
+  /// Longest time that a write waits for others, so that they share their syncs and
+  /// messages. 0 switches that off.
   duration group_delay_max{};
 
   /// Longest time that records are kept from a slave which their commit does not need. 0

@@ -46,12 +46,20 @@ void plan_sharing(turn& t) {
   x.share_at = std::min(x.stalled_at, x.shared_at + t.s.self.spare_delay_max);
 }
 
-bool must_share(const turn& t) {
+/// Only a slave that is close behind can take over. And one whose disk is short of room gives
+/// no grace to records that are committed already (`full_disk.hpp`).
+bool needs_all_slaves(const turn& t) {
   const auto& m = *t.s.master;
-  // Applied records may have left the memory.
-  const auto kept_bytes = t.s.log.bytes_after(std::max(m.sparing.shared, t.s.applied));
-  return t.now >= m.sparing.share_at || t.now < m.sparing.awaited_until || m.handover
-         || kept_bytes >= t.s.self.batch_bytes;
+  return t.now < m.sparing.awaited_until || m.handover || t.s.reluctant
+         || std::ranges::any_of(
+           m.peers, [](const auto& x) { return x.second.disk != disk_level::ample; });
+}
+
+bool must_share(const turn& t) {
+  const auto& x = t.s.master->sparing;
+  return t.now >= x.share_at || needs_all_slaves(t)
+         || t.s.log.find(x.shared.next()) == nullptr
+         || t.s.log.bytes_after(x.shared) >= t.s.self.batch_bytes;
 }
 
 } // namespace

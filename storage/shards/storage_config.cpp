@@ -130,16 +130,17 @@ std::vector<config_key> store_keys() {
     key(
       "group_commit_delay", &c::group_commit_delay, {0ms, 100ms},
       "Longest time that a write waits for other writes to its shard, so that they share their "
-      "syncs and messages. A lone write never waits. Longer saves "
+      "syncs and messages. A write to an idle shard never waits. Longer saves "
       "CPU time under load; 0 gives the lowest latency between distant nodes."),
     key(
       "spare_delay", &c::spare_delay, {0ms, 100ms},
       "Longest time that a master collects writes for a slave which their commit does not "
-      "need, such as the slower one of two. Longer saves CPU time and syncs under load. With 0, "
+      "need, such as the slower one of two. A commit that takes longer than "
+      "group_commit_delay ends that time. Longer saves CPU time and syncs under load. With 0, "
       "all slaves get each write at once, so it is sooner on more disks than a majority."),
     key(
       "apply_interval", &c::apply_interval, {0ms, 10s},
-      "Time that committed writes wait in memory until they are written to RocksDB together. "
+      "Time that committed writes wait in memory until the store gets them together. "
       "They are in the log and visible to readers before that. Longer saves CPU time. It "
       "also makes failovers longer, because the new master writes the waiting changes "
       "first."),

@@ -86,6 +86,20 @@ TEST_CASE_FIXTURE(
   CHECK(released_count() == 2);
 }
 
+TEST_CASE_FIXTURE(returning_clients, "group_commit: a late timer is made up for") {
+  REQUIRE(write(2) == 0);
+  now += 10ms;
+  tick();
+  auto unhindered_count = 0;
+  for (; unhindered_count < 100; ++unhindered_count) {
+    write(2);
+    commit();
+    if (out.append_may_wait)
+      break;
+  }
+  CHECK(unhindered_count == 64);
+}
+
 TEST_CASE_FIXTURE(returning_clients, "group_commit: they are not awaited after a pause") {
   now += 1ms;
   CHECK(write(1) == 1);

@@ -113,9 +113,14 @@ TEST_CASE_FIXTURE(sparing_master, "spare_slaves: a full batch is not kept") {
   CHECK(shipped() == record_counts{{2, 1}, {3, 1}});
 }
 
-TEST_CASE_FIXTURE(sparing_master, "spare_slaves: a handover does not wait") {
+TEST_CASE_FIXTURE(
+  sparing_master, "spare_slaves: none is spare if it may soon be needed") {
   REQUIRE(write() == record_counts{{2, 1}});
-  out = core.transfer_to(replica_id{3}, now);
+  SUBCASE("in a handover") { out = core.transfer_to(replica_id{3}, now); }
+  SUBCASE("before a handover") { out = core.set_reluctant(true, now); }
+  SUBCASE("with a full disk") {
+    hear(3, 2, beat_ack{1, lsn{4}, lsn{0}, false, false, disk_level::exhausted});
+  }
   CHECK(shipped() == record_counts{{3, 1}});
 }
 
