@@ -5,6 +5,7 @@ import random
 import re
 import sys
 import time
+import urllib.request
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
@@ -22,6 +23,7 @@ MIB = 1 << 20
 VALUES = ("--bytes", 200)
 ROW_TABLE_MIB, BLOCK_CACHE_MIB = 256, 64
 BUDGET_MIB = 1_024
+EXPIRING_KEYS, LIFE_SECONDS = 1_000_000, 40
 LARGE_HASH, SMALL_HASH, FIELDS_AT_ONCE = 1_000_000, 1_000, 100
 
 
@@ -82,6 +84,15 @@ def seconds_to_return(cluster: Cluster, keys: int) -> float:
     return time.monotonic() - began
 
 
+def shrinking(cluster: Cluster, full_mib: float) -> str:
+    """The figure and the limit for databases whose keys have just gone."""
+    began = time.monotonic()
+    while (left := database_mib(cluster)) > full_mib / 10 and time.monotonic() < began + 300:
+        time.sleep(1)
+    figure = f"{left:,.0f} of {full_mib:,.0f} MiB after {time.monotonic() - began:.0f} s"
+    return f"{judged(figure, left <= full_mib / 10)} | a tenth after 300 s"
+
+
 def many_keys(build: Path, keys: int) -> Iterator[str]:
     # Without the overlap, each DEL of a connection would wait for the one before it.
     settings = {"TROUPE_LIMITS_MEMORY": f"{BUDGET_MIB} MiB", "TROUPE_RESP_OVERLAP": "all"}
@@ -98,15 +109,47 @@ def many_keys(build: Path, keys: int) -> Iterator[str]:
         if (full := database_mib(cluster)) == 0:
             fail(f"no database is found in {cluster.directory}")
         fill(build, cluster, ["DEL", "KEY"], keys)
-        deleted = time.monotonic()
-        while (left := database_mib(cluster)) > full / 10 and time.monotonic() < deleted + 300:
-            time.sleep(1)
-        figure = judged(f"{left:,.0f} of {full:,.0f} MiB after {time.monotonic() - deleted:.0f} s",
-                        left <= full / 10)
-        yield f"databases after all keys are deleted | {figure} | a tenth after 300 s"
+        yield f"databases after all keys are deleted | {shrinking(cluster, full)}"
         peak = max(peak, peak_memory_mib(cluster))
         figure = judged(f"{peak:,.0f} MiB", peak <= BUDGET_MIB)
         yield f"most memory, while writing, reading and deleting | {figure} | {BUDGET_MIB:,} MiB"
+
+
+def logged_bytes(cluster: Cluster) -> float:
+    with urllib.request.urlopen(f"http://127.0.0.1:{cluster.base + 201}/metrics", timeout=60) as x:
+        text = x.read().decode()
+    return sum(map(float, re.findall(r"(?m)^troupe_storage_log_bytes_total\S* (\S+)", text)))
+
+
+def end_of_deletions(cluster: Cluster) -> float:
+    """When the log has last grown by more than an idle node writes. No command counts the expired
+    keys that are left."""
+    last, size = None, logged_bytes(cluster)
+    began = time.time()
+    while time.time() < (last or began) + 5:
+        time.sleep(0.1)
+        before, size = size, logged_bytes(cluster)
+        if size - before > 20_000:
+            last = time.time()
+    if last is None:
+        fail("no expired key is deleted")
+    return last or began
+
+
+def expiring_keys(build: Path) -> Iterator[str]:
+    with Cluster(build / "bin" / "troupe", 1) as cluster:
+        due = int(time.time()) + LIFE_SECONDS
+        written = EXPIRING_KEYS / fill(build, cluster, (*SET, "EXAT", str(due)), EXPIRING_KEYS,
+                                       *VALUES)
+        if time.time() > due - 1:
+            fail(f"{EXPIRING_KEYS:,} keys are not written within {LIFE_SECONDS} s")
+        time.sleep(due - 1 - time.time())
+        full = database_mib(cluster)
+        deleted = EXPIRING_KEYS / (end_of_deletions(cluster) - due)
+        figure = judged(f"{deleted:,.0f} a second", deleted >= written)
+        yield (f"deleting {EXPIRING_KEYS:,} keys that expire at once | {figure} "
+               f"| no slower than writing them, {written:,.0f} a second")
+        yield f"databases after these have expired | {shrinking(cluster, full)}"
 
 
 def costs_per_field(build: Path, size: int) -> dict[str, float]:
@@ -152,8 +195,8 @@ def large_hash(build: Path) -> Iterator[str]:
 
 
 def bench_large(build: Path, rounds: int) -> str:
-    lines = ["| what | measured | at most |", "|---|---|---|"]
-    for rows in many_keys(build, key_counts(rounds)[-1]), large_hash(build):
+    lines = ["| what | measured | limit |", "|---|---|---|"]
+    for rows in many_keys(build, key_counts(rounds)[-1]), expiring_keys(build), large_hash(build):
         for row in rows:
             lines.append(f"| {row} |")
             tell(lines[-1])

@@ -2,6 +2,7 @@
 
 import contextlib
 import json
+import time
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
@@ -19,6 +20,8 @@ Server = Cluster | Redis
 
 def masters_of(cluster: Cluster) -> list[object]:
     """The flags that send each key to its master, as cluster-aware clients do."""
+    cluster.shell(1, "rebalance")  # Otherwise masters may change during the load.
+    time.sleep(3)
     ranges = json.loads(run("redis-cli", "-2", "-p", cluster.port, "--json", "cluster", "slots"))
     ports = sorted({master[1] for _, _, master, *_ in ranges})
     slots = ["0"] * SLOTS

@@ -6,9 +6,11 @@ import time
 from pathlib import Path
 from statistics import median
 
+from bars import judged
 from processes import Cluster, fail
 
 PATIENCE = 60
+SECONDS_MAX = 3
 
 
 def seconds_until(cluster: Cluster, state: str) -> float:
@@ -35,5 +37,7 @@ def bench_stopped_node(build: Path, rounds: int) -> str:
             finally:
                 os.kill(victim, signal.SIGCONT)
             seconds_until(cluster, "alive")
+    longest = judged(f"{max(times):.1f} s", max(times) <= SECONDS_MAX)
     return (f"Of three real nodes, one that was stopped with SIGSTOP was dead for both others "
-            f"after {median(times):.1f} s; the longest of {rounds} rounds took {max(times):.1f} s.")
+            f"after {median(times):.1f} s; the longest of {rounds} rounds took {longest}. "
+            f"The limit is {SECONDS_MAX} s.")
