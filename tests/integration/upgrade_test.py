@@ -5,9 +5,11 @@ format level may be lower than ours, or the same."""
 
 import json
 import os
+import re
 import subprocess
 import sys
 import time
+from pathlib import Path
 
 from local_cluster import (TIMEOUT, TROUPE, LocalClusterTest, environment, main, troupe,
                            wait_until)
@@ -16,7 +18,8 @@ from sharded_load import Load, Writer, tag_in
 
 EARLIER = os.path.realpath(os.environ.get("EARLIER_TROUPE", ""))
 CURRENT = os.path.realpath(TROUPE)
-NEWEST_LEVEL = 3
+SHARD_CONFIG = Path(__file__).resolve().parents[2] / "storage" / "model" / "shard_config.hpp"
+NEWEST_LEVEL = int(re.findall(r"newest_format = \S+\{(\d+)\}", SHARD_CONFIG.read_text("utf-8"))[0])
 NO_WAIT = environment(TROUPE_STORAGE_FORMAT_AFTER="0 s")
 YEAR_2100_MS = 4_102_444_800_000
 
