@@ -10,8 +10,8 @@ namespace {
 
 constexpr auto pause_max = std::uint32_t{63};
 
-// Timers can be a millisecond late, which is many commits of a fast cluster. A wait that was late
-// by the time of one commit is followed by so many without a wait.
+// A timer can ring 1 ms late, and a fast cluster could have made many commits in that time. For
+// each commit that was lost so, this many later commits do not wait for clients.
 constexpr auto pause_for_lateness = 8;
 constexpr auto late_pause_max = duration::rep{1'000};
 
@@ -43,7 +43,7 @@ void expect_clients(turn& t) {
 bool was_worth_waiting(const turn& t) {
   const auto& m = *t.s.master;
   const auto before = m.expected.log_end.value() - m.group.released.value();
-  // Without earlier writes, the first one has begun the wait, and is no gain of it.
+  // If nothing was gathered, the first write could have left at once. So it is no gain.
   const auto gained = returned_count(t) - (before == 0 ? 1 : 0);
   return gained * commit_time(m) > 2 * before * (t.now - m.expected.since);
 }

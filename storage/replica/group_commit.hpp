@@ -3,9 +3,9 @@
 /// This file owns `group` and `expected` of `mastership`.
 ///
 /// A record is *released* when it may go to the disk and to the slaves. While released records
-/// are not committed, a master gathers new ones, and then releases them together. So a write
-/// to an idle shard never waits, and under load a sync on each replica serves many. No record waits for
-/// longer than `replica_config::group_delay_max`.
+/// are not committed, a master gathers new ones, and then releases them together. So under
+/// load, one sync on each replica serves many writes. A write to an idle shard never waits, and
+/// no record waits for longer than `replica_config::group_delay_max`.
 /// Source: Nagle's algorithm (RFC 896), with the commit as acknowledgement.
 ///
 /// Clients that wait for each answer would so form two groups, which take turns. Therefore, after

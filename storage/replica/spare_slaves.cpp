@@ -46,8 +46,8 @@ void plan_sharing(turn& t) {
   x.share_at = std::min(x.stalled_at, x.shared_at + t.s.self.spare_delay_max);
 }
 
-/// Only a slave that is close behind can take over. And one whose disk is short of room gives
-/// no grace to records that are committed already (`full_disk.hpp`).
+/// A slave can take over the mastership only if it has nearly all records. And a slave with a full
+/// disk may refuse records that reach it after their commit (`full_disk.hpp`).
 bool needs_all_slaves(const turn& t) {
   const auto& m = *t.s.master;
   return t.now < m.sparing.awaited_until || m.handover || t.s.reluctant

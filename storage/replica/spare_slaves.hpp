@@ -7,7 +7,7 @@
 /// again. It does so after `replica_config::spare_delay_max`, or when a commit has taken
 /// `group_delay_max`. So a slave that stalls delays the writes once, by that time, and a slower
 /// slave is replaced by a faster one. A write after a pause goes to all at once.
-/// Source: the "thrifty" operation of Paxos (Moraru, Andersen, Kaminsky 2013, section 6.2).
+/// Source: the "thrifty" operation of Paxos (Moraru, Andersen, Kaminsky 2013).
 #pragma once
 
 #include "storage/replica/state.hpp"
@@ -18,8 +18,8 @@ namespace troupe::storage {
 /// @pre this replica is the master.
 void spare_slaves(turn& t);
 
-/// Somebody waits for a slave that may be spare, and will probably do so again. So no slave is
-/// spare for a while.
+/// Ships all released records to all slaves, and keeps doing so for a second. Call it when a client
+/// waits for a slave, because that client will probably wait again.
 /// @pre this replica is the master.
 void await_all_slaves(turn& t);
 
