@@ -137,12 +137,12 @@ struct awaited_export {
 
 /// The records behind `released` wait to be committed together (`group_commit.hpp`).
 struct commit_group {
-  lsn released;
-  time_point release_at = time_point::max(); ///< At the latest.
-  bool is_urgent = false;
-  time_point released_at{};
-  std::uint64_t count
-    = 0; ///< Of the records that were released then; 0 after their commit.
+  lsn released; ///< The last record that may go to the disk and to the slaves.
+  /// The waiting records are released at this time at the latest.
+  time_point release_at = time_point::max();
+  bool is_urgent = false;   ///< One of them must be released at the end of this event.
+  time_point released_at{}; ///< When the previous group was released.
+  std::uint64_t count = 0;  ///< The size of the previous group; 0 once it is committed.
 };
 
 /// The clients of the last commit, whose next writes a group waits for (`group_commit.hpp`).
@@ -157,11 +157,14 @@ struct expected_clients {
 
 /// The records behind `shared` are kept from the spare slaves (`spare_slaves.hpp`).
 struct spared_records {
-  lsn shared;
-  time_point shared_at = time_point::min();
-  time_point share_at = time_point::max();   ///< At the latest.
-  lsn commit;                                ///< The last one that was seen.
-  time_point stalled_at = time_point::max(); ///< Unless `commit` moves before.
+  lsn shared; ///< The last record that may go to all slaves.
+  time_point shared_at = time_point::min(); ///< When `shared` was set.
+  /// The spare slaves get the kept records at this time at the latest.
+  time_point share_at = time_point::max();
+  lsn commit; ///< The commit position when `stalled_at` was last planned.
+  /// If the commit position has not moved by then, a needed slave counts as stalled.
+  time_point stalled_at = time_point::max();
+  /// Until then no records are kept, because a client has waited for a spare slave.
   time_point awaited_until = time_point::min();
 };
 

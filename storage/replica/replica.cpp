@@ -198,9 +198,10 @@ replica_output replica::transfer_to(std::optional<replica_id> to, time_point now
   });
 }
 
-replica_output replica::slaves_awaited(time_point now) {
-  return handle(now, [](turn& t) {
-    if (t.s.master)
+replica_output replica::slaves_awaited(std::size_t count, time_point now) {
+  return handle(now, [&](turn& t) {
+    // The master is a part of the majority, so a commit needs one slave fewer.
+    if (t.s.master && count >= t.s.config().majority())
       await_all_slaves(t);
   });
 }

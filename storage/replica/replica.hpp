@@ -63,8 +63,8 @@ public:
   /// Hands the mastership over to `to`, or to the best slave.
   [[nodiscard]] replica_output transfer_to(std::optional<replica_id> to, time_point now);
 
-  /// A client waits for more slaves than a commit needs (`replica/spare_slaves.hpp`).
-  [[nodiscard]] replica_output slaves_awaited(time_point now);
+  /// A client waits until `count` slaves have its write (`replica/spare_slaves.hpp`).
+  [[nodiscard]] replica_output slaves_awaited(std::size_t count, time_point now);
 
   /// A reluctant replica is master only while no other one can be. As master, it hands over
   /// to a slave that is not reluctant. As slave, it stands one election timeout later than

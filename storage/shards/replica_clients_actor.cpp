@@ -108,8 +108,7 @@ void replica_shell::take_read(
 void replica_shell::take_wait(const waiting_client& from, const data_wait& what) {
   auto until = now() + std::clamp(what.patience, duration{0}, limits_.deadline_max);
   waits_.add(clients_.add(from), {what.at, what.replica_count, until});
-  if (what.replica_count >= core_->state().config().majority())
-    enqueue(core_->slaves_awaited(now()));
+  enqueue(core_->slaves_awaited(what.replica_count, now()));
 }
 
 // The answer does not wait for the commit: nodes repeat their statements.

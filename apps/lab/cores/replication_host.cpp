@@ -369,6 +369,7 @@ void replication_host::handle(const cause& why, event what) {
   reader_.publish(core_->state(), actors::wall_trust{}, nullptr);
   in_.checker->handled(*core_, out);
   in_.slots->handled(self_.who.shard, out);
+  delays_.handled(core_->state(), local_now(), out.wake_at);
   note(why);
   plan_wake(out.wake_at);
   held_.push_back(std::move(out));

@@ -4,6 +4,7 @@
 
 #include "actors/base/random.hpp"
 #include "actors/sim/disk.hpp"
+#include "apps/lab/check/delay_checker.hpp"
 #include "apps/lab/check/replication_checker.hpp"
 #include "apps/lab/check/slot_checker.hpp"
 #include "apps/lab/cores/replication_options.hpp"
@@ -210,6 +211,7 @@ private:
   bool owes_sync_ = false; // For records that were allowed to wait.
   std::uint64_t cut_ = 0;
   time_point wake_at_ = time_point::max();
+  delay_checker delays_;
 };
 
 } // namespace troupe::lab

@@ -43,7 +43,9 @@ config_set lone_config() {
 /// cannot read a row.
 class faulty_replicas final : public storage::replica_observer {
 public:
-  void started(const storage::replica&, const storage::opened_replica&) override {}
+  void started(const storage::replica& core, const storage::opened_replica&) override {
+    settings[core.state().self.who.shard] = core.state().self;
+  }
   void handled(const storage::replica& core, const storage::replica_output&) override {
     const auto shard = core.state().self.who.shard;
     ++handled_count[shard];
@@ -59,6 +61,7 @@ public:
   std::set<shard_id> throwing;
   std::optional<shard_id> unreadable;
   std::map<shard_id, int> handled_count;
+  std::map<shard_id, storage::replica_config> settings;
 };
 
 struct node_fixture {
@@ -433,6 +436,17 @@ TEST_CASE_FIXTURE(node_fixture, "node: one replica's disk that cannot be read en
   REQUIRE(ends.size() == 1);
   CHECK(render(ends.front()).ends_with("child shards: system: cannot read n1's rows"));
   CHECK(logged_count("replica is quarantined") == 0);
+}
+
+TEST_CASE_FIXTURE(node_fixture, "node: replicas get the delays of its settings") {
+  config.of<storage::storage_config>().group_commit_delay = 7ms;
+  config.of<storage::storage_config>().spare_delay = 33ms;
+  make_node();
+  subject->start();
+  system.advance(10s);
+  CHECK(replicas.settings.at(shard_id{1}).group_delay_max == 7ms);
+  CHECK(replicas.settings.at(shard_id{1}).spare_delay_max == 33ms);
+  CHECK(replicas.settings.at(shard_id{0}).spare_delay_max == 0ms); // The catalog.
 }
 
 TEST_CASE_FIXTURE(node_fixture, "node: replicas that end one after the other end it") {

@@ -128,7 +128,7 @@ TEST_CASE_FIXTURE(
   sparing_master, "spare_slaves: none is spare while clients wait for it") {
   REQUIRE(write() == record_counts{{2, 1}});
   commit_with(2);
-  SUBCASE("with WAIT") { out = core.slaves_awaited(now); }
+  SUBCASE("with WAIT") { out = core.slaves_awaited(2, now); }
   SUBCASE("with a read") { hear(3, 2, ship_ack{lsn{4}, lsn{0}, 1'000'000, true}); }
   CHECK(shipped() == record_counts{{3, 1}});
   CHECK(write() == record_counts{{2, 1}, {3, 1}});
@@ -141,6 +141,13 @@ TEST_CASE_FIXTURE(
   REQUIRE(write().size() == 2);
   commit_with(2);
   CHECK(write() == record_counts{{2, 1}});
+}
+
+TEST_CASE_FIXTURE(
+  sparing_master, "spare_slaves: WAIT for one slave leaves the other spare") {
+  REQUIRE(write() == record_counts{{2, 1}});
+  out = core.slaves_awaited(1, now);
+  CHECK(shipped().empty());
 }
 
 TEST_CASE("spare_slaves: without a delay, all slaves get each write") {
