@@ -3,6 +3,7 @@ troupe_library(NAME actors_engine
     asio_loop.cpp
     asio_queue.cpp
     asio_scheduler.cpp
+    asio_turn_end.cpp
     asio_watchdog.cpp
     behavior.cpp
     directory.cpp

@@ -4,7 +4,6 @@
 #include "actors/base/posix_thread.hpp"
 #include "actors/engine/home.hpp"
 #include "actors/engine/node_clock.hpp"
-#include "actors/engine/turn_end.hpp"
 
 #include <algorithm>
 #include <future>
@@ -13,7 +12,6 @@
 
 #include <boost/asio/post.hpp>
 #include <caf/logger.hpp>
-#include <caf/mailbox_element.hpp>
 #include <caf/scheduled_actor.hpp>
 #include <caf/scheduler/abstract_coordinator.hpp>
 
@@ -49,6 +47,13 @@ const char* name_of(const caf::resumable& job) {
 
 } // namespace
 
+event_loop::event_loop(event_loop* of_node, bool is_for_data)
+    : of_node_{of_node != nullptr ? *of_node : *this}, host_{
+                                                         is_for_data ? nullptr
+                                                                     : of_node} {
+  count_as_awake();
+}
+
 event_loop* event_loop::current() { return loop_of_thread; }
 
 boost::asio::io_context& event_loop::sockets() {
@@ -65,6 +70,7 @@ void event_loop::notify(Put put) {
   has_mail_ = true;
   if (runner_ != runner::nobody)
     return;
+  count_as_awake();
   runner_ = claim_host() ? runner::host_next : runner::thread;
   if (runner_ == runner::host_next && is_watching_)
     return;
@@ -87,6 +93,12 @@ void event_loop::at_turn_end(task what) {
     at_turn_end_.push_back(std::move(what));
   else
     post(std::move(what));
+}
+
+void event_loop::when_idle(task what, steady_clock::duration patience) {
+  TROUPE_ASSERT(current() == this && this == &of_node_);
+  when_idle_.push_back(std::move(what));
+  idle_due_ = std::min(idle_due_, steady_clock::now() + patience);
 }
 
 // A cancelled operation of a socket or timer ends with a call of its handler. Asio queues
@@ -131,6 +143,7 @@ void event_loop::release() {
     take_inbox();
     while (!jobs_.empty())
       run_next_job(steady_clock::now());
+    when_idle_.clear(); // These functions may hold actors.
     system_ = nullptr;
     fire_timers_ = nullptr;
     // Whoever spawns an actor keeps CAF's logger for its thread, and the actor system waits
@@ -152,16 +165,29 @@ event_loop* event_loop::run_turns() {
       next = run_guest();
     else if (host_ != nullptr)
       next = handle_sockets() || has_work() ? this : rest();
-    else {
-      const auto rests = !has_work();
-      const auto had_events
-        = rests && sleep_until(next_timer) ? handle_known_events() : handle_sockets();
-      is_calm_ = rests && !had_events;
-    }
+    else
+      end_data_turn(next_timer);
     if (next != this)
       return next;
   }
   return nullptr;
+}
+
+void event_loop::end_data_turn(steady_clock::time_point next_timer) {
+  // To find out that the sockets are idle takes one more system call.
+  if (!has_work() && !when_idle_.empty()) {
+    if (handle_sockets() || has_mail_) {
+      is_calm_ = false;
+      return;
+    }
+    if (are_others_asleep())
+      return end_wait_for_idle();
+  }
+  const auto rests = !has_work();
+  const auto had_events = rests && sleep_until(std::min(next_timer, idle_due_))
+                            ? handle_known_events()
+                            : handle_sockets();
+  is_calm_ = rests && !had_events;
 }
 
 void event_loop::end() {
@@ -178,6 +204,8 @@ void event_loop::run_what_is_ready() {
     run_all(list);
     now = steady_clock::now();
   };
+  if (now >= idle_due_)
+    end_wait_for_idle();
   for (auto first = true;;) {
     take_inbox();
     if (!soon_.empty())
@@ -281,14 +309,43 @@ bool event_loop::sleep_until(steady_clock::time_point due) {
       return false;
     runner_ = runner::nobody;
   }
+  count_as_asleep();
   node_clock::forget_recent();
   if (due == steady_clock::time_point::max())
     sockets_.run_one();
   else
     sockets_.run_one_until(due);
   const auto lock = std::lock_guard{mutex_};
-  runner_ = runner::thread;
+  if (std::exchange(runner_, runner::thread) == runner::nobody)
+    count_as_awake();
   return true;
+}
+
+// -- idle data loops
+
+void event_loop::count_as_awake() {
+  if (host_ == nullptr && this != &of_node_)
+    ++of_node_.awake_count_;
+}
+
+void event_loop::count_as_asleep() {
+  if (
+    this != &of_node_ && --of_node_.awake_count_ == 0
+    && of_node_.awaits_idle_.exchange(false))
+    of_node_.notify([] {});
+}
+
+/// If not, the last one that falls asleep wakes this loop.
+bool event_loop::are_others_asleep() {
+  awaits_idle_ = true;
+  return awake_count_ == 0;
+}
+
+void event_loop::end_wait_for_idle() {
+  awaits_idle_ = false;
+  idle_due_ = steady_clock::time_point::max();
+  std::ranges::move(when_idle_, std::back_inserter(at_turn_end_));
+  when_idle_.clear();
 }
 
 // -- hosts and guests
@@ -409,7 +466,8 @@ event_loops::event_loops(std::size_t count, std::size_t data_count)
     : data_count_{data_count} {
   TROUPE_ASSERT(count > 0 && data_count > 0 && (data_count == 1 || data_count < count));
   for (std::size_t i = 0; i < count; ++i)
-    all_.push_back(std::make_unique<event_loop>(i < data_count ? nullptr : &of_node()));
+    all_.push_back(
+      std::make_unique<event_loop>(i == 0 ? nullptr : &of_node(), i < data_count));
   for (std::size_t i = 0; i < count; ++i) {
     // The threads of the node and of the app swap their loops, so they share a name.
     const auto* name = i > 0 && i < data_count ? "troupe-data" : "troupe-loop";
@@ -433,18 +491,6 @@ event_loop& event_loops::next_of_app() {
   if (all_.size() == 1)
     return of_node();
   return *all_[data_count_ + next_of_app_++ % (all_.size() - data_count_)];
-}
-
-void send_at_turn_end(caf::strong_actor_ptr receiver, caf::message content) {
-  auto send = [receiver = std::move(receiver), content = std::move(content)]() mutable {
-    receiver->enqueue(
-      caf::make_mailbox_element(nullptr, caf::make_message_id(), {}, std::move(content)),
-      nullptr);
-  };
-  if (auto* loop = event_loop::current())
-    loop->at_turn_end(std::move(send));
-  else
-    send();
 }
 
 caf::execution_unit* home_for_app(event_loops* loops) {

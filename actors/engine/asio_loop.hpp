@@ -65,6 +65,11 @@ public:
   /// `post`.
   void at_turn_end(task what);
 
+  /// Runs `what` when no data loop has anything to do, or in the first turn after `patience`.
+  /// Functions that wait together run together, at the earliest of their times.
+  /// @pre called on this loop, which is the node's.
+  void when_idle(task what, std::chrono::steady_clock::duration patience);
+
   /// Runs `what` on the loop. Returns when it has run, and everything that it has cancelled
   /// or posted as well. So an object that closes its sockets in `what` can be destroyed
   /// after this call.
@@ -100,8 +105,8 @@ public:
 
   // For `event_loops`:
 
-  /// `host` may be null. No thread runs the loop yet.
-  explicit event_loop(event_loop* host) : host_{host} {}
+  /// `of_node` is null for the node's loop itself. No thread runs the loop yet.
+  event_loop(event_loop* of_node, bool is_for_data);
   event_loop(const event_loop&) = delete;
   event_loop& operator=(const event_loop&) = delete;
   ~event_loop() override = default;
@@ -131,6 +136,12 @@ private:
   bool handle_known_events();
   [[nodiscard]] bool sleep_until(std::chrono::steady_clock::time_point due);
   [[nodiscard]] bool has_work() const;
+  void end_data_turn(std::chrono::steady_clock::time_point next_timer);
+
+  void count_as_awake();
+  void count_as_asleep();
+  [[nodiscard]] bool are_others_asleep();
+  void end_wait_for_idle();
 
   [[nodiscard]] event_loop* rest();
   [[nodiscard]] event_loop* take_over();
@@ -144,6 +155,7 @@ private:
   template <class Put>
   void notify(Put put);
 
+  event_loop& of_node_;
   event_loop* const host_;             // Null for a data loop.
   boost::asio::io_context sockets_{1}; // Run by one thread at a time.
   boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work_{
@@ -156,6 +168,9 @@ private:
   std::vector<task> at_turn_end_;
   std::vector<task> running_; // A member, to reuse its memory.
   timers fire_timers_;
+  std::vector<task> when_idle_;
+  std::chrono::steady_clock::time_point idle_due_
+    = std::chrono::steady_clock::time_point::max();
   event_loop* guest_ = nullptr; // The loop to run at the end of this turn.
   /// Whether no more than one socket had something at once. None if nobody has looked since
   /// the last visit.
@@ -167,6 +182,11 @@ private:
   std::atomic<const char*> running_actor_ = nullptr;
   std::atomic<std::chrono::steady_clock::duration> long_run_min_
     = std::chrono::steady_clock::duration::max();
+
+  // For the node's loop:
+  std::atomic<int> awake_count_ = 0; // Of the other data loops.
+  std::atomic<bool> awaits_idle_
+    = false; // The last of them that falls asleep wakes this one.
 
   std::atomic<bool> has_mail_ = false; // Changed under the mutex.
   std::mutex mutex_;                   // Guards all below.

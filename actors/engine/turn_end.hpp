@@ -1,6 +1,8 @@
 /// Lets an actor collect the work of a turn of its loop, and do it in one step.
 #pragma once
 
+#include "actors/base/time.hpp"
+
 #include <caf/actor_control_block.hpp>
 #include <caf/message.hpp>
 
@@ -9,5 +11,10 @@ namespace troupe::actors {
 /// Sends `content`, without a sender, when the loop of the calling thread has no other actor
 /// left to run in this turn. Outside of loops, as in simulations, it sends at once.
 void send_at_turn_end(caf::strong_actor_ptr receiver, caf::message content);
+
+/// The same when no data loop has anything to do, or soon after `patience`.
+/// @pre the calling thread runs the node's loop, or none.
+void send_when_idle(
+  caf::strong_actor_ptr receiver, caf::message content, duration patience);
 
 } // namespace troupe::actors

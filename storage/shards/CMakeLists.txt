@@ -24,6 +24,7 @@ troupe_library(NAME storage_shards
     replica_peers_actor.cpp
     replication_waits.cpp
     restore_gate.cpp
+    round_pacer.cpp
     row_loader_actor.cpp
     waiting_answers.cpp
   COLD

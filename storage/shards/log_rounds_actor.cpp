@@ -16,6 +16,7 @@ void log_rounds::on(log_job& x) {
   auto log = find(x.shard);
   if (!log)
     return;
+  pacer_.arrived(x.save ? 0 : x.append.size());
   waiting_.push_back({std::move(log), std::move(x)});
   go_on();
 }
@@ -25,6 +26,8 @@ void log_rounds::begin_round() {
   if (is_busy_)
     return;
   metrics_.rounds.add();
+  ++round_count_;
+  pacer_.round_began(now());
   wants_round_ = false;
   is_in_round_ = true;
   round_->tasks.swap(waiting_);
@@ -76,6 +79,7 @@ void log_rounds::read_beside_round(log_task& x) {
             return self_->send(log->owner, std::move(*found));
           auto again = log_task{.log = log, .job = {}, .is_repeated = true};
           again.job.reads = {found->asked};
+          pacer_.arrived(0);
           waiting_.push_back(std::move(again));
         };
     self_->send(reader_, log_work{std::move(read), std::move(then), listener()});
@@ -126,6 +130,7 @@ void log_rounds::synced(const error& why) {
         caf::actor_cast<segment_listener>(self_), in_.room});
   if (!std::exchange(is_in_round_, false))
     return;
+  pacer_.round_ended(now());
   report_damage();
   answer();
   round_->tasks.clear();

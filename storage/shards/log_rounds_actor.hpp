@@ -4,6 +4,7 @@
 #include "storage/shards/log_io.hpp"
 #include "storage/shards/log_round.hpp"
 #include "storage/shards/log_writer_actor.hpp"
+#include "storage/shards/round_pacer.hpp"
 
 #include <atomic>
 #include <cstdint>
@@ -73,6 +74,8 @@ private:
   void go_on();
 
   // Rounds.
+  void plan_round();
+  void send_round();
   void read_beside_round(log_task& x);
   void sync();
   void written(const error& result);
@@ -104,6 +107,9 @@ private:
   std::vector<log_task> waiting_;
   bool wants_round_ = false; // Also without a job.
   bool is_round_sent_ = false;
+  bool awaits_idle_ = false; // A message will say that the data loops are idle.
+  std::uint64_t round_count_ = 0;
+  round_pacer pacer_;
   bool is_in_round_ = false;
   std::shared_ptr<log_round> round_ = std::make_shared<log_round>();
   std::optional<time_point> sync_began_;

@@ -108,7 +108,30 @@ void log_rounds::go_on() {
     errands_.pop_front();
     errand();
   }
-  // All replicas that have work in this turn of the loop join the round.
+  plan_round();
+}
+
+// Without loops, as in simulations, nothing is busy that a round could wait for.
+void log_rounds::plan_round() {
+  if (is_busy_ || is_round_sent_)
+    return;
+  const auto patience = io_ && !wants_round_ ? pacer_.patience(now()) : duration{0};
+  if (patience == duration{0})
+    return send_round();
+  if (std::exchange(awaits_idle_, true))
+    return;
+  auto then = [this, count = round_count_](const error&) {
+    awaits_idle_ = false;
+    if (count == round_count_) // Otherwise that round has begun, and the next plans anew.
+      send_round();
+  };
+  actors::send_when_idle(
+    caf::actor_cast<caf::strong_actor_ptr>(self_),
+    caf::make_message(log_work_done{then, {}}), patience);
+}
+
+// All replicas that have work in this turn of the loop join the round.
+void log_rounds::send_round() {
   if (
     !is_busy_ && (wants_round_ || !waiting_.empty())
     && !std::exchange(is_round_sent_, true))

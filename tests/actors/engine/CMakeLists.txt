@@ -17,6 +17,7 @@ troupe_test(RING actor
 
 troupe_test(RING integration ALONE "turn_watchdog"
   SOURCES
+    asio_idle_test.cpp
     asio_loop_test.cpp
     boottime_clock_test.cpp
     posix_cores_test.cpp

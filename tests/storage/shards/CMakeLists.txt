@@ -6,6 +6,7 @@ troupe_test(RING unit
     open_replica_test.cpp
     outbox_pages_test.cpp
     replica_reconciler_test.cpp
+    round_pacer_test.cpp
     shard_rows_test.cpp
     storage_config_test.cpp
     waiting_answers_test.cpp

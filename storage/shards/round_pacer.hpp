@@ -1,0 +1,35 @@
+/// Decides whether the next round of the log waits for more records.
+///
+/// Clients that wait for each answer form groups that take turns at the disk, and each group costs
+/// a sync and wakes each data loop. So a small round waits for the clients of the previous one.
+/// The log writer ends that wait as soon as the data loops are idle, so an idle node never waits.
+#pragma once
+
+#include "actors/base/time.hpp"
+
+#include <cstddef>
+
+namespace troupe::storage {
+
+class round_pacer {
+public:
+  /// A job for the next round has arrived. One without records, such as a vote, does not wait.
+  void arrived(std::size_t record_count);
+
+  void round_began(time_point now);
+  void round_ended(time_point now);
+
+  /// How long the next round may still wait; 0 if it should begin.
+  [[nodiscard]] duration patience(time_point now) const;
+
+private:
+  std::size_t waiting_count_ = 0;  // Records for the next round.
+  std::size_t job_count_ = 0;      // The jobs that have brought them.
+  std::size_t written_count_ = 0;  // Records of the latest round.
+  std::size_t expected_count_ = 0; // The next round waits until it has so many.
+  bool is_urgent_ = false;
+  time_point began_{};
+  time_point waits_until_{};
+};
+
+} // namespace troupe::storage
