@@ -173,10 +173,11 @@ asan: build-asan/build.ninja ## Run unit, actor and simulation tests with addres
 	UBSAN_OPTIONS=print_stacktrace=1 $(ctest) --test-dir build-asan -L '^(unit|actor|simulation)$$'
 
 tsan: build-tsan/build.ninja ## Run tests, and nodes with several loops, with the thread sanitizer
+	@tools/setup.sh tsan
 	cmake --build --preset tsan -j $(JOBS)
 	$(ctest) --test-dir build-tsan -L '^(unit|actor)$$'
 	$(ctest) --test-dir build-tsan -L '^integration$$' -L '^folder:(actors/engine|router/redis/port)$$' \
-	  -E '^integration: '
+	  -E '^(integration|bench): '
 	rm -f build-tsan/race.*
 	TSAN_OPTIONS=log_path=$(CURDIR)/build-tsan/race $(ctest) --test-dir build-tsan -R data_loops_test
 	@! cat build-tsan/race.* 2>/dev/null

@@ -12,6 +12,10 @@ set(TROUPE_TIMEOUT_unit 60)
 set(TROUPE_TIMEOUT_actor 120)
 set(TROUPE_TIMEOUT_simulation 1200)
 set(TROUPE_TIMEOUT_integration 600)
+if(CMAKE_CXX_FLAGS MATCHES "-fsanitize=thread") # That build runs many times slower.
+  set(TROUPE_TIMEOUT_unit 1200)
+  set(TROUPE_TIMEOUT_actor 1200)
+endif()
 
 # The share of the processor that a case needs, in quarters of a core. ctest runs with four
 # jobs for each core.

@@ -3,7 +3,7 @@
 # everything is there. Runs apt-get through sudo unless it is root already.
 #
 #   setup.sh [test] [bench]    also what tests need, or what benchmarks are compared with
-#   setup.sh run | drill | deb    also what `make run`, `make drill` or `make deb` needs
+#   setup.sh run | drill | deb | tsan    also what the target of `make` with that name needs
 #   setup.sh packages    also what `make test-packages` needs
 #   setup.sh test mediawiki    also MediaWiki, which one test of the SQL port can use
 #   setup.sh test redis-clients    also the job queues that `make test` does not run
@@ -48,13 +48,14 @@ for purpose in "$@"; do
     test) packages+=("${for_tests[@]}") ;;
     run) packages+=("${for_run[@]}") ;;
     drill) packages+=("${for_drill[@]}") ;;
+    tsan) packages+=(llvm-19) ;; # Suppressions match only names that its symbolizer has found.
     deb) packages+=(debhelper) ;;
     packages) packages+=(debhelper lintian mmdebstrap umoci skopeo) ;;
     mediawiki) packages+=("${for_mediawiki[@]}") ;;
     redis-clients) packages+=("${for_redis_clients[@]}") ;;
     bench) packages+=("${for_benchmarks[@]}") ;;
     *) echo "setup: unknown purpose '$purpose':" \
-            "run, drill, test, deb, packages, bench, mediawiki or redis-clients" >&2
+            "run, drill, test, tsan, deb, packages, bench, mediawiki or redis-clients" >&2
        exit 2 ;;
   esac
 done

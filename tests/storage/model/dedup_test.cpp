@@ -18,6 +18,13 @@ thread_local auto allocation_count = std::size_t{0};
 
 } // namespace
 
+#ifdef TROUPE_THREAD_SANITIZER
+// The sanitizer has its own operators, which call this.
+// NOLINTNEXTLINE(bugprone-reserved-identifier, readability-identifier-naming): its name.
+extern "C" void __sanitizer_malloc_hook(const volatile void*, std::size_t) {
+  ++allocation_count;
+}
+#else
 // These replace the operators of the whole program. The number of allocations in a call
 // tells how much it copies. They are not inlined, because the compiler would report their
 // malloc and free as a mismatch.
@@ -29,6 +36,7 @@ thread_local auto allocation_count = std::size_t{0};
 }
 [[gnu::noinline]] void operator delete(void* x) noexcept { std::free(x); }
 [[gnu::noinline]] void operator delete(void* x, std::size_t) noexcept { std::free(x); }
+#endif
 
 using namespace troupe;
 using namespace troupe::storage;
@@ -112,6 +120,7 @@ std::size_t work_of(std::uint64_t depth) {
   auto before = allocation_count;
   auto changes = table.apply(records);
   auto result = allocation_count - before;
+  REQUIRE(result > 0);
   CHECK(changes.clients.begin()->second->replies.size() == depth);
   return result;
 }
