@@ -122,6 +122,17 @@ TEST_CASE_FIXTURE(
   CHECK(wait_count < 15);
 }
 
+// Committed records may leave the memory, where a group is measured.
+TEST_CASE_FIXTURE(returning_clients, "group_commit: a committed record is not held") {
+  REQUIRE(write(3) == 3);
+  REQUIRE(write(1) == 0);
+  now += 1ms;
+  sync();
+  acked(2, end_of(*this).seq.value()); // It has got the last one from the disk.
+  REQUIRE(core.state().commit == end_of(*this).seq);
+  CHECK(core.state().master->group.released == end_of(*this).seq);
+}
+
 TEST_CASE_FIXTURE(gathering_master, "group_commit: a lone write does not wait") {
   CHECK(released_count() == 1);
   sync();

@@ -14,7 +14,7 @@ using record_counts = std::map<std::uint64_t, std::size_t>; // By slave.
 
 /// Both slaves have got record 4. Replica 2 has acknowledged it first, so replica 3 is spare.
 struct sparing_master : replica_fixture {
-  static replica_config settings(duration spare_delay) {
+  static replica_config settings(duration spare_delay = 20ms) {
     auto result = self();
     result.group_delay_max = 2ms;
     result.spare_delay_max = spare_delay;
@@ -23,8 +23,8 @@ struct sparing_master : replica_fixture {
     return result;
   }
 
-  explicit sparing_master(duration spare_delay = 20ms)
-      : replica_fixture{0, settings(spare_delay)} {
+  explicit sparing_master(const replica_config& config = settings())
+      : replica_fixture{0, config} {
     win();
     sync();
     for (const auto slave : {2U, 3U}) {
@@ -150,8 +150,22 @@ TEST_CASE_FIXTURE(
   CHECK(shipped().empty());
 }
 
+TEST_CASE("spare_slaves: a kept record that leaves the memory is read at once") {
+  auto config = sparing_master::settings();
+  config.tail_bytes = 0;
+  config.apply_after = 0s;
+  auto it = sparing_master{config};
+  it.out = it.core.applied_to(lsn{4}, it.now);
+  REQUIRE(it.write() == record_counts{{2, 1}});
+  it.commit_with(2);
+  it.out = it.core.applied_to(lsn{5}, it.now);
+  REQUIRE(it.out.reads.size() == 1);
+  CHECK(it.out.reads[0].to == replica_id{3});
+  CHECK(it.out.reads[0].first == lsn{5});
+}
+
 TEST_CASE("spare_slaves: without a delay, all slaves get each write") {
-  auto it = sparing_master{0ms};
+  auto it = sparing_master{sparing_master::settings(0ms)};
   CHECK(it.write() == record_counts{{2, 1}, {3, 1}});
 }
 
