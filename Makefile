@@ -176,7 +176,7 @@ tsan: build-tsan/build.ninja ## Run tests, and nodes with several loops, with th
 	@tools/setup.sh tsan
 	cmake --build --preset tsan -j $(JOBS)
 	$(ctest) --test-dir build-tsan -L '^(unit|actor)$$'
-	$(ctest) --test-dir build-tsan -L '^integration$$' -L '^folder:(actors/engine|router/redis/port)$$' \
+	$(ctest) --test-dir build-tsan -L '^integration$$' -L '^folder:(actors/engine|router/redis/port|storage/shards)$$' \
 	  -E '^(integration|bench): '
 	rm -f build-tsan/race.*
 	TSAN_OPTIONS=log_path=$(CURDIR)/build-tsan/race $(ctest) --test-dir build-tsan -R data_loops_test

@@ -27,6 +27,7 @@ void log_rounds::begin_round() {
     return;
   metrics_.rounds.add();
   ++round_count_;
+  awaits_idle_ = false;
   pacer_.round_began(now());
   wants_round_ = false;
   is_in_round_ = true;

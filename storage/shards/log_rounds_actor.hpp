@@ -107,9 +107,9 @@ private:
   std::vector<log_task> waiting_;
   bool wants_round_ = false; // Also without a job.
   bool is_round_sent_ = false;
-  bool awaits_idle_ = false; // A message will say that the data loops are idle.
+  bool awaits_idle_ = false; // A message will end the wait of the next round.
   std::uint64_t round_count_ = 0;
-  round_pacer pacer_;
+  round_pacer pacer_{config_.round_wait_max};
   bool is_in_round_ = false;
   std::shared_ptr<log_round> round_ = std::make_shared<log_round>();
   std::optional<time_point> sync_began_;

@@ -121,9 +121,11 @@ void log_rounds::plan_round() {
   if (std::exchange(awaits_idle_, true))
     return;
   auto then = [this, count = round_count_](const error&) {
+    if (count != round_count_) // That round has begun.
+      return;
     awaits_idle_ = false;
-    if (count == round_count_) // Otherwise that round has begun, and the next plans anew.
-      send_round();
+    if (!is_round_sent_) // This message was sent at the end of a turn already.
+      begin_round();
   };
   actors::send_when_idle(
     caf::actor_cast<caf::strong_actor_ptr>(self_),

@@ -36,6 +36,9 @@ struct log_writer_config {
   /// Least time between two marks of how far the log is on disk (`storage/log/synced_mark.hpp`).
   duration mark_interval = std::chrono::milliseconds{2};
 
+  /// Longest time that a round waits for more records (`round_pacer.hpp`).
+  duration round_wait_max = std::chrono::milliseconds{1};
+
   /// Whether to try io_uring, or to leave all writes to a thread.
   bool uses_ring = true;
 };

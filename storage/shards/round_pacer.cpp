@@ -1,14 +1,11 @@
 #include "storage/shards/round_pacer.hpp"
 
 #include <algorithm>
-#include <chrono>
 #include <utility>
 
 namespace troupe::storage {
 
 namespace {
-
-constexpr auto round_wait_max = duration{std::chrono::milliseconds{1}};
 
 // Jobs of this mean size are cheap for each record. Then it gains more that the disk and the loops
 // work at the same time.
@@ -31,7 +28,7 @@ void round_pacer::round_began(time_point now) {
 
 void round_pacer::round_ended(time_point now) {
   expected_count_ = written_count_ + waiting_count_;
-  waits_until_ = now + std::min(2 * (now - began_), round_wait_max);
+  waits_until_ = now + std::min(2 * (now - began_), wait_max_);
 }
 
 duration round_pacer::patience(time_point now) const {

@@ -13,6 +13,8 @@ namespace troupe::storage {
 
 class round_pacer {
 public:
+  explicit round_pacer(duration wait_max) : wait_max_{wait_max} {}
+
   /// A job for the next round has arrived. One without records, such as a vote, does not wait.
   void arrived(std::size_t record_count);
 
@@ -23,6 +25,7 @@ public:
   [[nodiscard]] duration patience(time_point now) const;
 
 private:
+  duration wait_max_;
   std::size_t waiting_count_ = 0;  // Records for the next round.
   std::size_t job_count_ = 0;      // The jobs that have brought them.
   std::size_t written_count_ = 0;  // Records of the latest round.

@@ -96,6 +96,8 @@ void shards_state::start_helpers(node_log_ptr log) {
       in_.room, in_.threads},
     log_writer_config{
       .state_after = duration{config_.beat},
+      .round_wait_max = std::min(
+        log_writer_config{}.round_wait_max, duration{config_.group_commit_delay}),
       .uses_ring = config_.log_io == log_io_mode::io_uring}));
   flusher_ = watched(spawn_waiting(make_flusher, in_.context));
   auto applying = applier_config{};

@@ -130,8 +130,9 @@ std::vector<config_key> store_keys() {
     key(
       "group_commit_delay", &c::group_commit_delay, {0ms, 100ms},
       "Longest time that a write waits for other writes to its shard, so that they share their "
-      "syncs and messages. A write to an idle shard never waits. Longer saves "
-      "CPU time under load; 0 gives the lowest latency between distant nodes."),
+      "syncs and messages. On a busy node, it may also wait up to 1 ms for writes to other "
+      "shards. On an idle node it never waits. Longer saves CPU time under load; "
+      "0 switches both waits off, and gives the lowest latency between distant nodes."),
     key(
       "spare_delay", &c::spare_delay, {0ms, 100ms},
       "Longest time that a master collects writes for a slave which their commit does not "

@@ -63,6 +63,13 @@ struct two_data_loops {
 TEST_CASE_FIXTURE(two_data_loops, "event_loop: a function waits until all are idle") {
   SUBCASE("the node's loop is busy") { make_busy(loops.of_node()); }
   SUBCASE("another one is busy") { hold_up(loops.of_data(1)); }
+  SUBCASE("another one is busy, and sockets have woken it before") {
+    for (auto i = 0; i < 5; ++i) {
+      boost::asio::post(loops.of_data(1).sockets(), [] {});
+      std::this_thread::sleep_for(10ms);
+    }
+    hold_up(loops.of_data(1));
+  }
   await_idle(1h);
   CHECK_FALSE(is_done_within(100ms));
   is_busy = false;

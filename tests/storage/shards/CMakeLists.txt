@@ -25,3 +25,7 @@ troupe_test(RING actor
     shard_actor_test.cpp
     shard_fixture.cpp
   DEPS troupe::actors_sim troupe::storage_shards)
+
+troupe_test(RING integration
+  SOURCES asio_log_pacing_test.cpp
+  DEPS troupe::actors_sim troupe::storage_shards)

@@ -21,7 +21,7 @@ struct paced_rounds {
     pacer.round_ended(now);
   }
 
-  round_pacer pacer;
+  round_pacer pacer{1ms};
   time_point now{1s};
 };
 
@@ -56,7 +56,11 @@ TEST_CASE_FIXTURE(paced_rounds, "round_pacer: a vote ends the wait of one round"
 }
 
 TEST_CASE_FIXTURE(paced_rounds, "round_pacer: large jobs do not wait") {
-  run(100, 100);
+  run(100, 0);
+  for (auto i = 0; i < 3; ++i)
+    pacer.arrived(11);
+  CHECK(pacer.patience(now) == 400us);
+  pacer.arrived(15); // The mean is 12.
   CHECK(pacer.patience(now) == 0us);
 }
 
