@@ -29,6 +29,11 @@ std::uint64_t memory_limit_of_group(const std::filesystem::path& folder) {
   return result;
 }
 
+std::uint64_t machine_memory_bytes() {
+  const auto pages = static_cast<std::uint64_t>(std::max(sysconf(_SC_PHYS_PAGES), 0L));
+  return pages * static_cast<std::uint64_t>(sysconf(_SC_PAGESIZE));
+}
+
 } // namespace
 
 std::optional<std::uint64_t> cgroup_memory_bytes(const std::string& root) {
@@ -39,12 +44,15 @@ std::optional<std::uint64_t> cgroup_memory_bytes(const std::string& root) {
   return result < unlimited ? std::optional{result} : std::nullopt;
 }
 
+std::uint64_t usable_memory_bytes() {
+  const auto all = machine_memory_bytes();
+  return std::min(all, cgroup_memory_bytes().value_or(all));
+}
+
 std::uint64_t memory_budget_bytes(std::uint64_t wanted_bytes) {
   if (wanted_bytes > 0)
     return wanted_bytes;
-  const auto pages = static_cast<std::uint64_t>(std::max(sysconf(_SC_PHYS_PAGES), 0L));
-  const auto half = pages * static_cast<std::uint64_t>(sysconf(_SC_PAGESIZE)) / 2;
-  return std::min(half, cgroup_memory_bytes().value_or(half));
+  return std::min(machine_memory_bytes() / 2, usable_memory_bytes());
 }
 
 } // namespace troupe::actors

@@ -12,6 +12,9 @@ namespace troupe::actors {
 [[nodiscard]] std::optional<std::uint64_t>
 cgroup_memory_bytes(const std::string& root = {});
 
+/// Returns the machine's memory, or the limit of the cgroup if that is less.
+[[nodiscard]] std::uint64_t usable_memory_bytes();
+
 /// Returns the node's budget of memory. `wanted_bytes` is the setting. 0 is half of the machine's
 /// memory, or the limit of the cgroup if that is less.
 [[nodiscard]] std::uint64_t memory_budget_bytes(std::uint64_t wanted_bytes);

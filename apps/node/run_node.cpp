@@ -5,11 +5,9 @@
 #include "actors/engine/asio_watchdog.hpp"
 #include "actors/engine/engine_config.hpp"
 #include "actors/engine/node_clock.hpp"
-#include "actors/engine/posix_cores.hpp"
 #include "actors/engine/system_config.hpp"
 #include "actors/limits/limits_config.hpp"
 #include "actors/limits/posix_descriptors.hpp"
-#include "actors/limits/posix_memory.hpp"
 #include "actors/net/port_budget.hpp"
 #include "actors/os/posix_disk.hpp"
 #include "apps/inject/injected_disk.hpp"
@@ -17,6 +15,7 @@
 #include "apps/inject/pause_process.hpp"
 #include "apps/migration/at_start.hpp"
 #include "apps/node/data_directory.hpp"
+#include "apps/node/effective_sizes.hpp"
 #include "apps/node/exit_codes.hpp"
 #include "apps/node/masterships.hpp"
 #include "apps/node/node.hpp"
@@ -46,7 +45,6 @@
 #include <optional>
 #include <string>
 #include <system_error>
-#include <thread>
 #include <utility>
 #include <vector>
 
@@ -272,11 +270,6 @@ struct budgets {
       found ? found->bytes : 0, config.of<actors::limits_config>().disk_reserve.bytes);
   }
 
-  static storage::memory_plan plan_caches(const actors::limits_config& x) {
-    return storage::plan_memory(
-      actors::memory_budget_bytes(x.memory.bytes), x.client_memory.bytes);
-  }
-
   actors::port_budget ports;
   storage::disk_plan space;
   storage::ballast ballast;
@@ -313,8 +306,7 @@ storage::shards_tools tools_for_shards(
 }
 
 actors::event_loops loops_of(const actors::engine_config& threads) {
-  const auto core_count
-    = threads.cores_for(std::thread::hardware_concurrency(), actors::usable_core_count());
+  const auto core_count = core_count_of(threads);
   return actors::event_loops{
     threads.loops_for(core_count), threads.data_loops_for(core_count)};
 }

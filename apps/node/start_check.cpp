@@ -4,6 +4,7 @@
 #include "actors/base/posix_log_file.hpp"
 #include "actors/os/posix_disk.hpp"
 #include "apps/node/data_directory.hpp"
+#include "apps/node/effective_sizes.hpp"
 #include "apps/node/exit_codes.hpp"
 #include "apps/node/node_config.hpp"
 #include "apps/node/parts.hpp"
@@ -77,6 +78,19 @@ void warn_of_doubtful_paths(const config_set& config) {
         to, std::generic_category().message(number));
 }
 
+/// No mistakes either, because one file may serve machines of all sizes.
+void warn_of_doubtful_sizes(const config_set& config) {
+  if (const auto doubt = doubt_about_memory(config))
+    std::cerr << "warning: " << *doubt << '\n';
+  const auto& threads = config.of<actors::engine_config>();
+  if (const auto count = threads.data_loops_for(core_count_of(threads));
+      count < threads.data_loop_count)
+    std::cerr << fmt::format(
+      "warning: engine.data_loops is {}, but the node will have {}; set engine.loops higher "
+      "than engine.data_loops\n",
+      threads.data_loop_count, count);
+}
+
 } // namespace
 
 error check_no_tilde(std::string_view key, std::string_view path) {
@@ -119,6 +133,7 @@ int run_check(const config_set& config) {
   if (const auto why = *keys ? use_kept_keys(**keys, own.data_dir) : error{})
     return conclude(why);
   warn_of_doubtful_paths(config);
+  warn_of_doubtful_sizes(config);
   std::cout << fmt::format(
     "the configuration is valid: node {} of cluster {} at {}, with its data in {}\n",
     own.name.value(), own.cluster_name,

@@ -4,7 +4,7 @@
 ///
 /// A record is *released* when it may go to the disk and to the slaves. While released records
 /// are not committed, a master gathers new ones, and then releases them together. So under
-/// load, one sync on each replica serves many writes. A write to an idle shard never waits, and
+/// load, one sync on each replica serves many writes. A write to an idle shard is not held, and
 /// no record waits for longer than `replica_config::group_delay_max`.
 /// Source: Nagle's algorithm (RFC 896), with the commit as acknowledgement.
 ///

@@ -176,6 +176,10 @@ replica_output replica::read(read_request request, time_point now) {
   return handle(now, [&](turn& t) { on_request(t, std::move(request)); });
 }
 
+replica_output replica::mark_cut(time_point now) {
+  return handle(now, [](turn& t) { on_cut(t); });
+}
+
 replica_output replica::sessions_closed(dedup_trim_record closed, time_point now) {
   return handle(now, [&](turn& t) { on_sessions_closed(t, std::move(closed)); });
 }

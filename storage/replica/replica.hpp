@@ -57,6 +57,9 @@ public:
   /// A node says which of its connections are closed.
   [[nodiscard]] replica_output sessions_closed(dedup_trim_record closed, time_point now);
 
+  /// Appends a record that changes nothing, also if writes have to wait for the store.
+  [[nodiscard]] replica_output mark_cut(time_point now);
+
   /// A request of the mover of slots. The reply of its answer is a `slot_reply`.
   [[nodiscard]] replica_output move_slots(move_request request, time_point now);
 

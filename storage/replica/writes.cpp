@@ -34,6 +34,12 @@ bool is_full(const replica_state& s) {
          || unapplied_bytes(s) > s.self.unapplied_bytes_max;
 }
 
+// During a handover the log must not grow: the next master is elected only if it has all records.
+bool may_append(const turn& t) {
+  return t.s.master && t.s.applied >= t.s.master->start && is_fresh(t.s, t.now)
+         && !t.s.master->handover;
+}
+
 /// Returns why the master cannot take a write to `in` now; `ok` when it can.
 answer_status obstacle(turn& t, slot in) {
   if (!owns(t.s, in))
@@ -329,12 +335,15 @@ void delete_expired(turn& t, const expired_rows& found) {
 }
 
 void on_sessions_closed(turn& t, dedup_trim_record closed) {
-  // During a handover the log must not grow: the next master is elected only if it has all
-  // records.
-  if (
-    t.s.master && t.s.applied >= t.s.master->start && is_fresh(t.s, t.now)
-    && !t.s.master->handover && !is_full(t.s))
+  if (may_append(t) && !is_full(t.s))
     append_own(t, std::move(closed));
+}
+
+void on_cut(turn& t) {
+  if (may_append(t))
+    append_own(
+      t,
+      dedup_trim_record{t.s.config().find(t.s.id())->node, t.s.self.incarnation, 0, {}});
 }
 
 record_ptr append_own(turn& t, record_payload payload) {

@@ -27,6 +27,7 @@ void refuse(turn& t, ticket to, answer_status why);
 /// A node says which of its connections are closed. Only a master does something about
 /// it.
 void on_sessions_closed(turn& t, dedup_trim_record closed);
+void on_cut(turn& t);
 
 /// Appends a record of this epoch. It is shipped at the end of the event.
 /// @pre this replica is the master.

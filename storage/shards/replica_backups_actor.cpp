@@ -66,9 +66,7 @@ error replica_shell::obstacle_to_cut() const {
 // The cut is a record that changes nothing. When it is committed, it proves without a clock that
 // the shard had no newer master during the pause.
 void replica_shell::mark_cut() {
-  const auto& s = core_->state();
-  auto out = core_->sessions_closed(
-    {s.config().find(s.id())->node, s.self.incarnation, 0, {}}, now());
+  auto out = core_->mark_cut(now());
   const auto at
     = out.append.empty() ? std::nullopt : std::optional{out.append.back()->at};
   enqueue(std::move(out));
@@ -106,8 +104,7 @@ void replica_shell::follow_cut() {
   if (!s.master || s.at != cut_->of_master)
     return end_cut(
       fail(ec::unreachable, fmt::format("shard {} has changed its master", shard)));
-  // At the limit, the master would refuse writes.
-  if (now() >= cut_->until || unapplied_bytes(s) > s.self.unapplied_bytes_max / 4 * 3)
+  if (now() >= cut_->until || unapplied_bytes(s) > limits_.cut_backlog_max)
     return end_cut(fail(
       ec::busy, fmt::format("the disk of shard {} has not made a copy in time", shard)));
   if (cut_->at && s.applied == cut_->at->seq && !std::exchange(cut_->is_copying, true))

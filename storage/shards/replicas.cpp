@@ -99,16 +99,19 @@ replica_config shards_state::config_of(const identity& who) {
   result.spare_delay_max = who.shard == catalog_shard ? 0ms : config_.spare_delay;
   result.credit_bytes = config_.credit_bytes;
   result.uncommitted_bytes_max = config_.uncommitted_bytes_max;
-  result.unapplied_bytes_max = config_.unapplied_bytes_max;
+  // Shards may have been added since the founding.
+  const auto share_count = std::max<std::size_t>(
+    genesis_.shard_count, replicas_.size() - replicas_.count(catalog_shard));
+  result.unapplied_bytes_max = config_.unapplied_share(share_count);
   result.apply_bytes_max
-    = std::min(result.apply_bytes_max, config_.unapplied_bytes_max / 2);
+    = std::min(result.apply_bytes_max, result.unapplied_bytes_max / 2);
   // Nodes hear of the catalog's changes when they are applied.
   result.apply_after = who.shard == catalog_shard ? 0ms : config_.apply_interval;
   result.apply_intervals_max = config_.apply_intervals_max;
   result.format_after = config_.format_after;
   result.format_at_founding = config_.format_at_founding;
   result.move_tail_bytes = config_.move_tail_bytes;
-  result.row_bytes_max = config_.row_table_bytes / genesis_.shard_count;
+  result.row_bytes_max = config_.row_table_bytes / share_count;
   result.dedup.replies = {config_.client_reply_bytes_max, config_.reply_bytes_max};
   return result;
 }
@@ -157,6 +160,9 @@ void shards_state::start_replica(const identity& who, opened_replica opened) {
   reconciler_->opened({shard, who.replica}, opened.found.damage.has_value());
   auto limits = replica_limits{};
   limits.rejoin_by_hand = config_.rejoin == rejoin_mode::manual;
+  // A cut ends before writes would have to wait. With a small share of the memory they do wait,
+  // because no backup under load would succeed otherwise.
+  limits.cut_backlog_max = config_.unapplied_share_max() / 4 * 3;
   const auto actor = watched(actors::spawn_at(
     home, self_->system(), make_replica, std::move(environment), limits, config_of(who),
     std::move(opened)));

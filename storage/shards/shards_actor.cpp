@@ -55,10 +55,11 @@ error shards_state::start(
   if (auto why = found_catalog(*log, opened))
     return why;
   start_helpers(std::move(*log));
-  for (auto& [shard, replica] : opened) {
+  // All are entered first, because each one's share of the memory follows from their number.
+  for (const auto& [shard, replica] : opened)
     replicas_[shard].from_earlier_start = !replica.second.found.damage;
+  for (auto& [shard, replica] : opened)
     start_replica(replica.first, std::move(replica.second));
-  }
   self_->send(
     in_.links, cluster::subscribe_links{caf::actor_cast<cluster::link_listener>(self_)});
   self_->send(

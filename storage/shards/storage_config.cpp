@@ -115,12 +115,15 @@ std::vector<config_key> log_and_shipping_keys() {
       "While slots are copied to another shard, their master keeps this amount of records "
       "in memory, to send their changes afterwards. If the copy falls further behind, it "
       "begins again."),
-    key.bytes(
-      "unapplied_bytes_max", &c::unapplied_bytes_max, {kib(4), gib(4)},
-      "Largest amount of committed records of a shard that its store has not applied yet. "
-      "Beyond it, clients are asked to retry their writes, and a slave makes its master "
-      "wait. Larger tolerates longer pauses of the store; smaller bounds memory. At least "
-      "storage.batch_bytes.")};
+    or_automatic(
+      &c::unapplied_bytes_max,
+      key.bytes(
+        "unapplied_bytes_max", &c::unapplied_bytes_max, {kib(4), gib(4)},
+        "Largest amount of committed records of a shard that its store has not applied yet. "
+        "Beyond it, clients are asked to retry their writes, and a slave makes its master "
+        "wait. Larger tolerates longer pauses of the store; smaller bounds memory. At least "
+        "storage.batch_bytes. auto follows limits.memory and the number of shards, from 2 to "
+        "64 MiB."))};
 }
 
 std::vector<config_key> store_keys() {
@@ -136,8 +139,9 @@ std::vector<config_key> store_keys() {
     key(
       "spare_delay", &c::spare_delay, {0ms, 100ms},
       "Longest time that a master collects writes for a slave which their commit does not "
-      "need, such as the slower one of two. A commit that takes longer than "
-      "group_commit_delay ends that time. Longer saves CPU time and syncs under load. With 0, "
+      "need, such as the slower one of two. If a commit takes longer than "
+      "group_commit_delay, that slave gets the writes at once. "
+      "Longer saves CPU time and syncs under load. With 0, "
       "all slaves get each write at once, so it is sooner on more disks than a majority."),
     key(
       "apply_interval", &c::apply_interval, {0ms, 10s},
@@ -227,7 +231,18 @@ storage_config storage_config::following(const memory_plan& plan) const {
   result.row_table_bytes = size_or(row_table_bytes, plan.row_table_bytes);
   // The other half of the buffer takes changes during a flush.
   result.unflushed_bytes_max = std::min(unflushed_bytes_max, plan.write_buffer_bytes / 2);
+  result.backlog_bytes = std::min(backlog_bytes, plan.backlog_bytes);
   return result;
+}
+
+std::size_t storage_config::unapplied_share(std::size_t share_count) const {
+  // Less would make the store's batches smaller.
+  const auto share = std::max<std::size_t>(backlog_bytes / share_count, mib(2).bytes);
+  return size_or(unapplied_bytes_max, std::min(share, unapplied_share_max()));
+}
+
+std::size_t storage_config::unapplied_share_max() const {
+  return size_or(unapplied_bytes_max, mib(64).bytes);
 }
 
 error storage_config::validate() const {
@@ -241,7 +256,7 @@ error storage_config::validate() const {
       "storage.uncommitted_bytes_max", size(uncommitted_bytes_max), size(batch_bytes),
       gib(4)),
     check_range(
-      "storage.unapplied_bytes_max", size(unapplied_bytes_max), size(batch_bytes),
+      "storage.unapplied_bytes_max", size(unapplied_share_max()), size(batch_bytes),
       gib(4)),
     check_range(
       "storage.client_reply_bytes_max", size(client_reply_bytes_max), kib(1),

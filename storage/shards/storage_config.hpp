@@ -57,7 +57,7 @@ struct storage_config {
   std::size_t batch_bytes = std::size_t{256} << 10;
   std::size_t credit_bytes = std::size_t{4} << 20;
   std::size_t uncommitted_bytes_max = std::size_t{64} << 20;
-  std::size_t unapplied_bytes_max = std::size_t{64} << 20;
+  std::size_t unapplied_bytes_max = automatic_bytes;
   std::size_t move_tail_bytes = std::size_t{64} << 20;
   std::chrono::milliseconds group_commit_delay{2};
   std::chrono::milliseconds spare_delay{20};
@@ -78,6 +78,15 @@ struct storage_config {
 
   /// No setting: `following` lowers it to half of the stores' write buffer.
   std::size_t unflushed_bytes_max = automatic_bytes;
+
+  /// No setting: `following` lowers it to that of the plan.
+  std::size_t backlog_bytes = automatic_bytes;
+
+  /// Returns `unapplied_bytes_max` for each of so many replicas.
+  [[nodiscard]] std::size_t unapplied_share(std::size_t share_count) const;
+
+  /// Returns the largest that it can be.
+  [[nodiscard]] std::size_t unapplied_share_max() const;
 
   /// Returns it with the sizes of `plan` in place of automatic ones.
   [[nodiscard]] storage_config following(const memory_plan& plan) const;

@@ -17,7 +17,12 @@ struct memory_plan {
   std::size_t row_table_bytes = std::size_t{256} << 20;
   std::size_t block_cache_bytes = std::size_t{64} << 20;
   std::size_t write_buffer_bytes = std::size_t{32} << 20;
+  /// Committed records of all shards that their stores have not applied yet.
+  std::size_t backlog_bytes = std::numeric_limits<std::size_t>::max();
 };
+
+/// What a node needs beside its clients, caches and records.
+inline constexpr auto program_bytes = std::uint64_t{128} << 20;
 
 /// `client_bytes` is the part of the budget that clients may take.
 [[nodiscard]] memory_plan
@@ -37,8 +42,10 @@ or_automatic(std::size_t Config::*member, const config_key& sized) {
   auto result = sized;
   result.range = "auto, or " + sized.range;
   result.read = [member, read = sized.read](config_set& all, std::string_view text) {
-    if (text != "auto")
-      return read(all, text);
+    if (text != "auto") {
+      const auto why = read(all, text);
+      return why ? fail(code_of(why), sentence_of(why) + "; auto is allowed, too") : why;
+    }
     all.of<Config>().*member = automatic_bytes;
     return error{};
   };

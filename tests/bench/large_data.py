@@ -23,6 +23,7 @@ MIB = 1 << 20
 VALUES = ("--bytes", 200)
 ROW_TABLE_MIB, BLOCK_CACHE_MIB = 256, 64
 BUDGET_MIB = 1_024
+SMALL_BUDGET_MIB, BULK_KEYS, BULK_BYTES, BULK_SHARDS = 512, 500_000, 2_500, 16
 EXPIRING_KEYS, LIFE_SECONDS = 1_000_000, 40
 LARGE_HASH, SMALL_HASH, FIELDS_AT_ONCE = 1_000_000, 1_000, 100
 
@@ -89,7 +90,7 @@ def shrinking(cluster: Cluster, full_mib: float) -> str:
     began = time.monotonic()
     while (left := database_mib(cluster)) > full_mib / 10 and time.monotonic() < began + 300:
         time.sleep(1)
-    figure = f"{left:,.0f} of {full_mib:,.0f} MiB after {time.monotonic() - began:.0f} s"
+    figure = f"from {full_mib:,.0f} to {left:,.0f} MiB, {time.monotonic() - began:.0f} s later"
     return f"{judged(figure, left <= full_mib / 10)} | a tenth after 300 s"
 
 
@@ -113,6 +114,17 @@ def many_keys(build: Path, keys: int) -> Iterator[str]:
         peak = max(peak, peak_memory_mib(cluster))
         figure = judged(f"{peak:,.0f} MiB", peak <= BUDGET_MIB)
         yield f"most memory, while writing, reading and deleting | {figure} | {BUDGET_MIB:,} MiB"
+
+
+def bulk_load(build: Path) -> Iterator[str]:
+    """The log takes these values faster than the stores do."""
+    settings = {"TROUPE_LIMITS_MEMORY": f"{SMALL_BUDGET_MIB} MiB"}
+    with Cluster(build / "bin" / "troupe", 1, "--shards", BULK_SHARDS, env=settings) as cluster:
+        fill(build, cluster, SET, BULK_KEYS, "--bytes", BULK_BYTES)
+        peak = peak_memory_mib(cluster)
+        yield (f"most memory, while {BULK_SHARDS} shards get {BULK_KEYS:,} values of "
+               f"{BULK_BYTES:,} bytes | {judged(f'{peak:,.0f} MiB', peak <= SMALL_BUDGET_MIB)} "
+               f"| `limits.memory` of {SMALL_BUDGET_MIB} MiB")
 
 
 def logged_bytes(cluster: Cluster) -> float:
@@ -196,7 +208,8 @@ def large_hash(build: Path) -> Iterator[str]:
 
 def bench_large(build: Path, rounds: int) -> str:
     lines = ["| what | measured | limit |", "|---|---|---|"]
-    for rows in many_keys(build, key_counts(rounds)[-1]), expiring_keys(build), large_hash(build):
+    for rows in (many_keys(build, key_counts(rounds)[-1]), bulk_load(build), expiring_keys(build),
+                 large_hash(build)):
         for row in rows:
             lines.append(f"| {row} |")
             tell(lines[-1])

@@ -87,7 +87,7 @@ def compare(name, build, rounds, options):
 def with_conditions(table, busy, rounds):
     warning = "**The machine was busy.** " if busy > BUSY else ""
     return (f"Taken on {machine()}; rounds: {rounds}. {warning}Other programs used up "
-            f"to {busy:.0%} of the CPU time.\n\n{table}")
+            f"to {busy:.1%} of the CPU time.\n\n{table}")
 
 
 def write_page(path, part, text):

@@ -133,6 +133,18 @@ class Conventions(LocalClusterTest):
                     self.fails(self.run_node(*flags, *check), 2, named)
         self.assertEqual(list(self.folder.iterdir()), [junk])
 
+    def test_a_check_warns_of_sizes_that_do_not_fit(self):
+        for flags, named in (
+                (["--limits.memory=4096GiB"], "the machine or the cgroup has only"),
+                (["--limits.memory=256MiB"], "limits.client_memory 256 MiB"),
+                (["--limits.memory=512MiB", "--storage.row_table_bytes=2GiB"], "take 2080 MiB"),
+                (["--limits.memory=1GiB", "--storage.unapplied_bytes_max=1GiB"], "writes 2048 MiB"),
+                (["--loops=3", "--engine.data_loops=9"], "is 9, but the node will have 2")):
+            self.assertRegex(self.succeeds(self.run_node("--check", *flags)).stderr,
+                             f"warning: .*{named}")
+        self.assertEqual(self.run_node("--check", "--limits.memory=512MiB").stderr, "")
+        self.fails(self.run_node("--check", "--storage.row_table_bytes=lots"), 2, "auto is allowed")
+
     def test_a_check_touches_nothing_also_beside_a_running_node(self):
         def files():
             return {x: x.stat().st_mtime_ns for x in self.folder.rglob("*")}

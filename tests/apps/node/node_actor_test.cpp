@@ -7,6 +7,7 @@
 #include "router/calls/external_calls_actor.hpp"
 #include "router/documents/admin.pb.h"
 #include "storage/replica/replica.hpp"
+#include "storage/shards/admin.pb.h"
 #include "storage/shards/storage_config.hpp"
 #include "storage/store/memory_store.hpp"
 #include "tests/support/deterministic_system.hpp"
@@ -447,6 +448,20 @@ TEST_CASE_FIXTURE(node_fixture, "node: replicas get the delays of its settings")
   CHECK(replicas.settings.at(shard_id{1}).group_delay_max == 7ms);
   CHECK(replicas.settings.at(shard_id{1}).spare_delay_max == 33ms);
   CHECK(replicas.settings.at(shard_id{0}).spare_delay_max == 0ms); // The catalog.
+}
+
+TEST_CASE_FIXTURE(asked_node_fixture, "node: replicas get their shares of its memory") {
+  config.of<storage::storage_config>().shard_count = 3;
+  config.of<storage::storage_config>().backlog_bytes = mib(30).bytes;
+  start_without({});
+  CHECK(replicas.settings.at(shard_id{1}).unapplied_bytes_max == mib(10).bytes);
+  REQUIRE(ask(storage::v1::AddShard{}));
+  CHECK(replicas.settings.at(shard_id{4}).row_bytes_max == mib(256).bytes / 4);
+  end_life();
+  make_node();
+  subject->start();
+  system.advance(10s);
+  CHECK(replicas.settings.at(shard_id{1}).unapplied_bytes_max == mib(30).bytes / 4);
 }
 
 TEST_CASE_FIXTURE(node_fixture, "node: replicas that end one after the other end it") {

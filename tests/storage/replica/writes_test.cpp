@@ -91,6 +91,7 @@ TEST_CASE("replica: a master whose store is slow refuses writes until it has cau
   CHECK(f.out.answers.at(0).status == answer_status::busy);
   f.out = f.core.sessions_closed({node_id{uuid{0, 8}}, incarnation{1}, 9, {}}, f.now);
   CHECK(f.out.append.empty());
+  CHECK(f.core.mark_cut(f.now).append.size() == 1); // A backup can begin all the same.
   f.now += 100ms;
   f.tick();
   CHECK(f.sent<beat>().size() == 2);

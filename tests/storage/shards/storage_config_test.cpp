@@ -52,5 +52,20 @@ TEST_CASE("storage_config: the promises of a founder's file go into the CONFIG r
   CHECK(timing_of(config) == shard_timing{20ms, 200ms, 100ms, 5, ack_mode::semi});
 }
 
+TEST_CASE("storage_config: the shards share the memory for unapplied records") {
+  const auto with_memory = [](byte_size budget) {
+    return storage_config{}.following(plan_memory(budget.bytes, mib(256).bytes));
+  };
+  CHECK(with_memory(gib(16)).unapplied_share(4) == mib(64).bytes);
+  CHECK(with_memory(mib(256)).unapplied_share(4) == mib(8).bytes);
+  auto config = with_memory(gib(1));
+  CHECK(config.unapplied_share(4) == mib(20).bytes);
+  CHECK(config.unapplied_share(16) == mib(5).bytes);
+  CHECK(config.unapplied_share(1'000) == mib(2).bytes);
+  config.unapplied_bytes_max = mib(100).bytes;
+  CHECK(config.unapplied_share(16) == mib(100).bytes);
+  CHECK(config.unapplied_share_max() == mib(100).bytes);
+}
+
 } // namespace
 } // namespace troupe::storage
