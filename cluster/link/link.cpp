@@ -203,8 +203,10 @@ void link::keep_alive(output& out, time_point now) {
     drop_association(out, why, now);
     return;
   }
+  // The tick that sent the last heartbeat may have been later than this one.
+  const auto quiet_max = config_.heartbeat_interval - config_.heartbeat_interval / 8;
   for (auto each : all_lanes)
-    if (now - association_->lanes[index(each)].last_sent >= config_.heartbeat_interval)
+    if (now - association_->lanes[index(each)].last_sent >= quiet_max)
       put(out, each, heartbeat{announced_}, now);
 }
 

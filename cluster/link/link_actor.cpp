@@ -21,6 +21,14 @@ namespace {
 // ended before its first message.
 constexpr std::uint64_t ticks_unused_max = 50;
 
+/// Ticks fall on multiples of their period, as the Beats of shards do. So all links of an idle
+/// node share one wake-up of its loop.
+duration until_next_tick(time_point now, const link_config& config) {
+  const auto period = duration{config.heartbeat_interval} / 2;
+  const auto longest = period + period / 2;
+  return longest - (now + longest).time_since_epoch() % period;
+}
+
 // Frames share a buffer up to this size. Beyond it, growing would copy more than it saves.
 constexpr auto shared_buffer_bytes_max = std::size_t{64} << 10;
 
@@ -136,7 +144,7 @@ void link_state::start(
     caf::actor_cast<link_actor>(self_), room_, config.frame_bytes_max);
   self_->set_down_handler([this](const caf::down_msg& x) { on(x); });
   environment_.context->clock->after(
-    self_, config_.heartbeat_interval / 2, caf::tick_atom_v);
+    self_, until_next_tick(now(), config_), caf::tick_atom_v);
 }
 
 link_state::~link_state() {
@@ -157,7 +165,7 @@ void link_state::tick() {
   if (ticks_unused_ >= ticks_unused_max)
     self_->send(owner_, link_unused{peer_});
   environment_.context->clock->after(
-    self_, config_.heartbeat_interval / 2, caf::tick_atom_v);
+    self_, until_next_tick(now(), config_), caf::tick_atom_v);
 }
 
 /// Each connection of a client reports an equal part of what waits in the link's queues.

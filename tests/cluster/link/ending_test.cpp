@@ -82,6 +82,14 @@ TEST_CASE("link: heartbeats are sent on idle lanes") {
   CHECK(out.frames.size() == 10);
 }
 
+TEST_CASE("link: a late tick does not delay the next heartbeat") {
+  auto x = link_fixture{};
+  (void)x.peer_dials(s1);
+  CHECK(x.core.tick(x.now + 203ms).frames.size() == 2);
+  CHECK(x.core.tick(x.now + 300ms).frames.empty());
+  CHECK(x.core.tick(x.now + 400ms).frames.size() == 2);
+}
+
 TEST_CASE("link: each lane needs its own heartbeats") {
   for (auto busy : {lane::control, lane::bulk}) {
     auto x = link_fixture{};
