@@ -5,9 +5,11 @@
 #include "tests/storage/store/rocksdb_world.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <filesystem>
 #include <memory>
 #include <string>
+#include <thread>
 #include <vector>
 
 #include <doctest/doctest.h>
@@ -16,6 +18,16 @@
 
 namespace troupe::test {
 namespace {
+
+template <class Condition>
+bool eventually(const Condition& holds) {
+  for (auto tries = 0; tries < 500; ++tries) {
+    if (holds())
+      return true;
+    std::this_thread::sleep_for(std::chrono::milliseconds{20});
+  }
+  return false;
+}
 
 struct filled_store : store_contract<rocksdb_world> {
   std::string noise(std::size_t bytes) {
@@ -128,9 +140,13 @@ TEST_CASE_FIXTURE(
   fs::create_hard_link(replaced, kept);
   write_each(10, [](const auto& key) { return put(key, "2"); });
   REQUIRE(rows().compact({}));
+  // RocksDB's own thread may still be deleting the file. Meanwhile, no other one touches it.
+  REQUIRE(eventually([&] { return !fs::exists(replaced); }));
   fs::create_hard_link(kept, replaced); // As if a reader had used it.
-  write_each(1, [](const auto& key) { return put(key, "3"); });
-  CHECK_FALSE(fs::exists(replaced));
+  CHECK(eventually([&] {
+    write_each(1, [](const auto& key) { return put(key, "3"); });
+    return !fs::exists(replaced);
+  }));
   CHECK(rows().get(here, "5").has_value());
 }
 
