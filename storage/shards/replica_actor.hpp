@@ -95,9 +95,6 @@ struct replica_limits {
 
   /// Whether records that only this replica has stay until an operator agrees.
   bool rejoin_by_hand = false;
-
-  /// A backup gives up its cut when more bytes of records wait for the store.
-  std::size_t cut_backlog_max = std::size_t{48} << 20;
 };
 
 class replica_shell {

@@ -17,6 +17,10 @@ namespace {
 /// How long the store may stay at the record of a cut. Meanwhile, new writes stay in memory.
 constexpr auto cut_copy_max = duration{std::chrono::seconds{30}};
 
+/// How long writes may wait for it when they have filled that memory: half of a call's default
+/// deadline. Without any wait, no backup would succeed during a bulk load.
+constexpr auto cut_refusal_max = duration{std::chrono::milliseconds{500}};
+
 } // namespace
 
 // -- cuts
@@ -104,7 +108,9 @@ void replica_shell::follow_cut() {
   if (!s.master || s.at != cut_->of_master)
     return end_cut(
       fail(ec::unreachable, fmt::format("shard {} has changed its master", shard)));
-  if (now() >= cut_->until || unapplied_bytes(s) > limits_.cut_backlog_max)
+  if (cut_->is_copying && unapplied_bytes(s) > s.self.unapplied_bytes_max)
+    cut_->until = std::min(cut_->until, now() + cut_refusal_max);
+  if (now() >= cut_->until)
     return end_cut(fail(
       ec::busy, fmt::format("the disk of shard {} has not made a copy in time", shard)));
   if (cut_->at && s.applied == cut_->at->seq && !std::exchange(cut_->is_copying, true))

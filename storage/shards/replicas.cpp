@@ -160,9 +160,6 @@ void shards_state::start_replica(const identity& who, opened_replica opened) {
   reconciler_->opened({shard, who.replica}, opened.found.damage.has_value());
   auto limits = replica_limits{};
   limits.rejoin_by_hand = config_.rejoin == rejoin_mode::manual;
-  // A cut ends before writes would have to wait. With a small share of the memory they do wait,
-  // because no backup under load would succeed otherwise.
-  limits.cut_backlog_max = config_.unapplied_share_max() / 4 * 3;
   const auto actor = watched(actors::spawn_at(
     home, self_->system(), make_replica, std::move(environment), limits, config_of(who),
     std::move(opened)));

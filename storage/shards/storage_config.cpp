@@ -105,7 +105,7 @@ std::vector<config_key> log_and_shipping_keys() {
       "credit_bytes", &c::credit_bytes, {kib(4), gib(1)},
       "Largest amount of records that a master sends to a slave without an "
       "acknowledgement. Larger keeps distant slaves busy; smaller bounds memory. At least "
-      "storage.batch_bytes."),
+      "storage.batch_bytes. The slave's storage.unapplied_bytes_max limits it, too."),
     key.bytes(
       "uncommitted_bytes_max", &c::uncommitted_bytes_max, {kib(4), gib(4)},
       "Largest amount of records that are not yet on a majority of the replicas. Beyond "

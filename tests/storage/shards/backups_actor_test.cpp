@@ -2,7 +2,10 @@
 #include "storage/shards/restore_gate.hpp"
 #include "tests/storage/shards/shard_fixture.hpp"
 
+#include <string>
 #include <utility>
+
+#include <caf/event_based_actor.hpp>
 
 namespace troupe::storage::test {
 
@@ -91,6 +94,43 @@ TEST_CASE_FIXTURE(
   asked.receive(
     [](const copy_answer& x) { CHECK(std::holds_alternative<copy_piece>(x.what)); },
     [](const error& why) { FAIL(render(why)); });
+}
+
+TEST_CASE_FIXTURE(
+  backed_up_shard, "cut: a slow copy ends when writes have waited for half a second") {
+  const auto silent = system.spawn([](caf::event_based_actor* self) -> caf::behavior {
+    self->set_default_handler(caf::skip);
+    return {[](caf::tick_atom) {}};
+  });
+  adjust = [&](replica_environment& environment, replica_config& config) {
+    environment.copies = caf::actor_cast<copy_source_actor>(silent);
+    config.unapplied_bytes_max = 1'000;
+  };
+  for (std::uint64_t i = 1; i <= 3; ++i) {
+    kill(i);
+    start(i);
+  }
+  master = elect();
+  const auto pass = [&](duration time) {
+    for (; time > 0s; time -= 50ms)
+      system.advance(50ms);
+  };
+  pass(1s);
+  REQUIRE(cut_step_of(7, cut_step::pause));
+  auto asked = system.self()->request(
+    nodes.at(master).replica, caf::infinite, cut_request{7, cut_step::copy, 50ms});
+  pass(3s);
+  const auto large = write_of(++request_count, "put k " + std::string(1'000, 'v'));
+  REQUIRE(answer_to(master, large).status == answer_status::ok);
+  pass(450ms);
+  CHECK(client_write() == answer_status::busy);
+  pass(150ms);
+  --request_count;
+  REQUIRE(client_write() == answer_status::ok);
+  asked.receive(
+    [](const cut_reply&) { FAIL("it has made a copy"); },
+    [](const error& why) { CHECK(why == ec::busy); });
+  caf::anon_send_exit(silent, caf::exit_reason::kill);
 }
 
 TEST_CASE_FIXTURE(backed_up_shard, "cut: a master without a majority makes no copy") {

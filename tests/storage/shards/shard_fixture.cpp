@@ -90,6 +90,8 @@ void shard_fixture::start(std::uint64_t number) {
   config.who = replica_number(number);
   config.incarnation = x.incarnation;
   config.seed = 100 * number + x.incarnation.value();
+  if (adjust)
+    adjust(environment, config);
   x.replica = spawn_on(x, make_replica, environment, limits, config, std::move(*opened));
   system.settle();
 }

@@ -12,6 +12,7 @@
 #include "tests/storage/replica/data_samples.hpp"
 #include "tests/support/test_context.hpp"
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <set>
@@ -45,6 +46,8 @@ public:
   memory_copies copies;
   node_log_config log_config;
   replica_limits limits;
+  /// Changes what the replicas get that start from now on.
+  std::function<void(replica_environment&, replica_config&)> adjust;
   std::map<std::uint64_t, node> nodes;
   std::set<std::pair<std::uint64_t, std::uint64_t>> cut; ///< From, to.
   std::size_t posts = 0;
