@@ -72,6 +72,9 @@ void lifecycle_state::start(
 }
 
 void lifecycle_state::become(node_phase phase) {
+  // News arrives until the process has ended. A service manager must not see a successful start.
+  if (has_given_up_ && phase == node_phase::ready)
+    return;
   phase_ = phase;
   became_at_ = context_->clock->now();
   config_.entered(phase);
@@ -79,6 +82,7 @@ void lifecycle_state::become(node_phase phase) {
 }
 
 void lifecycle_state::give_up(const error& why) {
+  has_given_up_ = true;
   context_->log.error("the node cannot live", "why", render(why));
   config_.ended(why);
 }

@@ -146,6 +146,7 @@ private:
   lifecycle_config config_;
   std::deque<actors::child_spec> to_add_;
   node_phase phase_ = node_phase::founding;
+  bool has_given_up_ = false;
   std::optional<cluster::charter> charter_;
   time_point became_at_;            // When `phase_` last changed.
   std::map<node_id, rival> rivals_; // Only members that are present.

@@ -33,6 +33,11 @@ void agreement_check::compare(std::size_t service_count) {
   answers_missing_ = (comparisons.size() + 1) * in_.machines->size();
   for (const auto& x : *in_.machines) {
     auto& of = *x;
+    if (!of.up()) {
+      answers_missing_ -= comparisons.size() + 1;
+      disagreements_.push_back("views: " + of.name() + " does not run");
+      continue;
+    }
     const auto failed = [this, &of](const error& why) {
       --answers_missing_;
       disagreements_.push_back(

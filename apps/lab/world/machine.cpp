@@ -49,12 +49,15 @@ void machine::boot() {
     });
   auto ended = [this, gate = next->gate](const error& why) {
     // An actor of the node calls this. The rest must wait until its step is over.
-    in_.engine->after({}, [this, gate, why] {
+    in_.engine->after({}, [this, gate, why, was_ready = ready()] {
       if (!gate->alive)
         return;
       trace("ended", why ? render(why) : "left");
+      const auto is_falsely_ready = why == ec::stale_incarnation && !was_ready && ready();
       crash(crash_kind::process);
-      in_.ended(why);
+      in_.ended(
+        is_falsely_ready ? fail(ec::wrong_state, "it became ready after its refusal")
+                         : why);
     });
   };
   next->node.emplace(

@@ -288,9 +288,14 @@ sim_result node_world::run() {
 
 // -- the second phase
 
-bool node_world::must_be_ready() {
-  const auto ready = run_until(engine_.now() + ready_within, [this] {
-    return std::ranges::all_of(machines_, &machine::ready)
+bool node_world::must_be_ready(duration lasting) {
+  auto since = engine_.now();
+  const auto ready = run_until(engine_.now() + ready_within, [&] {
+    if (!std::ranges::all_of(machines_, &machine::ready)) {
+      since = engine_.now();
+      return false;
+    }
+    return engine_.now() - since >= lasting
            && groups_.shards().size() > options_.shard_count; // The catalog is one more.
   });
   if (!ready && violations_.empty())
@@ -321,7 +326,8 @@ bool node_world::must_survive_hidden_damage() {
   if (away == duration::zero())
     return true;
   run_until(engine_.now() + away, [] { return false; });
-  return violations_.empty() && must_be_ready() && must_write();
+  // An old copy may hear of its later incarnation just after it has become ready, and end again.
+  return violations_.empty() && must_be_ready(1s) && must_write();
 }
 
 bool node_world::must_rest() {

@@ -67,7 +67,7 @@ private:
   bool run_until(duration end, Done done);
 
   // The second phase. Each returns whether the run can continue.
-  bool must_be_ready();
+  bool must_be_ready(duration lasting = {});
   bool must_write();
   bool must_survive_hidden_damage();
   bool must_rest();

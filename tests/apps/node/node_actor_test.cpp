@@ -1,5 +1,6 @@
 /// A node of one, as actors: how it comes to life and how it ends.
 #include "actors/sim/disk.hpp"
+#include "apps/node/lifecycle_actor.hpp"
 #include "apps/node/node.hpp"
 #include "apps/node/node_config.hpp"
 #include "monitor/alerts/alerts.pb.h"
@@ -14,6 +15,7 @@
 #include "tests/support/inprocess_transport.hpp"
 
 #include <algorithm>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -92,8 +94,7 @@ struct node_fixture {
       config, *identity,
       [this](const service_environment& x) {
         environment = x;
-        if (leaves_early)
-          subject->leave();
+        while_joining();
         return services;
       },
       [this](const error& why) { ends.push_back(why); });
@@ -139,7 +140,7 @@ struct node_fixture {
   std::vector<parts::part> part_list = node_parts();
   std::vector<router::service_definition> services;
   std::optional<service_environment> environment;
-  bool leaves_early = false; ///< While it joins.
+  std::function<void()> while_joining = [] {};
   std::vector<router::external_answer> heard;
   std::vector<error> ends;
   faulty_replicas replicas;
@@ -296,13 +297,29 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(node_fixture, "node: asked to leave while it joins it is never ready") {
-  leaves_early = true;
+  while_joining = [&] { subject->leave(); };
   make_node();
   subject->start();
   system.advance(10s);
   REQUIRE(ends.size() == 1);
   CHECK_FALSE(ends.front());
   CHECK(subject->phase() == node_phase::leaving);
+}
+
+TEST_CASE_FIXTURE(node_fixture, "node: refused as an old copy it is never ready") {
+  while_joining = [&] {
+    auto news = cluster::member_news{};
+    news.what = cluster::member_event::outlived;
+    news.about.state = cluster::member_state::dead;
+    caf::anon_send(subject->board().get<lifecycle_actor>(), news);
+  };
+  make_node();
+  subject->start();
+  system.advance(1s);
+  REQUIRE(ends.size() == 1);
+  CHECK(ends[0] == ec::stale_incarnation);
+  CHECK(logged_count("phase=joining") == 1);
+  CHECK(logged_count("phase=ready") == 0);
 }
 
 TEST_CASE_FIXTURE(node_fixture, "node: clients outside call its services") {
