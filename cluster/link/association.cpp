@@ -93,12 +93,12 @@ bool link::is_rival(const link_offer& offer) const {
 }
 
 error link::judge_copy(const link_offer& offer) const {
-  if (!known_)
+  if (!latest_)
     return {};
-  if (offer.peer.incarnation < known_->incarnation)
+  if (offer.peer.incarnation < latest_->incarnation)
     return refuse_copy(
-      offer.peer, copy_sign::ended, to_string(known_->incarnation) + " is known here");
-  if (offer.peer.incarnation == known_->incarnation && offer.process != known_process_)
+      offer.peer, copy_sign::ended, to_string(latest_->incarnation) + " is known here");
+  if (offer.peer.incarnation == latest_->incarnation && offer.process != latest_->process)
     return refuse_copy(
       offer.peer, copy_sign::used_twice, "the other process is known here");
   if (!is_rival(offer))
@@ -187,7 +187,7 @@ void link::come_up(output& out, time_point now) {
   if (!known_ || known_->incarnation != association_->peer.incarnation)
     rival_since_.reset();
   known_ = association_->peer;
-  known_process_ = association_->process;
+  latest_ = {known_->incarnation, association_->process};
   known_version_ = association_->version;
   association_->up = true;
   told_up_ = true;

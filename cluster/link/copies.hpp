@@ -20,6 +20,12 @@ enum class copy_sign : std::uint8_t {
   still_lives, ///< An earlier incarnation still answers, at another address.
 };
 
+/// Tells a process from one that runs with a copy of its data directory.
+struct process_mark {
+  troupe::incarnation incarnation;
+  std::uint64_t process = 0;
+};
+
 /// `detail` is appended to the sentence.
 [[nodiscard]] error
 refuse_copy(const peer_identity& who, copy_sign sign, const std::string& detail);

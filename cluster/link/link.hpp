@@ -43,6 +43,7 @@
 #include "actors/base/random.hpp"
 #include "actors/base/time.hpp"
 #include "actors/remote/transport.hpp"
+#include "cluster/link/copies.hpp"
 #include "cluster/link/events.hpp"
 #include "cluster/link/frame.hpp"
 #include "cluster/link/handshake.hpp"
@@ -181,6 +182,9 @@ public:
   /// Sets the address at which the peer can be dialled.
   void moved(std::string address) { address_ = std::move(address); }
 
+  /// Sets the process that an earlier link with this peer has reached last.
+  void remember(const std::optional<process_mark>& latest) { latest_ = latest; }
+
   /// Sets the cluster that this process belongs to.
   void joined(cluster_id cluster) { self_.cluster = cluster; }
 
@@ -307,7 +311,7 @@ private:
 
   std::optional<live_association> association_;
   std::optional<peer_identity> known_;
-  std::uint64_t known_process_ = 0;
+  std::optional<process_mark> latest_;
   std::uint32_t known_version_ = 0;
   std::optional<time_point> rival_since_; // When `is_rival` was true first.
   bool told_up_ = false;                  // `up` was reported, and `down` not yet.

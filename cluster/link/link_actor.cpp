@@ -481,12 +481,13 @@ void link_state::on(const caf::down_msg& x) {
 link_actor::behavior_type make_link(
   link_actor::stateful_pointer<link_state> self, const link_environment* environment,
   const link_config& config, const local_identity& local, node_id peer,
-  const std::string& address, random_source random, link_owner_actor owner) {
+  const std::string& address, const std::optional<process_mark>& latest,
+  random_source random, link_owner_actor owner) {
   actors::install_defaults(self, environment->context);
   auto* state = &self->state;
-  state->start(
-    *environment, config, link{config, local, peer, address, random}, peer,
-    std::move(owner));
+  auto core = link{config, local, peer, address, random};
+  core.remember(latest);
+  state->start(*environment, config, std::move(core), peer, std::move(owner));
   return {
     [state](actors::received& x) { state->on(x); },
     [state](link_carry) { state->carry(); },

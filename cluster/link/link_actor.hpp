@@ -227,7 +227,8 @@ private:
 link_actor::behavior_type make_link(
   link_actor::stateful_pointer<link_state> self, const link_environment* environment,
   const link_config& config, const local_identity& local, node_id peer,
-  const std::string& address, random_source random, link_owner_actor owner);
+  const std::string& address, const std::optional<process_mark>& latest,
+  random_source random, link_owner_actor owner);
 
 } // namespace troupe::cluster
 

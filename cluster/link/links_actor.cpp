@@ -178,6 +178,7 @@ void links_state::on(const peer_died& x) {
 
 void links_state::on(const peer_forgotten& x) {
   addresses_.erase(x.peer);
+  latest_processes_.erase(x.peer);
   for (const auto& [owner, peers] : pins_)
     unpin(owner, x.peer);
 }
@@ -240,10 +241,12 @@ links_state::peer_entry& links_state::entry_of(const node_id& peer) {
   if (is_new) {
     if (auto known = addresses_.find(peer); known != addresses_.end())
       entry.address = known->second;
+    if (auto known = latest_processes_.find(peer); known != latest_processes_.end())
+      entry.latest = known->second;
     entry.identity.id = peer;
     entry.link = self_->spawn(
       make_link, environment_, config_, greeter_->self(), peer, entry.address,
-      random_->fork(), caf::actor_cast<link_owner_actor>(self_));
+      entry.latest, random_->fork(), caf::actor_cast<link_owner_actor>(self_));
     if (announced_)
       self_->send(entry.link, atom::announce_v);
     if (is_pinned(peer))
@@ -274,6 +277,11 @@ void links_state::on(const link_report& x) {
     found->second.up = is_up(x.news.kind);
     found->second.leaving = x.news.kind == link::news_kind::leaving;
     address = found->second.address;
+    auto& entry = found->second;
+    if (
+      entry.up && entry.offered && entry.offered->incarnation == x.news.peer.incarnation
+      && (!entry.latest || entry.latest->incarnation < x.news.peer.incarnation))
+      entry.latest = entry.offered;
   }
   settle_contacts(x.peer, x.news);
   fan_out({x.news.kind, x.news.peer, address, x.news.why, x.news.silent_for});
@@ -455,6 +463,8 @@ void links_state::offer(const greeter::ready& x) {
   auto& peer = entry_of(x.offer.peer.id);
   if (!x.offer.address.empty() && !peer.up) // Else it may be a clone, which is refused.
     peer.address = x.offer.address;
+  if (!peer.offered || peer.offered->incarnation != x.offer.peer.incarnation)
+    peer.offered = {x.offer.peer.incarnation, x.offer.process};
   self_->send(peer.link, link_offered{open.mapped().connection, x.offer});
   auto waiting = contacts_.find(x.offer.association);
   if (waiting == contacts_.end())

@@ -4,16 +4,27 @@
 #include "router/data/parts.hpp"
 #include "storage/shards/messages.hpp"
 
+#include <chrono>
+#include <cstdint>
+
 namespace troupe::router {
 
 namespace {
+
+/// An old copy of the data directory can repeat an incarnation unnoticed. With the same numbers,
+/// masters would answer its writes with the replies to earlier ones, and not execute them.
+std::uint64_t first_session_at(wall_point now) {
+  const auto count = now.time_since_epoch() / std::chrono::microseconds{1};
+  return count > 0 ? static_cast<std::uint64_t>(count) : 1;
+}
 
 /// Objects that the actors share with the ports.
 struct data_tools {
   explicit data_tools(const parts::environment& in)
       : sessions{
         in.board->get<cluster::stored_identity>().id,
-        in.board->get<cluster::stored_identity>().incarnation} {}
+        in.board->get<cluster::stored_identity>().incarnation,
+        first_session_at(in.context.clock->wall_time())} {}
 
   void release() {
     board.clear();

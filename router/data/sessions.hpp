@@ -57,8 +57,9 @@ private:
 /// The sessions of one incarnation of a node. Thread-safe.
 class session_book {
 public:
-  session_book(const node_id& node, troupe::incarnation incarnation)
-      : node_{node}, incarnation_{incarnation} {}
+  session_book(
+    const node_id& node, troupe::incarnation incarnation, std::uint64_t first = 1)
+      : node_{node}, incarnation_{incarnation}, next_{first} {}
   session_book(const session_book&) = delete;
   session_book& operator=(const session_book&) = delete;
 
@@ -87,7 +88,7 @@ private:
   incarnation incarnation_;
   mutable std::mutex mutex_;
   std::set<std::uint64_t> open_;
-  std::uint64_t next_ = 1;
+  std::uint64_t next_;
   std::uint64_t stated_version_ = 0;
   std::uint64_t stated_below_ = 0;
   std::uint64_t version_ = 1;

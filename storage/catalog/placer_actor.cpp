@@ -18,7 +18,7 @@ using namespace std::chrono_literals;
 // Shorter than `placer_config::answer_within`.
 constexpr auto request_deadline = 5s;
 
-// The placer writes as a client of its own. Ports number their connections from 1 and
+// The placer writes as a client of its own. Ports number their connections upwards and
 // close those below a bound. This one ends only with the node's incarnation.
 constexpr auto connection = std::uint64_t{1} << 63;
 

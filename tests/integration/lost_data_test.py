@@ -300,6 +300,29 @@ class LostDataTest(LocalClusterTest):
     def test_an_incarnation_is_not_used_twice(self):
         self.is_rebuilt_after_a_rollback(restarts=True)
 
+    def test_writes_through_an_unnoticed_old_copy_are_executed(self):
+        n3 = self.begin(3)[2]
+        copy = self.copy_of(n3)
+        self.kill("n3")
+
+        def count():
+            starts = self.log_of("n3").count("phase=ready")
+            self.start("n3")
+            self.eventually(lambda: self.log_of("n3").count("phase=ready") > starts, "n3 is ready")
+            self.becomes_whole()
+            with Connection(n3["resp"]) as client:
+                reply = client.command("INCR", "count")
+                self.kill("n3")  # Its session stays open.
+                return reply
+
+        self.assertEqual(count(), 1)
+        self.kill("n1", "n2")  # So they forget the process.
+        self.roll_back(n3, copy)
+        self.start("n1")
+        self.start("n2")
+        self.write(1, 2)
+        self.assertEqual(count(), 2)
+
     def test_a_clone_is_refused_and_does_not_vote(self):
         n1, n2, n3 = self.begin(3)
         copy = self.copy_of(n3)

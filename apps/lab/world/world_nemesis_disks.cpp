@@ -63,6 +63,8 @@ bool world_nemesis::rollback(blow& x) {
 void world_nemesis::hide_damage(blow& x, std::function<void()> damage) {
   hidden_damage_ = std::move(damage);
   hidden_pause_ = x.random.between(duration{}, duration{std::chrono::seconds{3}});
+  if (x.random.chance(0.3)) // Meanwhile, the others end their links with the node.
+    hidden_pause_ += std::chrono::seconds{10};
 }
 
 duration world_nemesis::cause_hidden_damage() {

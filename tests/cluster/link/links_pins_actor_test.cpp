@@ -13,6 +13,34 @@ TEST_CASE_FIXTURE(fixture, "links_actor: an unused link closes, a pinned one sta
   CHECK(links_of_a() == 0);
 }
 
+TEST_CASE_FIXTURE(
+  fixture, "links_actor: a member's process is known after its link has ended") {
+  meet();
+  caf::anon_send(a.links, peer_moved{b.id, b.address});
+  kill(b);
+  system.advance(2min);
+  REQUIRE(links_of_a() == 0);
+  const auto start_b = [&](std::uint64_t number) {
+    const auto who
+      = peer_identity{b.id, node_name{"n2"}, incarnation{number}, link_role::node};
+    b.links = system.spawn(
+      make_links, &b.environment, link_config{},
+      local_identity{"mall", {}, who, b.address, 7}, random_source{7});
+    REQUIRE(ask<std::string>(b.links, listen_at{b.address}));
+    return ask_for<peer_identity>(1min, b.links, contact{a.address});
+  };
+  SUBCASE("another one with its incarnation is refused") {
+    const auto met = start_b(1);
+    REQUIRE_FALSE(met);
+    CHECK(met.error() == ec::stale_incarnation);
+  }
+  SUBCASE("the next incarnation is accepted") { CHECK(start_b(2)); }
+  SUBCASE("until the member is reclaimed") {
+    caf::anon_send(a.links, peer_forgotten{b.id});
+    CHECK(start_b(1));
+  }
+}
+
 TEST_CASE_FIXTURE(fixture, "links_actor: a pin ends with its owner, however often sent") {
   meet();
   auto one = system.spawn(make_pinner, a.links, b.id);
