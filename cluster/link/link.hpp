@@ -184,6 +184,7 @@ public:
 
   /// Sets the process that an earlier link with this peer has reached last.
   void remember(const std::optional<process_mark>& latest) { latest_ = latest; }
+  [[nodiscard]] const std::optional<process_mark>& latest() const { return latest_; }
 
   /// Sets the cluster that this process belongs to.
   void joined(cluster_id cluster) { self_.cluster = cluster; }

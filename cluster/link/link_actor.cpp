@@ -132,11 +132,16 @@ link_metrics::link_metrics(metrics_registry& registry)
 
 void link_state::start(
   const link_environment& environment, const link_config& config, link core, node_id peer,
-  link_owner_actor owner) {
+  std::shared_ptr<latest_process> latest, link_owner_actor owner) {
   environment_ = environment;
   config_ = config;
   core_.emplace(std::move(core));
   peer_ = peer;
+  latest_ = std::move(latest);
+  {
+    const auto lock = std::scoped_lock{latest_->mutex};
+    core_->remember(latest_->mark);
+  }
   owner_ = std::move(owner);
   metrics_.emplace(*environment.context->metrics);
   room_ = std::make_shared<send_room>(config.queue_bytes_max);
@@ -399,6 +404,10 @@ void link_state::tell(const link::news& x) {
   if (x.kind == link::news_kind::down)
     references_.end_all(x.why);
   carrier_->version_is(core_->version());
+  if (x.kind == link::news_kind::up) {
+    const auto lock = std::scoped_lock{latest_->mutex};
+    latest_->mark = core_->latest();
+  }
   self_->send(owner_, link_report{peer_, x});
 }
 
@@ -481,13 +490,13 @@ void link_state::on(const caf::down_msg& x) {
 link_actor::behavior_type make_link(
   link_actor::stateful_pointer<link_state> self, const link_environment* environment,
   const link_config& config, const local_identity& local, node_id peer,
-  const std::string& address, const std::optional<process_mark>& latest,
+  const std::string& address, std::shared_ptr<latest_process> latest,
   random_source random, link_owner_actor owner) {
   actors::install_defaults(self, environment->context);
   auto* state = &self->state;
-  auto core = link{config, local, peer, address, random};
-  core.remember(latest);
-  state->start(*environment, config, std::move(core), peer, std::move(owner));
+  state->start(
+    *environment, config, link{config, local, peer, address, random}, peer,
+    std::move(latest), std::move(owner));
   return {
     [state](actors::received& x) { state->on(x); },
     [state](link_carry) { state->carry(); },

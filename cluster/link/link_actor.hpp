@@ -20,6 +20,7 @@
 #include <deque>
 #include <map>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <string>
 #include <vector>
@@ -39,6 +40,12 @@ struct link_environment {
   const actors::message_codecs* codecs = nullptr;
   actors::directory* directory = nullptr;
   std::shared_ptr<parts::troubles> troubles{}; ///< May be null.
+};
+
+/// The process of a peer that was accepted last. It passes from one link actor to the next.
+struct latest_process {
+  std::mutex mutex;
+  std::optional<process_mark> mark;
 };
 
 /// Offers a connection to the link actor of its peer.
@@ -152,7 +159,7 @@ public:
 
   void start(
     const link_environment& environment, const link_config& config, link core,
-    node_id peer, link_owner_actor owner);
+    node_id peer, std::shared_ptr<latest_process> latest, link_owner_actor owner);
 
   void on(actors::received& x);
   void on(const actors::disconnected& x);
@@ -204,6 +211,7 @@ private:
   link_environment environment_;
   std::optional<link> core_;
   node_id peer_;
+  std::shared_ptr<latest_process> latest_;
   bool serves_client_ = false;
   actors::peer_proof who_; // What the peer has proven.
   link_owner_actor owner_;
@@ -227,7 +235,7 @@ private:
 link_actor::behavior_type make_link(
   link_actor::stateful_pointer<link_state> self, const link_environment* environment,
   const link_config& config, const local_identity& local, node_id peer,
-  const std::string& address, const std::optional<process_mark>& latest,
+  const std::string& address, std::shared_ptr<latest_process> latest,
   random_source random, link_owner_actor owner);
 
 } // namespace troupe::cluster

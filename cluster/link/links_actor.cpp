@@ -277,11 +277,6 @@ void links_state::on(const link_report& x) {
     found->second.up = is_up(x.news.kind);
     found->second.leaving = x.news.kind == link::news_kind::leaving;
     address = found->second.address;
-    auto& entry = found->second;
-    if (
-      entry.up && entry.offered && entry.offered->incarnation == x.news.peer.incarnation
-      && (!entry.latest || entry.latest->incarnation < x.news.peer.incarnation))
-      entry.latest = entry.offered;
   }
   settle_contacts(x.peer, x.news);
   fan_out({x.news.kind, x.news.peer, address, x.news.why, x.news.silent_for});
@@ -302,6 +297,8 @@ void links_state::on(const caf::down_msg& x) {
   auto actor = link_actors_.extract(x.source);
   if (!actor.empty())
     if (auto peer = peers_.extract(actor.mapped()); !peer.empty()) {
+      if (addresses_.contains(peer.key()))
+        latest_processes_[peer.key()] = peer.mapped().latest;
       if (peer.mapped().up)
         fan_out(
           {link::news_kind::down, peer.mapped().identity, peer.mapped().address,
@@ -463,8 +460,6 @@ void links_state::offer(const greeter::ready& x) {
   auto& peer = entry_of(x.offer.peer.id);
   if (!x.offer.address.empty() && !peer.up) // Else it may be a clone, which is refused.
     peer.address = x.offer.address;
-  if (!peer.offered || peer.offered->incarnation != x.offer.peer.incarnation)
-    peer.offered = {x.offer.peer.incarnation, x.offer.process};
   self_->send(peer.link, link_offered{open.mapped().connection, x.offer});
   auto waiting = contacts_.find(x.offer.association);
   if (waiting == contacts_.end())

@@ -71,9 +71,8 @@ private:
     peer_identity identity;
     std::string address;
     bool up = false;
-    bool leaving = false;                // It has announced that it will leave.
-    std::optional<process_mark> offered; // The first one of the last offer's incarnation.
-    std::optional<process_mark> latest;  // The last one that the link has accepted.
+    bool leaving = false; // It has announced that it will leave.
+    std::shared_ptr<latest_process> latest = std::make_shared<latest_process>();
   };
 
   struct open_connection {
@@ -122,7 +121,7 @@ private:
   std::map<node_id, peer_entry> peers_;
   std::map<node_id, std::string> addresses_;
   // Of members whose links have ended. To restore a snapshot takes longer than a link lasts.
-  std::map<node_id, process_mark> latest_processes_;
+  std::map<node_id, std::shared_ptr<latest_process>> latest_processes_;
   std::map<caf::actor_addr, std::set<node_id>> pins_; // By owner. Null for no sender.
   std::map<caf::actor_addr, node_id> link_actors_;
   std::map<connection_id, open_connection> connections_;

@@ -23,8 +23,7 @@ void links_state::on(const close_link& x) {
 void links_state::end_link(const node_id& peer) {
   if (const auto entry = peers_.find(peer);
       entry != peers_.end() && addresses_.contains(peer))
-    if (const auto& latest = entry->second.latest)
-      latest_processes_.insert_or_assign(peer, *latest);
+    latest_processes_[peer] = entry->second.latest;
   if (auto found = peers_.find(peer); found != peers_.end()) {
     self_->send(found->second.link, atom::leave_links_v);
     link_actors_.erase(found->second.link.address());

@@ -46,6 +46,10 @@ private:
 void placer_state::start(placer_environment environment, placer core) {
   in_ = std::move(environment);
   core_.emplace(std::move(core));
+  // An old copy of the data directory may repeat the incarnation, but must not repeat a request.
+  last_request_ = static_cast<std::uint64_t>(
+    in_.context->clock->wall_time().time_since_epoch() / 1us);
+  first_open_ = last_request_ + 1;
   sink_ = std::make_shared<placer_sink>(placer_actor{self_});
   self_->send(
     in_.membership,

@@ -189,6 +189,8 @@ TEST_CASE_FIXTURE(
   REQUIRE(there.requests.size() == 5);
   CHECK(there.requests.begin()->client.incarnation == incarnation{4});
   CHECK(there.requests.begin()->client.connection == std::uint64_t{1} << 63);
+  CHECK(
+    there.requests.begin()->number > 1'000'000'000'000'000); // Microseconds since 1970.
   const auto batches = there.batch_count;
   mastership(true);
   system.advance(1min);
