@@ -120,6 +120,9 @@ class Http2LimitsTest(MirrorTest):
             self.assertEqual(x.goaway()[1], ENHANCE_YOUR_CALM)
         with self.subTest("messages"):
             x = self.raw()
+            # Until this acknowledgement, the window of a stream is smaller than the bomb.
+            x.next(SETTINGS)
+            x.send(frame(SETTINGS, ACK, 0))
             x.send(x.head() + frame(DATA, 0, x.stream, b"\0\xff\xff\xff\xff"))
             self.assertEqual(x.status(), 8)
             bomb = message(gzip.compress(bytes(200 << 20)), 1)

@@ -104,6 +104,8 @@ class Application(http.server.BaseHTTPRequestHandler):
         for name, value in (*fields, ("Content-Type", "text/html"), ("X-Powered-By", "test"),
                             ("Content-Length", str(len(body)))):
             self.send_header(name, value)
+        if self.close_connection:  # Otherwise nginx may send its next request into the close.
+            self.send_header("Connection", "close")
         self.end_headers()
         self.wfile.write(b"" if self.command == "HEAD" else body)
 
