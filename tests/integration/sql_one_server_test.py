@@ -140,7 +140,8 @@ class SqlOneServer(LocalClusterTest):
             TROUPE_SQL_CHECK_HOSTS="on", TROUPE_SQL_REQUIRE_TLS="false",
             TROUPE_TLS_CERTIFICATES=str(self.certificate), TROUPE_SQL_CHECK_DEADLINE="20 s",
             TROUPE_SQL_CHECK_INTERVAL="200 ms", TROUPE_SQL_ACCOUNTS_INTERVAL="1 s",
-            TROUPE_SQL_CLIENT_DEADLINE="3 s", TROUPE_SQL_LAG_MAX="1 h")))
+            TROUPE_SQL_CLIENT_DEADLINE="3 s", TROUPE_SQL_LAG_MAX="1 h",
+            TROUPE_SQL_CONNECT_DEADLINE="20 s")))
         wait_until(lambda: [x["state"] for x in self.status(node)] == ["master", "slave", "slave"],
                    "roles of the servers")
 
@@ -288,6 +289,9 @@ class SqlOneServer(LocalClusterTest):
             self.assertEqual(value(killer, "select p.id from information_schema.processlist p "
                                            "where info like 'select sleep%'"), number)
             fails(1095, run, stranger, f"kill {number}")
+            self.group.sql(0, "alter user admin@'127.0.0.1' account lock")
+            self.assertIn("locked", fails(1105, run, admin, f"kill {number}"))
+            self.group.sql(0, "alter user admin@'127.0.0.1' account unlock")
             run(admin, f"/* job 7 */ kill query {number}")
             self.assertEqual(running.join(), 1317)
             self.assertEqual(value(victim, "select 1"), 1)

@@ -10,16 +10,18 @@ namespace troupe::router {
 namespace {
 
 // Only a server knows which account the client has. The connection is not of the pool, because
-// the statements that are to be ended may occupy all of those.
+// the statements that are to be ended may occupy all of those. Without rights, `done` gets the
+// reason why they are unknown.
 void find_rights(
-  sql_servers& servers, const sql_credentials& by, std::function<void(sql_rights)> done) {
+  sql_servers& servers, const sql_credentials& by,
+  std::function<void(std::optional<sql_rights>, const std::string&)> done) {
   const auto& roles = servers.group().roles();
   if (!roles.master && roles.readers.empty())
-    return done({});
-  servers.ask_once(
+    return done(std::nullopt, "none is available");
+  servers.log_in_once(
     roles.master ? *roles.master : roles.readers.front(), by, "SHOW GRANTS",
-    [done = std::move(done)](const auto& rows) {
-      done(rows ? read_sql_rights(*rows) : sql_rights{});
+    [done = std::move(done)](const auto& rows, const sql_error& why) {
+      done(rows ? std::optional{read_sql_rights(*rows)} : std::nullopt, why.text);
     });
 }
 
@@ -46,9 +48,10 @@ void sql_directory::list(
     return ask_(asked, std::move(done));
   find_rights(
     servers, by,
-    [this, asked, user = by.user, done = std::move(done)](sql_rights rights) {
+    [this, asked, user = by.user,
+     done = std::move(done)](std::optional<sql_rights> rights, const std::string&) {
       ask_(asked, [user, rights, done](sql_process_list x) {
-        if (!rights.sees_all)
+        if (!rights || !rights->sees_all)
           x.only_of = user;
         done(std::move(x));
       });
@@ -72,8 +75,14 @@ void sql_directory::kill(
         return done(std::nullopt);
       find_rights(
         servers, by,
-        [this, asked, number = found.clients.front().number, done](sql_rights rights) {
-          if (!rights.kills_all)
+        [this, asked, number = found.clients.front().number,
+         done](std::optional<sql_rights> rights, const std::string& why) {
+          if (!rights)
+            return done(sql_error{
+              1105, "HY000",
+              fmt::format(
+                "Cannot ask a server whether you may end thread {}: {}", number, why)});
+          if (!rights->kills_all)
             return done(sql_error{
               1095, "HY000", fmt::format("You are not owner of thread {}", number)});
           auto unlimited = asked;
