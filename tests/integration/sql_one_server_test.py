@@ -140,8 +140,7 @@ class SqlOneServer(LocalClusterTest):
             TROUPE_SQL_CHECK_HOSTS="on", TROUPE_SQL_REQUIRE_TLS="false",
             TROUPE_TLS_CERTIFICATES=str(self.certificate), TROUPE_SQL_CHECK_DEADLINE="20 s",
             TROUPE_SQL_CHECK_INTERVAL="200 ms", TROUPE_SQL_ACCOUNTS_INTERVAL="1 s",
-            TROUPE_SQL_CLIENT_DEADLINE="3 s", TROUPE_SQL_LAG_MAX="1 h",
-            TROUPE_SQL_CONNECT_DEADLINE="20 s")))
+            TROUPE_SQL_CLIENT_DEADLINE="3 s", TROUPE_SQL_LAG_MAX="1 h")))
         wait_until(lambda: [x["state"] for x in self.status(node)] == ["master", "slave", "slave"],
                    "roles of the servers")
 
@@ -170,7 +169,7 @@ class SqlOneServer(LocalClusterTest):
                      "global_settings", "read_only_transactions", "numbers", "hosts", "tls",
                      "commands", "replacements", "set_statement", "many_commands", "many_prepared",
                      "slow_reader", "share_of_slaves", "rare_writes", "late_slave",
-                     "demoted_master", "refusal"):
+                     "quick_handshakes", "demoted_master", "refusal"):
             if IS_MYSQL and name in OF_MARIADB:
                 continue
             with self.subTest(name):
@@ -326,6 +325,23 @@ class SqlOneServer(LocalClusterTest):
                 self.assertEqual(value(client, "select x from w"), 1)
         with self.connect(1) as client:
             self.assertNotEqual(run(client, "show status like 'Ssl_cipher'")[0][1], "")
+
+    def check_quick_handshakes(self):
+        """On one core, the server often answers before the node has begun to wait for it."""
+        def bind(cores):
+            for pid in self.pids()[1], *self.group.pids():
+                for thread in os.listdir(f"/proc/{pid}/task"):
+                    with contextlib.suppress(ProcessLookupError):
+                        os.sched_setaffinity(int(thread), cores)
+
+        cores = os.sched_getaffinity(0)
+        bind({min(cores)})
+        try:
+            with self.connect(1) as idle, self.connect(1, "admin", "b") as admin:
+                for _ in range(200):  # Each needs a login for the rights.
+                    self.assertFalse(run(admin, f"kill query {idle.thread_id()}"))
+        finally:
+            bind(cores)
 
     def check_commands(self):
         login = ["--no-defaults", "-h127.0.0.1", f"-P{self.sql_ports[0]}", "-uadmin", "-pb",

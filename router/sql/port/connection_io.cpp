@@ -110,7 +110,8 @@ void sql_connection::take_greeting(std::string_view payload, std::uint8_t number
     return fail("the connection is broken");
   handshake_ = tls_->begin(host_);
   stream_.encrypt_as_client(handshake_);
-  static_cast<void>(stream_.read()); // Begins the handshake. A failure is reported again.
+  // Begins the handshake. With a quick server it also ends it, and no further input comes.
+  readable();
 }
 
 void sql_connection::send_login(const std::string& header) {
