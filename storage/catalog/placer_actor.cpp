@@ -46,7 +46,7 @@ private:
 void placer_state::start(placer_environment environment, placer core) {
   in_ = std::move(environment);
   core_.emplace(std::move(core));
-  // An old copy of the data directory may repeat the incarnation, but must not repeat a request.
+  // From the clock, so that a node started from an old copy of its data reuses no number.
   last_request_ = static_cast<std::uint64_t>(
     in_.context->clock->wall_time().time_since_epoch() / 1us);
   first_open_ = last_request_ + 1;

@@ -110,7 +110,7 @@ void sql_connection::take_greeting(std::string_view payload, std::uint8_t number
     return fail("the connection is broken");
   handshake_ = tls_->begin(host_);
   stream_.encrypt_as_client(handshake_);
-  // Begins the handshake. With a quick server it also ends it, and no further input comes.
+  // This read starts the handshake, and may finish it. The login must then follow at once.
   readable();
 }
 

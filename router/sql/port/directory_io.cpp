@@ -10,8 +10,8 @@ namespace troupe::router {
 namespace {
 
 // Only a server knows which account the client has. The connection is not of the pool, because
-// the statements that are to be ended may occupy all of those. Without rights, `done` gets the
-// reason why they are unknown.
+// the statements that are to be ended may occupy all of those. If the question fails, `done`
+// gets the cause instead of the rights.
 void find_rights(
   sql_servers& servers, const sql_credentials& by,
   std::function<void(std::optional<sql_rights>, const std::string&)> done) {
