@@ -58,6 +58,7 @@ endif()
 
 # troupe_compile(TARGET LEVEL FILE...): adds files that are compiled alone, with -O<LEVEL>.
 function(troupe_compile TARGET LEVEL)
+  set_property(TARGET ${TARGET} APPEND PROPERTY TROUPE_FILES_O${LEVEL} ${ARGN})
   if(PROJECT_IS_TOP_LEVEL AND CMAKE_BUILD_TYPE STREQUAL "Debug")
     set(LEVEL 0)
   endif()

@@ -126,7 +126,19 @@ function(troupe_libraries_of RESULT)
   set(${RESULT} ${result} PARENT_SCOPE)
 endfunction()
 
-# Sets RESULT to the optimised batches of these libraries.
+# troupe_objects(RESULT LIBRARY LEVEL): sets RESULT to its objects that have -O<LEVEL>.
+function(troupe_objects RESULT LIBRARY LEVEL)
+  get_property(names TARGET ${LIBRARY} PROPERTY TROUPE_FILES_O${LEVEL})
+  set(${RESULT} "" PARENT_SCOPE)
+  if(names)
+    list(TRANSFORM names REPLACE ".*/" "")
+    list(TRANSFORM names REPLACE "[.]" "[.]")
+    list(JOIN names "|" names)
+    set(${RESULT} "$<FILTER:$<TARGET_OBJECTS:${LIBRARY}>,INCLUDE,/(${names})[.]o$>" PARENT_SCOPE)
+  endif()
+endfunction()
+
+# Sets RESULT to the optimised objects of these libraries.
 #
 # Many objects have a copy of the same template, and the linker takes the first one. So these
 # objects must come before all others, or hot code would call copies that are not optimised.
@@ -134,7 +146,8 @@ function(troupe_optimised_objects RESULT)
   set(result "")
   foreach(level IN ITEMS 2 1)
     foreach(library IN LISTS ARGN)
-      list(APPEND result "$<FILTER:$<TARGET_OBJECTS:${library}>,INCLUDE,/unity_[a-z_]*_O${level}_>")
+      troupe_objects(objects ${library} ${level})
+      list(APPEND result ${objects})
     endforeach()
   endforeach()
   set(${RESULT} ${result} PARENT_SCOPE)

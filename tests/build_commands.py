@@ -53,10 +53,11 @@ def portable_flags(words):
     return result
 
 
-def link_command(build, program, objects, output):
-    """A shell command, for the folder `build`, that links `program` to the file `output`.
+def link_command(build, program, replacements, output):
+    """The words of a command, for the folder `build`, that links `program` to the file `output`.
 
-    `objects` come before the libraries, which have the same code."""
+    `replacements` maps the absolute paths of the build's objects to those to link instead. They
+    come before the libraries, which have the same code."""
     done = subprocess.run(["ninja", "-t", "commands", program], cwd=build, text=True,
                           capture_output=True, check=True, timeout=120)
     steps = done.stdout.splitlines()[-1].split(" && ")
@@ -64,4 +65,7 @@ def link_command(build, program, objects, output):
     command = next((step for step in steps if old in step), None)
     if command is None:
         raise ValueError(f"the build links {program} in an unknown way: {steps}")
-    return command.replace(old, f"-o {shlex.join(map(str, [output, *objects]))} ")
+    new = f"-o {shlex.join(map(str, [output, *replacements.values()]))} "
+    # The command names the optimised objects one by one, and none may be there twice.
+    return [x for x in shlex.split(command.replace(old, new))
+            if pathlib.Path(build, x).resolve() not in replacements]

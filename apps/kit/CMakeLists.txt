@@ -67,24 +67,25 @@ target_include_directories(troupe_${kit} PUBLIC include)
 # Only the tests of apps link doctest, but a linker may take this object for its templates.
 set_source_files_properties(test_cluster.cpp PROPERTIES COMPILE_DEFINITIONS DOCTEST_CONFIG_DISABLE)
 
-# One archive with all that an app needs of troupe. The optimised batches come first, as one
-# object: a linker loads the members of an archive in the order in which it needs them.
+# One archive with all that an app needs of troupe. The optimised objects come first, joined into
+# one: a linker loads the members of an archive in the order in which it needs them.
 get_property(parts GLOBAL PROPERTY TROUPE_ARCHIVES)
 troupe_optimised_objects(optimised ${parts})
 set(others "")
 foreach(part IN LISTS parts)
-  list(APPEND others "$<FILTER:$<TARGET_OBJECTS:${part}>,EXCLUDE,/unity_[a-z_]*_O[12]_>")
+  troupe_objects(objects ${part} 0)
+  list(APPEND others ${objects})
 endforeach()
 if(TROUPE_BATCHES)
   set(join_optimised COMMAND "${CMAKE_LINKER}" -r -o optimised.o ${optimised})
-  list(PREPEND others optimised.o)
+  set(optimised optimised.o)
 endif()
 set(archive "${PROJECT_BINARY_DIR}/libtroupe.a")
 add_custom_command(
   OUTPUT "${archive}"
   COMMAND "${CMAKE_COMMAND}" -E rm -f "${archive}"
   ${join_optimised}
-  COMMAND "${CMAKE_AR}" qcs "${archive}" ${others}
+  COMMAND "${CMAKE_AR}" qcs "${archive}" ${optimised} ${others}
   DEPENDS ${parts}
   COMMENT "Joining the libraries of troupe"
   COMMAND_EXPAND_LISTS VERBATIM)

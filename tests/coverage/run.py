@@ -75,10 +75,8 @@ def make_program(build, jobs):
     subprocess.run(["c++", "-x", "c++", "-c", "-", "-o", at_exit], input=WRITE_AT_EXIT,
                    text=True, check=True)
     program = OUTPUT / "troupe"
-    command = link_command(build, "bin/troupe", [*objects.values(), at_exit], program)
-    # The command names the optimised batches one by one, and none may be there twice.
-    words = [x for x in shlex.split(command) if (build / x).resolve() not in objects]
-    subprocess.run([*words, "--coverage", "-Wl,--wrap=_exit"], cwd=build, check=True)
+    words = link_command(build, "bin/troupe", objects, program)
+    subprocess.run([*words, at_exit, "--coverage", "-Wl,--wrap=_exit"], cwd=build, check=True)
     return program
 
 

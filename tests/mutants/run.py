@@ -113,9 +113,11 @@ class Build:
         words.append("-w")  # What is broken may well be unused.
         self.run(words)
 
-    def link(self, program, first_object, output):
-        """Links a program with one more object, before the libraries that have it too."""
-        self.run(["bash", "-c", link_command(self.directory, program, [first_object], output)])
+    def link(self, program, source, replacement, output):
+        """Links a program with the object `replacement` instead of that of `source`."""
+        words = self.commands[str(ROOT / source)]
+        original = (self.directory / words[words.index("-o") + 1]).resolve()
+        self.run(link_command(self.directory, program, {original: replacement}, output))
 
 
 def make(mutant, build, directory):
@@ -128,7 +130,7 @@ def make(mutant, build, directory):
         raise Failure(f"{mutant.path.name} no longer applies: {done.stdout}{done.stderr}")
     build.compile(mutant.source, source, directory / "mutant.o")
     program = directory / pathlib.Path(mutant.program).name
-    build.link(mutant.program, directory / "mutant.o", program)
+    build.link(mutant.program, mutant.source, directory / "mutant.o", program)
     return program
 
 

@@ -126,10 +126,7 @@ class MarkedProgram:
         with concurrent.futures.ThreadPoolExecutor(jobs) as pool:
             objects = dict(x for x in pool.map(lambda x: self.compile(x, copies), entries) if x)
         self.path = folder / "troupe"
-        command = link_command(build.directory, "bin/troupe", objects.values(), self.path)
-        # The command names the optimised batches one by one, and none may be there twice.
-        build.run([x for x in shlex.split(command)
-                   if (build.directory / x).resolve() not in objects])
+        build.run(link_command(build.directory, "bin/troupe", objects, self.path))
 
     def compile(self, entry, copies):
         """Compiles a batch, or a single source, with the copies instead of the sources.
