@@ -16,15 +16,15 @@ from pathlib import Path
 SHOWN_MAX = 10
 
 
-def output(build, *command):
+def output(build: Path, *command: str) -> str:
     return subprocess.run(command, cwd=build, capture_output=True, text=True, check=True,
                           timeout=600).stdout
 
 
-def objects_of(build, program):
+def objects_of(build: Path, program: str) -> dict[bool, list[str]]:
     """Returns the objects that the program is made of, by whether they are optimised."""
     inputs = set(output(build, "ninja", "-t", "commands", program).split())
-    result = {True: [], False: []}
+    result: dict[bool, list[str]] = {True: [], False: []}
     for entry in json.loads((build / "compile_commands.json").read_text()):
         words = shlex.split(entry["command"])
         if (name := words[words.index("-o") + 1]) in inputs:
@@ -33,17 +33,18 @@ def objects_of(build, program):
     return result
 
 
-def sizes_of_functions(build, files, kinds):
-    result = defaultdict(set)
+def sizes_of_functions(build: Path, files: list[str], kinds: str) -> dict[str, set[str]]:
+    result: dict[str, set[str]] = defaultdict(set)
     if files:
         for line in output(build, "nm", "--portability", "--no-sort", *files).splitlines():
-            match line.split():
-                case [name, kind, _, size] if kind in kinds:
+            if len(words := line.split()) == 4:
+                name, kind, _, size = words
+                if kind in kinds:
                     result[name].add(size)
     return result
 
 
-def main(build, program):
+def main(build: Path, program: str) -> None:
     objects = objects_of(build, program)
     fast, slow = (sizes_of_functions(build, objects[x], "W") for x in (True, False))
     linked = sizes_of_functions(build, [program], "WTt")
