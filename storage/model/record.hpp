@@ -32,7 +32,7 @@ inline constexpr std::uint16_t slot_count = 16'384;
 struct client_id {
   node_id node;
   troupe::incarnation incarnation;
-  std::uint64_t connection = 0; ///< Numbered from 1 in each incarnation.
+  std::uint64_t connection = 0; ///< Unique within the incarnation.
 
   friend bool operator==(const client_id&, const client_id&) = default;
   friend std::strong_ordering operator<=>(const client_id& a, const client_id& b) {
