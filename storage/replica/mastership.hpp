@@ -19,6 +19,7 @@
 #include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
 namespace troupe::storage {
 
@@ -70,8 +71,18 @@ struct write_waiter {
 /// Requests that keep their order: a slot, and the result of `evaluator::lane_of`.
 using lane_id = std::pair<slot, std::uint64_t>;
 
+/// A row that is in `waiting_lane::rows`. Other lanes may write it meanwhile.
+struct watched_row {
+  std::size_t lane_count = 0;
+  std::uint64_t outdated_loads
+    = 0; ///< Loads up to this number began before its last change.
+};
+
+using watched_rows = std::map<row_place, watched_row>;
+
 /// A row that a waiting request has asked for.
 struct asked_row {
+  watched_rows::iterator watch;
   std::uint64_t load = 0; ///< The number of the last `row_load` that has it.
   bool has_arrived = false;
   std::optional<row> value{};
@@ -81,15 +92,9 @@ struct asked_row {
 struct waiting_lane {
   std::uint64_t load = 0;              ///< The number of the `row_load` under way.
   std::map<row_place, asked_row> rows; ///< For the first request.
+  std::vector<asked_row*> loading;     ///< Those of the load under way, in its order.
   std::size_t row_bytes = 0;           ///< Of `rows`.
   std::deque<client_request> requests; ///< In the order of their arrival.
-};
-
-/// A row that is in `waiting_lane::rows`. Other lanes may write it meanwhile.
-struct watched_row {
-  std::size_t lane_count = 0;
-  std::uint64_t outdated_loads
-    = 0; ///< Loads up to this number began before its last change.
 };
 
 /// What `evaluator::committed` gets when the record is committed.
@@ -208,7 +213,7 @@ struct mastership {
   std::deque<client_request> deferred;        ///< Until then.
   std::map<lane_id, waiting_lane> loads;
   std::map<std::uint64_t, lane_id> lane_of_load; ///< Of those under way.
-  std::map<row_place, watched_row> watched;
+  watched_rows watched;
   std::deque<pending_notes> notes; ///< In the order of their records.
   std::size_t note_bytes = 0;
   std::list<pending_read> reads; ///< In the order of their arrival.

@@ -9,7 +9,6 @@
 #include <array>
 #include <iterator>
 #include <limits>
-#include <set>
 #include <string>
 #include <utility>
 
@@ -44,28 +43,46 @@ first_row_of(const client_request& request, const evaluator* commands) {
   return {in, commands->first_key(*what)};
 }
 
+/// Returns false if the load has the row already. Only this step searches the maps for it: one
+/// request may need 100,000 rows, and the master sends no heartbeat meanwhile.
+bool add_to_load(mastership& m, waiting_lane& waiting, const row_place& place) {
+  const auto [found, is_new] = waiting.rows.try_emplace(place);
+  auto& x = found->second;
+  if (is_new) {
+    x.watch = m.watched.try_emplace(place).first;
+    ++x.watch->second.lane_count;
+  } else if (x.load == waiting.load) {
+    return false;
+  }
+  x = {x.watch, waiting.load};
+  waiting.loading.push_back(&x);
+  return true;
+}
+
 void ask_for_rows(turn& t, lane_id lane, waiting_lane& waiting, rows_at_hand& lacking) {
   auto& m = *t.s.master;
   waiting.load = ++t.s.load_count;
   m.lane_of_load.emplace(waiting.load, lane);
-  t.out.loads.push_back({waiting.load, lane.first, lacking.take_missing()});
-  for (const auto& place : t.out.loads.back().rows)
-    if (waiting.rows.insert_or_assign(place, asked_row{waiting.load}).second)
-      ++m.watched[place].lane_count;
+  waiting.loading.clear();
+  auto places = lacking.take_missing();
+  std::erase_if(places, [&](const row_place& x) { return !add_to_load(m, waiting, x); });
+  t.out.loads.push_back({waiting.load, lane.first, std::move(places)});
 }
 
 /// Keeps the rows for further attempts of the same request. The table may drop them by then.
 void remember_rows(waiting_lane& waiting, const finished_load& x) {
   for (auto i = std::size_t{0}; i < x.rows.size(); ++i) {
     const auto& place = x.asked.rows.at(i);
-    waiting.rows.at(place) = {x.asked.number, true, x.rows[i]};
+    auto& asked = *waiting.loading.at(i);
+    asked.has_arrived = true;
+    asked.value = x.rows[i];
     waiting.row_bytes += place.key.size() + (x.rows[i] ? x.rows[i]->bytes.size() : 0);
   }
 }
 
 void fill_table(mastership& m, const waiting_lane& waiting) {
   for (const auto& [place, x] : waiting.rows) {
-    const auto is_valid = x.has_arrived && x.load > m.watched.at(place).outdated_loads;
+    const auto is_valid = x.has_arrived && x.load > x.watch->second.outdated_loads;
     if (is_valid && m.rows.find(place.in, place.key) == nullptr)
       m.rows.keep(place.in, place.key, x.value);
   }
@@ -73,8 +90,9 @@ void fill_table(mastership& m, const waiting_lane& waiting) {
 
 void drop_asked_rows(mastership& m, waiting_lane& waiting) {
   for (const auto& [place, x] : waiting.rows)
-    if (const auto found = m.watched.find(place); --found->second.lane_count == 0)
-      m.watched.erase(found);
+    if (--x.watch->second.lane_count == 0)
+      m.watched.erase(x.watch);
+  waiting.loading.clear();
   waiting.rows.clear();
   waiting.row_bytes = 0;
 }
@@ -133,12 +151,7 @@ void rows_at_hand::scan(
 }
 
 std::vector<row_place> rows_at_hand::take_missing() {
-  auto result = std::exchange(missing_, {});
-  if (result.size() < 2)
-    return result;
-  auto seen = std::set<row_place>{};
-  std::erase_if(result, [&](const row_place& x) { return !seen.insert(x).second; });
-  return result;
+  return std::exchange(missing_, {});
 }
 
 void prefetch_rows(const turn& t, std::span<const client_request> requests) {

@@ -50,7 +50,7 @@ public:
   /// scan counts as reading all of them.
   [[nodiscard]] lsn newest() const { return newest_; }
 
-  /// Returns the rows that it lacks, each once, in the order of their use.
+  /// Returns the rows that it lacks, in the order of their use. A row may occur repeatedly.
   [[nodiscard]] std::vector<row_place> take_missing();
 
 private:
