@@ -8,6 +8,7 @@ import contextlib
 import importlib.util
 import json
 import os
+import re
 import socket
 import sys
 import time
@@ -268,6 +269,23 @@ class SqlOneServer(LocalClusterTest):
             self.assertFalse(begins_at_slave())
             self.assertIsNone(value(client, "select sum(amount) from mine"))
 
+    def kill_without_login(self, victim, admin, statement):
+        """The log names the thread that a KILL has not reached."""
+        running = InBackground(run, victim, statement)
+        wait_until(lambda: statement in self.group.sql(0, "show full processlist"), "the statement")
+        alter = "set sql_log_bin = 0; alter user app@'127.0.0.1' account "
+        self.group.sql(0, alter + "lock")
+        log = self.directory / self.nodes()[0]["name"] / "log"
+        try:
+            run(admin, f"kill query {victim.thread_id()}")
+            found = wait_until(
+                lambda: re.search(r"KILL failed.* thread=(\d+) .*locked", log.read_text("utf-8")),
+                "the warning")
+        finally:
+            self.group.sql(0, alter + "unlock")
+        self.group.sql(0, f"kill query {found[1]}")
+        self.assertEqual(running.join(), 1317)
+
     def check_numbers(self):
         with self.connect(0) as victim, self.connect(1) as killer, \
                 self.connect(1, "admin", "b") as admin, self.connect(1, "two") as stranger:
@@ -294,6 +312,7 @@ class SqlOneServer(LocalClusterTest):
             run(admin, f"/* job 7 */ kill query {number}")
             self.assertEqual(running.join(), 1317)
             self.assertEqual(value(victim, "select 1"), 1)
+            self.kill_without_login(victim, admin, statement + " for update")
             run(killer, f"kill {number}")
             self.assertRaises(pymysql.err.OperationalError, run, victim, "select 1")
             fails(1094, run, killer, f"kill {number}")

@@ -1,5 +1,7 @@
 #include "router/sql/port/directory_io.hpp"
 
+#include "router/sql/port/errors.hpp"
+
 #include <algorithm>
 #include <set>
 
@@ -68,8 +70,8 @@ void sql_directory::kill(
     asked, [this, &servers, asked, by, x,
             done = std::move(done)](const sql_process_list& found) {
       if (found.clients.empty() && x.number != 0)
-        return done(
-          sql_error{1094, "HY000", fmt::format("Unknown thread id: {}", x.number)});
+        return done(sql_error{
+          sql_unknown_thread, "HY000", fmt::format("Unknown thread id: {}", x.number)});
       if (std::ranges::all_of(
             found.clients, [&by](const auto& each) { return each.user == by.user; }))
         return done(std::nullopt);

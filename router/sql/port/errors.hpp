@@ -9,6 +9,9 @@
 
 namespace troupe::router {
 
+/// The code of the error for a `KILL` whose connection does not exist.
+inline constexpr auto sql_unknown_thread = 1094;
+
 /// Whether the error of a statement about accounts only says that a group has nothing to change.
 [[nodiscard]] bool is_sql_nothing_to_change(const sql_error& x);
 

@@ -5,8 +5,6 @@
 
 #include <utility>
 
-#include <fmt/format.h>
-
 namespace troupe::router {
 
 // -- between two commands
@@ -113,9 +111,7 @@ void sql_executor::connection_lost(sql_connection& x, const sql_error& why) {
   if (is_given_up) {
     guess_ = guess::right;
     // Otherwise the slave would go on with a long read.
-    servers_.ask_once(
-      x.server(), credentials(), fmt::format("KILL {}", x.greeting().connection),
-      [](const auto&) {});
+    servers_.kill(x, credentials(), true);
   } else if (sent) {
     lost_at_ = x.server();
     servers_.metrics_of(x.server()).failures.add();

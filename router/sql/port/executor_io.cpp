@@ -1,12 +1,11 @@
 #include "router/sql/port/executor_io.hpp"
 
+#include "router/sql/port/errors.hpp"
 #include "router/sql/protocol/failures.hpp"
 
 #include <algorithm>
 #include <chrono>
 #include <utility>
-
-#include <fmt/format.h>
 
 namespace troupe::router {
 
@@ -15,7 +14,6 @@ namespace {
 // An idle client keeps a buffer of this size for its next command.
 constexpr std::size_t kept_payload_max = 1'024;
 
-constexpr auto unknown_thread = std::uint16_t{1094};
 constexpr auto refuses_writes = std::uint16_t{1290};
 
 } // namespace
@@ -185,7 +183,7 @@ void sql_executor::kill(const sql_kill& x) {
         of_user = x.number == 0](const std::optional<sql_error>& why) {
       if (self->has_left())
         return;
-      if (why && why->code != unknown_thread)
+      if (why && why->code != sql_unknown_thread)
         return self->refuse(*why);
       // The master may have other connections of the user, and says in the client's language
       // that it does not know a number.
@@ -407,12 +405,8 @@ void sql_executor::interrupt(bool with_connection) {
   is_interrupted_ = is_busy_;
   if (active_ == nullptr || !sent_)
     return;
-  servers_.ask_once(
-    active().server(), credentials(),
-    fmt::format(
-      "KILL {} {}", with_connection ? "CONNECTION" : "QUERY",
-      active().greeting().connection),
-    [](const auto&) {},
+  servers_.kill(
+    active(), credentials(), with_connection,
     [self = shared_from_this(), with_connection, command = commands_] {
       return with_connection || (self->sent_ && self->commands_ == command);
     });

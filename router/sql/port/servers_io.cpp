@@ -1,6 +1,7 @@
 #include "router/sql/port/servers_io.hpp"
 
 #include "router/sql/port/checker_io.hpp"
+#include "router/sql/port/errors.hpp"
 #include "router/sql/protocol/command.hpp"
 #include "router/sql/protocol/failures.hpp"
 #include "router/sql/protocol/queries.hpp"
@@ -231,13 +232,25 @@ void sql_servers::connect_failed(
     who->not_found(why);
 }
 
-void sql_servers::ask_once(
-  std::size_t server, const sql_credentials& credentials, const std::string& query,
-  rows_callback done, std::function<bool()> is_needed) {
+void sql_servers::kill(
+  const sql_connection& target, const sql_credentials& credentials, bool with_connection,
+  const std::function<bool()>& is_needed) {
+  const auto server = target.server();
+  const auto thread = std::to_string(target.greeting().connection);
   log_in_once(
-    server, credentials, query,
-    [done = std::move(done)](const auto& rows, const sql_error&) { done(rows); },
-    std::move(is_needed));
+    server, credentials, (with_connection ? "KILL CONNECTION " : "KILL QUERY ") + thread,
+    [this, server, thread, is_needed](const auto&, const sql_error& why) {
+      if (why.code == 0 || why.code == sql_unknown_thread || (is_needed && !is_needed()))
+        return;
+      // A server without free connections refuses each of them.
+      if (now() < next_kill_warning_)
+        return;
+      next_kill_warning_ = now() + std::chrono::seconds{1};
+      log_.warn(
+        "KILL failed at a database server; the statement may still run", "server",
+        metrics_[server].name, "thread", thread, "why", why.text);
+    },
+    is_needed);
 }
 
 void sql_servers::log_in_once(

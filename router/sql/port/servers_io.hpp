@@ -133,14 +133,14 @@ public:
     return keep_transactions_.contains(user);
   }
 
-  /// Executes one statement on a connection of its own, whatever the limits say.
-  /// @param is_needed is asked after the login. Empty: yes.
-  void ask_once(
-    std::size_t server, const sql_credentials& credentials, const std::string& query,
-    rows_callback done, std::function<bool()> is_needed = {});
+  /// Sends `KILL` for `target` with `log_in_once`. No client waits for it, so a failure is logged.
+  void kill(
+    const sql_connection& target, const sql_credentials& credentials,
+    bool with_connection, const std::function<bool()>& is_needed = {});
 
-  /// The same. Without rows, `done` gets the reason; its code is `sql_unreachable` if the
-  /// server has not answered.
+  /// Executes one statement on a connection of its own, whatever the limits say. Without rows,
+  /// `done` gets the reason; its code is `sql_unreachable` if the server has not answered.
+  /// @param is_needed is asked after the login. Empty: yes.
   void log_in_once(
     std::size_t server, const sql_credentials& credentials, const std::string& query,
     std::function<void(const std::optional<std::vector<sql_row>>&, const sql_error&)>
@@ -247,6 +247,7 @@ private:
   std::deque<std::shared_ptr<sql_seeker>> wait_for_slave_;
   std::vector<std::shared_ptr<sql_seeker>> later_; // Wait until the next `sweep`.
   bool will_serve_ = false;
+  time_point next_kill_warning_{};
   std::optional<std::size_t> last_master_;
   std::vector<std::unique_ptr<sql_checker>> checkers_;
   bool closed_ = false;
