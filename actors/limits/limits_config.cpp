@@ -6,12 +6,15 @@ namespace troupe::actors {
 
 namespace {
 
-/// Returns the key of a size that is 0, for the default, or in the range.
+/// Returns the key of a size that is 0 or auto, for the default, or in the range.
 config_key zero_or_size(
   std::string_view name, byte_size limits_config::*member, value_range<byte_size> allowed,
   std::string_view about) {
   auto result = config_section<limits_config>{"limits"}(name, member, allowed, about);
-  result.range = "0, or " + result.range;
+  result.range = "0, auto, or " + result.range;
+  result.read = [read = result.read](config_set& all, std::string_view text) {
+    return read(all, text == "auto" ? "0 B" : text);
+  };
   result.check = [member, full = result.full(), range = result.range,
                   check = result.check](const config_set& all) {
     const auto value = all.of<limits_config>().*member;
@@ -31,7 +34,7 @@ const std::vector<config_key>& limits_config::keys() {
     zero_or_size(
       "memory", &c::memory, {mib(256), gib(4'096)},
       "Memory of the node, such as \"4 GiB\", from which the sizes of its caches follow. "
-      "0 is half of the "
+      "0 or auto is half of the "
       "machine's memory, or the limit of the node's cgroup if that is less. Larger answers "
       "more reads from memory; smaller leaves more to other programs."),
     key(
@@ -41,7 +44,7 @@ const std::vector<config_key>& limits_config::keys() {
       "do not read sooner."),
     zero_or_size(
       "disk_reserve", &c::disk_reserve, {mib(8), gib(1'024)},
-      "Free disk space below which writes that add data are refused. 0 is a quarter of "
+      "Free disk space below which writes that add data are refused. 0 or auto is a quarter of "
       "the disk, and 1 GiB at most. Larger leaves more room for merging files and for "
       "other programs; smaller lets the data take more of the disk.")};
   return result;

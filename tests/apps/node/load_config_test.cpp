@@ -1,6 +1,7 @@
 #include "actors/base/config_value.hpp"
 #include "actors/base/log.hpp"
 #include "actors/base/nearest.hpp"
+#include "actors/limits/limits_config.hpp"
 #include "apps/inject/parts.hpp"
 #include "apps/node/config_environment.hpp"
 #include "apps/node/config_file.hpp"
@@ -62,6 +63,16 @@ TEST_CASE("config_keys: the generated files are those that make docs makes") {
   auto reference = std::ostringstream{};
   print_reference(reference);
   CHECK(reference.str() == text_of("docs/reference/settings.md"));
+}
+
+TEST_CASE("load_config: auto sets a limit back to its default") {
+  const auto loaded = load(
+    "[limits]\nmemory = 'auto'\ndisk_reserve = 'auto'",
+    {"TROUPE_LIMITS_MEMORY=1 GiB", "TROUPE_LIMITS_DISK_RESERVE=1 GiB"});
+  REQUIRE_MESSAGE(loaded, (loaded ? "" : render(loaded.error())));
+  CHECK(loaded->of<actors::limits_config>().memory.bytes == 0);
+  CHECK(loaded->of<actors::limits_config>().disk_reserve.bytes == 0);
+  CHECK(refusal_of_values("[limits]\nmemory = 'automatic'") != "none");
 }
 
 TEST_CASE("config_file: the example shows every key with its default") {

@@ -88,7 +88,7 @@ TEST_CASE("node_config: each contradiction is refused by a sentence that names t
      [](config_set& x) { x.of<node_config>().name = node_name{std::string(65, 'a')}; }},
     {"node.data_dir is empty",
      [](config_set& x) { x.of<node_config>().data_dir.clear(); }},
-    {"limits.memory is 100 MiB; allowed is 0, or 256 MiB to 4 TiB",
+    {"limits.memory is 100 MiB; allowed is 0, auto, or 256 MiB to 4 TiB",
      [](config_set& x) { x.of<actors::limits_config>().memory = mib(100); }},
     {"engine.loops is 1025; allowed is 0 to 1024",
      [](config_set& x) { x.of<actors::engine_config>().loop_count = 1025; }},
