@@ -25,6 +25,13 @@ set(TROUPE_WEIGHT_actor 2)
 set(TROUPE_WEIGHT_simulation 3)
 set(TROUPE_WEIGHT_integration 2)
 
+# Most test programs contain much of the project, and symbols are two thirds of each.
+option(TROUPE_TEST_SYMBOLS "Keep the symbols of test programs in a release build" OFF)
+if(NOT (TROUPE_TEST_SYMBOLS OR CMAKE_BUILD_TYPE STREQUAL "Debug"
+        OR CMAKE_CXX_FLAGS MATCHES "-fsanitize"))
+  set(TROUPE_TEST_LINK LINKER:--strip-all)
+endif()
+
 add_library(troupe_test_warnings INTERFACE)
 target_compile_options(troupe_test_warnings INTERFACE
   $<TARGET_PROPERTY:troupe_warnings,INTERFACE_COMPILE_OPTIONS> -Wno-missing-braces
@@ -93,6 +100,7 @@ endfunction()
 # troupe_test_tool(NAME SOURCES a.cpp ... DEPS ...): a program in tests-bin that a test runs.
 function(troupe_test_tool NAME)
   troupe_executable(${NAME} ${ARGN})
+  target_link_options(${NAME} PRIVATE ${TROUPE_TEST_LINK})
   set_target_properties(${NAME} PROPERTIES
     RUNTIME_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}/tests-bin")
 endfunction()
@@ -127,6 +135,7 @@ function(troupe_test)
   endif()
   target_link_libraries(${arg_NAME} PRIVATE troupe_test_main ${arg_DEPS} troupe_test_warnings
     $<TARGET_NAME_IF_EXISTS:troupe_thread_sanitizer>)
+  target_link_options(${arg_NAME} PRIVATE ${TROUPE_TEST_LINK})
   set_target_properties(${arg_NAME} PROPERTIES
     RUNTIME_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}/tests-bin")
 

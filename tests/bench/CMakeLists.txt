@@ -10,6 +10,7 @@ add_dependencies(bench_programs programs)
 
 # bench_program(NAME SOURCES a.cpp ... DEPS x ...). All have the allocator of our programs.
 function(bench_program NAME)
+  set(TROUPE_TEST_LINK "") # Profiles need the symbols.
   troupe_test_tool(${NAME} ${ARGN})
   add_dependencies(bench_programs ${NAME})
 endfunction()
