@@ -40,16 +40,18 @@ test: form build/build.ninja ## Check form, build, run all tests; FEATURE=NAME: 
 ifdef FEATURE
 	$(find_feature); \
 	cmake --build build -j $(JOBS) --target "tests-of-$${folder//\//-}"; \
+	python3 tools/room.py; \
 	$(ctest) --test-dir build --output-junit "$(CURDIR)/build/tests.xml" $(in_feature)
 	@python3 tools/skipped.py build/tests.xml
 else
 	cmake --build build -j $(JOBS)
+	@python3 tools/room.py
 	@for ring in $(rings); do \
 	  count=$$(ctest --test-dir build -N -L "^$$ring$$" | sed -n 's/^Total Tests: //p'); \
 	  if [ "$$count" -gt 0 ]; then echo "ring $$ring: $$count cases"; fi; \
 	done
 	$(ctest) --test-dir build --output-junit "$(CURDIR)/build/tests.xml" \
-	  || python3 tools/failures.py build/tests.xml
+	  || { python3 tools/failures.py build/tests.xml || python3 tools/room.py; exit 1; }
 	@python3 tools/skipped.py build/tests.xml
 ifneq ($(CHECKS),no)
 	@$(MAKE) --no-print-directory samples

@@ -283,6 +283,13 @@ class ToolsTest(InRepository):
         run = self.run_tool("failures.py", "t.xml")
         self.assertEqual((run.returncode, run.stdout), (1, "b ends with:\n  1 != 2\n"))
 
+    def test_a_disk_without_room_for_the_tests_is_named(self):
+        self.assertEqual(self.run_tool("room.py", "0").returncode, 0)
+        too_much = shutil.disk_usage(self.root).total // 2**30 + 1
+        run = self.run_tool("room.py", str(too_much), TMPDIR=str(self.root))
+        self.assertEqual(run.returncode, 1)
+        self.assertIn(f"need {too_much} GiB in {self.root}, which has", run.stderr)
+
     def test_a_feature_is_named_by_the_end_of_its_path(self):
         self.write({"folders": "router/front/routes\nrouter/http\nmonitor/http\n"})
         for name, folder in [("front", "router/front"), ("router/front/", "router/front"),
