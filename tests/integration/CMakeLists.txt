@@ -108,6 +108,9 @@ troupe_script_test(zookeeper_comparison_test 3 6 FOLDERS router/zookeeper)
 troupe_script_test(actors_test 1 8 FOLDERS apps/kit NEEDS switchboard_app)
 troupe_script_test(mistakes_test 4 10 FOLDERS apps/kit NEEDS protoc-gen-troupe)
 troupe_script_test(tutorial_test 4 85 FOLDERS apps/lab apps/local apps/shell apps/kit NEEDS package)
+# These compile several apps, which takes ten minutes beside other tests on a slow machine.
+set_tests_properties("integration: examples_test" "integration: tutorial_test"
+  PROPERTIES TIMEOUT 1200)
 
 # Redis and sessions.
 troupe_script_test(resp_port_test 1 20 FOLDERS router/redis)

@@ -35,7 +35,11 @@ def pattern_of(output):
 
 def isolate():
     """Gives this process a /tmp and ports of its own, because the page names fixed ones."""
+    os.chdir(ROOT)
     subprocess.run(["mount", "-t", "tmpfs", "tmpfs", "/tmp"], check=True)
+    if ROOT.is_relative_to("/tmp"):  # Now hidden, except as the current directory.
+        ROOT.mkdir(parents=True)
+        subprocess.run(["mount", "--no-canonicalize", "--rbind", ".", ROOT], check=True)
     with socket.socket() as any_socket:  # Turns the loopback device on.
         fcntl.ioctl(any_socket, 0x8914, struct.pack("16sh14x", b"lo", 1))
 
@@ -46,9 +50,14 @@ class Tutorial(unittest.TestCase):
         commands = examples(page)
         self.assertGreater(len(commands), 10)
         script = "".join(f"{command}\necho; echo '{END}' $?\n" for command, _ in commands)
-        run = subprocess.run(
-            ["bash", "-c", script], cwd=ROOT, text=True, timeout=550, check=False,
-            stdout=subprocess.PIPE, stderr=subprocess.STDOUT, env=environment())
+        try:
+            run = subprocess.run(
+                ["bash", "-c", script], cwd=ROOT, text=True, timeout=1150, check=False,
+                stdout=subprocess.PIPE, stderr=subprocess.STDOUT, env=environment())
+        except subprocess.TimeoutExpired as late:
+            done = (late.stdout or b"").decode(errors="replace").split(END)
+            left = [command for command, _ in commands[len(done) - 1:]]
+            self.fail(f"{done[-1]}\nno time was left for {len(left)} commands, from {left[:1]}")
         outputs = re.split(rf"\n{END} (\d+)\n", run.stdout)
         for (command, expected), output, code in zip(commands, outputs[::2], outputs[1::2]):
             self.assertEqual(code, "0", f"{command}\n{output}")
