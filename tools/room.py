@@ -8,16 +8,19 @@ for its deadline, and then fails without naming the cause.
 """
 
 import argparse
+import os
 import shutil
 import sys
-import tempfile
 
 GIB = 2**30
 NEEDED_GIB = 4  # The reserve, and the data of the tests that run at once on two cores.
 
 
 def main(needed_gib: int) -> int:
-    folder = tempfile.gettempdir()
+    folder = os.environ.get("TMPDIR") or "/tmp"
+    if not os.path.isdir(folder):
+        print(f"TMPDIR is {folder}, which is no folder.", file=sys.stderr)
+        return 1
     free = shutil.disk_usage(folder).free
     if free >= needed_gib * GIB:
         return 0

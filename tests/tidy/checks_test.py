@@ -289,6 +289,9 @@ class ToolsTest(InRepository):
         run = self.run_tool("room.py", str(too_much), TMPDIR=str(self.root))
         self.assertEqual(run.returncode, 1)
         self.assertIn(f"need {too_much} GiB in {self.root}, which has", run.stderr)
+        run = self.run_tool("room.py", "0", TMPDIR="missing")
+        self.assertEqual(run.returncode, 1)
+        self.assertEqual(run.stderr, "TMPDIR is missing, which is no folder.\n")
 
     def test_a_feature_is_named_by_the_end_of_its_path(self):
         self.write({"folders": "router/front/routes\nrouter/http\nmonitor/http\n"})
