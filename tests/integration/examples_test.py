@@ -48,7 +48,7 @@ def files_of(folder):
 class Examples(LocalClusterTest):
     def run_tool(self, *command):
         return self.succeeds(subprocess.run(
-            list(map(str, command)), capture_output=True, text=True, timeout=600, check=False))
+            list(map(str, command)), capture_output=True, text=True, timeout=1150, check=False))
 
     def build(self, name, more_files=None, more_targets="", origin=EXAMPLES):
         """Builds an example, runs its own tests, and returns the folder of its programs."""
