@@ -6,6 +6,8 @@ namespace troupe {
 
 std::string program_version() { return TROUPE_VERSION; }
 
+std::string program_commit() { return TROUPE_COMMIT; }
+
 std::string build_words() { return TROUPE_VERSION ", commit " TROUPE_COMMIT; }
 
 } // namespace troupe

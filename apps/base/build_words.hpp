@@ -5,11 +5,14 @@
 
 namespace troupe {
 
-/// "0.1.0".
+/// "0.4.0".
 [[nodiscard]] std::string program_version();
 
-/// "0.1.0, commit 2a1df85c0b4e". The commit ends in "-dirty" when the sources had
-/// uncommitted changes, and is "unknown" outside a repository.
+/// "2a1df85c0b4e". Ends in "-dirty" when the sources had uncommitted changes, and is
+/// "unknown" outside a repository.
+[[nodiscard]] std::string program_commit();
+
+/// "0.4.0, commit 2a1df85c0b4e".
 [[nodiscard]] std::string build_words();
 
 } // namespace troupe

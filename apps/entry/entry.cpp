@@ -35,6 +35,14 @@ expected<int> print_whole(const std::string& text) {
   return fail(ec::system, "cannot write to the standard output");
 }
 
+/// Scripts read the version as the second word.
+app_command version_command(const std::string& name) {
+  return {.name = "version", .about = "print the version and the commit", .run = [&name] {
+            return print_whole(
+              name + " " + program_version() + " (commit " + program_commit() + ")\n");
+          }};
+}
+
 /// `all` must have all commands of the program when this one runs.
 app_command manual_command(const std::string& name, const std::vector<app_command>& all) {
   return {
@@ -83,11 +91,7 @@ int run(int argc, char** argv, const app& app) {
     key_command({key_ca_command(), key_list_command(), key_rotate_command()}),
     lab::sim_command(typed, app.services, app.workload),
     lab::chaos_command(typed, app.workload)};
-  commands.push_back(
-    {.name = "version", .about = "print the version", .run = [&app]() -> expected<int> {
-       std::cout << app.name << ' ' << program_version() << '\n';
-       return EXIT_SUCCESS;
-     }});
+  commands.push_back(version_command(app.name));
   use_own_node_by_default(commands, app.name);
   commands.push_back(manual_command(app.name, commands));
   commands.push_back(completion_command(app.name, commands));
