@@ -11,12 +11,14 @@ import subprocess
 import sys
 import tempfile
 import time
+import unittest
 import urllib.error
 import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from local_cluster import TIMEOUT, TROUPE, LocalClusterTest, environment, main, troupe, wait_until
+from node_packages import find, lack
 
 try:
     import grpc
@@ -26,6 +28,7 @@ except ImportError:
     os.execv("/usr/bin/python3", ["/usr/bin/python3", *sys.argv])
 
 HERE = Path(__file__).resolve().parent
+EXAMPLES = HERE.parents[1] / "examples/languages"
 PYTHON = "/usr/bin/python3"
 JAVA = ("java", "-XX:TieredStopAtLevel=1", "-cp", "java/lib/*")
 SERVERS = {
@@ -77,17 +80,20 @@ def kill_all(runner):
 class LanguagesTest(LocalClusterTest):
     @classmethod
     def setUpClass(cls):
+        if not (modules := find(EXAMPLES / "javascript")):
+            raise unittest.SkipTest(lack(EXAMPLES / "javascript"))
         cls.examples = Path(tempfile.mkdtemp(prefix="troupe languages "))
         cls.addClassCleanup(shutil.rmtree, cls.examples)
-        shutil.copytree(HERE.parents[1] / "examples/languages", cls.examples, dirs_exist_ok=True)
+        shutil.copytree(EXAMPLES, cls.examples, dirs_exist_ok=True,
+                        ignore=shutil.ignore_patterns("node_modules"))
+        (cls.examples / "javascript/node_modules").symlink_to(modules)  # Instead of `npm ci`.
         (cls.examples / "ledger.proto").write_text(LEDGER, encoding="utf-8")
         shutil.copy(HERE / "ledger_server.py", cls.examples / "python/ledger.py")
-        for command in (["make", "-s", f"TROUPE='{TROUPE}'", "python", "javascript", "java",
+        for command in (["make", "-s", f"TROUPE='{TROUPE}'", "python", "java",
                          "ledger.pb", "JAVAC_FLAGS=-Xlint:all,-path -Werror"],
                         ["protoc", "--python_out=python", "ledger.proto"]):
             subprocess.run(command, cwd=cls.examples, check=True, timeout=3 * TIMEOUT,
-                           env=environment(MAKEFLAGS="", npm_config_prefer_offline="true",
-                                           npm_config_audit="false"))
+                           env=environment(MAKEFLAGS=""))
         sys.path.append(str(cls.examples / "python"))
         cls.greeter = importlib.import_module("greeter_pb2")
         cls.counter = importlib.import_module("counter_pb2")

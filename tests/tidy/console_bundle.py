@@ -3,22 +3,23 @@
 
     console_bundle.py BUILD_DIRECTORY
 
-Needs npm, and its registry for the first run. Exits with 77 where they are missing, which
+Needs the packages of tools/node_modules.py. Exits with 77 where they are missing, which
 is a failure with CI=true."""
 
-import fcntl
 import gzip
 import os
 import shutil
 import subprocess
 import sys
+import tempfile
 from pathlib import Path
+
+sys.path.append(str(Path(__file__).resolve().parents[2] / "tools"))
+import node_modules  # noqa: E402
 
 SOURCE = Path(__file__).resolve().parents[2] / "monitor" / "console"
 BYTES_MAX = 67_000  # Gzipped, of all files together.
 SKIPPED = 1 if os.environ.get("CI") == "true" else 77
-PACKAGE_FILES = ("package.json", "package-lock.json")
-UNREACHABLE = ("ENOTFOUND", "ECONNREFUSED", "ETIMEDOUT", "EAI_AGAIN", "ECONNRESET")
 
 
 def npm(folder, *words):
@@ -27,42 +28,19 @@ def npm(folder, *words):
     return ran.returncode, ran.stdout + ran.stderr
 
 
-def install(folder):
-    """The packages stay in the build directory until the lock file changes."""
-    if shutil.which("npm") is None:
-        print("npm is not there: nothing was checked. Run 'make setup-tests'.")
-        sys.exit(SKIPPED)
-    folder.mkdir(parents=True, exist_ok=True)
-    wanted = b"".join((SOURCE / name).read_bytes() for name in PACKAGE_FILES)
-    # The linter uses these packages, too. The time limit of npm bounds the wait for the lock.
-    with open(folder / "installed", "a+b") as mark:
-        fcntl.flock(mark, fcntl.LOCK_EX)
-        mark.seek(0)
-        if mark.read() == wanted:
-            return
-        mark.truncate(0)
-        for name in PACKAGE_FILES:
-            shutil.copy(SOURCE / name, folder)
-        code, output = npm(folder, "ci", "--no-audit", "--no-fund")
-        if code != 0:
-            print(output)
-            sys.exit(SKIPPED if any(x in output for x in UNREACHABLE) else 1)
-        mark.write(wanted)
-
-
 def files(folder):
     return {path.relative_to(folder): path.read_bytes()
             for part in ("dist", "licenses") for path in (folder / part).iterdir()}
 
 
-def main(build):
-    folder = build / "console"
-    install(folder)
-    for part in ("src", "test", "dist", "licenses"):
-        shutil.rmtree(folder / part, ignore_errors=True)
+def main(folder):
+    if not (modules := node_modules.find(SOURCE)):
+        print(f"nothing was checked: {node_modules.lack(SOURCE)}")
+        sys.exit(SKIPPED)
+    (folder / "node_modules").symlink_to(modules)
     for part in ("src", "test"):
         shutil.copytree(SOURCE / part, folder / part)
-    for name in ("tsconfig.json", "build.mjs"):
+    for name in ("package.json", "tsconfig.json", "build.mjs"):
         shutil.copy(SOURCE / name, folder)
     for script in ("check", "test", "build"):
         code, output = npm(folder, "run", script)
@@ -81,4 +59,5 @@ def main(build):
 
 
 if __name__ == "__main__":
-    main(Path(sys.argv[1]))
+    with tempfile.TemporaryDirectory(prefix="console-", dir=sys.argv[1]) as work:
+        main(Path(work))

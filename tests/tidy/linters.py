@@ -18,9 +18,13 @@ import tempfile
 from collections.abc import Sequence
 from pathlib import Path
 
-import console_bundle
 from tree import ROOT, Tree
 
+sys.path.append(str(ROOT / "tools"))
+import node_modules  # noqa: E402
+
+CONSOLE = ROOT / "monitor" / "console"
+IS_CI = os.environ.get("CI") == "true"
 EXEMPT = "tests/tidy/unlinted.txt"
 PYTHON = "/usr/bin/python3"  # The one that has Debian's packages.
 FIXTURE_FOLDERS = ("tests/integration/", "tests/packages/", "tests/support/")
@@ -71,18 +75,21 @@ def lint_shell(tree: Tree, paths: list[str], _build: Path) -> list[str]:
     return complaints(["shellcheck", "--format=gcc", *paths], tree.root)
 
 
-def lint_typescript(tree: Tree, paths: list[str], build: Path) -> list[str]:
-    """The packages are in the build directory, and eslint takes only files below its rules."""
-    packages = build / "console"
-    console_bundle.install(packages)
-    with tempfile.TemporaryDirectory(dir=packages) as name:
-        copy = Path(name)
-        shutil.copy(console_bundle.SOURCE / "eslint.config.mjs", copy)
+def lint_typescript(tree: Tree, paths: list[str], _build: Path) -> list[str]:
+    """eslint takes only files below its rules, and these need the console's packages."""
+    if not (modules := node_modules.find(CONSOLE)):
+        if IS_CI:
+            return [node_modules.lack(CONSOLE)]
+        print(f"skipped: eslint: {node_modules.lack(CONSOLE)}", file=sys.stderr)
+        return []
+    with tempfile.TemporaryDirectory() as name:
+        copy = Path(name).resolve()
+        (copy / "node_modules").symlink_to(modules)
+        shutil.copy(CONSOLE / "eslint.config.mjs", copy)
         for path in paths:
             (copy / path).parent.mkdir(parents=True, exist_ok=True)
             shutil.copy(tree.root / path, copy / path)
-        found = complaints([packages / "node_modules/.bin/eslint", "--max-warnings=0", *paths],
-                           copy)
+        found = complaints([modules / ".bin/eslint", "--max-warnings=0", *paths], copy)
         return [text.replace(f"{copy}/", "") for text in found]
 
 

@@ -4,10 +4,14 @@
     linters_test.py BUILD_DIR
 """
 
+import contextlib
+import io
+import os
 import sys
 import tempfile
 import unittest
 from pathlib import Path
+from unittest import mock
 
 import linters
 from tree import Tree
@@ -43,7 +47,19 @@ class LintersTest(unittest.TestCase):
         found = self.found(dict.fromkeys(("a.sh", "run"), "#!/usr/bin/env bash\necho $1\n"))
         self.assertEqual(found.count("SC2086"), 2, found)
 
+    def test_missing_packages_are_named_and_fail_only_in_ci(self):
+        empty = self.enterContext(tempfile.TemporaryDirectory())
+        self.enterContext(mock.patch.dict(os.environ, XDG_CACHE_HOME=empty))
+        said = self.enterContext(contextlib.redirect_stderr(io.StringIO()))
+        with mock.patch.object(linters, "IS_CI", False):
+            self.assertEqual(self.found({"a.ts": ""}), "")
+        self.assertIn("make setup-tests", said.getvalue())
+        with mock.patch.object(linters, "IS_CI", True):
+            self.assertIn("make setup-tests", self.found({"a.ts": ""}))
+
     def test_any_in_typescript_fails(self):
+        if not linters.IS_CI and not linters.node_modules.find(linters.CONSOLE):
+            self.skipTest(linters.node_modules.lack(linters.CONSOLE))
         found = self.found(dict.fromkeys(("a.ts", "b.tsx"), "export const a: any = 1;\n"))
         self.assertEqual(found.count("no-explicit-any"), 2, found)
 
