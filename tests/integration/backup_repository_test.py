@@ -12,10 +12,12 @@ from data_samples import SAMPLES
 from local_cluster import environment, main, troupe, wait_until
 from resp_client import Connection
 from s3_mock import Refusal, S3Mock
+from seeds import SEED
 
 # Each of these characters is signed wrongly unless it is escaped as AWS does it.
 PLACE = "s3://backups/shop a+b&c=ä%41~*"
 KEYS = 500
+draw = random.Random(SEED)
 
 
 class RepositoryTest(BackedUpTest):
@@ -49,10 +51,10 @@ class RepositoryTest(BackedUpTest):
         self.first_up(1, "--shards", 2)
         node = self.nodes()[0]
         back_up = ("backup", "--connect", node["link"], "--to", PLACE)
-        values = {f"k{i}": random.randbytes(500).hex() for i in range(KEYS)}
+        values = {f"k{i}": draw.randbytes(500).hex() for i in range(KEYS)}
         send_all(node["resp"], [("SET", *x) for x in values.items()])
         with Connection(node["resp"]) as client:
-            large = random.randbytes(400_000).hex()
+            large = draw.randbytes(400_000).hex()
             for i in range(7):  # In one shard, so that its rows need several pieces.
                 client.command("SET", f"{{large}}{i}", large)
         self.succeeds(self.run_with_key(*back_up))

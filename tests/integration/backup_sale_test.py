@@ -17,6 +17,7 @@ from backed_up import BackedUpTest, send_all
 from local_cluster import (PROGRAMS, TROUPE, environment, free_base_port, main, troupe,
                            wait_until)
 from resp_client import Connection
+from seeds import SEED
 
 IS_FULL = os.environ.get("BACKUPS") == "full"
 BACKUPS = 20 if IS_FULL else 4
@@ -25,6 +26,7 @@ ITEMS = [f"item{i}" for i in range(8)]
 BUYERS = [f"buyer{i}" for i in range(16)]
 JOB_DELAYS_MS = (100, 200, 400, 800)  # Some run before the cut, and some after it.
 JOB_ORDER = json.dumps({"item": "ITEM-OF-JOB", "buyer": BUYERS[0]})
+draw = random.Random(SEED)
 
 
 class Buyers(threading.Thread):
@@ -33,11 +35,12 @@ class Buyers(threading.Thread):
     def __init__(self, link):
         super().__init__(daemon=True)
         self.link = link
+        self.draw = random.Random(draw.random())  # Threads would take turns with a shared one.
         self.stopping = threading.Event()
 
     def run(self):
         while not self.stopping.is_set():  # A shell ends with its first error.
-            orders = ({"item": random.choice(ITEMS), "buyer": random.choice(BUYERS)}
+            orders = ({"item": self.draw.choice(ITEMS), "buyer": self.draw.choice(BUYERS)}
                       for _ in range(200))
             subprocess.run([TROUPE, "shell", "--connect", self.link], text=True, check=False,
                            input="".join(f"call till.Item Buy {json.dumps(x)}\n" for x in orders),
@@ -148,7 +151,7 @@ class BackupSaleTest(BackedUpTest):
         self.first_up(3, "--program", TILL)
         node = self.nodes()[0]
         # So that a transfer lasts long enough for a master to die during it.
-        send_all(node["resp"], [("SET", f"k{i}", os.urandom(2000).hex()) for i in range(1000)])
+        send_all(node["resp"], [("SET", f"k{i}", draw.randbytes(2000).hex()) for i in range(1000)])
         buyers = [Buyers(node["link"]) for _ in range(2)]
         for x in buyers:
             x.start()
@@ -194,7 +197,7 @@ class BackupSaleTest(BackedUpTest):
                                TROUPE_BACKUP_PAUSE_MAX="1s")
         self.first_up(3, "--shards", 4, "--program", TILL, env=settings)
         node = self.nodes()[0]
-        send_all(node["resp"], [("SET", f"k{i}", os.urandom(2000).hex()) for i in range(1000)])
+        send_all(node["resp"], [("SET", f"k{i}", draw.randbytes(2000).hex()) for i in range(1000)])
         buyers = Buyers(node["link"])
         buyers.start()
         self.addCleanup(buyers.join)

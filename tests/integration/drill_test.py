@@ -13,6 +13,7 @@ from dataclasses import replace
 from pathlib import Path
 
 from local_cluster import TIMEOUT, is_gone, main, wait_until
+from seeds import SEED
 
 DRILL = Path(__file__).resolve().parents[1] / "drill"
 sys.path.append(str(DRILL))
@@ -221,7 +222,8 @@ class Drill(unittest.TestCase):
     def start(self, *arguments, build="."):
         self.out = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="troupe drill ")))
         drill = self.enterContext(subprocess.Popen(
-            ["/usr/bin/python3", "-B", DRILL / "run.py", build, "--out", self.out, *arguments],
+            ["/usr/bin/python3", "-B", DRILL / "run.py", build, "--out", self.out, f"--seed={SEED}",
+             *arguments],
             stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True))
         self.addCleanup(drill.kill)
         return drill
@@ -258,8 +260,7 @@ class Drill(unittest.TestCase):
         print(output)
         self.skip_without_namespaces(drill, output)
         self.assertEqual(drill.returncode, 0, output)
-        seed = re.search(r"SEED=(\d+)", output)[1]
-        page = (self.out / f"seed-{seed}" / "report.html").read_text(encoding="utf-8")
+        page = (self.out / f"seed-{SEED}" / "report.html").read_text(encoding="utf-8")
         self.assertIn('class="passed">passed', page)
         self.assertEqual(len(re.findall(r'class="event"', page)), 2)
 

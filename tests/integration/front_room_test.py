@@ -21,10 +21,12 @@ from dataclasses import dataclass
 
 from local_cluster import (TIMEOUT, TROUPE, LocalClusterTest, environment, free_base_port, main,
                            troupe, wait_until)
+from seeds import SEED
 
 IS_FULL = os.environ.get("ROOM") == "full"
 # The visitors come within ARRIVAL seconds, which is faster than RATE admits them.
 VISITORS, RATE, ARRIVAL = (20_000, 500, 20) if IS_FULL else (600, 100, 1.5)
+draw = random.Random(SEED)
 
 
 def room(name, keys):
@@ -80,7 +82,7 @@ class Crowd:
         visitor = self.visitors[index]
         visitor.came = visitor.came or time.monotonic()
         while True:
-            port = random.choice(list(self.idle))
+            port = draw.choice(list(self.idle))
             try:
                 connection = (self.idle[port].pop() if self.idle[port]
                               else socket.create_connection(("127.0.0.1", port), TIMEOUT))

@@ -11,9 +11,9 @@ from mirror_nodes import (DESCRIPTORS, NOT_SERVING, ROOT, SERVICE_UNKNOWN, SERVI
                           MirrorTest, Wish, descriptor_pb2, grpc)
 from mirror_server import CODES, stock_server
 from node_packages import node_environment
+from seeds import SEED
 
 CALLS = int(os.environ.get("CALLS", 1_000))
-SEED = int(os.environ.get("SEED", random.randrange(10**6)))
 ENDLESS = 2**31
 
 
@@ -53,7 +53,6 @@ class GrpcPortTest(MirrorTest):
                 env=variables, capture_output=True, text=True, timeout=TIMEOUT)).stdout)
 
     def test_generated_calls_end_as_at_a_stock_server(self):
-        print(f"SEED={SEED}", flush=True)
         ours = self.start()
         server = stock_server()
         theirs = self.client(f"127.0.0.1:{server.add_insecure_port('127.0.0.1:0')}")

@@ -12,10 +12,11 @@ import urllib.request
 from collections import Counter
 from pathlib import Path
 
-from grpc_port_test import CALLS, SEED, draw_call
+from grpc_port_test import CALLS, draw_call
 from local_cluster import TIMEOUT, TROUPE, environment, is_gone, main, troupe, wait_until
 from mirror_nodes import DESCRIPTORS, ROOT, Code, MirrorTest, Wish, grpc
 from node_packages import node_environment
+from seeds import SEED
 
 SERVER = (sys.executable, ROOT / "tests/integration/mirror_server.py")
 FILES = {"money.proto": "package common.v1; message Money { int32 cents = 1; }", "cart.proto": """
@@ -135,7 +136,6 @@ class GrpcProvidersTest(MirrorTest):
         self.refused(Code.UNKNOWN, "has failed", lost.result)
 
     def test_generated_calls_pass_through_unchanged(self):
-        print(f"SEED={SEED}", flush=True)
         self.begin(2, TROUPE_PROVIDER_LEASE="1h")
         self.server(50, "reflection")
         self.lease(50)

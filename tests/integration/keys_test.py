@@ -1,7 +1,7 @@
 """Keys protect the links of a cluster: who has none, or a wrong one, is refused."""
 
 import concurrent.futures
-import os
+import random
 import resource
 import shutil
 import socket
@@ -13,9 +13,11 @@ from pathlib import Path
 
 from local_cluster import TROUPE, LocalClusterTest, environment, main, troupe, wait_until
 from resp_client import Connection, RespError
+from seeds import SEED
 
 
 STRANGERS = 10_000
+draw = random.Random(SEED)
 
 
 def hello_of_tls():
@@ -172,7 +174,7 @@ class Keys(LocalClusterTest):
         [pid] = self.pids()
         before = memory_of(pid)
         hello = hello_of_tls()
-        first_words = [b"", hello, hello[:len(hello) // 2], os.urandom(300),
+        first_words = [b"", hello, hello[:len(hello) // 2], draw.randbytes(300),
                        b"GET / HTTP/1.1\r\n\r\n", b"\x16\x03\x01\xff\xff" + bytes(500)]
         connections = []
         for i in range(STRANGERS):

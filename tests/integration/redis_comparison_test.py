@@ -10,7 +10,6 @@ it has a variable of that name. KEEP_GOING=1 prints the first difference of each
 
 import json
 import os
-import random
 import shutil
 import subprocess
 import sys
@@ -28,9 +27,9 @@ from redis_comparison.state import compare_state
 from redis_comparison.uncompared import UNCOMPARED
 from redis_comparison.wire import Connection, leaves
 from redis_comparison.workload import Workload
+from seeds import SEED
 
 COMMANDS = int(os.environ.get("COMMANDS", "20000"))
-SEED = int(os.environ.get("SEED", random.randrange(10_000)))
 SELECTED = os.environ.get("GROUPS", ",".join(GROUPS)).split(",")
 RECIPE = f"SEED={SEED} COMMANDS={COMMANDS} GROUPS={','.join(SELECTED)}"
 KEEP_GOING = os.environ.get("KEEP_GOING") == "1"

@@ -13,6 +13,7 @@ from pathlib import Path
 
 from local_cluster import LocalClusterTest, environment, main, troupe, wait_until
 from resp_client import Connection, RespError
+from seeds import SEED
 
 FULL = os.environ.get("RESYNC") == "full"
 MIB = 1 << 20
@@ -24,6 +25,7 @@ VALUE = 200 if FULL else 2_000
 KILLS = int(os.environ.get("RESYNC_KILLS", 10 if FULL else 4))
 RATE = "64 MiB" if FULL else "4 MiB"       # storage.resync_rate
 BATCH = 500
+draw = random.Random(SEED)
 
 
 def settings(rate=RATE):
@@ -113,7 +115,7 @@ class ResyncTest(LocalClusterTest):
         nodes, count = self.nodes(), 1_000
         with Connection(nodes[0]["resp"], timeout=60) as connection:
             for i in range(count // 10):
-                connection.command("SET", f"k{i}", os.urandom(10 * VALUE).hex())
+                connection.command("SET", f"k{i}", draw.randbytes(10 * VALUE).hex())
             self.await_stores()
             self.ask("shard compact")  # It begins with a flush.
             wait_until(lambda: all(self.store_bytes(x) > count * VALUE for x in nodes),
@@ -143,7 +145,7 @@ class ResyncTest(LocalClusterTest):
         for left in range(KILLS, 0, -1):
             # At the full rate the copy would be complete after the first few kills.
             self.start_again("1 MiB" if FULL and left > 3 else RATE)
-            time.sleep(random.uniform(0, 3 if FULL else 1))
+            time.sleep(draw.uniform(0, 3 if FULL else 1))
             away = self.nodes()[2]
             self.assertNotIn("quarantined", [x["role"] for x in self.replicas_of(away["name"])])
             self.end(away["pid"])
@@ -161,7 +163,7 @@ class ResyncTest(LocalClusterTest):
 
         # It serves what was written while it was away, and what is written now.
         with Connection(away["resp"]) as client:
-            for i in random.sample(range(KEYS), 20):
+            for i in draw.sample(range(KEYS), 20):
                 self.assertEqual(client.command("GET", f"k{i}"), value_of(i))
         write_all(away["resp"], list(range(KEYS, KEYS + 2 * BATCH)))
         self.check_digests()

@@ -3,6 +3,7 @@
 import hashlib
 import json
 import os
+import random
 import signal
 import subprocess
 import threading
@@ -11,10 +12,12 @@ import urllib.request
 from backed_up import BackedUpTest, send_all
 from local_cluster import TIMEOUT, TROUPE, environment, main, troupe, wait_until
 from resp_client import Connection
+from seeds import SEED
 
 KEYS = [f"k{i}" for i in range(1500)]
 QUESTIONS = [*(("GET", key) for key in KEYS), ("HGET", "hash", "one"), ("LRANGE", "list", 0, -1),
              ("DBSIZE",)]
+draw = random.Random(SEED)
 
 
 def digest_of(node):
@@ -69,7 +72,7 @@ class ScheduledBackupTest(BackedUpTest):
         self.first_up(3, "--shards", 3, env=self.settings(schedule="@every 1 s"))
         self.await_format(4)
         nodes = self.nodes()
-        send_all(nodes[0]["resp"], [*(("SET", key, os.urandom(200).hex()) for key in KEYS),
+        send_all(nodes[0]["resp"], [*(("SET", key, draw.randbytes(200).hex()) for key in KEYS),
                                     ("HSET", "hash", "one", 1), ("RPUSH", "list", "a", "b")])
         seen = set()
 

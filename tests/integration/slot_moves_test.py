@@ -8,11 +8,13 @@ import time
 
 from local_cluster import LocalClusterTest, environment, main, troupe, wait_until
 from resp_client import Connection, slot_of
+from seeds import SEED
 from sharded_load import Load
 
 MOVED = {"shard": 1, "slots": [{"first": 0, "last": 999}]}
 KEYS = [key for key in (f"stock:{i}" for i in range(40_000)) if slot_of(key) <= 999]
 HASH = next(key for key in (f"cart:{i}" for i in range(1000)) if slot_of(key) <= 999)
+draw = random.Random(SEED)
 
 
 def send_all(client, commands):
@@ -166,7 +168,7 @@ class SlotMoves(LocalClusterTest):
         with Load([MOVED], [node["resp"] for node in self.nodes()]) as load:
             self.ask("slots move 0-999 2")
             for shard in (1, 2, 0):
-                time.sleep(random.uniform(0, 0.1))
+                time.sleep(draw.uniform(0, 0.1))
                 master = next(x["master"] for x in self.ask("shards") if x["shard"] == shard)
                 wait_until(is_moving, "a move")
                 self.end(next(node["pid"] for node in self.nodes() if node["name"] == master))

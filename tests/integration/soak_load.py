@@ -10,6 +10,7 @@ import threading
 from collections import Counter
 
 from resp_client import Connection, RespError
+from seeds import SEED
 
 KEYS = 500
 PAUSE = 0.1  # Between two steps of one kind.
@@ -71,9 +72,10 @@ class Load:
 
     def repeat(self, step):
         pause = 1 if step in (self.sql, self.monitor) else PAUSE
+        draw = random.Random(f"{SEED} {step.__name__}")
         while not self.ended.wait(pause):
             try:
-                step(random.choice(self.nodes), random.randrange(KEYS))
+                step(draw.choice(self.nodes), draw.randrange(KEYS))
                 self.done[step.__name__] += 1
             except (OSError, RespError, Refused, http.client.HTTPException,
                     subprocess.SubprocessError) as why:

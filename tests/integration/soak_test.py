@@ -21,6 +21,7 @@ from fake_time import FAKETIME, WITHOUT_DEADLOCK
 from local_cluster import (TROUPE, LocalClusterTest, environment, free_base_port, main, troupe,
                            wait_until)
 from resp_client import Connection
+from seeds import SEED
 from skipping import skip_script
 from soak_load import Load, Upstream
 from supervised_servers import TABLES, SupervisedServers
@@ -177,7 +178,7 @@ class Soak(LocalClusterTest):
         """A sample of the acknowledged orders, and their number."""
         self.load.stop()
         node, orders = self.members[0], self.load.orders
-        for item, order in random.sample(orders, min(len(orders), 300)):
+        for item, order in random.Random(SEED).sample(orders, min(len(orders), 300)):
             self.assertTrue(self.load.call(node, "Order", item=item, order=order)["found"], order)
         sold = sum(int(self.load.call(node, "Stock", item=item).get("sold", 0))
                    for item in {item for item, _ in orders})
@@ -215,9 +216,7 @@ class Soak(LocalClusterTest):
     # -- the long form
 
     def suffer(self):
-        seed = int(os.environ.get("SEED") or random.randrange(10**6))
-        print(f"SEED={seed}", flush=True)
-        plan = random.Random(seed)
+        plan = random.Random(SEED)
         begin = time.monotonic()
         while (passed := time.monotonic() - begin) < MINUTES * MINUTE:
             print(f"{passed:5.0f} s {self.strike(plan)}", end="; ", flush=True)

@@ -6,10 +6,10 @@ from collections import Counter
 
 import zookeeper_client as zk
 from local_cluster import LocalClusterTest, main
+from seeds import SEED
 from zookeeper_servers import SHORT_RUN, RealZooKeeper, RegistryNodes
 
 OPERATIONS = 50_000 if os.environ.get("ZOOKEEPER") == "full" else 5_000
-SEED = int(os.environ.get("SEED", random.randrange(10**6)))
 # ZooKeeper 3.8 keeps one mode for a session and a path, so each session has one kind of watch.
 WATCH_MODES = [None, None, None, 0, 1]
 BAD_PATHS = ["a", "/a/", "/a/.", "/a/..", "/a\0", "/\x7f", "/\ud7ff\uf8ff", "/😈", "/"]
@@ -114,7 +114,6 @@ class ComparisonTest(LocalClusterTest):
     maxDiff = 3_000
 
     def test_random_operations(self):
-        print(f"SEED={SEED}", flush=True)
         real = self.enterContext(RealZooKeeper(
             self.folder, 1, *SHORT_RUN, "-Dzookeeper.forceSync=no",
             "-Dznode.container.checkIntervalMs=86400000"))
