@@ -1,7 +1,6 @@
 """A node of 0c2b9207 and one of today's program call each other, many calls at a time.
 
-Run by hand: EARLIER_BENCH in the environment is the path of `tests-bin/service_bench` of
-0c2b9207."""
+`make test-upgrade` runs it. EARLIER_BENCH is the path of `service_bench` of 0c2b9207."""
 
 import http.client
 import json

@@ -1,7 +1,7 @@
 """Entities send each other messages while their cluster is upgraded node by node.
 
-Run by hand: EARLIER_TILL in the environment is the path of a program with the services Item and
-Account of till_app.cpp, built against the package of 0c2b9207."""
+`make test-upgrade` runs it. EARLIER_TILL is the path of a program with the services Item and
+Account of till_app.cpp, built with the libraries of 0c2b9207."""
 
 import http.client
 import itertools

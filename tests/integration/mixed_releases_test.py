@@ -1,6 +1,6 @@
 """Today's program meets running programs of 7d9aa6a.
 
-Run by hand: FIRST_MALL in the environment is the path of bin/mall of that commit."""
+`make test-upgrade` runs it. FIRST_MALL is the path of bin/mall of that commit."""
 
 import os
 import signal

@@ -1,7 +1,6 @@
 """Calls of entities without a key count once, while nodes are killed, upgraded and downgraded.
 
-Run by hand: EARLIER_BENCH in the environment is the path of `tests-bin/service_bench` of
-0c2b9207."""
+`make test-upgrade` runs it. EARLIER_BENCH is the path of `service_bench` of 0c2b9207."""
 
 import http.client
 import json

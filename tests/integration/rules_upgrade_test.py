@@ -1,6 +1,6 @@
 """Rules during an upgrade: stored ones keep their meaning, and new ones do no harm to old nodes.
 
-Run by hand: EARLIER_MALL in the environment is the path of `bin/mall` of 0c2b9207."""
+`make test-upgrade` runs it. EARLIER_MALL is the path of `bin/mall` of 0c2b9207."""
 
 import json
 import os
