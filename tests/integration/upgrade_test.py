@@ -74,6 +74,15 @@ class UpgradeTest(LocalClusterTest):
     def levels(self):
         return {x["format"] for x in self.ask("shards")}
 
+    def check_versions(self):
+        """n1 and n2 are current, and n3 is not. A node of 0.2 reports no version."""
+        current, earlier = (
+            subprocess.check_output([x, "version"], text=True, timeout=TIMEOUT).split()[1]
+            for x in (CURRENT, EARLIER))
+        allowed = [{"n1": current, "n2": current, "n3": x} for x in (earlier, None)]
+        wait_until(lambda: {x["name"]: x["version"] for x in self.ask("members")} in allowed,
+                   "the version of each member")
+
     def holders(self):
         """The names of all nodes with replicas; None while a replica moves."""
         replicas = [x for shard in self.ask("shards") for x in shard["replicas"]]
@@ -103,6 +112,7 @@ class UpgradeTest(LocalClusterTest):
                 self.roll("--only", f"n{count}")
                 self.assertEqual(self.programs(), [CURRENT] * count + [EARLIER] * (3 - count))
                 self.each_writer_continues(load)
+            self.check_versions()
 
             # While one replica is of the earlier version, that version reads what is written.
             self.roll("--only", "n1", program=EARLIER)
