@@ -5,13 +5,19 @@
 # if nothing was lost or oversold, else 1.
 #
 # DIR is the cluster's directory, BASE_PORT as for `mall up` if DIR is new, LENGTH the seconds
-# of the sale, and MALL the program.
+# of the sale, and MALL the program. SQL=yes adds a MariaDB behind the SQL ports of the nodes.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
 directory=${DIR:-build/run}
 length=${LENGTH:-20}
 mall=${MALL:-build/bin/mall}
+
+case ${SQL:-no} in
+  yes) sql=yes ;;
+  no) sql= ;;
+  *) echo "SQL must be yes or no, not '$SQL'" >&2; exit 2 ;;
+esac
 
 interactive=
 [[ -t 0 && -t 1 && -z ${ONCE:-} ]] && interactive=yes
@@ -29,7 +35,7 @@ node() { field nodes.json "$1" "$2"; }
 base=${BASE_PORT:-7400}
 if [[ -e $directory/cluster.json ]]; then
   base=$(field cluster.json base_port)
-  # Nodes of an earlier run know another database. Their data stays.
+  # Nodes of an earlier run have other settings. Their data stays.
   "$mall" down --dir "$directory" > /dev/null
 fi
 front_base=$((base + 50))
@@ -53,9 +59,12 @@ trap clean_up EXIT
 shop=$(realpath -m "$directory")-shop
 mkdir -p "$shop"
 password_file=$shop/sql-password
-(umask 077 && od -An -N16 -tx1 /dev/urandom | tr -d ' ' > "$password_file")
-apps/mall/database.sh "$scratch" "$database_port" "$password_file" > "$scratch/log" 2>&1 &
-database=$!
+rm -f "$password_file"
+if [[ -n $sql ]]; then
+  (umask 077 && od -An -N16 -tx1 /dev/urandom | tr -d ' ' > "$password_file")
+  apps/mall/database.sh "$scratch" "$database_port" "$password_file" > "$scratch/log" 2>&1 &
+  database=$!
+fi
 
 # The routes of the shop and of the mall. The waiting room and the shop open at the same time.
 opens=$((EPOCHSECONDS + length))
@@ -66,22 +75,22 @@ print(routes.replace("[rooms.sale]", "[rooms.sale]\nopens = " + json.dumps(opens
   "$PWD/examples/shop/page" "$(date -u -d "@$opens" +%FT%TZ)" \
   < <(cat examples/shop/routes.toml apps/mall/routes.toml) > "$shop/routes.toml"
 
-# `up` gives all nodes the same settings, except for three ports. This script adds two more, also
-# when `up` starts a node again.
+# `up` gives all nodes the same settings, except for three ports. This script adds those of the load
+# balancer and of SQL, also when `up` starts a node again.
 {
   echo '#!/usr/bin/env bash'
   printf 'export TROUPE_FRONT_ROUTES=%q\n' "$shop/routes.toml"
-  printf 'export TROUPE_SQL_PASSWORD_FILE=%q\n' "$password_file"
-  cat << END
-export TROUPE_SQL_SERVERS=127.0.0.1:$database_port
-export TROUPE_FRONT_LISTEN=127.0.0.1:\$(($front_base + \${PWD##*/n}))
-export TROUPE_SQL_LISTEN=127.0.0.1:\$(($sql_base + \${PWD##*/n}))
-END
+  echo "export TROUPE_FRONT_LISTEN=127.0.0.1:\$(($front_base + \${PWD##*/n}))"
+  if [[ -n $sql ]]; then
+    printf 'export TROUPE_SQL_PASSWORD_FILE=%q\n' "$password_file"
+    echo "export TROUPE_SQL_SERVERS=127.0.0.1:$database_port"
+    echo "export TROUPE_SQL_LISTEN=127.0.0.1:\$(($sql_base + \${PWD##*/n}))"
+  fi
   printf 'exec %q "$@"\n' "$(realpath "$mall")"
 } > "$shop/node.sh"
 chmod +x "$shop/node.sh"
 
-until grep -qs 'ready for connections' "$scratch/log"; do
+until [[ -z $sql ]] || grep -qs 'ready for connections' "$scratch/log"; do
   if ! kill -0 "$database" 2> /dev/null || ((SECONDS > 120)); then
     cat "$scratch/log"
     echo "MariaDB did not start at port $database_port. Is another 'make run' still open?"
@@ -108,11 +117,12 @@ kill_one_in_the_middle() {
 
 seed=$((RANDOM * 32768 + RANDOM + 1))
 places=()
+[[ -z $sql ]] || places+=(--password-file "$password_file")
 for i in 1 2 3; do
-  places+=(--node $((front_base + i)) $((base + 100 + i)) $((sql_base + i)))
+  places+=(--node $((front_base + i)) $((base + 100 + i)) ${sql:+$((sql_base + i))})
 done
 /usr/bin/python3 apps/mall/visitors.py --seed "$seed" --seconds "$length" \
-  --password-file "$password_file" "${places[@]}" > "$scratch/visits" 2>&1 &
+  "${places[@]}" > "$scratch/visits" 2>&1 &
 visitors=$!
 kill_one_in_the_middle &
 killer=$!
@@ -132,5 +142,5 @@ echo "The console shows the sale, and when $(node 1 name) died: $console"
 echo "The two other nodes are up, and $(node 1 name) comes back with"
 echo "  $mall up --dir $directory"
 echo "End them with '$mall down --dir $directory'. Type help for the shell's commands, quit to leave."
-echo "The MariaDB behind their SQL ports ends with this shell."
+[[ -z $sql ]] || echo "The MariaDB behind their SQL ports ends with this shell."
 "$mall" shell --connect "$(node 0 link)"

@@ -1,5 +1,7 @@
 #!/usr/bin/env python3
-"""What `make run` does after the build, in a terminal, and with the console in a browser."""
+"""What `make run` does after the build, in a terminal, and with the console in a browser.
+
+`Run` has its usual form, and `WithSql` that of SQL=yes."""
 
 import json
 import os
@@ -18,11 +20,33 @@ from local_cluster import (TIMEOUT, TROUPE, LocalClusterTest, environment, is_go
 
 SCRIPT = Path(__file__).resolve().parents[2] / "tools" / "run.sh"
 LENGTH = os.environ.get("LENGTH", "4")  # tools/screenshot.sh wants the whole sale.
+NOTHING_LOST = r"oversold 0\s+lost 0"
 
 
-class Run(ConsolePage, LocalClusterTest):
-    def setUp(self):
-        super().setUp()
+class Script(ConsolePage, LocalClusterTest):
+    def settings(self, **more):
+        return environment(**{
+            "DIR": str(self.directory), "BASE_PORT": str(self.base), "LENGTH": LENGTH, "SQL": "",
+            "MALL": str(Path(TROUPE).with_name("mall")), "ONCE": "", "TERM": "dumb",
+            "HOME": str(self.folder), **more})
+
+    def without_database(self):
+        """Variables with which neither MariaDB nor its driver works."""
+        broken = self.folder / "broken"
+        broken.mkdir()
+        (broken / "pymysql.py").write_text("raise ImportError\n", encoding="utf-8")
+        (broken / "mariadb-install-db").symlink_to("/bin/false")
+        return {"PYTHONPATH": str(broken), "PATH": f"{broken}:{os.environ['PATH']}"}
+
+    def sql_ports_in_use(self):
+        """Those of the nodes, and that of MariaDB."""
+        return [x for x in (151, 152, 153, 250) if not port_is_free(self.base + x)]
+
+    def run_once(self, **settings):
+        return subprocess.run([SCRIPT], env=self.settings(ONCE="1", LENGTH="2", **settings),
+                              capture_output=True, text=True, timeout=2 * TIMEOUT, check=False)
+
+    def start(self, **settings):
         self.page = browser(self.base)
         self.addCleanup(self.page.quit)
         PICTURES.mkdir(exist_ok=True)
@@ -31,9 +55,7 @@ class Run(ConsolePage, LocalClusterTest):
         self.addCleanup(os.close, self.terminal)
         self.script = subprocess.Popen(
             [SCRIPT], stdin=other_end, stdout=other_end, stderr=other_end, start_new_session=True,
-            env=environment(DIR=str(self.directory), BASE_PORT=str(self.base), LENGTH=LENGTH,
-                            MALL=str(Path(TROUPE).with_name("mall")), ONCE="", TERM="dumb",
-                            HOME=str(self.folder)))
+            env=self.settings(**settings))
         os.close(other_end)
         self.addCleanup(self.end_script)
 
@@ -52,15 +74,32 @@ class Run(ConsolePage, LocalClusterTest):
         except OSError:  # Also the end of the script, and a timeout.
             self.fail(f"'{text}' is not in:\n{self.output}")
 
-    def charts_have_points(self):
+    def charts_have_points(self, *more):
         def highest():
             labels = self.page.execute_script(
                 "return [...document.querySelectorAll('.live [role=img]')].map(x => x.ariaLabel)")
             return {x.split(":")[0] for x in labels if re.search(r"highest .*[1-9]", x)}
-        wanted = {"Calls", "Redis", "HTTP", "SQL",
-                  "Call time", "Redis time", "HTTP time", "SQL time"}
-        wait_until(lambda: highest() == wanted, "points in all charts")
+        wanted = {"Calls", "Redis", "HTTP", "Call time", "Redis time", "HTTP time", *more}
+        wait_until(lambda: highest() == wanted, f"points in the charts {wanted}")
 
+    def watch_the_sale(self, picture):
+        self.prints(f"in a browser: http://127.0.0.1:{self.base + 201}/")
+        self.assertNotIn("buyers", self.output.split("in a browser")[0])
+        self.prints(f"The shop is at http://127.0.0.1:{self.base + 51}/")
+        self.go("")
+        self.prints("n2 is killed")
+        self.prints("orders per second")
+        self.picture(picture)
+        self.prints("n1> ")
+        self.assertRegex(self.output, NOTHING_LOST)
+
+    def quit(self):
+        os.write(self.terminal, b"quit\n")
+        self.assertEqual(self.script.wait(TIMEOUT), 0)
+        self.assertEqual([is_gone(pid) for pid in self.pids()], [False, True, False])
+
+
+class Run(Script):
     def buy_in_the_shop(self, address):
         visitor = urllib.request.build_opener(urllib.request.HTTPCookieProcessor)
         visitor.addheaders = [("Connect-Timeout-Ms", "10000")]
@@ -83,19 +122,13 @@ class Run(ConsolePage, LocalClusterTest):
         self.assertEqual(json.loads(ask("api/pay", id=order["id"]))["state"], "PAID")
 
     def test_the_console_shows_the_sale_and_the_kill(self):
-        self.prints(f"in a browser: http://127.0.0.1:{self.base + 201}/")
-        self.assertNotIn("buyers", self.output.split("in a browser")[0])
-        shop = f"http://127.0.0.1:{self.base + 51}/"
-        self.prints(f"The shop is at {shop}")
-        self.go("")
-        self.prints("n2 is killed")
-        self.prints("orders per second")
-        self.picture("sale")
+        self.start(**self.without_database())
+        self.watch_the_sale("sale")
         self.charts_have_points()
-        self.prints("visitors looked at")
-        self.prints("n1> ")
-        self.assertRegex(self.output, r"oversold 0\s+lost 0")
-        self.buy_in_the_shop(shop)
+        self.assertIn("through HTTP and Redis", self.output)
+        self.assertNotIn("MariaDB", self.output)
+        self.assertEqual(self.sql_ports_in_use(), [])
+        self.buy_in_the_shop(f"http://127.0.0.1:{self.base + 51}/")
 
         self.page.refresh()  # The sale is over, and a new page has it all the same.
         self.charts_have_points()
@@ -104,12 +137,27 @@ class Run(ConsolePage, LocalClusterTest):
         self.click("15 min")
         self.sees("Errors", ".chart")
 
-        os.write(self.terminal, b"quit\n")
-        self.assertEqual(self.script.wait(TIMEOUT), 0)
-        self.assertTrue(port_is_free(self.base + 250), "MariaDB has ended")
-        self.assertEqual([is_gone(pid) for pid in self.pids()], [False, True, False])
+        self.quit()
         self.succeeds(self.up())
         self.assertFalse(port_is_free(self.base + 52), "n2 is a load balancer again")
+
+    def test_a_wrong_value_of_sql_is_named_and_starts_nothing(self):
+        self.fails(self.run_once(SQL="1"), 2, "SQL must be yes or no, not '1'")
+        self.assertEqual(list(self.folder.iterdir()), [])
+
+
+class WithSql(Script):
+    def test_mariadb_serves_the_sale_and_the_next_run_needs_none(self):
+        self.start(SQL="yes")
+        self.watch_the_sale("sale_with_sql")
+        self.charts_have_points("SQL", "SQL time")
+        self.assertIn("through HTTP, SQL and Redis", self.output)
+        self.assertEqual(self.sql_ports_in_use(), [151, 153, 250])
+        self.quit()
+        self.assertEqual(self.sql_ports_in_use(), [151, 153], "MariaDB has ended")
+
+        again = self.succeeds(self.run_once(SQL="no", **self.without_database()))
+        self.assertRegex(again.stdout, NOTHING_LOST)
 
 
 if __name__ == "__main__":
