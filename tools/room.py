@@ -3,8 +3,8 @@
 
     room.py [GIB]
 
-A node refuses writes below its reserve of 1 GiB. On such a disk, each test of a cluster waits
-for its deadline, and then fails without naming the cause.
+A node refuses writes below its reserve, which is 256 MiB in tests. On such a disk, each test of
+a cluster waits for its deadline, and then fails without naming the cause.
 """
 
 import argparse
@@ -13,7 +13,7 @@ import shutil
 import sys
 
 GIB = 2**30
-NEEDED_GIB = 4  # The reserve, and the data of the tests that run at once on two cores.
+NEEDED_GIB = 3  # The reserve, and the data of the tests that run at once on two cores.
 
 
 def main(needed_gib: int) -> int:

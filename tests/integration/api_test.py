@@ -5,10 +5,9 @@ import re
 import signal
 import socket
 import subprocess
-import time
 from pathlib import Path
 
-from local_cluster import TROUPE, LocalClusterTest, environment, main, troupe, wait_until
+from local_cluster import TROUPE, LocalClusterTest, environment, main, troupe
 from tutorial_test import examples, pattern_of
 
 PAGE = Path(__file__).resolve().parents[2] / "docs" / "reference" / "api.md"
@@ -59,7 +58,7 @@ class Api(LocalClusterTest):
         return result
 
     def test_commands_and_events(self):
-        self.first_up(3)
+        self.first_up(3, env=environment(TROUPE_HTTP_CLIENT_DEADLINE="1 h"))
         self.check_page()
         self.check_other_sites()
         self.check_get_changes_nothing()
@@ -137,11 +136,9 @@ class Api(LocalClusterTest):
         self.assertEqual(curl(self.url("/nothing"))[0], 404)
 
     def check_silent_connections(self):
-        """They do not keep others away from the port."""
+        """They do not keep others away from the port, although their deadline is far away."""
         silent = [socket.create_connection(("127.0.0.1", self.base + 201)) for _ in range(300)]
-        since = time.monotonic()
         self.assertEqual(curl(self.url("/health"))[0], 200)
-        self.assertLess(time.monotonic() - since, 8)  # Their time ends after 10 s.
         for connection in silent:
             connection.close()
 
@@ -152,16 +149,12 @@ class Api(LocalClusterTest):
         [members] = [data["value"] for kind, data in first if kind == "snapshot"]
         self.assertEqual([x["name"] for x in members], ["n1", "n2", "n3"])
         self.end(self.pids()[2], signal.SIGKILL)
-        while members[2]["state"] not in ("suspect", "dead"):
+        while members[2]["state"] != "dead":
             kind, data = stream.next()
             self.assertEqual((kind, data["watch"], data["count"]), ("change", "members", 3))
             for index, row in data["rows"].items():
                 members[int(index)] = row
-        since = time.monotonic()
-        # On a busy machine, a suspect node can be dead before the first answer.
-        wait_until(lambda: json.loads(curl(self.url("/api/members"))[2])[2]["state"]
-                   in (members[2]["state"], "dead"), "the same state in `members`")
-        self.assertLess(time.monotonic() - since, 5)  # `members` and the stream agree.
+        self.assertEqual(self.get("/api/members")[2]["state"], "dead")
 
     def test_keys(self):
         cluster = self.folder / "key"

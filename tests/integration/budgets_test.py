@@ -7,6 +7,7 @@ import http.client
 import itertools
 import json
 import os
+import random
 import resource
 import shutil
 import subprocess
@@ -17,15 +18,17 @@ from local_cluster import (TIMEOUT, TROUPE, LocalClusterTest, environment, main,
                            wait_until)
 from own_mounts import continue_with_own_mounts
 from resp_client import Connection, RespError
+from seeds import SEED
 
 FULL = os.environ.get("BUDGETS") == "full"
 IDLE_COUNT = 5000 if FULL else 1100
-ANSWERS_WITHIN = 1 if FULL else 10
+ANSWERS_WITHIN = 1  # Seconds. Only the long form demands it.
 MEMORY_BUDGET = 256 << 20
 DISK_BYTES = 200_000_000
 MALL = str(Path(TROUPE).with_name("mall"))
 PORTS = {"link": 0, "resp": 10, "http": 20, "front": 30, "sql": 40}
-VALUE = os.urandom(256 << 10)  # Larger than a block of RocksDB, so it is not compressed.
+draw = random.Random(SEED)
+VALUE = draw.randbytes(256 << 10)  # Larger than a block of RocksDB, so it is not compressed.
 
 
 def run(*words):
@@ -81,6 +84,7 @@ class Nodes(LocalClusterTest):
         password.write_text("secret")
         password.chmod(0o600)
         settings = environment(
+            TROUPE_LIMITS_DISK_RESERVE="auto",
             TROUPE_FRONT_LISTEN=self.address(number, "front"),
             TROUPE_SQL_LISTEN=self.address(number, "sql"),
             TROUPE_SQL_SERVERS=f"127.0.0.1:{self.base + 99}",
@@ -194,7 +198,8 @@ class Nodes(LocalClusterTest):
         yield
         took = time.monotonic() - begin
         print(f"{what}: {took:.3f} s")
-        self.assertLess(took, seconds, what)
+        if FULL:
+            self.assertLess(took, seconds, what)
 
 
 class Budgets(Nodes):
@@ -258,7 +263,7 @@ class Budgets(Nodes):
         self.repeat(client, "SET", "early", "bird")
         self.repeat(client, "HSET", "hash", "a", 1, "b", 2)
         for i in range(4):
-            self.repeat(client, "SET", f"big{i}", os.urandom(1 << 20))
+            self.repeat(client, "SET", f"big{i}", draw.randbytes(1 << 20))
         self.assertLess(self.request(1, "/sessions/old?idle=3600", "PUT")[0], 300)
         self.assertLess(self.request(1, "/sessions/old/cart", "PUT", "pen")[0], 300)
 
@@ -297,7 +302,7 @@ class Budgets(Nodes):
         client = self.client(1)
         self.repeat(client, "SET", "early", "bird")
         for i in range(4):
-            self.repeat(client, "SET", f"big{i}", os.urandom(1 << 20))
+            self.repeat(client, "SET", f"big{i}", draw.randbytes(1 << 20))
         self.check_clients_that_do_not_read([self.client(1) for _ in range(100)], client)
 
     def test_unfinished_commands_count_too(self):

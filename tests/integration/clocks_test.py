@@ -95,7 +95,7 @@ class Clocks(LocalClusterTest):
         self.check_keys(KEYS + written)
         wait_until(lambda: self.complaints() == ["n1"], "the alert")
         self.wait_for_no_master_on_n1()
-        self.assertAlmostEqual(self.offset(first), DAY, delta=2)
+        wait_until(lambda: abs(self.offset(first) - DAY) <= 2, "an offset of a day")
         self.check_jobs_run()
         self.assertNotIn("n1", self.masters(0))  # The placer has had the time to balance.
 

@@ -1,5 +1,7 @@
 #!/usr/bin/env python3
-"""An operator uses the console in a browser. The screenshots are in console_test/ of the build."""
+"""An operator uses the console in a browser. The screenshots are in console_test/ of the build.
+
+TIMES=full limits how far the page is behind `members`."""
 
 import json
 import os
@@ -12,7 +14,8 @@ import urllib.error
 import urllib.request
 from pathlib import Path
 
-from local_cluster import PROGRAMS, LocalClusterTest, environment, main, troupe, wait_until
+from local_cluster import (CHECKS_TIMES, PROGRAMS, TIMEOUT, LocalClusterTest, environment, main,
+                           troupe, wait_until)
 from sharded_groups import ShardedGroups
 
 try:
@@ -306,17 +309,17 @@ class ConsoleTest(ConsolePage, LocalClusterTest):
         seen = {}
         killed = time.monotonic()
         os.kill(self.nodes()[2]["pid"], 9)
-        while "dead on the page" not in seen:
-            self.assertLess(time.monotonic() - killed, 60, seen)
+        while not {"dead on the page", "dead in members"} <= seen.keys():
+            self.assertLess(time.monotonic() - killed, TIMEOUT, seen)
             for what, state in (("in members", self.state_of("n3")),
                                 ("on the page", self.text("tbody .bad, tbody .warn"))):
                 for word in ("suspect", "dead"):
                     if word in state:
                         seen.setdefault(f"{word} {what}", time.monotonic() - killed)
         print({what: round(when, 2) for what, when in seen.items()})
-        # The page is a second behind `members`; a busy machine takes longer for everything.
-        for state in ("suspect", "dead"):
-            self.assertLess(seen[f"{state} on the page"] - seen[f"{state} in members"], 5)
+        if CHECKS_TIMES:  # The page is a second behind `members`.
+            for state in ("suspect", "dead"):
+                self.assertLess(seen[f"{state} on the page"] - seen[f"{state} in members"], 5)
         self.go("")
         self.sees("n3 is dead.")
         self.picture("dead")

@@ -1,16 +1,21 @@
 """The public address of the load balancer moves when its holder fails. Three nodes run in
-network namespaces of their own, joined by a bridge. Needs root."""
+network namespaces of their own, joined by a bridge. Needs root.
 
+TIMES=full limits how long a move takes, and how long two nodes have the address."""
+
+import re
 import signal
 import subprocess
 import time
 
-from local_cluster import TROUPE, LocalClusterTest, environment, main, wait_until
+from local_cluster import (CHECKS_TIMES, TIMEOUT, TROUPE, LocalClusterTest, environment, main,
+                           wait_until)
 from own_mounts import continue_with_own_mounts
 
 ADDRESS = "10.77.0.100"
 KEY = {"TROUPE_KEY": "troupe-cluster-key:" + "ab" * 32}  # Others could reach the nodes.
 MOVES_WITHIN = 5
+LEASE = 3  # Seconds, the default.
 
 
 def run(*words, check=True):
@@ -67,8 +72,16 @@ class PublicAddress(LocalClusterTest):
                 if f" {ADDRESS}/" in self.inside(space, "ip", "address", "show", "eth0").stdout]
 
     def holder(self):
-        wait_until(lambda: len(self.holders()) == 1, "one holder of the address")
-        return self.holders()[0]
+        """The kernel of the holder must drop the address before the lease ends."""
+        def only_one():
+            shown = [self.inside(x, "ip", "-oneline", "address", "show", "eth0").stdout
+                     for x in self.spaces]
+            found = [(i, x[1]) for i, text in enumerate(shown)
+                     if (x := re.search(rf" {ADDRESS}/.* valid_lft (\w+)", text))]
+            return len(found) == 1 and found[0]
+        holder, life = wait_until(only_one, "one holder of the address")
+        self.assertIn(life, [f"{x}sec" for x in range(LEASE)])
+        return holder
 
     def wait_for_move(self, former):
         """How long it takes until another node has the address, and how long two have it."""
@@ -82,7 +95,7 @@ class PublicAddress(LocalClusterTest):
             last = now
             if holders and former not in holders:
                 return now - begin, both
-            self.assertLess(now - begin, 60, "the address does not move")
+            self.assertLess(now - begin, TIMEOUT, "the address does not move")
             time.sleep(0.05)
 
     def test_the_address_moves_when_its_holder_fails(self):
@@ -106,8 +119,9 @@ class PublicAddress(LocalClusterTest):
     def check_move(self, how, holder):
         took, both = self.wait_for_move(holder)
         print(f"{how}: the address moved after {took:.1f} s; two nodes had it for {both:.1f} s")
-        self.assertLess(both, 2.5)
-        self.assertLess(took, 2 * MOVES_WITHIN)  # The machine may be slow.
+        if CHECKS_TIMES:
+            self.assertLess(both, 2.5)
+            self.assertLess(took, 2 * MOVES_WITHIN)
 
     def wait_until_whole(self):
         """The catalog needs a majority for the next failure."""

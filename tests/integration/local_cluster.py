@@ -22,12 +22,18 @@ PROGRAMS = Path(os.environ.get("TROUPE_TEST_PROGRAMS") or Path.cwd() / "tests-bi
 TIMEOUT = 120
 # Whether services share the only loop with their node. One that computes then stops the node.
 ONE_LOOP = os.environ.get("TROUPE_ENGINE_LOOPS") == "1"
+# Whether upper limits of wall time count. They need a machine that runs nothing else.
+CHECKS_TIMES = os.environ.get("TIMES") == "full"
+# So tests pass on a disk with little room. The reserve also sets the sizes of the log and of
+# merges, so the benchmarks that use this module keep the default.
+RESERVE = {"TROUPE_LIMITS_DISK_RESERVE": "256 MiB"} if sys.argv[0].endswith("_test.py") else {}
+PASSED_ON = ("TROUPE_ENGINE_LOOPS", "TROUPE_LIMITS_DISK_RESERVE")
 
 
 def environment(**more):
-    """Ours without settings that would change the nodes, except for the number of threads."""
-    return {**{name: value for name, value in os.environ.items()
-               if not name.startswith("TROUPE_") or name == "TROUPE_ENGINE_LOOPS"}, **more}
+    """Ours without settings that would change the nodes, except for those of PASSED_ON."""
+    return {**RESERVE, **{name: value for name, value in os.environ.items()
+                          if not name.startswith("TROUPE_") or name in PASSED_ON}, **more}
 
 
 def troupe(*arguments, **options):

@@ -143,7 +143,8 @@ class Outages(WatchedNodesTest):
         self.shows(1, 'troupe_storage_replicas{shard="1"}', 3)
         metrics = self.metrics(1)
         self.assertRegex("\n".join(metrics), r'troupe_build_info\{version="\d')
-        self.assertAlmostEqual(metrics["process_start_time_seconds"], began, delta=10)
+        started = metrics["process_start_time_seconds"]  # It follows from the time of the boot.
+        self.assertTrue(began - 2 < started < time.time() + 2, (began, started))
         self.assertGreater(metrics["process_resident_memory_bytes"], 5e6)
         self.assertGreater(metrics["process_cpu_seconds_total"], 0)
         self.assertTrue(10 < metrics["process_open_fds"] < metrics["process_max_fds"])

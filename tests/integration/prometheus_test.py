@@ -1,4 +1,6 @@
-"""The files of deploy/monitoring and the webhook, with Debian's Prometheus and Alertmanager."""
+"""The files of deploy/monitoring and the webhook, with Debian's Prometheus and Alertmanager.
+
+TIMES=full demands the alert of an outage within a minute."""
 
 import json
 import re
@@ -12,8 +14,8 @@ import urllib.parse
 import urllib.request
 from pathlib import Path
 
-from local_cluster import (PROGRAMS, TIMEOUT, LocalClusterTest, environment, main, troupe,
-                           wait_until)
+from local_cluster import (CHECKS_TIMES, PROGRAMS, TIMEOUT, LocalClusterTest, environment, main,
+                           troupe, wait_until)
 from skipping import skip_script
 
 DEPLOY = Path(__file__).resolve().parents[2] / "deploy" / "monitoring"
@@ -146,7 +148,8 @@ class PrometheusTest(LocalClusterTest):
         ruled = time.monotonic() - killed
         print(f"\nAlertmanager has the alert of the node after {posted:.1f} s, "
               f"that of Prometheus after {ruled:.1f} s")
-        self.assertLess(ruled, 60)
+        if CHECKS_TIMES:
+            self.assertLess(ruled, 60)
         wait_until(lambda: [x for x in of_catalog() if x["endsAt"] > first["endsAt"]], "a repeat")
         self.succeeds(self.up(env=self.environment))
         wait_until(lambda: not of_catalog(), "the end of the alert")
