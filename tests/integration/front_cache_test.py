@@ -12,7 +12,6 @@ import hashlib
 import http.client
 import http.server
 import json
-import os
 import random
 import signal
 import socket
@@ -21,8 +20,10 @@ import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
+from pathlib import Path
 
 from local_cluster import TIMEOUT, TROUPE, environment, free_base_port, main, troupe, wait_until
+from seeds import SEED
 from site_front import SiteFrontTest
 
 
@@ -86,16 +87,34 @@ class Handler(http.server.BaseHTTPRequestHandler):
     do_HEAD = do_POST = do_GET
 
 
-def ask(port, path, fields=None, method="GET"):
+def send(port, path, fields=None, method="GET"):
     connection = http.client.HTTPConnection("127.0.0.1", port, timeout=TIMEOUT)
+    connection.request(method, path, headers={"Host": "shop.test", **(fields or {})})
+    return connection
+
+
+def is_read(connection):
+    """Whether the front has taken the request: no end of the connection has it in a queue."""
+    ours, theirs = (f"{x:04X}" for x in (connection.sock.getsockname()[1], connection.port))
+    rows = map(str.split, Path("/proc/net/tcp").read_text(encoding="ascii").splitlines()[1:])
+    queues = {(x[1][-4:], x[2][-4:]): x[4].split(":") for x in rows if x[3] == "01"}  # Open.
+    unknown = ["1", "1"]
+    unsent, unread = queues.get((ours, theirs), unknown)[0], queues.get((theirs, ours), unknown)[1]
+    return int(unsent, 16) == int(unread, 16) == 0
+
+
+def receive(connection):
     try:
-        connection.request(method, path, headers={"Host": "shop.test", **(fields or {})})
         response = connection.getresponse()
         response.body = response.read()
         response.cache = response.getheader("Cache-Status", "").removeprefix("troupe; ")
         return response
     finally:
         connection.close()
+
+
+def ask(port, path, fields=None, method="GET"):
+    return receive(send(port, path, fields, method))
 
 
 def is_open(port):
@@ -224,25 +243,24 @@ class ThreeNodes(CacheTest):
         early = self.pool.submit(ask, self.fronts[1], "/slow")
         self.await_asked("/slow", 1)
         self.json_of("front purge /slow")
-        late = self.pool.submit(ask, self.fronts[1], "/slow")
-        time.sleep(0.2)
+        late = send(self.fronts[1], "/slow")
+        wait_until(lambda: is_read(late), "the late request")
         gate.set()
-        self.assertEqual((early.result().body, late.result().body), (b"1", b"2"))
+        self.assertEqual((early.result().body, receive(late).body), (b"1", b"2"))
 
     def test_a_paused_node_sends_no_old_page_and_a_lonely_one_bypasses_its_cache(self):
         master = int(next(x["master"] for x in self.json_of("shards") if x["shard"] == 0)[1:])
         paused, third = (master + 1) % 3, (master + 2) % 3
         old = self.bodies("/item")
-        self.running[paused].send_signal(signal.SIGSTOP)
         began = time.monotonic()
+        self.running[paused].send_signal(signal.SIGSTOP)
         purge = self.json_of("front purge /item", master)
         self.assertGreaterEqual(time.monotonic() - began, 2)
         self.assertEqual((purge["confirmed"], purge["silent"]), (2, 1))
         # These are the first that the node reads when it goes on.
-        queued = [self.pool.submit(ask, self.fronts[paused], "/item") for _ in range(8)]
-        time.sleep(0.2)
+        queued = [send(self.fronts[paused], "/item") for _ in range(8)]
         self.running[paused].send_signal(signal.SIGCONT)
-        self.assertFalse({x.result().body for x in queued} & old)
+        self.assertFalse({receive(x).body for x in queued} & old)
         self.await_cache(self.fronts[paused])
         self.assertFalse(self.bodies("/item") & old)
 
@@ -370,11 +388,11 @@ class OneNode(CacheTest):
                                     ("Vary", "X-Real-IP"), ("Vary", "Cookie"))):
             path = f"/shared/{i}"
             gate = self.held(path, fields=[secret])
-            waiting = [self.pool.submit(self.get, path, {"Cookie": f"user={x}"}) for x in range(6)]
+            waiting = [send(self.plain, path, {"Cookie": f"user={x}"}) for x in range(6)]
             self.await_asked(path, 1)
-            time.sleep(0.1)
+            wait_until(lambda: all(map(is_read, waiting)), "all requests")
             gate.set()
-            self.assertEqual(sorted(int(x.result().body) for x in waiting), [1, 2, 3, 4, 5, 6])
+            self.assertEqual(sorted(int(receive(x).body) for x in waiting), [1, 2, 3, 4, 5, 6])
 
     def test_stale_pages_cover_a_refresh_and_a_failure_and_waits_end(self):
         self.start(route("/stale", "cache = {for = '50 ms', stale = '1 h'}")
@@ -463,7 +481,7 @@ class OneNode(CacheTest):
 
         for is_chunked in (False, True):
             for size, second in ((2**20, b"1"), (2**20 + 1, b"2"), (2**23, b"2")):
-                path, tail = f"/{size}/{is_chunked}", os.urandom(size - 1)
+                path, tail = f"/{size}/{is_chunked}", random.Random(SEED).randbytes(size - 1)
                 self.pages[path] = Page(tail=tail, is_chunked=is_chunked)
                 self.assertTrue(self.get(path).body == b"1" + tail, path)
                 self.assertTrue(self.get(path).body == second + tail, path)
@@ -481,9 +499,7 @@ class OneNode(CacheTest):
         self.addCleanup(nginx.wait)
         self.addCleanup(nginx.terminate)
         wait_until(lambda: is_open(self.spare_port), "nginx")
-        seed = int(os.environ.get("SEED", random.randrange(10**6)))
-        print(f"SEED={seed}")
-        draw, hits = random.Random(seed), 0
+        draw, hits = random.Random(SEED), 0
         for i in range(150):
             page = drawn_page(draw)
             requests = [({}, "GET")] + [drawn_request(draw) for _ in range(5)]

@@ -8,7 +8,7 @@ from pathlib import Path
 from local_cluster import LocalClusterTest, main, troupe, wait_until
 from sharded_load import Load
 
-SETTLE = 1.0  # Seconds of load before and after each fault.
+WRITES = 200  # Before, during and after each fault.
 
 
 class InjectTest(LocalClusterTest):
@@ -66,11 +66,11 @@ class InjectTest(LocalClusterTest):
         master = self.master_of_most()
         survivor = self.others(master)[0]
         with Load(self.client_shards(survivor), [x["resp"] for x in self.nodes()]) as load:
-            time.sleep(SETTLE)
+            load.wait_for(load.count() + WRITES)
             told = self.ask(survivor, f"inject partition {master} --for 5min")
             self.assertEqual({x["node"] for x in told}, {"n1", "n2", "n3"})
             wait_until(lambda: self.replaced(master, survivor), f"{master} is replaced")
-            time.sleep(SETTLE)
+            load.wait_for(load.count() + WRITES)
             listed = self.ask(survivor, "inject list")
             self.assertEqual([x["node"] for x in listed], ["n1", "n2", "n3"])
             self.assertEqual({x["kind"] for x in listed}, {"partition"})
@@ -80,7 +80,7 @@ class InjectTest(LocalClusterTest):
             self.assertEqual({x["node"]: x["ended"] for x in healed},
                              {"n1": 1, "n2": 1, "n3": 1})
             wait_until(self.whole, f"{master} is back")
-            time.sleep(SETTLE)
+            load.wait_for(load.count() + WRITES)
         self.assertEqual(self.ask(survivor, "inject list"), [])
         self.check_nothing_lost(load)
         log = (self.directory / master / "log").read_text(encoding="utf-8")
@@ -106,7 +106,7 @@ class InjectTest(LocalClusterTest):
         survivor = self.others(master)[0]
         self.fails(self.run_at(survivor, f"inject pause {master} --for 11min"), 1, "10 min")
         with Load(self.client_shards(survivor), [x["resp"] for x in self.nodes()]) as load:
-            time.sleep(SETTLE)
+            load.wait_for(load.count() + WRITES)
             self.ask(survivor, f"inject stall_disk {master}")
             # A shard without writes has no syncs to wait for.
             wait_until(lambda: all(x["master"] not in (None, master)

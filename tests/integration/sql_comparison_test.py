@@ -168,6 +168,12 @@ class SqlComparison(SupervisedGroupTest):
         position = self.servers.sql(0, kind.POSITION)
         self.servers.sql(1, kind.wait_for_position(position, 30))
 
+    def have_the_same_settings(self):
+        single, port = (
+            [x[2:3] for x in side.as_administrator("select @@sql_mode, @@time_zone")]
+            for side in self.sides)
+        return single == port
+
     def first_difference(self, steps):
         """The step and both answers, or None."""
         for step in steps:
@@ -227,7 +233,7 @@ class SqlComparison(SupervisedGroupTest):
         wait_until(lambda: self.sides[1].as_administrator("do 1")[0][0] == "ok", "the port")
         for number, profile in enumerate(PROFILES, 1):
             self.start_afresh(profile)
-            time.sleep(1)  # The port reads the global settings with its checks.
+            wait_until(self.have_the_same_settings, f"the global settings {profile}")
             while (self.compared < STATEMENTS * number // len(PROFILES)
                    and len(differences) < DIFFERENCES_MAX):
                 steps = [x for x in generator.history(HISTORY_LENGTH, profile)

@@ -142,17 +142,18 @@ def check_several_statements():
 
 def check_kill():
     with connect() as client, connect() as other:
+        statement = "select sleep(600)"  # Longer than the test waits for this script.
+
         def end_it():
-            time.sleep(0.3)
+            while all(row[7] != statement for row in run(other, "show full processlist")):
+                time.sleep(0.01)
             run(other, f"kill query {client.thread_id()}")
-        killer = threading.Thread(target=end_it)
+        killer = threading.Thread(target=end_it, daemon=True)
         killer.start()
-        began = time.monotonic()
         if IS_MYSQL:
-            assert value(client, "select sleep(20)") == 1
+            assert value(client, statement) == 1
         else:
-            fails(1317, run, client, "select sleep(20)")
-        assert time.monotonic() - began < 15
+            fails(1317, run, client, statement)
         killer.join()
         fails(1094, run, other, "kill query 99999999")
 
