@@ -22,7 +22,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-std::vector<actors::child_spec> children(parts::environment& in) {
+std::vector<actors::child_spec> inject_children(parts::environment& in) {
   const auto seams = in.board->get<std::optional<fault_seams>>();
   if (!seams)
     return {};
@@ -241,7 +241,7 @@ parts::part inject_part() {
   return {
     .name = "inject",
     .config = {schema_of<inject_config>()},
-    .children = children,
+    .children = inject_children,
     .questions = inject_questions(),
     .commands = commands_for_all(),
   };

@@ -13,7 +13,7 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr auto seeds_path = "SEEDS";
-constexpr auto file_bytes_max = std::size_t{16} << 10;
+constexpr auto seed_file_bytes_max = std::size_t{16} << 10;
 
 // One is enough to find the others.
 constexpr auto seed_count_max = std::size_t{8};
@@ -24,7 +24,7 @@ constexpr auto write_after = 5s;
 } // namespace
 
 std::vector<std::string> read_seeds(disk& files) {
-  const auto bytes = read_file(files, seeds_path, file_bytes_max);
+  const auto bytes = read_file(files, seeds_path, seed_file_bytes_max);
   auto result = std::vector<std::string>{};
   if (!bytes)
     return result;

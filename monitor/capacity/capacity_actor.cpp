@@ -17,7 +17,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr auto measure_interval = duration{250ms};
+constexpr auto capacity_interval = duration{250ms};
 constexpr auto answer_deadline = duration{1s};
 constexpr auto registry_deadline = duration{5s};
 
@@ -101,7 +101,7 @@ error capacity_state::prepare(const probe_capacity& x, service_facts known) {
 
 void capacity_state::measure() {
   if (!std::exchange(ticking_, true))
-    environment_.context->clock->after(self_, measure_interval, caf::tick_atom_v);
+    environment_.context->clock->after(self_, capacity_interval, caf::tick_atom_v);
 }
 
 void capacity_state::tick() {

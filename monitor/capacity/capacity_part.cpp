@@ -180,7 +180,7 @@ void load(
 
 // -- probes
 
-const auto not_joined = fail(
+const auto no_cluster_yet = fail(
   ec::wrong_state,
   "this node has not joined its cluster yet; try again when its status is ready");
 
@@ -189,7 +189,7 @@ void probe(
   const parts::answer<ProbeCapacity>& to) {
   const auto actor = in.node->board->get<capacity_actor>();
   if (!actor)
-    return to.fail(not_joined);
+    return to.fail(no_cluster_yet);
   auto request
     = probe_capacity{x.service(), std::nullopt, in.who.empty() ? x.author() : in.who};
   if (x.threshold_ns() > 0)
@@ -229,7 +229,7 @@ void show(
   const parts::asked& in, const CapacityQuery&, const parts::answer<CapacityQuery>& to) {
   const auto actor = in.node->board->get<capacity_actor>();
   if (!actor)
-    return to.fail(not_joined);
+    return to.fail(no_cluster_yet);
   in.self->request(actor, in.deadline, list_probes{})
     .then(
       [to](const probe_list& x) {
@@ -247,7 +247,7 @@ std::string rate(double x) {
   return parts::readable_number(x < 100 ? std::round(x * 10) / 10 : std::round(x));
 }
 
-parts::text_table table_of(const std::vector<CapacityRow>& rows) {
+parts::text_table capacity_table(const std::vector<CapacityRow>& rows) {
   auto result = parts::text_table{
     {{"SERVICE"}, {"CAPACITY"}, {"RANGE"}, {"INSTANCES", true}, {"RESPONSE TIME"}},
     {},
@@ -284,7 +284,7 @@ error run_capacity(
       if (y)
         to(parts::shown{
           parts::to_json_array(y->probes()),
-          table_of({y->probes().begin(), y->probes().end()})});
+          capacity_table({y->probes().begin(), y->probes().end()})});
       else
         to(y.error());
     });
@@ -316,7 +316,7 @@ error run_capacity(
           if (ended.failed)
             to(ended.failed);
           else
-            to(parts::shown{parts::to_json(row), table_of({row})});
+            to(parts::shown{parts::to_json(row), capacity_table({row})});
         },
         [to](const error& why) { to(why); });
   });

@@ -24,10 +24,10 @@ namespace {
 using journal::v1::EventsQuery;
 using parts::tone;
 
-constexpr auto minutes_flag = std::string_view{"--minutes"};
+constexpr auto age_flag = std::string_view{"--minutes"};
 constexpr auto kind_flag = std::string_view{"--kind"};
 constexpr auto node_flag = std::string_view{"--node"};
-constexpr auto minutes_max = std::uint64_t{10} * 365 * 24 * 60;
+constexpr auto age_minutes_max = std::uint64_t{10} * 365 * 24 * 60;
 
 constexpr auto shown_count = std::uint32_t{200}; // Without --minutes.
 
@@ -114,13 +114,13 @@ expected<EventsQuery> ask_events(const parts::invocation& call) {
   result.set_count_max(shown_count);
   if (const auto kind = read_kind(result.kind()); !kind)
     return kind.error();
-  if (!call.has_flag(minutes_flag))
+  if (!call.has_flag(age_flag))
     return result;
-  const auto minutes = read_number(call.value_of(minutes_flag), minutes_max);
+  const auto minutes = read_number(call.value_of(age_flag), age_minutes_max);
   if (!minutes || *minutes == 0)
     return fail(
       ec::invalid_argument,
-      "'" + call.value_of(minutes_flag) + "' is not a number of minutes, from 1");
+      "'" + call.value_of(age_flag) + "' is not a number of minutes, from 1");
   result.set_minutes(static_cast<std::uint32_t>(*minutes));
   result.set_count_max(0);
   return result;
@@ -176,7 +176,7 @@ parts::part journal_part() {
     .children = journal_children,
     .questions = {parts::seeing(parts::answering(events))},
     .commands
-    = {{.name = "journal", .flags = {{minutes_flag, "N"}, {kind_flag, "KIND"}, {node_flag, "NODE"}}, .about = "show what happened in the cluster, and who did what", .details = details, .run = parts::showing(ask_events, view_events)}},
+    = {{.name = "journal", .flags = {{age_flag, "N"}, {kind_flag, "KIND"}, {node_flag, "NODE"}}, .about = "show what happened in the cluster, and who did what", .details = details, .run = parts::showing(ask_events, view_events)}},
   };
 }
 

@@ -20,7 +20,7 @@ namespace troupe::lab {
 namespace {
 
 using json = nlohmann::ordered_json;
-using identity = std::pair<std::size_t, std::uint64_t>;
+using operation_key = std::pair<std::size_t, std::uint64_t>;
 
 recorded_operation read_invocation(const json& line) {
   auto result = recorded_operation{};
@@ -53,7 +53,7 @@ class reader {
 public:
   void take(const std::string& text) {
     const auto line = json::parse(text);
-    const auto who = identity{
+    const auto who = operation_key{
       line.at("client").get<std::size_t>(), line.at("request").get<std::uint64_t>()};
     if (line.contains("invoked")) {
       if (!places_.emplace(who, result_.size()).second)
@@ -71,7 +71,7 @@ public:
 
 private:
   history result_;
-  std::map<identity, std::size_t> places_;
+  std::map<operation_key, std::size_t> places_;
 };
 
 } // namespace
