@@ -8,6 +8,7 @@ troupe_library(NAME actors_engine
     behavior.cpp
     directory.cpp
     engine_config.cpp
+    lean_messages.cpp
     node_clock.cpp
     posix_cores.cpp
     supervisor.cpp

@@ -10,6 +10,7 @@ troupe_test(RING actor
     ask_each_test.cpp
     behavior_test.cpp
     inprocess_transport_test.cpp
+    lean_messages_test.cpp
     node_clock_test.cpp
     supervisor_actor_test.cpp
     wake_timer_test.cpp
