@@ -10,6 +10,7 @@
 #include <cstdlib>
 #include <deque>
 #include <iostream>
+#include <span>
 #include <sstream>
 #include <string_view>
 #include <utility>
@@ -51,13 +52,15 @@ bool has_key(const std::string& text) { return without_keys(text) != text; }
 struct parsed_command {
   const app_command* what;
   CLI::App* app;
-  std::vector<CLI::Option*> options{}; // In the order of the flags.
+  std::vector<CLI::Option*> options{}; // In the order of the flags, if it is named.
 };
 
 class command_line {
 public:
-  command_line(const std::string& program, const std::vector<app_command>& commands)
-      : root_{"Runs and operates clusters of nodes.", program} {
+  command_line(
+    const std::string& program, const std::vector<app_command>& commands,
+    std::span<char*> arguments)
+      : arguments_{arguments}, root_{"Runs and operates clusters of nodes.", program} {
     root_.set_version_flag("--version", program + " " + program_version());
     root_.require_subcommand(0, 1);
     root_.allow_extras();
@@ -65,8 +68,9 @@ public:
       add(root_, x);
   }
 
-  int run(int argc, char** argv) {
-    argc = take_program(argc, argv);
+  int run() {
+    auto* const argv = arguments_.data();
+    const auto argc = take_program(static_cast<int>(arguments_.size()), argv);
     try {
       root_.parse(argc, argv);
     } catch (const CLI::ParseError& x) {
@@ -109,8 +113,10 @@ private:
     command.allow_extras();
     command.footer(x.details);
     auto options = std::vector<CLI::Option*>{};
-    for (const auto& flag : x.flags)
-      options.push_back(add(command, flag));
+    // CLI11 compares each new flag with all earlier ones, and there are hundreds.
+    if (std::ranges::count(arguments_, std::string_view{x.name}) > 0)
+      for (const auto& flag : x.flags)
+        options.push_back(add(command, flag));
     commands_.push_back({&x, &command, std::move(options)});
     for (const auto& child : x.commands)
       add(command, child);
@@ -197,6 +203,7 @@ private:
     return *result;
   }
 
+  std::span<char*> arguments_;
   CLI::App root_;
   std::vector<parsed_command> commands_;
   std::vector<std::string> program_;
@@ -207,7 +214,7 @@ private:
 int run_command_line(
   const std::string& program, const std::vector<app_command>& commands, int argc,
   char** argv) {
-  return command_line{program, commands}.run(argc, argv);
+  return command_line{program, commands, {argv, argv + argc}}.run();
 }
 
 } // namespace troupe::apps
