@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(troupe VERSION 0.1.0 LANGUAGES C CXX)
+project(troupe VERSION 0.4.0 LANGUAGES C CXX)
 
 list(PREPEND CMAKE_MODULE_PATH "${PROJECT_SOURCE_DIR}/cmake")
 set(CMAKE_CXX_STANDARD 20)
@@ -14,17 +14,28 @@ if(MOLD_PROGRAM)
 endif()
 
 # The order is the layering: each folder may use those before it (tests/tidy/layering.py).
+# Folders between two empty lines are a group, whose sources are compiled together.
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS cmake/folders.txt)
-file(STRINGS cmake/folders.txt TROUPE_FOLDERS)
+file(STRINGS cmake/folders.txt TROUPE_FOLDERS REGEX ".")
+file(READ cmake/folders.txt groups)
+string(REPLACE "\r" "" groups "${groups}")
+string(REGEX MATCHALL "[^\n]+\n\n" TROUPE_ENDS_OF_GROUPS "${groups}\n\n")
+list(TRANSFORM TROUPE_ENDS_OF_GROUPS STRIP)
 
 if(PROJECT_IS_TOP_LEVEL)
   set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
+  # The build leaves out what it has not found, so it looks again when packages have changed.
+  if(EXISTS /var/lib/dpkg/status)
+    set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS /var/lib/dpkg/status)
+  endif()
 else()
   include(troupe_subproject)
 endif()
 
 # For the precompiled header. Apps do not get these: ccache would return an old __DATE__.
-set(TROUPE_CCACHE_SETTINGS CCACHE_PCH_EXTSUM=1 CCACHE_SLOPPINESS=pch_defines,time_macros)
+# In its depend mode, ccache does not preprocess a source before it is compiled.
+set(TROUPE_CCACHE_SETTINGS
+  CCACHE_DEPEND=1 CCACHE_PCH_EXTSUM=1 CCACHE_SLOPPINESS=pch_defines,time_macros)
 
 include(dependencies)
 include(troupe_library)

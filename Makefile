@@ -3,24 +3,22 @@
 SHELL := /bin/bash
 .SHELLFLAGS := -euo pipefail -c
 .DEFAULT_GOAL := help
-JOBS ?= $(shell nproc)
-# Most tests wait, so ctest counts in quarters of a core: see PROCESSORS in the tests.
-test_jobs := $(shell expr 4 '*' $(JOBS))
-CHECKS ?= yes
+.NOTPARALLEL:
+export JOBS ?= $(shell nproc)
 SEEDS ?= 1..50
 MINUTES ?= 60
 RUNS ?= 1
 STOCK_CHECK ?= yes
+SQL ?= no
 PREFIX ?= /usr/local
 
-rings := tidy unit actor simulation integration
-ctest := ctest --output-on-failure --no-tests=error --no-label-summary -j $(test_jobs)
 # Sets the shell's variable `folder` to the path of the folder that FEATURE names.
 find_feature = folder=$$(python3 tools/feature.py cmake/folders.txt '$(FEATURE)')
 in_feature = -L "^folder:$$folder(/|\$$)"
 
-.PHONY: help setup setup-tests run test test-packages test-mysql deb image unit samples sim sim-coverage timers chaos drill soak mutants \
-  model bench check build everything console install docs form format tidy gcc asan tsan clean
+.PHONY: help setup setup-tests run test test-all test-upgrade test-packages test-mysql deb image unit \
+  samples static-samples sim sim-coverage timers chaos drill soak mutants model bench check build \
+  everything console install docs form format tidy gcc asan tsan clean
 
 help: ## List the targets
 	@sed -nE 's/^([a-z-]+):.*## (.*)/\1|\2/p' $(MAKEFILE_LIST) \
@@ -32,31 +30,29 @@ setup: ## Install what the build needs (apt-get)
 setup-tests: ## Install what the tests need, too
 	@tools/setup.sh test
 
-run: build ## Build, start three nodes, sell through a kill, open a shell
-	@tools/setup.sh run
-	@tools/run.sh
+run: ## Build, start three nodes, sell through a kill, open a shell; SQL=yes adds MariaDB
+	$(if $(filter-out yes no,$(SQL)),$(error SQL must be yes or no, not '$(SQL)'))
+	@tools/setup.sh run $(if $(filter yes,$(SQL)),sql)
+	@$(MAKE) --no-print-directory build
+	@SQL=$(SQL) tools/run.sh
 
-test: form build/build.ninja ## Check form, build, run all tests; FEATURE=NAME: those of one folder
+test: form build/build.ninja ## Check form, build, run the quick tests; FEATURE=NAME: also the long ones, of one folder
 ifdef FEATURE
 	$(find_feature); \
 	cmake --build build -j $(JOBS) --target "tests-of-$${folder//\//-}"; \
-	python3 tools/room.py; \
-	$(ctest) --test-dir build --output-junit "$(CURDIR)/build/tests.xml" $(in_feature)
-	@python3 tools/skipped.py build/tests.xml
+	tools/ctest.sh build $(in_feature) -LE '^full$$'
 else
 	cmake --build build -j $(JOBS)
-	@python3 tools/room.py
-	@for ring in $(rings); do \
-	  count=$$(ctest --test-dir build -N -L "^$$ring$$" | sed -n 's/^Total Tests: //p'); \
-	  if [ "$$count" -gt 0 ]; then echo "ring $$ring: $$count cases"; fi; \
-	done
-	$(ctest) --test-dir build --output-junit "$(CURDIR)/build/tests.xml" \
-	  || { python3 tools/failures.py build/tests.xml || python3 tools/room.py; exit 1; }
-	@python3 tools/skipped.py build/tests.xml
-ifneq ($(CHECKS),no)
-	@$(MAKE) --no-print-directory samples
+	@tools/ctest.sh build -LE '^(long|full)$$'
 endif
-endif
+
+test-all: form everything ## Run the quick and the long tests, the long forms of scripts, and the static samples
+	@tools/ctest.sh build
+	@$(MAKE) --no-print-directory static-samples
+
+test-upgrade: setup-tests build/build.ninja ## Run clusters that are upgraded from each release, which it builds once
+	cmake --build build -j $(JOBS) --target programs till_app service_bench archive_app
+	python3 tests/upgrade/run.py build --jobs $(JOBS)
 
 test-packages: build deb image ## Test packages, image, Kubernetes manifests and backups to S3; needs root and micromamba
 	@tools/setup.sh test packages
@@ -73,12 +69,17 @@ test-mysql: build ## Run the SQL tests with MySQL 8.4, or MYSQL_VERSION=8.0; nee
 unit: build-dev/build.ninja ## Build and run only the unit and actor tests of the folder FEATURE=NAME
 	@$(find_feature); \
 	cmake --build build-dev -j $(JOBS) --target "unit-tests-of-$${folder//\//-}"; \
-	$(ctest) --test-dir build-dev --progress -L '^(unit|actor)$$' $(in_feature)
+	tools/ctest.sh build-dev --progress -L '^(unit|actor)$$' -LE '^long$$' $(in_feature)
 
-samples: everything ## A part of each long check; `make test CHECKS=no` leaves it out
-	JOBS=$(JOBS) python3 tests/tidy/headers_alone.py build changed
-	JOBS=$(JOBS) python3 tests/tidy/gcc_sources.py build
-	JOBS=$(JOBS) python3 tests/tidy/clang_tidy.py build changed
+samples: static-samples ## What CI runs after `make test`: a part of the long tests and of each long check
+	python3 tests/long_tests.py build --jobs $(JOBS)
+
+static-samples: setup-tests build/build.ninja
+	@echo "TURN=$$(python3 tests/turn.py) repeats the samples and seeds of this run"
+	cmake --build build -j $(JOBS) --target protos
+	python3 tests/tidy/headers_alone.py build changed
+	python3 tests/tidy/gcc_sources.py build
+	python3 tests/tidy/clang_tidy.py build changed
 	python3 tests/mutants/run.py build --jobs $(JOBS) --sample
 	python3 tests/model/run.py --jobs $(JOBS) --sample build
 
@@ -118,21 +119,23 @@ model: setup-tests ## Search the model of the replication protocol; each broken 
 	python3 tests/model/run.py --jobs $(JOBS)
 
 bench: build/build.ninja ## Measure against yardsticks for docs/performance.md; BENCH=NAME: one table
-	JOBS=$(JOBS) python3 tests/bench/run.py build --write docs/performance.md \
+	python3 tests/bench/run.py build --write docs/performance.md \
 	  $(if $(BENCH),--only $(BENCH))
 
 check: form build/build.ninja ## The loop at the desk: form, tidy of what changed, unit, actor
 	cmake --build build -j $(JOBS)
-	@JOBS=$(JOBS) python3 tests/tidy/clang_tidy.py build changed
-	$(ctest) --test-dir build -L '^(unit|actor)$$'
+	cmake --build build -j $(JOBS) --target protos
+	@python3 tests/tidy/clang_tidy.py build changed
+	@tools/ctest.sh build -L '^(unit|actor)$$' -LE '^long$$'
 
 build: build/build.ninja ## Build the release programs into build/bin
+	@tools/build_time.sh build programs
 	cmake --build build -j $(JOBS) --target programs
 
-everything: setup-tests build/build.ninja ## Build the programs and their tests
-	cmake --build build -j $(JOBS)
+everything: setup-tests build/build.ninja ## Build the programs and all their tests
+	cmake --build build -j $(JOBS) --target all all-tests
 
-console: ## Bundle the console's page anew, with npm
+console: setup-tests ## Bundle the console's page anew, with npm
 	cd monitor/console && npm ci --no-audit --no-fund && npm run check && npm run build
 
 install: build/build.ninja ## Install what apps are built with into PREFIX
@@ -162,27 +165,20 @@ format: setup-tests ## Format every source file
 	@tools/format.sh
 
 tidy: setup-tests build/build.ninja ## Compile every header alone, and run clang-tidy on every source file
-	cmake --build build -j $(JOBS)
-	JOBS=$(JOBS) python3 tests/tidy/headers_alone.py build all
-	@JOBS=$(JOBS) python3 tests/tidy/clang_tidy.py build all
+	cmake --build build -j $(JOBS) --target protos
+	python3 tests/tidy/headers_alone.py build all
+	@python3 tests/tidy/clang_tidy.py build all
 
 gcc: build build-gcc/build.ninja ## Build everything with g++; each seed must give the same simulation as with clang
-	cmake --build build-gcc -j $(JOBS)
+	cmake --build build-gcc -j $(JOBS) --target all all-tests
 	python3 tests/simulation/same_runs.py build/bin/troupe build-gcc/bin/troupe
 
-asan: build-asan/build.ninja ## Run unit, actor and simulation tests with address and undefined sanitizers
-	cmake --build --preset asan -j $(JOBS)
-	UBSAN_OPTIONS=print_stacktrace=1 $(ctest) --test-dir build-asan -L '^(unit|actor|simulation)$$'
-
-tsan: build-tsan/build.ninja ## Run tests, and nodes with several loops, with the thread sanitizer
-	@tools/setup.sh tsan
-	cmake --build --preset tsan -j $(JOBS)
-	$(ctest) --test-dir build-tsan -L '^(unit|actor)$$'
-	$(ctest) --test-dir build-tsan -L '^integration$$' -L '^folder:(actors/engine|router/redis/port|storage/shards)$$' \
-	  -E '^(integration|bench): '
-	rm -f build-tsan/race.*
-	TSAN_OPTIONS=log_path=$(CURDIR)/build-tsan/race $(ctest) --test-dir build-tsan -R data_loops_test
-	@! cat build-tsan/race.* 2>/dev/null
+asan: build-asan/build.ninja ## Run unit and actor tests, seeds and real nodes with AddressSanitizer and UBSan
+tsan: build-tsan/build.ninja ## The same with ThreadSanitizer
+asan tsan:
+	@tools/setup.sh sanitizers
+	cmake --build build-$@ -j $(JOBS) --target sanitized-tests
+	@tools/sanitize.sh build-$@
 
 clean: ## Remove everything that was built
 	rm -rf build build-dev build-gcc build-asan build-tsan build-coverage

@@ -36,6 +36,7 @@
 #include <caf/send.hpp>
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
+#include <fmt/format.h>
 #include <google/protobuf/generated_message_reflection.h>
 #include <google/protobuf/map_field_inl.h>
 #include <google/protobuf/message.h>

@@ -26,7 +26,11 @@ set_target_properties(troupe::kit PROPERTIES
   INTERFACE_INCLUDE_DIRECTORIES "${troupe_prefix}/include"
   INTERFACE_LINK_LIBRARIES "${TROUPE_APP_DEPENDENCIES}")
 
-# For apps that were written for the release 7d9aa6a.
+add_library(troupe::test_main STATIC IMPORTED)
+set_target_properties(troupe::test_main PROPERTIES
+  IMPORTED_LOCATION "${troupe_prefix}/lib/libtroupe_test_main.a")
+
+# For apps that were written for release 0.1.
 add_library(troupe::legacy INTERFACE IMPORTED)
 set_target_properties(troupe::legacy PROPERTIES
   INTERFACE_INCLUDE_DIRECTORIES "${troupe_prefix}/include/troupe-legacy"

@@ -12,25 +12,24 @@ endif()
 # The folder with troupe/options.proto: in the source tree, or in the installed package.
 if(EXISTS "${CMAKE_CURRENT_LIST_DIR}/../apps/kit/include")
   cmake_path(SET TROUPE_PROTO_DIR NORMALIZE "${CMAKE_CURRENT_LIST_DIR}/../apps/kit/include")
-  cmake_path(SET TROUPE_TEST_MAIN NORMALIZE "${CMAKE_CURRENT_LIST_DIR}/../apps/kit/test_main.cpp")
 else()
   cmake_path(SET TROUPE_PROTO_DIR NORMALIZE "${CMAKE_CURRENT_LIST_DIR}/../../../include")
-  set(TROUPE_TEST_MAIN "${CMAKE_CURRENT_LIST_DIR}/test_main.cpp")
 endif()
 set_property(GLOBAL PROPERTY TROUPE_PROTO_DIR "${TROUPE_PROTO_DIR}")
-set_property(GLOBAL PROPERTY TROUPE_TEST_MAIN "${TROUPE_TEST_MAIN}")
+
+find_program(MOLD_PROGRAM mold)
 
 include("${CMAKE_CURRENT_LIST_DIR}/hardening.cmake")
 include("${CMAKE_CURRENT_LIST_DIR}/troupe_package.cmake")
 set_property(GLOBAL PROPERTY TROUPE_HARDENING_COMPILE ${TROUPE_HARDENING_COMPILE})
 set_property(GLOBAL PROPERTY TROUPE_HARDENING_LINK ${TROUPE_HARDENING_LINK})
 
-# Waits for the end of the current directory, when the target has the app's own flags.
-function(troupe_harden TARGET)
-  cmake_language(EVAL CODE "cmake_language(DEFER CALL troupe_harden_now ${TARGET})")
+# Calls FUNCTION at the end of the current directory, when the target has the app's own flags.
+function(troupe_later FUNCTION TARGET)
+  cmake_language(EVAL CODE "cmake_language(DEFER CALL ${FUNCTION} ${TARGET})")
 endfunction()
 
-function(troupe_harden_now TARGET)
+function(troupe_harden TARGET)
   get_property(compile GLOBAL PROPERTY TROUPE_HARDENING_COMPILE)
   get_property(link GLOBAL PROPERTY TROUPE_HARDENING_LINK)
   string(TOUPPER "${CMAKE_BUILD_TYPE}" type)
@@ -50,6 +49,57 @@ function(troupe_harden_now TARGET)
   target_link_options(${TARGET} BEFORE PRIVATE ${link})
 endfunction()
 
+# Links the program with mold, unless the app has chosen a linker. The default one takes several
+# times as long.
+function(troupe_choose_linker TARGET)
+  string(TOUPPER "${CMAKE_BUILD_TYPE}" type)
+  set(own "${CMAKE_CXX_FLAGS} ${CMAKE_CXX_FLAGS_${type}}")
+  string(APPEND own " ${CMAKE_EXE_LINKER_FLAGS} ${CMAKE_EXE_LINKER_FLAGS_${type}}")
+  foreach(property IN ITEMS LINK_OPTIONS LINK_FLAGS LINK_LIBRARIES)
+    get_property(value TARGET ${TARGET} PROPERTY ${property})
+    string(APPEND own " ${value}")
+  endforeach()
+  get_property(chosen TARGET ${TARGET} PROPERTY LINKER_TYPE)
+  if(MOLD_PROGRAM AND NOT (chosen OR CMAKE_CROSSCOMPILING OR own MATCHES "-fuse-ld=|--ld-path="))
+    target_link_options(${TARGET} BEFORE PRIVATE -fuse-ld=mold)
+  endif()
+endfunction()
+
+# Sets RESULT to the values of these properties of the target.
+function(troupe_properties RESULT TARGET)
+  set(result "")
+  foreach(property IN LISTS ARGN)
+    get_property(value TARGET ${TARGET} PROPERTY ${property})
+    string(APPEND result "${property}=${value}\n")
+  endforeach()
+  set(${RESULT} "${result}" PARENT_SCOPE)
+endfunction()
+
+# Sets RESULT to the settings by which the app's code may differ between program and tests.
+function(troupe_tested_settings RESULT NAME)
+  troupe_properties(of_program ${NAME} SOURCES COMPILE_DEFINITIONS)
+  troupe_properties(of_tests ${NAME}_tested SOURCES COMPILE_DEFINITIONS COMPILE_OPTIONS
+    COMPILE_FLAGS INCLUDE_DIRECTORIES LINK_LIBRARIES INTERFACE_LINK_LIBRARIES)
+  set(${RESULT} "${of_program}${of_tests}" PARENT_SCOPE)
+endfunction()
+
+# Gives the tests the objects of the program. If the app has changed one of the settings above,
+# they get objects of their own.
+function(troupe_add_tested NAME)
+  get_property(before TARGET ${NAME}_tested PROPERTY TROUPE_SETTINGS)
+  troupe_tested_settings(now ${NAME})
+  if(now STREQUAL before)
+    target_sources(${NAME}_test PRIVATE $<TARGET_OBJECTS:${NAME}>)
+    # Flags of the program's objects, such as those of a sanitizer, may need these.
+    target_link_options(${NAME}_test PRIVATE $<TARGET_PROPERTY:${NAME},LINK_OPTIONS>)
+    get_property(libraries TARGET ${NAME} PROPERTY LINK_LIBRARIES)
+    set_property(TARGET ${NAME}_test APPEND PROPERTY LINK_LIBRARIES ${libraries})
+  else()
+    troupe_harden(${NAME}_tested)
+    target_link_libraries(${NAME}_test PRIVATE ${NAME}_tested)
+  endif()
+endfunction()
+
 # troupe_app(NAME SOURCES main.cpp ... [PROTOS hello.proto ...] [PROTO_DIRS proto ...]
 #            [LIBRARIES crypt ...] [TESTS hello_test.cpp ...]
 #            [PACKAGE name] [VERSION 1.0] [DESCRIPTION text] [MAINTAINER "name <mail>"]
@@ -58,7 +108,7 @@ endfunction()
 # Adds the program NAME, whose services run on troupe. For each .proto file, the header
 # "hello.troupe.h" has a base class and a client for each service in it.
 #
-# TESTS become the program NAME_test, which ctest runs. It contains the sources of the app, so
+# TESTS become the program NAME_test, which ctest runs. It contains the objects of the app, so
 # that a troupe::test_cluster (troupe/test.hpp) can run its services.
 #
 # The targets NAME-deb and NAME-image pack the program. The arguments from PACKAGE on are theirs.
@@ -78,19 +128,22 @@ function(troupe_app NAME)
   add_executable(${NAME} ${arg_SOURCES})
   target_compile_features(${NAME} PRIVATE cxx_std_20)
   target_link_libraries(${NAME} PRIVATE ${libraries})
-  troupe_harden(${NAME})
+  troupe_later(troupe_harden ${NAME})
+  troupe_later(troupe_choose_linker ${NAME})
   troupe_package(${NAME} arg)
   if(arg_TESTS)
-    # Its own main function is that of the tests.
-    add_library(${NAME}_tested OBJECT ${arg_SOURCES})
+    add_library(${NAME}_tested OBJECT EXCLUDE_FROM_ALL ${arg_SOURCES})
     target_compile_features(${NAME}_tested PRIVATE cxx_std_20)
-    target_compile_definitions(${NAME}_tested PRIVATE main=troupe_app_main)
     target_link_libraries(${NAME}_tested PRIVATE ${libraries})
-    troupe_harden(${NAME}_tested)
-    get_property(test_main GLOBAL PROPERTY TROUPE_TEST_MAIN)
-    add_executable(${NAME}_test ${arg_TESTS} "${test_main}")
+    troupe_tested_settings(settings ${NAME})
+    set_property(TARGET ${NAME}_tested PROPERTY TROUPE_SETTINGS "${settings}")
+    add_executable(${NAME}_test ${arg_TESTS})
     target_compile_features(${NAME}_test PRIVATE cxx_std_20)
-    target_link_libraries(${NAME}_test PRIVATE ${NAME}_tested ${libraries})
+    target_link_libraries(${NAME}_test PRIVATE troupe::test_main ${libraries})
+    # The program begins with the main function of the tests, and they call that of the app.
+    target_link_options(${NAME}_test PRIVATE LINKER:--wrap=main)
+    troupe_later(troupe_choose_linker ${NAME}_test)
+    troupe_later(troupe_add_tested ${NAME})
     add_test(NAME ${NAME}_test COMMAND ${NAME}_test)
     # Within a function, enable_testing() would end with the function.
     set(directory "${CMAKE_CURRENT_SOURCE_DIR}")
@@ -126,7 +179,7 @@ function(troupe_proto_objects TARGET PROTOS PROTO_DIRS LIBRARIES)
   add_library(${TARGET} OBJECT)
   target_compile_features(${TARGET} PUBLIC cxx_std_20)
   target_link_libraries(${TARGET} PUBLIC ${LIBRARIES} troupe::kit)
-  troupe_harden(${TARGET})
+  troupe_later(troupe_harden ${TARGET})
   troupe_generate(${TARGET} ${PROTOS} PROTO_DIRS ${PROTO_DIRS} LIBRARIES ${LIBRARIES})
 endfunction()
 
@@ -202,14 +255,21 @@ function(troupe_generate TARGET)
       DEPENDS ${import_files} troupe::generator # The file may import any of them.
       COMMENT "Generating the classes of ${name}"
       VERBATIM)
-    # The warnings of the program are not meant for Protobuf's code.
-    set_source_files_properties(${outputs} PROPERTIES
-      SKIP_UNITY_BUILD_INCLUSION ON COMPILE_OPTIONS -w)
+    # Most of the time of both sources goes to the same headers.
+    set(both "${generated_dir}/${stem}.both.cc")
+    cmake_path(GET stem FILENAME leaf)
+    file(CONFIGURE OUTPUT "${both}" @ONLY
+      CONTENT "#include \"@leaf@.pb.cc\"\n#include \"@leaf@.troupe.cc\"\n")
     if(DEFINED TROUPE_FOLDERS) # In the source tree of troupe.
-      troupe_compile(${TARGET} 1 ${outputs})
+      troupe_generated(${TARGET} ${outputs})
+      troupe_compile(${TARGET} 1 "${both}")
     else()
-      target_sources(${TARGET} PRIVATE ${outputs})
+      set_source_files_properties(${outputs} PROPERTIES HEADER_FILE_ONLY ON)
+      target_sources(${TARGET} PRIVATE ${outputs} "${both}")
     endif()
+    # The warnings of the program are not meant for Protobuf's code.
+    set_property(SOURCE "${both}" APPEND PROPERTY COMPILE_OPTIONS -w)
+    set_property(SOURCE "${both}" PROPERTY SKIP_UNITY_BUILD_INCLUSION ON)
   endforeach()
   target_include_directories(${TARGET} SYSTEM PUBLIC "${generated_dir}")
 endfunction()

@@ -1,8 +1,8 @@
 # How sources are compiled: in batches, with a precompiled header, and only as far optimised as
-# their job needs. docs/performance.md has what each of these saves.
+# their job needs. docs/internals/decisions/0018-build.md gives the reasons.
 
-option(TROUPE_BATCHES "Compile the sources of a folder together; most of a source's time goes to headers" ON)
-set(TROUPE_BATCH_SIZE 32)
+option(TROUPE_BATCHES "Compile sources together; most of a source's time goes to headers" ON)
+set(TROUPE_BATCH_SOURCES_MAX 64)
 
 # No fused multiply-add, so that a seed gives the same simulation with each compiler.
 add_compile_options(-ffp-contract=off -pthread)
@@ -15,16 +15,8 @@ add_link_options(${TROUPE_HARDENING_LINK})
 # ccache hands the compiler paths that begin in the build directory.
 add_compile_options("-ffile-prefix-map=${PROJECT_SOURCE_DIR}/=" -ffile-prefix-map=../=)
 
-# What a mutant breaks (tests/mutants) is compiled alone, so that a mutant costs one object.
-set(patches "")
-if(PROJECT_IS_TOP_LEVEL)
-  file(GLOB patches CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/tests/mutants/*.patch")
-endif()
-foreach(patch IN LISTS patches)
-  file(STRINGS "${patch}" line REGEX "^\\+\\+\\+ b/")
-  string(REGEX REPLACE "^\\+\\+\\+ b/" "" source "${line}")
-  list(APPEND TROUPE_BROKEN_SOURCES "${source}")
-endforeach()
+# It must come before all headers of CAF.
+set(TROUPE_FIRST_HEADER "${PROJECT_SOURCE_DIR}/actors/engine/lean_messages.hpp")
 
 # Only clang gains enough from a precompiled header. It needs one for optimised code and one for
 # the rest. CMake's own support has one for each target, with paths that defeat ccache.
@@ -42,7 +34,8 @@ if(PROJECT_IS_TOP_LEVEL AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
     set(output "${TROUPE_PRECOMPILED}-${level}.pch")
     set(compile "${CMAKE_CXX_COMPILER}" ${flags} -O${level} -std=c++20
       -ffp-contract=off -pthread ${TROUPE_HARDENING_COMPILE} -I "${PROJECT_SOURCE_DIR}"
-      -isystem "${TROUPE_GENERATED_DIR}" -x c++-header "${header}")
+      -isystem "${TROUPE_GENERATED_DIR}" -DFMT_SHARED -include "${TROUPE_FIRST_HEADER}"
+      -x c++-header "${header}")
     # The file has absolute paths. ccache looks at the checksum beside it instead, which is that
     # of the preprocessed text without the checkout's path.
     add_custom_command(OUTPUT "${output}" "${output}.sum"
@@ -63,39 +56,79 @@ function(troupe_compile TARGET LEVEL)
     set(LEVEL 0)
   endif()
   target_sources(${TARGET} PRIVATE ${ARGN})
-  set_property(SOURCE ${ARGN} APPEND PROPERTY COMPILE_OPTIONS -O${LEVEL})
+  set(files SOURCE ${ARGN} TARGET_DIRECTORY ${TARGET} APPEND PROPERTY)
+  set_property(${files} COMPILE_OPTIONS -O${LEVEL})
   if(TROUPE_PRECOMPILED)
     if(LEVEL EQUAL 1)
       set(LEVEL 2)
     endif()
     set(header "${TROUPE_PRECOMPILED}-${LEVEL}.pch")
-    set_property(SOURCE ${ARGN} APPEND PROPERTY COMPILE_OPTIONS -include-pch "${header}")
-    set_property(SOURCE ${ARGN} APPEND PROPERTY OBJECT_DEPENDS "${header}")
+    set_property(${files} COMPILE_OPTIONS -include-pch "${header}")
+    set_property(${files} OBJECT_DEPENDS "${header}")
     add_dependencies(${TARGET} precompiled_${LEVEL})
+  else()
+    set_property(${files} COMPILE_OPTIONS -include "${TROUPE_FIRST_HEADER}")
   endif()
 endfunction()
 
-# troupe_sources(TARGET LEVEL SOURCE...): adds sources that are compiled in batches. A batch
-# includes them by their paths from the root, so it is the same file in each checkout.
-function(troupe_sources TARGET LEVEL)
-  set(lines "")
+# troupe_batch(TARGET LEVEL NAME TEXT): adds a file that includes sources.
+function(troupe_batch TARGET LEVEL NAME TEXT)
+  set(file "${CMAKE_CURRENT_BINARY_DIR}/Unity/unity_${NAME}.cxx")
+  file(CONFIGURE OUTPUT "${file}" CONTENT "@TEXT@" @ONLY)
+  troupe_compile(${TARGET} ${LEVEL} "${file}")
+endfunction()
+
+# Sets RESULT to the text by which a batch includes each of these files. It names them by their
+# paths from the root, so it is the same in each checkout.
+function(troupe_includes RESULT)
+  set(result "")
   foreach(source IN LISTS ARGN)
-    cmake_path(ABSOLUTE_PATH source NORMALIZE OUTPUT_VARIABLE path)
-    cmake_path(RELATIVE_PATH path BASE_DIRECTORY "${PROJECT_SOURCE_DIR}")
-    if(TROUPE_BATCHES AND NOT path IN_LIST TROUPE_BROKEN_SOURCES)
-      list(APPEND lines "#include \"${path}\"\n")
+    cmake_path(ABSOLUTE_PATH source NORMALIZE)
+    cmake_path(RELATIVE_PATH source BASE_DIRECTORY "${PROJECT_SOURCE_DIR}")
+    if(source MATCHES "^(.*)[.]proto$")
+      # The code of each .proto file has two static variables of the same names.
+      set(stem "${CMAKE_MATCH_1}")
+      string(MAKE_C_IDENTIFIER "${stem}" name)
+      list(APPEND result "#include <${stem}.pb.h>
+#define schemas schemas_of_${name}
+#define file_default_instances default_instances_of_${name}
+#include <${stem}.pb.cc>
+#undef schemas
+#undef file_default_instances\n")
     else()
-      troupe_compile(${TARGET} ${LEVEL} "${source}")
+      list(APPEND result "#include \"${source}\"\n")
     endif()
   endforeach()
-  list(LENGTH lines count)
-  set(first 0)
-  while(first LESS count)
-    list(SUBLIST lines ${first} ${TROUPE_BATCH_SIZE} batch)
+  set(${RESULT} "${result}" PARENT_SCOPE)
+endfunction()
+
+# troupe_sources(TARGET LEVEL FILE...): adds sources, and the code of .proto files, in as few
+# batches as possible.
+function(troupe_sources TARGET LEVEL)
+  list(LENGTH ARGN count)
+  if(count EQUAL 0)
+    return()
+  endif()
+  if(NOT TROUPE_BATCHES)
+    foreach(source IN LISTS ARGN)
+      cmake_path(ABSOLUTE_PATH source NORMALIZE)
+      if(source MATCHES "[.]proto$")
+        troupe_includes(text "${source}")
+        cmake_path(GET source STEM name)
+        troupe_batch(${TARGET} ${LEVEL} ${name}_proto "${text}")
+      else()
+        troupe_compile(${TARGET} ${LEVEL} "${source}")
+      endif()
+    endforeach()
+    return()
+  endif()
+  troupe_includes(texts ${ARGN})
+  math(EXPR batches "(${count} - 1) / ${TROUPE_BATCH_SOURCES_MAX} + 1")
+  math(EXPR size "(${count} - 1) / ${batches} + 1")
+  foreach(number RANGE 1 ${batches})
+    math(EXPR first "(${number} - 1) * ${size}")
+    list(SUBLIST texts ${first} ${size} batch)
     list(JOIN batch "" text)
-    set(file "${CMAKE_CURRENT_BINARY_DIR}/Unity/unity_${TARGET}_O${LEVEL}_${first}.cxx")
-    file(CONFIGURE OUTPUT "${file}" CONTENT "${text}" @ONLY)
-    troupe_compile(${TARGET} ${LEVEL} "${file}")
-    math(EXPR first "${first} + ${TROUPE_BATCH_SIZE}")
-  endwhile()
+    troupe_batch(${TARGET} ${LEVEL} ${TARGET}_O${LEVEL}_${number} "${text}")
+  endforeach()
 endfunction()

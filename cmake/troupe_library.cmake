@@ -1,11 +1,14 @@
 # troupe_library(NAME x [LEVEL 1] [SOURCES a.cpp x.proto ...] [COLD ...] [ALONE ...] [DEPS ...])
 #
-# Adds the library troupe_x, alias troupe::x. Headers are included from the source root
-# ("x/a.hpp"), generated ones from the same path ("x/x.pb.h").
+# Adds the library troupe::x. Headers are included from the source root ("x/a.hpp"), generated
+# ones from the same path ("x/x.pb.h").
 #
 # SOURCES are compiled with -O2, or with -O1 if LEVEL says that no client waits for them. COLD is
 # for code that runs when a node starts or a person asks. It is not optimised, which takes half
 # the time. ALONE is for sources that need an object of their own.
+#
+# With batches, all folders of a group (cmake/folders.txt) share one target, which is named after
+# the first. The function sets TROUPE_LIBRARY to the folder's target.
 
 set(TROUPE_GENERATED_DIR "${PROJECT_BINARY_DIR}/generated")
 file(MAKE_DIRECTORY "${TROUPE_GENERATED_DIR}")
@@ -16,6 +19,10 @@ add_library(troupe_warnings INTERFACE)
 if(PROJECT_IS_TOP_LEVEL) # The compiler of an app may know more warnings.
   target_compile_options(troupe_warnings INTERFACE
     -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Werror)
+endif()
+if(TROUPE_BATCHES)
+  # Each local variable would shadow the constants of the other files. g++ checks single files.
+  target_compile_options(troupe_warnings INTERFACE -Wno-shadow)
 endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   # The first two are no part of these groups in g++. And libstdc++ 12 calls a function that it
@@ -34,8 +41,21 @@ if(PROJECT_IS_TOP_LEVEL)
   add_custom_target(protos)
 endif()
 
-# Adds the classes of a .proto file to the target, and to those that link to it.
-function(troupe_proto TARGET LEVEL PROTO)
+# troupe_generated(TARGET FILE...): the target's sources need these outputs of a custom command.
+#
+# Without a target of its own, the command would wait until all libraries below are built.
+function(troupe_generated TARGET FIRST)
+  cmake_path(RELATIVE_PATH FIRST BASE_DIRECTORY "${PROJECT_BINARY_DIR}" OUTPUT_VARIABLE name)
+  string(MAKE_C_IDENTIFIER "troupe_${name}" name)
+  add_custom_target(${name} DEPENDS "${FIRST}" ${ARGN})
+  add_dependencies(${TARGET} ${name})
+  if(PROJECT_IS_TOP_LEVEL)
+    add_dependencies(protos ${name})
+  endif()
+endfunction()
+
+# Generates the classes of a .proto file for the target, and for those that link to it.
+function(troupe_proto TARGET PROTO)
   cmake_path(ABSOLUTE_PATH PROTO OUTPUT_VARIABLE path)
   cmake_path(RELATIVE_PATH path BASE_DIRECTORY "${PROJECT_SOURCE_DIR}")
   cmake_path(REMOVE_EXTENSION path OUTPUT_VARIABLE stem)
@@ -49,15 +69,7 @@ function(troupe_proto TARGET LEVEL PROTO)
     DEPFILE "${stem}.d"
     COMMENT "Generating ${path}"
     VERBATIM)
-  # Without a target of its own, the command would wait until all libraries below are built.
-  if(PROJECT_IS_TOP_LEVEL)
-    string(MAKE_C_IDENTIFIER "${path}" name)
-    add_custom_target(${name} DEPENDS "${stem}.pb.h")
-    add_dependencies(protos ${name})
-  endif()
-  troupe_compile(${TARGET} ${LEVEL} "${stem}.pb.cc")
-  # Our warnings are not meant for Protobuf's code.
-  set_property(SOURCE "${stem}.pb.cc" APPEND PROPERTY COMPILE_OPTIONS -w)
+  troupe_generated(${TARGET} "${stem}.pb.h")
   target_link_libraries(${TARGET} PUBLIC protobuf::libprotobuf)
 endfunction()
 
@@ -68,49 +80,79 @@ function(troupe_archive TARGET)
   target_include_directories(${TARGET} SYSTEM PUBLIC "${TROUPE_GENERATED_DIR}")
 endfunction()
 
-# troupe_protos(TARGET x.proto ...): a library of nothing else.
+# troupe_protos(TARGET x.proto ...): a library of nothing else, built only for its users.
 function(troupe_protos TARGET)
   troupe_archive(${TARGET})
-  troupe_library_sources(${TARGET} 2 ${ARGN})
+  set_property(TARGET ${TARGET} PROPERTY EXCLUDE_FROM_ALL ON)
+  foreach(proto IN LISTS ARGN)
+    troupe_proto(${TARGET} ${proto})
+  endforeach()
+  troupe_sources(${TARGET} 2 ${ARGN})
 endfunction()
 
-function(troupe_library_sources TARGET LEVEL)
-  set(protos ${ARGN})
-  list(FILTER protos INCLUDE REGEX "\\.proto$")
-  foreach(proto IN LISTS protos)
-    troupe_proto(${TARGET} ${LEVEL} ${proto})
+# Remembers files that are compiled when the group is complete.
+function(troupe_collect TARGET LEVEL)
+  foreach(file IN LISTS ARGN)
+    cmake_path(ABSOLUTE_PATH file NORMALIZE)
+    if(file MATCHES "[.]proto$")
+      troupe_proto(${TARGET} "${file}")
+    endif()
+    set_property(TARGET ${TARGET} APPEND PROPERTY TROUPE_COLLECTED_O${LEVEL} "${file}")
   endforeach()
-  list(FILTER ARGN EXCLUDE REGEX "\\.proto$")
-  troupe_sources(${TARGET} ${LEVEL} ${ARGN})
 endfunction()
 
 function(troupe_library)
-  cmake_parse_arguments(PARSE_ARGV 0 arg "" "NAME;LEVEL" "SOURCES;PROTOS;COLD;ALONE;DEPS")
+  cmake_parse_arguments(PARSE_ARGV 0 arg "" "NAME;LEVEL" "SOURCES;COLD;ALONE;DEPS")
   if(arg_UNPARSED_ARGUMENTS OR NOT arg_NAME)
     message(FATAL_ERROR "troupe_library: NAME missing, or unknown: ${arg_UNPARSED_ARGUMENTS}")
   endif()
   if(NOT arg_LEVEL)
     set(arg_LEVEL 2)
   endif()
-  set(target troupe_${arg_NAME})
-  if(NOT (arg_SOURCES OR arg_PROTOS OR arg_COLD OR arg_ALONE)) # The folder has only headers.
-    add_library(${target} INTERFACE)
-    add_library(troupe::${arg_NAME} ALIAS ${target})
-    target_include_directories(${target} INTERFACE "${PROJECT_SOURCE_DIR}")
-    target_link_libraries(${target} INTERFACE ${arg_DEPS})
-    return()
+  get_property(target GLOBAL PROPERTY TROUPE_OPEN_GROUP)
+  if(NOT target)
+    set(target troupe_${arg_NAME})
+    if(NOT (arg_SOURCES OR arg_COLD OR arg_ALONE)) # The folder has only headers.
+      add_library(${target} INTERFACE)
+      add_library(troupe::${arg_NAME} ALIAS ${target})
+      target_include_directories(${target} INTERFACE "${PROJECT_SOURCE_DIR}")
+      target_link_libraries(${target} INTERFACE ${arg_DEPS})
+      return()
+    endif()
+    troupe_archive(${target})
+    target_link_libraries(${target} PRIVATE troupe_warnings)
+    set_property(GLOBAL APPEND PROPERTY TROUPE_ARCHIVES ${target})
+    set_property(GLOBAL PROPERTY TROUPE_OPEN_GROUP ${target})
   endif()
-  troupe_archive(${target})
   add_library(troupe::${arg_NAME} ALIAS ${target})
-  troupe_library_sources(${target} ${arg_LEVEL} ${arg_SOURCES} ${arg_PROTOS})
-  troupe_library_sources(${target} 0 ${arg_COLD})
+  set(TROUPE_LIBRARY ${target} PARENT_SCOPE)
+
+  foreach(dependency IN LISTS arg_DEPS)
+    set(real "")
+    if(TARGET ${dependency})
+      get_property(real TARGET ${dependency} PROPERTY ALIASED_TARGET)
+    endif()
+    if(NOT real STREQUAL target)
+      target_link_libraries(${target} PUBLIC ${dependency})
+    endif()
+  endforeach()
+  troupe_libraries_of(below ${arg_DEPS})
+  set_property(TARGET ${target} APPEND PROPERTY TROUPE_LIBRARIES ${below} ${target})
+
+  troupe_collect(${target} ${arg_LEVEL} ${arg_SOURCES})
+  troupe_collect(${target} 0 ${arg_COLD})
   if(arg_ALONE)
     troupe_compile(${target} 0 ${arg_ALONE})
   endif()
-  target_link_libraries(${target} PUBLIC ${arg_DEPS} PRIVATE troupe_warnings)
-  set_property(GLOBAL APPEND PROPERTY TROUPE_ARCHIVES ${target})
-  troupe_libraries_of(below ${arg_DEPS})
-  set_property(TARGET ${target} PROPERTY TROUPE_LIBRARIES ${below} ${target})
+  cmake_path(RELATIVE_PATH CMAKE_CURRENT_SOURCE_DIR BASE_DIRECTORY "${PROJECT_SOURCE_DIR}"
+    OUTPUT_VARIABLE folder)
+  if(folder IN_LIST TROUPE_ENDS_OF_GROUPS OR NOT TROUPE_BATCHES)
+    foreach(level IN ITEMS 2 1 0)
+      get_property(files TARGET ${target} PROPERTY TROUPE_COLLECTED_O${level})
+      troupe_sources(${target} ${level} ${files})
+    endforeach()
+    set_property(GLOBAL PROPERTY TROUPE_OPEN_GROUP "")
+  endif()
 endfunction()
 
 # Sets RESULT to our libraries among DEPS and below them, lowest first.
@@ -171,7 +213,7 @@ function(troupe_executable NAME)
   if(NOT CMAKE_CXX_FLAGS MATCHES "-fsanitize")
     target_link_libraries(${NAME} PRIVATE mimalloc) # Replaces malloc.
   else()
-    target_link_libraries(${NAME} PRIVATE $<TARGET_NAME_IF_EXISTS:troupe_thread_sanitizer>)
+    target_link_libraries(${NAME} PRIVATE $<TARGET_NAME_IF_EXISTS:troupe_sanitizers>)
   endif()
 endfunction()
 

@@ -39,6 +39,14 @@ def commands_by_source(build):
     return {entry["file"]: shlex.split(entry["command"]) for entry in entries}
 
 
+def batches_by_source(build):
+    """The file that the build compiles for each source, by their absolute paths."""
+    entries = json.loads((pathlib.Path(build) / "compile_commands.json").read_text())
+    return {single["file"]: entry["file"]
+            for entry in sorted(entries, key=lambda entry: "-fsanitize" not in entry["command"])
+            for single in singles(entry)}
+
+
 def portable_flags(words):
     """What another compiler needs of a command: the standard, macros, and where headers are.
 
@@ -56,8 +64,8 @@ def portable_flags(words):
 def link_command(build, program, replacements, output):
     """The words of a command, for the folder `build`, that links `program` to the file `output`.
 
-    `replacements` maps the absolute paths of the build's objects to those to link instead. They
-    come before the libraries, which have the same code."""
+    `replacements` maps the absolute paths of the build's objects to lists of those to link
+    instead. They come before the libraries, which have the same code."""
     done = subprocess.run(["ninja", "-t", "commands", program], cwd=build, text=True,
                           capture_output=True, check=True, timeout=120)
     steps = done.stdout.splitlines()[-1].split(" && ")
@@ -65,7 +73,8 @@ def link_command(build, program, replacements, output):
     command = next((step for step in steps if old in step), None)
     if command is None:
         raise ValueError(f"the build links {program} in an unknown way: {steps}")
-    new = f"-o {shlex.join(map(str, [output, *replacements.values()]))} "
+    objects = [x for xs in replacements.values() for x in xs]
+    new = f"-o {shlex.join(map(str, [output, *objects]))} "
     # The command names the optimised objects one by one, and none may be there twice.
     return [x for x in shlex.split(command.replace(old, new))
             if pathlib.Path(build, x).resolve() not in replacements]

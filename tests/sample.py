@@ -1,8 +1,8 @@
 """Chooses the few items of a long check that one run has time for.
 
 What has changed most recently goes first, and the other places go to a rotation over all items.
-The choice follows from the files and their history, never from a clock. The number of commits is
-the turn of the rotation, so a fresh clone needs no record of earlier runs.
+The choice follows from the files, their history and the turn (turn.py), never from a clock. So a
+fresh clone needs no record of earlier runs.
 """
 
 import re
@@ -11,6 +11,7 @@ from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
+import turn
 from proof import ROOT, without_comments
 
 COMMITS_MAX = 40  # Changes in older commits are not recent.
@@ -57,15 +58,11 @@ class History:
         self.patterns = patterns
         self.essence = essence
         self.names_today: dict[str, str] = {}
-        self.turn = 0
+        self.turn = turn.turn(root)
         self.work = Change("differs from main", frozenset())
         self.commits: list[Change] = []
         if (root / ".git").exists():  # An unpacked archive has only the rotation.
-            self.turn = int(self.git("rev-list", "--count", "HEAD"))
-            if self.git("rev-parse", "--is-shallow-repository").strip() == "true":
-                # Such a clone has the same count at each commit.
-                self.turn = int(self.git("rev-parse", "HEAD")[:8], 16)
-            base = self.base()
+            base = turn.base(root)
             self.work = self.change(self.work.when, self.differences_from(base))
             log = self.git("rev-list", "--no-merges", "--topo-order", f"-{COMMITS_MAX}", base)
             self.commits = [self.change(f"changed in {commit[:8]}", self.differences_of(commit))
@@ -78,12 +75,6 @@ class History:
         # Latin-1 keeps one character for each byte, which the sizes of blobs count.
         return subprocess.run(["git", *words], cwd=self.root, input=given, stdout=subprocess.PIPE,
                               check=True, timeout=GIT_SECONDS_MAX).stdout.decode("latin-1")
-
-    def base(self) -> str:
-        """Where this branch has left main; HEAD on main itself, and where there is no main."""
-        mains = self.git("for-each-ref", "--format=%(refname)", "refs/heads/main",
-                         "refs/remotes/origin/main").split()
-        return self.git("merge-base", "HEAD", mains[0]).strip() if mains else "HEAD"
 
     def blobs(self, names: Sequence[str]) -> list[str | None]:
         wanted = [name for name in names if name != NO_BLOB]

@@ -3,7 +3,9 @@
 # everything is there. Runs apt-get through sudo unless it is root already.
 #
 #   setup.sh [test] [bench]    also what tests need, or what benchmarks are compared with
-#   setup.sh run | drill | deb | tsan    also what the target of `make` with that name needs
+#   setup.sh run | drill | deb    also what the target of `make` with that name needs
+#   setup.sh run sql    also what `make run SQL=yes` needs
+#   setup.sh sanitizers    also what `make asan` and `make tsan` need
 #   setup.sh packages    also what `make test-packages` needs
 #   setup.sh test mediawiki    also MediaWiki, which one test of the SQL port can use
 #   setup.sh test redis-clients    also the job queues that `make test` does not run
@@ -17,9 +19,10 @@ packages=(
   liburing-dev libcurl4-openssl-dev libexpat1-dev libzstd-dev ca-certificates
   libfmt-dev libabsl-dev doctest-dev tzdata libnghttp2-dev libyaml-cpp-dev libcrypt-dev
 )
-for_run=(mariadb-server-core mariadb-client-core python3-pymysql python3-redis)
+for_run=(python3-redis)
+for_sql=(mariadb-server-core mariadb-client-core python3-pymysql)
 for_drill=(
-  "${for_run[@]}"
+  "${for_run[@]}" "${for_sql[@]}"
   mariadb-client mariadb-backup tomcat10-user openjdk-17-jdk-headless patch
   iproute2 iputils-arping python3-grpcio python3-protobuf chromium chromium-driver python3-selenium
 )
@@ -47,15 +50,17 @@ for purpose in "$@"; do
   case $purpose in
     test) packages+=("${for_tests[@]}") ;;
     run) packages+=("${for_run[@]}") ;;
+    sql) packages+=("${for_sql[@]}") ;;
     drill) packages+=("${for_drill[@]}") ;;
-    tsan) packages+=(llvm-19) ;; # Suppressions match only names that its symbolizer has found.
+    # Reports name functions, and suppressions match them, only with its symbolizer.
+    sanitizers | tsan) packages+=(llvm-19) ;;
     deb) packages+=(debhelper) ;;
     packages) packages+=(debhelper lintian mmdebstrap umoci skopeo) ;;
     mediawiki) packages+=("${for_mediawiki[@]}") ;;
     redis-clients) packages+=("${for_redis_clients[@]}") ;;
     bench) packages+=("${for_benchmarks[@]}") ;;
     *) echo "setup: unknown purpose '$purpose':" \
-            "run, drill, test, tsan, deb, packages, bench, mediawiki or redis-clients" >&2
+            "run, sql, drill, test, sanitizers, deb, packages, bench, mediawiki or redis-clients" >&2
        exit 2 ;;
   esac
 done
@@ -69,28 +74,31 @@ command -v dpkg-query > /dev/null && command -v apt-get > /dev/null \
   || die "this is not a Debian system. Install the equals of these packages, then use" \
          "cmake --preset release: ${packages[*]}"
 
-installed=$(dpkg-query -W -f '${db:Status-Status} ${Package}\n' | sed -n 's/^installed //p')
-missing=()
-for package in "${packages[@]}"; do
-  grep -qxF -- "$package" <<< "$installed" || missing+=("$package")
-done
-[ ${#missing[@]} -gt 0 ] || exit 0
+install_missing() {
+  local installed package missing=() as_root=()
+  installed=$(dpkg-query -W -f '${db:Status-Status} ${Package}\n' | sed -n 's/^installed //p')
+  for package in "$@"; do
+    [[ $'\n'$installed$'\n' == *$'\n'"$package"$'\n'* ]] || missing+=("$package")
+  done
+  [ ${#missing[@]} -gt 0 ] || return 0
 
-as_root=()
-if [ "$(id -u)" -ne 0 ]; then
-  command -v sudo > /dev/null \
-    || die "packages are missing and there is no sudo. As root, run:" \
-           "apt-get install ${missing[*]}"
-  as_root=(sudo)
+  if [ "$(id -u)" -ne 0 ]; then
+    command -v sudo > /dev/null \
+      || die "packages are missing and there is no sudo. As root, run:" \
+             "apt-get install ${missing[*]}"
+    as_root=(sudo)
+  fi
+
+  echo "setup: installing ${missing[*]}"
+  "${as_root[@]}" apt-get update -q \
+    || die "apt-get update failed: check the network and /etc/apt/sources.list"
+  "${as_root[@]}" env DEBIAN_FRONTEND=noninteractive \
+    apt-get install -y -q --no-install-recommends "${missing[@]}" \
+    || die "apt-get install failed. The package versions are those of Debian 12 (bookworm);" \
+           "this is $(. /etc/os-release && echo "$PRETTY_NAME")"
+}
+
+install_missing "${packages[@]}"
+if [[ " $* " == *" test "* ]]; then
+  python3 "$(dirname "$0")/node_modules.py"
 fi
-
-echo "setup: installing ${missing[*]}"
-"${as_root[@]}" apt-get update -q \
-  || die "apt-get update failed: check the network and /etc/apt/sources.list"
-"${as_root[@]}" env DEBIAN_FRONTEND=noninteractive \
-  apt-get install -y -q --no-install-recommends "${missing[@]}" \
-  || die "apt-get install failed. The package versions are those of Debian 12 (bookworm);" \
-         "this is $(. /etc/os-release && echo "$PRETTY_NAME")"
-
-# The build leaves out what it did not find: let it look again.
-rm -f "$(dirname "$0")/../build/build.ninja"

@@ -15,7 +15,7 @@ add_custom_target(troupe_build_commit
   BYPRODUCTS "${build_commit}"
   COMMENT "Looking up the commit"
   VERBATIM)
-add_dependencies(troupe_apps_base troupe_build_commit)
-set_source_files_properties(build_words.cpp PROPERTIES
+add_dependencies(${TROUPE_LIBRARY} troupe_build_commit)
+set_source_files_properties(build_words.cpp TARGET_DIRECTORY ${TROUPE_LIBRARY} PROPERTIES
   COMPILE_DEFINITIONS TROUPE_VERSION="${PROJECT_VERSION}"
   INCLUDE_DIRECTORIES "${TROUPE_GENERATED_DIR}")

@@ -12,6 +12,7 @@ foreach(proto IN ITEMS include/troupe/options.proto include/troupe/http.proto)
     WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}"
     DEPENDS ${proto}
     VERBATIM)
+  troupe_generated(troupe_options "${options_dir}/troupe/${name}.pb.h")
   troupe_compile(troupe_options 0 "${options_dir}/troupe/${name}.pb.cc")
 endforeach()
 target_include_directories(troupe_options SYSTEM PUBLIC "${options_dir}")
@@ -25,6 +26,11 @@ target_include_directories(protoc-gen-troupe PRIVATE "${PROJECT_SOURCE_DIR}")
 target_link_libraries(protoc-gen-troupe PRIVATE
   "${PROTOC_LIBRARY}" troupe_options protobuf::libprotobuf troupe_warnings)
 add_executable(troupe::generator ALIAS protoc-gen-troupe)
+
+add_library(troupe_test_main STATIC test_main.cpp)
+add_library(troupe::test_main ALIAS troupe_test_main)
+target_compile_options(troupe_test_main PRIVATE -O0)
+target_link_libraries(troupe_test_main PRIVATE doctest::doctest troupe_warnings)
 
 # In the project of an app, troupe::kit is the archive below, as in the installed package.
 set(kit kit)
@@ -100,10 +106,20 @@ if(NOT PROJECT_IS_TOP_LEVEL)
   return()
 endif()
 
-add_custom_target(package ALL DEPENDS "${archive}" protoc-gen-troupe troupe)
+add_custom_target(package ALL DEPENDS "${archive}" protoc-gen-troupe troupe troupe_test_main)
+
+include(CMakePackageConfigHelpers)
+write_basic_package_version_file(troupeConfigVersion.cmake COMPATIBILITY AnyNewerVersion)
 
 install(PROGRAMS $<TARGET_FILE:troupe> $<TARGET_FILE:protoc-gen-troupe> DESTINATION bin)
-install(FILES "${archive}" DESTINATION lib)
+install(FILES "${archive}" $<TARGET_FILE:troupe_test_main> DESTINATION lib)
+# Debug information makes the package and each link of an app several times as large.
+string(TOUPPER "${CMAKE_BUILD_TYPE}" type)
+if(" ${CMAKE_CXX_FLAGS} ${CMAKE_CXX_FLAGS_${type}}" MATCHES " -g")
+  install(CODE "execute_process(COMMAND \"${CMAKE_STRIP}\" --strip-debug
+      bin/troupe bin/protoc-gen-troupe lib/libtroupe.a lib/libtroupe_test_main.a
+    WORKING_DIRECTORY \"\$ENV{DESTDIR}\${CMAKE_INSTALL_PREFIX}\" COMMAND_ERROR_IS_FATAL ANY)")
+endif()
 install(DIRECTORY include/troupe DESTINATION include)
 install(FILES "${options_dir}/troupe/options.pb.h" "${options_dir}/troupe/http.pb.h"
   DESTINATION include/troupe)
@@ -115,7 +131,7 @@ install(
     "${PROJECT_SOURCE_DIR}/cmake/dependencies.cmake"
     "${PROJECT_SOURCE_DIR}/cmake/hardening.cmake"
     "${PROJECT_SOURCE_DIR}/cmake/FindCAF.cmake"
-    test_main.cpp
+    "${CMAKE_CURRENT_BINARY_DIR}/troupeConfigVersion.cmake"
   DESTINATION lib/cmake/troupe)
 install(DIRECTORY "${PROJECT_SOURCE_DIR}/packaging" DESTINATION share/troupe
   USE_SOURCE_PERMISSIONS PATTERN __pycache__ EXCLUDE PATTERN README.md EXCLUDE)

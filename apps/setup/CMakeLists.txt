@@ -25,9 +25,5 @@ foreach(proto IN ITEMS apps/kit/include/troupe/options.proto router/grpc/entitie
     DEPENDS "${PROJECT_SOURCE_DIR}/${proto}" "${PROJECT_SOURCE_DIR}/cmake/embed_text.cmake"
     COMMENT "Embedding ${name}.proto"
     VERBATIM)
-  target_sources(troupe_apps_setup PRIVATE "${header}")
-  if(PROJECT_IS_TOP_LEVEL)
-    add_custom_target(embedded_${name}_proto DEPENDS "${header}")
-    add_dependencies(protos embedded_${name}_proto)
-  endif()
+  troupe_generated(${TROUPE_LIBRARY} "${header}")
 endforeach()

@@ -34,4 +34,4 @@ add_custom_command(
   DEPENDS ${console_paths} ../console/embed.cmake
   COMMENT "Embedding the console"
   VERBATIM)
-target_sources(troupe_monitor_http PRIVATE "${console_header}")
+troupe_generated(${TROUPE_LIBRARY} "${console_header}")

@@ -42,7 +42,8 @@ if(GRPC_FOUND AND GRPC_PLUGIN)
       -I "${PROJECT_SOURCE_DIR}" "${CMAKE_CURRENT_SOURCE_DIR}/bench.proto"
     DEPENDS bench.proto
     VERBATIM)
-  add_library(troupe_bench_grpc STATIC "${stem}.cc")
+  add_library(troupe_bench_grpc STATIC EXCLUDE_FROM_ALL "${stem}.cc")
+  troupe_generated(troupe_bench_grpc "${stem}.h")
   target_link_libraries(troupe_bench_grpc PUBLIC troupe_bench_proto PkgConfig::GRPC)
   bench_program(grpc_yardstick SOURCES grpc_yardstick.cpp DEPS troupe_bench_grpc)
 endif()
@@ -52,15 +53,16 @@ add_test(NAME "bench: membership is measured"
   COMMAND membership_bench --nodes 10 --node-hours 0.1 --crashes 2)
 set_tests_properties("bench: membership is measured" PROPERTIES
   TIMEOUT 60 PASS_REGULAR_EXPRESSION "starved.*crashes\":2,.*missed\":0")
-troupe_label_test("bench: membership is measured" RING simulation
+troupe_label_test("bench: membership is measured" RING simulation LONG 30
   FOLDERS cluster/membership NEEDS membership_bench)
 add_test(NAME "bench: the engine answers raw requests"
   COMMAND sh -c "echo 1000 8 | $<TARGET_FILE:caf_yardstick> local")
 set_tests_properties("bench: the engine answers raw requests" PROPERTIES
   TIMEOUT 60 PASS_REGULAR_EXPRESSION " 0\n$")
-troupe_label_test("bench: the engine answers raw requests" RING integration
+troupe_label_test("bench: the engine answers raw requests" RING integration LONG 20
   FOLDERS actors/engine NEEDS caf_yardstick)
 add_test(NAME "bench: choices are measured" COMMAND choice_bench 1000)
 set_tests_properties("bench: choices are measured" PROPERTIES
   PASS_REGULAR_EXPRESSION "1000 providers, p2c: [0-9]+")
-troupe_label_test("bench: choices are measured" RING unit FOLDERS router/rules NEEDS choice_bench)
+troupe_label_test("bench: choices are measured" RING unit LONG 10
+  FOLDERS router/rules NEEDS choice_bench)

@@ -58,7 +58,7 @@ def compile_counted(build, entry):
     result.parent.mkdir(parents=True, exist_ok=True)
     words[place] = str(result)
     subprocess.run([*CCACHE, *words, *FLAGS], cwd=build, check=True)
-    return original, result
+    return original, [result]
 
 
 def make_program(build, jobs):
@@ -66,7 +66,7 @@ def make_program(build, jobs):
         old.unlink()
     libraries = re.compile(rf"/troupe_({'|'.join(FOLDERS)})(_\w+)?\.dir/")
     batches = [entry for entry in json.loads((build / "compile_commands.json").read_text())
-               if libraries.search(entry["command"]) and not entry["file"].endswith(".pb.cc")]
+               if libraries.search(entry["command"])]
     if not batches or "clang" in pathlib.Path(shlex.split(batches[0]["command"])[0]).name:
         sys.exit(f"{build} is no build of troupe by g++, which gcov needs")
     with concurrent.futures.ThreadPoolExecutor(jobs) as pool:

@@ -3,9 +3,6 @@
 import shutil
 from pathlib import Path
 
-# The default linker takes ten times as long. examples_test.py uses it for one example.
-FAST_LINK = ["-DCMAKE_EXE_LINKER_FLAGS=-fuse-ld=mold -Wl,-S"] if shutil.which("mold") else []
-
 
 def cached_below(folder: Path) -> list[str]:
     """ccache then knows what has not changed. The package must be in `folder`, too."""

@@ -13,11 +13,11 @@ import subprocess
 import urllib.request
 from pathlib import Path
 
-from app_builds import FAST_LINK
 from local_cluster import LocalClusterTest, environment, main
 
 ROOT = Path(__file__).resolve().parents[2]
 FULL = os.environ.get("BUILDING") == "full"
+PACKAGE_BYTES_MAX = 250_000_000
 
 FETCH = """
 include(FetchContent)
@@ -40,12 +40,16 @@ SHARED = {
     "CMakeLists.txt": """
 cmake_minimum_required(VERSION 3.25)
 project(shared CXX)
-find_package(troupe REQUIRED)
+find_package(troupe 0.1 REQUIRED)
 add_subdirectory(api)
 troupe_app(server SOURCES server.cpp LIBRARIES api crypt TESTS server_test.cpp)
 troupe_app(caller SOURCES caller.cpp PROTOS own.proto LIBRARIES api)
 target_compile_options(caller PRIVATE -D_FORTIFY_SOURCE=3)
+target_link_options(caller PRIVATE -fuse-ld=bfd)
+troupe_app(faked SOURCES faked.cpp TESTS server_test.cpp)
+target_compile_definitions(faked_tested PRIVATE FAKE)
 """,
+    "faked.cpp": "",
     "api/CMakeLists.txt": """
 troupe_proto_library(api PROTOS proto/a/types.proto proto/a/services.proto PROTO_DIRS proto)
 """,
@@ -127,14 +131,33 @@ class Building(LocalClusterTest):
         [link] = [line for line in commands if re.search(rf" -o (\S+/)?{name} ", line)]
         self.assertIn("-z,now ", link)
 
+    def check_costs(self, commands):
+        """Each source is compiled once, unless its flags differ; mold links, unless overruled."""
+        def compiled(name):
+            return [line for line in commands if re.search(rf" -c \S+/{name}$", line)]
+
+        def linkers(name):
+            [link] = [line for line in commands if f" -o {name} " in line]
+            return re.findall(r"-fuse-ld=(\w+)", link)
+
+        self.assertEqual(len(compiled("server.cpp")), 1)
+        self.assertEqual(sorted("-DFAKE" in line for line in compiled("faked.cpp")), [False, True])
+        self.assertEqual(compiled("test_main.cpp"), [])
+        self.assertEqual([linkers(x) for x in ("server", "server_test", "caller")],
+                         [["mold"], ["mold"], ["bfd"]])
+
+    def check_package(self, package):
+        self.assertLess(sum(x.stat().st_size for x in package.rglob("*")), PACKAGE_BYTES_MAX)
+        for file in "bin/troupe", "lib/libtroupe.a":
+            self.assertNotIn(".debug_line", self.tool("readelf", "-SW", package / file))
+
     def check_subproject(self, built):
         commands = self.tool("ninja", "-C", built, "-t", "commands", "all").splitlines()
         sources = [line for line in commands if " -c " in line]
         of_troupe = [line for line in sources if "-ffp-contract=off" in line]
         self.assertEqual([line for line in sources if "/tests/" in line or "/mall/" in line], [])
-        written = [line for line in of_troupe if not line.endswith(".pb.cc")]
         batched = sum(batch.read_text().count("#include") for batch in built.rglob("unity_*.cxx"))
-        self.assertLess(4 * len(written), batched, "the sources are not compiled in batches")
+        self.assertLess(4 * len(of_troupe), batched, "the sources are not compiled in batches")
         for line in of_troupe:
             self.assertIn(" -w ", line)
         self.assertTrue([line for line in of_troupe if "router_calls_O2" in line
@@ -183,12 +206,14 @@ class Building(LocalClusterTest):
     def test_two_apps_share_protos_and_name_a_version(self):
         package = self.folder / "package"
         self.tool("cmake", "--install", Path.cwd(), "--prefix", package)
+        self.check_package(package)
         source = self.write(SHARED)
-        built = self.configure(source, f"-DCMAKE_PREFIX_PATH={package}", *FAST_LINK)
+        built = self.configure(source, f"-DCMAKE_PREFIX_PATH={package}")
         self.assertIn("-lcrypt ", self.tool("ninja", "-C", built, "-t", "commands", "-s",
                                             "server_test"))
         commands = self.tool("ninja", "-C", built, "-t", "commands", "all").splitlines()
         self.check_hardening(commands, "server")
+        self.check_costs(commands)
         [own_level] = [line for line in commands if " -c " in line and "/caller.cpp" in line]
         self.assertEqual(re.findall(r"-D_FORTIFY_SOURCE=(\d)", own_level), ["3"])
         self.tool("ninja", "-C", built, "-j1", "server", "caller_protos_generated/own.pb.h")
@@ -208,6 +233,8 @@ class Building(LocalClusterTest):
         with open(source / "CMakeLists.txt", "a", encoding="utf-8") as file:
             file.write("troupe_app(wrong SOURCES caller.cpp PROTOS ../outside.proto)\n")
         self.fails(self.attempt("cmake", built), 1, "PROTO_DIRS")
+        self.write({"CMakeLists.txt": SHARED["CMakeLists.txt"].replace("troupe 0.1", "troupe 99")})
+        self.fails(self.attempt("cmake", built), 1, 'requested version "99"')
 
 
 if __name__ == "__main__":

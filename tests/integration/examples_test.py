@@ -8,7 +8,7 @@ import sys
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from app_builds import FAST_LINK, cached_below
+from app_builds import cached_below
 from local_cluster import LocalClusterTest, environment, main, wait_until
 
 EXAMPLES = Path(__file__).resolve().parents[2] / "examples"
@@ -50,7 +50,7 @@ class Examples(LocalClusterTest):
         return self.succeeds(subprocess.run(
             list(map(str, command)), capture_output=True, text=True, timeout=1150, check=False))
 
-    def build(self, name, more_files=None, more_targets="", origin=EXAMPLES):
+    def build(self, name, more_files=None, more_targets="", origin=EXAMPLES, options=()):
         """Builds an example, runs its own tests, and returns the folder of its programs."""
         package, source, built = (self.folder / x for x in ("package", name, f"{name}-build"))
         self.run_tool("cmake", "--install", Path.cwd(), "--prefix", package)
@@ -61,9 +61,8 @@ class Examples(LocalClusterTest):
             file.write(more_targets)
         # Apps are compiled with g++, whatever has compiled the package.
         self.run_tool("cmake", "-S", source, "-B", built, f"-DCMAKE_PREFIX_PATH={package}",
-                      "-DCMAKE_CXX_COMPILER=g++", *cached_below(self.folder),
-                      *([] if (origin, name) == (EXAMPLES, "hello") else FAST_LINK))
-        self.run_tool("cmake", "--build", built)
+                      "-DCMAKE_CXX_COMPILER=g++", *cached_below(self.folder), *options)
+        self.run_tool("cmake", "--build", built, "-j", 2)
         self.run_tool("ctest", "--test-dir", built, "--no-tests=error", "--output-on-failure")
         return built
 
@@ -183,7 +182,8 @@ class Examples(LocalClusterTest):
 
     def test_visits(self):
         """Each visit counts once, although the node that counts is killed."""
-        program = self.build("visits") / "visits"
+        # Not every machine has mold.
+        program = self.build("visits", options=["-DCMAKE_EXE_LINKER_FLAGS=-fuse-ld=bfd"]) / "visits"
         self.start(program)
         node = self.call_while_killed(program, "visits.Counter/Add", {"name": "x"}, VISITS)
         answer = self.ask(program, node, 'call visits.Counter Read {"name": "x"}')

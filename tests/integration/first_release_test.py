@@ -6,7 +6,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-from app_builds import FAST_LINK, cached_below
+from app_builds import cached_below
 from local_cluster import (TIMEOUT, TROUPE, LocalClusterTest, environment, is_gone, main, troupe,
                            wait_until)
 from resp_client import Connection
@@ -69,7 +69,7 @@ class FirstRelease(LocalClusterTest):
         for file in (RELEASED / "demo").iterdir():
             shutil.copy(file, source / file.stem)
         self.run_tool("cmake", "-S", source, "-B", built, f"-DCMAKE_PREFIX_PATH={package}",
-                      "-DCMAKE_CXX_COMPILER=g++", *cached_below(self.folder), *FAST_LINK)
+                      "-DCMAKE_CXX_COMPILER=g++", *cached_below(self.folder))
         self.run_tool("cmake", "--build", built)
         return built / "demo"
 

@@ -1,15 +1,15 @@
 #!/usr/bin/env python3
 """Breaks the code on purpose, one line at a time, and demands that a simulation notices.
 
-Each NN-name.patch changes one source. It is applied to a copy, which costs one object and
-one link; then `troupe sim` runs seeds until one fails, or a test program runs. The unbroken
-program must pass the same, or nothing is proved. A mutant that survives, or a patch that no
-longer applies, fails.
+Each NN-name.patch changes one source. It is applied to a copy, which costs one object and one
+link; the rest of that source's batch is compiled once for all its mutants. Then `troupe sim` runs
+seeds until one fails, or a suite of tests runs. The unbroken program must pass the same, or
+nothing is proved. A mutant that survives, or a patch that no longer applies, fails.
 
     run.py BUILD [--jobs N] [--seeds N] [--sample] [--name-checks] [NUMBER ...]
 
 A patch begins with what it breaks, and a line "Run: FLAGS" with the flags of `troupe sim`,
-"Run: mall FLAGS" for `mall sim`, or "Run: NAME" with the name of a test program.
+"Run: mall FLAGS" for `mall sim`, or "Run: NAME" with the name of a suite.
 
 A line "Check: TEXT" says how the violation must begin; a * stands for anything. Other violations
 do not count, so the mutant survives when that check is switched off, even if another check
@@ -20,6 +20,7 @@ recently, and one mutant for each of the checks whose turn it is.
 """
 
 import argparse
+import hashlib
 import json
 import math
 import os
@@ -37,14 +38,14 @@ from concurrent.futures import ThreadPoolExecutor
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent))
-from build_commands import commands_by_source, link_command
+from build_commands import batches_by_source, commands_by_source, link_command
 from proof import ROOT
 from sample import History, announce, recent
 
-# The places in a sample.
-OF_CHANGED_CHECKS = 4
-OF_CHANGED_SOURCES = 3
-ROTATING = 8
+# The places in a sample. Each costs about a minute, most of it for compiling the batch.
+OF_CHANGED_CHECKS = 1
+OF_CHANGED_SOURCES = 1
+ROTATING = 3
 
 CHECKERS = ("apps/lab/check/*.cpp", "apps/lab/cores/*.cpp", "apps/lab/world/*.cpp",
             "storage/**/*_invariants.cpp")
@@ -65,10 +66,8 @@ class Mutant:
         self.number, self.name = re.match(r"(\d+)-(.*)\.patch$", path.name).groups()
         text = path.read_text()
         self.run = re.search(r"^Run: (.*)$", text, re.MULTILINE)[1]
-        app, self.flags = re.match(r"(mall )?(.*)", self.run).groups()
+        self.app, self.flags = re.match(r"(mall )?(.*)", self.run).groups()
         self.is_simulation = self.flags.startswith("-")
-        self.program = ("tests-bin/" + self.run if not self.is_simulation
-                        else "bin/mall" if app else "bin/troupe")
         self.source = re.search(r"^\+\+\+ b/(.*)$", text, re.MULTILINE)[1]
         check = re.search(r"^Check: (.*)$", text, re.MULTILINE)
         self.check = check[1] if check else None
@@ -103,24 +102,69 @@ class Build:
         if done.returncode != 0:
             raise Failure(f"{command} failed:\n{done.stdout}{done.stderr}")
 
-    def compile(self, source, mutated, output):
-        """Compiles the file `mutated` as the build compiles `source`."""
+    def program_of(self, mutant):
+        """The program that must catch the mutant, and the flags that select its suite."""
+        if mutant.is_simulation:
+            return "bin/mall" if mutant.app else "bin/troupe", []
+        for line in (self.directory / "suites.txt").read_text().splitlines():
+            suite, program, *flags = line.split()
+            if suite == mutant.run:
+                return f"tests-bin/{program}", flags
+        raise Failure(f"{mutant.path.name} names the suite {mutant.run}, which does not exist")
+
+    def words_of(self, source):
         if str(ROOT / source) not in self.commands:
             raise Failure(f"the build does not compile {source}")
-        words = list(self.commands[str(ROOT / source)])
+        return list(self.commands[str(ROOT / source)])
+
+    def compile(self, source, instead, output):
+        """Compiles the file `instead` as the build compiles `source`."""
+        words = self.words_of(source)
         words[words.index("-o") + 1] = str(output)
-        words[words.index("-c") + 1] = str(mutated)
+        words[words.index("-c") + 1] = str(instead)
         words.append("-w")  # What is broken may well be unused.
         self.run(words)
 
-    def link(self, program, source, replacement, output):
-        """Links a program with the object `replacement` instead of that of `source`."""
-        words = self.commands[str(ROOT / source)]
+    def link(self, program, source, replacements, output):
+        """Links a program with other objects in place of the one that has `source`."""
+        words = self.words_of(source)
         original = (self.directory / words[words.index("-o") + 1]).resolve()
-        self.run(link_command(self.directory, program, {original: replacement}, output))
+        self.run(link_command(self.directory, program, {original: replacements}, output))
 
 
-def make(mutant, build, directory):
+class SplitBatches:
+    """The batches of the build in pieces: each source that a mutant breaks, and the rest.
+
+    A piece is compiled when it is first needed. Threads may share this object."""
+
+    def __init__(self, build, sources, folder):
+        self.build, self.folder = build, folder
+        batches = batches_by_source(build.directory)
+        self.batches = {source: batches.get(str(ROOT / source)) for source in sources}
+        self.locks = {}
+
+    def piece(self, source, text):
+        """The object of `text`, compiled as `source` is."""
+        file = self.folder / f"{hashlib.sha256(text.encode()).hexdigest()}.cxx"
+        with self.locks.setdefault(file, threading.Lock()):
+            if not file.with_suffix(".o").exists():
+                file.write_text(text)
+                self.build.compile(source, file, file.with_suffix(".o"))
+        return file.with_suffix(".o")
+
+    def beside(self, source):
+        """The objects of all other sources of its batch."""
+        batch = self.batches[source]
+        if batch == str(ROOT / source):  # It is compiled alone.
+            return []
+        lines = {x: f'#include "{x}"\n' for x, its in self.batches.items() if its == batch}
+        rest = "".join(line for line in pathlib.Path(batch).read_text().splitlines(keepends=True)
+                       if line not in lines.values())
+        return [self.piece(source, text)
+                for text in (rest, *(line for x, line in lines.items() if x != source))]
+
+
+def make(mutant, build, batches, directory):
     """The mutated program."""
     source = directory / pathlib.Path(mutant.source).name
     source.write_bytes((ROOT / mutant.source).read_bytes())
@@ -129,8 +173,10 @@ def make(mutant, build, directory):
     if done.returncode != 0:
         raise Failure(f"{mutant.path.name} no longer applies: {done.stdout}{done.stderr}")
     build.compile(mutant.source, source, directory / "mutant.o")
-    program = directory / pathlib.Path(mutant.program).name
-    build.link(mutant.program, mutant.source, directory / "mutant.o", program)
+    name, _ = build.program_of(mutant)
+    program = directory / pathlib.Path(name).name
+    build.link(name, mutant.source, [directory / "mutant.o", *batches.beside(mutant.source)],
+               program)
     return program
 
 
@@ -174,14 +220,14 @@ def first_violation(program, flags, seeds, counts):
     return None
 
 
-def catch(mutant, broken, unbroken, options):
+def catch(mutant, broken, unbroken, options, suite=()):
     """What has caught the program `broken`, in words."""
     if not mutant.is_simulation:
-        if not (case := failed_case(broken)):
+        if not (case := failed_case(broken, *suite)):
             raise Failure("survived")
         # A comma would separate two names.
         same = [f"--test-case={case[1:-1].replace(',', '?')}"] if case[0] == "'" else []
-        if also := failed_case(unbroken, *same):
+        if also := failed_case(unbroken, *suite, *same):
             raise Failure(f"proves nothing: the unbroken program fails, too: {also}")
         return case
     counts = bool if options.name_checks else mutant.is_caught_by
@@ -197,14 +243,14 @@ def catch(mutant, broken, unbroken, options):
     return f"{violation.split(':')[0]} at seed {seed}"
 
 
-def judge(mutant, build, options):
+def judge(mutant, build, batches, options):
     """Whether the mutant was caught."""
     began = time.monotonic()
     try:
         with tempfile.TemporaryDirectory(prefix="troupe-mutant-") as directory:
-            program = make(mutant, build, pathlib.Path(directory))
-            verdict = "caught by " + catch(mutant, program, build.directory / mutant.program,
-                                           options)
+            program = make(mutant, build, batches, pathlib.Path(directory))
+            name, suite = build.program_of(mutant)
+            verdict = "caught by " + catch(mutant, program, build.directory / name, options, suite)
         caught = True
     except (Failure, subprocess.TimeoutExpired) as trouble:
         caught, verdict = False, str(trouble)
@@ -281,14 +327,21 @@ def main():
         count = len(by_check(chosen))
         chosen = sample(chosen)
         announce("mutants", {str(x): why for x, why in chosen.items()}, len(mutants))
-        print(f"{math.ceil(count / ROTATING)} commits in a row try each of {count} checks",
+        print(f"{math.ceil(count / ROTATING)} turns in a row try each of {count} checks",
               flush=True)
 
-    subprocess.run(["cmake", "--build", options.build, "-j", str(options.jobs), "--target",
-                    *sorted({x.program for x in chosen})], check=True, timeout=3 * SECONDS_MAX)
     build = Build(options.build)
-    with ThreadPoolExecutor(options.jobs) as pool:
-        failed = sum(not caught for caught in pool.map(lambda x: judge(x, build, options), chosen))
+    try:
+        programs = sorted({build.program_of(x)[0] for x in chosen})
+    except Failure as trouble:
+        return str(trouble)
+    subprocess.run(["cmake", "--build", options.build, "-j", str(options.jobs), "--target",
+                    *programs], check=True, timeout=3 * SECONDS_MAX)
+    with tempfile.TemporaryDirectory(prefix="troupe-batches-") as folder, \
+            ThreadPoolExecutor(options.jobs) as pool:
+        batches = SplitBatches(build, [x.source for x in chosen], pathlib.Path(folder))
+        failed = sum(not caught
+                     for caught in pool.map(lambda x: judge(x, build, batches, options), chosen))
     print(f"{len(chosen)} of {len(mutants)} mutants ran, {failed} not caught")
     if len(chosen) == len(mutants):
         names = set(PROPERTY.findall("".join(

@@ -1,4 +1,4 @@
-troupe_test(NAME simulation RING simulation FOLDERS cluster registry storage/replica
+troupe_test(NAME simulation RING simulation LONG 150 FOLDERS cluster registry storage/replica
   SOURCES
     byte_network.cpp
     link_promises.cpp
@@ -15,23 +15,37 @@ troupe_test(NAME simulation RING simulation FOLDERS cluster registry storage/rep
     replication_sim.cpp
   DEPS troupe::entry troupe::actors_sim)
 
-# troupe_sim_test(NAME PROGRAM COST FOLDERS ARGUMENT...): `PROGRAM sim`, as a user runs it.
-function(troupe_sim_test NAME PROGRAM COST FOLDERS)
-  add_test(NAME "simulation: ${NAME}" COMMAND ${TROUPE_LAST} $<TARGET_FILE:${PROGRAM}> sim ${ARGN}
+# troupe_sim_test(NAME PROGRAM SECONDS FOLDERS [LONG] ARGUMENT...): `PROGRAM sim`, as a user runs it.
+function(troupe_sim_test NAME PROGRAM SECONDS FOLDERS)
+  cmake_parse_arguments(PARSE_ARGV 4 arg "LONG" "" "")
+  add_test(NAME "simulation: ${NAME}"
+    COMMAND ${TROUPE_LAST} $<TARGET_FILE:${PROGRAM}> sim ${arg_UNPARSED_ARGUMENTS}
     WORKING_DIRECTORY "${PROJECT_BINARY_DIR}")
-  set_tests_properties("simulation: ${NAME}" PROPERTIES COST ${COST})
-  troupe_label_test("simulation: ${NAME}" RING simulation FOLDERS ${FOLDERS} NEEDS ${PROGRAM})
+  set_tests_properties("simulation: ${NAME}" PROPERTIES COST ${SECONDS})
+  set(depth "")
+  if(arg_LONG)
+    set(depth LONG ${SECONDS})
+  endif()
+  troupe_label_test("simulation: ${NAME}" RING simulation ${depth} FOLDERS ${FOLDERS}
+    NEEDS ${PROGRAM})
 endfunction()
 
 set(cores "storage/model;storage/replica;storage/slots;apps/lab")
 set(nodes "cluster;registry;storage;router/data;router/calls;router/entities;apps/node;apps/lab")
 
-# The cores of a shard's replicas under all faults, each seed twice. With another TROUPE_SEEDS
-# each range is as long as it says.
+# The cores of a shard's replicas, and whole nodes, under all faults. Each seed runs twice.
+troupe_sim_test("cores, 50 seeds" troupe 20 "${cores}"
+  --cores-only --seeds 1..50 --seconds 30 --twice --jobs 1)
+foreach(program IN ITEMS troupe mall)
+  troupe_sim_test("nodes of ${program}, 2 seeds" ${program} 12 "${nodes};apps/${program}"
+    --seeds 1..2 --seconds 30 --twice --jobs 1)
+endforeach()
+
+# More of the cores. With another TROUPE_SEEDS each range is as long as it says.
 set(TROUPE_SEEDS 200 CACHE STRING "Seeds of each range of simulations")
 foreach(first IN ITEMS 1000000 2000000 3000000 4000000)
   math(EXPR last "${first} + ${TROUPE_SEEDS} - 1")
-  troupe_sim_test("cores, seeds from ${first}" troupe 100 "${cores}"
+  troupe_sim_test("cores, seeds from ${first}" troupe 75 "${cores}" LONG
     --cores-only --seeds ${first}..${last} --seconds 30 --twice --jobs 1)
 endforeach()
 
@@ -41,7 +55,7 @@ foreach(program IN ITEMS troupe mall)
   foreach(first IN ITEMS 1000 2000)
     math(EXPR last "${first} + ${node_seeds} - 1")
     troupe_sim_test("nodes of ${program}, seeds from ${first}" ${program} 100 "${nodes};apps/${program}"
-      --seeds ${first}..${last} --seconds 30 --twice --jobs 1)
+      LONG --seeds ${first}..${last} --seconds 30 --twice --jobs 1)
   endforeach()
   math(EXPR node_seeds "${node_seeds} / 2")
 endforeach()
@@ -63,7 +77,15 @@ foreach(seed IN ITEMS 2000008 2000282 4000084)
     --cores-only --seed ${seed} --seconds 30)
 endforeach()
 
-troupe_test(NAME node_simulation RING simulation
+# Sanitized programs are not optimised, so they run fewer seeds.
+if(TROUPE_SANITIZED)
+  troupe_sim_test("cores, sanitized" troupe 60 "${cores}"
+    --cores-only --seeds 1..6 --seconds 30 --jobs 1)
+  troupe_sim_test("nodes, sanitized" mall 120 "${nodes}" --seeds 1..2 --seconds 10 --jobs 1)
+  troupe_sanitize("simulation: cores, sanitized" "simulation: nodes, sanitized")
+endif()
+
+troupe_test(NAME node_simulation RING simulation LONG 150
   FOLDERS apps/node apps/lab registry router/calls monitor/series
   SOURCES
     disk_hang_sim.cpp
@@ -76,7 +98,7 @@ troupe_test(NAME node_simulation RING simulation
   DEPS troupe::entry troupe::actors_sim)
 
 # Mutants of the log and of its files run this program by its name.
-troupe_test(NAME crash_simulation RING simulation FOLDERS storage/log storage/store
+troupe_test(NAME crash_simulation RING simulation LONG 60 FOLDERS storage/log storage/store
   SOURCES
     crashes/log_sim.cpp
     crashes/node_logs.cpp

@@ -150,7 +150,7 @@ class MarkedProgram:
         original = (self.build.directory / words[words.index("-o") + 1]).resolve()
         words[words.index("-o") + 1] = str(source.with_suffix(".o"))
         self.build.run([*words, "-w", "-include", str(self.folder / "note.hpp")])
-        return original, source.with_suffix(".o")
+        return original, [source.with_suffix(".o")]
 
 
 def seeds_by_place(program, seeds, jobs):

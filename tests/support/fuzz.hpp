@@ -56,11 +56,13 @@ inline void expect(bool correct, std::string_view input, const std::string& othe
   std::exit(1);
 }
 
-/// Calls `step` for as long as the arguments of the program say.
+/// Calls `step` for as long as the arguments of the program say. Without a seed there,
+/// it takes the turn of the tests (tests/turn.py).
 inline int
 run_fuzzer(int count, char** arguments, const std::function<void(random_source&)>& step) {
   const auto seconds = std::chrono::seconds{count > 1 ? std::atoi(arguments[1]) : 10};
-  const auto seed = count > 2 ? std::strtoull(arguments[2], nullptr, 10) : entropy_seed();
+  const auto* given = count > 2 ? arguments[2] : std::getenv("TURN");
+  const auto seed = given != nullptr ? std::strtoull(given, nullptr, 10) : entropy_seed();
   std::printf("seed %llu\n", static_cast<unsigned long long>(seed));
   std::fflush(stdout);
   auto random = random_source{seed};

@@ -21,7 +21,9 @@ import headers_alone
 from tree import ROOT, Tree
 
 import build_commands
+import long_tests
 import sample
+import turn
 
 
 def load(name):
@@ -40,7 +42,8 @@ class InRepository(unittest.TestCase):
     def setUp(self):
         self.root = Path(self.enterContext(tempfile.TemporaryDirectory())).resolve()
         self.printed = self.enterContext(contextlib.redirect_stdout(io.StringIO()))
-        self.enterContext(mock.patch.dict(os.environ, CI="", GIT_CONFIG_GLOBAL="/dev/null"))
+        self.enterContext(mock.patch.dict(os.environ, CI="", TURN="", SEED="",
+                                          GIT_CONFIG_GLOBAL="/dev/null"))
         self.git("init", "--initial-branch=main")
         self.commit({".gitignore": "/build/\n"})
 
@@ -144,6 +147,73 @@ class SampleTest(InRepository):
             self.assertEqual(len(clang_tidy.changed_sources(Tree(self.root), self.names)), 2)
 
 
+class TurnTest(InRepository):
+    def test_a_branch_keeps_the_turn_of_main_and_a_merge_begins_the_next(self):
+        self.git("switch", "--create", "work")
+        for _ in range(3):
+            self.commit({})
+        self.assertEqual(turn.turn(self.root), 1)
+        self.git("switch", "main")
+        self.git("merge", "--no-ff", "--no-edit", "work")
+        self.assertEqual(turn.turn(self.root), 2)
+
+    def test_commits_that_are_not_pushed_keep_the_turn(self):
+        self.git("update-ref", "refs/remotes/origin/main", "HEAD")
+        self.commit({})
+        self.assertEqual(turn.turn(self.root), 1)
+
+    def test_variables_repeat_a_turn_or_a_seed(self):
+        os.environ["TURN"] = "7"
+        self.assertEqual((sample.History(["*"], self.root).turn, turn.seed()), (7, 7))
+        os.environ["SEED"] = "0"
+        self.assertEqual(turn.seed(), 0)
+        self.assertIn("SEED=7 repeats", self.printed.getvalue())
+        os.environ["TURN"] = "-1"
+        with self.assertRaisesRegex(SystemExit, "TURN must be a whole number"):
+            turn.turn(self.root)
+
+
+class LongTestsTest(InRepository):
+    third = long_tests.WORK_OF_ROTATION // 3
+    tests = [long_tests.LongTest(f"t{x}", work, frozenset([f"f{x % 5}"]), frozenset(),
+                                 frozenset([f"tests/t{x}.py"]))
+             for x, work in enumerate([third] * 20 + [9 * third])]
+
+    def choose(self):
+        return long_tests.choose(self.tests, sample.History(long_tests.PATTERNS, self.root))
+
+    def test_turns_in_a_row_run_every_test_once(self):
+        seen = []
+        for _ in long_tests.rounds(self.tests, long_tests.WORK_OF_ROTATION):
+            self.commit({})
+            seen += self.choose()
+        self.assertCountEqual(seen, self.tests)
+
+    def test_a_changed_script_and_then_the_tests_of_a_changed_folder_fill_the_time(self):
+        self.commit({"f2/a.cpp": "int a;", "tests/t19.py": "x = 1"})
+        os.environ["TURN"] = "0"
+        changed = [x for x, why in self.choose().items() if why != "in rotation"]
+        self.assertEqual([x.name for x in changed], ["t19", "t2", "t7"])
+
+    def test_a_failing_test_fails_the_run(self):
+        self.write({"CMakeLists.txt": """cmake_minimum_required(VERSION 3.25)
+project(x NONE)
+enable_testing()
+add_custom_target(input COMMAND touch built)
+add_test(NAME "a: passes, (once)" COMMAND test -e built)
+add_test(NAME "b: fails" COMMAND false)
+add_test(NAME "c: is quick" COMMAND false)
+set_tests_properties("a: passes, (once)" "b: fails" PROPERTIES PROCESSORS 2
+  LABELS "long;seconds:5;needs:input;folder:f")
+"""})
+        build = self.root / "build"
+        subprocess.run(["cmake", "-S", self.root, "-B", build], check=True, capture_output=True)
+        passing, failing = long_tests.long_tests(build)
+        self.assertEqual((passing.work, passing.folders), (10, {"f"}))
+        self.assertTrue(long_tests.run([passing], build, 1))
+        self.assertFalse(long_tests.run([passing, failing], build, 1))
+
+
 class CompilersTest(InRepository):
     def setUp(self):
         super().setUp()
@@ -184,6 +254,19 @@ class CompilersTest(InRepository):
         words = build_commands.commands_by_source(self.build)[str(self.root / "actors/a.cpp")]
         self.assertIn("-include-pch", words)
         self.assertEqual(words[-2:], ["-c", str(self.root / "actors/a.cpp")])
+
+    def test_a_mutant_is_linked_with_all_other_sources_of_its_batch(self):
+        batch = self.build / "Unity/unity_0_cxx.cxx"
+        self.write({batch: "".join(f'#include "{x}.cpp"\n' for x in "abcd")})
+        compiled = []
+        build = SimpleNamespace(directory=self.build, compile=lambda _, file, output: (
+            compiled.append(file.read_text()), output.write_text(file.read_text())))
+        with mock.patch.object(mutants, "ROOT", self.root):
+            batches = mutants.SplitBatches(build, ["a.cpp", "c.cpp"], self.root)
+            for source, others in ("a", "bdc"), ("c", "bda"), ("a", "bdc"):
+                self.assertEqual("".join(x.read_text() for x in batches.beside(f"{source}.cpp")),
+                                 "".join(f'#include "{x}.cpp"\n' for x in others))
+        self.assertEqual(len(compiled), 3)
 
 
 class MutantsTest(InRepository):
@@ -282,6 +365,18 @@ class ToolsTest(InRepository):
                              '<system-out>1 != 2\n-----\n</system-out></testcase></testsuite>'})
         run = self.run_tool("failures.py", "t.xml")
         self.assertEqual((run.returncode, run.stdout), (1, "b ends with:\n  1 != 2\n"))
+
+    def test_a_report_of_a_sanitizer_fails_although_the_tests_pass(self):
+        self.write({"node.cpp": "int main(int n, char**) { auto* x = new int; delete x; "
+                                "return n > 1 ? *x : 0; }"})
+        subprocess.run(["clang++-19", "-fsanitize=address", "node.cpp", "-o", "node"],
+                       cwd=self.root, check=True)
+        for argument, code in ("", 0), ("bug", 1):
+            self.write({"CTestTestfile.cmake": f'add_test(t sh -c "./node {argument}; true")\n'
+                                               "set_tests_properties(t PROPERTIES LABELS unit)\n"})
+            run = self.run_tool("sanitize.sh", ".")
+            self.assertEqual((run.returncode, "heap-use-after-free" in run.stdout), (code, code),
+                             run.stdout + run.stderr)
 
     def test_a_disk_without_room_for_the_tests_is_named(self):
         self.assertEqual(self.run_tool("room.py", "0").returncode, 0)

@@ -271,7 +271,9 @@ def stale_entries(tree: Tree, permits: Permits) -> list[Violation]:
               if not any(path.startswith(f"tests/{name}/") for path in tree.files)]
     found += [Violation("tests/tidy/tree.py", 1, f"{path} does not exist")
               for path in FORWARDING + PRECOMPILED if path not in tree.files]
-    for line, layer in enumerate(LAYERS, 1):
+    lines = tree.text(FOLDERS_FILE).splitlines() if FOLDERS_FILE in tree.files else []
+    for layer in LAYERS:
+        line = lines.index(layer) + 1 if layer in lines else 1
         if layer not in folders:
             found.append(Violation(FOLDERS_FILE, line, f"{layer} has no file"))
         if any(other.startswith(layer + "/") for other in LAYERS):

@@ -30,4 +30,4 @@ add_custom_command(
   DEPENDS page.html "${PROJECT_SOURCE_DIR}/cmake/embed_text.cmake"
   COMMENT "Embedding page.html"
   VERBATIM)
-target_sources(troupe_apps_lab_chaos PRIVATE "${report_page}")
+troupe_generated(${TROUPE_LIBRARY} "${report_page}")

@@ -13,4 +13,4 @@ troupe_library(NAME apps_lab_run
   DEPS troupe::apps_lab_cores troupe::apps_lab_world troupe::apps_lab_chaos)
 
 # The name by which programs with a workload link the simulator.
-add_library(troupe::lab ALIAS troupe_apps_lab_run)
+add_library(troupe::lab ALIAS ${TROUPE_LIBRARY})

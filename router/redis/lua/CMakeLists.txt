@@ -15,4 +15,4 @@ troupe_library(NAME router_redis_lua
     script_text.cpp
     text_matcher.cpp
   DEPS troupe::router_redis_protocol Lua::lua51 OpenSSL::Crypto)
-target_compile_definitions(troupe_router_redis_lua PRIVATE ${TROUPE_LUA51_NAMES})
+target_compile_definitions(${TROUPE_LIBRARY} PRIVATE ${TROUPE_LUA51_NAMES})

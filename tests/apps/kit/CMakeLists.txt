@@ -1,4 +1,4 @@
-troupe_test(RING unit
+troupe_test(RING unit OWN_PROGRAM
   SOURCES
     description_test.cpp
     entity_refusals_test.cpp
@@ -11,7 +11,9 @@ troupe_test(RING unit
     workload_test.cpp
   DEPS troupe::kit)
 
-troupe_test(RING simulation
+troupe_test(RING simulation LONG 300
+  FOLDERS apps/kit router/calls router/entities router/jobs router/listing
+  FULL TROUPE_MESSAGES_SEEDS=50 TROUPE_LISTING_SEEDS=60
   SOURCES
     actors_sim.cpp
     jobs_sim.cpp
@@ -43,7 +45,8 @@ troupe_generate(apps_kit_simulation ticker.proto)
 troupe_test_tool(ticker_app SOURCES ticker_main.cpp DEPS troupe::kit)
 troupe_generate(ticker_app ticker.proto)
 
-troupe_test(RING simulation NAME apps_kit_sessions SOURCES sessions_sim.cpp DEPS troupe::kit)
+troupe_test(RING simulation NAME apps_kit_sessions LONG 30 FOLDERS apps/kit router/sessions
+  SOURCES sessions_sim.cpp DEPS troupe::kit)
 troupe_generate(apps_kit_sessions sessions.proto)
 
 # With the compiler of apps, whichever one builds troupe.
@@ -56,7 +59,7 @@ function(troupe_header_test TARGET SOURCE TITLE LEVEL)
     DEPENDS ${SOURCE}
     DEPFILE "${program}.d"
     VERBATIM)
-  add_custom_target(${TARGET} ALL DEPENDS "${program}")
+  add_custom_target(${TARGET} DEPENDS "${program}")
   add_test(NAME "${TITLE}" COMMAND "${program}")
   troupe_label_test("${TITLE}" RING unit NEEDS ${TARGET})
 endfunction()

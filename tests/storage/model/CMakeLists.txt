@@ -13,7 +13,3 @@ troupe_test(RING unit
     storage_wire_test.cpp
     store_rows_test.cpp
   DEPS troupe::storage_store)
-
-if(CMAKE_CXX_FLAGS MATCHES "-fsanitize=thread")
-  target_compile_definitions(storage_model_unit PRIVATE TROUPE_THREAD_SANITIZER)
-endif()

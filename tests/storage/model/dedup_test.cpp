@@ -18,7 +18,7 @@ thread_local auto allocation_count = std::size_t{0};
 
 } // namespace
 
-#ifdef TROUPE_THREAD_SANITIZER
+#ifdef TROUPE_SANITIZER
 // The sanitizer has its own operators, which call this.
 // NOLINTNEXTLINE(bugprone-reserved-identifier, readability-identifier-naming): its name.
 extern "C" void __sanitizer_malloc_hook(const volatile void*, std::size_t) {

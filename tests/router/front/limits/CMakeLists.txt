@@ -1,4 +1,4 @@
-troupe_test(RING unit
+troupe_test(RING unit FULL TROUPE_LIMITS_SEEDS=50
   SOURCES
     error_bound_test.cpp
     gate_test.cpp

@@ -1,4 +1,4 @@
-troupe_test(RING unit
+troupe_test(RING unit FULL TROUPE_ROOM_SEEDS=50
   SOURCES
     crowd_test.cpp
     desk_test.cpp
