@@ -65,37 +65,34 @@ function(troupe_choose_linker TARGET)
   endif()
 endfunction()
 
-# Sets RESULT to the values of these properties of the target.
-function(troupe_properties RESULT TARGET)
+# Sets RESULT to the settings that decide the code of the target's objects.
+function(troupe_code_settings RESULT TARGET)
   set(result "")
-  foreach(property IN LISTS ARGN)
-    get_property(value TARGET ${TARGET} PROPERTY ${property})
-    string(APPEND result "${property}=${value}\n")
+  string(TOUPPER "${CMAKE_BUILD_TYPE}" type)
+  foreach(property IN ITEMS SOURCES COMPILE_DEFINITIONS COMPILE_OPTIONS COMPILE_FLAGS
+      INCLUDE_DIRECTORIES LINK_LIBRARIES CXX_STANDARD INTERPROCEDURAL_OPTIMIZATION
+      INTERPROCEDURAL_OPTIMIZATION_${type})
+    get_property(values TARGET ${TARGET} PROPERTY ${property})
+    list(FILTER values EXCLUDE REGEX "^-W[^,]*$|^main=troupe_app_main$")
+    string(APPEND result "${property}=${values}\n")
   endforeach()
   set(${RESULT} "${result}" PARENT_SCOPE)
 endfunction()
 
-# Sets RESULT to the settings by which the app's code may differ between program and tests.
-function(troupe_tested_settings RESULT NAME)
-  troupe_properties(of_program ${NAME} SOURCES COMPILE_DEFINITIONS)
-  troupe_properties(of_tests ${NAME}_tested SOURCES COMPILE_DEFINITIONS COMPILE_OPTIONS
-    COMPILE_FLAGS INCLUDE_DIRECTORIES LINK_LIBRARIES INTERFACE_LINK_LIBRARIES)
-  set(${RESULT} "${of_program}${of_tests}" PARENT_SCOPE)
-endfunction()
-
-# Gives the tests the objects of the program. If the app has changed one of the settings above,
-# they get objects of their own.
+# Gives the tests the objects of the program, unless the app wants other ones for them.
 function(troupe_add_tested NAME)
-  get_property(before TARGET ${NAME}_tested PROPERTY TROUPE_SETTINGS)
-  troupe_tested_settings(now ${NAME})
-  if(now STREQUAL before)
-    target_sources(${NAME}_test PRIVATE $<TARGET_OBJECTS:${NAME}>)
-    # Flags of the program's objects, such as those of a sanitizer, may need these.
-    target_link_options(${NAME}_test PRIVATE $<TARGET_PROPERTY:${NAME},LINK_OPTIONS>)
-    get_property(libraries TARGET ${NAME} PROPERTY LINK_LIBRARIES)
-    set_property(TARGET ${NAME}_test APPEND PROPERTY LINK_LIBRARIES ${libraries})
+  troupe_code_settings(of_program ${NAME})
+  troupe_code_settings(of_tests ${NAME}_tested)
+  set(exported "")
+  foreach(property IN ITEMS COMPILE_DEFINITIONS COMPILE_OPTIONS INCLUDE_DIRECTORIES LINK_OPTIONS)
+    get_property(values TARGET ${NAME}_tested PROPERTY INTERFACE_${property})
+    string(APPEND exported "${values}")
+  endforeach()
+  get_property(libraries TARGET ${NAME} PROPERTY LINK_LIBRARIES)
+  get_property(given TARGET ${NAME} PROPERTY TROUPE_GIVEN_LIBRARIES)
+  if(of_program STREQUAL of_tests AND libraries STREQUAL given AND exported STREQUAL "")
+    set_property(TARGET ${NAME}_test APPEND PROPERTY SOURCES $<TARGET_OBJECTS:${NAME}>)
   else()
-    troupe_harden(${NAME}_tested)
     target_link_libraries(${NAME}_test PRIVATE ${NAME}_tested)
   endif()
 endfunction()
@@ -134,16 +131,19 @@ function(troupe_app NAME)
   if(arg_TESTS)
     add_library(${NAME}_tested OBJECT EXCLUDE_FROM_ALL ${arg_SOURCES})
     target_compile_features(${NAME}_tested PRIVATE cxx_std_20)
+    target_compile_definitions(${NAME}_tested PRIVATE main=troupe_app_main)
     target_link_libraries(${NAME}_tested PRIVATE ${libraries})
-    troupe_tested_settings(settings ${NAME})
-    set_property(TARGET ${NAME}_tested PROPERTY TROUPE_SETTINGS "${settings}")
+    troupe_later(troupe_harden ${NAME}_tested)
+    set_property(TARGET ${NAME} PROPERTY TROUPE_GIVEN_LIBRARIES ${libraries})
     add_executable(${NAME}_test ${arg_TESTS})
     target_compile_features(${NAME}_test PRIVATE cxx_std_20)
     target_link_libraries(${NAME}_test PRIVATE troupe::test_main ${libraries})
     # The program begins with the main function of the tests, and they call that of the app.
     target_link_options(${NAME}_test PRIVATE LINKER:--wrap=main)
     troupe_later(troupe_choose_linker ${NAME}_test)
-    troupe_later(troupe_add_tested ${NAME})
+    # The folders above may set flags, too.
+    cmake_language(EVAL CODE
+      "cmake_language(DEFER DIRECTORY [[${CMAKE_SOURCE_DIR}]] CALL troupe_add_tested ${NAME})")
     add_test(NAME ${NAME}_test COMMAND ${NAME}_test)
     # Within a function, enable_testing() would end with the function.
     set(directory "${CMAKE_CURRENT_SOURCE_DIR}")

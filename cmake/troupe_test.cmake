@@ -6,7 +6,7 @@
 #   long              `make test` leaves it out; CI runs it in turn (tests/long_tests.py)
 #   seconds:N         how long a long test takes
 #   full              a long form, which only `make test-all` runs
-#   sanitized         `make asan` and `make tsan` run it beside all unit and actor tests
+#   sanitized         `make asan` and `make tsan` run it
 #
 # The default target builds what `make test` needs, and `all-tests` what all tests need. The
 # target `tests-of-router-sql` builds what the tests of router/sql and of the folders in it need,
@@ -29,6 +29,7 @@ if(CMAKE_CXX_FLAGS MATCHES "-fsanitize") # These builds run many times slower.
   set(TROUPE_SANITIZED ON)
   set(TROUPE_TIMEOUT_unit 1200)
   set(TROUPE_TIMEOUT_actor 1200)
+  set(TROUPE_TIMEOUT_integration 1200)
 endif()
 
 # The share of the processor that a case needs, in quarters of a core. ctest runs with four
@@ -80,6 +81,7 @@ function(troupe_test_labels RESULT RING DEPTH FOLDERS NEEDS)
       add_dependencies(quick-tests ${NEEDS})
       if(RING MATCHES "^(unit|actor)$")
         add_dependencies(sanitized-tests ${NEEDS})
+        list(APPEND labels sanitized)
       endif()
     endif()
   endif()
@@ -130,7 +132,7 @@ function(troupe_label_test TEST)
   endif()
 endfunction()
 
-# troupe_sanitize(TEST...): the sanitizers run these tests, too.
+# troupe_sanitize(TEST...): the sanitizers run these beside the quick unit and actor tests.
 function(troupe_sanitize)
   foreach(test IN LISTS ARGN)
     get_property(needs TEST "${test}" PROPERTY LABELS)

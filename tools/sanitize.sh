@@ -14,8 +14,7 @@ for sanitizer in ASAN TSAN UBSAN; do
 done
 
 verdict=0
-"$(dirname "$0")/ctest.sh" "$1" -L '^(unit|actor|sanitized)$' -LE '^(long|full)$' "${@:2}" \
-  || verdict=1
+"$(dirname "$0")/ctest.sh" "$1" -L '^sanitized$' "${@:2}" || verdict=1
 for report in "$reports"/*; do
   [[ -e $report ]] || continue
   echo "$report:"

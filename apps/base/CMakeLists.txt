@@ -16,6 +16,9 @@ add_custom_target(troupe_build_commit
   COMMENT "Looking up the commit"
   VERBATIM)
 add_dependencies(${TROUPE_LIBRARY} troupe_build_commit)
+if(PROJECT_IS_TOP_LEVEL)
+  add_dependencies(protos troupe_build_commit)
+endif()
 set_source_files_properties(build_words.cpp TARGET_DIRECTORY ${TROUPE_LIBRARY} PROPERTIES
   COMPILE_DEFINITIONS TROUPE_VERSION="${PROJECT_VERSION}"
   INCLUDE_DIRECTORIES "${TROUPE_GENERATED_DIR}")

@@ -20,8 +20,10 @@
 #include "apps/shell/rules_command.hpp"
 #include "apps/shell/shell_command.hpp"
 
+#include <algorithm>
 #include <cstdlib>
 #include <iostream>
+#include <string_view>
 #include <vector>
 
 namespace troupe::apps {
@@ -68,13 +70,19 @@ completion_command(const std::string& name, const std::vector<app_command>& all)
        }}}};
 }
 
+bool needs_flags_of_node(std::string_view command) {
+  return command == "node" || command == "manual" || command == "completion";
+}
+
 } // namespace
 
 int run(int argc, char** argv, const app& app) {
   // With its path, so that a command that repeats a failed run can be pasted.
   const auto typed = argc > 0 ? std::string{argv[0]} : app.name;
   auto commands = std::vector{
-    node_command(app.services, [&app] { return own_config_file(app.name); }),
+    node_command(
+      app.services, [&app] { return own_config_file(app.name); },
+      std::any_of(argv, argv + argc, needs_flags_of_node)),
     init_command({app.name, typed}),
     join_command({app.name, typed}),
     up_command(),

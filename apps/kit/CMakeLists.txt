@@ -27,7 +27,7 @@ target_link_libraries(protoc-gen-troupe PRIVATE
   "${PROTOC_LIBRARY}" troupe_options protobuf::libprotobuf troupe_warnings)
 add_executable(troupe::generator ALIAS protoc-gen-troupe)
 
-add_library(troupe_test_main STATIC test_main.cpp)
+add_library(troupe_test_main STATIC test_app_main.cpp test_main.cpp)
 add_library(troupe::test_main ALIAS troupe_test_main)
 target_compile_options(troupe_test_main PRIVATE -O0)
 target_link_libraries(troupe_test_main PRIVATE doctest::doctest troupe_warnings)
@@ -73,27 +73,35 @@ target_include_directories(troupe_${kit} PUBLIC include)
 # Only the tests of apps link doctest, but a linker may take this object for its templates.
 set_source_files_properties(test_cluster.cpp PROPERTIES COMPILE_DEFINITIONS DOCTEST_CONFIG_DISABLE)
 
-# One archive with all that an app needs of troupe. The optimised objects come first, joined into
-# one: a linker loads the members of an archive in the order in which it needs them.
+# One archive with all that an app needs of troupe. The batches are joined into one object, the
+# optimised ones first: a linker takes the first copy of each template.
 get_property(parts GLOBAL PROPERTY TROUPE_ARCHIVES)
-troupe_optimised_objects(optimised ${parts})
-set(others "")
+troupe_optimised_objects(members ${parts})
 foreach(part IN LISTS parts)
   troupe_objects(objects ${part} 0)
-  list(APPEND others ${objects})
+  list(APPEND members ${objects})
 endforeach()
 if(TROUPE_BATCHES)
-  set(join_optimised COMMAND "${CMAKE_LINKER}" -r -o optimised.o ${optimised})
-  set(optimised optimised.o)
+  # This halves the object, because functions need no sections of their own any more. The static
+  # variables of g++'s templates would then collide with the copies in an app.
+  if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+    set(merge --force-group-allocation -T "${CMAKE_CURRENT_SOURCE_DIR}/joined.ld")
+  endif()
+  set(batch "/unity_[^/]*$")
+  add_custom_command(OUTPUT joined.o
+    COMMAND "${CMAKE_LINKER}" -r ${merge} -o joined.o "$<FILTER:${members},INCLUDE,${batch}>"
+    DEPENDS joined.ld "$<FILTER:${members},INCLUDE,${batch}>"
+    COMMENT "Joining the batches of troupe"
+    COMMAND_EXPAND_LISTS VERBATIM)
+  set(members "${CMAKE_CURRENT_BINARY_DIR}/joined.o" "$<FILTER:${members},EXCLUDE,${batch}>")
 endif()
 set(archive "${PROJECT_BINARY_DIR}/libtroupe.a")
 add_custom_command(
   OUTPUT "${archive}"
   COMMAND "${CMAKE_COMMAND}" -E rm -f "${archive}"
-  ${join_optimised}
-  COMMAND "${CMAKE_AR}" qcs "${archive}" ${optimised} ${others}
-  DEPENDS ${parts}
-  COMMENT "Joining the libraries of troupe"
+  COMMAND "${CMAKE_AR}" qcs "${archive}" "${members}"
+  DEPENDS "${members}" ${parts}
+  COMMENT "Making the library of troupe"
   COMMAND_EXPAND_LISTS VERBATIM)
 
 if(NOT PROJECT_IS_TOP_LEVEL)
@@ -113,12 +121,14 @@ write_basic_package_version_file(troupeConfigVersion.cmake COMPATIBILITY AnyNewe
 
 install(PROGRAMS $<TARGET_FILE:troupe> $<TARGET_FILE:protoc-gen-troupe> DESTINATION bin)
 install(FILES "${archive}" $<TARGET_FILE:troupe_test_main> DESTINATION lib)
-# Debug information makes the package and each link of an app several times as large.
+# Symbols are half of the program. The library needs them, but no debug information.
+set(strip "execute_process(COMMAND_ERROR_IS_FATAL ANY COMMAND \"${CMAKE_STRIP}\"")
+set(prefix "\$ENV{DESTDIR}\${CMAKE_INSTALL_PREFIX}")
+install(CODE "${strip} \"${prefix}/bin/troupe\" \"${prefix}/bin/protoc-gen-troupe\")")
 string(TOUPPER "${CMAKE_BUILD_TYPE}" type)
 if(" ${CMAKE_CXX_FLAGS} ${CMAKE_CXX_FLAGS_${type}}" MATCHES " -g")
-  install(CODE "execute_process(COMMAND \"${CMAKE_STRIP}\" --strip-debug
-      bin/troupe bin/protoc-gen-troupe lib/libtroupe.a lib/libtroupe_test_main.a
-    WORKING_DIRECTORY \"\$ENV{DESTDIR}\${CMAKE_INSTALL_PREFIX}\" COMMAND_ERROR_IS_FATAL ANY)")
+  install(CODE "${strip} --strip-debug
+    \"${prefix}/lib/libtroupe.a\" \"${prefix}/lib/libtroupe_test_main.a\")")
 endif()
 install(DIRECTORY include/troupe DESTINATION include)
 install(FILES "${options_dir}/troupe/options.pb.h" "${options_dir}/troupe/http.pb.h"

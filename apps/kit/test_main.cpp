@@ -3,12 +3,7 @@
 #define DOCTEST_CONFIG_IMPLEMENT
 #include <doctest/doctest.h>
 
-// NOLINTBEGIN(bugprone-reserved-identifier, readability-identifier-naming): the linker's names.
-extern "C" int __real_main(int argc, char** argv);
-
+// NOLINTNEXTLINE(bugprone-reserved-identifier, readability-identifier-naming): the linker's name.
 extern "C" int __wrap_main(int argc, char** argv) {
   return doctest::Context{argc, argv}.run();
 }
-// NOLINTEND(bugprone-reserved-identifier, readability-identifier-naming)
-
-int troupe_app_main(int argc, char** argv) { return __real_main(argc, argv); }

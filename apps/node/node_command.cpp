@@ -106,8 +106,9 @@ app_flag flag_of(const config_key& key, const std::shared_ptr<node_flags>& flags
 
 } // namespace
 
-app_command
-node_command(service_maker services, std::function<std::string()> own_config_file) {
+app_command node_command(
+  service_maker services, std::function<std::string()> own_config_file,
+  bool with_settings) {
   auto x = std::make_shared<node_flags>();
   x->own_config_file = std::move(own_config_file);
   auto flags = std::vector<app_flag>{
@@ -117,8 +118,9 @@ node_command(service_maker services, std::function<std::string()> own_config_fil
     {"--help-keys", "", "list all settings with their defaults", &x->wants_keys},
     {"--example-config", "", "print a config file with all settings", &x->wants_example},
     {"--reference", "", "print docs/reference/settings.md", &x->wants_reference, true}};
-  for (const auto& key : keys_and_aliases())
-    flags.push_back(flag_of(key, x));
+  if (with_settings)
+    for (const auto& key : keys_and_aliases())
+      flags.push_back(flag_of(key, x));
   auto result = app_command{
     .name = "node",
     .about = "run a node until it leaves",

@@ -12,8 +12,11 @@ namespace troupe::apps {
 
 /// A command that runs a node with the services that `services` creates.
 /// @param own_config_file Finds the file of this machine, which a check without a file names.
-[[nodiscard]] app_command
-node_command(service_maker services, std::function<std::string()> own_config_file = {});
+/// @param with_settings Whether each setting is a flag. Collecting them takes most of the start
+///        of a program.
+[[nodiscard]] app_command node_command(
+  service_maker services, std::function<std::string()> own_config_file = {},
+  bool with_settings = true);
 
 /// Prints all settings, each with a short description and its default.
 void print_keys(std::ostream& out);

@@ -1,6 +1,5 @@
 #include "apps/node/own_inventory.hpp"
 
-#include "apps/base/build_words.hpp"
 #include "apps/node/app_settings.hpp"
 #include "apps/node/config_keys.hpp"
 
@@ -17,11 +16,6 @@ std::vector<monitor::node_setting> listed_settings(const config_set& config) {
     for (const auto& [name, value] : values)
       result.push_back({fmt::format("app.{}.{}", app, name), value});
   return result;
-}
-
-std::string commit_of_program() {
-  const auto words = build_words();
-  return words.substr(words.rfind(' ') + 1);
 }
 
 } // namespace troupe::apps

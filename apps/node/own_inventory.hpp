@@ -13,7 +13,4 @@ namespace troupe::apps {
 [[nodiscard]] std::vector<monitor::node_setting>
 listed_settings(const config_set& config);
 
-/// "2a1df85c0b4e"
-[[nodiscard]] std::string commit_of_program();
-
 } // namespace troupe::apps

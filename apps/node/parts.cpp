@@ -1,6 +1,7 @@
 #include "apps/node/parts.hpp"
 
 #include "actors/limits/parts.hpp"
+#include "apps/base/build_words.hpp"
 #include "apps/inject/parts.hpp"
 #include "apps/node/own_inventory.hpp"
 #include "cluster/founding/parts.hpp"
@@ -109,7 +110,7 @@ const std::vector<parts::part>& node_parts() {
     monitor::alerts_part(),
     monitor::health_part(),
     monitor::capacity_part(),
-    monitor::inventory_part(commit_of_program()),
+    monitor::inventory_part(program_commit()),
     monitor::settings_part(listed_settings),
     jobs::jobs_part(),
     front_part(front_actions()),

@@ -253,10 +253,18 @@ troupe_script_test(sim_scenario_test 4 15 FOLDERS apps/lab)
 # So that `make test` runs each feature with real processes.
 troupe_script_case(budgets_test test_a_single_node_starts_on_a_full_disk_and_deletes 12)
 troupe_script_case(chaos_test test_killed_masters 15)
+troupe_script_case(clocks_test test_jobs_of_a_single_node_come_back 10)
 troupe_script_case(examples_test test_hello 40)
+troupe_script_case(first_release_test test_limit_metric_and_mall 5)
+troupe_script_case(front_cache_test test_no_user_gets_the_page_of_another 5)
+troupe_script_case(front_limits_test test_small_limits 10)
+troupe_script_case(front_room_test test_passes_sessions_and_places_survive_the_loss_of_nodes 15)
 troupe_script_case(languages_test test_each_language_provides_a_service_and_an_entity 30)
 troupe_script_case(outage_test test_metrics_and_status_follow_the_loss_of_nodes 10)
+troupe_script_case(redis_pubsub_test test_without_faults 8)
 troupe_script_case(run_test Run 20)
+troupe_script_case(slot_moves_test test_status_shows_a_move_until_it_ends 8)
+troupe_script_case(sql_move_test test_everything_arrives_and_returns 10)
 
 # docs/internals/testing.md says what each long form adds.
 troupe_script_form(backup_sale_test ALONE 120 BACKUPS=full)

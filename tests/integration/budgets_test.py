@@ -22,7 +22,7 @@ from seeds import SEED
 
 FULL = os.environ.get("BUDGETS") == "full"
 IDLE_COUNT = 5000 if FULL else 1100
-ANSWERS_WITHIN = 1  # Seconds. Only the long form demands it.
+ANSWERS_WITHIN = 1 if FULL else 10
 MEMORY_BUDGET = 256 << 20
 DISK_BYTES = 200_000_000
 MALL = str(Path(TROUPE).with_name("mall"))
@@ -198,8 +198,7 @@ class Nodes(LocalClusterTest):
         yield
         took = time.monotonic() - begin
         print(f"{what}: {took:.3f} s")
-        if FULL:
-            self.assertLess(took, seconds, what)
+        self.assertLess(took, seconds, what)
 
 
 class Budgets(Nodes):

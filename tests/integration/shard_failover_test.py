@@ -1,7 +1,7 @@
 """Shards survive their masters: killed, stopped, and left without a majority.
 
-FAILOVER=full in the environment kills five masters instead of two, and limits how long a
-failover and a refusal may take. That needs a machine that runs nothing else."""
+FAILOVER=full in the environment kills five masters instead of two, and has tighter limits
+of time. That needs a machine that runs nothing else."""
 
 import collections
 import json
@@ -26,7 +26,7 @@ GROWTH_MAX = 64 << 20
 QUORUM_FRESH = 1.0   # storage.election_timeout, the default.
 LEASE = 0.5          # storage.lease, the default.
 DEADLINE = 5.0       # door.deadline, the default.
-LATE_MAX = 5.0       # Seconds by which a refusal may be late in the long form.
+LATE_MAX = 5.0 if FULL else 20.0  # Seconds by which a busy machine may be late with a refusal.
 
 
 def resident_bytes(pid):
@@ -237,8 +237,7 @@ class ShardFailoverTest(LocalClusterTest):
         for (shard, words), (answer, took) in zip(questions, answers):
             self.assertIsInstance(answer, RespError, f"shard {shard}: {words}")
             self.assertIn(f"shard {shard}", str(answer))
-            if FULL:
-                self.assertLess(took, DEADLINE + LATE_MAX, f"shard {shard}: {words}: {answer}")
+            self.assertLess(took, DEADLINE + LATE_MAX, f"shard {shard}: {words}: {answer}")
         return [str(answer) for answer, _ in answers]
 
     def test_a_node_without_a_majority_neither_acknowledges_nor_reads(self):

@@ -11,7 +11,6 @@ troupe_test(NAME simulation RING simulation LONG 150 FOLDERS cluster registry st
     membership_world.cpp
     registry_sim.cpp
     registry_world.cpp
-    regressions/answer_behind_the_end.cpp
     replication_sim.cpp
   DEPS troupe::entry troupe::actors_sim)
 
@@ -61,6 +60,9 @@ foreach(program IN ITEMS troupe mall)
 endforeach()
 
 # Seeds that have found a bug, for ever.
+troupe_test(NAME regressions RING simulation FOLDERS storage/replica
+  SOURCES regressions/answer_behind_the_end.cpp
+  DEPS troupe::lab)
 foreach(seed_and_seconds IN ITEMS 95,30 113,30 94,60)
   string(REPLACE "," ";" seed_and_seconds ${seed_and_seconds})
   list(GET seed_and_seconds 0 seed)

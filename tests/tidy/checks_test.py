@@ -373,7 +373,8 @@ class ToolsTest(InRepository):
                        cwd=self.root, check=True)
         for argument, code in ("", 0), ("bug", 1):
             self.write({"CTestTestfile.cmake": f'add_test(t sh -c "./node {argument}; true")\n'
-                                               "set_tests_properties(t PROPERTIES LABELS unit)\n"})
+                                               "set_tests_properties(t PROPERTIES "
+                                               "LABELS sanitized)\n"})
             run = self.run_tool("sanitize.sh", ".")
             self.assertEqual((run.returncode, "heap-use-after-free" in run.stdout), (code, code),
                              run.stdout + run.stderr)

@@ -136,7 +136,7 @@ PRIVATE = [
 
 # The folders of tests/ that mirror no folder of the sources.
 TEST_FOLDERS = ("bench", "chaos", "coverage", "data", "drill", "integration", "model", "mutants",
-                "packages", "simulation", "support", "tidy")
+                "packages", "simulation", "support", "tidy", "upgrade")
 
 SOURCES = (".hpp", ".cpp", ".proto")
 

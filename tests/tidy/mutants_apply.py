@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Each patch of tests/mutants still applies. `make test` runs only a few of them, and even a
+"""Each patch of tests/mutants still applies. `make samples` runs only a few of them, and even a
 changed comment beside a patch's place breaks it."""
 
 import subprocess
