@@ -212,6 +212,8 @@ function(troupe_executable NAME)
   target_link_libraries(${NAME} PRIVATE ${arg_DEPS} troupe_warnings)
   if(NOT CMAKE_CXX_FLAGS MATCHES "-fsanitize")
     target_link_libraries(${NAME} PRIVATE mimalloc) # Replaces malloc.
+    # The loader searches the libraries in this order, and these define most of the symbols.
+    target_link_options(${NAME} PRIVATE -lmimalloc -lcaf_core -lprotobuf -lstdc++ -lcrypto -lc)
   else()
     target_link_libraries(${NAME} PRIVATE $<TARGET_NAME_IF_EXISTS:troupe_sanitizers>)
   endif()

@@ -82,15 +82,16 @@ foreach(part IN LISTS parts)
   list(APPEND members ${objects})
 endforeach()
 if(TROUPE_BATCHES)
-  # This halves the object, because functions need no sections of their own any more. The static
-  # variables of g++'s templates would then collide with the copies in an app.
+  # For clang, this halves the library. The static variables of g++'s templates would then
+  # collide with the copies in an app.
+  set(join "${CMAKE_LINKER}" -r -o joined.o)
   if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
-    set(merge --force-group-allocation -T "${CMAKE_CURRENT_SOURCE_DIR}/joined.ld")
+    set(join "${CMAKE_CURRENT_SOURCE_DIR}/join.sh" joined.o)
   endif()
   set(batch "/unity_[^/]*$")
   add_custom_command(OUTPUT joined.o
-    COMMAND "${CMAKE_LINKER}" -r ${merge} -o joined.o "$<FILTER:${members},INCLUDE,${batch}>"
-    DEPENDS joined.ld "$<FILTER:${members},INCLUDE,${batch}>"
+    COMMAND ${join} "$<FILTER:${members},INCLUDE,${batch}>"
+    DEPENDS join.sh "$<FILTER:${members},INCLUDE,${batch}>"
     COMMENT "Joining the batches of troupe"
     COMMAND_EXPAND_LISTS VERBATIM)
   set(members "${CMAKE_CURRENT_BINARY_DIR}/joined.o" "$<FILTER:${members},EXCLUDE,${batch}>")

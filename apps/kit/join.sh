@@ -1,0 +1,25 @@
+#!/usr/bin/env bash
+# Joins objects into one that is small and that apps link quickly.
+#
+#   join.sh OUTPUT OBJECT...
+set -euo pipefail
+
+output=$1
+trap 'rm -f "$output".{ld,all,weak}' EXIT
+
+# Of each template, the first copy stays. Then functions need no sections of their own.
+cat > "$output.ld" << 'END'
+SECTIONS {
+  .text 0 : { *(.text .text.*) }
+  .gcc_except_table 0 : { *(.gcc_except_table .gcc_except_table.*) }
+  .rodata 0 : { *(.rodata .rodata._Z*) }
+  .data.rel.ro 0 : { *(.data.rel.ro .data.rel.ro.*) }
+}
+END
+ld -r --force-group-allocation -T "$output.ld" -o "$output.all" "${@:2}"
+
+# An app has its own copies of inline functions. Ours become local, so that no copy of an
+# unoptimised app replaces them, and the archive's index needs none of their long names.
+readelf --syms --wide "$output.all" \
+  | awk '$4 == "FUNC" && $5 == "WEAK" && $7 != "UND" { print $8 }' > "$output.weak"
+objcopy --localize-symbols="$output.weak" "$output.all" "$output"
