@@ -15,6 +15,8 @@ from local_cluster import environment
 ROOT = Path(__file__).resolve().parents[2]
 END = "--- end of the command, code"
 SKIPPED = 77  # Tells CTest.
+# Only the last step of `make install`. Its build would replace programs that other tests run.
+MAKE = 'make() { command make --dry-run --no-print-directory "$@" | tail -n 1 | bash -e; }\n'
 
 
 def examples(page):
@@ -52,7 +54,7 @@ class Tutorial(unittest.TestCase):
         script = "".join(f"{command}\necho; echo '{END}' $?\n" for command, _ in commands)
         try:
             run = subprocess.run(
-                ["bash", "-c", script], cwd=ROOT, text=True, timeout=1150, check=False,
+                ["bash", "-c", MAKE + script], cwd=ROOT, text=True, timeout=1150, check=False,
                 stdout=subprocess.PIPE, stderr=subprocess.STDOUT, env=environment())
         except subprocess.TimeoutExpired as late:
             done = (late.stdout or b"").decode(errors="replace").split(END)
