@@ -134,7 +134,7 @@ class Building(LocalClusterTest):
     def check_costs(self, commands):
         """Each source is compiled once, unless its flags differ; mold links, unless overruled."""
         def compiled(name):
-            return [line for line in commands if re.search(rf" -c \S+/{name}$", line)]
+            return [line for line in commands if re.search(rf" -c .+/{name}'?$", line)]
 
         def linkers(name):
             [link] = [line for line in commands if f" -o {name} " in line]
