@@ -282,5 +282,5 @@ function(troupe_fuzzer MAIN)
   set_target_properties(${NAME} PROPERTIES
     RUNTIME_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}/tests-bin")
   add_test(NAME "${NAME}: random input is read in one way" COMMAND ${NAME} 3)
-  troupe_label_test("${NAME}: random input is read in one way" RING unit LONG 60 NEEDS ${NAME})
+  troupe_label_test("${NAME}: random input is read in one way" RING unit LONG 25 NEEDS ${NAME})
 endfunction()

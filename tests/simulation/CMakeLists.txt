@@ -1,4 +1,4 @@
-troupe_test(NAME simulation RING simulation LONG 150 FOLDERS cluster registry storage/replica
+troupe_test(NAME simulation RING simulation LONG 100 FOLDERS cluster registry storage/replica
   SOURCES
     byte_network.cpp
     link_promises.cpp
@@ -87,7 +87,7 @@ if(TROUPE_SANITIZED)
   troupe_sanitize("simulation: cores, sanitized" "simulation: nodes, sanitized")
 endif()
 
-troupe_test(NAME node_simulation RING simulation LONG 150
+troupe_test(NAME node_simulation RING simulation LONG 50
   FOLDERS apps/node apps/lab registry router/calls monitor/series
   SOURCES
     disk_hang_sim.cpp
@@ -100,7 +100,7 @@ troupe_test(NAME node_simulation RING simulation LONG 150
   DEPS troupe::entry troupe::actors_sim)
 
 # Mutants of the log and of its files run this program by its name.
-troupe_test(NAME crash_simulation RING simulation LONG 60 FOLDERS storage/log storage/store
+troupe_test(NAME crash_simulation RING simulation LONG 15 FOLDERS storage/log storage/store
   SOURCES
     crashes/log_sim.cpp
     crashes/node_logs.cpp

@@ -11,7 +11,7 @@ troupe_test(RING unit OWN_PROGRAM
     workload_test.cpp
   DEPS troupe::kit)
 
-troupe_test(RING simulation LONG 300
+troupe_test(RING simulation LONG 100
   FOLDERS apps/kit router/calls router/entities router/jobs router/listing
   FULL TROUPE_MESSAGES_SEEDS=50 TROUPE_LISTING_SEEDS=60
   SOURCES
@@ -45,7 +45,7 @@ troupe_generate(apps_kit_simulation ticker.proto)
 troupe_test_tool(ticker_app SOURCES ticker_main.cpp DEPS troupe::kit)
 troupe_generate(ticker_app ticker.proto)
 
-troupe_test(RING simulation NAME apps_kit_sessions LONG 30 FOLDERS apps/kit router/sessions
+troupe_test(RING simulation NAME apps_kit_sessions LONG 15 FOLDERS apps/kit router/sessions
   SOURCES sessions_sim.cpp DEPS troupe::kit)
 troupe_generate(apps_kit_sessions sessions.proto)
 

@@ -4,7 +4,7 @@ troupe_test(RING unit
     sale_floor_test.cpp
   DEPS troupe::mall)
 
-troupe_test(RING simulation LONG 40
+troupe_test(RING simulation LONG 15
   SOURCES ../../../examples/shop/shop_test.cpp
   DEPS troupe::kit troupe_shop)
 

@@ -1,4 +1,4 @@
-troupe_test(RING simulation LONG 40 SOURCES connection_sim.cpp DEPS troupe::router_grpc_client)
+troupe_test(RING simulation LONG 15 SOURCES connection_sim.cpp DEPS troupe::router_grpc_client)
 
 troupe_fuzzer(grpc_client_fuzz.cpp
   router/grpc/client/call.cpp router/grpc/client/nghttp2_client.cpp
