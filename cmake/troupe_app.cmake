@@ -1,4 +1,4 @@
-# The functions that apps are built with. docs/building.md describes them.
+# The functions that apps are built with. docs/services/building.md describes them.
 
 # They are called in the app's directories, which see neither the variables nor the imported
 # targets of this one if troupe is a subdirectory.

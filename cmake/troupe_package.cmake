@@ -1,5 +1,5 @@
-# The targets that make the Debian package and the image of a program. docs/packages.md describes
-# them, and packaging/ has their scripts.
+# The targets that make the Debian package and the image of a program. docs/operate/install.md
+# describes them, and packaging/ has their scripts.
 
 if(EXISTS "${CMAKE_CURRENT_LIST_DIR}/../packaging/deb.py")
   cmake_path(SET packaging NORMALIZE "${CMAKE_CURRENT_LIST_DIR}/../packaging")

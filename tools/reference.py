@@ -158,7 +158,7 @@ def commands_page(commands: list[Json], notes: Json) -> str:
     refuse_notes(notes.keys() - names, "describes shell commands that the program lacks")
     return page(
         "# Shell commands",
-        f"All commands of the [shell](../shell.md) and the [HTTP API](api.md). {GENERATED}",
+        f"All commands of the [shell](../operate/shell.md) and the [HTTP API](api.md). {GENERATED}",
         "With `--json`, a command prints the fields that are listed as its JSON. A field without "
         "a value is `null`. Later versions may add fields. The shell itself adds "
         "`help [COMMAND]`, `quit` and `exit`.",
@@ -176,8 +176,8 @@ def redis_page(commands: Json, notes: Json) -> str:
                     for name, x in sorted(commands.items()) if x["group"] == group)))
         for group in sorted({x["group"] for x in commands.values()})]
     return page("# Redis commands",
-                "All commands of the RESP port. [redis.md](../redis.md) has the differences from "
-                f"Redis. {GENERATED}", *sections)
+                "All commands of the RESP port. [redis/using.md](../redis/using.md) has the "
+                f"differences from Redis. {GENERATED}", *sections)
 
 
 def faults_page(listed: str) -> str:
@@ -186,7 +186,7 @@ def faults_page(listed: str) -> str:
         "# Faults",
         "A fault has the same name in every tool, but no tool supports all faults. `chaos` is for "
         "[scenarios](../internals/testing.md#a-scenario), `inject` for a "
-        "[live cluster](../shell.md#injected-faults), `sim` for "
+        "[live cluster](../operate/shell.md#injected-faults), `sim` for "
         "[simulated nodes](../internals/testing.md#simulation), and `cores` for "
         f"`sim --cores-only`. `troupe chaos faults` prints this table. {GENERATED}",
         table(["fault", "supported by", "effect"],

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # Starts three nodes with the mall on them, holds a sale, kills a node in the middle of it,
 # prints what happened, and opens a shell on what is left. Meanwhile and afterwards, a person can
-# buy in the shop (docs/shop.md). Without a terminal, or with ONCE=1: ends the nodes, and exits 0
-# if nothing was lost or oversold, else 1.
+# buy in the shop (docs/start/shop.md). Without a terminal, or with ONCE=1: ends the nodes,
+# and exits 0 if nothing was lost or oversold, else 1.
 #
 # DIR is the cluster's directory, BASE_PORT as for `mall up` if DIR is new, LENGTH the seconds
 # of the sale, and MALL the program. SQL=yes adds a MariaDB behind the SQL ports of the nodes.

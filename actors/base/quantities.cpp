@@ -1,4 +1,4 @@
-// Parses times and sizes. docs/files.md lists the forms.
+// Parses times and sizes. docs/reference/files.md lists the forms.
 
 #include "actors/base/config.hpp"
 #include "actors/base/letter_case.hpp"

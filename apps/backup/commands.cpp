@@ -215,7 +215,7 @@ app_command backup_command() {
       "everything that was written before it began. --data-dir is the last resort\n"
       "when a cluster has lost its majority. A repository has encrypted, incremental\n"
       "backups: it is s3://BUCKET/PREFIX or a folder, and needs --backup-key-file.\n"
-      "docs/backups.md describes backups.",
+      "docs/operate/backups.md describes backups.",
     .commands = {verify_command(), list_command(), backup_key_command()}};
 }
 

@@ -97,7 +97,7 @@ private:
     auto remedy = std::string_view{};
     if (why == ec::unreachable)
       remedy
-        = ". If a majority of its disks is lost, see docs/operations.md#the-last-resort";
+        = ". If a majority of its disks is lost, see docs/operate/cluster.md#the-last-resort";
     else if (why == ec::deadline_exceeded)
       remedy = ". If the nodes are far apart or overloaded, raise --pause-max";
     return fail(

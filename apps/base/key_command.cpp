@@ -100,7 +100,7 @@ app_command key_command(std::vector<app_command> others) {
   return {
     .name = "key",
     .about = "make and replace keys that protect a cluster",
-    .details = "docs/security.md explains them.",
+    .details = "docs/operate/security.md explains them.",
     .commands = std::move(others)};
 }
 

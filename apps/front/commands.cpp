@@ -95,7 +95,7 @@ app_command front_move_command() {
     .name = "front",
     .about = "move the sites of an nginx to the load balancer",
     .details
-    = "docs/front-import.md describes it. The shell has the other commands of 'front'.",
+    = "docs/proxy/from-nginx.md describes it. The shell has the other commands of 'front'.",
     .commands = {
       nginx_import_command(), proxy_compare_command(), pointer_to_shell("check", "FILE"),
       pointer_to_shell("set", "FILE"), pointer_to_shell("explain", "URL")}};

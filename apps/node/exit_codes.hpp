@@ -1,4 +1,4 @@
-/// How the process of a node ends (docs/operations.md, "Exit codes").
+/// How the process of a node ends (docs/operate/cluster.md, "Exit codes").
 #pragma once
 
 #include "actors/base/error.hpp"

@@ -165,7 +165,7 @@ app_command redis_command() {
   return {
     .name = "redis",
     .about = "move the data of a Redis into a cluster",
-    .details = "docs/redis-import.md describes it.",
+    .details = "docs/redis/moving-in.md describes it.",
     .commands
     = {import_command(), follow_command(), finish_command(), compare_command()}};
 }

@@ -50,7 +50,7 @@ error source_link::error_of(std::string_view reply) const {
   if (reply.starts_with("-NOAUTH"))
     advice = "; give its password with --password-file or TROUPE_REDIS_PASSWORD";
   else if (reply.starts_with("-NOPERM"))
-    advice = "; docs/redis-import.md lists the commands that the user needs";
+    advice = "; docs/redis/moving-in.md lists the commands that the user needs";
   const auto is_about_rights = !advice.empty() || reply.starts_with("-DENIED");
   return fail(
     is_about_rights ? ec::unauthorized : ec::unexpected_answer,

@@ -79,7 +79,7 @@ app_command key_ca_command() {
         &request->fingerprint}},
     .run = [request] { return print_root(*request); },
     .details = "With the cluster key it needs no node. With any other key it asks one.\n"
-               "docs/certificates.md says how clients use the root."};
+               "docs/operate/certificates.md says how clients use the root."};
 }
 
 } // namespace troupe::apps

@@ -12,7 +12,7 @@ error node_of_7d9aa6a() {
     ec::version_mismatch,
     "a node of release 7d9aa6a cannot work with nodes and shells of a later one; stop all "
     "its nodes, and start each with the later program and the same data directory "
-    "(docs/upgrading.md); until then, use the shell of 7d9aa6a");
+    "(docs/operate/upgrading.md); until then, use the shell of 7d9aa6a");
 }
 
 error explain_unknown_type(std::string_view type, error unknown) {

@@ -1,4 +1,4 @@
-# A cluster of three nodes. docs/kubernetes.md explains how to install and run it.
+# A cluster of three nodes. docs/operate/kubernetes.md explains how to install and run it.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: troupe

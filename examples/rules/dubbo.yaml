@@ -1,4 +1,4 @@
-# Rules of Dubbo, for `troupe rules import`. See docs/dubbo.md.
+# Rules of Dubbo, for `troupe rules import`. See docs/services/dubbo.md.
 configVersion: v3.0
 scope: service
 key: shop.Cart

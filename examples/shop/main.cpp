@@ -1,4 +1,4 @@
-// A shop for a flash sale. docs/shop.md says how to run it.
+// A shop for a flash sale. docs/start/shop.md says how to run it.
 #include "shop_services.hpp"
 
 int main(int argc, char** argv) {

@@ -13,7 +13,7 @@ namespace {
 
 constexpr auto last_resort
   = "the last resort is 'troupe backup --data-dir' with the directories that remain, and a "
-    "restore into a new cluster: see docs/operations.md#the-last-resort";
+    "restore into a new cluster: see docs/operate/cluster.md#the-last-resort";
 
 using node_set = std::set<std::string>;
 

@@ -8,7 +8,7 @@
 ///     DELETE /sessions/ID/NAME
 ///
 /// This file reads requests and makes responses. `session_exchange.hpp` does what is between.
-/// docs/sessions.md describes the interface for users.
+/// docs/redis/sessions.md describes the interface for users.
 #pragma once
 
 #include "actors/base/error.hpp"

@@ -1,5 +1,5 @@
 /// The sessions that troupe itself defines: hashes, written by its session manager for Tomcat
-/// and by its HTTP port. docs/sessions.md has the fields.
+/// and by its HTTP port. docs/redis/sessions.md has the fields.
 #pragma once
 
 #include <cstdint>

@@ -11,7 +11,7 @@ constexpr auto way_on
   = "none is needed if a majority of the replicas is whole. On a single node, acknowledged "
     "writes may be lost: restore a backup to a new cluster, or stop the node, create the file "
     "ACCEPT_LOSS in its data directory, and start it to go on with what is left "
-    "(docs/damage.md)";
+    "(docs/operate/damage.md)";
 
 constexpr auto way_on_without_shard
   = "none is needed if the shard has a master on another node. Otherwise save the other shards "

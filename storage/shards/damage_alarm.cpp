@@ -36,7 +36,7 @@ void damage_alarm::replica_is(shard_id shard, const std::optional<std::string>& 
     {replica_damaged, node_,
      fmt::format(
        "{} has damaged data of {} ({}). The cluster rebuilds it if a majority of the replicas is "
-       "whole. If not, as on a single node, see docs/damage.md.",
+       "whole. If not, as on a single node, see docs/operate/damage.md.",
        node_, shards_in(damaged_), damaged_.begin()->second),
      true});
 }

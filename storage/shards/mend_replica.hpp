@@ -1,8 +1,8 @@
 /// Repairs the files of replicas at the start of a node, before they are opened.
 ///
 /// All functions block on the disk, and must be repeated after a crash. They fail only if the
-/// operating system refuses: what they cannot repair stays damaged. docs/damage.md describes the
-/// cases.
+/// operating system refuses: what they cannot repair stays damaged. docs/operate/damage.md
+/// describes the cases.
 #pragma once
 
 #include "storage/log/replica_files.hpp"

@@ -2,7 +2,7 @@
 """Runs a flash sale on the whole architecture while its parts fail, and writes a report.
 
 It ends with 0 if all runs have passed, 1 if one has failed, and 2 if the machine lacks something.
-docs/drill.md describes it."""
+docs/start/drill.md describes it."""
 
 import argparse
 import importlib.util

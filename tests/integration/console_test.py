@@ -119,7 +119,7 @@ class ConsoleTest(ConsolePage, LocalClusterTest):
             return json.load(reply)
 
     def session(self, path, method="GET", body=b""):
-        """Returns the status. docs/sessions.md has the paths."""
+        """Returns the status. docs/redis/sessions.md has the paths."""
         request = urllib.request.Request(
             f"http://127.0.0.1:{self.base + 201}/sessions/{path}", body or None, method=method)
         try:

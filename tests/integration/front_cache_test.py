@@ -329,7 +329,7 @@ def drawn_request(draw):
 
 
 def declared_difference(page):
-    """Why nginx keeps a response that troupe asks for again. docs/front-cache.md lists these."""
+    """Why nginx keeps a response that troupe asks for again. docs/proxy/cache.md lists these."""
     fields = dict(page.fields)
     names_time = "Expires" in fields or "age=" in fields.get("Cache-Control", "")
     if page.status >= 500 and names_time:

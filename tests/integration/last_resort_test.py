@@ -17,7 +17,7 @@ from local_cluster import TIMEOUT, TROUPE, environment, main, troupe, wait_until
 from resp_client import slot_of
 from skipping import skip_script
 
-PAGE = Path(__file__).resolve().parents[2] / "docs" / "operations.md"
+PAGE = Path(__file__).resolve().parents[2] / "docs" / "operate" / "cluster.md"
 KEYS = [f"k{i}" for i in range(600)]  # k596 is in slot 0, as the rows of the catalog are.
 SET_INTERFACE_FLAGS = 0x8914
 

@@ -66,7 +66,7 @@ class Outages(WatchedNodesTest):
             self.assertIn("the catalog has no master", self.problems(number))
             self.shows(number, OUTAGE, 1)
         self.assertIn("troupe backup --data-dir", self.problems(one))
-        self.assertIn("docs/operations.md#the-last-resort", self.problems(one))
+        self.assertIn("docs/operate/cluster.md#the-last-resort", self.problems(one))
         self.assertEqual(self.get(one, "/health")[0], 200)
         status, body = self.get(one, "/health?data")
         self.assertEqual(status, 503)

@@ -76,7 +76,7 @@ class PrometheusTest(LocalClusterTest):
                       env=self.environment)
 
     def start_prometheus(self):
-        """As docs/monitoring.md says, but with our ports, and it scrapes more often."""
+        """As docs/operate/monitoring.md says, but with our ports, and it scrapes more often."""
         self.write("troupe-ca.pem",
                    self.succeeds(troupe("key", "ca", "--key-file", self.key)).stdout)
         self.succeeds(troupe("key", "make", "--key-file", self.key, "--name", "prometheus",

@@ -35,7 +35,7 @@ RECIPE = f"SEED={SEED} COMMANDS={COMMANDS} GROUPS={','.join(SELECTED)}"
 KEEP_GOING = os.environ.get("KEEP_GOING") == "1"
 FEW_ROWS_IN_MEMORY = environment(TROUPE_STORAGE_ROW_TABLE_BYTES="0 B",
                                  TROUPE_STORAGE_FLUSH_AFTER="100 ms")
-MANUAL = Path(__file__).parents[2] / "docs" / "redis-differences.md"
+MANUAL = Path(__file__).parents[2] / "docs" / "reference" / "redis-differences.md"
 
 
 def drawn_commands():

@@ -1,5 +1,5 @@
 """Generated statements get the same answers from a database that is sharded over two groups as
-from a single server, or error 1235. Those that docs/sql-tables.md promises are not refused.
+from a single server, or error 1235. Those that docs/sql/tables.md promises are not refused.
 
 SQL_SEED gives another run. SQL_STATEMENTS is its length, and SQL_DIFFERENCES the number of
 differences after which it ends. Each round fills the tables anew; SQL_ROUND runs only that one.

@@ -1,4 +1,4 @@
-"""The commands of docs/tutorial.md work as they are written there."""
+"""The commands of docs/start/tutorial.md work as they are written there."""
 
 import fcntl
 import os
@@ -48,7 +48,7 @@ def isolate():
 
 class Tutorial(unittest.TestCase):
     def test_commands(self):
-        page = (ROOT / "docs" / "tutorial.md").read_text(encoding="utf-8")
+        page = (ROOT / "docs" / "start" / "tutorial.md").read_text(encoding="utf-8")
         commands = examples(page)
         self.assertGreater(len(commands), 10)
         script = "".join(f"{command}\necho; echo '{END}' $?\n" for command, _ in commands)

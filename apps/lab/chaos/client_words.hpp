@@ -26,7 +26,7 @@ namespace troupe::lab {
 [[nodiscard]] bool is_ok(const router::resp_value& reply);
 
 /// Sets outcome and value of `x`. The outcome is `refused` only if the reply states that
-/// nothing was done (docs/redis.md). After any other error it is `unknown`.
+/// nothing was done (docs/redis/using.md). After any other error it is `unknown`.
 void take_reply(const expected<router::resp_value>& reply, recorded_operation& x);
 
 } // namespace troupe::lab

@@ -1,4 +1,4 @@
-// What the rules for calls say, for people. See docs/calls.md.
+// What the rules for calls say, for people. See docs/services/calls.md.
 import { list } from "./format";
 import type { Parsed } from "./types";
 

@@ -1,4 +1,4 @@
-/// Translates Dubbo's condition rules, tag rules and dynamic settings. See docs/dubbo.md.
+/// Translates Dubbo's condition rules, tag rules and dynamic settings. See docs/services/dubbo.md.
 #pragma once
 
 #include "actors/base/error.hpp"

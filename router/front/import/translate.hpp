@@ -1,4 +1,4 @@
-/// Translates a configuration of nginx into a routes file. docs/front-import.md describes it.
+/// Translates a configuration of nginx into a routes file. docs/proxy/from-nginx.md describes it.
 #pragma once
 
 #include "actors/base/error.hpp"

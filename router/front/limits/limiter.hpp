@@ -10,7 +10,7 @@
 /// membership notices: shares alone would admit too little if all load came to one node.
 /// Nodes need not agree on an owner, because each one answers every question.
 ///
-/// Pure, and not thread-safe. Only a request that waits needs a timer. docs/front-limits.md has
+/// Pure, and not thread-safe. Only a request that waits needs a timer. docs/proxy/limits.md has
 /// the error bound. Cost: O(1) for a request that needs no question, else O(fronts).
 /// Sources: the generic cell rate algorithm (ITU-T I.371); rendezvous hashing.
 #pragma once

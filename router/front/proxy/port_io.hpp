@@ -1,7 +1,7 @@
 /// The front: a public HTTP port that passes requests on to groups of servers.
 ///
 /// Serves the configured routes and nothing else; what the node says about itself is on
-/// another port. docs/front.md explains the rules.
+/// another port. docs/proxy/using.md explains the rules.
 #pragma once
 
 #include "actors/base/address.hpp"

@@ -1,4 +1,4 @@
-/// What a route says about the response cache. docs/front-cache.md describes each member by its key.
+/// What a route says about the response cache. docs/proxy/cache.md describes each member by key.
 #pragma once
 
 #include "router/front/routes/route_template.hpp"

@@ -1,4 +1,4 @@
-/// Reads the routes and servers of the load balancer. docs/front-routes.md describes the file.
+/// Reads the routes and servers of the load balancer. docs/proxy/routes.md describes the file.
 #pragma once
 
 #include "actors/base/error.hpp"

@@ -1,4 +1,4 @@
-/// A named limit of the routes file (docs/front-limits.md).
+/// A named limit of the routes file (docs/proxy/limits.md).
 #pragma once
 
 #include "router/front/routes/limit_rate.hpp"

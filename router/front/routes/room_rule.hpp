@@ -1,4 +1,4 @@
-/// A waiting room of the routes file (docs/front-room.md).
+/// A waiting room of the routes file (docs/proxy/room.md).
 #pragma once
 
 #include "actors/base/time.hpp"

@@ -1,6 +1,6 @@
 /// A route: which requests it takes, who answers them, and what changes on the way.
 ///
-/// docs/front-routes.md describes each member by its key. The defaults are those of a route
+/// docs/proxy/routes.md describes each member by its key. The defaults are those of a route
 /// outside of a site.
 #pragma once
 

@@ -1,5 +1,5 @@
 /// Finds the route of a request: first its site by host and port, and then a route by the path
-/// and the conditions. The order is that of nginx (docs/front-routes.md).
+/// and the conditions. The order is that of nginx (docs/proxy/routes.md).
 ///
 /// Routes outside of a site count as one site for each host. Immutable.
 #pragma once

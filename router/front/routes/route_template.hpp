@@ -1,6 +1,6 @@
 /// A text with names in braces, which stand for parts of a request: "https://{host}{target}".
 ///
-/// docs/front-routes.md lists the names. Each value is encoded for the place of the result, so
+/// docs/proxy/routes.md lists the names. Each value is encoded for the place of the result, so
 /// that no request can add a field, an argument or a tag.
 #pragma once
 

@@ -1,4 +1,5 @@
-/// How a gRPC call ends, and what that is as an error of troupe. docs/grpc.md has the tables.
+/// How a gRPC call ends, and what that is as an error of troupe.
+/// docs/services/grpc.md has the tables.
 #pragma once
 
 #include "actors/base/error.hpp"

@@ -1,4 +1,4 @@
-/// Scripts as entries of the catalog. docs/redis-scripts.md describes them.
+/// Scripts as entries of the catalog. docs/redis/scripts.md describes them.
 #pragma once
 
 #include "storage/catalog/catalog.hpp"

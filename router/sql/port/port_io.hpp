@@ -1,7 +1,7 @@
 /// The SQL port: one MySQL address in front of a master and its slaves.
 ///
 /// A client logs in with an account of the servers. Its reads go to slaves, all else to
-/// the master, and results pass through as they are. docs/sql.md explains the rules, and
+/// the master, and results pass through as they are. docs/sql/port.md explains the rules, and
 /// `router/sql/protocol/session.hpp` what a connection keeps.
 #pragma once
 

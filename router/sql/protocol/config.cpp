@@ -28,7 +28,7 @@ std::vector<config_key> keys_of_group() {
     key(
       "user", &c::user,
       "The account with which troupe checks the servers and reads their accounts. "
-      "docs/sql.md has the statements that create it."),
+      "docs/sql/port.md has the statements that create it."),
     key(
       "password_file", &c::password_file,
       "A file whose first line is the password of sql.user. Empty: it has none."),

@@ -20,7 +20,7 @@ namespace plain {
 using shop::Item;
 using troupe::result;
 
-// docs/actors.md shows this class.
+// docs/services/actors.md shows this class.
 class room final : public troupe::actor {
 public:
   explicit room(std::size_t seats) : seats_{seats} {}

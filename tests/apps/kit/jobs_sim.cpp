@@ -52,7 +52,7 @@ shop::Item item(const std::string& name, std::int64_t count = 0) {
 
 constexpr auto time_to_pay = 20s;
 
-// docs/jobs.md shows this class.
+// docs/services/jobs.md shows this class.
 class till final : public shop::Till {
 public:
   till() { // Each node does this; the job exists once.

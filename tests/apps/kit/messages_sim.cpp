@@ -1,4 +1,4 @@
-/// The promises of docs/messages.md: speed, order, and what becomes of messages that fail.
+/// The promises of docs/services/messages.md: speed, order, and what becomes of messages that fail.
 /// TROUPE_MESSAGES_SEEDS sets the number of runs with faults.
 #include "router/data/catalog_request.hpp"
 #include "storage/catalog/first_placement.hpp"

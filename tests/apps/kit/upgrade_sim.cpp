@@ -250,7 +250,7 @@ TEST_CASE("versions: an event goes only to the version that has started last") {
   CHECK(count_after_event() == "lamp 12");
 }
 
-// The recipe of docs/upgrading.md. Node 0 takes the calls of the clients.
+// The recipe of docs/operate/upgrading.md. Node 0 takes the calls of the clients.
 TEST_CASE(
   "versions: half of the providers, all consumers, the other half, and no call fails") {
   const auto provider = [](const std::string& version) {

@@ -1,4 +1,4 @@
-"""The accepted differences from Redis. docs/redis-differences.md must have each text."""
+"""The accepted differences from Redis. docs/reference/redis-differences.md must have each text."""
 
 from typing import Callable, NamedTuple, Optional
 

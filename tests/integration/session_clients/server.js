@@ -1,5 +1,5 @@
 // Counts the requests of each session. Arguments: its port, and the RESP ports of some nodes.
-// docs/sessions.md shows the same configuration.
+// docs/redis/sessions.md shows the same configuration.
 'use strict'
 
 const http = require('node:http')

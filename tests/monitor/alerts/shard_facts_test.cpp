@@ -41,7 +41,7 @@ TEST_CASE("shard_facts: the remedy depends on why the majority is gone") {
   CHECK(mentions(remedy({none, disk_lost, node_down}), "start n3 again"));
   const auto lost = remedy({none, disk_lost, disk_lost});
   CHECK(mentions(lost, "the data of n2, n3 is gone"));
-  CHECK(mentions(lost, "docs/operations.md#the-last-resort"));
+  CHECK(mentions(lost, "docs/operate/cluster.md#the-last-resort"));
   CHECK_FALSE(mentions(lost, "start"));
   const auto broken = remedy({damaged});
   CHECK(mentions(broken, "the files on n1 are damaged"));

@@ -6,7 +6,7 @@
 ///     const auto found = co_await sessions_.find(id);       // None, or the attributes.
 ///     co_await sessions_.end(id);
 ///
-/// They are those of docs/sessions.md. The shell lists and ends them by the attribute `user`.
+/// They are those of docs/redis/sessions.md. The shell lists and ends them by the attribute `user`.
 /// Everything here fails with `code::busy` or `code::deadline_exceeded` if the shard does not
 /// answer in time, and in an entity with `code::invalid_argument`.
 #pragma once

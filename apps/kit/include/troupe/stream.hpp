@@ -15,7 +15,7 @@
 ///     while (const auto tick = co_await ticks.next())
 ///       use(*tick);
 ///
-/// Not thread-safe. For entities, see docs/streams.md.
+/// Not thread-safe. For entities, see docs/services/streams.md.
 #pragma once
 
 #include <coroutine>

@@ -1,4 +1,4 @@
-// Checks the bounds of docs/front-limits.md. TROUPE_LIMITS_SEEDS=1000 searches longer, and prints
+// Checks the bounds of docs/proxy/limits.md. TROUPE_LIMITS_SEEDS=1000 searches longer, and prints
 // the extremes.
 #include "tests/router/front/limits/simulated_fronts.hpp"
 

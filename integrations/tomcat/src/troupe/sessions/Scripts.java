@@ -2,7 +2,7 @@ package troupe.sessions;
 
 /**
  * The Lua scripts that change the hash of a session, each in one atomic step. Running one twice
- * is harmless. docs/sessions.md describes the fields.
+ * is harmless. docs/redis/sessions.md describes the fields.
  */
 final class Scripts {
   /**
