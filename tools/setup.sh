@@ -43,7 +43,7 @@ for_tests=(
 # Many machines have a Node.js from elsewhere, which conflicts with Debian's.
 command -v node > /dev/null || for_tests+=(nodejs)
 command -v npm > /dev/null || for_tests+=(npm)
-for_benchmarks=(haproxy libgrpc++-dev protobuf-compiler-grpc nginx wrk nghttp2-client)
+for_benchmarks=(haproxy libgrpc++-dev protobuf-compiler-grpc nginx wrk nghttp2-client valgrind)
 for_redis_clients=(python3-celery python3-rq ruby-sidekiq)
 for_mediawiki=(mediawiki php-mysql)
 for purpose in "$@"; do
